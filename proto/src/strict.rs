@@ -56,7 +56,7 @@ include!(concat!(env!("OUT_DIR"), "/forms.rs"));
 
 /// Why a request could not be decoded. The error never includes the request's content.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum DecodeFault {
+pub enum Fault {
     /// The request has an unknown field, which decoding would drop.
     #[error("{}", text!("code-UNKNOWN_FIELD.unknown-field", number, message))]
     UnknownField {
@@ -86,7 +86,7 @@ pub enum DecodeFault {
     Decode(#[source] prost::DecodeError),
 }
 
-impl DecodeFault {
+impl Fault {
     /// The number in `PLT-nnnn`.
     pub const fn code(&self) -> u32 {
         match self {
@@ -96,26 +96,26 @@ impl DecodeFault {
     }
 }
 
-impl From<DecodeFault> for Status {
-    fn from(fault: DecodeFault) -> Self {
+impl From<Fault> for Status {
+    fn from(fault: Fault) -> Self {
         coded_status(Code::InvalidArgument, plantao_text::error_chain_text(&fault), fault.code(), true)
     }
 }
 
 /// Checks `bytes` against the form. It terminates without a panic on any input.
-fn check_against_schema(form: &Form, mut bytes: &[u8], depth: u32) -> Result<(), DecodeFault> {
-    let malformed = |why| DecodeFault::Malformed { message: form.name, why };
+fn check_against_schema(form: &Form, mut bytes: &[u8], depth: u32) -> Result<(), Fault> {
+    let malformed = |why| Fault::Malformed { message: form.name, why };
     while !bytes.is_empty() {
         let key = read_varint(&mut bytes).and_then(|key| u32::try_from(key).ok());
         let key = key.filter(|key| key >> 3 != 0).ok_or(malformed("a field has no valid number"))?;
         let number = key >> 3;
         let at = form.fields.binary_search_by_key(&number, |field| field.number);
         let Some(field) = at.ok().and_then(|at| form.fields.get(at)) else {
-            return Err(DecodeFault::UnknownField { message: form.name, number });
+            return Err(Fault::UnknownField { message: form.name, number });
         };
         let known = |value: u64, values: &[i32]| match values.contains(&enum_value_of(value)) {
             true => Ok(()),
-            false => Err(DecodeFault::UnknownValue { message: form.name, number }),
+            false => Err(Fault::UnknownValue { message: form.name, number }),
         };
         let cut_short = || malformed("it is cut short");
         match key & 7 {
@@ -180,7 +180,7 @@ pub(crate) fn read<U: Received>(bytes: Bytes) -> Result<U, Status> {
         return U::decode(bytes).map_err(|error| Status::internal(error.to_string()));
     };
     check_against_schema(form, &bytes, DEPTH_MAX)?;
-    Ok(U::decode(bytes).map_err(DecodeFault::Decode)?)
+    Ok(U::decode(bytes).map_err(Fault::Decode)?)
 }
 
 /// Decodes a message as a method would, and encodes it again. Only the fuzz targets use this.

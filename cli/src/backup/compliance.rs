@@ -87,7 +87,7 @@ async fn request_copy_proof(args: &CopyProofArgs, session: &Session) -> Result<P
     bar.set_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()));
     let mut failure = None;
     for node in Session::admin_nodes(&cluster) {
-        match node.prove_backup_rule(request, |progress| show_progress(&bar, &progress, session.out.lang)).await {
+        match node.prove(request, |progress| show_progress(&bar, &progress, session.out.lang)).await {
             Ok(proof) => {
                 bar.finish_and_clear();
                 return Ok(proof);

@@ -83,15 +83,12 @@ pub(crate) async fn run(command: NoticeCommand, session: &Session) -> Result<Exi
         }
         NoticeCommand::Test { report, node } => {
             let (admin, name) = choose_node(&cluster, node).await?;
-            admin
-                .send_test_mail(SendTestRequest { report })
-                .await
-                .map_err(|error| failure_naming_node(&name, error))?;
+            admin.send_test(SendTestRequest { report }).await.map_err(|error| failure_naming_node(&name, error))?;
             Some(say!(lang, "cli-mail-accepted", node = name))
         }
         NoticeCommand::RetirePage { node } => {
             let (admin, name) = choose_node(&cluster, Some(node)).await?;
-            let retired = admin.retire_web_apps().await.map_err(|error| failure_naming_node(&name, error))?;
+            let retired = admin.retire_pages().await.map_err(|error| failure_naming_node(&name, error))?;
             Some(say!(lang, "cli-page-retired", node = name, address = retired.join(", ")))
         }
     };
@@ -110,7 +107,7 @@ async fn send_test_mail_from_all_nodes(cluster: &Cluster, session: &Session) -> 
         let at = probes.iter().position(|one| one.answer.as_ref().is_ok_and(|own| own.node_id == member.node_id));
         tests.push(async move {
             let Some(at) = at else { return (&member.name, None) };
-            (&member.name, Some(cluster.admin_nodes()[at].send_test_mail(SendTestRequest { report: false }).await))
+            (&member.name, Some(cluster.admin_nodes()[at].send_test(SendTestRequest { report: false }).await))
         });
     }
     // Printed even with `--quiet`. A script finds the node in the claims of `status`.

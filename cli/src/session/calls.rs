@@ -308,7 +308,7 @@ impl ClusterCalls {
 
     /// Returns the passwords of a computer whose handover was confirmed. The read is audited and announced.
     pub(crate) async fn fetch_computer_secrets(&self, name: &str) -> Result<v1::ComputerSecrets, Failure> {
-        Ok(self.cluster.collect_computer_passwords(name.to_owned()).await?)
+        Ok(self.cluster.collect_secrets(name.to_owned()).await?)
     }
 
     /// Returns the units' time zones. One page has room for ten times the largest cluster.

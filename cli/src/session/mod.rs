@@ -254,7 +254,7 @@ impl Session {
             let why = text!("cli-id-has-other-data", id = change.object).to_string();
             return Err(Failure::Refused { code: code::ALREADY_EXISTS, why, help: None });
         }
-        if written.silent_unit_may_conflict {
+        if written.unit_is_silent {
             self.print_hint(&say!(self.out.lang, "outbox-unit-is-silent"));
         }
         match written.conflict {
@@ -366,7 +366,7 @@ fn uuid_v7_time_ms(id: Id) -> Option<i64> {
 /// Whether a creation has stored nothing, because its id has other content. The rules confirm such a write, because they see only
 /// ciphertext.
 fn id_has_other_content(written: &WriteConfirmation) -> bool {
-    !written.changed && !written.is_provisional && written.content_match == KeptContent::Different
+    !written.changed && !written.is_provisional && written.kept_content == KeptContent::Different
 }
 
 fn write_outcome_view(
@@ -400,7 +400,7 @@ fn write_outcome_view(
                 holder_appointment_id: Option<String> = written.conflict.map(|held| held.holder.to_string()),
                 differs: bool = id_has_other_content(written),
                 ..(!written.is_provisional).then(|| object! { index: u64 = written.index }),
-                ..written.silent_unit_may_conflict.then(|| object! { unit_is_silent: bool = true }),
+                ..written.unit_is_silent.then(|| object! { unit_is_silent: bool = true }),
             })
         }
         Err(Failure::Rejected(refusal)) => Some(object! {

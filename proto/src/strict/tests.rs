@@ -197,7 +197,7 @@ fn enum_values_are_checked_in_single_and_repeated_fields() {
         let bytes = if packed { field(5, WireType::LengthDelimited, &body) } else { body };
         check_against_schema(public::v1::GrantConsentRequest::FORM.unwrap(), &bytes, DEPTH_MAX)
     };
-    let unknown = Err(DecodeFault::UnknownValue { message: "GrantConsentRequest", number: 5 });
+    let unknown = Err(Fault::UnknownValue { message: "GrantConsentRequest", number: 5 });
     for packed in [false, true] {
         assert_eq!(purposes(&[1, 5, 0, 5], packed), Ok(()));
         assert_eq!(purposes(&[1, 2, 99], packed), unknown);
@@ -214,15 +214,12 @@ static CHAIN: Form = Form { name: "Chain", fields: &[Field { number: 1, content:
 fn nested_messages_are_checked_to_prosts_depth_limit() {
     let chain = |links: usize| (0..links).fold(Vec::new(), |inner, _| field(1, WireType::LengthDelimited, &inner));
     assert_eq!(check_against_schema(&CHAIN, &chain(100), DEPTH_MAX), Ok(()));
-    let deep = Err(DecodeFault::Malformed { message: "Chain", why: "it is nested too deeply" });
+    let deep = Err(Fault::Malformed { message: "Chain", why: "it is nested too deeply" });
     for links in [101, 5_000] {
         assert_eq!(check_against_schema(&CHAIN, &chain(links), DEPTH_MAX), deep);
     }
     let bad = [chain(3), field(2, WireType::Varint, &[0])].concat();
-    assert_eq!(
-        check_against_schema(&CHAIN, &bad, DEPTH_MAX),
-        Err(DecodeFault::UnknownField { message: "Chain", number: 2 })
-    );
+    assert_eq!(check_against_schema(&CHAIN, &bad, DEPTH_MAX), Err(Fault::UnknownField { message: "Chain", number: 2 }));
 }
 
 #[test]
@@ -248,10 +245,7 @@ fn varints_are_decoded_as_prost_decodes_them() {
     // Field 0, a field number beyond 32 bits, groups, and the two undefined wire types.
     let form = public::v1::BookRequest::FORM.unwrap();
     for bytes in [&[0][..], &[2, 0], &[0x88, 0x80, 0x80, 0x80, 0x10, 0], &[0x0b, 0x0c], &[0x0c], &[0x0e], &[0x0f]] {
-        assert!(
-            matches!(check_against_schema(form, bytes, DEPTH_MAX), Err(DecodeFault::Malformed { .. })),
-            "{bytes:?}"
-        );
+        assert!(matches!(check_against_schema(form, bytes, DEPTH_MAX), Err(Fault::Malformed { .. })), "{bytes:?}");
     }
 }
 
@@ -296,7 +290,7 @@ fn assert_agrees<U: Received>(contract: &Contract, name: &str, bytes: &[u8]) {
     match check_against_schema(form, bytes, DEPTH_MAX) {
         Ok(()) if U::decode(bytes).is_ok() => assert_eq!(unknown, Some(false), "{name} {bytes:?}"),
         Ok(()) => {}
-        Err(DecodeFault::Malformed { .. }) => {
+        Err(Fault::Malformed { .. }) => {
             assert!(U::decode(bytes).is_err(), "{name} {bytes:?}: readable after all")
         }
         Err(_) => assert_ne!(unknown, Some(false), "{name} {bytes:?}: nothing is unknown"),
@@ -387,7 +381,7 @@ proptest! {
         let unknown = write_random_message(form, &mut steps.into_iter(), DEPTH_MAX, &mut bytes);
         match check_against_schema(form, &bytes, DEPTH_MAX) {
             Ok(()) => prop_assert!(!unknown, "something unknown went through"),
-            Err(DecodeFault::UnknownField { .. } | DecodeFault::UnknownValue { .. }) => prop_assert!(unknown),
+            Err(Fault::UnknownField { .. } | Fault::UnknownValue { .. }) => prop_assert!(unknown),
             Err(other) => prop_assert!(false, "{other}"),
         }
     }

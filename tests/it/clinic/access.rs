@@ -203,7 +203,7 @@ async fn attempt_on_computer(who: &Cluster, action: Action, unit: Id) -> Result<
             let request = wire::ConfirmHandoverRequest { header, name, number: 1 };
             return accept_refusal_code(NEEDS_OWN_SESSION, who.confirm_handover(request).await);
         }
-        Action::HandKey => return accept_refusal_code(UNKNOWN, who.collect_computer_passwords(name).await),
+        Action::HandKey => return accept_refusal_code(UNKNOWN, who.collect_secrets(name).await),
         Action::Amend => who.change_computer(wire::ChangeComputerRequest { name, ..Default::default() }).await,
         Action::Reset => who.renew_account(wire::RenewAccountRequest { header, name }).await,
         Action::Withdraw => who.remove_computer(wire::RemoveComputerRequest { header, name }).await,

@@ -99,7 +99,7 @@ async fn each_batched_write_has_its_own_outcome_and_access_check(world: &ClinicF
     let answers = software.write_batch(batch(BatchMode::Each, writes)).await.unwrap();
     assert_eq!(error_codes(&answers), [1201, 0, 0]);
     let again = answers[2].as_ref().unwrap();
-    assert_eq!((again.changed, again.content_match), (false, KeptContent::Different));
+    assert_eq!((again.changed, again.kept_content), (false, KeptContent::Different));
 
     let reception = world.cluster.client("centro/reception/balcao", &["centro"]);
     let book = |place: plantao_test_harness::clinic::world::UnitFixture| {

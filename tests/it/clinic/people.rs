@@ -104,7 +104,7 @@ async fn web_app_acts_only_with_a_session_which_lasts_12_hours_when_cut_off() {
     let unit_ids = vec![manager.list_units(Default::default()).await.unwrap().units.remove(0).id];
     let (login, password) = ("julia".to_owned(), "cavalo azul na ponte".to_owned());
     let invited = manager
-        .invite_with_new_secret(v1::InvitePersonRequest {
+        .invite(v1::InvitePersonRequest {
             login: login.clone(),
             name: "Júlia Prado".into(),
             role: "reception".into(),

@@ -108,7 +108,7 @@ impl ResticFixture {
     }
 
     async fn collect_passwords(&self, name: &str, restic: &str) -> Computer {
-        let secrets = self.operator().collect_computer_passwords(name.to_owned()).await.unwrap();
+        let secrets = self.operator().collect_secrets(name.to_owned()).await.unwrap();
         let (name, restic, directory) = (name.to_owned(), restic.to_owned(), self.clinic.terminal.directory.clone());
         Computer { name, secrets, restic, web_app: self.web_app("centro"), as_of_ms: None, directory }
     }

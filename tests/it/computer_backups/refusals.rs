@@ -80,15 +80,11 @@ async fn backup_account_needs_approval_is_isolated_and_ends_at_key_rotation() {
 async fn hand_over(fixture: &ResticFixture, people: &People, name: &str) -> Computer {
     let (operator, number) = (fixture.operator(), fixture.request_passwords(name, 4 * MIB).await);
     let confirmation = wire::ConfirmHandoverRequest { header: None, name: name.to_owned(), number };
-    assert_eq!(refusal_code(operator.collect_computer_passwords(name.to_owned()).await), 1910);
+    assert_eq!(refusal_code(operator.collect_secrets(name.to_owned()).await), 1910);
     assert_eq!(refusal_code(operator.confirm_handover(confirmation.clone()).await), 1001);
     people.manager().await.confirm_handover(confirmation).await.unwrap();
     let computer = fixture.collect_passwords(name, "").await;
-    assert_eq!(
-        refusal_code(operator.collect_computer_passwords(name.to_owned()).await),
-        1910,
-        "each handover is confirmed anew"
-    );
+    assert_eq!(refusal_code(operator.collect_secrets(name.to_owned()).await), 1910, "each handover is confirmed anew");
     computer
 }
 

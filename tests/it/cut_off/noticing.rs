@@ -45,7 +45,7 @@ pub(super) async fn cut_off_node_takes_writes_and_peers_warn_within_15_seconds(w
         assert_benchmark_time("the warning", warned, NOTICED_WITHIN);
         assert_eq!(silent_units(world.centro.slot(0, NOON, 15)).await, []);
         let confirmed = other.book(book_request(patient, slot(world, day, 1))).await.unwrap();
-        assert!(confirmed.silent_unit_may_conflict && !confirmed.is_provisional, "{confirmed:?}");
+        assert!(confirmed.unit_is_silent && !confirmed.is_provisional, "{confirmed:?}");
 
         assert_results(world, &[written.request_id], ResultState::Waiting).await;
         reconnect(world).await;

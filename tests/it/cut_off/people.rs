@@ -225,7 +225,7 @@ async fn create_person(world: &ClinicFixture, login: &str, role: &str) -> Bytes 
         unit_ids: vec![world.jardins.unit.to_wire()],
         ..Default::default()
     };
-    let invited = majority_client(world, MANAGER).invite_with_new_secret(request).await.unwrap();
+    let invited = majority_client(world, MANAGER).invite(request).await.unwrap();
     let request = wire::EnrolRequest { token: invited.token, password: PASSWORD.to_owned(), ..Default::default() };
     majority_client(world, PAGE).enrol(request).await.unwrap();
     invited.person.id

@@ -13,12 +13,7 @@ use std::fs;
 const ALL: [&str; 3] = ["centro", "jardins", "cofre"];
 
 async fn check_compliance(world: &ClinicFixture, node: &str) -> Result<Proof, String> {
-    world
-        .cluster
-        .admin(node)
-        .prove_backup_rule(ProveRequest::default(), |_| {})
-        .await
-        .map_err(|error| error.to_string())
+    world.cluster.admin(node).prove(ProveRequest::default(), |_| {}).await.map_err(|error| error.to_string())
 }
 
 /// Repeats the proof until it gives `verdict`, because copies may still be in transfer.

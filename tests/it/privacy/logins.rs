@@ -15,7 +15,7 @@ const NEEDS_MANAGER: u32 = 1813;
 async fn invite(manager: &Cluster, clinic: &BackupFixture, login: &str) -> String {
     let (name, role, unit_ids) = (login.into(), "reception".into(), vec![clinic.world.centro.unit.to_wire()]);
     let request = wire::InvitePersonRequest { login: login.into(), name, role, unit_ids, ..Default::default() };
-    manager.invite_with_new_secret(request).await.unwrap().token
+    manager.invite(request).await.unwrap().token
 }
 
 async fn enrol(web_app: &Cluster, token: String) -> Result<(), Error> {

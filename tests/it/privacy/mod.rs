@@ -72,7 +72,7 @@ impl People {
         for (login, role) in [(&people.manager, "manager"), (&people.officer, "dpo")] {
             let (login, name) = (login.name.to_owned(), format!("Ana {}", login.name));
             let request = wire::InvitePersonRequest { login, name, role: role.into(), ..Default::default() };
-            let invited = inviter.invite_with_new_secret(request).await.unwrap();
+            let invited = inviter.invite(request).await.unwrap();
             if role == "dpo" {
                 let (person_id, change) = (invited.person.id, wire::PersonChange::Confirm.into());
                 let request = wire::ManagePersonRequest { person_id, change, ..Default::default() };

@@ -289,5 +289,5 @@ released! {
     plantao_proto::public::v1::watch_response: Compacted Event Progress Started;
     plantao_proto::public::v1::write_outcome: Outcome;
     plantao_proto::refusal: CODE_KEY HELP_KEY NOT_DONE OUTCOME_KEY;
-    plantao_proto::strict: DecodeFault Form Received StrictCodec StrictDecoder reencode;
+    plantao_proto::strict: Fault Form Received StrictCodec StrictDecoder reencode;
 }

@@ -40,7 +40,7 @@ impl PrivacyStaff {
         for (login, role) in [(people.manager.name, "manager"), (people.officer.name, "dpo")] {
             let (login, name) = (login.to_owned(), format!("Ana {login}"));
             let request = v1::InvitePersonRequest { login, name, role: role.into(), ..Default::default() };
-            let invited = Box::pin(operator.invite_with_new_secret(request)).await?;
+            let invited = Box::pin(operator.invite(request)).await?;
             if role == "dpo" {
                 let person_id = invited.person.id;
                 let change = v1::PersonChange::Confirm.into();

@@ -31,7 +31,7 @@ impl TrialRestore {
         let Some(node) = capable_nodes.min_by_key(|node| node.address() != backup_result.node.address()) else {
             return Ok(Self::Postponed(say!(lang, "backup-trial-needs-a-unit")));
         };
-        match node.run_trial_restore(place, &backup_result.catalog).await {
+        match node.restore_on_trial(place, &backup_result.catalog).await {
             Ok(drill) => match drill.verdict() {
                 DrillVerdict::Passed | DrillVerdict::GoalMissed => Ok(Self::Passed),
                 DrillVerdict::Failed => Err(Error::TrialFailed { finding: drill.failure_text() }),

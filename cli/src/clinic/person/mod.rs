@@ -125,7 +125,7 @@ pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exi
                 unit_ids,
                 ..Default::default()
             };
-            let (shown, token) = invited(calls.client().invite_with_new_secret(request).await?);
+            let (shown, token) = invited(calls.client().invite(request).await?);
             session.report_change(view::people_report(&shown, token, &calls, session).await, true)?;
             return Ok(Exit::Done);
         }

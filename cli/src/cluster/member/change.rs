@@ -94,7 +94,7 @@ pub(super) async fn current_status(cluster: &Cluster) -> Option<Status> {
 }
 
 /// Commits the change, and follows its steps until they are done or the timeout expires.
-/// Revokes `keys` last, because a leaving node may have to vote on its own removal.
+/// Revokes `certificates` last, because a leaving node may have to vote on its own removal.
 pub(super) async fn commit_change(
     cluster: &Cluster,
     session: &Session,

@@ -47,8 +47,9 @@ struct InvitationFlow<'a> {
     admission: &'a NodeAdmission<'a>,
     /// The node that passes the messages.
     host: AdminNode,
-    /// The request that [`Self::keep_invitation_open`] sends, and the latest response to it.
+    /// The request that [`Self::keep_invitation_open`] sends.
     request: watch::Sender<InviteRequest>,
+    /// The latest response to that request.
     answer: watch::Sender<InviteResponse>,
 }
 
@@ -78,7 +79,7 @@ pub(super) async fn run(
     let keyed = admission.gets_root_key();
     let call_address = call.address().unwrap_or_default();
     let request = InviteRequest { key, name: name.to_string(), keyed, site, call_address, ..InviteRequest::default() };
-    let answer = host.open_node_invitation(request.clone()).await?;
+    let answer = host.invite(request.clone()).await?;
     invitation.pin = answer.node_fingerprint.first_chunk().copied().unwrap_or_default();
     print_invitation(&invitation, country.as_ref(), lifetime, head, session)?;
     if !invitation.waits_for_inviter && current_members(&members).count() == 1 && is_local_address(&invitation.address)
@@ -116,7 +117,7 @@ impl InvitationFlow<'_> {
             sleep(POLL_INTERVAL).await;
             let request = self.request.borrow().clone();
             let is_answered = !request.certificate_pem.is_empty();
-            match self.host.open_node_invitation(request).await {
+            match self.host.invite(request).await {
                 Ok(answer) => {
                     self.answer.send_replace(answer);
                     heard_at = Instant::now();

@@ -59,7 +59,7 @@ pub struct WriteConfirmation {
     pub changed: bool,
     /// If nothing changed, whether the cluster already has the request's content or other content under the same id. Unspecified
     /// if the node did not compare.
-    pub content_match: v1::KeptContent,
+    pub kept_content: v1::KeptContent,
     /// The log index at which the write was decided.
     pub index: u64,
     /// Set if the booking was kept although another booking holds the slot.
@@ -71,7 +71,7 @@ pub struct WriteConfirmation {
     /// True if the write is only in one node's outbox. Then `version` is provisional, and `index` is 0.
     pub is_provisional: bool,
     /// True if a unit that is out of contact may have booked the same slot.
-    pub silent_unit_may_conflict: bool,
+    pub unit_is_silent: bool,
 }
 
 impl Cluster {
@@ -266,24 +266,24 @@ pub(crate) fn parse_outcome(
         v1::write_outcome::Outcome::Confirmed(confirmed) => Ok(WriteConfirmation {
             version: confirmed.version,
             changed: confirmed.changed,
-            content_match: confirmed.kept_content(),
+            kept_content: confirmed.kept_content(),
             index,
             conflict: None,
             request_id,
             attempts,
             is_provisional: false,
-            silent_unit_may_conflict: confirmed.unit_is_silent,
+            unit_is_silent: confirmed.unit_is_silent,
         }),
         v1::write_outcome::Outcome::Provisional(provisional) => Ok(WriteConfirmation {
             version: provisional.version,
             changed: provisional.changed,
-            content_match: v1::KeptContent::Unspecified,
+            kept_content: v1::KeptContent::Unspecified,
             index,
             conflict: None,
             request_id,
             attempts,
             is_provisional: true,
-            silent_unit_may_conflict: false,
+            unit_is_silent: false,
         }),
         v1::write_outcome::Outcome::Conflict(conflict) => {
             let resource = conflict.resource.ok_or(Error::Protocol("a conflict without a resource"))?;
@@ -296,13 +296,13 @@ pub(crate) fn parse_outcome(
             Ok(WriteConfirmation {
                 version: 1,
                 changed: true,
-                content_match: v1::KeptContent::Unspecified,
+                kept_content: v1::KeptContent::Unspecified,
                 index,
                 conflict: Some(slot_conflict),
                 request_id,
                 attempts,
                 is_provisional: false,
-                silent_unit_may_conflict: false,
+                unit_is_silent: false,
             })
         }
         v1::write_outcome::Outcome::Rejection(rejection) => {

@@ -326,7 +326,7 @@ impl ImportClient {
 fn creation_outcome(written: Option<WriteConfirmation>) -> ItemOutcome {
     match written {
         Some(written) if written.changed => Ok(ItemChange::New),
-        Some(written) if written.content_match == v1::KeptContent::Different => Err(ItemError::Different(Vec::new())),
+        Some(written) if written.kept_content == v1::KeptContent::Different => Err(ItemError::Different(Vec::new())),
         Some(_) => Ok(ItemChange::Unchanged),
         None => Ok(ItemChange::New),
     }

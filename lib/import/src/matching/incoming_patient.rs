@@ -465,9 +465,7 @@ impl IncomingPatient {
         let demographics = Some(self.demographics.clone());
         let request = v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics };
         let change = match client.write_batched(Write::RegisterPatient(request)).await? {
-            Some(written) if !written.changed && written.content_match == v1::KeptContent::Same => {
-                ItemChange::Unchanged
-            }
+            Some(written) if !written.changed && written.kept_content == v1::KeptContent::Same => ItemChange::Unchanged,
             Some(written) if !written.changed => return Err(ItemError::Different(Vec::new())),
             _ => ItemChange::New,
         };

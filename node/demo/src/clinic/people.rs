@@ -88,7 +88,7 @@ pub(crate) async fn invite_people(cluster: &LocalCluster, is_invented: bool) -> 
         };
         let invited = match known.iter().find(|person| person.login == login) {
             Some(person) => manager.reset_sign_in(Id::from_wire(&person.id)?).await?,
-            None => manager.invite_with_new_secret(request).await?,
+            None => manager.invite(request).await?,
         };
         if invited.person.state() == v1::PersonState::Unconfirmed {
             let person_id = invited.person.id;

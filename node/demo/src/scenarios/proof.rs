@@ -26,7 +26,7 @@ pub(crate) async fn run_scenario(
     let node = operator.admin_nodes().first().context("the cluster has no admin endpoint")?.clone();
     let started_at = Instant::now();
     let proof = loop {
-        let asked = node.prove_backup_rule(ProveRequest::default(), |_| {}).await;
+        let asked = node.prove(ProveRequest::default(), |_| {}).await;
         let is_over = started_at.elapsed() > PROVEN_MAX;
         match asked {
             Ok(proof) if is_over || proof.verdict() == Verdict::HoldsSimulated => break proof,

@@ -44,7 +44,7 @@ async fn try_transaction(program: &CallingProgram, entries: &[TransactionEntry])
         let own = Vec::from_iter(written.drain(..writes.len()));
         let mut reply = target.reply(program, sent, after, &own);
         if target.has_lost_race(&own) {
-            if own[0].content_match == KeptContent::Different {
+            if own[0].kept_content == KeptContent::Different {
                 let what = "another request took this id at the same moment; the other entries were written";
                 return Err(FhirError::new(504, what, "read the resources back").in_bundle_entry(index));
             }

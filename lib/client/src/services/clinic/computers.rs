@@ -38,7 +38,7 @@ impl Cluster {
     ///
     /// # Errors
     /// As any write.
-    pub fn collect_computer_passwords(&self, name: String) -> BoxFuture<'_, Result<v1::ComputerSecrets, Error>> {
+    pub fn collect_secrets(&self, name: String) -> BoxFuture<'_, Result<v1::ComputerSecrets, Error>> {
         Box::pin(async move {
             self.with_new_header(|header| self.collect_passwords_with_header(header, name.clone())).await
         })

@@ -80,7 +80,7 @@ impl Cluster {
     }
 
     /// Invites a person with a new secret.
-    pub async fn invite_with_new_secret(&self, request: v1::InvitePersonRequest) -> Result<InvitedPerson, Error> {
+    pub async fn invite(&self, request: v1::InvitePersonRequest) -> Result<InvitedPerson, Error> {
         let secret = new_secret()?;
         let login = request.login.trim().to_lowercase();
         self.invite_person(v1::InvitePersonRequest { secret: secret.clone(), ..request }).await?;

@@ -61,7 +61,7 @@ impl AdminNode {
     ///
     /// # Errors
     /// The disk or bucket fails, or the node cannot run a drill now.
-    pub async fn run_trial_restore(
+    pub async fn restore_on_trial(
         &self,
         place: &ArchiveLocation,
         catalog: &Catalog,

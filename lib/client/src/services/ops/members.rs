@@ -28,7 +28,7 @@ impl AdminNode {
     }
 
     /// Opens an invitation on this node, or keeps it open.
-    pub fn open_node_invitation(&self, request: v1::InviteRequest) -> BoxFuture<'_, Result<v1::InviteResponse, Error>> {
+    pub fn invite(&self, request: v1::InviteRequest) -> BoxFuture<'_, Result<v1::InviteResponse, Error>> {
         self.call_once_without_deadline(request, self.policy().attempt_timeout)
     }
 

@@ -32,12 +32,12 @@ impl Cluster {
 
 impl AdminNode {
     /// Makes this node stop expecting the web apps that no longer call it. Returns their addresses.
-    pub fn retire_web_apps(&self) -> BoxFuture<'_, Result<Vec<String>, Error>> {
+    pub fn retire_pages(&self) -> BoxFuture<'_, Result<Vec<String>, Error>> {
         Box::pin(async move { Ok(self.call_once(v1::RetirePagesRequest {}, RETIRE_TIME_MAX).await?.addresses) })
     }
 
     /// Makes this node send a test e-mail.
-    pub fn send_test_mail(&self, request: v1::SendTestRequest) -> BoxFuture<'_, Result<(), Error>> {
+    pub fn send_test(&self, request: v1::SendTestRequest) -> BoxFuture<'_, Result<(), Error>> {
         Box::pin(async move { self.call_once(request, TEST_TIME_MAX).await.map(drop) })
     }
 }

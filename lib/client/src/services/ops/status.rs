@@ -48,7 +48,7 @@ admin_calls! {
 impl AdminNode {
     /// Asks this node to prove the 3-2-1 backup rule, and reports progress to `on_progress`. The proof may take any time, as long
     /// as the node keeps reporting progress.
-    pub async fn prove_backup_rule(
+    pub async fn prove(
         &self,
         request: v1::ProveRequest,
         mut on_progress: impl FnMut(v1::ProofProgress),

@@ -135,7 +135,7 @@ async fn invite(req: &StaffRequest) -> PageResult {
     }
     let role = other_roles.pop().unwrap_or_default();
     let request = v1::InvitePersonRequest { login, name, role, other_roles, unit_ids, ..Default::default() };
-    let invited = req.client.invite_with_new_secret(request).await.map_err(|error| match error.code() {
+    let invited = req.client.invite(request).await.map_err(|error| match error.code() {
         Some(code::ALREADY_EXISTS) => Problem::invalid("Este usuário já é, ou já foi, de outra pessoa."),
         _ => error.into(),
     })?;

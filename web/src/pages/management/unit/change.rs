@@ -169,5 +169,5 @@ async fn unique_name_from_form(req: &StaffRequest, kind: EntryKind, id: &[u8]) -
 }
 
 fn was_ignored(written: &WriteConfirmation) -> bool {
-    !written.changed && written.content_match == v1::KeptContent::Different
+    !written.changed && written.kept_content == v1::KeptContent::Different
 }
