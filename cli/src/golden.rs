@@ -162,7 +162,7 @@ fn reports_match_golden_files() {
         restore_images::RestoredChunks { chunks: 4_210, bytes: 3_900_000_000, missing: 2, is_loss_accepted: false };
     let images = |lang| restore_images::restore_report(lang, "centro", "/media/backup", returned);
     check_golden_file("archive-restore-images.txt", &render_every_format(images));
-    let amount = |chunks| plantao_net::archive::ChunkAmount { chunks, bytes: chunks << 20 };
+    let amount = |chunks| plantao_net::archive::ChunkCountAndBytes { chunks, bytes: chunks << 20 };
     let fates = plantao_net::archive::ChunkTotals {
         referenced: amount(20_480),
         waiting: amount(12_000),
@@ -177,7 +177,7 @@ fn reports_match_golden_files() {
     check_golden_file("protect-prune.txt", &render_every_format(crate::backup::computer::samples::pruning_report));
     check_golden_file("protect-repair.txt", &render_every_format(crate::backup::computer::samples::repair_report));
     check_golden_file("protect-undelete.txt", &render_every_format(crate::backup::computer::samples::undeleted_report));
-    check_golden_file("protect-add.txt", &render_every_format(crate::backup::computer::samples::added_report));
+    check_golden_file("protect-add.txt", &render_every_format(crate::backup::computer::samples::computer_added_report));
     check_golden_file("status-computers.txt", &render_every_format(crate::backup::computer::samples::status_report));
     check_golden_file("drill-run.txt", &render_every_format(crate::backup::drill::view::samples::late_drill_report));
     check_golden_file("drill-list.txt", &render_every_format(crate::backup::drill::view::samples::all_drills_report));
@@ -193,16 +193,16 @@ fn reports_match_golden_files() {
     );
     check_golden_file("lock-status.txt", &render_every_format(crate::security::lock::samples::status));
     check_golden_file("lock-block.txt", &render_every_format(crate::security::lock::samples::incomplete_block_report));
-    check_golden_file("lock-allow.txt", &render_every_format(crate::security::lock::samples::allow_report));
+    check_golden_file("lock-allow.txt", &render_every_format(crate::security::lock::samples::sample_allow_report));
     check_golden_file("erasure-list.txt", &render_every_format(crate::privacy::erasure::view::samples::all));
     check_golden_file("erasure-report.txt", &render_every_format(crate::privacy::erasure::view::samples::waiting));
     check_golden_file(
         "erasure-save-list.txt",
-        &render_every_format(crate::privacy::erasure::view::samples::list_saved),
+        &render_every_format(crate::privacy::erasure::view::samples::sample_saved_list_report),
     );
     check_golden_file(
         "erasure-load-list.txt",
-        &render_every_format(crate::privacy::erasure::view::samples::list_unverified),
+        &render_every_format(crate::privacy::erasure::view::samples::sample_unverified_list_report),
     );
     check_golden_file("erasure-cancel.txt", &render_every_format(crate::privacy::erasure::view::samples::cancelled));
     check_golden_file(
@@ -257,13 +257,16 @@ fn reports_match_golden_files() {
     check_golden_file("member-diff-nothing.txt", &render_every_format(crate::cluster::member::samples::empty_diff));
     check_golden_file(
         "upgrade-under-way.txt",
-        &render_every_format(crate::cluster::upgrade::samples::under_way_report),
+        &render_every_format(crate::cluster::upgrade::samples::upgrade_in_progress_report),
     );
     check_golden_file(
         "upgrade-can-end.txt",
         &render_every_format(crate::cluster::upgrade::samples::finalizable_report),
     );
-    check_golden_file("upgrade-ended.txt", &render_every_format(crate::cluster::upgrade::samples::ended_report));
+    check_golden_file(
+        "upgrade-ended.txt",
+        &render_every_format(crate::cluster::upgrade::samples::upgrade_finished_report),
+    );
     check_golden_file("upgrade-finalize.txt", &render_every_format(crate::cluster::upgrade::samples::finalized_report));
     check_golden_file(
         "agenda-list-forecast.txt",
@@ -296,7 +299,7 @@ fn no_report_prints_control_characters() {
         crate::clinic::file::view::samples::removed_files_report,
         crate::clinic::image::view::samples::put,
         crate::cluster::member::samples::show,
-        crate::cluster::upgrade::samples::under_way_report,
+        crate::cluster::upgrade::samples::upgrade_in_progress_report,
         crate::clinic::agenda::history::samples::sample_report,
         crate::clinic::undo::view::samples::plan,
         crate::backup::view::samples::status_report,
@@ -329,7 +332,7 @@ fn json_is_the_same_in_every_language() {
         crate::utilities::explain::samples::slot_taken,
         crate::utilities::explain::samples::no_leader,
         crate::cluster::member::samples::diff,
-        crate::cluster::upgrade::samples::under_way_report,
+        crate::cluster::upgrade::samples::upgrade_in_progress_report,
         crate::clinic::undo::view::samples::plan,
         crate::clinic::undo::view::samples::applied_report,
         crate::security::keys::view::samples::finished_rotation_report,

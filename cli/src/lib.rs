@@ -57,9 +57,9 @@ pub fn main() -> ExitCode {
 
 fn parse_command_line(arguments: &[OsString], lang: Lang) -> Result<Cli, clap::Error> {
     // `plantao import list` imports the folder `list` if that folder exists.
-    for (rewritten, path) in import::folder_interpretations(arguments) {
+    for (rewritten, path) in import::reread_subcommands_as_folders(arguments) {
         if let Ok(cli) = parse_with_clap(&rewritten, lang)
-            && matches!(&cli.command, Command::Import(args) if args.imports_only(&path))
+            && matches!(&cli.command, Command::Import(args) if args.imports_only_this_path(&path))
         {
             return Ok(cli);
         }

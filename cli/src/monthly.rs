@@ -83,9 +83,9 @@ pub(crate) async fn run(args: MonthlyArgs, session: &Session) -> Result<Exit, Fa
 
     let is_done = routine.has_passed();
     if routine.session.out.format != Format::Nothing {
-        session.out.print_remark("\n$ plantao todo");
+        session.out.print_translated_note("\n$ plantao todo");
         todo::run(todo::TodoArgs::default(), session).await?;
-        session.out.print_remark("");
+        session.out.print_translated_note("");
     }
     session.out.print_report(&summary_report(&routine.steps, is_done, session.out.lang))?;
     Ok(if is_done { Exit::Done } else { Exit::GoalNotMet })
@@ -107,7 +107,7 @@ impl MonthlyRoutine {
     async fn run_step(&mut self, words: &[&str]) -> Exit {
         let session = &self.session;
         let line = format!("plantao {}", Vec::from_iter(words.iter().map(|word| shell_word(word))).join(" "));
-        session.out.print_remark(&format!("\n$ {line}"));
+        session.out.print_translated_note(&format!("\n$ {line}"));
         let result = match MonthlyStep::try_parse_from(words) {
             Ok(MonthlyStep::Backup(command)) => Box::pin(backup::run(command, session)).await,
             Ok(MonthlyStep::Keys(command)) => Box::pin(super::security::keys::run(command, session)).await,

@@ -76,7 +76,7 @@ impl Zone {
     }
 
     /// The zone's name and its short name at that time: `America/Manaus (-04)`.
-    pub(crate) fn describe_at(&self, ms: i64) -> String {
+    pub(crate) fn name_with_abbreviation(&self, ms: i64) -> String {
         format!("{} ({})", self.name(), self.format_with(ms, "%Z"))
     }
 

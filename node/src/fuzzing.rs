@@ -32,7 +32,7 @@ pub fn round_trip_watermark(file: &[u8]) -> [Option<Vec<u8>>; 2] {
 }
 
 /// Round-trips both slots of the node's starts file.
-pub fn round_trip_starts(file: &[u8]) -> [Option<Vec<u8>>; 2] {
+pub fn round_trip_starts_file(file: &[u8]) -> [Option<Vec<u8>>; 2] {
     two_slot_file::reencode_slots::<storage::metadata::starts::StartsRecord>(file)
 }
 
@@ -88,7 +88,7 @@ pub fn round_trip_chunk_incarnation(bytes: &[u8]) -> Option<Vec<u8>> {
 
 /// Round-trips the file of a partition's checks.
 pub fn round_trip_chunk_checks(partition: u8, bytes: &[u8]) -> Option<Vec<u8>> {
-    check_times::reencode_check_file(partition, bytes)
+    check_times::reencode_check_times(partition, bytes)
 }
 
 /// Round-trips the bytes as a peer's append request and as its vote request.

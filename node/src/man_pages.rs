@@ -73,7 +73,7 @@ fn completion_script(shell: Shell, command: Command) -> Vec<u8> {
         Shell::Fish => clap_complete::Shell::Fish,
     };
     let mut script = Vec::new();
-    clap_complete::generate(shell, &mut without_help(command), "plantaod", &mut script);
+    clap_complete::generate(shell, &mut without_help_subcommand(command), "plantaod", &mut script);
     script
 }
 
@@ -84,12 +84,12 @@ struct ManPage {
 }
 
 /// Returns the command tree without the subcommand `help`, which gets no page of its own.
-fn without_help(command: Command) -> Command {
-    command.disable_help_subcommand(true).mut_subcommands(without_help)
+fn without_help_subcommand(command: Command) -> Command {
+    command.disable_help_subcommand(true).mut_subcommands(without_help_subcommand)
 }
 
 fn render_man_pages(command: Command) -> io::Result<Vec<ManPage>> {
-    let mut root = without_help(command);
+    let mut root = without_help_subcommand(command);
     root.build();
     let mut found = Vec::new();
     let mut waiting = vec![&root];

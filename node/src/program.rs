@@ -41,7 +41,7 @@ enum Command {
     #[command(after_help = examples::LOCK, about = "help-server-program-lock")]
     Lock(lock::LockCommandArguments),
     #[command(after_help = examples::MOVE, about = "help-server-program-move")]
-    Move(setup::MoveArguments),
+    Move(setup::ChangeAddressArguments),
     #[command(after_help = examples::UNLOCK, about = "help-server-program-unlock")]
     Unlock(unlock::UnlockArguments),
     #[command(after_help = examples::CHECK_CONFIG, about = "help-server-program-check-config")]

@@ -67,7 +67,7 @@ async fn wait_until(what: &str, is_so: impl Fn() -> bool) {
 
 /// Starts a node that leads a cluster of one.
 async fn start_single_node(config: &Config, report: TaskFailures) -> App {
-    let app = App::start_with_report(config, &Platform::default(), report).await.unwrap();
+    let app = App::start_with_task_failures(config, &Platform::default(), report).await.unwrap();
     wait_until("the node does not lead", || app.consensus().is_leader()).await;
     app
 }

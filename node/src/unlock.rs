@@ -16,7 +16,7 @@ use plantao_net::system::key_store::{MESSAGE_BYTES_MAX, UnlockRequest};
 use plantao_net::transport::{Leaf, TimeFloor};
 use plantao_node_app::config::Config;
 use plantao_node_base::entropy::{SystemEntropy, random};
-use plantao_node_base::work::may_block;
+use plantao_node_base::work::run_possibly_blocking;
 use plantao_node_ops::lock::{KeyStoreState, UnlockClient};
 use plantao_node_ops::maintenance::{dns_cache, time_floor};
 use plantao_node_store::storage::directory_lock::DirectoryLock;
@@ -152,7 +152,7 @@ impl UnlockService {
         let mut line = Zeroizing::new(String::new());
         timeout(CALLER_TIME_MAX, BufReader::new((&mut stream).take(MESSAGE_BYTES_MAX)).read_line(&mut line)).await??;
         let request = serde_json::from_str(&line)?;
-        let answer = may_block(|| self.answer_request(request, user)).map_err(|error| format!("{error:#}"));
+        let answer = run_possibly_blocking(|| self.answer_request(request, user)).map_err(|error| format!("{error:#}"));
         Ok(timeout(CALLER_TIME_MAX, stream.write_all(&serde_json::to_vec(&answer)?)).await??)
     }
 

@@ -3,7 +3,7 @@
 use crate::fake_node::FakeNode;
 use crate::transport::{TestCluster, dead_address, generous_policy, short_policy};
 use plantao_client::services::LOCAL;
-use plantao_import::{Importer, IssueKind, read_back, read_back_images, submit_conflicting};
+use plantao_import::{Importer, IssueKind, read_back, read_back_images, submit_conflicting_bookings};
 use plantao_synthetic::bench::{BenchKind, BenchOptions};
 use plantao_synthetic::{CONFLICTING_FILE, SyntheticOptions};
 use sha2::{Digest, Sha256};
@@ -30,7 +30,7 @@ async fn synthetic_clinic_imports_once_reads_back_and_refuses_conflicts() {
     let send = |_: &dyn Send| {};
     send(&Importer::new(&cluster).run(directory.path(), &on_progress));
     send(&read_back(&cluster, directory.path(), LOCAL, &on_progress));
-    send(&submit_conflicting(&cluster, directory.path()));
+    send(&submit_conflicting_bookings(&cluster, directory.path()));
     send(&plantao_synthetic::bench::run_benchmark(&cluster, &BenchOptions::new(BenchKind::Write)));
     send(&cluster.add_record(Default::default()));
     send(&cluster.patients(Default::default()));
@@ -54,11 +54,11 @@ async fn synthetic_clinic_imports_once_reads_back_and_refuses_conflicts() {
 
     let back = read_back(&cluster, directory.path(), LOCAL, &|_| {}).await.unwrap();
     assert!(back.all_identical() && back.consents == 40, "{back:?}");
-    let conflicts = submit_conflicting(&cluster, &directory.path().join(CONFLICTING_FILE)).await.unwrap();
+    let conflicts = submit_conflicting_bookings(&cluster, &directory.path().join(CONFLICTING_FILE)).await.unwrap();
     assert!(conflicts.all_refused() && conflicts.submitted == 50, "{conflicts:?}");
     assert_eq!(conflicts.practitioner + conflicts.room + conflicts.patient, 50);
     // A booking of a free slot is accepted, and the report must show that.
-    let free = submit_conflicting(&cluster, &directory.path().join("appointments.ndjson")).await.unwrap();
+    let free = submit_conflicting_bookings(&cluster, &directory.path().join("appointments.ndjson")).await.unwrap();
     assert!(!free.all_refused() && free.accepted == 300);
 
     // One byte of one stored document is changed.

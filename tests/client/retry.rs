@@ -82,7 +82,7 @@ async fn one_ambiguous_attempt_makes_the_outcome_unknown_despite_later_refusals(
         let header = cluster.new_header().unwrap();
         let request = v1::AddRecordRequest { header: Some(header.clone()), ..record_request(at) };
         let error = cluster.add_record(request).await.unwrap_err();
-        let request_id = error.unknown_request_id().unwrap_or_else(|| panic!("{at}: {error}"));
+        let request_id = error.unknown_outcome_request_id().unwrap_or_else(|| panic!("{at}: {error}"));
         assert_eq!(request_id.to_wire(), header.request_id);
     }
 }

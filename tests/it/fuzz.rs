@@ -35,7 +35,7 @@ fn target_passes(target: &Target, name: &str, input: &[u8], broken: &mut Vec<Str
 }
 
 #[test]
-fn every_target_passes_on_its_corpus_and_mutations() {
+fn every_fuzz_target_passes_on_its_corpus_and_mutations() {
     let (mut bytes, mut broken) = (0, Vec::new());
     'targets: for target in TARGETS {
         let stored_corpus = stored_corpus(target);

@@ -6,7 +6,7 @@ macro_rules! released {
     ($($($module:ident)::+: $($name:ident)+;)+) => {
         #[test]
         #[allow(unused_imports, reason = "the imports are the test")]
-        fn released_paths_still_resolve() {
+        fn released_public_rust_paths_still_compile() {
             $({
                 use $($module)::+::{$($name),+};
             })+

@@ -69,7 +69,7 @@ fn may_use(folder: &str, used: &str) -> bool {
 }
 
 #[test]
-fn arrows_between_crates_are_those_of_the_architecture() {
+fn crate_dependencies_follow_the_architectures_layers() {
     assert!(may_use("node/raft", "lib/net") && !may_use("node/raft", "node/rules"));
     let (members, mut found) = (members(), Vec::new());
     for folder in members.values() {

@@ -34,7 +34,6 @@ const IP_NETWORKS: &[&str] = &[
     "PeerNetwork",
     "TunnelNetwork",
     "with_network",
-    "reverse_network",
     "network_of",
     "network_at",
     "network_every",
@@ -73,7 +72,7 @@ fn comments(text: &str) -> String {
 }
 
 #[test]
-fn names_and_comments_have_no_former_word() {
+fn names_and_comments_use_no_retired_term() {
     assert_eq!(words("OldCopy::STAND_IN"), " old copy stand in ");
     let texts = texts();
     let contracts = String::from_iter(texts.iter().filter(|it| it.0.ends_with(".proto")).map(|it| code_of(it.1)));

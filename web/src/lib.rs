@@ -60,7 +60,7 @@ struct App {
     handovers: session::menu::cache::PerPersonCache<usize>,
     copy_requests: session::menu::cache::PerPersonCache<Option<usize>>,
     held_records: session::menu::cache::PerPersonCache<usize>,
-    blocked: session::menu::blocked_bookings::BlockedCountCache,
+    blocked: session::menu::blocked_bookings::BlockedBookingCountCache,
     restic: restic::UploadMemory,
     /// A separate limit from `attempts`, so that a backup script with an old password blocks no sign-in at the same computer.
     restic_attempts: server::middleware::PasswordAttempts,
@@ -89,7 +89,7 @@ impl App {
             handovers: session::menu::cache::PerPersonCache::default(),
             copy_requests: session::menu::cache::PerPersonCache::default(),
             held_records: session::menu::cache::PerPersonCache::default(),
-            blocked: session::menu::blocked_bookings::BlockedCountCache::default(),
+            blocked: session::menu::blocked_bookings::BlockedBookingCountCache::default(),
             restic: restic::UploadMemory::default(),
             restic_attempts: server::middleware::PasswordAttempts::default(),
             root_pem,
@@ -127,7 +127,7 @@ async fn serve(options: server::options::Options) -> anyhow::Result<()> {
     // The certificate needs the cluster time, which the monitor learns. A locked server cannot ask, and uses the saved time.
     let started = if lock.is_locked() { None } else { Some(cluster::monitor::ClusterMonitor::start(&options).await?) };
     if started.is_none() {
-        cluster::saved_time::load_while_locked(&options);
+        cluster::saved_time::load_time_floor_while_locked(&options);
     }
     let certificate = server::listener::ListenerCertificate::open(&options)?;
     let (http_listener, https_listener) =
@@ -168,7 +168,7 @@ async fn run_app(
         () = cluster::restart::report_until_restart(&app) => log(format_args!("restarting")),
     }
     recent_log::save(&options.dir);
-    Err(program::exec_installed().into())
+    Err(program::exec_installed_program().into())
 }
 
 /// Runs all tasks that need the web app's private key. Never returns.

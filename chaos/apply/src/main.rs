@@ -62,7 +62,7 @@ fn apply_log(store: &dyn StateStore, log: &[Vec<u8>]) -> anyhow::Result<()> {
             at.index += 1;
             let done = plantao_node_rules::apply(&rows, at, &codec::decode_envelope(entry)?)?;
             ensure!(matches!(done.outcome, Outcome::Confirmed { changed: true, .. }), "{at:?}: {:?}", done.outcome);
-            chain = digest::extend_chain(&chain, at, entry, &codec::encode_outcome(&done.outcome));
+            chain = digest::extend_chain_digest(&chain, at, entry, &codec::encode_outcome(&done.outcome));
             rows.write(done.changes);
         }
         let applied = EntryId { term: at.term, node: NODE.0, index: at.index };

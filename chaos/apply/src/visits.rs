@@ -29,7 +29,7 @@ const SLOT_MS: i64 = 30 * 60 * 1_000;
 pub(crate) fn build_visit_log() -> Vec<Vec<u8>> {
     let mut log = LogBuilder::default();
     log.create_cluster();
-    let columns = [(); COLUMNS].map(|()| log.register_column());
+    let columns = [(); COLUMNS].map(|()| log.add_practitioner_and_room());
     let patients = [(); PATIENTS].map(|()| log.register_patient());
     for (round, patients) in (0..).zip(patients.chunks(COLUMNS).cycle().take(VISITS / COLUMNS)) {
         let [start, end] = [round, round + 1].map(|nth| ClusterTime::saturating_from_millis(START_MS + nth * SLOT_MS));
@@ -75,7 +75,7 @@ impl LogBuilder {
         self.append(Role::Manager, unit);
     }
 
-    fn register_column(&mut self) -> (PractitionerId, RoomId) {
+    fn add_practitioner_and_room(&mut self) -> (PractitionerId, RoomId) {
         let (practitioner, room) = (PractitionerId::from_bytes(self.next_id()), RoomId::from_bytes(self.next_id()));
         self.append(
             Role::Manager,

@@ -19,14 +19,14 @@ const TICKS_PER_SECOND: f64 = 100.0;
 /// The nodes that benchmark clients connect to.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, serde::Serialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum ClientTarget {
+pub(crate) enum TargetedNodes {
     /// All nodes, round-robin.
     All,
     Leader,
     Follower,
 }
 
-impl ClientTarget {
+impl TargetedNodes {
     /// Whether clients connect to a node with this role.
     pub(crate) const fn includes_node(self, is_leader: bool) -> bool {
         match self {
@@ -60,9 +60,9 @@ pub(crate) struct SystemMedians {
 }
 
 /// Runs one turn on a Plantão cluster. Also returns how many entries the slowest node had not applied when the clients stopped.
-pub(crate) async fn run_plantao_turn(
+pub(crate) async fn benchmark_plantao_once(
     cluster: &LocalCluster,
-    target: ClientTarget,
+    target: TargetedNodes,
     kind: BenchKind,
     clients: usize,
     duration: Duration,

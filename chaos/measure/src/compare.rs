@@ -9,7 +9,7 @@
 
 use crate::alternation;
 use crate::alternation::{
-    CONNECTIONS, ClientTarget, RunResult, SystemMedians, WARMUP, cpu_seconds, kind_label, medians, throughput_ratio,
+    CONNECTIONS, RunResult, SystemMedians, TargetedNodes, WARMUP, cpu_seconds, kind_label, medians, throughput_ratio,
 };
 use crate::etcd::{BenchOperation, Etcd};
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
@@ -52,7 +52,7 @@ pub struct Compare {
 struct ComparisonRow {
     kind: BenchKind,
     clients: u16,
-    place: ClientTarget,
+    place: TargetedNodes,
     etcd: SystemMedians,
     plantao: SystemMedians,
     /// Plantão's throughput divided by etcd's.
@@ -84,7 +84,7 @@ async fn measure(arguments: &Compare, workspace: &Workspace) -> anyhow::Result<E
     let options = ClusterOptions::clinic(workspace.program.clone(), cluster_name, arguments.timers);
     let mut cluster = LocalCluster::create(&workspace.directory, &options).await?;
     let etcd = Etcd::start(&arguments.etcd, &workspace.directory.join("etcd"), &cluster).await?;
-    etcd.fill_keys().await?;
+    etcd.populate_benchmark_keys().await?;
     let theirs = etcd.process_ids();
     let duration = Duration::from_secs(arguments.seconds);
     print_line(&format!(
@@ -118,7 +118,8 @@ async fn measure(arguments: &Compare, workspace: &Workspace) -> anyhow::Result<E
                     errors: answers.errors,
                     server_seconds: cpu_seconds(&theirs)? - before,
                 });
-                let (turn, left) = alternation::run_plantao_turn(&cluster, place, kind, programs, duration).await?;
+                let (turn, left) =
+                    alternation::benchmark_plantao_once(&cluster, place, kind, programs, duration).await?;
                 behind = behind.max(left);
                 of_ours.push(turn);
             }
@@ -158,10 +159,10 @@ impl ComparisonRow {
 }
 
 /// A single client talks to one node, so it is measured at the leader and at a follower. Several clients talk to all nodes.
-fn client_targets(clients: &[u16]) -> Vec<(u16, ClientTarget)> {
+fn client_targets(clients: &[u16]) -> Vec<(u16, TargetedNodes)> {
     let of = |clients: &u16| match clients {
-        1 => vec![(1, ClientTarget::Leader), (1, ClientTarget::Follower)],
-        more => vec![(*more, ClientTarget::All)],
+        1 => vec![(1, TargetedNodes::Leader), (1, TargetedNodes::Follower)],
+        more => vec![(*more, TargetedNodes::All)],
     };
     clients.iter().flat_map(of).collect()
 }
@@ -178,9 +179,9 @@ fn format_row(row: &ComparisonRow) -> String {
     let failed = if failed == 0 { String::new() } else { format!("   {failed} errors") };
     let behind = if row.replicas_keep_up() { String::new() } else { format!("   {} entries behind", row.behind) };
     let place = match row.place {
-        ClientTarget::All => "all",
-        ClientTarget::Leader => "leader",
-        ClientTarget::Follower => "follower",
+        TargetedNodes::All => "all",
+        TargetedNodes::Leader => "leader",
+        TargetedNodes::Follower => "follower",
     };
     format!(
         "{kind:<6} {:>7} {place:<8}  {}  {} {:>7.2}{failed}{behind}",

@@ -3,7 +3,7 @@
 
 mod wire;
 
-use crate::alternation::ClientTarget;
+use crate::alternation::TargetedNodes;
 use anyhow::{Context, bail};
 use bytes::Bytes;
 use http::uri::PathAndQuery;
@@ -165,7 +165,7 @@ impl Etcd {
     }
 
     /// Fills all keys, so that every get finds one.
-    pub(crate) async fn fill_keys(&self) -> anyhow::Result<()> {
+    pub(crate) async fn populate_benchmark_keys(&self) -> anyhow::Result<()> {
         let channels = self.channels(&self.clients, 16)?;
         let next = Arc::new(AtomicU64::new(0));
         let mut programs = JoinSet::new();
@@ -189,7 +189,7 @@ impl Etcd {
     }
 
     /// The ports of the members in `place`.
-    async fn client_ports(&self, target: ClientTarget) -> anyhow::Result<Vec<u16>> {
+    async fn client_ports(&self, target: TargetedNodes) -> anyhow::Result<Vec<u16>> {
         let mut ports = Vec::new();
         for (port, channel) in self.clients.iter().zip(self.channels(&self.clients, self.clients.len())?) {
             let status: StatusResponse =
@@ -206,9 +206,13 @@ impl Etcd {
     }
 
     /// Sends `signal` to the leader, starts a put at a follower once per `every`, and returns the time until one succeeds.
-    pub(crate) async fn time_leader_fault(&mut self, signal: Signal, every: Duration) -> anyhow::Result<Duration> {
-        let leader = self.client_ports(ClientTarget::Leader).await?[0];
-        let followers = self.client_ports(ClientTarget::Follower).await?;
+    pub(crate) async fn time_failover_after_signal(
+        &mut self,
+        signal: Signal,
+        every: Duration,
+    ) -> anyhow::Result<Duration> {
+        let leader = self.client_ports(TargetedNodes::Leader).await?[0];
+        let followers = self.client_ports(TargetedNodes::Follower).await?;
         let channels = self.channels(&followers, followers.len())?;
         let nth = self.clients.iter().position(|port| *port == leader).context("etcd has no leader")?;
         let (member, command) = &mut self.members[nth];
@@ -232,7 +236,7 @@ impl Etcd {
     /// Runs `programs` clients for `duration` after `warmup`, over at most `connections` connections to the members in `place`.
     pub(crate) async fn run_benchmark(
         &self,
-        target: ClientTarget,
+        target: TargetedNodes,
         operation: BenchOperation,
         programs: usize,
         connections: usize,

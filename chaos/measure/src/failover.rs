@@ -105,7 +105,7 @@ async fn measure(arguments: &Failover, workspace: &Workspace) -> anyhow::Result<
         let round = run_round(&mut local_cluster, &fresh, arguments.freeze).await?;
         fresh.stop().await?;
         if let Some(etcd) = &mut etcd {
-            theirs.push(millis(etcd.time_leader_fault(signal, LoadOptions::default().every).await?));
+            theirs.push(millis(etcd.time_failover_after_signal(signal, LoadOptions::default().every).await?));
         }
         print_line(&format!(
             "{nth:>4}  {:<8}  {:<9}  {:>10} ms  {:>6} ms  {:>6} ms",

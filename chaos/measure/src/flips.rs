@@ -430,7 +430,7 @@ async fn run_verify(
 }
 
 /// Returns how many log entries the rows lag behind in `report`, and the report without its finding about the rows.
-fn split_row_lag(report: &str) -> Option<(u64, serde_json::Value)> {
+fn extract_row_lag_from_report(report: &str) -> Option<(u64, serde_json::Value)> {
     let mut report: serde_json::Value = serde_json::from_str(report).ok()?;
     let rows = report["checks"].as_array_mut()?.iter_mut().find(|check| check["part"] == "state")?;
     let found = rows["found"].take();
@@ -443,7 +443,7 @@ fn split_row_lag(report: &str) -> Option<(u64, serde_json::Value)> {
 
 /// Whether the reports differ only in that the rows lag further behind the log.
 fn differs_only_in_row_lag(report: &str, untouched: &str) -> bool {
-    match (split_row_lag(report), split_row_lag(untouched)) {
+    match (extract_row_lag_from_report(report), extract_row_lag_from_report(untouched)) {
         (Some((more, rest)), Some((less, rest_of_untouched))) => more > less && rest == rest_of_untouched,
         _ => false,
     }
@@ -486,7 +486,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn verify_report_counts_as_older_only_if_row_lag_alone_differs() {
+    fn verify_report_counts_as_older_state_only_if_just_the_rows_log_lag_differs() {
         let report = |log: &str, rows: &str| {
             serde_json::json!({ "checks": [{ "part": "log", "found": log }, { "part": "state", "found": rows }] })
                 .to_string()

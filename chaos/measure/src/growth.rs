@@ -8,7 +8,7 @@
 //! The small cluster is not empty, because a new cluster has no stored responses to expire and no tables to compact. Later every
 //! write pays for both, whatever the amount of data. A snapshot reads everything and is rare, so it is measured separately.
 
-use crate::alternation::{ClientTarget, RunResult, SystemMedians, kind_label, medians, throughput_ratio};
+use crate::alternation::{RunResult, SystemMedians, TargetedNodes, kind_label, medians, throughput_ratio};
 use crate::restarts::RestartReport;
 use crate::{alternation, restarts};
 use anyhow::Context;
@@ -86,7 +86,7 @@ struct GrowthRow {
 
 /// Write performance of the large cluster during a snapshot.
 #[derive(Debug, Serialize)]
-struct DuringSnapshot {
+struct WriteSpeedDuringSnapshot {
     write: SystemMedians,
     /// The p99 latency during a snapshot, divided by the p99 latency without a snapshot.
     p99_ratio: f64,
@@ -110,7 +110,7 @@ struct Figures {
     clients: u16,
     rows: Vec<GrowthRow>,
     /// `None` if no snapshot lasted long enough for a run.
-    during_snapshot: Option<DuringSnapshot>,
+    during_snapshot: Option<WriteSpeedDuringSnapshot>,
     /// The memory of each node of the large cluster.
     memory: BTreeMap<String, PeakMemory>,
     memory_goal_bytes: u64,
@@ -120,7 +120,7 @@ struct Figures {
 
 /// The results with `--starts-only`.
 #[derive(Debug, Serialize)]
-struct StartFigures {
+struct StartupTimeReport {
     schema_version: u32,
     records: u64,
     bookings: u64,
@@ -144,7 +144,13 @@ async fn measure_starts(arguments: &Growth, workspace: &Workspace) -> anyhow::Re
     let records = fill_cluster(&large, BenchKind::Write, arguments.records).await?;
     let bookings = fill_cluster(&large, BenchKind::Book, arguments.bookings).await?;
     let starts = restarts::measure(&mut large).await?;
-    arguments.common.write_json(&StartFigures { schema_version: 2, records, bookings, starts, held: starts.held })?;
+    arguments.common.write_json(&StartupTimeReport {
+        schema_version: 2,
+        records,
+        bookings,
+        starts,
+        held: starts.held,
+    })?;
     large.stop_all().await?;
     Ok(exit_code(starts.held))
 }
@@ -172,7 +178,7 @@ async fn measure(arguments: &Growth, workspace: &Workspace) -> anyhow::Result<Ex
     let measured = peak_memory_by_node(&large)?;
     let during_snapshot = during_snapshot(arguments, &large, &rows[0].large).await?;
     match &during_snapshot {
-        Some(DuringSnapshot { write, p99_ratio }) => print_line(&format!(
+        Some(WriteSpeedDuringSnapshot { write, p99_ratio }) => print_line(&format!(
             "writes while a snapshot is made: {:.0} ops/s, p99 {:.2} ms, {p99_ratio:.2} times the usual",
             write.ops_per_second, write.p99_ms
         )),
@@ -261,7 +267,7 @@ async fn during_snapshot(
     arguments: &Growth,
     large: &LocalCluster,
     usual: &SystemMedians,
-) -> anyhow::Result<Option<DuringSnapshot>> {
+) -> anyhow::Result<Option<WriteSpeedDuringSnapshot>> {
     let mut written = 0;
     while !is_writing_snapshot(large) && written < SNAPSHOT_WRITES_MAX {
         written += run_benchmark(large, BenchKind::Write, 2).await?.ops;
@@ -271,11 +277,11 @@ async fn during_snapshot(
     let mut taken = Vec::new();
     while is_writing_snapshot(large) && taken.len() < usize::from(arguments.runs) {
         let (turn, _) =
-            alternation::run_plantao_turn(large, ClientTarget::All, BenchKind::Write, clients, duration).await?;
+            alternation::benchmark_plantao_once(large, TargetedNodes::All, BenchKind::Write, clients, duration).await?;
         taken.push(turn);
     }
     let write = medians(&taken, duration);
-    Ok((!taken.is_empty()).then(|| DuringSnapshot { write, p99_ratio: write.p99_ms / usual.p99_ms }))
+    Ok((!taken.is_empty()).then(|| WriteSpeedDuringSnapshot { write, p99_ratio: write.p99_ms / usual.p99_ms }))
 }
 
 /// Returns each node's peak resident bytes since the previous call.
@@ -308,7 +314,8 @@ async fn compare_clusters(arguments: &Growth, clusters: [&LocalCluster; 2]) -> a
             for at in [round % 2, (round + 1) % 2] {
                 wait_for_no_snapshot(clusters).await?;
                 let (turn, _) =
-                    alternation::run_plantao_turn(clusters[at], ClientTarget::All, kind, clients, duration).await?;
+                    alternation::benchmark_plantao_once(clusters[at], TargetedNodes::All, kind, clients, duration)
+                        .await?;
                 taken[at].push(turn);
             }
         }

@@ -31,7 +31,7 @@ const SMALL: usize = 140;
 
 /// The options of `chaos large-image`.
 #[derive(Debug, clap::Args)]
-pub struct LargeImage {
+pub struct LargeImageArgs {
     /// Bytes of the image, as 2GiB; the disk needs five times as much.
     #[arg(long, default_value = "2GiB", value_parser = parse_bytes)]
     bytes: u64,
@@ -58,7 +58,7 @@ struct Figures {
     held: bool,
 }
 
-pub fn run(arguments: &LargeImage) -> CommandRun<'_> {
+pub fn run(arguments: &LargeImageArgs) -> CommandRun<'_> {
     Box::pin(async move {
         if arguments.bytes < PIECE as u64 || arguments.bytes > plantao_client::images::IMAGE_BYTES_MAX {
             bail!("--bytes is from 1MiB to 2GiB");
@@ -68,7 +68,7 @@ pub fn run(arguments: &LargeImage) -> CommandRun<'_> {
     })
 }
 
-async fn measure(arguments: &LargeImage, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+async fn measure(arguments: &LargeImageArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let program = find_program(arguments.cli.as_deref(), "plantao", "--cli")?;
     let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
     let options = ClusterOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);

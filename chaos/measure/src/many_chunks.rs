@@ -44,7 +44,7 @@ const PROGRESS_EVERY: u64 = 10_000;
 
 /// The options of `chaos many-chunks`.
 #[derive(Debug, clap::Args)]
-pub struct ManyChunks {
+pub struct ManyChunksArgs {
     /// Chunks that each node is to hold; each is an image of its own.
     #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
     chunks: u64,
@@ -65,7 +65,7 @@ pub struct ManyChunks {
 }
 
 #[derive(Debug, Serialize)]
-struct NodeFigures {
+struct NodeChunkMeasurements {
     /// The chunks that the node should hold; each has a receipt.
     chunks: u64,
     /// The time from process start until the node is ready, with all chunks stored.
@@ -97,11 +97,11 @@ struct Figures {
     /// The time from the nodes' start until only the scrub was reading.
     calm_after_ms: u64,
     memory_goal_bytes: u64,
-    nodes: BTreeMap<String, NodeFigures>,
+    nodes: BTreeMap<String, NodeChunkMeasurements>,
     held: bool,
 }
 
-pub fn run(arguments: &ManyChunks) -> CommandRun<'_> {
+pub fn run(arguments: &ManyChunksArgs) -> CommandRun<'_> {
     Box::pin(async move {
         if !(140..=1 << 20).contains(&arguments.bytes) {
             bail!("--bytes is from 140 to 1MiB: an image is to be one chunk");
@@ -111,7 +111,7 @@ pub fn run(arguments: &ManyChunks) -> CommandRun<'_> {
     })
 }
 
-async fn measure(arguments: &ManyChunks, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+async fn measure(arguments: &ManyChunksArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let program = find_program(arguments.cli.as_deref(), "plantao", "--cli")?;
     let simulated = || "chunks.simulated_media=true".to_owned();
     let mut local_cluster = if LocalCluster::exists(&workspace.directory) {
@@ -178,7 +178,7 @@ async fn measure(arguments: &ManyChunks, workspace: &Workspace) -> anyhow::Resul
     let mut nodes = BTreeMap::new();
     let of_nodes = local_cluster.nodes().iter().zip(scrub).zip(while_storing).zip(starts);
     for (((node, scrub_bytes_per_second), while_storing), start) in of_nodes {
-        let figures = NodeFigures {
+        let figures = NodeChunkMeasurements {
             chunks: held,
             start_ms: millis(start),
             scrub_bytes_per_second,
@@ -220,7 +220,7 @@ async fn chunk_and_backlog_counts(client: &Cluster) -> anyhow::Result<(u64, u64)
 }
 
 /// Uploads `count` images through both units, as clients do.
-async fn upload_images(cluster: &Cluster, arguments: &ManyChunks, count: u64) -> anyhow::Result<()> {
+async fn upload_images(cluster: &Cluster, arguments: &ManyChunksArgs, count: u64) -> anyhow::Result<()> {
     let fixture = LoadFixture::register(cluster, WriteMix::Ordinary).await?;
     let size = usize::try_from(arguments.bytes)?;
     let mut galleries = Vec::new();

@@ -11,7 +11,7 @@
 use anyhow::{Context, bail, ensure};
 use plantao_client::{AdminNode, Cluster, ConnectOptions};
 use plantao_node_local::local_cluster::checks::{
-    AcknowledgedReport, OverlapReport, check_acknowledged_writes, find_overlaps,
+    AcknowledgedWritesReport, OverlapReport, check_acknowledged_writes, find_overlaps,
 };
 use plantao_node_local::local_cluster::load::{LoadFixture, LoadOptions, WriteLedger, WriteLoad, WriteMix};
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, NodeSpec, Timers};
@@ -71,10 +71,10 @@ struct MembershipStep {
 
 /// The results of checking every running node for the acknowledged writes.
 #[derive(Debug, Serialize)]
-struct NodeChecks {
+struct NodeConsistencyReport {
     nodes: usize,
     voters: usize,
-    acknowledged: BTreeMap<String, AcknowledgedReport>,
+    acknowledged: BTreeMap<String, AcknowledgedWritesReport>,
     digests_equal: bool,
 }
 
@@ -83,8 +83,8 @@ struct Figures {
     schema_version: u32,
     timers: &'static str,
     steps: Vec<MembershipStep>,
-    at_nine: NodeChecks,
-    at_three: NodeChecks,
+    at_nine: NodeConsistencyReport,
+    at_three: NodeConsistencyReport,
     acknowledged: u64,
     refused: u64,
     undecided: u64,
@@ -163,7 +163,7 @@ struct ResizeRun {
 }
 
 impl ResizeRun {
-    async fn grow(&mut self) -> anyhow::Result<NodeChecks> {
+    async fn grow(&mut self) -> anyhow::Result<NodeConsistencyReport> {
         for name in &NAMES[VOTERS_FIRST..] {
             self.join_and_kill_leader(name).await?;
         }
@@ -188,7 +188,7 @@ impl ResizeRun {
 
     /// Adds a node with `plantao member add` and `plantaod join`, and kills the leader while the node is admitted.
     async fn join_and_kill_leader(&mut self, name: &str) -> anyhow::Result<()> {
-        let started = self.begin_step().await?;
+        let started = self.wait_for_writes_to_succeed().await?;
         let spec = NodeSpec { voter: false, prefer_leader: false, ..NodeSpec::unit(name) };
         let at = self.cluster.prepare_on_loopback(spec)?;
         let token = self.run_with_retries(&["member", "add", "--yes", "-o", "json"]).await?;
@@ -213,7 +213,7 @@ impl ResizeRun {
         leader_dies: bool,
         (members, voters): (usize, usize),
     ) -> anyhow::Result<()> {
-        let started = self.begin_step().await?;
+        let started = self.wait_for_writes_to_succeed().await?;
         let change = |(name, to): &(&str, admin::Standing)| {
             let node = self.cluster.nodes().iter().find(|node| node.name() == *name).context("no such node")?;
             Ok(MemberChange { node_id: node.id(), to: (*to).into() })
@@ -249,7 +249,7 @@ impl ResizeRun {
     }
 
     /// Waits until writes succeed, and returns the step's start time.
-    async fn begin_step(&self) -> anyhow::Result<Instant> {
+    async fn wait_for_writes_to_succeed(&self) -> anyhow::Result<Instant> {
         self.load.wait_for_acknowledged(Instant::now(), WRITES_BETWEEN_FAULTS).await?;
         Ok(Instant::now())
     }
@@ -342,7 +342,7 @@ async fn check_all_nodes(
     fixture: &LoadFixture,
     ledger: &WriteLedger,
     voters: usize,
-) -> anyhow::Result<NodeChecks> {
+) -> anyhow::Result<NodeConsistencyReport> {
     let client = cluster.connect(&ConnectOptions::default())?;
     let mut acknowledged = BTreeMap::new();
     let running: Vec<_> = cluster.nodes().iter().filter(|node| node.pid().is_some()).collect();
@@ -353,14 +353,14 @@ async fn check_all_nodes(
     let digests = cluster.digests().await?;
     let digests_equal = digests.len() == running.len()
         && digests.windows(2).all(|pair| (&pair[0].content, &pair[0].chain) == (&pair[1].content, &pair[1].chain));
-    Ok(NodeChecks { nodes: running.len(), voters, acknowledged, digests_equal })
+    Ok(NodeConsistencyReport { nodes: running.len(), voters, acknowledged, digests_equal })
 }
 
-impl NodeChecks {
+impl NodeConsistencyReport {
     fn passed(&self) -> bool {
         self.digests_equal
             && !self.acknowledged.is_empty()
-            && self.acknowledged.values().all(AcknowledgedReport::passed)
+            && self.acknowledged.values().all(AcknowledgedWritesReport::passed)
     }
 }
 
@@ -433,7 +433,7 @@ fn parse_leader_term(line: &str) -> Option<u64> {
 
 fn print_summary(figures: &Figures) {
     for found in [&figures.at_nine, &figures.at_three] {
-        let of = |pick: fn(&AcknowledgedReport) -> u64| found.acknowledged.values().map(pick).sum::<u64>();
+        let of = |pick: fn(&AcknowledgedWritesReport) -> u64| found.acknowledged.values().map(pick).sum::<u64>();
         print_line(&format!(
             "{} nodes, {} voters: {} acknowledged writes looked for on {} of them, {} lost, {} different, {} unexpected; copies equal: {}",
             found.nodes,

@@ -238,19 +238,19 @@ fn update_peak_memory(cluster: &LocalCluster, seen: &mut BTreeMap<String, u64>) 
 
 /// How much of an overload the node accepted and rejected.
 #[derive(Clone, Copy, Debug, Default)]
-struct OverloadCounts {
+struct OverloadAcceptanceCounts {
     made: u64,
     turned_away: u64,
 }
 
 /// Counters that the client tasks share.
 #[derive(Debug, Default)]
-struct SharedCounts {
+struct SharedOverloadCounters {
     made: AtomicU64,
     turned_away: AtomicU64,
 }
 
-impl SharedCounts {
+impl SharedOverloadCounters {
     fn record(&self, is_in: bool, count: u64) {
         let counter = if is_in { &self.made } else { &self.turned_away };
         counter.fetch_add(count, Ordering::Relaxed);
@@ -264,11 +264,11 @@ async fn apply_overload(
     burden: OverloadKind,
     image: Id,
     until: Instant,
-) -> anyhow::Result<OverloadCounts> {
+) -> anyhow::Result<OverloadAcceptanceCounts> {
     let length = until.saturating_duration_since(Instant::now());
     if burden == OverloadKind::Nothing {
         tokio::time::sleep(length).await;
-        return Ok(OverloadCounts::default());
+        return Ok(OverloadAcceptanceCounts::default());
     }
     if burden == OverloadKind::Programs {
         return run_many_clients(cluster, leader, length).await;
@@ -278,7 +278,7 @@ async fn apply_overload(
     let credentials = Arc::new(Credentials::load(&paths, SystemTime::now())?);
     let address = cluster.nodes().get(leader).context("no leader")?.public_address();
     let target = TargetNode { tls: ClientTls::new(credentials, TlsVersions::Only13), address };
-    let counts = Arc::new(SharedCounts::default());
+    let counts = Arc::new(SharedOverloadCounters::default());
     let mut callers = JoinSet::new();
     let gates = Arc::new(tokio::sync::Semaphore::new(IDLE_AT_ONCE));
     let callers_of = match burden {
@@ -302,13 +302,17 @@ async fn apply_overload(
     tokio::time::sleep_until(until.into()).await;
     // Aborting the tasks also closes their connections.
     callers.shutdown().await;
-    Ok(OverloadCounts {
+    Ok(OverloadAcceptanceCounts {
         made: counts.made.load(Ordering::Relaxed),
         turned_away: counts.turned_away.load(Ordering::Relaxed),
     })
 }
 
-async fn run_many_clients(cluster: &LocalCluster, leader: usize, duration: Duration) -> anyhow::Result<OverloadCounts> {
+async fn run_many_clients(
+    cluster: &LocalCluster,
+    leader: usize,
+    duration: Duration,
+) -> anyhow::Result<OverloadAcceptanceCounts> {
     let options = BenchOptions {
         clients: PROGRAMS,
         duration,
@@ -320,11 +324,11 @@ async fn run_many_clients(cluster: &LocalCluster, leader: usize, duration: Durat
     let client = cluster.connect(&connect)?;
     let address = cluster.nodes().get(leader).context("no leader")?.public_address();
     let report = bench::run_benchmark(&client.with_only_endpoint(&address).unwrap_or(client), &options).await?;
-    Ok(OverloadCounts { made: report.ops, turned_away: report.errors })
+    Ok(OverloadAcceptanceCounts { made: report.ops, turned_away: report.errors })
 }
 
 /// Connects, sends nothing, and reconnects after the node closes the connection.
-async fn run_silent_client(target: &TargetNode, counts: &SharedCounts) {
+async fn run_silent_client(target: &TargetNode, counts: &SharedOverloadCounters) {
     loop {
         if let Ok(mut stream) = TcpStream::connect(&target.address).await {
             counts.record(true, 1);
@@ -337,7 +341,7 @@ async fn run_silent_client(target: &TargetNode, counts: &SharedCounts) {
 }
 
 /// Completes the TLS handshake with a valid certificate, and sends no request.
-async fn run_idle_client(target: &TargetNode, counts: &SharedCounts, gates: &tokio::sync::Semaphore) {
+async fn run_idle_client(target: &TargetNode, counts: &SharedOverloadCounters, gates: &tokio::sync::Semaphore) {
     loop {
         let opened = {
             let _gate = gates.acquire().await;
@@ -354,7 +358,7 @@ async fn run_idle_client(target: &TargetNode, counts: &SharedCounts, gates: &tok
 }
 
 /// Requests a large image many times, and never reads the responses.
-async fn run_slow_reader(target: &TargetNode, counts: &SharedCounts, image: Id) {
+async fn run_slow_reader(target: &TargetNode, counts: &SharedOverloadCounters, image: Id) {
     let asked = async {
         let mut writer = target.open_http2_write_only().await?;
         let request = v1::ReadImageRequest { read: Some(LOCAL), image_id: image.to_wire(), ..Default::default() };
@@ -370,7 +374,7 @@ async fn run_slow_reader(target: &TargetNode, counts: &SharedCounts, image: Id) 
 /// Opens a connection. On failure it counts a rejection, pauses briefly and returns `None`.
 async fn connect_writer(
     target: &TargetNode,
-    counts: &SharedCounts,
+    counts: &SharedOverloadCounters,
 ) -> Option<hostile::FrameWriter<tokio::io::WriteHalf<ClientConnection>>> {
     let writer = target.open_http2().await.ok();
     if writer.is_none() {
@@ -380,7 +384,7 @@ async fn connect_writer(
     writer
 }
 
-async fn send_stream_resets(target: &TargetNode, counts: &SharedCounts) {
+async fn send_stream_resets(target: &TargetNode, counts: &SharedOverloadCounters) {
     loop {
         let Some(mut writer) = connect_writer(target, counts).await else { continue };
         while writer.open_and_reset_streams(RESETS_AT_ONCE).await.is_ok() {
@@ -390,7 +394,7 @@ async fn send_stream_resets(target: &TargetNode, counts: &SharedCounts) {
     }
 }
 
-async fn send_empty_frames(target: &TargetNode, counts: &SharedCounts) {
+async fn send_empty_frames(target: &TargetNode, counts: &SharedOverloadCounters) {
     loop {
         let Some(mut writer) = connect_writer(target, counts).await else { continue };
         if let Ok(stream) = writer.open_empty_stream() {

@@ -8,7 +8,7 @@ use anyhow::Context;
 use plantao_client::ConnectOptions;
 use plantao_node_local::local_cluster::load::{LoadOptions, WriteLoad, WriteMix};
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
-use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, LossPolicy, create_scratch_store, replay};
+use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, LostFilePolicy, create_scratch_store, replay};
 use plantao_node_store::crypto::RecoveryKey;
 use plantao_test_harness::clinic::final_checks::{self, FinalChecks};
 use plantao_test_harness::command::{
@@ -250,7 +250,7 @@ fn replay_archive(data: &Path, recovery_key: &Path, scratch: &Path, index: u64) 
         tokio::runtime::Handle::current(),
         &[data.display().to_string()],
         secret,
-        LossPolicy::Refuse,
+        LostFilePolicy::Refuse,
     )?;
     let state = create_scratch_store(scratch, sources.cluster()).map_err(anyhow::Error::from_boxed)?;
     let replayed = replay(&sources, None, &*state, &|_| ())?;

@@ -55,7 +55,7 @@ const BULK_WAIT_MAX: Duration = Duration::from_secs(120);
 
 /// The options of `chaos thin-line`.
 #[derive(Debug, clap::Args)]
-pub struct ThinLine {
+pub struct ThinLineArgs {
     /// The off-site link's bandwidth, as `tc` takes it.
     #[arg(long, default_value = "1mbit")]
     rate: String,
@@ -131,22 +131,22 @@ struct Figures {
 }
 
 /// A cluster and its virtual network. The cluster drops first, because its processes run in the namespaces of `VirtualNetwork`.
-struct ShapedCluster {
+struct BandwidthLimitedCluster {
     cluster: LocalCluster,
     client: Cluster,
     _virtual_network: VirtualNetwork,
 }
 
-pub fn run(arguments: &ThinLine) -> CommandRun<'_> {
+pub fn run(arguments: &ThinLineArgs) -> CommandRun<'_> {
     Box::pin(async move {
         let workspace = arguments.common.workspace()?;
         run_until_signal(measure(arguments, &workspace)).await
     })
 }
 
-async fn measure(arguments: &ThinLine, workspace: &Workspace) -> anyhow::Result<ExitCode> {
-    let mut without = ShapedCluster::create(arguments, workspace, 0, "without").await?;
-    let mut with = ShapedCluster::create(arguments, workspace, 1, "with").await?;
+async fn measure(arguments: &ThinLineArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+    let mut without = BandwidthLimitedCluster::create(arguments, workspace, 0, "without").await?;
+    let mut with = BandwidthLimitedCluster::create(arguments, workspace, 1, "with").await?;
     // Adds the most that the link can transfer during all runs, so that the last run still has the full backlog.
     let whole = (WARM_UP + Duration::from_secs(arguments.seconds)) * 4 * arguments.pairs;
     let stored = with.store_images(arguments.backlog + whole.as_secs() * 125_000).await?;
@@ -158,7 +158,8 @@ async fn measure(arguments: &ThinLine, workspace: &Workspace) -> anyhow::Result<
     print_line("pair  backlog  bookings      p50      p99      max   off-site has it after      waiting");
     let mut runs = Vec::new();
     for pair in 1..=arguments.pairs {
-        let (a, b) = (ActiveLoad::start(&without, arguments).await?, ActiveLoad::start(&with, arguments).await?);
+        let (a, b) =
+            (RunningWriteLoad::start(&without, arguments).await?, RunningWriteLoad::start(&with, arguments).await?);
         alternate_load(&a.load, &b.load, WARM_UP).await;
         let begin = Instant::now();
         alternate_load(&a.load, &b.load, Duration::from_secs(arguments.seconds)).await;
@@ -190,8 +191,8 @@ async fn alternate_load(a: &WriteLoad, b: &WriteLoad, each: Duration) {
     }
 }
 
-impl ShapedCluster {
-    async fn create(arguments: &ThinLine, workspace: &Workspace, nth: u8, name: &str) -> anyhow::Result<Self> {
+impl BandwidthLimitedCluster {
+    async fn create(arguments: &ThinLineArgs, workspace: &Workspace, nth: u8, name: &str) -> anyhow::Result<Self> {
         let line = LinkShape {
             rate: arguments.rate.clone(),
             burst: arguments.burst.clone(),
@@ -274,17 +275,17 @@ impl ShapedCluster {
 }
 
 /// A load on one cluster, and the progress that its off-site node reports during the load.
-struct ActiveLoad<'a> {
-    site: &'a ShapedCluster,
+struct RunningWriteLoad<'a> {
+    site: &'a BandwidthLimitedCluster,
     load: WriteLoad,
     applied: AppliedIndexPoller,
     backlog_before: u64,
     term: u64,
 }
 
-impl<'a> ActiveLoad<'a> {
+impl<'a> RunningWriteLoad<'a> {
     /// Starts the load in the paused state.
-    async fn start(site: &'a ShapedCluster, arguments: &ThinLine) -> anyhow::Result<Self> {
+    async fn start(site: &'a BandwidthLimitedCluster, arguments: &ThinLineArgs) -> anyhow::Result<Self> {
         let options = LoadOptions {
             work: WriteMix::Ordinary,
             every: Duration::from_secs(1) / arguments.writes,
@@ -394,7 +395,7 @@ fn apply_lag(seen: &AppliedSamples, index: u64, acknowledged: Instant) -> Durati
 }
 
 impl Figures {
-    fn of(arguments: &ThinLine, runs: Vec<RunResult>) -> Self {
+    fn of(arguments: &ThinLineArgs, runs: Vec<RunResult>) -> Self {
         let p99 = |with: bool| {
             let of: Vec<u64> = runs.iter().filter(|run| run.with_backlog == with).map(|run| run.p99_us).collect();
             (median_and_worst(of.iter().copied()), of.iter().copied().min().unwrap_or(0))

@@ -22,7 +22,7 @@ const AUDIT_DELAY_MAX: Duration = Duration::from_secs(5);
 const NODES_AT_ONCE: usize = 10;
 
 /// Compares the audit trail and each node's rows with the responses that clients got. The outboxes must be empty, and no request
-/// of unknown outcome may still take effect. Returns the calls as [`provisional::resolve_calls`] leaves them.
+/// of unknown outcome may still take effect. Returns the calls as [`provisional::resolve_provisional_calls`] leaves them.
 ///
 /// # Errors
 /// The cluster does not respond.
@@ -35,7 +35,7 @@ pub(crate) async fn check_final_state(end: &FinalCheckInput<'_>, findings: &mut 
         let is_invalid = matches!(call.outcome, Outcome::Refused { code: refusal::INVALID, .. });
         findings.require(!is_invalid, "fit", || format!("{:?} was refused as invalid", call.operation));
     }
-    let resolved = provisional::resolve_calls(end.calls, &audit_trail);
+    let resolved = provisional::resolve_provisional_calls(end.calls, &audit_trail);
     let replay = Replay::from_audit_trail(&resolved, &audit_trail, findings);
     replay.check_writes(&resolved, findings);
     replay.check_reads(&resolved, findings);

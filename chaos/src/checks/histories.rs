@@ -1,7 +1,7 @@
 //! Splits a history into independent objects, and checks each object for linearizability. A record is one object. All bookings of
 //! one day in all units are also one object, because no call of the workload spans two days.
 //!
-//! A provisional call is checked once [`super::provisional::resolve_calls`] has resolved it. Until then its object is undecided.
+//! A provisional call is checked once [`super::provisional::resolve_provisional_calls`] has resolved it. Until then its object is undecided.
 
 use super::linearizability::{SearchResult, Specification, TimedCall};
 use super::model::{AgendaDayModel, RecordModel, find_double_booking};
@@ -39,7 +39,7 @@ pub(crate) fn check_linearizability(calls: &[Call], findings: &mut Findings) {
         }
         let (invoked_ns, returned_ns) = match call.outcome {
             Outcome::Unknown => (call.invoked_ns, None),
-            Outcome::Delivered { index, .. } => delivery_interval(calls, call, index),
+            Outcome::Delivered { index, .. } => delivered_effect_interval(calls, call, index),
             _ => (call.invoked_ns, call.returned_ns),
         };
         if returned_ns.is_none() && call.operation.is_read() {
@@ -82,7 +82,7 @@ fn double_booking_in(outcome: &Outcome, calls: &[Call]) -> Option<(Booking, Book
             let Outcome::Agenda { bookings, as_of } = &**forecast else { return None };
             let (mut provisional, confirmed): (Vec<_>, Vec<_>) =
                 bookings.iter().copied().partition(|it| is_provisional(it.version));
-            provisional.retain(|booking| waits_for_its_slot(booking, as_of.index, calls));
+            provisional.retain(|booking| is_slot_awaited_in_outbox(booking, as_of.index, calls));
             find_double_booking(&provisional).or_else(|| find_double_booking(&confirmed))
         }
         _ => None,
@@ -90,7 +90,7 @@ fn double_booking_in(outcome: &Outcome, calls: &[Call]) -> Option<(Booking, Book
 }
 
 /// Whether an outbox accepted a request for the booking's slot that the log had not granted by `index`.
-fn waits_for_its_slot(booking: &Booking, index: u64, calls: &[Call]) -> bool {
+fn is_slot_awaited_in_outbox(booking: &Booking, index: u64, calls: &[Call]) -> bool {
     calls.iter().any(|call| {
         let (Operation::Book { appointment, slot, .. } | Operation::Move { appointment, slot, .. }) = &call.operation
         else {
@@ -120,7 +120,7 @@ fn is_irrelevant_to_linearizability(call: &Call) -> bool {
 
 /// Returns the interval in which a delivered request took effect: after every earlier write in the log had begun, and before any
 /// later write was acknowledged. An interval that stayed open until the end of the run would make the search try far more orders.
-fn delivery_interval(calls: &[Call], delivered: &Call, index: u64) -> (u64, Option<u64>) {
+fn delivered_effect_interval(calls: &[Call], delivered: &Call, index: u64) -> (u64, Option<u64>) {
     let (mut from_ns, mut to_ns) = (delivered.invoked_ns, u64::MAX - 1);
     for call in calls {
         match call.confirmed_index() {

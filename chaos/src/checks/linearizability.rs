@@ -47,9 +47,9 @@ pub(crate) enum SearchResult {
 
 /// A bit set of the calls that are placed in the current order.
 #[derive(Clone, PartialEq, Eq, Hash)]
-struct PlacedCalls(Vec<u64>);
+struct LinearizedCallSet(Vec<u64>);
 
-impl PlacedCalls {
+impl LinearizedCallSet {
     fn contains(&self, index: usize) -> bool {
         self.0[index / 64] >> (index % 64) & 1 == 1
     }
@@ -70,7 +70,7 @@ pub(crate) fn find_linearization<S: Specification>(
     let sorted: Vec<&TimedCall<S::Action>> = order.iter().map(|index| &calls[*index]).collect();
     let known_count = sorted.iter().filter(|call| call.returned_ns.is_some()).count();
     let mut search = OrderSearch {
-        placed: PlacedCalls(vec![0; sorted.len().div_ceil(64)]),
+        placed: LinearizedCallSet(vec![0; sorted.len().div_ceil(64)]),
         first_unplaced: 0,
         visited: HashSet::new(),
         steps: 0,
@@ -91,7 +91,7 @@ pub(crate) fn find_linearization<S: Specification>(
             farthest = placed_known;
             stuck = search.earliest_unplaced();
         }
-        match search.try_candidates(specification, &state, &mut tries) {
+        match search.linearize_next_call(specification, &state, &mut tries) {
             Some((index, next_state)) => {
                 path.push((index, std::mem::replace(&mut state, next_state)));
                 search.place_call(index);
@@ -117,7 +117,7 @@ pub(crate) fn find_linearization<S: Specification>(
 struct OrderSearch<'a, A> {
     /// The calls, sorted by start time.
     sorted: Vec<&'a TimedCall<A>>,
-    placed: PlacedCalls,
+    placed: LinearizedCallSet,
     /// All calls before this index are placed.
     first_unplaced: usize,
     /// Digests of the visited pairs of placed calls and resulting state. With 128 bits, collisions are negligible.
@@ -145,7 +145,7 @@ impl<A> OrderSearch<'_, A> {
         candidates.into_iter()
     }
 
-    fn try_candidates<S: Specification<Action = A>>(
+    fn linearize_next_call<S: Specification<Action = A>>(
         &mut self,
         specification: &S,
         state: &S::State,
@@ -191,7 +191,7 @@ impl<A> OrderSearch<'_, A> {
     }
 }
 
-fn search_state_digest(placed: &PlacedCalls, state: &impl Hash, salt: u64) -> u64 {
+fn search_state_digest(placed: &LinearizedCallSet, state: &impl Hash, salt: u64) -> u64 {
     let mut hasher = DefaultHasher::new();
     (salt, placed, state).hash(&mut hasher);
     hasher.finish()

@@ -17,7 +17,7 @@ pub(crate) use histories::{check_linearizability, check_no_false_expiry};
 use crate::workload::history::Call;
 use crate::workload::{ImageLedger, WorkloadClinic};
 use plantao_client::Cluster;
-use provisional::OutboxBreak;
+use provisional::OutboxDiscontinuity;
 use serde::Serialize;
 use watch::WatchedChanges;
 
@@ -125,5 +125,5 @@ pub(crate) struct FinalCheckInput<'a> {
     /// The periods in which a disk acknowledged syncs without performing them.
     pub(crate) faked_syncs: Vec<FakedSyncPeriod>,
     /// The events that separated a clerk from its outbox.
-    pub(crate) breaks: Vec<OutboxBreak>,
+    pub(crate) breaks: Vec<OutboxDiscontinuity>,
 }

@@ -17,28 +17,30 @@ pub(crate) const fn is_request_level_refusal(code: u32) -> bool {
 }
 
 /// The model's result for a write: the next state, or a refusal code.
-enum ModelDecision<S> {
+enum ModelWriteOutcome<S> {
     Applied { version: u32, changed: bool, after: S },
     Refused(u32),
 }
 
 /// Returns the next state if the client's response matches the model's decision. An unknown outcome matches any decision.
-fn next_state_if_consistent<S>(decision: ModelDecision<S>, state: &S, observed: &Outcome) -> Option<S>
+fn next_state_if_consistent<S>(decision: ModelWriteOutcome<S>, state: &S, observed: &Outcome) -> Option<S>
 where
     S: Clone,
 {
     match (decision, observed) {
-        (ModelDecision::Applied { after, .. }, Outcome::Unknown) => Some(after),
-        (ModelDecision::Refused(_), Outcome::Unknown) => Some(state.clone()),
+        (ModelWriteOutcome::Applied { after, .. }, Outcome::Unknown) => Some(after),
+        (ModelWriteOutcome::Refused(_), Outcome::Unknown) => Some(state.clone()),
         (
-            ModelDecision::Applied { version, changed, after },
+            ModelWriteOutcome::Applied { version, changed, after },
             Outcome::Confirmed { version: observed, changed: observed_changed, .. },
         ) => (version == *observed && changed == *observed_changed).then_some(after),
-        (ModelDecision::Applied { version, after, .. }, Outcome::Delivered { version: observed, .. }) => {
+        (ModelWriteOutcome::Applied { version, after, .. }, Outcome::Delivered { version: observed, .. }) => {
             (version == *observed).then_some(after)
         }
         (_, Outcome::Refused { code, .. }) if is_request_level_refusal(*code) => Some(state.clone()),
-        (ModelDecision::Refused(decided), Outcome::Refused { code, .. }) => (decided == *code).then(|| state.clone()),
+        (ModelWriteOutcome::Refused(decided), Outcome::Refused { code, .. }) => {
+            (decided == *code).then(|| state.clone())
+        }
         // The write was certainly not applied, so the state stays the same.
         (_, Outcome::NotDone { .. }) => Some(state.clone()),
         _ => None,
@@ -60,17 +62,17 @@ impl Specification for RecordModel {
         let decision = match (operation, state) {
             (Operation::ReadRecord { .. }, _) => return check_record_read(state, observed),
             (Operation::AddRecord { value, .. }, None) => {
-                ModelDecision::Applied { version: 1, changed: true, after: Some((1, *value)) }
+                ModelWriteOutcome::Applied { version: 1, changed: true, after: Some((1, *value)) }
             }
             // The workload gives records with equal ids equal metadata, so this request adds the same record again.
             (Operation::AddRecord { .. }, Some((version, _))) => {
-                ModelDecision::Applied { version: *version, changed: false, after: *state }
+                ModelWriteOutcome::Applied { version: *version, changed: false, after: *state }
             }
-            (Operation::AmendRecord { .. }, None) => ModelDecision::Refused(refusal::UNKNOWN_OBJECT),
+            (Operation::AmendRecord { .. }, None) => ModelWriteOutcome::Refused(refusal::UNKNOWN_OBJECT),
             (Operation::AmendRecord { seen, value, .. }, Some((version, _))) if seen == version => {
-                ModelDecision::Applied { version: version + 1, changed: true, after: Some((version + 1, *value)) }
+                ModelWriteOutcome::Applied { version: version + 1, changed: true, after: Some((version + 1, *value)) }
             }
-            (Operation::AmendRecord { .. }, Some(_)) => ModelDecision::Refused(refusal::STALE_VERSION),
+            (Operation::AmendRecord { .. }, Some(_)) => ModelWriteOutcome::Refused(refusal::STALE_VERSION),
             _ => return None,
         };
         next_state_if_consistent(decision, state, observed)
@@ -159,60 +161,60 @@ fn with_booking_stored(bookings: &Bookings, booking: Booking) -> Bookings {
     Rc::new(bookings)
 }
 
-fn decide_booking(bookings: &Bookings, id: Id, patient: Id, slot: Slot) -> ModelDecision<Bookings> {
+fn decide_booking(bookings: &Bookings, id: Id, patient: Id, slot: Slot) -> ModelWriteOutcome<Bookings> {
     if let Some(existing) = bookings.get(&id) {
         let same = existing.patient == patient && existing.slot == slot && existing.stage.occupies_slot();
         return match same {
-            true => ModelDecision::Applied { version: existing.version, changed: false, after: bookings.clone() },
-            false => ModelDecision::Refused(refusal::EXISTS),
+            true => ModelWriteOutcome::Applied { version: existing.version, changed: false, after: bookings.clone() },
+            false => ModelWriteOutcome::Refused(refusal::EXISTS),
         };
     }
     let wanted = Booking { id, patient, slot, stage: BookingState::Booked, version: 1 };
     if is_slot_taken(bookings, &wanted) {
-        return ModelDecision::Refused(refusal::SLOT_TAKEN);
+        return ModelWriteOutcome::Refused(refusal::SLOT_TAKEN);
     }
-    ModelDecision::Applied { version: 1, changed: true, after: with_booking_stored(bookings, wanted) }
+    ModelWriteOutcome::Applied { version: 1, changed: true, after: with_booking_stored(bookings, wanted) }
 }
 
 fn decide_if_version_matches(
     bookings: &Bookings,
     id: Id,
     seen: u32,
-    decide: impl FnOnce(&Booking) -> ModelDecision<Bookings>,
-) -> ModelDecision<Bookings> {
+    decide: impl FnOnce(&Booking) -> ModelWriteOutcome<Bookings>,
+) -> ModelWriteOutcome<Bookings> {
     match bookings.get(&id) {
-        None => ModelDecision::Refused(refusal::UNKNOWN_OBJECT),
-        Some(booking) if booking.version != seen => ModelDecision::Refused(refusal::STALE_VERSION),
+        None => ModelWriteOutcome::Refused(refusal::UNKNOWN_OBJECT),
+        Some(booking) if booking.version != seen => ModelWriteOutcome::Refused(refusal::STALE_VERSION),
         Some(booking) => decide(booking),
     }
 }
 
-fn decide_move(bookings: &Bookings, booking: &Booking, slot: Slot) -> ModelDecision<Bookings> {
+fn decide_move(bookings: &Bookings, booking: &Booking, slot: Slot) -> ModelWriteOutcome<Bookings> {
     if !matches!(booking.stage, BookingState::Booked | BookingState::Arrived) {
-        return ModelDecision::Refused(refusal::INVALID_TRANSITION);
+        return ModelWriteOutcome::Refused(refusal::INVALID_TRANSITION);
     }
     if booking.slot == slot {
-        return ModelDecision::Applied { version: booking.version, changed: false, after: bookings.clone() };
+        return ModelWriteOutcome::Applied { version: booking.version, changed: false, after: bookings.clone() };
     }
     let wanted = Booking { slot, version: booking.version + 1, ..*booking };
     if is_slot_taken(bookings, &wanted) {
-        return ModelDecision::Refused(refusal::SLOT_TAKEN);
+        return ModelWriteOutcome::Refused(refusal::SLOT_TAKEN);
     }
-    ModelDecision::Applied { version: wanted.version, changed: true, after: with_booking_stored(bookings, wanted) }
+    ModelWriteOutcome::Applied { version: wanted.version, changed: true, after: with_booking_stored(bookings, wanted) }
 }
 
-fn decide_state_change(bookings: &Bookings, booking: &Booking, to: BookingState) -> ModelDecision<Bookings> {
+fn decide_state_change(bookings: &Bookings, booking: &Booking, to: BookingState) -> ModelWriteOutcome<Bookings> {
     use BookingState::{Arrived, Booked, Cancelled, Closed, NoShow};
     if booking.stage == to {
-        return ModelDecision::Applied { version: booking.version, changed: false, after: bookings.clone() };
+        return ModelWriteOutcome::Applied { version: booking.version, changed: false, after: bookings.clone() };
     }
     let is_allowed =
         matches!((booking.stage, to), (Booked, Arrived) | (Arrived, Closed) | (Booked | Arrived, Cancelled | NoShow));
     if !is_allowed {
-        return ModelDecision::Refused(refusal::INVALID_TRANSITION);
+        return ModelWriteOutcome::Refused(refusal::INVALID_TRANSITION);
     }
     let after = Booking { stage: to, version: booking.version + 1, ..*booking };
-    ModelDecision::Applied { version: after.version, changed: true, after: with_booking_stored(bookings, after) }
+    ModelWriteOutcome::Applied { version: after.version, changed: true, after: with_booking_stored(bookings, after) }
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 //! each result, and verifies the content: a note must be readable on another node, or in the pending item that holds it.
 
 use super::Findings;
-use super::provisional::{OutboxBreak, may_be_lost_to_rollback};
+use super::provisional::{OutboxDiscontinuity, may_be_lost_to_rollback};
 use crate::workload::history::{Call, HistoryRecorder, Operation, OutboxResult, Outcome};
 use crate::workload::{ImageLedger, OutboxFile, document_number, node_of_clerk};
 use anyhow::Context;
@@ -27,7 +27,7 @@ const READS_AT_ONCE: usize = 10;
 pub(crate) struct OutboxCheck<'a> {
     pub(crate) operator: &'a Cluster,
     pub(crate) client: &'a Cluster,
-    pub(crate) breaks: &'a [OutboxBreak],
+    pub(crate) breaks: &'a [OutboxDiscontinuity],
 }
 
 impl OutboxCheck<'_> {

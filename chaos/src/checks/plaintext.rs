@@ -99,7 +99,7 @@ mod tests {
     const TEXT: &str = "AGULHA-caos-71f0";
 
     #[test]
-    fn every_encoding_is_found_at_any_offset() {
+    fn plaintext_search_finds_every_encoding_at_any_offset() {
         let dir = tempfile::tempdir().unwrap();
         let needle = PlaintextPattern::new(TEXT);
         let base64 = "eHhBR1VMSEEtY2Fvcy03MWYweHg="; // "xx" TEXT "xx"

@@ -7,7 +7,7 @@
 //! provisional    none                 the directory with its outbox was put back
 //! unknown        any or none          the same, but it may never have entered an outbox
 //! ```
-//! [`resolve_calls`] rewrites such calls as ordinary ones, so that the model and the rules judge them like all others.
+//! [`resolve_provisional_calls`] rewrites such calls as ordinary ones, so that the model and the rules judge them like all others.
 //! [`super::outboxes`] fetches the results from the cluster.
 
 use super::Findings;
@@ -26,16 +26,16 @@ const OUTBOX_ERRORS: RangeInclusive<u32> = 2110..=2112;
 
 /// An event that separated a clerk from its outbox at `at_ns`. Requests on opposite sides of a break are unordered.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct OutboxBreak {
+pub(crate) struct OutboxDiscontinuity {
     /// The clerk's client number.
     pub(crate) client: u32,
     pub(crate) at_ns: u64,
-    pub(crate) cause: BreakCause,
+    pub(crate) cause: OutboxDiscontinuityCause,
 }
 
 /// The event on a clerk's node that caused a break.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum BreakCause {
+pub(crate) enum OutboxDiscontinuityCause {
     /// The node's directory was rolled back to a copy. The work that the node accepted since `copied_ns` is lost.
     RolledBack { copied_ns: u64 },
     /// An operator set the node's directory aside. Once a node knows that it was rolled back, new writes bypass its outbox.
@@ -45,17 +45,17 @@ pub(crate) enum BreakCause {
 }
 
 /// Whether work that a clerk sent between `from_ns` and `to_ns` may be lost to a rollback.
-pub(super) fn may_be_lost_to_rollback(breaks: &[OutboxBreak], client: u32, from_ns: u64, to_ns: u64) -> bool {
+pub(super) fn may_be_lost_to_rollback(breaks: &[OutboxDiscontinuity], client: u32, from_ns: u64, to_ns: u64) -> bool {
     let mut later_breaks = breaks.iter().filter(|it| it.client == client && from_ns <= it.at_ns);
-    later_breaks.any(|it| matches!(it.cause, BreakCause::RolledBack { copied_ns } if copied_ns <= to_ns))
+    later_breaks.any(|it| matches!(it.cause, OutboxDiscontinuityCause::RolledBack { copied_ns } if copied_ns <= to_ns))
 }
 
 /// Whether a call may take effect before an earlier one of the same clerk.
-fn may_overtake(breaks: &[OutboxBreak], earlier: &Call, later: &Call) -> bool {
+fn may_overtake(breaks: &[OutboxDiscontinuity], earlier: &Call, later: &Call) -> bool {
     let answered_ns = later.returned_ns.unwrap_or(u64::MAX);
     let mut later_breaks = breaks.iter().filter(|it| it.client == later.client && earlier.invoked_ns <= it.at_ns);
     later_breaks.any(|it| match (it.cause, &later.outcome) {
-        (BreakCause::SetAside { old_since_ns }, Outcome::Confirmed { .. }) => old_since_ns <= answered_ns,
+        (OutboxDiscontinuityCause::SetAside { old_since_ns }, Outcome::Confirmed { .. }) => old_since_ns <= answered_ns,
         _ => it.at_ns <= answered_ns,
     })
 }
@@ -91,7 +91,7 @@ impl AddAssign for ProvisionalCounts {
 
 /// Returns the calls with real versions in place of provisional ones, and the audit trail's outcomes in place of provisional
 /// responses. A provisional version stays if its request was not confirmed, so the rules refuse any request that builds on it.
-pub(crate) fn resolve_calls(calls: &[Call], audit_trail: &[AuditedRequest]) -> Vec<Call> {
+pub(crate) fn resolve_provisional_calls(calls: &[Call], audit_trail: &[AuditedRequest]) -> Vec<Call> {
     let mut decisions: BTreeMap<Id, &AuditedRequest> = BTreeMap::new();
     for entry in audit_trail.iter().filter(|entry| !is_request_level_refusal(entry.refusal)) {
         decisions.entry(entry.request).or_insert(entry);
@@ -140,12 +140,12 @@ fn is_stale_outside_an_outbox(call: &Call, decision: Option<&AuditedRequest>) ->
     is_decided || was_refused && decision.is_none()
 }
 
-/// Checks the result of each request against the log. `settled` is what [`resolve_calls`] made of `calls`.
+/// Checks the result of each request against the log. `settled` is what [`resolve_provisional_calls`] made of `calls`.
 pub(crate) fn check_provisional_calls(
     calls: &[Call],
     settled: &[Call],
     replay: &Replay,
-    breaks: &[OutboxBreak],
+    breaks: &[OutboxDiscontinuity],
     findings: &mut Findings,
 ) {
     for (call, settled) in calls.iter().zip(settled) {
@@ -190,9 +190,9 @@ fn check_outbox_result(
     requested: &Operation,
     request: Id,
     replay: &Replay,
-    breaks: &[OutboxBreak],
+    breaks: &[OutboxDiscontinuity],
 ) -> Result<(), (&'static str, &'static str)> {
-    let has_effect = replay.effect_position(request).is_some();
+    let has_effect = replay.log_position_of_effect(request).is_some();
     match (&call.outcome, call.fate) {
         (Outcome::NotDone { .. } | Outcome::Forecast(_), Some(_)) => Err(("honest", "was not done, and has a result")),
         (Outcome::Provisional { .. }, None) => {
@@ -241,14 +241,15 @@ fn has_reason_to_be_pending(requested: &Operation, code: u32, refusal: Option<u3
 /// Checks that each clerk's requests take effect in outbox order, which is the order of its calls because a clerk makes one call
 /// at a time. A new booking always belongs to the clerk's own unit, so it queues behind the outbox even if its response is not
 /// provisional.
-fn check_outbox_order(calls: &[Call], replay: &Replay, breaks: &[OutboxBreak], findings: &mut Findings) {
+fn check_outbox_order(calls: &[Call], replay: &Replay, breaks: &[OutboxDiscontinuity], findings: &mut Findings) {
     let mut last: BTreeMap<u32, (&Call, (u64, usize))> = BTreeMap::new();
     for call in calls.iter().filter(|call| call.accepts_provisional) {
         let is_queued = matches!(
             (&call.operation, &call.outcome),
             (_, Outcome::Provisional { .. }) | (Operation::Book { .. }, Outcome::Confirmed { .. })
         );
-        let Some(index) = call.request.and_then(|request| replay.effect_position(request)).filter(|_| is_queued) else {
+        let Some(index) = call.request.and_then(|request| replay.log_position_of_effect(request)).filter(|_| is_queued)
+        else {
             continue;
         };
         if let Some((previous_call, earlier)) = last.insert(call.client, (call, index))

@@ -308,7 +308,7 @@ impl Replay {
     }
 
     /// The log index at which a request changed something, and a number that orders the requests of one batch.
-    pub(crate) fn effect_position(&self, request: Id) -> Option<(u64, usize)> {
+    pub(crate) fn log_position_of_effect(&self, request: Id) -> Option<(u64, usize)> {
         self.effects.get(&request).copied()
     }
 

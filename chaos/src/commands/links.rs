@@ -41,7 +41,7 @@ pub(crate) struct LinksArgs {
 }
 
 /// The link fault of each phase.
-fn phase_faults(nodes: usize) -> Vec<Fault> {
+fn link_faults_to_test(nodes: usize) -> Vec<Fault> {
     let losses = LOSS_PERCENTS.into_iter().map(|percent| Fault::Loss { percent });
     let pairs = (0..nodes).flat_map(move |from| (0..nodes).map(move |to| (from, to)));
     let one_way = pairs.filter(|(from, to)| from != to).map(|(from, to)| Fault::OneWay { from, to });
@@ -88,7 +88,7 @@ async fn apply_fault_for(fault: &Fault, testbed: &mut Testbed, length: Duration)
 }
 
 #[derive(Debug, Serialize)]
-struct PhaseResult {
+struct LinkFaultResult {
     wrong: String,
     /// The leader at the start of the phase.
     led: String,
@@ -104,7 +104,7 @@ struct PhaseResult {
 struct LinksReport {
     schema_version: u32,
     seconds: u64,
-    phases: Vec<PhaseResult>,
+    phases: Vec<LinkFaultResult>,
     #[serde(flatten)]
     aftermath: FinalChecks,
     held: bool,
@@ -123,7 +123,7 @@ async fn run_phases(arguments: &LinksArgs, workspace: &Workspace) -> anyhow::Res
     print_line(&format!("phases of {} s, wan timers", arguments.seconds));
     print_line("what is wrong                          led        acknowledged   longest silence");
     let mut phases = Vec::new();
-    for fault in phase_faults(names.len()) {
+    for fault in link_faults_to_test(names.len()) {
         let phase = run_phase(&mut testbed, &load, &fault, Duration::from_secs(arguments.seconds), &names).await?;
         print_line(&format!(
             "{:<38} {:<9} {:>13} {:>14} ms{}",
@@ -157,7 +157,7 @@ async fn run_phase(
     fault: &Fault,
     length: Duration,
     names: &[String],
-) -> anyhow::Result<PhaseResult> {
+) -> anyhow::Result<LinkFaultResult> {
     load.wait_for_acknowledged(Instant::now(), WRITES_BETWEEN_PHASES).await?;
     let led = names[testbed.cluster.wait_for_leader().await?].clone();
     let started_at = Instant::now();
@@ -169,7 +169,7 @@ async fn run_phase(
     let acknowledged =
         ledger.acknowledged.iter().filter(|done| done.at > started_at && done.at <= ended_at).count() as u64;
     let promised = must_writes_continue(fault);
-    Ok(PhaseResult {
+    Ok(LinkFaultResult {
         wrong: describe_fault(fault, names),
         led,
         acknowledged,
@@ -196,8 +196,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_link_direction_and_node_has_a_phase_and_heavy_loss_has_no_guarantee() {
-        let all = phase_faults(3);
+    fn fault_plan_covers_each_link_direction_and_only_heavy_loss_may_stop_writes() {
+        let all = link_faults_to_test(3);
         let count = |kind: fn(&Fault) -> bool| all.iter().filter(|wrong| kind(wrong)).count();
         assert_eq!(count(|wrong| matches!(wrong, Fault::Loss { .. })), 6);
         assert_eq!(count(|wrong| matches!(wrong, Fault::OneWay { .. })), 6);

@@ -104,7 +104,7 @@ async fn run_races(arguments: &RacesArgs, workspace: &Workspace) -> anyhow::Resu
     let started = Instant::now();
     let mut testbed = Testbed::start_with_link_faults(workspace, "chaos races").await?;
     let client = testbed.cluster.connect(&ConnectOptions::default())?;
-    let resources = Arc::new(RaceResources::from_seed(arguments.seed));
+    let resources = Arc::new(BookingRaceFixture::from_seed(arguments.seed));
     resources.register_all(&client).await?;
     print_line(&format!(
         "{} races of 2 to {} programs for one slot, links cut and healed, seed {}",
@@ -168,7 +168,7 @@ async fn cut_links_randomly(testbed: &mut Testbed, seed: u64, count: &mut u64) -
 }
 
 /// Enough professionals, rooms and patients for every client to have its own, so that a race contends for only one of them.
-struct RaceResources {
+struct BookingRaceFixture {
     units: Vec<Id>,
     practitioners: Vec<Id>,
     /// The rooms alternate between the units.
@@ -176,7 +176,7 @@ struct RaceResources {
     patients: Vec<Id>,
 }
 
-impl RaceResources {
+impl BookingRaceFixture {
     fn from_seed(seed: u64) -> Self {
         let mut rng = SeededRng::new(seed, 0);
         let mut ids = |count: u64| (0..count).map(|_| rng.id()).collect::<Vec<_>>();
@@ -236,7 +236,7 @@ struct RaceResponses {
 }
 
 impl Race {
-    fn draw_random(arguments: &RacesArgs, resources: &RaceResources, nth: u64) -> Self {
+    fn draw_random(arguments: &RacesArgs, resources: &BookingRaceFixture, nth: u64) -> Self {
         let mut rng = SeededRng::new(arguments.seed, (1 << 32) + nth);
         let count = usize::try_from(2 + rng.below(arguments.clients - 1)).unwrap_or(2);
         let first = usize::try_from(rng.below(CONTENDERS_MAX)).unwrap_or(0);
@@ -284,7 +284,7 @@ impl Race {
 /// Compares the responses with the final agenda.
 async fn check_responses(
     client: &Cluster,
-    resources: &RaceResources,
+    resources: &BookingRaceFixture,
     responses: Vec<RaceResponses>,
     figures: &mut RacesReport,
 ) -> anyhow::Result<()> {
@@ -389,7 +389,7 @@ mod tests {
 
     #[test]
     fn bookings_overlap_within_a_race_and_never_across_races() {
-        let (arguments, resources) = (arguments(200), RaceResources::from_seed(1));
+        let (arguments, resources) = (arguments(200), BookingRaceFixture::from_seed(1));
         let mut kinds = std::collections::BTreeSet::new();
         for nth in 0..200 {
             let race = Race::draw_random(&arguments, &resources, nth);

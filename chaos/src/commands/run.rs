@@ -8,17 +8,17 @@
 
 use crate::faults::schedule::FaultProfile;
 use crate::process;
-use crate::run::{RunArgs, SeedResult, SeedVerdict, WorldKind, report, simulated};
+use crate::run::{RealOrSimulated, RunArgs, SeedResult, SeedVerdict, report, simulated};
 use plantao_test_harness::command::{EXIT_CANNOT_RUN, exit_code, print_line, run_until_signal};
 use std::process::ExitCode;
 
 pub(super) async fn run(arguments: &RunArgs) -> anyhow::Result<ExitCode> {
     match arguments.world {
-        WorldKind::Process if arguments.profile == FaultProfile::Members => {
+        RealOrSimulated::Process if arguments.profile == FaultProfile::Members => {
             anyhow::bail!("the profile members needs --world sim")
         }
-        WorldKind::Process => run_until_signal(run_process_seeds(arguments)).await,
-        WorldKind::Sim => run_until_signal(simulated::run_simulated_seeds(arguments)).await,
+        RealOrSimulated::Process => run_until_signal(run_process_seeds(arguments)).await,
+        RealOrSimulated::Sim => run_until_signal(simulated::run_simulated_seeds(arguments)).await,
     }
 }
 

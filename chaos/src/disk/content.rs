@@ -7,7 +7,7 @@
 //! power cut  none, the first few, or any of them ─► object, torn at borders of sectors
 //! ```
 
-use super::{PowerCutReport, SurvivalPolicy};
+use super::{PowerCutReport, UnsyncedSurvivalPolicy};
 use plantao_test_harness::seed::SeededRng;
 use rustix::io::Errno;
 use std::fs::{self, File, OpenOptions};
@@ -190,7 +190,7 @@ impl FileContent {
     /// Discards the unsynced changes, except those that `policy` lets survive.
     pub(super) fn lose_power(
         &mut self,
-        policy: SurvivalPolicy,
+        policy: UnsyncedSurvivalPolicy,
         rng: &mut SeededRng,
         report: &mut PowerCutReport,
     ) -> Result<(), Errno> {
@@ -203,10 +203,10 @@ impl FileContent {
         if !changes.is_empty() {
             let mut backing = BackingFile::open(&self.backing_path, self.synced_length)?;
             match policy {
-                SurvivalPolicy::Nothing => report.lost += changes.len() as u64,
-                SurvivalPolicy::Prefix => backing.apply_random_prefix(&changes, rng, report)?,
-                SurvivalPolicy::Any => backing.apply_random_sectors(&changes, false, rng, report)?,
-                SurvivalPolicy::Holes => backing.apply_random_sectors(&changes, true, rng, report)?,
+                UnsyncedSurvivalPolicy::Nothing => report.lost += changes.len() as u64,
+                UnsyncedSurvivalPolicy::Prefix => backing.apply_random_prefix(&changes, rng, report)?,
+                UnsyncedSurvivalPolicy::Any => backing.apply_random_sectors(&changes, false, rng, report)?,
+                UnsyncedSurvivalPolicy::Holes => backing.apply_random_sectors(&changes, true, rng, report)?,
             }
             self.synced_length = backing.length;
         }

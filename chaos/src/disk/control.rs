@@ -1,7 +1,7 @@
 //! The line protocol that controls a disk. Each command line gets one response line: `ok`, or `no` with the reason.
 
 use super::faults::CallKind;
-use super::{Disk, SurvivalPolicy};
+use super::{Disk, UnsyncedSurvivalPolicy};
 use std::time::Duration;
 
 /// The help text that lists all commands.
@@ -35,10 +35,10 @@ impl Disk {
         match words {
             ["lose-power", policy] => {
                 let policy = match *policy {
-                    "nothing" => SurvivalPolicy::Nothing,
-                    "first" => SurvivalPolicy::Prefix,
-                    "any" => SurvivalPolicy::Any,
-                    "holes" => SurvivalPolicy::Holes,
+                    "nothing" => UnsyncedSurvivalPolicy::Nothing,
+                    "first" => UnsyncedSurvivalPolicy::Prefix,
+                    "any" => UnsyncedSurvivalPolicy::Any,
+                    "holes" => UnsyncedSurvivalPolicy::Holes,
                     other => return Err(format!("{other:?} is none of nothing, first, any, holes")),
                 };
                 let cut = self.state().tree.lose_power(policy).map_err(|errno| errno.to_string())?;

@@ -17,7 +17,7 @@ pub(super) enum CallKind {
 
 /// The treatment of a call that does not fail.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum CallEffect {
+pub(super) enum DiskCallBehavior {
     /// The call runs normally.
     Normal,
     /// The read returns data with one flipped bit.
@@ -81,15 +81,15 @@ impl DiskFaults {
     }
 
     /// Decides whether a call that writes `size` bytes fails, misbehaves or runs normally.
-    pub(super) fn decide_and_count(&mut self, call: CallKind, size: u64) -> Result<CallEffect, Errno> {
+    pub(super) fn decide_and_count_fault(&mut self, call: CallKind, size: u64) -> Result<DiskCallBehavior, Errno> {
         let effect = self.decide_call_effect(call, size);
-        if effect != Ok(CallEffect::Normal) {
+        if effect != Ok(DiskCallBehavior::Normal) {
             self.affected_calls += 1;
         }
         effect
     }
 
-    fn decide_call_effect(&mut self, call: CallKind, size: u64) -> Result<CallEffect, Errno> {
+    fn decide_call_effect(&mut self, call: CallKind, size: u64) -> Result<DiskCallBehavior, Errno> {
         if let Some((failing_kind, countdown)) = &mut self.failing_call
             && *failing_kind == call
         {
@@ -111,12 +111,12 @@ impl DiskFaults {
                 *countdown = countdown.saturating_sub(1);
                 if *countdown == 0 {
                     self.corrupt_read_in = None;
-                    return Ok(CallEffect::CorruptRead);
+                    return Ok(DiskCallBehavior::CorruptRead);
                 }
             }
-            (CallKind::Sync, ..) if self.fakes_syncs => return Ok(CallEffect::FakeSync),
+            (CallKind::Sync, ..) if self.fakes_syncs => return Ok(DiskCallBehavior::FakeSync),
             _ => {}
         }
-        Ok(CallEffect::Normal)
+        Ok(DiskCallBehavior::Normal)
     }
 }

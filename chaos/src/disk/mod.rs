@@ -18,7 +18,7 @@ mod store;
 #[cfg(test)]
 mod tests;
 
-use faults::{CallEffect, CallKind, DiskFaults};
+use faults::{CallKind, DiskCallBehavior, DiskFaults};
 use rustix::io::Errno;
 use std::path::{Path, PathBuf};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
@@ -27,7 +27,7 @@ use store::FileTree;
 
 /// The unsynced changes that survive a power cut.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum SurvivalPolicy {
+pub(crate) enum UnsyncedSurvivalPolicy {
     /// No unsynced change survives.
     Nothing,
     /// Each file keeps a prefix of its changes, and the next change is torn. A prefix of all directory changes survives.
@@ -80,7 +80,7 @@ impl Disk {
     }
 
     /// Applies the active faults to a call: delays it, fails it, or returns the locked state and the call's effect.
-    fn apply_faults(&self, call: CallKind, size: u64) -> Result<(MutexGuard<'_, DiskState>, CallEffect), Errno> {
+    fn apply_faults(&self, call: CallKind, size: u64) -> Result<(MutexGuard<'_, DiskState>, DiskCallBehavior), Errno> {
         let mut state = self.state();
         if let Some(most) = state.faults.begin_stall(call) {
             let deadline = Instant::now() + most;
@@ -100,7 +100,7 @@ impl Disk {
             std::thread::sleep(Duration::from_millis(delay));
             state = self.state();
         }
-        let effect = state.faults.decide_and_count(call, size)?;
+        let effect = state.faults.decide_and_count_fault(call, size)?;
         Ok((state, effect))
     }
 
@@ -108,7 +108,7 @@ impl Disk {
     fn read(&self, handle: u64, offset: u64, count: u64) -> Result<Vec<u8>, Errno> {
         let (mut state, effect) = self.apply_faults(CallKind::Read, 0)?;
         let mut bytes = state.tree.read(handle, offset, count)?;
-        if effect == CallEffect::CorruptRead {
+        if effect == DiskCallBehavior::CorruptRead {
             state.tree.corrupt_buffer(&mut bytes);
         }
         Ok(bytes)
@@ -121,7 +121,7 @@ impl Disk {
 
     fn sync(&self, handle: u64) -> Result<(), Errno> {
         match self.apply_faults(CallKind::Sync, 0) {
-            Ok((_, CallEffect::FakeSync)) => Ok(()),
+            Ok((_, DiskCallBehavior::FakeSync)) => Ok(()),
             Ok((mut state, _)) => state.tree.sync(handle),
             Err(error) => {
                 // As in real operating systems, a failed sync drops the unsynced changes, and the next sync reports success.
@@ -133,7 +133,7 @@ impl Disk {
 
     fn sync_directory(&self, directory: u64) -> Result<(), Errno> {
         let (mut state, effect) = self.apply_faults(CallKind::Sync, 0)?;
-        if effect != CallEffect::FakeSync {
+        if effect != DiskCallBehavior::FakeSync {
             state.tree.sync_directory(directory);
         }
         Ok(())

@@ -8,7 +8,7 @@
 //! A change to two directories survives in both or in neither. No change survives without its directory's older changes.
 
 use super::content::FileContent;
-use super::{PowerCutReport, SurvivalPolicy};
+use super::{PowerCutReport, UnsyncedSurvivalPolicy};
 use plantao_test_harness::seed::SeededRng;
 use rustix::io::Errno;
 use std::collections::{BTreeMap, BTreeSet};
@@ -361,7 +361,7 @@ impl FileTree {
     }
 
     /// Discards the unsynced changes, except those that `policy` lets survive, and closes all open files.
-    pub(super) fn lose_power(&mut self, policy: SurvivalPolicy) -> Result<PowerCutReport, Errno> {
+    pub(super) fn lose_power(&mut self, policy: UnsyncedSurvivalPolicy) -> Result<PowerCutReport, Errno> {
         let mut report = PowerCutReport::default();
         self.open.clear();
         for change in self.draw_surviving_changes(policy, &mut report) {
@@ -378,16 +378,20 @@ impl FileTree {
         Ok(report)
     }
 
-    fn draw_surviving_changes(&mut self, policy: SurvivalPolicy, report: &mut PowerCutReport) -> Vec<DirectoryChange> {
+    fn draw_surviving_changes(
+        &mut self,
+        policy: UnsyncedSurvivalPolicy,
+        report: &mut PowerCutReport,
+    ) -> Vec<DirectoryChange> {
         let mut unsynced = std::mem::take(&mut self.unsynced);
         let all = unsynced.len() as u64;
         match policy {
-            SurvivalPolicy::Nothing => unsynced.clear(),
-            SurvivalPolicy::Prefix => {
+            UnsyncedSurvivalPolicy::Nothing => unsynced.clear(),
+            UnsyncedSurvivalPolicy::Prefix => {
                 let count = self.rng.below(all + 1);
                 unsynced.truncate(usize::try_from(count).unwrap_or(0));
             }
-            SurvivalPolicy::Any | SurvivalPolicy::Holes => {
+            UnsyncedSurvivalPolicy::Any | UnsyncedSurvivalPolicy::Holes => {
                 let mut closed_directories: BTreeSet<u64> = BTreeSet::new();
                 unsynced.retain(|change| {
                     let directories = change.directories();

@@ -4,7 +4,7 @@
 
 use super::mount::FuseDisk;
 use super::store::ROOT_INODE;
-use super::{Disk, PowerCutReport, SurvivalPolicy};
+use super::{Disk, PowerCutReport, UnsyncedSurvivalPolicy};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_clinic::journal::{self, Journal, JournalWriteError};
 use plantao_node_rules::clinic::audit::Object;
@@ -30,8 +30,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-const ALL_POLICIES: [SurvivalPolicy; 4] =
-    [SurvivalPolicy::Nothing, SurvivalPolicy::Prefix, SurvivalPolicy::Any, SurvivalPolicy::Holes];
+const ALL_POLICIES: [UnsyncedSurvivalPolicy; 4] = [
+    UnsyncedSurvivalPolicy::Nothing,
+    UnsyncedSurvivalPolicy::Prefix,
+    UnsyncedSurvivalPolicy::Any,
+    UnsyncedSurvivalPolicy::Holes,
+];
 
 /// Returns an empty disk and the directory of its backing files.
 fn disk(seed: u64) -> (Disk, tempfile::TempDir) {
@@ -82,7 +86,7 @@ impl Disk {
             .unwrap();
     }
 
-    fn cut_power(&self, keep: SurvivalPolicy) -> PowerCutReport {
+    fn cut_power(&self, keep: UnsyncedSurvivalPolicy) -> PowerCutReport {
         self.state().tree.lose_power(keep).unwrap()
     }
 }
@@ -93,7 +97,7 @@ fn file_data_and_names_need_separate_syncs() {
     disk.put_durably(ROOT_INODE, "both", b"both");
     let bytes_only = disk.write_file(ROOT_INODE, "bytes only", b"bytes");
     disk.sync(bytes_only).unwrap();
-    disk.cut_power(SurvivalPolicy::Nothing);
+    disk.cut_power(UnsyncedSurvivalPolicy::Nothing);
     assert_eq!(disk.read_all(ROOT_INODE, "both").unwrap(), b"both");
     assert_eq!(disk.read_all(ROOT_INODE, "bytes only"), Err(Errno::NOENT));
     assert_eq!(disk.read(bytes_only, 0, 9), Err(Errno::IO), "what was open before is not afterwards");
@@ -101,7 +105,7 @@ fn file_data_and_names_need_separate_syncs() {
     disk.write_file(ROOT_INODE, "name only", b"bytes");
     disk.sync_directory(ROOT_INODE).unwrap();
     assert_eq!(disk.read_all(ROOT_INODE, "name only").unwrap(), b"bytes");
-    let cut = disk.cut_power(SurvivalPolicy::Nothing);
+    let cut = disk.cut_power(UnsyncedSurvivalPolicy::Nothing);
     assert_eq!((disk.read_all(ROOT_INODE, "name only").unwrap().len(), cut.lost), (0, 1));
     // The backing directory holds exactly the surviving files.
     let mut left: Vec<Vec<u8>> =
@@ -125,7 +129,7 @@ fn unsynced_rename_may_be_undone_but_is_atomic() {
             let now = disk.read_all(ROOT_INODE, "now").unwrap();
             let next = disk.read_all(ROOT_INODE, "next").is_ok();
             assert!((now == b"old") || (now == b"new" && !next), "seed {seed} {keep:?}: {now:?} {next}");
-            *seen.entry((keep == SurvivalPolicy::Nothing, now)).or_insert(0) += 1;
+            *seen.entry((keep == UnsyncedSurvivalPolicy::Nothing, now)).or_insert(0) += 1;
         }
     }
     assert_eq!(seen.remove(&(true, b"new".to_vec())), None);
@@ -136,7 +140,7 @@ fn unsynced_rename_may_be_undone_but_is_atomic() {
     disk.put_durably(ROOT_INODE, "next", b"new");
     disk.rename((ROOT_INODE, "next"), (ROOT_INODE, "now"));
     disk.sync_directory(ROOT_INODE).unwrap();
-    disk.cut_power(SurvivalPolicy::Nothing);
+    disk.cut_power(UnsyncedSurvivalPolicy::Nothing);
     assert_eq!(
         (disk.read_all(ROOT_INODE, "now").unwrap(), disk.read_all(ROOT_INODE, "next")),
         (b"new".to_vec(), Err(Errno::NOENT))
@@ -184,9 +188,13 @@ fn power_cut_tears_writes_only_at_sector_boundaries() {
         }
         // The unsynced writes partly overwrite existing bytes and partly append.
         disk.write(handle, 0, &[9; 700]).unwrap();
-        let keep = [SurvivalPolicy::Prefix, SurvivalPolicy::Any, SurvivalPolicy::Holes][seed as usize % 3];
+        let keep = [UnsyncedSurvivalPolicy::Prefix, UnsyncedSurvivalPolicy::Any, UnsyncedSurvivalPolicy::Holes]
+            [seed as usize % 3];
         let cut = disk.cut_power(keep);
-        assert_eq!(cut.kept + cut.torn + cut.lost, if keep == SurvivalPolicy::Prefix { 5 + cut.torn } else { 5 });
+        assert_eq!(
+            cut.kept + cut.torn + cut.lost,
+            if keep == UnsyncedSurvivalPolicy::Prefix { 5 + cut.torn } else { 5 }
+        );
         let left = disk.read_all(ROOT_INODE, "log").unwrap();
         assert!(
             left[..700].iter().all(|byte| [1, 9].contains(byte)),
@@ -197,22 +205,25 @@ fn power_cut_tears_writes_only_at_sector_boundaries() {
         for (offset, byte) in left.iter().enumerate().skip(700) {
             let written = 2 + ((offset - 700) / 3_000) as u8;
             assert!(
-                *byte == written || (*byte == 0 && keep != SurvivalPolicy::Prefix),
+                *byte == written || (*byte == 0 && keep != UnsyncedSurvivalPolicy::Prefix),
                 "seed {seed}: {byte} at {offset}"
             );
-            // Appended data survives as a prefix followed by zeros, except with `SurvivalPolicy::Holes`.
-            assert!(keep == SurvivalPolicy::Holes || offset < zeros_from || *byte == 0, "seed {seed}: {offset}");
+            // Appended data survives as a prefix followed by zeros, except with `UnsyncedSurvivalPolicy::Holes`.
+            assert!(
+                keep == UnsyncedSurvivalPolicy::Holes || offset < zeros_from || *byte == 0,
+                "seed {seed}: {offset}"
+            );
             // Each sector of a write survives entirely or not at all.
             if offset > 700 && offset % 512 != 0 && (offset - 700) % 3_000 != 0 {
                 assert_eq!(left[offset - 1] == 0, *byte == 0, "seed {seed}: {offset}");
             }
         }
-        if keep == SurvivalPolicy::Prefix {
+        if keep == UnsyncedSurvivalPolicy::Prefix {
             assert!((left.len() - 700).is_multiple_of(3_000) || left.len().is_multiple_of(512), "{}", left.len());
         }
         torn += cut.torn;
-        holes += u64::from(keep == SurvivalPolicy::Holes && left.contains(&0));
-        tails += u64::from(keep == SurvivalPolicy::Any && left.contains(&0));
+        holes += u64::from(keep == UnsyncedSurvivalPolicy::Holes && left.contains(&0));
+        tails += u64::from(keep == UnsyncedSurvivalPolicy::Any && left.contains(&0));
     }
     assert!(torn > 20 && holes > 20 && tails > 5, "{torn} {holes} {tails}");
 }
@@ -264,12 +275,12 @@ fn faked_sync_succeeds_and_loses_data_at_the_power_cut() {
     disk.execute_line("lie");
     disk.put_durably(ROOT_INODE, "after", b"lied");
     assert_eq!(disk.read_all(ROOT_INODE, "after").unwrap(), b"lied");
-    disk.cut_power(SurvivalPolicy::Nothing);
+    disk.cut_power(UnsyncedSurvivalPolicy::Nothing);
     assert_eq!(disk.read_all(ROOT_INODE, "before").unwrap(), b"honest");
     assert_eq!(disk.read_all(ROOT_INODE, "after"), Err(Errno::NOENT));
     disk.execute_line("heal");
     disk.put_durably(ROOT_INODE, "after", b"kept");
-    disk.cut_power(SurvivalPolicy::Nothing);
+    disk.cut_power(UnsyncedSurvivalPolicy::Nothing);
     assert_eq!(disk.read_all(ROOT_INODE, "after").unwrap(), b"kept");
 }
 
@@ -432,7 +443,7 @@ fn mounted_disk_behaves_like_a_plain_directory_until_a_power_cut() {
             change_randomly(&location, &mut rng);
         }
         assert_ne!(read_tree(&location), before, "round {round}");
-        disk.cut_power(SurvivalPolicy::Nothing);
+        disk.cut_power(UnsyncedSurvivalPolicy::Nothing);
         assert_eq!(read_tree(&location), before, "round {round}: a power cut leaves what was synced");
     }
 
@@ -454,7 +465,7 @@ fn mounted_disk_behaves_like_a_plain_directory_until_a_power_cut() {
     rustix::fs::fallocate(&file, rustix::fs::FallocateFlags::empty(), 0, 5_000).unwrap();
     assert_eq!(file.metadata().unwrap().len(), 5_000);
     // A handle that was opened before a power cut no longer works.
-    disk.cut_power(SurvivalPolicy::Nothing);
+    disk.cut_power(UnsyncedSurvivalPolicy::Nothing);
     let mut read = Vec::new();
     assert!((&file).write_all(b"x").is_err() && (&other).read_to_end(&mut read).is_err());
     drop((file, other));
@@ -492,9 +503,9 @@ impl RowCipher for PlainRowCipher {
 #[test]
 fn checkpointed_rows_survive_a_power_cut_in_both_engines() {
     for (engine, keeps) in [
-        (EngineKind::Fjall, &[SurvivalPolicy::Nothing, SurvivalPolicy::Prefix]),
+        (EngineKind::Fjall, &[UnsyncedSurvivalPolicy::Nothing, UnsyncedSurvivalPolicy::Prefix]),
         // Sled's unsynced in-place writes may be torn, and then sled may fail to open. The log restores the rows in that case.
-        (EngineKind::Sled, &[SurvivalPolicy::Nothing, SurvivalPolicy::Nothing]),
+        (EngineKind::Sled, &[UnsyncedSurvivalPolicy::Nothing, UnsyncedSurvivalPolicy::Nothing]),
     ] {
         for (seed, keep) in (0..12).zip(keeps.iter().cycle()) {
             let parent = tempfile::tempdir().unwrap();
@@ -616,7 +627,7 @@ async fn journal_persists_data_of_a_failed_sync_before_appending_more() {
     let journal = open();
     assert_eq!(journal.progress().borrow().written, 2, "it is read from memory");
     journal.record_read(read()).await.unwrap();
-    disk.cut_power(SurvivalPolicy::Nothing);
+    disk.cut_power(UnsyncedSurvivalPolicy::Nothing);
     drop(journal);
     let journal = open();
     assert_eq!(journal.entries_after(0, 10).unwrap().len(), 3);

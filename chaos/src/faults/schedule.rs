@@ -66,7 +66,7 @@ pub(crate) enum Fault {
     /// Like [`Self::KillAll`], and every disk loses power.
     PowerCutAll { keep: SurvivingWrites },
     /// The `nth` disk call of kind `call` after the fault begins fails with `EIO`.
-    DiskError { whom: FaultTarget, call: DiskCall, nth: u64 },
+    DiskError { whom: FaultTarget, call: FailingDiskCall, nth: u64 },
     /// A disk stalls all calls, or only syncs, until the fault ends. Each call stalls for at most `most_ms`.
     DiskStall { whom: FaultTarget, syncs_only: bool, most_ms: u64 },
     /// A disk acknowledges syncs without performing them, and loses power when the fault ends.
@@ -98,14 +98,14 @@ pub(crate) enum Fault {
 /// The kind of disk call that fails.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum DiskCall {
+pub(crate) enum FailingDiskCall {
     /// A read fails during a restart of the node, because a running node reads little.
     Read,
     Write,
     Sync,
 }
 
-impl DiskCall {
+impl FailingDiskCall {
     /// Returns the name in the commands of `chaos-disk`.
     pub(crate) const fn name(self) -> &'static str {
         match self {
@@ -389,10 +389,12 @@ impl FaultKind {
             Self::PowerCutAll => Fault::PowerCutAll { keep: surviving(rng) },
             Self::Torn => Fault::PowerCut { whom: whom(rng), keep: SurvivingWrites::Any },
             Self::SyncError => {
-                let call = if rng.with_probability(70) { DiskCall::Sync } else { DiskCall::Write };
+                let call = if rng.with_probability(70) { FailingDiskCall::Sync } else { FailingDiskCall::Write };
                 Fault::DiskError { whom: whom(rng), call, nth: 1 + rng.below(40) }
             }
-            Self::ReadError => Fault::DiskError { whom: whom(rng), call: DiskCall::Read, nth: 1 + rng.below(60) },
+            Self::ReadError => {
+                Fault::DiskError { whom: whom(rng), call: FailingDiskCall::Read, nth: 1 + rng.below(60) }
+            }
             Self::DiskStall => {
                 let whom = whom(rng);
                 let syncs_only = rng.with_probability(50);
@@ -535,7 +537,7 @@ impl Fault {
             Self::PowerCut { keep: SurvivingWrites::Any, .. } => FaultKind::Torn,
             Self::PowerCut { .. } => FaultKind::PowerCut,
             Self::PowerCutAll { .. } => FaultKind::PowerCutAll,
-            Self::DiskError { call: DiskCall::Read, .. } => FaultKind::ReadError,
+            Self::DiskError { call: FailingDiskCall::Read, .. } => FaultKind::ReadError,
             Self::DiskError { .. } => FaultKind::SyncError,
             Self::DiskStall { .. } => FaultKind::DiskStall,
             Self::LyingSync(_) => FaultKind::LyingSync,
@@ -662,7 +664,7 @@ mod tests {
     }
 
     #[test]
-    fn away_profile_isolates_a_node_until_the_end() {
+    fn away_fault_profile_isolates_a_node_until_the_schedule_ends() {
         let fault = Fault::Isolate(FaultTarget::Node(2));
         let planned = PlannedFault { from_ms: 2_000, to_ms: 120_000, fault };
         assert_eq!(draw_schedule(7, FaultProfile::Away, &FaultKind::ALL, 3, LENGTH), [planned]);

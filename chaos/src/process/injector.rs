@@ -3,9 +3,9 @@
 use super::link_faults::LinkFaults;
 use super::server_faults::{ClonedNode, PeerEndpoint};
 use super::testbed::Testbed;
-use super::{RealWorld, STATUS_TIMEOUT, nat, short_timeout_options, signal_process};
+use super::{RealWorkloadEnvironment, STATUS_TIMEOUT, nat, short_timeout_options, signal_process};
 use crate::checks::{FakedSyncPeriod, Findings};
-use crate::faults::schedule::{DiskCall, Fault, FaultTarget, PlannedFault, SurvivingWrites};
+use crate::faults::schedule::{FailingDiskCall, Fault, FaultTarget, PlannedFault, SurvivingWrites};
 use crate::run::{FaultSpan, NetworkLayout};
 use crate::workload::WorkloadWorld;
 use plantao_proto::admin::v1 as admin;
@@ -39,7 +39,7 @@ enum ScheduleEvent {
 /// Begins and ends the faults of one run against real processes.
 pub(super) struct FaultInjector<'a> {
     pub(super) testbed: &'a mut Testbed,
-    pub(super) world: &'a RealWorld,
+    pub(super) world: &'a RealWorkloadEnvironment,
     began_ns: u64,
     planned: Vec<PlannedFault>,
     /// The faults whose start time has passed, by their index in the plan.
@@ -96,7 +96,7 @@ pub(super) struct InjectorResults {
 impl<'a> FaultInjector<'a> {
     pub(super) fn new(
         testbed: &'a mut Testbed,
-        world: &'a RealWorld,
+        world: &'a RealWorkloadEnvironment,
         planned: Vec<PlannedFault>,
         rng: SeededRng,
     ) -> Self {
@@ -285,7 +285,7 @@ impl<'a> FaultInjector<'a> {
             | Fault::Pause(_)
             | Fault::PowerCut { .. }
             | Fault::PowerCutAll { .. }
-            | Fault::DiskError { call: DiskCall::Read, .. }
+            | Fault::DiskError { call: FailingDiskCall::Read, .. }
                 if is_stopped =>
             {
                 "stopped already"
@@ -344,7 +344,7 @@ impl<'a> FaultInjector<'a> {
             Fault::DiskError { call, nth, .. } => {
                 let command = format!("fail {} {nth}", call.name());
                 for node in nodes {
-                    if call == DiskCall::Read {
+                    if call == FailingDiskCall::Read {
                         self.testbed.cluster.kill(*node).await?;
                         self.start_with_disk_fault(*node, &command).await?;
                     } else {

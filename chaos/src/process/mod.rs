@@ -43,12 +43,12 @@ const PROGRESS_EVERY: Duration = Duration::from_secs(15);
 
 /// The workload's environment with real time and real sockets.
 #[derive(Clone)]
-struct RealWorld {
+struct RealWorkloadEnvironment {
     started_at: Instant,
     client: Cluster,
 }
 
-impl WorkloadWorld for RealWorld {
+impl WorkloadWorld for RealWorkloadEnvironment {
     fn now_ns(&self) -> u64 {
         nanos(self.started_at.elapsed())
     }
@@ -88,7 +88,7 @@ async fn run_phases(
     connect.retry =
         RetryPolicy { read_deadline: Duration::from_secs(4), attempt_timeout: Duration::from_secs(2), ..connect.retry };
     let client = testbed.cluster.connect(&connect)?;
-    let world = RealWorld { started_at: Instant::now(), client };
+    let world = RealWorkloadEnvironment { started_at: Instant::now(), client };
     let recorder = HistoryRecorder::default();
     let clinic = Arc::new(WorkloadClinic::from_seed(seed));
     let shape = WorkloadShape::for_clients(arguments.programs);
@@ -158,7 +158,12 @@ async fn run_phases(
 }
 
 /// Checks that writes resume after the last fault.
-async fn check_liveness(world: &RealWorld, recorder: &HistoryRecorder, healed_ns: u64, findings: &mut Findings) {
+async fn check_liveness(
+    world: &RealWorkloadEnvironment,
+    recorder: &HistoryRecorder,
+    healed_ns: u64,
+    findings: &mut Findings,
+) {
     let deadline = Instant::now() + LIVENESS_MAX;
     while recorder.count_confirmed_since(healed_ns) < WRITES_AFTER_HEALING {
         if Instant::now() > deadline {
@@ -171,10 +176,10 @@ async fn check_liveness(world: &RealWorld, recorder: &HistoryRecorder, healed_ns
     }
 }
 
-async fn print_progress(world: RealWorld, recorder: HistoryRecorder, seed: u64) {
+async fn print_progress(world: RealWorkloadEnvironment, recorder: HistoryRecorder, seed: u64) {
     loop {
         tokio::time::sleep(PROGRESS_EVERY).await;
-        let (calls, confirmed) = recorder.started_and_confirmed();
+        let (calls, confirmed) = recorder.started_and_confirmed_counts();
         let seconds = world.now_ns() / 1_000_000_000;
         print_line(&format!("seed {seed}: {seconds} s, {calls} calls, {confirmed} writes confirmed"));
     }

@@ -14,7 +14,7 @@ use std::path::PathBuf;
 
 /// Whether the cluster is real or simulated.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
-pub(crate) enum WorldKind {
+pub(crate) enum RealOrSimulated {
     /// Real processes; with the rights of root in network namespaces of their own.
     Process,
     /// Simulated network, time and disks: the seed decides everything.
@@ -35,8 +35,8 @@ pub(crate) enum NetworkLayout {
 #[derive(Debug, clap::Args)]
 pub(crate) struct RunArgs {
     /// Whether the cluster is real or simulated.
-    #[arg(long, value_enum, default_value_t = WorldKind::Process)]
-    pub(crate) world: WorldKind,
+    #[arg(long, value_enum, default_value_t = RealOrSimulated::Process)]
+    pub(crate) world: RealOrSimulated,
     /// The first seed; it decides faults and workload.
     #[arg(long, default_value_t = 1)]
     pub(crate) seed: u64,

@@ -15,14 +15,14 @@ use std::time::SystemTime;
 
 /// Whether a file's bytes and its directory entry are still unsynced, so that a power cut may lose them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-struct UnsyncedParts {
+struct FileSyncState {
     bytes: bool,
     name: bool,
 }
 
 #[derive(Debug, Default)]
 struct TrackedFiles {
-    unsynced: BTreeMap<PathBuf, UnsyncedParts>,
+    unsynced: BTreeMap<PathBuf, FileSyncState>,
     /// Files that survive a power cut.
     durable: BTreeSet<PathBuf>,
     /// Names of durable files that bit rot or a rollback destroyed. They still count as copies, because the node had given
@@ -32,7 +32,7 @@ struct TrackedFiles {
 
 impl TrackedFiles {
     fn mark_if_durable(&mut self, path: &Path) {
-        if self.unsynced.get(path).is_some_and(|unsynced| *unsynced == UnsyncedParts::default()) {
+        if self.unsynced.get(path).is_some_and(|unsynced| *unsynced == FileSyncState::default()) {
             self.unsynced.remove(path);
             self.durable.insert(path.to_owned());
         }
@@ -53,7 +53,7 @@ pub(crate) struct ChunkDisk(Arc<Mutex<TrackedFiles>>);
 
 impl FileObserver for ChunkDisk {
     fn created(&self, path: &Path) {
-        self.lock().unsynced.insert(path.to_owned(), UnsyncedParts { bytes: true, name: true });
+        self.lock().unsynced.insert(path.to_owned(), FileSyncState { bytes: true, name: true });
     }
 
     fn file_synced(&self, path: &Path) {
@@ -69,7 +69,7 @@ impl FileObserver for ChunkDisk {
         let unsynced = files.unsynced.remove(from).unwrap_or_default();
         files.durable.remove(from);
         files.durable.remove(to);
-        files.unsynced.insert(to.to_owned(), UnsyncedParts { name: true, ..unsynced });
+        files.unsynced.insert(to.to_owned(), FileSyncState { name: true, ..unsynced });
         set_simulated_mtime(to);
     }
 

@@ -7,7 +7,7 @@ use super::link::Uplink;
 use super::log::LogDisk;
 use super::sockets::{self, BlackholedLinks};
 use crate::checks::FakedSyncPeriod;
-use crate::checks::provisional::OutboxBreak;
+use crate::checks::provisional::OutboxDiscontinuity;
 use crate::faults::bit_rot;
 use crate::faults::reinit_command::ReinitCommand;
 use crate::workload::WorkloadClinic;
@@ -16,7 +16,7 @@ use plantao_client::{Cluster, ConnectOptions};
 use plantao_net::identity::{Identity, Kind, Scope, Slug};
 use plantao_net::pki::{CertificateAuthority, CertificateTerms, LeafSpec};
 use plantao_net::transport::{ClientTls, Credentials, CredentialsPaths, Network, TlsVersions};
-use plantao_node_app::app::{App, ExternalStore, Platform, StorageBackend};
+use plantao_node_app::app::{App, CallerSuppliedStorage, Platform, StorageBackend};
 use plantao_node_app::config::{self, Config, ConfigSources};
 use plantao_node_base::clock::{Clock, SystemClock};
 use plantao_node_base::entropy::{SystemEntropy, random};
@@ -86,7 +86,7 @@ pub(crate) struct SimServer {
     stall_probability: f64,
 }
 
-impl ExternalStore for SimServer {
+impl CallerSuppliedStorage for SimServer {
     fn log(&self) -> Arc<dyn ExternalLog> {
         let start = self.starts.fetch_add(1, Ordering::Relaxed);
         self.log.open(self.seed ^ start << 48, self.stall_probability)
@@ -233,19 +233,19 @@ pub(crate) struct AppliedDigests {
 type RunningNodes = Rc<RefCell<BTreeMap<u64, RunningNode>>>;
 
 /// A guard that lists a node as running until this start ends, for whatever reason.
-struct RunningGuard {
+struct RunningNodeGuard {
     running: RunningNodes,
     id: u64,
 }
 
-impl RunningGuard {
+impl RunningNodeGuard {
     fn new(running: &RunningNodes, id: u64, node: RunningNode) -> Self {
         running.borrow_mut().insert(id, node);
         Self { running: Rc::clone(running), id }
     }
 }
 
-impl Drop for RunningGuard {
+impl Drop for RunningNodeGuard {
     fn drop(&mut self) {
         self.running.borrow_mut().remove(&self.id);
     }
@@ -315,7 +315,7 @@ pub(crate) struct SimCluster {
     /// The periods that rollbacks erased. Records of reads from these periods may be missing from the audit trail.
     pub(crate) faked_syncs: Rc<RefCell<Vec<FakedSyncPeriod>>>,
     /// The events that separated a clerk from its outbox.
-    pub(crate) breaks: Rc<RefCell<Vec<OutboxBreak>>>,
+    pub(crate) breaks: Rc<RefCell<Vec<OutboxDiscontinuity>>>,
     pub(super) host_processes: Rc<RefCell<BTreeMap<u64, HostProcess>>>,
     pub(super) node_clone: Rc<RefCell<Option<NodeClone>>>,
     /// The IP address of each host.
@@ -524,7 +524,7 @@ impl SimCluster {
             runtime: Handle::current(),
             started_at: turmoil::sim_elapsed().unwrap_or_default(),
         };
-        let listed = RunningGuard::new(&self.running, id, running);
+        let listed = RunningNodeGuard::new(&self.running, id, running);
         let reason = app.wait_for_fatal_error().await.to_string();
         drop(listed);
         self.stopped.borrow_mut().push((id, reason));
@@ -609,8 +609,8 @@ impl SimCluster {
     }
 
     /// The number of deletion epochs so far. Each command that marks chunks for deletion begins one.
-    pub(crate) fn gc_epochs(&self) -> u64 {
-        let epoch = |node: &RunningNode| rows::images_head(node.view()).map_or(0, |head| head.epoch);
+    pub(crate) fn chunk_deletion_round_count(&self) -> u64 {
+        let epoch = |node: &RunningNode| rows::image_counters(node.view()).map_or(0, |head| head.epoch);
         self.running.borrow().values().map(epoch).max().unwrap_or(0)
     }
 

@@ -79,7 +79,7 @@ pub fn main<Guard>(install_sim_clocks: impl FnOnce(u64) -> Guard) -> ExitCode {
         let _ = writeln!(std::io::stderr(), "seed {seed}: {panic}");
         let location =
             panic.location().map(|location| format!("{}:{}", location.file(), location.line())).unwrap_or_default();
-        std::process::exit(if is_product_location(&location) {
+        std::process::exit(if is_product_source_location(&location) {
             let violation = serde_json::json!({ "check": "panic", "what": location });
             let findings = serde_json::json!({ "count": 1, "violations": [violation] });
             let report = serde_json::json!({ "seed": seed, "verdict": "violation", "findings": findings });
@@ -90,7 +90,7 @@ pub fn main<Guard>(install_sim_clocks: impl FnOnce(u64) -> Guard) -> ExitCode {
         });
     }));
     let _replaced = install_sim_clocks(seed);
-    plantao_net::system::work::run_inline();
+    plantao_net::system::work::enable_inline_blocking_work();
     let (founders, spares) = match arguments.profile {
         // A clinic with one unit has two servers.
         FaultProfile::Members => (if seed % 3 == 0 { 2 } else { 3 }, arguments.seconds.div_ceil(STEP_SECONDS)),
@@ -147,6 +147,6 @@ pub fn main<Guard>(install_sim_clocks: impl FnOnce(u64) -> Guard) -> ExitCode {
 }
 
 /// Whether a panic's source location is in the product or in openraft, and not in the harness.
-fn is_product_location(location: &str) -> bool {
+fn is_product_source_location(location: &str) -> bool {
     ["node/", "lib/", "proto/"].iter().any(|ours| location.starts_with(ours)) || location.contains("/openraft-")
 }

@@ -170,7 +170,7 @@ impl FaultInjector {
             return;
         }
         self.is_recovering = count > 0;
-        self.operator_queue.set_watching(self.is_recovering);
+        self.operator_queue.set_watching_warnings(self.is_recovering);
         for (id, copy) in self.pending_rollbacks.drain(..count) {
             self.cluster.cut_power(sim, id, &mut self.random);
             self.cluster.roll_back(sim, id, &copy).expect(FILES_EXPECTATION);
@@ -341,7 +341,7 @@ impl FaultInjector {
         }
         if ended.fault.must_run_alone() {
             self.is_recovering = true;
-            self.operator_queue.set_watching(true);
+            self.operator_queue.set_watching_warnings(true);
             self.recovered_from = sim.elapsed() + EFFECT_DELAY_MAX;
         }
     }

@@ -95,7 +95,7 @@ impl Invariants {
             self.check_leader_completeness(cluster, &status, findings);
             self.check_progress_is_monotonic(id, &status, findings);
             self.check_durable_majority(cluster, &status, findings);
-            self.check_saved_commit(cluster, id, &status, findings);
+            self.check_saved_commit_replicated(cluster, id, &status, findings);
             self.check_log_matching(cluster, &status, findings);
             self.check_checkpoint_synced(
                 id,
@@ -106,11 +106,11 @@ impl Invariants {
             let digests = running[&id].applied_digests();
             let index = digests.index;
             let agreed = *self.digests.entry(index).or_insert(digests);
-            self.require_once(agreed == digests, "digest", findings, || {
+            self.report_violation_once(agreed == digests, "digest", findings, || {
                 let what = if agreed.rows == digests.rows { "answers" } else { "rows" };
                 format!("n{id} has other {what} at {index}")
             });
-            self.require_once(!running[&id].reports_divergence(), "accused", findings, || {
+            self.report_violation_once(!running[&id].reports_divergence(), "accused", findings, || {
                 format!("n{id} is accused of other data")
             });
             self.last_statuses.insert(id, status);
@@ -119,13 +119,13 @@ impl Invariants {
             let log = server.log.lock();
             let vote = log.durable.vote.map_or((0, 0), |vote| (vote.term, vote.node));
             let previous = self.votes.insert(id, vote).unwrap_or_default();
-            self.require_once(vote >= previous, "vote", findings, || {
+            self.report_violation_once(vote >= previous, "vote", findings, || {
                 format!("n{id} voted {previous:?} and then {vote:?}")
             });
             self.check_disk_keeps_committed(id, &log, findings);
         }
         for (id, reason) in cluster.stopped.borrow_mut().drain(..) {
-            self.require_once(false, "stopped", findings, || format!("n{id} stopped by itself: {reason}"));
+            self.report_violation_once(false, "stopped", findings, || format!("n{id} stopped by itself: {reason}"));
         }
     }
 
@@ -146,7 +146,7 @@ impl Invariants {
         let committed_ids: Vec<EntryId> = self.committed.values().rev().map(|entry| entry.id).take(count).collect();
         let missing = committed_ids.into_iter().find(|id| !log.visible.holds_or_purged(*id));
         drop(log);
-        self.require_once(missing.is_none(), "leader completeness", findings, || {
+        self.report_violation_once(missing.is_none(), "leader completeness", findings, || {
             format!("n{node} leads term {term} without {missing:?}, which is committed")
         });
     }
@@ -163,7 +163,7 @@ impl Invariants {
         // During a membership change, the votes came from a different set of voters. A sole voter has no rival, and acknowledges
         // nothing before the entries after its vote are on its own disk.
         let is_alone = voters.len() == 1;
-        self.require_once(
+        self.report_violation_once(
             status.is_membership_changing || is_alone || 2 * count > voters.len(),
             "durable votes",
             findings,
@@ -182,7 +182,7 @@ impl Invariants {
         let figures = |status: &RaftStatus| [status.term, status.applied_index, status.purged_index];
         let (previous, now) = (figures(last_status), figures(status));
         let holds = previous.iter().zip(&now).all(|(previous, now)| previous <= now);
-        self.require_once(holds, "monotone", findings, || {
+        self.report_violation_once(holds, "monotone", findings, || {
             format!("n{}: term, applied, purged {previous:?} became {now:?}", status.node)
         });
     }
@@ -204,18 +204,24 @@ impl Invariants {
             cluster.server_of_node(**number).is_some_and(|id| cluster.servers[&id].log.lock().was_durable(entry))
         };
         let holder_count = voters.iter().filter(holds).count();
-        self.require_once(2 * holder_count > voters.len(), "durable majority", findings, || {
+        self.report_violation_once(2 * holder_count > voters.len(), "durable majority", findings, || {
             format!("n{id} committed {entry}, which is on the disks of {holder_count} of {} voters", voters.len())
         });
     }
 
     /// At startup a node applies its log up to the saved commit index without asking its peers. The status may be older than that
     /// index, so this check requires only what holds for any set of voters: the entry is on two disks.
-    fn check_saved_commit(&mut self, cluster: &SimCluster, id: u64, status: &RaftStatus, findings: &mut Findings) {
+    fn check_saved_commit_replicated(
+        &mut self,
+        cluster: &SimCluster,
+        id: u64,
+        status: &RaftStatus,
+        findings: &mut Findings,
+    ) {
         let Some(entry) = cluster.servers[&id].log.lock().visible.committed else { return };
         let voters = status.members.iter().filter(|member| member.voter).count();
         let holder_count = cluster.servers.values().filter(|server| server.log.lock().was_durable(entry)).count();
-        self.require_once(
+        self.report_violation_once(
             holder_count >= 2 || voters <= 1 || status.is_membership_changing,
             "saved commit",
             findings,
@@ -244,7 +250,7 @@ impl Invariants {
             }
         }
         self.compared.insert(id, upto);
-        self.require_once(differing.is_none(), "log matching", findings, || {
+        self.report_violation_once(differing.is_none(), "log matching", findings, || {
             format!("n{id} holds another entry than the committed one: {differing:?}")
         });
     }
@@ -254,7 +260,7 @@ impl Invariants {
         let previous = self.checkpoints.insert(id, (index, syncs)).filter(|_| self.last_statuses.contains_key(&id));
         let is_unsynced =
             previous.is_some_and(|(index_before, syncs_before)| index > index_before && syncs == syncs_before);
-        self.require_once(!is_unsynced, "durable checkpoint", findings, || {
+        self.report_violation_once(!is_unsynced, "durable checkpoint", findings, || {
             format!("n{id} wrote a checkpoint at {index} without a sync of its rows")
         });
     }
@@ -264,7 +270,9 @@ impl Invariants {
         let mut upto = self.durable_up_to.get(&id).copied();
         let last_durable = upto.and_then(|upto| self.committed.get(&upto));
         let lost = last_durable.filter(|entry| !log.durable.holds_or_purged(entry.id)).map(|entry| entry.id);
-        self.require_once(lost.is_none(), "disk", findings, || format!("n{id} has lost {lost:?}, which is committed"));
+        self.report_violation_once(lost.is_none(), "disk", findings, || {
+            format!("n{id} has lost {lost:?}, which is committed")
+        });
         for (index, entry) in self.committed.range(upto.map_or(0, |upto| upto + 1)..) {
             if !log.durable.holds_or_purged(entry.id) {
                 // This disk has a conflicting entry here, so a majority without this disk holds everything up to this index.
@@ -284,7 +292,7 @@ impl Invariants {
     }
 
     /// Reports each distinct violation only once, because a broken invariant stays broken on later ticks.
-    fn require_once(
+    fn report_violation_once(
         &mut self,
         holds: bool,
         check: &'static str,

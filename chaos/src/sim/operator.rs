@@ -67,7 +67,7 @@ impl OperatorQueue {
     }
 
     /// Sets whether the operator reads the nodes' warnings.
-    pub(crate) fn set_watching(&self, is_watching: bool) {
+    pub(crate) fn set_watching_warnings(&self, is_watching: bool) {
         self.0.borrow_mut().is_watching = is_watching;
     }
 
@@ -262,7 +262,7 @@ impl SimCluster {
                 is_over.set(true);
             };
             let stall = async {
-                while !self.is_transfer_announced(leader, to_node_id) {
+                while !self.is_handover_announced(leader, to_node_id) {
                     if is_over.get() {
                         return;
                     }
@@ -280,7 +280,7 @@ impl SimCluster {
     }
 
     /// Whether the applied state of `leader` announces a transfer to node `to`.
-    fn is_transfer_announced(&self, leader: u64, to: u64) -> bool {
+    fn is_handover_announced(&self, leader: u64, to: u64) -> bool {
         let running = self.running.borrow();
         let announced = running.get(&leader).and_then(|node| rows::handover(node.view()).ok().flatten());
         announced.is_some_and(|handover| handover.to.0 == to)

@@ -3,7 +3,7 @@
 use super::cluster::SimCluster;
 use crate::checks::Findings;
 use crate::checks::plaintext::{PlaintextPattern, search_directory};
-use crate::checks::provisional::{BreakCause, OutboxBreak};
+use crate::checks::provisional::{OutboxDiscontinuity, OutboxDiscontinuityCause};
 use crate::workload::history::HistoryRecorder;
 use crate::workload::{PLAINTEXT_MARKER, clerk_number_of_node};
 use anyhow::{Context, bail};
@@ -27,8 +27,12 @@ const PARTS_MAX: u32 = 4;
 
 impl SimCluster {
     /// Records that a node's clerk was separated from its outbox.
-    pub(super) fn record_outbox_break(&self, id: u64, time: Duration, cause: BreakCause) {
-        self.breaks.borrow_mut().push(OutboxBreak { client: clerk_number_of_node(id), at_ns: nanos(time), cause });
+    pub(super) fn record_outbox_break(&self, id: u64, time: Duration, cause: OutboxDiscontinuityCause) {
+        self.breaks.borrow_mut().push(OutboxDiscontinuity {
+            client: clerk_number_of_node(id),
+            at_ns: nanos(time),
+            cause,
+        });
     }
 
     /// Whether the leader has decided a request for which this node's clerk still waits. Must be called outside all hosts.

@@ -7,7 +7,7 @@ use super::invariants::Invariants;
 use super::operator::OperatorQueue;
 use super::privacy::{KeyRowCheck, PrivacyCounts, PrivacyWorkload};
 use super::trace::RunTrace;
-use super::two_sites::TwoSitesCheck;
+use super::two_sites::TwoSiteImageDurabilityCheck;
 use crate::checks;
 use crate::checks::outboxes::OutboxCheck;
 use crate::checks::plaintext::{PlaintextPattern, search_directory};
@@ -159,7 +159,7 @@ struct SimRun {
     ended_ns: u64,
     caught_up: Option<Duration>,
     invariants: Invariants,
-    two_sites: TwoSitesCheck,
+    two_sites: TwoSiteImageDurabilityCheck,
     steady_time: ClusterTimeCheck,
     keys: KeyRowCheck,
     image_ledger: ImageLedger,
@@ -186,7 +186,7 @@ pub(crate) fn run_simulation(plan: &SimPlan) -> anyhow::Result<SimReport> {
         ended_ns: 0,
         caught_up: None,
         invariants: Invariants::default(),
-        two_sites: TwoSitesCheck::default(),
+        two_sites: TwoSiteImageDurabilityCheck::default(),
         steady_time: ClusterTimeCheck::default(),
         keys: KeyRowCheck::default(),
         image_ledger: ImageLedger::default(),
@@ -207,7 +207,7 @@ pub(crate) fn run_simulation(plan: &SimPlan) -> anyhow::Result<SimReport> {
     run.check_no_plaintext(&plan.options.directory)?;
     run.check_no_state_was_discarded(&plan.options.directory)?;
     run.trace.add_calls(&calls);
-    let (call_count, confirmed) = run.recorder.started_and_confirmed();
+    let (call_count, confirmed) = run.recorder.started_and_confirmed_counts();
     let verdict = match (&failure, run.findings.count) {
         (_, 1..) => "violation",
         (Some(_), 0) => "harness-failure",
@@ -227,7 +227,7 @@ pub(crate) fn run_simulation(plan: &SimPlan) -> anyhow::Result<SimReport> {
         committed_index: run.invariants.committed_index(),
         leaderships: run.invariants.leadership_count(),
         caught_up_ms: run.caught_up.and_then(|after| u64::try_from(after.as_millis()).ok()),
-        burials: run.cluster.gc_epochs(),
+        burials: run.cluster.chunk_deletion_round_count(),
         privacy: run.keys.counts(),
         faults: count_faults(&faults.spans),
         findings: run.findings,

@@ -7,7 +7,7 @@ use super::engine::Rows;
 use super::log::LogContents;
 use super::outboxes;
 use crate::checks::FakedSyncPeriod;
-use crate::checks::provisional::BreakCause;
+use crate::checks::provisional::OutboxDiscontinuityCause;
 use crate::faults::{bit_rot, directories};
 use plantao_node_rules::rows;
 use plantao_test_harness::command::nanos;
@@ -63,7 +63,11 @@ impl SimCluster {
         let period =
             FakedSyncPeriod { node: server.node_id(), from_ns: snapshot.copied_ns, to_ns: nanos(sim.elapsed()) };
         self.faked_syncs.borrow_mut().push(period);
-        self.record_outbox_break(id, sim.elapsed(), BreakCause::RolledBack { copied_ns: snapshot.copied_ns });
+        self.record_outbox_break(
+            id,
+            sim.elapsed(),
+            OutboxDiscontinuityCause::RolledBack { copied_ns: snapshot.copied_ns },
+        );
         Ok(())
     }
 
@@ -102,7 +106,11 @@ impl SimCluster {
         let number = server.node_id();
         // The records of reads that the node has made since its rollback are lost too.
         if let Some(period) = self.faked_syncs.borrow_mut().iter_mut().rfind(|period| period.node == number) {
-            self.record_outbox_break(id, sim.elapsed(), BreakCause::SetAside { old_since_ns: period.to_ns });
+            self.record_outbox_break(
+                id,
+                sim.elapsed(),
+                OutboxDiscontinuityCause::SetAside { old_since_ns: period.to_ns },
+            );
             period.to_ns = nanos(sim.elapsed());
         }
         let aside = data.with_file_name(format!("data-{number}"));
@@ -147,7 +155,7 @@ impl SimCluster {
         for (id, _) in nodes {
             let host_id = self.host_id(*id);
             self.cut_power(sim, *id, random);
-            self.record_outbox_break(*id, sim.elapsed(), BreakCause::Moved);
+            self.record_outbox_break(*id, sim.elapsed(), OutboxDiscontinuityCause::Moved);
             self.host_processes.borrow_mut().remove(&host_id);
         }
         for (id, host_id) in nodes {

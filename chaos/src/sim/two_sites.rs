@@ -9,13 +9,13 @@ use std::collections::BTreeSet;
 
 /// Checks that an image is visible only once it is durable on two sites, and that no node deletes a copy it was committed with.
 #[derive(Default)]
-pub(crate) struct TwoSitesCheck {
+pub(crate) struct TwoSiteImageDurabilityCheck {
     checked_images: BTreeSet<ImageId>,
     /// The node id and chunk name of each receipt that an image had when it first became visible.
     receipts: BTreeSet<(u64, String)>,
 }
 
-impl TwoSitesCheck {
+impl TwoSiteImageDurabilityCheck {
     /// Checks the images that appeared since the last call, and the chunks that nodes have deleted.
     pub(crate) fn check_image_durability(&mut self, cluster: &SimCluster, findings: &mut Findings) {
         for (id, node) in cluster.running.borrow().iter() {

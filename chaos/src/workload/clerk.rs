@@ -79,7 +79,7 @@ impl<W: WorkloadWorld> Clerk<W> {
             self.advance_period();
             if self.provisional_count > 0 && self.client.rng.with_probability(4) {
                 let unit = self.home_unit();
-                Box::pin(self.image_client.store_once(self.client.number, unit)).await;
+                Box::pin(self.image_client.store_file_without_retry(self.client.number, unit)).await;
             }
             let operation = self.choose_operation();
             if !self.send_and_record(&operation).await {

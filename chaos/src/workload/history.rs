@@ -236,7 +236,7 @@ impl HistoryRecorder {
     }
 
     /// Returns the numbers of started calls and of confirmed writes.
-    pub(crate) fn started_and_confirmed(&self) -> (usize, usize) {
+    pub(crate) fn started_and_confirmed_counts(&self) -> (usize, usize) {
         self.with_calls(|calls| {
             let confirmed = calls.iter().filter(|call| call.confirmed_index().is_some()).count();
             (calls.len(), confirmed)
@@ -357,7 +357,7 @@ pub(crate) mod tests {
         assert_eq!(order, [(10, 0), (20, 1), (30, 1), (40, 0)].map(|(time_ns, call)| (Some(time_ns), Some(call))));
         assert_eq!(lines[2]["returned"], "absent");
         assert_eq!(lines[3]["returned"]["not_done"]["code"], 2101);
-        assert_eq!(recorder.started_and_confirmed(), (2, 0));
+        assert_eq!(recorder.started_and_confirmed_counts(), (2, 0));
     }
 
     #[test]

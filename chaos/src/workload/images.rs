@@ -96,7 +96,7 @@ pub(crate) struct OutboxFile {
 }
 
 #[derive(Debug, Default)]
-struct LedgerState {
+struct ImageLedgerState {
     outbox_files: Vec<OutboxFile>,
     stored_images: BTreeMap<Id, StoredImage>,
     reads: Vec<ImageRead>,
@@ -106,10 +106,10 @@ struct LedgerState {
 
 /// The image clients' shared record of uploads and reads. Clones share their state.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ImageLedger(Arc<Mutex<LedgerState>>);
+pub(crate) struct ImageLedger(Arc<Mutex<ImageLedgerState>>);
 
 impl ImageLedger {
-    fn with_state<T>(&self, action: impl FnOnce(&mut LedgerState) -> T) -> T {
+    fn with_state<T>(&self, action: impl FnOnce(&mut ImageLedgerState) -> T) -> T {
         // Each change is one insertion, so the ledger is consistent even if the lock is poisoned.
         action(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
@@ -421,7 +421,7 @@ impl<W: WorkloadWorld> ImageClient<W> {
     }
 
     /// Stores one file of a unit, without retries, for the client `client`, which accepts provisional work.
-    pub(super) async fn store_once(&mut self, client: u32, unit: Id) {
+    pub(super) async fn store_file_without_retry(&mut self, client: u32, unit: Id) {
         let number = self.rng.one_of(&CLERKS_CONTENTS).copied().unwrap_or(0);
         let new = new_image(self.rng.id(), unit, self.clinic.random_consent(&mut self.rng));
         let image = new.image_id;
@@ -477,7 +477,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn contents_are_distinct_and_reproducible() {
+    fn generated_image_contents_are_distinct_and_reproducible() {
         for number in 0..CONTENT_COUNT {
             let bytes = generate_content(7, number);
             assert_eq!(bytes.len(), LENGTHS[number as usize % LENGTHS.len()]);

@@ -100,7 +100,7 @@ impl WorkloadShape {
 
 /// An answered request that is sent again after its deadline, when the cluster must not apply it.
 #[derive(Debug)]
-struct LateRetry {
+struct RetryAfterDeadline {
     operation: Operation,
     header: v1::RequestHeader,
     deadline: WriteDeadline,
@@ -133,7 +133,7 @@ pub(crate) struct WorkloadClient<W> {
     bookings: BTreeMap<Id, Booking>,
     day: u64,
     /// The requests to repeat after their deadlines, oldest first.
-    late_retries: VecDeque<LateRetry>,
+    late_retries: VecDeque<RetryAfterDeadline>,
 }
 
 impl<W: WorkloadWorld> WorkloadClient<W> {
@@ -174,7 +174,7 @@ impl<W: WorkloadWorld> WorkloadClient<W> {
         while !stop.load(Ordering::Relaxed) {
             self.advance_period();
             let now_ms = self.world.unix_ms();
-            let is_over = |retry: &mut LateRetry| now_ms > retry.deadline.not_after_ms + EXPIRY_MARGIN_MS;
+            let is_over = |retry: &mut RetryAfterDeadline| now_ms > retry.deadline.not_after_ms + EXPIRY_MARGIN_MS;
             let has_capacity = match self.late_retries.pop_front_if(is_over) {
                 Some(retry) => self.repeat_request(&retry).await,
                 None => {
@@ -307,7 +307,7 @@ impl<W: WorkloadWorld> WorkloadClient<W> {
         // repeat.
         let is_expired = matches!(outcome, Outcome::Refused { code: refusal::EXPIRED, .. });
         self.end_call(pending, &operation, outcome);
-        let retry = LateRetry { operation, header, deadline };
+        let retry = RetryAfterDeadline { operation, header, deadline };
         match self.rng.below(100) {
             0..4 if is_outcome_stored && !is_expired => return self.repeat_request(&retry).await,
             4..8 if is_outcome_stored => self.late_retries.push_back(retry),
@@ -317,7 +317,10 @@ impl<W: WorkloadWorld> WorkloadClient<W> {
     }
 
     /// Repeats an answered request unchanged. The client learns nothing from the response, which may concern an earlier day.
-    async fn repeat_request(&mut self, LateRetry { operation, header, deadline }: &LateRetry) -> bool {
+    async fn repeat_request(
+        &mut self,
+        RetryAfterDeadline { operation, header, deadline }: &RetryAfterDeadline,
+    ) -> bool {
         let Some(pending) = self.begin_call(operation, Some((header, *deadline)), true) else { return false };
         let outcome = self.write_with_one_retry(operation, header, *deadline).await;
         self.recorder.end_call(pending, outcome, self.world.now_ns());

@@ -156,7 +156,7 @@ pub(super) async fn send_read(cluster: &Cluster, operation: &Operation) -> Outco
             let request = v1::GetRecordRequest { read: Some(consistency), record_id: record.to_wire(), version: 0 };
             cluster.get_record(request).await.map(|response| {
                 let version = response.head.map_or(0, |head| head.version);
-                read_outcome(response.as_of, |as_of| Outcome::Record {
+                build_read_outcome(response.as_of, |as_of| Outcome::Record {
                     version,
                     value: document_number(&response.document),
                     as_of,
@@ -176,7 +176,7 @@ pub(super) async fn send_read(cluster: &Cluster, operation: &Operation) -> Outco
                 let bookings = response.appointments.iter().map(booking_from_wire).collect::<Option<Vec<_>>>();
                 let mut bookings = bookings.filter(|_| response.next_page_token.is_empty())?;
                 bookings.sort_unstable();
-                read_outcome(response.as_of, |as_of| Outcome::Agenda { bookings, as_of })
+                build_read_outcome(response.as_of, |as_of| Outcome::Agenda { bookings, as_of })
             })
         }
         _ => return Outcome::Unfit { code: None },
@@ -222,7 +222,7 @@ pub(crate) async fn read_record_version(cluster: &Cluster, record: Id) -> Result
 }
 
 /// Builds the outcome of a read, and wraps it in `Forecast` if the node marks the response as provisional.
-fn read_outcome(wire_value: Option<v1::AsOf>, answer: impl FnOnce(AsOf) -> Outcome) -> Option<Outcome> {
+fn build_read_outcome(wire_value: Option<v1::AsOf>, answer: impl FnOnce(AsOf) -> Outcome) -> Option<Outcome> {
     let wire_value = wire_value?;
     let outcome = answer(AsOf { index: wire_value.index, node: wire_value.node_id });
     Some(if wire_value.provisional { Outcome::Forecast(Box::new(outcome)) } else { outcome })

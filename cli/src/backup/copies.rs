@@ -26,12 +26,12 @@ pub(crate) struct CopiesArgs {
     #[arg(long, value_name = "IMAGE", help = "help-copies-image")]
     image: Option<Id>,
     #[arg(long, value_enum, help = "help-copies-module")]
-    module: Option<CopiesModule>,
+    module: Option<CopiedDataKind>,
 }
 
 /// The kind of data whose copies are listed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-enum CopiesModule {
+enum CopiedDataKind {
     /// Images, one by one
     Images,
     /// Agenda, patients, records, consents and audit, which are replicated together
@@ -53,8 +53,8 @@ pub(crate) async fn run(args: CopiesArgs, session: &Session) -> Result<Exit, Fai
     let of = match (&args.image, &args.patient, args.module) {
         (Some(image), ..) => Of::ImageId(image.to_wire()),
         (_, Some(patient), _) => Of::PatientId(patient_id(patient, session).await?.to_wire()),
-        (.., Some(CopiesModule::State)) => Of::Kind("state".to_owned()),
-        (.., Some(CopiesModule::Images) | None) => Of::Kind("images".to_owned()),
+        (.., Some(CopiedDataKind::State)) => Of::Kind("state".to_owned()),
+        (.., Some(CopiedDataKind::Images) | None) => Of::Kind("images".to_owned()),
     };
     let mut response = ListCopiesResponse::default();
     loop {

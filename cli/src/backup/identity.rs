@@ -92,7 +92,7 @@ mod tests {
     use plantao_proto::admin::v1::ArchivePeriod;
 
     #[test]
-    fn disk_behind_its_record_is_another_copy_and_disk_ahead_is_the_same() {
+    fn disk_older_than_its_last_recorded_backup_is_another_copy_but_newer_is_not() {
         let disk = |volume: &str| ArchiveCopy {
             kind: CopyKind::Disk.into(),
             volume: volume.into(),

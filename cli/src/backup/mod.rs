@@ -39,7 +39,7 @@ pub(crate) enum BackupCommand {
     #[command(about = "help-archive-attach")]
     Attach(job::BackUpArgs),
     #[command(about = "help-archive-auto")]
-    Auto(auto::AutoArgs),
+    Auto(auto::AutoBackupArgs),
     #[command(about = "help-archive-detach")]
     Detach(LocationArgs),
     #[command(about = "help-archive-verify")]

@@ -4,7 +4,7 @@
 use crate::failure::Failure;
 use crate::session::ids;
 use plantao_client::Id;
-use plantao_net::archive::CopyLabel;
+use plantao_net::archive::BackupCopyLabel;
 use plantao_net::system::volume::{BlockDevice, Volume};
 use plantao_proto::admin::v1::{ArchiveCopy, CopyKind};
 use plantao_text::Phrase;
@@ -15,7 +15,7 @@ const LABEL_CHARS_MAX: usize = 14;
 
 /// Validates a name from the command line.
 pub(super) fn parse_copy_name(text: &str) -> Result<String, &'static str> {
-    CopyLabel::is_valid_name(text.trim())
+    BackupCopyLabel::is_valid_name(text.trim())
         .then(|| text.trim().to_owned())
         .ok_or(Phrase("cli-name-1-to-64-bytes").local())
 }
@@ -44,7 +44,7 @@ pub(super) fn choose_copy_name(
         return Ok(existing_name);
     }
     let label = Volume::containing(Path::new(&target.place)).device.as_ref().and_then(BlockDevice::label);
-    let label = label.filter(|label| CopyLabel::is_valid_name(label));
+    let label = label.filter(|label| BackupCopyLabel::is_valid_name(label));
     let stem: String = label.as_deref().unwrap_or("backup").chars().take(LABEL_CHARS_MAX).collect();
     let numbered = (1 + usize::from(label.is_some())..=known.len() + 2).map(|number| format!("{stem} {number}"));
     Ok(label.into_iter().chain(numbered).find(is_free))

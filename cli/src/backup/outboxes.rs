@@ -14,7 +14,10 @@ const NAMES_AT_ONCE: usize = 1_000;
 const REQUESTS_MAX: usize = 200_000;
 
 /// Lists the copy's outbox files whose work all of `nodes` already have. Call this before copying the archive from any of them.
-pub(super) async fn list_delivered_files(place: &ArchiveLocation, nodes: &[AdminNode]) -> Result<Vec<String>, Failure> {
+pub(super) async fn list_delivered_outbox_files(
+    place: &ArchiveLocation,
+    nodes: &[AdminNode],
+) -> Result<Vec<String>, Failure> {
     let paths = if place.is_bucket() { Default::default() } else { place.list(FOLDER).await? };
     // A deleted file may have left its checksum behind.
     let paths = BTreeSet::from_iter(paths.into_keys().chain(place.paths_with_checksum().await?));

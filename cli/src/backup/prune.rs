@@ -29,8 +29,9 @@ pub(super) async fn run(args: PruneArgs, session: &Session) -> Result<Exit, Fail
     let totals = forgetting.totals();
     let is_removed = !args.dry_run && totals.deletable.chunks > 0;
     if is_removed {
-        let question = [preview_lines(lang, totals), vec![say!(lang, "backup-remove-chunks")]].concat().join("\n");
-        session.confirm_text(args.yes, &question)?;
+        let question =
+            [prune_preview_lines(lang, totals), vec![say!(lang, "backup-remove-chunks")]].concat().join("\n");
+        session.confirm_yes_or_no(args.yes, &question)?;
         let bar = session.out.progress_bar(totals.deletable.chunks, "{wide_bar} {pos}/{len} {eta}");
         let removed = forgetting.execute(&|| bar.inc(1)).await;
         bar.finish_and_clear();
@@ -56,7 +57,7 @@ fn describe_kept_chunks(lang: Lang, ChunkTotals { referenced: named, waiting, ..
     ]
 }
 
-fn preview_lines(lang: Lang, totals: ChunkTotals) -> Vec<String> {
+fn prune_preview_lines(lang: Lang, totals: ChunkTotals) -> Vec<String> {
     let mut lines = describe_kept_chunks(lang, totals);
     lines.push(say!(
         lang,
@@ -80,7 +81,7 @@ pub(crate) fn prune_report(lang: Lang, place: &str, totals: ChunkTotals, is_remo
             )],
         ]
         .concat(),
-        false => [preview_lines(lang, totals), vec![say!(lang, "backup-no-chunk-removed")]].concat(),
+        false => [prune_preview_lines(lang, totals), vec![say!(lang, "backup-no-chunk-removed")]].concat(),
     };
     let ChunkTotals { referenced: named, waiting, deletable: dead } = totals;
     let value = object! {

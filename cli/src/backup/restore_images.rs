@@ -72,7 +72,7 @@ pub(super) async fn run(args: RestoreImagesArgs, session: &Session) -> Result<Ex
         restored.missing = lost.len() as u64;
         bar.set_position(restored.bytes);
         if restored.chunks == booked && restored.missing == 0 {
-            bar.suspend(|| session.out.print_remark(&say!(session.out.lang, "backup-booked-images-here")));
+            bar.suspend(|| session.out.print_translated_note(&say!(session.out.lang, "backup-booked-images-here")));
         }
     }
     bar.finish_and_clear();

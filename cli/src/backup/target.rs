@@ -32,7 +32,7 @@ pub(super) fn describe_location(name: &str) -> ArchiveCopy {
     });
     if copy.kind() != CopyKind::Folder {
         copy.mount_point = text(&volume.mount_point);
-        copy.connection = volume.device.as_ref().map_or(0, BlockDevice::attachment_id);
+        copy.connection = volume.device.as_ref().map_or(0, BlockDevice::plug_in_session_id);
         let file_system = volume.device.as_ref().and_then(BlockDevice::file_system);
         if let Some((uuid, _)) = file_system.filter(|(_, kind)| super::mount::is_file_system_supported(kind)) {
             (copy.volume, copy.folder) = (uuid, text(&volume.folder));
@@ -42,7 +42,7 @@ pub(super) fn describe_location(name: &str) -> ArchiveCopy {
 }
 
 /// Refuses to create a copy inside another copy. A nested copy that already exists can still be updated.
-pub(super) fn check_not_nested(target: &ArchiveCopy) -> Result<(), Failure> {
+pub(super) fn check_copy_not_nested(target: &ArchiveCopy) -> Result<(), Failure> {
     let path = Path::new(&target.place);
     match enclosing_copy_folder(path) {
         Some(folder) if target.kind() != CopyKind::Bucket && read_copy_id(path).is_none() => {

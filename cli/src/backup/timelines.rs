@@ -46,7 +46,7 @@ impl RestorableTimeline {
     }
 
     /// Says when a restore began the timeline. A rehearsal makes an old disk look newest, and only a person knows if it was one.
-    pub(super) fn origin_line(&self, reader: &Formatter<'_>) -> Option<String> {
+    pub(super) fn describe_restore_origin(&self, reader: &Formatter<'_>) -> Option<String> {
         let (began_ms, before_ms) = self.origin?;
         let began = reader.time(began_ms);
         let before = before_ms.map(|ms| reader.time(ms));
@@ -68,7 +68,9 @@ impl RestorableTimeline {
     pub(super) fn add_to_report(&self, mut report: Report, reader: &Formatter<'_>) -> Report {
         report.head.extend(object! { restore: Object = self.to_json() });
         // Shown only while the copy holds the parent timeline, because only then can a rehearsal hide the clinic's own data.
-        let origin = self.origin_line(reader).filter(|_| self.origin.is_some_and(|(_, before_ms)| before_ms.is_some()));
+        let origin = self
+            .describe_restore_origin(reader)
+            .filter(|_| self.origin.is_some_and(|(_, before_ms)| before_ms.is_some()));
         report.table.footer.splice(..0, self.describe_gaps_and_timelines(reader).into_iter().chain(origin));
         report
     }

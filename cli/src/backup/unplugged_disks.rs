@@ -20,7 +20,7 @@ use std::time::Duration;
 const SEARCH_TIME_MAX: Duration = Duration::from_secs(2);
 
 #[derive(Serialize, Deserialize)]
-struct ObservedCopy {
+struct LastSeenDiskState {
     fingerprint: String,
     /// The `connection` of the copy's record after its last backup on this computer.
     connection: u64,
@@ -31,7 +31,7 @@ struct ObservedCopy {
 struct ObservedDisks {
     file: PathBuf,
     /// Keyed by the id of the disk's copy.
-    seen: BTreeMap<String, ObservedCopy>,
+    seen: BTreeMap<String, LastSeenDiskState>,
 }
 
 impl ObservedDisks {
@@ -56,7 +56,7 @@ pub(super) fn remember_disk(copy: &ArchiveCopy, session: &Session) {
     else {
         return;
     };
-    let seen = ObservedCopy { fingerprint: device.fingerprint(), connection: copy.connection, is_here: true };
+    let seen = LastSeenDiskState { fingerprint: device.fingerprint(), connection: copy.connection, is_here: true };
     disks.seen.insert(ids::hex(&copy.id), seen);
     disks.save();
 }

@@ -15,7 +15,7 @@ use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_net::archive;
 use plantao_net::archive::{
-    ArchiveLocation, CopyLabel, CopyVerification, RecheckDepth, Timeline, TimelineChoiceError, UnsuitableLocation,
+    ArchiveLocation, BackupCopyLabel, CopyVerification, RecheckDepth, Timeline, TimelineChoiceError, UnsuitableLocation,
 };
 use plantao_net::system::shell::shell_word;
 use plantao_proto::admin::v1::CopyEvent;
@@ -65,7 +65,7 @@ pub(super) struct CopyCheck<'a> {
 #[derive(Default)]
 pub(super) struct CopyMetadata {
     id: Option<plantao_client::Id>,
-    label: CopyLabel,
+    label: BackupCopyLabel,
     waiting_requests: usize,
 }
 
@@ -267,7 +267,7 @@ impl CopyCheck<'_> {
             lines.extend(is_continuous.then(|| say!(lang, "backup-continuous")));
             let time = timeline.periods.last().map(|last| reader.time(last.to_ms));
             lines.extend(time.map(|time| say!(lang, "backup-gives", time)));
-            lines.extend(timeline.origin_line(reader));
+            lines.extend(timeline.describe_restore_origin(reader));
         }
         let waiting = self.metadata.waiting_requests;
         lines.extend((waiting > 0).then(|| say!(lang, "backup-outbox-left", count = waiting, place)));

@@ -300,7 +300,12 @@ pub(crate) fn copy_json(copy: &ArchiveCopy) -> Object {
 }
 
 /// The results of the steps that follow the writing of a backup: copying the outboxes, verifying and the trial restore.
-pub(super) fn checks_json(copied: u32, incomplete_nodes: &BTreeSet<String>, damaged: usize, trial: &str) -> Object {
+pub(super) fn post_backup_results_json(
+    copied: u32,
+    incomplete_nodes: &BTreeSet<String>,
+    damaged: usize,
+    trial: &str,
+) -> Object {
     object! {
         outbox_requests: u32 = copied,
         outboxes_lacking: &BTreeSet<String> = incomplete_nodes,
@@ -328,7 +333,7 @@ pub(crate) mod samples {
     use crate::golden::{SAMPLE_TIME_MS, zone};
     use plantao_messages::Lang;
     use plantao_net::archive::{
-        ArchiveGrant, Catalog, CopyVerification, DAY_MS, FileKind, FileName, Head, Signer, Timelines,
+        ArchiveWritePermit, Catalog, CopyVerification, DAY_MS, FileKind, FileName, Head, Signer, Timelines,
     };
 
     fn days_ago(from: i64, to: i64) -> ArchivePeriod {
@@ -380,7 +385,7 @@ pub(crate) mod samples {
         let reader = Formatter { lang, zone: &zone };
         let progress = BackupProgress { written_files: 312, written_bytes: 96_000_000, ..BackupProgress::default() };
         let mut report = reader.backup_report(&sample_disk(0), progress, &GetArchiveResponse::default());
-        report.head.extend(checks_json(0, &BTreeSet::new(), 0, "not_due"));
+        report.head.extend(post_backup_results_json(0, &BTreeSet::new(), 0, "not_due"));
         RestorableTimeline::new(&timelines, &timelines.all()[0]).add_to_report(report, &reader)
     }
 
@@ -392,7 +397,7 @@ pub(crate) mod samples {
         let signer = Signer::from_seed(&[1; 32]);
         let cluster_id = plantao_client::Id::from_bytes([1; 16]);
         let key = signer.public();
-        let grant = ArchiveGrant {
+        let grant = ArchiveWritePermit {
             cluster: "estetica-sul".into(),
             cluster_id,
             cluster_key: key,

@@ -140,7 +140,7 @@ impl LeavingCertificates {
     pub(crate) fn print_list(&self, session: &Session) {
         self.warnings.iter().for_each(|warning| session.print_hint(warning));
         if !self.certificates.is_empty() {
-            session.out.print_remark(&say!(
+            session.out.print_translated_note(&say!(
                 session.out.lang,
                 "member-will-revoke",
                 names = join_identities(&self.certificates)
@@ -162,7 +162,11 @@ impl LeavingCertificates {
         if !self.certificates.is_empty() {
             context::sync_context_with_members(&session.global).await;
             revoke(session, self.certificates.clone()).await.inspect_err(|_| self.print_revoke_hint(session))?;
-            session.out.print_remark(&say!(lang, "member-revoked", names = join_identities(&self.certificates)));
+            session.out.print_translated_note(&say!(
+                lang,
+                "member-revoked",
+                names = join_identities(&self.certificates)
+            ));
         }
         self.nodes_with_unknown_certificate
             .iter()

@@ -28,7 +28,7 @@ pub(crate) fn own_certificate(session: &Session) -> Option<Leaf> {
 }
 
 /// Returns the current context, if `setup` or `context setup` created its files and no flag overrides them.
-pub(crate) fn managed_context(session: &Session) -> Option<Context> {
+pub(crate) fn context_created_by_setup(session: &Session) -> Option<Context> {
     let global = &session.global;
     let is_given = global.ca.is_some() || global.cert.is_some() || global.key.is_some();
     let context = context::resolve_context(global).ok()?.context;

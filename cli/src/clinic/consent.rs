@@ -5,7 +5,7 @@ use super::image::outbox_request_id;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::input::DOCUMENT_BYTES_MAX;
-use crate::output::json::list_head;
+use crate::output::json::report_as_of_fields;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::names::Names;
 use crate::session::options::WriteOptions;
@@ -250,7 +250,7 @@ fn list_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, consents: &[Consent]
     });
     Report {
         kind: "consent_list",
-        head: list_head(as_of),
+        head: report_as_of_fields(as_of),
         items: Items::Many("consents", consents.iter().map(to_json).collect()),
         table: Table::new(
             vec![
@@ -286,7 +286,7 @@ fn consent_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, consent: &Consent
     ];
     Report {
         kind: "consent",
-        head: list_head(as_of),
+        head: report_as_of_fields(as_of),
         items: Items::One("consent", item),
         table: Table::pairs(lang, fields),
     }

@@ -5,7 +5,7 @@
 
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::output::json::list_head;
+use crate::output::json::report_as_of_fields;
 use crate::output::{Cell, Column, Items, Report, Table};
 use crate::session::calls::{ClusterCalls, Find};
 use crate::session::names::Names;
@@ -223,7 +223,7 @@ pub(crate) async fn run(command: PatientCommand, session: &Session) -> Result<Ex
             let (as_of, patient) = cluster.patient(id, version).await?;
             let names = Names::load_directory(session, &cluster).await;
             if !patient.merged_into_id.is_empty() && !session.out.format.is_json() {
-                session.out.print_remark(&say!(
+                session.out.print_translated_note(&say!(
                     session.out.lang,
                     "cli-merged-into",
                     main = ids::format_id(&patient.merged_into_id)
@@ -278,7 +278,7 @@ async fn register_patient(args: RegisterArgs, session: &Session) -> Result<Exit,
     let written = cluster.register_patient(&header, request).await;
     like.retain(|known| written.is_ok() && known.id != patient.to_wire());
     for known in like.iter().filter(|_| !session.out.format.is_json()) {
-        session.out.print_remark(&say!(
+        session.out.print_translated_note(&say!(
             session.out.lang,
             "cli-probable-duplicate",
             name = describe_patient(known, session.out.lang),
@@ -309,7 +309,7 @@ async fn merge_patients(args: MergeArgs, session: &Session) -> Result<Exit, Fail
         (ids::resolve_patient(&cluster, &args.duplicate).await?, ids::resolve_patient(&cluster, &args.into).await?);
     if !args.yes && !args.undo {
         let (patient, other) = (cluster.patient(duplicate, 0).await?.1, cluster.patient(main, 0).await?.1);
-        session.confirm_text(
+        session.confirm_yes_or_no(
             false,
             &say!(
                 lang,
@@ -344,7 +344,7 @@ async fn warn_of_overlaps(session: &Session, cluster: &ClusterCalls, patient: Id
     let now = time::now_ms();
     let Ok((_, all)) = cluster.appointments(&Of::PatientId(patient.to_wire()), now, now + OVERLAP_HORIZON_MS).await
     else {
-        session.out.print_remark(&say!(lang, "cli-bookings-unchecked", patient));
+        session.out.print_translated_note(&say!(lang, "cli-bookings-unchecked", patient));
         return Vec::new();
     };
     let zones = session.unit_zones(cluster).await.unwrap_or_else(|_| session.zone.clone());
@@ -354,7 +354,7 @@ async fn warn_of_overlaps(session: &Session, cluster: &ClusterCalls, patient: Id
         let slot = booking.slot.clone().unwrap_or_default();
         if !session.out.format.is_json() {
             let start = zones.unit_zone(&slot.unit_id).format_minute_with_zone(slot.start_ms, lang);
-            session.out.print_remark(&say!(lang, "cli-booked-twice", start, id, version = booking.version));
+            session.out.print_translated_note(&say!(lang, "cli-booked-twice", start, id, version = booking.version));
         }
         overlapping.push(id);
     }
@@ -400,14 +400,14 @@ fn list_view(as_of: Option<&AsOf>, patients: &[PatientSummary], names: &Names) -
     let mut sorted: Vec<&PatientSummary> = patients.iter().collect();
     sorted.sort_by_cached_key(|patient| fold_case_and_accents(&names.name_or_id(&patient.id)));
     // A pipe gets no names, because each name is an audited read.
-    let skipped = usize::from(!names.are_for_people());
+    let skipped = usize::from(!names.are_shown_at_terminal());
     let rows = sorted.into_iter().map(|patient| {
         let texts = [names.name_or_id(&patient.id), ids::format_id(&patient.id), names.name_or_id(&patient.unit_id)];
         texts.into_iter().skip(skipped).map(Cell::from).chain([Cell::version(patient.version)]).collect()
     });
     Report {
         kind: "patient_list",
-        head: list_head(as_of),
+        head: report_as_of_fields(as_of),
         items: Items::Many("patients", values.collect()),
         table: Table::new(
             [
@@ -476,14 +476,14 @@ fn patient_view(lang: Lang, as_of: Option<&AsOf>, patient: &Patient, names: &Nam
     ]);
     Report {
         kind: "patient",
-        head: list_head(as_of),
+        head: report_as_of_fields(as_of),
         items: Items::One("patient", to_json(patient)),
         table: Table::pairs(lang, fields),
     }
 }
 
 fn search_report(lang: Lang, as_of: Option<&AsOf>, patients: &[Patient], more: bool) -> Report {
-    let head = object! { more: bool = more, ..list_head(as_of) };
+    let head = object! { more: bool = more, ..report_as_of_fields(as_of) };
     let rows = patients.iter().map(|patient| {
         let who = displayed_demographics(patient);
         vec![

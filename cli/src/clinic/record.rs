@@ -3,7 +3,7 @@
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::input::DOCUMENT_BYTES_MAX;
-use crate::output::json::list_head;
+use crate::output::json::report_as_of_fields;
 use crate::output::{Cell, Column, Items, Report, Table};
 use crate::session::names::Names;
 use crate::session::options::{PatientListOptions, WriteOptions};
@@ -141,7 +141,7 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
     let response = cluster.record(parse_record_id(&args.record)?, args.version).await?;
     if response.head.as_ref().is_some_and(|head| head.withdrawn) && !session.out.format.is_json() {
-        session.out.print_remark(&say!(session.out.lang, "cli-record-withdrawn"));
+        session.out.print_translated_note(&say!(session.out.lang, "cli-record-withdrawn"));
     }
     if args.raw {
         return session.print_document(response.as_of.as_ref(), &response.document);
@@ -247,7 +247,7 @@ fn list_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, records: &[RecordHea
     });
     let mut report = Report {
         kind: "record_list",
-        head: list_head(as_of),
+        head: report_as_of_fields(as_of),
         items: Items::Many("records", records.iter().map(to_json).collect()),
         table: Table::new(
             vec![
@@ -297,7 +297,7 @@ fn record_view(lang: Lang, zone: &Zone, response: &GetRecordResponse, names: &Na
     fields.push((Phrase("document"), document.as_ref().into()));
     Report {
         kind: "record",
-        head: list_head(response.as_of.as_ref()),
+        head: report_as_of_fields(response.as_of.as_ref()),
         items: Items::One("record", item),
         table: Table::pairs(lang, fields),
     }

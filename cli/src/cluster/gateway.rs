@@ -74,8 +74,8 @@ pub(crate) async fn run(command: GatewayCommand, session: &Session) -> Result<Ex
             let relying: Vec<&str> =
                 units.filter(|unit| unit.lack == "no-page" && unit.browsers > 0).map(|unit| &*unit.node_name).collect();
             if !relying.is_empty() {
-                session.out.print_remark(&say!(lang, "gateway-in-use", units = relying.join(", ")));
-                session.confirm_text(yes, &say!(lang, "gateway-close-anyway"))?;
+                session.out.print_translated_note(&say!(lang, "gateway-in-use", units = relying.join(", ")));
+                session.confirm_yes_or_no(yes, &say!(lang, "gateway-close-anyway"))?;
             }
             node.close_door().await.map_err(Failure::from_admin_error)?.door
         }
@@ -84,7 +84,7 @@ pub(crate) async fn run(command: GatewayCommand, session: &Session) -> Result<Ex
             // If the gateway never opened, its settings come from a failed attempt and are not reused.
             let previous = status.door.filter(|gateway| gateway.open || gateway.certificate_not_after_ms != 0);
             let request = build_open_request(args, previous.clone().unwrap_or_default())?;
-            session.out.print_remark(&say!(lang, "gateway-opening", node = status.node_name));
+            session.out.print_translated_note(&say!(lang, "gateway-opening", node = status.node_name));
             let opened = node.open_door(request).await.map_err(Failure::from_leadership_error)?;
             let settings = |gateway: Option<Door>| gateway.map(|gateway| Door { units: Vec::new(), ..gateway });
             changed = Some(settings(previous) != settings(opened.door.clone()));
@@ -101,7 +101,7 @@ pub(crate) async fn run(command: GatewayCommand, session: &Session) -> Result<Ex
         Some(changed) => session.report_change(report, changed)?,
         None => session.out.print_report(&report)?,
     }
-    remarks.iter().for_each(|remark| session.out.print_remark(remark));
+    remarks.iter().for_each(|remark| session.out.print_translated_note(remark));
     Ok(exit)
 }
 

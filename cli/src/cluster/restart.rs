@@ -92,7 +92,7 @@ pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit, Fa
     let mut steps = run.plan_steps(&servers).await?;
     if !steps.is_empty() {
         print_plan(&steps, &servers, session);
-        session.confirm_text(args.yes || args.dry_run, &say!(lang, "process-ask", label))?;
+        session.confirm_yes_or_no(args.yes || args.dry_run, &say!(lang, "process-ask", label))?;
     }
     let mut exit = Exit::Done;
     for step in steps.iter_mut().filter(|_| !args.dry_run) {
@@ -196,7 +196,7 @@ impl RollingRestart<'_> {
     async fn run_step(&self, step: &RestartStep<'_>) -> Result<RestartOutcome, Failure> {
         let until = Instant::now() + SETTLE_TIME_MAX;
         let run = loop {
-            match self.run_id_if_safe(step).await {
+            match self.run_id_if_safe_to_restart(step).await {
                 Ok(run) => break run,
                 Err(why) if Instant::now() >= until => return Ok(RestartOutcome::Refused(why)),
                 Err(_) => sleep(POLL_INTERVAL).await,
@@ -221,13 +221,13 @@ impl RollingRestart<'_> {
 
     async fn wait_until_ready(&self, step: &RestartStep<'_>) {
         sleep(POLL_INTERVAL).await;
-        while self.run_id_if_safe(step).await.is_err() {
+        while self.run_id_if_safe_to_restart(step).await.is_err() {
             sleep(POLL_INTERVAL).await;
         }
     }
 
     /// Returns the id of the process run to end, or the reason why a restart is unsafe at the moment.
-    async fn run_id_if_safe(&self, step: &RestartStep<'_>) -> Result<u64, String> {
+    async fn run_id_if_safe_to_restart(&self, step: &RestartStep<'_>) -> Result<u64, String> {
         let (lang, own) = (self.lang, &step.server.member);
         if step.is_node() && !self.args.force {
             let probes = status::poll_status(self.cluster).await;

@@ -40,7 +40,8 @@ pub(crate) async fn run(command: UpgradeCommand, session: &Session) -> Result<Ex
         UpgradeCommand::Status => {
             let (cluster, _) = session.admin_cluster()?;
             let (upgrade, probes) = tokio::join!(fetch_upgrade_state(&cluster, session), status::poll_status(&cluster));
-            let unserved = probes.iter().find_map(|one| status::unserved_level_warning(one.answer.as_ref().ok()?));
+            let unserved =
+                probes.iter().find_map(|one| status::unserved_format_level_warning(one.answer.as_ref().ok()?));
             let lang = session.out.lang;
             session
                 .out
@@ -192,7 +193,7 @@ async fn finalize_upgrade(args: FinalizeArgs, session: &Session) -> Result<Exit,
     if to > seen.level {
         note(text!("upgrade-plan", from = seen.level, to));
         note(text!("upgrade-no-way-back", to));
-        crate::monitoring::todo::warn_of_router_users(session).await;
+        crate::monitoring::todo::warn_who_will_need_code(session).await;
         let trial = FinalizeUpgradeRequest { dry_run: true, ..request.clone() };
         node.finalize_upgrade(trial).await.map_err(Failure::from_admin_error)?;
         if !args.dry_run {
@@ -264,7 +265,7 @@ pub(crate) mod samples {
         report(upgrade, None, lang, &|ms| zone().format_minute(ms, lang))
     }
 
-    pub(crate) fn under_way_report(lang: Lang) -> Report {
+    pub(crate) fn upgrade_in_progress_report(lang: Lang) -> Report {
         let nodes = vec![
             node(1, "centro", "0.1.0", 1),
             node(2, "jardins", "0.2.0\u{1b}[2J", 2),
@@ -279,7 +280,7 @@ pub(crate) mod samples {
         sample_report(lang, &fetch_upgrade_state(nodes))
     }
 
-    pub(crate) fn ended_report(lang: Lang) -> Report {
+    pub(crate) fn upgrade_finished_report(lang: Lang) -> Report {
         let nodes = vec![node(1, "centro", "0.2.0", 2), node(2, "jardins", "0.2.0", 2), node(3, "cofre", "0.2.0", 2)];
         let reason = "todos na 0.2.0".into();
         sample_report(

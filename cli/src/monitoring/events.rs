@@ -164,7 +164,7 @@ fn describe_event(event: &Event) -> Option<Text> {
 }
 
 /// The name of an event in JSON.
-pub(super) const fn event_key(kind: EventKind) -> &'static str {
+pub(super) const fn event_json_name(kind: EventKind) -> &'static str {
     match kind {
         EventKind::Unspecified => "unknown",
         EventKind::Started => "started",
@@ -201,7 +201,7 @@ fn format_line(format: Format, lang: Lang, zone: &Zone, reported: &ReportedEvent
             told_by: &str = &reported.reporter,
             sequence: u64 = event.sequence,
             at: Option<String> = time::rfc3339(event.at_ms),
-            event: &str = event_key(event.kind()),
+            event: &str = event_json_name(event.kind()),
             node_id: Option<u64> = (event.node_id != 0).then_some(event.node_id),
             node: Option<String> = named(event.node_id, &event.node_name),
             other_node_id: Option<u64> = (event.other_node_id != 0).then_some(event.other_node_id),
@@ -217,7 +217,7 @@ fn format_line(format: Format, lang: Lang, zone: &Zone, reported: &ReportedEvent
     }
     let description = describe_event(event)
         .map(|it| lang.say(it))
-        .unwrap_or_else(|| format!("{} {}", event_key(event.kind()), event.node_name));
+        .unwrap_or_else(|| format!("{} {}", event_json_name(event.kind()), event.node_name));
     let fields = [zone.format_second(event.at_ms, lang), reported.reporter.clone(), description];
     let separator = if format == Format::Tsv { "\t" } else { "  " };
     fields.map(|field| crate::output::escape::sanitize(&field)).join(separator) + "\n"

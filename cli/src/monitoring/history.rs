@@ -151,7 +151,7 @@ fn history_report(history: &GetHistoryResponse, limit: u32, lang: Lang, zone: &Z
 }
 
 /// Returns the word for how a node became leader. `None` for a kind that only a newer node knows.
-const fn kind_word(kind: LeadKind) -> Option<Phrase> {
+const fn leader_change_kind_word(kind: LeadKind) -> Option<Phrase> {
     Some(match kind {
         LeadKind::Unspecified => return None,
         LeadKind::Planned => Phrase("lead-planned"),
@@ -161,7 +161,7 @@ const fn kind_word(kind: LeadKind) -> Option<Phrase> {
     })
 }
 
-const fn cause_word(cause: LeadCause) -> Option<Phrase> {
+const fn leader_change_cause_word(cause: LeadCause) -> Option<Phrase> {
     Some(match cause {
         LeadCause::Unspecified => return None,
         LeadCause::Silence => Phrase("lead-silence"),
@@ -184,7 +184,7 @@ fn dash() -> String {
 fn change_row(change: &LeadershipChange, lang: Lang, zone: &Zone) -> Vec<Cell> {
     let seconds = |ms: Option<u64>| ms.map_or_else(dash, |ms| format_seconds(ms, lang));
     let word = |word: Option<Phrase>| word.map_or_else(dash, |word| lang.word(word).to_owned());
-    let cause = word(cause_word(change.cause()));
+    let cause = word(leader_change_cause_word(change.cause()));
     let cause = if change.reason.is_empty() { cause } else { format!("{cause}: {}", change.reason) };
     let tone = if change.kind() == LeadKind::Planned { Tone::Plain } else { Tone::Warn };
     let path =
@@ -192,7 +192,7 @@ fn change_row(change: &LeadershipChange, lang: Lang, zone: &Zone) -> Vec<Cell> {
     vec![
         change.term.to_string().into(),
         zone.format_second(change.at_ms, lang).into(),
-        Cell { text: word(kind_word(change.kind())), tone },
+        Cell { text: word(leader_change_kind_word(change.kind())), tone },
         path.into(),
         cause.into(),
         seconds(change.detected_ms).into(),

@@ -35,7 +35,7 @@ pub(crate) async fn run(args: LogsArgs, session: &Session) -> Result<Exit, Failu
     }
     for process in &processes {
         let label = server.process_label(process, lang);
-        session.out.print_remark(&if process.answers {
+        session.out.print_translated_note(&if process.answers {
             format!("{label} · {}", process.version)
         } else {
             say!(lang, "process-last-report", page = label)

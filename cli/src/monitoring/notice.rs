@@ -74,7 +74,7 @@ pub(crate) async fn run(command: NoticeCommand, session: &Session) -> Result<Exi
                 !cluster.change_mail(build_request(args, session)?).await.map_err(Failure::from_admin_error)?.unchanged;
             session.report_change(mail_settings_report(lang, cluster.mail_settings().await?), changed)?;
             if changed {
-                session.out.print_remark(&say!(lang, "cli-mail-set"));
+                session.out.print_translated_note(&say!(lang, "cli-mail-set"));
             }
             return Ok(Exit::Done);
         }
@@ -93,7 +93,7 @@ pub(crate) async fn run(command: NoticeCommand, session: &Session) -> Result<Exi
         }
     };
     session.out.print_report(&mail_settings_report(lang, cluster.mail_settings().await?))?;
-    remark.iter().for_each(|remark| session.out.print_remark(remark));
+    remark.iter().for_each(|remark| session.out.print_translated_note(remark));
     Ok(Exit::Done)
 }
 
@@ -120,7 +120,7 @@ async fn send_test_mail_from_all_nodes(cluster: &Cluster, session: &Session) -> 
     let mut outcome = Ok(Exit::Done);
     while let Some((name, result)) = results.next().await {
         match result {
-            Some(Ok(())) => session.out.print_remark(&say!(lang, "cli-mail-accepted", node = name)),
+            Some(Ok(())) => session.out.print_translated_note(&say!(lang, "cli-mail-accepted", node = name)),
             Some(Err(error)) => {
                 complain(say!(lang, "claim-test-failed", node = name));
                 outcome = Err(failure_naming_node(name, error));

@@ -47,7 +47,7 @@ pub(crate) async fn run(args: SupportArgs, session: &Session) -> Result<Exit, Fa
             .map_or_else(|failure| SupportSection::Failed(documents::failure_json(&failure)), SupportSection::Collected)
     };
     let (list, answers) =
-        tokio::join!(collect_todo_items(session), join_all(servers.all.iter().map(collect_server_parts)));
+        tokio::join!(collect_todo_items(session), join_all(servers.all.iter().map(collect_logs_checks_and_events)));
     let nodes = servers.all.iter().zip(answers).map(|(server, parts)| {
         let name = &server.member.name;
         (name.clone(), BTreeMap::from_iter(parts.map(|(key, result)| (key, part(format!("{name}/{key}"), result)))))
@@ -84,7 +84,7 @@ async fn collect_todo_items(session: &Session) -> Result<Vec<Object>, Failure> {
     Ok(items.map(|item| todo::to_json(&TodoItem { accepted_because: String::new(), ..item })).collect())
 }
 
-async fn collect_server_parts(server: &Server) -> [(&'static str, Result<Vec<Object>, Failure>); 3] {
+async fn collect_logs_checks_and_events(server: &Server) -> [(&'static str, Result<Vec<Object>, Failure>); 3] {
     let logs = server.processes(u32::MAX, Lang::En).await;
     [
         ("logs", logs.map(|all| all.iter().map(|process| server.to_json(process)).collect())),
@@ -112,7 +112,7 @@ async fn collect_events(node: &AdminNode) -> Result<Vec<Object>, Failure> {
             EventItem::Lost(error) => return Err(error.into()),
             EventItem::Event(event) => events.push(object! {
                 at: Option<String> = time::rfc3339(event.at_ms),
-                event: &str = super::events::event_key(event.kind()),
+                event: &str = super::events::event_json_name(event.kind()),
                 node: &str = &event.node_name,
                 other_node: &str = &event.other_node_name,
                 code: u32 = event.code,

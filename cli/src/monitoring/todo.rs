@@ -92,7 +92,7 @@ impl TodoClient {
             cluster.admin_nodes().iter().zip(&probes).filter_map(|(node, one)| Some((node, one.answer.as_ref().ok()?)));
         let best = answers.max_by_key(|(_, it)| {
             (
-                status::unserved_level_warning(it).is_none(),
+                status::unserved_format_level_warning(it).is_none(),
                 it.format_level_max,
                 it.leader_id != 0,
                 it.term,
@@ -124,7 +124,7 @@ pub(crate) async fn fetch_summary_line(session: &Session) -> Option<String> {
 }
 
 /// Says who will need a code once the upgrade is finalized. Errors are ignored, because they must not stop the upgrade.
-pub(crate) async fn warn_of_router_users(session: &Session) {
+pub(crate) async fn warn_who_will_need_code(session: &Session) {
     session.print_hint(&say!(session.out.lang, "cli-router-becomes-outside"));
     let listing = async { TodoClient::find(session).await?.items(session.out.lang).await };
     let mut items = listing.await.unwrap_or_default();

@@ -22,7 +22,7 @@ pub(crate) fn document_header(kind: &str) -> Object {
 }
 
 /// Returns the report's header and head, with `items` under `key`.
-fn with_items(report: &Report, key: &str, items: &impl Serialize) -> Object {
+fn document_with_items(report: &Report, key: &str, items: &impl Serialize) -> Object {
     let mut document = document_header(report.kind);
     document.extend(report.head.clone());
     document.extend(Object::new(&BTreeMap::from([(key, items)])));
@@ -32,9 +32,9 @@ fn with_items(report: &Report, key: &str, items: &impl Serialize) -> Object {
 /// Returns the whole report as one object.
 pub(crate) fn report_json(report: &Report) -> Object {
     match &report.items {
-        Items::Text(key, text) => with_items(report, key, text),
-        Items::One(key, item) => with_items(report, key, item),
-        Items::Many(key, items) => with_items(report, key, items),
+        Items::Text(key, text) => document_with_items(report, key, text),
+        Items::One(key, item) => document_with_items(report, key, item),
+        Items::Many(key, items) => document_with_items(report, key, items),
     }
 }
 
@@ -57,7 +57,7 @@ pub(crate) fn render_item_lines(report: &Report) -> String {
         Some(stem) => format!("{stem}y"),
         None => key.strip_suffix('s').unwrap_or(key).to_owned(),
     };
-    items.iter().map(|item| render_line(&with_items(report, &key, item))).collect()
+    items.iter().map(|item| render_line(&document_with_items(report, &key, item))).collect()
 }
 
 fn exit_error(exit: Exit, code: &str, message: &str, why: Option<&str>, help: &str) -> Object {
@@ -122,7 +122,7 @@ pub(crate) fn shows_forecast(report: &Report) -> bool {
 }
 
 /// The head that every list and every read has.
-pub(crate) fn list_head(at: Option<&AsOf>) -> Object {
+pub(crate) fn report_as_of_fields(at: Option<&AsOf>) -> Object {
     object! { as_of: Option<Object> = at.map(as_of_json) }
 }
 

@@ -150,11 +150,11 @@ impl Output {
 
     /// Prints a message for people on standard error.
     pub(crate) fn print_note(&self, say: &Text) {
-        self.print_remark(&self.lang.say(say));
+        self.print_translated_note(&self.lang.say(say));
     }
 
     /// As [`Self::print_note`], for a message that is already translated.
-    pub(crate) fn print_remark(&self, text: &str) {
+    pub(crate) fn print_translated_note(&self, text: &str) {
         if !self.quiet {
             self.print_stderr(text);
         }
@@ -200,6 +200,6 @@ pub(crate) fn format_failure(failure: &Failure, lang: Lang, subject: &RefusalSub
 }
 
 /// Returns the context's label for a title, unless it only repeats the cluster's name.
-pub(crate) fn title_label(cluster_name: &str, label: &str) -> String {
+pub(crate) fn context_title_suffix(cluster_name: &str, label: &str) -> String {
     if label == cluster_name { String::new() } else { format!(" · {label}") }
 }

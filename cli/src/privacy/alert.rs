@@ -1,10 +1,10 @@
 //! `plantao privacy alert`: alerts on unusual use, which block nobody and wait for a review.
 
-use super::view::{PrivacyChange, cell_with_tone, if_set};
+use super::view::{PrivacyWriteResult, cell_with_tone, none_if_default};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::input;
-use crate::output::json::list_head;
+use crate::output::json::report_as_of_fields;
 use crate::output::{Column, Formatter, Items, Report, Table, Tone};
 use crate::session::options::WriteOptions;
 use crate::session::{Session, ids};
@@ -42,7 +42,7 @@ pub(super) async fn run(command: AlertCommand, session: &Session) -> Result<Exit
             let request = ReviewAlertRequest { header: None, number, explanation: input::flag_or_stdin(explanation)? };
             let changed =
                 cluster.review_alert(&session.write_header(&WriteOptions::default())?, request).await?.changed;
-            let change = PrivacyChange { action: "alert.review", number: Some(number), changed };
+            let change = PrivacyWriteResult { action: "alert.review", number: Some(number), changed };
             session.print_list(&change.report(session.out.lang, Vec::new()))
         }
     }
@@ -89,7 +89,7 @@ pub(super) fn list_report(reader: &Formatter<'_>, at: Option<&AsOf>, alerts: &[A
             reviewed_at: Option<String> = rfc3339_if_set(alert.reviewed_ms),
             reviewed_by: &str = &alert.reviewed_by,
             explanation: &str = &alert.explanation,
-            incident: Option<u32> = if_set(alert.incident),
+            incident: Option<u32> = none_if_default(alert.incident),
         }
     };
     let columns = vec![
@@ -105,7 +105,7 @@ pub(super) fn list_report(reader: &Formatter<'_>, at: Option<&AsOf>, alerts: &[A
     let footer = Vec::from_iter(oldest.map(|alert| say!(lang, "privacy-alerts-wait", number = alert.number)));
     Report {
         kind: "usage_alerts",
-        head: list_head(at),
+        head: report_as_of_fields(at),
         items: Items::Many("alerts", alerts.iter().map(value).collect()),
         table: Table { footer, ..Table::new(columns, alerts.iter().map(row).collect()) },
     }

@@ -1,11 +1,11 @@
 //! `plantao privacy copy`: a patient's copy. The officer requests and delivers it, and the clinician of the request exports it.
 
 use super::actors;
-use super::view::{PrivacyChange, cell_with_tone, format_day};
+use super::view::{PrivacyWriteResult, cell_with_tone, format_day};
 use crate::exit::Exit;
 use crate::failure::{Failure, error_chain};
 use crate::output::files::{PrivateOutputFile, write_failure};
-use crate::output::json::list_head;
+use crate::output::json::report_as_of_fields;
 use crate::output::{Cell, Column, Formatter, Items, Report, Table, Tone};
 use crate::session::calls::ClusterCalls;
 use crate::session::options::WriteOptions;
@@ -74,13 +74,13 @@ pub(super) async fn run(command: CopyCommand, session: &Session) -> Result<Exit,
             ("copy.deliver", EndCopyRequestRequest { header: None, number, delivered: true })
         }
         CopyCommand::Cancel { number, yes } => {
-            session.confirm_text(yes, &say!(lang, "privacy-ask-cancel-copy", number))?;
+            session.confirm_yes_or_no(yes, &say!(lang, "privacy-ask-cancel-copy", number))?;
             ("copy.cancel", EndCopyRequestRequest { header: None, number, delivered: false })
         }
     };
     let number = Some(request.number);
     let changed = cluster.end_copy_request(&session.write_header(&WriteOptions::default())?, request).await?.changed;
-    session.print_list(&PrivacyChange { action, number, changed }.report(lang, Vec::new()))
+    session.print_list(&PrivacyWriteResult { action, number, changed }.report(lang, Vec::new()))
 }
 
 async fn open_copy_request(args: RequestArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
@@ -97,7 +97,7 @@ async fn open_copy_request(args: RequestArgs, cluster: &ClusterCalls, session: &
     let clinician_id = clinician.id.clone();
     let request = OpenCopyRequestRequest { header: None, id, patient_id, clinician_id, received_ms };
     let written = cluster.open_copy_request(&header, request).await?;
-    let change = PrivacyChange { action: "copy.request", number: Some(written.version), changed: written.changed };
+    let change = PrivacyWriteResult { action: "copy.request", number: Some(written.version), changed: written.changed };
     session.print_list(
         &change.report(
             lang,
@@ -188,7 +188,7 @@ pub(super) fn list_report(reader: &Formatter<'_>, as_of: Option<&AsOf>, requests
     ];
     Report {
         kind: "copy_requests",
-        head: list_head(as_of),
+        head: report_as_of_fields(as_of),
         items: Items::Many("requests", requests.iter().map(value).collect()),
         table: Table::new(columns, requests.iter().map(row).collect()),
     }

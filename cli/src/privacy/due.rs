@@ -1,9 +1,9 @@
 //! `plantao privacy due`: lists the data protection duties that are due.
 
-use super::view::{cell_with_tone, format_day, if_set};
+use super::view::{cell_with_tone, format_day, none_if_default};
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::output::json::list_head;
+use crate::output::json::report_as_of_fields;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
 use plantao_json::object;
@@ -61,9 +61,9 @@ pub(super) fn duties_report(lang: Lang, duties: &GetDeskResponse) -> Report {
         object! {
             kind: &str = describe_duty(lang, duty).0,
             due: bool = duty.due,
-            number: Option<u32> = if_set(duty.number),
-            count: Option<u32> = if_set(duty.count),
-            due_day: Option<&str> = if_set(duty.due_day.as_str()),
+            number: Option<u32> = none_if_default(duty.number),
+            count: Option<u32> = none_if_default(duty.count),
+            due_day: Option<&str> = none_if_default(duty.due_day.as_str()),
             days_left: Option<i32> = (!duty.due_day.is_empty()).then_some(duty.days_left),
             practice: bool = duty.practice,
         }
@@ -73,7 +73,7 @@ pub(super) fn duties_report(lang: Lang, duties: &GetDeskResponse) -> Report {
     footer.extend((!duties.sends_mail).then(|| say!(lang, "privacy-no-mail")));
     let columns =
         [Phrase("privacy-duty"), Phrase("privacy-deadline"), Phrase("state"), Phrase("fix")].map(Column::left).into();
-    let head = object! { sends_mail: bool = duties.sends_mail, ..list_head(duties.as_of.as_ref()) };
+    let head = object! { sends_mail: bool = duties.sends_mail, ..report_as_of_fields(duties.as_of.as_ref()) };
     Report {
         kind: "desk_duties",
         head,

@@ -1,11 +1,11 @@
 //! `plantao privacy inventory`: the record of processing (LGPD art. 37). The cluster supplies the counts, and the officer the
 //! rest.
 
-use super::view::{PrivacyChange, SignedFiles, cell_with_tone};
+use super::view::{PrivacyWriteResult, SignedFiles, cell_with_tone};
 use super::{actors, residency};
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::output::json::list_head;
+use crate::output::json::report_as_of_fields;
 use crate::output::{Cell, Items, Report, Table, Tone};
 use crate::session::Session;
 use crate::session::calls::ClusterCalls;
@@ -91,7 +91,7 @@ impl DataClassArg {
 pub(super) async fn run(args: InventoryArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster_without_provisional()?;
     if let Some(InventoryCommand::Set(args)) = args.command {
-        return update_statement(args, &cluster.with_fresh_reads(), session).await;
+        return update_inventory_statement(args, &cluster.with_fresh_reads(), session).await;
     }
     let request = GetInventoryRequest { read: Some(cluster.read_options()), only_statement: false };
     let inventory = cluster.with_timeout().client().get_inventory(request).await?;
@@ -100,13 +100,13 @@ pub(super) async fn run(args: InventoryArgs, session: &Session) -> Result<Exit, 
     session.print_list(&inventory_report(session.out.lang, &inventory, &files))
 }
 
-async fn update_statement(args: SetArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
+async fn update_inventory_statement(args: SetArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
     let request = GetInventoryRequest { read: Some(cluster.read_options()), only_statement: true };
     let statement = args.apply_to(cluster.client().get_inventory(request).await?.statement.unwrap_or_default());
     let request = SetStatementRequest { header: None, statement: Some(statement) };
     let changed = cluster.set_statement(&session.write_header(&WriteOptions::default())?, request).await?.changed;
     session.print_list(
-        &PrivacyChange { action: "inventory.set", number: None, changed }.report(session.out.lang, Vec::new()),
+        &PrivacyWriteResult { action: "inventory.set", number: None, changed }.report(session.out.lang, Vec::new()),
     )
 }
 
@@ -229,7 +229,7 @@ pub(super) fn inventory_report(lang: Lang, inventory: &GetInventoryResponse, fil
         actors::omission_footnotes(lang, inventory.partial).chain(lacks).chain(files.verify_hint(lang)).collect();
     Report {
         kind: "inventory",
-        head: list_head(inventory.as_of.as_ref()),
+        head: report_as_of_fields(inventory.as_of.as_ref()),
         items: Items::One("inventory", value),
         table: Table { rows, footer, ..Table::pairs(lang, Vec::new()) },
     }

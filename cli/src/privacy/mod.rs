@@ -68,7 +68,7 @@ pub(crate) async fn run(args: PrivacyArgs, session: &Session) -> Result<Exit, Fa
         PrivacyCommand::Review(args) => Box::pin(review::run(args, session)),
     };
     let exit = running.await?;
-    gaps::warn_of_gaps(session, &gaps::fetch_gaps(session).await);
+    gaps::warn_of_data_gaps(session, &gaps::fetch_data_gaps(session).await);
     Ok(exit)
 }
 

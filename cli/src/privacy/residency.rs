@@ -1,11 +1,11 @@
 //! `plantao privacy residency`: the declared country of each node and copy, and the legal bases of foreign countries.
 
-use super::view::{PrivacyChange, cell_with_tone, if_set};
+use super::view::{PrivacyWriteResult, cell_with_tone, none_if_default};
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::output::json::list_head;
+use crate::output::json::report_as_of_fields;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
-use crate::privacy::erasure::view::place_kind_names;
+use crate::privacy::erasure::view::place_kind_labels;
 use crate::session::{Session, country, ids};
 use crate::time::rfc3339_if_set;
 use clap::{Args, Subcommand};
@@ -72,11 +72,11 @@ pub(super) async fn run(args: ResidencyArgs, session: &Session) -> Result<Exit, 
             ("residency.declare", country::declare_country(place, &country, session).await?)
         }
         ResidencyCommand::Basis { country, text, remove, yes } => {
-            session.confirm_text(yes || !remove, &say!(lang, "privacy-ask-remove-basis", country))?;
+            session.confirm_yes_or_no(yes || !remove, &say!(lang, "privacy-ask-remove-basis", country))?;
             ("residency.basis", country::set_legal_basis(&country, text.as_ref(), &cluster, session).await?)
         }
     };
-    session.print_list(&PrivacyChange { action, number: None, changed: written.changed }.report(lang, Vec::new()))
+    session.print_list(&PrivacyWriteResult { action, number: None, changed: written.changed }.report(lang, Vec::new()))
 }
 
 fn is_node(place: &Residence) -> bool {
@@ -118,22 +118,24 @@ fn state(lang: Lang, place: &Residence) -> Cell {
 
 pub(super) fn to_json(place: &Residence) -> Object {
     object! {
-        kind: &str = place_kind_names(place.kind()).0,
+        kind: &str = place_kind_labels(place.kind()).0,
         id: String = id(place),
         name: &str = &place.name,
-        country: Option<&str> = if_set(place.country.as_str()),
+        country: Option<&str> = none_if_default(place.country.as_str()),
         confirmed_at: Option<String> = rfc3339_if_set(place.confirmed_ms),
-        basis: Option<&str> = if_set(place.basis.as_str()),
+        basis: Option<&str> = none_if_default(place.basis.as_str()),
     }
 }
 
 /// Returns the row of a node or a copy in the inventory.
 pub(super) fn inventory_row(lang: Lang, place: &Residence) -> Vec<Cell> {
     let state = state(lang, place);
-    let parts: Vec<&str> =
-        [&place.country, &state.text, &place.basis].into_iter().filter_map(|part| if_set(part.as_str())).collect();
+    let parts: Vec<&str> = [&place.country, &state.text, &place.basis]
+        .into_iter()
+        .filter_map(|part| none_if_default(part.as_str()))
+        .collect();
     vec![
-        lang.word(place_kind_names(place.kind()).1).into(),
+        lang.word(place_kind_labels(place.kind()).1).into(),
         cell_with_tone(format!("{}: {}", place.name, parts.join(", ")), state.tone),
     ]
 }
@@ -142,7 +144,7 @@ pub(super) fn residency_report(lang: Lang, residency: &GetResidencyResponse) -> 
     let GetResidencyResponse { as_of, places, bases } = residency;
     let row = |place: &Residence| {
         let [name, country] = [&place.name, &place.country].map(Cell::from);
-        vec![lang.word(place_kind_names(place.kind()).1).into(), name, country, state(lang, place), id(place).into()]
+        vec![lang.word(place_kind_labels(place.kind()).1).into(), name, country, state(lang, place), id(place).into()]
     };
     let advice = |place: &Residence| match place.confirmed_ms {
         _ if lacks_legal_basis(place) => {
@@ -154,7 +156,7 @@ pub(super) fn residency_report(lang: Lang, residency: &GetResidencyResponse) -> 
                 lang,
                 "privacy-confirm-place",
                 name = place.name,
-                command = country::declare_command(&to_wire(place), country.as_str())
+                command = country::declare_country_command(&to_wire(place), country.as_str())
             ))
         }
         _ => None,
@@ -164,7 +166,7 @@ pub(super) fn residency_report(lang: Lang, residency: &GetResidencyResponse) -> 
     let mut columns = Vec::from([Phrase("kind"), Phrase("name"), Phrase("country"), Phrase("state")].map(Column::left));
     columns.push(Column::left(Phrase("id")).wide());
     let bases = bases.iter().map(|one| object! { country: &str = &one.country, basis: &str = &one.basis });
-    let head = object! { bases: Vec<Object> = bases.collect(), ..list_head(as_of.as_ref()) };
+    let head = object! { bases: Vec<Object> = bases.collect(), ..report_as_of_fields(as_of.as_ref()) };
     Report {
         kind: "residency",
         head,

@@ -5,7 +5,7 @@ use super::erasure::view::{change_report, yes_or_no};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::input;
-use crate::output::json::list_head;
+use crate::output::json::report_as_of_fields;
 use crate::output::{Cell, Column, Formatter, Items, Report, Table};
 use crate::session::options::WriteOptions;
 use crate::session::{Session, ids};
@@ -51,7 +51,7 @@ pub(crate) async fn run(command: RetentionCommand, session: &Session) -> Result<
     let report = match command {
         RetentionCommand::Expired => {
             let (as_of, retentions) = cluster.expired().await?;
-            expired_report(&reader, as_of.as_ref(), &retentions)
+            expired_retentions_report(&reader, as_of.as_ref(), &retentions)
         }
         RetentionCommand::Show { patient } => {
             let privacy = cluster.privacy_state().await?;
@@ -72,7 +72,7 @@ pub(crate) async fn run(command: RetentionCommand, session: &Session) -> Result<
             change_report(lang, "retention.hold", written.changed)
         }
         RetentionCommand::Set { years, yes } => {
-            session.confirm_text(yes, &say!(lang, "erasure-ask-years", years))?;
+            session.confirm_yes_or_no(yes, &say!(lang, "erasure-ask-years", years))?;
             let request = SetRetentionRequest { header: None, chart_years: years };
             let written = cluster.set_retention(&session.write_header(&WriteOptions::default())?, request).await?;
             change_report(lang, "retention.set", written.changed)
@@ -125,12 +125,12 @@ fn retention_cells(reader: &Formatter<'_>, retention: &Retention) -> [Cell; 7] {
     ]
 }
 
-fn expired_report(reader: &Formatter<'_>, as_of: Option<&AsOf>, retentions: &[Retention]) -> Report {
+fn expired_retentions_report(reader: &Formatter<'_>, as_of: Option<&AsOf>, retentions: &[Retention]) -> Report {
     let rows = retentions.iter().map(|retention| retention_cells(reader, retention).into()).collect();
     let footer = Vec::from_iter((!retentions.is_empty()).then(|| say!(reader.lang, "erasure-request-on-page")));
     Report {
         kind: "retention_expired",
-        head: list_head(as_of),
+        head: report_as_of_fields(as_of),
         items: Items::Many("terms", retentions.iter().map(retention_json).collect()),
         table: Table { footer, ..Table::new(RETENTION_COLUMNS.map(Column::left).into(), rows) },
     }
@@ -152,7 +152,7 @@ fn retention_report(reader: &Formatter<'_>, chart_years: u32, response: &GetRete
     };
     Report {
         kind: "retention",
-        head: list_head(response.as_of.as_ref()),
+        head: report_as_of_fields(response.as_of.as_ref()),
         items: Items::One("retention", value),
         table: Table::pairs(reader.lang, fields),
     }
@@ -174,7 +174,7 @@ fn holds_report(reader: &Formatter<'_>, as_of: Option<&AsOf>, all: &[Hold]) -> R
     let footer = Vec::from_iter((!all.is_empty()).then(|| say!(reader.lang, "erasure-lift-on-page")));
     Report {
         kind: "holds",
-        head: list_head(as_of),
+        head: report_as_of_fields(as_of),
         items: Items::Many("holds", all.iter().map(hold_json).collect()),
         table: Table { footer, ..Table::new(columns, all.iter().map(row).collect()) },
     }
@@ -205,7 +205,7 @@ pub(crate) mod samples {
     }
 
     pub(crate) fn sample_expired_report(lang: Lang) -> Report {
-        expired_report(&Formatter { lang, zone: &zone() }, Some(&sample_as_of()), &[retention()])
+        expired_retentions_report(&Formatter { lang, zone: &zone() }, Some(&sample_as_of()), &[retention()])
     }
 
     pub(crate) fn sample_retention_report(lang: Lang) -> Report {

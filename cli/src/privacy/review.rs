@@ -1,11 +1,11 @@
 //! `plantao privacy review`: the quarterly review of all people and programs that have access.
 
 use super::actors;
-use super::view::{PrivacyChange, SignedFiles};
+use super::view::{PrivacyWriteResult, SignedFiles};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::input;
-use crate::output::json::list_head;
+use crate::output::json::report_as_of_fields;
 use crate::output::{Formatter, Items, Report, Table};
 use crate::session::Session;
 use crate::session::calls::ClusterCalls;
@@ -79,12 +79,13 @@ async fn sign_access_review(args: SignArgs, cluster: &ClusterCalls, session: &Se
             session.out.print_stderr(actors::actor_table(lang, &today).text(lang, session.out.style, false).trim_end());
         }
         let programs = today.iter().filter(|actor| actor.program).count();
-        session.confirm_text(args.yes, &say!(lang, "privacy-ask-sign", people = today.len() - programs, programs))?;
+        session
+            .confirm_yes_or_no(args.yes, &say!(lang, "privacy-ask-sign", people = today.len() - programs, programs))?;
     }
     let header = session.write_header(&args.write)?;
     let request = SignAccessReviewRequest { header: None, id: header.request_id.to_wire(), remarks };
     let written = cluster.sign_access_review(&header, request).await?;
-    let change = PrivacyChange { action: "review.sign", number: Some(written.version), changed: written.changed };
+    let change = PrivacyWriteResult { action: "review.sign", number: Some(written.version), changed: written.changed };
     session.print_list(&change.report(lang, vec![say!(lang, "privacy-review-kept", number = written.version)]))
 }
 
@@ -125,7 +126,7 @@ pub(super) fn review_report(reader: &Formatter<'_>, response: &GetAccessReviewRe
         reviews: Vec<Object> = response.reviews.iter().map(to_json).collect(),
         partial: bool = response.partial,
         files: Option<Object> = files.to_json(),
-        ..list_head(response.as_of.as_ref()),
+        ..report_as_of_fields(response.as_of.as_ref()),
     };
     Report {
         kind: "access_review",

@@ -1,7 +1,7 @@
 //! One clinic's privacy data, for the golden files. The texts that people type contain control characters.
 
 use super::incident::view::{self as incident, NoticeDraft};
-use super::view::{self, PrivacyChange, SignedFiles};
+use super::view::{self, PrivacyWriteResult, SignedFiles};
 use super::{alert, copy, due, inventory, residency, review, settings, statistics};
 use crate::golden::{SAMPLE_TIME_MS, id, sample_as_of, zone};
 use crate::output::{Formatter, Report};
@@ -32,7 +32,7 @@ pub(crate) const ALL: [(&str, Sample); 17] = [
     ("inventory", inventory),
     ("residency", residency),
     ("statistics", statistics),
-    ("review", review_of_today),
+    ("review", sample_review_report),
     ("review-signed", signed_review),
 ];
 
@@ -98,7 +98,7 @@ fn requests(lang: Lang) -> Report {
 }
 
 fn copy_requested_report(lang: Lang) -> Report {
-    let change = PrivacyChange { action: "copy.request", number: Some(4), changed: true };
+    let change = PrivacyWriteResult { action: "copy.request", number: Some(4), changed: true };
     change.report(lang, vec![say!(lang, "privacy-copy-requested", clinician = "Eduardo Rocha", number = 4)])
 }
 
@@ -209,7 +209,7 @@ fn file(lang: Lang) -> Report {
     let lost = v1::ComputerLock {
         verdict: v1::LockVerdict::NotOpened.into(),
         last_open_ms: since_ms - 3_600_000,
-        ..converted_server()
+        ..server_with_leftover_keys()
     };
     let answer = v1::GetIncidentResponse {
         as_of: Some(sample_as_of()),
@@ -221,7 +221,7 @@ fn file(lang: Lang) -> Report {
     incident::file(&Formatter { lang, zone: &zone() }, &answer, Some(&[lost]), &actors(), &files("incident-2"))
 }
 
-fn converted_server() -> v1::ComputerLock {
+fn server_with_leftover_keys() -> v1::ComputerLock {
     v1::ComputerLock { name: "centro".into(), state: v1::LockState::OldKeysMayRemain.into(), ..Default::default() }
 }
 
@@ -246,7 +246,7 @@ fn drafts(lang: Lang) -> Report {
         NoticeDraft { recipient: "authority", text: "À ANPD\n\nControlador: [PREENCHER: nome e CNPJ]\n", file: None },
         NoticeDraft { recipient: "patients", text: "Prezado(a) paciente,\u{1b}[2J\n", file: None },
     ];
-    incident::drafts_report(lang, &both, &SignedFiles(None))
+    incident::notice_drafts_report(lang, &both, &SignedFiles(None))
 }
 
 fn actors() -> Vec<v1::KnownActor> {
@@ -315,7 +315,7 @@ fn inventory(lang: Lang) -> Report {
         classes: vec![facts],
         actors: actors(),
         places: places(),
-        computers: vec![converted_server()],
+        computers: vec![server_with_leftover_keys()],
         missing: 3,
         partial: false,
         report: None,
@@ -362,7 +362,7 @@ fn reviews() -> v1::GetAccessReviewResponse {
     }
 }
 
-fn review_of_today(lang: Lang) -> Report {
+fn sample_review_report(lang: Lang) -> Report {
     review::review_report(&Formatter { lang, zone: &zone() }, &reviews(), &SignedFiles(None))
 }
 

@@ -1,11 +1,11 @@
 //! `plantao privacy statistics`: counts of one year that identify nobody.
 
-use super::view::{if_set, spreadsheet_report};
+use super::view::{none_if_default, spreadsheet_report};
 use crate::clinic::agenda::state_name;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::files::PrivateOutputFile;
-use crate::output::json::list_head;
+use crate::output::json::report_as_of_fields;
 use crate::output::{Cell, Column, Items, Report, Table};
 use crate::session::Session;
 use clap::Args;
@@ -51,7 +51,7 @@ fn record_kind(cell: &StatisticsCell) -> Option<&str> {
     Some(kind)
 }
 
-fn describe_cell(lang: Lang, cell: &StatisticsCell) -> String {
+fn statistics_cell_label(lang: Lang, cell: &StatisticsCell) -> String {
     let state = match booking_state(cell) {
         None => return format!("{}: {}", lang.word(Phrase("record")), record_kind(cell).unwrap_or_default()),
         Some(AppointmentState::Booked) => Phrase("booked"),
@@ -67,7 +67,7 @@ fn describe_cell(lang: Lang, cell: &StatisticsCell) -> String {
 pub(super) fn report(lang: Lang, year: u32, counted: &GetStatisticsResponse) -> Report {
     let row = |cell: &StatisticsCell| {
         let month = format!("{year}-{:02}", cell.month);
-        let what = describe_cell(lang, cell);
+        let what = statistics_cell_label(lang, cell);
         let [count, patients] = [cell.count, cell.patients].map(|count| count.to_string());
         [month, cell.unit.clone(), cell.age_band.clone(), what, count, patients].map(Cell::from).into()
     };
@@ -75,7 +75,7 @@ pub(super) fn report(lang: Lang, year: u32, counted: &GetStatisticsResponse) -> 
         object! {
             month: u32 = cell.month,
             unit: &str = &cell.unit,
-            age_band: Option<&str> = if_set(cell.age_band.as_str()),
+            age_band: Option<&str> = none_if_default(cell.age_band.as_str()),
             booking_state: Option<&str> = booking_state(cell).map(state_name),
             record_kind: Option<&str> = record_kind(cell),
             count: u32 = cell.count,
@@ -86,7 +86,7 @@ pub(super) fn report(lang: Lang, year: u32, counted: &GetStatisticsResponse) -> 
         [Phrase("privacy-month"), Phrase("unit"), Phrase("privacy-age-band"), Phrase("what")].map(Column::left),
     );
     columns.extend([Phrase("count"), Phrase("privacy-patients")].map(Column::number));
-    let head = object! { year: u32 = year, ..list_head(counted.as_of.as_ref()) };
+    let head = object! { year: u32 = year, ..report_as_of_fields(counted.as_of.as_ref()) };
     let footer = vec![say!(lang, "privacy-small-cells-left-out")];
     Report {
         kind: "statistics",

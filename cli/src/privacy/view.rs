@@ -17,7 +17,7 @@ pub(super) fn format_day(lang: Lang, day: &str) -> String {
 }
 
 /// Returns `None` for a field's default value, such as 0 or the empty string.
-pub(super) fn if_set<T: Default + PartialEq>(value: T) -> Option<T> {
+pub(super) fn none_if_default<T: Default + PartialEq>(value: T) -> Option<T> {
     (value != T::default()).then_some(value)
 }
 
@@ -48,7 +48,7 @@ impl SignedFiles {
 }
 
 /// The result of a write.
-pub(super) struct PrivacyChange {
+pub(super) struct PrivacyWriteResult {
     /// Noun and verb, as `incident.open`.
     pub(super) action: &'static str,
     /// The number of the request, alert, incident or review.
@@ -56,7 +56,7 @@ pub(super) struct PrivacyChange {
     pub(super) changed: bool,
 }
 
-impl PrivacyChange {
+impl PrivacyWriteResult {
     /// `next` says what to do afterwards.
     pub(super) fn report(&self, lang: Lang, next: Vec<String>) -> Report {
         let Self { action, number, changed } = *self;

@@ -46,7 +46,7 @@ impl CountryArgs {
     }
 
     /// Takes `country` as the value of `--country`, unless that flag was given.
-    pub(crate) fn or_country(self, country: Option<Country>) -> Self {
+    pub(crate) fn with_default_country(self, country: Option<Country>) -> Self {
         Self { country: self.country.or(country), ..self }
     }
 
@@ -130,11 +130,11 @@ pub(crate) fn print_declare_hint(place: &Place, country: &Country, session: &Ses
     session.out.print_stderr(&say!(
         session.out.lang,
         "privacy-country-not-recorded",
-        command = declare_command(place, country.as_str())
+        command = declare_country_command(place, country.as_str())
     ));
 }
 
-pub(crate) fn declare_command(place: &Place, country: &str) -> String {
+pub(crate) fn declare_country_command(place: &Place, country: &str) -> String {
     match place {
         Place::NodeId(number) => format!("plantao privacy residency declare {country} --node {number}"),
         Place::CopyId(id) => format!("plantao privacy residency declare {country} --copy {}", ids::format_id(id)),

@@ -6,12 +6,12 @@ use plantao_proto::public::v1::Gap;
 use plantao_text::Phrase;
 
 /// Warns that a count, a list or a report may be incomplete.
-pub(crate) fn warn_of_gaps(session: &Session, gaps: &[Gap]) {
-    warn_of_gaps_with(session, gaps, Phrase("cli-may-be-incomplete"));
+pub(crate) fn warn_of_data_gaps(session: &Session, gaps: &[Gap]) {
+    warn_of_gap_consequence(session, gaps, Phrase("cli-may-be-incomplete"));
 }
 
 /// `consequence` says what the gaps mean for this answer.
-pub(crate) fn warn_of_gaps_with(session: &Session, gaps: &[Gap], consequence: Phrase) {
+pub(crate) fn warn_of_gap_consequence(session: &Session, gaps: &[Gap], consequence: Phrase) {
     let lang = session.out.lang;
     let sentences = gap_sentences(lang, gaps, &|ms| session.zone.format_minute(ms, lang));
     if !sentences.is_empty() {
@@ -20,7 +20,7 @@ pub(crate) fn warn_of_gaps_with(session: &Session, gaps: &[Gap], consequence: Ph
 }
 
 /// Fetches the gaps for a response that does not include them. The command has already succeeded, so errors are ignored.
-pub(crate) async fn fetch_gaps(session: &Session) -> Vec<Gap> {
+pub(crate) async fn fetch_data_gaps(session: &Session) -> Vec<Gap> {
     let Ok(calls) = session.cluster() else { return Vec::new() };
     calls.client().get_condition(Default::default()).await.unwrap_or_default().gaps
 }

@@ -20,7 +20,7 @@ use crate::output::json::shows_forecast;
 use crate::output::{Formatter, Items, Output, Report, Table};
 use crate::session::calls::{ClusterCalls, WriteHeader};
 use crate::session::options::{GlobalOptions, WriteOptions};
-use crate::session::reachability::SlowNodes;
+use crate::session::reachability::SlowNodePolicy;
 use crate::time::Zone;
 use crate::{input, time};
 use plantao_client::connect::OpenError;
@@ -46,7 +46,7 @@ pub(crate) struct Session {
     pub(crate) zone: Zone,
     /// The global options from the command line and the environment.
     pub(crate) global: GlobalOptions,
-    pub(crate) slow_nodes: OnceLock<SlowNodes>,
+    pub(crate) slow_nodes: OnceLock<SlowNodePolicy>,
 }
 
 /// The action and the object of a write.
@@ -84,7 +84,7 @@ impl Session {
 
     /// As [`Self::cluster`], for a command that does not support provisional work and so ignores `--provisional`.
     pub(crate) fn cluster_without_provisional(&self) -> Result<ClusterCalls, Failure> {
-        self.open_calls(&context::resolve_context(&self.global)?)
+        self.open_cluster_calls(&context::resolve_context(&self.global)?)
     }
 
     /// As [`Self::cluster_without_provisional`], with the identity of the admin plane if the context has one for it.
@@ -93,10 +93,10 @@ impl Session {
         if let (Some(cert), Some(key)) = (settings.context.admin_cert.clone(), settings.context.admin_key.clone()) {
             (settings.context.cert, settings.context.key) = (cert, key);
         }
-        self.open_calls(&settings)
+        self.open_cluster_calls(&settings)
     }
 
-    fn open_calls(&self, settings: &context::ResolvedContext) -> Result<ClusterCalls, Failure> {
+    fn open_cluster_calls(&self, settings: &context::ResolvedContext) -> Result<ClusterCalls, Failure> {
         let cluster = open_cluster(settings, &self.connect_options())?;
         let staleness_ms_max = self.global.staleness_max.map_or(0, |seconds| seconds.saturating_mul(1_000));
         let read = if self.global.stale {
@@ -148,8 +148,8 @@ impl Session {
         let mut options = ConnectOptions { retry, ..ConnectOptions::default() };
         match self.slow_nodes.get() {
             None => {}
-            Some(SlowNodes::Hung(hung)) => options.skipped_addresses.clone_from(hung),
-            Some(SlowNodes::HighLatency) => {
+            Some(SlowNodePolicy::Hung(hung)) => options.skipped_addresses.clone_from(hung),
+            Some(SlowNodePolicy::HighLatency) => {
                 options.channel.connect_timeout = high_latency::ATTEMPT_TIME_MAX;
                 options.retry.attempt_timeout = high_latency::ATTEMPT_TIME_MAX.min(timeout);
             }
@@ -215,7 +215,7 @@ impl Session {
     /// Prints a remark for people only. A program finds the same fact in the JSON document.
     pub(crate) fn print_hint(&self, text: &str) {
         if !self.out.format.is_json() {
-            self.out.print_remark(text);
+            self.out.print_translated_note(text);
         }
     }
 
@@ -245,12 +245,12 @@ impl Session {
     ) -> Result<Exit, Failure> {
         let report = Report { head, ..write_outcome_view(self, change, header, &written) };
         match &written {
-            Ok(done) if !id_has_other_content(done) => self.out.print_report(&report)?,
+            Ok(done) if !is_id_content_conflict(done) => self.out.print_report(&report)?,
             Ok(_) | Err(Failure::Rejected(_)) if self.out.format.is_json() => self.out.print_report(&report)?,
             _ => {}
         }
         let written = written?;
-        if id_has_other_content(&written) {
+        if is_id_content_conflict(&written) {
             let why = text!("cli-id-has-other-data", id = change.object).to_string();
             return Err(Failure::Refused { code: code::ALREADY_EXISTS, why, help: None });
         }
@@ -265,7 +265,7 @@ impl Session {
     }
 
     /// As [`Self::print_write_outcome`], for a new unit, room or professional.
-    pub(crate) fn print_added_entry(
+    pub(crate) fn print_directory_addition(
         &self,
         (what, name): (Phrase, &str),
         change: WriteTarget,
@@ -273,7 +273,7 @@ impl Session {
         written: Result<WriteConfirmation, Failure>,
     ) -> Result<Exit, Failure> {
         match &written {
-            Ok(done) if !self.out.format.is_json() && !id_has_other_content(done) => {
+            Ok(done) if !self.out.format.is_json() && !is_id_content_conflict(done) => {
                 let lang = self.out.lang;
                 let outcome = if done.changed { Phrase("confirmed") } else { Phrase("already-so") };
                 let outcome = lang.word(outcome);
@@ -298,10 +298,10 @@ impl Session {
 
     /// Requires a confirmation: from `--yes`, or from a person at a terminal.
     pub(crate) fn confirm(&self, yes: bool, question: &Text) -> Result<(), Failure> {
-        self.confirm_text(yes, &self.out.lang.say(question))
+        self.confirm_yes_or_no(yes, &self.out.lang.say(question))
     }
 
-    pub(crate) fn confirm_text(&self, yes: bool, question: &str) -> Result<(), Failure> {
+    pub(crate) fn confirm_yes_or_no(&self, yes: bool, question: &str) -> Result<(), Failure> {
         if yes {
             return Ok(());
         }
@@ -365,7 +365,7 @@ fn uuid_v7_time_ms(id: Id) -> Option<i64> {
 
 /// Whether a creation has stored nothing, because its id has other content. The rules confirm such a write, because they see only
 /// ciphertext.
-fn id_has_other_content(written: &WriteConfirmation) -> bool {
+fn is_id_content_conflict(written: &WriteConfirmation) -> bool {
     !written.changed && !written.is_provisional && written.kept_content == KeptContent::Different
 }
 
@@ -398,7 +398,7 @@ fn write_outcome_view(
                 version: u32 = written.version,
                 changed: bool = written.changed,
                 holder_appointment_id: Option<String> = written.conflict.map(|held| held.holder.to_string()),
-                differs: bool = id_has_other_content(written),
+                differs: bool = is_id_content_conflict(written),
                 ..(!written.is_provisional).then(|| object! { index: u64 = written.index }),
                 ..written.unit_is_silent.then(|| object! { unit_is_silent: bool = true }),
             })

@@ -98,7 +98,7 @@ impl Names {
     }
 
     /// Whether somebody reads this at a terminal.
-    pub(crate) const fn are_for_people(&self) -> bool {
+    pub(crate) const fn are_shown_at_terminal(&self) -> bool {
         self.for_people
     }
 

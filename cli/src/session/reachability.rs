@@ -42,7 +42,7 @@ pub(crate) enum RequiredPorts {
 
 /// How a command treats the nodes that missed the short timeout of its first probe.
 #[derive(Debug)]
-pub(crate) enum SlowNodes {
+pub(crate) enum SlowNodePolicy {
     /// The command skips each of these addresses until the given instant.
     Hung(Vec<(String, std::time::Instant)>),
     /// The cluster has a high-latency link, so the command gives all nodes more time.
@@ -100,7 +100,9 @@ async fn probe_before_command(needs: RequiredPorts, session: &Session) -> Result
         let is_high_latency = !hung.is_empty()
             && needs != RequiredPorts::PublicPort
             && reports_high_latency_link(session, answering_address).await;
-        session.slow_nodes.get_or_init(|| if is_high_latency { SlowNodes::HighLatency } else { SlowNodes::Hung(hung) });
+        session
+            .slow_nodes
+            .get_or_init(|| if is_high_latency { SlowNodePolicy::HighLatency } else { SlowNodePolicy::Hung(hung) });
     } else if let Some(refusal) =
         failure_from_probes(probes).filter(|failure| !matches!(failure, Failure::Connect { .. }))
     {
@@ -115,10 +117,10 @@ async fn probe_before_command(needs: RequiredPorts, session: &Session) -> Result
 
 async fn print_cause_of_delay(needs: RequiredPorts, session: &Session) {
     let Some(failure) = failure_from_probes(probe_nodes(needs, session).await) else { return };
-    if matches!(failure, Failure::Connect { .. }) || is_fresh_public_call(needs, session) {
+    if matches!(failure, Failure::Connect { .. }) || call_needs_leader(needs, session) {
         let lang = session.out.lang;
         let FailureMessage { what, now, .. } = FailureMessage::new(&failure, lang, &RefusalSubject::default());
-        session.out.print_remark(&say!(lang, "cli-still-trying", code = failure.code(), what, advice = now));
+        session.out.print_translated_note(&say!(lang, "cli-still-trying", code = failure.code(), what, advice = now));
     }
 }
 
@@ -126,14 +128,14 @@ async fn print_cause_of_delay(needs: RequiredPorts, session: &Session) {
 async fn refine_failure(failure: Failure, needs: RequiredPorts, session: &Session) -> Failure {
     match failure_from_probes(probe_nodes(needs, session).await) {
         None => failure,
-        Some(Failure::NoLeader) if !is_fresh_public_call(needs, session) => failure,
+        Some(Failure::NoLeader) if !call_needs_leader(needs, session) => failure,
         Some(Failure::Connect { .. }) if !matches!(failure, Failure::NoLeader) => failure,
         Some(diagnosis) => diagnosis,
     }
 }
 
 /// Whether the command calls the public API without `--stale`, and so cannot work without a leader.
-fn is_fresh_public_call(needs: RequiredPorts, session: &Session) -> bool {
+fn call_needs_leader(needs: RequiredPorts, session: &Session) -> bool {
     needs == RequiredPorts::PublicPort && !session.global.stale
 }
 

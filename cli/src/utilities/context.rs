@@ -149,7 +149,7 @@ async fn set_up_context(args: SetupArgs, contexts: &Path, session: &Session) -> 
             }
         })?;
     }
-    session.out.print_remark(&say!(lang, "install-access-ready", cluster = ca.cluster()));
+    session.out.print_translated_note(&say!(lang, "install-access-ready", cluster = ca.cluster()));
     let saved = Contexts::load(contexts).map_err(|error| contexts_file_failure(&error))?;
     let changed = state() != earlier;
     if session.out.format.is_json() {
@@ -191,7 +191,7 @@ async fn wait_for_endpoint(
             say!(lang, "install-port-silent", address = node.admin())
         };
         if obstacle != last_message {
-            session.out.print_remark(&obstacle);
+            session.out.print_translated_note(&obstacle);
             last_message = obstacle;
         }
         if Instant::now() >= until {
@@ -212,12 +212,12 @@ async fn grant_operator_access(
         Err(AccessError::NotAdmitted(error)) => {
             // Without a majority the node still answers, and the operator needs this access most.
             session.admin_cluster()?.0.certificates().await.map_err(|_| error)?;
-            session.out.print_remark(&say!(lang, "install-access-for-a-month"));
+            session.out.print_translated_note(&say!(lang, "install-access-for-a-month"));
         }
         Err(error) => return Err(Failure::CaError { why: error_chain(&error) }),
     }
     sync_context_with_members(&session.global).await;
-    session.out.print_remark(&say!(lang, "install-access-named", name = access.name));
+    session.out.print_translated_note(&say!(lang, "install-access-named", name = access.name));
     Ok(())
 }
 

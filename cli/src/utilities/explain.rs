@@ -77,7 +77,7 @@ fn alert_report(lang: Lang, alert: &AlertPage) -> Report {
                 name: &str = alert.name,
                 severity: &str = if alert.is_critical() { "critical" } else { "warning" },
                 meaning: String = alert.meaning(Lang::En),
-                first_look: Vec<&str> = alert.first_commands(),
+                first_look: Vec<&str> = alert.commands_to_run_first(),
                 remedy: String = alert.remedy(Lang::En),
                 when_to_call: String = alert.when_to_call(Lang::En),
             },

@@ -276,7 +276,7 @@ impl Error {
     }
 
     /// Returns the request id if the outcome of the write is unknown.
-    pub fn unknown_request_id(&self) -> Option<Id> {
+    pub fn unknown_outcome_request_id(&self) -> Option<Id> {
         match self {
             Self::Unknown { request_id, .. } => Some(*request_id),
             _ => None,

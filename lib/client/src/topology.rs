@@ -24,7 +24,7 @@ pub struct CriticalRelay {
 
 /// Why the others cannot carry on while a node is off.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum OutageObstacle {
+pub enum NodeShutdownObstacle {
     /// No majority would work.
     Majority,
     /// These nodes would be cut off from the majority.
@@ -119,9 +119,9 @@ impl Topology {
         if !self.has_gaps {
             return Vec::new();
         }
-        let served = self.largest_served_set(&[]);
+        let served = self.nodes_served_by_best_leader(&[]);
         let relay = |node: u64| {
-            let left = self.largest_served_set(&[node]);
+            let left = self.nodes_served_by_best_leader(&[node]);
             let is_relay = left.len() < served.len() - usize::from(served.contains(&node));
             let stranded = served.difference(&left).copied().filter(|other| *other != node);
             is_relay.then(|| CriticalRelay { node, cut_off_nodes: self.is_majority(&left).then(|| stranded.collect()) })
@@ -138,15 +138,15 @@ impl Topology {
     /// Returns why the others cannot carry on while `node` is off, for a maintenance or a restart. The node stays a member, so
     /// its vote still counts towards the size of a majority. `units` are the nodes that can write for a patient.
     #[must_use]
-    pub fn outage_obstacle(&self, node: u64, units: &BTreeSet<u64>) -> Option<OutageObstacle> {
+    pub fn outage_obstacle(&self, node: u64, units: &BTreeSet<u64>) -> Option<NodeShutdownObstacle> {
         if !self.survives_loss_of(node) {
-            return Some(OutageObstacle::Majority);
+            return Some(NodeShutdownObstacle::Majority);
         }
         let stranded =
             self.critical_relays().into_iter().find(|relay| relay.node == node).and_then(|relay| relay.cut_off_nodes);
         stranded
-            .map(OutageObstacle::Relay)
-            .or_else(|| units.iter().all(|unit| *unit == node).then_some(OutageObstacle::Unit))
+            .map(NodeShutdownObstacle::Relay)
+            .or_else(|| units.iter().all(|unit| *unit == node).then_some(NodeShutdownObstacle::Unit))
     }
 
     fn counts_towards_majority(&self, node: &u64) -> bool {
@@ -160,7 +160,7 @@ impl Topology {
     /// Whether a majority works after `failed` and any `count` further nodes have failed.
     fn survives_further_failures(&self, count: usize, failed: &mut Vec<u64>) -> bool {
         if count == 0 {
-            return self.served_by_each_voter(failed).any(|served| self.is_majority(&served));
+            return self.nodes_served_per_voter(failed).any(|served| self.is_majority(&served));
         }
         let after = failed.last().copied();
         // A learner matters only as a relay between two voters.
@@ -174,14 +174,14 @@ impl Topology {
         })
     }
 
-    fn largest_served_set(&self, failed: &[u64]) -> BTreeSet<u64> {
-        self.served_by_each_voter(failed)
+    fn nodes_served_by_best_leader(&self, failed: &[u64]) -> BTreeSet<u64> {
+        self.nodes_served_per_voter(failed)
             .max_by_key(|served| (self.is_majority(served), served.len()))
             .unwrap_or_default()
     }
 
     /// For each running voter, the nodes that it would serve as the leader.
-    fn served_by_each_voter<'a>(&'a self, failed: &'a [u64]) -> impl Iterator<Item = BTreeSet<u64>> + 'a {
+    fn nodes_served_per_voter<'a>(&'a self, failed: &'a [u64]) -> impl Iterator<Item = BTreeSet<u64>> + 'a {
         let around = move |node: u64| self.linked[&node].iter().copied().filter(move |other| !failed.contains(other));
         let leaders =
             self.linked.keys().filter(move |node| self.counts_towards_majority(node) && !failed.contains(node));

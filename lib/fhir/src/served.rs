@@ -78,13 +78,13 @@ impl ResourceMembers {
     }
 
     /// Removes the imported columns and the members that reception may not read.
-    pub fn hide_clinical(&mut self) {
+    pub fn remove_clinical_members(&mut self) {
         let clinical_members = self.clinical_members();
         self.0.retain(|name, _| !clinical_members.contains(&name.as_str()));
         columns::hide_clinical_columns(&mut self.0);
     }
 
-    /// Puts back what [`Self::hide_clinical`] removes from `stored`, so that an update does not delete it unseen.
+    /// Puts back what [`Self::remove_clinical_members`] removes from `stored`, so that an update does not delete it unseen.
     pub fn restore_hidden(&mut self, stored: &Self) {
         for (name, raw) in stored.clinical_members().iter().filter_map(|name| stored.0.get_key_value(*name)) {
             self.0.entry(name.clone()).or_insert_with(|| raw.clone());
@@ -162,7 +162,7 @@ fn patient_members(stored: &v1::Patient) -> ResourceMembers {
     }
     if let Ok((Item::Patient(said), set_aside)) = read_resource(&person.document) {
         if let Some(contacts) = patient.get_mut("telecom").and_then(Value::as_array_mut) {
-            complete_contacts(contacts, &sent.get("telecom"), &said.email);
+            merge_sent_contacts(contacts, &sent.get("telecom"), &said.email);
         }
         let numbers = |phones: &[String]| Vec::from_iter(phones.iter().map(|phone| digits_only(phone)));
         // Names stored by version 0.3.0 lack their suffix.
@@ -193,7 +193,7 @@ fn patient_members(stored: &v1::Patient) -> ResourceMembers {
 }
 
 /// Restores the sender's form of the rows' contacts, and adds those that staff never saw: former ones, and further addresses.
-fn complete_contacts(contacts: &mut Vec<Value>, sent: &Value, first_email: &str) {
+fn merge_sent_contacts(contacts: &mut Vec<Value>, sent: &Value, first_email: &str) {
     let text = |contact: &Value| contact["value"].as_str().unwrap_or_default().to_owned();
     let key = |contact: &Value| match contact["system"].as_str()? {
         "phone" | "sms" => Some(digits_only(&text(contact))),

@@ -31,7 +31,7 @@ impl Syntax {
     /// Detects the syntax from the first element, which is more reliable than the declared transfer syntax. That element's group
     /// is a small number, which shows the byte order.
     pub fn detect(start: &[u8; 8]) -> Self {
-        Self { is_explicit: has_representation(start), is_big_endian: start[0] == 0 && start[1] != 0 }
+        Self { is_explicit: has_explicit_vr(start), is_big_endian: start[0] == 0 && start[1] != 0 }
     }
 
     /// The tag and the length of the element that begins with `start`.
@@ -44,7 +44,7 @@ impl Syntax {
         let [g0, g1, e0, e1, a, b, c, d] = start;
         let (group, read_element) = (short([g0, g1]), short([e0, e1]));
         // Items and delimiters have no representation, and neither has the content of a sequence of unknown type.
-        let bytes = if !self.is_explicit || group == 0xfffe || !has_representation(&start) {
+        let bytes = if !self.is_explicit || group == 0xfffe || !has_explicit_vr(&start) {
             long([a, b, c, d])
         } else if LONG_REPRESENTATIONS.contains(&&[a, b]) {
             long(read_array(rest)?)
@@ -55,7 +55,7 @@ impl Syntax {
     }
 }
 
-const fn has_representation(start: &[u8; 8]) -> bool {
+const fn has_explicit_vr(start: &[u8; 8]) -> bool {
     start[4].is_ascii_uppercase() && start[5].is_ascii_uppercase()
 }
 

@@ -4,7 +4,7 @@ use crate::ImportError;
 use crate::client::UnreachableReason;
 use plantao_client::error::Error;
 use plantao_import_read::{
-    AttachmentLocation, Doubt, Export, ExportEntry, ExportPosition, Fault, Item, PartInterrupted, Phase,
+    AttachmentLocation, Doubt, Export, ExportEntry, ExportPosition, Fault, Item, PartReadError, Phase,
 };
 use plantao_proto::imports::COMPARED_MAX;
 use std::ops::ControlFlow;
@@ -24,7 +24,7 @@ pub(super) enum HaltReason {
     /// Too many calls had no answer.
     Unreachable(UnreachableReason),
     /// A file has changed or become unreadable since the import began.
-    Interrupted(PartInterrupted),
+    Interrupted(PartReadError),
     /// This part is older than the source's last export. Nothing was written.
     OlderExport(u32),
 }
@@ -42,7 +42,7 @@ pub(super) type ItemWithDoubt = (ExportPosition, Item, Option<Doubt>);
 pub(super) struct BatchReader {
     pub(super) phase: Phase,
     receiver: mpsc::Receiver<Vec<ExportEntry>>,
-    reader: Option<tokio::task::JoinHandle<Result<(), PartInterrupted>>>,
+    reader: Option<tokio::task::JoinHandle<Result<(), PartReadError>>>,
     /// The number of entries in the batch that is being processed.
     pub(super) in_progress: usize,
 }
@@ -76,7 +76,7 @@ impl BatchReader {
         }
         let Some(reader) = self.reader.take() else { return Ok(None) };
         // A reader that panicked has not reached the end of its files.
-        let ended = reader.await.unwrap_or(Err(PartInterrupted { part: u32::MAX, fault: Fault::Damaged }));
+        let ended = reader.await.unwrap_or(Err(PartReadError { part: u32::MAX, fault: Fault::Damaged }));
         ended.map(|()| None).map_err(HaltReason::Interrupted)
     }
 }

@@ -2,7 +2,7 @@
 
 use super::client::{ImportClient, run_concurrently};
 use super::ledger::OutcomeLedger;
-use super::phases::bookings::BookingPhase;
+use super::phases::bookings::BookingImportState;
 use super::{CONCURRENCY, ISSUES_MAX, ImportError, ImportOptions, ImportRun, Issue, IssueKind};
 use crate::batches::HaltReason;
 use futures_util::future::BoxFuture;
@@ -77,11 +77,11 @@ impl ConflictReport {
 ///
 /// # Errors
 /// When the file cannot be read.
-pub async fn submit_conflicting(cluster: &Cluster, file: &Path) -> io::Result<ConflictReport> {
+pub async fn submit_conflicting_bookings(cluster: &Cluster, file: &Path) -> io::Result<ConflictReport> {
     submit_conflicting_for_source(cluster, file, None).await
 }
 
-/// As [`submit_conflicting`], for bookings of the source `source` ([`super::Importer::with_source`]).
+/// As [`submit_conflicting_bookings`], for bookings of the source `source` ([`super::Importer::with_source`]).
 ///
 /// # Errors
 /// When the file cannot be read.
@@ -118,7 +118,7 @@ impl ImportRun<'_> {
     async fn submit_bookings(&mut self, report: &mut ConflictReport) -> Result<(), HaltReason> {
         self.load_directory().await?;
         let cluster = &self.client.cluster;
-        let mut agenda = BookingPhase::default();
+        let mut agenda = BookingImportState::default();
         let mut batches = self.begin_phase(Phase::Appointments);
         while let Some(items) = self.next_items(&mut batches).await? {
             let candidates = self.booking_candidates(&mut agenda, items).await?;

@@ -11,11 +11,11 @@
 
 use super::client::parse_id;
 use super::labels::{SourceLabels, content_label};
-use super::ledger::{ChartRef, ItemError, TallyKind};
+use super::ledger::{ChartRef, CountedItemKind, ItemError};
 use crate::ImportRun;
 use crate::batches::HaltReason;
 use plantao_client::error::Error;
-use plantao_import_read::values::name_pattern;
+use plantao_import_read::values::wildcard_numbers_in_name;
 use plantao_import_read::{ColumnMeaning, ExportPosition, Format, PartOutline, PatientRef, Phase, ReadStatus};
 use plantao_net::id::Id;
 use plantao_proto::imports::COMPARED_MAX;
@@ -55,30 +55,30 @@ pub(super) struct HeldItems {
 
 impl SourceLabels {
     /// Builds a marker's label. `identity_parts` must stay the same when the source is corrected.
-    pub(super) fn marker_label(&self, kind: &str, identity_parts: &[&[u8]]) -> String {
+    pub(super) fn chart_marker_label(&self, kind: &str, identity_parts: &[&[u8]]) -> String {
         self.qualify_label(&content_label(kind, identity_parts))
     }
 
     /// Builds the marker's label for a patient's consents or files that only a clinician can import.
-    pub(super) fn clinician_marker_label(&self, kind: TallyKind, patient: Id) -> String {
-        self.marker_label("clinician", &[&[kind as u8], patient.as_bytes()])
+    pub(super) fn clinician_marker_label(&self, kind: CountedItemKind, patient: Id) -> String {
+        self.chart_marker_label("clinician", &[&[kind as u8], patient.as_bytes()])
     }
 }
 
 impl HeldItems {
-    pub(super) fn mark_charts(&mut self, label: &str, charts: &[ChartRef], reason: HeldReason) {
+    pub(super) fn queue_chart_markers(&mut self, label: &str, charts: &[ChartRef], reason: HeldReason) {
         self.unresolved_markers.extend(charts.iter().map(|chart| (label.to_owned(), *chart, reason)));
     }
 
     /// Marks the charts that an item may belong to, if the item is held because its patient is in doubt.
     pub(super) fn mark_possible_charts(&mut self, label: impl FnOnce() -> String, error: &ItemError) {
         if let ItemError::UncertainPatient(uncertain) = error {
-            self.mark_charts(&label(), &uncertain.possible_charts, HeldReason::Identity);
+            self.queue_chart_markers(&label(), &uncertain.possible_charts, HeldReason::Identity);
         }
     }
 
     /// Notes that the reason for the marker with this label has ended, if there is such a marker.
-    pub(super) fn mark_obsolete(&mut self, label: impl FnOnce() -> String) {
+    pub(super) fn note_obsolete_marker(&mut self, label: impl FnOnce() -> String) {
         if !self.stored.is_empty() {
             self.obsolete_labels.push(label());
         }
@@ -124,7 +124,7 @@ impl ImportRun<'_> {
         !self.client.options.is_dry_run
     }
 
-    pub(super) async fn load_markers(&mut self) -> Result<(), HaltReason> {
+    pub(super) async fn load_chart_markers(&mut self) -> Result<(), HaltReason> {
         let client = self.client;
         let mut page = v1::Page { size: COMPARED_MAX as u32, ..Default::default() };
         while self.holds.stored.len() < MARKERS_MAX {
@@ -150,7 +150,7 @@ impl ImportRun<'_> {
     }
 
     /// Sends the markers and held items that have accumulated since the last call.
-    pub(super) async fn send_holds(&mut self) -> Result<(), HaltReason> {
+    pub(super) async fn send_markers_and_held_items(&mut self) -> Result<(), HaltReason> {
         let holds = &mut self.holds;
         let (unresolved_markers, obsolete_labels) =
             (std::mem::take(&mut holds.unresolved_markers), std::mem::take(&mut holds.obsolete_labels));
@@ -161,7 +161,7 @@ impl ImportRun<'_> {
         let (client, holds) = (self.client, &mut self.holds);
         let labels: Vec<String> =
             unresolved_markers.iter().map(|(label, ..)| label.clone()).chain(obsolete_labels).collect();
-        let mut ids = client.secret_ids(&labels).await?.into_iter();
+        let mut ids = client.keyed_ids_for_labels(&labels).await?.into_iter();
         for ((_, chart, reason), id) in unresolved_markers.into_iter().zip(ids.by_ref()) {
             let is_stored = holds.stored.get(&id).is_some_and(|patients| patients.contains(&chart.patient));
             if holds.confirmed.insert((id, chart.patient)) && !is_stored {
@@ -198,7 +198,7 @@ impl ImportRun<'_> {
     }
 
     /// Runs after all phases. Marks the charts that unread rows name, and clears the markers whose reason has ended.
-    pub(super) async fn finish_holds(&mut self) -> Result<(), HaltReason> {
+    pub(super) async fn finish_chart_markers(&mut self) -> Result<(), HaltReason> {
         let export = Arc::clone(&self.export);
         let mut whole: BTreeMap<String, Vec<u32>> = BTreeMap::new();
         let has_rows = |outline: &PartOutline| outline.table.is_some() || outline.format == Format::Fhir;
@@ -209,17 +209,17 @@ impl ImportRun<'_> {
             }
             if matches!(outline.status, ReadStatus::Ignored(_)) {
                 let label = self.unread_file_marker_label(part);
-                self.holds.mark_obsolete(|| label);
+                self.holds.note_obsolete_marker(|| label);
             }
             // The file of refused rows is only a part of its table.
             if !export.has_refused_rows() && !self.holds.stored.is_empty() && !self.is_incremental_file(part) {
                 whole.entry(self.unread_file_marker_label(part)).or_default().push(part);
             }
         }
-        self.send_holds().await?;
+        self.send_markers_and_held_items().await?;
         let labels = Vec::from_iter(whole.keys().filter(|_| self.stores_held_items()).cloned());
         let files: HashMap<Id, Vec<u32>> =
-            self.client.secret_ids(&labels).await?.into_iter().zip(whole.into_values()).collect();
+            self.client.keyed_ids_for_labels(&labels).await?.into_iter().zip(whole.into_values()).collect();
         let HeldItems { stored, confirmed, obsolete, parts_read, .. } = std::mem::take(&mut self.holds);
         // A table of patients or an agenda may yield no record for a patient once that patient's row is fixed.
         let has_more_than_records = |part: &u32| {
@@ -239,17 +239,17 @@ impl ImportRun<'_> {
                 }
             }
         }
-        self.send_holds().await
+        self.send_markers_and_held_items().await
     }
 
     /// Marks charts that lack content from this file.
     pub(super) fn mark_charts_as_incomplete(&mut self, part: u32, charts: &[ChartRef]) {
-        self.holds.mark_charts(&self.unread_file_marker_label(part), charts, HeldReason::Unread);
+        self.holds.queue_chart_markers(&self.unread_file_marker_label(part), charts, HeldReason::Unread);
     }
 
     fn unread_file_marker_label(&self, part: u32) -> String {
         let name = self.export.outlines().get(part as usize).and_then(|outline| outline.name.rsplit('/').next());
-        self.labels.marker_label("table", &[name_pattern(name.unwrap_or_default()).as_bytes()])
+        self.labels.chart_marker_label("table", &[wildcard_numbers_in_name(name.unwrap_or_default()).as_bytes()])
     }
 
     /// Returns the patients that the unread lines of a file name.
@@ -279,7 +279,7 @@ impl ImportRun<'_> {
                 let possible_charts = self.candidate_charts(ExportPosition { part, line: 0 }, who).await;
                 self.mark_charts_as_incomplete(part, &possible_charts);
             }
-            self.send_holds().await?;
+            self.send_markers_and_held_items().await?;
         }
         Ok(())
     }

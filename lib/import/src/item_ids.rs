@@ -6,7 +6,7 @@
 
 use super::client::{format_id, parse_id};
 use super::labels::short_digest;
-use super::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome, TallyKind};
+use super::ledger::{ChartRef, CountedItemKind, ItemChange, ItemError, ItemOutcome};
 use crate::ImportRun;
 use crate::batches::HaltReason;
 use plantao_import_read::{ExportPosition, Fault, Phase};
@@ -18,7 +18,7 @@ use std::collections::hash_map::Entry;
 /// An item, with the values that its id depends on.
 pub(super) struct ItemCandidate<T> {
     pub(super) position: ExportPosition,
-    pub(super) kind: TallyKind,
+    pub(super) kind: CountedItemKind,
     /// The id from the item's source, or an id derived from the item.
     pub(super) id: Id,
     pub(super) has_own_id: bool,
@@ -46,7 +46,7 @@ pub(super) struct IdentifiedItem<T> {
 }
 
 #[derive(Clone, Copy)]
-struct IdClaim {
+struct IdAssignment {
     position: ExportPosition,
     /// Hashes of kind and patient, and of the content.
     owner: [u8; 4],
@@ -55,17 +55,17 @@ struct IdClaim {
 
 /// The ids that this import has assigned.
 #[derive(Default)]
-pub(super) struct IdClaims {
+pub(super) struct AssignedIds {
     /// The ids that were claimed in the current phase.
-    claimed: HashMap<Id, IdClaim>,
+    claimed: HashMap<Id, IdAssignment>,
     /// Maps a source's id and a patient to the item's actual id, where the two ids differ.
     changed_ids: HashMap<(Id, Id), Id>,
     /// The source has used the id of one of these bookings for another patient in another unit.
     counts_by_unit: bool,
 }
 
-impl IdClaims {
-    pub(super) fn begin_phase(&mut self) {
+impl AssignedIds {
+    pub(super) fn forget_previous_phase(&mut self) {
         self.claimed = HashMap::new();
     }
 
@@ -74,8 +74,8 @@ impl IdClaims {
     }
 
     /// Claims a stored record's id for a line without an id. Returns `false` if another line has claimed it.
-    pub(super) fn claim_for_line_without_id(&mut self, id: Id, position: ExportPosition) -> bool {
-        self.claim(id, IdClaim { position, owner: [0; 4], content: [0; 4] }).is_none()
+    pub(super) fn assign_id_to_unlabelled_line(&mut self, id: Id, position: ExportPosition) -> bool {
+        self.claim(id, IdAssignment { position, owner: [0; 4], content: [0; 4] }).is_none()
     }
 
     /// Returns the cluster's id for the item that the source calls `id`.
@@ -90,8 +90,8 @@ impl IdClaims {
     }
 
     /// Claims the id of a unit, a professional or a room. Each file of an export may list the entry again, but only once.
-    pub(super) fn claim_directory_id(&mut self, id: Id, position: ExportPosition) -> Option<ItemOutcome> {
-        let first = self.claim(id, IdClaim { position, owner: [0; 4], content: [0; 4] })?.position;
+    pub(super) fn reserve_directory_entry_id(&mut self, id: Id, position: ExportPosition) -> Option<ItemOutcome> {
+        let first = self.claim(id, IdAssignment { position, owner: [0; 4], content: [0; 4] })?.position;
         Some(if first.part == position.part {
             Err(Fault::Duplicate { first: first.line.into() }.into())
         } else {
@@ -100,7 +100,7 @@ impl IdClaims {
     }
 
     /// Claims an id, and returns the earlier claim if there is one.
-    fn claim(&mut self, id: Id, claim: IdClaim) -> Option<IdClaim> {
+    fn claim(&mut self, id: Id, claim: IdAssignment) -> Option<IdAssignment> {
         match self.claimed.entry(id) {
             Entry::Occupied(first) => Some(*first.get()),
             Entry::Vacant(free) => {
@@ -118,9 +118,9 @@ impl<T> ItemCandidate<T> {
         self.has_number && is_away && stored.is_of_source && !stored.is_same
     }
 
-    fn claim(&self) -> IdClaim {
+    fn claim(&self) -> IdAssignment {
         let owner = short_digest(&[&[self.kind as u8], self.record_kind.as_bytes(), self.chart.patient.as_bytes()]);
-        IdClaim { position: self.position, owner, content: self.content }
+        IdAssignment { position: self.position, owner, content: self.content }
     }
 
     pub(super) fn alternative_id_query(&self) -> v1::ItemQuery {
@@ -130,9 +130,9 @@ impl<T> ItemCandidate<T> {
 
     /// Whether the earlier claim is from a different item. A second table of records may count from 1 again. But a patient's
     /// booking or consent in two files more likely means an old export beside a new one, and must not be imported twice.
-    fn differs_from(&self, earlier: &IdClaim) -> bool {
+    fn differs_from(&self, earlier: &IdAssignment) -> bool {
         let is_of_other_table = earlier.position.part != self.position.part && earlier.content != self.content;
-        earlier.owner != self.claim().owner || (self.kind == TallyKind::Record && is_of_other_table)
+        earlier.owner != self.claim().owner || (self.kind == CountedItemKind::Record && is_of_other_table)
     }
 }
 
@@ -157,7 +157,7 @@ impl ImportRun<'_> {
         for (candidate, first) in candidates.iter().zip(&compare_candidates) {
             seconds.push((first.exists && !first.is_same).then(|| candidate.alternative_id_query()));
             let charts = [candidate.chart.patient, self.decisions.first_registration(candidate.chart.patient)];
-            self.id_claims.counts_by_unit |=
+            self.assigned_ids.counts_by_unit |=
                 candidate.is_stored_for_other_unit(first) && !charts.map(Id::to_wire).contains(&first.patient_id);
         }
         let mut of_seconds = client.compare_items(seconds.iter().flatten().cloned().collect()).await?.into_iter();
@@ -172,15 +172,15 @@ impl ImportRun<'_> {
             let is_other_patient =
                 first.version != 0 && first.patient_id != candidate.chart.patient.to_wire() && !is_in_first_chart;
             let is_claimed =
-                self.id_claims.claimed.get(&candidate.id).is_some_and(|earlier| candidate.differs_from(earlier));
+                self.assigned_ids.claimed.get(&candidate.id).is_some_and(|earlier| candidate.differs_from(earlier));
             // The table that owns the first id may be missing from this export.
             let has_second = second.as_ref().is_some_and(|second| second.exists && second.is_same);
             if !(is_other_kind || is_other_patient || has_second || (is_claimed && !first.is_same)) {
                 if let Some(booking) = candidate.query.booking.as_mut().filter(|_| is_in_first_chart) {
                     booking.patient_id = first.patient_id.clone();
                 }
-                let first = self.assign_unit_id(&mut candidate, first).await?;
-                identified.extend(self.claim_final_id(candidate, first, None)?);
+                let first = self.assign_per_unit_booking_id(&mut candidate, first).await?;
+                identified.extend(self.assign_final_id(candidate, first, None)?);
                 continue;
             }
             candidate.query = candidate.alternative_id_query();
@@ -197,9 +197,9 @@ impl ImportRun<'_> {
                 && first.is_of_source
                 && !(is_claimed || first.is_changed_by_staff);
             if is_other_patient && !(is_other_kind || is_claimed || is_displaced || second.exists) {
-                self.ledger.report_set_aside(candidate.position, Fault::IdTaken);
+                self.ledger.report_value_set_aside(candidate.position, Fault::IdTaken);
                 let is_of_unit = first.slot.is_some() && !candidate.is_stored_for_other_unit(&first);
-                if client.options.is_dry_run && is_of_unit && client.is_named_source(first.is_of_source) {
+                if client.options.is_dry_run && is_of_unit && client.is_written_by_named_source(first.is_of_source) {
                     let ids = [parse_id(&first.id)?, parse_id(&first.patient_id)?];
                     self.add_stored_in_doubt(
                         candidate.position,
@@ -209,15 +209,15 @@ impl ImportRun<'_> {
                     );
                 }
             }
-            let second = self.assign_unit_id(&mut candidate, second).await?;
-            identified.extend(self.claim_final_id(candidate, second, is_displaced.then_some(first))?);
+            let second = self.assign_per_unit_booking_id(&mut candidate, second).await?;
+            identified.extend(self.assign_final_id(candidate, second, is_displaced.then_some(first))?);
         }
         Ok(identified)
     }
 
     /// Gives a booking its own id if the patient has a booking with that id in another unit, unless the export shows a transfer.
     /// If it was a transfer after all, the old booking will be missing from the other unit's export.
-    async fn assign_unit_id<T>(
+    async fn assign_per_unit_booking_id<T>(
         &mut self,
         candidate: &mut ItemCandidate<T>,
         stored: v1::ItemFinding,
@@ -246,12 +246,14 @@ impl ImportRun<'_> {
         let is_same_visit = ours.state() != v1::AppointmentState::Cancelled
             && ours.slot.is_some_and(|slot| slot.start_ms == was.start_ms);
         let speaks_for_both = self.coverage.units.contains(&parse_id(&was.unit_id)?)
-            || self.command_trait_digest(candidate.position, &was.unit_id).is_some_and(|it| self.history.had_trait(it));
+            || self
+                .command_trait_digest(candidate.position, &was.unit_id)
+                .is_some_and(|it| self.history.had_agenda_trait(it));
         // Staff may have moved the stored booking away from this unit.
-        Ok(!self.id_claims.counts_by_unit && (is_same_visit || speaks_for_both || stored.is_changed_by_staff))
+        Ok(!self.assigned_ids.counts_by_unit && (is_same_visit || speaks_for_both || stored.is_changed_by_staff))
     }
 
-    fn claim_final_id<T>(
+    fn assign_final_id<T>(
         &mut self,
         candidate: ItemCandidate<T>,
         mut finding: v1::ItemFinding,
@@ -259,20 +261,20 @@ impl ImportRun<'_> {
     ) -> Result<Option<IdentifiedItem<T>>, HaltReason> {
         if finding.is_denied {
             // A denied booking is refused. A denied record or consent waits for a clinician.
-            if candidate.kind == TallyKind::Booking {
+            if candidate.kind == CountedItemKind::Booking {
                 self.ledger.count_outcome(candidate.kind, candidate.position, Err(Fault::Denied.into()));
                 return Ok(None);
             }
             finding.id = candidate.query.id.clone();
         }
         if self.history.may_be_truncated(candidate.position) && !(finding.exists && finding.is_same) {
-            self.id_claims.claim(parse_id(&finding.id)?, candidate.claim());
+            self.assigned_ids.claim(parse_id(&finding.id)?, candidate.claim());
             self.refuse_candidate(&candidate, Fault::OpenLine.into());
             return Ok(None);
         }
         let asked = parse_id(&candidate.query.id)?;
         let id = parse_id(&finding.id)?;
-        if let Some(first) = self.id_claims.claim(asked, candidate.claim()) {
+        if let Some(first) = self.assigned_ids.claim(asked, candidate.claim()) {
             let is_copy = first.content == candidate.content
                 && (first.position.part != candidate.position.part || !candidate.has_own_id);
             let duplicate = ItemError::ConflictsWith(
@@ -287,16 +289,16 @@ impl ImportRun<'_> {
             return Ok(None);
         }
         // The cluster's id is claimed too, because the holder of a slot is reported under that id.
-        self.id_claims.claim(id, candidate.claim());
-        if candidate.has_own_id && candidate.kind != TallyKind::Record {
-            self.id_claims.record_changed_id(candidate.id, candidate.chart.patient, id);
+        self.assigned_ids.claim(id, candidate.claim());
+        if candidate.has_own_id && candidate.kind != CountedItemKind::Record {
+            self.assigned_ids.record_changed_id(candidate.id, candidate.chart.patient, id);
         }
         let ItemCandidate { position, query, has_own_id, item, .. } = candidate;
         Ok(Some(IdentifiedItem { position, query, finding, has_own_id, displaced, item }))
     }
 
     fn refuse_candidate<T>(&mut self, candidate: &ItemCandidate<T>, error: ItemError) {
-        if candidate.kind == TallyKind::Record {
+        if candidate.kind == CountedItemKind::Record {
             self.mark_charts_as_incomplete(candidate.position.part, &[candidate.chart]);
         }
         self.ledger.count_outcome(candidate.kind, candidate.position, Err(error));

@@ -120,7 +120,7 @@ impl From<PutError> for ItemError {
 
 /// The tally that an entry counts in.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum TallyKind {
+pub(super) enum CountedItemKind {
     Unit,
     Practitioner,
     Room,
@@ -133,7 +133,7 @@ pub(super) enum TallyKind {
     Document,
 }
 
-impl TallyKind {
+impl CountedItemKind {
     /// Returns the tally for an entry of this phase that could not be read.
     pub(super) const fn for_phase(phase: Phase) -> Self {
         match phase {
@@ -198,7 +198,7 @@ impl<'a> OutcomeLedger<'a> {
                     let position = ExportPosition { part, line: layout.header_line };
                     if layout.questions.are_deferred {
                         ledger.reported_questions.insert((part, problem.column, problem.fault.number()));
-                        ledger.report_set_aside(position, *problem);
+                        ledger.report_value_set_aside(position, *problem);
                     } else {
                         ledger.add_issue(position, ItemError::Problem(*problem));
                     }
@@ -229,7 +229,7 @@ impl<'a> OutcomeLedger<'a> {
     }
 
     /// Counts an entry.
-    pub(super) fn count_outcome(&mut self, kind: TallyKind, position: ExportPosition, outcome: ItemOutcome) {
+    pub(super) fn count_outcome(&mut self, kind: CountedItemKind, position: ExportPosition, outcome: ItemOutcome) {
         let error = match outcome {
             Ok(change) => {
                 *self.accepted_parts.entry(position.part).or_default() |= change != ItemChange::New;
@@ -267,7 +267,7 @@ impl<'a> OutcomeLedger<'a> {
     }
 
     /// Counts an accepted item, even a room or a patient that has no entry of its own.
-    pub(super) fn count_change(&mut self, kind: TallyKind, change: ItemChange) {
+    pub(super) fn count_change(&mut self, kind: CountedItemKind, change: ItemChange) {
         self.update_counts(kind, |tally| {
             *match change {
                 ItemChange::New => &mut tally.new,
@@ -286,7 +286,7 @@ impl<'a> OutcomeLedger<'a> {
         }
     }
 
-    pub(super) fn report_set_aside(&mut self, position: ExportPosition, problem: impl Into<Problem>) {
+    pub(super) fn report_value_set_aside(&mut self, position: ExportPosition, problem: impl Into<Problem>) {
         let issue = self.issue_from_problem(position, problem.into());
         self.report.add_issue(Issue { what: IssueKind::SetAside, ..issue });
     }
@@ -407,23 +407,23 @@ impl<'a> OutcomeLedger<'a> {
         Issue { column: column.map(|column| column.title.clone()), other, ..issue }
     }
 
-    fn update_counts(&mut self, kind: TallyKind, add: impl Fn(&mut ItemCounts)) {
+    fn update_counts(&mut self, kind: CountedItemKind, add: impl Fn(&mut ItemCounts)) {
         let report = &mut self.report;
         let tally = match kind {
-            TallyKind::Unit => &mut report.organizations,
-            TallyKind::Practitioner => &mut report.practitioners,
-            TallyKind::Room => &mut report.locations,
-            TallyKind::Patient => &mut report.patients,
-            TallyKind::Record | TallyKind::Consent => &mut report.records,
-            TallyKind::Booking | TallyKind::Block => &mut report.appointments,
-            TallyKind::Image => &mut report.images,
-            TallyKind::Document => &mut report.documents,
+            CountedItemKind::Unit => &mut report.organizations,
+            CountedItemKind::Practitioner => &mut report.practitioners,
+            CountedItemKind::Room => &mut report.locations,
+            CountedItemKind::Patient => &mut report.patients,
+            CountedItemKind::Record | CountedItemKind::Consent => &mut report.records,
+            CountedItemKind::Booking | CountedItemKind::Block => &mut report.appointments,
+            CountedItemKind::Image => &mut report.images,
+            CountedItemKind::Document => &mut report.documents,
         };
         tally.read += 1;
         add(tally);
         let part = match kind {
-            TallyKind::Consent => &mut report.consents,
-            TallyKind::Block => &mut report.blocks,
+            CountedItemKind::Consent => &mut report.consents,
+            CountedItemKind::Block => &mut report.blocks,
             _ => return,
         };
         part.read += 1;

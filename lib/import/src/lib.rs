@@ -34,24 +34,24 @@ mod source;
 mod stored_in_doubt;
 mod undo;
 
-pub use conflict_check::{ConflictReport, submit_conflicting, submit_conflicting_for_source};
-pub use extract::carried::{CLUSTER_LABEL, possible_labels};
-pub use extract::lines::{CarriedLine, CarriedRecord};
+pub use conflict_check::{ConflictReport, submit_conflicting_bookings, submit_conflicting_for_source};
+pub use extract::carried::{CLUSTER_LABEL, possible_patient_labels};
+pub use extract::lines::{ExtractedHeldRecord, ExtractedStateLine};
 pub use labels::{content_digest, label_by_content};
-pub use matching::identity::{SharedKey, is_other_person, is_same_person};
+pub use matching::identity::{SharedIdentifier, is_other_person, is_same_person};
 pub use phases::bookings::state_for_status as booking_state;
 pub use phases::consents::purpose_to_wire as wire_purpose;
 pub use read_back::{ReadBackReport, read_back, read_back_for_source, read_back_images, read_back_images_for_source};
 pub use report::{
-    FileReport, HeldPatient, ISSUES_MAX, ImportReport, Issue, IssueCause, IssueKind, ItemCounts, PersonDetails,
-    ProbableDuplicate, RefusedRow, StoredInDoubt,
+    DoubtfulStoredItem, FileReport, HeldPatient, ISSUES_MAX, ImportReport, Issue, IssueCause, IssueKind, ItemCounts,
+    PersonDetails, ProbableDuplicate, RefusedRow,
 };
 pub use undo::{UndoMode, undo_import};
 
 use client::ImportClient;
 use futures_util::future::BoxFuture;
 use holds::HeldItems;
-use item_ids::IdClaims;
+use item_ids::AssignedIds;
 use labels::SourceLabels;
 use ledger::OutcomeLedger;
 use matching::chart_lookup::SeenPhones;
@@ -157,7 +157,7 @@ pub enum PatientDecision {
 
 /// How an update treats future bookings that the source imported earlier and that its export lacks.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
-pub enum MissingBookings {
+pub enum MissingBookingPolicy {
     /// Report each as an issue.
     #[default]
     Report,
@@ -190,7 +190,7 @@ pub struct ImportOptions {
     /// The user has checked the export, so it may be older than the last one, lack a table, or end without a line end.
     pub trusts_export: bool,
     /// How to treat missing bookings. Applies only to an update of a named source.
-    pub missing: MissingBookings,
+    pub missing: MissingBookingPolicy,
 }
 
 /// Imports into one cluster.
@@ -280,7 +280,7 @@ struct ImportRun<'a> {
     holds: HeldItems,
     history: SourceHistory,
     coverage: AgendaCoverage,
-    id_claims: IdClaims,
+    assigned_ids: AssignedIds,
     objections: Objections,
     merges: SourceMerges,
     inactive: Vec<(ExportPosition, InactiveEntry)>,

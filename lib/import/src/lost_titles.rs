@@ -9,7 +9,7 @@ use plantao_import_words::titles::display_label;
 use serde_json::Value;
 
 /// Returns the columns of a row's table, if this import must check for lost columns.
-pub(crate) fn columns_to_check<'a>(
+pub(crate) fn columns_to_check_for_loss<'a>(
     client: &ImportClient,
     export: &'a Export,
     position: ExportPosition,
@@ -42,6 +42,6 @@ pub(crate) fn check_patient_columns(
     ours: &[u8],
     stored: &[u8],
 ) -> Result<(), ItemError> {
-    columns_to_check(client, export, position)
+    columns_to_check_for_loss(client, export, position)
         .map_or(Ok(()), |columns| refuse_if_columns_lost(&lost_titles(columns, [ours, stored])))
 }

@@ -1,7 +1,7 @@
 //! Reads imported records, consents and files back, and compares them with the source by SHA-256. A dry run finds their ids.
 
 use super::client::{ImportClient, run_concurrently};
-use super::ledger::{OutcomeLedger, TallyKind};
+use super::ledger::{CountedItemKind, OutcomeLedger};
 use super::{CONCURRENCY, ISSUES_MAX, ImportError, ImportOptions, ImportRun, Importer, Issue, IssueKind, OnProgress};
 use crate::batches::HaltReason;
 use futures_util::FutureExt;
@@ -66,7 +66,7 @@ impl ReadBackReport {
         match is_identical {
             Ok(true) => {
                 self.identical += 1;
-                self.consents += u64::from(item.kind == TallyKind::Consent);
+                self.consents += u64::from(item.kind == CountedItemKind::Consent);
                 self.bytes += item.bytes;
             }
             Ok(false) => {
@@ -85,7 +85,7 @@ impl ReadBackReport {
 
 /// An object that the cluster should have.
 pub(super) struct ExpectedItem {
-    kind: TallyKind,
+    kind: CountedItemKind,
     position: ExportPosition,
     id: Id,
     /// The current version, or 0 if the node does not say.
@@ -96,7 +96,7 @@ pub(super) struct ExpectedItem {
 
 impl ExpectedItem {
     pub(super) fn from_finding(
-        kind: TallyKind,
+        kind: CountedItemKind,
         position: ExportPosition,
         finding: &v1::ItemFinding,
         sha256: &[u8],
@@ -113,7 +113,7 @@ impl ExpectedItem {
         let id = self.id.to_wire();
         let fits = |document: &[u8]| Sha256::digest(document)[..] == self.sha256;
         match self.kind {
-            TallyKind::Record => {
+            CountedItemKind::Record => {
                 for version in (2..=self.version).rev().take(VERSIONS_MAX).chain([1]) {
                     let request = v1::GetRecordRequest { read, record_id: id.clone(), version };
                     if fits(&cluster.get_record(request).await?.document) {
@@ -122,7 +122,7 @@ impl ExpectedItem {
                 }
                 Ok(false)
             }
-            TallyKind::Consent => {
+            CountedItemKind::Consent => {
                 let consent = cluster.get_consent(v1::GetConsentRequest { read, consent_id: id }).await?.consent;
                 Ok(consent.is_some_and(|consent| fits(&consent.document)))
             }

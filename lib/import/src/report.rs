@@ -226,7 +226,7 @@ pub struct HeldPatient {
 
 /// An object that an earlier import has stored, and that this import would hold. Somebody should check it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
-pub struct StoredInDoubt {
+pub struct DoubtfulStoredItem {
     /// The file's path, as in [`FileReport::file`].
     pub file: String,
     /// The line number from 1, or 0 for the whole file.
@@ -313,7 +313,7 @@ pub struct ImportReport {
     /// The number of refused records that the cluster holds for a clinician's approval, unless the chart already has them.
     pub awaiting_clinician: u64,
     /// The first [`ISSUES_MAX`] stored objects that this import would hold. Only a dry run fills this list.
-    pub stored_in_doubt: Vec<StoredInDoubt>,
+    pub stored_in_doubt: Vec<DoubtfulStoredItem>,
     /// The number of lines and files of erased patients. They are skipped, count in no tally, and are not issues.
     pub of_erased_patients: u64,
     /// The first [`ISSUES_MAX`] places of erased patients' data, as `FILE:LINE` or `FILE`.

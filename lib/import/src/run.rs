@@ -3,9 +3,9 @@
 use super::client::ImportClient;
 use super::extract::carried;
 use super::holds::HeldItems;
-use super::item_ids::IdClaims;
+use super::item_ids::AssignedIds;
 use super::labels::SourceLabels;
-use super::ledger::{ItemError, OutcomeLedger, TallyKind};
+use super::ledger::{CountedItemKind, ItemError, OutcomeLedger};
 use super::matching::chart_lookup::SeenPhones;
 use super::matching::decisions::Decisions;
 use super::matching::possible_names::NameColumnCache;
@@ -18,12 +18,10 @@ use super::phases::merges::SourceMerges;
 use super::source::history::SourceHistory;
 use super::{ImportError, ImportOptions, ImportReport, ImportRun, Issue, OnProgress};
 use crate::batches::{BatchReader, HaltReason, ItemWithDoubt};
-use crate::extract::lines::CarriedStage;
+use crate::extract::lines::ExtractedStateStage;
 use plantao_client::connect::Cluster;
 use plantao_client::services::LINEARIZABLE;
-use plantao_import_read::{
-    Doubt, Export, ExportEntry, ExportPosition, Fault, Item, PartInterrupted, Phase, ReadStatus,
-};
+use plantao_import_read::{Doubt, Export, ExportEntry, ExportPosition, Fault, Item, PartReadError, Phase, ReadStatus};
 use std::collections::HashSet;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -51,7 +49,7 @@ pub(super) async fn run_import(
         }
     };
     check_options(&client)?;
-    client.is_extract = export.carried_state_part().is_some();
+    client.is_extract = export.extract_state_part_index().is_some();
     client.is_own_extract = Box::pin(carried::is_extract_of_cluster(&client, &export)).await;
     if client.is_own_extract {
         (client.options.source, client.options.every) = (Some(OWN_SOURCE.to_owned()), None);
@@ -110,7 +108,7 @@ impl<'a> ImportRun<'a> {
             holds: HeldItems::default(),
             history: SourceHistory::default(),
             coverage: AgendaCoverage::default(),
-            id_claims: IdClaims::default(),
+            assigned_ids: AssignedIds::default(),
             objections: Objections::default(),
             merges: SourceMerges::default(),
             inactive: Vec::new(),
@@ -122,17 +120,17 @@ impl<'a> ImportRun<'a> {
 
     async fn run_phases(&mut self) -> Result<(), HaltReason> {
         Box::pin(self.check_against_history()).await?;
-        Box::pin(self.load_markers()).await?;
+        Box::pin(self.load_chart_markers()).await?;
         self.import_directory_and_patients().await?;
         Box::pin(self.import_records()).await?;
         Box::pin(self.import_bookings()).await?;
-        Box::pin(self.merge_linked()).await;
-        Box::pin(self.retire_inactive()).await;
+        Box::pin(self.merge_linked_registrations()).await;
+        Box::pin(self.retire_inactive_entries()).await;
         Box::pin(self.import_attachments()).await?;
-        Box::pin(self.apply_carried_state(CarriedStage::AfterItems)).await?;
+        Box::pin(self.apply_extracted_state(ExtractedStateStage::AfterItems)).await?;
         self.check_reachable()?;
         self.report_unused_decisions();
-        Box::pin(self.finish_holds()).await
+        Box::pin(self.finish_chart_markers()).await
     }
 
     /// Runs the phases for the directory and the patients, which all later phases refer to.
@@ -143,7 +141,7 @@ impl<'a> ImportRun<'a> {
         Box::pin(self.import_units()).await?;
         Box::pin(self.import_practitioners()).await?;
         Box::pin(self.import_rooms()).await?;
-        Box::pin(self.apply_carried_state(CarriedStage::BeforePatients)).await?;
+        Box::pin(self.apply_extracted_state(ExtractedStateStage::BeforePatients)).await?;
         Box::pin(self.import_patients()).await?;
         Box::pin(self.sample_name_columns()).await
     }
@@ -154,7 +152,7 @@ impl<'a> ImportRun<'a> {
             HaltReason::InvalidOption(error) => return Err(error),
             HaltReason::Call(error) => self.ledger.stop_early(error.to_string(), error.code()),
             HaltReason::Unreachable((why, code)) => self.ledger.stop_early(why, code),
-            HaltReason::Interrupted(PartInterrupted { part, fault }) => self.stop_at_part(part, fault),
+            HaltReason::Interrupted(PartReadError { part, fault }) => self.stop_at_part(part, fault),
             HaltReason::OlderExport(part) => self.stop_at_part(part, Fault::OlderExport),
         }
         Ok(())
@@ -168,7 +166,7 @@ impl<'a> ImportRun<'a> {
     /// Begins a phase.
     pub(super) fn begin_phase(&mut self, phase: Phase) -> BatchReader {
         self.ledger.begin_phase(phase);
-        self.id_claims.begin_phase();
+        self.assigned_ids.forget_previous_phase();
         BatchReader::spawn(&self.export, phase)
     }
 
@@ -177,12 +175,12 @@ impl<'a> ImportRun<'a> {
         &mut self,
         batches: &mut BatchReader,
     ) -> Result<Option<Vec<(ExportPosition, Item)>>, HaltReason> {
-        let items = self.next_with_doubts(batches).await?;
+        let items = self.next_items_with_doubts(batches).await?;
         Ok(items.map(|items| items.into_iter().map(|(position, item, _)| (position, item)).collect()))
     }
 
     /// Like [`Self::next_items`], but keeps each item's doubt, for the phase whose items may need confirmation.
-    pub(super) async fn next_with_doubts(
+    pub(super) async fn next_items_with_doubts(
         &mut self,
         batches: &mut BatchReader,
     ) -> Result<Option<Vec<ItemWithDoubt>>, HaltReason> {
@@ -190,7 +188,7 @@ impl<'a> ImportRun<'a> {
             self.ledger.advance_progress(std::mem::take(&mut batches.in_progress));
         }
         self.check_reachable()?;
-        Box::pin(self.send_holds()).await?;
+        Box::pin(self.send_markers_and_held_items()).await?;
         let Some(entries) = batches.next().await? else { return Ok(None) };
         batches.in_progress = entries.len();
         let mut items = Vec::with_capacity(entries.len());
@@ -201,14 +199,14 @@ impl<'a> ImportRun<'a> {
                     problem
                 }
                 (Ok(item), Some(Doubt::Meaning(problem))) => {
-                    Box::pin(self.report_if_stored(position, &item, &ItemError::Problem(problem))).await;
+                    Box::pin(self.report_held_item_if_stored(position, &item, &ItemError::Problem(problem))).await;
                     if let Item::Booking(booking) = &item {
                         self.track_held_booking(booking);
                     }
                     problem
                 }
                 (Ok(item), doubt) => {
-                    set_aside.into_iter().for_each(|problem| self.ledger.report_set_aside(position, problem));
+                    set_aside.into_iter().for_each(|problem| self.ledger.report_value_set_aside(position, problem));
                     items.push((position, item, doubt));
                     continue;
                 }
@@ -217,7 +215,11 @@ impl<'a> ImportRun<'a> {
                 self.holds.track_refused_row(position);
             }
             self.holds.track_refused_resource(position.part, affected_patients);
-            self.ledger.count_outcome(TallyKind::for_phase(batches.phase), position, Err(ItemError::Problem(problem)));
+            self.ledger.count_outcome(
+                CountedItemKind::for_phase(batches.phase),
+                position,
+                Err(ItemError::Problem(problem)),
+            );
         }
         Ok(Some(items))
     }

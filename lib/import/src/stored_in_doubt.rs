@@ -3,7 +3,7 @@
 
 use super::labels::content_label;
 use super::ledger::{ChartRef, ItemError};
-use super::{ISSUES_MAX, ImportRun, StoredInDoubt};
+use super::{DoubtfulStoredItem, ISSUES_MAX, ImportRun};
 use crate::matching::references::patients_of_item;
 use futures_util::TryStreamExt;
 use plantao_client::error::Error;
@@ -13,7 +13,12 @@ use plantao_proto::public::v1::{self, ItemKind, list_appointments_request::Of};
 
 impl ImportRun<'_> {
     /// Lists the cluster's objects for an item that is held with this error. A failed query only shortens the list.
-    pub(super) async fn report_if_stored(&mut self, position: ExportPosition, item: &Item, error: &ItemError) {
+    pub(super) async fn report_held_item_if_stored(
+        &mut self,
+        position: ExportPosition,
+        item: &Item,
+        error: &ItemError,
+    ) {
         let (fault, mut possible_charts) = match error {
             _ if !self.client.options.is_dry_run || self.expected.is_some() || self.client.is_own_extract => return,
             _ if self.ledger.report.stored_in_doubt.len() >= ISSUES_MAX => return,
@@ -47,7 +52,7 @@ impl ImportRun<'_> {
         [id, patient_id]: [Id; 2],
         code: u32,
     ) {
-        let stored = StoredInDoubt {
+        let stored = DoubtfulStoredItem {
             file: self.ledger.file_name(position).to_owned(),
             line: position.line.into(),
             phase,
@@ -90,7 +95,7 @@ impl ImportRun<'_> {
             _ => return Ok((Phase::Patients, Vec::new())),
         };
         let ids = if own.1.is_empty() {
-            self.client.secret_ids(&labels).await?
+            self.client.keyed_ids_for_labels(&labels).await?
         } else {
             vec![self.labels.item_id(own.0, own.1)]
         };

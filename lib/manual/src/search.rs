@@ -115,7 +115,7 @@ impl SearchIndex {
         let codes = error_code_addresses(&typed);
         // The term `plt` would match every error code.
         typed.retain(|term| term != "plt");
-        let words = self.query_alternatives(&typed);
+        let words = self.expand_query_terms(&typed);
         let is_asked = |term: &&String| words.iter().flatten().any(|(asked, _)| asked == term);
         let mut ranked = Vec::new();
         for (entry, score) in self.entries.iter().zip(self.score_sections(&words)) {
@@ -148,7 +148,7 @@ impl SearchIndex {
         first.chain(others.into_iter().take(HITS_MAX).map(|(entry, _)| hit(entry, false))).collect()
     }
 
-    fn query_alternatives<'a>(&'a self, typed: &'a [String]) -> Vec<Alternatives<'a>> {
+    fn expand_query_terms<'a>(&'a self, typed: &'a [String]) -> Vec<Alternatives<'a>> {
         let mut words = BTreeMap::new();
         for (at, term) in typed.iter().enumerate() {
             let word = words.entry(term).or_insert_with(|| vec![(term.as_str(), 1.0)]);

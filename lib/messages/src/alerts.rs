@@ -61,7 +61,7 @@ impl AlertPage {
     }
 
     /// Returns the commands to run first.
-    pub fn first_commands(&self) -> Vec<&'static str> {
+    pub fn commands_to_run_first(&self) -> Vec<&'static str> {
         self.en.lines().filter_map(|line| line.strip_prefix("$ ")).collect()
     }
 
@@ -97,7 +97,7 @@ mod tests {
 
     /// An operator on call must find the same sections on every page.
     #[test]
-    fn every_page_has_each_section_in_both_languages() {
+    fn every_alert_page_has_each_section_in_both_languages() {
         let headings =
             |page: &'static str| -> Vec<&str> { page.lines().filter(|line| line.starts_with('#')).collect() };
         for alert in ALERTS {
@@ -112,7 +112,7 @@ mod tests {
                     assert!(text.len() > 15, "{} says nothing: {text:?}", alert.name);
                 }
             }
-            assert!(!alert.first_commands().is_empty(), "{}", alert.name);
+            assert!(!alert.commands_to_run_first().is_empty(), "{}", alert.name);
             let looks = |page: &'static str| page.lines().filter(|line| line.starts_with("$ ")).collect::<Vec<_>>();
             assert_eq!(looks(alert.en), looks(alert.pt_br), "{}", alert.name);
             let severities = [alert.en.contains("Severity: critical."), alert.pt_br.contains("Gravidade: crítico.")];

@@ -74,7 +74,7 @@ pub fn title(lang: Lang, name: &str) -> &str {
 
 /// The answer to a claim with its age, such as "yes, checked 2 s ago". The figures are those of the message `Claim`.
 #[must_use]
-pub fn answer_sentence(
+pub fn claim_answer_sentence(
     lang: Lang,
     status: &str,
     (age_ms, read_age_ms): (u64, Option<u64>),

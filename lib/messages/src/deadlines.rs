@@ -8,7 +8,7 @@ pub const NO_DEADLINE: &str = "O modo provisório da única unidade não tem pra
 
 /// Splits a deadline's text into its first line, with the time filled in, and the other two lines.
 #[must_use]
-pub fn split_with_time<'a>(lang: Lang, text: &'a str, at: &str) -> (String, &'a str) {
+pub fn split_deadline_text<'a>(lang: Lang, text: &'a str, at: &str) -> (String, &'a str) {
     let (what, rest) = text.split_once('\n').unwrap_or((text, ""));
     (say!(lang, "deadline-ends", what, at), rest)
 }
@@ -16,7 +16,7 @@ pub fn split_with_time<'a>(lang: Lang, text: &'a str, at: &str) -> (String, &'a 
 /// Returns the subject and body of the e-mail about a deadline.
 #[must_use]
 pub fn deadline_mail(text: &str, at: &str, has_ended: bool) -> (String, String) {
-    let (title, rest) = split_with_time(Lang::PtBr, text, at);
+    let (title, rest) = split_deadline_text(Lang::PtBr, text, at);
     let title = if has_ended { title.replace(" termina em ", " terminou em ") } else { title };
     let (effect, remedy) = rest.split_once('\n').unwrap_or_default();
     (title.clone(), format!("O que aconteceu\nAviso de prazo: {title}.\n{effect}\n\nO que fazer\n{remedy}\n"))
@@ -24,7 +24,7 @@ pub fn deadline_mail(text: &str, at: &str, has_ended: bool) -> (String, String) 
 
 /// Subject and body of a unit's own e-mail about an extension.
 #[must_use]
-pub fn extension_mail(name: &str, until: &str) -> (String, String) {
+pub fn provisional_mode_extended_mail(name: &str, until: &str) -> (String, String) {
     let title = format!("um gestor prorrogou o modo provisório de {name} até {until}");
     let body = format!(
         "O que aconteceu\nAviso de prazo: {title}.\n\nA clínica pode trabalhar?\nSim, em modo provisório.\n\nO que fazer\n\

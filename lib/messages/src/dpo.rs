@@ -43,17 +43,17 @@ pub const REVIEW_REMINDER: &str = "Assinar a revisão trimestral de acessos";
 pub const EXERCISE_REMINDER: &str = "Fazer o simulado semestral de incidente";
 
 /// Reminds the officer of an incident's notices to the ANPD and the patients.
-pub fn notices_reminder(number: u32, is_practice: bool) -> String {
+pub fn incident_notices_reminder(number: u32, is_practice: bool) -> String {
     format!("{} nº {number}: comunicar a ANPD e os pacientes, ou registrar por que não", incident_noun(is_practice))
 }
 
 /// Reminds the officer of the supplement to a preliminary notice.
-pub fn supplement_reminder(number: u32, is_practice: bool) -> String {
+pub fn anpd_supplement_reminder(number: u32, is_practice: bool) -> String {
     format!("{} nº {number}: complementar a comunicação à ANPD", incident_noun(is_practice))
 }
 
 /// Reminds the officer to declare to the ANPD that the patients were notified.
-pub fn declaration_reminder(number: u32, is_practice: bool) -> String {
+pub fn anpd_declaration_reminder(number: u32, is_practice: bool) -> String {
     format!("{} nº {number}: declarar à ANPD que os pacientes foram comunicados", incident_noun(is_practice))
 }
 
@@ -62,7 +62,7 @@ const fn incident_noun(is_practice: bool) -> &'static str {
 }
 
 /// Reminds the officer of a patient's request for a copy.
-pub fn copy_reminder(number: u32) -> String {
+pub fn patient_copy_request_reminder(number: u32) -> String {
     format!("Pedido nº {number}: entregar a cópia ao paciente")
 }
 
@@ -85,7 +85,7 @@ pub fn reminder_mail<'a>(lines: impl Iterator<Item = &'a str>) -> (String, Strin
 }
 
 /// How long a patient's data is kept.
-pub fn patient_retention(chart_years: u16) -> String {
+pub fn patient_retention_text(chart_years: u16) -> String {
     format!(
         "{chart_years} anos depois do último registro no prontuário; sem prontuário, 5 anos depois do último agendamento. \
          Nada é eliminado sem a decisão de duas pessoas."

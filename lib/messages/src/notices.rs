@@ -160,7 +160,7 @@ impl ProblemNotice {
 
     /// The source `name` has sent no new export in time. Nothing is lost: the cluster only knows less than the source.
     #[must_use]
-    pub fn late_source(name: &str) -> Self {
+    pub fn late_import_source(name: &str) -> Self {
         Self {
             title: format!("a importação periódica de {name} está atrasada"),
             can_work: format!(
@@ -216,7 +216,7 @@ impl ProblemNotice {
 
     /// The body of the first message.
     #[must_use]
-    pub fn first_body(&self, since: &str) -> String {
+    pub fn first_mail_body(&self, since: &str) -> String {
         let Self { title, can_work, what_to_do } = self;
         format!(
             "O que aconteceu\n{title}, desde {since}.\n\nA clínica pode trabalhar?\n{can_work}\n\nO que fazer\n{what_to_do}\n"

@@ -34,9 +34,9 @@ pub struct ProtectionFacts {
     pub is_restored: bool,
     pub certificates: CertificateFacts,
     /// `None` in a cluster without people.
-    pub people: Option<PeopleFacts>,
+    pub people: Option<AccountSecurityFacts>,
     /// The other programs whose exports are imported regularly.
-    pub sources: Vec<SourceFacts>,
+    pub sources: Vec<ImportSourceFacts>,
     pub left_out: Vec<IncompleteImport>,
     /// The other computers that restic backs up, without the removed ones.
     pub computers: Vec<ComputerFacts>,
@@ -67,7 +67,7 @@ impl ComputerFacts {
 }
 
 #[derive(Clone, Debug)]
-pub struct SourceFacts {
+pub struct ImportSourceFacts {
     pub name: String,
     /// The age of its newest export.
     pub ms_ago: i64,
@@ -127,14 +127,14 @@ pub struct CertificateFacts {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub struct PeopleFacts {
+pub struct AccountSecurityFacts {
     pub failed_sign_ins: u64,
     pub locked: usize,
     pub reviews_due: usize,
     pub emergencies: usize,
 }
 
-impl PeopleFacts {
+impl AccountSecurityFacts {
     fn report_lines(self) -> [ReportLine; 3] {
         let waiting = |topic, count, advice| {
             report_line(
@@ -251,7 +251,7 @@ impl ProtectionFacts {
             ),
         ];
         let lines = lines.into_iter().chain(self.computers_line()).chain(self.imports_line());
-        lines.chain(self.people.into_iter().flat_map(PeopleFacts::report_lines)).collect()
+        lines.chain(self.people.into_iter().flat_map(AccountSecurityFacts::report_lines)).collect()
     }
 
     fn downtime_line(&self) -> ReportLine {
@@ -291,7 +291,7 @@ impl ProtectionFacts {
     }
 
     fn imports_line(&self) -> Option<ReportLine> {
-        let ages = self.sources.iter().map(|SourceFacts { name, ms_ago, is_late }| {
+        let ages = self.sources.iter().map(|ImportSourceFacts { name, ms_ago, is_late }| {
             format!("{name}{}: dados de {} atrás.", if *is_late { " (atrasada)" } else { "" }, duration(*ms_ago))
         });
         let is_late = self.sources.iter().any(|source| source.is_late);
@@ -387,7 +387,8 @@ mod tests {
 
     #[test]
     fn report_flags_a_late_import_source_beside_a_punctual_one() {
-        let source = |name: &str, days, is_late| SourceFacts { name: name.to_owned(), ms_ago: days * DAY_MS, is_late };
+        let source =
+            |name: &str, days, is_late| ImportSourceFacts { name: name.to_owned(), ms_ago: days * DAY_MS, is_late };
         let line = |sources| ProtectionFacts { sources, ..ProtectionFacts::default() }.imports_line();
         assert_eq!(line(Vec::new()), None);
         assert!(line(vec![source("norte", 1, false)]).is_some_and(|line| line.advice.is_none()));

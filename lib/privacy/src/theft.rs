@@ -81,7 +81,7 @@ pub fn theft_findings(
             let name = |one: &v1::ComputerLock| {
                 if lost.len() > 1 { format!("{} ({})", one.name, one.node_id) } else { one.name.clone() }
             };
-            lost.iter().map(|one| server_finding(lang, theft, one, &name(one), time)).collect()
+            lost.iter().map(|one| stolen_server_finding(lang, theft, one, &name(one), time)).collect()
         }
     };
     all.push(gateway_finding(lang, theft, time));
@@ -92,7 +92,7 @@ const fn doubtful_finding(answer: String) -> TheftFinding {
     TheftFinding { is_reassuring: false, answer, events: Vec::new(), remarks: Vec::new() }
 }
 
-fn server_finding(
+fn stolen_server_finding(
     lang: Lang,
     theft: &v1::Theft,
     server: &v1::ComputerLock,

@@ -2,7 +2,7 @@
 //! each control group above the process, such as a container or a systemd service with `MemoryMax` or `MemoryHigh`.
 
 use crate::procfs::read_proc;
-use plantao_net::system::work::is_inline;
+use plantao_net::system::work::is_blocking_work_inline;
 use procfs_core::{FromRead as _, Meminfo, ProcessCGroup, ProcessCGroups};
 use std::path::Path;
 use std::sync::{LazyLock, Mutex, PoisonError};
@@ -26,7 +26,7 @@ struct MemoryBudget {
 /// Scales the size of a cache or a queue to the memory limit, between half of `full` and `full`.
 pub fn scale_to_memory_limit(full: u64) -> u64 {
     static LIMIT_BYTES: LazyLock<u64> = LazyLock::new(|| read_memory_budget().map_or(u64::MAX, |it| it.limit_bytes));
-    if is_inline() {
+    if is_blocking_work_inline() {
         return full;
     }
     full * (*LIMIT_BYTES).clamp(LIMIT_BYTES_MIN, FULL_CACHES_MEMORY_BYTES) / FULL_CACHES_MEMORY_BYTES
@@ -34,7 +34,7 @@ pub fn scale_to_memory_limit(full: u64) -> u64 {
 
 /// Returns the memory limit in MiB if it is so low that Linux may kill the node. Always `None` in a simulation.
 pub fn too_low_memory_limit_mib() -> Option<u64> {
-    let limit_bytes = read_memory_budget().filter(|_| !is_inline())?.limit_bytes;
+    let limit_bytes = read_memory_budget().filter(|_| !is_blocking_work_inline())?.limit_bytes;
     (limit_bytes < LIMIT_BYTES_MIN).then_some(limit_bytes >> 20)
 }
 
@@ -47,7 +47,7 @@ pub fn free_memory_percent() -> Option<u64> {
 /// Whether memory is so short that bulk work must slow down. Always false in a simulation.
 pub fn is_memory_low() -> bool {
     static LATEST: Mutex<Option<(Instant, bool)>> = Mutex::new(None);
-    if is_inline() {
+    if is_blocking_work_inline() {
         return false;
     }
     let mut latest = LATEST.lock().unwrap_or_else(PoisonError::into_inner);

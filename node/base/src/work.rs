@@ -3,15 +3,15 @@
 //! ```text
 //! spawn(future)          one future ─► a task
 //! blocking(f)            one piece of work ─► tokio's blocking threads
-//! may_block(f)           a call that is usually quick ─► this thread, while another one takes over its other tasks
+//! run_possibly_blocking(f)           a call that is usually quick ─► this thread, while another one takes over its other tasks
 //! QueueWorker::start     everything of one queue, in order ─► a thread of its own
 //! ```
 //! A simulation has one thread and its own clock. There all of these run inline as tasks
-//! (`plantao_net::system::work::run_inline`) and take no time.
+//! (`plantao_net::system::work::enable_inline_blocking_work`) and take no time.
 
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
-use plantao_net::system::work::is_inline;
+use plantao_net::system::work::is_blocking_work_inline;
 use std::any::Any;
 use std::cell::Cell;
 use std::io;
@@ -32,21 +32,21 @@ type ErasedResult = Box<dyn Any + Send>;
 
 /// As [`tokio::spawn`], with less code to compile.
 pub fn spawn<T: Send + 'static>(future: impl Future<Output = T> + Send + 'static) -> TaskHandle<T> {
-    TaskHandle::new(spawn_erased(Box::pin(future.map(|result| Box::new(result) as ErasedResult))))
+    TaskHandle::new(spawn_type_erased(Box::pin(future.map(|result| Box::new(result) as ErasedResult))))
 }
 
 #[inline(never)]
-fn spawn_erased(future: BoxFuture<'static, ErasedResult>) -> JoinHandle<ErasedResult> {
+fn spawn_type_erased(future: BoxFuture<'static, ErasedResult>) -> JoinHandle<ErasedResult> {
     tokio::spawn(future)
 }
 
 /// Runs `work` on a thread that may block. Needs a Tokio runtime.
 pub fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> TaskHandle<T> {
-    TaskHandle::new(blocking_erased(Box::new(move || Box::new(work()))))
+    TaskHandle::new(spawn_blocking_type_erased(Box::new(move || Box::new(work()))))
 }
 
 #[inline(never)]
-fn blocking_erased(work: Box<dyn FnOnce() -> ErasedResult + Send>) -> JoinHandle<ErasedResult> {
+fn spawn_blocking_type_erased(work: Box<dyn FnOnce() -> ErasedResult + Send>) -> JoinHandle<ErasedResult> {
     plantao_net::system::work::blocking(work)
 }
 
@@ -80,7 +80,7 @@ impl<T: 'static> Future for TaskHandle<T> {
 /// As [`blocking`], but adds the task to `set`.
 pub fn spawn_blocking_in_set<T: Send + 'static>(set: &mut JoinSet<T>, work: impl FnOnce() -> T + Send + 'static) {
     let work: Box<dyn FnOnce() -> T + Send> = Box::new(work);
-    if is_inline() {
+    if is_blocking_work_inline() {
         set.spawn(async move { work() }.boxed())
     } else {
         set.spawn_blocking(work)
@@ -89,7 +89,7 @@ pub fn spawn_blocking_in_set<T: Send + 'static>(set: &mut JoinSet<T>, work: impl
 
 /// Runs a call that may wait for a disk, from code that is not async. If this thread runs tasks, another thread takes them over
 /// meanwhile, so that heartbeats never wait for the call.
-pub fn may_block<T>(call: impl FnOnce() -> T) -> T {
+pub fn run_possibly_blocking<T>(call: impl FnOnce() -> T) -> T {
     /// Each waiting call keeps a thread. Above this number, calls hold up other tasks, which slows down new requests.
     const WAITING_MAX: usize = 64;
     static WAITING: AtomicUsize = AtomicUsize::new(0);
@@ -112,22 +112,22 @@ pub fn may_block<T>(call: impl FnOnce() -> T) -> T {
     if others < WAITING_MAX { tokio::task::block_in_place(call) } else { call() }
 }
 
-/// Runs each step of a future that reads many rows inside one [`may_block`]. Each read would otherwise wake a thread of its own,
+/// Runs each step of a future that reads many rows inside one [`run_possibly_blocking`]. Each read would otherwise wake a thread of its own,
 /// and each thread keeps a heap.
 pub async fn may_block_each_poll<T>(mut future: BoxFuture<'_, T>) -> T {
-    std::future::poll_fn(|context| may_block(|| future.poll_unpin(context))).await
+    std::future::poll_fn(|context| run_possibly_blocking(|| future.poll_unpin(context))).await
 }
 
 /// Sleeps for `time`, so that other threads get the CPU. Call it only where blocking is allowed. A simulation does not sleep.
 pub fn sleep_blocking(time: Duration) {
-    if !is_inline() {
+    if !is_blocking_work_inline() {
         std::thread::sleep(time);
     }
 }
 
 /// Runs a future on a blocking thread, because polling it may block.
-pub fn blocking_future<T: Send + 'static>(future: impl Future<Output = T> + Send + 'static) -> TaskHandle<T> {
-    if is_inline() {
+pub fn spawn_on_blocking_thread<T: Send + 'static>(future: impl Future<Output = T> + Send + 'static) -> TaskHandle<T> {
+    if is_blocking_work_inline() {
         return spawn(future);
     }
     let runtime = Handle::current();
@@ -150,7 +150,7 @@ impl QueueWorker {
         mut work: impl FnMut(&mut Vec<J>) + Send + 'static,
     ) -> io::Result<Self> {
         let mut group = Vec::with_capacity(group_max);
-        if is_inline() {
+        if is_blocking_work_inline() {
             spawn(async move {
                 while queue.recv_many(&mut group, group_max).await > 0 {
                     work(&mut group);

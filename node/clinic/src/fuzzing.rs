@@ -1,6 +1,6 @@
 //! Entry points through which `plantao_node::fuzzing` reaches the request parsers.
 
-use crate::agenda::convert::{book_draft, move_draft, state_draft};
+use crate::agenda::convert::{book_draft, move_draft, state_change_draft};
 use crate::directory::convert::{practitioner_draft, room_draft, unit_draft};
 use crate::grpc::convert::{encode_page_token, parse_page_token};
 use crate::grpc::validate::parse_cpf;
@@ -25,7 +25,7 @@ pub fn parse_request_texts(kind: u8, bytes: &[u8]) -> Option<(Vec<String>, Vec<V
         4 => amend_patient_draft(&v1::AmendPatientRequest::decode(bytes).ok()?),
         5 => book_draft(&v1::BookRequest::decode(bytes).ok()?),
         6 => move_draft(&v1::MoveAppointmentRequest::decode(bytes).ok()?),
-        7 => state_draft(&v1::ChangeAppointmentStateRequest::decode(bytes).ok()?),
+        7 => state_change_draft(&v1::ChangeAppointmentStateRequest::decode(bytes).ok()?),
         8 => record_draft(&v1::AddRecordRequest::decode(bytes).ok()?),
         9 => amend_record_draft(&v1::AmendRecordRequest::decode(bytes).ok()?),
         10 => consent_draft(&v1::GrantConsentRequest::decode(bytes).ok()?),

@@ -3,7 +3,7 @@
 use plantao_import::{ConflictReport, ImportReport, ReadBackReport};
 use plantao_messages::{Lang, say};
 use plantao_node_local::local_cluster::NodeDigest;
-use plantao_node_local::local_cluster::checks::{AcknowledgedReport, OverlapReport};
+use plantao_node_local::local_cluster::checks::{AcknowledgedWritesReport, OverlapReport};
 use plantao_node_local::local_cluster::load::{ObjectKind, WriteLedger};
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -38,7 +38,7 @@ pub(super) struct DemoFigures {
     pub(super) faults: Vec<FaultFigures>,
     pub(super) load: LoadFigures,
     /// The result of reading all acknowledged writes back, by unit.
-    pub(super) acknowledged: BTreeMap<String, AcknowledgedReport>,
+    pub(super) acknowledged: BTreeMap<String, AcknowledgedWritesReport>,
     pub(super) digests: Vec<DigestFigures>,
     pub(super) overlaps: OverlapReport,
     pub(super) claims: Vec<Claim>,

@@ -2,10 +2,11 @@
 //! that the visitor kills, and lets the visitor cut a unit off ([`super::link_switches`]).
 
 use super::control_room::{ControlRoom, DemoParts, VisitorGuide};
-use super::link_switches::LinkSwitches;
+use super::link_switches::LinkCutFiles;
 use super::printer::Printer;
 use super::{
-    DemoOptions, Interrupts, SYNTHETIC, clinic_files, node_name, profile_flag, start_nodes, unexpected_exit_error,
+    DemoOptions, Interrupts, SYNTHETIC, cargo_profile_flag, node_name, prepare_import_files, start_nodes,
+    unexpected_exit_error,
 };
 use futures_util::TryStreamExt;
 use plantao_client::services::LOCAL;
@@ -55,7 +56,7 @@ pub(super) async fn start_and_import(
     printer.print_detail(&if new { say!(lang, "demo-created", took) } else { say!(lang, "demo-restarted", took) });
     let client = cluster.connect(&ConnectOptions::default())?;
     if new || options.import.is_some() {
-        let files = clinic_files(options, directory).await?;
+        let files = prepare_import_files(options, directory).await?;
         let on_progress = |progress| printer.print_progress(&say!(lang, "demo-import"), progress);
         let report = Importer::new(&client).run(&files, &on_progress).await?;
         let [patients, records, bookings] =
@@ -87,7 +88,7 @@ pub(super) async fn start_and_import(
         printer.print_line(&sandbox.instructions(lang, &gateway));
         guide.fhir = sandbox.example_commands(&gateway);
     }
-    let switches = LinkSwitches::new(cluster)?;
+    let switches = LinkCutFiles::new(cluster)?;
     if let Some(failover) = super::web_apps::failover_instructions(lang, cluster, &web_apps, &gateway) {
         printer.print_line(&failover);
     }
@@ -103,7 +104,7 @@ pub(super) async fn start_and_import(
 }
 
 /// Keeps the nodes running, and returns only on an error. The caller handles Ctrl-C.
-pub(super) async fn keep_running(
+pub(super) async fn keep_nodes_running(
     cluster: &mut LocalCluster,
     mut stage: DemoParts,
     printer: &Printer,
@@ -202,7 +203,7 @@ fn cli_program() -> String {
     let beside = std::env::current_exe().ok().map(|program| program.with_file_name("plantao"));
     match beside.filter(|cli_path| cli_path.is_file()) {
         Some(cli_path) => shell_quote(&cli_path),
-        None => format!("cargo run{} --bin plantao --", profile_flag()),
+        None => format!("cargo run{} --bin plantao --", cargo_profile_flag()),
     }
 }
 
@@ -217,7 +218,7 @@ fn operator_shell_setup(cluster: &LocalCluster, indent: &str) -> String {
     format!("{indent}export PLANTAO_CONFIG={contexts} PLANTAO_CONTEXT={OPERATOR}\n{indent}{} status", cli_program())
 }
 
-fn instructions(lang: Lang, cluster: &LocalCluster, day: Option<&str>, switches: &LinkSwitches) -> String {
+fn instructions(lang: Lang, cluster: &LocalCluster, day: Option<&str>, switches: &LinkCutFiles) -> String {
     let day = day.map(|day| format!(" --day {day}")).unwrap_or_default();
     let mut lines = vec![
         say!(lang, "demo-try-cli"),

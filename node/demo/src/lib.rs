@@ -112,7 +112,7 @@ async fn run_demo(
             biased;
             at = fall => at,
             stage = foreground::start_and_import(options, directory, cluster, &missing, printer) => {
-                return foreground::keep_running(cluster, stage?, printer).await;
+                return foreground::keep_nodes_running(cluster, stage?, printer).await;
             }
         }
     };
@@ -161,12 +161,12 @@ async fn start_nodes(cluster: &mut LocalCluster, missing: &[NodeSpec]) -> Result
 }
 
 /// Cargo's flag for the profile that this program was built with, so that a suggested build reuses its dependencies.
-const fn profile_flag() -> &'static str {
+const fn cargo_profile_flag() -> &'static str {
     if cfg!(debug_assertions) { "" } else { " --release" }
 }
 
 /// Returns the files to import: those named on the command line, or a synthetic clinic.
-async fn clinic_files(options: &DemoOptions, directory: &Path) -> anyhow::Result<PathBuf> {
+async fn prepare_import_files(options: &DemoOptions, directory: &Path) -> anyhow::Result<PathBuf> {
     if let Some(import) = &options.import {
         return Ok(import.clone());
     }

@@ -14,13 +14,13 @@ const FOLDER: &str = "sem-internet";
 /// The unit that the printed examples cut off.
 const UNIT: &str = "jardins";
 
-pub(super) struct LinkSwitches {
+pub(super) struct LinkCutFiles {
     folder: PathBuf,
     /// Positions of the nodes that are cut off.
     off: BTreeSet<usize>,
 }
 
-impl LinkSwitches {
+impl LinkCutFiles {
     /// Creates the switches. Every start of the demo begins with all links up.
     pub(super) fn new(cluster: &LocalCluster) -> anyhow::Result<Self> {
         let switches = Self { folder: cluster.directory().join(FOLDER), off: BTreeSet::new() };

@@ -93,14 +93,22 @@ impl Printer {
     /// the end of each phase.
     pub(super) fn print_progress(&self, what: &str, progress: ImportProgress) {
         let ended = progress.done >= progress.total;
-        if self.has_room || !self.take_progress_turn(ended) {
+        if self.has_room || !self.throttle_allows_progress(ended) {
             return;
         }
         let [done, total, rate] =
             [progress.done, progress.total, progress.rate as u64].map(|it| self.format_number(it));
         let text = format!(
             "   {}",
-            say!(self.lang, "demo-progress", what, phase = phase_name(self.lang, progress.phase), done, total, rate)
+            say!(
+                self.lang,
+                "demo-progress",
+                what,
+                phase = import_phase_label(self.lang, progress.phase),
+                done,
+                total,
+                rate
+            )
         );
         let mut out = std::io::stderr().lock();
         let _ = match (self.terminal, ended) {
@@ -111,7 +119,7 @@ impl Printer {
         .and_then(|()| out.flush());
     }
 
-    fn take_progress_turn(&self, ended: bool) -> bool {
+    fn throttle_allows_progress(&self, ended: bool) -> bool {
         let Ok(mut shown) = self.shown.lock() else { return false };
         if ended {
             return !std::mem::replace(&mut shown.ended, true);
@@ -125,7 +133,7 @@ impl Printer {
     }
 }
 
-fn phase_name(lang: Lang, phase: Phase) -> String {
+fn import_phase_label(lang: Lang, phase: Phase) -> String {
     match phase {
         Phase::Organizations => say!(lang, "demo-units"),
         Phase::Practitioners => say!(lang, "demo-professionals"),

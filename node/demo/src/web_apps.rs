@@ -83,7 +83,7 @@ pub(super) fn start_web_apps(
     printer: &Printer,
 ) -> anyhow::Result<Vec<WebApp>> {
     let Some(program) = web_app_program() else {
-        let build = format!("cargo build{} --bin plantao-web", super::profile_flag());
+        let build = format!("cargo build{} --bin plantao-web", super::cargo_profile_flag());
         printer.print_line(&say!(printer.lang, "demo-build-web-app", command = build));
         return Ok(Vec::new());
     };

@@ -142,7 +142,7 @@ tasks! {
 impl Task {
     /// Whether the task also runs at a format level that the node does not serve. Such tasks keep the node a member, safe and
     /// observable. All others may assume a served level.
-    const fn runs_at_any_level(self) -> bool {
+    const fn runs_at_any_format_level(self) -> bool {
         use Task::*;
         matches!(
             self,
@@ -252,7 +252,7 @@ impl Supervisor {
     }
 
     fn start(&mut self, task: Task, first: BoxFuture<'static, ()>, make: Option<TaskFactory>) {
-        let first = match self.levels.clone().filter(|_| !task.runs_at_any_level()) {
+        let first = match self.levels.clone().filter(|_| !task.runs_at_any_format_level()) {
             Some(levels) => async move { levels.wait_until_level_served().await }.then(|()| first).boxed(),
             None => first,
         };

@@ -39,6 +39,8 @@ pub use base::time::{ClusterTime, Interval};
 pub use base::view::{Changes, MemView, Overlay, View, ViewFault};
 pub use clinic::audit::chain::chain_digest_at;
 pub use command::{Actor, Command, Envelope, Role, Sealed};
-pub use engine::apply::{ApplyOutput, actor_has_right, apply, outcome_before_rule, predict_outcome, stays_in_unit};
+pub use engine::apply::{
+    ApplyOutput, actor_has_right, apply, predict_outcome, retry_or_admission_refusal, stays_in_unit,
+};
 pub use model::outcome::{Outcome, Rejection};
 pub use ops::members::{cluster, layout, recovery};

@@ -20,13 +20,13 @@ pub use crate::clinic::erasure_rows::{
 };
 pub use crate::clinic::images::rows::*;
 pub use crate::clinic::imports::held::{
-    HeldItemKey, HeldItemList, HeldReason, HeldRecord, HeldRow, UndecidedItem, held_item, held_items_of_patient,
-    undecided_held_items,
+    HeldItemCategory, HeldItemKey, HeldItemRow, HeldReason, HeldRecord, UndecidedItem, held_item,
+    held_items_of_patient, undecided_held_items,
 };
 pub use crate::clinic::imports::rows::*;
 pub use crate::clinic::imports::source_state::{
-    ImportShortfall, NON_CLINICAL_TITLES_MAX, SOURCES_MAX, SourceNotes, SourceState, TITLE_BYTES_MAX, source_state,
-    source_states,
+    ImportOmissionCounts, NON_CLINICAL_TITLES_MAX, SOURCES_MAX, SourceNotes, SourceState, TITLE_BYTES_MAX,
+    source_state, source_states,
 };
 pub use crate::clinic::imports::sources::{RegularSource, StoredSource, regular_sources};
 pub use crate::clinic::patients::rows::*;

@@ -6,7 +6,7 @@ use crate::common::console::Console;
 use plantao_net::time::{ZONE_DEFAULT, format_rfc3339, parse_in_zone};
 use plantao_node_base::clock::{Clock as _, SystemClock};
 use plantao_node_base::entropy::SystemEntropy;
-use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, LossPolicy};
+use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, LostFilePolicy};
 use plantao_node_store::crypto::{Keyring, RecoveryKey, RootKey};
 use plantao_text::{Phrase, Text, text};
 use std::cell::Cell;
@@ -60,7 +60,7 @@ impl ArchiveArguments {
         secret: impl Fn() -> anyhow::Result<ArchiveSecret>,
         runtime: &Handle,
     ) -> anyhow::Result<ArchiveSources> {
-        let loss = if self.accept_loss { LossPolicy::Accept } else { LossPolicy::Refuse };
+        let loss = if self.accept_loss { LostFilePolicy::Accept } else { LostFilePolicy::Refuse };
         let mut sources = timelines::choose_timeline(self.timeline.as_deref(), |timeline| {
             Ok(ArchiveSources::open_timeline(runtime.clone(), &self.from, secret()?, loss, timeline)?)
         })?;

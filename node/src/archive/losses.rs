@@ -29,7 +29,7 @@ impl ChunkScan {
         visit: ChunkVisitor<'_>,
     ) -> Result<Self> {
         let progress = ProgressPrinter::new();
-        let total = rows::images_head(view)?.image_bytes;
+        let total = rows::image_counters(view)?.image_bytes;
         let mut scan = Self::default();
         for image in scan_rows::<ImageRow>(view, prefix::IMAGE) {
             let (id, row) = image.map(|(id, row)| (ImageId::from_bytes(id), row))?;
@@ -69,7 +69,7 @@ impl ChunkScan {
 }
 
 /// The losses and damage that a command must report about a copy.
-pub(crate) struct CopyLosses {
+pub(crate) struct BackupCopyLosses {
     /// Empty unless the operator accepts the loss.
     lost: Vec<Text>,
     damaged: Vec<String>,
@@ -79,7 +79,7 @@ pub(crate) struct CopyLosses {
     outboxes: Vec<(String, usize)>,
 }
 
-impl CopyLosses {
+impl BackupCopyLosses {
     /// Collects the losses after the last read. Warns of an attacked bucket first, because the attack may explain the error.
     ///
     /// # Errors

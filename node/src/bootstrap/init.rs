@@ -8,7 +8,7 @@ use crate::common::ConfigArguments;
 use anyhow::{Context, bail, ensure};
 use bytes::Bytes;
 use plantao_net::identity::Identity;
-use plantao_node_app::app::{NodeCore, Platform, load_certificates, passphrase_cost, read_slot_secret};
+use plantao_node_app::app::{NodeCore, Platform, load_certificates, passphrase_cost, read_key_slot_secret};
 use plantao_node_app::config::{Config, NodeSettings};
 use plantao_node_base::entropy::{Entropy, random};
 use plantao_node_clinic::pipeline::{node_actor, node_envelope};
@@ -155,8 +155,8 @@ pub(crate) fn create_key_slots(
     root: &RootKey,
     entropy: &dyn Entropy,
 ) -> anyhow::Result<Arc<StorageCipher>> {
-    let root_secret = read_slot_secret(config, config.slots.root.as_ref().context(NO_ROOT_SLOT)?)?;
-    let storage_secret = read_slot_secret(config, &config.slots.storage)?;
+    let root_secret = read_key_slot_secret(config, config.slots.root.as_ref().context(NO_ROOT_SLOT)?)?;
+    let storage_secret = read_key_slot_secret(config, &config.slots.storage)?;
     let cost = passphrase_cost(config)?;
     let place = SlotOwner { cluster: identity.cluster, node: identity.node, serial: 1 };
     let slots = DataDir::new(&config.node.data_dir).slots_dir();

@@ -3,11 +3,11 @@
 
 use crate::common::ConfigArguments;
 use crate::common::console::Console;
-use crate::common::node_directory::{ReplayExtent, StoppedNodeDirectory};
+use crate::common::node_directory::{LogReplayExtent, StoppedNodeDirectory};
 use anyhow::{Context, ensure};
 use plantao_formats::text_file;
 use plantao_messages::say;
-use plantao_node_app::app::{passphrase_cost, read_slot_secret};
+use plantao_node_app::app::{passphrase_cost, read_key_slot_secret};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_rules::rows;
 use plantao_node_store::crypto::slots::SlotOwner;
@@ -73,14 +73,14 @@ pub fn run(arguments: &UnsealArguments) -> anyhow::Result<()> {
     let identity = &node.identity;
     ensure!(identity.keyed, text!("server-node-off-site", node = identity.node));
     let source = config.slots.root.as_ref().context(Phrase("server-slots-root-not-configured-names-secret"))?;
-    let secret = read_slot_secret(&config, source)?;
+    let secret = read_key_slot_secret(&config, source)?;
     let cost = passphrase_cost(&config)?;
     let recovery_key = obtain_recovery_key(
         arguments.recovery_file.as_deref(),
         Phrase("server-add-recovery-file-file").local(),
         Console::current(),
     )?;
-    let (view, _) = node.rows_with_log_applied(ReplayExtent::WholeLog)?;
+    let (view, _) = node.rows_with_log_applied(LogReplayExtent::WholeLog)?;
     let slot = rows::recovery_slot(&view)?.context(Phrase("server-node-not-received-encrypted-root"))?;
     let root = KeySlot::decode(&slot.0)?
         .unwrap_with_recovery_key(identity.cluster, &recovery_key)

@@ -1,7 +1,7 @@
 //! Reads the newest rows from a stopped node's directory. The directory may be a copy whose files date from different moments. A
 //! node must never vote with such a log, but the entries that the log marks as committed are committed.
 
-use crate::common::ownership::OwnershipGuard;
+use crate::common::ownership::ChownOnDrop;
 use anyhow::Context;
 use plantao_node_app::app::{decrypt_storage_key, state_owner};
 use plantao_node_app::config::Config;
@@ -29,11 +29,11 @@ pub(crate) struct StoppedNodeDirectory {
     data: DataDir,
     seal: Arc<StorageCipher>,
     _lock: DirectoryLock,
-    _owner: OwnershipGuard,
+    _owner: ChownOnDrop,
 }
 
 /// The log entries that the returned rows do not reflect.
-pub(crate) struct UnappliedTail {
+pub(crate) struct UnappliedLogEntries {
     /// The number of entries after the last one that is known to be committed.
     pub(crate) uncertain: u64,
     /// A message that describes the committed entries which the log lacks.
@@ -42,7 +42,7 @@ pub(crate) struct UnappliedTail {
 
 /// How much of the log is applied on top of the rows.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ReplayExtent {
+pub(crate) enum LogReplayExtent {
     Committed,
     /// Also apply the entries after the known commit index. A node records a commit only with its next sync, so after a crash
     /// these are usually committed too.
@@ -53,7 +53,7 @@ impl StoppedNodeDirectory {
     /// Opens the directory. `in_use` is the error message if a node is running on it.
     pub(crate) fn open(config: &Config, in_use: &'static str) -> anyhow::Result<Self> {
         let data = DataDir::new(&config.node.data_dir);
-        let keep_owner = OwnershipGuard::of(&data);
+        let keep_owner = ChownOnDrop::of(&data);
         let lock = data.lock().context(in_use)?;
         let identity = NodeIdentity::load(&data.identity_file()).context(Phrase("server-not-node-directory"))?;
         let key = decrypt_storage_key(config, &data, &identity)?;
@@ -83,15 +83,15 @@ impl StoppedNodeDirectory {
     /// Returns the rows with the log's newer entries applied in memory, because the rows on disk may lag behind the log.
     pub(crate) fn rows_with_log_applied(
         &self,
-        extent: ReplayExtent,
-    ) -> anyhow::Result<(Overlay<'_, dyn StateStore>, UnappliedTail)> {
+        extent: LogReplayExtent,
+    ) -> anyhow::Result<(Overlay<'_, dyn StateStore>, UnappliedLogEntries)> {
         let mut view = Overlay::new(&*self.state);
         let mut next = self.state.meta().applied.map_or(0, |id| id.index + 1);
         let mark = Watermark::open(&self.data.watermark_file()).ok().map(|watermark| watermark.position());
         let log = SalvagedLog::read(&self.data.log_dir(), mark, next, &*self.seal)
             .context(Phrase("server-log-cannot-read"))?;
         while let Some(entry) =
-            log.entries.get(&next).filter(|_| extent == ReplayExtent::WholeLog || next < log.committed_end)
+            log.entries.get(&next).filter(|_| extent == LogReplayExtent::WholeLog || next < log.committed_end)
         {
             if let Some(payload) = proposal_in_payload(&entry.payload)? {
                 let envelope =
@@ -103,6 +103,6 @@ impl StoppedNodeDirectory {
         }
         let gap = (next < log.committed_end)
             .then(|| text!("server-entries-to-of-log", next, committed_end = log.committed_end - 1));
-        Ok((view, UnappliedTail { uncertain: log.end.saturating_sub(next.max(log.committed_end)), gap }))
+        Ok((view, UnappliedLogEntries { uncertain: log.end.saturating_sub(next.max(log.committed_end)), gap }))
     }
 }

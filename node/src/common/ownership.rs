@@ -120,7 +120,7 @@ fn new_file_owner(directory: &Path) -> io::Result<u32> {
 ///
 /// # Errors
 /// See [`OwnerError`]. A path that cannot be inspected is skipped; the code that opens it reports the error.
-pub(crate) fn check_file_ownership(config: &Config, file: &Path) -> Result<(), OwnerError> {
+pub(crate) fn check_user_may_run_node(config: &Config, file: &Path) -> Result<(), OwnerError> {
     let data = DataDir::new(&config.node.data_dir);
     let chunks = config.chunk_dir();
     if geteuid().is_root() {
@@ -144,7 +144,7 @@ pub(crate) fn check_file_ownership(config: &Config, file: &Path) -> Result<(), O
     let mut foreign = Foreign::default();
     foreign.check_node_files(&data);
     if !chunks.starts_with(data.root()) {
-        foreign.check_tree(&chunks, &chunks);
+        foreign.check_tree_access(&chunks, &chunks);
     }
     if let Some((first, owner)) = foreign.found.first() {
         let directory = if first.starts_with(data.root()) { data.root() } else { &chunks };
@@ -226,12 +226,12 @@ impl Foreign {
             data.slots_dir(),
             data.chunks_dir(),
         ] {
-            self.check_tree(&directory, &data.chunks_dir());
+            self.check_tree_access(&directory, &data.chunks_dir());
         }
     }
 
     /// Checks everything below `root`, but below `images` only the directories.
-    fn check_tree(&mut self, root: &Path, images: &Path) {
+    fn check_tree_access(&mut self, root: &Path, images: &Path) {
         let mut directories = vec![root.to_owned()];
         while let Some(directory) = directories.pop() {
             self.check_path(&directory, Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK);
@@ -269,9 +269,9 @@ impl Foreign {
 
 /// A guard that, when dropped, gives the files that root created in a node's directory to the node's owner.
 #[derive(Debug)]
-pub(crate) struct OwnershipGuard(Option<(PathBuf, u32, u32)>);
+pub(crate) struct ChownOnDrop(Option<(PathBuf, u32, u32)>);
 
-impl OwnershipGuard {
+impl ChownOnDrop {
     /// Creates the guard for a command that opens a stopped node's directory, or fills an empty one.
     pub(crate) fn of(data: &DataDir) -> Self {
         let owner = fs::metadata(data.identity_file()).or_else(|_| fs::metadata(data.root()));
@@ -280,7 +280,7 @@ impl OwnershipGuard {
     }
 }
 
-impl Drop for OwnershipGuard {
+impl Drop for ChownOnDrop {
     fn drop(&mut self) {
         let Some((root, user, group)) = self.0.take() else { return };
         let mut directories = vec![root];

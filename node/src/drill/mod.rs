@@ -5,9 +5,9 @@ mod client;
 mod server;
 
 use super::archive::arguments::ArchiveArguments;
-use super::archive::losses::CopyLosses;
+use super::archive::losses::BackupCopyLosses;
 use super::archive::{ChunkScan, restic};
-use super::restore::{ImageTiming, MailChoice, RestoreChoices, RestoredNode, chunk_copier};
+use super::restore::{ImageRestoreTiming, RestoreChoices, RestoredMailPolicy, RestoredNode, chunk_copier};
 use anyhow::Context;
 use plantao_net::archive::{DAY_MS, ErasedKey};
 use plantao_node_app::app::{App, Platform};
@@ -15,7 +15,7 @@ use plantao_node_clinic::plaintext::RowDecryptor;
 use plantao_node_clinic::scan::{ItemCounts, scan_rows};
 use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, ReadError};
 use plantao_node_ops::backup::drill::{
-    DrillSamples, RestoredSummary, SampledBackupFile, SandboxFailure, SandboxRequest, ServedSamples, count_backup_files,
+    DrillSamples, RestoredSummary, SampledBackupFile, SandboxFailure, SandboxRequest, ServedSamples, count_restic_files,
 };
 use plantao_node_rules::base::digest;
 use plantao_node_rules::codec;
@@ -85,7 +85,7 @@ fn run_drill(mut request: SandboxRequest, root: RootKey, runtime: &Handle) -> an
         &server.config,
         &sources,
         None,
-        RestoreChoices { manager: None, mailing: MailChoice::Hold, images: ImageTiming::Now },
+        RestoreChoices { manager: None, mailing: RestoredMailPolicy::Hold, images: ImageRestoreTiming::Now },
         |_| Ok(Vec::new()),
     )?;
     let (view, last_index): (&dyn View, _) = (&node.state, node.replayed.last.index);
@@ -97,16 +97,16 @@ fn run_drill(mut request: SandboxRequest, root: RootKey, runtime: &Handle) -> an
     let sampled = ChunkScan::scan_images(&sources, view, is_sample, &mut chunk_copier(&server.config, &sources)?)?;
     let chunks_time = chunks_began.elapsed();
     let backups = verify_sampled_backups(&request.samples.backups, &sources, view)?;
-    let backup_files = count_backup_files(view)?.unwrap_or(0);
+    let backup_files = count_restic_files(view)?.unwrap_or(0);
     if request.has_all_images {
-        let listed = if request.is_handed_over { sources.chunks_in_lists()? } else { sources.chunks_with_files()? };
+        let listed = if request.is_handed_over { sources.chunks_in_lists()? } else { sources.stored_chunk_ids()? };
         ChunkScan::scan_all_files(&sources, view, &mut |chunk| Ok(listed.contains(&chunk)))?;
     }
-    CopyLosses::collect(&sources, &node.replayed, &sampled)?;
+    BackupCopyLosses::collect(&sources, &node.replayed, &sampled)?;
     let last = rows::newest_audit_entries(view, Some(AuditPosition { index: last_index + 1, ordinal: 0 }), 1)?.pop();
     let (_, last) = last.context(Phrase("server-restored-audit-trail-empty"))?;
     let counts = ItemCounts::count_all(view)?;
-    let image_bytes = rows::images_head(view)?.image_bytes;
+    let image_bytes = rows::image_counters(view)?.image_bytes;
     let day = if request.undoes_a_day { busiest_day(view)? } else { None };
     node.finish(runtime)?;
 
@@ -140,7 +140,7 @@ fn run_drill(mut request: SandboxRequest, root: RootKey, runtime: &Handle) -> an
 /// Drops the samples that are newer than the archive. That lag is reported as the RPO, not as a failure.
 fn drop_unarchived_samples(samples: &mut DrillSamples, view: &dyn View) {
     let has = |key: Vec<u8>| !matches!(view.get(&key), Ok(None));
-    samples.bookings.retain(|one| has(rows::appointment_key(AppointmentId::from_bytes(one.id))));
+    samples.bookings.retain(|one| has(rows::appointment_row_key(AppointmentId::from_bytes(one.id))));
     samples.records.retain(|one| has(rows::record_version_key(RecordId::from_bytes(one.id), one.version)));
     // The archive may also end before a withdrawal was undone.
     samples.images.retain(|one| match rows::image(view, ImageId::from_bytes(one.id)) {

@@ -8,7 +8,7 @@ use data_encoding::HEXLOWER;
 use plantao_net::time::format_rfc3339;
 use plantao_node_clinic::plaintext::RowDecryptor;
 use plantao_node_rules::rows::PAGE_ROWS_MAX;
-use plantao_node_rules::security::computers::{FileKind, first_visible_key_number, rows, snapshots};
+use plantao_node_rules::security::computers::{FileKind, first_visible_restic_key, rows, snapshots};
 use plantao_text::{Phrase, Text, text};
 use std::fs;
 use std::io::Write as _;
@@ -31,7 +31,7 @@ pub(super) fn write_restic_repository(
     let mut written = 0_u64;
     let mut incomplete = Vec::new();
     for kind in FileKind::ALL.into_iter().filter(|kind| *kind != FileKind::Lock) {
-        let first_number = if kind == FileKind::Key { first_visible_key_number(plain.view(), &computer)? } else { 0 };
+        let first_number = if kind == FileKind::Key { first_visible_restic_key(plain.view(), &computer)? } else { 0 };
         let mut after = None;
         loop {
             let page = rows::files(plain.view(), (computer.id, kind), after, PAGE_ROWS_MAX)?;

@@ -15,10 +15,10 @@ mod output;
 mod walk;
 
 use super::archive::arguments::{ArchiveArguments, ProgressPrinter, display_time_zone};
-use super::archive::losses::CopyLosses;
+use super::archive::losses::BackupCopyLosses;
 use super::archive::{ChunkScan, erasures};
 use super::common::ConfigArguments;
-use crate::common::node_directory::{ReplayExtent, StoppedNodeDirectory};
+use crate::common::node_directory::{LogReplayExtent, StoppedNodeDirectory};
 use anyhow::{Context, ensure};
 use output::OutputFiles;
 use plantao_net::archive::{FILE_BYTES_MAX, chunk_path};
@@ -87,7 +87,7 @@ impl ExtractArguments {
         let mut state = Overlay::new(&state);
         let (changes, hidden) = privacy::hide_listed_patients(&state, &sources.erasures().doubted, replayed.time)?;
         state.write(changes);
-        let lacks = CopyLosses::collect(&sources, &replayed, &ChunkScan::default())?;
+        let lacks = BackupCopyLosses::collect(&sources, &replayed, &ChunkScan::default())?;
         let chunks = |id| Ok(sources.read_chunk(id)?.map(Vec::from));
         // After a loss, the rows are known to be whole only up to their last change.
         let whole_ms =
@@ -110,7 +110,7 @@ impl ExtractArguments {
         let phrase = self.archive.recovery_key()?;
         let node = StoppedNodeDirectory::open(&config, Phrase("server-directory-in-use").local())?;
         self.create_output_dir()?;
-        let (view, tail) = node.rows_with_log_applied(ReplayExtent::Committed)?;
+        let (view, tail) = node.rows_with_log_applied(LogReplayExtent::Committed)?;
         let slot = rows::recovery_slot(&view)?.context(Phrase("server-copy-no-database"))?;
         let root = KeySlot::decode(&slot.0)?
             .unwrap_with_recovery_key(node.cluster, &phrase)

@@ -31,8 +31,8 @@ impl OutputFiles {
             create_dir_durably(&directory.join(folder))?;
         }
         let mut output = Self { directory: directory.to_owned(), zone, lists: BTreeMap::new() };
-        output.list_writer("index.ndjson")?;
-        output.list_writer(plantao_import_read::CARRIED_FILE)?;
+        output.output_file_writer("index.ndjson")?;
+        output.output_file_writer(plantao_import_read::CARRIED_FILE)?;
         // A Brazilian spreadsheet wants semicolons, and a byte order mark for UTF-8.
         output.append_line(
             PATIENTS_TABLE,
@@ -54,7 +54,7 @@ impl OutputFiles {
         self.directory.join(relative)
     }
 
-    fn list_writer(&mut self, name: &'static str) -> io::Result<&mut BufWriter<File>> {
+    fn output_file_writer(&mut self, name: &'static str) -> io::Result<&mut BufWriter<File>> {
         Ok(match self.lists.entry(name) {
             Entry::Occupied(open) => open.into_mut(),
             Entry::Vacant(new) => new.insert(BufWriter::new(File::create_new(self.directory.join(name))?)),
@@ -62,7 +62,7 @@ impl OutputFiles {
     }
 
     pub(super) fn append_line(&mut self, list: &'static str, line: impl std::fmt::Display) -> io::Result<()> {
-        writeln!(self.list_writer(list)?, "{line}")
+        writeln!(self.output_file_writer(list)?, "{line}")
     }
 
     /// Appends a row to a table that people open in a spreadsheet.
@@ -71,7 +71,7 @@ impl OutputFiles {
     }
 
     /// Appends a row about an image or a document to a table that programs read.
-    pub(super) fn append_file_row(&mut self, table: &'static str, cells: &[&str]) -> io::Result<()> {
+    pub(super) fn append_csv_row(&mut self, table: &'static str, cells: &[&str]) -> io::Result<()> {
         self.append_line(table, spreadsheets::csv_row(cells, b','))
     }
 

@@ -1,7 +1,7 @@
 //! `plantaod verify --from`: does all that a restore does with a copy of the archive, and keeps nothing.
 
 use crate::archive::arguments::{ArchiveArguments, ProgressPrinter};
-use crate::archive::losses::CopyLosses;
+use crate::archive::losses::BackupCopyLosses;
 use crate::archive::{ChunkScan, erasures};
 use crate::common::console::Output;
 use crate::common::console::json_header;
@@ -48,7 +48,7 @@ impl ReplayArguments {
         })?;
         let scan = ChunkScan::scan_all_files(&sources, &state, &mut |chunk| Ok(sources.read_chunk(chunk)?.is_some()))?;
         sources.revoked_certificates()?;
-        let losses = CopyLosses::collect(&sources, &replayed, &scan)?;
+        let losses = BackupCopyLosses::collect(&sources, &replayed, &scan)?;
 
         let counts = ItemCounts::count_unerased(&state)?;
         let time = format_rfc3339(replayed.time.millis()).unwrap_or_default();

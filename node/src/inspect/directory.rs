@@ -3,7 +3,7 @@
 use super::LogInventory;
 use super::archive::ReplayArguments;
 use crate::common::console::Output;
-use crate::common::ownership::OwnershipGuard;
+use crate::common::ownership::ChownOnDrop;
 use crate::common::{ConfigArguments, exit};
 use anyhow::Context;
 use plantao_net::archive;
@@ -92,7 +92,7 @@ fn examine_archive(data: &DataDir) -> anyhow::Result<String> {
 fn examine_directory(config: &ConfigArguments) -> anyhow::Result<InspectionReport> {
     let config = config.load()?;
     let data = DataDir::new(&config.node.data_dir);
-    let _owner = OwnershipGuard::of(&data);
+    let _owner = ChownOnDrop::of(&data);
     let _lock = data.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
     let identity = NodeIdentity::load(&data.identity_file()).context(Phrase("server-not-node-directory"))?;
     let key = decrypt_storage_key(&config, &data, &identity)?;

@@ -2,7 +2,7 @@
 //! opens, whether the cluster can continue, and that the reports name exactly the intact copies.
 #![allow(clippy::unwrap_used, clippy::print_stdout)]
 
-use super::super::{IndexRange, TermRun, format_ranges};
+use super::super::{IndexRange, TermIndexRange, format_ranges};
 use super::*;
 use plantao_node_rules::NodeId;
 use plantao_node_store::storage::fs::DataDir;
@@ -162,7 +162,7 @@ fn reports_name_exactly_the_intact_copies_for_any_log_damage() {
 
 #[test]
 fn log_inventory_formats_ranges_and_finds_the_term_of_an_index() {
-    let run = |from, to, term| TermRun { from, to, term, leader: 1 };
+    let run = |from, to, term| TermIndexRange { from, to, term, leader: 1 };
     let entries = LogInventory { known: None, whole: vec![run(3, 5, 1), run(7, 7, 2)], lost: vec![], unread_bytes: 0 };
     let terms: Vec<_> = (2..9).map(|index| entries.term_and_leader_at(index).map(|(term, _)| term)).collect();
     assert_eq!(terms, [None, Some(1), Some(1), Some(1), None, Some(2), None]);

@@ -16,7 +16,7 @@ struct IndexRange {
 
 /// Entries that one leader wrote in one term.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-struct TermRun {
+struct TermIndexRange {
     from: u64,
     to: u64,
     term: u64,
@@ -28,25 +28,25 @@ struct TermRun {
 struct LogInventory {
     /// The entries that the log certainly contained. Earlier entries were purged.
     known: Option<IndexRange>,
-    whole: Vec<TermRun>,
+    whole: Vec<TermIndexRange>,
     lost: Vec<IndexRange>,
     unread_bytes: u64,
 }
 
 impl LogInventory {
     fn of(survey: &DamageReport) -> Self {
-        let mut whole: Vec<TermRun> = Vec::new();
+        let mut whole: Vec<TermIndexRange> = Vec::new();
         for (index, id) in survey.intact() {
             match whole.last_mut() {
                 Some(run) if run.to.checked_add(1) == Some(*index) && (run.term, run.leader) == (id.term, id.node) => {
                     run.to = *index;
                 }
-                _ => whole.push(TermRun { from: *index, to: *index, term: id.term, leader: id.node }),
+                _ => whole.push(TermIndexRange { from: *index, to: *index, term: id.term, leader: id.node }),
             }
         }
         let range = |range: &std::ops::RangeInclusive<u64>| IndexRange { from: *range.start(), to: *range.end() };
         Self {
-            known: survey.known_range().as_ref().map(range),
+            known: survey.known_entry_range().as_ref().map(range),
             whole,
             lost: survey.lost_entries().ranges().iter().map(range).collect(),
             unread_bytes: survey.unread_bytes(),

@@ -31,7 +31,7 @@ pub(crate) struct FileOwnership {
 }
 
 #[derive(Encode, Decode)]
-pub(crate) struct StoredFile {
+pub(crate) struct KeyStoreFile {
     #[n(0)]
     name: String,
     #[n(1)]
@@ -61,7 +61,7 @@ impl FileOwnership {
     }
 }
 
-impl StoredFile {
+impl KeyStoreFile {
     fn memory_path(&self, folder: &KeyFolder) -> PathBuf {
         folder.0.join(self.owner.user.to_string()).join(&self.name)
     }
@@ -96,7 +96,7 @@ impl UnlockedKeyStore<'_> {
     pub(crate) fn insert_file(&mut self, path: &Path, owner: FileOwnership, bytes: &[u8]) -> anyhow::Result<()> {
         ensure!(self.contents.files.len() < FILES_MAX, Phrase("server-key-store-holds-at-most"));
         let name = blake3::hash(path.as_os_str().as_encoded_bytes()).to_hex()[..16].to_owned();
-        let file = StoredFile { name, owner, bytes: bytes.to_vec(), next: None };
+        let file = KeyStoreFile { name, owner, bytes: bytes.to_vec(), next: None };
         let place = file.memory_path(&self.place.folder);
         file.write_to_memory(&self.place.folder)?;
         self.contents.files.insert(path.to_owned(), file);
@@ -112,7 +112,7 @@ impl UnlockedKeyStore<'_> {
     }
 
     /// Moves a file from the disk into the key store, unless it is already there.
-    pub(crate) fn move_file_in(&mut self, path: &Path) -> anyhow::Result<()> {
+    pub(crate) fn move_file_into_store(&mut self, path: &Path) -> anyhow::Result<()> {
         if KeyFolder::of_key_file(path).is_some() {
             return Ok(());
         }

@@ -5,7 +5,7 @@
 //! a slot's cluster is the key store's id; its node is 0 for the unlock code, an unlock server's id, or 2^64 - 1 for the memory
 //! ```
 
-use super::files::StoredFile;
+use super::files::KeyStoreFile;
 use anyhow::Context as _;
 use minicbor::bytes::ByteVec;
 use minicbor::{Decode, Encode};
@@ -49,7 +49,7 @@ pub(crate) struct EncryptedKeyStore {
 pub(crate) struct KeyStoreContents {
     /// The stored files, keyed by the path at which programs read them.
     #[n(0)]
-    pub(crate) files: BTreeMap<PathBuf, StoredFile>,
+    pub(crate) files: BTreeMap<PathBuf, KeyStoreFile>,
     #[cbor(n(1), with = "minicbor::bytes")]
     pub(super) own_secret: UnlockServerSecret,
     #[n(2)]

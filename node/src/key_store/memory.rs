@@ -17,11 +17,11 @@ const RAMFS_MAGIC: u32 = 0x8584_58f6;
 
 impl KeyStore {
     /// Returns the folder that the package's systemd units may write to.
-    pub(crate) fn system_folder() -> KeyFolder {
+    pub(crate) fn system_key_folder() -> KeyFolder {
         KeyFolder(Path::new("/run").join(FOLDER))
     }
 
-    pub(crate) fn trial_folder() -> KeyFolder {
+    pub(crate) fn new_trial_key_folder() -> KeyFolder {
         KeyFolder(Path::new(TRIALS).join(format!("{FOLDER}-{:016x}", u64::from_be_bytes(random(&SystemEntropy)))))
     }
 

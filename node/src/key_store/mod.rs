@@ -61,14 +61,14 @@ pub(super) struct UnlockedKeyStore<'a> {
 /// Refuses unencrypted swap, through which keys in memory would reach the disk. Swap that only the next boot turns on counts too.
 pub(super) fn refuse_unencrypted_swap() -> anyhow::Result<()> {
     check_active_swap()?;
-    refuse_swap(&plantao_node_ops::health::findings::unencrypted_swap_at_boot())
+    refuse_listed_swap_devices(&plantao_node_ops::health::findings::unencrypted_swap_at_boot())
 }
 
 pub(super) fn check_active_swap() -> anyhow::Result<()> {
-    refuse_swap(&plantao_node_ops::health::findings::unencrypted_swap())
+    refuse_listed_swap_devices(&plantao_node_ops::health::findings::unencrypted_swap())
 }
 
-fn refuse_swap(plain: &[String]) -> anyhow::Result<()> {
+fn refuse_listed_swap_devices(plain: &[String]) -> anyhow::Result<()> {
     let swap = plain.join(", ");
     ensure!(swap.is_empty(), text!("server-swap-not-encrypted", swap));
     Ok(())
@@ -134,15 +134,15 @@ impl KeyStore {
                 UnlockMarker { id: u64::from_be_bytes(random(&SystemEntropy)), secret: contents.own_secret };
             write_durably(&self.marker_file(), &minicbor::to_vec(unlock_id)?)?;
         }
-        self.unlocked_with_guard(guard).map(Some)
+        self.open_already_unlocked(guard).map(Some)
     }
 
     /// Returns the unlocked key store, and fails while it is locked.
     pub(super) fn unlocked(&self) -> anyhow::Result<UnlockedKeyStore<'_>> {
-        self.unlocked_with_guard(self.lock_directory()?)
+        self.open_already_unlocked(self.lock_directory()?)
     }
 
-    fn unlocked_with_guard(&self, guard: File) -> anyhow::Result<UnlockedKeyStore<'_>> {
+    fn open_already_unlocked(&self, guard: File) -> anyhow::Result<UnlockedKeyStore<'_>> {
         let UnlockMarker { id, secret } = minicbor::decode(&fs::read(self.marker_file()).ok().context(LOCKED)?)?;
         let sealed = self.read_encrypted()?;
         let contents = sealed.decrypt_contents(UnlockSecret::Memory(&secret))?.context(format::DAMAGED)?;

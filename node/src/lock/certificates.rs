@@ -1,6 +1,6 @@
 //! Replaces the certificates whose keys have been on this server's disk, and revokes the former ones.
 
-use super::LockTarget;
+use super::ServerToLock;
 use crate::bootstrap::unseal::obtain_recovery_key;
 use crate::key_store::unlock_code::check_file_off_server;
 use crate::setup::{ServiceUser, local_address, removable_medium};
@@ -24,12 +24,13 @@ const NO_CLUSTER: Phrase = Phrase("server-locking-needs-server-node");
 
 pub(super) struct CertificateReplacer(CertificateAuthority);
 
-impl LockTarget<'_> {
+impl ServerToLock<'_> {
     pub(super) fn open_ca(&self) -> anyhow::Result<CertificateReplacer> {
         let given = self.arguments.ca.clone();
         let question = say!(self.console.lang, "install-ask-medium");
         let medium: PathBuf = self.console.flag_or_prompt(("--authority", given), &question, removable_medium())?;
-        let check = |path| if self.is_trial() { Ok(()) } else { check_file_off_server(path, self.own_paths()) };
+        let check =
+            |path| if self.is_trial() { Ok(()) } else { check_file_off_server(path, self.config_and_data_paths()) };
         let ca = CertificateAuthority::open(&medium)?;
         if !ca.is_protected() {
             return check(&medium).map(|()| CertificateReplacer(ca));
@@ -74,7 +75,7 @@ fn contexts() -> anyhow::Result<Vec<Context>> {
 
 impl CertificateReplacer {
     /// Fails if [`Self::replace_certificates`] could not begin.
-    pub(super) async fn check_cluster_reachable(&self, unit: &LockTarget<'_>) -> anyhow::Result<()> {
+    pub(super) async fn check_cluster_reachable(&self, unit: &ServerToLock<'_>) -> anyhow::Result<()> {
         unit.own_credentials()?.iter().try_for_each(|paths| self.renewal_request_for(paths).map(drop))?;
         let (cluster, own) = self.connect(unit)?;
         revoke_own_certificate(&cluster, &own).await.context(NO_CLUSTER)
@@ -82,7 +83,7 @@ impl CertificateReplacer {
 
     pub(super) async fn replace_certificates(
         &self,
-        unit: &LockTarget<'_>,
+        unit: &ServerToLock<'_>,
         service: &ServiceUser,
     ) -> anyhow::Result<()> {
         let (cluster, own) = self.connect(unit)?;
@@ -131,7 +132,7 @@ impl CertificateReplacer {
 
     /// Connects to the cluster as an operator. Most units have no operator certificate, so the command issues one whose key stays
     /// in this process.
-    fn connect(&self, unit: &LockTarget<'_>) -> anyhow::Result<(Cluster, IssuedCertificate)> {
+    fn connect(&self, unit: &ServerToLock<'_>) -> anyhow::Result<(Cluster, IssuedCertificate)> {
         let node = Leaf::read(&unit.config.tls.certificate)?.identity;
         ensure!(node.cluster() == self.0.cluster(), Phrase("server-ca-of-another-cluster"));
         let name = format!("lock-{}", node.node_id().unwrap_or_default()).parse()?;

@@ -10,7 +10,7 @@
 //! open the data. That is why a converted server says that old keys may remain.
 
 use super::certificates::CertificateReplacer;
-use super::{LockTarget, UNFINISHED};
+use super::{ServerToLock, UNFINISHED};
 use crate::key_store::{KeyStore, KeyStoreContents, LockingStage, refuse_unencrypted_swap, unlock_code};
 use crate::setup::{ServiceUser, locking};
 use anyhow::{Context as _, ensure};
@@ -20,7 +20,7 @@ use plantao_text::{Phrase, text};
 use std::fs::File;
 use std::os::unix::fs::MetadataExt as _;
 
-impl LockTarget<'_> {
+impl ServerToLock<'_> {
     pub(super) async fn convert_to_locked(&mut self, found: Option<KeyStore>) -> anyhow::Result<()> {
         let identity = NodeIdentity::load(&DataDir::new(&self.config.node.data_dir).identity_file())
             .context(Phrase("server-not-node-directory"))?;
@@ -50,7 +50,7 @@ impl LockTarget<'_> {
         let owner = self.config.node.data_dir.metadata()?.uid();
         ensure!(
             self.is_trial()
-                || matches!(ServiceUser::of_package("plantao"), Ok(ServiceUser::Package { user, .. }) if user == owner),
+                || matches!(ServiceUser::look_up_package_user("plantao"), Ok(ServiceUser::Package { user, .. }) if user == owner),
             text!("server-nothing-changed", data_dir = self.config.node.data_dir.display())
         );
         self.check_unlock_code_file()?;
@@ -63,7 +63,7 @@ impl LockTarget<'_> {
             self.arguments.unlock_code_file.as_deref(),
             self.console,
         )?;
-        let folder = if self.is_trial() { KeyStore::trial_folder() } else { KeyStore::system_folder() };
+        let folder = if self.is_trial() { KeyStore::new_trial_key_folder() } else { KeyStore::system_key_folder() };
         Ok((KeyStore::create(&self.config_file, folder, &unlock_code, &contents)?, issuer))
     }
 
@@ -83,12 +83,12 @@ impl LockTarget<'_> {
             (open.contents.stage, open.contents.may_hold_old_keys) = (stage, true);
             open.save()
         };
-        let service = if self.is_trial() { ServiceUser::Trial } else { ServiceUser::of_package("plantao")? };
+        let service = if self.is_trial() { ServiceUser::Trial } else { ServiceUser::look_up_package_user("plantao")? };
         if stage == LockingStage::Keys {
             self.console.print_line(text!("lock-moving-keys"));
             enter(LockingStage::Keys)?;
             for key in self.own_credentials()?.into_iter().map(|paths| paths.key).chain(escaped) {
-                key_store.unlocked()?.move_file_in(&key)?;
+                key_store.unlocked()?.move_file_into_store(&key)?;
             }
             self.move_slot_keys_to_store(key_store, &service)?;
             let stopped = ServiceUser::stop_node(&self.config_file, &self.config).await?;

@@ -62,7 +62,7 @@ enum Command {
 }
 
 /// The server on which the command runs.
-struct LockTarget<'a> {
+struct ServerToLock<'a> {
     arguments: &'a LockCommandArguments,
     config_file: PathBuf,
     config: Config,
@@ -74,7 +74,7 @@ pub(super) async fn run(arguments: &LockCommandArguments, console: Console) -> a
         .context(Phrase("server-core-dumps-cannot-turned-off"))?;
     let config_file = std::path::absolute(&arguments.config)?;
     let found = KeyStore::find(&config_file)?;
-    let mut unit = LockTarget { arguments, config: load_config(&config_file)?, config_file, console };
+    let mut unit = ServerToLock { arguments, config: load_config(&config_file)?, config_file, console };
     let key_store = || found.as_ref().context(NOT_LOCKED);
     match &arguments.command {
         Some(Command::UnlockCode) => unit.enter_unlock_code(key_store()?),
@@ -90,7 +90,7 @@ fn load_config(config_file: &Path) -> anyhow::Result<Config> {
     Ok(ConfigArguments { config: config_file.to_owned(), set: Vec::new() }.load()?)
 }
 
-impl LockTarget<'_> {
+impl ServerToLock<'_> {
     fn enter_unlock_code(&self, key_store: &KeyStore) -> anyhow::Result<()> {
         let typed = unlock_code::read_unlock_code(self.arguments.unlock_code_file.as_deref(), self.console)?;
         let lang = self.console.lang;
@@ -114,7 +114,7 @@ impl LockTarget<'_> {
             .chain(self.web_app().paths_needed_while_locked());
         let is_needed = own.into_iter().any(|own| real(&file).starts_with(real(&own)));
         ensure!(!is_needed, text!("server-must-stay-on-disk", file));
-        key_store.unlocked()?.move_file_in(&file)?;
+        key_store.unlocked()?.move_file_into_store(&file)?;
         self.console.print_line(text!("lock-added", file = file.display()));
         Ok(())
     }
@@ -160,10 +160,10 @@ impl LockTarget<'_> {
         let file = self.arguments.unlock_code_file.as_deref();
         unlock_code::check_code_destination(file)?;
         file.filter(|_| !self.is_trial())
-            .map_or(Ok(()), |file| unlock_code::check_file_off_server(file, self.own_paths()))
+            .map_or(Ok(()), |file| unlock_code::check_file_off_server(file, self.config_and_data_paths()))
     }
 
-    fn own_paths(&self) -> [&Path; 2] {
+    fn config_and_data_paths(&self) -> [&Path; 2] {
         [&self.config_file, &self.config.node.data_dir]
     }
 

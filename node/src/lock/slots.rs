@@ -5,13 +5,13 @@
 //! ```
 //! A slot always opens with either `KEY` or `KEY.next`, so every step can be repeated.
 
-use super::{LockTarget, load_config};
-use crate::common::ownership::OwnershipGuard;
+use super::{ServerToLock, load_config};
+use crate::common::ownership::ChownOnDrop;
 use crate::key_store::{FileOwnership, KeyStore};
 use crate::setup::{ServiceUser, locking};
 use anyhow::{Context as _, ensure};
 use plantao_net::system::key_store::resolve_write_path;
-use plantao_node_app::app::{passphrase_cost, read_slot_secret};
+use plantao_node_app::app::{passphrase_cost, read_key_slot_secret};
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_store::crypto::slots::SlotOwner;
 use plantao_node_store::crypto::{KeySlot, KeySlotFile, SlotPurpose, SlotSecret, SlotSource};
@@ -23,18 +23,18 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;
 
-impl LockTarget<'_> {
+impl ServerToLock<'_> {
     /// Returns the key files of the slots, and fails if one cannot be read.
     pub(super) fn slot_key_files(&self) -> anyhow::Result<BTreeSet<PathBuf>> {
         let file = |source: &SlotSource| {
             let file = source.secret_path().context(Phrase("server-credential-of-systemd-cannot-locked"))?;
-            read_slot_secret(&self.config, source).map(|_| file.clone())
+            read_key_slot_secret(&self.config, source).map(|_| file.clone())
         };
         [&self.config.slots.storage].into_iter().chain(&self.config.slots.root).map(file).collect()
     }
 
     pub(super) fn is_on_key_drive(&self, file: &Path) -> bool {
-        locking::is_on_key_drive(file, self.own_paths())
+        locking::is_on_key_drive(file, self.config_and_data_paths())
     }
 
     /// Moves the slots' key files into the key store. A file on a key drive gets a new path beside the configuration, so that the
@@ -47,7 +47,7 @@ impl LockTarget<'_> {
         let keys = self.config_file.with_file_name("keys");
         for file in self.slot_key_files()? {
             if !self.is_on_key_drive(&file) {
-                key_store.unlocked()?.move_file_in(&file)?;
+                key_store.unlocked()?.move_file_into_store(&file)?;
                 continue;
             }
             let place = keys.join(if self.config.slots.storage.secret_path() == Some(&file) {
@@ -83,7 +83,7 @@ impl LockTarget<'_> {
         }
         open.save()?;
         let slots = &self.config.slots;
-        let _owner = OwnershipGuard::of(&data);
+        let _owner = ChownOnDrop::of(&data);
         for (name, source) in
             [("storage", Some(&slots.storage)), ("root", slots.root.as_ref()), ("root-next", slots.root.as_ref())]
         {
@@ -102,8 +102,8 @@ impl LockTarget<'_> {
             SlotSource::KeyFile(path) => SlotSource::KeyFile(next_key_path(path)),
             SlotSource::Credential(_) | SlotSource::Process => return Ok(()),
         };
-        let old = read_slot_secret(&self.config, source)?;
-        let new = read_slot_secret(&self.config, &following)?;
+        let old = read_key_slot_secret(&self.config, source)?;
+        let new = read_key_slot_secret(&self.config, &following)?;
         let slot = file.load()?.slot;
         let cost = passphrase_cost(&self.config)?;
         let &NodeIdentity { cluster, node, .. } = identity;

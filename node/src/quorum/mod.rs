@@ -10,7 +10,7 @@ mod survivor;
 #[allow(clippy::unwrap_used)]
 mod tests;
 
-use super::common::ownership::OwnershipGuard;
+use super::common::ownership::ChownOnDrop;
 use super::common::{ConfigArguments, exit};
 use crate::common::console::Output;
 use anyhow::{Context, anyhow, bail, ensure};
@@ -23,7 +23,7 @@ use plantao_node_app::config::Config;
 use plantao_node_base::clock::{Clock, SystemClock};
 use plantao_node_base::entropy::{Entropy, SystemEntropy};
 use plantao_node_clinic::pipeline::{node_actor, node_envelope};
-use plantao_node_ops::members::quorum::recovery::{REASON_BYTES_MAX, RecoveryOrder};
+use plantao_node_ops::members::quorum::recovery::{AcceptedQuorumRecovery, REASON_BYTES_MAX};
 use plantao_node_raft::consensus::offline;
 use plantao_node_rules::base::id::ActorId;
 use plantao_node_rules::codec;
@@ -106,15 +106,15 @@ struct RecoveryReport {
 /// The directory is in use, does not belong to a node, or is refused. Nothing was changed in these cases.
 pub fn run(arguments: &QuorumArguments) -> anyhow::Result<ExitCode> {
     match &arguments.action {
-        Action::Show(arguments) => show_survivor(arguments),
+        Action::Show(arguments) => print_surviving_node_report(arguments),
         Action::Recover(arguments) => recover(arguments),
     }
 }
 
-fn show_survivor(arguments: &ShowArguments) -> anyhow::Result<ExitCode> {
+fn print_surviving_node_report(arguments: &ShowArguments) -> anyhow::Result<ExitCode> {
     let config = arguments.config.load()?;
     let data = DataDir::new(&config.node.data_dir);
-    let _owner = OwnershipGuard::of(&data);
+    let _owner = ChownOnDrop::of(&data);
     let _lock = data.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
     let begun = recovery_markers::read_pending_recovery(&data)?.is_some();
     let ours = Survivor::open(&config, &data)?.to_json(begun);
@@ -217,7 +217,7 @@ fn print_survivor(out: &mut impl Write, survivor_json: &SurvivorJson) -> std::io
 fn recover(arguments: &RecoverArguments) -> anyhow::Result<ExitCode> {
     let config = arguments.config.load()?;
     let data = DataDir::new(&config.node.data_dir);
-    let _owner = OwnershipGuard::of(&data);
+    let _owner = ChownOnDrop::of(&data);
     let _lock = data.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
     let identity = NodeIdentity::load(&data.identity_file()).context(Phrase("server-not-node-directory"))?;
     let refused = |error: RecoverError| anyhow!(format_for_terminal(&error));
@@ -258,9 +258,9 @@ fn recover(arguments: &RecoverArguments) -> anyhow::Result<ExitCode> {
 ///
 /// # Errors
 /// As `plantaod quorum recover`: nothing was changed, or the same command finishes what was begun.
-pub(super) fn recover_stopped_node(config: &Config, order: &RecoveryOrder) -> anyhow::Result<u32> {
+pub(super) fn recover_stopped_node(config: &Config, order: &AcceptedQuorumRecovery) -> anyhow::Result<u32> {
     let data = DataDir::new(&config.node.data_dir);
-    let _owner = OwnershipGuard::of(&data);
+    let _owner = ChownOnDrop::of(&data);
     let _lock = data.lock().context(Phrase("server-directory-in-use-2"))?;
     let refused = |error: RecoverError| anyhow!(format_for_terminal(&error));
     recovery_markers::check_no_recovery_marker(&data).map_err(|mark| refused(mark.into()))?;

@@ -183,7 +183,7 @@ fn survivor(voters: &[u64], untrusted: Option<&str>) -> Survivor {
 }
 
 #[test]
-fn keep_must_name_this_node_and_this_node_must_not_be_a_majority() {
+fn recovery_is_refused_unless_the_keep_flag_names_this_node_and_no_majority() {
     let codes = |survivor: &Survivor, keep: &str| {
         let keep: Vec<String> = keep.split(',').map(ToOwned::to_owned).collect();
         let refused = check_kept_node(survivor, &keep);

@@ -21,7 +21,7 @@ pub(crate) fn chunk_copier<'a>(
 
 /// Counts the images with a chunk file that no source has. It reads no chunk.
 pub(super) fn count_incomplete_images(sources: &ArchiveSources, view: &dyn View) -> anyhow::Result<u64> {
-    let listed = sources.chunks_with_files()?;
+    let listed = sources.stored_chunk_ids()?;
     let mut count = 0;
     for image in scan_rows::<ImageRow>(view, prefix::IMAGE) {
         count += u64::from(chunks_of_image(view, &image?.1)?.iter().any(|chunk| !listed.contains(chunk)));

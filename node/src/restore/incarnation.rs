@@ -22,7 +22,8 @@ use plantao_node_rules::clinic::consents::RevokeConsent;
 use plantao_node_rules::clinic::people;
 use plantao_node_rules::layout::DesiredRole;
 use plantao_node_rules::ops::backup::{
-    FirstRestoredNode, begin_image_wait, clear_image_wait, disable_mail, hold_mail, mark_chunks_lost, prepare_restore,
+    FirstRestoredNode, clear_awaiting_image_restore, disable_mail, mark_awaiting_image_restore, mark_chunks_lost,
+    pause_mail_after_restore, prepare_restore,
 };
 use plantao_node_rules::ops::upgrade::level;
 use plantao_node_rules::recovery::Recovery;
@@ -39,7 +40,7 @@ use std::path::Path;
 
 /// What becomes of the restored mail settings.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum MailChoice {
+pub(crate) enum RestoredMailPolicy {
     /// The settings are kept, but no e-mail is sent until the operator confirms that this is the real cluster.
     Hold,
     End,
@@ -47,7 +48,7 @@ pub(crate) enum MailChoice {
 
 /// When the images and the computers' backups are restored.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ImageTiming {
+pub(crate) enum ImageRestoreTiming {
     Now,
     Later,
 }
@@ -57,13 +58,13 @@ pub(crate) enum ImageTiming {
 pub(crate) struct RestoreChoices<'a> {
     /// The login of the only person who can sign in without a confirmation.
     pub(crate) manager: Option<&'a str>,
-    pub(crate) mailing: MailChoice,
-    pub(crate) images: ImageTiming,
+    pub(crate) mailing: RestoredMailPolicy,
+    pub(crate) images: ImageRestoreTiming,
 }
 
 /// The changes made after the restored time that a restore must not undo.
 #[derive(Default)]
-pub(super) struct LaterChanges {
+pub(super) struct ChangesKeptAcrossRestore {
     revocations: Vec<(Actor, Command)>,
     /// The next unused node id. Certificates with lower ids may exist.
     next_node: u64,
@@ -71,7 +72,7 @@ pub(super) struct LaterChanges {
     ended: Changes,
 }
 
-impl LaterChanges {
+impl ChangesKeptAcrossRestore {
     /// Compares `restored` with the newest rows of the archive. Entries alone would not do: some were refused, and a gap hides others.
     pub(super) fn find(
         sources: &ArchiveSources,
@@ -98,7 +99,7 @@ impl LaterChanges {
         for row in rows::people(&newest)? {
             if let Some(then) = rows::person(restored, row.id)? {
                 later.ended.insert(
-                    rows::person_key(row.id),
+                    rows::person_row_key(row.id),
                     Some(plantao_node_rules::codec::encode_row(&then.merge_for_restore(row))),
                 );
             }
@@ -137,12 +138,12 @@ impl LaterChanges {
         let (changes, hidden) = privacy::hide_listed_patients(&rows, &sources.erasures().doubted, at)?;
         rows.write(changes);
         for (copy, place) in sources.backup_copies()? {
-            rows.write(privacy::record_source_copy(&rows, copy, place, at)?);
+            rows.write(privacy::record_restore_source(&rows, copy, place, at)?);
         }
         for (copy, until_ms) in sources.last_updates_ms()? {
             rows.write(privacy::record_last_copy_update(&rows, copy, ClusterTime::saturating_from_millis(until_ms))?);
         }
-        for (copy, from_ms) in sources.oldest_keys_ms()? {
+        for (copy, from_ms) in sources.oldest_key_file_times()? {
             rows.write(privacy::record_oldest_keys_time(&rows, copy, ClusterTime::saturating_from_millis(from_ms))?);
         }
         self.ended = rows.into_changes();
@@ -168,7 +169,7 @@ pub(super) fn begin_incarnation(
     identity: &NodeIdentity,
     state: &dyn StateStore,
     replayed: ReplayResult,
-    later: LaterChanges,
+    later: ChangesKeptAcrossRestore,
     choices: RestoreChoices<'_>,
     platform: &Platform,
 ) -> anyhow::Result<u64> {
@@ -200,8 +201,16 @@ pub(super) fn begin_incarnation(
         FirstRestoredNode { node, description, next_node: NodeId(later.next_node), at },
     )?);
 
-    rows.write(if choices.images == ImageTiming::Later { begin_image_wait(&rows)? } else { clear_image_wait() });
-    rows.write(if choices.mailing == MailChoice::End { disable_mail(&state)? } else { hold_mail(&state, at)? });
+    rows.write(if choices.images == ImageRestoreTiming::Later {
+        mark_awaiting_image_restore(&rows)?
+    } else {
+        clear_awaiting_image_restore()
+    });
+    rows.write(if choices.mailing == RestoredMailPolicy::End {
+        disable_mail(&state)?
+    } else {
+        pause_mail_after_restore(&state, at)?
+    });
     let revocations = later.revocations.len() as u64;
     let mut applied =
         EntryId { term: replayed.last.term + 1, node: node.0, ..state.meta().applied.unwrap_or_default() };

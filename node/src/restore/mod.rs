@@ -11,19 +11,19 @@ mod images;
 mod incarnation;
 
 use super::archive::arguments::{ArchiveArguments, ProgressPrinter};
-use super::archive::losses::CopyLosses;
+use super::archive::losses::BackupCopyLosses;
 use super::archive::{ChunkScan, erasures};
 use super::bootstrap::init;
 use super::common::ConfigArguments;
-use super::common::ownership::OwnershipGuard;
+use super::common::ownership::ChownOnDrop;
 use crate::common::console::Output;
 use crate::common::console::json_header;
 use access::Person;
 use anyhow::{Context, bail};
 use directory::RestoringDirectory;
 pub(super) use images::chunk_copier;
-use incarnation::LaterChanges;
-pub(super) use incarnation::{ImageTiming, MailChoice, RestoreChoices};
+use incarnation::ChangesKeptAcrossRestore;
+pub(super) use incarnation::{ImageRestoreTiming, RestoreChoices, RestoredMailPolicy};
 use plantao_json::object;
 use plantao_net::identity::Identity;
 use plantao_net::time::format_rfc3339;
@@ -37,7 +37,7 @@ use plantao_node_rules::security::computers;
 use plantao_node_rules::{ChunkId, NodeId, View, rows};
 use plantao_node_store::crypto::RecoveryKey;
 use plantao_node_store::storage::fs::DataDir;
-use plantao_node_store::storage::metadata::identity::{LevelMark, NodeIdentity};
+use plantao_node_store::storage::metadata::identity::{FormatLevelMark, NodeIdentity};
 use plantao_node_store::storage::metadata::level::PROGRAM_VERSION;
 use plantao_node_store::storage::open_state;
 use plantao_node_store::storage::snapshot::SnapshotStore;
@@ -75,8 +75,8 @@ pub struct RestoreArguments {
 pub fn run(arguments: &RestoreArguments, runtime: &Handle) -> anyhow::Result<()> {
     plantao_node_store::crypto::process_protection::protect_process_memory()
         .context(Phrase("server-core-dumps-cannot-turned-off"))?;
-    let mailing = if arguments.no_mail { MailChoice::End } else { MailChoice::Hold };
-    let images = if arguments.images_later { ImageTiming::Later } else { ImageTiming::Now };
+    let mailing = if arguments.no_mail { RestoredMailPolicy::End } else { RestoredMailPolicy::Hold };
+    let images = if arguments.images_later { ImageRestoreTiming::Later } else { ImageRestoreTiming::Now };
     let config = arguments.config.load()?;
     let archive = &arguments.archive;
     let choices = RestoreChoices { manager: arguments.manager.as_deref(), mailing, images };
@@ -95,19 +95,22 @@ pub(super) fn restore_node(
     output: Output,
     runtime: &Handle,
 ) -> anyhow::Result<()> {
-    let _owner = OwnershipGuard::of(&DataDir::new(&config.node.data_dir));
+    let _owner = ChownOnDrop::of(&DataDir::new(&config.node.data_dir));
     let sources = archive.open_archives(recovery_key, runtime)?;
     let mut scan = ChunkScan::default();
     let node = RestoredNode::from_archive(config, &sources, archive.at, choices, |view| {
-        if choices.images == ImageTiming::Now {
+        if choices.images == ImageRestoreTiming::Now {
             scan = ChunkScan::scan_all_files(&sources, view, &mut chunk_copier(config, &sources)?)?;
         }
         Ok(scan.lost_chunks.clone())
     })?;
-    let absent =
-        if choices.images == ImageTiming::Later { images::count_incomplete_images(&sources, &node.state)? } else { 0 };
+    let absent = if choices.images == ImageRestoreTiming::Later {
+        images::count_incomplete_images(&sources, &node.state)?
+    } else {
+        0
+    };
     let revoked = sources.revoked_certificates()?;
-    let losses = CopyLosses::collect(&sources, &node.replayed, &scan)?;
+    let losses = BackupCopyLosses::collect(&sources, &node.replayed, &scan)?;
     let revoked = revoked.map(|list| node.tls.install_revocations(&list).map(|list| list.len()));
     let counts = ItemCounts::count_unerased(&node.state)?;
     let replayed = node.replayed;
@@ -134,7 +137,7 @@ pub(super) fn restore_node(
             revoked_certificates: Option<usize> = revoked.map_or(Some(0), Result::ok),
             history: String = sources.timeline().id.to_string(),
             people_to_review: &[Person] = &people,
-            images_later: bool = choices.images == ImageTiming::Later,
+            images_later: bool = choices.images == ImageRestoreTiming::Later,
             images_not_on_copy: u64 = absent,
             computers: &[String] = &computers,
             hidden_patients: u64 = hidden,
@@ -171,13 +174,13 @@ pub(super) fn restore_node(
     }
     losses.print(&sources)?;
     access::print_people(&people);
-    if choices.images == ImageTiming::Later {
+    if choices.images == ImageRestoreTiming::Later {
         writeln!(out, "{}", text!("server-images-and-computers-backups-still", from = archive.from.join(" ")))?;
     }
     if absent > 0 {
         writeln!(out, "{}", text!("server-images-incomplete-on-copy", absent))?;
     }
-    if choices.mailing == MailChoice::End {
+    if choices.mailing == RestoredMailPolicy::End {
         writeln!(out, "{}", Phrase("server-e-mail-off-in-restored"))?;
     } else if is_mail_held {
         writeln!(out, "{}", Phrase("server-e-mail-held"))?;
@@ -251,8 +254,8 @@ impl RestoredNode {
             progress.print_if_due(text!("server-rows-files-read", files))
         })?;
         let mut later = match at_ms {
-            Some(_) => LaterChanges::find(sources, &directory.scratch_dir(), &state, &progress)?,
-            None => LaterChanges::default(),
+            Some(_) => ChangesKeptAcrossRestore::find(sources, &directory.scratch_dir(), &state, &progress)?,
+            None => ChangesKeptAcrossRestore::default(),
         };
         let manager = choices.manager.map(|login| access::find_manager(sources, &state, login)).transpose()?;
         later.require_readmission(&state, manager)?;
@@ -260,7 +263,8 @@ impl RestoredNode {
         let hidden_patients = later.preserve_erasures(sources, &*state, platform.clock.now().max(replayed.time))?;
         let consents_revoked =
             incarnation::begin_incarnation(config, &identity, &*state, replayed, later, choices, &platform)?;
-        identity.level_mark = Some(LevelMark { level: upgrade::level(&state)?, program: PROGRAM_VERSION.to_owned() });
+        identity.level_mark =
+            Some(FormatLevelMark { level: upgrade::level(&state)?, program: PROGRAM_VERSION.to_owned() });
         Ok(Self { state, replayed, consents_revoked, hidden_patients, identity, snapshots, seal, tls, directory })
     }
 

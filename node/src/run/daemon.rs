@@ -13,7 +13,7 @@ use plantao_net::system::process::{program, recent_log, watchdog};
 use plantao_node_app::app::{App, Platform, check_can_start, report_start_failure};
 use plantao_node_app::config::Config;
 use plantao_node_ops::health::findings::disk_fault;
-use plantao_node_ops::members::quorum::recovery::RecoveryOrder;
+use plantao_node_ops::members::quorum::recovery::AcceptedQuorumRecovery;
 use plantao_node_ops::telemetry;
 use plantao_text::{Phrase, Text, error_chain_text, text};
 use std::io::Write;
@@ -42,10 +42,10 @@ pub struct RunArguments {
 pub async fn run(arguments: &RunArguments) -> anyhow::Result<()> {
     plantao_node_store::crypto::process_protection::protect_process_memory()
         .context(Phrase("server-core-dumps-cannot-turned-off"))?;
-    plantao_node_local::local_cluster::show_sockets_to_owner().context(Phrase("server-demo-relays-cannot-allowed"))?;
+    plantao_node_local::local_cluster::show_sockets_to_parent().context(Phrase("server-demo-relays-cannot-allowed"))?;
     let config_file = &arguments.config.config;
     let config = arguments.config.load().map_err(|error| ownership::explain_permission_error(error, config_file))?;
-    ownership::check_file_ownership(&config, config_file)?;
+    ownership::check_user_may_run_node(&config, config_file)?;
     refuse_removed_node(&config, arguments)?;
     if arguments.check {
         return check_can_start(&config, &Platform::default().clock);
@@ -56,7 +56,7 @@ pub async fn run(arguments: &RunArguments) -> anyhow::Result<()> {
     let result = tokio::select! {
         result = Box::pin(run_node(config.clone(), &arguments.config)) => result,
         // The demo or test that started this node is gone. Nobody waits for a graceful stop, and a node survives a sudden exit.
-        () = plantao_node_local::local_cluster::wait_for_owner_exit() => std::process::exit(1),
+        () = plantao_node_local::local_cluster::wait_for_parent_exit() => std::process::exit(1),
     };
     if let Err(error) = &result {
         report_fatal_error(&config, error).await;
@@ -72,7 +72,7 @@ async fn run_node(config: Config, arguments: &ConfigArguments) -> anyhow::Result
     };
     if waited {
         // A file that appeared during the wait may belong to another user.
-        ownership::check_file_ownership(&config, &arguments.config)?;
+        ownership::check_user_may_run_node(&config, &arguments.config)?;
     }
     let platform = Platform::default();
     let mut app = tokio::select! {
@@ -103,7 +103,7 @@ async fn run_node(config: Config, arguments: &ConfigArguments) -> anyhow::Result
             warn!(what_now = "keep its disk until `plantao compliance 321` finds no missing copy", "this node was removed from its cluster, and stops");
             let is_marked = plantao_node_store::storage::fs::write_durably(&data_dir.join(REMOVED_MARKER), &[]).is_ok();
             let stop = async { tokio::time::timeout(STOP_TIME_MAX, app.stop()).await.is_ok() && is_marked };
-            shutdown.lock_and_confirm(stop).await;
+            shutdown.lock_stop_and_confirm(stop).await;
             return Ok(());
         }
         () = restart_order => {
@@ -112,7 +112,7 @@ async fn run_node(config: Config, arguments: &ConfigArguments) -> anyhow::Result
             let _ = tokio::time::timeout(STOP_TIME_MAX, app.stop()).await;
             recent_log::save(&data_dir);
             // `exec` returns only if it fails.
-            return Err(program::exec_installed()).context(Phrase("server-process-could-not-restart-itself"));
+            return Err(program::exec_installed_program()).context(Phrase("server-process-could-not-restart-itself"));
         }
         order = app.wait_for_recovery_order() => {
             app.stop().await;
@@ -125,11 +125,11 @@ async fn run_node(config: Config, arguments: &ConfigArguments) -> anyhow::Result
 
 /// Makes the stopped node the only voter of a new incarnation, and restarts the process on its directory. If that fails, the
 /// process exits with an error, and its supervisor restarts it.
-async fn recover_quorum_and_restart(config: Config, order: RecoveryOrder) -> anyhow::Result<()> {
+async fn recover_quorum_and_restart(config: Config, order: AcceptedQuorumRecovery) -> anyhow::Result<()> {
     let recovering = tokio::task::spawn_blocking(move || quorum::recover_stopped_node(&config, &order));
     let incarnation = recovering.await.context(Phrase("server-recovery-interrupted"))??;
     info!(incarnation, "the cluster continues with this node alone; the node restarts");
-    Err(anyhow::Error::new(program::exec_installed()).context(Phrase("server-directory-recovered")))
+    Err(anyhow::Error::new(program::exec_installed_program()).context(Phrase("server-directory-recovered")))
 }
 
 /// Fails if the data directory has the marker of a node that was removed from its cluster.

@@ -3,7 +3,7 @@
 
 use crate::common::ConfigArguments;
 use plantao_net::system::process::program;
-use plantao_net::system::process::program::RehearsalStatus;
+use plantao_net::system::process::program::StartCheckStatus;
 use plantao_node_app::config::Config;
 use plantao_node_base::work::blocking;
 use plantao_node_ops::processes::control::RestartOrder;
@@ -18,7 +18,7 @@ use tracing::warn;
 /// Keeps `start_check` current, and returns after the first restart order that the node can safely obey.
 pub(super) async fn wait_for_safe_restart_order(
     mut orders: Option<mpsc::Receiver<RestartOrder>>,
-    start_check: Arc<RehearsalStatus>,
+    start_check: Arc<StartCheckStatus>,
     arguments: &ConfigArguments,
     running: &Config,
 ) {
@@ -34,7 +34,7 @@ pub(super) async fn wait_for_safe_restart_order(
                 .load()
                 .map_or(Ok(()), |next| check_new_ports_free(&listen_addresses(running), &listen_addresses(&next)))
         };
-        let check_result = program::rehearse_start(&BTreeMap::new()).await.and_then(check_next_ports);
+        let check_result = program::check_program_would_start(&BTreeMap::new()).await.and_then(check_next_ports);
         if let Some(why) = start_check.record_result(&check_result) {
             warn!(why, "this node would not start again");
         }

@@ -13,7 +13,7 @@ use std::path::Path;
 use std::process::Command;
 
 #[derive(Debug, clap::Args)]
-pub(crate) struct MoveArguments {
+pub(crate) struct ChangeAddressArguments {
     #[arg(value_name = "IP", help = "help-server-install-moving-move-address")]
     address: Ipv4Addr,
     #[command(flatten)]
@@ -21,7 +21,7 @@ pub(crate) struct MoveArguments {
 }
 
 pub(crate) fn move_to_address(
-    MoveArguments { address: new, config }: &MoveArguments,
+    ChangeAddressArguments { address: new, config }: &ChangeAddressArguments,
     console: Console,
 ) -> anyhow::Result<()> {
     ensure!(!new.is_unspecified() && UdpSocket::bind((*new, 0)).is_ok(), text!("server-not-address-of-server", new));

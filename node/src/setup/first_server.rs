@@ -85,7 +85,7 @@ pub(crate) fn setup(arguments: &SetupArguments, console: Console, runtime: &Hand
     let contexts = Contexts::default_path()?;
     match installation.unfinished.clone() {
         Some(UnfinishedCommand::Setup { ca }) => {
-            let config = installation.resume_unfinished()?;
+            let config = installation.resume_unfinished_install()?;
             let residence =
                 DataResidence::ask(&mut installation, config.node.country.parse()?, arguments.basis.clone(), console)?;
             installation.check_country(&config)?;
@@ -109,7 +109,7 @@ pub(crate) fn setup(arguments: &SetupArguments, console: Console, runtime: &Hand
             let file = installation.file.display();
             ensure!(arguments.restore_description().is_none_or(is_repeated), text!("server-restore-differs", file));
             let (cluster, name) = (arguments.cluster.as_ref(), arguments.name.as_ref());
-            return installation.confirm_installed(&RequestedSettings {
+            return installation.check_installed_as_requested(&RequestedSettings {
                 cluster,
                 name,
                 purpose: Some(ServerRole::Unit),
@@ -147,20 +147,25 @@ pub(crate) fn setup(arguments: &SetupArguments, console: Console, runtime: &Hand
     let now = unix_seconds(SystemTime::now());
     date_check::confirm_date(now, now)?;
 
-    installation.decide_lock(ServerRole::Unit, arguments.recovery_file.as_deref())?;
+    installation.decide_whether_to_lock(ServerRole::Unit, arguments.recovery_file.as_deref())?;
 
     let phrase = match &archive {
         Some(archive) => archive.recovery_key()?,
         None => RecoveryKey::generate(&SystemEntropy),
     };
-    let config = installation.write_keys_and_draft(&name, &ports, ServerRole::Unit)?;
+    let config = installation.write_keys_and_draft_config(&name, &ports, ServerRole::Unit)?;
     let ca = issue_certificates(&mut installation, &config, &cluster_slug, &medium, &phrase)?;
     installation.write_origin(&arguments.restore_description().unwrap_or_default())?;
     installation.claim_data_dir()?;
     match &archive {
         Some(archive) => {
-            let mailing = if arguments.no_mail { restore::MailChoice::End } else { restore::MailChoice::Hold };
-            let images = if arguments.images_later { restore::ImageTiming::Later } else { restore::ImageTiming::Now };
+            let mailing =
+                if arguments.no_mail { restore::RestoredMailPolicy::End } else { restore::RestoredMailPolicy::Hold };
+            let images = if arguments.images_later {
+                restore::ImageRestoreTiming::Later
+            } else {
+                restore::ImageRestoreTiming::Now
+            };
             let choices = restore::RestoreChoices { manager: arguments.manager.as_deref(), mailing, images };
             restore::restore_node(&config, (archive, &phrase), choices, Output::Text, runtime)?;
         }
@@ -296,7 +301,7 @@ fn issue_certificates(
     let wanted = LeafSpec { identity, names: installation.hosts.clone(), terms: CertificateTerms::leased() };
     let signed = ca.sign_request(key.request_pem(), &wanted, now)?;
     let web_app = ca.sign_request(web_app_key.request_pem(), &LeafSpec::for_web_app(cluster, 1), now)?;
-    installation.write_roots(config, ca.roots_pem())?;
+    installation.write_root_certificates(config, ca.roots_pem())?;
     installation.write_certificates(config, &signed.certificate_pem, &web_app.certificate_pem)?;
     Ok(ca)
 }

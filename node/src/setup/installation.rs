@@ -3,7 +3,7 @@
 use super::defaults::KEY_MEDIUM;
 use super::locking::LockArguments;
 use super::service::ServiceUser;
-use super::undo::{UndoList, directory_entries};
+use super::undo::{InstallUndoPaths, directory_entries};
 use super::web_app::WebAppInstallation;
 use super::{defaults, locking, web_app};
 use crate::common::ConfigArguments;
@@ -117,7 +117,7 @@ pub(crate) struct Installation<'a> {
     should_lock: bool,
     pub(super) key_store: Option<KeyStore>,
     /// The paths to remove on failure.
-    pub(super) written: UndoList,
+    pub(super) written: InstallUndoPaths,
     /// Excludes concurrent installations. Without this lock, a forgotten `join` would remove the keys and data of a later one.
     lock: Option<fs::File>,
 }
@@ -141,7 +141,7 @@ impl InstallationArguments {
             .context(Phrase("server-core-dumps-cannot-turned-off"))?;
         let (file, data, service) = match self.trial.as_ref().map(path::absolute).transpose()? {
             Some(trial) => (trial.join("plantaod.toml"), trial.join("data"), ServiceUser::Trial),
-            None => (path::absolute(&config.config)?, DATA_DIR.into(), ServiceUser::of_package("plantao")?),
+            None => (path::absolute(&config.config)?, DATA_DIR.into(), ServiceUser::look_up_package_user("plantao")?),
         };
         let unfinished = UnfinishedCommand::read(&file);
         let key_store = KeyStore::find(&file)?;
@@ -153,7 +153,7 @@ impl InstallationArguments {
             None => file.with_file_name("keys"),
         };
         let hosts = Vec::new();
-        let written = UndoList::new(&file);
+        let written = InstallUndoPaths::new(&file);
         Ok(Installation {
             arguments: self,
             settings: &config.set,
@@ -190,8 +190,8 @@ impl Installation<'_> {
         ensure!(!(file.exists() && key.exists()), text!("server-request-waits", file));
         if self.draft_config_path().exists() {
             self.take_install_lock()?;
-            self.written = UndoList::new(&self.file);
-            UndoList::load_left_over(&self.file).remove_listed_paths();
+            self.written = InstallUndoPaths::new(&self.file);
+            InstallUndoPaths::load_from_earlier_install(&self.file).remove_listed_paths();
             self.key_store = KeyStore::find(&self.file)?;
         }
         let is_empty = directory_entries(&self.data).next().is_none();
@@ -243,7 +243,11 @@ impl Installation<'_> {
     }
 
     /// Decides whether to lock this server. `recovery_key` is the file with the recovery key, which decrypts the server's archive.
-    pub(super) fn decide_lock(&mut self, role: ServerRole, recovery_key: Option<&Path>) -> anyhow::Result<()> {
+    pub(super) fn decide_whether_to_lock(
+        &mut self,
+        role: ServerRole,
+        recovery_key: Option<&Path>,
+    ) -> anyhow::Result<()> {
         let InstallationArguments { locking, keys, .. } = self.arguments;
         ensure!(role == ServerRole::Unit || !locking.lock, locking::OFF_SITE);
         self.should_lock = role == ServerRole::Unit && keys.is_none() && locking.should_lock(self.is_trial())?;
@@ -269,7 +273,7 @@ impl Installation<'_> {
         unlock_code::check_code_destination(file)?;
         self.written.add_paths(file.filter(|file| *file != "-").map(Path::to_owned))?;
         let unlock_code = unlock_code::issue_unlock_code(name.as_str(), file, self.console)?;
-        let folder = if self.is_trial() { KeyStore::trial_folder() } else { KeyStore::system_folder() };
+        let folder = if self.is_trial() { KeyStore::new_trial_key_folder() } else { KeyStore::system_key_folder() };
         self.written.add_paths([KeyStore::directory(&self.file), folder.0.clone()])?;
         self.key_store =
             Some(KeyStore::create(&self.file, folder, &unlock_code, &KeyStoreContents::new(LockingStage::Done))?);
@@ -284,7 +288,7 @@ impl Installation<'_> {
     }
 
     /// Writes keys and a draft of the configuration, and checks that the ports are free.
-    pub(super) fn write_keys_and_draft(
+    pub(super) fn write_keys_and_draft_config(
         &mut self,
         name: &Slug,
         ports: &NodePorts,
@@ -343,7 +347,7 @@ impl Installation<'_> {
         Ok([key, web_app_key])
     }
 
-    pub(super) fn write_roots(&mut self, config: &Config, roots: &str) -> anyhow::Result<()> {
+    pub(super) fn write_root_certificates(&mut self, config: &Config, roots: &str) -> anyhow::Result<()> {
         create_dir_durably(&self.file.with_file_name("tls"))?;
         // A server that belonged to another cluster may still have that cluster's revocation list.
         let list = config.tls.roots.with_file_name(REVOKED_FILE);
@@ -354,7 +358,7 @@ impl Installation<'_> {
         Ok(write_durably(&config.tls.roots, roots.as_bytes())?)
     }
 
-    /// Writes the certificates for the keys of [`Self::generate_tls_keys`], after [`Self::write_roots`].
+    /// Writes the certificates for the keys of [`Self::generate_tls_keys`], after [`Self::write_root_certificates`].
     pub(super) fn write_certificates(&mut self, config: &Config, node: &str, web_app: &str) -> anyhow::Result<()> {
         self.written.add_paths([config.tls.certificate.clone()])?;
         write_durably(&config.tls.certificate, node.as_bytes())?;
@@ -375,7 +379,7 @@ impl Installation<'_> {
     /// Returns to the state of [`Self::save_join_request`], and loads the draft of the configuration.
     pub(super) fn resume_join_request(&mut self) -> anyhow::Result<Config> {
         self.take_install_lock()?;
-        self.written = UndoList::load_left_over(&self.file);
+        self.written = InstallUndoPaths::load_from_earlier_install(&self.file);
         self.written.keep_paths_up_to(self.request_file());
         self.written.remove_listed_paths();
         Ok(ConfigArguments { config: self.draft_config_path(), set: Vec::new() }.load()?)
@@ -416,7 +420,7 @@ impl Installation<'_> {
     }
 
     /// Loads the configuration that an unfinished installation has put in place.
-    pub(super) fn resume_unfinished(&mut self) -> anyhow::Result<Config> {
+    pub(super) fn resume_unfinished_install(&mut self) -> anyhow::Result<Config> {
         self.take_install_lock()?;
         self.written.discard();
         let config = ConfigArguments { config: self.file.clone(), set: Vec::new() }.load()?;

@@ -31,7 +31,7 @@ pub(super) struct RequestedSettings<'a> {
 
 impl Installation<'_> {
     /// Succeeds if this server runs the node that the command asks for. Writes nothing.
-    pub(super) fn confirm_installed(&self, wanted: &RequestedSettings<'_>) -> anyhow::Result<()> {
+    pub(super) fn check_installed_as_requested(&self, wanted: &RequestedSettings<'_>) -> anyhow::Result<()> {
         let config = self.installed_config()?;
         let name = &config.node.name;
         let identity = load_identity(&config)?;

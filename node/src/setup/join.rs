@@ -12,7 +12,7 @@ use plantao_net::identity::Identity;
 use plantao_net::transport::{
     ChannelOptions, ClientTls, ConnectTarget, Credentials, CredentialsPaths, ExpectedServer, TlsVersions, channel,
 };
-use plantao_node_app::app::{Platform, passphrase_cost, read_slot_secret};
+use plantao_node_app::app::{Platform, passphrase_cost, read_key_slot_secret};
 use plantao_node_app::config::{Config, LoadError, address};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_ops::members::join::call_back::CallbackResult;
@@ -203,9 +203,9 @@ pub async fn join_with_token(config: &Config, inputs: JoinInputs, platform: &Pla
     let _lock = data.lock().context(Phrase("server-data-directory-in-use"))?;
     ensure!(!data.identity_file().exists(), text!("startup-directory-has-node", data = config.node.data_dir));
     // Everything that can be refused is looked at before the token is spent.
-    read_slot_secret(config, &config.slots.storage)?;
+    read_key_slot_secret(config, &config.slots.storage)?;
     if let Some(root) = &config.slots.root {
-        read_slot_secret(config, root)?;
+        read_key_slot_secret(config, root)?;
     }
     passphrase_cost(config)?;
     ensure!(phrase.is_none() || config.slots.root.is_some(), Phrase("server-slots-root-not-configured"));

@@ -62,7 +62,7 @@ pub(crate) async fn write_join_request(
     ensure!(is_ca, text!("server-no-root-certificate", file = ca.display()));
     let wanted = RequestedSettings { name: Some(name), purpose: Some(purpose), roots: Some(ca.clone()), cluster: None };
     if installation.is_installed() {
-        return installation.confirm_installed(&wanted);
+        return installation.check_installed_as_requested(&wanted);
     }
     if installation.unfinished.is_some() {
         let differences = installed::format_differences(&installation.differing_flags(
@@ -83,9 +83,9 @@ pub(crate) async fn write_join_request(
         None => {
             installation.clear_interrupted_install()?;
             let ports = installation.ask_own_address()?;
-            installation.decide_lock(purpose, None)?;
-            let config = installation.write_keys_and_draft(name, &ports, purpose)?;
-            installation.write_roots(&config, &roots)?;
+            installation.decide_whether_to_lock(purpose, None)?;
+            let config = installation.write_keys_and_draft_config(name, &ports, purpose)?;
+            installation.write_root_certificates(&config, &roots)?;
             let request = join_steps::make_join_request(&mut installation, &config)?;
             let request = ApplyRequest { roots_pem: roots, keyed: purpose == ServerRole::Unit, ..request };
             installation.save_join_request(&request.to_text())?;
@@ -160,7 +160,7 @@ pub(crate) async fn apply_join_answer(
         ensure!(is_own, text!("server-answer-for-another-node", name = own.name, node = own.node.0));
         return match installation.unfinished {
             Some(_) => join_steps::resume_join(&mut installation, None, &mut None).await,
-            None => installation.confirm_installed(&RequestedSettings::default()),
+            None => installation.check_installed_as_requested(&RequestedSettings::default()),
         };
     }
     let (config, request) = earlier_request(&mut installation)?;

@@ -53,7 +53,7 @@ pub(super) async fn join_through_relay(
     }
     let fingerprint = invitation.key()?.to_string();
     if installation.is_installed() && installation.has_origin(&fingerprint) {
-        return installation.confirm_installed(&RequestedSettings::default());
+        return installation.check_installed_as_requested(&RequestedSettings::default());
     }
     installation.clear_interrupted_install()?;
     let tls = match temporary_relay {
@@ -63,15 +63,15 @@ pub(super) async fn join_through_relay(
     let target = invitation.target();
     let options = ChannelOptions { request_timeout: Some(Duration::from_secs(10)), ..ChannelOptions::default() };
     let mut client = JoinServiceClient::new(channel(&tls, &target, &options)?);
-    let offer = ask_for_offer(&mut client, invitation).await?;
+    let offer = fetch_invitation_offer(&mut client, invitation).await?;
     join_steps::check_clock_skew(unix_seconds(SystemTime::now()), offer.now_ms)?;
     let purpose = if offer.keyed { ServerRole::Unit } else { ServerRole::OffSite };
     installation.inherited_site = offer.site.parse().ok();
     let ports = installation.ask_own_address()?;
     let why = Phrase("server-no-unit-left-to-hand").local();
     let phrase = offer.needs_paper.then(|| obtain_recovery_key(recovery_file, why, console)).transpose()?;
-    installation.decide_lock(purpose, recovery_file)?;
-    let config = installation.write_keys_and_draft(&invitation.name, &ports, purpose)?;
+    installation.decide_whether_to_lock(purpose, recovery_file)?;
+    let config = installation.write_keys_and_draft_config(&invitation.name, &ports, purpose)?;
     let found = match invitation.waits_for_inviter || temporary_relay.is_some() {
         true => CallbackResult::Reached,
         false => {
@@ -103,7 +103,7 @@ pub(super) async fn join_through_relay(
         _ = tokio::signal::ctrl_c() => bail!("interrupted"),
     };
 
-    installation.write_roots(&config, &answer.roots_pem)?;
+    installation.write_root_certificates(&config, &answer.roots_pem)?;
     installation.write_origin(&fingerprint)?;
     let joined = join_steps::install_join_answer(&mut installation, &config, answer, phrase)?;
     if let Some(temporary_relay) = temporary_relay.take() {
@@ -126,7 +126,7 @@ fn client_tls_for(
         &NodePorts::from_peer_address(&invitation.address).context(Phrase("server-invitation-no-port"))?,
     )?;
     console.print_line(text!("install-waiting-for-call", address = invitation.address));
-    Ok(invitation.tls()?.with_network(reverse_connection::reverse_network(listener)))
+    Ok(invitation.tls()?.with_network(reverse_connection::accepting_dialer(listener)))
 }
 
 async fn client_tls_through_relay(
@@ -135,7 +135,7 @@ async fn client_tls_through_relay(
 ) -> anyhow::Result<ClientTls> {
     let tls = invitation.tls()?;
     let expected = invitation.target().expected;
-    let way = temporary_relay.network_to_server(&tls, expected).await;
+    let way = temporary_relay.tunnel_network_to_unit(&tls, expected).await;
     Ok(tls.with_network(way.context(Phrase("server-node-made-invitation-not-connected"))?))
 }
 
@@ -150,7 +150,7 @@ async fn wait_until_member(temporary_relay: &TemporaryRelay, node: u64) {
 }
 
 /// Asks the inviting node what the invitation offers this server.
-async fn ask_for_offer(
+async fn fetch_invitation_offer(
     client: &mut JoinServiceClient<Channel>,
     invitation: &NodeInvitation,
 ) -> anyhow::Result<ApplyResponse> {

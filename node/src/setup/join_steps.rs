@@ -12,7 +12,7 @@ use anyhow::{Context as _, ensure};
 use plantao_net::identity::Slug;
 use plantao_net::pki::confirmation_code;
 use plantao_net::time::format_rfc3339;
-use plantao_node_app::app::{Platform, passphrase_cost, read_slot_secret};
+use plantao_node_app::app::{Platform, passphrase_cost, read_key_slot_secret};
 use plantao_node_app::config::Config;
 use plantao_node_ops::members::join::{convert, seeds};
 use plantao_node_raft::peer::TemporaryRelay;
@@ -93,7 +93,7 @@ pub(super) async fn resume_join(
 ) -> anyhow::Result<()> {
     let is_join = installation.unfinished == Some(UnfinishedCommand::Join);
     ensure!(is_join, Phrase("server-server-unfinished-installation-repeat-plantaod-setup"));
-    let config = installation.resume_unfinished()?;
+    let config = installation.resume_unfinished_install()?;
     let name = &config.node.name;
     ensure!(wanted.is_none_or(|wanted| wanted.as_str() == name), text!("server-server-joined", name));
     if let Some(temporary_relay) = temporary_relay.take() {
@@ -178,7 +178,7 @@ pub(super) fn create_data_dir(
 ) -> anyhow::Result<JoinedNode> {
     let data = DataDir::new(&config.node.data_dir);
     let entropy = &*platform.entropy;
-    let secret = read_slot_secret(config, &config.slots.storage)?;
+    let secret = read_key_slot_secret(config, &config.slots.storage)?;
     let cost = passphrase_cost(config)?;
     let recovery = KeySlot::decode(&joined.recovery_slot);
     seeds::write_seeds(&data, &joined.members)?;
@@ -193,7 +193,7 @@ pub(super) fn create_data_dir(
     let root = phrase.filter(|_| identity.keyed).zip(config.slots.root.as_ref());
     let root_slot_result = root.map_or(Ok(()), |(phrase, source)| {
         let root = recovery?.unwrap_with_recovery_key(identity.cluster, &phrase)?;
-        let slot = KeySlot::wrap_root_key(&root, place, &read_slot_secret(config, source)?, cost, entropy)?;
+        let slot = KeySlot::wrap_root_key(&root, place, &read_key_slot_secret(config, source)?, cost, entropy)?;
         KeySlotFile::new(&data.slots_dir(), "root").store(&slot).map_err(anyhow::Error::from)
     });
     identity.create(&data.identity_file()).context(Phrase("server-identity-cannot-written"))?;

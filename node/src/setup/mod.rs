@@ -24,7 +24,7 @@ pub(crate) mod temporary_relay;
 mod undo;
 pub mod web_app;
 
-pub(super) use change_address::{MoveArguments, move_to_address};
+pub(super) use change_address::{ChangeAddressArguments, move_to_address};
 pub(super) use defaults::removable_medium;
 pub(super) use first_server::{SetupArguments, setup};
 pub(super) use installation::InstallationArguments;

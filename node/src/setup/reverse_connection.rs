@@ -9,13 +9,13 @@ use std::sync::Arc;
 ///
 /// The port is open only while a connection is needed, so no stale connection waits there and the installation can check the
 /// port. A stranger who connects first fails the handshake, because the invitation pins the node's certificate.
-pub(super) fn reverse_network(listener: SocketAddr) -> Network {
-    Network::Foreign(Arc::new(ReverseSockets(listener)))
+pub(super) fn accepting_dialer(listener: SocketAddr) -> Network {
+    Network::Foreign(Arc::new(AcceptOnConnectSockets(listener)))
 }
 
-struct ReverseSockets(SocketAddr);
+struct AcceptOnConnectSockets(SocketAddr);
 
-impl SocketProvider for ReverseSockets {
+impl SocketProvider for AcceptOnConnectSockets {
     fn connect<'a>(&'a self, _: &'a str) -> BoxedFuture<'a, io::Result<Box<dyn Socket>>> {
         Box::pin(async {
             let (stream, _) = Network::System.listen(self.0).await?.accept().await?;

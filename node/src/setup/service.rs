@@ -35,7 +35,7 @@ pub(crate) enum ServiceUser {
 }
 
 impl ServiceUser {
-    pub(crate) fn of_package(name: &str) -> anyhow::Result<Self> {
+    pub(crate) fn look_up_package_user(name: &str) -> anyhow::Result<Self> {
         ensure!(rustix::process::geteuid().is_root(), Phrase("server-installing-needs-root"));
         let users = fs::read_to_string("/etc/passwd")?;
         let found = users.lines().find_map(|line| {

@@ -17,7 +17,7 @@ use std::time::SystemTime;
 /// of a real cluster on the same drive.
 const WRITING_SECONDS_MAX: u64 = 120;
 
-pub(super) struct UndoList {
+pub(super) struct InstallUndoPaths {
     file: PathBuf,
     /// Each path with the time at which it was listed. Only paths that held nothing before are listed.
     paths: Vec<(i64, PathBuf)>,
@@ -25,18 +25,18 @@ pub(super) struct UndoList {
     last_kept: Option<PathBuf>,
 }
 
-impl UndoList {
+impl InstallUndoPaths {
     pub(super) fn new(config_file: &Path) -> Self {
         Self { file: config_file.with_extension("undo"), paths: Vec::new(), last_kept: None }
     }
 
     /// Reads the list that an earlier command has left. It is empty if anybody else has since written to one of its paths.
-    pub(super) fn load_left_over(config_file: &Path) -> Self {
+    pub(super) fn load_from_earlier_install(config_file: &Path) -> Self {
         let Self { file, .. } = Self::new(config_file);
         let line = |line: &str| line.split_once(' ').and_then(|(time, path)| Some((time.parse().ok()?, path.into())));
         let paths: Vec<(i64, PathBuf)> =
             fs::read_to_string(&file).unwrap_or_default().lines().filter_map(line).collect();
-        let is_intact = paths.iter().all(|(listed, path)| was_modified_near(path, *listed));
+        let is_intact = paths.iter().all(|(listed, path)| was_modified_around_time(path, *listed));
         Self { file, paths: if is_intact { paths } else { Vec::new() }, last_kept: None }
     }
 
@@ -87,10 +87,10 @@ impl UndoList {
     }
 }
 
-fn was_modified_near(path: &Path, listed: i64) -> bool {
+fn was_modified_around_time(path: &Path, listed: i64) -> bool {
     let is_around = |time| unix_seconds(time).abs_diff(listed) <= WRITING_SECONDS_MAX;
     match path.metadata() {
-        Ok(found) if found.is_dir() => directory_entries(path).all(|entry| was_modified_near(&entry, listed)),
+        Ok(found) if found.is_dir() => directory_entries(path).all(|entry| was_modified_around_time(&entry, listed)),
         Ok(found) => found.modified().is_ok_and(is_around),
         Err(_) => true,
     }
@@ -112,14 +112,14 @@ mod tests {
     fn leftover_undo_list_is_applied_unless_a_path_was_modified_since() {
         let directory = tempfile::tempdir().unwrap();
         let [config, code, data] = ["plantaod.toml", "code", "data"].map(|name| directory.path().join(name));
-        UndoList::new(&config).add_paths([code.clone(), data.clone()]).unwrap();
+        InstallUndoPaths::new(&config).add_paths([code.clone(), data.clone()]).unwrap();
         fs::create_dir_all(data.join("log")).unwrap();
         fs::write(&code, "").unwrap();
         let entry = fs::File::create(data.join("log/1")).unwrap();
         let (now, hour) = (SystemTime::now(), Duration::from_secs(3_600));
         for (modified, is_kept) in [(now + hour, true), (now - hour, true), (now, false)] {
             entry.set_modified(modified).unwrap();
-            UndoList::load_left_over(&config).remove_listed_paths();
+            InstallUndoPaths::load_from_earlier_install(&config).remove_listed_paths();
             assert_eq!((code.exists(), data.join("log/1").exists()), (is_kept, is_kept));
         }
         assert_eq!(directory_entries(directory.path()).count(), 0);

@@ -32,7 +32,7 @@ impl WebAppInstallation<'_> {
         hosts: &[SubjectName],
         key: &KeyWithCsr,
     ) -> anyhow::Result<()> {
-        let (service, directory, _) = self.service_paths()?;
+        let (service, directory, _) = self.service_user_and_paths()?;
         create_dir_durably(&directory)?;
         service.write_key(KeyStore::find(self.config_file)?.as_ref(), &self.key_file()?, key.key_pem().as_bytes())?;
         let listen = NodePorts { host: node.ip().to_string(), first: node.port() };
@@ -54,7 +54,7 @@ impl WebAppInstallation<'_> {
     }
 
     pub(super) fn write_certificate(&self, certificate: &str, roots: &str) -> anyhow::Result<()> {
-        let (service, directory, _) = self.service_paths()?;
+        let (service, directory, _) = self.service_user_and_paths()?;
         for (file, text) in [("web.crt", certificate), ("ca.crt", roots)] {
             write_durably(&directory.join(file), text.as_bytes())?;
         }
@@ -62,7 +62,7 @@ impl WebAppInstallation<'_> {
     }
 
     pub(super) fn key_file(&self) -> anyhow::Result<PathBuf> {
-        Ok(self.service_paths()?.1.join("web.key"))
+        Ok(self.service_user_and_paths()?.1.join("web.key"))
     }
 
     /// Starts the web app with the settings in its file, and waits for its port.
@@ -75,7 +75,7 @@ impl WebAppInstallation<'_> {
         let setting = |name: &str| settings.get(name).map_or("", String::as_str);
         let listener = |name: &str| setting(name).parse::<SocketAddr>().with_context(|| format!("web.env: {name}"));
         let (http, https) = (listener("PLANTAO_WEB_HTTP")?, listener("PLANTAO_WEB_HTTPS")?);
-        let (service, _, log) = self.service_paths()?;
+        let (service, _, log) = self.service_user_and_paths()?;
         let mut started = if service::is_under_systemd(self.config_file) {
             StartingProgram::start_systemd_unit("plantao-web")?
         } else if service::is_log_in_use(&log) {
@@ -124,7 +124,8 @@ impl WebAppInstallation<'_> {
     }
 
     fn directory(&self) -> Option<PathBuf> {
-        self.path_setting("PLANTAO_WEB_DIR").or_else(|| self.service_paths().ok().map(|(_, directory, _)| directory))
+        self.path_setting("PLANTAO_WEB_DIR")
+            .or_else(|| self.service_user_and_paths().ok().map(|(_, directory, _)| directory))
     }
 
     fn path_setting(&self, setting: &str) -> Option<PathBuf> {
@@ -136,11 +137,15 @@ impl WebAppInstallation<'_> {
     }
 
     /// Returns the web app's user, directory and log file.
-    fn service_paths(&self) -> anyhow::Result<(ServiceUser, PathBuf, PathBuf)> {
+    fn service_user_and_paths(&self) -> anyhow::Result<(ServiceUser, PathBuf, PathBuf)> {
         Ok(if self.is_trial {
             (ServiceUser::Trial, self.config_file.with_file_name("web"), self.config_file.with_file_name("web.log"))
         } else {
-            (ServiceUser::of_package("plantao-web")?, "/var/lib/plantao-web".into(), "/var/log/plantao-web.log".into())
+            (
+                ServiceUser::look_up_package_user("plantao-web")?,
+                "/var/lib/plantao-web".into(),
+                "/var/log/plantao-web.log".into(),
+            )
         })
     }
 }

@@ -34,7 +34,7 @@ impl RowSchema {
     ///
     /// # Errors
     /// The value does not decode.
-    pub fn level_of_row(&self, value: Option<Vec<u8>>) -> Result<u32, ViewFault> {
+    pub fn decode_format_level(&self, value: Option<Vec<u8>>) -> Result<u32, ViewFault> {
         let row = value.map(|value| ((self.level_key)(), value));
         (self.level)(&MemView::from_iter(row))
     }

@@ -119,13 +119,13 @@ impl View for MemView {
 pub struct Overlay<'a, V: ?Sized> {
     below: &'a V,
     changes: Changes,
-    /// The [`kind_bit`] of each key in `changes`. Most reads are of other kinds, and need no search.
+    /// The [`row_kind_bit`] of each key in `changes`. Most reads are of other kinds, and need no search.
     kinds: u128,
 }
 
 /// Two kinds may share a bit, which only costs a search.
 #[inline]
-fn kind_bit(key: &[u8]) -> u128 {
+fn row_kind_bit(key: &[u8]) -> u128 {
     1 << (key.first().copied().unwrap_or_default() % 128)
 }
 
@@ -136,7 +136,7 @@ impl<'a, V: View + ?Sized> Overlay<'a, V> {
 
     /// Adds the changes of one more command.
     pub fn write(&mut self, changes: Changes) {
-        changes.keys().for_each(|key| self.kinds |= kind_bit(key));
+        changes.keys().for_each(|key| self.kinds |= row_kind_bit(key));
         merge_changes(&mut self.changes, changes);
     }
 
@@ -157,7 +157,7 @@ impl<'a, V: View + ?Sized> Overlay<'a, V> {
 
 impl<V: View + ?Sized> View for Overlay<'_, V> {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
-        let may_have = self.kinds & kind_bit(key) != 0;
+        let may_have = self.kinds & row_kind_bit(key) != 0;
         match may_have.then(|| self.changes.get(key)).flatten() {
             Some(value) => Ok(value.clone()),
             None => self.below.get(key),

@@ -62,7 +62,7 @@ mod tests {
 
     // A seed quoted in a commit message must reproduce the same run years later.
     #[test]
-    fn seed_output_is_stable_and_streams_differ() {
+    fn seeded_rng_output_is_stable_and_differs_by_seed_and_stream() {
         let mut rng = SeededRng(0);
         assert_eq!([rng.next_u64(), rng.next_u64()], [0xe220_a839_7b1d_cdaf, 0x6e78_9e6a_a1b9_65f4]);
         let first = |seed, stream| SeededRng::new(seed, stream).next_u64();

@@ -4,7 +4,7 @@ use super::{BackupFixture, ChildProcess, RECORD_TEXT, START};
 use crate::clinic::undo::{amend, cancel, cluster_time_now, list_bookings, read_record};
 use futures_util::TryStreamExt as _;
 use plantao_client::services::LINEARIZABLE;
-use plantao_net::archive::{ArchiveGrant, ArchiveLocation, Catalog, Head, SeriesListing, Signer};
+use plantao_net::archive::{ArchiveLocation, ArchiveWritePermit, Catalog, Head, SeriesListing, Signer};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_local::local_cluster::NodeSpec;
 use plantao_node_store::crypto::RecoveryKey;
@@ -24,10 +24,10 @@ pub(crate) fn impossible_restore_is_refused_and_leaves_no_files(clinic: &BackupF
         let (place, forger) =
             (ArchiveLocation::open_private(&clinic.path("forjado")).unwrap(), Signer::from_seed(&[6; 32]));
         let real = SeriesListing::read_from(&place).await.unwrap().catalogs.remove(0);
-        let grant = ArchiveGrant {
+        let grant = ArchiveWritePermit {
             cluster_key: forger.public(),
             node_key: forger.public(),
-            ..ArchiveGrant::clone(&real.head.grant)
+            ..ArchiveWritePermit::clone(&real.head.grant)
         };
         for (path, bytes) in
             Catalog::sign(Head { grant: grant.sign(&forger), ..real.head }, real.files, &forger).index_files()

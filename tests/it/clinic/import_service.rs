@@ -16,7 +16,7 @@ const CPF: &str = "46258753906";
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn imported_items_are_tagged_compared_and_undone() {
+async fn imports_are_compared_with_stored_items_listed_and_undone() {
     let world = ClinicFixture::start(&[]).await;
     comparison_distinguishes_source_changes_from_staff_edits(&world).await;
     comparison_lists_the_bookings_that_occupy_a_slot(&world).await;

@@ -267,7 +267,7 @@ pub(crate) async fn a_node_that_dies_while_it_verifies_starts_again(world: &mut 
     world.cluster.stop("centro").await;
     for minute in [120, 140] {
         let mut process = Command::new(std::env::current_exe().unwrap())
-            .args(["cluster::starting::a_node_to_kill", "--exact", "--nocapture"])
+            .args(["cluster::starting::child_process_that_verifies_rows_until_killed", "--exact", "--nocapture"])
             .env(TO_KILL, world.cluster.node("centro").config_file())
             .stdout(Stdio::null())
             .kill_on_drop(true)
@@ -284,12 +284,12 @@ pub(crate) async fn a_node_that_dies_while_it_verifies_starts_again(world: &mut 
     world.cluster.assert_digests_agree().await;
 }
 
-/// The environment variable with the configuration file for [`a_node_to_kill`].
+/// The environment variable with the configuration file for [`child_process_that_verifies_rows_until_killed`].
 const TO_KILL: &str = "PLANTAO_TESTS_NODE_TO_KILL";
 
 /// A child process of the test above: a node that never finishes verifying its rows.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_to_kill() {
+async fn child_process_that_verifies_rows_until_killed() {
     let Some(file) = std::env::var_os(TO_KILL) else { return };
     let config = config(Path::new(&file));
     let platform = Platform {

@@ -117,7 +117,7 @@ impl ResticFixture {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn failed_run_marks_only_its_snapshot_and_bad_passwords_are_throttled() {
+async fn failed_run_marks_only_its_snapshot_incomplete_and_bad_passwords_are_throttled() {
     let Some(restic) = super::restic_programs().pop().filter(|_| has_tools("curl")) else { return };
     let fixture = ResticFixture::start(&[super::NO_MANAGER]).await;
     let computer = fixture.add_computer("caixa", &restic).await;

@@ -14,7 +14,7 @@ const PAUSE: Duration = Duration::from_millis(10);
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "step computer-backups"]
-async fn web_app_is_at_least_half_as_fast_as_a_local_directory() {
+async fn restic_via_the_web_app_is_at_least_half_as_fast_as_a_local_directory() {
     let mut fixture = ResticFixture::start(&[NO_MANAGER]).await;
     let mut bookings = Bookings { made: 0 };
     fixture.write_random_file("dados/banco.fdb", BYTES);

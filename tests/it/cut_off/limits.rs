@@ -42,7 +42,7 @@ pub(super) async fn outbox_keeps_its_latency_until_full_and_then_refuses(world: 
     requests.extend(book(world, &reception, patient, half + 1 + SAMPLE..most).await.0);
 
     let refused = reception.book(book_request(patient, slot(world, 1, most))).await.unwrap_err();
-    assert!(refused.code() == Some(2111) && refused.unknown_request_id().is_none(), "{refused}");
+    assert!(refused.code() == Some(2111) && refused.unknown_outcome_request_id().is_none(), "{refused}");
     let outbox = world.cluster.admin(CUT_OFF_NODE).outbox().await.unwrap();
     assert_eq!((outbox.state(), outbox.requests as usize), (OutboxState::Full, most));
     let warnings = world.cluster.status(CUT_OFF_NODE).await.unwrap().warnings;

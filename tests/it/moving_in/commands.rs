@@ -1,14 +1,14 @@
 //! A source that comes in several commands, such as one for each unit, and an export whose layout changes.
 
 use super::*;
-use plantao_import::MissingBookings;
+use plantao_import::MissingBookingPolicy;
 use v1::AppointmentState::Booked;
 
 const TITLES: &str = "Código;Data;Hora;Código do paciente;Profissional";
 
 fn nightly_options(source: &str, unit: &str) -> ImportOptions {
     let unit = Some(unit.to_owned());
-    ImportOptions { is_update: true, missing: MissingBookings::Cancel, unit, ..source_options(source) }
+    ImportOptions { is_update: true, missing: MissingBookingPolicy::Cancel, unit, ..source_options(source) }
 }
 
 fn export(names: &[&str], agenda: &str) -> ExportFolder {

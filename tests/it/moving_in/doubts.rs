@@ -2,7 +2,7 @@
 
 use super::*;
 use plantao_client::services::LINEARIZABLE;
-use plantao_import::MissingBookings;
+use plantao_import::MissingBookingPolicy;
 use plantao_import_read::{Corrections, Export};
 use plantao_test_harness::wait::until;
 use std::sync::Arc;
@@ -363,7 +363,7 @@ pub(super) async fn nightly_import_checks_its_export_for_anomalies(world: &Clini
 
     folder.write("agenda.csv", agenda);
     folder.write("evolucoes.csv", format!("{notes}s;1;21/02/2024;Varfarina 2"));
-    let cancelling = ImportOptions { missing: MissingBookings::Cancel, ..nightly.clone() };
+    let cancelling = ImportOptions { missing: MissingBookingPolicy::Cancel, ..nightly.clone() };
     assert_eq!(
         issue_codes(&folder.import(&software, &cancelling).await),
         [9329, 9330, 9333],

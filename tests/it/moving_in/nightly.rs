@@ -1,7 +1,7 @@
 //! Repeated imports of the same source, and their undo.
 
 use super::*;
-use plantao_import::{MissingBookings, UndoMode, undo_import};
+use plantao_import::{MissingBookingPolicy, UndoMode, undo_import};
 use plantao_import_read::Fault;
 use plantao_synthetic::cpf_with_check_digits;
 use v1::AppointmentState::{Arrived, Booked, Cancelled};
@@ -201,7 +201,8 @@ pub(super) async fn update_applies_a_bookings_extra_columns(world: &ClinicFixtur
 
 pub(super) async fn an_agenda_that_has_lost_its_ids_replaces_no_booking(world: &ClinicFixture) {
     let software = world.client_of("centro");
-    let options = ImportOptions { is_update: true, missing: MissingBookings::Cancel, ..source_options("sem-codigo") };
+    let options =
+        ImportOptions { is_update: true, missing: MissingBookingPolicy::Cancel, ..source_options("sem-codigo") };
     let first = "Código;Data;Hora;Código do paciente;Profissional;Serviço;Status\n\
                  a;14/06/2077;09:00;1;Dr. Numerado;Peeling;Cancelado\n";
     let patients = "Código;Nome;Nascimento\n1;Zenaide Bulhões;04/04/1974\n";
@@ -400,7 +401,7 @@ pub(super) async fn equal_professional_ids_of_two_sources_do_not_collide(world: 
         assert!(first.import(&software, &update).await.nothing_changed());
         let renamed = ExportFolder::with(&[("p.ndjson", &people.replace(doctor, &format!("{doctor} Lima")))]);
         assert_eq!(renamed.import(&software, &update).await.practitioners.updated, 1, "{source}");
-        let partial = ImportOptions { missing: MissingBookings::Keep, ..update };
+        let partial = ImportOptions { missing: MissingBookingPolicy::Keep, ..update };
         assert!(ExportFolder::with(&[("a.json", &booking(2))]).import(&software, &partial).await.is_clean());
         let booked = bookings(&software, find_patient(&software, name).await.0).await;
         seen.extend(booked.into_iter().map(|one| one.slot.unwrap().practitioner_id));

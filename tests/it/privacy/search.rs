@@ -4,7 +4,7 @@
 
 use plantao_client::Id;
 use plantao_node_base::entropy::SystemEntropy;
-use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, LossPolicy, create_scratch_store, replay};
+use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, LostFilePolicy, create_scratch_store, replay};
 use plantao_node_rules::codec;
 use plantao_node_rules::rows::{KeyOwner, WrappedKey};
 use plantao_node_rules::{ClusterId, ClusterTime, KeyId, PatientId, rows};
@@ -48,9 +48,13 @@ impl DecryptedArchive {
         let recovery_key = RecoveryKey::parse(fs::read_to_string(recovery_key).unwrap().trim()).unwrap();
         let (runtime, places) = (tokio::runtime::Handle::current(), [place.display().to_string()]);
         block_in_place(|| {
-            let mut sources =
-                ArchiveSources::open(runtime, &places, ArchiveSecret::RecoveryKey(recovery_key), LossPolicy::Refuse)
-                    .unwrap();
+            let mut sources = ArchiveSources::open(
+                runtime,
+                &places,
+                ArchiveSecret::RecoveryKey(recovery_key),
+                LostFilePolicy::Refuse,
+            )
+            .unwrap();
             sources
                 .erasures_mut()
                 .verified

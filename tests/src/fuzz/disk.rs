@@ -96,7 +96,7 @@ pub(super) mod double_file {
 
     pub(crate) fn run(data: &[u8]) {
         let file = maybe_with_digest(data);
-        for reencode in [fuzzing::round_trip_starts, fuzzing::round_trip_peers] {
+        for reencode in [fuzzing::round_trip_starts_file, fuzzing::round_trip_peers] {
             let first = |file: &[u8]| reencode(file)[0].clone();
             if let Some(made) = first(&file) {
                 assert_stable_round_trip(&made, first);

@@ -84,7 +84,7 @@ pub(super) mod contexts {
 
 /// Fuzzes the schedule of how much of each link bulk transfers may use, by the hour.
 pub(super) mod calendar {
-    use plantao_node_store::chunks::bandwidth::calendar::{DayMinute, LinkCaps};
+    use plantao_node_store::chunks::bandwidth::calendar::{DayMinute, LinkBandwidthCalendars};
     use std::time::Duration;
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
@@ -101,7 +101,7 @@ pub(super) mod calendar {
 
     pub(crate) fn run(data: &[u8]) {
         let Ok(text) = std::str::from_utf8(data) else { return };
-        let caps = match LinkCaps::parse(text) {
+        let caps = match LinkBandwidthCalendars::parse(text) {
             Ok(caps) => caps,
             Err(faults) => return assert!(!faults.is_empty(), "refused without a reason"),
         };

@@ -234,7 +234,7 @@ pub(super) mod apply {
 
     fn next_chain_digest(link: &[u8; 32], index: u64, envelope: &Envelope, outcome: &Outcome) -> [u8; 32] {
         let at = LogId { term: 1, index };
-        base::digest::extend_chain(link, at, &codec::encode_envelope(envelope), &codec::encode_outcome(outcome))
+        base::digest::extend_chain_digest(link, at, &codec::encode_envelope(envelope), &codec::encode_outcome(outcome))
     }
 
     /// Asserts that nothing written is taken back, and that a refusal changes only stored outcomes and the audit trail.

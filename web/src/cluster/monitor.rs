@@ -15,7 +15,7 @@ use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_net::config::NodePorts;
 use plantao_net::identity::Kind;
-use plantao_net::pki::RootFollower;
+use plantao_net::pki::WebAppTlsUpdater;
 use plantao_net::transport::{
     CertificateFailure, ClientTls, Credentials, CredentialsError, CredentialsPaths, TlsVersions,
 };
@@ -110,7 +110,7 @@ impl ClusterMonitor {
             time,
             trusts_router: Arc::clone(&options.networks.trusts_router),
         };
-        monitor.publish_cached_info();
+        monitor.publish_cached_node_info();
         monitor.poll().await;
         Ok((monitor, receiver))
     }
@@ -120,7 +120,7 @@ impl ClusterMonitor {
     }
 
     pub(crate) async fn run(mut self) {
-        let mut follower = RootFollower::new(self.credentials.clone());
+        let mut follower = WebAppTlsUpdater::new(self.credentials.clone());
         let mut followed = Instant::now();
         loop {
             let began = Instant::now();
@@ -146,7 +146,7 @@ impl ClusterMonitor {
     }
 
     /// Fetches new root certificates and a new certificate from the unit's node. A silent node changes nothing.
-    async fn refresh_certificates(&self, follower: &mut RootFollower) -> anyhow::Result<()> {
+    async fn refresh_certificates(&self, follower: &mut WebAppTlsUpdater) -> anyhow::Result<()> {
         let current = self.tls.credentials();
         let Ok(answer) = self.node(0)?.follow_root(follower.request(&current)?).await else { return Ok(()) };
         if let Some(credentials) = follower.install(&current, &answer, time::now())? {
@@ -156,7 +156,7 @@ impl ClusterMonitor {
             ));
             self.tls.replace(Arc::new(credentials));
             // Reconnect, because open connections would keep presenting the old certificate.
-            self.publish_cached_info();
+            self.publish_cached_node_info();
         }
         Ok(())
     }
@@ -172,13 +172,13 @@ impl ClusterMonitor {
                 != (disk, progress)
         });
         if let Some(own) = answers[0].as_ref().filter(|own| !own.passed_on) {
-            self.cache_info(own);
+            self.cache_node_info(own);
             if own.removed {
                 // The node was removed. A restarted process has no unlocked sessions and no keys, and knows no other unit.
                 let _ = std::fs::remove_file(&self.file);
                 crate::log(format_args!(
                     "the web app cannot restart: {}",
-                    plantao_net::system::process::program::exec_installed()
+                    plantao_net::system::process::program::exec_installed_program()
                 ));
                 std::process::exit(1);
             }
@@ -206,9 +206,11 @@ impl ClusterMonitor {
                 (self.last_heard, self.index) = (Instant::now(), answer.index);
                 self.time.update(answer.time_floor_ms);
                 self.trusts_router.store(!answer.router_is_outside, Ordering::Relaxed);
-                self.publish_view(index, answer);
+                self.publish_cluster_view(index, answer);
             }
-            None if self.last_heard.elapsed() > SILENCE_MAX => self.publish_view(0, &GetConditionResponse::default()),
+            None if self.last_heard.elapsed() > SILENCE_MAX => {
+                self.publish_cluster_view(0, &GetConditionResponse::default())
+            }
             None => {}
         }
     }
@@ -285,8 +287,8 @@ impl ClusterMonitor {
         Ok(node.with_policy(once))
     }
 
-    fn publish_view(&self, index: usize, answer: &GetConditionResponse) {
-        let service_state = service_state_at(index, answer);
+    fn publish_cluster_view(&self, index: usize, answer: &GetConditionResponse) {
+        let service_state = service_state_for_this_unit(index, answer);
         let now_ms = time::now_ms();
         self.cluster_view.send_if_modified(|cluster_view| {
             let is_new = cluster_view.service_state != service_state;
@@ -315,18 +317,18 @@ impl ClusterMonitor {
         });
     }
 
-    fn cache_info(&mut self, own: &GetConditionResponse) {
+    fn cache_node_info(&mut self, own: &GetConditionResponse) {
         let others = own.other_units.iter().take(OTHER_NODES_MAX).map(|unit| unit.peer_address.clone()).collect();
         let info = (own.node_name.clone(), own.contact.clone(), others);
         if info != self.cached_info {
             // A failed write is harmless: after a restart, the web app only knows less until the node answers.
             let _ = std::fs::write(&self.file, serde_json::json!(info).to_string());
             self.cached_info = info;
-            self.publish_cached_info();
+            self.publish_cached_node_info();
         }
     }
 
-    fn publish_cached_info(&self) {
+    fn publish_cached_node_info(&self) {
         let (name, contact, peers) = self.cached_info.clone();
         let others: Vec<NodePorts> = peers
             .iter()
@@ -352,12 +354,16 @@ impl ClusterMonitor {
 fn best_response(answers: &[Option<GetConditionResponse>]) -> Option<(usize, &GetConditionResponse)> {
     let given = answers.iter().enumerate().filter_map(|(index, answer)| Some((index, answer.as_ref()?)));
     given.min_by_key(|(index, answer)| {
-        (!(*index == 0 && holds_provisional_work(answer)), service_state_at(*index, answer), !answer.confirmed)
+        (
+            !(*index == 0 && holds_provisional_work(answer)),
+            service_state_for_this_unit(*index, answer),
+            !answer.confirmed,
+        )
     })
 }
 
 /// Returns a node's state as this unit sees it. Another unit's node accepts no provisional work from this unit.
-fn service_state_at(index: usize, answer: &GetConditionResponse) -> ServiceState {
+fn service_state_for_this_unit(index: usize, answer: &GetConditionResponse) -> ServiceState {
     match ServiceState::from_condition(answer) {
         ServiceState::Provisional if index != 0 => ServiceState::CutOff,
         standing => standing,

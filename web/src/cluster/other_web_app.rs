@@ -68,17 +68,17 @@ async fn reachable_web_app(unit: &NodePorts, announced: Option<String>, options:
     {
         let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
         let status = NodePorts { host: host.trim_matches(['[', ']']).to_owned(), first: unit.first }.http();
-        return page("https", address, !counts_us_as_inside(&status).await);
+        return page("https", address, !treats_us_as_inside_clinic(&status).await);
     }
     // Prefer the plain HTTP status page if it is on the same host, because it needs no trusted certificate.
-    if !options.is_own_address(&unit.http()) && counts_us_as_inside(&unit.http()).await {
+    if !options.is_own_address(&unit.http()) && treats_us_as_inside_clinic(&unit.http()).await {
         return page("http", &unit.http(), false);
     }
     if answers(&unit.https()).await { page("https", &unit.https(), true) } else { None }
 }
 
 /// Probes another unit's status page, which opens only inside the clinic. This server and its staff take the same route there.
-async fn counts_us_as_inside(status_page: &str) -> bool {
+async fn treats_us_as_inside_clinic(status_page: &str) -> bool {
     http::get_directly(&format!("http://{status_page}/icon.svg"), ANSWER_TIME_MAX)
         .await
         .is_ok_and(|it| it.status() == 200)

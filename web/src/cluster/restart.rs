@@ -5,7 +5,7 @@ use crate::cluster::{monitor, saved_time};
 use crate::server::listener;
 use crate::server::options::Options;
 use plantao_net::pki::BrowserCertificates;
-use plantao_net::system::process::program::RehearsalStatus;
+use plantao_net::system::process::program::StartCheckStatus;
 use plantao_net::system::process::{program, recent_log};
 use plantao_proto::public::v1::ReportProcessRequest;
 use plantao_text::{Text, text};
@@ -24,26 +24,26 @@ type EnvChanges = BTreeMap<String, Option<String>>;
 
 /// Returns once a restart is ordered and the installed binary has shown that it can start.
 pub(crate) async fn report_until_restart(app: &App) {
-    let start_check = RehearsalStatus::default();
+    let start_check = StartCheckStatus::default();
     let changes = watch::Sender::default();
     tokio::select! {
-        () = rehearse_starts(&start_check, changes.subscribe()) => {}
+        () = keep_testing_next_start(&start_check, changes.subscribe()) => {}
         () = report_to_node(app, &start_check, &changes) => {}
     }
 }
 
 /// Rehearses the next start by the service manager: regularly, and as soon as `changes` is touched. Never returns.
-async fn rehearse_starts(start_check: &RehearsalStatus, mut changes: watch::Receiver<EnvChanges>) {
+async fn keep_testing_next_start(start_check: &StartCheckStatus, mut changes: watch::Receiver<EnvChanges>) {
     loop {
         let _ = timeout(start_check.check_interval(), changes.changed()).await;
         let variables = changes.borrow_and_update().clone();
-        if let Some(why) = start_check.record_result(&program::rehearse_start(&variables).await) {
+        if let Some(why) = start_check.record_result(&program::check_program_would_start(&variables).await) {
             crate::log(format_args!("warning: this web app would not start again: {why}"));
         }
     }
 }
 
-async fn report_to_node(app: &App, start_check: &RehearsalStatus, changes: &watch::Sender<EnvChanges>) {
+async fn report_to_node(app: &App, start_check: &StartCheckStatus, changes: &watch::Sender<EnvChanges>) {
     let mut delivered = Vec::new();
     let mut obstacle = None::<Text>;
     loop {
@@ -81,7 +81,7 @@ async fn report_to_node(app: &App, start_check: &RehearsalStatus, changes: &watc
 
 /// An ordered restart keeps this process's variables.
 async fn prepare_restart(app: &App) -> Result<(), Text> {
-    program::rehearse_start(&EnvChanges::new()).await.map_err(Text::Literal)?;
+    program::check_program_would_start(&EnvChanges::new()).await.map_err(Text::Literal)?;
     // A form in flight may start an import, so the check for imports comes after this wait.
     let _ = timeout(DRAIN_TIME_MAX, listener::wait_until_no_posts()).await;
     if app.imports.is_working() { Err(text!("process-is-importing")) } else { Ok(()) }
@@ -89,7 +89,7 @@ async fn prepare_restart(app: &App) -> Result<(), Text> {
 
 /// `--check`: the steps of a start that need no port. It writes nothing, because it runs beside the web app.
 pub(crate) fn check_start(options: &Options) -> anyhow::Result<()> {
-    saved_time::load_while_locked(options);
+    saved_time::load_time_floor_while_locked(options);
     monitor::load_credentials(&options.credentials())?;
     match options.certificate {
         Some(_) => listener::ListenerCertificate::open(options).map(drop),

@@ -48,7 +48,7 @@ impl SavedTime {
 }
 
 /// Sets the time floor on a locked server. If no time was saved, the last renewal of the web app's certificate is the best guess.
-pub(crate) fn load_while_locked(options: &Options) {
+pub(crate) fn load_time_floor_while_locked(options: &Options) {
     drop(SavedTime::load(options));
     TIME_FLOOR.set(TIME_FLOOR.get().or_else(|| options.credentials().certificate.metadata().ok()?.modified().ok()));
 }

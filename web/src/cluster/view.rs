@@ -16,7 +16,7 @@ use std::time::Duration;
 const CHANGE_COUNTERS_MAX: usize = 4_096;
 
 /// Builds the key of a unit's change counter for one hour. The keys of one unit sort by their hour.
-fn hour_key(unit: &[u8], hour: i64) -> Vec<u8> {
+fn hourly_counter_key(unit: &[u8], hour: i64) -> Vec<u8> {
     [unit, &(hour ^ i64::MIN).to_be_bytes()].concat()
 }
 
@@ -161,7 +161,7 @@ impl ClusterView {
     }
 
     /// Returns the warning that the day shown as today may be an earlier one. Empty if another server has confirmed the date.
-    pub(crate) fn date_warning(&self) -> &'static str {
+    pub(crate) fn wrong_date_warning(&self) -> &'static str {
         match (self.service_state == ServiceState::Works && !self.is_date_unchecked, time::is_clock_behind()) {
             (false, true) => {
                 "O relógio deste computador está errado, e o dia mostrado como hoje pode já ter passado. Confira a data da agenda."
@@ -185,8 +185,10 @@ impl ClusterView {
     pub(crate) fn update_change_counters(&mut self, answer: &GetConditionResponse) {
         let is_whole = |unit: &&Bytes| answer.changed_hours.iter().all(|some| some.unit_id != *unit);
         let units = answer.changed_unit_ids.iter().filter(is_whole).map(|unit| unit.to_vec());
-        let hours =
-            answer.changed_hours.iter().flat_map(|some| some.hours.iter().map(|at| hour_key(&some.unit_id, *at)));
+        let hours = answer
+            .changed_hours
+            .iter()
+            .flat_map(|some| some.hours.iter().map(|at| hourly_counter_key(&some.unit_id, *at)));
         for key in units.chain(hours).chain(answer.changed_charts.chunks(1).map(Vec::from)) {
             *Arc::make_mut(&mut self.changes).entry(key).or_default() += 1;
         }
@@ -199,16 +201,17 @@ impl ClusterView {
     }
 
     /// Like [`Self::version`], for an agenda of this time range. The version encodes the range, so a heartbeat need not send it.
-    pub(crate) fn version_of_days(&self, unit: &[u8], days: &Range<i64>) -> String {
-        let [from, to] = [days.start, days.end.max(days.start)].map(|ms| hour_key(unit, ms.div_euclid(3_600_000)));
+    pub(crate) fn agenda_page_version(&self, unit: &[u8], days: &Range<i64>) -> String {
+        let [from, to] =
+            [days.start, days.end.max(days.start)].map(|ms| hourly_counter_key(unit, ms.div_euclid(3_600_000)));
         let changes: u64 = self.changes.range(from..to).map(|(_, count)| count).sum();
         format!("{}-{changes}_{}_{}", self.version(Some(unit)), days.start, days.end)
     }
 
     /// Returns the current version of the page whose last version was `seen`.
-    pub(crate) fn current_version_of(&self, unit: Option<&[u8]>, seen: &str) -> String {
+    pub(crate) fn current_page_version(&self, unit: Option<&[u8]>, seen: &str) -> String {
         match (unit, &Vec::from_iter(seen.split('_').skip(1).flat_map(str::parse))[..]) {
-            (Some(unit), &[start, end]) => self.version_of_days(unit, &(start..end)),
+            (Some(unit), &[start, end]) => self.agenda_page_version(unit, &(start..end)),
             _ => self.version(unit),
         }
     }
@@ -236,7 +239,7 @@ pub(crate) const fn provisional_change_count(outbox: &OutboxCondition) -> u32 {
 
 /// When provisional work ends, as a time and as a sentence.
 pub(crate) fn provisional_deadline(outbox: &OutboxCondition) -> (i64, String) {
-    let moment = |ms| time::Zone::from_name(&outbox.time_zone).weekday_moment(ms);
+    let moment = |ms| time::Zone::from_name(&outbox.time_zone).format_weekday_datetime(ms);
     match (outbox.full_ms, outbox.until_ms) {
         (0, 0) => (i64::MAX, "Não há prazo.".to_owned()),
         (0, until_ms) => (until_ms, format!("O modo provisório vale até {}.", moment(until_ms))),

@@ -90,7 +90,7 @@ impl FormFields {
         SLOT.into_iter().filter(|name| self.has(name)).map(|name| (name, self.get(name)))
     }
 
-    pub(crate) fn slot_query(&self) -> String {
+    pub(crate) fn slot_query_string(&self) -> String {
         form_urlencoded::Serializer::new(String::new()).extend_pairs(self.slot()).finish()
     }
 }

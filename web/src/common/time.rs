@@ -78,7 +78,7 @@ impl Zone {
     }
 
     /// "4 dez", or "4 dez 2024" in another year.
-    pub(crate) fn short_day(&self, ms: i64) -> String {
+    pub(crate) fn format_short_day(&self, ms: i64) -> String {
         let day = self.day(ms);
         let month: String = MONTHS[usize::from(day.month().unsigned_abs()) - 1].chars().take(3).collect();
         let year = if day.year() == self.today().year() { String::new() } else { format!(" {}", day.year()) };
@@ -86,19 +86,19 @@ impl Zone {
     }
 
     /// "4 dez, 10:00"
-    pub(crate) fn short_moment(&self, ms: i64) -> String {
-        format!("{}, {}", self.short_day(ms), self.clock(ms))
+    pub(crate) fn format_short_datetime(&self, ms: i64) -> String {
+        format!("{}, {}", self.format_short_day(ms), self.clock(ms))
     }
 
     /// "sexta, 15 jan, 09:00"
-    pub(crate) fn weekday_moment(&self, ms: i64) -> String {
+    pub(crate) fn format_weekday_datetime(&self, ms: i64) -> String {
         let weekday = WEEKDAYS[usize::from(self.day(ms).weekday().to_monday_zero_offset().unsigned_abs())];
-        format!("{weekday}, {}", self.short_moment(ms))
+        format!("{weekday}, {}", self.format_short_datetime(ms))
     }
 
     /// "09:12", or "sexta, 15 jan, 19:00" for another day than today.
-    pub(crate) fn recent_moment(&self, ms: i64) -> String {
-        if self.day(ms) == self.today() { self.clock(ms) } else { self.weekday_moment(ms) }
+    pub(crate) fn format_time_or_datetime(&self, ms: i64) -> String {
+        if self.day(ms) == self.today() { self.clock(ms) } else { self.format_weekday_datetime(ms) }
     }
 
     pub(crate) fn span(&self, start_ms: i64, end_ms: i64) -> String {

@@ -28,7 +28,7 @@ pub(super) async fn download_binary(
 ) -> Result<Response, FhirError> {
     let id = id.parse::<Id>().map_err(|_| FhirError::not_found())?;
     let query = head.uri.query().unwrap_or_default();
-    SearchQuery::parse(query)?.check_only(&[])?;
+    SearchQuery::parse(query)?.check_allowed_parameters(&[])?;
     let request = v1::ReadImageRequest {
         read: Some(LINEARIZABLE),
         image_id: id.to_wire(),

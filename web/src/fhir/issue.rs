@@ -82,7 +82,7 @@ impl FhirError {
     }
 
     /// Turns 404 into 422 for an object that a write refers to, because 404 would say that the write's URL is wrong.
-    pub(super) fn for_reference(self) -> Self {
+    pub(super) fn with_404_as_422(self) -> Self {
         Self { status: if self.status == 404 { 422 } else { self.status }, ..self }
     }
 
@@ -167,7 +167,7 @@ fn unknown_outcome() -> FhirError {
 impl From<PutError> for FhirError {
     fn from(error: PutError) -> Self {
         match error {
-            PutError::Call(error) => Self::from(error).for_reference(),
+            PutError::Call(error) => Self::from(error).with_404_as_422(),
             PutError::Waiting { .. } => unknown_outcome(),
             _ => Self::new(422, error.to_string(), "send the whole file"),
         }

@@ -35,7 +35,8 @@ pub(super) struct ProgramContext {
 impl ProgramContext {
     pub(super) async fn fetch(client: &Cluster) -> Result<Self, FhirError> {
         let v1::GetGrantResponse { program_id, grant, .. } = client.get_grant(v1::GetGrantRequest {}).await?;
-        let listed = client.list_units(v1::ListUnitsRequest { read: Some(LOCAL), page: largest_page() }).await?;
+        let listed =
+            client.list_units(v1::ListUnitsRequest { read: Some(LOCAL), page: largest_page_request() }).await?;
         let zone_of = |unit: v1::Unit| {
             let set = listed.zones.iter().find(|zone| zone.unit_id == unit.id);
             v1::UnitZone { name: set.map_or(ZONE_DEFAULT, |zone| &zone.name).to_owned(), unit_id: unit.id }
@@ -53,7 +54,7 @@ pub(super) struct StoredObject {
     pub(super) changed_ms: i64,
 }
 
-fn largest_page() -> Option<v1::Page> {
+fn largest_page_request() -> Option<v1::Page> {
     Some(v1::Page { size: PAGE_MAX, token: Bytes::new() })
 }
 
@@ -81,7 +82,7 @@ impl CallingProgram {
 
     /// Returns only the first page, so it suits only short selections.
     pub(super) async fn select_first_page(&self, selection: Selection) -> Result<Vec<v1::Selected>, FhirError> {
-        let request = v1::SelectRequest { selection: Some(selection), page: largest_page(), only_count: false };
+        let request = v1::SelectRequest { selection: Some(selection), page: largest_page_request(), only_count: false };
         Ok(self.client.select(request).await?.objects)
     }
 
@@ -103,7 +104,7 @@ impl CallingProgram {
             return Ok(own);
         }
         let located = self.client.locate_chart(v1::LocateChartRequest { patient_id: patient.to_wire() }).await;
-        Ok(located.map_err(|error| FhirError::from(error).for_reference())?.unit_id)
+        Ok(located.map_err(|error| FhirError::from(error).with_404_as_422())?.unit_id)
     }
 
     pub(super) async fn unit_of_room(&self, room: &Bytes) -> Result<Bytes, FhirError> {

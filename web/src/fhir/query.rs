@@ -5,7 +5,7 @@ use super::program::PAGE_MAX;
 use axum::body::Bytes;
 use data_encoding::HEXLOWER;
 use plantao_client::Id;
-use plantao_fhir::validation::search_interval;
+use plantao_fhir::validation::parse_search_date_range;
 use plantao_fhir::zone::SourceZone;
 use plantao_fhir_read::{is_cpf_system, referenced_id};
 use plantao_import_read::values;
@@ -51,7 +51,7 @@ impl SearchQuery {
         self.0.is_empty()
     }
 
-    pub(super) fn check_only(&self, names: &[&str]) -> Result<(), FhirError> {
+    pub(super) fn check_allowed_parameters(&self, names: &[&str]) -> Result<(), FhirError> {
         match self.0.iter().find(|(name, _)| !names.contains(&name.as_str())) {
             Some((name, _)) if names.is_empty() => {
                 Err(invalid_parameter(name, "is not supported here", "leave it out"))
@@ -63,8 +63,8 @@ impl SearchQuery {
         }
     }
 
-    pub(super) fn check_only_with_paging(&self, filters: &[&str]) -> Result<(), FhirError> {
-        self.check_only(&[filters, &PAGING].concat())
+    pub(super) fn check_allowed_or_paging_params(&self, filters: &[&str]) -> Result<(), FhirError> {
+        self.check_allowed_parameters(&[filters, &PAGING].concat())
     }
 
     pub(super) fn get(&self, name: &str) -> Option<&str> {
@@ -170,7 +170,7 @@ impl SearchQuery {
         for (_, value) in self.0.iter().filter(|(known, _)| known == name) {
             let (prefix, date) = value.split_at(value.find(|c: char| c.is_ascii_digit()).unwrap_or(0));
             // An offset's + arrives as a space unless its sender has escaped it.
-            let (start, end) = search_interval(&date.replace(' ', "+")).ok_or_else(no_date)?;
+            let (start, end) = parse_search_date_range(&date.replace(' ', "+")).ok_or_else(no_date)?;
             let (from_ms, to_ms) = match (prefix, zone.to_utc_ms(start), zone.to_utc_ms(end)) {
                 ("" | "eq", start, end) => (start, end),
                 ("ge", from, _) | ("gt", _, from) => (from, time::TIME_MS_MAX),

@@ -34,7 +34,7 @@ impl FhirReply {
     pub(super) fn versioned(program: &CallingProgram, kind: &str, id: Id, stored: &StoredObject, version: u32) -> Self {
         let mut members = served::to_resource(kind, &stored.content);
         if !program.may_read_charts() {
-            members.hide_clinical();
+            members.remove_clinical_members();
         }
         members.set_version(version, stored.changed_ms);
         Self {
@@ -90,7 +90,7 @@ fn etag(version: u32) -> String {
 
 /// An empty `resource` is left out.
 pub(super) fn entry(members: &Value, resource: &str) -> String {
-    if resource.is_empty() { members.to_string() } else { with_member(members, "resource", resource) }
+    if resource.is_empty() { members.to_string() } else { append_json_member(members, "resource", resource) }
 }
 
 pub(super) fn bundle(mut members: Value, entries: &[String]) -> FhirReply {
@@ -98,12 +98,12 @@ pub(super) fn bundle(mut members: Value, entries: &[String]) -> FhirReply {
     FhirReply::from_json(if entries.is_empty() {
         members.to_string()
     } else {
-        with_member(&members, "entry", &format!("[{}]", entries.join(",")))
+        append_json_member(&members, "entry", &format!("[{}]", entries.join(",")))
     })
 }
 
 /// Appends a member that is already JSON text. `object` must have at least one member.
-fn with_member(object: &Value, name: &str, json: &str) -> String {
+fn append_json_member(object: &Value, name: &str, json: &str) -> String {
     let mut text = object.to_string();
     text.pop();
     format!("{text},\"{name}\":{json}}}")

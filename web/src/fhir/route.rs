@@ -73,7 +73,7 @@ impl Interaction {
         let route = Route::parse(method, path)?;
         let query = SearchQuery::parse(query)?;
         if matches!(route, Route::Read(..) | Route::Bundle) {
-            query.check_only(&[])?;
+            query.check_allowed_parameters(&[])?;
         }
         Ok(Self { route, query, if_match: String::new(), if_none_exist: String::new(), resource: None })
     }
@@ -119,7 +119,7 @@ impl Interaction {
         let condition = if self.if_none_exist.is_empty() {
             self.query
         } else {
-            self.query.check_only(&[])?;
+            self.query.check_allowed_parameters(&[])?;
             SearchQuery::parse(self.if_none_exist.split_once('?').map_or(&self.if_none_exist, |(_, query)| query))?
         };
         SubmittedResource::new(kind, id, resource, &self.if_match, &condition)

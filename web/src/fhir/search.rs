@@ -27,7 +27,7 @@ pub(super) async fn search_resource_type(
     query: &SearchQuery,
 ) -> Result<FhirReply, FhirError> {
     let sort = kind.search_parameters().contains(&"patient").then_some("_sort");
-    query.check_only_with_paging(&Vec::from_iter(kind.search_parameters().into_iter().chain(sort)))?;
+    query.check_allowed_or_paging_params(&Vec::from_iter(kind.search_parameters().into_iter().chain(sort)))?;
     let page = match kind.family {
         ResourceFamily::Directory(label) => directory::search_directory(program, kind.name, label, query).await?,
         _ if query.get("_id").is_some() => search_by_id(program, kind.name, query).await?,
@@ -45,13 +45,13 @@ pub(super) async fn patient_everything(
     patient: Id,
     query: &SearchQuery,
 ) -> Result<FhirReply, FhirError> {
-    query.check_only_with_paging(&[])?;
+    query.check_allowed_or_paging_params(&[])?;
     let chart = Selection::Chart(v1::ChartSelection { patient_id: patient.to_wire(), ..Default::default() });
     fetch_search_page(program, chart, query).await?.searchset(program, &format!("Patient/{patient}/$everything"), query)
 }
 
 pub(super) async fn search_history(program: &CallingProgram, query: &SearchQuery) -> Result<FhirReply, FhirError> {
-    query.check_only_with_paging(&["_since"])?;
+    query.check_allowed_or_paging_params(&["_since"])?;
     let since_ms = query.get("_since").map(|since| parse_rfc3339(&since.replace(' ', "+"))).transpose();
     let since_ms = since_ms
         .map_err(|_| FhirError::new(400, "_since is no instant", "give meta.lastUpdated of your last Bundle"))?;
@@ -130,7 +130,7 @@ fn chart_selection(program: &CallingProgram, kind: &str, query: &SearchQuery) ->
 }
 
 async fn search_by_id(program: &CallingProgram, kind: &str, query: &SearchQuery) -> Result<SearchPage, FhirError> {
-    query.check_only_with_paging(&["_id"])?;
+    query.check_allowed_or_paging_params(&["_id"])?;
     let one = Selection::One(v1::OneSelection { r#type: kind.to_owned(), id: query.id("_id", kind, None)? });
     let mut objects = program
         .select_first_page(one)

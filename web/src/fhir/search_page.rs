@@ -28,12 +28,13 @@ impl SearchPage {
             entry(&json!({ "fullUrl": format!("{}/{path}", program.base), "search": { "mode": "match" } }), resource)
         }));
         entries.extend(
-            self.warnings_outcome().map(|it| json!({ "resource": it, "search": { "mode": "outcome" } }).to_string()),
+            self.warnings_operation_outcome()
+                .map(|it| json!({ "resource": it, "search": { "mode": "outcome" } }).to_string()),
         );
         self.bundle("searchset", &format!("{}/{path}", program.base), query, &entries)
     }
 
-    fn warnings_outcome(&self) -> Option<serde_json::Value> {
+    fn warnings_operation_outcome(&self) -> Option<serde_json::Value> {
         let warning = |text| json!({ "severity": "warning", "code": "incomplete", "details": { "text": text } });
         let issues = Vec::from_iter(self.warnings.iter().map(warning));
         (!issues.is_empty()).then(|| json!({ "resourceType": "OperationOutcome", "issue": issues }))

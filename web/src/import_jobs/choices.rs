@@ -1,8 +1,8 @@
 //! A person's decisions about an uploaded file. The preview and the import itself run with the same choices.
 
-use plantao_import::{HeldPatient, ImportOptions, MissingBookings, PatientDecision};
+use plantao_import::{HeldPatient, ImportOptions, MissingBookingPolicy, PatientDecision};
 use plantao_import_read::{
-    BookingStatus, ColumnMeaning, Corrections, ExportLimits, ExportOptions, MarkAnswer, TableKind,
+    BookingStatus, ColumnMeaning, Corrections, ExportLimits, ExportOptions, NoteOrStrikeAnswer, TableKind,
 };
 use std::collections::BTreeMap;
 
@@ -15,12 +15,12 @@ pub(crate) struct ImportChoices {
     pub(crate) is_update: bool,
     pub(crate) allows_encaixes: bool,
     pub(crate) trusts_export: bool,
-    pub(crate) missing: MissingBookings,
+    pub(crate) missing: MissingBookingPolicy,
     /// The kind of each table, by table name. `None` skips the table.
     pub(crate) kinds: BTreeMap<String, Option<TableKind>>,
     /// The answer about notes on cells, by table name. `struck` has the answer about struck-through rows.
-    pub(crate) notes: BTreeMap<String, MarkAnswer>,
-    pub(crate) struck: BTreeMap<String, MarkAnswer>,
+    pub(crate) notes: BTreeMap<String, NoteOrStrikeAnswer>,
+    pub(crate) struck: BTreeMap<String, NoteOrStrikeAnswer>,
     /// The meaning of each status word, by table name and the source's word.
     pub(crate) statuses: BTreeMap<(String, String), BookingStatus>,
     /// The meaning of each column, by table name and column index.

@@ -94,7 +94,7 @@ impl ImportJob {
     ) -> Result<Vec<u8>, Problem> {
         let file = self.file.clone();
         let choices = self.state().choices;
-        let earlier = work::stored_corrections(client, &choices).await?;
+        let earlier = work::earlier_import_corrections(client, &choices).await?;
         let writing = tokio::task::spawn_blocking(move || {
             let _permit = permit;
             work::refused_rows_csv(&file, (&choices, earlier), part, &rows)

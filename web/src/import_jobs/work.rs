@@ -32,7 +32,7 @@ impl ImportWork {
     pub(super) async fn run(&self, file: &UploadedFile, on_progress: OnProgress<'_>) -> Result<JobStage, Problem> {
         on_progress(self.first_step(), JobProgress::Reading);
         let export =
-            Arc::new(open_export(file, &self.choices, stored_corrections(&self.client, &self.choices).await?)?);
+            Arc::new(open_export(file, &self.choices, earlier_import_corrections(&self.client, &self.choices).await?)?);
         let preview = self.import(&export, self.first_step(), self.choices.dry_run_options(), on_progress).await?;
         if preview.stopped_code == Some(Fault::OlderExport.number()) {
             let what = "Este arquivo é mais antigo do que o último desta origem, e desfaria correções.";
@@ -76,7 +76,10 @@ impl ImportWork {
 }
 
 /// Returns the corrections that people made to this source's tables in earlier imports.
-pub(super) async fn stored_corrections(client: &Cluster, choices: &ImportChoices) -> Result<Corrections, Problem> {
+pub(super) async fn earlier_import_corrections(
+    client: &Cluster,
+    choices: &ImportChoices,
+) -> Result<Corrections, Problem> {
     Ok(Importer::new(client).with_options(choices.write_options()).remembered_corrections().await?)
 }
 
@@ -87,7 +90,9 @@ pub(super) fn refused_rows_csv(
     rows: &[(u32, String)],
 ) -> Result<Vec<u8>, Problem> {
     let mut table = Vec::new();
-    open_export(file, choices, earlier)?.write_refused_rows(part, rows, &mut table).map_err(unreadable_problem)?;
+    open_export(file, choices, earlier)?
+        .write_refused_rows(part, rows, &mut table)
+        .map_err(unreadable_upload_problem)?;
     Ok(table)
 }
 
@@ -101,11 +106,15 @@ fn is_same_preview(one: &ImportReport, other: &ImportReport) -> bool {
 }
 
 fn open_export(file: &UploadedFile, choices: &ImportChoices, earlier: Corrections) -> Result<Export, Problem> {
-    Export::from_upload(&file.name, copy_to_memory(file).map_err(unreadable_problem)?, choices.read_options(earlier))
-        .map_err(|_| {
-            let what = "O arquivo tem partes demais, ou não pôde ser aberto.";
-            Problem::new(StatusCode::OK, what, "Nada foi importado. Divida-o, ou peça à TI que o importe.")
-        })
+    Export::from_upload(
+        &file.name,
+        copy_to_memory(file).map_err(unreadable_upload_problem)?,
+        choices.read_options(earlier),
+    )
+    .map_err(|_| {
+        let what = "O arquivo tem partes demais, ou não pôde ser aberto.";
+        Problem::new(StatusCode::OK, what, "Nada foi importado. Divida-o, ou peça à TI que o importe.")
+    })
 }
 
 /// Copies the upload to an in-memory file. The readers need a plaintext file, and the disk must hold only the encrypted spool.
@@ -119,7 +128,7 @@ fn copy_to_memory(file: &UploadedFile) -> io::Result<File> {
     Ok(plain)
 }
 
-fn unreadable_problem(error: io::Error) -> Problem {
+fn unreadable_upload_problem(error: io::Error) -> Problem {
     crate::log(format_args!("warning: the upload of an import cannot be read: {}", error.kind()));
     let what = "O computador desta unidade não conseguiu ler o arquivo.";
     Problem::new(StatusCode::INTERNAL_SERVER_ERROR, what, "Envie-o de novo. Se continuar, avise a TI.")

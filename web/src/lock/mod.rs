@@ -43,7 +43,7 @@ const STYLE: &str = include_str!("../../assets/style.css");
 
 pub(crate) struct ServerLock {
     options: Arc<Options>,
-    phase: watch::Sender<LockPhase>,
+    phase: watch::Sender<ServerLockState>,
     /// The routers of the unlocked web app, indexed by [`Scheme`].
     pages: OnceLock<[Router; 2]>,
     attempts: PasswordAttempts,
@@ -51,7 +51,7 @@ pub(crate) struct ServerLock {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum LockPhase {
+enum ServerLockState {
     /// The server is locked for this reason. `None` if `plantaod unlock` does not answer.
     Locked(Option<LockReason>),
     Unlocking,
@@ -67,17 +67,17 @@ pub(crate) enum Scheme {
 
 impl ServerLock {
     pub(crate) fn new(options: Arc<Options>) -> Arc<Self> {
-        let phase = watch::Sender::new(LockPhase::Unlocked);
+        let phase = watch::Sender::new(ServerLockState::Unlocked);
         let permit = Arc::new(Semaphore::new(1));
         let lock = Self { options, phase, pages: OnceLock::new(), attempts: PasswordAttempts::default(), permit };
         if lock.folder_missing_key().is_some() {
-            lock.phase.send_replace(LockPhase::Locked(None));
+            lock.phase.send_replace(ServerLockState::Locked(None));
         }
         Arc::new(lock)
     }
 
     pub(crate) fn is_locked(&self) -> bool {
-        matches!(self.phase(), LockPhase::Locked(_))
+        matches!(self.phase(), ServerLockState::Locked(_))
     }
 
     /// Waits until the web app's key appears, and meanwhile polls the reason why the server is locked.
@@ -88,13 +88,13 @@ impl ServerLock {
         ));
         while let Some(folder) = self.folder_missing_key() {
             self.phase.send_replace(match spawn_blocking(move || folder.lock_reason()).await {
-                Ok(Ok(None)) => LockPhase::Unlocking,
-                Ok(Ok(Some(word))) => LockPhase::Locked(Some(LockReason::named(&word))),
-                _ => LockPhase::Locked(None),
+                Ok(Ok(None)) => ServerLockState::Unlocking,
+                Ok(Ok(Some(word))) => ServerLockState::Locked(Some(LockReason::named(&word))),
+                _ => ServerLockState::Locked(None),
             });
             sleep(POLL_INTERVAL).await;
         }
-        self.phase.send_replace(LockPhase::Unlocking);
+        self.phase.send_replace(ServerLockState::Unlocking);
         crate::log(format_args!("this server is unlocked"));
     }
 
@@ -105,7 +105,7 @@ impl ServerLock {
         plain: Router,
         secure: Router,
     ) {
-        if self.phase() != LockPhase::Unlocked {
+        if self.phase() != ServerLockState::Unlocked {
             drop(
                 timeout(
                     NODE_START_MAX,
@@ -115,7 +115,7 @@ impl ServerLock {
             );
         }
         self.pages.get_or_init(|| [plain, secure]);
-        self.phase.send_replace(LockPhase::Unlocked);
+        self.phase.send_replace(ServerLockState::Unlocked);
     }
 
     /// Returns a listener's router. It checks the phase on each request, because a browser's connection outlasts the unlocking.
@@ -170,7 +170,7 @@ impl ServerLock {
         spawn_blocking(move || (folder.try_unlock_code(&typed), permit).0).await?
     }
 
-    fn phase(&self) -> LockPhase {
+    fn phase(&self) -> ServerLockState {
         *self.phase.borrow()
     }
 

@@ -1,6 +1,6 @@
 //! *Computador trancado*, and the form for the unit's unlock code. The typed code appears in no response and in no log line.
 
-use super::{LockPhase, Scheme, ServerLock};
+use super::{Scheme, ServerLock, ServerLockState};
 use crate::cluster::monitor::cached_info;
 use crate::common::fields::FormFields;
 use crate::common::problem::{PageResult, Problem};
@@ -29,7 +29,7 @@ const NOTICE_TIME_MAX: Duration = Duration::from_secs(3);
 #[derive(Template)]
 #[template(path = "card.html")]
 struct LockScreen {
-    phase: LockPhase,
+    phase: ServerLockState,
     has_lock: bool,
     is_inside: bool,
     is_secure: bool,
@@ -53,7 +53,7 @@ pub(super) async fn show(State((lock, scheme)): State<(Arc<ServerLock>, Scheme)>
         );
         return LockScreen { problem: Some(unsaved), stays_open: true, ..screen }.render_response();
     }
-    if screen.phase == LockPhase::Unlocked && head.uri.query() == Some("aberto") {
+    if screen.phase == ServerLockState::Unlocked && head.uri.query() == Some("aberto") {
         return Ok(Redirect::to("/").into_response());
     }
     screen.render_response()
@@ -67,12 +67,12 @@ pub(super) async fn submit_unlock_code(
     let screen = LockScreen::of(&lock, scheme, &head);
     let refusal = |what, fix| Problem::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix);
     let problem = match check_unlock_code(&lock, &screen, &head, body).await {
-        Ok(UnlockCodeResult::Right) if screen.phase == LockPhase::Unlocked => {
+        Ok(UnlockCodeResult::Right) if screen.phase == ServerLockState::Unlocked => {
             return LockScreen { is_code_correct: true, ..screen }.render_response();
         }
         Ok(UnlockCodeResult::Opened | UnlockCodeResult::Right) => {
             let mut phase = lock.phase.subscribe();
-            drop(timeout(NOTICE_TIME_MAX, phase.wait_for(|phase| !matches!(phase, LockPhase::Locked(_)))).await);
+            drop(timeout(NOTICE_TIME_MAX, phase.wait_for(|phase| !matches!(phase, ServerLockState::Locked(_)))).await);
             // After a redirect, the browser's history cannot submit the unlock code again.
             return Ok(Redirect::to(&format!("{UNLOCK_CODE_PATH}?aberto")).into_response());
         }
@@ -139,43 +139,45 @@ impl LockScreen {
     }
 
     fn render_response(self) -> PageResult {
-        let usual = if self.phase == LockPhase::Unlocked { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
+        let usual =
+            if self.phase == ServerLockState::Unlocked { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
         Ok((self.problem.as_ref().map_or(usual, |problem| problem.status), Html(self.render()?)).into_response())
     }
 
     /// Returns the heading's CSS class and title.
     const fn heading(&self) -> (&'static str, &'static str) {
         match self.phase {
-            LockPhase::Locked(_) => ("bad", "Computador trancado"),
-            LockPhase::Unlocking => ("good", "O computador foi desbloqueado"),
-            LockPhase::Unlocked if self.is_code_correct => ("good", "O código de desbloqueio está certo"),
-            LockPhase::Unlocked => ("booked", "Conferir o código de desbloqueio"),
+            ServerLockState::Locked(_) => ("bad", "Computador trancado"),
+            ServerLockState::Unlocking => ("good", "O computador foi desbloqueado"),
+            ServerLockState::Unlocked if self.is_code_correct => ("good", "O código de desbloqueio está certo"),
+            ServerLockState::Unlocked => ("booked", "Conferir o código de desbloqueio"),
         }
     }
 
     /// Returns the cause and the next step. Outside clients learn neither the cause nor whether an unlocked server has a lock.
     fn cause_and_next_step(&self) -> [String; 2] {
         match self.phase {
-            LockPhase::Unlocking => ["O Plantão está iniciando, e esta página segue sozinha.", "Se demorar mais de dois minutos, avise a TI."],
+            ServerLockState::Unlocking => ["O Plantão está iniciando, e esta página segue sozinha.", "Se demorar mais de dois minutos, avise a TI."],
             _ if !self.is_inside => ["O código de desbloqueio só pode ser digitado dentro da clínica.", "Fale com alguém que esteja na unidade."],
-            LockPhase::Locked(Some(closure)) => return [closure.why(Lang::PtBr).to_owned(), closure.remedy(Lang::PtBr).replace("na página dela", "abaixo")],
-            LockPhase::Locked(None) => [
+            ServerLockState::Locked(Some(closure)) => return [closure.why(Lang::PtBr).to_owned(), closure.remedy(Lang::PtBr).replace("na página dela", "abaixo")],
+            ServerLockState::Locked(None) => [
                 "O serviço de desbloqueio não está funcionando.",
                 "Espere um minuto. Se continuar assim, reinicie o computador, ou peça à TI: systemctl restart plantao-unlock",
             ],
-            LockPhase::Unlocked if !self.has_lock => ["Este computador não tem tranca, e por isso não tem código de desbloqueio.", "A TI pode trancá-lo com plantaod lock."],
-            LockPhase::Unlocked if self.is_code_correct => ["Ele desbloqueia este computador.", "Guarde-o longe daqui, e confira de novo em seis meses."],
-            LockPhase::Unlocked => ["Este computador está desbloqueado.", "A cada seis meses, digite o código de desbloqueio para ter certeza de que ele ainda serve."],
+            ServerLockState::Unlocked if !self.has_lock => ["Este computador não tem tranca, e por isso não tem código de desbloqueio.", "A TI pode trancá-lo com plantaod lock."],
+            ServerLockState::Unlocked if self.is_code_correct => ["Ele desbloqueia este computador.", "Guarde-o longe daqui, e confira de novo em seis meses."],
+            ServerLockState::Unlocked => ["Este computador está desbloqueado.", "A cada seis meses, digite o código de desbloqueio para ter certeza de que ele ainda serve."],
         }
         .map(str::to_owned)
     }
 
     fn wants_unlock_code(&self) -> bool {
-        let is_of_use = !matches!(self.phase, LockPhase::Unlocking | LockPhase::Locked(Some(LockReason::Damaged)));
+        let is_of_use =
+            !matches!(self.phase, ServerLockState::Unlocking | ServerLockState::Locked(Some(LockReason::Damaged)));
         self.has_lock && self.is_inside && !self.is_code_correct && is_of_use
     }
 
     fn reloads_itself(&self) -> bool {
-        self.phase != LockPhase::Unlocked && !self.stays_open
+        self.phase != ServerLockState::Unlocked && !self.stays_open
     }
 }

@@ -38,7 +38,7 @@ pub(crate) fn public_routes() -> Router<Arc<App>> {
         .route("/patient.css", asset("text/css; charset=utf-8", include_str!("../../assets/patient.css")))
         .route("/drafts.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/drafts.js")))
         .route("/certificado", get(public::root_certificate::show))
-        .route("/raiz.cer", get(public::root_certificate::root_for_iphone))
+        .route("/raiz.cer", get(public::root_certificate::serve_iphone_root_certificate))
         .route("/files.css", asset("text/css; charset=utf-8", include_str!("../../assets/files.css")))
         .route("/pending.css", asset("text/css; charset=utf-8", include_str!("../../assets/pending.css")))
         .route("/import.css", asset("text/css; charset=utf-8", include_str!("../../assets/import.css")))
@@ -66,7 +66,7 @@ pub(crate) fn all_routes() -> Router<Arc<App>> {
         .route("/sair", post(account::sign_in::sign_out))
         .route("/prorrogar", get_post(public::extension::form, public::extension::save))
         .route("/senha", get_post(account::password::form, account::password::save))
-        .route("/presenca", get(public::status::heartbeat_of_person))
+        .route("/presenca", get(public::status::answer_signed_in_heartbeat))
         .route("/convite/{token}", get_post(account::invitation::show_form, account::invitation::accept_invitation))
         .route(
             "/agenda",
@@ -88,7 +88,7 @@ pub(crate) fn all_routes() -> Router<Arc<App>> {
         .route("/juntar", get_post(patients::merge::show, patients::merge::save))
         .route("/prontuario", get_post(chart::overview::show, chart::overview::save))
         .route("/prontuario/retido", post(chart::decisions::decide_held_item))
-        .route("/prontuario/coluna", post(chart::decisions::decide_column))
+        .route("/prontuario/coluna", post(chart::decisions::review_imported_column))
         .route("/registro", get_post(chart::record::show, chart::record::save))
         .route("/registro/arquivo", get(chart::record::download_attachment))
         .route("/fotos", get_post(files::photos::show, files::photos::add))

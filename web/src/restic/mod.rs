@@ -68,7 +68,7 @@ async fn serve(State(app): State<Arc<App>>, request: Request) -> Response {
 async fn handle_request(app: &App, request: Request) -> Result<Response, ResticError> {
     let (head, body) = request.into_parts();
     let (path, as_of_ms) = request::strip_as_of_time(head.uri.path());
-    let (path, reports) = request::strip_reported(&path);
+    let (path, reports) = request::strip_reported_segment(&path);
     let (repository, target) = request::parse_target(&path).ok_or(ResticError::NO_SUCH_PATH)?;
     let (user, password) = request::basic_auth_credentials(&head.headers).ok_or(ResticError::NO_LOGIN)?;
     let installation =

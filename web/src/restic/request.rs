@@ -31,7 +31,7 @@ pub(super) fn strip_as_of_time(path: &str) -> (Cow<'_, str>, i64) {
 }
 
 /// Strips `/reported` from a path. Returns the remaining path and whether the segment was there.
-pub(super) fn strip_reported(path: &str) -> (Cow<'_, str>, bool) {
+pub(super) fn strip_reported_segment(path: &str) -> (Cow<'_, str>, bool) {
     let split = || {
         let (repository, rest) = path.strip_prefix("/restic/")?.split_once('/')?;
         Some((format!("/restic/{repository}/{}", rest.strip_prefix("reported/")?).into(), true))
@@ -138,12 +138,12 @@ mod tests {
 
     #[test]
     fn reported_segment_is_detected_and_stripped_from_the_path() {
-        let (path, reports) = strip_reported("/restic/caixa/reported/complete/0a1b2c3d");
+        let (path, reports) = strip_reported_segment("/restic/caixa/reported/complete/0a1b2c3d");
         assert_eq!(
             (parse_target(&path), reports),
             (Some(("caixa", RepositoryTarget::Complete(vec![10, 27, 44, 61]))), true)
         );
-        assert_eq!(strip_reported("/restic/reported/keys/"), ("/restic/reported/keys/".into(), false));
+        assert_eq!(strip_reported_segment("/restic/reported/keys/"), ("/restic/reported/keys/".into(), false));
     }
 
     #[test]
@@ -165,7 +165,7 @@ mod tests {
             encoded in "[A-Za-z0-9+/= ]{0,12}",
             bytes: u64,
         ) {
-            if let Some((repository, target)) = parse_target(&strip_reported(&strip_as_of_time(&format!("/restic/{path}")).0).0) {
+            if let Some((repository, target)) = parse_target(&strip_reported_segment(&strip_as_of_time(&format!("/restic/{path}")).0).0) {
                 prop_assert!(!repository.contains('/'));
                 prop_assert!(!matches!(target, RepositoryTarget::File(file) if ![0, 32].contains(&file.name.len())));
             }

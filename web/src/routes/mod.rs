@@ -5,7 +5,7 @@ mod service_worker;
 
 use crate::lock::{Scheme, ServerLock};
 use crate::server::middleware::{
-    KNOWN_BROWSER_SECONDS, authority, check_origin_and_add_headers, known_browser_mark, refuse_outside_clients,
+    KNOWN_BROWSER_SECONDS, authority, check_origin_and_add_headers, known_browser_cookie_pair, refuse_outside_clients,
 };
 use crate::session::browser_request::BrowserRequest;
 use crate::{App, fhir, pages, restic};
@@ -32,16 +32,16 @@ pub(crate) fn http_routes(app: &Arc<App>, lock: &Arc<ServerLock>) -> Router {
     pages::public_routes()
         .merge(lock.unlock_code_routes(Scheme::Http))
         .fallback(to_https)
-        .layer(from_fn_with_state(Arc::clone(app), redirect_bookmark))
+        .layer(from_fn_with_state(Arc::clone(app), redirect_bookmark_to_https))
         .layer(from_fn(refuse_outside_clients))
         .layer(from_fn(check_origin_and_add_headers))
         .with_state(Arc::clone(app))
 }
 
 /// Redirects a known browser's HTTP bookmark to HTTPS, cached for 30 days, because no service worker runs over plain HTTP.
-async fn redirect_bookmark(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
+async fn redirect_bookmark_to_https(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
     let headers = request.headers();
-    let mark = known_browser_mark(&app.options);
+    let mark = known_browser_cookie_pair(&app.options);
     let is_known =
         headers.get_all("cookie").iter().filter_map(|line| line.to_str().ok()).any(|line| line.contains(&mark));
     if request.uri().path() != "/" || !is_known || app.gateway.is_enabled() != Some(true) {

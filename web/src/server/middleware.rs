@@ -49,12 +49,14 @@ pub(crate) async fn refuse_outside_clients(request: Request, next: Next) -> Resp
 
 /// Returns the cookie that marks a browser as known to the gateway. It grants nothing, so it may travel without TLS.
 pub(crate) fn known_browser_cookie(options: &Options) -> Option<(HeaderName, HeaderValue)> {
-    let line =
-        format!("{}; Path=/; HttpOnly; SameSite=Lax; Max-Age={KNOWN_BROWSER_SECONDS}", known_browser_mark(options));
+    let line = format!(
+        "{}; Path=/; HttpOnly; SameSite=Lax; Max-Age={KNOWN_BROWSER_SECONDS}",
+        known_browser_cookie_pair(options)
+    );
     Some((axum::http::header::SET_COOKIE, line.try_into().ok()?))
 }
 
-pub(crate) fn known_browser_mark(options: &Options) -> String {
+pub(crate) fn known_browser_cookie_pair(options: &Options) -> String {
     format!("porta-{}=1", options.https.port())
 }
 

@@ -115,7 +115,7 @@ impl NoticeTopic {
     }
 
     /// Returns the name of the condition under which `banner.js` shows the notice.
-    const fn script_condition(self) -> &'static str {
+    const fn banner_script_condition(self) -> &'static str {
         match self {
             Self::SessionLocked => "locked",
             Self::SessionIdle => "idle",
@@ -240,7 +240,7 @@ impl Notice {
     }
 
     fn clock_notice(cluster_view: &ClusterView) -> Option<Self> {
-        let (what, step) = cluster_view.date_warning().split_once(". ")?;
+        let (what, step) = cluster_view.wrong_date_warning().split_once(". ")?;
         let topic = if time::is_clock_behind() && !cluster_view.works_fully() {
             NoticeTopic::WrongDay
         } else {
@@ -255,7 +255,7 @@ impl Notice {
             1 => "1 alteração está salva só nesta unidade e segue sozinha".to_owned(),
             count => format!("{count} alterações estão salvas só nesta unidade e seguem sozinhas"),
         };
-        let since = zone.recent_moment(outbox.cut_off_since_ms);
+        let since = zone.format_time_or_datetime(outbox.cut_off_since_ms);
         let title = format!("Pode trabalhar, em modo provisório. {cause} desde {since}.");
         Self::new(NoticeTopic::Provisional, "warn", &title, &format!("{saved}. {}", provisional_deadline(outbox).1))
     }
@@ -313,7 +313,7 @@ impl Notice {
         };
         let title = format!(
             "Só consulta. Dados de {}, {}.",
-            req.zone.recent_moment(cluster_view.data_ms),
+            req.zone.format_time_or_datetime(cluster_view.data_ms),
             time::format_age(cluster_view.data_ms)
         );
         let link = cluster_view.outbox.as_ref().filter(|outbox| outbox.overdue).and_then(extension_link);
@@ -371,7 +371,7 @@ mod tests {
     }
 
     #[test]
-    fn recovery_notice_turns_green_after_the_last_file_and_then_expires() {
+    fn outage_ended_notice_turns_green_after_the_last_file_and_then_expires() {
         let shown = |files, hours: i64| {
             let outbox = OutboxCondition { back_ms: NINE_MS, confirmed: 36, held: 1, files, ..Default::default() };
             Notice::outage_ended_notice(&outbox, 1, &Zone::from_name(""), NINE_MS + hours * HOUR_MS)

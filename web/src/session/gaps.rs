@@ -25,9 +25,9 @@ pub(crate) fn describe_gaps_for_staff(req: &StaffRequest, gaps: &[Gap]) -> Vec<S
     };
     let last_report = gateway_client.last_heard;
     let (own, others): (Vec<_>, Vec<_>) =
-        gaps.iter().cloned().partition(|gap| gap.kind() == GapKind::SilentUnit && req.is_home(&gap.unit_id));
+        gaps.iter().cloned().partition(|gap| gap.kind() == GapKind::SilentUnit && req.is_browser_in_unit(&gap.unit_id));
     let unwitnessed = own.iter().find(|gap| !last_report.confirms_empty_outbox(gap.since_ms)).map(|gap| {
-        let since = req.zone.recent_moment(gap.since_ms);
+        let since = req.zone.format_time_or_datetime(gap.since_ms);
         format!("Se alguém trabalhou sem internet nesta unidade depois de {since}, isso ainda não aparece aqui.")
     });
     // The node reports a unit as silent only after a delay, so the browser's doubt fills in until then.
@@ -40,6 +40,6 @@ pub(crate) fn missing_work_warning(req: &StaffRequest) -> Option<(MissingWork, S
     let cluster_view = &req.http.cluster_view;
     let missing_work = req.http.app.gateway.missing_work(cluster_view)?;
     let lacks = if missing_work == MissingWork::Certainly { "Falta" } else { "Pode faltar" };
-    let since = req.zone.recent_moment(cluster_view.data_ms);
+    let since = req.zone.format_time_or_datetime(cluster_view.data_ms);
     Some((missing_work, format!("{lacks} aqui o que esta unidade salvou por meio de outra desde {since}.")))
 }

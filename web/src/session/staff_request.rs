@@ -167,7 +167,7 @@ impl StaffRequest {
     }
 
     /// Whether the browser is located in this unit.
-    pub(crate) fn is_home(&self, unit_id: &[u8]) -> bool {
+    pub(crate) fn is_browser_in_unit(&self, unit_id: &[u8]) -> bool {
         self.units.iter().any(|unit| unit.id == unit_id && unit.slug == self.http.home_unit())
     }
 
@@ -214,7 +214,7 @@ impl StaffRequest {
     }
 
     /// Whether this person can block time and undo changes. Neither can be provisional.
-    pub(crate) fn can_rearrange(&self) -> bool {
+    pub(crate) fn can_block_time_and_undo(&self) -> bool {
         self.can_book() && self.works_fully()
     }
 
@@ -239,7 +239,7 @@ impl StaffRequest {
         works_in_a_unit(&self.person)
     }
 
-    pub(crate) fn chooses_unit(&self) -> bool {
+    pub(crate) fn can_choose_unit(&self) -> bool {
         self.units.len() > 1 && works_in_a_unit(&self.person)
     }
 
@@ -251,7 +251,7 @@ impl StaffRequest {
         let (cluster_view, unit) = (&self.http.cluster_view, &self.unit.id);
         self.agenda_days
             .as_ref()
-            .map_or_else(|| cluster_view.version(Some(unit)), |days| cluster_view.version_of_days(unit, days))
+            .map_or_else(|| cluster_view.version(Some(unit)), |days| cluster_view.agenda_page_version(unit, days))
     }
 }
 

@@ -47,7 +47,7 @@ pub(super) async fn read_multipart(body: Body, boundary: String, directory: &Pat
     let limits = Constraints::new().size_limit(SizeLimit::new().whole_stream(BODY_BYTES_MAX));
     let mut parts = Multipart::with_constraints(yield_between_pieces(body, Arc::clone(&unparsed)), boundary, limits);
     let (mut texts, mut files) = (Vec::new(), Vec::new());
-    while let Some(field) = parts.next_field().await.map_err(incomplete_problem)? {
+    while let Some(field) = parts.next_field().await.map_err(incomplete_upload_problem)? {
         if files.len() == FILES_MAX && field.file_name().is_some() || field.index() == FIELDS_MAX {
             return Err(Problem::invalid("Envie no máximo 20 arquivos de cada vez."));
         }
@@ -80,7 +80,7 @@ fn yield_between_pieces(body: Body, unparsed: Arc<AtomicUsize>) -> impl Stream<I
 
 async fn read_text_field(mut field: Field<'_>) -> Result<String, Problem> {
     let mut text = Vec::new();
-    while let Some(piece) = field.chunk().await.map_err(incomplete_problem)? {
+    while let Some(piece) = field.chunk().await.map_err(incomplete_upload_problem)? {
         text.extend_from_slice(&piece);
         if text.len() > TEXT_BYTES_MAX {
             return Err(Problem::invalid("Um texto do formulário é longo demais."));
@@ -92,7 +92,7 @@ async fn read_text_field(mut field: Field<'_>) -> Result<String, Problem> {
 async fn spool_file(mut field: Field<'_>, directory: &Path, unparsed: &AtomicUsize) -> Result<Spool, Problem> {
     let mut spool = Spool::create(directory).map_err(disk_full_problem)?;
     let mut block = Vec::with_capacity(BLOCK_BYTES);
-    while let Some(mut piece) = field.chunk().await.map_err(incomplete_problem)? {
+    while let Some(mut piece) = field.chunk().await.map_err(incomplete_upload_problem)? {
         unparsed.store(0, Ordering::Relaxed);
         while !piece.is_empty() {
             block.extend_from_slice(&piece.split_to(piece.len().min(BLOCK_BYTES - block.len())));
@@ -117,7 +117,7 @@ fn sanitize_file_name(sent: &str) -> String {
     String::from_iter(&name[name.len().saturating_sub(NAME_CHARS_MAX)..]).trim().to_owned()
 }
 
-pub(super) fn incomplete_problem<E>(_: E) -> Problem {
+pub(super) fn incomplete_upload_problem<E>(_: E) -> Problem {
     Problem::new(StatusCode::BAD_REQUEST, "O arquivo não chegou inteiro.", "Nada foi guardado. Envie de novo.")
 }
 

@@ -82,7 +82,8 @@ impl UnreadBody {
     /// Reads the form. Its text fields become the fields of the request.
     pub(crate) async fn read(self, req: &mut StaffRequest) -> Result<UploadedFiles, Problem> {
         let (http, headers) = (&req.http, &req.http.head.headers);
-        let boundary = multer::parse_boundary(header(headers, "content-type")).map_err(form::incomplete_problem)?;
+        let boundary =
+            multer::parse_boundary(header(headers, "content-type")).map_err(form::incomplete_upload_problem)?;
         let bytes = announced_bytes(req).unwrap_or(IMAGE_BYTES_MAX);
         let slots = reserve_spool_slots(&http.app.uploads, bytes)?;
         check_free_space(&http.app.options.dir, bytes).map_err(form::disk_full_problem)?;
@@ -103,7 +104,7 @@ impl UploadedFiles {
 
     /// Shrinks the reservation, for files that stay long. A form without an announced size has reserved the maximum.
     pub(crate) fn shrink_reservation(&mut self) {
-        let spare = self.slots.num_permits().saturating_sub(slots_for(self.bytes()) as usize);
+        let spare = self.slots.num_permits().saturating_sub(spool_slots_for(self.bytes()) as usize);
         drop(self.slots.split(spare));
     }
 }
@@ -121,13 +122,13 @@ fn reserve_spool_slots(limits: &UploadLimits, bytes: u64) -> Result<OwnedSemapho
     if bytes > form::BODY_BYTES_MAX {
         return Err(form::too_large_problem());
     }
-    Arc::clone(&limits.slots).try_acquire_many_owned(slots_for(bytes)).map_err(|_| {
+    Arc::clone(&limits.slots).try_acquire_many_owned(spool_slots_for(bytes)).map_err(|_| {
         let what = "Há muitos arquivos sendo enviados agora.";
         Problem::new(StatusCode::SERVICE_UNAVAILABLE, what, "Nada foi guardado. Tente de novo em um minuto.")
     })
 }
 
-const fn slots_for(bytes: u64) -> u32 {
+const fn spool_slots_for(bytes: u64) -> u32 {
     (bytes / SLOT_BYTES + 1) as u32
 }
 
@@ -167,7 +168,7 @@ impl UploadedFile {
                 _ => Ok(dicom_header::read_header_patient(&*source)),
             }
         };
-        let header = tokio::task::spawn_blocking(read).await.map_err(form::incomplete_problem)??;
+        let header = tokio::task::spawn_blocking(read).await.map_err(form::incomplete_upload_problem)??;
         let (Some(header), Ok(patient_id)) = (header, req.http.fields.id("paciente")) else { return Ok(None) };
         let request = GetPatientRequest { read: Some(LOCAL), patient_id, version: 0 };
         let patient = req.client.get_patient(request).await?.patient.unwrap_or_default();
@@ -201,14 +202,15 @@ impl UploadedFile {
 
     pub(crate) async fn store_as_image(&self, req: &StaffRequest, image: &NewImage) -> Result<(), Problem> {
         let _permit = acquire_permit(req).await?;
-        let stored = req.client.put_image_with(image, Arc::clone(&self.source), &put_options(), |_| {}).await?;
+        let stored = req.client.put_image_with(image, Arc::clone(&self.source), &file_upload_options(), |_| {}).await?;
         req.track_provisional(is_only_in_outbox(&stored));
         Ok(())
     }
 
     pub(crate) async fn store_as_document(&self, req: &StaffRequest, document: &NewDocument) -> Result<(), Problem> {
         let _permit = acquire_permit(req).await?;
-        let stored = req.client.put_document(document, Arc::clone(&self.source), &put_options(), |_| {}).await?;
+        let stored =
+            req.client.put_document(document, Arc::clone(&self.source), &file_upload_options(), |_| {}).await?;
         req.track_provisional(is_only_in_outbox(&stored));
         Ok(())
     }
@@ -238,7 +240,7 @@ async fn acquire_permit(req: &StaffRequest) -> Result<SemaphorePermit<'_>, Probl
     req.http.app.uploads.storing.acquire().await.map_err(|_| Problem::unavailable())
 }
 
-pub(crate) fn put_options() -> PutOptions {
+pub(crate) fn file_upload_options() -> PutOptions {
     PutOptions { stall_timeout: TIMEOUT, ..PutOptions::default() }
 }
 
@@ -283,7 +285,7 @@ impl From<PutError> for Problem {
                 "O arquivo chegou, mas ainda não está em dois locais.",
                 "Não o apague do aparelho. Envie de novo daqui a pouco.",
             ),
-            PutError::Source(_) | PutError::OtherDigest => form::incomplete_problem(()),
+            PutError::Source(_) | PutError::OtherDigest => form::incomplete_upload_problem(()),
         }
     }
 }

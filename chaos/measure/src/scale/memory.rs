@@ -23,11 +23,11 @@ pub(super) async fn measure(workspace: &Workspace, records: u32, limit_bytes: u6
     restart_cluster(&mut cluster).await?;
     print_line(&format!("memory: {records} records, {} MiB for each node", limit_bytes >> 20));
 
-    let import = measure_phase("import", &mut cluster, async |_| {
+    let import = measure_time_and_peak_memory("import", &mut cluster, async |_| {
         operator.run_ok(&[Path::new("import"), &files]).await.map(drop)
     });
     let import = import.await?;
-    let snapshot = measure_phase("snapshot", &mut cluster, async |cluster| {
+    let snapshot = measure_time_and_peak_memory("snapshot", &mut cluster, async |cluster| {
         cluster.set_settings(vec!["raft.snapshot_entries=100".to_owned()]);
         restart_cluster(cluster).await?;
         futures_util::future::try_join_all(cluster.nodes().iter().map(wait_for_snapshot)).await.map(drop)
@@ -36,12 +36,12 @@ pub(super) async fn measure(workspace: &Workspace, records: u32, limit_bytes: u6
     cluster.set_settings(Vec::new());
     let new = cluster.prepare_on_loopback(NodeSpec { voter: false, ..NodeSpec::unit("lapa") })?;
     let _group = limit_node_memory(&mut cluster, new, limit_bytes)?;
-    let member = measure_phase("new member", &mut cluster, async |cluster| {
+    let member = measure_time_and_peak_memory("new member", &mut cluster, async |cluster| {
         cluster.admit_node(new).await?;
         Ok(cluster.start(new).await.map(drop)?)
     });
     let member = member.await?;
-    let restarted = measure_phase("restart", &mut cluster, restart_cluster).await?;
+    let restarted = measure_time_and_peak_memory("restart", &mut cluster, restart_cluster).await?;
     delete_cluster(cluster).await?;
     Ok(json!({ "import": import, "snapshot": snapshot, "new_member": member, "restart": restarted }))
 }
@@ -62,7 +62,7 @@ async fn restart_cluster(cluster: &mut LocalCluster) -> anyhow::Result<()> {
 }
 
 /// Runs `work`, and returns its duration and each node's peak memory since the node started.
-async fn measure_phase(
+async fn measure_time_and_peak_memory(
     name: &str,
     cluster: &mut LocalCluster,
     work: impl AsyncFnOnce(&mut LocalCluster) -> anyhow::Result<()>,

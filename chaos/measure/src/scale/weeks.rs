@@ -50,7 +50,7 @@ pub(super) async fn simulate_weeks(
         cluster.stop_all().await?;
         clocks::set_offset(&clock, day * DAY_MS)?;
         cluster.start_all().await?;
-        work(BookingClient::register(connect_on_day(day, cluster)?).await?).await?;
+        work(BookingClient::register(connect_with_simulated_date(day, cluster)?).await?).await?;
         wait_until_applied(cluster).await?;
         let files = wait_for_archive(&archive, &known).await?;
         uploaded_bytes += files.iter().filter(|(path, _)| !known.contains_key(*path)).map(|it| it.1).sum::<u64>();
@@ -66,7 +66,7 @@ pub(super) async fn simulate_weeks(
 }
 
 /// Returns a client that dates its requests with the simulated `day`.
-fn connect_on_day(day: i64, cluster: &LocalCluster) -> anyhow::Result<Cluster> {
+fn connect_with_simulated_date(day: i64, cluster: &LocalCluster) -> anyhow::Result<Cluster> {
     let context = cluster.context("sistema");
     let options = ConnectOptions::default();
     let floor = TimeFloor::default();

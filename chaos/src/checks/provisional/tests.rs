@@ -16,7 +16,7 @@ const PENDING: Option<OutboxResult> =
 struct Scenario {
     calls: Vec<Call>,
     audit_trail: Vec<AuditedRequest>,
-    breaks: Vec<OutboxBreak>,
+    breaks: Vec<OutboxDiscontinuity>,
 }
 
 impl Scenario {
@@ -45,7 +45,7 @@ impl Scenario {
     /// Returns the names of the checks that fail.
     fn failed_checks(&self) -> Vec<&'static str> {
         let mut findings = Findings::default();
-        let settled = resolve_calls(&self.calls, &self.audit_trail);
+        let settled = resolve_provisional_calls(&self.calls, &self.audit_trail);
         let replay = Replay::from_audit_trail(&settled, &self.audit_trail, &mut findings);
         replay.check_writes(&settled, &mut findings);
         check_provisional_calls(&self.calls, &settled, &replay, &self.breaks, &mut findings);
@@ -116,22 +116,26 @@ fn request_decided_twice_is_detected() {
 #[test]
 fn only_a_rolled_back_directory_may_lose_a_request() {
     let mut result = Scenario::new().with_queued(1, amend(2, 100), None);
-    result.breaks.push(OutboxBreak { client: CLERK, at_ns: 10_000, cause: BreakCause::RolledBack { copied_ns: 0 } });
-    result.breaks.push(OutboxBreak {
+    result.breaks.push(OutboxDiscontinuity {
+        client: CLERK,
+        at_ns: 10_000,
+        cause: OutboxDiscontinuityCause::RolledBack { copied_ns: 0 },
+    });
+    result.breaks.push(OutboxDiscontinuity {
         client: CLERK + 1,
         at_ns: 20_000,
-        cause: BreakCause::RolledBack { copied_ns: 0 },
+        cause: OutboxDiscontinuityCause::RolledBack { copied_ns: 0 },
     });
-    result.breaks.push(OutboxBreak {
+    result.breaks.push(OutboxDiscontinuity {
         client: CLERK,
         at_ns: 20_000,
-        cause: BreakCause::SetAside { old_since_ns: 10_000 },
+        cause: OutboxDiscontinuityCause::SetAside { old_since_ns: 10_000 },
     });
     assert_eq!(result.failed_checks(), ["outbox lost"]);
-    result.breaks.push(OutboxBreak {
+    result.breaks.push(OutboxDiscontinuity {
         client: CLERK,
         at_ns: 20_000,
-        cause: BreakCause::RolledBack { copied_ns: 10_000 },
+        cause: OutboxDiscontinuityCause::RolledBack { copied_ns: 10_000 },
     });
     assert_eq!(result.failed_checks(), [""; 0]);
 }
@@ -150,10 +154,10 @@ fn only_an_ordinary_write_overtakes_the_outbox_of_a_rolled_back_node() {
     let result =
         Scenario::new().with_queued(1, amend(2, 100), confirmed(3)).with_queued(2, book(22, 5, SLOT(4)), confirmed(1));
     let mut result = result.with_delivery(2, 1, 0).with_delivery(1, 3, 0);
-    result.breaks.push(OutboxBreak {
+    result.breaks.push(OutboxDiscontinuity {
         client: CLERK,
         at_ns: 20_000,
-        cause: BreakCause::SetAside { old_since_ns: 10_000 },
+        cause: OutboxDiscontinuityCause::SetAside { old_since_ns: 10_000 },
     });
     assert_eq!(result.failed_checks(), ["outbox order"]);
     if let Some(booking) = result.calls.last_mut() {

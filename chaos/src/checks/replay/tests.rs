@@ -179,7 +179,7 @@ fn agenda_state_that_never_existed_is_detected() {
 }
 
 #[test]
-fn final_state_is_compared_row_by_row() {
+fn nodes_final_rows_are_compared_with_the_replayed_log() {
     let (calls, audit_trail) = valid_run();
     let booking = Booking { id: id(20), patient: id(3), slot: SLOT(2), stage: BookingState::Cancelled, version: 2 };
     let good = NodeFinalState {

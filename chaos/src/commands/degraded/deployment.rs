@@ -74,7 +74,7 @@ struct NodeOutput {
 }
 
 impl StatusOutput {
-    pub(super) fn spare_servers(&self) -> u64 {
+    pub(super) fn tolerated_server_failures(&self) -> u64 {
         self.may_lose.unwrap_or(0)
     }
 
@@ -120,7 +120,7 @@ impl Deployment {
         let mail_proxies = relays.collect::<anyhow::Result<_>>()?;
         let scraped = virtual_network.endpoints(SCRAPED_NODE).metrics;
         let operator = CliRunner::for_cluster(&testbed.cluster, &plantao)
-            .with_prefix([virtual_network.command_prefix(OPERATOR_HOST), resolver_prefix(&testbed)].concat());
+            .with_prefix([virtual_network.command_prefix(OPERATOR_HOST), resolv_conf_mount_command(&testbed)].concat());
         set_name_servers(&testbed, &[true])?;
         restart_with_dns_names(&mut testbed, settings).await?;
 
@@ -200,7 +200,7 @@ impl Deployment {
             Degradation::NewAddress => {
                 self.testbed.virtual_network()?.change_address(node, "delete", self.web_address(node)?)?
             }
-            Degradation::DamagedSnapshot => self.damage_snapshots_for(node).await?,
+            Degradation::DamagedSnapshot => self.damage_other_nodes_snapshots(node).await?,
             Degradation::BlockedMail => self.testbed.virtual_network()?.set_filter_rules(node, BLOCK_MAIL)?,
         }
         if degradation.needs_restart() {
@@ -221,7 +221,7 @@ impl Deployment {
         self.testbed.set_link_faults(&self.link_faults)
     }
 
-    async fn damage_snapshots_for(&self, absent_node: usize) -> anyhow::Result<()> {
+    async fn damage_other_nodes_snapshots(&self, absent_node: usize) -> anyhow::Result<()> {
         for round in 0.. {
             anyhow::ensure!(round < PURGE_ROUNDS_MAX, "the nodes do not cut their logs");
             futures_util::future::join_all((0..32).map(|_| self.try_booking(0))).await;
@@ -348,7 +348,8 @@ async fn restart_with_dns_names(testbed: &mut Testbed, settings: &[String]) -> a
         let port = testbed.virtual_network()?.endpoints(node).called_at.port();
         let address = format!("PLANTAO_NODE_PEER_ADDRESS={name}.chaos.example:{port}");
         let settings = [&["env".to_owned(), address], settings].concat();
-        testbed.command_prefixes[node] = [testbed.command_prefixes[node].clone(), resolver_prefix(testbed)].concat();
+        testbed.command_prefixes[node] =
+            [testbed.command_prefixes[node].clone(), resolv_conf_mount_command(testbed)].concat();
         testbed.cluster.set_wrapper(node, [testbed.command_prefixes[node].clone(), settings].concat())?;
     }
     testbed.cluster.start_all().await?;
@@ -360,7 +361,7 @@ fn resolver_file(testbed: &Testbed) -> PathBuf {
 }
 
 /// A command prefix that mounts the test's `resolv.conf`. It follows `ip netns exec`, which gives each process its own mounts.
-fn resolver_prefix(testbed: &Testbed) -> Vec<String> {
+fn resolv_conf_mount_command(testbed: &Testbed) -> Vec<String> {
     let file = resolver_file(testbed).display().to_string();
     ["sh", "-c", r#"mount --bind "$0" /etc/resolv.conf && exec "$@""#, &file].map(str::to_owned).into()
 }

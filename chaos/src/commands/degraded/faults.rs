@@ -125,7 +125,7 @@ pub(super) fn all_faults() -> Vec<DegradationFault> {
 /// Returns the seed's two faults in injection order. A fault that restarts a server comes before a fault of its disk, because the
 /// server could not start afterwards. A damaged snapshot comes first, because only a healthy cluster truncates its log. An
 /// intermittent fault comes last, so that it overlaps the other fault.
-pub(super) fn draw_pair(seed: u64) -> [DegradationFault; 2] {
+pub(super) fn draw_fault_pair(seed: u64) -> [DegradationFault; 2] {
     let all = all_faults();
     let mut rng = SeededRng::new(seed, 0);
     loop {
@@ -150,7 +150,7 @@ mod tests {
 
     #[test]
     fn seeded_fault_pairs_cover_every_degradation_and_parse_from_their_names() {
-        let drawn = Vec::from_iter((1..=33).flat_map(draw_pair));
+        let drawn = Vec::from_iter((1..=33).flat_map(draw_fault_pair));
         for degradation in Degradation::value_variants() {
             assert!(drawn.iter().any(|fault| fault.degradation == *degradation), "{degradation:?}");
         }

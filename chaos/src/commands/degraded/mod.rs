@@ -73,7 +73,9 @@ impl DegradedArgs {
 
     fn faults_per_trial(&self) -> Vec<Vec<DegradationFault>> {
         match self.pairs {
-            Some(count) => (0..count).map(|nth| faults::draw_pair(self.seed.wrapping_add(nth)).to_vec()).collect(),
+            Some(count) => {
+                (0..count).map(|nth| faults::draw_fault_pair(self.seed.wrapping_add(nth)).to_vec()).collect()
+            }
             None if self.faults.is_empty() => faults::all_faults().into_iter().map(|fault| vec![fault]).collect(),
             None => vec![self.faults.clone()],
         }

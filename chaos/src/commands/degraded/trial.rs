@@ -99,7 +99,7 @@ pub(super) async fn run_trial(deployment: &mut Deployment, faults: &[Degradation
             broken.push("no e-mail went out".to_owned());
         }
     }
-    if status.spare_servers() > 0 {
+    if status.tolerated_server_failures() > 0 {
         broken.extend(check_one_server_may_fail(deployment, faults).await?);
     }
     deployment.heal_all()?;
@@ -108,7 +108,7 @@ pub(super) async fn run_trial(deployment: &mut Deployment, faults: &[Degradation
     }
     Ok(TrialResult {
         longest_wait_ms: waits.map(|wait| wait.map(millis)),
-        may_lose: status.spare_servers(),
+        may_lose: status.tolerated_server_failures(),
         found,
         broken,
     })
@@ -197,7 +197,7 @@ async fn check_one_server_may_fail(
         |node: &usize| faults.contains(&DegradationFault { degradation: Degradation::HangingDisk, node: *node });
     for stopped in (0..NODES.len()).rev().filter(|node| !hangs(node)) {
         if !becomes_true_within(WAIT_MAX, async || {
-            deployment.read_status().await.is_ok_and(|status| status.spare_servers() > 0)
+            deployment.read_status().await.is_ok_and(|status| status.tolerated_server_failures() > 0)
         })
         .await
         {
@@ -232,7 +232,8 @@ async fn wait_until_healthy(deployment: &Deployment) -> anyhow::Result<Result<St
     let deadline = Instant::now() + WAIT_MAX;
     loop {
         let status = deployment.read_status().await?;
-        let mut is_healthy = status.spare_servers() > 0 && !status.warnings.iter().any(|line| line.contains("disk"));
+        let mut is_healthy =
+            status.tolerated_server_failures() > 0 && !status.warnings.iter().any(|line| line.contains("disk"));
         let mut headlines = Vec::new();
         for unit in UNITS {
             let headline = deployment.web_app_headline(unit).await;

@@ -58,7 +58,7 @@ impl FaultScenario {
 
 /// How one bug is caught.
 #[derive(Clone, Copy)]
-pub(super) struct BugDetection {
+pub(super) struct PlantedBugDetectionPlan {
     /// The name of the check that must report the violation.
     pub(super) check: &'static str,
     pub(super) scenario: FaultScenario,
@@ -66,7 +66,7 @@ pub(super) struct BugDetection {
     pub(super) seed: u64,
 }
 
-impl BugDetection {
+impl PlantedBugDetectionPlan {
     pub(super) const fn for_bug(bug: Bug) -> Self {
         let (check, scenario, seed) = match bug {
             // Consensus

@@ -6,7 +6,7 @@ mod detection;
 
 use crate::run::simulated::{SEED_TIME_MAX, SeedReport, node_count_for_seed, run_seed_process};
 use anyhow::ensure;
-use detection::{BugDetection, FaultScenario};
+use detection::{FaultScenario, PlantedBugDetectionPlan};
 use plantao_node_rules::base::planted::{Bug, MARK};
 use plantao_test_harness::command::{CommonOptions, exit_code, find_program, print_line, run_until_signal};
 use serde::Serialize;
@@ -50,7 +50,7 @@ type SeedRun = (u64, FaultScenario);
 
 impl MutantsArgs {
     /// The seeds for one bug, in the order in which they run.
-    fn seeds_for_bug(&self, detection: BugDetection) -> impl Iterator<Item = u64> + use<> {
+    fn seeds_for_bug(&self, detection: PlantedBugDetectionPlan) -> impl Iterator<Item = u64> + use<> {
         let others = (self.seed..).filter(move |seed| *seed != detection.seed);
         [detection.seed].into_iter().chain(others).take(usize::try_from(self.seeds).unwrap_or(usize::MAX))
     }
@@ -115,7 +115,7 @@ async fn run_all_bugs(arguments: &MutantsArgs) -> anyhow::Result<ExitCode> {
     let bugs = if arguments.bugs.is_empty() { Bug::ALL } else { &arguments.bugs };
     let mut running = JoinSet::new();
     for (nth, bug) in bugs.iter().copied().enumerate() {
-        let detection = BugDetection::for_bug(bug);
+        let detection = PlantedBugDetectionPlan::for_bug(bug);
         let commands = arguments
             .seeds_for_bug(detection)
             .map(|seed| (seed, sim_arguments(arguments, (seed, detection.scenario), Some(bug))))
@@ -133,8 +133,9 @@ async fn run_all_bugs(arguments: &MutantsArgs) -> anyhow::Result<ExitCode> {
         results.insert(nth, bug_result);
     }
     let bugs: Vec<BugResult> = results.into_values().collect();
-    let run_of =
-        |bug_result: &BugResult| Some((bug_result.seed?, BugDetection::for_bug(bug_result.bug.parse().ok()?).scenario));
+    let run_of = |bug_result: &BugResult| {
+        Some((bug_result.seed?, PlantedBugDetectionPlan::for_bug(bug_result.bug.parse().ok()?).scenario))
+    };
     let catching: BTreeSet<SeedRun> = bugs.iter().filter_map(run_of).collect();
     run_control_seeds(arguments, &program, &permits, &(&catching - &controls)).await?;
     let controls = controls.union(&catching).count();
@@ -184,10 +185,9 @@ fn sim_arguments(arguments: &MutantsArgs, (seed, scenario): SeedRun, bug: Option
     sim_arguments.extend(["--healing", "8", "--faults"].map(str::to_owned));
     sim_arguments.push(faults.iter().map(|kind| kind.name()).collect::<Vec<_>>().join(","));
     sim_arguments.extend(all_careless.then(|| "--careless".to_owned()));
-    sim_arguments.extend(
-        bug.into_iter()
-            .flat_map(|bug| ["--bug", bug.name(), "--until", BugDetection::for_bug(bug).check].map(str::to_owned)),
-    );
+    sim_arguments.extend(bug.into_iter().flat_map(|bug| {
+        ["--bug", bug.name(), "--until", PlantedBugDetectionPlan::for_bug(bug).check].map(str::to_owned)
+    }));
     sim_arguments
 }
 
@@ -217,7 +217,7 @@ impl BugResult {
             bug: bug.name(),
             place: bug.place(),
             what: bug.what(),
-            check: BugDetection::for_bug(bug).check,
+            check: PlantedBugDetectionPlan::for_bug(bug).check,
             other_checks: BTreeSet::new(),
             seed: None,
             seeds: 0,

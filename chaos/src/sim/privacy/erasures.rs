@@ -62,7 +62,7 @@ impl ErasureWorkload {
             clients.operator.cancel_erasure(v1::CancelErasureRequest { header: None, number: *number }).await?;
         }
         if let Some(chart) = self.charts.iter().rfind(|chart| chart.is_erased) {
-            let is_shown = read_chart_back(&clients.software, chart).await.iter().any(Result::is_ok);
+            let is_shown = check_chart_reads_back(&clients.software, chart).await.iter().any(Result::is_ok);
             findings.borrow_mut().require(!is_shown, "erased", || format!("patient {} was shown", chart.patient));
         }
         let officer = clients.people.officer().await?;
@@ -120,7 +120,7 @@ impl ErasureWorkload {
             ));
         }
         let pairs = || nodes.iter().flat_map(|node| self.charts.iter().map(move |chart| (node, chart)));
-        let answers = join_all(pairs().map(|((_, client), chart)| read_chart_back(client, chart))).await;
+        let answers = join_all(pairs().map(|((_, client), chart)| check_chart_reads_back(client, chart))).await;
         for (((address, _), chart), answers) in pairs().zip(answers) {
             let (check, is_right) = match &answers {
                 [Err(patient), Err(record)] if chart.is_erased => {
@@ -175,7 +175,7 @@ impl ErasureWorkload {
 }
 
 /// Whether the patient and the record read back as they were written.
-async fn read_chart_back(client: &Cluster, chart: &Chart) -> [Result<bool, Error>; 2] {
+async fn check_chart_reads_back(client: &Cluster, chart: &Chart) -> [Result<bool, Error>; 2] {
     let read = Some(LINEARIZABLE);
     let patient_id = chart.patient.to_wire();
     let record_id = chart.record.to_wire();

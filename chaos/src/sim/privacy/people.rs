@@ -83,7 +83,7 @@ impl StaffLogin {
             None => {
                 let login = self.name.into();
                 let password = PASSWORD.into();
-                let code = self.unused_code()?;
+                let code = self.unused_second_factor_code()?;
                 web_app.sign_in(v1::SignInRequest { login, password, code, ..Default::default() }).await?
             }
         };
@@ -93,7 +93,7 @@ impl StaffLogin {
     }
 
     /// Returns an unused second-factor code.
-    fn unused_code(&mut self) -> anyhow::Result<String> {
+    fn unused_second_factor_code(&mut self) -> anyhow::Result<String> {
         if self.used_codes < RECOVERY_CODES {
             self.used_codes += 1;
             return Ok(recovery_code(self.used_codes - 1));

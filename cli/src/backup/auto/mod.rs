@@ -34,7 +34,7 @@ const PROBES_MAX: u8 = 5;
 
 /// The node's socket, and the mount point for backup disks.
 #[derive(Debug, Args)]
-pub(crate) struct AutoArgs {
+pub(crate) struct AutoBackupArgs {
     #[arg(long, value_name = "FILE", default_value = "/run/plantao/archive.sock", help = "help-archive-auto-socket")]
     socket: PathBuf,
     #[arg(long, value_name = "DIR", default_value = "/run/plantao-backup", help = "help-archive-auto-mount-point")]
@@ -69,14 +69,14 @@ impl PluggedDisk {
 }
 
 struct BackupService<'a> {
-    args: &'a AutoArgs,
+    args: &'a AutoBackupArgs,
     session: &'a Session,
     node: AdminNode,
     disk_state: watch::Sender<DiskState>,
     progress: watch::Sender<BackupProgress>,
 }
 
-pub(super) async fn run(mut args: AutoArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(mut args: AutoBackupArgs, session: &Session) -> Result<Exit, Failure> {
     args.mount_point = std::fs::create_dir_all(&args.mount_point)
         .and_then(|()| args.mount_point.canonicalize())
         .map_err(|source| Failure::Other { why: format!("{}: {source}", args.mount_point.display()) })?;
@@ -85,7 +85,7 @@ pub(super) async fn run(mut args: AutoArgs, session: &Session) -> Result<Exit, F
     let progress = watch::Sender::default();
     // A separate task, because probing a slow disk blocks.
     tokio::spawn(publish_disk_state(node.clone(), state, progress.subscribe()));
-    session.out.print_remark(&say!(session.out.lang, "backup-waiting"));
+    session.out.print_translated_note(&say!(session.out.lang, "backup-waiting"));
     BackupService { args: &args, session, node, disk_state, progress }.watch_devices().await
 }
 
@@ -114,7 +114,7 @@ impl BackupService<'_> {
             }
             // No operator can restart this service remotely, and it must understand the formats of an upgraded node.
             if disks.iter().all(|disk| disk.state() == DiskState::default()) && program::is_binary_replaced() {
-                return Err(Failure::Other { why: program::exec_installed().to_string() });
+                return Err(Failure::Other { why: program::exec_installed_program().to_string() });
             }
             self.publish_state(disks.iter().map(PluggedDisk::state).max().unwrap_or_default());
             if polled_at.is_none_or(|at| at.elapsed() > NODE_POLL_INTERVAL)
@@ -137,11 +137,11 @@ impl BackupService<'_> {
         let mut present = BlockDevice::all();
         present.retain(|device| self.args.device.is_empty() || wanted.contains(&device.node()));
         let count_before = disks.len();
-        disks.retain(|disk| present.contains(&disk.device) && disk.device.attachment_id() == disk.connection);
+        disks.retain(|disk| present.contains(&disk.device) && disk.device.plug_in_session_id() == disk.connection);
         let mut has_changed = disks.len() != count_before;
         present.retain(|device| disks.iter().all(|disk| disk.device != *device));
         disks.extend(present.into_iter().map(|device| PluggedDisk {
-            connection: device.attachment_id(),
+            connection: device.plug_in_session_id(),
             device,
             file_system: None,
             probes: 0,
@@ -200,7 +200,7 @@ impl BackupService<'_> {
             (DiskState::Unconfirmed, say!(out.lang, "backup-unconfirmed", device))
         } else {
             self.publish_state(DiskState::Copying);
-            out.print_remark(&say!(out.lang, "backup-copying", device));
+            out.print_translated_note(&say!(out.lang, "backup-copying", device));
             match self.mount_and_back_up(disk, cluster_archive).await.inspect_err(|failure| out.print_failure(failure))
             {
                 Ok(DiskState::Done) => (DiskState::Done, say!(out.lang, "backup-done", device)),
@@ -208,7 +208,7 @@ impl BackupService<'_> {
                 Ok(_) | Err(_) => (DiskState::Failed, say!(out.lang, "backup-failed", device)),
             }
         };
-        out.print_remark(&line);
+        out.print_translated_note(&line);
         state
     }
 

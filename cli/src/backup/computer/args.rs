@@ -48,7 +48,7 @@ pub(crate) enum ComputerCommand {
     Prune {
         #[command(flatten)]
         of: ComputerArgument,
-        #[arg(long = "for", value_name = "DURATION", default_value = "1h", value_parser = parse_pruning_ms, help = "help-protect-prune-for-ms")]
+        #[arg(long = "for", value_name = "DURATION", default_value = "1h", value_parser = parse_prune_window_ms, help = "help-protect-prune-for-ms")]
         for_ms: u32,
         #[arg(long, conflicts_with = "for_ms", help = "help-protect-prune-end")]
         end: bool,
@@ -91,7 +91,7 @@ pub(crate) struct ComputerArgument {
 pub(crate) struct Terms {
     #[arg(long = "quota", value_name = "SIZE", value_parser = parse_quota_bytes, help = "help-protect-terms-quota-bytes")]
     pub(super) quota_bytes: Option<u64>,
-    #[arg(long = "every", value_name = "DURATION", value_parser = parse_every_ms, help = "help-protect-terms-every-ms")]
+    #[arg(long = "every", value_name = "DURATION", value_parser = parse_backup_interval_ms, help = "help-protect-terms-every-ms")]
     pub(super) every_ms: Option<u64>,
 }
 
@@ -117,7 +117,7 @@ pub(crate) struct ScriptArgs {
     pub(super) os: Os,
     #[arg(long, value_name = "NODE", help = "help-protect-delivery-via")]
     pub(super) via: Option<String>,
-    #[arg(long = "wait", value_name = "DURATION", default_value = "1h", value_parser = parse_every_ms, help = "help-protect-delivery-wait-ms")]
+    #[arg(long = "wait", value_name = "DURATION", default_value = "1h", value_parser = parse_backup_interval_ms, help = "help-protect-delivery-wait-ms")]
     pub(super) wait_ms: u64,
 }
 
@@ -144,11 +144,11 @@ fn parse_duration_ms(text: &str) -> Option<u64> {
     if text == "0" { Some(0) } else { time::parse_span_ms(text)?.try_into().ok() }
 }
 
-fn parse_every_ms(text: &str) -> Result<u64, &'static str> {
+fn parse_backup_interval_ms(text: &str) -> Result<u64, &'static str> {
     parse_duration_ms(text).filter(|ms| *ms <= EVERY_MS_MAX).ok_or(Phrase("cli-time-of-at-most-366d").local())
 }
 
-fn parse_pruning_ms(text: &str) -> Result<u32, &'static str> {
+fn parse_prune_window_ms(text: &str) -> Result<u32, &'static str> {
     let ms = parse_duration_ms(text).filter(|ms| (1..=HOUR_MS).contains(ms));
     ms.and_then(|ms| ms.try_into().ok()).ok_or(Phrase("cli-time-from-1s-to-1h").local())
 }
@@ -165,10 +165,10 @@ mod tests {
             assert!(parse_quota_bytes(text).is_err(), "{text}");
         }
         assert_eq!(
-            ["0", "6h", "367d", "6"].map(|text| parse_every_ms(text).ok()),
+            ["0", "6h", "367d", "6"].map(|text| parse_backup_interval_ms(text).ok()),
             [Some(0), Some(6 * HOUR_MS), None, None]
         );
-        assert_eq!(["0s", "1h", "61min"].map(|text| parse_pruning_ms(text).ok()), [None, Some(3_600_000), None]);
+        assert_eq!(["0s", "1h", "61min"].map(|text| parse_prune_window_ms(text).ok()), [None, Some(3_600_000), None]);
         assert_eq!(
             ["pc-1", "PC", "-a", "a b", ""].map(|text| parse_computer_name(text).is_ok()),
             [true, false, false, false, false]

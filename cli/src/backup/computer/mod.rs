@@ -26,7 +26,7 @@ use handover::{UnitIdAndSlug, find_web_app};
 use plantao_messages::{format_size, format_span, say};
 use plantao_proto::public::v1::{self, BackupState, Computer};
 use plantao_text::Phrase;
-use script::{RepositoryAccess, SnapshotChoice};
+use script::{RepositoryAccess, ResticSnapshotChoice};
 use std::os::fd::AsFd as _;
 use std::os::unix::fs::PermissionsExt as _;
 use view::ComputerChange;
@@ -46,7 +46,7 @@ pub(crate) async fn run(command: ComputerCommand, session: &Session) -> Result<E
             let list = run.cluster.list_computers().await?;
             session.out.print_report(&view::list_report(&session.formatter(), &list)).map(|()| Exit::Done)
         }
-        ComputerCommand::Set { of, terms } => run.set_terms(&of.computer, terms).await,
+        ComputerCommand::Set { of, terms } => run.set_quota_and_interval(&of.computer, terms).await,
         ComputerCommand::Restore { of, at, delivery } => {
             run.print_restore_script(&of.computer, at.as_deref(), &delivery).await
         }
@@ -118,7 +118,7 @@ impl ComputerCommandRunner<'_> {
         if terms.quota_bytes.is_some_and(|bytes| bytes != computer.quota_bytes)
             || terms.every_ms.is_some_and(|ms| ms != computer.every_ms)
         {
-            self.change_terms(name, terms).await?;
+            self.send_quota_and_interval(name, terms).await?;
             computer = self.find_computer(name).await?;
             session.print_hint(&say!(
                 lang,
@@ -182,15 +182,15 @@ impl ComputerCommandRunner<'_> {
         for line in view::describe_snapshot_choice(&session.formatter(), &snapshots) {
             session.print_hint(&line);
         }
-        let choice = SnapshotChoice::from_snapshots(&snapshots);
+        let choice = ResticSnapshotChoice::from_snapshots(&snapshots);
         self.print_script(&access, &access.restore_script((delivery.os, lang), &choice), Some(&choice))?;
         session.print_hint(&say!(lang, "computer-run-restore"));
         Ok(Exit::Done)
     }
 
-    async fn set_terms(&self, name: &str, terms: Terms) -> Result<Exit, Failure> {
+    async fn set_quota_and_interval(&self, name: &str, terms: Terms) -> Result<Exit, Failure> {
         let previous = self.find_computer(name).await?;
-        let is_changed = self.change_terms(name, terms).await?;
+        let is_changed = self.send_quota_and_interval(name, terms).await?;
         let has_other_period = terms.every_ms.is_some_and(|ms| ms != previous.every_ms);
         self.print_change_report(name, ComputerChange::Set { is_changed, has_other_period }).await
     }
@@ -239,7 +239,7 @@ impl ComputerCommandRunner<'_> {
         self.find_computer(name).await?;
         let context = crate::session::context::resolve_context(&session.global)?.context;
         let label = if context.label.is_empty() { context.cluster } else { context.label };
-        session.confirm_text(yes, &say!(session.out.lang, "computer-ask-remove", name, label))?;
+        session.confirm_yes_or_no(yes, &say!(session.out.lang, "computer-ask-remove", name, label))?;
         let request = v1::RemoveComputerRequest { header: None, name: name.into() };
         let is_changed = self.cluster.remove_computer(&new_write_header(session)?, request).await?.changed;
         self.print_change_report(name, ComputerChange::Remove { is_changed }).await
@@ -250,7 +250,11 @@ impl ComputerCommandRunner<'_> {
     }
 
     /// Returns whether anything changed.
-    async fn change_terms(&self, name: &str, Terms { quota_bytes, every_ms }: Terms) -> Result<bool, Failure> {
+    async fn send_quota_and_interval(
+        &self,
+        name: &str,
+        Terms { quota_bytes, every_ms }: Terms,
+    ) -> Result<bool, Failure> {
         let request = v1::ChangeComputerRequest { header: None, name: name.into(), quota_bytes, every_ms };
         Ok(self.cluster.change_computer(&new_write_header(self.session)?, request).await?.changed)
     }
@@ -280,7 +284,7 @@ impl ComputerCommandRunner<'_> {
         &self,
         access: &RepositoryAccess,
         script: &str,
-        choice: Option<&SnapshotChoice>,
+        choice: Option<&ResticSnapshotChoice>,
     ) -> Result<(), Failure> {
         make_output_private();
         let out = &self.session.out;

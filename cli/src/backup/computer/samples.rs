@@ -77,7 +77,7 @@ pub(crate) fn list(lang: Lang) -> Report {
     view::list_report(&Formatter { lang, zone: &zone() }, &list)
 }
 
-pub(crate) fn added_report(_: Lang) -> Report {
+pub(crate) fn computer_added_report(_: Lang) -> Report {
     view::access_report(&sample_access(), "#!/bin/sh\n…\n", None)
 }
 

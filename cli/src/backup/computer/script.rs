@@ -23,13 +23,13 @@ const PAUSE_SECONDS_MAX: u64 = 10 * 60;
 const ATTEMPT_WINDOW_SECONDS_MAX: u64 = 8 * 3_600;
 
 /// The snapshots that a restore offers, by restic's ids.
-pub(super) struct SnapshotChoice {
+pub(super) struct ResticSnapshotChoice {
     /// Empty if no snapshot is complete.
     pub(super) complete: String,
     pub(super) newer_incomplete: Vec<String>,
 }
 
-impl SnapshotChoice {
+impl ResticSnapshotChoice {
     pub(super) fn from_snapshots(response: &ListSnapshotsResponse) -> Self {
         let complete = response.last_complete.as_ref().map(|one| hex(&one.id)).unwrap_or_default();
         Self { complete, newer_incomplete: response.newer_incomplete.iter().map(short_id).collect() }
@@ -73,7 +73,7 @@ impl RepositoryAccess {
     }
 
     /// The script that restores a backup.
-    pub(super) fn restore_script(&self, (os, lang): (Os, Lang), choice: &SnapshotChoice) -> String {
+    pub(super) fn restore_script(&self, (os, lang): (Os, Lang), choice: &ResticSnapshotChoice) -> String {
         let template = match os {
             Os::Linux => include_str!("templates/restore.sh"),
             Os::Windows => include_str!("templates/restore.ps1"),
@@ -238,7 +238,7 @@ mod tests {
         for form in [Os::Linux, Os::Windows].into_iter().flat_map(|os| [(os, Lang::PtBr), (os, Lang::En)]) {
             for script in [
                 sample_access().install_script(form, "", 0),
-                sample_access().restore_script(form, &SnapshotChoice::from_snapshots(&Default::default())),
+                sample_access().restore_script(form, &ResticSnapshotChoice::from_snapshots(&Default::default())),
             ] {
                 let is_key = |part: &&str| !part.is_empty() && part.chars().all(|c| c.is_ascii_uppercase() || c == '_');
                 assert_eq!(script.split('@').find(is_key), None, "{form:?}");

@@ -1,8 +1,8 @@
 //! Computers as tables and as JSON, with what to do about each.
 
-use super::script::{RepositoryAccess, SnapshotChoice, short_id};
+use super::script::{RepositoryAccess, ResticSnapshotChoice, short_id};
 use crate::monitoring::status::computers::{backup_state_cell, format_time, to_json};
-use crate::output::json::list_head;
+use crate::output::json::report_as_of_fields;
 use crate::output::{Column, Formatter, Items, Report, Table};
 use plantao_json::object;
 use plantao_messages::{format_size, format_span, say};
@@ -27,7 +27,7 @@ pub(super) fn list_report(reader: &Formatter<'_>, list: &ListComputersResponse) 
     table.footer.extend(list.computers.is_empty().then(|| say!(reader.lang, "computer-no-computers")));
     Report {
         kind: "computer_list",
-        head: list_head(list.as_of.as_ref()),
+        head: report_as_of_fields(list.as_of.as_ref()),
         items: Items::Many("computers", list.computers.iter().map(to_json).collect()),
         table,
     }
@@ -136,7 +136,7 @@ pub(super) fn describe_snapshot_choice(reader: &Formatter<'_>, response: &ListSn
 }
 
 /// The JSON report for programs. People get the script itself.
-pub(super) fn access_report(access: &RepositoryAccess, script: &str, choice: Option<&SnapshotChoice>) -> Report {
+pub(super) fn access_report(access: &RepositoryAccess, script: &str, choice: Option<&ResticSnapshotChoice>) -> Report {
     let head = object! {
         computer: &str = &access.computer,
         node: &str = &access.server.node,

@@ -14,7 +14,7 @@ pub(crate) fn scenario_name(scenario: DrillScenario) -> String {
     scenario.as_str_name().trim_start_matches("DRILL_SCENARIO_").to_lowercase().replace('_', "-")
 }
 
-fn verdict_names(drill: &Drill) -> (&'static str, Phrase, Tone) {
+fn verdict_labels_and_tone(drill: &Drill) -> (&'static str, Phrase, Tone) {
     match drill.verdict() {
         DrillVerdict::Unspecified => ("running", Phrase("backup-running"), Tone::Plain),
         DrillVerdict::Passed => ("passed", Phrase("backup-passed"), Tone::Plain),
@@ -61,7 +61,7 @@ fn to_json(drill: &Drill) -> Object {
         source: &str = if drill.scenario() == DrillScenario::Ransomware { "backup" } else { "node_archive" },
         started_at: Option<String> = rfc3339(drill.started_ms),
         ended_at: Option<String> = (drill.ended_ms != 0).then(|| rfc3339(drill.ended_ms)).flatten(),
-        verdict: &str = verdict_names(drill).0,
+        verdict: &str = verdict_labels_and_tone(drill).0,
         finding: &str = &drill.finding,
         rpo_goal_ms: u64 = drill.rpo_goal_ms,
         rto_goal_ms: u64 = drill.rto_goal_ms,
@@ -95,7 +95,7 @@ pub(super) fn drill_report(lang: Lang, drill: &Drill) -> Report {
             number,
             scenario,
             node = drill.node_name,
-            verdict = verdict_names(drill).1
+            verdict = verdict_labels_and_tone(drill).1
         )),
         finding_text(lang, drill),
         (drill.scenario() != DrillScenario::Ransomware).then(|| say!(lang, "backup-own-archive")),
@@ -113,7 +113,7 @@ pub(super) fn drill_report(lang: Lang, drill: &Drill) -> Report {
 
 pub(super) fn list_report(reader: &Formatter<'_>, drills: &[Drill]) -> Report {
     let row = |drill: &Drill| {
-        let (_, word, tone) = verdict_names(drill);
+        let (_, word, tone) = verdict_labels_and_tone(drill);
         let about = [
             drill.number.to_string(),
             reader.time(drill.started_ms),

@@ -14,7 +14,7 @@ use super::progress::ProgressDisplay;
 use super::source_nodes::{BackupResult, copy_from_any_node, restorable_timeline};
 use super::target::RememberedDisks;
 use super::{LocationArgs, NodeArchives, identity, naming, outboxes, record, target, unplugged_disks};
-use crate::backup::view::checks_json;
+use crate::backup::view::post_backup_results_json;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::failure_message::RefusalSubject;
@@ -26,7 +26,9 @@ use clap::Args;
 use plantao_client::AdminNode;
 use plantao_client::country::Country;
 use plantao_messages::{Lang, say};
-use plantao_net::archive::{ArchiveCopy, ArchiveLocation, CopyLabel, DAY_MS, Error, OtherTimelinePolicy, RecheckDepth};
+use plantao_net::archive::{
+    ArchiveCopy, ArchiveLocation, BackupCopyLabel, DAY_MS, Error, OtherTimelinePolicy, RecheckDepth,
+};
 use plantao_net::system::shell::shell_word;
 use plantao_proto::admin::v1::{self, CopyKind, GetArchiveResponse};
 use plantao_proto::public::v1::declare_country_request::Place as Declared;
@@ -81,7 +83,7 @@ pub(super) async fn run(args: BackUpArgs, session: &Session) -> Result<Exit, Fai
     let nodes = archives.retain_node(args.node.as_deref())?.nodes;
     let target = target::describe_location(&args.to.place);
     let remembered = RememberedDisks::load(session);
-    target::check_not_nested(&target)?;
+    target::check_copy_not_nested(&target)?;
     if !args.folder {
         target::check_mounted(&target, &[cluster_archive.copies.as_slice(), &remembered.disks].concat())?;
     }
@@ -256,7 +258,7 @@ async fn write_backup(
         &job.cluster_archive.copies,
     )?;
     let admin_nodes = Vec::from_iter(nodes.iter().map(|(node, _)| node.clone()));
-    let delivered = outboxes::list_delivered_files(place, &admin_nodes).await?;
+    let delivered = outboxes::list_delivered_outbox_files(place, &admin_nodes).await?;
 
     let progress_display = ProgressDisplay::new(session, job.web_app_progress);
     let found_damaged = copy
@@ -269,7 +271,7 @@ async fn write_backup(
     let progress = backup_result.progress;
     let recovery_keys =
         job.cluster_archive.papers.iter().map(|recovery_key| (recovery_key.number, recovery_key.made_ms)).collect();
-    place.put_label(&CopyLabel { name: name.clone(), recovery_keys }).await?;
+    place.put_label(&BackupCopyLabel { name: name.clone(), recovery_keys }).await?;
     let delivered = if progress.missing_chunks == 0 { delivered.as_slice() } else { &[] };
     let outboxes = OutboxBackup::copy_outboxes(place, &admin_nodes, delivered, lang).await?;
     let warnings = place.renew_object_locks(time::now_ms().min(backup_result.catalog.head.until_ms)).await?;
@@ -343,7 +345,12 @@ async fn write_backup(
     }
     report.table.footer.splice(..0, outboxes.lines);
     let trial = verification_outcome.trial.json_key();
-    report.head.extend(checks_json(outboxes.copied, &outboxes.incomplete_nodes, verification_outcome.damaged, trial));
+    report.head.extend(post_backup_results_json(
+        outboxes.copied,
+        &outboxes.incomplete_nodes,
+        verification_outcome.damaged,
+        trial,
+    ));
     let repaired = progress.repaired_files.saturating_sub(verification_outcome.damaged as u64);
     let repaired = (repaired > 0).then(|| say!(lang, "backup-repaired", files = repaired));
     holding.remarks = backup_result

@@ -3,7 +3,7 @@
 use super::{BookingFormatter, appointment, author_name, load_directory_names, slot_json};
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::output::json::list_head;
+use crate::output::json::report_as_of_fields;
 use crate::output::{Cell, Column, Items, Report, Table};
 use crate::session::{Session, ids};
 use crate::time;
@@ -77,7 +77,7 @@ fn history_report(formatter: &BookingFormatter<'_>, id: &str, response: &ListApp
         appointment_id: &str = id,
         patient_id: String = ids::format_id(&response.patient_id),
         older_missing: bool = response.older_missing,
-        ..list_head(response.as_of.as_ref()),
+        ..report_as_of_fields(response.as_of.as_ref()),
     };
     let columns = vec![
         Column::number(Phrase("version")),
@@ -92,7 +92,8 @@ fn history_report(formatter: &BookingFormatter<'_>, id: &str, response: &ListApp
         Column::left(Phrase("confirmed")).wide(),
         Column::left(Phrase("service")).wide(),
     ];
-    let zones: BTreeSet<String> = response.versions.iter().map(|one| zone_of(one).describe_at(one.at_ms)).collect();
+    let zones: BTreeSet<String> =
+        response.versions.iter().map(|one| zone_of(one).name_with_abbreviation(one.at_ms)).collect();
     let zones =
         (!zones.is_empty()).then(|| say!(formatter.lang, "cli-time-zones", zones = Vec::from_iter(zones).join(", ")));
     let footer =

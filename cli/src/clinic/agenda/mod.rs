@@ -5,7 +5,7 @@ pub(crate) mod history;
 
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::output::json::list_head;
+use crate::output::json::report_as_of_fields;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::calls::ClusterCalls;
 use crate::session::names::Names;
@@ -235,7 +235,7 @@ async fn list(args: ListArgs, session: &Session) -> Result<Exit, Failure> {
 /// Returns how to show professionals and rooms: by name for people, by label for programs that read a table.
 pub(super) async fn load_directory_names(session: &Session, cluster: &ClusterCalls) -> Names {
     let names = Names::load_directory(session, cluster).await;
-    if names.are_for_people() || session.out.format.is_json() {
+    if names.are_shown_at_terminal() || session.out.format.is_json() {
         return names;
     }
     Names::labels(load_labels(cluster).await)
@@ -416,7 +416,7 @@ fn list_view(formatter: &BookingFormatter<'_>, as_of: Option<&AsOf>, appointment
     });
     Report {
         kind: "appointment_list",
-        head: list_head(as_of),
+        head: report_as_of_fields(as_of),
         items: Items::Many("appointments", appointments.iter().map(to_json).collect()),
         table: Table::new(
             vec![
@@ -425,7 +425,7 @@ fn list_view(formatter: &BookingFormatter<'_>, as_of: Option<&AsOf>, appointment
                 Column::left(Phrase("practitioner")),
                 Column::left(Phrase("room")),
                 // An id of 36 characters is for wide tables only.
-                Column { wide: !formatter.names.are_for_people(), ..Column::left(Phrase("patient")) },
+                Column { wide: !formatter.names.are_shown_at_terminal(), ..Column::left(Phrase("patient")) },
                 Column::left(Phrase("state")),
                 Column::left(Phrase("encaixe")).wide(),
                 Column::left(Phrase("id")),
@@ -465,7 +465,7 @@ fn booking_view(
     }
     Report {
         kind: "appointment",
-        head: list_head(as_of),
+        head: report_as_of_fields(as_of),
         items: Items::One("appointment", item),
         table: Table::pairs(formatter.lang, fields),
     }

@@ -4,7 +4,7 @@ mod who;
 
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::output::json::list_head;
+use crate::output::json::report_as_of_fields;
 use crate::output::{Cell, Column, Format, Items, Report, Table, Tone};
 use crate::session::names::Names;
 use crate::session::{Session, ids};
@@ -28,7 +28,7 @@ pub(crate) enum AuditCommand {
     #[command(about = "help-audit-verify")]
     Verify,
     #[command(about = "help-audit-who")]
-    Who(who::WhoArgs),
+    Who(who::PatientAccessAuditArgs),
 }
 
 /// A module of the clinic's data, by which `audit` and `watch` filter changes.
@@ -227,7 +227,7 @@ fn list_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, entries: &[AuditEntr
     });
     Report {
         kind: "audit_list",
-        head: list_head(as_of),
+        head: report_as_of_fields(as_of),
         items: Items::Many("entries", entries.iter().map(to_json).collect()),
         table: Table::new(
             vec![
@@ -255,7 +255,7 @@ fn verify_view(lang: Lang, response: &VerifyTrailResponse) -> Report {
     let node = response.as_of.as_ref().map_or_else(|| "?".to_owned(), |as_of| as_of.node_id.to_string());
     Report {
         kind: "audit_verify",
-        head: list_head(response.as_of.as_ref()),
+        head: report_as_of_fields(response.as_of.as_ref()),
         items: Items::One(
             "trail",
             object! {

@@ -13,14 +13,14 @@ use plantao_proto::public::v1::{Access, ListAccessesRequest};
 use plantao_text::Phrase;
 
 #[derive(Debug, Args)]
-pub(crate) struct WhoArgs {
+pub(crate) struct PatientAccessAuditArgs {
     #[arg(long, value_name = "PATIENT", help = "help-audit-list-patient")]
     patient: String,
     #[arg(long, value_name = "TIME", help = "help-audit-who-since")]
     since: Option<String>,
 }
 
-pub(super) async fn run(args: WhoArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn run(args: PatientAccessAuditArgs, session: &Session) -> Result<Exit, Failure> {
     let since_ms = args.since.map_or(Ok(0), |text| session.zone.parse_past(&text))?;
     let cluster = session.cluster_without_provisional()?;
     let patient_id = ids::resolve_patient(&cluster, &args.patient).await?.to_wire();
@@ -33,7 +33,7 @@ pub(super) async fn run(args: WhoArgs, session: &Session) -> Result<Exit, Failur
             after_sequence: 0,
         })
         .await?;
-    crate::session::gaps::warn_of_gaps(session, &gaps);
+    crate::session::gaps::warn_of_data_gaps(session, &gaps);
     let has_provisional = accesses.iter().flat_map(|access| &access.entry).any(|entry| entry.made_ms != 0);
     let (items, rows) = accesses.into_iter().map(|access| access_json_and_row(access, session)).unzip();
     let columns = [

@@ -85,7 +85,7 @@ pub(super) async fn add_unit(args: UnitArgs, session: &Session) -> Result<Exit, 
             .await?;
     }
     let is_new = written.as_ref().is_ok_and(|done| done.changed);
-    let exit = session.print_added_entry(
+    let exit = session.print_directory_addition(
         (Phrase("unit"), &shown),
         WriteTarget { action: "unit.add", object: id },
         &header,
@@ -122,7 +122,7 @@ pub(super) async fn add_practitioner(args: AddToUnitArgs, session: &Session) -> 
         )
         .await?;
     }
-    session.print_added_entry(
+    session.print_directory_addition(
         (Phrase("practitioner"), &shown),
         WriteTarget { action: "practitioner.add", object: id },
         &header,
@@ -153,7 +153,7 @@ pub(super) async fn add_room(args: AddToUnitArgs, session: &Session) -> Result<E
         )
         .await?;
     }
-    session.print_added_entry(
+    session.print_directory_addition(
         (Phrase("room"), &shown),
         WriteTarget { action: "room.add", object: id },
         &header,

@@ -5,7 +5,7 @@ mod change;
 
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::output::json::list_head;
+use crate::output::json::report_as_of_fields;
 use crate::output::{Column, Items, Report, Table};
 use crate::session::names::Names;
 use crate::session::{Session, ids};
@@ -96,7 +96,7 @@ pub(crate) async fn run_practitioner_command(command: PractitionerCommand, sessi
     let unit = ids::resolve_optional_unit(&cluster, unit.as_deref()).await?;
     let (as_of, practitioners) = cluster.practitioners(unit).await?;
     let names = Names::load_directory(session, &cluster).await;
-    let rows = practitioners.iter().map(LabelledEntry::of_practitioner).collect::<Vec<_>>();
+    let rows = practitioners.iter().map(PractitionerOrRoom::of_practitioner).collect::<Vec<_>>();
     session.print_list(&labelled_entries_report(
         "practitioner_list",
         "practitioners",
@@ -119,7 +119,7 @@ pub(crate) async fn run_room_command(command: RoomCommand, session: &Session) ->
     let unit = ids::resolve_optional_unit(&cluster, unit.as_deref()).await?;
     let (as_of, rooms) = cluster.rooms(unit).await?;
     let names = Names::load_directory(session, &cluster).await;
-    let rows = rooms.iter().map(LabelledEntry::of_room).collect::<Vec<_>>();
+    let rows = rooms.iter().map(PractitionerOrRoom::of_room).collect::<Vec<_>>();
     session.print_list(&labelled_entries_report("room_list", "rooms", as_of.as_ref(), &rows, &names, session.out.lang))
 }
 
@@ -150,7 +150,7 @@ fn unit_view(zone: &Zone, as_of: Option<&AsOf>, units: &[Unit], lang: Lang) -> R
     });
     Report {
         kind: "unit_list",
-        head: list_head(as_of),
+        head: report_as_of_fields(as_of),
         items: Items::Many("units", values.collect()),
         table: Table {
             footer,
@@ -192,7 +192,7 @@ fn natural_sort_key(text: &str) -> Vec<(String, u64)> {
 }
 
 /// The fields that professionals and rooms have in common.
-struct LabelledEntry<'a> {
+struct PractitionerOrRoom<'a> {
     id: String,
     unit: String,
     unit_id: &'a [u8],
@@ -202,7 +202,7 @@ struct LabelledEntry<'a> {
     former_names: &'a [FormerName],
 }
 
-impl<'a> LabelledEntry<'a> {
+impl<'a> PractitionerOrRoom<'a> {
     fn of_practitioner(entry: &'a Practitioner) -> Self {
         Self {
             id: ids::format_id(&entry.id),
@@ -232,7 +232,7 @@ fn labelled_entries_report(
     kind: &'static str,
     key: &'static str,
     as_of: Option<&AsOf>,
-    rows: &[LabelledEntry<'_>],
+    rows: &[PractitionerOrRoom<'_>],
     names: &Names,
     lang: Lang,
 ) -> Report {
@@ -246,7 +246,7 @@ fn labelled_entries_report(
             former_names: Vec<&str> = former_names(entry.former_names),
         }
     });
-    let mut sorted: Vec<&LabelledEntry<'_>> = rows.iter().collect();
+    let mut sorted: Vec<&PractitionerOrRoom<'_>> = rows.iter().collect();
     sorted.sort_by_cached_key(|entry| {
         (
             names.name_or_id(entry.unit_id),
@@ -265,7 +265,7 @@ fn labelled_entries_report(
     });
     Report {
         kind,
-        head: list_head(as_of),
+        head: report_as_of_fields(as_of),
         items: Items::Many(key, values.collect()),
         table: Table::new(
             vec![
@@ -313,7 +313,7 @@ pub(crate) mod samples {
             room(4, "centro-sala-2"),
             Room { retired_ms: sample_as_of().time_ms, ..room(2, "centro-laser") },
         ];
-        let rows = rooms.iter().map(LabelledEntry::of_room).collect::<Vec<_>>();
+        let rows = rooms.iter().map(PractitionerOrRoom::of_room).collect::<Vec<_>>();
         labelled_entries_report(
             "room_list",
             "rooms",

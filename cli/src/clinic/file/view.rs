@@ -1,7 +1,7 @@
 //! Documents as tables and as JSON. The functions are pure, and golden files cover them.
 
 use crate::clinic::image::{outbox_request_id, status_name};
-use crate::output::json::list_head;
+use crate::output::json::report_as_of_fields;
 use crate::output::json::text_or_null;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::ids;
@@ -77,7 +77,7 @@ pub(super) fn list_report(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, files: 
     };
     Report {
         kind: "file_list",
-        head: list_head(as_of),
+        head: report_as_of_fields(as_of),
         items: Items::Many("files", files.iter().map(to_json).collect()),
         table: Table::new(columns, files.iter().map(row).collect()),
     }

@@ -2,7 +2,7 @@
 
 use super::files::{FileSelection, InputFile};
 use crate::failure::Failure;
-use plantao_import::matching::dicom_header::{HeaderMatch, is_other_code, match_header};
+use plantao_import::matching::dicom_header::{HeaderMatch, have_different_patient_codes, match_header};
 use plantao_import_read::PatientRef;
 use plantao_proto::public::v1::Demographics;
 
@@ -17,7 +17,7 @@ pub(super) fn check_one_patient(selection: &FileSelection) -> Result<(), Failure
         let Some(who) = file.header.as_ref().filter(|who| seen.iter().all(|(_, known)| known != who)) else { continue };
         let is_another = |known: &PatientRef| match match_header(who, known).min(match_header(known, who)) {
             HeaderMatch::Same => false,
-            HeaderMatch::Unconfirmed => !selection.indexes.is_empty() && is_other_code(known, who),
+            HeaderMatch::Unconfirmed => !selection.indexes.is_empty() && have_different_patient_codes(known, who),
             HeaderMatch::Other => true,
         };
         if let Some((first, _)) = seen.iter().find(|(_, known)| is_another(known)) {

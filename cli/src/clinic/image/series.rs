@@ -79,7 +79,7 @@ impl<'a> ImageIdAllocator<'a> {
 
     pub(super) async fn assign_id(&mut self, file: &InputFile, dates: ImageDates) -> Result<ImageIdAndDate, Failure> {
         for taken_ms in BTreeSet::from([dates.earlier_ms, dates.new_ms]) {
-            if let Some(id) = self.claim_matching_image(file, taken_ms).await? {
+            if let Some(id) = self.match_stored_image(file, taken_ms).await? {
                 return Ok(ImageIdAndDate { id, taken_ms });
             }
         }
@@ -90,7 +90,7 @@ impl<'a> ImageIdAllocator<'a> {
     }
 
     /// Finds the stored image of this date that has the file's content, and marks it as matched.
-    async fn claim_matching_image(&mut self, file: &InputFile, taken_ms: i64) -> Result<Option<Id>, Failure> {
+    async fn match_stored_image(&mut self, file: &InputFile, taken_ms: i64) -> Result<Option<Id>, Failure> {
         let key = (taken_ms, file.bytes);
         if !self.unmatched.contains_key(&key) {
             let mut stored_images = Vec::new();

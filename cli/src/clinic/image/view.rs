@@ -2,7 +2,7 @@
 
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::output::json::list_head;
+use crate::output::json::report_as_of_fields;
 use crate::output::json::text_or_null;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::ids;
@@ -191,7 +191,7 @@ pub(super) fn list_report(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, now_ms:
     ];
     Report {
         kind: "image_list",
-        head: list_head(as_of),
+        head: report_as_of_fields(as_of),
         items: Items::Many("images", images.iter().map(|image| to_json(image, now_ms)).collect()),
         table: with_restriction_footnote(Table::new(columns, rows.collect()), lang, images.iter()),
     }
@@ -236,7 +236,7 @@ pub(super) fn image_report(shown: &ImageFormatter<'_>, as_of: Option<&AsOf>, ima
     ];
     fields.retain(|(_, cell)| !cell.text.is_empty());
     let table = with_restriction_footnote(Table::pairs(lang, fields), lang, std::iter::once(image));
-    Report { kind: "image", head: list_head(as_of), items: Items::One("image", item), table }
+    Report { kind: "image", head: report_as_of_fields(as_of), items: Items::One("image", item), table }
 }
 
 fn upload_json(put: &UploadResult) -> Object {
@@ -403,7 +403,7 @@ pub(super) fn verify_report(lang: Lang, now_ms: i64, answer: &VerifyImageRespons
     let head = object! {
         image: Object = to_json(&image, now_ms),
         whole: bool = answer.whole,
-        ..list_head(answer.as_of.as_ref()),
+        ..report_as_of_fields(answer.as_of.as_ref()),
     };
     let mut table = Table::new(
         vec![

@@ -4,7 +4,7 @@ use crate::failure::Failure;
 use crate::session::reachability::RequiredPorts;
 use crate::time;
 use clap::{Args, Subcommand, ValueEnum};
-use plantao_import::{ImportOptions, MissingBookings, PatientDecision};
+use plantao_import::{ImportOptions, MissingBookingPolicy, PatientDecision};
 use plantao_text::Phrase;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -58,7 +58,7 @@ pub(super) struct FileArgs {
     #[arg(long, help = "help-import-file-encaixe")]
     encaixe: bool,
     #[arg(long, value_name = "WHAT", requires_all = ["update", "source"], help = "help-import-file-missing")]
-    missing: Option<MissingArg>,
+    missing: Option<MissingBookingAction>,
     #[arg(long, help = "help-import-file-trust-export")]
     trust_export: bool,
     #[arg(long, value_name = "DURATION", value_parser = parse_interval, help = "help-import-file-every")]
@@ -80,7 +80,7 @@ pub(super) struct FileArgs {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, ValueEnum)]
-enum MissingArg {
+enum MissingBookingAction {
     Cancel,
     Keep,
 }
@@ -91,7 +91,7 @@ impl ImportArgs {
     }
 
     /// Whether the command imports this path and no other.
-    pub(crate) fn imports_only(&self, path: &Path) -> bool {
+    pub(crate) fn imports_only_this_path(&self, path: &Path) -> bool {
         self.command.is_none() && self.files.paths == [path]
     }
 }
@@ -113,9 +113,9 @@ impl FileArgs {
             every: self.every,
             trusts_export: self.trust_export,
             missing: match self.missing {
-                None => MissingBookings::Report,
-                Some(MissingArg::Cancel) => MissingBookings::Cancel,
-                Some(MissingArg::Keep) => MissingBookings::Keep,
+                None => MissingBookingPolicy::Report,
+                Some(MissingBookingAction::Cancel) => MissingBookingPolicy::Cancel,
+                Some(MissingBookingAction::Keep) => MissingBookingPolicy::Keep,
             },
             decisions: same.chain(other).collect(),
             ..ImportOptions::default()
@@ -125,7 +125,7 @@ impl FileArgs {
 
 /// A folder may be called `list` or `undo`. This gives each reading of the command line in which such a word is an existing
 /// folder, together with that folder's path.
-pub(crate) fn folder_interpretations(arguments: &[OsString]) -> impl Iterator<Item = (Vec<OsString>, PathBuf)> {
+pub(crate) fn reread_subcommands_as_folders(arguments: &[OsString]) -> impl Iterator<Item = (Vec<OsString>, PathBuf)> {
     let after_import = arguments.iter().enumerate().skip_while(|(_, word)| *word != "import");
     let folders = after_import.filter(|(_, word)| (*word == "list" || *word == "undo") && Path::new(word).is_dir());
     folders.map(|(at, word)| {

@@ -11,7 +11,7 @@ use plantao_text::Phrase;
 use std::collections::BTreeMap;
 
 #[derive(PartialEq, Debug)]
-enum MatchAnswer {
+enum PatientMatchAnswer {
     Decided(PatientDecision),
     Skip,
     Stop,
@@ -44,21 +44,21 @@ pub(super) fn ask_about_held_patients(
             }
         };
         match answer {
-            MatchAnswer::Decided(decision) => decisions.insert(patient.key.clone(), decision),
-            MatchAnswer::Skip => continue,
-            MatchAnswer::Stop => break,
+            PatientMatchAnswer::Decided(decision) => decisions.insert(patient.key.clone(), decision),
+            PatientMatchAnswer::Skip => continue,
+            PatientMatchAnswer::Stop => break,
         };
     }
     Ok(decisions)
 }
 
 /// Parses an answer. A plain "yes" is not accepted, because a wrong "same person" mixes two charts.
-fn parse_answer(answer: &str, lang: Lang) -> Option<MatchAnswer> {
+fn parse_answer(answer: &str, lang: Lang) -> Option<PatientMatchAnswer> {
     Some(match (lang, answer.to_lowercase().as_str()) {
-        (_, "") => MatchAnswer::Skip,
-        (Lang::PtBr, "m" | "mesma") | (Lang::En, "same") => MatchAnswer::Decided(PatientDecision::SamePerson),
-        (Lang::PtBr, "o" | "outra") | (Lang::En, "other") => MatchAnswer::Decided(PatientDecision::OtherPerson),
-        (Lang::PtBr, "p" | "parar") | (Lang::En, "stop") => MatchAnswer::Stop,
+        (_, "") => PatientMatchAnswer::Skip,
+        (Lang::PtBr, "m" | "mesma") | (Lang::En, "same") => PatientMatchAnswer::Decided(PatientDecision::SamePerson),
+        (Lang::PtBr, "o" | "outra") | (Lang::En, "other") => PatientMatchAnswer::Decided(PatientDecision::OtherPerson),
+        (Lang::PtBr, "p" | "parar") | (Lang::En, "stop") => PatientMatchAnswer::Stop,
         _ => return None,
     })
 }
@@ -81,9 +81,9 @@ mod tests {
 
     #[test]
     fn only_an_explicit_answer_marks_patients_as_the_same() {
-        assert_eq!(parse_answer("M", Lang::PtBr), Some(MatchAnswer::Decided(PatientDecision::SamePerson)));
-        assert_eq!(parse_answer("other", Lang::En), Some(MatchAnswer::Decided(PatientDecision::OtherPerson)));
-        assert_eq!(parse_answer("", Lang::PtBr), Some(MatchAnswer::Skip));
+        assert_eq!(parse_answer("M", Lang::PtBr), Some(PatientMatchAnswer::Decided(PatientDecision::SamePerson)));
+        assert_eq!(parse_answer("other", Lang::En), Some(PatientMatchAnswer::Decided(PatientDecision::OtherPerson)));
+        assert_eq!(parse_answer("", Lang::PtBr), Some(PatientMatchAnswer::Skip));
         for lang in [Lang::PtBr, Lang::En] {
             assert_eq!(["s", "sim", "y", "yes"].map(|answer| parse_answer(answer, lang)), [None, None, None, None]);
         }

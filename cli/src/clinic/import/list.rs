@@ -4,7 +4,7 @@ use super::args::FileArgs;
 use super::view::count_cell;
 use crate::exit::Exit;
 use crate::failure::{Failure, error_chain};
-use crate::output::json::list_head;
+use crate::output::json::report_as_of_fields;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::calls::ClusterCalls;
 use crate::session::{Session, ids};
@@ -64,7 +64,7 @@ pub(super) async fn stop_expecting_source(args: &FileArgs, session: &Session) ->
         return Err(Failure::NotFoundOnNode { why: Phrase("cli-no-such-source-expected").to_string() });
     }
     if args.dry_run {
-        session.out.print_remark(&say!(lang, "import-dry-run"));
+        session.out.print_translated_note(&say!(lang, "import-dry-run"));
         return Ok(Exit::Done);
     }
     let message = say!(lang, "import-source-ended", name = source_name(&source, lang));
@@ -122,7 +122,7 @@ pub(super) fn import_list_report(lang: Lang, zone: &Zone, response: &ListImports
     let head = object! {
         has_more: bool = has_more,
         sources: Vec<Object> = response.sources.iter().map(source_json).collect(),
-        ..list_head(response.as_of.as_ref()),
+        ..report_as_of_fields(response.as_of.as_ref()),
     };
     Report {
         kind: "import_list",

@@ -22,7 +22,7 @@ mod undo;
 mod view;
 mod words;
 
-pub(crate) use args::{ImportArgs, folder_interpretations};
+pub(crate) use args::{ImportArgs, reread_subcommands_as_folders};
 
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -111,7 +111,7 @@ async fn import(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
             command_line: &command_line,
             lang,
         };
-        outcome.lines().iter().for_each(|line| session.out.print_remark(line));
+        outcome.lines().iter().for_each(|line| session.out.print_translated_note(line));
         if let Some(failure) = proof_failure.or(written.and_then(Result::err)) {
             return Err(failure);
         }
@@ -120,7 +120,7 @@ async fn import(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
         if decisions.is_empty() {
             return proofs.exit_code(&report);
         }
-        session.out.print_remark(&say!(lang, "import-importing-again", count = decisions.len()));
+        session.out.print_translated_note(&say!(lang, "import-importing-again", count = decisions.len()));
         options.decisions.extend(decisions);
     }
 }

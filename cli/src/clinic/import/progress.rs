@@ -71,7 +71,10 @@ impl ProgressMeter {
             let step = self.bar.prefix();
             let percent = done.saturating_mul(100) / total.max(1);
             let left = format_span(u64::try_from(self.bar.eta().as_millis()).unwrap_or(u64::MAX));
-            self.out.print_remark(&format!("{step}: {percent}% · {} {left}", say!(self.out.lang, "import-time-left")));
+            self.out.print_translated_note(&format!(
+                "{step}: {percent}% · {} {left}",
+                say!(self.out.lang, "import-time-left")
+            ));
         }
     }
 }

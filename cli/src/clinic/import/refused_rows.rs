@@ -99,7 +99,8 @@ impl RefusedRowsFolder {
         let notes: HashSet<&str> = notes.lines().collect();
         for entry in fs::read_dir(&self.path)? {
             let path = entry?.path();
-            if notes.contains(manifest_line(&path)?.as_str()) && !self.inputs.contains(&path.canonicalize()?) {
+            if notes.contains(file_size_and_mtime_line(&path)?.as_str()) && !self.inputs.contains(&path.canonicalize()?)
+            {
                 fs::remove_file(path)?;
             }
         }
@@ -123,13 +124,13 @@ impl RefusedRowsFolder {
             return Err(error);
         }
         let mut notes = File::options().append(true).create(true).mode(0o600).open(self.path.join(MANIFEST_FILE))?;
-        writeln!(notes, "{}", manifest_line(&path)?)?;
+        writeln!(notes, "{}", file_size_and_mtime_line(&path)?)?;
         Ok(path)
     }
 }
 
 /// Returns the file's line in `MANIFEST_FILE`: size, modification time and name. Saving the file changes the line.
-fn manifest_line(path: &Path) -> io::Result<String> {
+fn file_size_and_mtime_line(path: &Path) -> io::Result<String> {
     let metadata = path.symlink_metadata()?;
     let name = path.file_name().unwrap_or_default().display();
     Ok(format!("{} {}.{:09} {name}", metadata.len(), metadata.mtime(), metadata.mtime_nsec()))

@@ -41,12 +41,12 @@ pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failu
     }
     let planned = Box::pin(undo_import(calls.client(), id, UndoMode::Count, &|_| {})).await?;
     let plan = undo_report(lang, &session.zone, &import, &planned, UndoMode::Count);
-    let changing = count_in_steps(&planned, &CHANGING_STEPS);
+    let changing = total_for_undo_steps(&planned, &CHANGING_STEPS);
     if args.dry_run || changing == 0 {
         if !planned.is_empty() || out.format.is_json() {
             out.print_report(&plan)?;
         }
-        out.print_remark(&if changing == 0 {
+        out.print_translated_note(&if changing == 0 {
             say!(lang, "import-nothing-to-undo")
         } else {
             say!(lang, "import-dry-run")
@@ -56,7 +56,7 @@ pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failu
     if !args.yes {
         session.print_hint(plan.table.text(lang, out.style, false).trim_end());
     }
-    session.confirm_text(args.yes, &say!(lang, "import-ask-undo", count = changing))?;
+    session.confirm_yes_or_no(args.yes, &say!(lang, "import-ask-undo", count = changing))?;
 
     let meter = ProgressMeter::for_undo(session);
     let all = planned.iter().map(|counted| counted.count).sum::<u64>();
@@ -73,11 +73,13 @@ pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failu
     if args.yes || out.format.is_json() || done != planned {
         out.print_report(&undo_report(lang, &session.zone, &import, &done, UndoMode::Apply))?;
     }
-    session.print_hint(&match (count_in_steps(&done, &FAILED_STEPS), count_in_steps(&done, &SKIPPED_STEPS)) {
-        (0, 0) => say!(lang, "import-undone"),
-        (0, staying) => say!(lang, "import-undone-but", count = staying),
-        (failing, _) => say!(lang, "import-undone-in-part", count = failing),
-    });
+    session.print_hint(
+        &match (total_for_undo_steps(&done, &FAILED_STEPS), total_for_undo_steps(&done, &SKIPPED_STEPS)) {
+            (0, 0) => say!(lang, "import-undone"),
+            (0, staying) => say!(lang, "import-undone-but", count = staying),
+            (failing, _) => say!(lang, "import-undone-in-part", count = failing),
+        },
+    );
     Ok(exit_code(&done))
 }
 
@@ -110,16 +112,16 @@ fn preceding_interrupted_runs<'a>(import: &Import, imports: &'a [Import]) -> Vec
     interrupted.filter(|other| other.undone_ms == 0 && other.created + other.changed > 0).collect()
 }
 
-fn count_in_steps(counts: &[UndoCount], steps: &[UndoStep]) -> u64 {
+fn total_for_undo_steps(counts: &[UndoCount], steps: &[UndoStep]) -> u64 {
     counts.iter().filter(|counted| steps.contains(&counted.step())).map(|counted| counted.count).sum()
 }
 
 fn exit_code(counts: &[UndoCount]) -> Exit {
-    if count_in_steps(counts, &FAILED_STEPS) == 0 { Exit::Done } else { Exit::Partial }
+    if total_for_undo_steps(counts, &FAILED_STEPS) == 0 { Exit::Done } else { Exit::Partial }
 }
 
 /// Returns the JSON keys of the kind and the step, such as `patient` and `left_changed`.
-fn json_keys(counted: &UndoCount) -> (String, String) {
+fn kind_and_step_json_names(counted: &UndoCount) -> (String, String) {
     let kind = counted.kind().as_str_name().trim_start_matches("ITEM_KIND_");
     let step = counted.step().as_str_name().trim_start_matches("UNDO_STEP_");
     (kind.to_lowercase(), step.to_lowercase())
@@ -128,7 +130,7 @@ fn json_keys(counted: &UndoCount) -> (String, String) {
 pub(super) fn undo_report(lang: Lang, zone: &Zone, import: &Import, counts: &[UndoCount], mode: UndoMode) -> Report {
     let (mut rows, mut footer, mut items) = (Vec::new(), Vec::new(), Vec::new());
     for counted in counts {
-        let (kind, step) = json_keys(counted);
+        let (kind, step) = kind_and_step_json_names(counted);
         let tone = if FAILED_STEPS.contains(&counted.step()) { Tone::Warn } else { Tone::Plain };
         rows.push(vec![
             say!(lang, "import-item-kind", key = kind).into(),
@@ -172,7 +174,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn undo_names_the_interrupted_runs_since_the_last_finished_run() {
+    fn undo_lists_the_imports_interrupted_since_the_last_finished_import() {
         let run = |begun_ms, is_finished| Import { begun_ms, is_finished, created: 5, ..Import::default() };
         let imports = [
             run(1, false),

@@ -140,7 +140,7 @@ async fn send_request(node: &AdminNode, file: &Path) -> Result<ImportResult, Imp
         let answer = node.import_outbox(message.clone()).await.map_err(|error| ImportError::Node(error.into()))?;
         let name = &answer.part_name;
         match answer.result() {
-            ImportResult::NeedsPart if is_part_name(name) => {
+            ImportResult::NeedsPart if is_safe_part_file_name(name) => {
                 let part = read_regular_file(&file.with_file_name(name), PART_BYTES_MAX);
                 message.part = part.map_err(|error| ImportError::File(format!("{name}: {error}")))?.into();
             }
@@ -156,7 +156,7 @@ async fn send_request(node: &AdminNode, file: &Path) -> Result<ImportResult, Imp
 }
 
 /// A node must not be able to make the CLI read anything but the parts beside a request.
-fn is_part_name(name: &str) -> bool {
+fn is_safe_part_file_name(name: &str) -> bool {
     name.strip_suffix(".part").is_some_and(|stem| stem.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-'))
 }
 
@@ -205,10 +205,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_can_ask_only_for_a_part_beside_the_request() {
-        assert!(is_part_name("019abb1e-7400-7abc-8def-0123456789ab-12.part"));
+    fn node_can_ask_the_cli_only_for_part_files_beside_the_request_file() {
+        assert!(is_safe_part_file_name("019abb1e-7400-7abc-8def-0123456789ab-12.part"));
         for name in ["", "..", "../other.part", "/other.part", "a\\b.part", "op.key"] {
-            assert!(!is_part_name(name), "{name}");
+            assert!(!is_safe_part_file_name(name), "{name}");
         }
         let directory = tempfile::tempdir().unwrap();
         let (file, link) = (directory.path().join("file"), directory.path().join("1.part"));

@@ -44,14 +44,14 @@ enum PendingCommand {
     #[command(about = "help-pending-discard")]
     Discard {
         #[command(flatten)]
-        which: ItemArguments,
+        which: PendingItemArgs,
         #[arg(long, help = "help-door-close-yes")]
         yes: bool,
     },
 }
 
 #[derive(Debug, Args)]
-struct ItemArguments {
+struct PendingItemArgs {
     #[arg(value_name = "ID", help = "help-pending-which-item")]
     item: String,
     #[arg(long, value_name = "N", help = "help-pending-which-seen-count")]
@@ -63,7 +63,7 @@ struct ItemArguments {
 #[derive(Debug, Args)]
 struct ApplyArgs {
     #[command(flatten)]
-    which: ItemArguments,
+    which: PendingItemArgs,
     #[arg(long, value_name = "TIME", help = "help-pending-apply-start")]
     start: Option<String>,
     #[arg(long, value_name = "TIME", help = "help-pending-apply-end")]
@@ -170,10 +170,10 @@ async fn apply_item(args: ApplyArgs, session: &Session) -> Result<Exit, Failure>
     session.print_write_outcome(WriteTarget { action: "pending.apply", object: id }, &header, written)
 }
 
-async fn discard_item(which: ItemArguments, yes: bool, session: &Session) -> Result<Exit, Failure> {
+async fn discard_item(which: PendingItemArgs, yes: bool, session: &Session) -> Result<Exit, Failure> {
     let calls = session.cluster()?;
     let (id, seen_count) = which.resolve_id_and_count(&calls).await?;
-    session.confirm_text(yes, &say!(session.out.lang, "outbox-ask-discard", id, count = seen_count))?;
+    session.confirm_yes_or_no(yes, &say!(session.out.lang, "outbox-ask-discard", id, count = seen_count))?;
     let request = ResolvePendingRequest {
         pending_id: id.to_wire(),
         seen_count,
@@ -185,7 +185,7 @@ async fn discard_item(which: ItemArguments, yes: bool, session: &Session) -> Res
     session.print_write_outcome(WriteTarget { action: "pending.discard", object: id }, &header, written)
 }
 
-impl ItemArguments {
+impl PendingItemArgs {
     /// Returns the item's id, and the count that the caller has seen, which defaults to the item's current count.
     async fn resolve_id_and_count(&self, calls: &ClusterCalls) -> Result<(Id, u32), Failure> {
         let id = resolve_item_id(calls, &self.item).await?;

@@ -12,7 +12,7 @@ use plantao_proto::public::v1::{
 };
 
 /// Another unit booked the same professional first.
-fn taken_slot() -> Pending {
+fn sample_slot_conflict_item() -> Pending {
     let start_ms = SAMPLE_TIME_MS + 86_400_000;
     let slot = Slot { unit_id: id(2), practitioner_id: id(5), room_id: id(6), start_ms, end_ms: start_ms + 1_800_000 };
     let content = PendingContent {
@@ -63,12 +63,20 @@ pub(crate) fn list(lang: Lang) -> Report {
         topic: PendingTopic::Lost.into(),
         code: 0,
         last_made_ms: SAMPLE_TIME_MS + 3_600_000,
-        ..taken_slot()
+        ..sample_slot_conflict_item()
     };
-    view::list_report(lang, &zone(), &[taken_slot(), lost].map(|item| view::to_summary(&item, "jardins".into())))
+    view::list_report(
+        lang,
+        &zone(),
+        &[sample_slot_conflict_item(), lost].map(|item| view::to_summary(&item, "jardins".into())),
+    )
 }
 
 pub(crate) fn show(lang: Lang) -> Report {
     let names = Names::fixed([(5, "Dra. Ana Lima"), (6, "Sala 1"), (7, "Sala 3")]);
-    view::item_report(&BookingFormatter { lang, zone: &zone(), names: &names }, &taken_slot(), "jardins".into())
+    view::item_report(
+        &BookingFormatter { lang, zone: &zone(), names: &names },
+        &sample_slot_conflict_item(),
+        "jardins".into(),
+    )
 }

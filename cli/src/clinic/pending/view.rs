@@ -144,7 +144,7 @@ fn content_fields(formatter: &BookingFormatter<'_>, content: &PendingContent) ->
     fields.extend(content.wanted.iter().map(|one| (Phrase("outbox-wanted"), booking(one))));
     fields.extend(content.wanted_patient.clone().map(|who| (Phrase("outbox-wanted"), patient_text(who))));
     fields.extend(content.current.iter().map(|one| (Phrase("outbox-in-network"), booking(one))));
-    fields.extend(content.holder.iter().map(|one| (Phrase("outbox-held-by"), holder_text(formatter, one))));
+    fields.extend(content.holder.iter().map(|one| (Phrase("outbox-held-by"), slot_holder_text(formatter, one))));
     for step in &content.steps {
         let time = formatter.zone.format_minute(step.made_ms, formatter.lang);
         let action = step_action_name(step);
@@ -166,7 +166,7 @@ fn slot_text(formatter: &BookingFormatter<'_>, slot: &Slot) -> String {
     ])
 }
 
-fn holder_text(formatter: &BookingFormatter<'_>, holder: &SlotHolder) -> String {
+fn slot_holder_text(formatter: &BookingFormatter<'_>, holder: &SlotHolder) -> String {
     match &holder.slot {
         Some(slot) => join_parts(&[slot_text(formatter, slot), holder.unit_name.clone(), holder.patient_name.clone()]),
         None => say!(formatter.lang, "outbox-blocked"),

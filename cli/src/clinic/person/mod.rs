@@ -145,7 +145,7 @@ pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exi
         PersonCommand::Confirm { who, .. } => (vec![who.confirm(&calls).await?], None),
         PersonCommand::Decline(who) => (vec![who.decline(&calls).await?], None),
         PersonCommand::End { who, yes } => {
-            session.confirm_text(
+            session.confirm_yes_or_no(
                 yes,
                 &say!(session.out.lang, "cli-end-person", name = who.find_person(&calls).await?.1.name),
             )?;
@@ -157,7 +157,7 @@ pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exi
                 return Ok(session.print_provisional_notice(written.request_id));
             }
             warn_of_exposed_tokens(&calls, session).await;
-            gaps::warn_of_gaps_with(session, &gaps::fetch_gaps(session).await, Phrase("cli-access-goes-on"));
+            gaps::warn_of_gap_consequence(session, &gaps::fetch_data_gaps(session).await, Phrase("cli-access-goes-on"));
             (vec![person], None)
         }
     };

@@ -59,7 +59,7 @@ pub(crate) async fn run(command: UndoCommand, session: &Session) -> Result<Exit,
         UndoCommand::Apply(args) => apply(args, session).await,
     };
     if matches!(result, Err(Failure::Denied { .. })) && !session.out.format.is_json() {
-        session.out.print_remark(&say!(session.out.lang, "cli-undo-needs-certificate"));
+        session.out.print_translated_note(&say!(session.out.lang, "cli-undo-needs-certificate"));
     }
     result
 }

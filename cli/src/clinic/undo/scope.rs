@@ -75,7 +75,7 @@ impl ScopeArgs {
 
     /// Has the cluster resolve the names, and parses the times in the time zone of the unit that the names belong to.
     pub(super) async fn resolve(&self, cluster: &ClusterCalls, zones: &Zone) -> Result<ResolvedScope, Failure> {
-        let mut scope = self.resolve_objects(cluster).await?;
+        let mut scope = self.resolve_object_scope(cluster).await?;
         let name = self.of.changed_by.as_deref();
         let request =
             DescribeRestoreScopeRequest { scope: Some(scope.clone()), changed_by: name.unwrap_or_default().to_owned() };
@@ -101,7 +101,7 @@ impl ScopeArgs {
     }
 
     /// The scope without its day and its author.
-    async fn resolve_objects(&self, cluster: &ClusterCalls) -> Result<RestoreScope, Failure> {
+    async fn resolve_object_scope(&self, cluster: &ClusterCalls) -> Result<RestoreScope, Failure> {
         let of = &self.of;
         let direct = |what, kind, text: &Option<String>| match text {
             Some(text) => ids::parse_id(what, kind, text).map(Id::to_wire),

@@ -5,7 +5,7 @@ use super::scope::ResolvedScope;
 use crate::clinic::agenda::{BookingFormatter, author_name, slot_json};
 use crate::clinic::audit::module_name;
 use crate::exit::Exit;
-use crate::output::json::list_head;
+use crate::output::json::report_as_of_fields;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::ids;
 use crate::time;
@@ -173,7 +173,11 @@ impl UndoPlan {
     /// Returns the title: the time that is restored, in the time zone in which it was parsed.
     fn title(&self, lang: Lang) -> String {
         let ResolvedScope { zone, at_ms, .. } = &self.scope;
-        say!(lang, "undo-title", at = format!("{}, {}", zone.format_minute(*at_ms, lang), zone.describe_at(*at_ms)))
+        say!(
+            lang,
+            "undo-title",
+            at = format!("{}, {}", zone.format_minute(*at_ms, lang), zone.name_with_abbreviation(*at_ms))
+        )
     }
 
     /// The table of a plan without items. It still shows the time, because a wrong time zone is one reason to find nothing.
@@ -209,7 +213,7 @@ impl UndoPlan {
             plan: String = self.digest(),
             level_needed: Option<u32> = (summary.level_needed > 0).then_some(summary.level_needed),
             ..restored.map(|counts| object! { restored: Object = counts }),
-            ..list_head(summary.as_of.as_ref()),
+            ..report_as_of_fields(summary.as_of.as_ref()),
         };
         let table = match self.plan.items.as_slice() {
             [] => self.summary(formatter.lang, footer),
@@ -270,7 +274,7 @@ fn before_and_after(formatter: &BookingFormatter<'_>, item: &RestoreItem) -> (St
     let lang = formatter.lang;
     let plain = |text: String| Cell { text, tone: Tone::Plain };
     let now = match (&item.now, item.module()) {
-        (Some(now), _) if !is_only_amended(item) => format_booking(formatter, now, item.then.as_ref()),
+        (Some(now), _) if !has_same_slot_and_state(item) => format_booking(formatter, now, item.then.as_ref()),
         (None, Module::Patients) if item.patient_name != item.patient_name_then => item.patient_name.clone(),
         _ => say!(lang, "undo-version", version = item.seen_version),
     };
@@ -282,7 +286,7 @@ fn before_and_after(formatter: &BookingFormatter<'_>, item: &RestoreItem) -> (St
             Cell { text: lang.say(obstacle_phrase(item)), tone }
         }
         RestoreAction::Return => plain(match (&item.then, item.module()) {
-            (Some(then), _) if !is_only_amended(item) => format_booking(formatter, then, item.now.as_ref()),
+            (Some(then), _) if !has_same_slot_and_state(item) => format_booking(formatter, then, item.now.as_ref()),
             (None, Module::Patients) if item.patient_name != item.patient_name_then => item.patient_name_then.clone(),
             _ => say!(lang, "undo-as-in-version", version = item.to_version),
         }),
@@ -291,7 +295,7 @@ fn before_and_after(formatter: &BookingFormatter<'_>, item: &RestoreItem) -> (St
 }
 
 /// Whether only the service or the confirmation differs, which a plan does not show.
-fn is_only_amended(item: &RestoreItem) -> bool {
+fn has_same_slot_and_state(item: &RestoreItem) -> bool {
     item.now.as_ref().map(slot_json) == item.then.as_ref().map(slot_json)
 }
 

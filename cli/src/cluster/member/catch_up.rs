@@ -28,13 +28,13 @@ pub(super) fn find_member_by_name<'a>(members: &'a GetMembersResponse, name: &st
 }
 
 /// Finishes `member add` for a node that has joined earlier.
-pub(super) async fn finish_existing_member(node: &NodeStanding, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn resume_member_add(node: &NodeStanding, session: &Session) -> Result<Exit, Failure> {
     let name = node.name.as_str();
     let caught_up = wait_for_existing_member(node, session).await?;
     // A learner that an operator or the leader has demoted stays one.
     let (members, has_promoted) =
         promote_needed_voters(node.node_id, name, caught_up, |learner| learner.decided_ms == 0, session).await?;
-    session.out.print_remark(&say!(session.out.lang, "install-is-member", name, node = node.node_id));
+    session.out.print_translated_note(&say!(session.out.lang, "install-is-member", name, node = node.node_id));
     session.report_change(report(node.node_id, &members), has_promoted)?;
     wait_for_root_key(|unit| unit == name, session).await
 }
@@ -119,7 +119,7 @@ async fn poll_until_caught_up(
                 || say!(lang, "install-waiting-for-start", name),
                 |lag| say!(lang, "install-catching-up", name, entries = lag),
             );
-            session.out.print_remark(&line);
+            session.out.print_translated_note(&line);
         }
     }
 }
@@ -133,16 +133,16 @@ pub(super) async fn print_next_steps(
     let lang = session.out.lang;
     let all = current_members(members).count();
     let voters = current_members(members).filter(|node| node.voter).count();
-    session.out.print_remark(&say!(lang, "install-caught-up", name, machines = all, voters));
+    session.out.print_translated_note(&say!(lang, "install-caught-up", name, machines = all, voters));
     if voters < 3 {
-        session.out.print_remark(&say!(lang, "install-none-may-fail"));
+        session.out.print_translated_note(&say!(lang, "install-none-may-fail"));
     }
     let units = current_members(members).filter(|node| node.keyed).count();
     let (cluster, _) = session.admin_cluster()?;
     let is_gateway_closed =
         async || cluster.find_leader().await.is_some_and(|(_, own)| own.door.is_some_and(|gateway| !gateway.open));
     if units >= 2 && all > units && is_gateway_closed().await {
-        session.out.print_remark(&say!(lang, "gateway-suggestion"));
+        session.out.print_translated_note(&say!(lang, "gateway-suggestion"));
     }
     Ok(())
 }

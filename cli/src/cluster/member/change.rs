@@ -79,9 +79,9 @@ pub(super) async fn preview_change(
         after.map(|after| (after.failure_margin().unwrap_or(0), after.critical_relays())).unwrap_or_default();
     let (voters, answering) = (preview.voters, preview.answering);
     session.out.print_note(&text!("member-forecast", voters, answering, may_lose));
-    relays.iter().for_each(|relay| session.out.print_remark(&relay.describe(session.out.lang)));
+    relays.iter().for_each(|relay| session.out.print_translated_note(&relay.describe(session.out.lang)));
     if !preview.crowded_site.is_empty() {
-        session.out.print_remark(&say!(session.out.lang, "member-crowded-site", site = preview.crowded_site));
+        session.out.print_translated_note(&say!(session.out.lang, "member-crowded-site", site = preview.crowded_site));
     }
     if voters % 2 == 0 && voters > 0 {
         session.out.print_note(&text!("member-even", voters, fewer = voters - 1, may_lose = (voters - 1) / 2));

@@ -29,14 +29,14 @@ use tokio::time::{Instant, sleep, timeout};
 
 /// Makes the cluster connect to the new server, if no member accepts incoming connections.
 #[derive(Debug, Args)]
-pub(super) struct CallNewServerArgs {
+pub(super) struct DialNewServerArgs {
     #[arg(long, value_name = "HOST", requires = "invitation", help = "help-member-invite-call")]
     call: Option<SubjectName>,
     #[arg(long, requires = "call", value_parser = clap::value_parser!(u16).range(1024..=65_455), help = "help-member-invite-call-port")]
     port: Option<u16>,
 }
 
-impl CallNewServerArgs {
+impl DialNewServerArgs {
     /// Returns the new server's peer address, if the cluster is to connect to that server.
     pub(super) fn address(&self) -> Option<String> {
         Some(NodePorts { host: self.call.as_ref()?.to_string(), first: self.port.unwrap_or(NodePorts::FIRST) }.peer())
@@ -55,7 +55,7 @@ struct InvitationFlow<'a> {
 
 pub(super) async fn run(
     admission: &NodeAdmission<'_>,
-    call: &CallNewServerArgs,
+    call: &DialNewServerArgs,
     lifetime: Duration,
 ) -> Result<Exit, Failure> {
     let NodeAdmission { session, name, join_kind: place, country, .. } = admission;
@@ -84,7 +84,7 @@ pub(super) async fn run(
     print_invitation(&invitation, country.as_ref(), lifetime, head, session)?;
     if !invitation.waits_for_inviter && current_members(&members).count() == 1 && is_local_address(&invitation.address)
     {
-        session.out.print_remark(&say!(lang, "install-maybe-behind-nat", name, address = invitation.address));
+        session.out.print_translated_note(&say!(lang, "install-maybe-behind-nat", name, address = invitation.address));
     }
 
     let (request, answer) = (watch::Sender::new(request), watch::Sender::new(answer));
@@ -223,7 +223,7 @@ fn print_invitation(
     // The new server writes its own configuration, which says Brazil unless this flag names another country.
     let abroad = country.filter(|country| country.is_abroad()).map(|country| format!(" --country {country}"));
     let command = format!("plantaod join {invitation}{}", abroad.unwrap_or_default());
-    out.print_remark(&say!(
+    out.print_translated_note(&say!(
         out.lang,
         "install-invite",
         name = invitation.name,

@@ -3,7 +3,7 @@
 
 use super::admission::{JoinKind, NodeAdmission};
 use super::catch_up::wait_for_root_key;
-use super::invite::CallNewServerArgs;
+use super::invite::DialNewServerArgs;
 use super::removal::{ForcedRemovalArgs, RemoveArgs};
 use super::request_file::{RequestFile, RequestFileArgs};
 use super::{catch_up, change, find_node_to_remove, invite, removal, request_file, warn_of_outbox};
@@ -43,7 +43,7 @@ pub(crate) struct AddArgs {
     #[command(flatten)]
     ca: CaArgs,
     #[command(flatten)]
-    call: CallNewServerArgs,
+    call: DialNewServerArgs,
     #[command(flatten)]
     files: RequestFileArgs,
     #[command(flatten)]
@@ -65,7 +65,7 @@ pub(crate) struct ReplaceArgs {
     #[arg(value_name = "NODE", help = "help-member-join-replace-old")]
     old: String,
     #[command(flatten)]
-    call: CallNewServerArgs,
+    call: DialNewServerArgs,
     #[arg(long, value_name = "NODE", help = "help-member-join-replace-with")]
     with: Option<String>,
     #[arg(long, value_name = "TEXT", help = "help-upgrade-finalize-reason")]
@@ -106,14 +106,14 @@ pub(super) async fn add_member(args: AddArgs, session: &Session) -> Result<Exit,
         if let Some(node) = catch_up::find_member_by_name(&members, name.as_str()) {
             check_matches_request(node, &args)?;
             if files.is_none() {
-                return catch_up::finish_existing_member(node, session).await;
+                return catch_up::resume_member_add(node, session).await;
             }
         }
         let named_there = files.as_ref().and_then(|files| files.applicant.country.parse().ok());
         let country = args
             .country
             .clone()
-            .or_country(named_there)
+            .with_default_country(named_there)
             .choose_country(name.as_str(), country_prompt(session), session)
             .await?;
         let place = JoinKind::New { keyed: !args.off_site };
@@ -185,7 +185,7 @@ pub(super) async fn replace_member(args: ReplaceArgs, session: &Session) -> Resu
             let is_silent =
                 |node: &&NodeStanding| node.member && node.node_id != old.node_id && !is_reachable(&members, node);
             for node in members.nodes.iter().filter(is_silent) {
-                session.out.print_remark(&say!(session.out.lang, "change-misses-new-hub", name = node.name));
+                session.out.print_translated_note(&say!(session.out.lang, "change-misses-new-hub", name = node.name));
             }
         }
         return if args.invite {
@@ -230,7 +230,7 @@ async fn replace_by_invitation(
     // If the old node answers, this computer may be its server, and no new key may stay behind there.
     let is_exchanged =
         certificates.includes_own_certificate(session) && !answers_status_request(session, old.node_id).await?;
-    let exchanged = operator_certificate::managed_context(session).filter(|_| is_exchanged);
+    let exchanged = operator_certificate::context_created_by_setup(session).filter(|_| is_exchanged);
     match exchanged {
         Some(_) => session.out.print_stderr(&say!(lang, "member-own-is-exchanged", name = old.name)),
         None => warn_if_own_certificate(session, &certificates.certificates),
@@ -257,10 +257,10 @@ async fn replace_by_invitation(
             let name =
                 operator_certificate::choose_certificate_name(&ca, operator_certificate::context_directory(context))?;
             operator_certificate::renew_operator_certificate(session, &ca, context, &name).await?;
-            session.out.print_remark(&say!(lang, "install-access-named", name));
+            session.out.print_translated_note(&say!(lang, "install-access-named", name));
         }
         if old.keyed {
-            session.out.print_remark(&say!(lang, "member-browsers-trust-anew", name = old.name));
+            session.out.print_translated_note(&say!(lang, "member-browsers-trust-anew", name = old.name));
         }
         let (cluster, _) = session.admin_cluster()?;
         let request = ChangeMembersRequest { reason: args.reason.clone(), ..removal };
@@ -270,7 +270,7 @@ async fn replace_by_invitation(
     let (cluster, version) = replaced.await.inspect_err(|_| certificates.print_revoke_hint(session))?;
     change::wait_until_complete(&cluster, session, version, &certificates).await?;
     certificates.revoke(session).await?;
-    locks.verdict_lines(session).iter().for_each(|verdict| session.print_hint(verdict));
+    locks.unlock_verdict_lines(session).iter().for_each(|verdict| session.print_hint(verdict));
     wait_for_root_key(|_| old.keyed, session).await
 }
 
@@ -293,7 +293,7 @@ async fn replace_by_request_file(
     let lifetime = Duration::from_hours(args.hours);
     let answered_node = files.answered_node(session).await?;
     let is_done = answered_node.is_some_and(|new| new == old.node_id || !stays(old));
-    let country = args.country.or_country(files.applicant.country.parse().ok());
+    let country = args.country.with_default_country(files.applicant.country.parse().ok());
     let country = country.choose_country(&old.name, country_prompt(session), session).await?;
     refuse_wrong_request(&files, answered_node, old, members)?;
     if is_done {
@@ -312,7 +312,11 @@ async fn replace_by_request_file(
     let (report, has_changed) =
         request_file::run(&NodeAdmission { session, ca, name, join_kind: place, country }, files, lifetime).await?;
     session.report_change(report, has_changed)?;
-    block_unlocking(session, old).await?.verdict_lines(session).iter().for_each(|verdict| session.print_hint(verdict));
+    block_unlocking(session, old)
+        .await?
+        .unlock_verdict_lines(session)
+        .iter()
+        .for_each(|verdict| session.print_hint(verdict));
     certificates.revoke_or_advise(session).await
 }
 
@@ -332,7 +336,11 @@ async fn finish_replacement(
     }
     let certificates = ReplacedServerCertificates::new(certificates, old, members, session);
     let revoke_now = certificates.revoke_now;
-    block_unlocking(session, old).await?.verdict_lines(session).iter().for_each(|verdict| session.print_hint(verdict));
+    block_unlocking(session, old)
+        .await?
+        .unlock_verdict_lines(session)
+        .iter()
+        .for_each(|verdict| session.print_hint(verdict));
     certificates.revoke_or_advise(session).await.map(|_| revoke_now)
 }
 

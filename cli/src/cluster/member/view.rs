@@ -226,7 +226,7 @@ impl MembershipOverview {
             formatter.lang.word(Phrase("cluster")),
             self.members.cluster_name,
             ids::hex(&self.members.cluster_id).chars().take(8).collect::<String>(),
-            crate::output::title_label(&self.members.cluster_name, formatter.label),
+            crate::output::context_title_suffix(&self.members.cluster_name, formatter.label),
             formatter.zone.format_second(formatter.now_ms, formatter.lang),
         )
     }

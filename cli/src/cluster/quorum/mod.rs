@@ -229,7 +229,7 @@ pub(crate) mod samples {
 
     /// A member of an earlier incarnation is ignored even if it has the longer log.
     #[test]
-    fn only_the_newest_incarnation_counts() {
+    fn quorum_overview_counts_only_the_newest_incarnation() {
         let mut recovered = answer(3, 12, true);
         recovered.answer.as_mut().unwrap().incarnation = 2;
         let overview = QuorumOverview::merge(&[answer(1, 918_211, true), recovered]).unwrap();

@@ -214,7 +214,7 @@ impl Finding {
 
 fn all_findings(diagnostics: &Diagnostics) -> Vec<Finding> {
     let status = status(diagnostics);
-    let source = status.as_ref().map(Status::source_id);
+    let source = status.as_ref().map(Status::view_source_node_id);
     let mut all = client_checks::client_findings(diagnostics);
     for answer in diagnostics.nodes.iter().filter_map(|node| node.answer.as_ref().ok()) {
         for check in &answer.checks {
@@ -252,7 +252,7 @@ fn exit_code(findings: &[Finding]) -> Exit {
     if wrong { Exit::Degraded } else { Exit::Done }
 }
 
-fn verdict_key(verdict: CheckVerdict) -> &'static str {
+fn verdict_json_name(verdict: CheckVerdict) -> &'static str {
     match verdict {
         CheckVerdict::Ok => "ok",
         CheckVerdict::Attention => "attention",
@@ -319,7 +319,7 @@ fn findings_report(findings: &[Finding], all: bool, lang: Lang) -> Report {
         object! {
             id: &str = &finding.id,
             case: &str = &finding.case,
-            verdict: &str = verdict_key(finding.verdict),
+            verdict: &str = verdict_json_name(finding.verdict),
             limit: bool = finding.is_limit,
             about: Option<&String> = (!finding.subject.is_empty()).then_some(&finding.subject),
             seen: &str = &observation,

@@ -61,10 +61,15 @@ fn node(node_id: u64, name: &str, checks: Vec<Check>) -> NodeDiagnosis {
 
 fn passed_check(subject: &str) -> Check {
     let what = text!("finding-space-ok", percent = 41, free = "120 GB");
-    with_texts(check("D02", "ok", CheckVerdict::Ok, &["41", "120 GB"], "", ""), subject, &what, &Text::default())
+    with_finding_and_remedy(
+        check("D02", "ok", CheckVerdict::Ok, &["41", "120 GB"], "", ""),
+        subject,
+        &what,
+        &Text::default(),
+    )
 }
 
-fn with_texts(check: Check, subject: &str, what: &Text, remedy: &Text) -> Check {
+fn with_finding_and_remedy(check: Check, subject: &str, what: &Text, remedy: &Text) -> Check {
     let (seen, help) = (what.english(), remedy.english());
     let finding = Warning {
         message: seen.clone(),
@@ -99,7 +104,12 @@ fn healthy_diagnostics() -> Diagnostics {
 fn faulty_diagnostics() -> Diagnostics {
     let mut diagnostics = healthy_diagnostics();
     let (what, remedy) = (text!("finding-disk-memory", system = "tmpfs"), text!("finding-disk-memory.fix"));
-    let memory = with_texts(check("D05", "memory", CheckVerdict::Bad, &["tmpfs"], "", ""), "jardins", &what, &remedy);
+    let memory = with_finding_and_remedy(
+        check("D05", "memory", CheckVerdict::Bad, &["tmpfs"], "", ""),
+        "jardins",
+        &what,
+        &remedy,
+    );
     let newer =
         check("D99", "new", CheckVerdict::Attention, &[], "something of a newer node", "upgrade this tool\u{1b}[2J");
     diagnostics.nodes[1] = node(2, "jardins", vec![passed_check("jardins"), memory, newer]);

@@ -90,7 +90,7 @@ fn row(group: &[&Claim], lang: Lang) -> Vec<String> {
     vec![
         format!("{mark} {}", say::title(lang, &first.kind)),
         about,
-        say::answer_sentence(
+        say::claim_answer_sentence(
             lang,
             first.status(),
             (age_ms, group.iter().filter_map(|claim| claim.read_age_ms).max()),

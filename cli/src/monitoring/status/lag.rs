@@ -22,7 +22,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lag_is_real_lag_even_while_a_new_leader_probes_the_member() {
+    fn member_lag_stays_accurate_while_a_new_leader_probes_the_member() {
         let member = Member { matched_index: 100, behind_ms: Some(25_000), ..Member::default() };
         let ages = [203, 201, 102, 100].map(|own_index| member_lag_ms(&member, own_index, 203));
         assert_eq!(ages, [Some(0), None, Some(25_000), Some(25_000)]);

@@ -20,8 +20,8 @@ pub(crate) fn lock_states_line<'a>(members: impl Iterator<Item = &'a Member>, la
 }
 
 /// Returns the lock's state for JSON. `None` for an off-site node, which is never locked.
-pub(crate) fn member_lock_key(member: &Member) -> Option<&'static str> {
-    member.keyed.then(|| state_key(lock_state_of(member)))
+pub(crate) fn member_lock_state_json_name(member: &Member) -> Option<&'static str> {
+    member.keyed.then(|| lock_state_json_name(lock_state_of(member)))
 }
 
 pub(crate) fn lock_state_of(member: &Member) -> LockState {
@@ -40,7 +40,7 @@ pub(crate) fn state_word(state: LockState) -> (Phrase, Tone) {
     }
 }
 
-pub(crate) fn state_key(state: LockState) -> &'static str {
+pub(crate) fn lock_state_json_name(state: LockState) -> &'static str {
     match state {
         LockState::Locked => "locked",
         LockState::OldKeysMayRemain => "old_keys_may_remain",

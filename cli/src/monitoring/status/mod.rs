@@ -23,7 +23,7 @@ mod view;
 pub(crate) use faults::describe_with_code;
 pub(crate) use pairs::NodePair;
 pub(crate) use poll::{StatusProbe, poll_status};
-pub(crate) use readiness::unserved_level_warning;
+pub(crate) use readiness::unserved_format_level_warning;
 pub(crate) use view::StatusFormatter;
 
 use crate::exit::Exit;
@@ -295,7 +295,7 @@ impl Status {
     }
 
     /// Returns the node whose view of the cluster counts.
-    pub(crate) const fn source_id(&self) -> u64 {
+    pub(crate) const fn view_source_node_id(&self) -> u64 {
         self.source.id
     }
 
@@ -384,7 +384,7 @@ impl Status {
     }
 
     /// Describes the copies on each node, if there are any images.
-    fn copies_notes(&self) -> impl Iterator<Item = Text> + '_ {
+    fn describe_image_copies(&self) -> impl Iterator<Item = Text> + '_ {
         let some = self.copies.values().any(|copies| copies.expected_chunks > 0);
         self.copies.values().filter(move |_| some).map(|copies| {
             let is_complete = copies.received_chunks >= copies.expected_chunks;

@@ -8,7 +8,7 @@ use plantao_text::code;
 const CAUGHT_UP_ENTRIES: u64 = 200;
 
 /// The warning of a node that does not serve the format level of its data.
-pub(crate) fn unserved_level_warning(own: &GetStatusResponse) -> Option<&Warning> {
+pub(crate) fn unserved_format_level_warning(own: &GetStatusResponse) -> Option<&Warning> {
     own.warnings.iter().find(|warning| warning.code == code::LEVEL_NOT_SERVED)
 }
 

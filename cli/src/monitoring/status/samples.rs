@@ -285,7 +285,7 @@ fn paused_leaderless_status_names_the_electable_node() {
 }
 
 #[test]
-fn deposed_leader_is_ignored() {
+fn merged_status_ignores_a_deposed_leader() {
     let mut asked = healthy_probes();
     let mut deposed = own(3, NodeRole::Leader, 918_000);
     deposed.term = 17;

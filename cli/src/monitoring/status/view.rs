@@ -2,7 +2,7 @@
 
 use super::{NodeStatus, Status, gateway, locks};
 use crate::exit::Exit;
-use crate::output::{Cell, Column, Items, Report, Table, Tone, title_label};
+use crate::output::{Cell, Column, Items, Report, Table, Tone, context_title_suffix};
 use crate::time;
 use crate::time::Zone;
 use plantao_json::{Object, object};
@@ -43,10 +43,10 @@ impl Status {
             view.lang.word(Phrase("cluster")),
             self.cluster_name,
             self.cluster_id,
-            title_label(&self.cluster_name, view.label),
+            context_title_suffix(&self.cluster_name, view.label),
             view.zone.format_second(view.now_ms, view.lang),
         );
-        let copies: Vec<_> = self.copies_notes().collect();
+        let copies: Vec<_> = self.describe_image_copies().collect();
         let source = self.describe_view_source();
         let lead = self.leadership_notes(&|at| view.zone.format_minute(at, view.lang));
         let messages = source.iter().chain(&copies).chain(&lead).chain(&warnings);
@@ -190,7 +190,7 @@ impl Status {
                 country: &str = &node.member.country,
                 medium: &str = &node.member.medium,
                 keyed: bool = node.member.keyed,
-                lock: Option<&str> = locks::member_lock_key(&node.member),
+                lock: Option<&str> = locks::member_lock_state_json_name(&node.member),
                 unsealed: Option<bool> = own.map(|own| own.unsealed),
                 last_contact_ms: Option<u64> = node.member.last_contact_ms,
                 certificate_days: Option<i64> = node.certificate_days(now_ms),

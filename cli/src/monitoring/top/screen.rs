@@ -50,8 +50,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, model: &ScreenModel) {
     let [lag, rate, links] =
         Layout::horizontal([Constraint::Percentage(35), Constraint::Percentage(35), Constraint::Percentage(30)])
             .areas(middle);
-    draw_histories(frame, &panel_title(model, Phrase("lag")), &model.lags(), lag);
-    draw_histories(frame, &panel_title(model, Phrase("ops-per-second")), &model.rates(), rate);
+    draw_time_series(frame, &panel_title(model, Phrase("lag")), &model.lags(), lag);
+    draw_time_series(frame, &panel_title(model, Phrase("ops-per-second")), &model.rates(), rate);
     draw_links(frame, model, links);
     let lines: Vec<Line<'_>> = model.alerts.iter().map(|line| Line::styled(line.as_str(), line_style(line))).collect();
     let text = Paragraph::new(lines).wrap(Wrap { trim: false });
@@ -119,7 +119,7 @@ fn draw_nodes(frame: &mut Frame<'_>, model: &ScreenModel, rows: &[&Row], area: R
     frame.render_widget(table.column_spacing(COLUMN_GAP).block(block), area);
 }
 
-fn draw_histories(frame: &mut Frame<'_>, title: &str, nodes: &[(&str, Vec<Option<u64>>)], area: Rect) {
+fn draw_time_series(frame: &mut Frame<'_>, title: &str, nodes: &[(&str, Vec<Option<u64>>)], area: Rect) {
     let block = list_panel(title.to_owned(), area, nodes.len(), 0);
     let inside = block.inner(area);
     frame.render_widget(block, area);

@@ -103,21 +103,21 @@ pub(crate) async fn run(command: ErasureCommand, session: &Session) -> Result<Ex
         }
         ErasureCommand::Report { number, out } => show_erasure_report(number, out.as_deref(), &cluster, session).await,
         ErasureCommand::Cancel { number, yes } => {
-            session.confirm_text(yes, &say!(lang, "erasure-ask-cancel", number))?;
+            session.confirm_yes_or_no(yes, &say!(lang, "erasure-ask-cancel", number))?;
             let request = v1::CancelErasureRequest { header: None, number };
             let written = cluster.cancel_erasure(&session.write_header(&WriteOptions::default())?, request).await?;
             session.print_list(&view::change_report(lang, "erasure.cancel", written.changed))
         }
         ErasureCommand::SaveList { out } => {
             save_atomically(&out, cluster.erasure_list().await?)?;
-            session.print_list(&view::list_saved_report(lang, &out.display().to_string()))
+            session.print_list(&view::erasure_list_saved_report(lang, &out.display().to_string()))
         }
         ErasureCommand::LoadList { file, yes, .. } => load_erasure_list(file.as_deref(), yes, &cluster, session).await,
         ErasureCommand::Destroyed(args) => declare_disposal(args, Disposal::Destroyed, session).await,
         ErasureCommand::Stolen(args) => declare_disposal(args, Disposal::Stolen, session).await,
         ErasureCommand::Release { patient, yes } => {
             let patient_id = ids::resolve_patient_label(&cluster, &patient).await?.to_wire();
-            session.confirm_text(yes, &say!(lang, "erasure-ask-release", patient))?;
+            session.confirm_yes_or_no(yes, &say!(lang, "erasure-ask-release", patient))?;
             let request = v1::ReleasePatientRequest { header: None, patient_id };
             let written = cluster.release_patient(&session.write_header(&WriteOptions::default())?, request).await?;
             session.print_list(&view::change_report(lang, "erasure.release", written.changed))
@@ -170,7 +170,7 @@ async fn load_erasure_list(
     if list.as_ref().is_some_and(Vec::is_empty) {
         return Err(Failure::BadValue { field: "FILE", why: Phrase("cli-erasure-list-empty").to_string() });
     }
-    session.confirm_text(
+    session.confirm_yes_or_no(
         yes,
         &file.map_or_else(
             || say!(lang, "erasure-ask-no-list"),
@@ -178,7 +178,7 @@ async fn load_erasure_list(
         ),
     )?;
     let loaded = cluster.load_erasure_list(list.unwrap_or_default()).await?;
-    session.print_list(&view::list_loaded_report(&session.formatter(), &loaded))
+    session.print_list(&view::erasure_list_loaded_report(&session.formatter(), &loaded))
 }
 
 async fn declare_disposal(args: DisposalArgs, disposal: Disposal, session: &Session) -> Result<Exit, Failure> {
@@ -197,7 +197,7 @@ async fn declare_disposal(args: DisposalArgs, disposal: Disposal, session: &Sess
         Disposal::Destroyed => ("erasure.destroyed", say!(lang, "erasure-ask-destroyed", name = text)),
         Disposal::Stolen => ("erasure.stolen", say!(lang, "erasure-ask-stolen", name = text)),
     };
-    session.confirm_text(args.yes, &question)?;
+    session.confirm_yes_or_no(args.yes, &question)?;
     let request =
         v1::DeclareDestroyedRequest { header: None, place: Some(place), stolen: disposal == Disposal::Stolen };
     let written = cluster.declare_destroyed(&session.write_header(&WriteOptions::default())?, request).await?;

@@ -1,7 +1,7 @@
 //! Erasures, their reports and the erasure list as tables and as JSON.
 
 use crate::backup::drill::view::verify_command_hint;
-use crate::output::json::list_head;
+use crate::output::json::report_as_of_fields;
 use crate::output::json::signed_files_json;
 use crate::output::{Cell, Column, Formatter, Items, Report, Table, Tone, format_wait};
 use crate::session::ids;
@@ -14,7 +14,7 @@ use plantao_proto::public::v1::{
 };
 use plantao_text::Phrase;
 
-fn basis_names(erasure: &Erasure) -> (&'static str, Phrase) {
+fn erasure_basis_labels(erasure: &Erasure) -> (&'static str, Phrase) {
     match erasure.basis() {
         ErasureBasis::Expired => ("expired", Phrase("erasure-expired")),
         ErasureBasis::Request => ("request", Phrase("erasure-requested")),
@@ -35,7 +35,7 @@ fn stage_names(erasure: &Erasure) -> (&'static str, Phrase) {
     }
 }
 
-fn interruption_names(erasure: &Erasure) -> Option<(&'static str, Phrase)> {
+fn stop_reason_labels(erasure: &Erasure) -> Option<(&'static str, Phrase)> {
     Some(match erasure.interruption() {
         ErasureInterruption::Unspecified => return None,
         ErasureInterruption::Person => ("person", Phrase("erasure-by-person")),
@@ -47,7 +47,7 @@ fn interruption_names(erasure: &Erasure) -> Option<(&'static str, Phrase)> {
 }
 
 /// The JSON value and the word for a kind of place.
-pub(crate) fn place_kind_names(kind: PlaceKind) -> (&'static str, Phrase) {
+pub(crate) fn place_kind_labels(kind: PlaceKind) -> (&'static str, Phrase) {
     match kind {
         PlaceKind::Node => ("node", Phrase("node")),
         PlaceKind::Bucket => ("bucket", Phrase("erasure-bucket")),
@@ -55,7 +55,7 @@ pub(crate) fn place_kind_names(kind: PlaceKind) -> (&'static str, Phrase) {
     }
 }
 
-fn place_state_names(place: &ErasurePlace) -> (&'static str, Phrase, Tone) {
+fn place_state_labels(place: &ErasurePlace) -> (&'static str, Phrase, Tone) {
     match place.state() {
         PlaceState::Clean => ("clean", Phrase("erasure-clean"), Tone::Good),
         PlaceState::Destroyed => ("destroyed", Phrase("erasure-destroyed"), Tone::Plain),
@@ -76,7 +76,7 @@ pub(crate) fn yes_or_no(lang: Lang, yes: bool) -> Cell {
 fn to_json(erasure: &Erasure) -> Object {
     object! {
         number: u32 = erasure.number,
-        basis: &str = basis_names(erasure).0,
+        basis: &str = erasure_basis_labels(erasure).0,
         stage: &str = stage_names(erasure).0,
         patient_ids: Vec<String> = erasure.patients.iter().map(|one| ids::format_id(&one.patient_id)).collect(),
         opened_at: Option<String> = rfc3339_if_set(erasure.opened_ms),
@@ -84,7 +84,7 @@ fn to_json(erasure: &Erasure) -> Object {
         minutes_left: u64 = erasure.minutes_left,
         awaited_units: &[String] = &erasure.awaited_units,
         ended_at: Option<String> = rfc3339_if_set(erasure.ended_ms),
-        interruption: Option<&str> = interruption_names(erasure).map(|(key, _)| key),
+        interruption: Option<&str> = stop_reason_labels(erasure).map(|(key, _)| key),
         sources: &[String] = &erasure.sources,
     }
 }
@@ -97,7 +97,7 @@ pub(super) fn list_report(
 ) -> Report {
     let lang = reader.lang;
     let row = |erasure: &Erasure| {
-        let state = match (lang.word(stage_names(erasure).1), interruption_names(erasure)) {
+        let state = match (lang.word(stage_names(erasure).1), stop_reason_labels(erasure)) {
             (state, Some((_, why))) => format!("{state}: {}", lang.word(why)),
             (state, None) if erasure.stage() == ErasureStage::Waiting && erasure.minutes_left > 0 => {
                 format!("{state}: {}", format_wait(erasure.minutes_left))
@@ -108,7 +108,9 @@ pub(super) fn list_report(
             [erasure.opened_ms, erasure.ended_ms].map(|ms| reader.zone.format_minute_if_set(ms, lang));
         let number = erasure.number.to_string();
         let count = erasure.patients.len().to_string();
-        [number, opened, lang.word(basis_names(erasure).1).to_owned(), count, state, ended].map(Cell::from).into()
+        [number, opened, lang.word(erasure_basis_labels(erasure).1).to_owned(), count, state, ended]
+            .map(Cell::from)
+            .into()
     };
     let columns = vec![
         Column::number(Phrase("erasure-erasure")),
@@ -125,7 +127,7 @@ pub(super) fn list_report(
     let head = object! {
         erased_keys: u64 = privacy.erased_keys,
         list_unchecked: bool = privacy.list_unchecked,
-        ..list_head(as_of),
+        ..report_as_of_fields(as_of),
     };
     Report {
         kind: "erasures",
@@ -142,9 +144,9 @@ pub(super) fn erasure_report(
 ) -> Report {
     let lang = reader.lang;
     let row = |place: &ErasurePlace| {
-        let (_, state, tone) = place_state_names(place);
+        let (_, state, tone) = place_state_labels(place);
         vec![
-            lang.word(place_kind_names(place.kind()).1).into(),
+            lang.word(place_kind_labels(place.kind()).1).into(),
             place.label.as_str().into(),
             place_id(place).into(),
             yes_or_no(lang, place.in_use),
@@ -162,10 +164,10 @@ pub(super) fn erasure_report(
     ];
     let place = |place: &ErasurePlace| {
         object! {
-            kind: &str = place_kind_names(place.kind()).0,
+            kind: &str = place_kind_labels(place.kind()).0,
             id: String = place_id(place),
             name: &str = &place.name,
-            state: &str = place_state_names(place).0,
+            state: &str = place_state_labels(place).0,
             since: Option<String> = rfc3339_if_set(place.since_ms),
             in_use: bool = place.in_use,
             chunks_left: u64 = place.chunks_left,
@@ -183,7 +185,7 @@ pub(super) fn erasure_report(
         next_steps(reader, signed).into_iter().chain(files.map(|files| verify_command_hint(lang, files))).collect();
     Report {
         kind: "erasure_report",
-        head: list_head(signed.as_of.as_ref()),
+        head: report_as_of_fields(signed.as_of.as_ref()),
         items: Items::One("report", document),
         table: Table { footer, ..Table::new(columns, signed.places.iter().map(row).collect()) },
     }
@@ -229,7 +231,7 @@ fn next_steps(reader: &Formatter<'_>, signed: &GetErasureReportResponse) -> Vec<
     lines
 }
 
-pub(super) fn list_saved_report(lang: Lang, file: &str) -> Report {
+pub(super) fn erasure_list_saved_report(lang: Lang, file: &str) -> Report {
     Report {
         kind: "erasure_list",
         head: Object::default(),
@@ -241,7 +243,7 @@ pub(super) fn list_saved_report(lang: Lang, file: &str) -> Report {
     }
 }
 
-pub(super) fn list_loaded_report(reader: &Formatter<'_>, loaded: &LoadErasureListResponse) -> Report {
+pub(super) fn erasure_list_loaded_report(reader: &Formatter<'_>, loaded: &LoadErasureListResponse) -> Report {
     let (lang, LoadErasureListResponse { verified, until_ms, erasures, patients, hidden }) = (reader.lang, loaded);
     let mut fields = vec![(Phrase("outcome"), lang.word(Phrase("confirmed")).into())];
     if *until_ms != 0 {
@@ -346,11 +348,11 @@ pub(crate) mod samples {
         erasure_report(&Formatter { lang, zone: &zone() }, &signed, Some(&files))
     }
 
-    pub(crate) fn list_saved(lang: Lang) -> Report {
-        list_saved_report(lang, "eliminacoes.txt")
+    pub(crate) fn sample_saved_list_report(lang: Lang) -> Report {
+        erasure_list_saved_report(lang, "eliminacoes.txt")
     }
 
-    pub(crate) fn list_unverified(lang: Lang) -> Report {
+    pub(crate) fn sample_unverified_list_report(lang: Lang) -> Report {
         let answer = LoadErasureListResponse {
             verified: false,
             until_ms: SAMPLE_TIME_MS,
@@ -358,7 +360,7 @@ pub(crate) mod samples {
             patients: 2,
             hidden: 0,
         };
-        list_loaded_report(&Formatter { lang, zone: &zone() }, &answer)
+        erasure_list_loaded_report(&Formatter { lang, zone: &zone() }, &answer)
     }
 
     pub(crate) fn cancelled(lang: Lang) -> Report {

@@ -4,7 +4,7 @@ mod theft_view;
 pub(super) mod view;
 
 use super::actors;
-use super::view::{PrivacyChange, SignedFiles, spreadsheet_report};
+use super::view::{PrivacyWriteResult, SignedFiles, spreadsheet_report};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::files::{PrivateOutputFile, write_failure};
@@ -41,37 +41,37 @@ pub(super) enum IncidentCommand {
     #[command(mut_arg("text", |text| text.required(true)), about = "help-privacy-incident-note")]
     Note {
         #[command(flatten)]
-        entry: EntryArgs,
+        entry: IncidentEntryArgs,
         #[arg(long, value_name = "PHASE", help = "help-privacy-incident-note-phase")]
-        phase: PhaseArg,
+        phase: IncidentPhaseArg,
     },
     #[command(about = "help-privacy-incident-scope")]
     Scope {
         #[command(flatten)]
-        entry: EntryArgs,
+        entry: IncidentEntryArgs,
         #[command(flatten)]
         scope: ScopeArgs,
     },
     #[command(mut_arg("text", |text| text.required(true)), about = "help-privacy-incident-known")]
     Known {
         #[command(flatten)]
-        entry: EntryArgs,
+        entry: IncidentEntryArgs,
         #[arg(help = "help-privacy-incident-open-known")]
         time: String,
     },
     #[command(about = "help-privacy-incident-decide")]
     Decide {
         #[command(flatten)]
-        entry: EntryArgs,
+        entry: IncidentEntryArgs,
         #[arg(requires_if("no-notice", "text"), help = "help-privacy-incident-decide-decision")]
-        decision: DecisionArg,
+        decision: IncidentDecisionArg,
         #[arg(long, value_name = "TIME", help = "help-privacy-incident-decide-at")]
         at: Option<String>,
     },
     #[command(about = "help-privacy-incident-close")]
     Close {
         #[command(flatten)]
-        entry: EntryArgs,
+        entry: IncidentEntryArgs,
         #[arg(long, help = "help-door-close-yes")]
         yes: bool,
     },
@@ -108,7 +108,7 @@ pub(super) struct OpenArgs {
 }
 
 #[derive(Debug, Args)]
-pub(super) struct EntryArgs {
+pub(super) struct IncidentEntryArgs {
     #[arg(help = "help-privacy-incident-entry-number")]
     number: u32,
     #[arg(long, value_name = "TEXT", help = "help-privacy-alert-review-explanation")]
@@ -141,7 +141,7 @@ pub(super) struct ScopeArgs {
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
-pub(super) enum PhaseArg {
+pub(super) enum IncidentPhaseArg {
     Identification,
     Assessment,
     Containment,
@@ -151,7 +151,7 @@ pub(super) enum PhaseArg {
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
-pub(super) enum DecisionArg {
+pub(super) enum IncidentDecisionArg {
     #[value(name = "authority-told")]
     RegulatorNotified,
     #[value(name = "authority-told-in-part")]
@@ -170,7 +170,7 @@ pub(super) enum RecipientArg {
     Declaration,
 }
 
-impl PhaseArg {
+impl IncidentPhaseArg {
     fn step(self) -> Step {
         let phase = match self {
             Self::Identification => IncidentPhase::Identification,
@@ -184,7 +184,7 @@ impl PhaseArg {
     }
 }
 
-impl DecisionArg {
+impl IncidentDecisionArg {
     fn step(self) -> Step {
         let decision = match self {
             Self::RegulatorNotified => IncidentDecision::AuthorityTold,
@@ -239,7 +239,7 @@ pub(super) async fn run(command: IncidentCommand, session: &Session) -> Result<E
                     .iter()
                     .for_each(|line| session.print_hint(line));
             }
-            session.confirm_text(yes, &say!(session.out.lang, "privacy-ask-close", number = entry.number))?;
+            session.confirm_yes_or_no(yes, &say!(session.out.lang, "privacy-ask-close", number = entry.number))?;
             ("incident.close", entry, Step::Decision(IncidentDecision::Closed.into()))
         }
     };
@@ -264,7 +264,7 @@ async fn open_incident(args: OpenArgs, cluster: &ClusterCalls, session: &Session
 
 /// Appends an entry, and returns whether the incident's file changed.
 async fn append_entry(
-    args: &EntryArgs,
+    args: &IncidentEntryArgs,
     step: Step,
     done_ms: i64,
     cluster: &ClusterCalls,
@@ -303,9 +303,9 @@ async fn print_change_report(
         && let Ok(file) = fetch_incident(number, &cluster.with_fresh_reads()).await
         && let Some(incident) = &file.incident
     {
-        next.extend(view::count_line(lang, incident).into_iter().chain(view::next_steps(lang, &file)));
+        next.extend(view::affected_count_line(lang, incident).into_iter().chain(view::next_steps(lang, &file)));
     }
-    session.print_list(&PrivacyChange { action, number: Some(number), changed }.report(lang, next))
+    session.print_list(&PrivacyWriteResult { action, number: Some(number), changed }.report(lang, next))
 }
 
 impl ScopeArgs {
@@ -372,7 +372,7 @@ fn output_draft_notices(
     }
     let lang = session.out.lang;
     let is_practice = file.incident.as_ref().is_some_and(|incident| incident.practice);
-    session.out.print_report(&view::drafts_report(lang, &drafts, &files))?;
+    session.out.print_report(&view::notice_drafts_report(lang, &drafts, &files))?;
     session.print_hint(&if is_practice {
         say!(lang, "privacy-practice-sends-nothing")
     } else {

@@ -1,10 +1,10 @@
 //! Incidents, their affected patients and their drafts as tables and as JSON.
 
 use super::theft_view;
-use crate::output::json::list_head;
+use crate::output::json::report_as_of_fields;
 use crate::output::{Cell, Column, Formatter, Items, Report, Table, Tone};
 use crate::privacy::erasure::view::yes_or_no;
-use crate::privacy::view::{SignedFiles, cell_with_tone, format_day, if_set};
+use crate::privacy::view::{SignedFiles, cell_with_tone, format_day, none_if_default};
 use crate::session::ids;
 use crate::time::{format_birth_date, rfc3339_if_set};
 use plantao_json::{Object, object};
@@ -16,7 +16,7 @@ use plantao_proto::public::v1::{
 };
 use plantao_text::Phrase;
 
-fn phase_names(wire: i32) -> (&'static str, Phrase) {
+fn incident_phase_labels(wire: i32) -> (&'static str, Phrase) {
     match IncidentPhase::try_from(wire).unwrap_or_default() {
         IncidentPhase::Identification => ("identification", Phrase("privacy-identification")),
         IncidentPhase::Assessment => ("assessment", Phrase("privacy-assessment")),
@@ -29,11 +29,11 @@ fn phase_names(wire: i32) -> (&'static str, Phrase) {
 }
 
 /// A file without a note is still in its first phase.
-fn current_phase(incident: &Incident) -> (&'static str, Phrase) {
-    phase_names(incident.phase.max(IncidentPhase::Identification.into()))
+fn current_phase_labels(incident: &Incident) -> (&'static str, Phrase) {
+    incident_phase_labels(incident.phase.max(IncidentPhase::Identification.into()))
 }
 
-fn decision_names(wire: i32) -> (&'static str, Phrase) {
+fn incident_decision_labels(wire: i32) -> (&'static str, Phrase) {
     match IncidentDecision::try_from(wire).unwrap_or_default() {
         IncidentDecision::AuthorityTold => ("authority_told", Phrase("privacy-authority-told")),
         IncidentDecision::AuthorityToldInPart => ("authority_told_in_part", Phrase("privacy-authority-told-in-part")),
@@ -49,7 +49,7 @@ fn decision_names(wire: i32) -> (&'static str, Phrase) {
 fn state(lang: Lang, incident: &Incident) -> Cell {
     match incident.closed_ms {
         0 => cell_with_tone(
-            format!("{}: {}", lang.word(Phrase("privacy-open")), lang.word(current_phase(incident).1)),
+            format!("{}: {}", lang.word(Phrase("privacy-open")), lang.word(current_phase_labels(incident).1)),
             Tone::Warn,
         ),
         _ => lang.word(Phrase("privacy-closed")).into(),
@@ -61,7 +61,7 @@ fn scope_json(scope: &IncidentScope) -> Object {
         actor_ids: Vec<String> = scope.actor_ids.iter().map(|id| ids::format_id(id)).collect(),
         from: Option<String> = rfc3339_if_set(scope.from_ms),
         to: Option<String> = rfc3339_if_set(scope.to_ms),
-        lost_place: Option<&str> = if_set(scope.lost_place.as_str()),
+        lost_place: Option<&str> = none_if_default(scope.lost_place.as_str()),
         keys_lost: bool = scope.keys_lost,
     }
 }
@@ -81,7 +81,7 @@ fn scope_text(reader: &Formatter<'_>, scope: &IncidentScope, known: &[KnownActor
     }
 }
 
-fn count_json(count: AffectedCount) -> Object {
+fn affected_count_json(count: AffectedCount) -> Object {
     object! {
         patients: u32 = count.patients,
         minors: u32 = count.minors,
@@ -90,7 +90,7 @@ fn count_json(count: AffectedCount) -> Object {
     }
 }
 
-fn count_text(lang: Lang, count: AffectedCount) -> String {
+fn affected_count_text(lang: Lang, count: AffectedCount) -> String {
     say!(
         lang,
         "privacy-affected",
@@ -101,8 +101,10 @@ fn count_text(lang: Lang, count: AffectedCount) -> String {
     )
 }
 
-pub(super) fn count_line(lang: Lang, incident: &Incident) -> Option<String> {
-    incident.affected.map(|count| format!("{}: {}", lang.word(Phrase("privacy-patients")), count_text(lang, count)))
+pub(super) fn affected_count_line(lang: Lang, incident: &Incident) -> Option<String> {
+    incident
+        .affected
+        .map(|count| format!("{}: {}", lang.word(Phrase("privacy-patients")), affected_count_text(lang, count)))
 }
 
 fn to_json(incident: &Incident) -> Object {
@@ -112,30 +114,30 @@ fn to_json(incident: &Incident) -> Object {
         practice: bool = incident.practice,
         known_at: Option<String> = rfc3339_if_set(incident.known_ms),
         due_day: &str = &incident.due_day,
-        phase: &str = current_phase(incident).0,
+        phase: &str = current_phase_labels(incident).0,
         authority_told_at: Option<String> = rfc3339_if_set(incident.authority_told_ms),
         patients_told_at: Option<String> = rfc3339_if_set(incident.patients_told_ms),
         closed_at: Option<String> = rfc3339_if_set(incident.closed_ms),
-        supplement_due_day: Option<&str> = if_set(incident.supplement_due_day.as_str()),
+        supplement_due_day: Option<&str> = none_if_default(incident.supplement_due_day.as_str()),
         no_notice: bool = incident.no_notice,
         scope: Option<Object> = incident.scope.as_ref().map(scope_json),
-        affected: Option<Object> = incident.affected.map(count_json),
-        declaration_due_day: Option<&str> = if_set(incident.declaration_due_day.as_str()),
+        affected: Option<Object> = incident.affected.map(affected_count_json),
+        declaration_due_day: Option<&str> = none_if_default(incident.declaration_due_day.as_str()),
         declared_at: Option<String> = rfc3339_if_set(incident.declared_ms),
         can_close: bool = incident.can_close,
-        alert: Option<u32> = if_set(incident.alert),
+        alert: Option<u32> = none_if_default(incident.alert),
     }
 }
 
 /// Lists the legally required entries that are missing. They can still be added after the file is closed.
 pub(super) fn describe_missing_entries(lang: Lang, file: &GetIncidentResponse) -> Vec<String> {
     let Some(Incident { number, declaration_due_day, .. }) = &file.incident else { return Vec::new() };
-    let declaration = if_set(declaration_due_day.as_str())
+    let declaration = none_if_default(declaration_due_day.as_str())
         .map(|due| say!(lang, "privacy-next-declaration", day = format_day(lang, due), number));
     let notes = file
         .missing
         .iter()
-        .map(|wire| phase_names(*wire))
+        .map(|wire| incident_phase_labels(*wire))
         .map(|(key, word)| say!(lang, "privacy-record-lacks", what = lang.word(word), number, phase = key));
     declaration.into_iter().chain(notes).collect()
 }
@@ -155,7 +157,7 @@ pub(super) fn next_steps(lang: Lang, file: &GetIncidentResponse) -> Vec<String> 
             say!(lang, "privacy-next-decide", number),
         ]);
     }
-    let supplement = if_set(incident.supplement_due_day.as_str());
+    let supplement = none_if_default(incident.supplement_due_day.as_str());
     lines.extend(supplement.map(|due| say!(lang, "privacy-next-supplement", day = format_day(lang, due), number)));
     lines.extend((incident.can_close && omissions.is_empty()).then(|| say!(lang, "privacy-next-close", number)));
     lines.extend(omissions);
@@ -187,7 +189,7 @@ pub(in crate::privacy) fn list_report(reader: &Formatter<'_>, as_of: Option<&AsO
     ];
     Report {
         kind: "incidents",
-        head: list_head(as_of),
+        head: report_as_of_fields(as_of),
         items: Items::Many("incidents", incidents.iter().map(to_json).collect()),
         table: Table::new(columns, incidents.iter().map(row).collect()),
     }
@@ -195,13 +197,13 @@ pub(in crate::privacy) fn list_report(reader: &Formatter<'_>, as_of: Option<&AsO
 
 fn entry_json(entry: &IncidentEntry) -> Object {
     let step = entry.step.as_ref().map(|step| match step {
-        Step::Phase(wire) => object! { phase: &str = phase_names(*wire).0 },
+        Step::Phase(wire) => object! { phase: &str = incident_phase_labels(*wire).0 },
         Step::Decision(wire) => {
-            object! { decision: &str = decision_names(*wire).0, done_at: Option<String> = rfc3339_if_set(entry.done_ms) }
+            object! { decision: &str = incident_decision_labels(*wire).0, done_at: Option<String> = rfc3339_if_set(entry.done_ms) }
         }
         Step::KnownMs(ms) => object! { known_at: Option<String> = rfc3339_if_set(*ms) },
         Step::Scope(scope) => {
-            object! { scope: Object = scope_json(scope), affected: Option<Object> = entry.affected.map(count_json) }
+            object! { scope: Object = scope_json(scope), affected: Option<Object> = entry.affected.map(affected_count_json) }
         }
     });
     object! { at: Option<String> = rfc3339_if_set(entry.at_ms), by: &str = &entry.by, text: &str = &entry.text, ..step }
@@ -211,11 +213,15 @@ fn entry_json(entry: &IncidentEntry) -> Object {
 fn entry_lines(reader: &Formatter<'_>, entry: &IncidentEntry, known: &[KnownActor]) -> Vec<String> {
     let lang = reader.lang;
     let step = match &entry.step {
-        Some(Step::Phase(wire)) => lang.word(phase_names(*wire).1).to_owned(),
+        Some(Step::Phase(wire)) => lang.word(incident_phase_labels(*wire).1).to_owned(),
         Some(Step::Decision(wire)) if entry.done_ms != 0 => {
-            format!("{}: {}", lang.word(decision_names(*wire).1), reader.zone.format_minute(entry.done_ms, lang))
+            format!(
+                "{}: {}",
+                lang.word(incident_decision_labels(*wire).1),
+                reader.zone.format_minute(entry.done_ms, lang)
+            )
         }
-        Some(Step::Decision(wire)) => lang.word(decision_names(*wire).1).to_owned(),
+        Some(Step::Decision(wire)) => lang.word(incident_decision_labels(*wire).1).to_owned(),
         Some(Step::KnownMs(ms)) => {
             format!("{}: {}", lang.word(Phrase("privacy-known")), reader.zone.format_minute(*ms, lang))
         }
@@ -248,7 +254,10 @@ pub(in crate::privacy) fn file(
             Phrase("privacy-scope"),
             incident.scope.as_ref().map(|scope| scope_text(reader, scope, known)).unwrap_or_default(),
         ),
-        (Phrase("privacy-patients"), incident.affected.map(|count| count_text(lang, count)).unwrap_or_default()),
+        (
+            Phrase("privacy-patients"),
+            incident.affected.map(|count| affected_count_text(lang, count)).unwrap_or_default(),
+        ),
         (Phrase("privacy-authority-told"), time(incident.authority_told_ms)),
         (Phrase("privacy-supplement-due"), format_day(lang, &incident.supplement_due_day)),
         (Phrase("privacy-patients-told"), time(incident.patients_told_ms)),
@@ -264,11 +273,11 @@ pub(in crate::privacy) fn file(
     let theft = file.theft.as_ref().map(|theft| theft_view::to_json(theft, lost));
     let parts = [findings, history, advice].into_iter().filter(|lines| !lines.is_empty());
     let footer = parts.flat_map(|lines| std::iter::once(String::new()).chain(lines)).collect();
-    let missing = Vec::from_iter(file.missing.iter().map(|wire| phase_names(*wire).0));
+    let missing = Vec::from_iter(file.missing.iter().map(|wire| incident_phase_labels(*wire).0));
     let entries: Vec<Object> = file.entries.iter().map(entry_json).collect();
     Report {
         kind: "incident",
-        head: list_head(file.as_of.as_ref()),
+        head: report_as_of_fields(file.as_of.as_ref()),
         items: Items::One(
             "file",
             object! {
@@ -305,7 +314,7 @@ pub(in crate::privacy) fn affected_patients_report(lang: Lang, patients: &[Affec
             birth_date: &str = &patient.birth_date,
             phones: &[String] = &patient.phones,
             email: &str = &patient.email,
-            civil_name: Option<&str> = if_set(patient.civil_name.as_str()),
+            civil_name: Option<&str> = none_if_default(patient.civil_name.as_str()),
         }
     };
     let mut columns =
@@ -329,7 +338,7 @@ pub(in crate::privacy) struct NoticeDraft<'a> {
 }
 
 /// Reports the drafts. People see the texts themselves, or the paths of the files that hold them.
-pub(in crate::privacy) fn drafts_report(lang: Lang, drafts: &[NoticeDraft<'_>], files: &SignedFiles) -> Report {
+pub(in crate::privacy) fn notice_drafts_report(lang: Lang, drafts: &[NoticeDraft<'_>], files: &SignedFiles) -> Report {
     let written = drafts.iter().filter_map(|draft| Some((Phrase("file"), draft.file.clone()?.into())));
     let shown: Vec<&str> =
         drafts.iter().filter(|draft| draft.file.is_none()).map(|draft| draft.text.trim_end()).collect();

@@ -2,7 +2,7 @@
 //! new recovery key. If nobody can decrypt them any more, a new CA replaces the old CA.
 
 use super::recovery_key;
-use super::recovery_key::RootKeyUnits;
+use super::recovery_key::UnitsWithRootKey;
 use crate::certificates::operator_certificate;
 use crate::failure::Failure;
 use crate::session::context::contexts_file_failure;
@@ -51,11 +51,11 @@ impl CaDriveState {
 }
 
 /// Updates the CA to match a finished rotation. Every case is safe to repeat.
-pub(super) async fn update_ca(
+pub(super) async fn update_ca_after_rotation(
     given: Option<&Path>,
     cause: RotationCause,
     mut recovery_keys: RecoveryKeys<'_>,
-    units: &RootKeyUnits<'_>,
+    units: &UnitsWithRootKey<'_>,
     session: &Session,
 ) -> Result<CaDriveState, Failure> {
     let is_lost = matches!(cause, RotationCause::PaperLost | RotationCause::StickLost);
@@ -96,7 +96,7 @@ pub(super) async fn update_ca(
 impl RecoveryKeys<'_> {
     async fn read_checked_new_key(
         &mut self,
-        units: &RootKeyUnits<'_>,
+        units: &UnitsWithRootKey<'_>,
         session: &Session,
     ) -> Result<Passphrase, Failure> {
         let new = match self.new.take() {
@@ -112,7 +112,7 @@ async fn reencrypt_ca(
     ca: &CertificateAuthority,
     cause: RotationCause,
     recovery_keys: &mut RecoveryKeys<'_>,
-    units: &RootKeyUnits<'_>,
+    units: &UnitsWithRootKey<'_>,
     session: &Session,
 ) -> Result<Option<CaDriveState>, Failure> {
     let new = recovery_keys.read_checked_new_key(units, session).await?;
@@ -128,7 +128,7 @@ async fn reencrypt_ca(
         }
         changed => changed?,
     };
-    if ca.is_waiting_successor() {
+    if ca.is_pending_successor_ca() {
         let (cluster, nodes) = fetch_node_certificates(session).await?;
         return adopt_certificates(ca, &cluster, &nodes, session).await.map(Some);
     }
@@ -185,7 +185,7 @@ async fn adopt_certificates(
         record_web_app_fingerprint(&mut records, &identity, &node.list_pages().await.unwrap_or_default().pages);
     }
     ca.adopt_certificates(records, SystemTime::now())?;
-    if operator_certificate::managed_context(session).is_some() {
+    if operator_certificate::context_created_by_setup(session).is_some() {
         save_ca_directory(ca.directory(), session)?;
     }
     Ok(CaDriveState::Created(ca.directory().to_owned()))

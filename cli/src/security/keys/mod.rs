@@ -17,7 +17,7 @@ use clap::Subcommand;
 use plantao_client::Id;
 use plantao_messages::say;
 use plantao_proto::public::v1::{CancelRotationRequest, Keys, Rotation, RotationStage};
-use recovery_key::RootKeyUnits;
+use recovery_key::UnitsWithRootKey;
 use std::path::{Path, PathBuf};
 
 /// The commands about keys.
@@ -47,8 +47,10 @@ pub(crate) async fn run(command: KeysCommand, session: &Session) -> Result<Exit,
         KeysCommand::Status => {}
         KeysCommand::Cancel { yes } => match fetch_keys(&cluster).await?.rotation.filter(is_before_key_switch) {
             Some(rotation) => {
-                session
-                    .confirm_text(yes, &say!(session.out.lang, "keys-ask-cancel", id = view::short_id(&rotation)))?;
+                session.confirm_yes_or_no(
+                    yes,
+                    &say!(session.out.lang, "keys-ask-cancel", id = view::short_id(&rotation)),
+                )?;
                 cancel_rotation(&rotation, &cluster, session).await?;
             }
             None => return Err(Failure::NoRotation),
@@ -78,7 +80,7 @@ async fn check_recovery_key(file: Option<&Path>, cluster: &ClusterCalls, session
         "keys-paper-in-use",
         name = session.formatter().recovery_key_name(keys.epoch, keys.paper_made_ms)
     ));
-    RootKeyUnits::new(&keys, session)
+    UnitsWithRootKey::new(&keys, session)
         .read_checked_key(file, &say!(session.out.lang, "install-ask-paper"), None)
         .await?;
     session.print_hint(&say!(session.out.lang, "keys-paper-fits"));
@@ -92,7 +94,7 @@ pub(crate) async fn confirm_person_with_recovery_key(
     cluster: &ClusterCalls,
     session: &Session,
 ) -> Result<(), Failure> {
-    let mut units = RootKeyUnits::new(&fetch_keys(cluster).await?, session);
+    let mut units = UnitsWithRootKey::new(&fetch_keys(cluster).await?, session);
     units.person_to_confirm = Some(person);
     units.read_checked_key(file, &say!(session.out.lang, "install-ask-paper"), None).await.map(drop)
 }

@@ -22,14 +22,14 @@ const TRIES_MAX: usize = 5;
 const POLL_INTERVAL: Duration = Duration::from_millis(300);
 
 /// The only nodes that may see a recovery key: member units that have the root key.
-pub(super) struct RootKeyUnits<'a> {
+pub(super) struct UnitsWithRootKey<'a> {
     node_ids: Vec<u64>,
     /// A person whom a successful check of the recovery key also confirms.
     pub(super) person_to_confirm: Option<Id>,
     session: &'a Session,
 }
 
-impl<'a> RootKeyUnits<'a> {
+impl<'a> UnitsWithRootKey<'a> {
     pub(super) fn new(keys: &Keys, session: &'a Session) -> Self {
         Self { node_ids: keys.units.iter().map(|unit| unit.node_id).collect(), person_to_confirm: None, session }
     }

@@ -5,7 +5,7 @@
 //! ```
 
 use super::ca_drive::RecoveryKeys;
-use super::recovery_key::{NewRecoveryKeyFile, RootKeyUnits};
+use super::recovery_key::{NewRecoveryKeyFile, UnitsWithRootKey};
 use super::view::short_id;
 use super::{ca_drive, cancel_rotation, fetch_keys, is_before_key_switch, keys_status_report, recovery_key, view};
 use crate::backup::computer;
@@ -79,9 +79,10 @@ pub(super) async fn run(args: &RotateArgs, cluster: &ClusterCalls, session: &Ses
         session.out.print_report(&keys_status_report(&keys, None, cluster, session).await?)?;
         return Ok(Exit::GoalNotMet);
     }
-    let units = RootKeyUnits::new(&keys, session);
+    let units = UnitsWithRootKey::new(&keys, session);
     let ca_drive =
-        ca_drive::update_ca(args.dir.as_deref(), rotation.cause(), run.recovery_keys, &units, session).await?;
+        ca_drive::update_ca_after_rotation(args.dir.as_deref(), rotation.cause(), run.recovery_keys, &units, session)
+            .await?;
     if !ca_drive.needs_another_run() && ca_drive != ca_drive::CaDriveState::Unknown && !rotation.stick_checked {
         // If this fails, the reminder stays, but the rotation is still done.
         let _ = todo::mark_item_done(plantao_messages::todo::CA_DRIVE, session).await;
@@ -99,7 +100,7 @@ impl RotationRun<'_> {
         if is_before_key_switch(rotation) && rotation.cause() == RotationCause::NotExposed && !self.args.not_exposed {
             return Err(Failure::Other { why: say!(self.session.out.lang, "keys-only-paper-under-way") });
         }
-        let units = RootKeyUnits::new(&keys, self.session);
+        let units = UnitsWithRootKey::new(&keys, self.session);
         match rotation.stage() {
             RotationStage::Cancelled | RotationStage::Unspecified => return self.begin_rotation(&keys, None).await,
             RotationStage::Done if self.wants_new_rotation(rotation)? => return self.begin_rotation(&keys, None).await,
@@ -156,8 +157,8 @@ impl RotationRun<'_> {
                 session.print_hint(&format!("{}: {}", item.what, item.remedy));
             }
         }
-        session.confirm_text(args.yes, &say!(lang, "keys-ask-begin", label = session.admin_cluster()?.1))?;
-        let units = RootKeyUnits::new(keys, session);
+        session.confirm_yes_or_no(args.yes, &say!(lang, "keys-ask-begin", label = session.admin_cluster()?.1))?;
+        let units = UnitsWithRootKey::new(keys, session);
         if !args.recovery_key_lost && self.recovery_keys.former.is_none() {
             self.recovery_keys.former =
                 Some(units.read_checked_key(None, &say!(lang, "keys-ask-current"), None).await?);
@@ -225,7 +226,11 @@ impl RotationRun<'_> {
     }
 
     /// Asks for the recovery key of an interrupted run's proposal. Returns whether the operator has that key.
-    async fn ask_for_proposed_key(&mut self, rotation: &Rotation, units: &RootKeyUnits<'_>) -> Result<bool, Failure> {
+    async fn ask_for_proposed_key(
+        &mut self,
+        rotation: &Rotation,
+        units: &UnitsWithRootKey<'_>,
+    ) -> Result<bool, Failure> {
         let lang = self.session.out.lang;
         match self.recovery_keys.new_file {
             Some(file) if !recovery_key::is_key_file_written(file) => return Ok(false),
@@ -243,7 +248,7 @@ impl RotationRun<'_> {
     }
 
     /// Fails unless the new key file holds this rotation's recovery key, so that a script cannot succeed without the key.
-    async fn check_new_key_file(&mut self, rotation: &Rotation, units: &RootKeyUnits<'_>) -> Result<(), Failure> {
+    async fn check_new_key_file(&mut self, rotation: &Rotation, units: &UnitsWithRootKey<'_>) -> Result<(), Failure> {
         let Some(file): Option<&Path> = self.recovery_keys.new_file else { return Ok(()) };
         if !recovery_key::is_key_file_written(file) {
             return Err(Failure::OtherRotation { id: short_id(rotation) });

@@ -26,7 +26,7 @@ pub(super) fn stage_names(rotation: &Rotation) -> (&'static str, Phrase) {
     }
 }
 
-fn cause_names(rotation: &Rotation) -> (&'static str, Phrase) {
+fn rotation_cause_labels(rotation: &Rotation) -> (&'static str, Phrase) {
     match rotation.cause() {
         RotationCause::Exposed | RotationCause::Unspecified => ("exposed", Phrase("erasure-exposed")),
         RotationCause::NotExposed => ("not_exposed", Phrase("erasure-not-exposed")),
@@ -67,7 +67,7 @@ pub(super) fn status_report(
     if let Some(rotation) = &keys.rotation {
         fields.extend([
             (Phrase("erasure-rotation"), short_id(rotation).into()),
-            (Phrase("reason"), lang.word(cause_names(rotation).1).into()),
+            (Phrase("reason"), lang.word(rotation_cause_labels(rotation).1).into()),
             (Phrase("state"), lang.word(stage_names(rotation).1).into()),
             (Phrase("start"), reader.zone.format_minute(rotation.proposed_ms, lang).into()),
         ]);
@@ -179,7 +179,7 @@ fn to_json(keys: &Keys, ca_drive: Option<&CaDriveState>) -> Object {
         object! {
             id: String = ids::hex(&rotation.id),
             epoch: u32 = rotation.epoch,
-            cause: &str = cause_names(rotation).0,
+            cause: &str = rotation_cause_labels(rotation).0,
             stage: &str = stage_names(rotation).0,
             proposed_at: Option<String> = rfc3339_if_set(rotation.proposed_ms),
             minutes_left: u64 = rotation.minutes_left,

@@ -34,7 +34,9 @@ impl DepartingServers {
                 verdict: LockVerdict::Unknown.into(),
                 ..ComputerLock::default()
             });
-            session.out.print_remark(&LockFormatter::new(session).describe_action_outcome(&server, LockAction::Block));
+            session.out.print_translated_note(
+                &LockFormatter::new(session).describe_action_outcome(&server, LockAction::Block),
+            );
             leaving.servers.push(server);
         }
         leaving
@@ -72,13 +74,13 @@ impl DepartingServers {
         (!self.servers.is_empty()).then(locks).unwrap_or_default()
     }
 
-    pub(crate) fn verdict_lines(&self, session: &Session) -> Vec<String> {
+    pub(crate) fn unlock_verdict_lines(&self, session: &Session) -> Vec<String> {
         self.servers.iter().flat_map(|server| LockFormatter::new(session).verdict(server)).collect()
     }
 
     pub(crate) fn add_to_report(&self, session: &Session, mut report: Report) -> Report {
         report.head.extend(self.json_head());
-        report.table.footer.extend(self.verdict_lines(session));
+        report.table.footer.extend(self.unlock_verdict_lines(session));
         report
     }
 }

@@ -51,7 +51,7 @@ fn servers() -> Vec<ComputerLock> {
 }
 
 /// The lock's state as seen by a node that reaches only one of two unlock servers.
-fn lock_seen_through(unlock_server_id: u64) -> ComputerLock {
+fn lock_with_one_answer(unlock_server_id: u64) -> ComputerLock {
     let unlock_servers =
         vec![unlock_server(1, "centro", unlock_server_id == 1), unlock_server(3, "cofre", unlock_server_id == 3)];
     ComputerLock {
@@ -68,10 +68,10 @@ pub(crate) fn status(lang: Lang) -> Report {
 
 pub(crate) fn incomplete_block_report(lang: Lang) -> Report {
     LockFormatter { lang, zone: &zone() }
-        .action_report(&LockActionResult { server: lock_seen_through(1), is_logged: false }, LockAction::Block)
+        .action_report(&LockActionResult { server: lock_with_one_answer(1), is_logged: false }, LockAction::Block)
 }
 
-pub(crate) fn allow_report(lang: Lang) -> Report {
+pub(crate) fn sample_allow_report(lang: Lang) -> Report {
     LockFormatter { lang, zone: &zone() }
         .action_report(&LockActionResult { server: silent(2, "jardins"), is_logged: true }, LockAction::Allow)
 }
@@ -91,13 +91,13 @@ fn block_and_allow_resolve_names_to_current_nodes_or_refuse() {
 #[test]
 fn server_counts_as_not_unlocked_only_if_all_unlock_servers_agree() {
     let merged = |other| {
-        let mut known = lock_seen_through(1);
+        let mut known = lock_with_one_answer(1);
         merge_lock_state(&mut known, other);
         (known.verdict(), exit_code([&known]), known.events.len())
     };
-    assert_eq!(merged(lock_seen_through(1)), (LockVerdict::Unknown, Exit::Partial, 1));
-    assert_eq!(merged(lock_seen_through(3)), (LockVerdict::NotOpened, Exit::Done, 1));
+    assert_eq!(merged(lock_with_one_answer(1)), (LockVerdict::Unknown, Exit::Partial, 1));
+    assert_eq!(merged(lock_with_one_answer(3)), (LockVerdict::NotOpened, Exit::Done, 1));
     let events = vec![event(2, LockEventKind::OpenedByKeeper, "203.0.113.9")];
-    let unlocked = ComputerLock { verdict: LockVerdict::Opened.into(), events, ..lock_seen_through(3) };
+    let unlocked = ComputerLock { verdict: LockVerdict::Opened.into(), events, ..lock_with_one_answer(3) };
     assert_eq!(merged(unlocked), (LockVerdict::Opened, Exit::Done, 2));
 }

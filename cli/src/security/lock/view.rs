@@ -1,7 +1,7 @@
 //! Locks and their verdicts as tables and as JSON. These are pure functions of the nodes' responses.
 
 use super::client::{LockAction, LockActionResult, silent_unlock_servers};
-use crate::monitoring::status::locks::{state_key, state_word};
+use crate::monitoring::status::locks::{lock_state_json_name, state_word};
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
 use crate::time;
@@ -28,8 +28,8 @@ impl<'a> LockFormatter<'a> {
         let mut footer = Vec::new();
         for server in servers.iter().filter(|server| is_locked(server)) {
             if since_ms.is_some() {
-                footer.extend(self.verdict_since(server));
-            } else if lock_condition(server).0 != Phrase("lock-running-word") && !server.keys_replaced {
+                footer.extend(self.describe_if_unlocked_since(server));
+            } else if lock_status_label(server).0 != Phrase("lock-running-word") && !server.keys_replaced {
                 footer.extend(self.verdict(server));
             }
             match server {
@@ -101,13 +101,13 @@ impl<'a> LockFormatter<'a> {
 
     /// The verdict without a time of theft, in which the unlock after an earlier, ordinary power cut counts too.
     pub(super) fn verdict(&self, server: &ComputerLock) -> Vec<String> {
-        let mut lines = self.verdict_since(server);
+        let mut lines = self.describe_if_unlocked_since(server);
         lines.extend((server.verdict() == LockVerdict::Opened).then(|| say!(self.lang, "lock-name-the-time")));
         lines
     }
 
     /// Says whether the server was unlocked again, with a caveat if its disk can be unlocked without the cluster.
-    fn verdict_since(&self, server: &ComputerLock) -> Vec<String> {
+    fn describe_if_unlocked_since(&self, server: &ComputerLock) -> Vec<String> {
         let lang = self.lang;
         let last_unlock_event = self.zone.format_second(server.last_open_ms, self.lang);
         // A removed server shows its node id, because its successor may have the same name.
@@ -168,7 +168,7 @@ impl<'a> LockFormatter<'a> {
             server.node_id.to_string().into(),
             server.name.as_str().into(),
             cell(state_word(server.state())),
-            if is_locked(server) || server.is_removed { cell(lock_condition(server)) } else { "–".into() },
+            if is_locked(server) || server.is_removed { cell(lock_status_label(server)) } else { "–".into() },
             if unlock_servers.is_empty() { "–".into() } else { unlock_servers.into() },
             self.zone.format_minute_if_set(server.last_open_ms, self.lang).into(),
         ]
@@ -200,7 +200,7 @@ pub(super) fn lock_json(server: &ComputerLock) -> Object {
     object! {
         node_id: u64 = server.node_id,
         name: &str = &server.name,
-        state: &str = state_key(server.state()),
+        state: &str = lock_state_json_name(server.state()),
         removed: bool = server.is_removed,
         closed_at: Option<String> = time::rfc3339_if_set(server.closed_ms),
         router_portable: bool = server.has_portable_router,
@@ -227,7 +227,7 @@ fn last_unlock(server: &ComputerLock) -> Option<&LockEvent> {
         .find(|event| matches!(event.kind(), LockEventKind::OpenedByKeeper | LockEventKind::OpenedByCard))
 }
 
-fn lock_condition(server: &ComputerLock) -> (Phrase, Tone) {
+fn lock_status_label(server: &ComputerLock) -> (Phrase, Tone) {
     match server {
         ComputerLock { is_removed: true, .. } => (Phrase("removed"), Tone::Plain),
         ComputerLock { is_blocked: true, .. } => (Phrase("lock-blocked-word"), Tone::Bad),

@@ -12,7 +12,7 @@ use plantao_client::{AdminNode, Cluster};
 use plantao_messages::say;
 use plantao_net::identity::{Identity, Kind, Scope, Slug};
 use plantao_net::pki::{CertificateAuthority, CertificateTerms, IssuedCertificate, LeafSpec};
-use plantao_net::transport::{CertificateMarks, CredentialsPaths};
+use plantao_net::transport::{CertificateProperties, CredentialsPaths};
 use plantao_text::text;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
@@ -85,15 +85,15 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failu
     };
     if let Some((cluster, _)) = cluster {
         start_certificate_lease(&cluster, leaf.record()).await?;
-        session.out.print_remark(&say!(lang, "install-leased"));
+        session.out.print_translated_note(&say!(lang, "install-leased"));
     } else if ca.is_protected() && args.whom.name.is_some() {
         let is_recorded = leader.is_some() && record_in_cluster(leaf.record(), session).await;
         if !is_recorded {
-            session.out.print_remark(&say!(lang, "install-not-recorded"));
+            session.out.print_translated_note(&say!(lang, "install-not-recorded"));
         }
     }
     if args.whom.node.is_some() && args.host.is_empty() {
-        session.out.print_remark(&say!(lang, "install-without-host"));
+        session.out.print_translated_note(&say!(lang, "install-without-host"));
     }
     session.report_change(issued_certificate_report(lang, &session.zone, &leaf.write()?), true)?;
     if args.whom.name.is_some() && args.request.is_none() {
@@ -164,6 +164,6 @@ fn request(args: &IssueArgs, ca: &CertificateAuthority) -> Result<(LeafSpec, Slu
     let names = args.host.iter().map(|host| parse("--host", host)).collect::<Result<_, _>>()?;
     let lifetime = args.days.map(|days| Duration::from_secs(days * DAY_SECONDS));
     let leased = args.leased || (ca.is_protected() && lifetime.is_none() && args.whom.new_node.is_none());
-    let terms = CertificateTerms { lifetime, marks: CertificateMarks { leased, may_name: args.may_name.clone() } };
+    let terms = CertificateTerms { lifetime, marks: CertificateProperties { leased, may_name: args.may_name.clone() } };
     Ok((LeafSpec { identity, names, terms }, parse("--name", &file)?))
 }

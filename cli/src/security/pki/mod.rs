@@ -221,7 +221,7 @@ pub(crate) mod samples {
     use super::nodes::InstallResult;
     use super::*;
     use crate::golden::{SAMPLE_TIME_MS, zone};
-    use plantao_net::pki::{RevocationReason, RevokedRecord};
+    use plantao_net::pki::{RevocationDetails, RevocationReason};
 
     pub(crate) fn list(lang: Lang) -> Report {
         let record = IssuedCertificate {
@@ -239,7 +239,7 @@ pub(crate) mod samples {
             serial: "1e".repeat(16),
             identity: "spiffe://estetica-sul/unit/centro/reception/balcao-1".into(),
             names: Vec::new(),
-            revoked: Some(RevokedRecord {
+            revoked: Some(RevocationDetails {
                 at: SAMPLE_TIME_MS / 1_000 + 3_600,
                 reason: RevocationReason::KeyCompromise,
             }),

@@ -103,7 +103,7 @@ impl NodeCertificates {
     }
 
     /// Sends the CA's bundle of roots to every node.
-    pub(super) async fn push_roots(&self, ca: &CertificateAuthority) -> Vec<InstallResult> {
+    pub(super) async fn install_root_certificates(&self, ca: &CertificateAuthority) -> Vec<InstallResult> {
         let roots_pem = ca.roots_pem();
         self.for_each_node(|one| async move {
             let request = InstallRootsRequest { roots_pem: roots_pem.to_owned() };

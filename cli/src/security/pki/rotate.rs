@@ -68,7 +68,7 @@ async fn start_rotation(args: &RotationStepArgs, session: &Session) -> Result<Ex
     let (mut ca, nodes) = open_ca_and_nodes(args, session).await?;
     session.confirm(args.yes, &text!("cli-ask", label = nodes.label))?;
     let root = ca.add_root(SystemTime::now())?;
-    let results = nodes.push_roots(&ca).await;
+    let results = nodes.install_root_certificates(&ca).await;
     let exit = print_install_results(session, "rotation", json_head("start", &root), &results)?;
     warn_of_lagging_web_apps(session, &nodes, &ca, &root).await?;
     copy_roots_to_context(session, &ca)?;
@@ -105,7 +105,7 @@ async fn switch_signing_root(args: &RotationStepArgs, session: &Session) -> Resu
         session.out.print_note(&text!("pki-switches", nodes = names, others));
     }
     session.confirm(args.yes, &text!("cli-ask", label = nodes.label))?;
-    ca.switch_root()?;
+    ca.activate_pending_root()?;
     let mut results = renew_node_certificates(session, &ca, &old, None).await;
     if results.iter().all(|one| one.outcome.is_ok()) {
         results.extend(push_revocation_lists(&ca, &nodes).await?);
@@ -114,14 +114,14 @@ async fn switch_signing_root(args: &RotationStepArgs, session: &Session) -> Resu
     let exit = print_install_results(session, "rotation", json_head("switch", &root), &results)?;
     renew_own_certificate(session, &ca).await?;
     let left = identities_losing_access(session, &nodes, &ca, &root).await?;
-    print_left_behind(session, &left);
+    print_who_loses_access(session, &left);
     session.out.print_note(&text!("pki-switched", others = left.len()));
     // Only a successor CA has records without a fingerprint, and `pki renew` needs the fingerprint to find a certificate.
     let is_adopted = |record: &IssuedCertificate| {
         record.fingerprint.is_empty() && left.iter().any(|name| record.identity.ends_with(name))
     };
     if ca.issued_certificates()?.iter().any(is_adopted) {
-        session.out.print_remark(&say!(session.out.lang, "keys-issue-anew"));
+        session.out.print_translated_note(&say!(session.out.lang, "keys-issue-anew"));
     }
     Ok(exit)
 }
@@ -146,19 +146,19 @@ async fn finish_rotation(args: &FinishArgs, session: &Session) -> Result<Exit, F
     let left = identities_losing_access(session, &nodes, &ca, &root).await?;
     let others = left.len();
     if others > 0 && !args.leave_behind {
-        explain_operators(session, &left);
+        print_operator_access_hint(session, &left);
         let names = left.join(", ");
         let why = text!("cli-certificates-of-people-and-programs", others, names).to_string();
         return Err(Failure::RotationStepOutOfOrder { why });
     }
     check_root_is_trusted_locally(session, &root)?;
-    print_left_behind(session, &left);
+    print_who_loses_access(session, &left);
     if has_old_root {
         session.out.print_note(&text!("pki-finishes", others));
     }
     session.confirm(args.step.yes, &text!("cli-ask", label = nodes.label))?;
     ca.retire_old_roots()?;
-    let mut results = nodes.push_roots(&ca).await;
+    let mut results = nodes.install_root_certificates(&ca).await;
     if results.iter().all(|one| one.outcome.is_ok()) {
         results.extend(push_revocation_lists(&ca, &nodes).await?);
     }
@@ -171,7 +171,7 @@ async fn finish_rotation(args: &FinishArgs, session: &Session) -> Result<Exit, F
     }
     let bundle = ca.directory().join("ca.crt").display().to_string();
     session.out.print_note(&text!("pki-finished", bundle));
-    session.out.print_remark(&say!(session.out.lang, "pki-copy-stick"));
+    session.out.print_translated_note(&say!(session.out.lang, "pki-copy-stick"));
     Ok(exit)
 }
 
@@ -212,16 +212,16 @@ fn check_root_is_trusted_locally(session: &Session, root: &Fingerprint) -> Resul
 
 /// Copies the CA's roots into a context that `setup` created. The files of any other context are left to their owner.
 fn copy_roots_to_context(session: &Session, ca: &CertificateAuthority) -> Result<(), Failure> {
-    if let Some(context) = operator_certificate::managed_context(session) {
+    if let Some(context) = operator_certificate::context_created_by_setup(session) {
         super::revoke::write_atomically(&context.ca, ca.roots_pem())?;
-        session.out.print_remark(&say!(session.out.lang, "pki-own-roots"));
+        session.out.print_translated_note(&say!(session.out.lang, "pki-own-roots"));
     }
     Ok(())
 }
 
 async fn renew_own_certificate(session: &Session, ca: &CertificateAuthority) -> Result<(), Failure> {
     let (Some(context), Some(own)) =
-        (operator_certificate::managed_context(session), operator_certificate::own_certificate(session))
+        (operator_certificate::context_created_by_setup(session), operator_certificate::own_certificate(session))
     else {
         return Ok(());
     };
@@ -229,7 +229,7 @@ async fn renew_own_certificate(session: &Session, ca: &CertificateAuthority) -> 
     let is_new = ca.issued_certificates()?.iter().any(|record| record.serial == own.serial && record.root == root);
     if let (Identity::Unit { name, .. }, false, true) = (&own.identity, is_new, own.marks.leased) {
         operator_certificate::renew_operator_certificate(session, ca, &context, name).await?;
-        session.out.print_remark(&say!(session.out.lang, "pki-own-renewed"));
+        session.out.print_translated_note(&say!(session.out.lang, "pki-own-renewed"));
     }
     Ok(())
 }
@@ -299,16 +299,16 @@ fn unrenewed_identities(
         .collect()
 }
 
-fn print_left_behind(session: &Session, left: &[String]) {
+fn print_who_loses_access(session: &Session, left: &[String]) {
     if !left.is_empty() {
-        session.out.print_remark(&say!(session.out.lang, "pki-left", names = left.join(", ")));
+        session.out.print_translated_note(&say!(session.out.lang, "pki-left", names = left.join(", ")));
     }
-    explain_operators(session, left);
+    print_operator_access_hint(session, left);
 }
 
-fn explain_operators(session: &Session, left: &[String]) {
+fn print_operator_access_hint(session: &Session, left: &[String]) {
     if left.iter().any(|name| short_identity(name).starts_with("operator/")) {
-        say!(session.out.lang, "pki-operators-left").lines().for_each(|line| session.out.print_remark(line));
+        say!(session.out.lang, "pki-operators-left").lines().for_each(|line| session.out.print_translated_note(line));
     }
 }
 

@@ -27,7 +27,7 @@ pub(crate) async fn sync_context_with_members(global: &GlobalOptions) -> Option<
     }
     let context = known_nodes::add_known_nodes(context, &name, &path);
     let status = current_status(&context).await?;
-    let members = known_members(&status, &context.nodes);
+    let members = members_with_addresses(&status, &context.nodes);
     if matches_members(&context, &members) {
         return None;
     }
@@ -62,7 +62,7 @@ async fn current_status(context: &Context) -> Option<GetStatusResponse> {
 }
 
 /// Returns the members with the addresses that the cluster has for them, units first.
-fn known_members(status: &GetStatusResponse, known: &[KnownNode]) -> Vec<KnownNode> {
+fn members_with_addresses(status: &GetStatusResponse, known: &[KnownNode]) -> Vec<KnownNode> {
     let mut members: Vec<&Member> = status.members.iter().collect();
     members.sort_by_key(|member| !member.keyed);
     let node = |member: &Member| {
@@ -146,7 +146,7 @@ mod tests {
         let named = (1..).zip(["centro", "jardins", "cofre"].into_iter().zip(addresses));
         let status = GetStatusResponse { members: named.map(member).collect(), ..GetStatusResponse::default() };
         let answers = answers.iter().map(|(host, id)| (format!("{host}:7400"), *id)).collect();
-        let nodes = choose_endpoints(&status, known_members(&status, &[]), &answers, &[]);
+        let nodes = choose_endpoints(&status, members_with_addresses(&status, &[]), &answers, &[]);
         nodes.into_iter().map(|node| node.endpoint.replace(":7400", "")).collect()
     }
 

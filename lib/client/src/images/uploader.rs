@@ -146,8 +146,8 @@ impl<'a> Uploader<'a> {
                 self.send_chunks().await.map_err(|error| self.mark_outcome_unknown(error))?
             } else {
                 match self.finish_upload().await? {
-                    FinishOutcome::Done(put) => return Ok(*put),
-                    FinishOutcome::FetchStatus => None,
+                    UploadFinishOutcome::Done(put) => return Ok(*put),
+                    UploadFinishOutcome::FetchStatus => None,
                 }
             };
             match stands {
@@ -492,7 +492,7 @@ impl<'a> Uploader<'a> {
         tokio::time::sleep(retry::jittered(pause.min(policy.pause_max))).await;
     }
 
-    async fn finish_upload(&mut self) -> Result<FinishOutcome, PutError> {
+    async fn finish_upload(&mut self) -> Result<UploadFinishOutcome, PutError> {
         let sha256 = self.source.digest().await?;
         if self.options.sha256.is_some_and(|given| given != sha256) {
             // A failure is harmless, because an unfinished upload expires.
@@ -514,14 +514,14 @@ impl<'a> Uploader<'a> {
             let status = match answered {
                 Ok(Ok(response)) => match response.into_inner().response_to::<v1::FinishUploadRequest>().result {
                     Some(Finish::Committed(committed)) => {
-                        return Ok(FinishOutcome::Done(Box::new(self.done(committed)?)));
+                        return Ok(UploadFinishOutcome::Done(Box::new(self.done(committed)?)));
                     }
                     Some(Finish::Waiting(waiting)) => {
                         self.wait_for_second_site(waiting).await?;
                         continue;
                     }
                     Some(Finish::Rejection(rejection)) if CODES_RESUME.contains(&rejection.code) => {
-                        return Ok(FinishOutcome::FetchStatus);
+                        return Ok(UploadFinishOutcome::FetchStatus);
                     }
                     Some(Finish::Rejection(rejection)) => {
                         let refusal = crate::error::Refusal::from_wire(rejection, 0, self.upload);
@@ -535,7 +535,7 @@ impl<'a> Uploader<'a> {
             self.record_unknown_outcome(&status, endpoint_index);
             match self.recovery_step(&status, endpoint_index) {
                 RecoveryStep::End(error) => return Err(self.mark_outcome_unknown(error.into())),
-                RecoveryStep::FetchStatus => return Ok(FinishOutcome::FetchStatus),
+                RecoveryStep::FetchStatus => return Ok(UploadFinishOutcome::FetchStatus),
                 RecoveryStep::FailOver => self.back_off().await,
             }
         }
@@ -562,7 +562,7 @@ impl<'a> Uploader<'a> {
     }
 }
 
-enum FinishOutcome {
+enum UploadFinishOutcome {
     Done(Box<v1::ImageCommitted>),
     FetchStatus,
 }

@@ -91,7 +91,8 @@ impl Participants {
     fn read(resource: &Resource<'_>, index: &ReferenceIndex) -> Result<Self, Fault> {
         let listed =
             resource.fields.get("participant").array_items().into_iter().take(PARTICIPANTS_MAX).map(Json::object);
-        let actors = listed.filter_map(|it| Some((Reference::read(it.get("actor"))?, kind_of_role(it.get("type")))));
+        let actors =
+            listed.filter_map(|it| Some((Reference::read(it.get("actor"))?, resource_type_from_role(it.get("type")))));
         // FHIR R5 names the patient in `subject`.
         let subject = Reference::read(resource.fields.get("subject")).map(|subject| (subject, Some("Patient")));
         let mut found = Self::default();
@@ -99,7 +100,11 @@ impl Participants {
         let mut unknown = Vec::new();
         for (actor, role) in subject.into_iter().chain(actors) {
             let said = Some(actor.kind.as_str()).filter(|kind| !kind.is_empty());
-            match said.or_else(|| index.kind_of_actor(&actor, resource)).or(role).or_else(|| kind_of_name(&actor)) {
+            match said
+                .or_else(|| index.actor_resource_type(&actor, resource))
+                .or(role)
+                .or_else(|| resource_type_from_name(&actor))
+            {
                 Some("Patient") => patients.push(actor),
                 Some("Practitioner") if found.practitioner.is_none() => {
                     found.practitioner = index.resolve_directory_ref(&actor, "Practitioner", resource);
@@ -130,7 +135,7 @@ impl Participants {
 }
 
 /// Maps HL7's participation types to the participant's resource type.
-fn kind_of_role(types: Json<'_>) -> Option<&'static str> {
+fn resource_type_from_role(types: Json<'_>) -> Option<&'static str> {
     types.array_items().into_iter().flat_map(concept_codes).find_map(|code| match code.as_ref() {
         "ATND" | "PPRF" | "SPRF" | "CON" | "ADM" => Some("Practitioner"),
         "LOC" => Some("Location"),
@@ -139,7 +144,7 @@ fn kind_of_role(types: Json<'_>) -> Option<&'static str> {
     })
 }
 
-fn kind_of_name(actor: &Reference) -> Option<&'static str> {
+fn resource_type_from_name(actor: &Reference) -> Option<&'static str> {
     match &actor.display {
         _ if !actor.id.is_empty() => None,
         name if values::is_room_name(name) => Some("Location"),

@@ -40,7 +40,7 @@ pub(super) fn read_consent(resource: &Resource<'_>, index: &ReferenceIndex, docu
         "entered-in-error" => ConsentAnswer::Doubtful(Fault::EnteredInError),
         "rejected" => ConsentAnswer::Doubtful(Fault::ConsentRefused),
         status if status != "active" => ConsentAnswer::Doubtful(Fault::Status),
-        _ if has_limits(fields, &provision) || has_refusing_words(fields) => {
+        _ if has_denial_or_restriction(fields, &provision) || has_refusing_words(fields) => {
             ConsentAnswer::Doubtful(Fault::ConsentRefused)
         }
         _ if is_unclear => ConsentAnswer::Doubtful(Fault::ConsentUnclear),
@@ -74,7 +74,7 @@ pub(super) fn read_consent(resource: &Resource<'_>, index: &ReferenceIndex, docu
     })
 }
 
-fn has_limits(fields: &Object<'_>, provision: &Object<'_>) -> bool {
+fn has_denial_or_restriction(fields: &Object<'_>, provision: &Object<'_>) -> bool {
     let denies = |decision: Json<'_>| decision.is_present() && decision.text() != "permit";
     // R5 has a list of provisions, each an exception to the decision.
     let is_list = fields.get("provision").is_present() && provision.members().next().is_none();

@@ -25,11 +25,11 @@ const URL_BYTES_MAX: usize = 512;
 #[derive(Default)]
 pub(super) struct ReferenceIndex {
     /// Organizations, and the participants of bookings other than patients.
-    directory: KeyTable,
-    patients: KeyTable,
+    directory: ReferenceTargetMap,
+    patients: ReferenceTargetMap,
     /// The servers in the `fullUrl`s of patients.
     patient_servers: HashSet<String>,
-    drugs: KeyTable,
+    drugs: ReferenceTargetMap,
     /// The organization in the first `PractitionerRole` that refers to a professional by this key.
     employers: HashMap<String, Reference>,
     /// The professional of a `PractitionerRole`, by the role's id.
@@ -44,14 +44,14 @@ struct ReferenceTarget {
 }
 
 #[derive(Default)]
-struct KeyTable {
+struct ReferenceTargetMap {
     /// The value is `None` if different resources have claimed the key.
     global: HashMap<String, Option<Arc<ReferenceTarget>>>,
     /// Some programs use the same `fullUrl` in every Bundle, each time for another patient.
     in_bundle: HashMap<(BundleScope, String), Arc<ReferenceTarget>>,
 }
 
-impl KeyTable {
+impl ReferenceTargetMap {
     fn insert(&mut self, resource: &Resource<'_>, keys: Vec<String>, value: String) {
         let target = Arc::new(ReferenceTarget { kind: resource.kind.to_string(), value });
         if (1..=URL_BYTES_MAX).contains(&resource.full_url.len()) && self.in_bundle.len() < KEYS_MAX {
@@ -84,7 +84,7 @@ impl ReferenceIndex {
         match resource.kind.as_ref() {
             "Patient" if !resource.full_url.is_empty() => self.add_patient(resource),
             "Medication" => {
-                let keys = keys_of(resource, &resource.id().unwrap_or_default());
+                let keys = reference_keys_of(resource, &resource.id().unwrap_or_default());
                 self.drugs.insert(resource, keys, concept_name(resource.fields.get("code")));
             }
             kind if ACTORS.contains(&kind) || kind == "Organization" => {
@@ -92,7 +92,7 @@ impl ReferenceIndex {
                 if kind == "PractitionerRole" {
                     self.add_role(resource, &id);
                 }
-                self.directory.insert(resource, keys_of(resource, &id), id);
+                self.directory.insert(resource, reference_keys_of(resource, &id), id);
             }
             _ => {}
         }
@@ -182,7 +182,7 @@ impl ReferenceIndex {
     }
 
     pub(super) fn practitioner_unit(&self, practitioner: &Resource<'_>, id: &str) -> Option<DirectoryRef> {
-        let organization = keys_of(practitioner, id).iter().find_map(|key| self.employers.get(key))?;
+        let organization = reference_keys_of(practitioner, id).iter().find_map(|key| self.employers.get(key))?;
         self.resolve_directory_ref(organization, "Organization", practitioner)
     }
 
@@ -196,7 +196,7 @@ impl ReferenceIndex {
     }
 
     /// Finds the resource type of a participant whose reference does not state it. Does not find patients.
-    pub(super) fn kind_of_actor(&self, reference: &Reference, resource: &Resource<'_>) -> Option<&'static str> {
+    pub(super) fn actor_resource_type(&self, reference: &Reference, resource: &Resource<'_>) -> Option<&'static str> {
         let inner = find_contained(reference, resource).map(|fields| fields.text("resourceType")).unwrap_or_default();
         ACTORS.into_iter().find(|kind| inner == *kind || self.directory.find(reference, kind, resource.scope).is_some())
     }
@@ -221,7 +221,7 @@ const ACTORS: [&str; 6] =
     ["Practitioner", "PractitionerRole", "Location", "HealthcareService", "Device", "RelatedPerson"];
 
 /// Returns every key that [`Reference::index_keys`] may give for a reference to this resource.
-fn keys_of(resource: &Resource<'_>, id: &str) -> Vec<String> {
+fn reference_keys_of(resource: &Resource<'_>, id: &str) -> Vec<String> {
     let mut keys = vec![format!("{}/{id}", resource.kind)];
     keys.extend((1..=URL_BYTES_MAX).contains(&resource.full_url.len()).then(|| resource.full_url.to_owned()));
     let identifiers = resource.fields.get("identifier").array_items().into_iter().filter_map(Identifier::read);

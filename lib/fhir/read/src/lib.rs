@@ -121,7 +121,7 @@ impl FhirReader {
     }
 
     fn emit_entries(&self, resource: &Resource<'_>, position: ExportPosition, sink: EntrySink<'_>) -> ControlFlow<()> {
-        let phase = phase_of(&resource.kind);
+        let phase = import_phase_of(&resource.kind);
         let bytes_max = if phase == Phase::Appointments { APPOINTMENT_DOCUMENT_BYTES_MAX } else { DOCUMENT_BYTES_MAX };
         let fitted = oversize::fit_to_limit(resource, bytes_max);
         let mut set_aside = Vec::new();
@@ -198,7 +198,7 @@ fn for_each_resource(
         });
         match parsed {
             Ok(resource) => {
-                phase = phase_of(&resource.kind);
+                phase = import_phase_of(&resource.kind);
                 on_resource(&resource, position, sink)
             }
             Err(DamagedText { fault, remains }) => {
@@ -213,7 +213,7 @@ fn for_each_resource(
     })
 }
 
-fn phase_of(kind: &str) -> Phase {
+fn import_phase_of(kind: &str) -> Phase {
     match kind {
         "Organization" => Phase::Organizations,
         "Practitioner" => Phase::Practitioners,

@@ -8,7 +8,7 @@
 //! ```
 
 use super::html::{Html, Section};
-use super::pages::{self, RecordVersion, UnitContext};
+use super::pages::{self, RecordVersion, UnitNameAndZone};
 use super::zip_writer::ZipStream;
 use super::{CopySummary, ExportError};
 use crate::readable::{self, AllergyAnswer, access};
@@ -197,7 +197,7 @@ impl CopyContents {
                 .chain(&patient.duplicate_ids)
                 .map(|it| parse_id(it))
                 .collect::<Result<_, _>>()?;
-            self.directory.home_zone = self.directory.unit_context(unit).zone.clone();
+            self.directory.home_zone = self.directory.unit_name_and_zone(unit).zone.clone();
             let who = patients::displayed_demographics(patient);
             let made = readable::format_time(self.created_ms, &self.directory.home_zone);
             self.subtitle =
@@ -213,7 +213,7 @@ impl CopyContents {
         self.summary.registrations += 1;
         Ok(self.registrations.add_item(
             0,
-            pages::render_registration(patient, earlier, &self.directory.unit_context(unit)),
+            pages::render_registration(patient, earlier, &self.directory.unit_name_and_zone(unit)),
             &self.subtitle,
             archive,
         )?)
@@ -254,14 +254,14 @@ impl CopyContents {
         )?;
         let names = &self.directory;
         let mut html =
-            pages::render_booking(booking, &names.unit_context(unit), names.name(practitioner), names.name(room));
+            pages::render_booking(booking, &names.unit_name_and_zone(unit), names.name(practitioner), names.name(room));
         for version in earlier {
             let then = version.slot.clone().unwrap_or_default();
             let (practitioner, room) =
                 (names.name(parse_id(&then.practitioner_id)?), names.name(parse_id(&then.room_id)?));
             html.append(&pages::render_earlier_booking(
                 version,
-                &names.unit_context(parse_id(&then.unit_id)?),
+                &names.unit_name_and_zone(parse_id(&then.unit_id)?),
                 practitioner,
                 room,
             ));
@@ -282,7 +282,7 @@ impl CopyContents {
             document: &consent.document,
         };
         self.lists.add("records", crate::consent_resource(&own.to_string(), &row), archive)?;
-        let place = self.directory.unit_context(unit);
+        let place = self.directory.unit_name_and_zone(unit);
         let mut summary =
             readable::RecordSummary::from_document("Consent", &consent.document, consent.valid_from_ms, place.zone);
         // The document dates from the grant, so its state does not reflect a revocation.
@@ -312,7 +312,7 @@ impl CopyContents {
             &head.kind,
             &document,
             head.authored_ms,
-            self.directory.unit_context(unit).zone,
+            self.directory.unit_name_and_zone(unit).zone,
         );
         let body = write_document_files(&summary, &format!("{}-v{}", parse_id(&head.id)?, head.version), archive)?;
         self.medicines.remove(&head.id);
@@ -344,7 +344,7 @@ impl CopyContents {
             crate::record_json_line(&parse_id(&head.id)?.to_string(), &row, &self.document),
             archive,
         )?;
-        let html = pages::render_record(current, earlier, &self.directory.unit_context(parse_id(&head.unit_id)?));
+        let html = pages::render_record(current, earlier, &self.directory.unit_name_and_zone(parse_id(&head.unit_id)?));
         self.summary.records += 1;
         Ok(self.chart.add_item(head.authored_ms, html, &self.subtitle, archive)?)
     }
@@ -367,7 +367,7 @@ impl CopyContents {
         )?;
         self.files.add_item(
             file.taken_ms,
-            pages::render_file(file, &path, &self.directory.unit_context(unit)),
+            pages::render_file(file, &path, &self.directory.unit_name_and_zone(unit)),
             &self.subtitle,
             archive,
         )?;
@@ -436,8 +436,8 @@ impl NameDirectory {
         self.names.get(&id).map_or("sem nome", |(name, _)| name)
     }
 
-    fn unit_context(&self, unit: Id) -> UnitContext<'_> {
-        UnitContext { name: self.name(unit), zone: self.names.get(&unit).map_or(&self.home_zone, |(_, zone)| zone) }
+    fn unit_name_and_zone(&self, unit: Id) -> UnitNameAndZone<'_> {
+        UnitNameAndZone { name: self.name(unit), zone: self.names.get(&unit).map_or(&self.home_zone, |(_, zone)| zone) }
     }
 
     /// Returns the FHIR resources of the used entries, each with the name of its list.

@@ -62,12 +62,12 @@ pub(super) const ACCESSES: Topic = Topic {
 };
 
 /// The unit of an item.
-pub(super) struct UnitContext<'a> {
+pub(super) struct UnitNameAndZone<'a> {
     pub(super) name: &'a str,
     pub(super) zone: &'a TimeZone,
 }
 
-impl UnitContext<'_> {
+impl UnitNameAndZone<'_> {
     /// Formats an item's time. An import gives undated items the earliest possible time, and items with only a day midnight.
     fn format_item_time(&self, ms: i64) -> String {
         match local_time(ms, self.zone) {
@@ -153,7 +153,7 @@ pub(super) fn render_index(
 pub(super) fn render_registration(
     patient: &v1::Patient,
     earlier: &[v1::EarlierVersion],
-    unit: &UnitContext<'_>,
+    unit: &UnitNameAndZone<'_>,
 ) -> Html {
     let mut html = Html::default();
     let who = patient.demographics.clone().unwrap_or_default();
@@ -184,7 +184,7 @@ fn add_person<'a>(html: &'a mut Html, who: &v1::Demographics) -> &'a mut Html {
 
 pub(super) fn render_earlier_booking(
     version: &v1::EarlierVersion,
-    unit: &UnitContext<'_>,
+    unit: &UnitNameAndZone<'_>,
     practitioner: &str,
     room: &str,
 ) -> Html {
@@ -202,7 +202,7 @@ pub(super) fn render_earlier_booking(
 
 pub(super) fn render_booking(
     booking: &v1::Appointment,
-    unit: &UnitContext<'_>,
+    unit: &UnitNameAndZone<'_>,
     practitioner: &str,
     room: &str,
 ) -> Html {
@@ -264,7 +264,7 @@ impl RecordVersion {
 }
 
 /// `earlier` begins with the oldest version.
-pub(super) fn render_record(current: &RecordVersion, earlier: &[RecordVersion], unit: &UnitContext<'_>) -> Html {
+pub(super) fn render_record(current: &RecordVersion, earlier: &[RecordVersion], unit: &UnitNameAndZone<'_>) -> Html {
     let mut html = Html::default();
     let title = format!("{} · {} · {}", unit.format_item_time(current.head.authored_ms), current.kind, unit.name);
     current.render_into(html.push_markup("<article>").push_element("h2", &title), unit.zone);
@@ -277,7 +277,7 @@ pub(super) fn render_record(current: &RecordVersion, earlier: &[RecordVersion], 
     html
 }
 
-pub(super) fn render_consent(consent: &v1::Consent, unit: &UnitContext<'_>, body: &Html) -> Html {
+pub(super) fn render_consent(consent: &v1::Consent, unit: &UnitNameAndZone<'_>, body: &Html) -> Html {
     let mut html = Html::default();
     let purposes = consent.purposes().map(readable::purpose_label).collect::<Vec<_>>();
     let title = format!("{} · {} · {}", unit.format_item_time(consent.valid_from_ms), purposes.join(", "), unit.name);
@@ -296,7 +296,7 @@ pub(super) fn render_consent(consent: &v1::Consent, unit: &UnitContext<'_>, body
     html
 }
 
-pub(super) fn render_file(file: &v1::Image, path: &str, unit: &UnitContext<'_>) -> Html {
+pub(super) fn render_file(file: &v1::Image, path: &str, unit: &UnitNameAndZone<'_>) -> Html {
     let mut html = Html::default();
     let kind = say!(Lang::PtBr, "audit-key", key = file.kind);
     let class = if file.media_type() == MediaType::Document { "Documento" } else { "Imagem" };

@@ -200,7 +200,7 @@ impl SummaryBuilder<'_> {
         if let Some(kind) = resource.get("resourceType").and_then(Value::as_str) {
             self.summary.kind = words::kind_label(kind).to_owned();
         }
-        self.read_states(&mut resource);
+        self.read_status_fields(&mut resource);
         resolve_medicine_name(&mut resource);
         if let Some((field, title)) = TITLE_FIELDS.into_iter().find_map(|field| Some((field, resource.remove(field)?)))
         {
@@ -254,7 +254,7 @@ impl SummaryBuilder<'_> {
         }
     }
 
-    fn read_states(&mut self, resource: &mut Map<String, Value>) {
+    fn read_status_fields(&mut self, resource: &mut Map<String, Value>) {
         for field in STATE_FIELDS {
             let Some(state) = resource.remove(field) else { continue };
             let code = state.as_str().or(state["coding"][0]["code"].as_str()).unwrap_or_default();
@@ -317,7 +317,7 @@ impl SummaryBuilder<'_> {
             Value::Array(all) => join_non_empty(all.iter().map(|one| self.describe(field, one)), "; "),
             Value::Object(fields) => {
                 let mut rest = fields.clone();
-                let mut parts = vec![self.take_data_type(field, &mut rest)];
+                let mut parts = vec![self.take_composite_value(field, &mut rest)];
                 for (field, value) in fields_in_display_order(&rest) {
                     let fact = Fact {
                         label: words::field_rank_and_label(field).1.to_lowercase(),
@@ -344,7 +344,7 @@ impl SummaryBuilder<'_> {
     }
 
     /// Removes and describes the fields that form one value: a concept, a quantity, an attachment, or the name of an extension.
-    fn take_data_type(&mut self, field: &str, fields: &mut Map<String, Value>) -> String {
+    fn take_composite_value(&mut self, field: &str, fields: &mut Map<String, Value>) -> String {
         if fields.get("value").is_some_and(is_number) {
             let amount = self.describe("value", &fields.remove("value").unwrap_or_default());
             let [comparator, unit, code] = ["comparator", "unit", "code"].map(|name| take_text(fields, name));

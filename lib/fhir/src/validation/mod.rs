@@ -193,7 +193,7 @@ fn is_instant(text: &str) -> bool {
 
 /// Returns the half-open interval that a date in a search covers. A time without an offset is in the clinic's zone.
 #[must_use]
-pub fn search_interval(text: &str) -> Option<(Moment, Moment)> {
+pub fn parse_search_date_range(text: &str) -> Option<(Moment, Moment)> {
     let start = period_start(text)?;
     if is_date(text) {
         return Some((start, exclusive_end(text)?));

@@ -23,7 +23,7 @@ mod scratch;
 mod table;
 
 pub use calendar::{TitleMatch, find_patient_in_title};
-pub use export::{Export, ExportOptions, PartInterrupted};
+pub use export::{Export, ExportOptions, PartReadError};
 pub use fault::{Fault, Problem};
 pub use folders::is_common_name;
 pub use inventory::OpenError;
@@ -35,5 +35,6 @@ pub use outline::*;
 pub use plantao_import_items::*;
 pub use scratch::scratch_directory;
 pub use table::{
-    Corrections, CorrectionsError, CorrectionsFault, MarkAnswer, chart_alias, escape_formula, is_chart_number,
+    Corrections, CorrectionsError, CorrectionsFault, NoteOrStrikeAnswer, chart_number_alias, escape_formula,
+    is_chart_number,
 };

@@ -134,7 +134,8 @@ impl ImportClient {
         if self.unreachable_reason().is_some() {
             return Err(ItemError::NotTried);
         }
-        let announce = || async { self.call_cluster(self.write_import_record(self.import_record())).await.map(drop) };
+        let announce =
+            || async { self.call_cluster(self.write_import_description(self.import_description())).await.map(drop) };
         self.announced.get_or_try_init(announce).await?;
         Ok(Some(&self.writer))
     }
@@ -176,7 +177,7 @@ impl ImportClient {
     /// Turns a refusal into "unchanged" if a concurrent import has made the same write.
     pub(super) async fn ignore_concurrent_duplicate(&self, outcome: ItemOutcome, query: &v1::ItemQuery) -> ItemOutcome {
         if matches!(outcome, Err(ItemError::Call(Error::Refused(_)))) {
-            let finding = self.compare_one(query.clone()).await?;
+            let finding = self.compare_single_item(query.clone()).await?;
             if finding.exists && finding.is_same {
                 return Ok(ItemChange::Unchanged);
             }
@@ -200,17 +201,17 @@ impl ImportClient {
         Ok(findings)
     }
 
-    pub(super) async fn compare_one(&self, query: v1::ItemQuery) -> Result<v1::ItemFinding, ItemError> {
+    pub(super) async fn compare_single_item(&self, query: v1::ItemQuery) -> Result<v1::ItemFinding, ItemError> {
         Ok(self.call_cluster(Box::pin(self.compare_items(vec![query]))).await?.swap_remove(0))
     }
 
     /// Returns the ids that the cluster derives from labels with its secret key. They reveal nothing about the labels.
-    pub(super) async fn secret_ids(&self, labels: &[String]) -> Result<Vec<Id>, Error> {
+    pub(super) async fn keyed_ids_for_labels(&self, labels: &[String]) -> Result<Vec<Id>, Error> {
         self.cluster.patient_ids_for_labels(labels, self.read).await
     }
 
     pub(super) async fn secret_id(&self, label: String) -> Result<Id, ItemError> {
-        Ok(self.call_cluster(Box::pin(self.secret_ids(&[label]))).await?.swap_remove(0))
+        Ok(self.call_cluster(Box::pin(self.keyed_ids_for_labels(&[label]))).await?.swap_remove(0))
     }
 
     /// Reads a version of a patient, where 0 is the current version. The read is audited.
@@ -240,7 +241,7 @@ impl ImportClient {
     }
 
     /// Whether the source has a name, and an import under that name wrote the item. Unnamed sources do not count as one source.
-    pub(super) fn is_named_source(&self, is_of_source: bool) -> bool {
+    pub(super) fn is_written_by_named_source(&self, is_of_source: bool) -> bool {
         is_of_source && self.options.source.is_some()
     }
 
@@ -258,7 +259,7 @@ impl ImportClient {
             reason: REASON_CORRECTED.to_owned(),
         };
         self.write(|cluster| cluster.retract_item(request)).await?;
-        Ok(self.compare_one(query.clone()).await?.id)
+        Ok(self.compare_single_item(query.clone()).await?.id)
     }
 
     /// Notes that the label of `finding` leads to `read_patient`, unless the cluster already knows that.
@@ -302,12 +303,12 @@ impl ImportClient {
         let has_written = self.announced.initialized();
         let is_watched = source.is_some() && (*is_update || every.is_some());
         if !is_dry_run && self.unreachable_reason().is_none() && (has_written || is_watched) {
-            self.write_import_record(v1::Import { is_finished, problems, ..self.import_record() }).await?;
+            self.write_import_description(v1::Import { is_finished, problems, ..self.import_description() }).await?;
         }
         Ok(has_written.then_some(self.id))
     }
 
-    fn import_record(&self) -> v1::Import {
+    fn import_description(&self) -> v1::Import {
         v1::Import {
             id: self.id.to_wire(),
             source: self.options.source.clone().unwrap_or_default(),
@@ -318,7 +319,7 @@ impl ImportClient {
         }
     }
 
-    fn write_import_record(&self, import: v1::Import) -> BoxFuture<'_, Result<WriteConfirmation, Error>> {
+    fn write_import_description(&self, import: v1::Import) -> BoxFuture<'_, Result<WriteConfirmation, Error>> {
         self.cluster.note_import(v1::NoteImportRequest { header: None, import: Some(import) })
     }
 }

@@ -7,7 +7,7 @@
 //! after all items:       origins, what is withdrawn or undone, notes of labels, blocks, held items
 //! ```
 
-use super::lines::{CarriedLine, CarriedRecord, CarriedStage};
+use super::lines::{ExtractedHeldRecord, ExtractedStateLine, ExtractedStateStage};
 use super::removed::RemovedItems;
 use crate::ImportRun;
 use crate::batches::HaltReason;
@@ -20,7 +20,7 @@ use bytes::Bytes;
 use data_encoding::{BASE64, HEXLOWER};
 use plantao_fhir::zone::SourceZone;
 use plantao_import_read::values::comparison_key;
-use plantao_import_read::{Export, ExportPosition, Fault, PartInterrupted};
+use plantao_import_read::{Export, ExportPosition, Fault, PartReadError};
 use plantao_net::id::{Id, LabelKind, uuid_or_label_id};
 use plantao_proto::imports::COMPARED_MAX;
 use plantao_proto::public::v1;
@@ -33,7 +33,7 @@ use tokio::sync::mpsc;
 pub const CLUSTER_LABEL: &str = "network#";
 
 /// Returns the labels that a source may have used for this patient. A cluster keeps only keyed digests, so `extract` tries each.
-pub fn possible_labels(who: &v1::Demographics, unit: Id) -> Vec<String> {
+pub fn possible_patient_labels(who: &v1::Demographics, unit: Id) -> Vec<String> {
     let document: Value = serde_json::from_slice(&who.document).unwrap_or_default();
     let numbers = document["identifier"].as_array().into_iter().flatten().map(|identifier| &identifier["value"]);
     let mut labels = Vec::from_iter(numbers.chain([&document["id"]]).filter_map(Value::as_str).map(str::to_owned));
@@ -53,7 +53,7 @@ pub fn possible_labels(who: &v1::Demographics, unit: Id) -> Vec<String> {
 
 /// Lines that are sent to the cluster together.
 #[derive(Default)]
-struct LineBatch {
+struct OriginsAndBlocksBatch {
     origins: v1::NoteOriginsRequest,
     blocks: Vec<PendingBlock>,
 }
@@ -70,9 +70,9 @@ fn parse_origin(kind: &str, item: &str, source: String, brought: &[String]) -> R
 }
 
 /// Returns the id if the line is a superseded consent. Both stages need such a line.
-fn superseded_consent(line: Option<&CarriedLine>) -> Option<&str> {
+fn superseded_consent(line: Option<&ExtractedStateLine>) -> Option<&str> {
     match line? {
-        CarriedLine::Gone { kind, id, is_superseded: true, .. } if kind == "consent" => Some(id),
+        ExtractedStateLine::Gone { kind, id, is_superseded: true, .. } if kind == "consent" => Some(id),
         _ => None,
     }
 }
@@ -86,9 +86,9 @@ pub(crate) async fn is_extract_of_cluster(client: &ImportClient, export: &Arc<Ex
             first = serde_json::from_slice(line).ok();
             ControlFlow::Break(())
         };
-        export.visit_lines(export.carried_state_part()?, &mut read).ok().and(first)
+        export.visit_lines(export.extract_state_part_index()?, &mut read).ok().and(first)
     });
-    let Ok(Some(CarriedLine::Cluster { id })) = first_line.await else { return false };
+    let Ok(Some(ExtractedStateLine::Cluster { id })) = first_line.await else { return false };
     client.secret_id(CLUSTER_LABEL.to_owned()).await.ok().is_none_or(|own| own.to_string() == id)
 }
 
@@ -98,14 +98,15 @@ fn from_hex(text: &str) -> Result<Bytes, Fault> {
 
 impl ImportRun<'_> {
     /// Applies the carried lines of one stage. Does nothing unless the export is the output of `extract`.
-    pub(crate) async fn apply_carried_state(&mut self, stage: CarriedStage) -> Result<(), HaltReason> {
-        let Some(part) = self.export.carried_state_part() else { return Ok(()) };
+    pub(crate) async fn apply_extracted_state(&mut self, stage: ExtractedStateStage) -> Result<(), HaltReason> {
+        let Some(part) = self.export.extract_state_part_index() else { return Ok(()) };
         let (sender, mut lines) = mpsc::channel(COMPARED_MAX);
         let export = Arc::clone(&self.export);
         let reader = tokio::task::spawn_blocking(move || {
             export.visit_lines(part, &mut |number, line| {
-                let line = serde_json::from_slice::<CarriedLine>(line).ok();
-                let is_wanted = line.as_ref().map_or(CarriedStage::AfterItems, CarriedLine::stage) == stage
+                let line = serde_json::from_slice::<ExtractedStateLine>(line).ok();
+                let is_wanted = line.as_ref().map_or(ExtractedStateStage::AfterItems, ExtractedStateLine::stage)
+                    == stage
                     || superseded_consent(line.as_ref()).is_some();
                 if is_wanted && sender.blocking_send((number, line)).is_err() {
                     ControlFlow::Break(())
@@ -114,13 +115,13 @@ impl ImportRun<'_> {
                 }
             })
         });
-        let mut batch = LineBatch::default();
+        let mut batch = OriginsAndBlocksBatch::default();
         let mut position = ExportPosition { part, line: 0 };
         let mut removed = RemovedItems::default();
         while let Some((line, carried)) = lines.recv().await {
             position.line = line;
             if let Some(consent) =
-                superseded_consent(carried.as_ref()).filter(|_| stage == CarriedStage::BeforePatients)
+                superseded_consent(carried.as_ref()).filter(|_| stage == ExtractedStateStage::BeforePatients)
             {
                 self.objections.superseded.insert(consent.to_owned());
                 continue;
@@ -129,7 +130,7 @@ impl ImportRun<'_> {
                 removed.add_line(position, carried);
             }
             let outcome = match carried {
-                Some(carried) => Box::pin(self.apply_carried_line(position, carried, &mut batch)).await,
+                Some(carried) => Box::pin(self.apply_extracted_state_line(position, carried, &mut batch)).await,
                 None => Err(Fault::Damaged.into()),
             };
             outcome.unwrap_or_else(|error| self.ledger.add_issue(position, error));
@@ -138,23 +139,20 @@ impl ImportRun<'_> {
                 self.send_origins(position, &mut batch).await;
             }
         }
-        reader
-            .await
-            .unwrap_or(Err(PartInterrupted { part, fault: Fault::Damaged }))
-            .map_err(HaltReason::Interrupted)?;
+        reader.await.unwrap_or(Err(PartReadError { part, fault: Fault::Damaged })).map_err(HaltReason::Interrupted)?;
         Box::pin(self.report_removed(removed)).await?;
         self.send_origins(position, &mut batch).await;
         Box::pin(self.import_blocks(batch.blocks)).await
     }
 
-    async fn send_origins(&mut self, position: ExportPosition, batch: &mut LineBatch) {
+    async fn send_origins(&mut self, position: ExportPosition, batch: &mut OriginsAndBlocksBatch) {
         let request = std::mem::take(&mut batch.origins);
         if request != v1::NoteOriginsRequest::default() {
             self.client.record_origins(request).await.unwrap_or_else(|error| self.ledger.add_issue(position, error));
         }
     }
 
-    fn resolve_carried_unit(&self, name: &str) -> Result<Id, Fault> {
+    fn resolve_extracted_unit(&self, name: &str) -> Result<Id, Fault> {
         let unit =
             self.directory.unit_labels.get(name).copied().unwrap_or_else(|| uuid_or_label_id(LabelKind::Unit, name));
         Some(unit)
@@ -162,17 +160,19 @@ impl ImportRun<'_> {
             .ok_or(Fault::UnknownReference { field: "unit" })
     }
 
-    async fn apply_carried_line(
+    async fn apply_extracted_state_line(
         &mut self,
         position: ExportPosition,
-        carried: CarriedLine,
-        batch: &mut LineBatch,
+        carried: ExtractedStateLine,
+        batch: &mut OriginsAndBlocksBatch,
     ) -> Result<(), ItemError> {
         let client = self.client;
         match carried {
-            CarriedLine::Cluster { .. } | CarriedLine::Withdrawn { .. } | CarriedLine::Undone { .. } => {}
-            CarriedLine::Zone { unit, zone: name } => {
-                let unit = self.resolve_carried_unit(&unit)?;
+            ExtractedStateLine::Cluster { .. }
+            | ExtractedStateLine::Withdrawn { .. }
+            | ExtractedStateLine::Undone { .. } => {}
+            ExtractedStateLine::Zone { unit, zone: name } => {
+                let unit = self.resolve_extracted_unit(&unit)?;
                 let zone = SourceZone::from_iana_name(&name).ok_or(Fault::Damaged)?;
                 if self.directory.zones.insert(unit, zone).is_none() {
                     let zone = Some(v1::UnitZone { unit_id: unit.to_wire(), name });
@@ -181,28 +181,29 @@ impl ImportRun<'_> {
                         .await?;
                 }
             }
-            CarriedLine::FileByContent { id: file } => drop(self.known_by_content.insert(parse_uuid(&file)?)),
-            CarriedLine::FileResource { id: file, document } => {
+            ExtractedStateLine::FileByContent { id: file } => drop(self.known_by_content.insert(parse_uuid(&file)?)),
+            ExtractedStateLine::FileResource { id: file, document } => {
                 drop(self.file_resources.insert(parse_uuid(&file)?, document.into()))
             }
-            CarriedLine::Block { id: block, unit, resource, is_room, start_ms, end_ms, reason } => {
+            ExtractedStateLine::Block { id: block, unit, resource, is_room, start_ms, end_ms, reason } => {
                 let kind = if is_room { v1::ResourceKind::Room } else { v1::ResourceKind::Practitioner };
                 let resource = parse_uuid(&resource)?;
                 let of = Some(v1::Resource { kind: kind.into(), id: resource.to_wire() });
                 let block = v1::Block { id: parse_uuid(&block)?.to_wire(), resource: of, start_ms, end_ms, reason };
                 batch.blocks.push(PendingBlock::new(
                     position,
-                    (self.resolve_carried_unit(&unit)?, resource),
+                    (self.resolve_extracted_unit(&unit)?, resource),
                     block,
                     false,
                 ));
             }
-            CarriedLine::Erased { label } => batch.origins.erased_labels.push(label),
+            ExtractedStateLine::Erased { label } => batch.origins.erased_labels.push(label),
             // The cluster has its own keys, and must not hide the patients whom only the other timeline has erased.
-            CarriedLine::ErasureKey { .. } | CarriedLine::ErasureToken { .. } if client.is_own_extract => {}
-            CarriedLine::ErasureKey { key } => batch.origins.erasure_keys.push(from_hex(&key)?),
-            CarriedLine::ErasureToken { token } => batch.origins.erasure_tokens.push(from_hex(&token)?),
-            CarriedLine::Source { name, notes, open_titles } => {
+            ExtractedStateLine::ErasureKey { .. } | ExtractedStateLine::ErasureToken { .. }
+                if client.is_own_extract => {}
+            ExtractedStateLine::ErasureKey { key } => batch.origins.erasure_keys.push(from_hex(&key)?),
+            ExtractedStateLine::ErasureToken { token } => batch.origins.erasure_tokens.push(from_hex(&token)?),
+            ExtractedStateLine::Source { name, notes, open_titles } => {
                 let request =
                     v1::GetSourceRequest { read: Some(client.read), name: name.clone(), ..Default::default() };
                 let here = client.call_cluster(client.cluster.get_source(request)).await?;
@@ -212,12 +213,19 @@ impl ImportRun<'_> {
                     client.write(|cluster| cluster.note_source(request)).await?;
                 }
             }
-            CarriedLine::Origin { kind, id: item, source, label, brought, changed_by_staff: is_changed_by_staff } => {
+            ExtractedStateLine::Origin {
+                kind,
+                id: item,
+                source,
+                label,
+                brought,
+                changed_by_staff: is_changed_by_staff,
+            } => {
                 let label = label.unwrap_or_default();
                 let origin = parse_origin(&kind, &item, source, &brought)?;
                 batch.origins.origins.push(v1::ItemOrigin { label, is_changed_by_staff, ..origin });
             }
-            CarriedLine::Gone { kind, id: item, source, brought, by_content, is_superseded } => {
+            ExtractedStateLine::Gone { kind, id: item, source, brought, by_content, is_superseded } => {
                 let mut origin = parse_origin(&kind, &item, source, &brought)?;
                 if let Some(digest) = origin.brought.last().filter(|_| by_content) {
                     match origin.kind() {
@@ -227,23 +235,23 @@ impl ImportRun<'_> {
                 }
                 batch.origins.origins.push(v1::ItemOrigin { is_withdrawn: !is_superseded, is_superseded, ..origin });
             }
-            CarriedLine::Noted { label, patient } => {
+            ExtractedStateLine::Noted { label, patient } => {
                 // The label may lead to a patient only through an origin that has not been sent yet.
                 self.send_origins(position, batch).await;
-                let finding = client.compare_one(patient_query(client.secret_id(label).await?)).await?;
+                let finding = client.compare_single_item(patient_query(client.secret_id(label).await?)).await?;
                 client.link_label_to_patient(&finding, parse_uuid(&patient)?).await?;
             }
-            CarriedLine::Held { id: item, patient, unit, reason, record } => {
+            ExtractedStateLine::Held { id: item, patient, unit, reason, record } => {
                 let reason = v1::HeldReason::from_str_name(&format!("HELD_REASON_{}", reason.to_uppercase()))
                     .ok_or(Fault::Damaged)?;
-                let record = record.map(|CarriedRecord { kind, authored_ms, base64 }| {
+                let record = record.map(|ExtractedHeldRecord { kind, authored_ms, base64 }| {
                     let document = BASE64.decode(base64.as_bytes()).map_err(|_| Fault::Damaged)?.into();
                     Ok::<_, Fault>(v1::HeldRecord { kind, authored_ms, document })
                 });
                 let (id, patient_id, unit_id) = (
                     parse_uuid(&item)?.to_wire(),
                     parse_uuid(&patient)?.to_wire(),
-                    self.resolve_carried_unit(&unit)?.to_wire(),
+                    self.resolve_extracted_unit(&unit)?.to_wire(),
                 );
                 let item = v1::HeldItem {
                     id,

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 /// One line of the carried file. An id is a UUID, and a unit is named as in `organizations.ndjson`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(tag = "line", rename_all = "snake_case")]
-pub enum CarriedLine {
+pub enum ExtractedStateLine {
     /// The id of [`CLUSTER_LABEL`](crate::CLUSTER_LABEL) in the cluster that was extracted.
     #[serde(rename = "network")]
     Cluster { id: String },
@@ -43,19 +43,19 @@ pub enum CarriedLine {
     /// A block: time without a patient.
     Block { id: String, unit: String, resource: String, is_room: bool, start_ms: i64, end_ms: i64, reason: String },
     /// A held item, which waits in a chart for a decision.
-    Held { id: String, patient: String, unit: String, reason: String, record: Option<CarriedRecord> },
+    Held { id: String, patient: String, unit: String, reason: String, record: Option<ExtractedHeldRecord> },
 }
 
 /// The record that a held item becomes.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct CarriedRecord {
+pub struct ExtractedHeldRecord {
     pub kind: String,
     pub authored_ms: i64,
     pub base64: String,
 }
 
-impl CarriedLine {
-    pub(crate) const fn stage(&self) -> CarriedStage {
+impl ExtractedStateLine {
+    pub(crate) const fn stage(&self) -> ExtractedStateStage {
         match self {
             Self::Cluster { .. }
             | Self::Zone { .. }
@@ -64,21 +64,21 @@ impl CarriedLine {
             | Self::ErasureToken { .. }
             | Self::Source { .. }
             | Self::FileResource { .. }
-            | Self::FileByContent { .. } => CarriedStage::BeforePatients,
+            | Self::FileByContent { .. } => ExtractedStateStage::BeforePatients,
             Self::Origin { .. }
             | Self::Gone { .. }
             | Self::Withdrawn { .. }
             | Self::Undone { .. }
             | Self::Noted { .. }
             | Self::Block { .. }
-            | Self::Held { .. } => CarriedStage::AfterItems,
+            | Self::Held { .. } => ExtractedStateStage::AfterItems,
         }
     }
 }
 
 /// The point in the import at which a line is read.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum CarriedStage {
+pub(crate) enum ExtractedStateStage {
     BeforePatients,
     AfterItems,
 }

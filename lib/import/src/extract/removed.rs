@@ -3,7 +3,7 @@
 
 use crate::ImportRun;
 use crate::client::{ImportClient, format_id, parse_id};
-use crate::extract::lines::CarriedLine;
+use crate::extract::lines::ExtractedStateLine;
 use crate::ledger::ItemError;
 use crate::report::RefusedRow;
 use plantao_client::error::Error;
@@ -20,12 +20,12 @@ pub(super) struct RemovedItems {
 }
 
 impl RemovedItems {
-    pub(crate) fn add_line(&mut self, position: ExportPosition, line: &CarriedLine) {
+    pub(crate) fn add_line(&mut self, position: ExportPosition, line: &ExtractedStateLine) {
         let (kind, id) = match line {
-            CarriedLine::Undone { id } => return self.imports.extend(id.parse().ok().map(|id| (id, position))),
-            CarriedLine::Erased { label } => (ItemKind::Patient, label),
-            CarriedLine::Withdrawn { kind, id } if kind == "record" => (ItemKind::Record, id),
-            CarriedLine::Withdrawn { id, .. } => (ItemKind::Document, id),
+            ExtractedStateLine::Undone { id } => return self.imports.extend(id.parse().ok().map(|id| (id, position))),
+            ExtractedStateLine::Erased { label } => (ItemKind::Patient, label),
+            ExtractedStateLine::Withdrawn { kind, id } if kind == "record" => (ItemKind::Record, id),
+            ExtractedStateLine::Withdrawn { id, .. } => (ItemKind::Document, id),
             _ => return,
         };
         if let Ok(id) = id.parse::<Id>() {

@@ -94,7 +94,7 @@ impl ImportRun<'_> {
         }
         let found = match self.look_up_chart(position, who, purpose).await {
             Err(ItemError::Problem(problem)) if problem.fault == UNKNOWN_PATIENT && purpose == LookupPurpose::Chart => {
-                Box::pin(self.resolve_unknown_number(position, who)).await
+                Box::pin(self.resolve_unknown_patient_number(position, who)).await
             }
             found => found,
         };
@@ -113,7 +113,7 @@ impl ImportRun<'_> {
     }
 
     /// Handles an unknown patient number, which may be mistyped if the rest of the reference fits somebody.
-    async fn resolve_unknown_number(
+    async fn resolve_unknown_patient_number(
         &mut self,
         position: ExportPosition,
         who: &PatientRef,

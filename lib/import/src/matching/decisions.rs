@@ -65,7 +65,7 @@ impl ImportRun<'_> {
                 let query = patient_query(self.client.secret_id(label.clone()).await?);
                 let finding = self
                     .client
-                    .compare_one(v1::ItemQuery { cpf: self.demographics_from_agenda(who).cpf, ..query })
+                    .compare_single_item(v1::ItemQuery { cpf: self.demographics_from_agenda(who).cpf, ..query })
                     .await?;
                 match (self.stored_decision(&finding).await?, given) {
                     (None, Some((PatientDecision::SamePerson, chart))) => {
@@ -106,7 +106,7 @@ impl ImportRun<'_> {
         }
         let registration = match single_item(&finding.noted_patient_ids) {
             _ if finding.exists => finding.clone(),
-            Some(noted) => self.client.compare_one(patient_query(parse_id(noted)?)).await?,
+            Some(noted) => self.client.compare_single_item(patient_query(parse_id(noted)?)).await?,
             None => return Ok(None),
         };
         let ids = Id::from_wire(&registration.patient_id).ok().zip(Id::from_wire(&registration.unit_id).ok());

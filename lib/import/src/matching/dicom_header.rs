@@ -56,8 +56,8 @@ pub fn match_header(header: &PatientRef, person: &PatientRef) -> HeaderMatch {
     if has_cpfs && header.name.is_empty() {
         return HeaderMatch::Same;
     }
-    let (header_key, person_key) = (values::comparison_key(&header.name), values::comparison_key(&person.name));
-    let (typed, known) = (words(&header_key), words(&person_key));
+    let (header_key, person_row_key) = (values::comparison_key(&header.name), values::comparison_key(&person.name));
+    let (typed, known) = (words(&header_key), words(&person_row_key));
     // Devices cut names off and keep initials, and they disagree about the order of the parts.
     let is_among = |word: &str, all: &[&str]| all.iter().any(|one| one.starts_with(word) || word.starts_with(one));
     let shared = typed.iter().filter(|word| is_among(word, &known)).count();
@@ -80,7 +80,7 @@ pub fn match_header(header: &PatientRef, person: &PatientRef) -> HeaderMatch {
 }
 
 /// Whether two headers name different codes. Two full names do not count, because a name may be spelt in two ways.
-pub fn is_other_code(one: &PatientRef, other: &PatientRef) -> bool {
+pub fn have_different_patient_codes(one: &PatientRef, other: &PatientRef) -> bool {
     let (one, other) = (values::comparison_key(&one.name), values::comparison_key(&other.name));
     let are_names = is_full_name(&words(&one)) && is_full_name(&words(&other));
     !are_names && !one.is_empty() && !other.is_empty() && one != other

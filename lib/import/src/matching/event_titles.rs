@@ -25,12 +25,12 @@ impl ImportRun<'_> {
     ) -> Result<(), ItemError> {
         let Some(title) = booking.title.clone().filter(|title| !title.text.is_empty()) else { return Ok(()) };
         let mut named = find_patient_in_title(&title.text, &|name| {
-            !names::has_dangling_particle(name) && !self.patient_index.with_full_name(name).is_empty()
+            !names::has_name_particle_at_edge(name) && !self.patient_index.with_full_name(name).is_empty()
         });
         if named.is_none() {
             self.search_word_pairs(searched, &title.text, booking.patient.as_ref()).await?;
             let is_known = |name: &str| {
-                !names::has_dangling_particle(name)
+                !names::has_name_particle_at_edge(name)
                     && self.cluster_patients.names.contains(&names::normalize_name(name))
             };
             named = find_patient_in_title(&title.text, &is_known);
@@ -76,7 +76,7 @@ impl ImportRun<'_> {
     ) -> Result<(), ItemError> {
         let title = values::comparison_key(title);
         let guess = guess.map(|who| values::comparison_key(&who.name)).unwrap_or_default();
-        let words: Vec<&str> = title.split(' ').filter(|word| !names::has_dangling_particle(word)).collect();
+        let words: Vec<&str> = title.split(' ').filter(|word| !names::has_name_particle_at_edge(word)).collect();
         let may_begin_name = |word: &str| is_common_name(word) || guess.split(' ').next() == Some(word);
         for pair in words.windows(2).filter(|pair| may_begin_name(pair[0])).map(|pair| pair.join(" ")) {
             if searched.0.len() < CACHED_LOOKUPS_MAX && searched.0.insert(pair.clone()) {

@@ -117,7 +117,7 @@ impl IncomingPatient {
     }
 
     /// Builds the first query for a row, which also asks whether this person was erased under another label.
-    pub(crate) fn first_query(&self, id: Id, client: &ImportClient) -> v1::ItemQuery {
+    pub(crate) fn query_with_erasure_check(&self, id: Id, client: &ImportClient) -> v1::ItemQuery {
         // The patients of an extract were registered after their erasure, or are known as erased by their ids.
         let name = if client.is_extract { String::new() } else { self.demographics.name.clone() };
         v1::ItemQuery { name, birth_date: self.demographics.birth_date.clone(), ..self.item_query(id) }
@@ -175,7 +175,7 @@ impl IncomingPatient {
                 // The source may have mixed two people under this id, so the doubt remains even if the first person is back.
                 let stored = client.read_patient(id, 0).await?;
                 let ours = PersonIdentity::from_values(&self.demographics);
-                let agreement = identity::compare_same_id(&ours, &PersonIdentity::from_stored(&stored));
+                let agreement = identity::compare_patients_sharing_id(&ours, &PersonIdentity::from_stored(&stored));
                 return Err(self.hold_for_decision(&stored, agreement)?);
             }
         }
@@ -207,7 +207,7 @@ impl IncomingPatient {
                 Err(error) if error.refusal_code() == Some(code::ALREADY_EXISTS) => {}
                 outcome => return outcome,
             }
-            finding = client.compare_one(self.item_query(id)).await?;
+            finding = client.compare_single_item(self.item_query(id)).await?;
         }
         // Two units may each have a patient 1 with the same name and no other data.
         let has_details = is_uuid(&self.qualified_label)
@@ -229,7 +229,7 @@ impl IncomingPatient {
     async fn differs_from_first_version(&self, client: &ImportClient, id: Id) -> Result<bool, ItemError> {
         let original = PersonIdentity::from_stored(&client.read_patient(id, 1).await?);
         let ours = PersonIdentity::from_values(&self.demographics);
-        Ok(identity::compare_same_id(&ours, &original) != IdentityMatch::Same
+        Ok(identity::compare_patients_sharing_id(&ours, &original) != IdentityMatch::Same
             && !identity::is_correction(&ours, &original))
     }
 
@@ -242,8 +242,11 @@ impl IncomingPatient {
         let theirs = stored.demographics.clone().unwrap_or_default();
         let identity = PersonIdentity::from_values(&self.demographics);
         let known = PersonIdentity::from_values(&theirs);
-        let under_id =
-            if is_uuid(&self.qualified_label) { identity::compare_same_uuid } else { identity::compare_same_id };
+        let under_id = if is_uuid(&self.qualified_label) {
+            identity::compare_patients_sharing_uuid
+        } else {
+            identity::compare_patients_sharing_id
+        };
         let mut agreement = under_id(&identity, &known);
         // The line may match the first version, if somebody has since corrected the name and the birth date.
         if agreement != IdentityMatch::Same
@@ -256,7 +259,7 @@ impl IncomingPatient {
             }
         }
         let is_in_unit = stored.unit_id == self.unit.to_wire();
-        let is_known_source = client.is_named_source(finding.is_of_source);
+        let is_known_source = client.is_written_by_named_source(finding.is_of_source);
         let is_correction = (is_in_unit || is_known_source) && identity::is_correction(&identity, &known);
         // A derived label holds the name and a telephone number, but labels stored by early imports may lack the number.
         let has_same_phone = !self.has_id
@@ -285,7 +288,7 @@ impl IncomingPatient {
     }
 
     async fn compare_with_cpf_holder(&mut self, client: &ImportClient, id: Id, holder: Id) -> ItemOutcome {
-        let mut finding = client.compare_one(self.item_query(holder)).await?;
+        let mut finding = client.compare_single_item(self.item_query(holder)).await?;
         if finding.is_erased {
             return Err(ItemError::Erased);
         }
@@ -298,7 +301,7 @@ impl IncomingPatient {
             return self.reuse_second_registration(client, second).await;
         }
         let stored = client.read_patient(holder, 0).await?;
-        match identity::compare_same_cpf(
+        match identity::compare_patients_sharing_cpf(
             &PersonIdentity::from_values(&self.demographics),
             &PersonIdentity::from_values(&stored.demographics.clone().unwrap_or_default()),
         ) {
@@ -326,7 +329,7 @@ impl IncomingPatient {
             self.unit.as_bytes(),
         ];
         let id = client.secret_id(content_label("second", &parts)).await?;
-        let second = client.compare_one(self.item_query(id)).await?;
+        let second = client.compare_single_item(self.item_query(id)).await?;
         if second.is_erased { Err(ItemError::Erased) } else { Ok(second) }
     }
 

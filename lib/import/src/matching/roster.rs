@@ -1,12 +1,12 @@
 //! An index of the patients in the files, by every key that a line may use. It is filled before any patient is sent, because a
 //! CPF on the first line may recur on the last. With hashes and one string of names, a million patients fit into memory.
 
-use super::identity::{self, IdentityMatch, NameMatch, PersonIdentity, PersonNumbers, Phones, ReferenceSupport};
+use super::identity::{self, IdentityMatch, NameMatch, PatientReferenceVerdict, PersonIdentity, PersonNumbers, Phones};
 use super::names;
 use crate::labels::{content_label, short_digest};
 use crate::ledger::{ChartRef, ItemError, UncertainPatient};
 use plantao_import_read::values::comparison_key;
-use plantao_import_read::{ExportPosition, Fault, Patient, PatientRef, chart_alias};
+use plantao_import_read::{ExportPosition, Fault, Patient, PatientRef, chart_number_alias};
 use plantao_net::id::Id;
 use std::collections::hash_map::Entry;
 use std::collections::{HashMap, HashSet};
@@ -69,7 +69,7 @@ impl IndexedPatient {
 }
 
 #[derive(Clone, Copy)]
-enum KeyKind {
+enum PatientIndexKeyKind {
     Label,
     Alias,
     /// The part of an alias before its `|`.
@@ -81,12 +81,12 @@ enum KeyKind {
 /// Keys have 96 bits, because a collision would put a record into the wrong chart.
 type IndexKey = [u8; 12];
 
-fn index_key(by: KeyKind, text: &str) -> IndexKey {
+fn index_key(by: PatientIndexKeyKind, text: &str) -> IndexKey {
     short_digest(&[&[by as u8], text.as_bytes()])
 }
 
-fn system_key(alias: &str) -> IndexKey {
-    index_key(KeyKind::System, alias.split_inclusive('|').next().unwrap_or_default())
+fn alias_system_index_key(alias: &str) -> IndexKey {
+    index_key(PatientIndexKeyKind::System, alias.split_inclusive('|').next().unwrap_or_default())
 }
 
 /// Hashes of the first and of the last name. A collision only adds a patient to those who are compared.
@@ -152,17 +152,17 @@ impl PatientIndex {
         let number = u32::try_from(self.members.len()).ok()?;
         let start = u32::try_from(self.names.len()).ok()?;
         let names = start..start.checked_add(u32::try_from(persona.names.len()).ok()?)?;
-        match self.index.entry(index_key(KeyKind::Label, &self.source_label(patient))) {
+        match self.index.entry(index_key(PatientIndexKeyKind::Label, &self.source_label(patient))) {
             Entry::Vacant(free) => free.insert(number),
             Entry::Occupied(taken) => {
                 let first = *taken.get();
-                self.add_repetition(first, position, &persona, document, patient.id.is_empty());
+                self.add_repeated_patient(first, position, &persona, document, patient.id.is_empty());
                 return None;
             }
         };
         for alias in &patient.aliases {
-            self.index_by(KeyKind::Alias, alias, number);
-            self.index.insert(system_key(alias), NONE);
+            self.index_by(PatientIndexKeyKind::Alias, alias, number);
+            self.index.insert(alias_system_index_key(alias), NONE);
         }
         let (mut twin, mut earlier_namesake) = (None, NONE);
         if !is_replaced {
@@ -171,10 +171,16 @@ impl PatientIndex {
                 persona.numbers.cpf != 0 && ![0, persona.numbers.cpf].contains(&other.numbers.cpf)
             };
             let namesake = self.namesakes(&patient.name).filter(|other| !has_other_cpf(other)).find(is_alike);
-            twin = self.get(KeyKind::Cpf, &patient.cpf).filter(is_alike).or(namesake).map(|other| other.position);
-            self.index_by(KeyKind::Cpf, &patient.cpf, number);
-            earlier_namesake =
-                self.index.insert(index_key(KeyKind::Name, &comparison_key(&patient.name)), number).unwrap_or(NONE);
+            twin = self
+                .get(PatientIndexKeyKind::Cpf, &patient.cpf)
+                .filter(is_alike)
+                .or(namesake)
+                .map(|other| other.position);
+            self.index_by(PatientIndexKeyKind::Cpf, &patient.cpf, number);
+            earlier_namesake = self
+                .index
+                .insert(index_key(PatientIndexKeyKind::Name, &comparison_key(&patient.name)), number)
+                .unwrap_or(NONE);
         }
         self.names.push_str(&persona.names);
         self.members.push(IndexedPatient {
@@ -191,7 +197,7 @@ impl PatientIndex {
         twin
     }
 
-    fn add_repetition(
+    fn add_repeated_patient(
         &mut self,
         first: u32,
         position: ExportPosition,
@@ -205,25 +211,25 @@ impl PatientIndex {
         }
         // Equal derived labels already imply that the name and the birth date, CPF or telephone agree.
         let has_identifier = is_label_derived && (persona.numbers.cpf != 0 || persona.numbers.phones.count() > 0);
-        let is_same =
-            has_identifier || identity::compare_same_id(persona, &self.identity(member)) == IdentityMatch::Same;
+        let is_same = has_identifier
+            || identity::compare_patients_sharing_id(persona, &self.identity(member)) == IdentityMatch::Same;
         self.members[first as usize].is_contested |= !is_same;
         self.repetitions.insert(position, first);
     }
 
-    fn index_by(&mut self, by: KeyKind, text: &str, number: u32) {
+    fn index_by(&mut self, by: PatientIndexKeyKind, text: &str, number: u32) {
         if !text.is_empty() {
             let noted = self.index.entry(index_key(by, text)).or_insert(number);
             *noted = if *noted == number { number } else { NONE };
         }
     }
 
-    fn get(&self, by: KeyKind, text: &str) -> Option<&IndexedPatient> {
+    fn get(&self, by: PatientIndexKeyKind, text: &str) -> Option<&IndexedPatient> {
         self.members.get(*self.index.get(&index_key(by, text))? as usize)
     }
 
     fn namesakes(&self, name: &str) -> impl Iterator<Item = &IndexedPatient> {
-        let last = self.get(KeyKind::Name, &comparison_key(name));
+        let last = self.get(PatientIndexKeyKind::Name, &comparison_key(name));
         std::iter::successors(last, |member| self.members.get(member.earlier_namesake as usize)).take(NAMESAKES_MAX)
     }
 
@@ -278,12 +284,12 @@ impl PatientIndex {
     }
 
     pub(crate) fn by_label(&self, label: &str) -> Option<&IndexedPatient> {
-        self.get(KeyKind::Label, label)
+        self.get(PatientIndexKeyKind::Label, label)
     }
 
     /// Records that a line of this patient is being imported. Returns the patient if an earlier line already was.
-    pub(crate) fn mark_started(&mut self, label: &str) -> Option<&IndexedPatient> {
-        let member = self.members.get_mut(*self.index.get(&index_key(KeyKind::Label, label))? as usize)?;
+    pub(crate) fn mark_patient_started(&mut self, label: &str) -> Option<&IndexedPatient> {
+        let member = self.members.get_mut(*self.index.get(&index_key(PatientIndexKeyKind::Label, label))? as usize)?;
         std::mem::replace(&mut member.is_started, true).then_some(member)
     }
 
@@ -296,16 +302,17 @@ impl PatientIndex {
     /// Whether this CPF belongs to a patient other than the one with this label.
     pub(crate) fn is_cpf_shared(&self, cpf: &str, label: &str) -> bool {
         self.has_cpf(cpf)
-            && self.index.get(&index_key(KeyKind::Cpf, cpf)) != self.index.get(&index_key(KeyKind::Label, label))
+            && self.index.get(&index_key(PatientIndexKeyKind::Cpf, cpf))
+                != self.index.get(&index_key(PatientIndexKeyKind::Label, label))
     }
 
     pub(super) fn has_cpf(&self, cpf: &str) -> bool {
-        !cpf.is_empty() && self.index.contains_key(&index_key(KeyKind::Cpf, cpf))
+        !cpf.is_empty() && self.index.contains_key(&index_key(PatientIndexKeyKind::Cpf, cpf))
     }
 
     /// Records where the items that refer to this patient go.
     pub(crate) fn set_state(&mut self, label: &str, state: MatchState) {
-        if let Some(number) = self.index.get(&index_key(KeyKind::Label, label)) {
+        if let Some(number) = self.index.get(&index_key(PatientIndexKeyKind::Label, label)) {
             self.members[*number as usize].state = state;
         }
     }
@@ -337,11 +344,12 @@ impl PatientIndex {
     ) -> Result<Option<&IndexedPatient>, UncertainPatient> {
         let reference = PersonIdentity::from_reference(who);
         let numbered = match who.id.as_str() {
-            "" => self.get(KeyKind::Alias, &who.alias),
+            "" => self.get(PatientIndexKeyKind::Alias, &who.alias),
             // A row has one patient number. If patients have two kinds of number, the column's title says which kind it is.
-            _ if self.index.contains_key(&system_key(&who.alias)) => {
-                Some(self.get(KeyKind::Alias, &who.alias).ok_or(UncertainPatient::new(Fault::PatientNotListed, None))?)
-            }
+            _ if self.index.contains_key(&alias_system_index_key(&who.alias)) => Some(
+                self.get(PatientIndexKeyKind::Alias, &who.alias)
+                    .ok_or(UncertainPatient::new(Fault::PatientNotListed, None))?,
+            ),
             id => self.by_label(id),
         };
         match numbered {
@@ -355,9 +363,12 @@ impl PatientIndex {
     pub(super) fn find_by_any_number(&self, who: &PatientRef) -> Result<Option<&IndexedPatient>, UncertainPatient> {
         let by_id = self.find_patient(who, Phones::default());
         let reference = PersonIdentity::from_reference(who);
-        let by_chart = self.get(KeyKind::Alias, &chart_alias(&who.id)).filter(|_| !who.id.is_empty());
+        let by_chart =
+            self.get(PatientIndexKeyKind::Alias, &chart_number_alias(&who.id)).filter(|_| !who.id.is_empty());
         match (by_id, by_chart.map(|holder| self.verify_id_holder(who, &reference, holder))) {
-            (Ok(Some(one)), Some(Ok(other))) if one.position != other.position => Err(uncertain_among(&[one, other])),
+            (Ok(Some(one)), Some(Ok(other))) if one.position != other.position => {
+                Err(uncertain_patient_among(&[one, other]))
+            }
             (Ok(Some(one)), _) | (_, Some(Ok(one))) => Ok(Some(one)),
             (Ok(None), Some(Err(uncertain))) => Err(uncertain),
             (by_id, _) => by_id,
@@ -373,9 +384,9 @@ impl PatientIndex {
     ) -> Result<&'a IndexedPatient, UncertainPatient> {
         let persona = self.identity(holder);
         let has_others_cpf = who.name.is_empty() && holder.numbers.cpf == 0 && self.has_cpf(&who.cpf);
-        let others = match identity::weigh_reference(reference, &persona) {
-            ReferenceSupport::For if !has_others_cpf => return Ok(holder),
-            ReferenceSupport::ForUnlessCompeting => {
+        let others = match identity::weigh_patient_reference(reference, &persona) {
+            PatientReferenceVerdict::For if !has_others_cpf => return Ok(holder),
+            PatientReferenceVerdict::ForUnlessCompeting => {
                 let mut rivals = self.similar_names(reference);
                 rivals.retain(|other| identity::is_competing_match(reference, &persona, &self.identity(other)));
                 if rivals.is_empty() {
@@ -383,7 +394,7 @@ impl PatientIndex {
                 }
                 rivals
             }
-            ReferenceSupport::For | ReferenceSupport::Against => {
+            PatientReferenceVerdict::For | PatientReferenceVerdict::Against => {
                 let mut named = self.similar_names(reference);
                 named.retain(|other| reference.compare(&self.identity(other)).has_whole_name());
                 named
@@ -394,7 +405,10 @@ impl PatientIndex {
             ..UncertainPatient::new(Fault::OtherPatient, holder.possible_chart())
         };
         uncertain.add_possible_charts(
-            others.into_iter().chain(self.get(KeyKind::Cpf, &who.cpf)).filter_map(IndexedPatient::possible_chart),
+            others
+                .into_iter()
+                .chain(self.get(PatientIndexKeyKind::Cpf, &who.cpf))
+                .filter_map(IndexedPatient::possible_chart),
         );
         Err(uncertain)
     }
@@ -405,7 +419,7 @@ impl PatientIndex {
         reference: &PersonIdentity<'_>,
         seen: Phones,
     ) -> Result<Option<&IndexedPatient>, UncertainPatient> {
-        let cpf_holder = self.get(KeyKind::Cpf, &who.cpf);
+        let cpf_holder = self.get(PatientIndexKeyKind::Cpf, &who.cpf);
         let by_cpf = cpf_holder.map(|holder| self.verify_id_holder(who, reference, holder));
         if let Some(Ok(holder)) = by_cpf {
             return Ok(Some(holder));
@@ -416,8 +430,9 @@ impl PatientIndex {
         }
         let similar_names = self.similar_names(reference);
         let personas: Vec<PersonIdentity<'_>> = similar_names.iter().map(|member| self.identity(member)).collect();
-        let some =
-            |indexes: Vec<usize>| uncertain_among(&indexes.into_iter().map(|at| similar_names[at]).collect::<Vec<_>>());
+        let some = |indexes: Vec<usize>| {
+            uncertain_patient_among(&indexes.into_iter().map(|at| similar_names[at]).collect::<Vec<_>>())
+        };
         // A child may use a parent's CPF. If the first name is the CPF holder's, the reference may also mean the holder.
         let may_be_holder = cpf_holder.is_some_and(|holder| reference.shares_first_name(&self.identity(holder)));
         match identity::match_by_name(reference, seen, &personas) {
@@ -429,8 +444,9 @@ impl PatientIndex {
             NameMatch::Partial(indexes) => Err(UncertainPatient { is_partial_match: true, ..some(indexes) }),
             NameMatch::Nobody => {
                 // A shared CPF may be a parent's, so a different CPF does not prove a different person.
-                let is_borrowed =
-                    |at: usize| self.get(KeyKind::Cpf, &format!("{:011}", similar_names[at].numbers.cpf)).is_none();
+                let is_borrowed = |at: usize| {
+                    self.get(PatientIndexKeyKind::Cpf, &format!("{:011}", similar_names[at].numbers.cpf)).is_none()
+                };
                 let is_namesake = |at: usize| {
                     let evidence = reference.compare(&personas[at]);
                     evidence.has_whole_name() && evidence.birth.is_none()
@@ -443,7 +459,7 @@ impl PatientIndex {
     }
 }
 
-fn uncertain_among(members: &[&IndexedPatient]) -> UncertainPatient {
+fn uncertain_patient_among(members: &[&IndexedPatient]) -> UncertainPatient {
     match members {
         [one] => UncertainPatient {
             likeliest: one.chart().ok(),

@@ -1,14 +1,14 @@
 //! Finds patients whom the files do not list: the cluster's patients, and those whom only an agenda names.
 
 use super::chart_lookup::{LookupPurpose, UNKNOWN_PATIENT};
-use super::identity::{NameMatch, PersonIdentity, ReferenceSupport};
+use super::identity::{NameMatch, PatientReferenceVerdict, PersonIdentity};
 use super::incoming_patient::IncomingPatient;
 use super::names::NameLikeness;
 use super::{identity, names};
 use crate::batches::HaltReason;
 use crate::client::parse_id;
 use crate::labels::{content_label, is_uuid, sha256};
-use crate::ledger::{ChartRef, ItemChange, ItemError, TallyKind, UncertainPatient};
+use crate::ledger::{ChartRef, CountedItemKind, ItemChange, ItemError, UncertainPatient};
 use crate::{ISSUES_MAX, ImportRun};
 use futures_util::TryStreamExt;
 use plantao_client::error::Error;
@@ -26,7 +26,7 @@ const NAME_CHARS_MIN: usize = 3;
 
 /// The patient that a label leads to in the cluster.
 #[derive(Clone, Copy)]
-enum LabelTarget {
+enum PatientBehindLabel {
     /// One patient, who may or may not be registered.
     Patient(Id),
     Erased,
@@ -38,7 +38,7 @@ enum LabelTarget {
 #[derive(Default)]
 pub(crate) struct ClusterPatientCache {
     /// The patient of each label.
-    ids: HashMap<String, LabelTarget>,
+    ids: HashMap<String, PatientBehindLabel>,
     /// The unit of each patient in the cluster, loaded when a line first needs it.
     units: Option<HashMap<Id, Id>>,
     cache: HashMap<(PatientRef, LookupPurpose), Result<ChartRef, UncertainPatient>>,
@@ -60,16 +60,16 @@ impl ImportRun<'_> {
         let labels: HashSet<&String> = references.into_iter().map(|who| &who.id).collect();
         let labels: Vec<String> = labels.into_iter().filter(is_new).cloned().collect();
         let named: Vec<String> = labels.iter().map(|label| self.labels.qualify_label(label)).collect();
-        let ids = match self.client.secret_ids(&named).await {
+        let ids = match self.client.keyed_ids_for_labels(&named).await {
             // Without this right, each line reports that its patient is unknown.
             Err(Error::Denied(_)) => return Ok(()),
             ids => ids?,
         };
         let findings = self.client.compare_items(ids.iter().map(|id| patient_query(*id)).collect()).await?;
         let labelled = ids.into_iter().zip(findings).map(|(id, finding)| match finding {
-            _ if finding.is_shared || (finding.is_in_doubt && !finding.is_erased) => LabelTarget::Several(id),
-            _ if finding.is_erased => LabelTarget::Erased,
-            _ => LabelTarget::Patient(id),
+            _ if finding.is_shared || (finding.is_in_doubt && !finding.is_erased) => PatientBehindLabel::Several(id),
+            _ if finding.is_erased => PatientBehindLabel::Erased,
+            _ => PatientBehindLabel::Patient(id),
         });
         self.cluster_patients.ids.extend(labels.into_iter().zip(labelled));
         Ok(())
@@ -153,8 +153,8 @@ impl ImportRun<'_> {
         }
         let id = self.client.secret_id(named.clone()).await?;
         let incoming = IncomingPatient::new(position, named.clone(), unit, self.demographics_from_agenda(who));
-        let query = v1::ItemQuery { phone: who.phone.clone(), ..incoming.first_query(id, self.client) };
-        let finding = self.client.compare_one(query).await?;
+        let query = v1::ItemQuery { phone: who.phone.clone(), ..incoming.query_with_erasure_check(id, self.client) };
+        let finding = self.client.compare_single_item(query).await?;
         if finding.is_erased && !finding.is_erased_person {
             return Err(ItemError::Erased);
         }
@@ -193,7 +193,7 @@ impl ImportRun<'_> {
         }
         let (incoming, outcome) = incoming.resolve_chart(self.client, finding).await;
         if outcome? == ItemChange::New {
-            self.ledger.count_change(TallyKind::Patient, ItemChange::New);
+            self.ledger.count_change(CountedItemKind::Patient, ItemChange::New);
             let report = &mut self.ledger.report;
             report.patients_from_agenda += 1;
             if report.new_names.len() < ISSUES_MAX {
@@ -207,9 +207,9 @@ impl ImportRun<'_> {
     /// none, they continue an earlier import, provided that the label has named only one person.
     async fn find_in_cluster_by_id(&mut self, who: &PatientRef, purpose: LookupPurpose) -> Result<ChartRef, ItemError> {
         let (patient, is_shared) = match *self.cluster_patients.ids.get(&who.id).ok_or(UNKNOWN_PATIENT)? {
-            LabelTarget::Patient(id) => (id, false),
-            LabelTarget::Several(id) => (id, true),
-            LabelTarget::Erased => return Err(ItemError::Erased),
+            PatientBehindLabel::Patient(id) => (id, false),
+            PatientBehindLabel::Several(id) => (id, true),
+            PatientBehindLabel::Erased => return Err(ItemError::Erased),
         };
         if self.cluster_patients.units.is_none() {
             self.cluster_patients.units = Some(self.client.call_cluster(Box::pin(self.list_patient_units())).await?);
@@ -248,15 +248,15 @@ impl ImportRun<'_> {
         let reference = PersonIdentity::from_reference(who);
         let identity = PersonIdentity::from_stored(holder);
         let own = chart_of_stored(holder)?;
-        let weight = identity::weigh_reference(&reference, &identity);
+        let weight = identity::weigh_patient_reference(&reference, &identity);
         let evidence = reference.compare(&identity);
-        if weight == ReferenceSupport::For {
+        if weight == PatientReferenceVerdict::For {
             return Ok(own);
         }
         let mut others = self.search_name(&who.name).await?.patients;
         others.retain(|other| match (PersonIdentity::from_stored(other), weight) {
             _ if other.id == holder.id || other.id == holder.merged_into_id => false,
-            (other, ReferenceSupport::ForUnlessCompeting) => {
+            (other, PatientReferenceVerdict::ForUnlessCompeting) => {
                 identity::is_competing_match(&reference, &identity, &other)
             }
             (other, _) => reference.compare(&other).has_whole_name(),
@@ -265,7 +265,7 @@ impl ImportRun<'_> {
         let is_enough = reference.name().contains(' ')
             || evidence.has_whole_name()
             || [evidence.birth, evidence.cpf].contains(&Some(true));
-        if weight == ReferenceSupport::ForUnlessCompeting && is_enough && others.is_empty() {
+        if weight == PatientReferenceVerdict::ForUnlessCompeting && is_enough && others.is_empty() {
             return Ok(own);
         }
         let mut uncertain =
@@ -288,7 +288,8 @@ impl ImportRun<'_> {
         // The search includes the birth date, so that a common name does not fill the result page.
         let found = match who.birth_date.split('-').collect::<Vec<_>>()[..] {
             [year, month, day] => {
-                self.search_patients(By::Text(format!("{} {day}/{month}/{year}", search_text(&who.name)))).await?
+                self.search_patients(By::Text(format!("{} {day}/{month}/{year}", name_as_search_text(&who.name))))
+                    .await?
             }
             _ => self.search_name(&who.name).await?,
         };
@@ -345,11 +346,11 @@ impl ImportRun<'_> {
             sha256: sha256(&[]),
             ..patient_query(parse_id(&patient.id)?)
         };
-        self.client.compare_one(query).await
+        self.client.compare_single_item(query).await
     }
 
     pub(super) async fn search_name(&self, name: &str) -> Result<v1::FindPatientsResponse, ItemError> {
-        let words = search_text(name);
+        let words = name_as_search_text(name);
         if words.chars().count() < NAME_CHARS_MIN {
             return Ok(v1::FindPatientsResponse::default());
         }
@@ -375,7 +376,7 @@ impl ImportRun<'_> {
 }
 
 /// Converts a name for a node's search, which matches word prefixes.
-fn search_text(name: &str) -> String {
+fn name_as_search_text(name: &str) -> String {
     names::normalize_name(name).replace('.', "").replace(" junior", "")
 }
 

@@ -9,7 +9,7 @@ use super::consents::{has_objection, list_consents};
 use crate::ImportRun;
 use crate::batches::HaltReason;
 use crate::client::{ImportClient, parse_id, run_concurrently};
-use crate::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome, TallyKind, UncertainPatient};
+use crate::ledger::{ChartRef, CountedItemKind, ItemChange, ItemError, ItemOutcome, UncertainPatient};
 use crate::matching::chart_lookup::{LookupPurpose, UNKNOWN_PATIENT};
 use crate::matching::references::patients_of_owner;
 use crate::read_back::ExpectedItem;
@@ -37,7 +37,7 @@ const PATIENTS_MAX: usize = 1_000;
 
 /// The state that the phase keeps between its batches.
 #[derive(Default)]
-struct AttachmentPhase {
+struct AttachmentImportState {
     patients: HashMap<Id, Arc<PatientFiles>>,
     /// Counts the rows that agree in every value from which an image id is derived.
     id_collisions: HashMap<Id, u32>,
@@ -73,7 +73,7 @@ struct Upload {
 impl ImportRun<'_> {
     pub(crate) async fn import_attachments(&mut self) -> Result<(), HaltReason> {
         let client = self.client;
-        let mut state = AttachmentPhase::default();
+        let mut state = AttachmentImportState::default();
         let mut batches = self.begin_phase(Phase::Images);
         while let Some(items) = self.next_items(&mut batches).await? {
             let files = items.into_iter().filter_map(|(position, item)| {
@@ -83,15 +83,15 @@ impl ImportRun<'_> {
             self.resolve_labels(files.iter().flat_map(|(_, file)| patients_of_owner(&file.owner)).collect()).await?;
             let (mut jobs, mut sent) = (Vec::new(), Vec::new());
             for (position, file) in files {
-                let mut kind = if file.is_document { TallyKind::Document } else { TallyKind::Image };
+                let mut kind = if file.is_document { CountedItemKind::Document } else { CountedItemKind::Image };
                 match Box::pin(self.prepare_upload(&mut state, position, file, &mut kind)).await {
                     Ok(Some(upload)) => {
                         // Such a file stands for a resource that was too large for a record.
                         let is_record = matches!(upload.file.location, AttachmentLocation::Inline(_));
                         let chart =
                             upload.patient.filter(|_| is_record).map(|patient| ChartRef { patient, unit: upload.unit });
-                        let marker =
-                            chart.map(|chart| (self.labels.marker_label("file", &[&upload.content.sha256]), chart));
+                        let marker = chart
+                            .map(|chart| (self.labels.chart_marker_label("file", &[&upload.content.sha256]), chart));
                         sent.push((kind, position, upload.consent == Some(NO_CONSENT), marker));
                         jobs.push(upload.send(client, kind).boxed());
                     }
@@ -103,7 +103,7 @@ impl ImportRun<'_> {
                 sent.into_iter().zip(run_concurrently(jobs, CONCURRENCY).await)
             {
                 if let Some((label, chart)) = marker.filter(|_| outcome.is_err()) {
-                    self.holds.mark_charts(&label, &[chart], v1::HeldReason::Unread);
+                    self.holds.queue_chart_markers(&label, &[chart], v1::HeldReason::Unread);
                 }
                 self.ledger.report.images_without_consent +=
                     u64::from(lacks_consent && matches!(outcome, Ok(ItemChange::New)));
@@ -116,28 +116,28 @@ impl ImportRun<'_> {
     /// Prepares an upload, or returns `None` if the cluster has the file. Sets `kind` from the file's content.
     async fn prepare_upload(
         &mut self,
-        state: &mut AttachmentPhase,
+        state: &mut AttachmentImportState,
         position: ExportPosition,
         file: Attachment,
-        kind: &mut TallyKind,
+        kind: &mut CountedItemKind,
     ) -> Result<Option<Upload>, ItemError> {
         let content = self.open_attachment(&file).await?;
-        *kind = if content.is_image && !file.is_document { TallyKind::Image } else { TallyKind::Document };
+        *kind = if content.is_image && !file.is_document { CountedItemKind::Image } else { CountedItemKind::Document };
         let (patient, unit) = match &file.owner {
             AttachmentOwner::Unit(mention) => (None, self.resolve_unit(position, Some(mention))?),
             owner => {
                 let header = content.patient.as_ref().filter(|_| file.sha256.is_none());
                 let found = self.resolve_owner_chart(position, owner, header).await;
-                let marker = || self.labels.marker_label("file", &[&content.sha256]);
+                let marker = || self.labels.chart_marker_label("file", &[&content.sha256]);
                 let chart = match found {
                     Ok(chart) => chart,
                     Err(error) => {
                         self.holds.mark_possible_charts(marker, &error);
-                        Box::pin(self.report_if_stored(position, &Item::Attachment(file), &error)).await;
+                        Box::pin(self.report_held_item_if_stored(position, &Item::Attachment(file), &error)).await;
                         return Err(error);
                     }
                 };
-                self.holds.mark_obsolete(marker);
+                self.holds.note_obsolete_marker(marker);
                 (Some(chart.patient), chart.unit)
             }
         };
@@ -152,7 +152,7 @@ impl ImportRun<'_> {
             }
         }
         let mut upload = self.new_upload(patient, unit, *kind, file, content);
-        let patient_files = match patient.filter(|_| *kind == TallyKind::Image && self.expected.is_none()) {
+        let patient_files = match patient.filter(|_| *kind == CountedItemKind::Image && self.expected.is_none()) {
             Some(patient) => Some(self.patient_files(state, ChartRef { patient, unit }).await),
             None => None,
         };
@@ -165,8 +165,9 @@ impl ImportRun<'_> {
             )
             .await?;
         if self.expected.is_some() {
-            let stays_out =
-                !finding.exists && *kind == TallyKind::Image && self.is_blocked_by_objection(state, &mut upload).await;
+            let stays_out = !finding.exists
+                && *kind == CountedItemKind::Image
+                && self.has_patient_refused_images(state, &mut upload).await;
             let expected =
                 ExpectedItem::from_finding(*kind, position, &finding, &upload.content.sha256, upload.content.bytes);
             self.expected.get_or_insert_default().extend(expected.filter(|_| !stays_out));
@@ -175,9 +176,9 @@ impl ImportRun<'_> {
         if let Some(patient) = patient {
             let marker = || self.labels.clinician_marker_label(*kind, patient);
             if finding.is_denied {
-                self.holds.mark_charts(&marker(), &[ChartRef { patient, unit }], v1::HeldReason::Clinician);
+                self.holds.queue_chart_markers(&marker(), &[ChartRef { patient, unit }], v1::HeldReason::Clinician);
             } else {
-                self.holds.mark_obsolete(marker);
+                self.holds.note_obsolete_marker(marker);
             }
         }
         self.client.check_not_withdrawn_here(&finding)?;
@@ -191,7 +192,7 @@ impl ImportRun<'_> {
         if let Some((patient_files, patient)) = patient_files.transpose()?.zip(patient) {
             self.assign_consent(&mut upload, patient, &patient_files)?;
             if upload.file.date.is_none() && upload.content.taken.is_none() {
-                self.ledger.report_set_aside(position, Fault::NoCameraDate);
+                self.ledger.report_value_set_aside(position, Fault::NoCameraDate);
             }
         } else if upload
             .consent
@@ -201,7 +202,7 @@ impl ImportRun<'_> {
             upload.consent = None;
         }
         // The same bytes may lie in a second folder.
-        Ok(self.id_claims.claim_directory_id(upload.id, position).is_none().then_some(upload))
+        Ok(self.assigned_ids.reserve_directory_entry_id(upload.id, position).is_none().then_some(upload))
     }
 
     /// Builds an upload with the source's id, which [`Self::assign_id`] may replace.
@@ -209,14 +210,14 @@ impl ImportRun<'_> {
         &mut self,
         patient: Option<Id>,
         unit: Id,
-        kind: TallyKind,
+        kind: CountedItemKind,
         file: Attachment,
         content: AttachmentContent,
     ) -> Upload {
         let moment = file.date.or(content.taken).or(content.modified);
         let linked_id = |kind, label: &str| {
             let id = (!label.is_empty()).then(|| self.labels.item_id(kind, label));
-            id.map(|id| patient.map_or(id, |patient| self.id_claims.cluster_id(id, patient)))
+            id.map(|id| patient.map_or(id, |patient| self.assigned_ids.cluster_id(id, patient)))
         };
         let (visit, consent) =
             (linked_id(LabelKind::Appointment, &file.visit), linked_id(LabelKind::Consent, &file.consent));
@@ -225,7 +226,7 @@ impl ImportRun<'_> {
             patient,
             unit,
             kind: match (file.kind.as_str(), kind) {
-                ("", TallyKind::Image) => "photo",
+                ("", CountedItemKind::Image) => "photo",
                 ("", _) => "other",
                 (given, _) => given,
             }
@@ -301,9 +302,9 @@ impl ImportRun<'_> {
     /// Assigns the upload's id, and asks what the cluster has under that id.
     async fn assign_id(
         &self,
-        state: &mut AttachmentPhase,
+        state: &mut AttachmentImportState,
         upload: &mut Upload,
-        kind: TallyKind,
+        kind: CountedItemKind,
         chart_files: Option<&PatientFiles>,
     ) -> Result<v1::ItemFinding, ItemError> {
         let (file, content) = (&upload.file, &upload.content);
@@ -313,7 +314,7 @@ impl ImportRun<'_> {
         let by_content = label(owner);
         // A row of the standard layout states every value from which an image id is derived.
         let is_described =
-            file.date.is_some() && file.bytes.is_some() && file.sha256.is_some() && kind == TallyKind::Image;
+            file.date.is_some() && file.bytes.is_some() && file.sha256.is_some() && kind == CountedItemKind::Image;
         let first = match (file.id.is_empty(), is_described) {
             _ if self.known_by_content.contains(&upload.id) => self.client.secret_id(label(first_owner)).await?,
             (false, _) => upload.id,
@@ -324,18 +325,19 @@ impl ImportRun<'_> {
             }
         };
         let query = |id: Bytes| v1::ItemQuery {
-            kind: if kind == TallyKind::Image { v1::ItemKind::Image } else { v1::ItemKind::Document }.into(),
+            kind: if kind == CountedItemKind::Image { v1::ItemKind::Image } else { v1::ItemKind::Document }.into(),
             id,
             unit_id: upload.unit.to_wire(),
             sha256: Bytes::copy_from_slice(&content.sha256),
             ..Default::default()
         };
-        let mut finding = self.client.compare_one(query(first.to_wire())).await?;
+        let mut finding = self.client.compare_single_item(query(first.to_wire())).await?;
         // A file that another cluster has withdrawn has neither a version nor a patient.
         let is_owners = finding.patient_id == upload.patient.map(Id::to_wire).unwrap_or_default()
             || (finding.is_same && finding.patient_id == first_owner.to_wire());
         if finding.version != 0 && !is_owners {
-            finding = self.client.compare_one(query(self.client.secret_id(by_content).await?.to_wire())).await?;
+            finding =
+                self.client.compare_single_item(query(self.client.secret_id(by_content).await?.to_wire())).await?;
         }
         // The chart may already have the file from the web app, from `image put`, or from a table.
         if let Some(chart_files) = chart_files.filter(|_| !finding.exists && file.id.is_empty() && !is_described) {
@@ -355,7 +357,7 @@ impl ImportRun<'_> {
 
     async fn patient_files(
         &self,
-        state: &mut AttachmentPhase,
+        state: &mut AttachmentImportState,
         chart: ChartRef,
     ) -> Result<Arc<PatientFiles>, ItemError> {
         if let Some(known) = state.patients.get(&chart.patient) {
@@ -370,7 +372,7 @@ impl ImportRun<'_> {
         let mut consents = empty_if_not_found(list_consents(client, &patient_id).await)?;
         let foreseen = self.objections.dry_run_consents.get(&chart.patient).into_iter().flatten().cloned();
         for foreseen in foreseen {
-            let id = self.id_claims.cluster_id(parse_id(&foreseen.id)?, chart.patient).to_wire();
+            let id = self.assigned_ids.cluster_id(parse_id(&foreseen.id)?, chart.patient).to_wire();
             if consents.iter().all(|stored| stored.id != id) {
                 consents.push(v1::Consent { id, ..foreseen });
             }
@@ -387,7 +389,7 @@ impl ImportRun<'_> {
     }
 
     /// Whether an import skips this image because its patient has objected.
-    async fn is_blocked_by_objection(&mut self, state: &mut AttachmentPhase, upload: &mut Upload) -> bool {
+    async fn has_patient_refused_images(&mut self, state: &mut AttachmentImportState, upload: &mut Upload) -> bool {
         let Some(patient) = upload.patient else { return false };
         let Ok(chart_files) = self.patient_files(state, ChartRef { patient, unit: upload.unit }).await else {
             return false;
@@ -407,7 +409,7 @@ impl ImportRun<'_> {
         // A later refusal ends an earlier consent. An undated refusal does not affect a consent that the row names.
         let refused_ms = refused_ms.filter(|refused_ms| *refused_ms < TIME_MS_MAX || upload.consent.is_none());
         let is_objected = |id: Id| {
-            self.objections.consents.iter().any(|objected| self.id_claims.cluster_id(*objected, patient) == id)
+            self.objections.consents.iter().any(|objected| self.assigned_ids.cluster_id(*objected, patient) == id)
         };
         let covers = |consent: &&v1::Consent| {
             !consent.revoked
@@ -435,7 +437,7 @@ impl ImportRun<'_> {
 }
 
 impl Upload {
-    async fn send(self, client: &ImportClient, kind: TallyKind) -> ItemOutcome {
+    async fn send(self, client: &ImportClient, kind: CountedItemKind) -> ItemOutcome {
         let source: Arc<dyn ImageSource> = match self.content.body {
             Body::Memory(bytes) => Arc::new(bytes),
             Body::File(file) => Arc::new(FileSource::new(file).map_err(|_| Fault::NoFile)?),
@@ -448,7 +450,7 @@ impl Upload {
             ..Default::default()
         };
         let Attachment { name, remarks, .. } = self.file;
-        let put = match self.patient.filter(|_| kind == TallyKind::Image) {
+        let put = match self.patient.filter(|_| kind == CountedItemKind::Image) {
             Some(patient_id) => {
                 let image = NewImage {
                     upload_id: self.earlier_upload.unwrap_or_else(|| images::first_upload_id(self.id)),

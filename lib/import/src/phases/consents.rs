@@ -135,7 +135,7 @@ impl SourceConsent {
     ) -> ItemOutcome {
         self.request.consent_id = finding.id.clone();
         if !self.is_given() {
-            return self.record_objection(client, query, finding).await;
+            return self.store_consent_refusal(client, query, finding).await;
         }
         if !finding.exists {
             return client.ignore_concurrent_duplicate(self.grant(client).await, query).await;
@@ -178,7 +178,7 @@ impl SourceConsent {
         client.create_batched(Write::GrantConsent(self.request.clone())).await
     }
 
-    async fn record_objection(
+    async fn store_consent_refusal(
         &self,
         client: &ImportClient,
         query: &v1::ItemQuery,
@@ -191,7 +191,7 @@ impl SourceConsent {
             client.write(|cluster| cluster.note_objection(request)).await?;
         }
         if !finding.exists && self.is_revocation {
-            return client.ignore_concurrent_duplicate(self.store_revoked(client).await, query).await;
+            return client.ignore_concurrent_duplicate(self.store_revoked_consent(client).await, query).await;
         }
         let stored = match list_consents(client, &patient_id).await {
             // A dry run has not registered the patient.
@@ -222,7 +222,7 @@ impl SourceConsent {
 
     /// Stores a consent as revoked, which occupies its id so that a program cannot revive it by sending it again. The grant and
     /// the revocation share one log entry, so the consent is never valid here.
-    async fn store_revoked(&self, client: &ImportClient) -> ItemOutcome {
+    async fn store_revoked_consent(&self, client: &ImportClient) -> ItemOutcome {
         let Some(writer) = client.writer().await? else { return Ok(ItemChange::New) };
         // A consent that was revoked before it began has an empty period, which a grant may not have.
         let mut grant = self.request.clone();
@@ -277,7 +277,7 @@ pub(super) async fn has_objection(
     let (id, unit_id) = (patient_id.clone(), unit_id.clone());
     let query =
         v1::ItemQuery { kind: v1::ItemKind::Objection.into(), id, unit_id, sha256: sha256(&[]), ..Default::default() };
-    Ok(client.compare_one(query).await?.exists)
+    Ok(client.compare_single_item(query).await?.exists)
 }
 
 pub(super) async fn list_consents(client: &ImportClient, patient_id: &Bytes) -> Result<Vec<v1::Consent>, ItemError> {

@@ -5,10 +5,10 @@
 //! The check asks the stored item and not a memory of the table, because file names change and units export different
 //! columns.
 
-use super::bookings::{self, BookingItem, BookingPhase};
+use super::bookings::{self, BookingImportState, BookingItem};
 use crate::client::{ImportClient, run_concurrently};
-use crate::ledger::{ItemError, TallyKind};
-use crate::lost_titles::{columns_to_check, lost_titles, parse_document, refuse_if_columns_lost};
+use crate::ledger::{CountedItemKind, ItemError};
+use crate::lost_titles::{columns_to_check_for_loss, lost_titles, parse_document, refuse_if_columns_lost};
 use crate::{ITEMS_AT_ONCE, ImportRun};
 use futures_util::FutureExt;
 use plantao_import_read::values::BOOKING_LENGTH;
@@ -57,7 +57,11 @@ fn is_unmatched_without_id(item: &BookingItem) -> bool {
 
 impl ImportRun<'_> {
     /// Returns the columns that the source's history tracks: each title, its trait, and whether this row has a value.
-    fn tracked_columns(&self, agenda: &BookingPhase, item: &BookingItem) -> Option<[(&'static str, u32, bool); 3]> {
+    fn tracked_columns(
+        &self,
+        agenda: &BookingImportState,
+        item: &BookingItem,
+    ) -> Option<[(&'static str, u32, bool); 3]> {
         let table = self.export.outlines().get(item.position.part as usize)?.table.as_ref()?;
         let blanks = agenda.blanks.get(&item.position)?;
         let has_status =
@@ -69,24 +73,28 @@ impl ImportRun<'_> {
     }
 
     /// Returns the titles of the tracked columns in which this row lacks a value, although all earlier rows of its unit had one.
-    fn lost_column_titles(&self, agenda: &BookingPhase, item: &BookingItem) -> Vec<String> {
-        let tracked_columns =
-            columns_to_check(self.client, &self.export, item.position).and_then(|_| self.tracked_columns(agenda, item));
-        let lost =
-            tracked_columns.into_iter().flatten().filter(|(_, it, is_there)| !is_there && self.history.had_trait(*it));
+    fn lost_column_titles(&self, agenda: &BookingImportState, item: &BookingItem) -> Vec<String> {
+        let tracked_columns = columns_to_check_for_loss(self.client, &self.export, item.position)
+            .and_then(|_| self.tracked_columns(agenda, item));
+        let lost = tracked_columns
+            .into_iter()
+            .flatten()
+            .filter(|(_, it, is_there)| !is_there && self.history.had_agenda_trait(*it));
         lost.map(|(title, ..)| title.to_owned()).collect()
     }
 
     /// Whether a row without an id repeats a booking that the source has imported under an id.
-    async fn has_lost_id(&self, item: &BookingItem) -> bool {
-        if !is_unmatched_without_id(item) || columns_to_check(self.client, &self.export, item.position).is_none() {
+    async fn repeats_booking_without_its_id(&self, item: &BookingItem) -> bool {
+        if !is_unmatched_without_id(item)
+            || columns_to_check_for_loss(self.client, &self.export, item.position).is_none()
+        {
             return false;
         }
         let visit = |slot: v1::Slot| (slot.practitioner_id, slot.start_ms);
         for holder in &item.finding.holders {
             if holder.is_of_source
                 && holder.resource() == v1::ResourceKind::Patient
-                && Id::from_wire(&holder.id).is_ok_and(|id| !self.id_claims.is_claimed(id))
+                && Id::from_wire(&holder.id).is_ok_and(|id| !self.assigned_ids.is_claimed(id))
                 && let Ok(stored) = bookings::read_stored_booking(self.client, &holder.id).await
                 && stored.slot.map(visit) == Some(visit(item.slot()))
             {
@@ -99,11 +107,11 @@ impl ImportRun<'_> {
     /// Counts the bookings that would lose a value as refused, and returns the others.
     pub(super) async fn refuse_rows_with_lost_columns(
         &mut self,
-        agenda: &mut BookingPhase,
+        agenda: &mut BookingImportState,
         wanted: Vec<BookingItem>,
     ) -> Vec<BookingItem> {
         for item in &wanted {
-            if !agenda.without_ids.contains(&item.position.part) && self.has_lost_id(item).await {
+            if !agenda.without_ids.contains(&item.position.part) && self.repeats_booking_without_its_id(item).await {
                 agenda.without_ids.insert(item.position.part);
                 self.coverage.has_unread_rows = true;
             }
@@ -114,14 +122,18 @@ impl ImportRun<'_> {
             .partition(|item| is_unmatched_without_id(item) && agenda.without_ids.contains(&item.position.part));
         for item in copies {
             self.coverage.add_held_row(None, item.slot().start_ms);
-            self.ledger.count_outcome(TallyKind::Booking, item.position, Err(ItemError::LostColumns(ID.to_owned())));
+            self.ledger.count_outcome(
+                CountedItemKind::Booking,
+                item.position,
+                Err(ItemError::LostColumns(ID.to_owned())),
+            );
         }
         let (client, export) = (self.client, &*self.export);
         let check = |item: BookingItem| {
             async move {
                 let is_updated =
                     item.finding.version != 0 && !item.finding.is_same && !item.finding.is_changed_by_staff;
-                let checked = match columns_to_check(client, export, item.position).filter(|_| is_updated) {
+                let checked = match columns_to_check_for_loss(client, export, item.position).filter(|_| is_updated) {
                     Some(columns) => check_booking_columns(client, columns, &item).await,
                     None => Ok(()),
                 };
@@ -135,7 +147,7 @@ impl ImportRun<'_> {
             // Such a row cannot be matched to its booking with certainty.
             self.coverage.has_unread_rows |= !lost_column_titles.is_empty();
             if let Err(error) = checked.and_then(|()| refuse_if_columns_lost(&lost_column_titles)) {
-                self.ledger.count_outcome(TallyKind::Booking, item.position, Err(error));
+                self.ledger.count_outcome(CountedItemKind::Booking, item.position, Err(error));
                 continue;
             }
             let tracked_columns =

@@ -81,7 +81,7 @@ impl SourceMerges {
 
 impl ImportRun<'_> {
     /// Merges the linked registrations, and reports each link that it does not apply.
-    pub(crate) async fn merge_linked(&mut self) {
+    pub(crate) async fn merge_linked_registrations(&mut self) {
         let merges = std::mem::take(&mut self.merges);
         for (duplicate, link) in &merges.links {
             if let Err(error) = self.merge_duplicate(&merges, duplicate).await {

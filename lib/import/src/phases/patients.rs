@@ -4,7 +4,7 @@ use super::directory::REMEMBERED_MAX;
 use crate::batches::{BatchReader, HaltReason};
 use crate::client::{format_id, run_concurrently};
 use crate::labels::short_digest;
-use crate::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome, TallyKind};
+use crate::ledger::{ChartRef, CountedItemKind, ItemChange, ItemError, ItemOutcome};
 use crate::matching::incoming_patient::{IncomingPatient, RowEnding, SourceIdState};
 use crate::matching::lookalikes::UNMATCHED_MAX;
 use crate::matching::roster::MatchState;
@@ -65,22 +65,24 @@ impl ImportRun<'_> {
                 let Item::Patient(patient) = item else { continue };
                 match self.prepare_incoming(position, patient) {
                     Ok(incoming) => incoming_patients.push(incoming),
-                    Err(outcome) => self.ledger.count_outcome(TallyKind::Patient, position, outcome),
+                    Err(outcome) => self.ledger.count_outcome(CountedItemKind::Patient, position, outcome),
                 }
             }
             let labels: Vec<String> =
                 incoming_patients.iter().map(|incoming| incoming.qualified_label.clone()).collect();
-            let ids = match client.secret_ids(&labels).await {
+            let ids = match client.keyed_ids_for_labels(&labels).await {
                 Err(Error::Denied(_)) => {
                     incoming_patients.iter().for_each(|it| {
-                        self.ledger.count_outcome(TallyKind::Patient, it.position, Err(Fault::Denied.into()))
+                        self.ledger.count_outcome(CountedItemKind::Patient, it.position, Err(Fault::Denied.into()))
                     });
                     continue;
                 }
                 ids => ids?,
             };
             let findings = client
-                .compare_items(incoming_patients.iter().zip(ids).map(|(it, id)| it.first_query(id, client)).collect())
+                .compare_items(
+                    incoming_patients.iter().zip(ids).map(|(it, id)| it.query_with_erasure_check(id, client)).collect(),
+                )
                 .await?;
             let mut known = Vec::new();
             for (incoming, finding) in incoming_patients.into_iter().zip(findings) {
@@ -94,7 +96,7 @@ impl ImportRun<'_> {
             // If the cluster is unreachable, each unmatched patient fails individually.
             Ok(()) | Err(_) => self.resolve_patients(newcomers).await,
         }
-        self.send_holds().await
+        self.send_markers_and_held_items().await
     }
 
     async fn resolve_patients(&mut self, incoming_patients: Vec<(IncomingPatient, v1::ItemFinding)>) {
@@ -109,7 +111,7 @@ impl ImportRun<'_> {
     /// Prepares a patient for matching. `Err` has the outcome of a line that needs no call.
     fn prepare_incoming(&mut self, position: ExportPosition, patient: Patient) -> Result<IncomingPatient, ItemOutcome> {
         let label = self.patient_index.source_label(&patient);
-        if let Some(first) = self.patient_index.mark_started(&label) {
+        if let Some(first) = self.patient_index.mark_patient_started(&label) {
             if matches!(first.chart(), Err(ItemError::Erased)) {
                 return Err(Err(ItemError::Erased));
             }
@@ -122,7 +124,7 @@ impl ImportRun<'_> {
             return Err(if is_harmless { Ok(ItemChange::Unchanged) } else { Err(duplicate) });
         }
         let unit = self.resolve_unit(position, patient.unit.as_ref()).map_err(|fault| Err(fault.into()))?;
-        let key = self.decision_key(position, &patient);
+        let key = self.patient_decision_locator(position, &patient);
         let decisions = &self.client.options.decisions;
         let decision = decisions.get(&key).or(decisions.get(&patient.id)).copied();
         let is_shared = self.patient_index.is_cpf_shared(&patient.cpf, &label);
@@ -144,7 +146,7 @@ impl ImportRun<'_> {
     }
 
     /// Returns the patient's key, `FILE:LINE`. If a Bundle has several patients on one line, the key includes the id.
-    fn decision_key(&self, position: ExportPosition, patient: &Patient) -> String {
+    fn patient_decision_locator(&self, position: ExportPosition, patient: &Patient) -> String {
         let line = self.ledger.format_position(position);
         if self.patient_index.has_several_on_line(position) { format!("{line}#{}", patient.id) } else { line }
     }
@@ -165,7 +167,7 @@ impl ImportRun<'_> {
         if let Some(patient) = chart {
             self.patient_index.set_state(&label, MatchState::Accepted(ChartRef { patient, unit }));
             if is_cpf_set_aside && !self.merges.is_replaced(&label) {
-                self.ledger.report_set_aside(position, Fault::SharedCpf);
+                self.ledger.report_value_set_aside(position, Fault::SharedCpf);
             }
         }
         match (&outcome, number) {
@@ -195,7 +197,7 @@ impl ImportRun<'_> {
                 self.look_for_duplicate(position, who, chart).await;
             }
         }
-        self.ledger.count_outcome(TallyKind::Patient, position, outcome);
+        self.ledger.count_outcome(CountedItemKind::Patient, position, outcome);
     }
 
     /// Searches the cluster for a duplicate, and ignores errors. The search reads every name, so a plain import, which follows a

@@ -13,12 +13,12 @@ use super::shortfalls::{Shortfall, Shortfalls, UpdateScope};
 use crate::batches::HaltReason;
 use crate::client::ImportClient;
 use crate::labels::{content_label, short_digest};
-use crate::{ImportOptions, ImportRun, Issue, MissingBookings};
+use crate::{ImportOptions, ImportRun, Issue, MissingBookingPolicy};
 use plantao_client::connect::Cluster;
 use plantao_client::error::Error;
 use plantao_client::services::LINEARIZABLE;
 use plantao_fhir::readable::column_key;
-use plantao_import_read::values::name_pattern;
+use plantao_import_read::values::wildcard_numbers_in_name;
 use plantao_import_read::{
     ColumnMeaning, Corrections, Export, ExportPosition, Fault, Format, PartOutline, Phase, ReadStatus, TableKind,
 };
@@ -46,7 +46,7 @@ const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 #[serde(default)]
 struct SourceNotes {
     corrections: Corrections,
-    /// The source's tables, keyed by [`name_pattern`].
+    /// The source's tables, keyed by [`wildcard_numbers_in_name`].
     tables: BTreeMap<String, TableHistory>,
     /// The questions about column values have been asked for every table. Notes stored by version 0.3.0 lack this field.
     has_asked_by_values: bool,
@@ -97,7 +97,7 @@ impl SourceHistory {
     }
 
     /// Adds this export's tables and corrections to the notes. `request` opens or closes the `todo` item about deferred questions.
-    fn update_notes(
+    fn update_source_notes(
         &mut self,
         export: &Export,
         accepted_parts: impl Iterator<Item = u32>,
@@ -130,11 +130,11 @@ impl SourceHistory {
         }
     }
 
-    pub(crate) fn had_trait(&self, digest: u32) -> bool {
+    pub(crate) fn had_agenda_trait(&self, digest: u32) -> bool {
         self.notes.agenda_traits.contains(&digest)
     }
 
-    pub(crate) fn update_traits(&mut self, current: HashMap<u32, bool>) {
+    pub(crate) fn update_agenda_traits(&mut self, current: HashMap<u32, bool>) {
         let known = &mut self.notes.agenda_traits;
         known.retain(|digest| current.get(digest) != Some(&false));
         let present = current.into_iter().filter_map(|(digest, is_there)| is_there.then_some(digest));
@@ -143,7 +143,7 @@ impl SourceHistory {
 }
 
 /// Reads a source's notes. They are empty if the source has no name, or the caller may not import patients.
-async fn fetch_notes(
+async fn fetch_source_notes(
     cluster: &Cluster,
     source: Option<&String>,
 ) -> Result<(v1::GetSourceResponse, SourceNotes), Error> {
@@ -159,7 +159,7 @@ async fn fetch_notes(
 }
 
 pub(crate) async fn fetch_corrections(cluster: &Cluster, options: &ImportOptions) -> Result<Corrections, Error> {
-    let (stored, mut notes) = fetch_notes(cluster, options.source.as_ref()).await?;
+    let (stored, mut notes) = fetch_source_notes(cluster, options.source.as_ref()).await?;
     notes.corrections.defers_questions = !stored.notes.is_empty() && !notes.has_asked_by_values;
     Ok(notes.corrections)
 }
@@ -184,7 +184,7 @@ fn file_name(outline: &PartOutline) -> &str {
 }
 
 fn table_name_pattern(outline: &PartOutline) -> String {
-    name_pattern(file_name(outline))
+    wildcard_numbers_in_name(file_name(outline))
 }
 
 /// Returns a table's name without the export's date. Unlike the pattern, it distinguishes `agenda1.csv` from `agenda2.csv`.
@@ -225,7 +225,7 @@ impl ImportRun<'_> {
     pub(crate) async fn check_against_history(&mut self) -> Result<(), HaltReason> {
         let (client, options) = (self.client, &self.client.options);
         let name = options.source.clone().unwrap_or_default();
-        (self.history.stored, self.history.notes) = fetch_notes(&client.cluster, Some(&name)).await?;
+        (self.history.stored, self.history.notes) = fetch_source_notes(&client.cluster, Some(&name)).await?;
         if name.is_empty() || self.export.has_refused_rows() {
             return Ok(());
         }
@@ -264,7 +264,7 @@ impl ImportRun<'_> {
             table.modified_ms = table.modified_ms.max(export.modified_ms(part).min(now_ms));
             table.has_ended |= options.trusts_export;
             let is_agenda = outline.table.as_ref().is_some_and(|it| it.kind == Some(TableKind::Agenda));
-            if is_agenda && options.is_update && options.missing != MissingBookings::Keep && !table.has_ended {
+            if is_agenda && options.is_update && options.missing != MissingBookingPolicy::Keep && !table.has_ended {
                 self.history.stopped_tables += 1;
                 self.ledger.report.add_issue(Issue::from_fault(&outline.name, 0, Fault::TableStopped));
             }
@@ -335,7 +335,7 @@ impl ImportRun<'_> {
     }
 
     /// Returns this import's scope: the source's tables that it has read, its default unit, and the units of its agenda.
-    fn update_scope(&self) -> UpdateScope {
+    fn scope_of_this_import(&self) -> UpdateScope {
         let known =
             self.export.outlines().iter().filter(|it| self.history.notes.tables.contains_key(&table_name_pattern(it)));
         let mut tables = Vec::from_iter(known.map(undated_name));
@@ -347,13 +347,13 @@ impl ImportRun<'_> {
     }
 
     /// Records what this import has left out. Returns the shortfall of the whole source, unless this import does not affect it.
-    fn record_shortfall(&mut self) -> Option<v1::Shortfall> {
+    fn record_what_import_left_out(&mut self) -> Option<v1::Shortfall> {
         let (options, report) = (&self.client.options, &self.ledger.report);
         let is_update = options.is_update && !self.client.is_own_extract;
         if options.source.is_none() || !(is_update || options.every.is_some()) {
             return None;
         }
-        let scope = self.update_scope();
+        let scope = self.scope_of_this_import();
         let memory = &mut self.history;
         let now_ms = unix_ms(SystemTime::now());
         let is_retired = options.every.is_some_and(|every| every.is_zero());
@@ -375,7 +375,7 @@ impl ImportRun<'_> {
 
     /// Stores the notes for the next import, and this import's result for `status` and e-mail.
     pub(crate) async fn save_history(&mut self) -> Result<(), Error> {
-        let shortfall = self.record_shortfall();
+        let shortfall = self.record_what_import_left_out();
         let client = self.client;
         let options = &self.client.options;
         let memory = &mut self.history;
@@ -397,7 +397,7 @@ impl ImportRun<'_> {
         };
         if options.source.is_some() {
             request.shortfall = shortfall.filter(|it| *it != memory.stored.shortfall.unwrap_or_default());
-            memory.update_notes(&self.export, self.ledger.accepted_parts.keys().copied(), &mut request);
+            memory.update_source_notes(&self.export, self.ledger.accepted_parts.keys().copied(), &mut request);
         }
         if self.ledger.report.stopped.is_some() {
             // The next import must not compare its export with an export that was not imported.

@@ -1,6 +1,6 @@
 //! Whether a text names an allergy, or denies one.
 
-use crate::spelling::{comparison_key, key_or_symbol};
+use crate::spelling::{comparison_key, comparison_key_or_symbols};
 
 /// A text with one of these words, and no others than [`DENIAL_FILLERS`], names no allergy.
 const DENIALS: &str = "nao n nega negado negativo nenhuma nenhum sem nada ndn nda nunca desconhece desconheco no none nkda nka \
@@ -28,7 +28,7 @@ fn is_among(words: &str, word: &str) -> bool {
 /// "Nega alergias" and "não perguntado" name no allergy. "Nega, exceto dipirona" and "tem, não sabe a quê" do.
 pub fn denies_allergy(text: &str) -> bool {
     let repeats_question = text.contains(['?', ':']);
-    let text = key_or_symbol(text);
+    let text = comparison_key_or_symbols(text);
     let text = match text.split_once(' ') {
         Some((who, said)) if is_among(INFORMANTS, who) && said.split(' ').next() == Some("nega") => said,
         _ => text.as_str(),

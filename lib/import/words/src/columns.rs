@@ -45,16 +45,16 @@ pub fn hide_clinical_columns(resource: &mut Members) -> bool {
 
 /// Puts back what [`hide_clinical_columns`] removes from `stored`, and says whether `resource` lacked any of it.
 pub fn restore_hidden(resource: &mut Members, stored: &Members) -> bool {
-    restore_unless(resource, stored, |sent, stored| sent == stored)
+    restore_columns_unless(resource, stored, |sent, stored| sent == stored)
 }
 
 /// As [`restore_hidden`], for the row of an import, which may correct the value of a hidden column.
 pub fn restore_hidden_titles(resource: &mut Members, stored: &Members) -> bool {
     let title = |extension: &Value| parse_column_extension(extension).map(|(title, _)| comparison_key(title));
-    restore_unless(resource, stored, |sent, stored| title(sent) == title(stored))
+    restore_columns_unless(resource, stored, |sent, stored| title(sent) == title(stored))
 }
 
-fn restore_unless(resource: &mut Members, stored: &Members, replaces: impl Fn(&Value, &Value) -> bool) -> bool {
+fn restore_columns_unless(resource: &mut Members, stored: &Members, replaces: impl Fn(&Value, &Value) -> bool) -> bool {
     let mut own = extensions(resource);
     let sent: Vec<Value> = own.iter().map(|one| parse_extension(one)).collect();
     for (place, column) in extensions(stored).into_iter().enumerate() {

@@ -3,7 +3,7 @@
 /// One trimmed line of at most `chars_max` characters. Tabs and line breaks become one blank. Other controls, direction marks and
 /// characters without a width are dropped.
 pub fn single_line(text: &str, chars_max: usize) -> String {
-    let pieces = text.split(is_break).map(|piece| piece.replace(is_invisible, ""));
+    let pieces = text.split(is_line_break_or_tab).map(|piece| piece.replace(is_invisible, ""));
     let mut single_line = String::new();
     for piece in pieces.filter(|piece| !piece.trim().is_empty()) {
         if !single_line.is_empty() {
@@ -17,7 +17,7 @@ pub fn single_line(text: &str, chars_max: usize) -> String {
     single_line
 }
 
-fn is_break(c: char) -> bool {
+fn is_line_break_or_tab(c: char) -> bool {
     matches!(c, '\t'..='\r' | '\u{85}' | '\u{2028}' | '\u{2029}')
 }
 
@@ -35,7 +35,7 @@ pub fn comparison_key(text: &str) -> String {
     for c in text.chars().flat_map(char::to_lowercase) {
         // macOS writes an accent as a character of its own, behind its letter.
         let is_accent = matches!(c, '\u{300}'..='\u{36f}');
-        if is_accent || (is_invisible(c) && !is_break(c)) {
+        if is_accent || (is_invisible(c) && !is_line_break_or_tab(c)) {
             continue;
         }
         if !c.is_alphanumeric() {
@@ -51,14 +51,14 @@ pub fn comparison_key(text: &str) -> String {
 }
 
 /// Whether a text has only symbols, as "✓" and "?" do. A dash that strikes out an empty field is not a symbol.
-pub fn is_symbol(text: &str) -> bool {
+pub fn has_only_symbols(text: &str) -> bool {
     !text.contains(char::is_alphanumeric)
         && text.contains(|c: char| !c.is_whitespace() && !is_invisible(c) && !"-–—_/:".contains(c))
 }
 
 /// Like [`comparison_key`], but keeps a text of symbols.
-pub fn key_or_symbol(text: &str) -> String {
-    if is_symbol(text) { text.trim().to_owned() } else { comparison_key(text) }
+pub fn comparison_key_or_symbols(text: &str) -> String {
+    if has_only_symbols(text) { text.trim().to_owned() } else { comparison_key(text) }
 }
 
 fn without_accent(c: char) -> char {

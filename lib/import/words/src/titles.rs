@@ -21,16 +21,16 @@ const PERSON_RANK: usize = 10_000;
 
 /// The meaning that a title gives its column.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct TitleSense {
+pub struct ColumnTitleMeaning {
     pub meaning: ColumnMeaning,
-    pub detail: MeaningDetail,
+    pub detail: ColumnMeaningVariant,
     /// Of several columns with one meaning, the lowest comes first.
     pub rank: usize,
 }
 
 /// Distinguishes columns that have the same meaning.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum MeaningDetail {
+pub enum ColumnMeaningVariant {
     Plain,
     /// The title is too general to show the kind of the table.
     Weak,
@@ -55,7 +55,7 @@ pub enum MeaningDetail {
     Negated,
 }
 
-impl MeaningDetail {
+impl ColumnMeaningVariant {
     fn from_name(name: &str) -> Self {
         match name {
             "weak" => Self::Weak,
@@ -74,7 +74,7 @@ impl MeaningDetail {
 }
 
 /// For each spelling, its senses by section of `titles.txt`.
-static VOCABULARY: LazyLock<HashMap<String, Vec<(&str, TitleSense)>>> = LazyLock::new(|| {
+static VOCABULARY: LazyLock<HashMap<String, Vec<(&str, ColumnTitleMeaning)>>> = LazyLock::new(|| {
     let mut vocabulary: HashMap<_, Vec<_>> = HashMap::new();
     let (mut section, mut rank) = ("", 0);
     for line in include_str!("titles.txt").lines().filter(|line| !line.starts_with('#')) {
@@ -88,10 +88,10 @@ static VOCABULARY: LazyLock<HashMap<String, Vec<(&str, TitleSense)>>> = LazyLock
             rank += 1;
             let rank = if section == "person" { rank + PERSON_RANK } else { rank };
             for spelling in lookup_keys(title) {
-                vocabulary
-                    .entry(spelling)
-                    .or_default()
-                    .push((section, TitleSense { meaning, detail: MeaningDetail::from_name(detail), rank }));
+                vocabulary.entry(spelling).or_default().push((
+                    section,
+                    ColumnTitleMeaning { meaning, detail: ColumnMeaningVariant::from_name(detail), rank },
+                ));
             }
         }
     }
@@ -132,7 +132,7 @@ pub fn without_camel_case(title: &str) -> String {
     spaced
 }
 
-fn look_up(title: &str, is_wanted: &dyn Fn(&str) -> bool) -> Option<TitleSense> {
+fn look_up(title: &str, is_wanted: &dyn Fn(&str) -> bool) -> Option<ColumnTitleMeaning> {
     let mut senses = lookup_keys(title)
         .into_iter()
         .filter(|spelling| !spelling.is_empty())
@@ -142,14 +142,15 @@ fn look_up(title: &str, is_wanted: &dyn Fn(&str) -> bool) -> Option<TitleSense> 
 }
 
 /// The sense of "Celular do paciente" or "PATIENTNAME".
-fn look_up_patient_title(title: &str) -> Option<TitleSense> {
+fn look_up_patient_title(title: &str) -> Option<ColumnTitleMeaning> {
     let words = comparison_key(title);
     let word = PATIENT_WORDS.iter().find(|word| words.contains(**word))?;
     let rest = words.replacen(&format!("do{word}"), " ", 1).replacen(word, " ", 1);
-    look_up(&rest, &|section| section == "person").map(|sense| TitleSense { rank: sense.rank - PERSON_RANK, ..sense })
+    look_up(&rest, &|section| section == "person")
+        .map(|sense| ColumnTitleMeaning { rank: sense.rank - PERSON_RANK, ..sense })
 }
 
-fn find_sense(title: &str, is_wanted: &dyn Fn(&str) -> bool) -> Option<TitleSense> {
+fn find_title_meaning(title: &str, is_wanted: &dyn Fn(&str) -> bool) -> Option<ColumnTitleMeaning> {
     if title.len() > TITLE_BYTES_MAX {
         return None;
     }
@@ -163,35 +164,38 @@ fn find_sense(title: &str, is_wanted: &dyn Fn(&str) -> bool) -> Option<TitleSens
 }
 
 /// Returns the title's meaning in a table of this kind.
-pub fn title_sense(title: &str, kind: TableKind) -> Option<TitleSense> {
-    let found = find_sense(title, &|section| section == "person" || section.split(' ').any(|name| name == kind.name()));
+pub fn title_meaning_in_table(title: &str, kind: TableKind) -> Option<ColumnTitleMeaning> {
+    let found =
+        find_title_meaning(title, &|section| section == "person" || section.split(' ').any(|name| name == kind.name()));
     found.filter(|sense| ColumnMeaning::for_kind(kind).contains(&sense.meaning))
 }
 
 /// Returns the title's meaning in an address book, if it means nothing in other tables of patients.
-pub fn address_book_sense(title: &str) -> Option<TitleSense> {
-    find_sense(title, &|section| section == "contacts")
+pub fn address_book_title_meaning(title: &str) -> Option<ColumnTitleMeaning> {
+    find_title_meaning(title, &|section| section == "contacts")
 }
 
 /// Whether a column that is kept with a registration holds nothing clinical, as far as its title can show that.
 pub fn is_administrative(title: &str) -> bool {
     use ColumnMeaning::*;
     let is_listed = ADMINISTRATIVE.split(", ").any(|known| known == comparison_key(title));
-    let is_known = title_sense(title, TableKind::Patients).or_else(|| address_book_sense(title)).is_some_and(|it| {
-        matches!(it.meaning, Id | PatientId | Name | SocialName | Cpf | BirthDate | Sex | Phone | Email | Address)
-            || matches!(it.meaning, Insurance | ImageConsent | Unit | Date | Practitioner | PractitionerId)
-    });
+    let is_known = title_meaning_in_table(title, TableKind::Patients)
+        .or_else(|| address_book_title_meaning(title))
+        .is_some_and(|it| {
+            matches!(it.meaning, Id | PatientId | Name | SocialName | Cpf | BirthDate | Sex | Phone | Email | Address)
+                || matches!(it.meaning, Insurance | ImageConsent | Unit | Date | Practitioner | PractitionerId)
+        });
     is_listed || is_known
 }
 
 /// Whether a column that is kept with a registration has the number of the chart.
 pub fn is_chart_number(title: &str) -> bool {
-    title_sense(title, TableKind::Patients).is_some_and(|sense| sense.meaning == ColumnMeaning::PatientId)
+    title_meaning_in_table(title, TableKind::Patients).is_some_and(|sense| sense.meaning == ColumnMeaning::PatientId)
 }
 
 /// Whether the title means something in any kind of table.
 pub fn is_known_title(title: &str) -> bool {
-    find_sense(title, &|_| true).is_some()
+    find_title_meaning(title, &|_| true).is_some()
 }
 
 /// Whether the title says that its column is about a patient.

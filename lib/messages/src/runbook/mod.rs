@@ -127,7 +127,7 @@ fn contacts_section(cluster: &RunbookCluster) -> String {
 }
 
 /// The command that gives a computer access through this node.
-fn access_command(node: Option<&RunbookNode>) -> String {
+fn context_setup_command(node: Option<&RunbookNode>) -> String {
     let address = node.and_then(|node| node.address.rsplit_once(':'));
     let (host, peer_port) = address.map_or(("no.example", ""), |(host, port)| (host.trim_matches(['[', ']']), port));
     let port = peer_port.parse::<u16>().ok().and_then(|port| port.checked_sub(2)).filter(|port| *port != 7400);
@@ -219,7 +219,7 @@ fn first_page(cluster: &RunbookCluster) -> RunbookPage {
         cluster.majority(),
         fault_tolerance_text(cluster.voter_count(), cluster.majority()) + &relay::relay_caveat(cluster),
         contacts_section(cluster),
-        access = access_command(cluster.nodes.last()),
+        access = context_setup_command(cluster.nodes.last()),
     );
     new_page("leia-primeiro.md".to_owned(), "Leia primeiro: roteiros de emergência".to_owned(), cluster, &body)
 }
@@ -239,7 +239,7 @@ fn operator_handover_page(cluster: &RunbookCluster) -> RunbookPage {
          *Furto ou perda de segredos* do manual.\n\
          4. Depois, `plantao todo` diz o que falta, e avisa quando esta folha fica desatualizada.",
         if rows.is_empty() { "| **O cluster não informou a lista. Gere esta folha de novo.** | |\n" } else { &rows },
-        access_command(cluster.nodes.iter().min_by_key(|node| node.keyed)),
+        context_setup_command(cluster.nodes.iter().min_by_key(|node| node.keyed)),
     );
     new_page("sucessor.md".to_owned(), "Folha do sucessor".to_owned(), cluster, &body)
 }
@@ -423,7 +423,7 @@ fn lost_node_page(cluster: &RunbookCluster, node: &RunbookNode) -> RunbookPage {
             ),
             _ => "Nada a fazer: ele volta sozinho ao que fazia antes.".to_owned(),
         },
-        access = access_command(cluster.nodes.iter().find(|other| other.number != node.number).or(Some(node))),
+        access = context_setup_command(cluster.nodes.iter().find(|other| other.number != node.number).or(Some(node))),
         number = node.number,
     );
     new_page(format!("queda-{}.md", node.name), format!("O nó {} parou", node.name), cluster, &body)
@@ -492,7 +492,7 @@ fn majority(cluster: &RunbookCluster) -> RunbookPage {
         cluster.majority(),
         contacts_section(cluster),
         cluster.majority(),
-        access = access_command(voters.first().copied()),
+        access = context_setup_command(voters.first().copied()),
         relay = relay::recovery_warning(cluster),
     );
     new_page("maioria-perdida.md".to_owned(), "A maioria dos nós parou".to_owned(), cluster, &body)

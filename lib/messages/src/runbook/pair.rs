@@ -1,6 +1,6 @@
 //! The runbook texts for a cluster of one unit and the off-site node, where neither has a majority alone.
 
-use super::{RunbookCluster, RunbookNode, RunbookPage, access_command, contacts_section, new_page};
+use super::{RunbookCluster, RunbookNode, RunbookPage, contacts_section, context_setup_command, new_page};
 
 /// The other node, if this is such a cluster.
 pub(super) fn other_node_of_pair<'a>(cluster: &'a RunbookCluster, node: &RunbookNode) -> Option<&'a RunbookNode> {
@@ -70,7 +70,7 @@ pub(super) fn lost_partner_page(
          ## Como voltar\n\
          Do passo 2 **não há volta**. Guarde o disco antigo, e não ligue mais aquele nó.\n",
         contacts = contacts_section(cluster),
-        access = access_command(Some(other)),
+        access = context_setup_command(Some(other)),
     );
     new_page(format!("queda-{name}.md"), format!("O nó {name} parou"), cluster, &body)
 }

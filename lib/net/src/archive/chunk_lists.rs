@@ -39,7 +39,8 @@ impl ChunkListing {
     pub(super) async fn read_from(location: &ArchiveLocation) -> Result<Self, Error> {
         let entries = location.list("chunks").await?;
         let mut listing = Self::default();
-        for path in entries.keys().filter(|path| path.strip_prefix("chunks/").is_some_and(sums::is_list_path)) {
+        for path in entries.keys().filter(|path| path.strip_prefix("chunks/").is_some_and(sums::is_checksum_list_path))
+        {
             let list = location.read(path).await?.filter(|list| list_path(list) == *path);
             let Some(lines) = list.as_deref().and_then(sums::parse_checksum_list) else {
                 listing.damaged_lists.push(path.clone());

@@ -87,7 +87,7 @@ pub(super) async fn record_unreferenced_chunks(
 
 /// A number of chunks, and their size.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
-pub struct ChunkAmount {
+pub struct ChunkCountAndBytes {
     /// The number of chunks.
     pub chunks: u64,
     /// The total size of the chunks' files.
@@ -98,11 +98,11 @@ pub struct ChunkAmount {
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub struct ChunkTotals {
     /// Chunks that the cluster referenced at the last backup run.
-    pub referenced: ChunkAmount,
+    pub referenced: ChunkCountAndBytes,
     /// Unreferenced chunks that must stay, because the waiting period has not ended or a restore from this disk may need them.
-    pub waiting: ChunkAmount,
+    pub waiting: ChunkCountAndBytes,
     /// Chunks that can be deleted.
-    pub deletable: ChunkAmount,
+    pub deletable: ChunkCountAndBytes,
 }
 
 /// A plan to delete unreferenced chunks from a disk. No other program writes to the disk while the plan exists.
@@ -152,7 +152,7 @@ impl ChunkPruning {
                     &mut totals.deletable
                 }
             };
-            *fate = ChunkAmount { chunks: fate.chunks + 1, bytes: fate.bytes + file.bytes };
+            *fate = ChunkCountAndBytes { chunks: fate.chunks + 1, bytes: fate.bytes + file.bytes };
         }
         let counts = survey.entries.into_keys().filter(|path| path.ends_with(".images")).collect();
         Ok(Self { location, counts, deletable, totals, _lock: lock })

@@ -3,7 +3,7 @@
 use super::backend::{Backend, ByteProgress, FileMetadata};
 use super::format::source::ArchiveSource;
 use super::{Error, FILE_BYTES_MAX, UnsuitableLocation};
-use crate::system::files::FileReaders;
+use crate::system::files::FileReadPermission;
 use crate::system::volume::Mount;
 use crate::system::{files, page_cache};
 use crate::time::unix_ms;
@@ -24,13 +24,13 @@ pub(super) struct Disk {
     root: PathBuf,
     /// The disk's device number. Unplugging leaves an empty mount point on another device, which must not get the other files.
     device: u64,
-    readers: FileReaders,
+    readers: FileReadPermission,
     /// The files that a backup has written and not read back yet. `None` until the disk is claimed for writing.
     written: Arc<Mutex<Option<WrittenFiles>>>,
 }
 
 impl Disk {
-    pub(super) fn open(path: &Path, readers: FileReaders) -> Result<Self, Error> {
+    pub(super) fn open(path: &Path, readers: FileReadPermission) -> Result<Self, Error> {
         let open = || {
             let root = path.canonicalize()?;
             fs::read_dir(&root)?;

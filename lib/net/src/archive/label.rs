@@ -14,7 +14,7 @@ const NAME_BYTES_MAX: usize = 64;
 
 /// The human-readable label of a backup copy.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct CopyLabel {
+pub struct BackupCopyLabel {
     /// The name that is written on the disk.
     pub name: Option<String>,
     /// The creation time of each recovery key, by the key's number.
@@ -22,7 +22,7 @@ pub struct CopyLabel {
     pub recovery_keys: BTreeMap<u32, i64>,
 }
 
-impl CopyLabel {
+impl BackupCopyLabel {
     /// Whether a copy can have this name.
     pub fn is_valid_name(text: &str) -> bool {
         (1..=NAME_BYTES_MAX).contains(&text.len()) && text.trim() == text && !text.contains(char::is_control)
@@ -34,17 +34,17 @@ impl ArchiveLocation {
     ///
     /// # Errors
     /// The disk or bucket fails.
-    pub async fn label(&self) -> Result<CopyLabel, Error> {
+    pub async fn label(&self) -> Result<BackupCopyLabel, Error> {
         let file = self.read(FILE).await?.filter(|bytes| bytes.len() <= FILE_BYTES_MAX);
-        let label: CopyLabel = file.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
-        Ok(CopyLabel { name: label.name.filter(|name| CopyLabel::is_valid_name(name)), ..label })
+        let label: BackupCopyLabel = file.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
+        Ok(BackupCopyLabel { name: label.name.filter(|name| BackupCopyLabel::is_valid_name(name)), ..label })
     }
 
     /// Writes the label, unless the copy has it already.
     ///
     /// # Errors
     /// The disk or bucket fails.
-    pub async fn put_label(&self, label: &CopyLabel) -> Result<(), Error> {
+    pub async fn put_label(&self, label: &BackupCopyLabel) -> Result<(), Error> {
         self.write_with_checksum(FILE, format!("{:#}\n", serde_json::json!(label)).into()).await.map(drop)
     }
 }

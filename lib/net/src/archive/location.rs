@@ -6,7 +6,7 @@ use super::disk::Disk;
 use super::format::source::ArchiveSource;
 use super::format::sums::Digest;
 use super::{BucketWarning, Error};
-use crate::system::files::FileReaders;
+use crate::system::files::FileReadPermission;
 use bytes::Bytes;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -43,7 +43,7 @@ impl ArchiveLocation {
     /// The directory is not there, or a setting of the bucket is missing.
     pub fn open(name: &str) -> Result<Self, Error> {
         match name.strip_prefix(BUCKET_SCHEME) {
-            None => Self::directory(Path::new(name), FileReaders::Everybody),
+            None => Self::directory(Path::new(name), FileReadPermission::Everybody),
             Some(location) => Ok(Self { name: name.to_owned(), backend: Arc::new(Bucket::open(location)?) }),
         }
     }
@@ -53,10 +53,10 @@ impl ArchiveLocation {
     /// # Errors
     /// The directory does not exist.
     pub fn open_private(directory: &Path) -> Result<Self, Error> {
-        Self::directory(directory, FileReaders::Owner)
+        Self::directory(directory, FileReadPermission::Owner)
     }
 
-    fn directory(path: &Path, readers: FileReaders) -> Result<Self, Error> {
+    fn directory(path: &Path, readers: FileReadPermission) -> Result<Self, Error> {
         let disk = Disk::open(path, readers)?;
         Ok(Self { name: disk.name(), backend: Arc::new(disk) })
     }

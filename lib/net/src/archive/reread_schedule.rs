@@ -11,19 +11,19 @@ pub(super) const FILE: &str = "reads.json";
 const QUARTERS: u8 = 4;
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-struct QuarterRead {
+struct BackupQuarterReadTime {
     quarter: u8,
     read_ms: i64,
 }
 
 /// The quarters, with the next one to read first. The order decides and not the times, so a wrong clock skips no quarter.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub(super) struct RereadSchedule([QuarterRead; QUARTERS as usize]);
+pub(super) struct RereadSchedule([BackupQuarterReadTime; QUARTERS as usize]);
 
 impl RereadSchedule {
     /// The record of a run that reads everything.
     pub(super) fn all_read_at(read_ms: i64) -> Self {
-        Self([0, 1, 2, 3].map(|quarter| QuarterRead { quarter, read_ms }))
+        Self([0, 1, 2, 3].map(|quarter| BackupQuarterReadTime { quarter, read_ms }))
     }
 
     pub(super) async fn read_from(location: &ArchiveLocation) -> Result<Option<Self>, Error> {

@@ -52,7 +52,7 @@ impl SeriesListing {
 /// Whether a restore may read this path of a copy. No accepted path leads outside the copy.
 pub fn is_read_by_a_restore(path: &str) -> bool {
     parse_chunk_path(path).is_some()
-        || path.strip_prefix("chunks/").is_some_and(sums::is_list_path)
+        || path.strip_prefix("chunks/").is_some_and(sums::is_checksum_list_path)
         || split_series_path(path).is_some_and(|(_, within)| belongs_to_series(within))
 }
 
@@ -61,7 +61,7 @@ fn belongs_to_series(path: &str) -> bool {
     let path = path.strip_suffix(".new").unwrap_or(path);
     let index = path.strip_prefix(SPARE).unwrap_or(path);
     FileName::parse(path).is_some()
-        || sums::is_list_path(index)
+        || sums::is_checksum_list_path(index)
         || matches!(Head::head_file_extension(index), Some("sha256" | "sig" | "images" | "aside"))
         || matches!(path, "grant.txt" | "grant.sig" | "network.pub" | "node.pub")
 }

@@ -26,7 +26,7 @@ fn name(kind: FileKind, first: u64, last: u64) -> FileName {
 /// Builds the archive of cluster `seed`, with a snapshot of the day `from`, and an entry and a chunk for each day up to `to`.
 fn archive(seed: u8, from: u64, to: u64) -> (Catalog, Node) {
     let (cluster, signer) = (Signer::from_seed(&[seed; 32]), Signer::from_seed(&[!seed; 32]));
-    let grant = ArchiveGrant {
+    let grant = ArchiveWritePermit {
         cluster: "rede".to_owned(),
         cluster_id: crate::id::Id::from_bytes([seed; 16]),
         cluster_key: cluster.public(),
@@ -294,7 +294,7 @@ async fn foreign_files_are_neither_reported_as_damage_nor_deleted() {
 }
 
 #[tokio::test]
-async fn error_points_to_a_copy_in_a_subfolder() {
+async fn missing_archive_error_points_to_a_backup_copy_in_a_subfolder() {
     let disk = tempfile::tempdir().unwrap();
     let location = ArchiveLocation::open_private(disk.path()).unwrap();
     assert!(matches!(location.no_archive_error(), Error::Empty { .. }));

@@ -12,7 +12,7 @@ fn series(
     from_ms: i64,
 ) -> Catalog {
     let signer = Signer::from_seed(&[key; 32]);
-    let grant = ArchiveGrant {
+    let grant = ArchiveWritePermit {
         cluster: "rede".to_owned(),
         cluster_id: crate::id::Id::from_bytes([1; 16]),
         cluster_key: signer.public(),

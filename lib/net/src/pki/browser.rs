@@ -6,8 +6,8 @@
 
 use super::{Error, KeyUsage, LeafSigner, SubjectName, UncheckedLeaf, date, rcgen_params, serial};
 use crate::system::files;
-use crate::system::files::FileReaders;
-use crate::transport::{CertificateMarks, unix_seconds};
+use crate::system::files::FileReadPermission;
+use crate::transport::{CertificateProperties, unix_seconds};
 use rcgen::{
     BasicConstraints, CertificateParams, CidrSubnet, DistinguishedName, DnType, GeneralSubtree, IsCa, Issuer, KeyPair,
     KeyUsagePurpose, NameConstraints, PublicKeyData as _,
@@ -54,12 +54,12 @@ impl BrowserCertificates {
         }
         let made = Self::create(names, unix_seconds(now))?;
         files::create_directory(directory).map_err(Error::write(directory))?;
-        files::write_atomically(&root, made.root_pem.as_bytes(), FileReaders::Everybody)
+        files::write_atomically(&root, made.root_pem.as_bytes(), FileReadPermission::Everybody)
             .map_err(Error::write(&root))?;
         files::write_atomically(
             &file,
             &serde_json::to_vec(&made).expect("it holds only texts and a number"),
-            FileReaders::Owner,
+            FileReadPermission::Owner,
         )
         .map_err(Error::write(&file))?;
         Ok(made)
@@ -106,7 +106,7 @@ impl BrowserCertificates {
                 usages: vec![KeyUsage::Server],
                 signer: LeafSigner::Root,
             };
-            let mut params = rcgen_params(&leaf, &CertificateMarks::default(), &serial()?)?;
+            let mut params = rcgen_params(&leaf, &CertificateProperties::default(), &serial()?)?;
             params.distinguished_name.push(DnType::OrganizationName, "Plantao");
             Ok(params.signed_by(&key, &issuer).map_err(Error::Sign)?.pem())
         });

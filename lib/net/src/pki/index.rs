@@ -2,12 +2,12 @@
 //! replaces the whole file.
 
 use super::error::Error;
-use super::revocation_reason::RevokedRecord;
+use super::revocation_reason::RevocationDetails;
 use crate::identity::Slug;
 use crate::system::files;
-use crate::system::files::FileReaders;
+use crate::system::files::FileReadPermission;
 use crate::transport::Fingerprint;
-use crate::transport::{CertificateMarks, renewal_due};
+use crate::transport::{CertificateProperties, renewal_due};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 
@@ -45,7 +45,7 @@ pub struct IssuedCertificate {
     pub root: Option<String>,
     /// When and why the certificate was revoked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub revoked: Option<RevokedRecord>,
+    pub revoked: Option<RevocationDetails>,
     /// The certificate's marks, as text in the form that the certificate has.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub marks: String,
@@ -64,8 +64,8 @@ impl IssuedCertificate {
 
     /// Returns the certificate's parsed marks.
     #[must_use]
-    pub fn marks(&self) -> CertificateMarks {
-        CertificateMarks::parse(&self.marks)
+    pub fn marks(&self) -> CertificateProperties {
+        CertificateProperties::parse(&self.marks)
     }
 }
 
@@ -139,7 +139,7 @@ impl CertificateIndex {
         };
         let bytes = serde_json::to_vec_pretty(&document).map_err(|_| Error::Index)?;
         let path = directory.join(FILE);
-        files::write_atomically(&path, &bytes, FileReaders::Owner).map_err(Error::write(&path))
+        files::write_atomically(&path, &bytes, FileReadPermission::Owner).map_err(Error::write(&path))
     }
 }
 

@@ -30,7 +30,7 @@ pub trait JoinFile: Message + Default {
         crate::system::files::write_atomically(
             path,
             self.to_text().as_bytes(),
-            crate::system::files::FileReaders::Everybody,
+            crate::system::files::FileReadPermission::Everybody,
         )
     }
 

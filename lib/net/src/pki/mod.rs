@@ -13,7 +13,7 @@
 //! crate only this folder uses rcgen.
 //!
 //! To rotate the root, call [`CertificateAuthority::add_root`], which puts the old and the new root into `ca.crt`, and distribute that
-//! bundle. Then call [`CertificateAuthority::switch_root`] and renew every leaf. Finally call [`CertificateAuthority::retire_old_roots`] and distribute
+//! bundle. Then call [`CertificateAuthority::activate_pending_root`] and renew every leaf. Finally call [`CertificateAuthority::retire_old_roots`] and distribute
 //! the shorter bundle.
 
 mod browser;
@@ -43,15 +43,15 @@ pub use request::{
     KeyWithCsr, SignedCertificate, certificate_matches_csr, names_in_certificate, serial_suffix_for_csr,
 };
 pub use revocation::{LIST_LIFETIME, LIST_LIFETIME_MAX, SignedRevocationLists};
-pub use revocation_reason::{ParseReasonError, RevocationReason, RevokedRecord};
+pub use revocation_reason::{ParseReasonError, RevocationDetails, RevocationReason};
 pub use root::root_fingerprints;
-pub use root_follower::{FollowError, RootFollower};
+pub use root_follower::{TlsFileUpdateError, WebAppTlsUpdater};
 pub use succession::FormerCa;
 
 use crate::identity::{Identity, Kind, Scope, Slug};
 use crate::system::files;
-use crate::system::files::FileReaders;
-use crate::transport::marks::{CertificateMarks, DESCRIPTION};
+use crate::system::files::FileReadPermission;
+use crate::transport::marks::{CertificateProperties, DESCRIPTION};
 use crate::transport::{Fingerprint, Leaf, unix_seconds};
 use data_encoding::HEXLOWER;
 use index::CertificateIndex;
@@ -145,14 +145,14 @@ pub struct CertificateTerms {
     /// The lifetime; `None` means [`NODE_LIFETIME`] or [`PROGRAM_LIFETIME`]. A leased certificate expires with its root instead.
     pub lifetime: Option<Duration>,
     /// The certificate's properties beyond its identity.
-    pub marks: CertificateMarks,
+    pub marks: CertificateProperties,
 }
 
 impl CertificateTerms {
     /// Returns the terms of a leased certificate, which needs no renewal.
     #[must_use]
     pub fn leased() -> Self {
-        Self { lifetime: None, marks: CertificateMarks { leased: true, may_name: Vec::new() } }
+        Self { lifetime: None, marks: CertificateProperties { leased: true, may_name: Vec::new() } }
     }
 }
 
@@ -315,7 +315,8 @@ impl CertificateAuthority {
         }
         let root = make_root(cluster, directory, passphrase.as_ref(), now)?;
         let bundle = directory.join(BUNDLE);
-        files::write_atomically(&bundle, root.pem.as_bytes(), FileReaders::Everybody).map_err(Error::write(&bundle))?;
+        files::write_atomically(&bundle, root.pem.as_bytes(), FileReadPermission::Everybody)
+            .map_err(Error::write(&bundle))?;
         CertificateIndex::new(cluster, root.fingerprint).write(directory)?;
         Self::open_with_passphrase(directory, passphrase)
     }
@@ -454,7 +455,7 @@ impl CertificateAuthority {
         self.prepare_replacement_leaf(&LeafSpec::from_record(&record)?, directory, name, now).map(Renewal::Renewed)
     }
 
-    /// Creates a new root and adds it to the bundle. The old root keeps signing until [`Self::switch_root`], because peers
+    /// Creates a new root and adds it to the bundle. The old root keeps signing until [`Self::activate_pending_root`], because peers
     /// without the new bundle would refuse the new root's certificates. Does nothing if a new root is already pending.
     pub fn add_root(&mut self, now: SystemTime) -> Result<Fingerprint, Error> {
         self.issuer()?;
@@ -467,7 +468,7 @@ impl CertificateAuthority {
         let bundle = self.directory.join(BUNDLE);
         let old = files::read_limited(&bundle, BUNDLE_BYTES_MAX).map_err(Error::read(&bundle))?;
         let pem = [old.as_slice(), root.pem.as_bytes()].concat();
-        files::write_atomically(&bundle, &pem, FileReaders::Everybody).map_err(Error::write(&bundle))?;
+        files::write_atomically(&bundle, &pem, FileReadPermission::Everybody).map_err(Error::write(&bundle))?;
         index.next_root = Some(root.fingerprint);
         index.write(&self.directory)?;
         *self = Self::open_with_passphrase(&self.directory, self.passphrase.clone())?;
@@ -476,7 +477,7 @@ impl CertificateAuthority {
 
     /// Makes the pending root the signing root, and puts it first in the bundle. Old roots stay trusted until they are retired.
     /// Returns whether a root was pending.
-    pub fn switch_root(&mut self) -> Result<bool, Error> {
+    pub fn activate_pending_root(&mut self) -> Result<bool, Error> {
         let _lock = lock_ca_directory(&self.directory)?;
         let mut index = CertificateIndex::read(&self.directory)?;
         let Some(root) = index.next_root.take() else {
@@ -491,7 +492,7 @@ impl CertificateAuthority {
             return Err(Error::RootMissing);
         }
         let pem = first.into_iter().chain(rest).collect::<Vec<_>>().concat();
-        files::write_atomically(&bundle, &pem, FileReaders::Everybody).map_err(Error::write(&bundle))?;
+        files::write_atomically(&bundle, &pem, FileReadPermission::Everybody).map_err(Error::write(&bundle))?;
         index.root = root;
         index.write(&self.directory)?;
         *self = Self::open_with_passphrase(&self.directory, self.passphrase.clone())?;
@@ -501,7 +502,7 @@ impl CertificateAuthority {
     /// Adds a root and switches to it at once. The cluster must load the new bundle before it sees the new root's certificates.
     pub fn rotate_root(&mut self, now: SystemTime) -> Result<(), Error> {
         self.add_root(now)?;
-        self.switch_root()?;
+        self.activate_pending_root()?;
         Ok(())
     }
 
@@ -515,7 +516,7 @@ impl CertificateAuthority {
         let current = pem_blocks(&old)
             .find(|block| CertificateDer::from_pem_slice(block).is_ok_and(|der| Fingerprint::of(&der) == index.root))
             .ok_or(Error::RootMissing)?;
-        files::write_atomically(&bundle, &current, FileReaders::Everybody).map_err(Error::write(&bundle))?;
+        files::write_atomically(&bundle, &current, FileReadPermission::Everybody).map_err(Error::write(&bundle))?;
         *self = Self::open_with_passphrase(&self.directory, self.passphrase.clone())?;
         Ok(())
     }
@@ -524,10 +525,10 @@ impl CertificateAuthority {
     /// [`CertificateAuthority::issue`] would never make.
     #[doc(hidden)]
     pub fn sign_unchecked(&self, leaf: &UncheckedLeaf) -> Result<SignedLeaf, Error> {
-        self.sign(leaf, &CertificateMarks::default())
+        self.sign(leaf, &CertificateProperties::default())
     }
 
-    fn sign(&self, leaf: &UncheckedLeaf, marks: &CertificateMarks) -> Result<SignedLeaf, Error> {
+    fn sign(&self, leaf: &UncheckedLeaf, marks: &CertificateProperties) -> Result<SignedLeaf, Error> {
         let serial = serial()?;
         let params = rcgen_params(leaf, marks, &serial)?;
         let key = KeyPair::generate().map_err(Error::Sign)?;
@@ -629,7 +630,11 @@ impl CertificateAuthority {
 }
 
 /// Converts a leaf's description to rcgen's parameters.
-fn rcgen_params(leaf: &UncheckedLeaf, marks: &CertificateMarks, serial: &[u8]) -> Result<CertificateParams, Error> {
+fn rcgen_params(
+    leaf: &UncheckedLeaf,
+    marks: &CertificateProperties,
+    serial: &[u8],
+) -> Result<CertificateParams, Error> {
     let mut params = CertificateParams::default();
     params.serial_number = Some(SerialNumber::from_slice(serial));
     params.not_before = date(leaf.not_before)?;
@@ -641,7 +646,7 @@ fn rcgen_params(leaf: &UncheckedLeaf, marks: &CertificateMarks, serial: &[u8]) -
     if let Some(last) = leaf.uris.first().and_then(|uri| uri.rsplit('/').next()) {
         params.distinguished_name.push(DnType::CommonName, last);
     }
-    if *marks != CertificateMarks::default() {
+    if *marks != CertificateProperties::default() {
         params.distinguished_name.push(DnType::CustomDnType(DESCRIPTION.to_vec()), marks.to_string());
     }
     for usage in &leaf.usages {

@@ -2,7 +2,7 @@
 
 use super::{Error, IssuedCertificate, IssuedLeaf};
 use crate::system::files;
-use crate::system::files::FileReaders;
+use crate::system::files::FileReadPermission;
 use zeroize::Zeroizing;
 
 /// A signed leaf whose files are not written yet. A leased leaf must not replace a working one before the cluster admits it.
@@ -26,11 +26,11 @@ impl PreparedLeaf {
         let write = |path, pem: &str, readers| {
             files::write_atomically(path, pem.as_bytes(), readers).map_err(Error::write(path))
         };
-        write(&self.issued.roots, &self.roots_pem, FileReaders::Everybody)?;
+        write(&self.issued.roots, &self.roots_pem, FileReadPermission::Everybody)?;
         if let Some(key_pem) = &self.key_pem {
-            write(&self.issued.key, key_pem, FileReaders::Owner)?;
+            write(&self.issued.key, key_pem, FileReadPermission::Owner)?;
         }
-        write(&self.issued.certificate, &self.certificate_pem, FileReaders::Everybody)?;
+        write(&self.issued.certificate, &self.certificate_pem, FileReadPermission::Everybody)?;
         Ok(self.issued)
     }
 }

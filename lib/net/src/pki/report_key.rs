@@ -3,7 +3,7 @@
 
 use super::Error;
 use crate::system::files;
-use crate::system::files::FileReaders;
+use crate::system::files::FileReadPermission;
 use rcgen::{KeyPair, PKCS_ED25519, SigningKey};
 use std::fmt;
 use std::os::unix::fs::PermissionsExt;
@@ -38,9 +38,9 @@ impl ReportKey {
         }
         let key = KeyPair::generate_for(&PKCS_ED25519).map_err(Error::Sign)?;
         let text = Zeroizing::new(key.serialize_pem());
-        files::write_atomically(path, text.as_bytes(), FileReaders::Owner).map_err(Error::write(path))?;
+        files::write_atomically(path, text.as_bytes(), FileReadPermission::Owner).map_err(Error::write(path))?;
         let made = Self(key);
-        files::write_atomically(&public, made.public_pem().as_bytes(), FileReaders::Everybody)
+        files::write_atomically(&public, made.public_pem().as_bytes(), FileReadPermission::Everybody)
             .map_err(Error::write(&public))?;
         Ok((made, public))
     }
@@ -94,7 +94,7 @@ mod tests {
         let other = home.path().join("other.key");
         let ecdsa = KeyPair::generate().unwrap().serialize_pem();
         for bad in [ecdsa.as_str(), "", "-----BEGIN PRIVATE KEY-----", "\u{fe}"] {
-            files::write_atomically(&other, bad.as_bytes(), FileReaders::Owner).unwrap();
+            files::write_atomically(&other, bad.as_bytes(), FileReadPermission::Owner).unwrap();
             assert!(matches!(ReportKey::read(&other), Err(Error::ReportKey { .. })), "{bad:?}");
         }
     }

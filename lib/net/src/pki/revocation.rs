@@ -3,7 +3,7 @@
 //! certificate expires.
 
 use super::index::{CertificateIndex, IssuedCertificate};
-use super::revocation_reason::{RevocationReason, RevokedRecord};
+use super::revocation_reason::{RevocationDetails, RevocationReason};
 use super::{
     BACKDATED, BUNDLE, BUNDLE_BYTES_MAX, CertificateAuthority, Error, date, files, load_signing_root,
     lock_ca_directory, parse_root_bundle, seconds,
@@ -68,7 +68,7 @@ impl CertificateAuthority {
         let mut revoked = Vec::new();
         for position in positions {
             if let Some(record) = index.issued.get_mut(position) {
-                record.revoked.get_or_insert(RevokedRecord { at, reason });
+                record.revoked.get_or_insert(RevocationDetails { at, reason });
                 revoked.push(record.clone());
             }
         }

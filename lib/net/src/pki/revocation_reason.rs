@@ -68,7 +68,7 @@ impl FromStr for RevocationReason {
 /// When and why a certificate was revoked.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct RevokedRecord {
+pub struct RevocationDetails {
     /// The time of the revocation, in Unix seconds.
     pub at: i64,
     /// The reason that was given for the revocation.

@@ -4,7 +4,7 @@ use super::passphrase::Passphrase;
 use super::{BACKDATED, BUNDLE_BYTES_MAX, DAY, Error, date, passphrase, seconds, serial};
 use crate::identity::Slug;
 use crate::system::files;
-use crate::system::files::FileReaders;
+use crate::system::files::FileReadPermission;
 use crate::transport::{Fingerprint, unix_seconds};
 use data_encoding::HEXLOWER;
 use rcgen::{
@@ -73,7 +73,7 @@ pub(super) fn make_root(
     let path = root_key_path(directory, &fingerprint);
     let pem = Zeroizing::new(key.serialize_pem());
     let sealed = passphrase.map(|passphrase| passphrase.encrypt(pem.as_bytes())).transpose()?;
-    files::write_atomically(&path, sealed.as_deref().unwrap_or(pem.as_bytes()), FileReaders::Owner)
+    files::write_atomically(&path, sealed.as_deref().unwrap_or(pem.as_bytes()), FileReadPermission::Owner)
         .map_err(Error::write(&path))?;
     Ok(Root { pem: certificate.pem(), fingerprint })
 }

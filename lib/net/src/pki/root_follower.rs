@@ -5,7 +5,7 @@
 
 use super::{BUNDLE_BYTES_MAX, Error, KeyWithCsr};
 use crate::system::files;
-use crate::system::files::FileReaders;
+use crate::system::files::FileReadPermission;
 use crate::transport::{Credentials, CredentialsError, CredentialsPaths, Fingerprint};
 use plantao_proto::public::v1::{FollowRootRequest, FollowRootResponse};
 use std::collections::BTreeSet;
@@ -15,7 +15,7 @@ use zeroize::Zeroizing;
 
 /// Why the web app's TLS files were not updated.
 #[derive(Debug, thiserror::Error)]
-pub enum FollowError {
+pub enum TlsFileUpdateError {
     /// A file could not be read or written, or the key or the identity is unsuitable.
     #[error(transparent)]
     Files(#[from] Error),
@@ -26,12 +26,12 @@ pub enum FollowError {
 
 /// The paths of one web app's TLS files, and the root that its node last reported.
 #[derive(Debug)]
-pub struct RootFollower {
+pub struct WebAppTlsUpdater {
     paths: CredentialsPaths,
     node_root: Option<Fingerprint>,
 }
 
-impl RootFollower {
+impl WebAppTlsUpdater {
     /// Creates a follower for the credentials in these files.
     #[must_use]
     pub const fn new(paths: CredentialsPaths) -> Self {
@@ -39,7 +39,7 @@ impl RootFollower {
     }
 
     /// Builds the next request to the node. It includes a certificate request if the node uses another root.
-    pub fn request(&self, current: &Credentials) -> Result<FollowRootRequest, FollowError> {
+    pub fn request(&self, current: &Credentials) -> Result<FollowRootRequest, TlsFileUpdateError> {
         let trusted_roots = trusted_fingerprints(current).iter().map(|root| root.as_bytes().to_vec().into()).collect();
         let mut request = FollowRootRequest { trusted_roots, request_pem: String::new() };
         if self.node_root.is_some_and(|root| current.issuing_root().is_some_and(|own| own != root)) {
@@ -56,7 +56,7 @@ impl RootFollower {
         current: &Credentials,
         answer: &FollowRootResponse,
         now: SystemTime,
-    ) -> Result<Option<Credentials>, FollowError> {
+    ) -> Result<Option<Credentials>, TlsFileUpdateError> {
         self.node_root = Fingerprint::from_bytes(&answer.root);
         let offered: BTreeSet<Fingerprint> = answer.roots.iter().map(|root| Fingerprint::of(root)).collect();
         let CredentialsPaths { certificate, key, roots } = &self.paths;
@@ -72,7 +72,7 @@ impl RootFollower {
         if credentials.leaf().identity != current.leaf().identity {
             return Err(Error::Request.into());
         }
-        files::write_atomically(path, text.as_bytes(), FileReaders::Everybody).map_err(Error::write(path))?;
+        files::write_atomically(path, text.as_bytes(), FileReadPermission::Everybody).map_err(Error::write(path))?;
         Ok(Some(credentials))
     }
 }
@@ -103,7 +103,7 @@ mod tests {
         let wanted = LeafSpec::for_web_app(&cluster, 1);
         ca.issue(&wanted, directory.path(), &"web".parse().unwrap(), now).unwrap();
         let paths = CredentialsPaths::in_directory(directory.path(), "web");
-        let (mut follower, load) = (RootFollower::new(paths.clone()), || Credentials::load(&paths, now).unwrap());
+        let (mut follower, load) = (WebAppTlsUpdater::new(paths.clone()), || Credentials::load(&paths, now).unwrap());
         let answer = |ca: &CertificateAuthority, certificate_pem: String| FollowRootResponse {
             roots: parse_root_bundle(ca.roots_pem().as_bytes())
                 .unwrap()

@@ -2,7 +2,7 @@
 //! decrypted.
 //!
 //! A *successor* CA starts in the state that [`CertificateAuthority::add_root`] leaves: its bundle holds the cluster's roots and its own,
-//! which waits for [`CertificateAuthority::switch_root`]. So an ordinary root rotation moves the cluster to the successor.
+//! which waits for [`CertificateAuthority::activate_pending_root`]. So an ordinary root rotation moves the cluster to the successor.
 
 use super::index::{CertificateIndex, IssuedCertificate};
 use super::passphrase::Passphrase;
@@ -10,7 +10,7 @@ use super::root::{make_root, pem_blocks, root_fingerprints, root_key_path};
 use super::{BUNDLE, BUNDLE_BYTES_MAX, CertificateAuthority, Error, index, lock_ca_directory, passphrase};
 use crate::identity::Slug;
 use crate::system::files;
-use crate::system::files::FileReaders;
+use crate::system::files::FileReadPermission;
 use crate::transport::{Fingerprint, unix_seconds};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
@@ -58,7 +58,7 @@ impl CertificateAuthority {
         let root = make_root(&former.cluster, directory, Some(&passphrase), now)?;
         pem.extend(root.pem.as_bytes());
         let bundle = directory.join(BUNDLE);
-        files::write_atomically(&bundle, &pem, FileReaders::Everybody).map_err(Error::write(&bundle))?;
+        files::write_atomically(&bundle, &pem, FileReadPermission::Everybody).map_err(Error::write(&bundle))?;
         let mut index = CertificateIndex::new(&former.cluster, root.fingerprint);
         (index.next_root, index.list_number) = (Some(root.fingerprint), former.list_number);
         index.write(directory)?;
@@ -67,7 +67,7 @@ impl CertificateAuthority {
 
     /// Whether this CA is a successor to which the cluster has not switched yet.
     #[must_use]
-    pub fn is_waiting_successor(&self) -> bool {
+    pub fn is_pending_successor_ca(&self) -> bool {
         self.next_root == Some(self.root)
     }
 
@@ -112,7 +112,7 @@ impl CertificateAuthority {
             }
         }
         for (path, sealed) in &changes {
-            files::write_atomically(path, sealed, FileReaders::Owner).map_err(Error::write(path))?;
+            files::write_atomically(path, sealed, FileReadPermission::Owner).map_err(Error::write(path))?;
         }
         Ok(changes.len())
     }
@@ -191,7 +191,7 @@ mod tests {
         let (root, roots) =
             (new.root(), |new: &CertificateAuthority| root_fingerprints(new.roots_pem().as_bytes()).unwrap());
         assert_eq!(new.add_root(now).unwrap(), root);
-        assert!(new.is_waiting_successor() && roots(&new) == [lost.root(), root]);
+        assert!(new.is_pending_successor_ca() && roots(&new) == [lost.root(), root]);
 
         let page = LeafSpec::for_web_app(lost.cluster(), 1);
         let record = lost.issue(&page, place.path(), &"web".parse().unwrap(), now).unwrap().record;
@@ -199,7 +199,7 @@ mod tests {
         new.adopt_certificates(vec![bare.clone(), record.clone(), bare], now).unwrap();
         assert_eq!(new.issued_certificates().unwrap(), [record]);
 
-        assert!(new.switch_root().unwrap() && !new.is_waiting_successor());
+        assert!(new.activate_pending_root().unwrap() && !new.is_pending_successor_ca());
         new.retire_old_roots().unwrap();
         assert_eq!((roots(&new), new.sign_revocation_lists(LIST_LIFETIME, now).unwrap().number), (vec![root], 8));
     }

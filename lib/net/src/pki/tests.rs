@@ -87,7 +87,7 @@ fn certificate_is_renewed_only_after_two_thirds_of_its_lifetime() {
 }
 
 #[test]
-fn invalid_request_is_refused_and_leaves_nothing_behind() {
+fn invalid_certificate_request_is_refused_and_leaves_nothing_behind() {
     let directory = tempfile::tempdir().unwrap();
     let (pki, into) = (directory.path().join("pki"), directory.path().join("x"));
     let now = SystemTime::now();

@@ -8,14 +8,14 @@ use std::path::{Path, PathBuf};
 
 /// Who may read a file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum FileReaders {
+pub(crate) enum FileReadPermission {
     /// Mode 0600.
     Owner,
     /// Mode 0644.
     Everybody,
 }
 
-impl FileReaders {
+impl FileReadPermission {
     pub(crate) const fn mode(self) -> u32 {
         match self {
             Self::Owner => 0o600,
@@ -31,7 +31,7 @@ pub(crate) fn create_directory(path: &Path) -> io::Result<()> {
 
 /// Writes and syncs a temporary file, renames it to `path`, and syncs the directory. A crash leaves the old file or the new file,
 /// and perhaps a temporary file that the next write removes.
-pub(crate) fn write_atomically(path: &Path, bytes: &[u8], readers: FileReaders) -> io::Result<()> {
+pub(crate) fn write_atomically(path: &Path, bytes: &[u8], readers: FileReadPermission) -> io::Result<()> {
     let path = &key_store::resolve_write_path(path);
     // Fail before changing a key in the key store if the key store cannot be saved.
     key_store::save(path)?;

@@ -134,7 +134,7 @@ impl BlockDevice {
     }
 
     /// Returns an id that stays until the disk is unplugged or the computer restarts; 0 if Linux is older than 5.15.
-    pub fn attachment_id(&self) -> u64 {
+    pub fn plug_in_session_id(&self) -> u64 {
         let sequence = self.attribute("diskseq").or_else(|| self.attribute("../diskseq"));
         let boot = fs::read_to_string("/proc/sys/kernel/random/boot_id").ok();
         let Some((sequence, boot)) = sequence.zip(boot) else { return 0 };

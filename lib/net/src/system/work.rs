@@ -9,12 +9,12 @@ static INLINE: AtomicBool = AtomicBool::new(false);
 
 /// Makes all blocking work, here and in the node, run as tasks of the calling runtime. A simulation calls this first, because it
 /// has one thread and its own clock, and the same seed must give the same run.
-pub fn run_inline() {
+pub fn enable_inline_blocking_work() {
     INLINE.store(true, Ordering::Relaxed);
 }
 
-/// Whether [`run_inline`] was called.
-pub fn is_inline() -> bool {
+/// Whether [`enable_inline_blocking_work`] was called.
+pub fn is_blocking_work_inline() -> bool {
     INLINE.load(Ordering::Relaxed)
 }
 
@@ -22,5 +22,9 @@ pub fn is_inline() -> bool {
 pub fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> JoinHandle<T> {
     // Tokio compiles its tasks for each type of closure. With a box it compiles them for each `T` only.
     let work: Box<dyn FnOnce() -> T + Send> = Box::new(work);
-    if is_inline() { tokio::spawn(async move { work() }.boxed()) } else { tokio::task::spawn_blocking(work) }
+    if is_blocking_work_inline() {
+        tokio::spawn(async move { work() }.boxed())
+    } else {
+        tokio::task::spawn_blocking(work)
+    }
 }

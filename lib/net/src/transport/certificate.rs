@@ -1,6 +1,6 @@
 //! Parses a leaf certificate's identity and validity. Parsing proves nothing, so callers must also verify the chain.
 
-use super::marks::{CertificateMarks, DESCRIPTION};
+use super::marks::{CertificateProperties, DESCRIPTION};
 use crate::identity::{Identity, ParseIdentityError};
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use plantao_text::Phrase;
@@ -93,7 +93,7 @@ pub struct Leaf {
     /// The fingerprint of the certificate's public key.
     pub key: Fingerprint,
     /// The certificate's properties beyond its identity.
-    pub marks: CertificateMarks,
+    pub marks: CertificateProperties,
 }
 
 impl Leaf {
@@ -130,7 +130,7 @@ impl Leaf {
             fingerprint: Fingerprint::of(der),
             serial: data_encoding::HEXLOWER.encode(&certificate.tbs_certificate.serial.to_bytes_be()),
             key: Fingerprint::of(&certificate.public_key().subject_public_key.data),
-            marks: description.and_then(|it| it.as_str().ok()).map(CertificateMarks::parse).unwrap_or_default(),
+            marks: description.and_then(|it| it.as_str().ok()).map(CertificateProperties::parse).unwrap_or_default(),
         })
     }
 

@@ -58,7 +58,7 @@ pub(super) async fn addresses(address: &str) -> Vec<SocketAddr> {
 }
 
 /// Waits until `host:port` has an address to try, so that this time does not count against the time to connect.
-pub(super) async fn wait_until_known(address: &str) {
+pub(super) async fn wait_until_resolved(address: &str) {
     if address.parse::<SocketAddr>().is_err() && known_addresses(address).is_empty() {
         addresses_with_resolver(address, system_resolver).await;
     }

@@ -12,14 +12,14 @@ pub(crate) const DESCRIPTION: [u64; 4] = [2, 5, 4, 13];
 
 /// Properties that the CA gave a certificate.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct CertificateMarks {
+pub struct CertificateProperties {
     /// A leased certificate lasts as long as its root, and nodes accept it only while the replicated state admits it.
     pub leased: bool,
     /// The roles of the people in whose name this program may act.
     pub may_name: Vec<Kind>,
 }
 
-impl CertificateMarks {
+impl CertificateProperties {
     /// Parses the marks in a subject's description. Ignores unknown words, and descriptions written by other CAs.
     pub(crate) fn parse(text: &str) -> Self {
         let words = || text.strip_prefix("plantao ").unwrap_or_default().split(' ');
@@ -32,7 +32,7 @@ impl CertificateMarks {
 }
 
 /// Formats the marks for a subject's description. The text is empty if there are no marks.
-impl fmt::Display for CertificateMarks {
+impl fmt::Display for CertificateProperties {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if *self != Self::default() {
             f.write_str(if self.leased { "plantao leased" } else { "plantao" })?;

@@ -45,7 +45,7 @@ pub use connection_limit::{ConnectionLimiter, TrackedConnection};
 pub use credentials::{Credentials, CredentialsError, CredentialsFile, CredentialsPaths};
 pub use distrust::{CertificateFailure, is_unknown_issuer};
 pub use gateway_key::{GatewayCertificate, GatewayKeyError, fetch_certificate, is_valid_for_host};
-pub use marks::CertificateMarks;
+pub use marks::CertificateProperties;
 pub use race::race_staggered;
 pub use revocable::RevocableStream;
 pub use revocation::{CertificateId, REVOCATION_BYTES_MAX, RevocationError, RevocationList, Revocations};

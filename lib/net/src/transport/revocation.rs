@@ -120,7 +120,7 @@ impl fmt::Debug for RevocationList {
 
 impl RevocationList {
     /// Parses a file of lists and verifies it against `roots`. Lists of other roots are skipped, but at least one list must come
-    /// from a trusted root. An overdue list is accepted: see [`Self::check_already_valid`]. Never panics, whatever the bytes.
+    /// from a trusted root. An overdue list is accepted: see [`Self::check_validity_has_begun`]. Never panics, whatever the bytes.
     pub fn from_pem(bytes: &[u8], roots: &[CertificateDer<'_>]) -> Result<Self, RevocationError> {
         if bytes.len() > REVOCATION_BYTES_MAX {
             return Err(RevocationError::TooLarge);
@@ -185,7 +185,7 @@ impl RevocationList {
     }
 
     /// Refuses a list that is not valid yet. A list never expires, because its CRL number protects against older lists.
-    pub fn check_already_valid(&self, now: i64) -> Result<(), RevocationError> {
+    pub fn check_validity_has_begun(&self, now: i64) -> Result<(), RevocationError> {
         if now < self.this_update {
             return Err(RevocationError::NotYetValid { this_update: self.this_update });
         }

@@ -151,7 +151,7 @@ struct SendBuffer {
     /// `None` while the writer waits for room, because that wait is no pause.
     last_write: Option<Instant>,
     slow_start_until: Option<Instant>,
-    mode: SizingMode,
+    mode: BufferSizingMode,
     /// `None` after a change of size, because the next refill then says nothing about the link's rate.
     refill: Option<RefillInterval>,
     drained_bytes: u64,
@@ -159,7 +159,7 @@ struct SendBuffer {
 }
 
 #[derive(Clone, Copy)]
-enum SizingMode {
+enum BufferSizingMode {
     /// The buffer size follows the measured rate.
     Following,
     /// The buffer can shrink no further.
@@ -184,7 +184,7 @@ impl SendBuffer {
             round_trip: None,
             last_write: None,
             slow_start_until: None,
-            mode: SizingMode::Following,
+            mode: BufferSizingMode::Following,
             refill: None,
             drained_bytes: 0,
             drained_time: Duration::ZERO,
@@ -194,7 +194,7 @@ impl SendBuffer {
     /// Returns the size to begin with.
     fn record_round_trip(&mut self, round_trip: Duration) -> u32 {
         self.round_trip = Some(round_trip);
-        self.set(self.buffer_bytes_for_rate(RATE_FIRST).max(BYTES_FIRST), SizingMode::Following)
+        self.set(self.buffer_bytes_for_rate(RATE_FIRST).max(BYTES_FIRST), BufferSizingMode::Following)
     }
 
     /// Returns the time in which a full buffer should drain.
@@ -219,8 +219,8 @@ impl SendBuffer {
             refill.first_write.get_or_insert(now);
             refill.bytes += bytes as u64;
         }
-        let has_ended = matches!(self.mode, SizingMode::Competing { until } if until <= now);
-        has_ended.then(|| self.set(BYTES_FIRST, SizingMode::Following))
+        let has_ended = matches!(self.mode, BufferSizingMode::Competing { until } if until <= now);
+        has_ended.then(|| self.set(BYTES_FIRST, BufferSizingMode::Following))
     }
 
     /// Returns the new size when enough has been measured.
@@ -248,16 +248,18 @@ impl SendBuffer {
         let is_starting = self.slow_start_until.is_some_and(|until| now < until);
         let wanted = wanted.clamp(if is_starting { self.bytes } else { self.bytes / STEP_MAX }, self.bytes * STEP_MAX);
         let (bytes, mode) = match self.mode {
-            SizingMode::Competing { .. } => (self.bytes, self.mode),
-            _ if wanted > BYTES_MIN => (wanted, SizingMode::Following),
-            SizingMode::Following => (BYTES_MIN, SizingMode::AtMinimum { since: now }),
-            SizingMode::AtMinimum { since } if now - since < YIELD_FOR => (BYTES_MIN, self.mode),
-            SizingMode::AtMinimum { .. } => (BYTES_COMPETING, SizingMode::Competing { until: now + COMPETE_FOR }),
+            BufferSizingMode::Competing { .. } => (self.bytes, self.mode),
+            _ if wanted > BYTES_MIN => (wanted, BufferSizingMode::Following),
+            BufferSizingMode::Following => (BYTES_MIN, BufferSizingMode::AtMinimum { since: now }),
+            BufferSizingMode::AtMinimum { since } if now - since < YIELD_FOR => (BYTES_MIN, self.mode),
+            BufferSizingMode::AtMinimum { .. } => {
+                (BYTES_COMPETING, BufferSizingMode::Competing { until: now + COMPETE_FOR })
+            }
         };
         self.set(bytes, mode)
     }
 
-    fn set(&mut self, bytes: u32, mode: SizingMode) -> u32 {
+    fn set(&mut self, bytes: u32, mode: BufferSizingMode) -> u32 {
         (self.refill, self.drained_bytes, self.drained_time) = (None, 0, Duration::ZERO);
         (self.bytes, self.mode) = (bytes.clamp(BYTES_MIN, self.bytes_max), mode);
         self.bytes

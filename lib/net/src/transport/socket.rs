@@ -109,7 +109,7 @@ impl Network {
     /// Waits for the lookup of a name that has no known address yet. Call it before a time limit for connecting begins.
     pub async fn wait_for_dns(&self, address: &str) {
         if let Self::System = self {
-            dns::wait_until_known(address).await;
+            dns::wait_until_resolved(address).await;
         }
     }
 }

@@ -282,7 +282,7 @@ async fn run_client(
             }
             Err(error) => {
                 stats.errors += 1;
-                stats.unknown += u64::from(error.unknown_request_id().is_some());
+                stats.unknown += u64::from(error.unknown_outcome_request_id().is_some());
                 stats.first_error.get_or_insert_with(|| error.to_string());
                 // Without a pause, a node that refuses at once would be called in a busy loop.
                 tokio::time::sleep(Duration::from_millis(20)).await;
@@ -441,7 +441,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn options_out_of_bounds_are_refused() {
+    fn bench_options_out_of_bounds_are_refused() {
         let good = BenchOptions::new(BenchKind::Write);
         assert!(check_options(&good).is_ok());
         for bad in [

@@ -1,7 +1,7 @@
 //! Starts a node's background work. Each part runs as one of the tasks that `tasks` lists.
 
 use super::storage::run_deferred_checks;
-use super::{App, NodeCore, passphrase_cost, read_slot_secret};
+use super::{App, NodeCore, passphrase_cost, read_key_slot_secret};
 use crate::config::Config;
 use futures_util::FutureExt as _;
 use plantao_net::identity::Identity;
@@ -12,11 +12,11 @@ use plantao_node_clinic::patients::search::index::index_patients;
 use plantao_node_clinic::pipeline::submit_journal_entries;
 use plantao_node_clinic::privacy::dpo::AuditMonitor;
 use plantao_node_ops::erasure::{ErasureDriver, KeyPurger};
-use plantao_node_ops::keys::RotationFollower;
+use plantao_node_ops::keys::KeyRotationDriver;
 use plantao_node_ops::leadership::{LeadershipPolicyDriver, record_leader_changes};
 use plantao_node_ops::maintenance::compact::RowCompactor;
 use plantao_node_ops::maintenance::dns_cache;
-use plantao_node_ops::members::join::{RootKeyPeers, RootSlotOptions, fetch_root_key, seeds};
+use plantao_node_ops::members::join::{RootKeyFetcher, RootSlotOptions, fetch_root_key, seeds};
 use plantao_node_ops::tasks::{Supervisor, Task};
 use plantao_node_ops::telemetry::metrics;
 use plantao_node_raft::consensus::leader_tasks::{ClockWarning, LeaderTasks};
@@ -54,7 +54,7 @@ pub(super) fn start_peer_tasks(tasks: &mut Supervisor, core: &NodeCore, config: 
     let space = core.consensus.disk_space().clone();
     tasks.supervise(Task::DiskSpace, move || watch_disk_space(directory.clone(), reserve, space.clone()));
     // A simulated node has no disk to time, and no name to look up.
-    if !plantao_net::system::work::is_inline() {
+    if !plantao_net::system::work::is_blocking_work_inline() {
         let probe = core.data.disk_probe_file();
         let consensus = core.consensus.clone();
         let names = core.data.resolved_names_file();
@@ -90,7 +90,7 @@ impl App {
             let options = RootSlotOptions {
                 owner: SlotOwner { cluster: self.core.identity.cluster, node: self.core.identity.node, serial: 1 },
                 slot,
-                secret: read_slot_secret(config, source)?,
+                secret: read_key_slot_secret(config, source)?,
                 cost: passphrase_cost(config)?,
                 entropy: self.core.entropy.clone(),
             };
@@ -109,12 +109,12 @@ impl App {
     fn start_key_tasks(&mut self, identity: &Identity, config: &Config) {
         let (requests, identity) = (self.requests.clone(), identity.clone());
         if let Some(slots) = self.core.root_slots.clone() {
-            let peers = RootKeyPeers {
+            let peers = RootKeyFetcher {
                 requests: requests.clone(),
                 local_identity: self.core.cluster_identity(),
                 channels: self.core.channels.clone(),
             };
-            let follower = RotationFollower {
+            let follower = KeyRotationDriver {
                 requests: requests.clone(),
                 identity: identity.clone(),
                 slots,

@@ -7,8 +7,8 @@
 //! ```
 //! `upgrade` in the services raises the level, and `tasks` holds the clinic's background work back until then.
 
-use super::listeners::{Handler, starting_status};
-use plantao_node_ops::upgrade::level::unserved_level_status;
+use super::listeners::{Handler, node_starting_refusal};
+use plantao_node_ops::upgrade::level::unsupported_format_status;
 use plantao_node_raft::consensus::Consensus;
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ const ALWAYS_SERVED: [&str; 7] = ["Cluster", "Health", "Lead", "Members", "Proce
 /// The level rises only once every member answers, so a locked server must be able to return before.
 const LOCK_SERVICE: &str = "/plantao.public.v1.LockService/";
 
-fn needs_served_level(path: &str) -> bool {
+fn needs_supported_format_level(path: &str) -> bool {
     match path.strip_prefix("/plantao.admin.v1.").and_then(|rest| rest.split_once("Service/")) {
         Some((service, _)) => !ALWAYS_SERVED.contains(&service),
         None => path.starts_with("/plantao.public.v1.") && !path.starts_with(LOCK_SERVICE),
@@ -25,14 +25,14 @@ fn needs_served_level(path: &str) -> bool {
 }
 
 /// Wraps the handler of any port, so that it refuses requests that need a served format level until the data has one.
-pub(super) fn refuse_until_served(consensus: &Consensus, handler: Handler) -> Handler {
+pub(super) fn refuse_until_level_supported(consensus: &Consensus, handler: Handler) -> Handler {
     let consensus = consensus.clone();
     Arc::new(move |request| {
-        if consensus.levels().is_level_served() || !needs_served_level(request.uri().path()) {
+        if consensus.levels().is_level_served() || !needs_supported_format_level(request.uri().path()) {
             return handler(request);
         }
-        let refusal = unserved_level_status(&consensus)
-            .unwrap_or_else(|| starting_status("this node has no data yet".to_owned()));
+        let refusal = unsupported_format_status(&consensus)
+            .unwrap_or_else(|| node_starting_refusal("this node has no data yet".to_owned()));
         Box::pin(std::future::ready(refusal.into_http()))
     })
 }

@@ -159,7 +159,7 @@ impl Service<Request<Body>> for SwappableService {
         Box::pin(async move {
             Ok(match answer {
                 Some(answer) => answer.await,
-                None => starting_status("this node is starting".to_owned()).into_http(),
+                None => node_starting_refusal("this node is starting".to_owned()).into_http(),
             })
         })
     }
@@ -167,6 +167,6 @@ impl Service<Request<Body>> for SwappableService {
 
 /// Builds the refusal of a node that cannot serve yet. It tells clients that nothing was done, and that they may try another
 /// node.
-pub(super) fn starting_status(text: String) -> Status {
+pub(super) fn node_starting_refusal(text: String) -> Status {
     coded_status(Code::Unavailable, text, code::MEMBER_VERIFIES, true)
 }

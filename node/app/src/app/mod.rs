@@ -25,7 +25,7 @@ use crate::config::Config;
 use anyhow::Context;
 use futures_util::future::BoxFuture;
 use node_core::mark_superseded;
-use plantao_net::system::process::program::RehearsalStatus;
+use plantao_net::system::process::program::StartCheckStatus;
 use plantao_net::transport::Network;
 use plantao_node_base::entropy::random;
 use plantao_node_clinic::images::maintenance::{ChunkMaintenance, MaintenanceOptions};
@@ -39,11 +39,11 @@ use plantao_node_clinic::pipeline::{Requests, RequestsDependencies as RequestPar
 use plantao_node_ops::backup::archive::{ArchivePeers, ArchiveSender, Archiver, ArchiverDependencies as ArchiveParts};
 use plantao_node_ops::backup::drill::Drills;
 use plantao_node_ops::backup::proof::LocalStateEvidence;
-use plantao_node_ops::leadership::ForcedElection;
+use plantao_node_ops::leadership::ForcedElectionAuthor;
 use plantao_node_ops::lock::{RemovalShutdown, ServerLocks};
 use plantao_node_ops::members::MembershipReconciler;
 use plantao_node_ops::members::join::JoinInvitations;
-use plantao_node_ops::members::quorum::recovery::{QuorumRecoverer, RecoveryOrder};
+use plantao_node_ops::members::quorum::recovery::{AcceptedQuorumRecovery, QuorumRecoverer};
 use plantao_node_ops::processes::control::RestartOrder;
 use plantao_node_ops::tasks::{Supervisor, Task, TaskFailures};
 use plantao_node_ops::telemetry::RequestCounts;
@@ -74,10 +74,10 @@ use tracing::{info, warn};
 pub use failure_report::report_start_failure;
 use listeners::{Listener, Listeners};
 pub use node_core::{
-    NodeCore, check_can_start, decrypt_storage_key, load_certificates, passphrase_cost, read_slot_secret,
+    NodeCore, check_can_start, decrypt_storage_key, load_certificates, passphrase_cost, read_key_slot_secret,
 };
-pub use platform::{ExternalStore, Platform, StorageBackend, log_identity};
-use services::GatewayIntake;
+pub use platform::{CallerSuppliedStorage, Platform, StorageBackend, log_identity};
+use services::IncomingGatewayConnections;
 pub use storage::state_owner;
 
 /// How long open requests may take once the node stops.
@@ -118,12 +118,12 @@ pub struct App {
     health_publisher: GrpcHealthPublisher,
     /// Request counts of the public plane and of the admin plane.
     request_counts: (Arc<RequestCounts>, Arc<RequestCounts>),
-    forced_election: ForcedElection,
+    forced_election: ForcedElectionAuthor,
     /// Operators' orders for a quorum recovery, which this node carries out after it has stopped.
-    recovery_orders: mpsc::Receiver<RecoveryOrder>,
+    recovery_orders: mpsc::Receiver<AcceptedQuorumRecovery>,
     restart: mpsc::Sender<RestartOrder>,
     restart_orders: Option<mpsc::Receiver<RestartOrder>>,
-    start_check: Arc<RehearsalStatus>,
+    start_check: Arc<StartCheckStatus>,
     web_settings: watch::Sender<BTreeMap<String, String>>,
     metrics: Option<MetricsServer>,
 }
@@ -134,12 +134,12 @@ impl App {
     /// # Errors
     /// The node cannot serve safely. The message says what to do.
     pub fn start<'a>(config: &'a Config, platform: &'a Platform) -> BoxFuture<'a, anyhow::Result<Self>> {
-        Self::start_with_report(config, platform, TaskFailures::default())
+        Self::start_with_task_failures(config, platform, TaskFailures::default())
     }
 
     /// As [`Self::start`], for a test that makes tasks fail.
     #[doc(hidden)]
-    pub fn start_with_report<'a>(
+    pub fn start_with_task_failures<'a>(
         config: &'a Config,
         platform: &'a Platform,
         report: TaskFailures,
@@ -169,7 +169,8 @@ impl App {
         let (web_app, visitors) = ConnectionSender::new();
         let tunnel_targets = tunnel_targets(&public, &admin, &peer, web_app);
         let layer = PlaneLayer::new(Plane::Peer, tls.server(), clock.clone());
-        let intake = GatewayIntake { connections: visitors, takes_programs: tunnel_targets.public.is_some() };
+        let intake =
+            IncomingGatewayConnections { connections: visitors, takes_programs: tunnel_targets.public.is_some() };
         tasks.run_once(Task::Tunnels, tunnels.clone().serve(peer.tunnel_connections(), layer, tunnel_targets));
 
         let listener = |acceptor, plane, counts| {
@@ -269,7 +270,7 @@ impl App {
             stopping,
             health_publisher: GrpcHealthPublisher::new(health.clone()),
             request_counts,
-            forced_election: ForcedElection::default(),
+            forced_election: ForcedElectionAuthor::default(),
             recovery_orders,
             restart,
             restart_orders: Some(restart_orders),
@@ -349,7 +350,7 @@ impl App {
 
     /// Resolves when an operator orders this node to continue without a majority. The caller must then stop the node. Cancel
     /// safe.
-    pub async fn wait_for_recovery_order(&mut self) -> RecoveryOrder {
+    pub async fn wait_for_recovery_order(&mut self) -> AcceptedQuorumRecovery {
         match self.recovery_orders.recv().await {
             Some(order) => order,
             // The services are gone, so the node is stopping anyway.
@@ -368,7 +369,7 @@ impl App {
     }
 
     /// Returns the place where the process records whether a restart would succeed. Without that, the node is no spare.
-    pub fn start_check(&self) -> Arc<RehearsalStatus> {
+    pub fn start_check(&self) -> Arc<StartCheckStatus> {
         Arc::clone(&self.start_check)
     }
 
@@ -446,7 +447,7 @@ async fn open_images(
         entropy: core.entropy.clone(),
         observer: platform.storage.chunk_observer(),
     };
-    registration.open_at_start().await;
+    registration.open_directory_at_start().await;
     let images = Images::new(ImageParts {
         requests: requests.clone(),
         identity: core.tls.identity(),

@@ -76,7 +76,7 @@ pub struct NodeCore {
 ///
 /// # Errors
 /// The secret's source is refused, or the server is locked.
-pub fn read_slot_secret(config: &Config, source: &SlotSource) -> anyhow::Result<SlotSecret> {
+pub fn read_key_slot_secret(config: &Config, source: &SlotSource) -> anyhow::Result<SlotSecret> {
     let is_in_key_store =
         source.secret_path().is_some_and(|file| !file.exists() && KeyFolder::of_key_file(file).is_some());
     anyhow::ensure!(!is_in_key_store, Phrase("server-server-locked"));
@@ -134,7 +134,7 @@ pub fn decrypt_storage_key(config: &Config, data: &DataDir, identity: &NodeIdent
         let help = error.help();
         anyhow::Error::new(error).context(text!("server-storage-key-slot-cannot-read", help))
     })?;
-    let secret = read_slot_secret(config, &config.slots.storage)?;
+    let secret = read_key_slot_secret(config, &config.slots.storage)?;
     loaded.slot.unwrap_storage_key(identity.cluster, identity.node, &secret).map_err(|error| {
         let help = error.help();
         anyhow::Error::new(error).context(text!("server-storage-key-slot-cannot-decrypted", help))
@@ -163,12 +163,12 @@ pub fn check_can_start(config: &Config, clock: &SharedClock) -> anyhow::Result<(
     let identity = load_identity(&data)?;
     decrypt_storage_key(config, &data, &identity)?;
     if let Some(source) = &config.slots.root {
-        decrypt_root_key(&data, &identity, &read_slot_secret(config, source)?)?;
+        decrypt_root_key(&data, &identity, &read_key_slot_secret(config, source)?)?;
     }
     load_certificates(config, clock)?;
     FormatLevels::for_directory(config.upgrade.level_max, data.identity_file(), identity)
         .check_marked_level()
-        .map_err(level_error)
+        .map_err(format_level_startup_error)
 }
 
 impl NodeCore {
@@ -215,7 +215,7 @@ impl NodeCore {
         }
         let lock = data.lock().context(Phrase("startup-directory-in-use"))?;
         let identity = load_identity(&data)?;
-        recovery_markers::check_no_recovery_marker(&data).map_err(marker_error)?;
+        recovery_markers::check_no_recovery_marker(&data).map_err(marker_startup_error)?;
         match tls.identity() {
             Identity::Node { cluster, id } if cluster.as_str() == identity.cluster_name && id == identity.node.0 => {}
             other => {
@@ -224,7 +224,7 @@ impl NodeCore {
         }
         let levels =
             Arc::new(FormatLevels::for_directory(config.upgrade.level_max, data.identity_file(), identity.clone()));
-        levels.check_marked_level().map_err(level_error)?;
+        levels.check_marked_level().map_err(format_level_startup_error)?;
         let storage = decrypt_storage_key(config, &data, &identity)?;
         let cipher = Arc::new(
             StorageCipher::new(storage, identity.cluster, identity.node, &*entropy)
@@ -239,7 +239,7 @@ impl NodeCore {
         let OpenedStorage { snapshots, state, log, level, verification } =
             storage::open_storage(location, config.storage.engine, rows).await?;
         // Mark the directory with the rows' format level, in case a crash or a snapshot left the mark out.
-        levels.mark_reached(level).map_err(level_error)?;
+        levels.mark_reached(level).map_err(format_level_startup_error)?;
         let local_identity =
             LocalIdentity { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 };
         let clocks = PeerClocks::new(clock.clone());
@@ -362,7 +362,7 @@ fn unseal_keyring(
         warn!("no root slot: this node is sealed; it votes and replicates, and serves no content");
     }
     let Some(source) = &config.slots.root else { return Ok(None) };
-    let secret = read_slot_secret(config, source)?;
+    let secret = read_key_slot_secret(config, source)?;
     if let Some(root) = decrypt_root_key(data, identity, &secret)? {
         keyring.unseal(root).context(Phrase("startup-foreign-root-key"))?;
     }
@@ -381,17 +381,17 @@ fn startup_error(code: u32, error: impl Into<anyhow::Error>) -> anyhow::Error {
     error.into().context(text!("startup-refused", code, remedy = code::fix(code)))
 }
 
-fn level_error(error: LevelError) -> anyhow::Error {
+fn format_level_startup_error(error: LevelError) -> anyhow::Error {
     startup_error(error.code(), error)
 }
 
-fn marker_error(mark: MarkerError) -> anyhow::Error {
+fn marker_startup_error(mark: MarkerError) -> anyhow::Error {
     startup_error(mark.code(), mark)
 }
 
 /// Marks the directory so that it never runs again, because the cluster was recovered without this node. Returns the error.
 pub(super) fn mark_superseded(data: &DataDir, incarnation: u32) -> anyhow::Error {
-    marker_error(match recovery_markers::mark_superseded(data, incarnation) {
+    marker_startup_error(match recovery_markers::mark_superseded(data, incarnation) {
         Ok(()) => MarkerError::Superseded { incarnation },
         Err(error) => error,
     })

@@ -19,7 +19,7 @@ use std::fmt;
 use std::sync::Arc;
 
 /// Storage for one node that the caller supplies, such as a simulation's.
-pub trait ExternalStore: Send + Sync + 'static {
+pub trait CallerSuppliedStorage: Send + Sync + 'static {
     /// Returns the log as it survived on the node's disk. It is empty for a new node.
     fn log(&self) -> Arc<dyn ExternalLog>;
 
@@ -39,7 +39,7 @@ pub enum StorageBackend {
     /// The log is in the data directory, and the rows are in supplied engines, through which tests inject delays and faults.
     Engines(EngineOpener),
     /// The log and the rows are in a supplied store.
-    Foreign(Arc<dyn ExternalStore>),
+    Foreign(Arc<dyn CallerSuppliedStorage>),
 }
 
 impl fmt::Debug for StorageBackend {

@@ -1,7 +1,7 @@
 //! Puts the services behind the three ports, and starts the tasks that they rely on.
 
 use super::App;
-use super::format_level::refuse_until_served;
+use super::format_level::refuse_until_level_supported;
 use super::forwarding::{
     ForwardedRequests, RequestForwarder, find_target_while_disk_is_bad, forward_while_disk_is_bad,
 };
@@ -29,7 +29,7 @@ use plantao_node_ops::cluster::{AdminServices, MembersServices};
 use plantao_node_ops::computers::service::ComputerServices;
 use plantao_node_ops::gateway::{Gateway, GatewayParts};
 use plantao_node_ops::health::about::NodeComponents;
-use plantao_node_ops::health::claims::{ClaimParts, Claims};
+use plantao_node_ops::health::claims::{ClaimEvidenceSources, Claims};
 use plantao_node_ops::health::condition::service::ConditionServices;
 use plantao_node_ops::health::deadlines::Deadlines;
 use plantao_node_ops::health::diagnosis::{EventRing, HealthParts, HealthServices, LogAges, watch_events};
@@ -54,7 +54,7 @@ use plantao_node_ops::telemetry::RequestMeter;
 use plantao_node_ops::telemetry::grpc_health::add_reflection;
 use plantao_node_ops::upgrade::level::Upgrades;
 use plantao_node_ops::upgrade::service::UpgradeServices;
-use plantao_node_raft::peer::{PeerAuthorizer, PeerForwardService, PeerRaftService, PeerSuccessionService};
+use plantao_node_raft::peer::{PeerAuthorizer, PeerFailoverService, PeerForwardService, PeerRaftService};
 use plantao_node_raft::transport::{Plane, PlaneLayer};
 use plantao_proto::rpc::{Router, admin, peer, public};
 use plantao_text::Phrase;
@@ -65,7 +65,7 @@ use tonic_health::pb::health_server::HealthServer;
 use tonic_health::server::{HealthReporter, HealthService};
 
 /// The connections that arrive from the gateway through tunnels.
-pub(super) struct GatewayIntake {
+pub(super) struct IncomingGatewayConnections {
     pub(super) connections: mpsc::Receiver<Stream>,
     pub(super) takes_programs: bool,
 }
@@ -77,11 +77,11 @@ impl App {
         health: HealthReporter,
         recoverer: QuorumRecoverer,
         invitations: JoinInvitations,
-        intake: GatewayIntake,
+        intake: IncomingGatewayConnections,
         started: std::time::Instant,
     ) -> anyhow::Result<()> {
         let leases = CertificateLeases::new(self.requests.clone(), Arc::clone(&self.core.tls));
-        leases.load_into_tls_ports(None).context(Phrase("startup-leases-unreadable"))?;
+        leases.load_leases_into_tls(None).context(Phrase("startup-leases-unreadable"))?;
         self.tasks.supervise(Task::Leases, move || leases.clone().run());
         let join = JoinServer::new(
             self.peer_authorizer(),
@@ -90,14 +90,18 @@ impl App {
             Arc::clone(&self.core.identity),
             invitations,
         );
-        let outages =
-            OutageTracker::new(self.requests.clone(), self.core.tls.identity(), self.core.data.confirmed_read_file());
+        let outages = OutageTracker::new(
+            self.requests.clone(),
+            self.core.tls.identity(),
+            self.core.data.last_confirmed_read_time_file(),
+        );
         let certificates = CertificateServices::new(self.requests.clone(), Arc::clone(&self.core.tls));
         let web_apps = WebAppMonitor::load(self.core.data.expected_web_apps_file(), config.notices.page_silence);
         let gateway = self.start_gateway(intake, outages.clone(), web_apps.clone());
         let survey = ServerSurvey::new(CheckedSettings::new(config, self.addresses.peer), self.core.consensus.clone());
-        let claims = self.start_claims(config, outages.clone(), web_apps.clone(), gateway.clone(), survey.clone());
-        let locks = self.start_locks(config, outages.clone(), web_apps.clone());
+        let claims =
+            self.start_health_claims(config, outages.clone(), web_apps.clone(), gateway.clone(), survey.clone());
+        let locks = self.start_server_locks(config, outages.clone(), web_apps.clone());
         let components = self.node_components(started, web_apps, gateway.clone(), locks.clone(), claims);
         let findings = Findings::new(FindingParts {
             requests: self.requests.clone(),
@@ -137,7 +141,12 @@ impl App {
         Ok(())
     }
 
-    fn start_gateway(&mut self, intake: GatewayIntake, outages: OutageTracker, web_apps: WebAppMonitor) -> Gateway {
+    fn start_gateway(
+        &mut self,
+        intake: IncomingGatewayConnections,
+        outages: OutageTracker,
+        web_apps: WebAppMonitor,
+    ) -> Gateway {
         let gateway = Gateway::new(GatewayParts {
             requests: self.requests.clone(),
             identity: self.core.tls.identity(),
@@ -151,14 +160,14 @@ impl App {
             visitors: intake.connections.into(),
         });
         // A simulated node has no web app and no host name.
-        if !plantao_net::system::work::is_inline() {
+        if !plantao_net::system::work::is_blocking_work_inline() {
             let gateway = gateway.clone();
             self.tasks.supervise(Task::Gateway, move || gateway.clone().run());
         }
         gateway
     }
 
-    fn start_locks(&mut self, config: &Config, outages: OutageTracker, web_apps: WebAppMonitor) -> ServerLocks {
+    fn start_server_locks(&mut self, config: &Config, outages: OutageTracker, web_apps: WebAppMonitor) -> ServerLocks {
         let parts = LockParts {
             web_apps,
             requests: self.requests.clone(),
@@ -177,7 +186,7 @@ impl App {
             ServerLocks::open(parts, self.core.data.unlock_server_file(), Arc::clone(&self.core.storage_cipher));
         self.locks = Some(locks.clone());
         // A simulated node has no key store.
-        if !plantao_net::system::work::is_inline() {
+        if !plantao_net::system::work::is_blocking_work_inline() {
             let (others, own) = (locks.clone(), locks.clone());
             self.tasks.supervise(Task::UnlockServer, move || others.clone().run_unlock_server());
             self.tasks.supervise(Task::OwnLock, move || own.clone().maintain_own_lock());
@@ -185,7 +194,7 @@ impl App {
         locks
     }
 
-    fn start_claims(
+    fn start_health_claims(
         &mut self,
         config: &Config,
         outages: OutageTracker,
@@ -194,7 +203,7 @@ impl App {
         survey: ServerSurvey,
     ) -> Claims {
         let keys = survey.clone();
-        let claims = Claims::new(ClaimParts {
+        let claims = Claims::new(ClaimEvidenceSources {
             requests: self.requests.clone(),
             outages,
             web_apps,
@@ -207,7 +216,7 @@ impl App {
             has_keys_in_memory: Box::new(move || keys.has_keys_in_memory()),
         });
         // Nobody reads the claims of a simulated node.
-        if !plantao_net::system::work::is_inline() {
+        if !plantao_net::system::work::is_blocking_work_inline() {
             let claims = claims.clone();
             self.tasks.supervise(Task::Claims, move || claims.clone().run());
             self.tasks.supervise(Task::Survey, move || survey.clone().run());
@@ -299,7 +308,7 @@ impl App {
                 .with(public::door_page(gateway)),
         );
         let forwarder = self.start_request_forwarder();
-        let local = refuse_until_served(&self.core.consensus, local);
+        let local = refuse_until_level_supported(&self.core.consensus, local);
         self.listeners
             .set_handler(Plane::Public, forward_while_disk_is_bad(local, self.core.consensus.clone(), forwarder));
         Ok(routes.with(public::condition(condition)))
@@ -406,7 +415,8 @@ impl App {
             .with(admin::health(health))
             .with(admin::lead(leadership))
             .with(admin::certificate(certificates));
-        self.listeners.set_handler(Plane::Admin, refuse_until_served(&self.core.consensus, services_of(routes)));
+        self.listeners
+            .set_handler(Plane::Admin, refuse_until_level_supported(&self.core.consensus, services_of(routes)));
         Ok(notices)
     }
 
@@ -465,7 +475,7 @@ impl App {
             self.stopping.clone(),
         )
         .with_failover(succession.clone());
-        let succession = PeerSuccessionService::new(authorizer.clone(), succession);
+        let succession = PeerFailoverService::new(authorizer.clone(), succession);
         let forward = PeerForwardService::new(authorizer.clone(), self.core.forwarder.clone(), self.stopping.clone());
         let clock = self.core.clock.clone();
         let bandwidth = self.images.peers().bandwidth().clone();
@@ -494,7 +504,7 @@ impl App {
         );
         self.listeners.set_handler(
             Plane::Peer,
-            refuse_until_served(&self.core.consensus, forwarded.wrap_handler(services_of(routes))),
+            refuse_until_level_supported(&self.core.consensus, forwarded.wrap_handler(services_of(routes))),
         );
     }
 

@@ -149,7 +149,7 @@ pub(super) async fn open_storage(
     let read_level = {
         let (log, snapshots, state) = (log.clone(), Arc::clone(&snapshots), Arc::clone(&opened.store));
         move || {
-            snapshot_missing_entries(&log, &snapshots, &*state);
+            snapshot_entries_log_lacks(&log, &snapshots, &*state);
             upgrade::level(&*state)
         }
     };
@@ -219,7 +219,7 @@ pub(super) async fn run_deferred_checks(snapshots: Arc<SnapshotStore>, state: Ar
 
 /// Ensures that a snapshot covers the applied entries that the log lacks. Call it after rows and snapshots are verified.
 /// Blocking.
-pub(super) fn snapshot_missing_entries(log: &RaftLog, snapshots: &SnapshotStore, state: &dyn StateStore) {
+pub(super) fn snapshot_entries_log_lacks(log: &RaftLog, snapshots: &SnapshotStore, state: &dyn StateStore) {
     if snapshots.damaged_file_count() > 0 {
         warn!(
             files = snapshots.damaged_file_count(),

@@ -11,14 +11,14 @@
 use super::Platform;
 use super::background::start_peer_tasks;
 use super::forwarding::{HEALTH_PREFIX, RequestForwarder, describe_start_progress, track_forward_target};
-use super::listeners::{Listeners, router_handler, starting_status};
+use super::listeners::{Listeners, node_starting_refusal, router_handler};
 use super::node_core::NodeCore;
-use super::storage::{RowVerification, snapshot_missing_entries};
+use super::storage::{RowVerification, snapshot_entries_log_lacks};
 use crate::config::Config;
 use anyhow::{Context, bail};
 use plantao_node_ops::tasks::Supervisor;
 use plantao_node_ops::telemetry::grpc_health::GrpcHealthPublisher;
-use plantao_node_raft::peer::{PeerAuthorizer, PeerForwardService, PeerRaftService, PeerSuccessionService};
+use plantao_node_raft::peer::{PeerAuthorizer, PeerFailoverService, PeerForwardService, PeerRaftService};
 use plantao_node_raft::transport::{PeerChannels, Plane, TlsReloader, Tunnels};
 use plantao_node_store::storage::open_state::VerifyError;
 use plantao_node_store::storage::state::StateStore;
@@ -43,7 +43,7 @@ const STARTUP_POLL_INTERVAL: Duration = Duration::from_millis(20);
 const LEADER_WAIT_MAX: Duration = Duration::from_secs(5);
 
 /// Opens a node's directory, starts Raft, and returns once the rows are verified. If verification is slow, the node takes part in
-/// Raft meanwhile, [`VerificationPhase`] handles requests until it is dropped, and `health` reports "not serving".
+/// Raft meanwhile, [`ServicesWhileVerifying`] handles requests until it is dropped, and `health` reports "not serving".
 pub(super) async fn open_and_verify(
     config: &Config,
     tls: &Arc<TlsReloader>,
@@ -51,7 +51,7 @@ pub(super) async fn open_and_verify(
     platform: &Platform,
     listeners: &mut Listeners,
     health: &HealthReporter,
-) -> anyhow::Result<(NodeCore, Option<VerificationPhase>)> {
+) -> anyhow::Result<(NodeCore, Option<ServicesWhileVerifying>)> {
     let (mut rows, mut start_state) = (RowVerification::Concurrent, None);
     loop {
         let mut core = NodeCore::open_with_verification(
@@ -68,7 +68,7 @@ pub(super) async fn open_and_verify(
         let report = listeners.task_report().clone();
         info!(rows = core.state.row_count(), "this node votes and passes requests on while its rows are verified");
         GrpcHealthPublisher::new(health.clone()).publish_not_serving().await;
-        let verification_phase = VerificationPhase::start_serving(config, &core, listeners, health.clone());
+        let verification_phase = ServicesWhileVerifying::start_serving(config, &core, listeners, health.clone());
         let verified = tokio::select! {
             biased;
             verified = &mut verification => verified,
@@ -85,7 +85,7 @@ pub(super) async fn open_and_verify(
                 info!(took_ms, "the rows are verified");
                 let (log, snapshots, state) = (core.log.clone(), Arc::clone(&core.snapshots), Arc::clone(&core.state));
                 let snapshotting =
-                    plantao_node_base::work::blocking(move || snapshot_missing_entries(&log, &snapshots, &*state));
+                    plantao_node_base::work::blocking(move || snapshot_entries_log_lacks(&log, &snapshots, &*state));
                 snapshotting.await.context(Phrase("startup-search-interrupted"))?;
                 core.consensus.set_elections_enabled(true);
                 if !has_unapplied_without_leader(&core).await {
@@ -136,14 +136,14 @@ async fn stop_and_release(core: NodeCore) -> anyhow::Result<()> {
 }
 
 /// The services and tasks that run while the rows are being verified.
-pub(super) struct VerificationPhase {
+pub(super) struct ServicesWhileVerifying {
     stopping: CancellationToken,
     tasks: Supervisor,
     /// The task that searches for a node to forward requests to.
     target_search: JoinSet<()>,
 }
 
-impl VerificationPhase {
+impl ServicesWhileVerifying {
     fn start_serving(config: &Config, core: &NodeCore, listeners: &mut Listeners, health: HealthReporter) -> Self {
         let local_identity = core.cluster_identity();
         let verification = core.state.verification();
@@ -170,7 +170,7 @@ impl VerificationPhase {
             stopping.clone(),
         )
         .with_failover(core.fast_failover.clone());
-        let succession = PeerSuccessionService::new(authorizer.clone(), core.fast_failover.clone());
+        let succession = PeerFailoverService::new(authorizer.clone(), core.fast_failover.clone());
         let forward = PeerForwardService::new(authorizer, core.forwarder.clone(), stopping.clone());
         let limit = plantao_net::transport::MESSAGE_BYTES_MAX;
         let peers = Router::default()
@@ -191,7 +191,7 @@ impl VerificationPhase {
                 if service.is_some_and(|service| served.contains(&service)) {
                     return peers(request);
                 }
-                let refusal = starting_status(describe_start_progress(&peer_verification)).into_http();
+                let refusal = node_starting_refusal(describe_start_progress(&peer_verification)).into_http();
                 Box::pin(async move { refusal })
             }),
         );
@@ -212,7 +212,7 @@ impl VerificationPhase {
         listeners.set_handler(
             Plane::Admin,
             Arc::new(move |_| {
-                let refusal = starting_status(describe_start_progress(&verification)).into_http();
+                let refusal = node_starting_refusal(describe_start_progress(&verification)).into_http();
                 Box::pin(async move { refusal })
             }),
         );

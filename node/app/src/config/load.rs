@@ -126,7 +126,7 @@ mod tests {
     use super::*;
     use plantao_node_ops::telemetry::LogFormat;
     use plantao_node_raft::consensus::raft_config::Timers;
-    use plantao_node_store::chunks::bandwidth::calendar::LinkCaps;
+    use plantao_node_store::chunks::bandwidth::calendar::LinkBandwidthCalendars;
     use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
     use plantao_node_store::storage::state::EngineKind;
     use std::time::Duration;
@@ -165,7 +165,7 @@ mod tests {
 
     /// Configuration files of the first version use these keys with these meanings. No key may ever be removed.
     #[test]
-    fn every_key_of_the_first_version_is_read_as_it_was() {
+    fn every_setting_of_the_first_config_version_is_read_as_it_was() {
         let text = r#"
             [node]
             data_dir = "/d"
@@ -253,7 +253,7 @@ mod tests {
         assert!(chunks.simulated_media);
         let times = [chunks.compare_interval, chunks.delete_after, chunks.orphan_after];
         assert_eq!(times, [13, 14, 15].map(seconds));
-        assert_eq!(links.caps, LinkCaps::parse("else 16 Mbit/s").unwrap());
+        assert_eq!(links.caps, LinkBandwidthCalendars::parse("else 16 Mbit/s").unwrap());
         assert_eq!(links.zone, CalendarZone::parse("Europe/Lisbon").unwrap());
         assert_eq!((raft.timers, raft.prefer_leader), (Timers::Lan, false));
         assert_eq!((raft.snapshot_entries, raft.clock_skew_max), (1_700, seconds(18)));

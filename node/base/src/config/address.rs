@@ -31,7 +31,7 @@ impl std::error::Error for AddressError {}
 /// # Errors
 /// The error has the reason and a valid address as a suggestion.
 pub fn check_peer_address(text: &str) -> Result<(), AddressError> {
-    find_problem(text).map_err(|(reason, hint)| {
+    check_address_with_suggestion(text).map_err(|(reason, hint)| {
         let suggestion = match hint {
             AddressSuggestion::Exactly(suggestion) => suggestion,
             AddressSuggestion::Like(text) => suggest_address(&text),
@@ -47,7 +47,7 @@ enum AddressSuggestion {
     Like(String),
 }
 
-fn find_problem(text: &str) -> Result<(), (&'static str, AddressSuggestion)> {
+fn check_address_with_suggestion(text: &str) -> Result<(), (&'static str, AddressSuggestion)> {
     let fault = |reason, suggestion| Err((reason, AddressSuggestion::Exactly(suggestion)));
     let similar = |reason, text: &str| Err((reason, AddressSuggestion::Like(text.to_owned())));
     if text.chars().any(|letter| letter.is_whitespace() || letter.is_control()) {
@@ -162,7 +162,7 @@ fn suggest_address(text: &str) -> String {
     let with_port = format!("{}:{DEFAULT_PEER_PORT}", text.rsplit_once(':').map_or(text, |(host, _)| host));
     [text.to_owned(), with_port]
         .into_iter()
-        .find(|text| find_problem(text).is_ok())
+        .find(|text| check_address_with_suggestion(text).is_ok())
         .unwrap_or(format!("centro.example:{DEFAULT_PEER_PORT}"))
 }
 

@@ -6,7 +6,7 @@ use crate::grpc::convert::{
     ApiResult, appointment_id, encode_page_token, id_to_wire, invalid, parse_optional, parse_page_token,
     parse_time_after_1970, patient_id, practitioner_id, room_id, unit_id,
 };
-use crate::grpc::validate::{REASON_CHARS_MAX, check_document, check_line};
+use crate::grpc::validate::{REASON_CHARS_MAX, check_document, check_single_line_text};
 use crate::pipeline::booking_details::{TEXT_CHARS_MAX, TEXT_NAMES};
 use crate::pipeline::{Draft, Requests};
 use bytes::Bytes;
@@ -43,7 +43,11 @@ pub(crate) fn parse_slot(slot: Option<&v1::Slot>) -> ApiResult<Slot> {
 }
 
 pub(crate) fn parse_encaixe_reason(text: &str) -> ApiResult<Option<String>> {
-    if text.is_empty() { Ok(None) } else { check_line("encaixe_reason", text, 1, REASON_CHARS_MAX).map(Some) }
+    if text.is_empty() {
+        Ok(None)
+    } else {
+        check_single_line_text("encaixe_reason", text, 1, REASON_CHARS_MAX).map(Some)
+    }
 }
 
 pub(crate) fn book_draft(request: &v1::BookRequest) -> ApiResult<Draft> {
@@ -77,13 +81,13 @@ pub(crate) fn parse_state(state: i32) -> ApiResult<command::AppointmentState> {
     })
 }
 
-pub(crate) fn state_draft(request: &v1::ChangeAppointmentStateRequest) -> ApiResult<Draft> {
+pub(crate) fn state_change_draft(request: &v1::ChangeAppointmentStateRequest) -> ApiResult<Draft> {
     let state = parse_state(request.state)?;
     Ok(Draft::ChangeState {
         id: appointment_id("appointment_id", &request.appointment_id)?,
         seen_version: request.seen_version,
         state,
-        reason: check_line("reason", &request.reason, 0, REASON_CHARS_MAX)?,
+        reason: check_single_line_text("reason", &request.reason, 0, REASON_CHARS_MAX)?,
     })
 }
 
@@ -92,7 +96,7 @@ pub(crate) fn amendment_draft(request: &v1::AmendAppointmentRequest) -> ApiResul
     let id = appointment_id("appointment_id", &request.appointment_id)?;
     let seen_version = request.seen_version;
     let text_draft = |kind: TextKind, text: &str| {
-        check_line(TEXT_NAMES[kind], text, 0, TEXT_CHARS_MAX).map(|text| Draft::BookingText {
+        check_single_line_text(TEXT_NAMES[kind], text, 0, TEXT_CHARS_MAX).map(|text| Draft::BookingText {
             id,
             seen_version,
             text,
@@ -119,18 +123,18 @@ pub(crate) fn amendment_draft(request: &v1::AmendAppointmentRequest) -> ApiResul
 }
 
 pub(crate) fn imported_texts(booking: &v1::Booking) -> ApiResult<BookingTexts> {
-    Ok(BookingTexts([check_line("booking.service", &booking.service, 0, TEXT_CHARS_MAX)?]))
+    Ok(BookingTexts([check_single_line_text("booking.service", &booking.service, 0, TEXT_CHARS_MAX)?]))
 }
 
 /// A message that has a field for each text of a booking.
-pub(crate) trait FromTexts {
+pub(crate) trait FromBookingTexts {
     /// Returns a message in which only the texts are set.
     fn from_texts(texts: BookingTexts) -> Self;
 }
 
 macro_rules! impl_from_texts {
     ($($message:ty),*) => {$(
-        impl FromTexts for $message {
+        impl FromBookingTexts for $message {
             fn from_texts(BookingTexts([service]): BookingTexts) -> Self {
                 Self { service, ..Self::default() }
             }
@@ -241,7 +245,7 @@ pub(crate) fn parse_block(block: Option<&v1::Block>) -> ApiResult<(Resource, Int
         start: crate::grpc::convert::parse_time("block.start_ms", start_ms)?,
         end: crate::grpc::convert::parse_time("block.end_ms", end_ms)?,
     };
-    Ok((resource, during, check_line("block.reason", &reason, 0, 80)?))
+    Ok((resource, during, check_single_line_text("block.reason", &reason, 0, 80)?))
 }
 
 pub(crate) fn block_draft(request: &v1::BlockTimeRequest) -> ApiResult<Draft> {

@@ -7,7 +7,7 @@ use crate::patients::PatientRegistry;
 use crate::pipeline::Error;
 use crate::pipeline::error::default_if_erased;
 use crate::pipeline::read::{Booking, sees_agenda_texts};
-use plantao_node_rules::clinic::agenda::{Block, BookingTexts, Slot, check_in_version, overlapping_blocks};
+use plantao_node_rules::clinic::agenda::{Block, BookingTexts, Slot, arrival_booking_version, overlapping_blocks};
 use plantao_node_rules::clinic::audit::{Action, Module, OPENED_AGENDA_MS_MAX, Object};
 use plantao_node_rules::command::AppointmentState;
 use plantao_node_rules::model::outcome::Resource;
@@ -33,7 +33,7 @@ pub struct AgendaDays {
 
 /// The open pages of the web app that must reload.
 #[derive(Default)]
-pub struct StalePages {
+pub struct WebPagesToReload {
     /// Every page of these units. `None` stands for all units.
     pub units: BTreeSet<Option<UnitId>>,
     /// The agendas that show one of these hours must reload. Hours are counted from 1970.
@@ -42,7 +42,7 @@ pub struct StalePages {
     pub charts: BTreeSet<u8>,
 }
 
-impl StalePages {
+impl WebPagesToReload {
     fn mark_slot_stale(&mut self, slot: &Slot) {
         let Interval { start, end } = slot.interval;
         let hours = [start.millis(), end.millis() - 1].map(|ms| ms.div_euclid(3_600_000));
@@ -92,7 +92,7 @@ impl Agenda<'_> {
                 open.imported_encaixes.insert(id);
             }
             let is_here = row.state == AppointmentState::Arrived;
-            let arrival = if is_here { check_in_version(self.view(), id, &row)? } else { None };
+            let arrival = if is_here { arrival_booking_version(self.view(), id, &row)? } else { None };
             open.bookings.push(((id, row), texts, arrival.map(|version| version.made_at.unwrap_or(version.at))));
             tokio::task::consume_budget().await;
         }
@@ -144,9 +144,9 @@ impl Agenda<'_> {
     }
 
     /// Returns the open pages that the entries after `after` and up to `index` have made stale.
-    pub fn stale_pages(&self, after: u64, index: u64) -> Result<StalePages, Error> {
+    pub fn web_pages_to_reload(&self, after: u64, index: u64) -> Result<WebPagesToReload, Error> {
         let view = self.view();
-        let mut outdated = StalePages::default();
+        let mut outdated = WebPagesToReload::default();
         let entries = rows::audit_entries(
             view,
             AuditStart::Index(after.saturating_add(1)),
@@ -156,7 +156,7 @@ impl Agenda<'_> {
         let writes = entries.iter().map(|(_, entry)| entry).filter(|it| it.refusal == 0 && it.action != Action::Read);
         // After a separation, one registration no longer leads to the other.
         if entries.len() == CHANGES_MAX || writes.clone().any(|it| it.action == Action::Separate) {
-            return Ok(StalePages { units: [None].into(), charts: (0..=u8::MAX).collect(), ..outdated });
+            return Ok(WebPagesToReload { units: [None].into(), charts: (0..=u8::MAX).collect(), ..outdated });
         }
         for entry in writes {
             let registrations =

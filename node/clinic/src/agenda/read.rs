@@ -62,7 +62,7 @@ impl Agenda<'_> {
         };
         self.authorize_read(actor, Module::Agenda, unit, Object::Many, None).await?;
         if let (AgendaOwner::Patient(patient), None) = (owner, after) {
-            self.audit_program_list(actor, Object::Patient(patient), patient).await?;
+            self.audit_listing_by_program(actor, Object::Patient(patient), patient).await?;
         }
         // The page is read at one log index. It takes many reads, and a booking that is moved or cancelled between them could
         // appear twice, or in a state that never coexisted with the others.

@@ -11,7 +11,7 @@ writes! {
     book: BookRequest -> BookResponse, "Book", convert::book_draft;
     move_appointment: MoveAppointmentRequest -> MoveAppointmentResponse, "MoveAppointment", convert::move_draft;
     change_appointment_state: ChangeAppointmentStateRequest -> ChangeAppointmentStateResponse,
-        "ChangeAppointmentState", convert::state_draft;
+        "ChangeAppointmentState", convert::state_change_draft;
     amend_appointment: AmendAppointmentRequest -> AmendAppointmentResponse, "AmendAppointment", convert::amendment_draft;
     block_time: BlockTimeRequest -> BlockTimeResponse, "BlockTime", convert::block_draft;
     ;

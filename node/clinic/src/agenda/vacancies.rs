@@ -56,7 +56,7 @@ impl Agenda<'_> {
             if !sees_agenda_texts(actor, slot.unit) {
                 return Err(Error::Denied);
             }
-            self.audit_program_list(actor, Object::Many, patient).await?;
+            self.audit_listing_by_program(actor, Object::Many, patient).await?;
         }
         let day =
             Interval { start: ClusterTime::saturating_from_millis(hours.start.millis() - USUAL_ROOM_MS), ..hours };

@@ -29,7 +29,7 @@ pub struct AccessEvent {
     pub first_at: ClusterTime,
 }
 
-pub struct NamedAccess {
+pub struct AccessEventWithNames {
     pub event: AccessEvent,
     pub name: String,
     /// Empty unless the person had another name at that time.
@@ -39,7 +39,11 @@ pub struct NamedAccess {
 }
 
 impl Audit<'_> {
-    pub(crate) async fn list_accesses(&self, actor: &Actor, query: AccessQuery) -> Result<Vec<NamedAccess>, Error> {
+    pub(crate) async fn list_accesses(
+        &self,
+        actor: &Actor,
+        query: AccessQuery,
+    ) -> Result<Vec<AccessEventWithNames>, Error> {
         let actor = &self.actor_permitted_to(actor, Module::Audit, Action::Read)?;
         self.authorize_read(actor, Module::Audit, actor.unit, Object::Many, Some(query.patient)).await?;
         let requests = self.requests.clone();
@@ -55,7 +59,7 @@ impl Audit<'_> {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub(crate) fn gaps_of_accesses(&self, actor: &Actor, patient: PatientId) -> Result<Vec<Gap>, Error> {
+    pub(crate) fn gaps_in_access_list(&self, actor: &Actor, patient: PatientId) -> Result<Vec<Gap>, Error> {
         let actor = self.actor_permitted_to(actor, Module::Audit, Action::Read)?;
         let mut gaps = OutboxRequests::new(self).gaps_of_cluster(None)?;
         if let Some(unit) = self.unit_filter(&actor, &rows::merged_registrations(self.view(), patient)?)? {
@@ -105,7 +109,7 @@ impl Audit<'_> {
         Ok(page)
     }
 
-    pub(crate) fn add_names(&self, access_events: Vec<AccessEvent>) -> Result<Vec<NamedAccess>, Error> {
+    pub(crate) fn add_names(&self, access_events: Vec<AccessEvent>) -> Result<Vec<AccessEventWithNames>, Error> {
         let view = &**self.state();
         let certificates = certificates_by_actor(view)?;
         let name =
@@ -115,7 +119,7 @@ impl Audit<'_> {
             .map(|event| {
                 let entry = &event.entry;
                 let former_names = Profiles::new(self).profile_of(entry.actor.id)?.unwrap_or_default().former_names;
-                Ok(NamedAccess {
+                Ok(AccessEventWithNames {
                     name: name(entry.actor.id)?,
                     former_name: former_name_at(&former_names, entry.at).unwrap_or_default().to_owned(),
                     program: entry

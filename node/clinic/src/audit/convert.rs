@@ -135,8 +135,8 @@ pub fn entry_to_wire(entry: &AuditEntry) -> v1::AuditEntry {
     }
 }
 
-pub(crate) fn access_to_wire(access: super::accesses::NamedAccess) -> v1::Access {
-    let super::accesses::NamedAccess { event: deed, name, former_name: name_then, program, unit } = access;
+pub(crate) fn access_to_wire(access: super::accesses::AccessEventWithNames) -> v1::Access {
+    let super::accesses::AccessEventWithNames { event: deed, name, former_name: name_then, program, unit } = access;
     let repetitions = deed.count - 1;
     let first_ms = deed.first_at.millis();
     v1::Access { entry: Some(entry_to_wire(&deed.entry)), name, name_then, program, unit, repetitions, first_ms }

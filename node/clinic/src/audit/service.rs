@@ -67,7 +67,7 @@ impl rpc::public::AuditService for PublicServices {
             more: found.len() == PAGE_MAX,
             accesses: found.into_iter().map(convert::access_to_wire).collect(),
             gaps: common::gaps_to_wire(
-                Audit::new(&self.requests).gaps_of_accesses(&actor, patient).map_err(to_status)?,
+                Audit::new(&self.requests).gaps_in_access_list(&actor, patient).map_err(to_status)?,
             ),
         }))
     }

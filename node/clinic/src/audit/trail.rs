@@ -139,7 +139,7 @@ impl Audit<'_> {
 
     /// Returns the cluster's incarnation and the time of its last recovery or restore. The incarnation starts at 1, and each
     /// recovery or restore raises it. It is 0 while the rows cannot be read.
-    pub(crate) fn incarnation_and_recovery(&self) -> (u32, Option<ClusterTime>) {
+    pub(crate) fn incarnation_and_recovery_time(&self) -> (u32, Option<ClusterTime>) {
         let Ok(Some(cluster)) = rows::cluster(&**self.state()) else { return (0, None) };
         (cluster.incarnation(), cluster.recoveries.iter().flatten().last().map(|recovery| recovery.at))
     }

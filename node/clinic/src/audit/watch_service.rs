@@ -75,7 +75,7 @@ impl WatchTask {
     async fn run(mut self, from_index: u64) {
         let mut progress = self.requests.consensus().watch_applied_progress();
         let mut has_reached = self.has_log_reached(from_index).await;
-        let (incarnation, recovered_at) = Audit::new(&self.requests).incarnation_and_recovery();
+        let (incarnation, recovered_at) = Audit::new(&self.requests).incarnation_and_recovery_time();
         let started = Started { from_index, incarnation, recovered_ms: recovered_at.map_or(0, |at| at.millis()) };
         if has_reached != Some(false) && !self.send_event(Event::Started(started)).await {
             return;

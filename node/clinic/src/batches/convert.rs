@@ -31,29 +31,30 @@ pub(super) fn parse_grouping(request: &v1::WriteBatchRequest) -> Result<BatchGro
 }
 
 pub(super) fn parse_batch_write(write: &v1::BatchWrite) -> Result<BatchDraft, Error> {
-    let (header, draft) =
-        match write.write.as_ref().ok_or(Error::Invalid { field: "write", why: Phrase("request-missing") })? {
-            Write::RegisterPatient(request) => (&request.header, patients::convert::patient_draft(request)?),
-            Write::AmendPatient(request) => (&request.header, patients::convert::amend_patient_draft(request)?),
-            Write::Book(request) => (&request.header, agenda::convert::book_draft(request)?),
-            Write::MoveAppointment(request) => (&request.header, agenda::convert::move_draft(request)?),
-            Write::ChangeAppointmentState(request) => (&request.header, agenda::convert::state_draft(request)?),
-            Write::AmendAppointment(request) => (&request.header, agenda::convert::amendment_draft(request)?),
-            Write::AddRecord(request) => (&request.header, records::convert::record_draft(request)?),
-            Write::AmendRecord(request) => (&request.header, records::convert::amend_record_draft(request)?),
-            Write::WithdrawRecord(request) => (&request.header, records::convert::withdraw_record_draft(request)?),
-            Write::GrantConsent(request) => (&request.header, patients::consents::convert::consent_draft(request)?),
-            Write::RevokeConsent(request) => {
-                (&request.header, patients::consents::convert::revoke_consent_draft(request)?)
-            }
-            Write::PutAppointment(request) => {
-                return refuse_own_header(request.header.as_ref(), BatchDraft::Import(put_booking_draft(request)?));
-            }
-        };
-    refuse_own_header(header.as_ref(), BatchDraft::Write(draft))
+    let (header, draft) = match write
+        .write
+        .as_ref()
+        .ok_or(Error::Invalid { field: "write", why: Phrase("request-missing") })?
+    {
+        Write::RegisterPatient(request) => (&request.header, patients::convert::patient_draft(request)?),
+        Write::AmendPatient(request) => (&request.header, patients::convert::amend_patient_draft(request)?),
+        Write::Book(request) => (&request.header, agenda::convert::book_draft(request)?),
+        Write::MoveAppointment(request) => (&request.header, agenda::convert::move_draft(request)?),
+        Write::ChangeAppointmentState(request) => (&request.header, agenda::convert::state_change_draft(request)?),
+        Write::AmendAppointment(request) => (&request.header, agenda::convert::amendment_draft(request)?),
+        Write::AddRecord(request) => (&request.header, records::convert::record_draft(request)?),
+        Write::AmendRecord(request) => (&request.header, records::convert::amend_record_draft(request)?),
+        Write::WithdrawRecord(request) => (&request.header, records::convert::withdraw_record_draft(request)?),
+        Write::GrantConsent(request) => (&request.header, patients::consents::convert::consent_draft(request)?),
+        Write::RevokeConsent(request) => (&request.header, patients::consents::convert::revoke_consent_draft(request)?),
+        Write::PutAppointment(request) => {
+            return refuse_per_write_header(request.header.as_ref(), BatchDraft::Import(put_booking_draft(request)?));
+        }
+    };
+    refuse_per_write_header(header.as_ref(), BatchDraft::Write(draft))
 }
 
 /// Rejects a write with its own header, because the client would wrongly rely on that request id for a retry.
-fn refuse_own_header(header: Option<&v1::RequestHeader>, draft: BatchDraft) -> Result<BatchDraft, Error> {
+fn refuse_per_write_header(header: Option<&v1::RequestHeader>, draft: BatchDraft) -> Result<BatchDraft, Error> {
     header.map_or(Ok(draft), |_| Err(Error::Invalid { field: "header", why: Phrase("service-belongs-to-batch") }))
 }

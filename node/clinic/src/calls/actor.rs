@@ -53,7 +53,7 @@ impl Calls<'_> {
                 && (requests.skips_leader() || self.consensus().status().leader.is_some())
             {
                 let profile = Profile { login: id.clone(), name: name.clone(), former_names: None };
-                let encrypted = Profiles::new(self).encrypt_person_part(actor.id, PROFILE, &profile)?;
+                let encrypted = Profiles::new(self).encrypt_with_people_key(actor.id, PROFILE, &profile)?;
                 Box::pin(self.record_asserted_name(caller, NoteName(actor.id, encrypted))).await?;
             }
             Ok(actor)

@@ -19,7 +19,7 @@ pub(crate) const ALL_TIMES: Interval = Interval { start: ClusterTime::MIN, end: 
 
 /// The facts about an object that the rows give without decryption.
 #[derive(Clone, Copy)]
-pub(crate) struct ObjectFacts {
+pub(crate) struct ObjectAccessFacts {
     pub(crate) module: Module,
     pub(crate) patient: PatientId,
     pub(crate) unit: UnitId,
@@ -27,7 +27,7 @@ pub(crate) struct ObjectFacts {
     pub(crate) is_allergy: bool,
 }
 
-impl ObjectFacts {
+impl ObjectAccessFacts {
     /// Reads the facts from an object's row. Also returns `None` for an erased patient's objects, whose rows are deleted
     /// shortly after the key.
     pub(crate) fn read(view: &dyn View, object: Object) -> Result<Option<Self>, ViewFault> {
@@ -79,7 +79,11 @@ pub(crate) fn reaches_patient(view: &dyn View, actor: &Actor, patient: PatientId
 }
 
 /// Whether the program may have a copy of a patient whom it no longer reaches. Only the audit trail outlasts an erasure.
-pub(crate) fn may_have_copy(view: &dyn View, actor: &Actor, patient: PatientId) -> Result<bool, ViewFault> {
+pub(crate) fn program_may_hold_patient_copy(
+    view: &dyn View,
+    actor: &Actor,
+    patient: PatientId,
+) -> Result<bool, ViewFault> {
     let Some(home_unit) = actor.unit else { return Ok(true) };
     has_audited_access(view, patient, &|entry| {
         Ok(entry.actor.id == actor.id || (entry.action == Action::Create && entry.unit == Some(home_unit)))
@@ -166,7 +170,7 @@ impl Calls<'_> {
     /// reject the write.
     async fn check_reach(&self, actor: &Actor, object: Object) -> Result<(), Error> {
         let patient_and_reach = || -> Result<_, Error> {
-            let Some(facts) = ObjectFacts::read(self.view(), object)? else { return Ok(None) };
+            let Some(facts) = ObjectAccessFacts::read(self.view(), object)? else { return Ok(None) };
             Ok(Some((
                 facts.patient,
                 rows::is_erased(self.view(), facts.patient)? || reaches_patient(self.view(), actor, facts.patient)?,
@@ -194,12 +198,12 @@ impl Calls<'_> {
         actor: &Actor,
         object: Object,
         what: ObjectKind,
-    ) -> Result<ObjectFacts, Error> {
+    ) -> Result<ObjectAccessFacts, Error> {
         let view = self.view();
-        let facts = ObjectFacts::read(view, object)?.ok_or(Error::NotFound(what))?;
+        let facts = ObjectAccessFacts::read(view, object)?.ok_or(Error::NotFound(what))?;
         if facts.is_readable_by_role(view, actor)?
             && (reaches_patient(view, actor, facts.patient)?
-                || (facts.is_gone && may_have_copy(view, actor, facts.patient)?))
+                || (facts.is_gone && program_may_hold_patient_copy(view, actor, facts.patient)?))
         {
             return Ok(facts);
         }

@@ -3,7 +3,7 @@
 use super::Calls;
 use crate::drafts::Drafts;
 use crate::drafts::hidden_fields::HiddenFields;
-use crate::outbox::{OutboxDecision, OutboxRequests, PreparedWrite};
+use crate::outbox::{OutboxAcceptResult, OutboxRequests, PreparedWrite};
 use crate::pipeline::write::{RequestHeader, WriteResult, content_tag, new_envelope};
 use crate::pipeline::{Caller, Draft, Error};
 use futures_util::future::BoxFuture;
@@ -48,8 +48,8 @@ impl Calls<'_> {
     /// Puts the write into the outbox if the outbox takes it, and otherwise proposes it.
     pub(crate) async fn send_or_queue(&self, caller: &Caller, prepared: PreparedWrite) -> Result<WriteResult, Error> {
         match OutboxRequests::new(self).queue_if_cut_off(caller, prepared).await? {
-            OutboxDecision::Answered(written) => Ok(written),
-            OutboxDecision::NotQueued(prepared) => {
+            OutboxAcceptResult::Answered(written) => Ok(written),
+            OutboxAcceptResult::NotQueued(prepared) => {
                 Calls::new(&self.without_forecast()).encrypt_and_propose(*prepared, caller.import).await
             }
         }

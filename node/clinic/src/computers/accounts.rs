@@ -39,7 +39,7 @@ pub struct NewComputer {
     pub every_ms: u64,
 }
 
-pub(crate) fn account_binding(unit: UnitId, computer: &ComputerId, version: u32) -> FrameBinding<'_> {
+pub(crate) fn account_frame_binding(unit: UnitId, computer: &ComputerId, version: u32) -> FrameBinding<'_> {
     FrameBinding { owner: KeyOwner::Unit(unit).into(), object: computer.as_bytes(), version, kind: Kind::Computer }
 }
 
@@ -121,7 +121,7 @@ impl ComputerAccounts<'_> {
     }
 
     pub(crate) fn encrypt_small_file(&self, key: &DataKey, computer: &ComputerRow, bytes: &[u8]) -> Sealed {
-        self.encrypt(key, account_binding(computer.unit, &computer.id, FILE_VERSION), bytes)
+        self.encrypt(key, account_frame_binding(computer.unit, &computer.id, FILE_VERSION), bytes)
     }
 
     pub(crate) fn decrypt_small_file(
@@ -130,7 +130,7 @@ impl ComputerAccounts<'_> {
         computer: &ComputerRow,
         frame: &Sealed,
     ) -> Result<Zeroizing<Vec<u8>>, Error> {
-        self.decrypt(key, account_binding(computer.unit, &computer.id, FILE_VERSION), frame)
+        self.decrypt(key, account_frame_binding(computer.unit, &computer.id, FILE_VERSION), frame)
     }
 
     fn computer_named(&self, name: &str) -> Result<ComputerRow, Error> {
@@ -153,14 +153,15 @@ impl ComputerAccounts<'_> {
         let epoch = self.keyring().current_key_version();
         let key = self.key_of_owner(KeyOwner::Unit(unit)).await?;
         let secrets = ComputerSecrets { account_password: self.new_password(), restic_password };
-        let frame = self.encrypt(&key, account_binding(unit, &id, version), &Zeroizing::new(content::encode(&secrets)));
+        let frame =
+            self.encrypt(&key, account_frame_binding(unit, &id, version), &Zeroizing::new(content::encode(&secrets)));
         Ok(BackupAccount { version, epoch, digest: password_digest(&secrets.account_password), secrets: frame })
     }
 
     async fn decrypt_secrets(&self, row: &ComputerRow) -> Result<ComputerSecrets, Error> {
         let key = self.key_of_owner(KeyOwner::Unit(row.unit)).await?;
         let opened =
-            self.decrypt(&key, account_binding(row.unit, &row.id, row.account.version), &row.account.secrets)?;
+            self.decrypt(&key, account_frame_binding(row.unit, &row.id, row.account.version), &row.account.secrets)?;
         content::decode(&opened).ok_or(Error::Damaged)
     }
 }

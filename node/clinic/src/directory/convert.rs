@@ -1,7 +1,7 @@
 //! Converts the messages about units, professionals and rooms.
 
 use crate::grpc::convert::{ApiResult, id_to_wire, invalid, practitioner_id, room_id, unit_id};
-use crate::grpc::validate::{NAME_CHARS_MAX, check_document, check_line};
+use crate::grpc::validate::{NAME_CHARS_MAX, check_document, check_single_line_text};
 use crate::pipeline::content::former_names::FormerNames;
 use crate::pipeline::{DirectoryContent, Draft};
 use plantao_node_rules::clinic::directory::DirectoryEntryId;
@@ -11,10 +11,10 @@ use plantao_proto::limits::DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
 use plantao_text::Phrase;
 
-fn parse_content(name: &str, label: &str, document_bytes: &[u8]) -> ApiResult<DirectoryContent> {
+fn parse_directory_content(name: &str, label: &str, document_bytes: &[u8]) -> ApiResult<DirectoryContent> {
     Ok(DirectoryContent {
-        name: check_line("name", name, 1, NAME_CHARS_MAX)?,
-        label: check_line("label", label, 0, 64)?,
+        name: check_single_line_text("name", name, 1, NAME_CHARS_MAX)?,
+        label: check_single_line_text("label", label, 0, 64)?,
         document: check_document("document", document_bytes, 0, DOCUMENT_BYTES_MAX)?,
         former_names: None,
     })
@@ -24,8 +24,8 @@ pub(crate) fn unit_draft(request: &v1::RegisterUnitRequest) -> ApiResult<Draft> 
     let Some(unit) = &request.unit else { return invalid("unit", Phrase("request-missing")) };
     Ok(Draft::Unit {
         id: unit_id("unit.id", &unit.id)?,
-        slug: check_line("unit.slug", &unit.slug, 1, 32)?,
-        content: parse_content(&unit.name, "", &unit.document)?,
+        slug: check_single_line_text("unit.slug", &unit.slug, 1, 32)?,
+        content: parse_directory_content(&unit.name, "", &unit.document)?,
     })
 }
 
@@ -34,7 +34,7 @@ pub(crate) fn practitioner_draft(request: &v1::RegisterPractitionerRequest) -> A
     Ok(Draft::Practitioner {
         id: practitioner_id("practitioner.id", &p.id)?,
         unit: unit_id("practitioner.unit_id", &p.unit_id)?,
-        content: parse_content(&p.name, &p.label, &p.document)?,
+        content: parse_directory_content(&p.name, &p.label, &p.document)?,
     })
 }
 
@@ -43,7 +43,7 @@ pub(crate) fn room_draft(request: &v1::RegisterRoomRequest) -> ApiResult<Draft> 
     Ok(Draft::Room {
         id: room_id("room.id", &room.id)?,
         unit: unit_id("room.unit_id", &room.unit_id)?,
-        content: parse_content(&room.name, &room.label, &room.document)?,
+        content: parse_directory_content(&room.name, &room.label, &room.document)?,
     })
 }
 
@@ -59,7 +59,7 @@ fn parse_entry_id(kind: v1::EntryKind, id: &[u8]) -> ApiResult<DirectoryEntryId>
 pub(crate) fn rename_draft(request: &v1::RenameEntryRequest) -> ApiResult<Draft> {
     Ok(Draft::Rename(
         parse_entry_id(request.kind(), &request.id)?,
-        check_line("name", &request.name, 1, NAME_CHARS_MAX)?,
+        check_single_line_text("name", &request.name, 1, NAME_CHARS_MAX)?,
     ))
 }
 

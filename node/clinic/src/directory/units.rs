@@ -25,7 +25,7 @@ pub fn pending_counts_by_unit(view: &dyn View) -> Result<Vec<(String, usize)>, V
 }
 
 /// The short names of the units in use whose work no other member would take.
-pub fn units_without_other_node(view: &dyn View, status: &RaftStatus) -> Result<Vec<String>, ViewFault> {
+pub fn units_no_other_node_serves(view: &dyn View, status: &RaftStatus) -> Result<Vec<String>, ViewFault> {
     let mut served = BTreeSet::new();
     for member in status.members.iter().filter(|member| member.id != status.node) {
         served.extend(rows::effective_served_unit(view, NodeId(member.id))?);

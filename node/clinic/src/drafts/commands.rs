@@ -37,7 +37,7 @@ impl Drafts<'_> {
         }
         Ok(Command::InvitePerson(InvitePerson {
             id,
-            profile: Profiles::new(self).encrypt_person_part(id, PROFILE, &profile)?,
+            profile: Profiles::new(self).encrypt_with_people_key(id, PROFILE, &profile)?,
             ..invite
         }))
     }
@@ -53,7 +53,7 @@ impl Drafts<'_> {
         let profile =
             rows::person(self.view(), amend.id)?.map(|row| Profiles::new(self).decrypt_profile(&row)).transpose()?;
         if let Some((profile, name)) = profile.zip(name).filter(|(profile, name)| profile.name != *name) {
-            amend.profile = Some(Profiles::new(self).encrypt_person_part(
+            amend.profile = Some(Profiles::new(self).encrypt_with_people_key(
                 amend.id,
                 PROFILE,
                 &self.renamed_profile(profile, name),

@@ -91,7 +91,7 @@ impl Drafts<'_> {
                 let binding = patient_binding(patient, id.as_bytes(), 1, Kind::Appointment);
                 let content =
                     if document.is_empty() { Sealed::default() } else { self.encrypt(&key, binding, &document) };
-                let overlap = self.encrypt_overlap(slot.unit, id, encaixe_reason).await?;
+                let overlap = self.encrypt_overlap_reason(slot.unit, id, encaixe_reason).await?;
                 Command::Book(Book {
                     appointment: id,
                     patient,
@@ -102,7 +102,7 @@ impl Drafts<'_> {
                 })
             }
             Draft::Move { id, seen_version, slot, encaixe_reason } => {
-                let overlap = self.encrypt_overlap(slot.unit, id, encaixe_reason).await?;
+                let overlap = self.encrypt_overlap_reason(slot.unit, id, encaixe_reason).await?;
                 Command::MoveAppointment(MoveAppointment { appointment: id, seen_version, slot, overlap })
             }
             Draft::ChangeState { id, seen_version, state, reason } => {
@@ -273,7 +273,7 @@ impl Drafts<'_> {
         Ok(search_tokens)
     }
 
-    pub(crate) async fn encrypt_overlap(
+    pub(crate) async fn encrypt_overlap_reason(
         &self,
         unit: UnitId,
         appointment: AppointmentId,

@@ -1,7 +1,7 @@
 //! Hides the clinical parts inside the FHIR document of a booking or a registration. A caller without permission for those parts
 //! can neither read nor change them.
 
-use crate::pipeline::content::documents::is_chart_member;
+use crate::pipeline::content::documents::is_chart_field_of_booking;
 use crate::pipeline::error::default_if_erased;
 use crate::pipeline::{DecryptedPatient, Draft, Error, handle};
 use plantao_import_words::columns;
@@ -37,7 +37,7 @@ impl HiddenFields<'_> {
         }
         let (clinical, others) = split_clinical(&document);
         if !clinical.is_empty() && !self.may_read_chart(actor, row)? {
-            document = encode_members(&others);
+            document = encode_json_members(&others);
         }
         hide_columns(actor, &mut document);
         Ok(document)
@@ -75,14 +75,14 @@ impl HiddenFields<'_> {
         if !hides_columns_from(actor) || seen == 0 {
             return Ok(());
         }
-        let mut sent = parse_members(document);
+        let mut sent = parse_json_members(document);
         if !sent.is_empty()
             && columns::restore_hidden_titles(
                 &mut sent,
-                &parse_members(&default_if_erased(self.document_at(object, seen))?),
+                &parse_json_members(&default_if_erased(self.document_at(object, seen))?),
             )
         {
-            *document = encode_members(&sent);
+            *document = encode_json_members(&sent);
         }
         Ok(())
     }
@@ -105,28 +105,28 @@ impl HiddenFields<'_> {
         if !hidden.is_empty() && !self.may_read_chart(actor, &row)? {
             *document = merge_hidden(document, hidden).ok_or_else(|| self.denied_error())?;
         }
-        if hides_columns_from(actor) { self.preserve_columns(document, &stored) } else { Ok(()) }
+        if hides_columns_from(actor) { self.preserve_hidden_columns(document, &stored) } else { Ok(()) }
     }
 
     async fn preserve_in_registration(&self, id: PatientId, version: u32, document: &mut Vec<u8>) -> Result<(), Error> {
         let seen = self.seen_version_row(version, |view, version| rows::patient_version(view, id, version)).await?;
         let Some(seen) = seen else { return Ok(()) };
-        self.preserve_columns(
+        self.preserve_hidden_columns(
             document,
             &default_if_erased(self.decrypt_demographics(id, version, &seen.content))?.document,
         )
     }
 
     /// Copies the stored hidden columns into `document`. If there are any and `document` is empty, the stored document is kept.
-    fn preserve_columns(&self, document: &mut Vec<u8>, stored: &[u8]) -> Result<(), Error> {
-        let (mut sent, kept) = (parse_members(document), parse_members(stored));
+    fn preserve_hidden_columns(&self, document: &mut Vec<u8>, stored: &[u8]) -> Result<(), Error> {
+        let (mut sent, kept) = (parse_json_members(document), parse_json_members(stored));
         if !columns::restore_hidden(&mut sent, &kept) {
             return Ok(());
         }
         *document = if document.is_empty() {
             stored.to_vec()
         } else if resource_type(&sent) == resource_type(&kept) {
-            encode_members(&sent)
+            encode_json_members(&sent)
         } else {
             return Err(self.denied_error());
         };
@@ -146,12 +146,12 @@ impl HiddenFields<'_> {
         }
         let [now, then] = [seen, to].map(|version| default_if_erased(self.document_at(object, version)));
         let now = now?;
-        let mut then = parse_members(&then?);
+        let mut then = parse_json_members(&then?);
         let loses_member = split_clinical(&now)
             .0
             .iter()
             .any(|(name, raw)| then.get(name).and_then(|it| parse_value(it)) != parse_value(raw));
-        Ok(loses_member || columns::restore_hidden(&mut then, &parse_members(&now)))
+        Ok(loses_member || columns::restore_hidden(&mut then, &parse_json_members(&now)))
     }
 
     /// Returns an object's document at `version`. It is empty if the object hides nothing, or the version was not kept.
@@ -193,16 +193,16 @@ impl DecryptedPatient {
 /// Removes the imported columns that `actor` may not read. A document without such columns keeps its exact bytes.
 pub(crate) fn hide_columns(actor: &Actor, document: &mut Vec<u8>) {
     if hides_columns_from(actor) {
-        let mut resource = parse_members(document);
+        let mut resource = parse_json_members(document);
         if columns::hide_clinical_columns(&mut resource) {
-            *document = encode_members(&resource);
+            *document = encode_json_members(&resource);
         }
     }
 }
 
 /// Whether a booking's document has anything that is hidden from some callers.
 pub(crate) fn has_hidden_parts(document: &[u8]) -> bool {
-    !split_clinical(document).0.is_empty() || columns::hide_clinical_columns(&mut parse_members(document))
+    !split_clinical(document).0.is_empty() || columns::hide_clinical_columns(&mut parse_json_members(document))
 }
 
 /// Whether the node hides imported columns from this actor. For people and tokens the web app filters them instead, because a
@@ -217,11 +217,11 @@ fn is_document_author(actor: &Actor, row: &AppointmentRow) -> bool {
 }
 
 /// Parses the members of a JSON object. Any other document has no members.
-fn parse_members(document: &[u8]) -> Members {
+fn parse_json_members(document: &[u8]) -> Members {
     serde_json::from_slice(document).unwrap_or_default()
 }
 
-fn encode_members(resource: &Members) -> Vec<u8> {
+fn encode_json_members(resource: &Members) -> Vec<u8> {
     serde_json::to_vec(resource).expect("names and JSON texts make an object")
 }
 
@@ -234,14 +234,15 @@ fn resource_type(resource: &Members) -> Option<Value> {
 }
 
 fn parse_appointment(document: &[u8]) -> Option<Members> {
-    Some(parse_members(document)).filter(|resource| resource_type(resource).is_some_and(|name| name == "Appointment"))
+    Some(parse_json_members(document))
+        .filter(|resource| resource_type(resource).is_some_and(|name| name == "Appointment"))
 }
 
 /// Splits a booking's document into its clinical members and the others.
 fn split_clinical(document: &[u8]) -> (Members, Members) {
     let members = parse_appointment(document).unwrap_or_default();
-    let has_chart = members.keys().any(|name| is_chart_member(name));
-    members.into_iter().partition(|(name, _)| is_chart_member(name) || (has_chart && name == NARRATIVE))
+    let has_chart = members.keys().any(|name| is_chart_field_of_booking(name));
+    members.into_iter().partition(|(name, _)| is_chart_field_of_booking(name) || (has_chart && name == NARRATIVE))
 }
 
 /// Adds the hidden members to `sent`. Returns `None` if `sent` would replace one, or is not an `Appointment` and so could not
@@ -254,5 +255,5 @@ fn merge_hidden(sent: &[u8], hidden: Members) -> Option<Vec<u8>> {
             return None;
         }
     }
-    Some(encode_members(&members))
+    Some(encode_json_members(&members))
 }

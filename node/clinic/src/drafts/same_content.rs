@@ -13,13 +13,13 @@ impl Drafts<'_> {
     /// The caller learns only whether the two are equal, so this is not an audited read.
     pub(crate) async fn has_same_content(&self, index: u64, draft: &Draft) -> Option<bool> {
         self.wait_applied(index).await.ok()?;
-        self.compare_content(draft).unwrap_or_else(|error| {
+        self.matches_stored_content(draft).unwrap_or_else(|error| {
             tracing::warn!(%error, code = error.code(), "content that is there already could not be compared");
             None
         })
     }
 
-    pub(crate) fn compare_content(&self, draft: &Draft) -> Result<Option<bool>, Error> {
+    pub(crate) fn matches_stored_content(&self, draft: &Draft) -> Result<Option<bool>, Error> {
         let view = self.view();
         Ok(match draft {
             Draft::Unit { id, content, .. } => match rows::unit(view, *id)? {
@@ -44,7 +44,7 @@ impl Drafts<'_> {
             },
             Draft::Patient { id, content, .. } => {
                 let current = rows::patient(view, *id)?.map_or(0, |row| row.version);
-                self.current_or_first_matches(current, |version| {
+                self.matches_current_or_first(current, |version| {
                     let Some(row) = rows::patient_version(view, *id, version)? else { return Ok(false) };
                     let mut stored = self.decrypt_demographics(*id, version, &row.content)?;
                     // A correction by hand has no document. That is ignored only if the draft has a CPF or a birth date, because
@@ -62,7 +62,7 @@ impl Drafts<'_> {
             }
             Draft::Record { id, document, .. } => {
                 let Some(row) = rows::record(view, *id)? else { return Ok(None) };
-                self.current_or_first_matches(row.version, |version| {
+                self.matches_current_or_first(row.version, |version| {
                     let Some(stored) = rows::record_version(view, *id, version)? else { return Ok(false) };
                     let stored =
                         self.decrypt_for_patient(row.patient, id.as_bytes(), version, Kind::Record, &stored.content)?;
@@ -101,7 +101,7 @@ impl Drafts<'_> {
     }
 
     /// Compares the current version and then the first, because an item that was imported once and amended since is not new.
-    fn current_or_first_matches(
+    fn matches_current_or_first(
         &self,
         current: u32,
         matches: impl Fn(u32) -> Result<bool, Error>,

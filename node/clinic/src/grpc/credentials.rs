@@ -1,7 +1,7 @@
 //! Parses the metadata that names a call's person or program.
 
 use crate::grpc::convert::invalid;
-use crate::grpc::validate::{NAME_CHARS_MAX, check_line};
+use crate::grpc::validate::{NAME_CHARS_MAX, check_single_line_text};
 use crate::pipeline::caller::{CallerCredential, SecretToken};
 use crate::pipeline::{Caller, Error};
 use plantao_node_raft::transport::PeerIdentity;
@@ -26,9 +26,9 @@ pub(crate) fn parse_caller(peer: &PeerIdentity, metadata: &MetadataMap) -> Resul
         (None, None, None, None) => None,
         (Some(session), None, None, None) => Some(CallerCredential::Session(parse_token(session)?)),
         (None, Some(id), Some(kind), Some(name)) => Some(CallerCredential::Asserted {
-            id: check_line(USER_ID_KEY, id, 1, 128)?,
+            id: check_single_line_text(USER_ID_KEY, id, 1, 128)?,
             kind: kind.parse().map_err(|_| Error::Denied)?,
-            name: check_line(USER_NAME_KEY, &name, 1, NAME_CHARS_MAX)?,
+            name: check_single_line_text(USER_NAME_KEY, &name, 1, NAME_CHARS_MAX)?,
         }),
         _ => return invalid(USER_ID_KEY, Phrase("service-comes-with-plantao-user-role")),
     };

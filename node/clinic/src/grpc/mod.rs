@@ -63,7 +63,7 @@ impl PublicServices {
         };
         let mut outcome = convert::compared_outcome_to_wire(written, has_same_content);
         if let Some(slot) = slot.filter(|_| caller.accepts_provisional) {
-            mark_silent_unit(&self.requests, &slot, &mut outcome);
+            flag_outcome_if_unit_silent(&self.requests, &slot, &mut outcome);
         }
         Ok(outcome)
     }
@@ -158,7 +158,7 @@ macro_rules! writes {
 }
 
 /// Marks a booking's outcome if its unit is silent. The booking stands either way, so a failure here only loses the warning.
-pub(crate) fn mark_silent_unit(requests: &Requests, slot: &Slot, outcome: &mut Option<v1::WriteOutcome>) {
+pub(crate) fn flag_outcome_if_unit_silent(requests: &Requests, slot: &Slot, outcome: &mut Option<v1::WriteOutcome>) {
     if let Some(v1::WriteOutcome { outcome: Some(v1::write_outcome::Outcome::Confirmed(confirmed)), .. }) = outcome {
         confirmed.unit_is_silent =
             OutboxRequests::new(requests).silent_units(slot).is_ok_and(|units| !units.is_empty());

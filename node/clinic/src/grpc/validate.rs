@@ -12,13 +12,13 @@ fn invalid(field: &'static str, why: Phrase) -> Error {
 }
 
 /// Whether `c` could make one text look like another: control characters, direction marks and zero-width characters.
-fn is_deceptive(c: char) -> bool {
+fn is_control_or_invisible(c: char) -> bool {
     c.is_control()
         || matches!(c, '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}' | '\u{fff9}'..='\u{fffb}')
 }
 
 /// Validates a line of text of `min` to `max` characters.
-pub fn check_line(field: &'static str, text: &str, min: usize, max: usize) -> Result<String, Error> {
+pub fn check_single_line_text(field: &'static str, text: &str, min: usize, max: usize) -> Result<String, Error> {
     let chars = text.chars().count();
     if chars < min || (min > 0 && text.trim().is_empty()) {
         return Err(invalid(field, Phrase("service-must-not-empty")));
@@ -26,7 +26,7 @@ pub fn check_line(field: &'static str, text: &str, min: usize, max: usize) -> Re
     if chars > max {
         return Err(invalid(field, Phrase("service-too-long")));
     }
-    if text.chars().any(is_deceptive) {
+    if text.chars().any(is_control_or_invisible) {
         return Err(invalid(field, Phrase("service-control-direction-or-zero-width")));
     }
     Ok(text.to_string())
@@ -110,11 +110,11 @@ mod tests {
 
     #[test]
     fn deceptive_characters_are_refused() {
-        assert!(check_line("name", "Antônia d'Ávila", 1, 200).is_ok());
+        assert!(check_single_line_text("name", "Antônia d'Ávila", 1, 200).is_ok());
         for bad in ["", "  ", "a\0b", "a\u{202e}b", "a\u{200b}b", "a\nb", "\u{feff}a"] {
-            assert!(check_line("name", bad, 1, 200).is_err(), "{bad:?}");
+            assert!(check_single_line_text("name", bad, 1, 200).is_err(), "{bad:?}");
         }
-        assert!(check_line("name", &"x".repeat(201), 1, 200).is_err());
+        assert!(check_single_line_text("name", &"x".repeat(201), 1, 200).is_err());
     }
 
     #[test]

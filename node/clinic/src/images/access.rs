@@ -86,7 +86,7 @@ impl Files<'_> {
             self.authorize_read(actor, category.module(), unit, category.object(id), patient).await?;
         }
         let row = row.ok_or(Error::NotFound(ObjectKind::Image))?;
-        let blocked = clinic::images::read_rejection(self.view(), &row, self.consensus().applied_progress().time)?;
+        let blocked = clinic::images::file_read_rejection(self.view(), &row, self.consensus().applied_progress().time)?;
         if blocked.is_some() {
             self.audit_read(actor, category.object(id), row.patient, None).await?;
         }

@@ -5,7 +5,7 @@ use crate::grpc::convert::{
     ApiResult, consent_id, encode_page_token, id_to_wire, image_id, invalid, outcome_to_wire, parse_optional,
     parse_page_token, parse_time, patient_id, position_to_wire, rejection_to_wire, unit_id, upload_id,
 };
-use crate::grpc::validate::{NAME_CHARS_MAX, check_document, check_line};
+use crate::grpc::validate::{NAME_CHARS_MAX, check_document, check_single_line_text};
 use crate::images::{
     CopyReport, Error, ErrorClass, FinishResult, ImageReader, ImageVariant, NewUpload, UploadProgress,
 };
@@ -94,8 +94,8 @@ pub(crate) fn parse_new_upload(request: &v1::BeginUploadRequest, import: Option<
     let digest = parse_optional(&request.sha256, |bytes| parse_sha256("sha256", bytes))?;
     let visit = parse_optional(&request.visit_id, |bytes| crate::grpc::convert::appointment_id("visit_id", bytes))?;
     let content = ImageContent {
-        name: check_line("name", &request.name, 0, NAME_CHARS_MAX)?,
-        remarks: check_line("remarks", &request.remarks, 0, REMARKS_CHARS_MAX)?,
+        name: check_single_line_text("name", &request.name, 0, NAME_CHARS_MAX)?,
+        remarks: check_single_line_text("remarks", &request.remarks, 0, REMARKS_CHARS_MAX)?,
         sha256: digest.map(|digest| digest.to_vec()).unwrap_or_default(),
         document: parse_optional(&request.document, |bytes| check_document("document", bytes, 0, DOCUMENT_BYTES_MAX))?
             .map(Into::into),
@@ -171,7 +171,7 @@ pub(super) fn upload_to_wire(view: UploadProgress) -> v1::Upload {
 }
 
 /// Builds the response to a `FinishUpload` that is still waiting for a copy at another site.
-fn waiting_to_wire(view: UploadProgress) -> v1::ImageWaiting {
+fn waiting_upload_to_wire(view: UploadProgress) -> v1::ImageWaiting {
     let message = match view.waits_for_off_site {
         _ if view.next < view.chunks => "waiting for the remaining chunks: send them with Upload",
         true => "waiting for off-site",
@@ -194,7 +194,7 @@ pub(super) fn finished_response(
                 image: Some(image_to_wire(id, &row, Some(&content), view)?),
             })
         }
-        FinishResult::Waiting(view) => Wire::Waiting(waiting_to_wire(view)),
+        FinishResult::Waiting(view) => Wire::Waiting(waiting_upload_to_wire(view)),
         FinishResult::Rejected(refused) => Wire::Rejection(rejection_to_wire(&refused)),
     };
     Ok(v1::FinishUploadResponse { result: Some(result) })
@@ -202,7 +202,7 @@ pub(super) fn finished_response(
 
 /// Builds the response to a call that ended before the whole image had arrived.
 pub(super) fn unfinished_response(view: UploadProgress) -> v1::FinishUploadResponse {
-    v1::FinishUploadResponse { result: Some(v1::finish_upload_response::Result::Waiting(waiting_to_wire(view))) }
+    v1::FinishUploadResponse { result: Some(v1::finish_upload_response::Result::Waiting(waiting_upload_to_wire(view))) }
 }
 
 pub(crate) fn image_to_wire(

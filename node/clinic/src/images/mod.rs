@@ -30,12 +30,12 @@ pub use chunks::convert::{ChunkReceipt, StoreChunkError};
 pub use chunks::local::LocalChunks;
 pub use chunks::peers::{ChunkPeers, PeerError};
 pub use chunks::registration::DirectoryRegistration;
-pub use chunks::upload_notes::{ChunkNote, UploadNotes};
+pub use chunks::upload_notes::{UploadChunkNote, UploadNotes};
 pub use error::{Error, ErrorClass};
-pub use provisional::{FileChunk, IntakeProgress, deliver_files};
+pub use provisional::{FileChunk, OutboxUploadProgress, deliver_files};
 pub use read::{ImageReader, ImageVariant};
-pub use uploads::single_call::PendingUploadIntent;
-pub use uploads::steps::{CALL_TIME_MAX, FinishResult, NewUpload, UploadProgress, UploadSlot};
+pub use uploads::single_call::ProposedUploadOpening;
+pub use uploads::steps::{CALL_TIME_MAX, ChunkSendPermit, FinishResult, NewUpload, UploadProgress};
 pub use verify::{CopyReport, ImageVerification};
 
 use crate::metrics;
@@ -80,7 +80,7 @@ pub(crate) struct Inner {
     sessions: Mutex<BTreeMap<UploadId, Arc<UploadSession>>>,
     upload_permits: Arc<Semaphore>,
     readers: Arc<Semaphore>,
-    waiting: provisional::FileIntakes,
+    waiting: provisional::OutboxUploadsInProgress,
 }
 
 /// The entry point for uploading and reading images on this node. Cheap to clone.
@@ -98,7 +98,7 @@ impl Images {
             sessions: Mutex::default(),
             upload_permits: Arc::new(Semaphore::new(INTAKES_MAX)),
             readers: Arc::new(Semaphore::new(READERS_MAX)),
-            waiting: provisional::FileIntakes::default(),
+            waiting: provisional::OutboxUploadsInProgress::default(),
         };
         Self { shared: Arc::new(inner), requests }
     }

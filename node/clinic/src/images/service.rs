@@ -3,7 +3,7 @@
 use super::{Files, convert};
 use crate::calls::Calls;
 use crate::grpc::{PublicServices, caller_allowing_token, convert as common};
-use crate::images::{Error, Images, UploadProgress, UploadSlot};
+use crate::images::{ChunkSendPermit, Error, Images, UploadProgress};
 use crate::pipeline;
 use futures_util::{Stream, StreamExt};
 use plantao_node_base::work;
@@ -50,7 +50,7 @@ fn request_error_status(error: pipeline::Error) -> Status {
 }
 
 /// Returns the next message of an upload stream, or `None` when the stream ends or its time is up.
-async fn next_message<M>(stream: &mut Streaming<M>, receiver: &mut UploadSlot) -> Result<Option<M>, Status> {
+async fn next_message<M>(stream: &mut Streaming<M>, receiver: &mut ChunkSendPermit) -> Result<Option<M>, Status> {
     let deadline = receiver.deadline();
     tokio::select! {
         biased;
@@ -165,7 +165,8 @@ impl rpc::public::ImageService for ImageServices {
             .map_err(request_error_status)?;
         let upload = begin.upload;
         let request_bytes = message.encode_to_vec();
-        let (announced, receiver) = self.images.begin_pipelined(&caller, header, &request_bytes, begin).await;
+        let (announced, receiver) =
+            self.images.begin_upload_without_waiting(&caller, header, &request_bytes, begin).await;
         let ahead = match receiver {
             Some(receiver) => Some(store_chunks(&mut stream, upload, receiver).await?),
             None => None,
@@ -288,7 +289,7 @@ enum ChunkStreamEnd {
 async fn store_chunks(
     stream: &mut Streaming<v1::PutImageRequest>,
     upload: convert::UploadId,
-    mut receiver: UploadSlot,
+    mut receiver: ChunkSendPermit,
 ) -> Result<ChunkStreamEnd, Status> {
     while let Some(part) = next_message(stream, &mut receiver).await?.and_then(|message| message.part) {
         match part {

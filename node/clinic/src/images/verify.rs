@@ -67,7 +67,7 @@ impl Images {
         Files::new(self.requests()).audit_image_read(actor, id, &authorized.row).await?;
         let content = self.decrypt_metadata(id, &authorized)?;
         let mut copies = self.expected_copies(&authorized.row)?;
-        let is_intact = self.read_and_challenge(&authorized, &content, &mut copies).await?;
+        let is_intact = self.verify_content_and_copies(&authorized, &content, &mut copies).await?;
         Ok(ImageVerification { row: authorized.row, content, is_intact, copies })
     }
 
@@ -94,7 +94,7 @@ impl Images {
             .collect())
     }
 
-    async fn read_and_challenge(
+    async fn verify_content_and_copies(
         &self,
         authorized: &AuthorizedImage,
         content: &ImageContent,

@@ -1,7 +1,7 @@
 //! Compares the items of an import source with the cluster's data. It returns no content, so it writes no audit entries.
 
 use super::write::ImportedBooking;
-use super::{Imports, ItemKind, RoleActors};
+use super::{ActorPerRole, Imports, ItemKind};
 use crate::drafts::hidden_fields::{HiddenFields, hide_columns};
 use crate::patients::PatientRegistry;
 use crate::pipeline::error::default_if_erased;
@@ -12,8 +12,8 @@ use plantao_node_rules::clinic::agenda;
 use plantao_node_rules::clinic::agenda::{Slot, needs_free_slot};
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::clinic::imports::{
-    ImportSubject, LabelRegistrations, MarkDetail, VersionAndMark, block_version_and_mark, follow_successors,
-    label_registrations, version_and_mark,
+    ImportSubject, LabelRegistrations, UnversionedMarkDetail, VersionAndMark, block_version_and_mark,
+    current_import_subject, label_registrations, version_and_mark,
 };
 use plantao_node_rules::model::outcome::{ObjectKind, Resource};
 use plantao_node_rules::rows::{AppointmentRow, Occupancy};
@@ -142,7 +142,7 @@ impl Imports<'_> {
 struct ItemComparer {
     requests: Requests,
     actor: Actor,
-    rights: RoleActors,
+    rights: ActorPerRole,
     source: String,
 }
 
@@ -173,7 +173,7 @@ impl ItemComparer {
             }
             ItemToCompare::File(_) => (Module::Documents, ImportSubject::File(ImageId::from_bytes(id)), query.unit),
             ItemToCompare::Objection if may(Module::Consents, query.unit) => {
-                return self.compare_objection(PatientId::from_bytes(id));
+                return self.compare_photo_objection(PatientId::from_bytes(id));
             }
             ItemToCompare::Objection => return Ok(denied),
         };
@@ -218,7 +218,7 @@ impl ItemComparer {
             }
             (ImportSubject::Booking(id), ItemToCompare::Booking(booking)) => {
                 self.compare_booking(id, &now, booking, &mut finding)?;
-                if (finding.is_same || was_brought) && self.has_other_details(id, &now, query)? {
+                if (finding.is_same || was_brought) && self.source_changed_booking_details(id, &now, query)? {
                     (finding.is_same, was_brought) = (false, false);
                 }
             }
@@ -251,7 +251,7 @@ impl ItemComparer {
         wanted: &ItemToCompare,
     ) -> Result<(ImportSubject, VersionAndMark), Error> {
         let read = |view: &dyn View| {
-            let subject = follow_successors(view, subject)?;
+            let subject = current_import_subject(view, subject)?;
             let now = match (subject, wanted) {
                 (ImportSubject::Block(id), ItemToCompare::Block { resource, .. }) => {
                     block_version_and_mark(view, id, *resource)?
@@ -269,7 +269,7 @@ impl ItemComparer {
         Ok(version_and_mark.mark.source(self.view())?.is_some_and(|source| source == self.source))
     }
 
-    fn compare_objection(&self, patient: PatientId) -> Result<ItemComparison, Error> {
+    fn compare_photo_objection(&self, patient: PatientId) -> Result<ItemComparison, Error> {
         let exists = clinic::images::import_needs_consent(self.view(), patient)?;
         Ok(ItemComparison { id: *patient.as_bytes(), exists, patient: Some(patient), ..ItemComparison::default() })
     }
@@ -283,7 +283,7 @@ impl ItemComparer {
     ) -> Result<(), Error> {
         let Some(row) = rows::patient(self.view(), id)?.filter(|_| now.version != 0) else { return Ok(()) };
         (finding.patient, finding.unit, finding.is_withdrawn) = (Some(id), Some(row.unit), row.withdrawn_at.is_some());
-        finding.is_same = imported_or_current_matches(now, |version| {
+        finding.is_same = matches_imported_or_current(now, |version| {
             let Some(kept) = rows::patient_version(self.view(), id, version)? else { return Ok(false) };
             Ok(has_digest(&self.requests.decrypt_demographics(id, version, &kept.content)?.document, query))
         })?;
@@ -325,7 +325,7 @@ impl ItemComparer {
         let row = rows::record(self.view(), id)?.ok_or(Error::NotFound(ObjectKind::Record))?;
         (finding.patient, finding.unit) = (Some(row.patient), Some(row.unit));
         finding.is_withdrawn = row.withdrawn_in.is_some();
-        finding.is_same = imported_or_current_matches(now, |version| {
+        finding.is_same = matches_imported_or_current(now, |version| {
             let Some(kept) = rows::record_version(self.view(), id, version)? else { return Ok(false) };
             let kind = crypto::Kind::Record;
             Ok(has_digest(
@@ -399,7 +399,7 @@ impl ItemComparer {
         wanted: &ItemToCompare,
         finding: &mut ItemComparison,
     ) -> Result<(), Error> {
-        let (Some(MarkDetail::Block(written)), ItemToCompare::Block { resource, during, reason }) =
+        let (Some(UnversionedMarkDetail::Block(written)), ItemToCompare::Block { resource, during, reason }) =
             (&now.mark.detail, wanted)
         else {
             return Ok(());
@@ -428,7 +428,7 @@ impl ItemComparer {
         if let Some(row) = &row {
             (finding.patient, finding.unit, finding.slot) = (Some(row.patient), Some(row.slot.unit), Some(row.slot));
             finding.is_same =
-                imported_or_current_matches(now, |version| self.matches_booking(id, row, version, wanted))?;
+                matches_imported_or_current(now, |version| self.matches_booking(id, row, version, wanted))?;
         }
         if needs_free_slot(row.as_ref(), &wanted.slot, wanted.state) {
             let is_encaixe = row.is_some_and(|row| row.slot == wanted.slot && row.encaixe.is_some());
@@ -458,7 +458,12 @@ impl ItemComparer {
 
     /// Whether the source has changed the details of a booking. If staff have also changed the booking, no update applies the
     /// details and nobody can by hand, so the difference counts only until the booking is over.
-    fn has_other_details(&self, id: AppointmentId, now: &VersionAndMark, query: &ItemQuery) -> Result<bool, Error> {
+    fn source_changed_booking_details(
+        &self,
+        id: AppointmentId,
+        now: &VersionAndMark,
+        query: &ItemQuery,
+    ) -> Result<bool, Error> {
         if query.sha256.is_empty() {
             return Ok(false);
         }
@@ -473,7 +478,7 @@ impl ItemComparer {
             hide_columns(&self.actor, &mut shown);
             Ok([whole, shown].iter().any(|document| has_digest(booking_details(document).as_bytes(), query)))
         };
-        Ok(!imported_or_current_matches(now, is_same)?)
+        Ok(!matches_imported_or_current(now, is_same)?)
     }
 
     fn add_slot_holders(
@@ -503,7 +508,7 @@ impl ItemComparer {
 }
 
 /// Whether `is_same` holds for the last imported version or the current version. Content whose key is gone equals nothing.
-fn imported_or_current_matches(
+fn matches_imported_or_current(
     now: &VersionAndMark,
     is_same: impl Fn(u32) -> Result<bool, Error>,
 ) -> Result<bool, Error> {

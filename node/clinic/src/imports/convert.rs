@@ -2,18 +2,18 @@
 
 use super::{
     ImportDraft, ImportedBooking, ImportsPage, ItemComparison, ItemKind, ItemQuery, ItemToCompare, RecordWithoutId,
-    SourceComparison, UndoPart, UndoResult,
+    SourceComparison, UndoBatchResult, UndoResult,
 };
 use crate::agenda;
 use crate::grpc::convert;
 use crate::grpc::convert::{ApiResult, id_to_wire, invalid, parse_id_bytes, parse_optional};
-use crate::grpc::validate::{REASON_CHARS_MAX, check_document, check_line, parse_cpf};
+use crate::grpc::validate::{REASON_CHARS_MAX, check_document, check_single_line_text, parse_cpf};
 use crate::pipeline::Draft;
 use crate::pipeline::booking_details::BookingDetails;
 use crate::pipeline::frames::ENCAIXE_REASON;
 use bytes::Bytes;
 use plantao_node_rules::clinic::consents::NoteObjection;
-use plantao_node_rules::clinic::imports::{EVERY_MS_MAX, LeaveReason, NoteImport, NoteLabel, is_source_name};
+use plantao_node_rules::clinic::imports::{EVERY_MS_MAX, NoteImport, NoteLabel, UndoSkipReason, is_source_name};
 use plantao_node_rules::rows::ItemCursor;
 use plantao_node_rules::{Actor, ClusterTime, Command, ImportId, PatientId, UnitId};
 use plantao_proto::imports::COMPARED_MAX;
@@ -49,14 +49,14 @@ pub(super) fn import_note_draft(request: &v1::NoteImportRequest) -> ApiResult<Dr
     })))
 }
 
-pub(super) fn objection_draft(request: &v1::NoteObjectionRequest) -> ApiResult<Draft> {
+pub(super) fn photo_objection_draft(request: &v1::NoteObjectionRequest) -> ApiResult<Draft> {
     Ok(Draft::Plain(Command::NoteObjection(NoteObjection {
         patient: convert::patient_id("patient_id", &request.patient_id)?,
         unit: convert::unit_id("unit_id", &request.unit_id)?,
     })))
 }
 
-pub(super) fn label_draft(request: &v1::NoteLabelRequest) -> ApiResult<Draft> {
+pub(super) fn patient_label_draft(request: &v1::NoteLabelRequest) -> ApiResult<Draft> {
     Ok(Draft::Plain(Command::NoteLabel(NoteLabel {
         import: convert::import_id("import_id", &request.import_id)?,
         label: convert::patient_id("label_id", &request.label_id)?,
@@ -87,7 +87,7 @@ pub(crate) fn put_booking_draft(request: &v1::PutAppointmentRequest) -> ApiResul
 
 pub(super) fn retraction_draft(request: &v1::RetractItemRequest) -> ApiResult<ImportDraft> {
     let seen_version = request.seen_version;
-    let reason = check_line("reason", &request.reason, 1, REASON_CHARS_MAX)?;
+    let reason = check_single_line_text("reason", &request.reason, 1, REASON_CHARS_MAX)?;
     Ok(match request.kind() {
         v1::ItemKind::Record => {
             ImportDraft::RetractRecord { id: convert::record_id("id", &request.id)?, seen_version, reason }
@@ -116,7 +116,7 @@ fn parse_query(item: &v1::ItemQuery) -> ApiResult<ItemQuery> {
         v1::ItemKind::Patient => {
             let (name, birth_date) = (item.name.clone(), item.birth_date.clone());
             let cpf = parse_cpf("items.cpf", &item.cpf)?;
-            let phone = check_line("items.phone", &item.phone, 0, 64)?;
+            let phone = check_single_line_text("items.phone", &item.phone, 0, 64)?;
             ItemToCompare::Patient { cpf, phone, name, birth_date }
         }
         v1::ItemKind::Record => {
@@ -152,7 +152,7 @@ fn parse_query(item: &v1::ItemQuery) -> ApiResult<ItemQuery> {
 fn parse_record_without_id(record: &v1::NamelessRecord) -> ApiResult<RecordWithoutId> {
     Ok(RecordWithoutId {
         patient: convert::patient_id("items.nameless.patient_id", &record.patient_id)?,
-        kind: check_line("items.nameless.kind", &record.kind, 1, 64)?,
+        kind: check_single_line_text("items.nameless.kind", &record.kind, 1, 64)?,
         authored_at: convert::parse_time("items.nameless.authored_ms", record.authored_ms)?,
         essence: check_document("items.nameless.essence_sha256", &record.essence_sha256, 32, 32)?,
     })
@@ -262,7 +262,7 @@ pub(super) fn parse_item_cursor(token: &[u8]) -> ApiResult<ItemCursor> {
     }
 }
 
-pub(super) fn undo_part_to_wire(part: UndoPart) -> v1::UndoImportResponse {
+pub(super) fn undo_part_to_wire(part: UndoBatchResult) -> v1::UndoImportResponse {
     let counts = part.counts.into_iter().map(|((kind, step), tally)| v1::UndoCount {
         kind: kind_to_wire(kind).into(),
         step: step_to_wire(step).into(),
@@ -289,9 +289,9 @@ const fn step_to_wire(step: UndoResult) -> v1::UndoStep {
     match step {
         UndoResult::Withdrawn => v1::UndoStep::Withdrawn,
         UndoResult::Restored => v1::UndoStep::Restored,
-        UndoResult::Left(LeaveReason::Changed) => v1::UndoStep::LeftChanged,
-        UndoResult::Left(LeaveReason::Revoked) => v1::UndoStep::LeftRevoked,
-        UndoResult::Left(LeaveReason::Taken) => v1::UndoStep::LeftTaken,
-        UndoResult::Left(LeaveReason::Denied) => v1::UndoStep::LeftDenied,
+        UndoResult::Left(UndoSkipReason::Changed) => v1::UndoStep::LeftChanged,
+        UndoResult::Left(UndoSkipReason::Revoked) => v1::UndoStep::LeftRevoked,
+        UndoResult::Left(UndoSkipReason::Taken) => v1::UndoStep::LeftTaken,
+        UndoResult::Left(UndoSkipReason::Denied) => v1::UndoStep::LeftDenied,
     }
 }

@@ -4,17 +4,22 @@ use super::convert::parse_source_name;
 use super::{ImportSourceDetails, SourceSelector};
 use crate::grpc::convert;
 use crate::grpc::convert::{ApiResult, invalid};
-use crate::grpc::validate::{check_document, check_line};
+use crate::grpc::validate::{check_document, check_single_line_text};
 use crate::records::convert::HELD_REASONS;
-use crate::records::held::{HeldItemDraft, PlainRecord};
+use crate::records::held::{HeldItemDraft, PlaintextRecord};
 use plantao_node_rules::clinic::imports::{HeldVerdict, NoteSource};
-use plantao_node_rules::rows::{HeldItemKey, HeldItemList, ImportShortfall, NON_CLINICAL_TITLES_MAX, TITLE_BYTES_MAX};
+use plantao_node_rules::rows::{
+    HeldItemCategory, HeldItemKey, ImportOmissionCounts, NON_CLINICAL_TITLES_MAX, TITLE_BYTES_MAX,
+};
 use plantao_proto::imports::COMPARED_MAX;
 use plantao_proto::limits::DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
 use plantao_text::Phrase;
 
-fn convert_bounded<T>(items: &[v1::HeldItem], convert: impl Fn(&v1::HeldItem) -> ApiResult<T>) -> ApiResult<Vec<T>> {
+fn parse_limited_held_items<T>(
+    items: &[v1::HeldItem],
+    convert: impl Fn(&v1::HeldItem) -> ApiResult<T>,
+) -> ApiResult<Vec<T>> {
     if items.len() > COMPARED_MAX {
         return invalid("items", Phrase("service-more-than-500-2"));
     }
@@ -27,13 +32,13 @@ fn parse_held_key(item: &v1::HeldItem) -> ApiResult<HeldItemKey> {
 }
 
 pub(super) fn parse_held_items(request: &v1::HoldItemsRequest) -> ApiResult<Vec<HeldItemDraft>> {
-    convert_bounded(&request.items, |item| {
+    parse_limited_held_items(&request.items, |item| {
         let Some((reason, _)) = HELD_REASONS.into_iter().find(|(_, wire)| *wire == item.reason()) else {
             return invalid("items.reason", Phrase("service-not-reason-version-knows"));
         };
         let record = item.record.as_ref().map(|record| {
-            ApiResult::Ok(PlainRecord {
-                kind: check_line("items.record.kind", &record.kind, 1, 64)?,
+            ApiResult::Ok(PlaintextRecord {
+                kind: check_single_line_text("items.record.kind", &record.kind, 1, 64)?,
                 authored_at: convert::parse_time("items.record.authored_ms", record.authored_ms)?,
                 document: check_document("items.record.document", &record.document, 1, DOCUMENT_BYTES_MAX)?,
             })
@@ -49,18 +54,20 @@ pub(super) fn parse_held_items(request: &v1::HoldItemsRequest) -> ApiResult<Vec<
     })
 }
 
-pub(super) const fn requested_list(request: &v1::ListHeldRequest) -> HeldItemList {
-    if request.with_record { HeldItemList::Records } else { HeldItemList::Markers }
+pub(super) const fn requested_held_item_kind(request: &v1::ListHeldRequest) -> HeldItemCategory {
+    if request.with_record { HeldItemCategory::Records } else { HeldItemCategory::Markers }
 }
 
-pub(super) fn parse_settlement(request: &v1::SettleHeldRequest) -> ApiResult<(HeldVerdict, Vec<HeldItemKey>)> {
+pub(super) fn parse_held_verdict_and_items(
+    request: &v1::SettleHeldRequest,
+) -> ApiResult<(HeldVerdict, Vec<HeldItemKey>)> {
     let verdict = match request.verdict() {
         v1::HeldVerdict::Cleared => HeldVerdict::Cleared,
         v1::HeldVerdict::Dismissed => HeldVerdict::Dismissed,
         v1::HeldVerdict::Approved => HeldVerdict::Approved,
         v1::HeldVerdict::Unspecified => return invalid("verdict", Phrase("service-not-verdict-version-knows")),
     };
-    Ok((verdict, convert_bounded(&request.items, parse_held_key)?))
+    Ok((verdict, parse_limited_held_items(&request.items, parse_held_key)?))
 }
 
 pub(super) fn parse_source_selector(request: &v1::GetSourceRequest) -> ApiResult<SourceSelector> {
@@ -71,7 +78,7 @@ pub(super) fn parse_source_selector(request: &v1::GetSourceRequest) -> ApiResult
 }
 
 pub(super) fn source_to_wire(open: ImportSourceDetails, as_of: Option<v1::AsOf>) -> v1::GetSourceResponse {
-    let ImportSourceDetails { name, notes, shortfall: ImportShortfall { problems, stopped_tables }, open_titles } =
+    let ImportSourceDetails { name, notes, shortfall: ImportOmissionCounts { problems, stopped_tables }, open_titles } =
         open;
     let shortfall = Some(v1::Shortfall { problems, stopped_tables });
     v1::GetSourceResponse { as_of, name, notes: notes.into(), shortfall, open_titles }
@@ -83,14 +90,14 @@ pub(super) fn parse_source_note(request: &v1::NoteSourceRequest) -> ApiResult<(N
         if titles.len() > NON_CLINICAL_TITLES_MAX || titles.iter().any(|title| title.len() > TITLE_BYTES_MAX) {
             return invalid(field, Phrase("service-more-than-200"));
         }
-        titles.iter().map(|title| check_line(field, title, 1, TITLE_BYTES_MAX)).collect()
+        titles.iter().map(|title| check_single_line_text(field, title, 1, TITLE_BYTES_MAX)).collect()
     };
     let note = NoteSource {
         source: parse_source_name("name", &request.name)?,
         notes: None,
         shortfall: request
             .shortfall
-            .map(|it| ImportShortfall { problems: it.problems, stopped_tables: it.stopped_tables }),
+            .map(|it| ImportOmissionCounts { problems: it.problems, stopped_tables: it.stopped_tables }),
         added_titles: titles("open_titles", &request.open_titles)?,
         removed_titles: titles("close_titles", &request.close_titles)?,
     };

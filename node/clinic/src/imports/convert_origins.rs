@@ -1,6 +1,6 @@
 //! Converts the messages that record the origin of imported items.
 
-use super::{ForeignErasures, OriginDraft};
+use super::{ForeignErasures, ImportOriginDraft};
 use crate::grpc::convert::{ApiResult, invalid};
 use crate::pipeline::Error;
 use plantao_node_rules::clinic::imports::ImportSubject;
@@ -13,7 +13,7 @@ use plantao_text::Phrase;
 /// A label must fit a source's name, a colon and an id of 64 bytes.
 const LABEL_BYTES_MAX: usize = 256;
 
-pub(super) fn parse_erased(request: &v1::NoteOriginsRequest) -> ApiResult<ForeignErasures<'_>> {
+pub(super) fn parse_foreign_erasures(request: &v1::NoteOriginsRequest) -> ApiResult<ForeignErasures<'_>> {
     let tag = |bytes: &bytes::Bytes| {
         bytes[..].try_into().map(Tag).or_else(|_| invalid("erasure_tokens", Phrase("service-must-32-bytes")))
     };
@@ -24,7 +24,7 @@ pub(super) fn parse_erased(request: &v1::NoteOriginsRequest) -> ApiResult<Foreig
     })
 }
 
-pub(super) fn parse_origins(request: &v1::NoteOriginsRequest) -> ApiResult<Vec<OriginDraft>> {
+pub(super) fn parse_import_origins(request: &v1::NoteOriginsRequest) -> ApiResult<Vec<ImportOriginDraft>> {
     if request.origins.len() + request.erased_labels.len() > COMPARED_MAX {
         return invalid("origins", Phrase("service-must-at-most-500"));
     }
@@ -40,7 +40,7 @@ pub(super) fn parse_origins(request: &v1::NoteOriginsRequest) -> ApiResult<Vec<O
     request.origins.iter().map(parse_origin).collect()
 }
 
-fn parse_origin(origin: &v1::ItemOrigin) -> ApiResult<OriginDraft> {
+fn parse_origin(origin: &v1::ItemOrigin) -> ApiResult<ImportOriginDraft> {
     let id = (*origin.id)
         .try_into()
         .map_err(|_| Error::Invalid { field: "origins.id", why: Phrase("service-must-16-bytes") })?;
@@ -58,7 +58,7 @@ fn parse_origin(origin: &v1::ItemOrigin) -> ApiResult<OriginDraft> {
             .try_into()
             .map_err(|_| Error::Invalid { field: "origins.brought", why: Phrase("service-must-32-bytes") })
     };
-    Ok(OriginDraft {
+    Ok(ImportOriginDraft {
         subject,
         source: origin.source.clone(),
         label: Some(origin.label.clone()).filter(|label| !label.is_empty()),

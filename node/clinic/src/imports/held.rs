@@ -2,20 +2,20 @@
 //!
 //! No response reveals to an importer whether a chart already has an item, because a manager may import but may not read charts.
 
-use super::{Imports, RoleActors};
+use super::{ActorPerRole, Imports};
 use crate::pipeline::Error;
 use crate::pipeline::error::default_if_erased;
 use crate::pipeline::frames::patient_binding;
 use crate::records::Records;
-use crate::records::held::{DecryptedHeldItem, HeldItemDraft, PlainRecord};
+use crate::records::held::{DecryptedHeldItem, HeldItemDraft, PlaintextRecord};
 use plantao_client::record_fingerprint::fingerprint;
 use plantao_node_base::work;
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
-use plantao_node_rules::clinic::imports::{HeldVerdict, HoldItem, ImportSubject, SettleHeld, follow_successors};
+use plantao_node_rules::clinic::imports::{HeldVerdict, HoldItem, ImportSubject, SettleHeld, current_import_subject};
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::model::outcome::ObjectKind;
-use plantao_node_rules::rows::{HeldItemKey, HeldItemList, HeldReason, HeldRecord, HeldRow, KeyOwner};
+use plantao_node_rules::rows::{HeldItemCategory, HeldItemKey, HeldItemRow, HeldReason, HeldRecord, KeyOwner};
 use plantao_node_rules::{
     Actor, ClusterTime, Command, ImportId, Interval, Outcome, PatientId, RecordId, Rejection, rows,
 };
@@ -50,9 +50,12 @@ impl Imports<'_> {
     /// Encrypts an item to hold. Returns `None` if the cluster already has the item, either held or in the chart.
     fn encrypt_held(&self, import: ImportId, draft: HeldItemDraft) -> Result<Option<HoldItem>, Error> {
         let HeldItemDraft { mut key, unit, mut reason, record, is_nameless } = draft;
-        let text = record.as_ref().map(|it| self.text_tag(key.patient, &Sha256::digest(&it.document))).transpose()?;
+        let text = record
+            .as_ref()
+            .map(|it| self.record_text_keyed_digest(key.patient, &Sha256::digest(&it.document)))
+            .transpose()?;
         if let Some((plain, text)) = record.as_ref().zip(text) {
-            key.item = RecordId::from_bytes(follow_successors(self.view(), ImportSubject::Record(key.item))?.id());
+            key.item = RecordId::from_bytes(current_import_subject(self.view(), ImportSubject::Record(key.item))?.id());
             match rows::record(self.view(), key.item)? {
                 Some(row)
                     if row.patient == key.patient
@@ -62,7 +65,7 @@ impl Imports<'_> {
                 }
                 Some(row) => {
                     reason = if row.patient == key.patient { HeldReason::OtherVersion } else { reason };
-                    key.item = id_of_other_version(key.item, text);
+                    key.item = derive_held_version_id(key.item, text);
                 }
                 None if is_nameless && self.has_equivalent_record(key.patient, plain)? => return Ok(None),
                 None => {}
@@ -75,7 +78,7 @@ impl Imports<'_> {
         if is_known {
             return Ok(None);
         }
-        let seal = |PlainRecord { kind, authored_at, document }| {
+        let seal = |PlaintextRecord { kind, authored_at, document }| {
             let secret =
                 self.data_key_of(KeyOwner::Patient(key.patient))?.ok_or(Error::NotFound(ObjectKind::Patient))?;
             let content =
@@ -85,7 +88,7 @@ impl Imports<'_> {
         let record = record.map(seal).transpose()?;
         Ok(Some(HoldItem {
             key,
-            row: HeldRow { import, unit, reason, record, is_dismissed: false, text_digest: text },
+            row: HeldItemRow { import, unit, reason, record, is_dismissed: false, text_digest: text },
         }))
     }
 
@@ -127,7 +130,7 @@ impl Imports<'_> {
         Ok(found)
     }
 
-    fn has_equivalent_record(&self, patient: PatientId, plain: &PlainRecord) -> Result<bool, Error> {
+    fn has_equivalent_record(&self, patient: PatientId, plain: &PlaintextRecord) -> Result<bool, Error> {
         for (id, row) in self.records_at_time(patient, &plain.kind, plain.authored_at)? {
             if self.has_fingerprint(id, &row, &fingerprint(&plain.document))? {
                 return Ok(true);
@@ -137,7 +140,7 @@ impl Imports<'_> {
     }
 
     /// Returns a tag for a record's text. The tag derives from a secret key, so it cannot confirm a guess at the content.
-    fn text_tag(&self, patient: PatientId, sha256: &[u8]) -> Result<Tag, Error> {
+    fn record_text_keyed_digest(&self, patient: PatientId, sha256: &[u8]) -> Result<Tag, Error> {
         let tagged_bytes = [&b"held text"[..], patient.as_bytes(), sha256].concat();
         self.with_keys(|| self.keyring().content_tag(&tagged_bytes))
     }
@@ -147,12 +150,12 @@ impl Imports<'_> {
         if rows::held_items_of_patient(self.view(), key.patient, None, 1)?.is_empty() {
             return Ok(false);
         }
-        let text = self.text_tag(key.patient, sha256)?;
+        let text = self.record_text_keyed_digest(key.patient, sha256)?;
         let dismisses = |item| {
             let row = rows::held_item(self.view(), HeldItemKey { item, ..key })?;
             Ok::<_, Error>(row.is_some_and(|row| row.is_dismissed_for_text(Some(text))))
         };
-        Ok(dismisses(key.item)? || dismisses(id_of_other_version(key.item, text))?)
+        Ok(dismisses(key.item)? || dismisses(derive_held_version_id(key.item, text))?)
     }
 
     /// Applies a verdict to held items. Items that are no longer held are skipped.
@@ -201,20 +204,20 @@ impl Imports<'_> {
     pub(crate) async fn list_held_items(
         &self,
         actor: &Actor,
-        (list, source): (HeldItemList, Option<&str>),
+        (list, source): (HeldItemCategory, Option<&str>),
         (after, limit): (&[u8], usize),
     ) -> Result<(Vec<DecryptedHeldItem>, Vec<u8>), Error> {
         let rights = self.authorize_import(actor).await?;
         let mut items = Vec::new();
-        if list == HeldItemList::Records && !rights.has_permission(Module::Records, Action::Create, None) {
+        if list == HeldItemCategory::Records && !rights.has_permission(Module::Records, Action::Create, None) {
             return Ok(Default::default());
         }
         let page = rows::undecided_held_items(self.view(), list, source, after, limit)?;
         let next = page.last().filter(|_| page.len() == limit).map(|last| last.cursor.clone()).unwrap_or_default();
         for waiting in page {
             let Some(row) = rows::held_item(self.view(), waiting.key)? else { continue };
-            let is_own =
-                list == HeldItemList::Markers || rights.has_permission(Module::Records, Action::Create, Some(row.unit));
+            let is_own = list == HeldItemCategory::Markers
+                || rights.has_permission(Module::Records, Action::Create, Some(row.unit));
             let is_in_use = self.check_not_erased(waiting.key.patient).is_ok()
                 && !rows::is_withdrawn(self.view(), waiting.key.patient)?;
             if is_own && is_in_use {
@@ -225,14 +228,14 @@ impl Imports<'_> {
     }
 }
 
-fn id_of_other_version(record: RecordId, text: Tag) -> RecordId {
+fn derive_held_version_id(record: RecordId, text: Tag) -> RecordId {
     let digest = blake3::derive_key("plantao 2026-12 held version", &[&record.as_bytes()[..], &text.0].concat());
     RecordId::from_bytes(digest.first_chunk().copied().unwrap_or_default())
 }
 
 /// Whether the verdict does only what the caller's own import of the same file would do. Other verdicts require access to the
 /// chart.
-fn needs_no_chart_access(rights: &RoleActors, row: &HeldRow, verdict: HeldVerdict) -> bool {
+fn needs_no_chart_access(rights: &ActorPerRole, row: &HeldItemRow, verdict: HeldVerdict) -> bool {
     (verdict, row.reason) == (HeldVerdict::Approved, HeldReason::Clinician)
         && rights.has_permission(Module::Records, Action::Create, Some(row.unit))
 }

@@ -14,9 +14,9 @@ mod write;
 
 pub use compare::{ItemComparison, ItemQuery, ItemToCompare, RecordWithoutId, SlotHolder, SourceComparison};
 pub(super) use origins::mask_digests;
-pub use origins::{ForeignErasures, OriginDraft, chart_fingerprint};
+pub use origins::{ForeignErasures, ImportOriginDraft, record_fingerprint_in_chart};
 pub use source_notes::{ImportSourceDetails, SourceSelector};
-pub use undo::{UndoMode, UndoPart, UndoResult, UndoTally};
+pub use undo::{UndoBatchResult, UndoMode, UndoResult, UndoTally};
 pub use write::{ImportDraft, ImportedBooking};
 
 use super::pipeline::Error;
@@ -51,9 +51,9 @@ pub struct ImportsPage {
 
 /// A caller as one actor for each of their roles.
 #[derive(Clone)]
-struct RoleActors(Vec<Actor>);
+struct ActorPerRole(Vec<Actor>);
 
-impl RoleActors {
+impl ActorPerRole {
     /// Whether any of the roles has the permission. A `unit` of `None` means the caller's own unit.
     fn has_permission(&self, module: Module, action: Action, unit: Option<UnitId>) -> bool {
         self.0.iter().any(|actor| check_access(actor, module, action, unit.or(actor.unit)) == AccessDecision::Allowed)
@@ -91,12 +91,12 @@ impl Imports<'_> {
         Ok(ImportsPage { imports, authors, next, sources })
     }
 
-    fn actors_by_role(&self, actor: &Actor) -> Result<RoleActors, Error> {
-        Ok(RoleActors([vec![*actor], self.actors_in_other_roles(actor)?].concat()))
+    fn actors_by_role(&self, actor: &Actor) -> Result<ActorPerRole, Error> {
+        Ok(ActorPerRole([vec![*actor], self.actors_in_other_roles(actor)?].concat()))
     }
 
     /// Checks that the caller may import, and audits a refusal.
-    async fn authorize_import(&self, actor: &Actor) -> Result<RoleActors, Error> {
+    async fn authorize_import(&self, actor: &Actor) -> Result<ActorPerRole, Error> {
         let rights = self.actors_by_role(actor)?;
         if !rights.may_import() {
             self.audit_read(actor, Object::Many, None, None).await?;

@@ -16,7 +16,7 @@ use plantao_node_store::crypto::{KeyError, Keyring};
 use sha2::{Digest as _, Sha256};
 
 /// An origin as an importer sends it.
-pub struct OriginDraft {
+pub struct ImportOriginDraft {
     pub subject: ImportSubject,
     pub source: String,
     pub label: Option<String>,
@@ -53,13 +53,14 @@ impl Imports<'_> {
     pub(crate) async fn record_origins(
         &self,
         (actor, import): (&Actor, ImportId),
-        drafts: Vec<OriginDraft>,
+        drafts: Vec<ImportOriginDraft>,
         erased: ForeignErasures<'_>,
     ) -> Result<(), Error> {
         let _permit = self.acquire_permit()?;
         self.authorize_import(actor).await?;
         let mut commands = Vec::new();
-        for OriginDraft { subject, source, label, brought, is_changed_by_staff, is_withdrawn, is_superseded } in drafts
+        for ImportOriginDraft { subject, source, label, brought, is_changed_by_staff, is_withdrawn, is_superseded } in
+            drafts
         {
             let label = label.map(|label| self.with_keys(|| self.keyring().derive_patient_id(&label))).transpose()?;
             let (subject, label) = match (subject, label) {
@@ -105,7 +106,7 @@ impl Imports<'_> {
     ) -> Result<Vec<RecordId>, Error> {
         let mut found = Vec::new();
         for patient in rows::merged_registrations(self.view(), patient)? {
-            let label = HEXLOWER.encode(&chart_fingerprint(patient, essence));
+            let label = HEXLOWER.encode(&record_fingerprint_in_chart(patient, essence));
             let id = RecordId::from_bytes(self.with_keys(|| self.keyring().derive_patient_id(&label))?);
             found.extend(rows::import_mark(self.view(), ImportSubject::Record(id))?.map(|_| id));
         }
@@ -130,7 +131,7 @@ impl Imports<'_> {
 
 /// Identifies a record that has no id, in the same way in every cluster. In hexadecimal, the result is the label of a withdrawn
 /// record's import mark.
-pub fn chart_fingerprint(patient: PatientId, essence: &[u8]) -> [u8; 32] {
+pub fn record_fingerprint_in_chart(patient: PatientId, essence: &[u8]) -> [u8; 32] {
     Sha256::digest([patient.as_bytes(), essence].concat()).into()
 }
 

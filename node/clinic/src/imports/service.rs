@@ -13,8 +13,8 @@ use tonic::{Request, Response, Status};
 writes! {
     ImportService for PublicServices;
     note_import: NoteImportRequest -> NoteImportResponse, "NoteImport", super::convert::import_note_draft;
-    note_objection: NoteObjectionRequest -> NoteObjectionResponse, "NoteObjection", super::convert::objection_draft;
-    note_label: NoteLabelRequest -> NoteLabelResponse, "NoteLabel", super::convert::label_draft;
+    note_objection: NoteObjectionRequest -> NoteObjectionResponse, "NoteObjection", super::convert::photo_objection_draft;
+    note_label: NoteLabelRequest -> NoteLabelResponse, "NoteLabel", super::convert::patient_label_draft;
     ;
     async fn compare_items(
         &self,
@@ -84,15 +84,15 @@ let now = self.requests.consensus().cluster_time();
     async fn note_origins(&self, request: Request<v1::NoteOriginsRequest>) -> Result<Response<v1::NoteOriginsResponse>, Status> {
         let message = request.get_ref();
         let import = convert::import_id("import_id", &message.import_id).map_err(to_status)?;
-        let drafts = convert_origins::parse_origins(message).map_err(to_status)?;
-        let erased = convert_origins::parse_erased(message).map_err(to_status)?;
+        let drafts = convert_origins::parse_import_origins(message).map_err(to_status)?;
+        let erased = convert_origins::parse_foreign_erasures(message).map_err(to_status)?;
         let (actor, _) = self.begin_read(&request, None).await?;
         Box::pin(Imports::new(&self.requests).record_origins((&actor, import), drafts, erased)).await.map_err(to_status)?;
         Ok(Response::new(v1::NoteOriginsResponse {}))
     }
 
     async fn settle_held(&self, request: Request<v1::SettleHeldRequest>) -> Result<Response<v1::SettleHeldResponse>, Status> {
-        let (verdict, keys) = convert_held::parse_settlement(request.get_ref()).map_err(to_status)?;
+        let (verdict, keys) = convert_held::parse_held_verdict_and_items(request.get_ref()).map_err(to_status)?;
         let (actor, _) = self.begin_read(&request, None).await?;
         Box::pin(Imports::new(&self.requests).resolve_held(&actor, verdict, keys)).await.map_err(to_status)?;
         Ok(Response::new(v1::SettleHeldResponse {}))
@@ -102,7 +102,7 @@ let now = self.requests.consensus().cluster_time();
         let message = request.get_ref();
         let (requests, (actor, position)) = self.begin_read_with_view(&request, message.read.as_ref()).await?;
         let (size, token) = convert::parse_page(message.page.as_ref()).map_err(to_status)?;
-        let shelf = convert_held::requested_list(message);
+        let shelf = convert_held::requested_held_item_kind(message);
         let listed = Imports::new(&requests).list_held_items(&actor, (shelf, message.source.as_deref()), (&token, size)).await;
         let (items, next) = listed.map_err(to_status)?;
 let as_of = convert::position_to_wire(&position, self.requests.node());

@@ -7,7 +7,7 @@ use crate::pipeline::{Caller, Draft, Error, RequestHeader, WriteResult};
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::clinic::imports::{ImportSubject, NoteSource};
 use plantao_node_rules::model::outcome::ObjectKind;
-use plantao_node_rules::rows::{ImportShortfall, KeyOwner, SourceNotes};
+use plantao_node_rules::rows::{ImportOmissionCounts, KeyOwner, SourceNotes};
 use plantao_node_rules::{Actor, Command, PatientId, UnitId, rows};
 use plantao_node_store::crypto::{FrameOwner, Kind};
 
@@ -22,7 +22,7 @@ pub struct ImportSourceDetails {
     pub name: String,
     /// Empty for a caller who may not import.
     pub notes: Vec<u8>,
-    pub shortfall: ImportShortfall,
+    pub shortfall: ImportOmissionCounts,
     pub open_titles: Vec<String>,
 }
 

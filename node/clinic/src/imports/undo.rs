@@ -6,7 +6,7 @@
 //! ```
 //! Each write deletes its item, so a part that is repeated finds only what is left.
 
-use super::{Imports, ItemKind, RoleActors};
+use super::{ActorPerRole, Imports, ItemKind};
 use crate::drafts::Drafts;
 use crate::drafts::hidden_fields::HiddenFields;
 use crate::pipeline::{Draft, Error, Requests};
@@ -16,11 +16,11 @@ use plantao_node_rules::clinic::agenda::RestoreTarget;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::images::{AbandonUpload, FileCategory};
 use plantao_node_rules::clinic::imports::{
-    BeginUndo, HeldVerdict, ImportAction, ImportSubject, LeaveReason, SettleHeld, UndoAction, UndoPlanner,
+    BeginUndo, HeldVerdict, ImportAction, ImportSubject, SettleHeld, UndoAction, UndoPlanner, UndoSkipReason,
     WithdrawPatient,
 };
 use plantao_node_rules::model::outcome::ObjectKind;
-use plantao_node_rules::rows::{HeldItemList, ImportItem, ItemCursor, PAGE_ROWS_MAX};
+use plantao_node_rules::rows::{HeldItemCategory, ImportItem, ItemCursor, PAGE_ROWS_MAX};
 use plantao_node_rules::{Actor, ClusterTime, Command, ImportId, Outcome, Rejection, RestoreId, rows};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -49,7 +49,7 @@ pub enum UndoMode {
 pub enum UndoResult {
     Withdrawn,
     Restored,
-    Left(LeaveReason),
+    Left(UndoSkipReason),
 }
 
 /// The items of one kind that had the same result.
@@ -62,7 +62,7 @@ pub struct UndoTally {
 
 /// One part of an undo.
 #[derive(Default)]
-pub struct UndoPart {
+pub struct UndoBatchResult {
     pub counts: BTreeMap<(ItemKind, UndoResult), UndoTally>,
     /// Where the next part begins, if there may be one.
     pub next: Option<ItemCursor>,
@@ -79,7 +79,7 @@ impl Imports<'_> {
         import: ImportId,
         mode: UndoMode,
         after: Option<ItemCursor>,
-    ) -> Result<UndoPart, Error> {
+    ) -> Result<UndoBatchResult, Error> {
         let _permit = self.acquire_permit()?;
         let rights = self.authorize_import(actor).await?;
         if self.keyring().is_sealed() {
@@ -106,7 +106,7 @@ struct ImportUndoer {
     actor: Actor,
     /// Whether the actor made the import.
     is_author: bool,
-    rights: RoleActors,
+    rights: ActorPerRole,
     import: ImportId,
     begun_at: ClusterTime,
 }
@@ -115,14 +115,14 @@ struct ImportUndoer {
 type UndoResults = Vec<(ImportSubject, UndoResult)>;
 
 impl ImportUndoer {
-    async fn undo_part(&self, mode: UndoMode, mut after: Option<ItemCursor>) -> Result<UndoPart, Error> {
-        let mut undo_part = UndoPart::default();
+    async fn undo_part(&self, mode: UndoMode, mut after: Option<ItemCursor>) -> Result<UndoBatchResult, Error> {
+        let mut undo_part = UndoBatchResult::default();
         let end = Instant::now() + PART_TIME;
         if mode == UndoMode::Apply
             && after.is_none_or(|at| at == BEFORE_ALL_ITEMS)
             && !self.remove_held_items(end).await?
         {
-            return Ok(UndoPart { next: Some(BEFORE_ALL_ITEMS), ..undo_part });
+            return Ok(UndoBatchResult { next: Some(BEFORE_ALL_ITEMS), ..undo_part });
         }
         loop {
             let undoer = self.clone();
@@ -142,7 +142,7 @@ impl ImportUndoer {
                 }
             }
             if Instant::now() >= end {
-                return Ok(UndoPart { next: after, ..undo_part });
+                return Ok(UndoBatchResult { next: after, ..undo_part });
             }
         }
     }
@@ -151,7 +151,7 @@ impl ImportUndoer {
     async fn remove_held_items(&self, end: Instant) -> Result<bool, Error> {
         let view = self.requests.view();
         let source = rows::import(view, self.import)?.map(|row| row.source);
-        for shelf in [HeldItemList::Markers, HeldItemList::Records] {
+        for shelf in [HeldItemCategory::Markers, HeldItemCategory::Records] {
             let mut page = rows::undecided_held_items(view, shelf, source.as_deref(), &[], PAGE_ROWS_MAX)?;
             while let Some(last) = page.last() {
                 let own = page.iter().filter(|item| item.import == self.import);
@@ -205,7 +205,7 @@ impl ImportUndoer {
             })?,
             _ => false,
         };
-        Ok(if is_denied { UndoAction::Leave(LeaveReason::Denied) } else { action })
+        Ok(if is_denied { UndoAction::Leave(UndoSkipReason::Denied) } else { action })
     }
 
     async fn apply_planned(&self, planned: &[(ImportItem, UndoAction)]) -> Result<Vec<UndoResults>, Error> {
@@ -217,7 +217,7 @@ impl ImportUndoer {
                     commands.push(command);
                 }
                 Ok(None) => steps.push(predicted_results(item, action)),
-                Err(Error::Erased) => steps.push(predicted_results(item, &UndoAction::Leave(LeaveReason::Changed))),
+                Err(Error::Erased) => steps.push(predicted_results(item, &UndoAction::Leave(UndoSkipReason::Changed))),
                 Err(error) => return Err(error),
             }
         }
@@ -247,9 +247,9 @@ impl ImportUndoer {
             _ if rows::import_item(self.requests.view(), self.import, item.cursor())?.is_none() => {
                 Ok(UndoResults::new())
             }
-            (Some(Rejection::Denied), _) => left(LeaveReason::Denied),
-            (Some(Rejection::SlotTaken { .. } | Rejection::Duplicate { .. }), _) => left(LeaveReason::Taken),
-            (Some(_), _) => left(LeaveReason::Changed),
+            (Some(Rejection::Denied), _) => left(UndoSkipReason::Denied),
+            (Some(Rejection::SlotTaken { .. } | Rejection::Duplicate { .. }), _) => left(UndoSkipReason::Taken),
+            (Some(_), _) => left(UndoSkipReason::Changed),
         }
     }
 

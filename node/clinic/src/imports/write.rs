@@ -10,7 +10,7 @@ use crate::pipeline::frames::patient_binding;
 use crate::pipeline::{Caller, Draft, Error, RequestHeader, WriteResult};
 use plantao_node_rules::clinic::agenda::{BlockTime, BookingTexts, PutAppointment, Slot};
 use plantao_node_rules::clinic::audit::Object;
-use plantao_node_rules::clinic::imports::{ImportAction, ImportSubject, MarkDetail};
+use plantao_node_rules::clinic::imports::{ImportAction, ImportSubject, UnversionedMarkDetail};
 use plantao_node_rules::command::{AppointmentState, Sealed};
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::KeyOwner;
@@ -113,7 +113,7 @@ impl Imports<'_> {
                 let kept = if is_new {
                     Some(BookingDetails::of_new_booking(&document))
                 } else {
-                    self.seen_details(id, seen_version).await?
+                    self.booking_details_at_version(id, seen_version).await?
                 };
                 let changed = kept.map(|kept| kept.diff(&details));
                 let BookingDetails { texts, is_confirmed } = details;
@@ -131,7 +131,7 @@ impl Imports<'_> {
                         let is_changed = changed.is_none_or(|changed| changed.texts[kind]);
                         is_changed.then(|| self.encrypt_text(&key, next, &texts[kind]))
                     }),
-                    overlap: Drafts::new(self).encrypt_overlap(slot.unit, id, encaixe_reason).await?,
+                    overlap: Drafts::new(self).encrypt_overlap_reason(slot.unit, id, encaixe_reason).await?,
                     tokens: if is_first || is_later {
                         SearchTokens::new(self).document_tokens(&document)?
                     } else {
@@ -158,7 +158,7 @@ impl Imports<'_> {
             ImportDraft::RetractBlock(id) => {
                 let written = self.existing_row(ObjectKind::Appointment, |view| {
                     Ok(match rows::import_mark(view, ImportSubject::Block(id))?.and_then(|mark| mark.detail) {
-                        Some(MarkDetail::Block(written)) => Some(written),
+                        Some(UnversionedMarkDetail::Block(written)) => Some(written),
                         _ => None,
                     })
                 });
@@ -172,7 +172,11 @@ impl Imports<'_> {
     }
 
     /// Returns a booking's details at `version`, or `None` if there is no such version. The rules then reject the write.
-    async fn seen_details(&self, id: AppointmentId, version: u32) -> Result<Option<BookingDetails>, Error> {
+    async fn booking_details_at_version(
+        &self,
+        id: AppointmentId,
+        version: u32,
+    ) -> Result<Option<BookingDetails>, Error> {
         let seen = self.seen_version_row(version, |view, version| rows::appointment_version(view, id, version)).await?;
         let both = seen.zip(rows::appointment(self.view(), id)?);
         both.map(|(seen, row)| self.booking_details(id, &row, &seen)).transpose()

@@ -10,7 +10,7 @@ use crate::pipeline::provisional::majority::Majority;
 use crate::pipeline::provisional::queue::QueuedEntry;
 use crate::pipeline::provisional::state::OutboxState;
 use crate::pipeline::write::{RequestHeader, WriteResult, new_envelope};
-use crate::pipeline::{Caller, DeadlineTimes, Draft, Error};
+use crate::pipeline::{Caller, DeadlineAndNow, Draft, Error};
 use plantao_node_base::work;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::patients::RegisterPatient;
@@ -21,7 +21,8 @@ use plantao_node_rules::command::Tag;
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::DeliveryState;
 use plantao_node_rules::{
-    Actor, Command, Outcome, Rejection, RequestId, UnitId, outcome_before_rule, predict_outcome, rows, stays_in_unit,
+    Actor, Command, Outcome, Rejection, RequestId, UnitId, predict_outcome, retry_or_admission_refusal, rows,
+    stays_in_unit,
 };
 use plantao_node_store::outbox::OutboxFiles;
 use plantao_node_store::storage::fs::FsError;
@@ -43,7 +44,7 @@ pub(crate) struct PreparedWrite {
     pub(crate) draft: Draft,
 }
 
-pub(crate) enum OutboxDecision {
+pub(crate) enum OutboxAcceptResult {
     Answered(WriteResult),
     /// The outbox did not take the write, so it goes to the log like any other.
     NotQueued(Box<PreparedWrite>),
@@ -55,15 +56,15 @@ impl OutboxRequests<'_> {
         &self,
         caller: &Caller,
         prepared: PreparedWrite,
-    ) -> Result<OutboxDecision, Error> {
+    ) -> Result<OutboxAcceptResult, Error> {
         if !caller.accepts_provisional {
-            return Ok(OutboxDecision::NotQueued(Box::new(prepared)));
+            return Ok(OutboxAcceptResult::NotQueued(Box::new(prepared)));
         }
         if let Some(written) = self.answer_for_retry(prepared.header.request_id, prepared.tag)? {
-            return Ok(OutboxDecision::Answered(written));
+            return Ok(OutboxAcceptResult::Answered(written));
         }
         if !self.with_view_for(caller).skips_leader() {
-            return self.pass_to_log(prepared);
+            return self.decline_to_queue(prepared);
         }
         // A separate task does the work, so a disconnecting client cannot leave a request on the disk that the queue lacks.
         let requests = self.without_forecast();
@@ -84,23 +85,23 @@ impl OutboxRequests<'_> {
 
     /// Passes a write on to the log. It translates the version first, because a form may still carry a provisional version whose
     /// request has been delivered.
-    fn pass_to_log(&self, mut prepared: PreparedWrite) -> Result<OutboxDecision, Error> {
+    fn decline_to_queue(&self, mut prepared: PreparedWrite) -> Result<OutboxAcceptResult, Error> {
         if let Some(((_, object), seen)) = prepared.draft.action_and_object().zip(prepared.draft.seen_version())
             && let Some(maker) = self.request_of_version(object, seen)
-            && let Some(version) = self.without_forecast().version_made_by(maker)?
+            && let Some(version) = self.without_forecast().version_produced_by_request(maker)?
         {
             prepared.draft.set_seen_version(version);
         }
-        Ok(OutboxDecision::NotQueued(Box::new(prepared)))
+        Ok(OutboxAcceptResult::NotQueued(Box::new(prepared)))
     }
 
-    async fn accept_write(&self, prepared: PreparedWrite, certificate: String) -> Result<OutboxDecision, Error> {
+    async fn accept_write(&self, prepared: PreparedWrite, certificate: String) -> Result<OutboxAcceptResult, Error> {
         let _accepting = self.outbox().accept_lock.lock().await;
         if let Some(written) = self.answer_for_retry(prepared.header.request_id, prepared.tag)? {
-            return Ok(OutboxDecision::Answered(written));
+            return Ok(OutboxAcceptResult::Answered(written));
         }
         let (state, unit) = self.outbox_state()?;
-        let Some(unit) = unit.filter(|_| self.is_queueing(state)) else { return self.pass_to_log(prepared) };
+        let Some(unit) = unit.filter(|_| self.is_queueing(state)) else { return self.decline_to_queue(prepared) };
         let object = prepared.draft.action_and_object().filter(|_| prepared.actor.unit.is_none_or(|own| own == unit));
         let mut answer = None;
         if let Some((action, object)) = object {
@@ -120,9 +121,9 @@ impl OutboxRequests<'_> {
             };
         }
         match answer {
-            Some(written) => Ok(OutboxDecision::Answered(written)),
+            Some(written) => Ok(OutboxAcceptResult::Answered(written)),
             None if Majority::new(self).is_cut_off() => Err(Error::NeedsMajority),
-            None => self.pass_to_log(prepared),
+            None => self.decline_to_queue(prepared),
         }
     }
 
@@ -141,7 +142,7 @@ impl OutboxRequests<'_> {
         if let Draft::Patient { content, .. } = &mut draft {
             content.clear_empty_fields();
         }
-        let after = self.translate_version(forecast, object, &mut draft)?;
+        let after = self.translate_provisional_version(forecast, object, &mut draft)?;
         HiddenFields::new(self).preserve_hidden_fields(&actor, None, &mut draft).await?;
         let mut request =
             new_envelope(self.node(), header, tag, actor, Drafts::new(self).build_command(draft.clone()).await?);
@@ -150,7 +151,7 @@ impl OutboxRequests<'_> {
             return Ok(Some(written));
         }
         request.proposed_at = Majority::new(self).time_for_expiry_check(request.not_after);
-        match outcome_before_rule(&**self.state(), &request)? {
+        match retry_or_admission_refusal(&**self.state(), &request)? {
             None => {}
             Some(Outcome::Rejected(rejection)) => return Err(Error::Rejected(rejection, 0)),
             Some(outcome) => return Ok(Some(WriteResult::new(outcome, self.consensus().applied_progress().index))),
@@ -162,7 +163,7 @@ impl OutboxRequests<'_> {
         let answer = match &outcome {
             Outcome::Rejected(Rejection::SignInRefused) => ProvisionalAnswer::SignInRefused,
             Outcome::Rejected(rejection) => return Err(Error::Rejected(rejection.clone(), 0)),
-            Outcome::Confirmed { version, changed: false, .. } => self.answer_unchanged(&draft, object, *version)?,
+            Outcome::Confirmed { version, changed: false, .. } => self.answer_no_op_write(&draft, object, *version)?,
             _ => ProvisionalAnswer::Changed,
         };
         // Delivery trusts a stored sign-in, so a sign-in that the rules rejected here must be stored as a failure.
@@ -195,15 +196,15 @@ impl OutboxRequests<'_> {
 
     /// Answers a request that changed nothing. If its content differs, the cluster would silently keep the stored content.
     /// Delivery would turn that into a pending item, so the request is rejected now.
-    fn answer_unchanged(&self, draft: &Draft, object: Object, version: u32) -> Result<ProvisionalAnswer, Error> {
-        if Drafts::new(self).compare_content(draft)? == Some(false) {
+    fn answer_no_op_write(&self, draft: &Draft, object: Object, version: u32) -> Result<ProvisionalAnswer, Error> {
+        if Drafts::new(self).matches_stored_content(draft)? == Some(false) {
             return Err(Error::Rejected(exists_rejection(object), 0));
         }
         Ok(ProvisionalAnswer::Unchanged(self.version_for_client(object, version)))
     }
 
     /// Translates the draft's provisional version into the forecast's number. Returns the request that created this version.
-    fn translate_version(
+    fn translate_provisional_version(
         &self,
         forecast: &Forecast,
         object: Object,
@@ -212,13 +213,13 @@ impl OutboxRequests<'_> {
         let Some(seen) = draft.seen_version() else { return Ok(None) };
         if seen >= VERSION_MIN {
             let maker = self.request_of_version(object, seen);
-            let version = maker.map(|maker| self.version_made_by(maker)).transpose()?.flatten();
+            let version = maker.map(|maker| self.version_produced_by_request(maker)).transpose()?.flatten();
             draft.set_seen_version(version.unwrap_or(NO_VERSION));
             return Ok(maker);
         }
         // The caller saw the cluster's version with this number, but the forecast has a different version under the same number.
         if let Some(maker) = forecast.request_of_version(object, seen)
-            && self.without_forecast().version_made_by(maker)? != Some(seen)
+            && self.without_forecast().version_produced_by_request(maker)? != Some(seen)
         {
             draft.set_seen_version(NO_VERSION);
         }
@@ -231,7 +232,7 @@ impl OutboxRequests<'_> {
 
     fn rejected_result(&self, object: Object, rejection: Rejection, prepared: &PreparedWrite) -> WriteResult {
         let times =
-            DeadlineTimes { not_after: prepared.header.not_after, now: Majority::new(self).provisional_timestamp() };
+            DeadlineAndNow { not_after: prepared.header.not_after, now: Majority::new(self).provisional_timestamp() };
         let times = (rejection == Rejection::LifetimeTooLong).then_some(times);
         let rejection = match rejection {
             Rejection::StaleVersion { current } => {

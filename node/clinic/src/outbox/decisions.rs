@@ -3,7 +3,7 @@
 //! A client may have sent a request just before the link failed, lost the response, and sent it again into the outbox. The
 //! cluster keeps outcomes only for minutes, but it keeps the audit trail permanently.
 
-use crate::pipeline::clock_ahead::is_rules_decision;
+use crate::pipeline::clock_ahead::was_decided_by_rules;
 use crate::pipeline::provisional::queue::QueuedEntry;
 use crate::pipeline::{Error, Requests};
 use plantao_node_rules::clinic::audit::Object;
@@ -33,14 +33,14 @@ impl From<&Outcome> for RuleDecision {
 
 /// The state of the search. One pass over the audit trail serves all requests that were waiting when it began.
 #[derive(Default)]
-pub(super) struct DecisionSearch {
+pub(super) struct AuditOutcomeSearch {
     /// Each request is matched with its object too, so a client that reuses an id cannot make a second request look decided.
     sought: BTreeMap<RequestId, (Object, Option<RuleDecision>)>,
     /// The audit trail has been searched up to this log index.
     index: u64,
 }
 
-impl DecisionSearch {
+impl AuditOutcomeSearch {
     /// Returns the first decision about a request, searching up to a log index that this node has applied.
     pub(super) async fn find_decision(
         &mut self,
@@ -66,7 +66,7 @@ impl DecisionSearch {
         let mut from = AuditStart::Index(self.index.saturating_add(1));
         loop {
             let page = rows::audit_entries(view, from, index.saturating_add(1), PAGE_ROWS_MAX)?;
-            for (_, entry) in page.iter().filter(|(_, entry)| is_rules_decision(entry.refusal)) {
+            for (_, entry) in page.iter().filter(|(_, entry)| was_decided_by_rules(entry.refusal)) {
                 if let Some((object, decision)) = entry.request_id.and_then(|request| self.sought.get_mut(&request))
                     && *object == entry.object
                 {

@@ -11,9 +11,9 @@
 //!   has the same id and the same limit, so the later of the two gets the stored outcome of the earlier.
 
 use super::OutboxRequests;
-use super::decisions::{DecisionSearch, RuleDecision};
+use super::decisions::{AuditOutcomeSearch, RuleDecision};
 use crate::pipeline::batch::EntryBudget;
-use crate::pipeline::clock_ahead::is_rules_decision;
+use crate::pipeline::clock_ahead::was_decided_by_rules;
 use crate::pipeline::provisional::entry::OutboxEntry;
 use crate::pipeline::provisional::majority::Majority;
 use crate::pipeline::provisional::queue::QueuedEntry;
@@ -47,7 +47,7 @@ pub async fn deliver_requests(requests: Requests, identity: Identity) {
     let mut deliverer = OutboxDeliverer {
         requests,
         identity,
-        decisions: DecisionSearch::default(),
+        decisions: AuditOutcomeSearch::default(),
         rebuild_at: Instant::now(),
         forecast_keys: BTreeMap::new(),
     };
@@ -81,7 +81,7 @@ enum DeliveryStep {
 struct OutboxDeliverer {
     requests: Requests,
     identity: Identity,
-    decisions: DecisionSearch,
+    decisions: AuditOutcomeSearch,
     rebuild_at: Instant,
     /// Empty, except in the build with planted bugs.
     forecast_keys: BTreeMap<PatientId, WrappedKey>,
@@ -93,16 +93,16 @@ impl OutboxDeliverer {
         if requests.keyring().is_sealed() {
             return Ok(DeliveryStep::Idle);
         }
-        OutboxRequests::new(&requests).maintain_files().await?;
+        OutboxRequests::new(&requests).maintain_outbox_files().await?;
         self.refresh_forecast().await?;
         if !Majority::new(&requests).has_majority() {
             return Ok(DeliveryStep::Idle);
         }
         let next = requests.outbox().queue().requests.values().next().cloned();
         let Some(waiting) = next else {
-            self.decisions = DecisionSearch::default();
+            self.decisions = AuditOutcomeSearch::default();
             OutboxRequests::new(&requests).report_damaged_files(&self.identity).await?;
-            self.announce_home_unit().await?;
+            self.announce_served_unit().await?;
             return Ok(DeliveryStep::Idle);
         };
         let entry = OutboxRequests::new(&requests).with_unique_id(&waiting.entry)?;
@@ -218,7 +218,7 @@ impl OutboxDeliverer {
                     .record_verdict(
                         &self.identity,
                         entry,
-                        OutboxRequests::new(&requests).hold_dependent(entry, failed)?,
+                        OutboxRequests::new(&requests).hold_dependent_as_pending(entry, failed)?,
                     )
                     .await;
             }
@@ -230,7 +230,7 @@ impl OutboxDeliverer {
         if rows::delivery_result(&**requests.state(), entry.origin.request)?.is_some() {
             return Ok(());
         }
-        let verdict = match OutboxRequests::new(&requests).judge_delivery(entry, &draft, decision) {
+        let verdict = match OutboxRequests::new(&requests).verdict_for_delivery(entry, &draft, decision) {
             // The cluster's stored content cannot be decrypted. The request is held, so it does not block later ones.
             Err(error) if error.is_permanent() => {
                 OutboxRequests::new(&requests).hold_as_pending(entry, error.code(), None)?
@@ -309,7 +309,7 @@ impl OutboxDeliverer {
     }
 
     /// Announces this node's home unit. Other nodes must know it, to warn before they book for that unit.
-    async fn announce_home_unit(&self) -> Result<(), Error> {
+    async fn announce_served_unit(&self) -> Result<(), Error> {
         let requests = &self.requests;
         let view = &**self.requests.state();
         let named = requests.outbox().settings.unit.as_deref();
@@ -326,7 +326,9 @@ impl OutboxRequests<'_> {
     async fn propose_and_apply(&self, envelope: Envelope) -> Result<RuleDecision, Error> {
         match RuleDecision::from(&self.wait_until_applied(self.propose(envelope).await?).await?.outcome) {
             // An expiry is not a decision. Its entry has advanced cluster time, so the next attempt gets a new time limit.
-            RuleDecision::Refused { code } if !is_rules_decision(code) && code != Rejection::RequestIdReused.code() => {
+            RuleDecision::Refused { code }
+                if !was_decided_by_rules(code) && code != Rejection::RequestIdReused.code() =>
+            {
                 Err(Error::Busy)
             }
             decision => Ok(decision),

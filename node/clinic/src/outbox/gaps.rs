@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 
 /// The data that a chart may lack until people have decided the patient's pending items.
 #[derive(Default)]
-pub struct PendingWarnings {
+pub struct PendingItemChartGaps {
     /// Whether a record or a consent waits in a pending item.
     pub has_clinical_write: bool,
     /// Other registrations that may be of the same person.
@@ -53,9 +53,9 @@ pub enum Gap {
 
 impl OutboxRequests<'_> {
     /// Checks the pending items of all units, because an allergy that was corrected in one unit matters in every unit.
-    pub(crate) fn pending_warnings(&self, patient: PatientId) -> Result<PendingWarnings, Error> {
+    pub(crate) fn pending_warnings(&self, patient: PatientId) -> Result<PendingItemChartGaps, Error> {
         let own = rows::merged_registrations(self.view(), patient)?;
-        let mut found = PendingWarnings::default();
+        let mut found = PendingItemChartGaps::default();
         let mut after = None;
         loop {
             let items = rows::pending_items(self.view(), None, after, PAGE_ROWS_MAX)?;

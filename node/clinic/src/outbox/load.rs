@@ -106,7 +106,7 @@ impl OutboxRequests<'_> {
     fn read_entry(&self, files: &OutboxFiles, name: OutboxFileName) -> Result<Option<(OutboxEntry, usize)>, Error> {
         let opened = files.read(name, |bytes| match self.decrypt_entry(&bytes) {
             Ok(Ok(entry)) => (entry.origin.request == name.request()).then_some(Ok((entry, bytes.len()))),
-            Ok(Err(EntryDecryptError::UnknownUnit)) if self.may_rows_lag() => {
+            Ok(Err(EntryDecryptError::UnknownUnit)) if self.may_local_rows_lag() => {
                 Some(Err(Error::Unavailable { why: Phrase("request-node-lags") }))
             }
             Ok(Err(_)) => None,
@@ -116,12 +116,12 @@ impl OutboxRequests<'_> {
     }
 
     /// Whether this node's rows may still lag. A node that has just joined finds its predecessor's mirror before it has any row.
-    fn may_rows_lag(&self) -> bool {
+    fn may_local_rows_lag(&self) -> bool {
         !Majority::new(self).has_majority() && !self.outbox_state().is_ok_and(|(_, unit)| unit.is_some())
     }
 
     /// Loads the files that could not be loaded at the start, repairs the mirror, and drops abandoned files.
-    pub(super) async fn maintain_files(&self) -> Result<(), Error> {
+    pub(super) async fn maintain_outbox_files(&self) -> Result<(), Error> {
         let is_failing =
             self.outbox().files.mirror() == MirrorState::Failing && self.outbox().queue().take_mirror_retry_turn();
         let has_more = is_failing && self.outbox().with_files_blocking(OutboxFiles::resync_mirror).await?;

@@ -24,13 +24,13 @@ mod silent_units;
 mod verdict;
 
 pub use deliver::deliver_requests;
-pub use gaps::PendingWarnings;
+pub use gaps::PendingItemChartGaps;
 pub use load::OutboxImportResult;
 pub use plantao_node_store::outbox::MirrorState;
 pub use report::{EntrySummary, OutboxReport, RequestState};
 pub use verdict::lost_work_commands;
 
-pub(super) use accept::{OutboxDecision, PreparedWrite};
+pub(super) use accept::{OutboxAcceptResult, PreparedWrite};
 pub(crate) use parts::FileParts;
 
 use crate::pipeline::handle;

@@ -241,7 +241,7 @@ impl OutboxRequests<'_> {
     }
 
     /// Removes the file's visit if the cluster has rejected that booking, because the photograph must not wait for the booking.
-    pub(crate) fn without_rejected_visit(&self, image: &NewImage) -> Result<NewImage, Error> {
+    pub(crate) fn detach_from_rejected_booking(&self, image: &NewImage) -> Result<NewImage, Error> {
         let Some((visit, patient)) = image.visit.zip(image.patient) else { return Ok(image.clone()) };
         let own = rows::merged_registrations(self.view(), patient)?;
         let is_there = rows::appointment(self.view(), visit)?.is_some_and(|row| own.contains(&row.patient));
@@ -252,7 +252,7 @@ impl OutboxRequests<'_> {
     pub(crate) fn with_valid_consent(&self, image: &NewImage) -> Result<NewImage, Error> {
         let view = self.view();
         let now = self.consensus().cluster_time();
-        let image = self.without_rejected_visit(image)?;
+        let image = self.detach_from_rejected_booking(image)?;
         let Some(patient) = image.patient.filter(|_| image.category() == FileCategory::Images) else {
             return Ok(image);
         };

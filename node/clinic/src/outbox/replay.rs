@@ -69,7 +69,7 @@ impl OutboxRequests<'_> {
         }
         let mut draft = draft.clone();
         if let Some(after) = entry.after {
-            let Some(version) = self.version_made_by(after)? else { return Ok(None) };
+            let Some(version) = self.version_produced_by_request(after)? else { return Ok(None) };
             draft.set_seen_version(version);
         }
         let delivery = self.build_delivery(entry, draft, entry.not_after).await?;

@@ -3,7 +3,7 @@
 use super::parts::{FILE_BYTES_MAX, FILES_MAX};
 use super::{MirrorState, OutboxRequests};
 use crate::pipeline::Error;
-use crate::pipeline::provisional::majority::{DeliveryRound, Majority};
+use crate::pipeline::provisional::majority::{DeliveriesSinceReconnect, Majority};
 use crate::pipeline::provisional::queue::{CHANGE_BYTES_MAX, OutboxQueue};
 use crate::pipeline::provisional::settings::OutboxSettings;
 use crate::pipeline::provisional::state::OutboxState;
@@ -41,7 +41,7 @@ pub struct OutboxReport {
     pub oldest: Option<ClusterTime>,
     pub mirror: MirrorState,
     pub revision: u64,
-    pub round: DeliveryRound,
+    pub round: DeliveriesSinceReconnect,
 }
 
 /// An outbox entry without personal data.
@@ -96,7 +96,7 @@ impl OutboxRequests<'_> {
         let after =
             |limit_ms: Option<i64>| Some(ClusterTime::saturating_from_millis(start_ms?.saturating_add(limit_ms?)));
         let limit_ms = Majority::new(self).limit_ms();
-        let is_extended = Majority::new(self).extended_ms().is_some();
+        let is_extended = Majority::new(self).extended_time_limit_ms().is_some();
         let next_ms = Majority::new(self).limit_if_extended_ms();
         let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
         let queue = self.outbox().queue();
@@ -169,7 +169,7 @@ impl OutboxRequests<'_> {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn time_until_full_uses_the_actual_rate_once_a_quarter_is_used() {
+    fn time_until_outbox_is_full_uses_the_actual_rate_once_it_is_a_quarter_full() {
         let lasts = [0, 10, 30].map(|used| super::ms_until_limit(used, 60, 30_000));
         assert_eq!(lasts, [None, Some(40 * 3_600_000), Some(30_000)]);
     }

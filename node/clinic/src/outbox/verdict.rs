@@ -26,7 +26,7 @@ use plantao_node_rules::{Command, Interval, NodeId, Rejection, RequestId, UnitId
 use std::borrow::Cow;
 
 impl OutboxRequests<'_> {
-    pub(super) fn judge_delivery(
+    pub(super) fn verdict_for_delivery(
         &self,
         entry: &OutboxEntry,
         draft: &Draft,
@@ -35,7 +35,7 @@ impl OutboxRequests<'_> {
         match decision {
             // The unit and the cluster both used this id. The rules keep the first content, and cannot see the difference.
             RuleDecision::Confirmed { .. }
-                if draft.is_creation() && Drafts::new(self).compare_content(draft)? == Some(false) =>
+                if draft.is_creation() && Drafts::new(self).matches_stored_content(draft)? == Some(false) =>
             {
                 self.hold_as_pending(entry, exists_rejection(entry.object()).code(), None)
             }
@@ -50,7 +50,7 @@ impl OutboxRequests<'_> {
     }
 
     /// Holds a request that builds on the version of a request that failed.
-    pub(super) fn hold_dependent(
+    pub(super) fn hold_dependent_as_pending(
         &self,
         entry: &OutboxEntry,
         failed: Option<DeliveryState>,

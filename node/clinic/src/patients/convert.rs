@@ -2,7 +2,7 @@
 
 use crate::grpc::convert::{ApiResult, id_to_wire, invalid, patient_id, unit_id};
 use crate::grpc::validate::{
-    NAME_CHARS_MAX, check_document, check_line, parse_cpf, parse_date, parse_phone, without_carrier_code,
+    NAME_CHARS_MAX, check_document, check_single_line_text, parse_cpf, parse_date, parse_phone, without_carrier_code,
 };
 use crate::patients::search::PatientSearch;
 use crate::pipeline::read::DecryptedPatient;
@@ -18,13 +18,15 @@ pub(crate) fn parse_demographics(demographics: Option<&v1::Demographics>) -> Api
     if d.phones.len() > 8 {
         return invalid("demographics.phones", Phrase("service-more-than-8"));
     }
-    let social_name =
-        d.social_name.as_deref().map(|name| check_line("demographics.social_name", name.trim(), 0, NAME_CHARS_MAX));
+    let social_name = d
+        .social_name
+        .as_deref()
+        .map(|name| check_single_line_text("demographics.social_name", name.trim(), 0, NAME_CHARS_MAX));
     Ok(DemographicsContent {
-        name: check_line("demographics.name", &d.name, 1, NAME_CHARS_MAX)?,
+        name: check_single_line_text("demographics.name", &d.name, 1, NAME_CHARS_MAX)?,
         cpf: parse_cpf("demographics.cpf", &d.cpf)?,
         phones: d.phones.iter().map(|text| parse_phone("demographics.phones", text)).collect::<ApiResult<_>>()?,
-        email: check_line("demographics.email", &d.email, 0, 254)?,
+        email: check_single_line_text("demographics.email", &d.email, 0, 254)?,
         birth_date: parse_date("demographics.birth_date", &d.birth_date)?,
         document: check_document("demographics.document", &d.document, 0, DOCUMENT_BYTES_MAX)?,
         social_name: social_name.transpose()?,
@@ -109,11 +111,11 @@ pub(crate) fn parse_search(by: Option<&v1::find_patients_request::By>) -> ApiRes
 /// Infers the kind of search from the form of the text that a person typed into the single search field.
 fn parse_typed_search(text: &str) -> ApiResult<PatientSearch> {
     if text.contains('@') {
-        return check_line("by.text", text.trim(), 3, NAME_CHARS_MAX).map(PatientSearch::Email);
+        return check_single_line_text("by.text", text.trim(), 3, NAME_CHARS_MAX).map(PatientSearch::Email);
     }
     if let Some((word, birth_date)) = text.split_whitespace().find_map(|word| Some((word, parse_typed_date(word)?))) {
         return Ok(PatientSearch::Typed {
-            words: check_line("by.name", &text.replacen(word, "", 1), 0, NAME_CHARS_MAX)?,
+            words: check_single_line_text("by.name", &text.replacen(word, "", 1), 0, NAME_CHARS_MAX)?,
             birth_date,
         });
     }
@@ -147,7 +149,7 @@ fn parse_name_words(text: &str) -> ApiResult<String> {
     if text.chars().count() < 3 {
         return invalid("by.name", Phrase("service-fewer-than-3-characters"));
     }
-    check_line("by.name", text, 3, NAME_CHARS_MAX)
+    check_single_line_text("by.name", text, 3, NAME_CHARS_MAX)
 }
 
 /// A telephone number has at most 15 digits, and may be preceded by `00` and a carrier's code.

@@ -53,7 +53,7 @@ impl PatientRegistry<'_> {
     ) -> Result<bool, Error> {
         let keys = erasure_keys(self.keyring(), self.view())?;
         let mut tokens = Vec::new();
-        for text in texts_to_tokenize(person) {
+        for text in texts_for_erasure_tokens(person) {
             tokens.extend(keys.iter().map(|key| erasure_token(key, &text)));
             // Version 0.4.0 stored the tokens in this form.
             tokens.push(self.with_keys(|| self.keyring().account_digest("erased", text.as_bytes()))?);
@@ -64,7 +64,7 @@ impl PatientRegistry<'_> {
     /// Returns the name and the encrypted form of another cluster's erasure key.
     pub(crate) fn encrypt_erasure_key(&self, key: Tag) -> Result<(Tag, Sealed), Error> {
         let name = self.with_keys(|| self.keyring().account_digest("foreign erasure key", &key.0))?;
-        Ok((name, Profiles::new(self).encrypt_person_part(NOBODY, FOREIGN_KEY, &key)?))
+        Ok((name, Profiles::new(self).encrypt_with_people_key(NOBODY, FOREIGN_KEY, &key)?))
     }
 }
 
@@ -90,7 +90,7 @@ pub fn missing_erasure_tokens(
         else {
             continue;
         };
-        for token in texts_to_tokenize(&person).iter().map(|text| erasure_token(&own_key, text)) {
+        for token in texts_for_erasure_tokens(&person).iter().map(|text| erasure_token(&own_key, text)) {
             if tokens.len() < NoteErasureTokens::TOKENS_MAX && !tokens.contains(&token) {
                 is_missing |= !patients_with_erasure_token(view, token)?.contains(&patient);
                 tokens.push(token);
@@ -122,7 +122,7 @@ fn erasure_token(key: &Tag, text: &str) -> Tag {
 
 /// Returns the texts to tokenize: each identifier with the whole name, and with the first name and the birth date. An identifier
 /// alone may be a family's, or mean another person in another system. Systems are left out, because imported tables name none.
-fn texts_to_tokenize(person: &DemographicsContent) -> Vec<String> {
+fn texts_for_erasure_tokens(person: &DemographicsContent) -> Vec<String> {
     let name = fold_case_and_accents(&person.name);
     let born = &person.birth_date;
     let words = Vec::from_iter(name.split_whitespace());

@@ -14,7 +14,7 @@ use super::PatientRegistry;
 use crate::pipeline::Error;
 use plantao_net::id::{Id, LabelKind, id_for_label};
 use plantao_node_rules::clinic::audit::{Module, Object};
-use plantao_node_rules::clinic::imports::{ImportSubject, follow_successors};
+use plantao_node_rules::clinic::imports::{ImportSubject, current_import_subject};
 use plantao_node_rules::{Actor, PatientId, rows};
 
 impl PatientRegistry<'_> {
@@ -25,7 +25,7 @@ impl PatientRegistry<'_> {
     pub async fn resolve_patient_labels(&self, actor: &Actor, labels: &[String]) -> Result<Vec<PatientId>, Error> {
         self.authorize_read(actor, Module::Patients, None, Object::Many, None).await?;
         let current = |label: &String| {
-            let subject = follow_successors(self.view(), ImportSubject::Patient(self.patient_of_label(label)?))?;
+            let subject = current_import_subject(self.view(), ImportSubject::Patient(self.patient_of_label(label)?))?;
             Ok(PatientId::from_bytes(subject.id()))
         };
         labels.iter().map(current).collect()

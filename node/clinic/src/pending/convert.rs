@@ -1,7 +1,7 @@
 //! Converts results, pending items and the condition of the outbox.
 
 use crate::agenda;
-use crate::agenda::convert::FromTexts;
+use crate::agenda::convert::FromBookingTexts;
 use crate::audit;
 use crate::grpc::convert as common;
 use crate::grpc::convert::{ApiResult, id_to_wire, invalid, parse_optional, request_id};
@@ -202,7 +202,7 @@ fn content_to_wire(
         phones: contact.phones,
         patient_has_died: contact.has_died,
         steps: steps.into_iter().map(|entry| step_to_wire(requests, entry)).collect::<ApiResult<_>>()?,
-        wanted: wanted.map(self::requested_to_wire),
+        wanted: wanted.map(self::requested_booking_to_wire),
         current,
         current_changed_ms,
         holder: holder.map(self::holder_to_wire),
@@ -211,7 +211,7 @@ fn content_to_wire(
     })
 }
 
-fn requested_to_wire(wanted: RequestedBooking) -> v1::Appointment {
+fn requested_booking_to_wire(wanted: RequestedBooking) -> v1::Appointment {
     v1::Appointment {
         id: id_to_wire(wanted.id.as_bytes()),
         patient_id: id_to_wire(wanted.patient.as_bytes()),

@@ -91,7 +91,7 @@ impl PendingItems<'_> {
             if let Some((_, object)) = draft.action_and_object() {
                 draft.set_seen_version(version_and_patient(self.view(), object)?.map_or(0, |(version, _)| version));
             }
-            let actor = self.check_in_author(item, &steps, &draft)?.unwrap_or(actor);
+            let actor = self.original_author_of_arrival(item, &steps, &draft)?.unwrap_or(actor);
             let request_id = derived_request_id("step", &[header.request_id.as_bytes(), &number.to_be_bytes()]);
             let tag =
                 self.with_keys(|| content_tag(self.keyring(), &actor, "ResolvePending", request_id.as_bytes()))?;
@@ -108,7 +108,12 @@ impl PendingItems<'_> {
 
     /// Returns the original author of a check-in, who stays its author unless they lack the permission. If the deciding
     /// professional were the author, the check-in would not give them access to the chart.
-    fn check_in_author(&self, item: &PendingRow, steps: &[OutboxEntry], draft: &Draft) -> Result<Option<Actor>, Error> {
+    fn original_author_of_arrival(
+        &self,
+        item: &PendingRow,
+        steps: &[OutboxEntry],
+        draft: &Draft,
+    ) -> Result<Option<Actor>, Error> {
         let Draft::ChangeState { id, state: Arrived, .. } = draft else { return Ok(None) };
         let unit = rows::appointment(self.view(), *id)?.map(|row| row.slot.unit);
         let step = steps.iter().rfind(|step| matches!(step.draft(), Some(Draft::ChangeState { state: Arrived, .. })));

@@ -5,7 +5,7 @@ use super::convert;
 use crate::agenda;
 use crate::calls::Calls;
 use crate::grpc::{PublicServices, caller_of, convert as common, to_status};
-use crate::images::{Images, IntakeProgress, service};
+use crate::images::{Images, OutboxUploadProgress, service};
 use crate::outbox::OutboxRequests;
 use plantao_proto::public::v1::{self, keep_file_response::Step};
 use plantao_proto::rpc;
@@ -48,9 +48,9 @@ impl rpc::public::OutboxService for OutboxServices {
         let id = chunk.file.image.image;
         let content = chunk.file.content.clone();
         let (step, image) = match self.images.receive_into_outbox(&who, chunk).await.map_err(service::to_status)? {
-            IntakeProgress::Next(sequence) => (Some(Step::NextSequence(sequence)), None),
-            IntakeProgress::UploadInstead => (Some(Step::UploadInstead(true)), None),
-            IntakeProgress::Answered(written) => {
+            OutboxUploadProgress::Next(sequence) => (Some(Step::NextSequence(sequence)), None),
+            OutboxUploadProgress::UploadInstead => (Some(Step::UploadInstead(true)), None),
+            OutboxUploadProgress::Answered(written) => {
                 let image =
                     convert::queued_image_to_wire(&self.common.requests.with_view_for(&who), &written, id, &content)
                         .map_err(to_status)?;

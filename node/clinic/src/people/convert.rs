@@ -9,10 +9,10 @@ use crate::grpc::convert::{
 };
 pub(super) use crate::grpc::convert::{parse_consistency, parse_header};
 use crate::grpc::credentials::{parse_token, secret_digest};
-use crate::grpc::validate::{NAME_CHARS_MAX, REASON_CHARS_MAX, check_line};
+use crate::grpc::validate::{NAME_CHARS_MAX, REASON_CHARS_MAX, check_single_line_text};
 use crate::outbox::OutboxRequests;
 use crate::pending::PendingItems;
-use crate::pipeline::board::PostedFact;
+use crate::pipeline::board::ReplicatedFactTopic;
 use crate::pipeline::profiles::{Profile, Profiles};
 use crate::pipeline::{Caller, Draft, Error, Requests, WriteResult, role_of};
 use plantao_net::identity::Identity;
@@ -30,7 +30,7 @@ use plantao_text::Phrase;
 
 const PASSWORD_CHARS: std::ops::RangeInclusive<usize> = 8..=256;
 
-pub fn may_see_protection(role: Role) -> bool {
+pub fn may_see_security_status(role: Role) -> bool {
     matches!(role, Role::Manager | Role::Operator | Role::Dpo | Role::Auditor)
 }
 
@@ -56,7 +56,7 @@ pub(super) fn invite_draft(request: &v1::InvitePersonRequest) -> Result<Draft, E
         invitation: secret_digest(&request.secret)?,
         other_roles: (!other_roles.is_empty()).then_some(other_roles),
     };
-    let name = check_line("name", &request.name, 1, NAME_CHARS_MAX)?;
+    let name = check_single_line_text("name", &request.name, 1, NAME_CHARS_MAX)?;
     Ok(Draft::Invite(invite, Profile { login, name, former_names: None }))
 }
 
@@ -66,7 +66,7 @@ fn parse_duties(asked: &v1::Duties) -> Result<Duties, Error> {
     let Some(duties) = roles.and_then(|roles| Duties::new(&roles, units)) else {
         return invalid("role", Phrase("service-not-role-of-person"));
     };
-    if duties.combines_operator_role() {
+    if duties.is_operator_with_other_roles() {
         return invalid("role", Phrase("service-operator-cannot-another-role"));
     }
     if is_staff(duties.role) && duties.units.is_empty() {
@@ -98,7 +98,9 @@ pub(super) fn amend_person_draft(request: &v1::AmendPersonRequest) -> Result<Dra
         invitation: if request.duties.is_some() { secret_digest(&request.secret)? } else { Tag::default() },
         column,
     };
-    let name = (!request.name.is_empty()).then(|| check_line("name", &request.name, 1, NAME_CHARS_MAX)).transpose()?;
+    let name = (!request.name.is_empty())
+        .then(|| check_single_line_text("name", &request.name, 1, NAME_CHARS_MAX))
+        .transpose()?;
     Ok(Draft::AmendPerson(amend, name))
 }
 
@@ -122,7 +124,7 @@ pub(super) fn manage_person_draft(request: &v1::ManagePersonRequest) -> Result<D
 pub(super) fn emergency_access_draft(request: &v1::BreakGlassRequest) -> Result<Draft, Error> {
     Ok(Draft::BreakGlass(
         patient_id("patient_id", &request.patient_id)?,
-        check_line("reason", &request.reason, 1, REASON_CHARS_MAX)?,
+        check_single_line_text("reason", &request.reason, 1, REASON_CHARS_MAX)?,
     ))
 }
 
@@ -231,7 +233,7 @@ pub(super) fn person_to_wire(row: &PersonRow, profile: Profile, requests: &Reque
 }
 
 /// Returns the fields of a node's condition that say who can sign in.
-pub fn sign_in_condition(view: &dyn View) -> Result<v1::GetConditionResponse, Error> {
+pub fn sign_in_health_fields(view: &dyn View) -> Result<v1::GetConditionResponse, Error> {
     Ok(v1::GetConditionResponse {
         router_is_outside: !router_counts_as_inside(view)?,
         manager_waits: !manager_invitation_waits(view)?.is_empty(),
@@ -256,7 +258,7 @@ pub(super) async fn record_sign_in_via_router(requests: &Requests, caller: &Call
         && router_counts_as_inside(requests.view()).unwrap_or(false)
     {
         let own = Identity::Node { cluster: caller.leaf.identity.cluster().clone(), id: requests.node().0 };
-        drop(PostedFact::RouterUser(person).post(address.to_string(), requests, &own).await);
+        drop(ReplicatedFactTopic::RouterUser(person).post(address.to_string(), requests, &own).await);
     }
 }
 
@@ -287,7 +289,7 @@ pub(super) fn session_response(requests: &Requests, text: &str) -> Result<v1::Ge
         units: units.collect::<Result<_, Error>>()?,
         has_second_factor: ticket.has_second_factor,
         clinic_name: crate::privacy::service::convert_inventory::clinic_name(requests)?,
-        draft_key: People::new(requests).unsaved_text_key(row.id)?.to_vec().into(),
+        draft_key: People::new(requests).unsaved_text_encryption_key(row.id)?.to_vec().into(),
         person: Some(person_to_wire(&row, Profiles::new(requests).decrypt_profile(&row)?, requests)?),
     })
 }

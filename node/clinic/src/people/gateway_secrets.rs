@@ -50,10 +50,10 @@ pub struct AcmeAccount {
 
 impl People<'_> {
     pub fn encrypt_gateway_secrets(&self, secrets: &GatewaySecrets) -> Result<Sealed, Error> {
-        Profiles::new(self).encrypt_person_part(NOBODY, GATEWAY_PART, secrets)
+        Profiles::new(self).encrypt_with_people_key(NOBODY, GATEWAY_PART, secrets)
     }
 
     pub fn decrypt_gateway_secrets(&self, sealed: &Sealed) -> Result<GatewaySecrets, Error> {
-        Profiles::new(self).decrypt_person_part(NOBODY, GATEWAY_PART, sealed)
+        Profiles::new(self).decrypt_with_people_key(NOBODY, GATEWAY_PART, sealed)
     }
 }

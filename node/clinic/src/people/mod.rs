@@ -15,14 +15,14 @@ use plantao_net::normalize::fold_case_and_accents;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::clinic::people::oversees_units;
 use plantao_node_rules::engine::access::{AccessDecision, check_access};
-use plantao_node_rules::rows::{EmergencyRow, PersonRow};
+use plantao_node_rules::rows::{EmergencyAccessRow, PersonRow};
 use plantao_node_rules::{Actor, ActorId, ClusterTime, rows};
 use plantao_node_store::crypto::Kind;
 
 pub(super) const SECRETS: u32 = 2;
 
 pub struct EmergencyAccess {
-    pub row: EmergencyRow,
+    pub row: EmergencyAccessRow,
     pub name: String,
     pub reason: String,
 }
@@ -84,7 +84,7 @@ impl People<'_> {
     }
 
     /// The key with which a person's browser encrypts unsaved text. It outlives sessions, so that a lock loses nothing.
-    pub fn unsaved_text_key(&self, person: ActorId) -> Result<[u8; 32], Error> {
+    pub fn unsaved_text_encryption_key(&self, person: ActorId) -> Result<[u8; 32], Error> {
         Ok(self.with_keys(|| self.keyring().account_digest("drafts", person.as_bytes()))?.0)
     }
 }

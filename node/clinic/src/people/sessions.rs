@@ -104,7 +104,7 @@ impl People<'_> {
             .filter(|_| !is_without)
             .map(|code| self.recovery_code_digest(code))
             .collect::<Result<_, _>>()?;
-        let secrets = Profiles::new(self).encrypt_person_part(row.id, SECRETS, &secrets)?;
+        let secrets = Profiles::new(self).encrypt_with_people_key(row.id, SECRETS, &secrets)?;
         self.propose_auth_step(
             call,
             row.id,
@@ -183,13 +183,13 @@ impl People<'_> {
             _ => AuthStep::Fail,
         };
         let is_read_only =
-            self.consensus().status().leader.is_none() || self.consensus().low_disks_that_block_writes().is_some();
+            self.consensus().status().leader.is_none() || self.consensus().low_disk_voters_if_blocking().is_some();
         let unlocking = row.filter(|_| matches!(claim, SignInCredential::Unlock(_)));
         if let Some(row) = unlocking.as_ref().filter(|_| is_read_only && !self.skips_leader()) {
-            return Ok((self.unlock_while_cut_off(row, &step), id));
+            return Ok((self.unlock_session_locally(row, &step), id));
         }
         match (self.propose_auth_step(call, id, step.clone(), !is_inside).await, unlocking) {
-            (Err(Error::OutboxFull { .. }), Some(row)) => Ok((self.unlock_while_cut_off(&row, &step), id)),
+            (Err(Error::OutboxFull { .. }), Some(row)) => Ok((self.unlock_session_locally(&row, &step), id)),
             (written, _) => Ok((written?, id)),
         }
     }
@@ -214,7 +214,7 @@ impl People<'_> {
         let secrets: LoginSecrets = if sealed.0.is_empty() {
             LoginSecrets::default()
         } else {
-            Profiles::new(self).decrypt_person_part(id, SECRETS, &sealed)?
+            Profiles::new(self).decrypt_with_people_key(id, SECRETS, &sealed)?
         };
         let password = password.clone();
         let (fits, secrets) = self.run_password_hash(move || (secrets.matches_password(&password), secrets)).await?;
@@ -238,13 +238,14 @@ impl People<'_> {
         self.catch_up().await?;
         let (row, _) = Calls::new(self).find_session(&token)?;
         self.check_new_password(&row, &new_password)?;
-        let secrets: LoginSecrets = Profiles::new(self).decrypt_person_part(row.id, SECRETS, &row.access.secrets)?;
+        let secrets: LoginSecrets =
+            Profiles::new(self).decrypt_with_people_key(row.id, SECRETS, &row.access.secrets)?;
         let salt = random(self.entropy());
         let change = move || secrets.matches_password(&password).then(|| secrets.with_password(&new_password, salt));
         let step = match self.run_password_hash(change).await? {
             Some(secrets) => AuthStep::ChangePassword {
                 checked: Tag(digest::of_bytes(&row.access.secrets.0)),
-                secrets: Profiles::new(self).encrypt_person_part(row.id, SECRETS, &secrets)?,
+                secrets: Profiles::new(self).encrypt_with_people_key(row.id, SECRETS, &secrets)?,
                 session: token.digest,
             },
             None => AuthStep::Fail,
@@ -267,7 +268,7 @@ impl People<'_> {
         self.propose_auth_step(call, token.person, AuthStep::SignOut(token.digest), false).await
     }
 
-    fn unlock_while_cut_off(&self, row: &PersonRow, step: &AuthStep) -> WriteResult {
+    fn unlock_session_locally(&self, row: &PersonRow, step: &AuthStep) -> WriteResult {
         let mut all = self.shared.sessions.cut_off_tries.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|_, (_, last)| last.elapsed() < CUT_OFF_LOCKOUT);
         let tries = all.get(&row.id).map_or(0, |(tries, _)| *tries);

@@ -5,13 +5,13 @@ use plantao_messages::todo::CA_DRIVE;
 use plantao_net::identity::Identity;
 use plantao_node_rules::ops::backup::last_restored_at;
 use plantao_node_rules::ops::notices::{NoticeIncident, QueueNotice};
-use plantao_node_rules::ops::todo::{step_done_at, todo_decisions};
+use plantao_node_rules::ops::todo::{todo_done_at, todo_resolutions};
 use plantao_node_rules::{ActorId, ClusterTime, Command, NodeId, View, ViewFault, rows};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 #[derive(Clone, Copy)]
-pub enum PostedFact {
+pub enum ReplicatedFactTopic {
     /// The node's `outbox.accept_for`, in milliseconds.
     OutboxTimeLimit(NodeId),
     /// The fingerprint of the key with which the node asks whether it was removed.
@@ -28,7 +28,7 @@ pub enum PostedFact {
     RouterUser(ActorId),
 }
 
-impl PostedFact {
+impl ReplicatedFactTopic {
     /// The tilde sorts behind all real incidents, whose list is bounded.
     fn row_topic(self) -> String {
         match self {
@@ -67,12 +67,12 @@ impl PostedFact {
 
 /// Whether an operator has marked this step as done since `at`. A restore makes a new CA drive.
 pub fn is_step_done_since(view: &dyn View, step: &str, at: ClusterTime) -> Result<bool, ViewFault> {
-    Ok(step_done_at(view, step)?.max(last_restored_at(view)?.filter(|_| step == CA_DRIVE)) >= Some(at))
+    Ok(todo_done_at(view, step)?.max(last_restored_at(view)?.filter(|_| step == CA_DRIVE)) >= Some(at))
 }
 
 /// Returns the ids of the accepted risks. Returns none on a read error, because unreadable rows stop the node.
 pub fn accepted_risk_ids(requests: &Requests) -> BTreeSet<String> {
-    let all = todo_decisions(requests.view()).unwrap_or_default();
+    let all = todo_resolutions(requests.view()).unwrap_or_default();
     let now = requests.consensus().cluster_time();
     all.into_iter().filter(|remark| remark.acceptance(now).is_some()).map(|remark| remark.id).collect()
 }

@@ -5,7 +5,7 @@
 //! request id.
 
 use crate::pipeline::deadline;
-use crate::pipeline::{DeadlineTimes, Requests};
+use crate::pipeline::{DeadlineAndNow, Requests};
 use plantao_node_rules::command::Envelope;
 use plantao_node_rules::{ClusterTime, Outcome, Rejection, RequestId, View, ViewFault, rows};
 use std::time::Duration;
@@ -25,8 +25,8 @@ impl Requests {
         not_after: ClusterTime,
         outcome: &Outcome,
         index: u64,
-    ) -> Option<DeadlineTimes> {
-        let times = DeadlineTimes { not_after, now: self.consensus().corrected_clock_time() };
+    ) -> Option<DeadlineAndNow> {
+        let times = DeadlineAndNow { not_after, now: self.consensus().corrected_clock_time() };
         match outcome {
             // A limit that is too far ahead now was also too far ahead for any earlier copy.
             Outcome::Rejected(Rejection::LifetimeTooLong) => Some(times),
@@ -61,7 +61,7 @@ pub(super) fn was_never_decided(
             if entry.at.millis() < oldest {
                 return Ok(true);
             }
-            if decided == request && super::clock_ahead::is_rules_decision(entry.refusal) {
+            if decided == request && super::clock_ahead::was_decided_by_rules(entry.refusal) {
                 return Ok(false);
             }
         }

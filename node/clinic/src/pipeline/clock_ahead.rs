@@ -59,7 +59,7 @@ pub(super) struct ClusterAndWallTime {
 
 /// A request's time limit, translated into cluster time.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) enum LimitTranslation {
+pub(super) enum DeadlineTranslation {
     /// The request keeps its own limit.
     Unchanged,
     /// The request gets this limit instead.
@@ -71,34 +71,38 @@ pub(super) enum LimitTranslation {
 }
 
 /// The limit that every node gives to a request that it translates.
-pub(super) fn substitute_limit(times: ClusterAndWallTime) -> ClusterTime {
+pub(super) fn substitute_request_deadline(times: ClusterAndWallTime) -> ClusterTime {
     ClusterTime::saturating_from_millis(times.cluster_time.millis().saturating_add(Envelope::LIFETIME_MS))
 }
 
 /// Decides a request's limit. `view` must have reached `times.cluster_time`, and may be newer.
-pub(super) fn translate_limit(
+pub(super) fn translate_request_deadline(
     view: &dyn View,
     times: ClusterAndWallTime,
     request: RequestId,
     not_after: ClusterTime,
-) -> Result<LimitTranslation, ViewFault> {
+) -> Result<DeadlineTranslation, ViewFault> {
     let ahead_ms = times.cluster_time.millis().saturating_sub(times.time_of_day.millis());
     let left_ms = not_after.millis().saturating_sub(times.time_of_day.millis());
     if not_after >= times.cluster_time || ahead_ms < AHEAD_MS_MIN || !(0..=Envelope::AHEAD_MS_MAX).contains(&left_ms) {
-        return Ok(LimitTranslation::Unchanged);
+        return Ok(DeadlineTranslation::Unchanged);
     }
     if let Some(stored) = rows::outcome(view, request)? {
         let is_still_valid = stored.not_after >= times.cluster_time;
         return Ok(if is_still_valid {
-            LimitTranslation::NotAfter(stored.not_after)
+            DeadlineTranslation::NotAfter(stored.not_after)
         } else {
-            LimitTranslation::Decided(stored)
+            DeadlineTranslation::Decided(stored)
         });
     }
     // The purge time is read after the outcome, so that an outcome which was purged in between is detected.
     let purged = rows::audit_head(view)?.purged_time;
     let is_forgotten = purged.is_some_and(|purged| purged >= not_after);
-    Ok(if is_forgotten { LimitTranslation::MaybeDecided } else { LimitTranslation::NotAfter(substitute_limit(times)) })
+    Ok(if is_forgotten {
+        DeadlineTranslation::MaybeDecided
+    } else {
+        DeadlineTranslation::NotAfter(substitute_request_deadline(times))
+    })
 }
 
 /// The requests that were decided before cluster time reached its current value.
@@ -134,7 +138,7 @@ impl DecidedRequests {
                     is_complete = true;
                     break;
                 }
-                if entry.at < times.cluster_time && is_rules_decision(entry.refusal) {
+                if entry.at < times.cluster_time && was_decided_by_rules(entry.refusal) {
                     requests.insert(request);
                 }
             }
@@ -160,7 +164,7 @@ impl DecidedRequests {
 
 /// Whether an audit entry with this code means that the rules decided the request, so that its outcome was stored. The other
 /// codes are rejections before the rules run, and such a request may be sent again.
-pub(crate) fn is_rules_decision(refusal: u32) -> bool {
+pub(crate) fn was_decided_by_rules(refusal: u32) -> bool {
     let early_rejections =
         [Rejection::Expired, Rejection::RequestIdReused, Rejection::LifetimeTooLong, Rejection::TimeOutOfRange];
     !early_rejections.iter().any(|rejection| rejection.code() == refusal)
@@ -214,15 +218,15 @@ impl Requests {
         let times =
             ClusterAndWallTime { cluster_time: progress.time, time_of_day: self.consensus().corrected_clock_time() };
         let (request, not_after) = (envelope.request_id, envelope.not_after);
-        match translate_limit(&**self.state(), times, request, not_after)? {
-            LimitTranslation::Unchanged => {}
-            LimitTranslation::NotAfter(limit) => envelope.not_after = limit,
-            LimitTranslation::Decided(stored) => {
+        match translate_request_deadline(&**self.state(), times, request, not_after)? {
+            DeadlineTranslation::Unchanged => {}
+            DeadlineTranslation::NotAfter(limit) => envelope.not_after = limit,
+            DeadlineTranslation::Decided(stored) => {
                 let is_same = stored.content_tag == envelope.content_tag;
                 let outcome = if is_same { stored.outcome } else { Outcome::Rejected(Rejection::RequestIdReused) };
                 return Ok(Some(WriteResult::new(outcome, progress.index)));
             }
-            LimitTranslation::MaybeDecided => {
+            DeadlineTranslation::MaybeDecided => {
                 let requests = self.clone();
                 let lookup = plantao_node_base::work::blocking(move || {
                     requests.shared.decided_requests.is_new(
@@ -234,7 +238,7 @@ impl Requests {
                     )
                 });
                 if lookup.await.map_err(|_| Error::Damaged)?? {
-                    envelope.not_after = substitute_limit(times);
+                    envelope.not_after = substitute_request_deadline(times);
                 }
             }
         }

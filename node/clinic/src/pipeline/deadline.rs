@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn the_shorter_of_header_and_port_limit_applies() {
+    fn request_timeout_is_the_shorter_of_grpc_header_and_port_limit() {
         let second = Duration::from_secs(1);
         let mut headers = http::HeaderMap::new();
         assert_eq!(CallerTimeout::from_headers(&headers, None), None);

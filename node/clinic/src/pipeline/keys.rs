@@ -51,7 +51,7 @@ impl Requests {
     /// # Errors
     /// The rows cannot be read.
     pub fn reload_keys_if_rotated(&self) -> Result<(), ViewFault> {
-        let next = rows::cluster_signing_keys_key(self.keyring().current_key_version().saturating_add(1));
+        let next = rows::cluster_signing_keys_row_key(self.keyring().current_key_version().saturating_add(1));
         if self.state().get(&next)?.is_some() { self.install_keys() } else { Ok(()) }
     }
 

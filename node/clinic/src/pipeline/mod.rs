@@ -35,7 +35,7 @@ pub use draft::Draft;
 pub use error::Error;
 pub use node_proposals::{node_actor, node_envelope, propose_as_node, submit_journal_entries};
 pub use read::{Consistency, DecryptedPatient, DecryptedRecord, ReadPosition};
-pub use write::{DeadlineTimes, RequestHeader, WriteResult};
+pub use write::{DeadlineAndNow, RequestHeader, WriteResult};
 
 use crate::journal::Journal;
 use crate::pipeline::index::SearchIndex;
@@ -99,7 +99,7 @@ pub struct SharedState {
     pub(crate) index: SearchIndex,
     pub(crate) decided_requests: clock_ahead::DecidedRequestsCache,
     pub(crate) sessions: SignInState,
-    pub(crate) affected: AffectedListCache,
+    pub(crate) affected: AffectedPatientsCache,
 }
 
 /// The sign-in state that one node keeps in memory.
@@ -117,9 +117,9 @@ impl Default for SignInState {
 
 /// The rest of the list of affected patients that is being read page by page.
 #[derive(Default)]
-pub(crate) struct AffectedListCache(pub(crate) Mutex<Option<AffectedListRest>>);
+pub(crate) struct AffectedPatientsCache(pub(crate) Mutex<Option<UnreadAffectedPatients>>);
 
-pub(crate) struct AffectedListRest {
+pub(crate) struct UnreadAffectedPatients {
     pub(crate) scope: AffectedScope,
     pub(crate) after: Option<PatientId>,
     /// The last audit trail entry that the list reflects.
@@ -161,7 +161,7 @@ impl Requests {
             permits,
             index: SearchIndex::default(),
             sessions: SignInState::default(),
-            affected: AffectedListCache::default(),
+            affected: AffectedPatientsCache::default(),
             decided_requests: clock_ahead::DecidedRequestsCache::default(),
         };
         Self { shared: Arc::new(inner), forecast_view: None }

@@ -26,7 +26,7 @@ handle! {
 
 impl Profiles<'_> {
     pub fn decrypt_profile(&self, row: &PersonRow) -> Result<Profile, Error> {
-        self.decrypt_person_part(row.id, PROFILE, &row.profile)
+        self.decrypt_with_people_key(row.id, PROFILE, &row.profile)
     }
 
     /// Returns a person's name, or an empty string if the actor is not a known person.
@@ -38,7 +38,7 @@ impl Profiles<'_> {
     pub(crate) fn profile_of(&self, id: ActorId) -> Result<Option<Profile>, Error> {
         let sealed =
             rows::person(self.view(), id)?.map(|row| row.profile).or(rows::program_asserted_name(self.view(), id)?);
-        sealed.map(|sealed| self.decrypt_person_part(id, PROFILE, &sealed)).transpose()
+        sealed.map(|sealed| self.decrypt_with_people_key(id, PROFILE, &sealed)).transpose()
     }
 
     pub(crate) fn derive_person_id(&self, purpose: &str, text: &str) -> Result<ActorId, Error> {
@@ -46,11 +46,16 @@ impl Profiles<'_> {
         Ok(ActorId::from_bytes(*digest.0.first_chunk().expect("a digest has 32 bytes")))
     }
 
-    pub(crate) fn encrypt_person_part(&self, id: ActorId, part: u32, value: &impl Encode<()>) -> Result<Sealed, Error> {
+    pub(crate) fn encrypt_with_people_key(
+        &self,
+        id: ActorId,
+        part: u32,
+        value: &impl Encode<()>,
+    ) -> Result<Sealed, Error> {
         Ok(self.encrypt(&self.people_key()?, person_binding(&id, part), &Zeroizing::new(content::encode(value))))
     }
 
-    pub(crate) fn decrypt_person_part<T: for<'b> Decode<'b, ()>>(
+    pub(crate) fn decrypt_with_people_key<T: for<'b> Decode<'b, ()>>(
         &self,
         id: ActorId,
         part: u32,

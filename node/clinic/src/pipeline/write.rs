@@ -24,7 +24,7 @@ pub struct RequestHeader {
 
 /// The two times that explain a rejection for a time limit.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct DeadlineTimes {
+pub struct DeadlineAndNow {
     /// The request's limit.
     pub not_after: ClusterTime,
     /// The time according to the cluster's clocks.
@@ -38,7 +38,7 @@ pub struct WriteResult {
     /// The log index at which the request was decided.
     pub index: u64,
     /// Set if the caller's wrong clock explains a rejection.
-    pub wrong_clock: Option<DeadlineTimes>,
+    pub wrong_clock: Option<DeadlineAndNow>,
     /// Whether the outcome comes only from this node's forecast.
     pub is_provisional: bool,
 }
@@ -105,7 +105,7 @@ impl Requests {
     /// Full disks do not stop nodes and operators: nodes write little, and operators must be able to fix the problem.
     fn check_disk_space(&self, role: Role) -> Result<(), Error> {
         if !matches!(role, Role::Node | Role::Operator)
-            && let Some(low) = self.consensus().low_disks_that_block_writes()
+            && let Some(low) = self.consensus().low_disk_voters_if_blocking()
         {
             let voters = self.consensus().status().members.iter().filter(|member| member.voter).count();
             return Err(Error::DisksFull { low: low.len(), voters });

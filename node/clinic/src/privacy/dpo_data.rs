@@ -4,7 +4,7 @@ use super::Privacy;
 use crate::patients::PatientRegistry;
 use crate::pipeline::profiles::{Profiles, short_name};
 use crate::pipeline::read::readable_registrations;
-use crate::pipeline::{AffectedListRest, DemographicsContent, Error};
+use crate::pipeline::{DemographicsContent, Error, UnreadAffectedPatients};
 use futures_util::future::try_join_all;
 use minicbor::bytes::ByteVec;
 use plantao_net::identity::Identity;
@@ -12,7 +12,7 @@ use plantao_node_base::work::blocking;
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::command::AppointmentState;
 use plantao_node_rules::rows::PAGE_ROWS_MAX;
-use plantao_node_rules::security::dpo::{AffectedScope, Grantee, affected_patients, may_be_outdated_since};
+use plantao_node_rules::security::dpo::{AffectedScope, Grantee, affected_may_have_changed, affected_patients};
 use plantao_node_rules::{
     Actor, ActorId, AppointmentId, ClusterTime, Interval, PatientId, RecordId, Role, Sealed, UnitId, rows,
 };
@@ -46,13 +46,13 @@ pub struct ActorDescription {
 
 /// The kinds of events that statistics count.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum CountedKind {
+pub enum StatisticsEventKind {
     Booking(AppointmentState),
     Record(String),
 }
 
 /// One booking or record, without its id.
-pub type StatisticsEvent = (UnitId, ClusterTime, CountedKind);
+pub type StatisticsEvent = (UnitId, ClusterTime, StatisticsEventKind);
 
 impl Privacy<'_> {
     /// Encrypts a text with the key of people's names, bound to `object`. An empty text stays empty.
@@ -63,7 +63,7 @@ impl Privacy<'_> {
         if text.is_empty() {
             return Ok(Sealed::default());
         }
-        Profiles::new(self).encrypt_person_part(
+        Profiles::new(self).encrypt_with_people_key(
             ActorId::from_bytes(*object),
             DPO_TEXT_PART,
             &ByteVec::from(text.to_vec()),
@@ -77,7 +77,7 @@ impl Privacy<'_> {
             return Ok(Vec::new());
         }
         Ok(Profiles::new(self)
-            .decrypt_person_part::<ByteVec>(ActorId::from_bytes(*object), DPO_TEXT_PART, sealed)?
+            .decrypt_with_people_key::<ByteVec>(ActorId::from_bytes(*object), DPO_TEXT_PART, sealed)?
             .into())
     }
 
@@ -163,12 +163,12 @@ impl Privacy<'_> {
         let seen = rows::audit_head(view)?.sequence;
         let kept = open().take_if(|rest| rest.after == after && rest.scope == scope);
         let mut patients = match kept {
-            Some(rest) if !may_be_outdated_since(view, &scope, rest.seen)? => rest.patients,
+            Some(rest) if !affected_may_have_changed(view, &scope, rest.seen)? => rest.patients,
             _ => affected_patients(view, &scope)?.into_iter().filter(|id| Some(*id) > after).collect(),
         };
         let page = Vec::from_iter(std::iter::from_fn(|| patients.pop_first()).take(AFFECTED_PAGE));
         if !patients.is_empty() {
-            *open() = Some(AffectedListRest { scope, after: page.last().copied(), seen, patients });
+            *open() = Some(UnreadAffectedPatients { scope, after: page.last().copied(), seen, patients });
         }
         Ok(page)
     }
@@ -188,7 +188,7 @@ impl Privacy<'_> {
         loop {
             let page = rows::patients(view, after, PAGE_ROWS_MAX)?;
             let (Some((first, _)), Some((last, _))) = (page.first(), page.last()) else {
-                return self.visit_batch(uncounted, visit);
+                return self.visit_statistics_batch(uncounted, visit);
             };
             after = Some(*last);
             // `places` maps each registration to its person's index in `uncounted.people`.
@@ -215,13 +215,13 @@ impl Privacy<'_> {
                 })?;
             }
             if uncounted.people.len() + uncounted.bookings.len() + uncounted.records.len() >= COUNTED_AT_ONCE {
-                self.visit_batch(std::mem::take(&mut uncounted), visit)?;
+                self.visit_statistics_batch(std::mem::take(&mut uncounted), visit)?;
             }
         }
     }
 
     /// Reads the rows in the order of their ids. In the order of their patients, each row would cost a disk block.
-    fn visit_batch(
+    fn visit_statistics_batch(
         &self,
         uncounted: StatisticsBatch,
         visit: &mut dyn FnMut(&str, Vec<StatisticsEvent>),
@@ -232,13 +232,14 @@ impl Privacy<'_> {
         bookings.sort_unstable();
         for (id, person) in bookings {
             let row = rows::appointment(view, id)?;
-            events[person]
-                .extend(row.map(|row| (row.slot.unit, row.slot.interval.start, CountedKind::Booking(row.state))));
+            events[person].extend(
+                row.map(|row| (row.slot.unit, row.slot.interval.start, StatisticsEventKind::Booking(row.state))),
+            );
         }
         records.sort_unstable();
         for (id, person) in records {
             let row = rows::record(view, id)?.filter(|row| row.withdrawn_in.is_none());
-            events[person].extend(row.map(|row| (row.unit, row.authored_at, CountedKind::Record(row.kind))));
+            events[person].extend(row.map(|row| (row.unit, row.authored_at, StatisticsEventKind::Record(row.kind))));
         }
         for (main, events) in people.into_iter().zip(events).filter(|(_, events)| !events.is_empty()) {
             match self.demographics_of(main) {

@@ -44,7 +44,7 @@ pub struct LegalHold {
 
 /// The result of loading an erasure list.
 #[derive(Default)]
-pub struct ErasureListLoad {
+pub struct ErasureListLoadResult {
     pub is_verified: bool,
     pub until_ms: i64,
     /// The numbers of the erasures that the load has opened.
@@ -188,9 +188,9 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// The file is not an erasure list of this cluster; or as `Calls::write`.
-    pub async fn load_erasure_list(&self, actor: &Actor, file: &[u8]) -> Result<ErasureListLoad, Error> {
+    pub async fn load_erasure_list(&self, actor: &Actor, file: &[u8]) -> Result<ErasureListLoadResult, Error> {
         let actor = self.authorize_privacy(actor, Action::Restore).await?;
-        let mut loaded = ErasureListLoad::default();
+        let mut loaded = ErasureListLoadResult::default();
         let mut lines = Vec::new();
         if !file.is_empty() {
             let invalid = |why| Error::Invalid { field: "list", why };
@@ -212,7 +212,7 @@ impl Privacy<'_> {
             }
         }
         if loaded.is_verified {
-            lines = self.hide_changed_patients(actor, lines, &mut loaded).await?;
+            lines = self.hide_if_changed_since_erasure(actor, lines, &mut loaded).await?;
         }
         // The last, empty part ends the warning.
         for part in lines.chunks(LIST_ENTRIES_MAX).chain([[].as_slice()]) {
@@ -231,11 +231,11 @@ impl Privacy<'_> {
 
     /// Hides the patients who may have changed since their listed erasure, and returns the other lines. Each hidden patient gets
     /// a separate doubted erasure, because each needs a separate decision.
-    async fn hide_changed_patients(
+    async fn hide_if_changed_since_erasure(
         &self,
         actor: Actor,
         lines: Vec<ErasureListEntry>,
-        loaded: &mut ErasureListLoad,
+        loaded: &mut ErasureListLoadResult,
     ) -> Result<Vec<ErasureListEntry>, Error> {
         let state = self.state().clone();
         let judging = blocking(move || {

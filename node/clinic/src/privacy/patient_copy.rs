@@ -11,7 +11,7 @@
 
 use super::Privacy;
 use crate::audit::Audit;
-use crate::audit::accesses::{AccessQuery, NamedAccess, PAGE_MAX};
+use crate::audit::accesses::{AccessEventWithNames, AccessQuery, PAGE_MAX};
 use crate::images::Files;
 use crate::outbox::OutboxRequests;
 use crate::outbox::gaps::Gap;
@@ -39,18 +39,18 @@ const PAGE_BYTES: usize = 2 << 20;
 const EARLIER_MAX: usize = 100;
 /// About the size of one earlier version of a booking.
 const EARLIER_BYTES: usize = 1 << 10;
-const SECTIONS: [CopySection; 7] = [
-    CopySection::Registrations,
-    CopySection::Accesses,
-    CopySection::Bookings,
-    CopySection::Consents,
-    CopySection::Records,
-    CopySection::Images,
-    CopySection::Documents,
+const SECTIONS: [PatientCopySection; 7] = [
+    PatientCopySection::Registrations,
+    PatientCopySection::Accesses,
+    PatientCopySection::Bookings,
+    PatientCopySection::Consents,
+    PatientCopySection::Records,
+    PatientCopySection::Images,
+    PatientCopySection::Documents,
 ];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum CopySection {
+enum PatientCopySection {
     Registrations,
     Accesses,
     Bookings,
@@ -65,12 +65,12 @@ type ItemPosition = ([u8; 16], u32);
 
 /// Where the next page begins.
 #[derive(Clone, Copy, Default)]
-pub struct CopyCursor {
+pub struct PatientCopyCursor {
     section: u8,
     after: ItemPosition,
 }
 
-impl CopyCursor {
+impl PatientCopyCursor {
     pub fn page_token(self) -> Vec<u8> {
         [&[self.section][..], &self.after.0, &self.after.1.to_be_bytes()].concat()
     }
@@ -86,7 +86,7 @@ impl CopyCursor {
 
 pub enum CopyItem {
     Patient(DecryptedPatient),
-    Access(NamedAccess),
+    Access(AccessEventWithNames),
     /// A booking with its document and its texts.
     Booking(AppointmentId, rows::AppointmentRow, Vec<u8>, BookingTexts),
     Consent(ConsentId, rows::ConsentRow, Vec<u8>),
@@ -103,7 +103,7 @@ pub enum EarlierVersion {
 
 impl CopyItem {
     /// Returns the object, patient and version to audit for this item. Reading the accesses is not a read of the chart.
-    fn audited_read(&self) -> Option<(Object, Option<PatientId>, u32)> {
+    fn object_to_audit(&self) -> Option<(Object, Option<PatientId>, u32)> {
         Some(match self {
             Self::Patient(open) => (Object::Patient(open.id), Some(open.id), open.version),
             Self::Access(_) => return None,
@@ -124,19 +124,19 @@ impl Privacy<'_> {
         &self,
         actor: &Actor,
         number: u32,
-        from: CopyCursor,
-    ) -> Result<(Vec<CopyItem>, Option<CopyCursor>), Error> {
+        from: PatientCopyCursor,
+    ) -> Result<(Vec<CopyItem>, Option<PatientCopyCursor>), Error> {
         let (actor, people) = Files::new(self).authorize_patient_copy(actor, number).await?;
         let requests = self.requests.clone();
         let page = blocking(move || Privacy::new(&requests).build_copy_page(&actor, &people, from))
             .await
             .map_err(|_| Error::Busy)?;
         let (items, after) = page?;
-        let notes = items.iter().filter_map(CopyItem::audited_read);
+        let notes = items.iter().filter_map(CopyItem::object_to_audit);
         let notes = notes.map(|(object, patient, version)| self.audit_read(&actor, object, patient, Some(version)));
         try_join_all(notes.collect::<Vec<_>>()).await?;
         let section = from.section + u8::from(after.is_none());
-        let next = CopyCursor { section, after: after.unwrap_or_default() };
+        let next = PatientCopyCursor { section, after: after.unwrap_or_default() };
         Ok((items, (usize::from(section) < SECTIONS.len()).then_some(next)))
     }
 
@@ -175,7 +175,7 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub async fn copy_warnings(
+    pub async fn patient_copy_warnings(
         &self,
         number: u32,
     ) -> Result<(Vec<Gap>, Option<crate::records::allergies::AllergyDenial>), Error> {
@@ -194,10 +194,10 @@ impl Privacy<'_> {
         &self,
         actor: &Actor,
         people: &[PatientId],
-        from: CopyCursor,
+        from: PatientCopyCursor,
     ) -> Result<(Vec<CopyItem>, Option<ItemPosition>), Error> {
         let section = SECTIONS[usize::from(from.section)];
-        if section == CopySection::Accesses {
+        if section == PatientCopySection::Accesses {
             let after_sequence = u64::try_from(u128::from_be_bytes(from.after.0)).unwrap_or(u64::MAX);
             let patient = *people.first().ok_or(Error::Erased)?;
             let query = AccessQuery { patient, since: ClusterTime::MIN, after_sequence };
@@ -214,7 +214,7 @@ impl Privacy<'_> {
             collect_item_positions(self.view(), section, *patient, &mut places)?;
         }
         // The few registrations fit into one page, and keep the main one first.
-        if section != CopySection::Registrations {
+        if section != PatientCopySection::Registrations {
             places.retain(|place| *place > from.after);
             places.sort_unstable();
         }
@@ -232,15 +232,19 @@ impl Privacy<'_> {
     }
 
     /// Reads one item, and returns its approximate size too.
-    fn read_copy_item(&self, section: CopySection, (id, version): ItemPosition) -> Result<(CopyItem, usize), Error> {
+    fn read_copy_item(
+        &self,
+        section: PatientCopySection,
+        (id, version): ItemPosition,
+    ) -> Result<(CopyItem, usize), Error> {
         let view = self.view();
         Ok(match section {
-            CopySection::Registrations | CopySection::Accesses => {
+            PatientCopySection::Registrations | PatientCopySection::Accesses => {
                 let id = PatientId::from_bytes(id);
                 let row = rows::patient(view, id)?.ok_or(Error::Erased)?;
                 (CopyItem::Patient(PatientRegistry::new(self).decrypt_with_duplicates(id, &row)?), 0)
             }
-            CopySection::Bookings => {
+            PatientCopySection::Bookings => {
                 let id = AppointmentId::from_bytes(id);
                 let row = rows::appointment(view, id)?.ok_or(Error::Erased)?;
                 let document = self.booking_document(id, &row)?;
@@ -248,7 +252,7 @@ impl Privacy<'_> {
                 let size = document.len() + EARLIER_BYTES * EARLIER_MAX.min(row.version as usize);
                 (CopyItem::Booking(id, row, document, texts), size)
             }
-            CopySection::Consents => {
+            PatientCopySection::Consents => {
                 let id = ConsentId::from_bytes(id);
                 let (row, first) =
                     rows::consent(view, id)?.zip(rows::consent_version(view, id, 1)?).ok_or(Error::Erased)?;
@@ -257,13 +261,13 @@ impl Privacy<'_> {
                 let size = document.len();
                 (CopyItem::Consent(id, row, document), size)
             }
-            CopySection::Records => {
+            PatientCopySection::Records => {
                 let id = RecordId::from_bytes(id);
                 let open = self.decrypt_record(id, rows::record(view, id)?.ok_or(Error::Erased)?, version)?;
                 let size = open.document.len() + open.reason.len();
                 (CopyItem::Record(Records::new(self).add_author_names(vec![open])?.pop().ok_or(Error::Damaged)?), size)
             }
-            CopySection::Images | CopySection::Documents => {
+            PatientCopySection::Images | PatientCopySection::Documents => {
                 let id = ImageId::from_bytes(id);
                 let row = rows::image(view, id)?.ok_or(Error::Erased)?;
                 let key = self.data_key_of(row.owner())?.ok_or(Error::Erased)?;
@@ -279,16 +283,16 @@ impl Privacy<'_> {
 
 fn collect_item_positions(
     view: &dyn View,
-    section: CopySection,
+    section: PatientCopySection,
     patient: PatientId,
     places: &mut Vec<ItemPosition>,
 ) -> Result<(), ViewFault> {
     let file = |(id, row): &(ImageId, ImageRow)| ImageCursor { at: row.taken_at, image: *id };
     let in_use = |(id, row): (ImageId, ImageRow)| row.withdrawal.is_none().then_some((*id.as_bytes(), 1));
     match section {
-        CopySection::Registrations => places.push((*patient.as_bytes(), 1)),
-        CopySection::Accesses => {}
-        CopySection::Bookings => {
+        PatientCopySection::Registrations => places.push((*patient.as_bytes(), 1)),
+        PatientCopySection::Accesses => {}
+        PatientCopySection::Bookings => {
             let of = AgendaOwner::Patient(patient);
             let ever = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
             let found = collect_pages(
@@ -297,12 +301,12 @@ fn collect_item_positions(
             );
             places.extend(found?.into_iter().map(|(id, _)| (*id.as_bytes(), 1)));
         }
-        CopySection::Consents => {
+        PatientCopySection::Consents => {
             let found =
                 collect_pages(|after| rows::consents_of_patient(view, patient, after, PAGE_ROWS_MAX), |(id, _)| *id);
             places.extend(found?.into_iter().map(|(id, _)| (*id.as_bytes(), 1)));
         }
-        CopySection::Records => {
+        PatientCopySection::Records => {
             let found = collect_pages(
                 |after| rows::records_of_patient(view, patient, None, Ascending, after, PAGE_ROWS_MAX),
                 |(id, row)| RecordCursor { authored_at: row.authored_at, record: *id },
@@ -311,14 +315,14 @@ fn collect_item_positions(
                 places.extend((1..=row.version).map(|version| (*id.as_bytes(), version)));
             }
         }
-        CopySection::Images => {
+        PatientCopySection::Images => {
             let found = collect_pages(
                 |after| rows::images_of_patient(view, patient, None, Ascending, after, PAGE_ROWS_MAX),
                 file,
             );
             places.extend(found?.into_iter().filter_map(in_use));
         }
-        CopySection::Documents => {
+        PatientCopySection::Documents => {
             let found =
                 collect_pages(|after| rows::documents_of_patient(view, patient, Ascending, after, PAGE_ROWS_MAX), file);
             places.extend(found?.into_iter().filter_map(in_use));

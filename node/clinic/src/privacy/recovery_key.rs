@@ -79,8 +79,8 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// As `Calls::write`.
-    pub async fn confirm_by_recovery_key(&self, operator: Actor, person: ActorId) -> Result<WriteResult, Error> {
-        let change = AccessChange::by_recovery_key(self.view())?;
+    pub async fn confirm_person_by_recovery_key(&self, operator: Actor, person: ActorId) -> Result<WriteResult, Error> {
+        let change = AccessChange::recovery_key_confirmation(self.view())?;
         self.propose_once(operator, Command::ManagePerson(ManagePerson(person, change))).await
     }
 

@@ -5,7 +5,7 @@ pub(super) use plantao_node_rules::clinic::people::programs::{ProgramRow, TOKEN_
 use super::{ProgramDetails, Programs};
 use crate::grpc::convert::{ApiResult, id_to_wire, invalid, parse_optional, role_name, unit_id};
 use crate::grpc::credentials::secret_digest;
-use crate::grpc::validate::check_line;
+use crate::grpc::validate::check_single_line_text;
 use crate::pipeline::{Draft, Requests, role_of};
 use crate::privacy::service::convert_duties::parse_country;
 use plantao_node_rules::Command;
@@ -16,7 +16,7 @@ use plantao_text::Phrase;
 
 pub(super) fn manage_program_draft(requests: &Requests, request: &v1::ManageProgramRequest) -> ApiResult<Draft> {
     let (id, name) =
-        Programs::new(requests).program_id_and_profile(&check_line("name", request.name.trim(), 3, 60)?)?;
+        Programs::new(requests).program_id_and_profile(&check_single_line_text("name", request.name.trim(), 3, 60)?)?;
     let step = match &request.step {
         Some(Step::Register(new)) => {
             let mut grant = parse_grant(&new.grant.clone().unwrap_or_default())?;

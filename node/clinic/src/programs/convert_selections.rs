@@ -1,13 +1,13 @@
 //! Converts a program's `Select` requests, and the pages of results.
 
 use super::{
-    BookingQuery, ChartQuery, Page, PatientQuery, ResourceType, ResultExtent, SearchToken, SelectedContent,
+    BookingQuery, ChartQuery, Page, PageOrCount, PatientQuery, ResourceType, SearchToken, SelectedContent,
     SelectedObject, Selection, SelectionCursor,
 };
 use crate::agenda;
 use crate::grpc::convert;
 use crate::grpc::convert::{ApiResult, id_to_wire, invalid, parse_id_bytes, parse_optional, patient_id};
-use crate::grpc::validate::{NAME_CHARS_MAX, check_line};
+use crate::grpc::validate::{NAME_CHARS_MAX, check_single_line_text};
 use crate::images::convert::detailed_image_to_wire;
 use crate::patients;
 use crate::pipeline::Requests;
@@ -19,16 +19,16 @@ use plantao_text::Phrase;
 
 const TOKENS_MAX: usize = 100;
 
-pub(super) fn parse_selection(request: &v1::SelectRequest) -> ApiResult<(Selection, ResultExtent)> {
+pub(super) fn parse_selection(request: &v1::SelectRequest) -> ApiResult<(Selection, PageOrCount)> {
     let selection = match &request.selection {
         None => return invalid("selection", Phrase("request-missing")),
         Some(Asked::One(one)) => Selection::One(parse_resource_type(&one.r#type)?, parse_id_bytes("id", &one.id)?),
         Some(Asked::Patients(asked)) => Selection::PatientQuery(PatientQuery {
-            cpf: check_line("cpf", &asked.cpf, 0, 11)?,
+            cpf: check_single_line_text("cpf", &asked.cpf, 0, 11)?,
             identifier: parse_search_tokens(asked.identifier.as_slice())?.pop(),
-            name: check_line("name", &asked.name, 0, NAME_CHARS_MAX)?,
-            given: check_line("given", &asked.given, 0, NAME_CHARS_MAX)?,
-            family: check_line("family", &asked.family, 0, NAME_CHARS_MAX)?,
+            name: check_single_line_text("name", &asked.name, 0, NAME_CHARS_MAX)?,
+            given: check_single_line_text("given", &asked.given, 0, NAME_CHARS_MAX)?,
+            family: check_single_line_text("family", &asked.family, 0, NAME_CHARS_MAX)?,
             phone: if asked.phone.is_empty() {
                 String::new()
             } else {
@@ -70,9 +70,9 @@ pub(super) fn parse_selection(request: &v1::SelectRequest) -> ApiResult<(Selecti
     };
     let (size, token) = convert::parse_page(request.page.as_ref())?;
     let extent = if request.only_count {
-        ResultExtent::Count
+        PageOrCount::Count
     } else {
-        ResultExtent::Page { after: parse_optional(&token, parse_cursor)?, size }
+        PageOrCount::Page { after: parse_optional(&token, parse_cursor)?, size }
     };
     Ok((selection, extent))
 }
@@ -94,7 +94,7 @@ fn parse_search_tokens(asked: &[v1::SearchToken]) -> ApiResult<Vec<SearchToken>>
     let token = |one: &v1::SearchToken| {
         Ok(SearchToken {
             system: one.system.clone(),
-            value: check_line("code or identifier", &one.value, 1, NAME_CHARS_MAX)?,
+            value: check_single_line_text("code or identifier", &one.value, 1, NAME_CHARS_MAX)?,
         })
     };
     if asked.len() > TOKENS_MAX {

@@ -42,7 +42,7 @@ impl SearchToken {
 
 /// Whether the given and family names match. The index has already compared the whole name. If no sender has split the name, only
 /// its first word is certainly given and only its last word certainly family.
-pub(super) fn has_name_parts(query: &PatientQuery, person: &DemographicsContent) -> bool {
+pub(super) fn matches_given_and_family_name(query: &PatientQuery, person: &DemographicsContent) -> bool {
     if query.given.is_empty() && query.family.is_empty() {
         return true;
     }
@@ -79,7 +79,7 @@ pub(super) fn type_of_record(kind: &str, document: &[u8]) -> ResourceType {
 }
 
 /// Whether the record has the requested codes. Returns `None` if it has only free text, or nothing, in their place.
-pub(super) fn has_codes(query: &ChartQuery, kind: ResourceType, document: &[u8]) -> Option<bool> {
+pub(super) fn matches_queried_codes(query: &ChartQuery, kind: ResourceType, document: &[u8]) -> Option<bool> {
     if [&query.codes, &query.categories, &query.statuses, &query.clinical_statuses].iter().all(|it| it.is_empty()) {
         return Some(true);
     }

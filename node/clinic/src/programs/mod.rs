@@ -16,7 +16,7 @@ mod service;
 mod walk;
 
 pub use selection::{
-    BookingQuery, ChartQuery, Page, PatientQuery, ResourceType, ResultExtent, SearchToken, SelectedContent,
+    BookingQuery, ChartQuery, Page, PageOrCount, PatientQuery, ResourceType, SearchToken, SelectedContent,
     SelectedObject, Selection, SelectionCursor,
 };
 
@@ -49,7 +49,7 @@ impl Programs<'_> {
         let id = Profiles::new(self).derive_person_id("program", &fold_case_and_accents(name))?;
         // The suffix keeps a program's notes from looking like a colleague's.
         let profile = Profile { login: name.to_owned(), name: format!("{name} (programa)"), former_names: None };
-        Ok((id, Profiles::new(self).encrypt_person_part(id, PROFILE, &profile)?))
+        Ok((id, Profiles::new(self).encrypt_with_people_key(id, PROFILE, &profile)?))
     }
 
     pub(crate) async fn list_programs(&self, actor: &Actor) -> Result<Vec<ProgramDetails>, Error> {

@@ -28,7 +28,7 @@ impl Programs<'_> {
         for id in PatientRegistry::new(self).find_by_cpf(if is_cpf { cpf } else { "" })? {
             found.extend(
                 PatientRegistry::new(self)
-                    .search_traits_of(id)?
+                    .packed_search_fields_of(id)?
                     .filter(|traits| with(None).matches(traits))
                     .map(|_| id),
             );

@@ -2,12 +2,12 @@
 
 use super::document::type_of_record;
 use super::selection::{
-    ChartQuery, Page, PatientQuery, ResourceType, ResultExtent, SelectedContent, SelectedObject, Selection, id_of,
+    ChartQuery, Page, PageOrCount, PatientQuery, ResourceType, SelectedContent, SelectedObject, Selection, id_of,
 };
 use super::walk::SelectionScan;
 use super::{Programs, candidates, changes};
 use crate::calls::Calls;
-use crate::calls::reach::{ObjectFacts, reaches_patient};
+use crate::calls::reach::{ObjectAccessFacts, reaches_patient};
 use crate::drafts::hidden_fields::HiddenFields;
 use crate::drafts::search_tokens::SearchTokens;
 use crate::outbox::OutboxRequests;
@@ -29,7 +29,7 @@ impl Programs<'_> {
         &self,
         actor: Actor,
         selection: Selection,
-        extent: ResultExtent,
+        extent: PageOrCount,
     ) -> BoxFuture<'_, Result<Page, Error>> {
         Box::pin(async move {
             let _permit = self.acquire_permit()?;
@@ -43,7 +43,7 @@ impl Programs<'_> {
             let notes =
                 reads.map(|(object, patient, version)| self.audit_read(&actor, object, Some(patient), Some(version)));
             try_join_all(notes.collect::<Vec<_>>()).await?;
-            if matches!(extent, ResultExtent::Count) {
+            if matches!(extent, PageOrCount::Count) {
                 page.objects.clear();
             }
             Ok(page)
@@ -66,7 +66,7 @@ impl Programs<'_> {
         if found.kind == kind { Ok(found) } else { Err(Error::NotFound(what)) }
     }
 
-    async fn select_many(&self, actor: Actor, selection: Selection, extent: ResultExtent) -> Result<Page, Error> {
+    async fn select_many(&self, actor: Actor, selection: Selection, extent: PageOrCount) -> Result<Page, Error> {
         let mut page = Page { time: rows::audit_head(self.view())?.last_time.unwrap_or_default(), ..Page::default() };
         let mut indexed = None;
         match &selection {
@@ -158,12 +158,12 @@ impl Programs<'_> {
     }
 
     /// Decrypts a selected object. Missing rows give `Error::Erased`, because only an erasure removes the rows behind an
-    /// `ObjectFacts`.
+    /// `ObjectAccessFacts`.
     pub(super) fn decrypt_selected(
         &self,
         actor: &Actor,
         object: Object,
-        head: ObjectFacts,
+        head: ObjectAccessFacts,
     ) -> Result<SelectedObject, Error> {
         let view = self.view();
         let id = id_of(object);
@@ -237,7 +237,7 @@ impl Programs<'_> {
     }
 
     fn metadata_if_readable(&self, id: ImageId, row: &rows::ImageRow) -> Result<Option<ImageContent>, Error> {
-        if images::read_rejection(self.view(), row, self.consensus().applied_progress().time)?.is_some() {
+        if images::file_read_rejection(self.view(), row, self.consensus().applied_progress().time)?.is_some() {
             return Ok(None);
         }
         let key = self.data_key_of(row.owner())?.ok_or(Error::Erased)?;

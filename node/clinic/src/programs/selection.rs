@@ -123,7 +123,7 @@ pub(super) fn id_of(object: Object) -> [u8; 16] {
 }
 
 #[derive(Clone, Copy)]
-pub enum ResultExtent {
+pub enum PageOrCount {
     Page { after: Option<SelectionCursor>, size: usize },
     Count,
 }

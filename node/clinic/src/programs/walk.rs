@@ -2,12 +2,12 @@
 
 use super::candidates::{Candidate, CandidateBatch};
 use super::changes;
-use super::document::{has_codes, has_name_parts, record_lasts_until};
+use super::document::{matches_given_and_family_name, matches_queried_codes, record_lasts_until};
 use super::selection::{
-    Page, ResourceType, ResultExtent, SearchToken, SelectedContent, SelectedObject, Selection, SelectionCursor,
+    Page, PageOrCount, ResourceType, SearchToken, SelectedContent, SelectedObject, Selection, SelectionCursor,
 };
 use super::{Programs, candidates};
-use crate::calls::reach::{ObjectFacts, may_have_copy, reaches_patient};
+use crate::calls::reach::{ObjectAccessFacts, program_may_hold_patient_copy, reaches_patient};
 use crate::drafts::search_tokens::SearchTokens;
 use crate::outbox::gaps::Gap;
 use crate::pipeline::{Error, Requests};
@@ -49,10 +49,10 @@ impl SelectionScan {
         Self { requests, actor, selection, indexed, reached: BTreeMap::new(), listed: BTreeSet::new(), page }
     }
 
-    pub(super) fn run(mut self, extent: ResultExtent) -> Result<Page, Error> {
+    pub(super) fn run(mut self, extent: PageOrCount) -> Result<Page, Error> {
         let (first, size, mut looks) = match extent {
-            ResultExtent::Page { after, size } => (after, Some(size), CANDIDATES_MAX),
-            ResultExtent::Count => (None, None, COUNTED_MAX),
+            PageOrCount::Page { after, size } => (after, Some(size), CANDIDATES_MAX),
+            PageOrCount::Count => (None, None, COUNTED_MAX),
         };
         let (mut after, mut count, mut bytes) = (first, 0, 0);
         loop {
@@ -107,7 +107,7 @@ impl SelectionScan {
                     let Some(unit) = self.actor.unit.filter(|own| dated.is_some_and(|(_, unit)| unit != *own)) else {
                         continue;
                     };
-                    if let Some(head) = ObjectFacts::read(view, *object)?
+                    if let Some(head) = ObjectAccessFacts::read(view, *object)?
                         && !head.is_readable_by_role(view, &self.actor)?
                     {
                         self.page.gaps.push(Gap::OwnUnit { unit, name: self.requests.unit_name(unit)? });
@@ -138,10 +138,11 @@ impl SelectionScan {
                     SelectedObject { kind: ResourceType::Appointment, id, changed_at: None, content, read: None };
                 return Ok(self.matches_content(&found)?.then_some(found));
             }
-            Candidate::Chart(patient) => return self.followed_chart(patient).map(|_| None),
+            Candidate::Chart(patient) => return self.followed_chart_entry(patient).map(|_| None),
             Candidate::Skipped => return Ok(None),
         };
-        let Some(head) = ObjectFacts::read(self.requests.view(), object)?.filter(|_| !self.listed.contains(&object))
+        let Some(head) =
+            ObjectAccessFacts::read(self.requests.view(), object)?.filter(|_| !self.listed.contains(&object))
         else {
             return Ok(None);
         };
@@ -149,7 +150,7 @@ impl SelectionScan {
             self.reaches_patient(head.patient)? && head.is_readable_by_role(self.requests.view(), &self.actor)?;
         if !is_visible
             && head.module == Module::Records
-            && let Some(is_lacking) = self.followed_chart(head.patient)?
+            && let Some(is_lacking) = self.followed_chart_entry(head.patient)?
         {
             *is_lacking = true;
         }
@@ -158,7 +159,8 @@ impl SelectionScan {
             Selection::Changes { .. } => {
                 is_visible
                     || was_own
-                    || (head.module == Module::Patients && may_have_copy(view, &self.actor, head.patient)?)
+                    || (head.module == Module::Patients
+                        && program_may_hold_patient_copy(view, &self.actor, head.patient)?)
             }
             _ => is_visible && !head.is_gone,
         };
@@ -169,7 +171,7 @@ impl SelectionScan {
         let found = Programs::new(&self.requests).decrypt_selected(
             &self.actor,
             object,
-            ObjectFacts { is_gone: head.is_gone || !is_visible, ..head },
+            ObjectAccessFacts { is_gone: head.is_gone || !is_visible, ..head },
         )?;
         Ok(self.matches_content(&found)?.then_some(found))
     }
@@ -182,7 +184,7 @@ impl SelectionScan {
     }
 
     /// Returns the patient's entry in [`Page::charts`], if the program follows that chart.
-    fn followed_chart(&mut self, patient: PatientId) -> Result<Option<&mut bool>, Error> {
+    fn followed_chart_entry(&mut self, patient: PatientId) -> Result<Option<&mut bool>, Error> {
         let follows = matches!(self.selection, Selection::Changes { .. }) && self.actor.role == Role::Integration;
         Ok((follows && self.reaches_patient(patient)?).then(|| self.page.charts.entry(patient).or_default()))
     }
@@ -196,7 +198,7 @@ impl SelectionScan {
         Ok(match (&self.selection, &found.content) {
             (Selection::PatientQuery(asked), SelectedContent::Patient(open)) => {
                 ((!asked.cpf.is_empty() && open.content.cpf == asked.cpf) || is_identified(asked.identifier.as_slice()))
-                    && has_name_parts(asked, &open.content)
+                    && matches_given_and_family_name(asked, &open.content)
             }
             (Selection::BookingQuery(asked), _) => is_identified(&asked.identifiers),
             (Selection::ChartQuery(asked), _) if !is_identified(&asked.identifiers) => false,
@@ -215,7 +217,8 @@ impl SelectionScan {
                     return Ok(false);
                 }
                 let is_of_type = asked.only.is_none_or(|only| only == found.kind);
-                let fits = if is_of_type { has_codes(asked, found.kind, &open.document) } else { Some(false) };
+                let fits =
+                    if is_of_type { matches_queried_codes(asked, found.kind, &open.document) } else { Some(false) };
                 // An allergy in free text must not look like no allergy.
                 self.page.has_other_forms |= fits.is_none() || (!is_of_type && found.kind == ResourceType::Document);
                 fits == Some(true)

@@ -6,7 +6,7 @@
 //! one click. Undoing a merge invalidates the denial too, because it may be the other person's.
 
 use super::Records;
-use crate::outbox::PendingWarnings;
+use crate::outbox::PendingItemChartGaps;
 use crate::outbox::gaps::Gap;
 use crate::pipeline::profiles::Profiles;
 use crate::pipeline::read::{collect_pages, readable_registrations};
@@ -93,7 +93,7 @@ impl Records<'_> {
         &self,
         reader: Option<&Actor>,
         gaps: &[Gap],
-        undecided: &PendingWarnings,
+        undecided: &PendingItemChartGaps,
     ) -> Result<Vec<DuplicateAllergy>, Error> {
         let alike = gaps.iter().flat_map(|gap| if let Gap::Duplicates(ids) = gap { &ids[..] } else { &[] });
         let others = undecided.same_cpf.iter().chain(alike.filter(|id| !undecided.same_cpf.contains(id)));

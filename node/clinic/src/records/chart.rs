@@ -6,7 +6,7 @@
 
 use super::Records;
 use crate::outbox::gaps::Gap;
-use crate::outbox::{OutboxRequests, PendingWarnings};
+use crate::outbox::{OutboxRequests, PendingItemChartGaps};
 use crate::pipeline::profiles::Profiles;
 use crate::pipeline::provisional::majority::Majority;
 use crate::pipeline::read::readable_registrations;
@@ -37,7 +37,7 @@ pub(crate) struct Chart {
     /// The pinned records, ordered by kind and then newest first.
     pub pinned: Vec<ChartRecord>,
     pub has_more_pinned: bool,
-    pub undecided: PendingWarnings,
+    pub undecided: PendingItemChartGaps,
     pub gaps: Vec<Gap>,
     pub denial: Option<AllergyDenial>,
     pub duplicates: Vec<DuplicateAllergy>,
@@ -63,7 +63,7 @@ impl Records<'_> {
         pinned_kinds: &[String],
     ) -> Result<Chart, Error> {
         let mut page = self.list_records(actor, patient, Order::Descending, after, PAGE_RECORDS).await?;
-        let is_overdue = Majority::new(self).is_overdue_for(actor);
+        let is_overdue = Majority::new(self).expired_limit_restricts(actor);
         page.retain(|_| !is_overdue);
         let next = page.last().filter(|_| page.len() == PAGE_RECORDS).map(record_cursor);
         let mut found = self.records_of_kinds(patient, pinned_kinds).await?;

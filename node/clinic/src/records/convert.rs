@@ -5,7 +5,7 @@ use crate::grpc::convert::{
     ApiResult, encode_page_token, gaps_to_wire, id_to_wire, invalid, parse_page_token, parse_time, patient_id,
     record_id, unit_id,
 };
-use crate::grpc::validate::{REASON_CHARS_MAX, check_document, check_line};
+use crate::grpc::validate::{REASON_CHARS_MAX, check_document, check_single_line_text};
 use crate::pipeline::read::DecryptedRecord;
 use crate::pipeline::{Draft, Requests};
 use crate::records::allergies::AllergyDenial;
@@ -43,7 +43,7 @@ pub(crate) fn record_draft(request: &v1::AddRecordRequest) -> ApiResult<Draft> {
         id: record_id("record_id", &request.record_id)?,
         patient: patient_id("patient_id", &request.patient_id)?,
         unit: unit_id("unit_id", &request.unit_id)?,
-        kind: check_line("kind", &request.kind, 1, 64)?,
+        kind: check_single_line_text("kind", &request.kind, 1, 64)?,
         authored_at: parse_time("authored_ms", request.authored_ms)?,
         document: check_document("document", &request.document, 1, DOCUMENT_BYTES_MAX)?,
     })
@@ -54,7 +54,7 @@ pub(crate) fn amend_record_draft(request: &v1::AmendRecordRequest) -> ApiResult<
         authored_at: request.authored_ms.map(|ms| parse_time("authored_ms", ms)).transpose()?,
         id: record_id("record_id", &request.record_id)?,
         seen_version: request.seen_version,
-        reason: check_line("reason", &request.reason, 1, REASON_CHARS_MAX)?,
+        reason: check_single_line_text("reason", &request.reason, 1, REASON_CHARS_MAX)?,
         document: check_document("document", &request.document, 1, DOCUMENT_BYTES_MAX)?,
     })
 }
@@ -63,7 +63,7 @@ pub(crate) fn withdraw_record_draft(request: &v1::WithdrawRecordRequest) -> ApiR
     Ok(Draft::WithdrawRecord {
         id: record_id("record_id", &request.record_id)?,
         seen_version: request.seen_version,
-        reason: check_line("reason", &request.reason, 1, REASON_CHARS_MAX)?,
+        reason: check_single_line_text("reason", &request.reason, 1, REASON_CHARS_MAX)?,
         undo: request.undo,
         document_of: request.seen_version,
     })
@@ -87,7 +87,7 @@ pub(crate) fn chart_to_wire(requests: &Requests, chart: Chart, as_of: Option<v1:
         has_pending: chart.undecided.has_clinical_write,
         same_cpf_patient_ids: chart.undecided.same_cpf.iter().map(|id| id_to_wire(id.as_bytes())).collect(),
         gaps: gaps_to_wire(chart.gaps),
-        denial: chart.denial.map(denial_to_wire),
+        denial: chart.denial.map(allergy_denial_to_wire),
         takes_denial: true,
         duplicates: Vec::from_iter(
             chart
@@ -100,7 +100,7 @@ pub(crate) fn chart_to_wire(requests: &Requests, chart: Chart, as_of: Option<v1:
     }
 }
 
-pub(crate) fn denial_to_wire(denial: AllergyDenial) -> v1::AllergyDenial {
+pub(crate) fn allergy_denial_to_wire(denial: AllergyDenial) -> v1::AllergyDenial {
     v1::AllergyDenial {
         record_id: id_to_wire(denial.record.as_bytes()),
         author_name: denial.author_name,
@@ -129,7 +129,7 @@ pub(crate) fn current_head_to_wire(
         made_ms: step.made_at.map_or(0, ClusterTime::millis),
         author_id: id_to_wire(step.by.as_bytes()),
         withdrawn: row.withdrawn_in.is_some(),
-        ..head_at_version(requests, id, row, row.version)
+        ..record_summary_at_version(requests, id, row, row.version)
     })
 }
 
@@ -139,11 +139,11 @@ pub(crate) fn decrypted_head_to_wire(requests: &Requests, open: &DecryptedRecord
         made_ms: open.made_at.map_or(0, ClusterTime::millis),
         author_id: id_to_wire(open.author.as_bytes()),
         withdrawn: open.is_withdrawn,
-        ..head_at_version(requests, open.id, &open.row, open.version)
+        ..record_summary_at_version(requests, open.id, &open.row, open.version)
     }
 }
 
-fn head_at_version(requests: &Requests, id: RecordId, row: &rows::RecordRow, number: u32) -> v1::RecordHead {
+fn record_summary_at_version(requests: &Requests, id: RecordId, row: &rows::RecordRow, number: u32) -> v1::RecordHead {
     let version = requests.version_for_client(Object::Record(id), number);
     v1::RecordHead {
         id: id_to_wire(id.as_bytes()),

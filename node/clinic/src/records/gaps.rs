@@ -3,12 +3,12 @@
 
 use super::Records;
 use crate::outbox::gaps::Gap;
-use crate::outbox::{OutboxRequests, PendingWarnings};
+use crate::outbox::{OutboxRequests, PendingItemChartGaps};
 use crate::patients::PatientRegistry;
 use crate::pipeline::Error;
 use plantao_node_rules::PatientId;
 use plantao_node_rules::clinic::wrong_merge::wrong_merge_since;
-use plantao_node_rules::rows::{HeldItemKey, HeldReason, HeldRow};
+use plantao_node_rules::rows::{HeldItemKey, HeldItemRow, HeldReason};
 use std::time::Duration;
 
 /// After a large import, a chart opens with a gap rather than wait for the index.
@@ -31,10 +31,10 @@ impl Records<'_> {
     pub(super) async fn chart_gaps_from(
         &self,
         patient: PatientId,
-        held: &[(HeldItemKey, HeldRow)],
-        undecided: &PendingWarnings,
+        held: &[(HeldItemKey, HeldItemRow)],
+        undecided: &PendingItemChartGaps,
     ) -> Result<Vec<Gap>, Error> {
-        let awaits_clinician = |(_, row): &(HeldItemKey, HeldRow)| row.reason == HeldReason::Clinician;
+        let awaits_clinician = |(_, row): &(HeldItemKey, HeldItemRow)| row.reason == HeldReason::Clinician;
         let own = [
             (held.iter().any(|item| !awaits_clinician(item)), Gap::HeldImport),
             (held.iter().any(awaits_clinician), Gap::AwaitsClinician),

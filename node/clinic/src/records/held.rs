@@ -3,7 +3,7 @@
 use super::Records;
 use crate::pipeline::Error;
 use crate::pipeline::read::{collect_pages, readable_registrations};
-use plantao_node_rules::rows::{HeldItemKey, HeldReason, HeldRecord, HeldRow, PAGE_ROWS_MAX};
+use plantao_node_rules::rows::{HeldItemKey, HeldItemRow, HeldReason, HeldRecord, PAGE_ROWS_MAX};
 use plantao_node_rules::{ClusterTime, PatientId, UnitId, rows};
 use plantao_node_store::crypto::Kind;
 
@@ -15,13 +15,13 @@ pub(crate) struct HeldItemDraft {
     pub key: HeldItemKey,
     pub unit: UnitId,
     pub reason: HeldReason,
-    pub record: Option<PlainRecord>,
+    pub record: Option<PlaintextRecord>,
     /// Whether the id derives from the record's content.
     pub is_nameless: bool,
 }
 
 /// A record in plaintext.
-pub(crate) struct PlainRecord {
+pub(crate) struct PlaintextRecord {
     pub kind: String,
     pub authored_at: ClusterTime,
     pub document: Vec<u8>,
@@ -36,7 +36,7 @@ pub(crate) struct DecryptedHeldItem {
 
 impl Records<'_> {
     /// Returns all held items of a person's chart.
-    pub(crate) fn held_items_of(&self, patient: PatientId) -> Result<Vec<(HeldItemKey, HeldRow)>, Error> {
+    pub(crate) fn held_items_of(&self, patient: PatientId) -> Result<Vec<(HeldItemKey, HeldItemRow)>, Error> {
         let view = self.view();
         let mut all = Vec::new();
         for patient in readable_registrations(view, patient)? {
@@ -53,7 +53,7 @@ impl Records<'_> {
     /// Decrypts the first held items of a chart, those of the pinned kinds first. The caller must audit the reads.
     pub(crate) fn decrypt_held_items(
         &self,
-        mut all: Vec<(HeldItemKey, HeldRow)>,
+        mut all: Vec<(HeldItemKey, HeldItemRow)>,
         pinned_kinds: &[String],
     ) -> Result<Vec<DecryptedHeldItem>, Error> {
         all.sort_by_key(|(key, row)| {
@@ -69,17 +69,17 @@ impl Records<'_> {
         shown.map(|(key, row)| self.describe_held_item(*key, row, self.decrypt_held_record(*key, row)?)).collect()
     }
 
-    fn decrypt_held_record(&self, key: HeldItemKey, row: &HeldRow) -> Result<Option<PlainRecord>, Error> {
+    fn decrypt_held_record(&self, key: HeldItemKey, row: &HeldItemRow) -> Result<Option<PlaintextRecord>, Error> {
         let Some(HeldRecord { kind, authored_at, content }) = &row.record else { return Ok(None) };
         let document = self.decrypt_for_patient(key.patient, key.item.as_bytes(), 1, Kind::Record, content)?;
-        Ok(Some(PlainRecord { kind: kind.clone(), authored_at: *authored_at, document }))
+        Ok(Some(PlaintextRecord { kind: kind.clone(), authored_at: *authored_at, document }))
     }
 
     pub(crate) fn describe_held_item(
         &self,
         key: HeldItemKey,
-        row: &HeldRow,
-        record: Option<PlainRecord>,
+        row: &HeldItemRow,
+        record: Option<PlaintextRecord>,
     ) -> Result<DecryptedHeldItem, Error> {
         let source = rows::import(self.view(), row.import)?.map(|import| import.source).unwrap_or_default();
         let item = HeldItemDraft { key, unit: row.unit, reason: row.reason, record, is_nameless: false };

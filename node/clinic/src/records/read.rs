@@ -118,7 +118,7 @@ impl Records<'_> {
         unit.ok_or(Error::NotFound(ObjectKind::Patient))?;
         self.check_not_erased(patient)?;
         if after.is_none() {
-            self.audit_program_list(actor, Object::Many, patient).await?;
+            self.audit_listing_by_program(actor, Object::Many, patient).await?;
         }
         let list = |id| rows::records_of_patient(self.view(), id, None, order, after, limit);
         Ok(page_across_registrations(self.view(), patient, (order, limit), list, |(id, row)| (row.authored_at, *id))?)

@@ -179,7 +179,7 @@ impl UndoWriter<'_> {
         let booking_to_restore = items.iter().filter_map(|item| booking_to_restore(item)).collect();
         let command =
             Undo::new(requests).restore_bookings_command(*id, (unit, reason), *at, booking_to_restore).await?;
-        let (header, request_bytes) = self.header_and_bytes_for(items);
+        let (header, request_bytes) = self.derive_request_for_items(items);
         let tag = requests
             .with_keys(|| content_tag(requests.keyring(), &self.actor, "ReturnAppointments", &request_bytes))?;
         match requests.propose(new_envelope(requests.node(), header, tag, self.actor, command)).await {
@@ -224,7 +224,7 @@ impl UndoWriter<'_> {
     }
 
     /// Derives the request id from the items, so that a retry after a broken stream gets the first outcome.
-    fn header_and_bytes_for(&self, items: &[&PlanItem]) -> (RequestHeader, Vec<u8>) {
+    fn derive_request_for_items(&self, items: &[&PlanItem]) -> (RequestHeader, Vec<u8>) {
         let mut request_bytes = self.restore.id.as_bytes().to_vec();
         request_bytes.extend_from_slice(&self.round.to_be_bytes());
         for item in items {

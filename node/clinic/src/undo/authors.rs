@@ -75,7 +75,9 @@ impl Undo<'_> {
         );
         for row in scan_rows::<Sealed>(view, prefix::ASSERTED_NAME).take(ASSERTED_MAX) {
             let (id, sealed) = row.map(|(id, sealed)| (ActorId::from_bytes(id), sealed))?;
-            if Profiles::new(self).decrypt_person_part::<Profile>(id, PROFILE, &sealed)?.login.to_lowercase() == login {
+            if Profiles::new(self).decrypt_with_people_key::<Profile>(id, PROFILE, &sealed)?.login.to_lowercase()
+                == login
+            {
                 ids.push(id);
             }
         }

@@ -92,7 +92,7 @@ fn is_changed_by_others(row: &AppointmentRow, scope: &UndoScope) -> bool {
 }
 
 /// Groups the plan's bookings into log entries, and marks as left the bookings whose old slot is not available.
-pub(super) fn group_into_entries(view: &dyn View, plan: &mut UndoPlan) -> Result<(), ViewFault> {
+pub(super) fn group_into_log_entries(view: &dyn View, plan: &mut UndoPlan) -> Result<(), ViewFault> {
     let (mut moves, mut places) = (Vec::new(), Vec::new());
     for (at, item) in plan.items.iter().enumerate().filter(|(_, item)| item.needs_write()) {
         let UndoSubject::Appointment { id, then, .. } = item.subject else { continue };

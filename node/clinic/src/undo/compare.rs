@@ -71,7 +71,7 @@ impl Undo<'_> {
             }
         }
         plan.items.sort_by_key(PlanItem::sort_key);
-        bookings::group_into_entries(view, &mut plan)?;
+        bookings::group_into_log_entries(view, &mut plan)?;
         Ok(plan)
     }
 
@@ -92,7 +92,7 @@ impl Undo<'_> {
                         == self.decrypt_record_version(row.patient, id, row.version)?,
             )
         };
-        let Some((step, to)) = choose_step(found, is_same)? else { return Ok(None) };
+        let Some((step, to)) = choose_undo_step(found, is_same)? else { return Ok(None) };
         let Some(last) = written(row.version)? else { return Ok(None) };
         let subject = UndoSubject::Record { id, kind: row.kind, authored_at: row.authored_at };
         Ok(plan_item(subject, row.patient, row.unit, row.version, (to, step), last))
@@ -110,7 +110,7 @@ impl Undo<'_> {
         let is_same = |to| {
             Ok::<_, Error>(self.decrypt_patient_version(id, to)? == self.decrypt_patient_version(id, row.version)?)
         };
-        let Some((mut step, to)) = choose_step(found, is_same)? else { return Ok(None) };
+        let Some((mut step, to)) = choose_undo_step(found, is_same)? else { return Ok(None) };
         if let Some(to) = to.filter(|_| step == UndoStep::Return)
             && is_cpf_taken(view, id, to)?
         {
@@ -158,7 +158,7 @@ fn plan_item(
 }
 
 /// Chooses the step for a record or a patient, or `None` if it is unchanged. Records and patients are never removed.
-fn choose_step<E>(
+fn choose_undo_step<E>(
     found: UndoTarget,
     is_same: impl FnOnce(u32) -> Result<bool, E>,
 ) -> Result<Option<(UndoStep, Option<u32>)>, E> {

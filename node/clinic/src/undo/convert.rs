@@ -5,12 +5,12 @@ use super::{
     UndoRequest, UndoScope, UndoStep, UndoSubject,
 };
 use crate::agenda;
-use crate::agenda::convert::FromTexts;
+use crate::agenda::convert::FromBookingTexts;
 use crate::audit;
 use crate::audit::unit_changes::UnitChanges;
 use crate::grpc::convert as common;
 use crate::grpc::convert::{ApiResult, id_to_wire, invalid, parse_optional};
-use crate::grpc::validate::{REASON_CHARS_MAX, check_line};
+use crate::grpc::validate::{REASON_CHARS_MAX, check_single_line_text};
 use crate::pipeline::profiles::Authors;
 use plantao_node_rules::clinic::audit::Module;
 use plantao_node_rules::{ClusterTime, RestoreId};
@@ -43,7 +43,7 @@ pub(super) fn parse_scope_and_time(
 /// Parses the scope to describe, and the name of the author whose changes it covers.
 pub(super) fn parse_describe_request(request: &v1::DescribeRestoreScopeRequest) -> ApiResult<(UndoScope, String)> {
     let scope = request.scope.as_ref().map(parse_scope).transpose()?.unwrap_or_default();
-    Ok((scope, check_line("changed_by", &request.changed_by, 0, AUTHOR_CHARS_MAX)?))
+    Ok((scope, check_single_line_text("changed_by", &request.changed_by, 0, AUTHOR_CHARS_MAX)?))
 }
 
 pub(super) fn description_to_wire(description: &ScopeDescription) -> v1::DescribeRestoreScopeResponse {
@@ -88,7 +88,7 @@ pub(super) fn parse_undo_request(request: &v1::ApplyRestoreRequest) -> ApiResult
         id: RestoreId::from_bytes(common::parse_id_bytes("restore_id", &request.restore_id)?),
         scope,
         at,
-        reason: check_line("reason", &request.reason, 1, REASON_CHARS_MAX)?,
+        reason: check_single_line_text("reason", &request.reason, 1, REASON_CHARS_MAX)?,
         seen,
     })
 }
@@ -143,7 +143,7 @@ pub(super) fn plan_responses(
 }
 
 /// Like [`plan_responses`], for the items that are left after a restore was applied.
-pub(super) fn remaining_items(
+pub(super) fn remaining_item_responses(
     plan: &UndoPlan,
     names: &PlanNames,
     as_of: Option<v1::AsOf>,

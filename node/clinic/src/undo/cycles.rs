@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn a_chain_is_ordered_and_a_cycle_shares_an_entry() {
+    fn chained_booking_moves_are_ordered_and_cyclic_ones_share_a_log_entry() {
         let chain =
             moves(&[(booked(0, 9), booked(0, 10)), (booked(0, 10), booked(0, 11)), (booked(0, 11), booked(0, 12))]);
         assert_eq!(entries(&chain, 1).entries, [[2], [1], [0]]);
@@ -304,7 +304,7 @@ mod tests {
 
         /// For any set of wanted slots, the rule accepts the sorted entries.
         #[test]
-        fn sorted_entries_are_never_rejected(
+        fn ordered_log_entries_of_booking_moves_are_never_rejected(
             wishes in prop::collection::vec((0_u8..2, 0_i64..8, 1_i64..3, any::<bool>(), prop::bool::weighted(0.2)), 12),
         ) {
             let of: Vec<_> = wishes.iter().enumerate().map(|(n, (who, start, hours, gone, encaixe))| {

@@ -293,7 +293,7 @@ mod tests {
     proptest! {
         /// Without an identity, the target is the last version that was not written after the restore time.
         #[test]
-        fn the_target_is_the_last_version_up_to_the_restore_time(mut times in prop::collection::vec(-20_i64..20, 1..12)) {
+        fn undo_target_is_the_last_version_up_to_the_restore_time(mut times in prop::collection::vec(-20_i64..20, 1..12)) {
             times.sort_unstable();
             let versions: Vec<_> = times.iter().map(|at| (*at, 1)).collect();
             let then = u32::try_from(times.iter().filter(|at| **at <= 0).count()).unwrap();

@@ -113,7 +113,7 @@ impl rpc::public::HistoryService for PublicServices {
         });
         let done = ReceiverStream::new(done).map(|restored| Ok(convert::applied_response(&restored)));
         let end = stream::once(applied).flat_map(|applied| match applied {
-            Ok(Ok((left, names, as_of))) => stream::iter(convert::remaining_items(&left, &names, as_of)),
+            Ok(Ok((left, names, as_of))) => stream::iter(convert::remaining_item_responses(&left, &names, as_of)),
             Ok(Err(error)) => stream::iter(vec![Err(to_status(error))]),
             Err(_) => stream::iter(vec![Err(to_status(Error::Unknown))]),
         });

@@ -60,7 +60,7 @@ pub(super) async fn write_ordinary_chart(unit: &UnitSessions, patient: Id, nth: 
             unit,
             patient,
             0,
-            active_resource(&json!({ "coding": [{ "system": SNOMED, "code": NO_KNOWN_ALLERGY }] })),
+            active_allergy_resource(&json!({ "coding": [{ "system": SNOMED, "code": NO_KNOWN_ALLERGY }] })),
         )
         .await?;
     }
@@ -147,12 +147,12 @@ fn note_resource(text: &str) -> Value {
 }
 
 fn allergy_resource(substance: &str, reaction: &str) -> Value {
-    let mut allergy = active_resource(&json!({ "text": substance }));
+    let mut allergy = active_allergy_resource(&json!({ "text": substance }));
     allergy["note"] = json!([{ "text": reaction }]);
     allergy
 }
 
-fn active_resource(code: &Value) -> Value {
+fn active_allergy_resource(code: &Value) -> Value {
     let system = "http://terminology.hl7.org/CodeSystem/allergyintolerance-clinical";
     json!({
         "resourceType": "AllergyIntolerance", "clinicalStatus": { "coding": [{ "system": system, "code": "active" }] },

@@ -170,7 +170,7 @@ async fn fill_clinic(web_app: &Cluster, manager: &Cluster, units: &[v1::Unit]) -
     agenda::fill_todays_agenda(&centro, &open("jardins", "helena").await?).await?;
     let officer = sign_in_with_code(web_app, "denise").await?;
     let curious = web_app.acting_for(&ActingPerson::Session { token: &reception, unit: "centro" })?;
-    super::privacy::fill_privacy_tasks(&officer, &curious).await?;
+    super::privacy::create_sample_dpo_data(&officer, &curious).await?;
     FhirSandbox::register(manager, &officer, centro.id).await
 }
 

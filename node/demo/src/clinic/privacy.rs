@@ -28,7 +28,7 @@ const CLASSES: [(DataClass, &str, &str); 8] = [
 
 /// Creates the officer's data, unless an earlier start did. `curious` lacks the officer's rights, and its refused reads raise an
 /// alert.
-pub(crate) async fn fill_privacy_tasks(officer: &Cluster, curious: &Cluster) -> anyhow::Result<()> {
+pub(crate) async fn create_sample_dpo_data(officer: &Cluster, curious: &Cluster) -> anyhow::Result<()> {
     let read = Some(LINEARIZABLE);
     let now_ms = unix_ms(SystemTime::now());
     let review = officer.get_access_review(v1::GetAccessReviewRequest { read, number: 0 }).await?;

@@ -151,7 +151,7 @@ impl Dashboard {
     }
 
     /// Queues a fault, or with `None` the repair of the last fault. Returns `false` if that is not a valid next step.
-    pub(super) fn queue_order(&self, fault: Option<(Fault, usize)>) -> bool {
+    pub(super) fn queue_fault_or_repair(&self, fault: Option<(Fault, usize)>) -> bool {
         let mut state = self.state();
         state.order = match (state.order, state.fault(), fault) {
             (None, None, Some((fault, at))) if at < state.nodes.len() => Some(FaultOrder { fault, at, mends: false }),
@@ -161,7 +161,7 @@ impl Dashboard {
         true
     }
 
-    pub(super) fn finish_order(&self, event: FaultEvent) {
+    pub(super) fn finish_fault_or_repair(&self, event: FaultEvent) {
         let mut state = self.state();
         state.order = None;
         state.events.push_front(event);

@@ -10,7 +10,7 @@ mod server;
 pub(super) use board::VisitorGuide;
 
 use super::figures::millis;
-use super::link_switches::LinkSwitches;
+use super::link_switches::LinkCutFiles;
 use super::printer::Printer;
 use super::scenarios::damage;
 use super::web_apps::WebApp;
@@ -39,7 +39,7 @@ const WRITES_TO_CONFIRM: usize = 20;
 
 /// The parts of the demo other than the nodes: link switches, web apps and the guide.
 pub(super) struct DemoParts {
-    pub(super) switches: LinkSwitches,
+    pub(super) switches: LinkCutFiles,
     pub(super) web_apps: Vec<WebApp>,
     pub(super) guide: VisitorGuide,
 }
@@ -92,7 +92,7 @@ impl ControlRoom {
             Ok(RecoveryProof { former_leader, ..self.verify_confirmed_writes(order, cluster, load, since).await? })
         };
         let outcome = outcome.await.map_err(|error: anyhow::Error| printer.format_error(error));
-        self.board.finish_order(FaultEvent { order, outcome });
+        self.board.finish_fault_or_repair(FaultEvent { order, outcome });
     }
 
     async fn carry_out_order(

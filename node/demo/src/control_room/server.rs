@@ -57,7 +57,11 @@ async fn respond(board: Arc<Dashboard>, request: Request<Incoming>) -> hyper::ht
             get_resource(&board, path).map_or((StatusCode::NOT_FOUND, Default::default()), |it| (StatusCode::OK, it))
         }
         Method::POST if is_ours && header("origin") == format!("http://{host}") => (
-            if press_button(&board, path).await == Some(true) { StatusCode::ACCEPTED } else { StatusCode::CONFLICT },
+            if handle_button_press(&board, path).await == Some(true) {
+                StatusCode::ACCEPTED
+            } else {
+                StatusCode::CONFLICT
+            },
             Default::default(),
         ),
         _ => (StatusCode::FORBIDDEN, ("", board.address())),
@@ -84,9 +88,9 @@ fn get_resource(board: &Dashboard, path: &str) -> Option<(&'static str, String)>
     }
 }
 
-async fn press_button(board: &Dashboard, path: &str) -> Option<bool> {
+async fn handle_button_press(board: &Dashboard, path: &str) -> Option<bool> {
     match path.strip_prefix('/')? {
-        "mend" => Some(board.queue_order(None)),
+        "mend" => Some(board.queue_fault_or_repair(None)),
         "browser" => {
             let mut command = tokio::process::Command::new(find_chromium()?);
             command.args(&board.guide.browser_flags).args(["--no-first-run", &format!("{}/#trusted", board.address())]);
@@ -100,7 +104,7 @@ async fn press_button(board: &Dashboard, path: &str) -> Option<bool> {
         }
         order => {
             let (fault, at) = order.split_once('/')?;
-            Some(board.queue_order(Some((serde_json::from_value(fault.into()).ok()?, at.parse().ok()?))))
+            Some(board.queue_fault_or_repair(Some((serde_json::from_value(fault.into()).ok()?, at.parse().ok()?))))
         }
     }
 }

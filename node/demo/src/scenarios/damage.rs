@@ -1,7 +1,7 @@
 //! The demo scenarios in which one unit loses its chunk directory or has bits flipped in chunk files. No other part of the demo
 //! touches a node's files; this part does because it simulates a broken disk.
 
-use super::{ImageOutput, all_images};
+use super::{ImageScenarioOutput, all_images};
 use crate::figures::{DamageFigures, millis};
 use crate::node_name;
 use anyhow::Context;
@@ -155,7 +155,7 @@ impl DamageSetup {
 pub(super) async fn lose_chunk_directory(
     cluster: &mut LocalCluster,
     client: &Cluster,
-    account: &mut ImageOutput<'_>,
+    account: &mut ImageScenarioOutput<'_>,
 ) -> anyhow::Result<()> {
     let stage = DamageSetup::new(cluster, client).await?;
     let unit = stage.unit.clone();
@@ -190,7 +190,7 @@ pub(super) async fn lose_chunk_directory(
 pub(super) async fn corrupt_chunks(
     cluster: &LocalCluster,
     client: &Cluster,
-    account: &mut ImageOutput<'_>,
+    account: &mut ImageScenarioOutput<'_>,
 ) -> anyhow::Result<()> {
     let stage = DamageSetup::new(cluster, client).await?;
     let unit = stage.unit.clone();

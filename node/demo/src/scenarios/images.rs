@@ -1,7 +1,7 @@
 //! The demo's image scenarios: every image is read back from every unit, every image gets its off-site copy, and an upload
 //! survives the loss of the node that receives it.
 
-use super::{ImageOutput, all_images, damage};
+use super::{ImageScenarioOutput, all_images, damage};
 use crate::figures::{DemoFigures, ImageFigures, InterruptedUpload, millis};
 use crate::node_name;
 use crate::printer::{Printer, print_issues};
@@ -35,7 +35,7 @@ pub(crate) async fn run_scenario(
     printer: &Printer,
 ) -> anyhow::Result<()> {
     let imported = figures.import.as_ref().map_or(0, |import| import.images.accepted());
-    let mut output = ImageOutput { found: ImageFigures::default(), figures, printer };
+    let mut output = ImageScenarioOutput { found: ImageFigures::default(), figures, printer };
     if imported > 0 {
         Box::pin(read_images_back(cluster, client, files, imported, &mut output)).await?;
         check_off_site_copies(client, imported, &mut output).await?;
@@ -52,7 +52,7 @@ async fn read_images_back(
     client: &Cluster,
     files: &Path,
     imported: u64,
-    output: &mut ImageOutput<'_>,
+    output: &mut ImageScenarioOutput<'_>,
 ) -> anyhow::Result<()> {
     let (printer, lang) = (output.printer, output.printer.lang);
     printer.print_step(&say!(lang, "demo-images-step"));
@@ -78,7 +78,11 @@ async fn read_images_back(
     Ok(())
 }
 
-async fn check_off_site_copies(client: &Cluster, imported: u64, output: &mut ImageOutput<'_>) -> anyhow::Result<()> {
+async fn check_off_site_copies(
+    client: &Cluster,
+    imported: u64,
+    output: &mut ImageScenarioOutput<'_>,
+) -> anyhow::Result<()> {
     let started_at = Instant::now();
     let (all, off_site) = loop {
         let images = all_images(client).await?;
@@ -135,7 +139,7 @@ async fn patient_with_consent(client: &Cluster) -> anyhow::Result<(Id, Id, Id)> 
 async fn interrupt_upload(
     cluster: &mut LocalCluster,
     client: &Cluster,
-    output: &mut ImageOutput<'_>,
+    output: &mut ImageScenarioOutput<'_>,
 ) -> anyhow::Result<()> {
     // The endpoints are the keyed nodes, and the upload starts at the first of them.
     let at = cluster.nodes().iter().position(|node| node.spec().keyed).context("there is no unit")?;

@@ -16,7 +16,7 @@ use plantao_client::services::LINEARIZABLE;
 use plantao_proto::public::v1;
 
 /// The output of the image scenarios: they print through `printer` and record their figures here.
-struct ImageOutput<'a> {
+struct ImageScenarioOutput<'a> {
     /// The image figures, which are added to `figures` only after the last image scenario.
     found: ImageFigures,
     figures: &'a mut DemoFigures,

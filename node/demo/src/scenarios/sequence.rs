@@ -4,11 +4,13 @@
 use super::{images, proof};
 use crate::figures::{DemoFigures, DigestFigures, FailoverFigures, FaultFigures, LoadFigures, hexadecimal, millis};
 use crate::printer::{Printer, print_issues};
-use crate::{DemoOptions, EXIT_NOT_HELD, clinic_files, node_name, start_nodes};
+use crate::{DemoOptions, EXIT_NOT_HELD, node_name, prepare_import_files, start_nodes};
 use anyhow::Context;
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, ConnectOptions};
-use plantao_import::{ImportProgress, ImportReport, Importer, ItemCounts, OnProgress, read_back, submit_conflicting};
+use plantao_import::{
+    ImportProgress, ImportReport, Importer, ItemCounts, OnProgress, read_back, submit_conflicting_bookings,
+};
 use plantao_import_read::Phase;
 use plantao_messages::{format_size, say};
 use plantao_node_local::local_cluster::checks::{check_acknowledged_writes, find_overlaps};
@@ -28,7 +30,7 @@ const RESIDENT_MAX: u64 = 150 << 20;
 const RESIDENT_WITH_IMAGES_MAX: u64 = 256 << 20;
 const START_MAX: Duration = Duration::from_secs(2);
 /// The time within which writes must succeed again after the leader is lost (promise 3).
-const fn failover_max(timers: Timers) -> Duration {
+const fn failover_time_limit(timers: Timers) -> Duration {
     match timers {
         Timers::Wan => Duration::from_millis(3_000),
         Timers::Lan => Duration::from_millis(1_600),
@@ -52,7 +54,7 @@ pub(crate) async fn run_scenario(
     start_nodes(cluster, missing).await?;
     figures.create_ms = millis(started_at.elapsed());
     printer.print_detail(&say!(lang, "demo-cluster-up", took = printer.format_seconds(started_at.elapsed())));
-    let files = clinic_files(options, directory).await?;
+    let files = prepare_import_files(options, directory).await?;
     // The read deadline is long, because a failed read ends the demo and a busy machine may be slow.
     let mut patient = ConnectOptions::default();
     patient.retry.read_deadline = Duration::from_secs(60);
@@ -136,7 +138,7 @@ async fn import_clinic(
     let conflicting = files.join(CONFLICTING_FILE);
     if tokio::fs::try_exists(&conflicting).await.unwrap_or(false) {
         printer.print_step(&say!(lang, "demo-conflicts-step"));
-        let report = submit_conflicting(client, &conflicting)
+        let report = submit_conflicting_bookings(client, &conflicting)
             .await
             .context(Phrase("server-cannot-read-conflicting-bookings"))?;
         let text = say!(
@@ -359,7 +361,7 @@ impl FaultInjector<'_> {
         let pause = say!(lang, "demo-writes-paused", took = printer.format_seconds(gap));
         printer.print_detail(&format!("{text}; {pause}"));
         self.figures.record_claim("another_took_over", took_over != killed, text);
-        let limit = failover_max(timers);
+        let limit = failover_time_limit(timers);
         self.figures.record_goal(
             "failover_ms",
             millis(gap),

@@ -17,7 +17,7 @@ const LAST_MS: i64 = 253_402_300_799_000;
 
 /// The result of looking for a load's acknowledged writes on one node.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize)]
-pub struct AcknowledgedReport {
+pub struct AcknowledgedWritesReport {
     /// The number of acknowledged bookings.
     pub bookings: u64,
     /// The number of acknowledged records.
@@ -32,7 +32,7 @@ pub struct AcknowledgedReport {
     pub unexpected: u64,
 }
 
-impl AcknowledgedReport {
+impl AcknowledgedWritesReport {
     /// Whether some writes were acknowledged, all of them are stored intact, and nothing unexpected is stored.
     pub fn passed(&self) -> bool {
         self.bookings + self.records > 0
@@ -46,8 +46,8 @@ pub async fn check_acknowledged_writes(
     client: &Cluster,
     fixture: &LoadFixture,
     ledger: &WriteLedger,
-) -> Result<AcknowledgedReport, Error> {
-    let mut report = AcknowledgedReport::default();
+) -> Result<AcknowledgedWritesReport, Error> {
+    let mut report = AcknowledgedWritesReport::default();
     let bookings = agenda_of(client, fixture.unit()).await?;
     let bookings: BTreeMap<Vec<u8>, _> = bookings.into_iter().map(|it| (it.id.to_vec(), it.slot)).collect();
     let mut documents = BTreeMap::new();
@@ -217,10 +217,10 @@ mod tests {
     }
 
     #[test]
-    fn reports_without_any_data_do_not_pass() {
+    fn write_and_overlap_checks_fail_without_any_data() {
         assert!(!OverlapReport::default().passed());
-        assert!(!AcknowledgedReport::default().passed());
-        let lost = AcknowledgedReport { records: 2, found: 1, missing: 1, ..AcknowledgedReport::default() };
+        assert!(!AcknowledgedWritesReport::default().passed());
+        let lost = AcknowledgedWritesReport { records: 2, found: 1, missing: 1, ..AcknowledgedWritesReport::default() };
         assert!(!lost.passed());
     }
 }

@@ -163,11 +163,11 @@ fn link(a: &str, b: &str) -> Link {
 /// Copies one direction until either end closes, and then closes both.
 fn copy_one_direction(from: &TcpStream, mut to: &TcpStream, delay: Duration) {
     if delay.is_zero() {
-        read_pieces(from, |piece| to.write_all(piece).is_ok());
+        read_and_pass_on(from, |piece| to.write_all(piece).is_ok());
     } else {
         let (sender, under_way) = mpsc::sync_channel(PIECES_IN_FLIGHT_MAX);
         thread::scope(|scope| {
-            scope.spawn(move || read_pieces(from, |piece| sender.send((Instant::now(), piece.to_vec())).is_ok()));
+            scope.spawn(move || read_and_pass_on(from, |piece| sender.send((Instant::now(), piece.to_vec())).is_ok()));
             for (sent, piece) in under_way {
                 thread::sleep(delay.saturating_sub(sent.elapsed()));
                 if to.write_all(&piece).is_err() {
@@ -181,7 +181,7 @@ fn copy_one_direction(from: &TcpStream, mut to: &TcpStream, delay: Duration) {
     close_connection(from);
 }
 
-fn read_pieces(mut from: &TcpStream, mut pass_on: impl FnMut(&[u8]) -> bool) {
+fn read_and_pass_on(mut from: &TcpStream, mut pass_on: impl FnMut(&[u8]) -> bool) {
     let mut buffer = vec![0; PIECE_BYTES_MAX];
     while let Ok(count) = from.read(&mut buffer) {
         if count == 0 || !pass_on(&buffer[..count]) {

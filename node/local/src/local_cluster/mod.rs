@@ -27,7 +27,7 @@ pub use error::Error;
 pub use layout::{Endpoints, Engine, NodeSpec, Timers};
 pub use links::{LinkProxies, ProxyRoute};
 pub use node::Node;
-pub use process::{ReadyLine, parse_ready_line, resident_bytes, show_sockets_to_owner, wait_for_owner_exit};
+pub use process::{ReadyLine, parse_ready_line, resident_bytes, show_sockets_to_parent, wait_for_parent_exit};
 
 use layout::{ClusterDescription, NodeFiles};
 use plantao_client::{Cluster, ConnectOptions};

@@ -44,7 +44,7 @@ pub struct ReadyLine {
 ///
 /// # Errors
 /// The operating system refuses to make the process dumpable.
-pub fn show_sockets_to_owner() -> std::io::Result<()> {
+pub fn show_sockets_to_parent() -> std::io::Result<()> {
     if std::env::var_os(OWNER_VARIABLE).is_some() && !rustix::process::geteuid().is_root() {
         rustix::process::set_dumpable_behavior(rustix::process::DumpableBehavior::Dumpable)?;
     }
@@ -53,7 +53,7 @@ pub fn show_sockets_to_owner() -> std::io::Result<()> {
 
 /// In a node of a local cluster, returns when the process that started it has exited. In any other node, never returns. The nodes
 /// have their own process groups, so without this a `kill -9` of the demo would leave them running.
-pub async fn wait_for_owner_exit() {
+pub async fn wait_for_parent_exit() {
     let owner = std::env::var(OWNER_VARIABLE).ok().and_then(|pid| Pid::from_raw(pid.parse().ok()?));
     // If a wrapper stands between the owner and this process, the parent id says nothing about the owner.
     if owner.is_none() || owner != getppid() {

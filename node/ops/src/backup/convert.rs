@@ -2,15 +2,15 @@
 
 use super::archive::Archiver;
 use super::archive::{ArchiveSender, ArchiveState, chunks_of_upload};
-use super::drill::{DRILLS_READ_MAX, ScenarioResults, module_name};
+use super::drill::{DRILLS_READ_MAX, LatestDrillResults, module_name};
 use crate::backup::copies::BackupCopy;
 use bytes::Bytes;
-use plantao_node_clinic::images::maintenance::{ImagesReport, MissingChunks, MissingCursor};
+use plantao_node_clinic::images::maintenance::{ImagesReport, MissingChunks, MissingChunksCursor};
 use plantao_node_clinic::pipeline::{Error, Requests};
 pub(super) use plantao_node_rules::Actor;
 use plantao_node_rules::ops::backup::{
     CopyCheck, CopyContent, CopyEvent, CopyKind, CopyMedium, DrillRow, DrillScenario, DrillVerdict, GiveUpChunks,
-    LOST_CHUNKS_MAX, NoteCopy, ReportCopy, TrialRestoreKey, can_record_checks,
+    LOST_CHUNKS_MAX, NoteCopy, ReportCopy, TrialRestoreKey, can_record_backup_checks,
 };
 use plantao_node_rules::{ChunkId, ClusterTime, Command, CopyId, Interval, Role, UploadId, rows};
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
@@ -179,18 +179,18 @@ pub(super) async fn give_up_chunks_command(
 }
 
 /// Parses a page token, which is empty, or one letter with an optional upload id.
-pub(super) fn parse_page_token(token: &[u8]) -> Result<MissingCursor, Error> {
+pub(super) fn parse_page_token(token: &[u8]) -> Result<MissingChunksCursor, Error> {
     let after =
         |rest: &[u8]| (!rest.is_empty()).then(|| parse_id("page_token", rest).map(UploadId::from_bytes)).transpose();
     match token {
-        [] => Ok(MissingCursor::Booked),
-        [b'i', rest @ ..] => after(rest).map(MissingCursor::Images),
-        [b'b', rest @ ..] => after(rest).map(MissingCursor::Backups),
+        [] => Ok(MissingChunksCursor::Booked),
+        [b'i', rest @ ..] => after(rest).map(MissingChunksCursor::Images),
+        [b'b', rest @ ..] => after(rest).map(MissingChunksCursor::Backups),
         _ => Err(Error::Invalid { field: "page_token", why: Phrase("service-not-from-list") }),
     }
 }
 
-pub(super) fn missing_chunks_to_wire(from: MissingCursor, page: MissingChunks) -> v1::ListMissingChunksResponse {
+pub(super) fn missing_chunks_to_wire(from: MissingChunksCursor, page: MissingChunks) -> v1::ListMissingChunksResponse {
     let token = |letter: u8, after: Option<UploadId>| {
         std::iter::once(letter).chain(after.into_iter().flat_map(|upload| *upload.as_bytes())).collect()
     };
@@ -198,11 +198,11 @@ pub(super) fn missing_chunks_to_wire(from: MissingCursor, page: MissingChunks) -
     v1::ListMissingChunksResponse {
         chunks: page.chunks.into_iter().map(chunk).collect(),
         next_page_token: match page.next {
-            None | Some(MissingCursor::Booked) => Bytes::new(),
-            Some(MissingCursor::Images(after)) => token(b'i', after),
-            Some(MissingCursor::Backups(after)) => token(b'b', after),
+            None | Some(MissingChunksCursor::Booked) => Bytes::new(),
+            Some(MissingChunksCursor::Images(after)) => token(b'i', after),
+            Some(MissingChunksCursor::Backups(after)) => token(b'b', after),
         },
-        of_booked_patients: from == MissingCursor::Booked,
+        of_booked_patients: from == MissingChunksCursor::Booked,
     }
 }
 
@@ -257,7 +257,7 @@ pub(super) fn copy_event_commands(
         v1::CopyEvent::Unplugged if is_unattended => vec![CopyEvent::Unplugged],
         // The rules accept an unplug only from the node that has the disk, so this node first reports the disk as plugged in.
         v1::CopyEvent::Unplugged => vec![CopyEvent::PluggedIn, CopyEvent::Unplugged],
-        _ if !can_record_checks(requests.view())? => Vec::new(),
+        _ if !can_record_backup_checks(requests.view())? => Vec::new(),
         v1::CopyEvent::PluggedIn => vec![CopyEvent::Reconnected],
         v1::CopyEvent::Read => checked(None),
         v1::CopyEvent::Tried => checked(Some(TrialRestoreKey::RootKey)),
@@ -291,7 +291,7 @@ pub(super) fn list_drills(requests: &Requests) -> Result<v1::ListDrillsResponse,
     let now = requests.consensus().cluster_time();
     let nodes = requests.all_nodes()?;
     let scenarios = DrillScenario::ALL.map(|one| {
-        let record = ScenarioResults::from_drills(one, &drills);
+        let record = LatestDrillResults::from_drills(one, &drills);
         let restored_ms = record.restored_at.map_or(0, ClusterTime::millis);
         v1::DrillDue { scenario: scenario_to_wire(one).into(), restored_ms, overdue: record.is_overdue(now) }
     });

@@ -4,7 +4,7 @@ use crate::signals::finding::{Finding, hide_all_but_first, kinds};
 use plantao_net::archive::{DAY_MS, is_bucket_url};
 use plantao_net::system::shell::shell_word;
 use plantao_node_clinic::pipeline::Error;
-use plantao_node_rules::ops::backup::{CopyKind, CopyRow, can_record_checks, last_restored_at};
+use plantao_node_rules::ops::backup::{CopyKind, CopyRow, can_record_backup_checks, last_restored_at};
 use plantao_node_rules::{ClusterTime, CopyId, NodeId, View, rows};
 
 pub(crate) const HOUR_MS: i64 = DAY_MS / 24;
@@ -59,7 +59,7 @@ impl BackupCopy {
     pub(crate) fn read_all(view: &dyn View, now: ClusterTime) -> Result<Vec<Self>, Error> {
         let incarnation = rows::cluster(view)?.map_or(0, |row| row.incarnation());
         let restored_at = last_restored_at(view)?;
-        let records_checks = can_record_checks(view)?;
+        let records_checks = can_record_backup_checks(view)?;
         let copy = |(id, row): (CopyId, CopyRow)| {
             let predates_restore = Some(row.backed_up_at) < restored_at;
             Self { id, row, now, incarnation, records_checks, predates_restore }
@@ -165,7 +165,7 @@ impl BackupCopy {
         }
     }
 
-    fn trial_age_ms(&self) -> Option<i64> {
+    fn trial_restore_age_ms(&self) -> Option<i64> {
         Some(self.now.millis() - self.row.checks?.trial_restore_at?.millis())
     }
 
@@ -173,7 +173,7 @@ impl BackupCopy {
     pub(crate) fn recent_trial_restore_age_ms(&self) -> Option<i64> {
         let is_bucket = self.kind() == Some(CopyKind::Bucket);
         let age_ms_max = if is_bucket { BUCKET_TRIAL_AGE_MS_MAX } else { TRIAL_EVERY_MS + DISK_AGE_MS_MAX };
-        self.trial_age_ms().filter(|age_ms| *age_ms <= age_ms_max)
+        self.trial_restore_age_ms().filter(|age_ms| *age_ms <= age_ms_max)
     }
 
     pub(crate) fn oldest_read_age_ms(&self) -> Option<i64> {
@@ -183,7 +183,7 @@ impl BackupCopy {
     pub(crate) fn is_trial_restore_due(&self) -> bool {
         self.row.failure.is_some()
             || self.row.confirmed_incarnation != Some(self.incarnation)
-            || self.trial_age_ms().is_none_or(|age_ms| age_ms >= TRIAL_EVERY_MS)
+            || self.trial_restore_age_ms().is_none_or(|age_ms| age_ms >= TRIAL_EVERY_MS)
     }
 
     /// Whether the copy's last backup was complete, and a recent trial has restored from it.

@@ -71,7 +71,7 @@ impl ArchiveServices {
     }
 
     /// Authorizes a caller that copies the archive, which must be an operator or the backup service.
-    fn authorize_copier<T>(&self, request: &Request<T>) -> Result<convert::Actor, Status> {
+    fn authorize_archive_copy<T>(&self, request: &Request<T>) -> Result<convert::Actor, Status> {
         self.backup_service.as_ref().map_or_else(|| self.authorize_operator(request), |(actor, _)| Ok(*actor))
     }
 
@@ -90,7 +90,7 @@ impl rpc::admin::ArchiveService for ArchiveServices {
     }
 
     async fn flush_archive(&self, request: Request<v1::FlushArchiveRequest>) -> RpcResult<v1::FlushArchiveResponse> {
-        self.authorize_copier(&request)?;
+        self.authorize_archive_copy(&request)?;
         let complete = self.archiver.flush(FLUSH_TIME_MAX).await;
         let status = self.archiver.status();
         let (series, head) = status.head.map(|head| (head.series(), head.path())).unwrap_or_default();
@@ -108,7 +108,7 @@ impl rpc::admin::ArchiveService for ArchiveServices {
         &self,
         request: Request<v1::ReadArchiveFileRequest>,
     ) -> RpcResult<Self::ReadArchiveFileStream> {
-        self.authorize_copier(&request)?;
+        self.authorize_archive_copy(&request)?;
         let pieces = self.archive_sender.stream_file(request.into_inner().path, None);
         respond(Ok(pieces.map_ok(|piece| v1::ReadArchiveFileResponse { piece }).boxed()))
     }
@@ -117,12 +117,12 @@ impl rpc::admin::ArchiveService for ArchiveServices {
         &self,
         request: Request<v1::ListImageChunksRequest>,
     ) -> RpcResult<v1::ListImageChunksResponse> {
-        self.authorize_copier(&request)?;
+        self.authorize_archive_copy(&request)?;
         respond(convert::list_image_chunks(&self.requests, &request.get_ref().page_token))
     }
 
     async fn note_copy(&self, request: Request<v1::NoteCopyRequest>) -> RpcResult<v1::NoteCopyResponse> {
-        let actor = self.authorize_copier(&request)?;
+        let actor = self.authorize_archive_copy(&request)?;
         let proposal = async {
             let written =
                 self.requests.propose_once(actor, convert::note_copy_command(request.into_inner(), &actor)?).await?;
@@ -136,7 +136,7 @@ impl rpc::admin::ArchiveService for ArchiveServices {
         &self,
         request: Request<v1::NoteCopyEventRequest>,
     ) -> RpcResult<v1::NoteCopyEventResponse> {
-        let actor = self.authorize_copier(&request)?;
+        let actor = self.authorize_archive_copy(&request)?;
         let proposals = async {
             for command in convert::copy_event_commands(&self.requests, request.get_ref(), &actor)? {
                 let written = self.requests.propose_once(actor, command).await?;
@@ -217,7 +217,7 @@ impl rpc::admin::ArchiveService for ArchiveServices {
         &self,
         request: Request<Streaming<v1::RestoreOnTrialRequest>>,
     ) -> RpcResult<Self::RestoreOnTrialStream> {
-        let actor = self.authorize_copier(&request)?;
+        let actor = self.authorize_archive_copy(&request)?;
         let (answers, receiver) = mpsc::unbounded_channel();
         let started = self
             .drills

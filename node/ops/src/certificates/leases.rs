@@ -34,7 +34,7 @@ impl CertificateLeases {
     }
 
     /// Passes the valid and ended certificates from the rows to the TLS ports, unless the clock row still equals `seen`.
-    pub fn load_into_tls_ports(&self, seen: Option<LeaseClock>) -> Result<LeaseClock, Error> {
+    pub fn load_leases_into_tls(&self, seen: Option<LeaseClock>) -> Result<LeaseClock, Error> {
         let state = &**self.requests.state();
         let clock = rows::lease_clock(state)?;
         if seen != Some(clock) {
@@ -53,7 +53,7 @@ impl CertificateLeases {
             let mut seen = None;
             loop {
                 self.admissions.set_route_to_leader(self.route_to_leader());
-                seen = self.load_into_tls_ports(seen).ok();
+                seen = self.load_leases_into_tls(seen).ok();
                 sleep(LOAD_INTERVAL).await;
             }
         };

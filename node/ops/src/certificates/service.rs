@@ -66,12 +66,12 @@ impl CertificateServices {
         {
             return Ok(Arc::clone(request));
         }
-        let request = Arc::new(self.tls.new_key_request()?);
+        let request = Arc::new(self.tls.generate_key_and_csr()?);
         *pending = Some((Instant::now(), Arc::clone(&request)));
         Ok(request)
     }
 
-    fn pending_request(&self) -> Option<Arc<KeyWithCsr>> {
+    fn pending_signing_request(&self) -> Option<Arc<KeyWithCsr>> {
         let pending = self.pending.lock().unwrap_or_else(PoisonError::into_inner);
         pending.as_ref().map(|(_, request)| Arc::clone(request))
     }
@@ -142,7 +142,7 @@ impl rpc::admin::CertificateService for CertificateServices {
         request: Request<v1::InstallCertificateRequest>,
     ) -> Result<Response<v1::InstallCertificateResponse>, Status> {
         self.authorize_operator(&request)?;
-        let pending = self.pending_request().ok_or_else(|| to_status(InstallError::NotRequested))?;
+        let pending = self.pending_signing_request().ok_or_else(|| to_status(InstallError::NotRequested))?;
         let pem = request.into_inner().certificate_pem;
         let key = Arc::clone(&pending);
         let leaf = self.run_blocking_install(move |tls| tls.install_certificate(&key, pem.as_bytes())).await?;

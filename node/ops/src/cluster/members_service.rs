@@ -71,8 +71,11 @@ impl rpc::admin::MembersService for MembersServices {
         let order = convert::parse_membership_order(request.into_inner()).map_err(|error| status_of(&error))?;
         let (command, forecast) =
             self.members.prepare_change(order).await.map_err(|refusal| convert::to_status(&refusal))?;
-        let spare =
-            self.components.claims.spare_sites_with(&forecast.verdict.voters).map_err(|error| status_of(&error))?;
+        let spare = self
+            .components
+            .claims
+            .site_failures_tolerated_with(&forecast.verdict.voters)
+            .map_err(|error| status_of(&error))?;
         let mut decided = (forecast.version, false);
         if !is_dry_run {
             let written = self.requests.propose_once(actor, command).await.map_err(|error| status_of(&error))?;

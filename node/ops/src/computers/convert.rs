@@ -109,7 +109,7 @@ pub(super) async fn list_computers(
 ) -> ApiResult<v1::ListComputersResponse> {
     let view = requests.view();
     let now = requests.consensus().cluster_time();
-    let by_links_ms = chunk_maintenance.time_to_next_site()?.and_then(|time| u64::try_from(time.as_millis()).ok());
+    let by_links_ms = chunk_maintenance.shortest_backlog_time()?.and_then(|time| u64::try_from(time.as_millis()).ok());
     let mut list =
         v1::ListComputersResponse { as_of: convert::position_to_wire(&reading, requests.node()), ..Default::default() };
     for (row, status_of_backup) in

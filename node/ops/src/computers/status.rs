@@ -8,7 +8,7 @@ use plantao_messages::todo::renewal_id;
 use plantao_node_clinic::pipeline::Requests;
 use plantao_node_rules::clinic::images::ChunkHolders;
 use plantao_node_rules::ops::backup::last_restored_at;
-use plantao_node_rules::ops::todo::step_done_at;
+use plantao_node_rules::ops::todo::todo_done_at;
 use plantao_node_rules::security::computers::{BackupStatus, ComputerBackupState, ComputerRow, rows};
 use plantao_node_rules::{View, ViewFault};
 
@@ -62,7 +62,7 @@ pub(crate) fn backup_statuses(
 /// Whether a renewal, a key rotation or a restore has invalidated the computer's script. Only a new backup proves that it has a
 /// new one.
 pub(crate) fn needs_new_script(view: &dyn View, row: &ComputerRow, status: BackupStatus) -> Result<bool, ViewFault> {
-    let ended = exposure_ended_at(view)?.max(last_restored_at(view)?).max(step_done_at(view, &renewal_id(&row.name))?);
+    let ended = exposure_ended_at(view)?.max(last_restored_at(view)?).max(todo_done_at(view, &renewal_id(&row.name))?);
     Ok(status.state != ComputerBackupState::Removed && status.last_backup.is_some() && status.last_backup < ended)
 }
 

@@ -44,7 +44,7 @@ impl ErasureDriver {
     /// Runs one round. `counting` holds the wait clock's minute from which this leader counts, and the instant when it began.
     async fn run_once(&self, counting: &mut Option<(u64, Instant)>) -> Result<(), Error> {
         let leads = self.requests.consensus().is_leader();
-        if leads && privacy::needs_wait_clock(self.view())? {
+        if leads && privacy::has_unexpired_waiting_period(self.view())? {
             self.advance_wait_clock(counting).await?;
         } else {
             *counting = None;
@@ -56,12 +56,8 @@ impl ErasureDriver {
             {
                 self.report_empty_outbox(due, minute).await?;
                 if leads
-                    && privacy::units_without_drained_report(
-                        self.view(),
-                        due,
-                        self.requests.consensus().cluster_time(),
-                    )?
-                    .is_empty()
+                    && privacy::units_lacking_outbox_report(self.view(), due, self.requests.consensus().cluster_time())?
+                        .is_empty()
                 {
                     self.propose_and_wait(Command::Erase(Erase(row.number))).await?;
                 }

@@ -53,7 +53,7 @@ pub(crate) fn erasure_list_complete_until(view: &dyn View, now: ClusterTime) -> 
 }
 
 /// Returns when a key rotation began `epoch`. For all but the latest rotation, only the time of the proposal is known.
-pub(crate) fn epoch_began_at(view: &dyn View, epoch: u32) -> Result<Option<ClusterTime>, ViewFault> {
+pub(crate) fn key_epoch_began_at(view: &dyn View, epoch: u32) -> Result<Option<ClusterTime>, ViewFault> {
     match rows::rotation(view)?.filter(|row| row.epoch == epoch).map(|row| row.stage) {
         Some(rotation::RotationStage::Switched { at, .. }) => Ok(Some(at)),
         _ if epoch > 1 => rows::recovery_key_made_at(view, epoch),
@@ -63,7 +63,7 @@ pub(crate) fn epoch_began_at(view: &dyn View, epoch: u32) -> Result<Option<Clust
 
 /// The time of the last rotation that followed an exposure or a loss.
 pub(crate) fn exposure_ended_at(view: &dyn View) -> Result<Option<ClusterTime>, ViewFault> {
-    epoch_began_at(view, rows::first_unexposed_epoch(view, rows::cluster(view)?.map_or(0, |row| row.epoch))?)
+    key_epoch_began_at(view, rows::first_unexposed_epoch(view, rows::cluster(view)?.map_or(0, |row| row.epoch))?)
 }
 
 /// Returns when an operator removed the node, or when a restore or a quorum recovery dropped it.

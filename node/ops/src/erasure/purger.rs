@@ -70,7 +70,7 @@ impl KeyPurger {
             return Ok(());
         }
         Privacy::new(&self.requests).wipe_patients_from_memory().await?;
-        self.wait_until(STEP_TIME_MAX, || Ok(!self.lower_member_must_purge_first()?)).await?;
+        self.wait_until(STEP_TIME_MAX, || Ok(!self.waits_for_lower_id_purge()?)).await?;
         let wanted = purge::requested(view)?;
         self.purge_destroyed_keys(wanted, done).await?;
         self.report_purge(wanted.requested).await?;
@@ -102,7 +102,7 @@ impl KeyPurger {
         .await?;
         let started_at = Instant::now();
         let mut term = consensus.status().term;
-        while !consensus.purge_log_step(index).await? {
+        while !consensus.advance_log_purge(index).await? {
             ensure!(started_at.elapsed() < STEP_TIME_MAX, "the Raft log has not been compacted yet");
             sleep(POLL_INTERVAL).await;
             // openraft never runs a purge that it deferred as leader of an earlier term, and accepts no index twice. Use a new
@@ -132,7 +132,7 @@ impl KeyPurger {
     }
 
     /// Whether a responding member with a lower node id has not purged yet.
-    fn lower_member_must_purge_first(&self) -> anyhow::Result<bool> {
+    fn waits_for_lower_id_purge(&self) -> anyhow::Result<bool> {
         let view = &**self.requests.state();
         let consensus = self.requests.consensus();
         for member in consensus.status().members.iter().filter(|member| member.id < consensus.node()) {

@@ -68,7 +68,7 @@ impl AcmeSession {
 
     /// Returns when the CA wants this certificate renewed, and when to ask again (RFC 9773). Returns `None` if the CA gives no
     /// advice.
-    pub(super) async fn renewal_advice(&self, key: &GatewayCertificate) -> Option<(ClusterTime, Duration)> {
+    pub(super) async fn suggested_renewal_time(&self, key: &GatewayCertificate) -> Option<(ClusterTime, Duration)> {
         let (advice, pause) = self.account.renewal_info(&certificate_identifier(key)?).await.ok()?;
         let from_ms = advice.suggested_window.start.unix_timestamp().saturating_mul(1_000);
         Some((ClusterTime::saturating_from_millis(from_ms), pause))

@@ -24,14 +24,14 @@ const ADMISSION_GRACE: Duration = Duration::from_secs(5 * 60);
 const SIGN_IN_NOTED_EVERY_MS: i64 = 3_600_000;
 /// Why a browser asks for admission.
 #[derive(Clone, Copy)]
-pub(crate) enum AdmissionReason<'a> {
+pub(crate) enum AdmissionRequestReason<'a> {
     /// The browser has given up on its unit's web app, or works through the gateway already.
     Ordinary,
     /// The web app's answer is only late. The browser comes from the public address of the nodes `co_located`.
     AnswerLate { co_located: &'a [u64] },
 }
 
-pub(crate) enum BrowserAdmission {
+pub(crate) enum BrowserAdmissionVerdict {
     Granted(Browser),
     /// The unit's web app has lost its address. That can last for weeks, so only the unit's own internet link counts as inside.
     WebAppMoved(Browser),
@@ -117,21 +117,25 @@ impl Gateway {
         &self,
         id: Tag,
         person: Option<ActorId>,
-        reason: AdmissionReason<'_>,
-    ) -> Result<BrowserAdmission, Error> {
+        reason: AdmissionRequestReason<'_>,
+    ) -> Result<BrowserAdmissionVerdict, Error> {
         let browser = match self.browser(&id)? {
-            None => return Ok(BrowserAdmission::Unknown),
-            Some((_, BrowserStatus::Suspended)) => return Ok(BrowserAdmission::Suspended),
+            None => return Ok(BrowserAdmissionVerdict::Unknown),
+            Some((_, BrowserStatus::Suspended)) => return Ok(BrowserAdmissionVerdict::Suspended),
             Some((browser, _)) => browser,
         };
         let home = browser.node.0;
         let offers = match reason {
-            AdmissionReason::Ordinary => self.reported_signs_of(&self.requests().consensus().status(), home),
+            AdmissionRequestReason::Ordinary => {
+                self.self_checks_reported_by(&self.requests().consensus().status(), home)
+            }
             // The unit's link carries this request, and its server answers neither inside the clinic nor over that link.
-            AdmissionReason::AnswerLate { co_located } if co_located.contains(&home) && self.is_peer_overdue(home) => {
+            AdmissionRequestReason::AnswerLate { co_located }
+                if co_located.contains(&home) && self.is_peer_overdue(home) =>
+            {
                 None
             }
-            AdmissionReason::AnswerLate { .. } => return Ok(BrowserAdmission::NotNeeded),
+            AdmissionRequestReason::AnswerLate { .. } => return Ok(BrowserAdmissionVerdict::NotNeeded),
         };
         let has = |sign| offers.is_some_and(|offers| offers.has(sign));
         let is_down = !has(Sign::ServesOwnStaff) || has(Sign::WebAppLostAddress);
@@ -153,7 +157,7 @@ impl Gateway {
             BrowserUse::Unlogged(NoteGatewayUse { browser: id, is_first: outage.logged_at.is_empty(), person })
         };
         match use_state() {
-            BrowserUse::NoOutage => return Ok(BrowserAdmission::NotNeeded),
+            BrowserUse::NoOutage => return Ok(BrowserAdmissionVerdict::NotNeeded),
             BrowserUse::Logged => {}
             BrowserUse::Unlogged(_) => {
                 let _turn = self.0.admission_lock.lock().await;
@@ -166,7 +170,11 @@ impl Gateway {
                 }
             }
         }
-        Ok(if is_address_lost { BrowserAdmission::WebAppMoved(browser) } else { BrowserAdmission::Granted(browser) })
+        Ok(if is_address_lost {
+            BrowserAdmissionVerdict::WebAppMoved(browser)
+        } else {
+            BrowserAdmissionVerdict::Granted(browser)
+        })
     }
 
     pub(super) async fn propose_as_node(&self, command: Command) -> Result<(), Error> {

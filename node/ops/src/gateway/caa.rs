@@ -16,7 +16,7 @@ pub(super) fn record(ca: &str, account: &str) -> String {
 }
 
 /// Whether the records that apply to `name` allow what `record` allows, and nothing else.
-pub(super) async fn is_restricted_to(name: &str, record: &str) -> anyhow::Result<bool> {
+pub(super) async fn caa_allows_only(name: &str, record: &str) -> anyhow::Result<bool> {
     // Use a new resolver, which has no cached answer from before the operator added the record.
     let resolver = Resolver::builder_tokio()?.build()?;
     let property = |data: &RData| match data {

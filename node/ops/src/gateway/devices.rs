@@ -31,7 +31,7 @@ impl Gateway {
     pub(crate) async fn record_failover_evidence(&self, note: NoteDevice) -> Result<bool, Error> {
         let known = device(self.requests().view(), &note.id)?;
         // A browser's failure is not recorded while this unit cannot reach the open gateway either.
-        if note.evidence.is_none() && self.probe_is_unreachable().await {
+        if note.evidence.is_none() && self.probe_gateway_is_unreachable().await {
             return Err(Error::Busy);
         }
         self.propose_as_node(Command::NoteDevice(note)).await?;
@@ -50,7 +50,7 @@ impl Gateway {
         let mut followed = None;
         loop {
             sleep(POLL_INTERVAL).await;
-            let mark = self.0.parts.web_apps.own_fingerprint(self.requests().node().0);
+            let mark = self.0.parts.web_apps.own_web_app_fingerprint(self.requests().node().0);
             if let Some(new) = mark.filter(|_| mark != followed)
                 && self.invalidate_failover_evidence(new).await.is_ok()
             {
@@ -64,7 +64,7 @@ impl Gateway {
         self.requests().wait_for_consistency(plantao_node_clinic::pipeline::Consistency::Linearizable).await?;
         if devices(self.requests().view())?
             .iter()
-            .any(|device| device.has_outdated_evidence(self.requests().node(), web_app_mark))
+            .any(|device| device.is_reach_evidence_outdated(self.requests().node(), web_app_mark))
         {
             self.propose_as_node(Command::NoteWebAppFingerprint(NoteWebAppFingerprint(web_app_mark))).await?;
         }

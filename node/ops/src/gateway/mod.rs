@@ -26,7 +26,7 @@ mod public_service;
 pub(crate) mod readiness;
 mod renewal;
 
-pub(crate) use browsers::{AdmissionReason, BrowserAdmission};
+pub(crate) use browsers::{AdmissionRequestReason, BrowserAdmissionVerdict};
 pub(crate) use opening::{CertificateSource, OpenGatewayError, OpenGatewayRequest};
 pub(crate) use own_web_app::WebAppReport;
 pub(crate) use readiness::{FailoverProblem, FailoverReadiness};

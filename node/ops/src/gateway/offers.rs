@@ -1,7 +1,7 @@
 //! Reads from each unit's signs what it can do for the gateway. This reacts faster than the claims do, because staff are waiting.
 
 use super::Gateway;
-use crate::signals::self_checks::{SelfCheckSigns, Sign};
+use crate::signals::self_checks::{SelfCheckFlags, Sign};
 use plantao_node_raft::consensus::RaftStatus;
 use std::time::{Duration, Instant};
 
@@ -10,7 +10,7 @@ const ELECTION_TIME_MAX: Duration = Duration::from_secs(3);
 const SILENCE_MAX: Duration = Duration::from_secs(3);
 
 impl Gateway {
-    pub(crate) fn own_gateway_signs(&self) -> SelfCheckSigns {
+    pub(crate) fn own_gateway_self_checks(&self) -> SelfCheckFlags {
         let consensus = self.requests().consensus();
         let condition = self.0.parts.outages.availability();
         let writes = (condition.is_confirmed || condition.lasting < ELECTION_TIME_MAX)
@@ -24,22 +24,22 @@ impl Gateway {
             (Sign::ServesPrograms, writes && self.0.parts.accepts_api_tunnels),
             (Sign::ReachedGateway, self.observations().probe.reached_gateway),
         ];
-        SelfCheckSigns::default().with(offers)
+        SelfCheckFlags::default().with(offers)
     }
 
     /// Returns the signs that `node` last reported, or `None` if the node is silent.
-    pub(super) fn reported_signs_of(&self, status: &RaftStatus, node: u64) -> Option<SelfCheckSigns> {
-        SelfCheckSigns::reported_by(self.requests().consensus(), status, node, SILENCE_MAX)
+    pub(super) fn self_checks_reported_by(&self, status: &RaftStatus, node: u64) -> Option<SelfCheckFlags> {
+        SelfCheckFlags::reported_by(self.requests().consensus(), status, node, SILENCE_MAX)
     }
 
-    /// Whether `node` has just fallen silent, which [`Self::reported_signs_of`] believes only seconds later.
+    /// Whether `node` has just fallen silent, which [`Self::self_checks_reported_by`] believes only seconds later.
     pub(super) fn is_peer_overdue(&self, node: u64) -> bool {
         self.requests().consensus().reachability().is_hello_overdue(node, Instant::now())
     }
 
     /// Lists the units that report `offer`. Voters come first, because they notice soonest that another unit has stopped.
-    pub(super) fn units_offering(&self, status: &RaftStatus, offer: Sign) -> Vec<u64> {
-        let offers = |node: u64| self.reported_signs_of(status, node).is_some_and(|offers| offers.has(offer));
+    pub(super) fn units_reporting_flag(&self, status: &RaftStatus, offer: Sign) -> Vec<u64> {
+        let offers = |node: u64| self.self_checks_reported_by(status, node).is_some_and(|offers| offers.has(offer));
         let mut units = Vec::from_iter(status.members.iter().filter(|one| one.member.keyed && offers(one.id)));
         units.sort_by_key(|one| (!one.voter, one.id));
         units.into_iter().map(|one| one.id).collect()
@@ -47,6 +47,6 @@ impl Gateway {
 
     /// Whether this node hears an off-site node, which is where the gateway's ports are served.
     pub(super) fn reaches_off_site_node(&self, status: &RaftStatus) -> bool {
-        status.members.iter().any(|one| !one.member.keyed && self.reported_signs_of(status, one.id).is_some())
+        status.members.iter().any(|one| !one.member.keyed && self.self_checks_reported_by(status, one.id).is_some())
     }
 }

@@ -76,7 +76,7 @@ struct GatewayDraft {
 }
 
 /// The ACME account with which a certificate is ordered.
-struct OrderingAccount {
+struct AcmeOrderAccount {
     stored: AcmeAccount,
     session: AcmeSession,
     caa_record: String,
@@ -87,7 +87,7 @@ impl GatewayDraft {
         GatewayCertificate::from_pem(&self.row.name, &self.secrets.certificate_pem, &self.secrets.key_pem).ok()
     }
 
-    fn use_account(&mut self, OrderingAccount { stored, session, caa_record }: &OrderingAccount) {
+    fn use_account(&mut self, AcmeOrderAccount { stored, session, caa_record }: &AcmeOrderAccount) {
         self.row.validity.take_if(|_| self.row.account != session.account_url());
         (self.row.account, self.row.thumbprint) = (session.account_url().to_owned(), session.thumbprint().to_owned());
         (self.row.caa_record, self.secrets.account) = (caa_record.clone(), Some(stored.clone()));
@@ -116,8 +116,11 @@ impl Gateway {
             CertificateSource::Supplied { .. } | CertificateSource::LastSupplied => None,
         };
         let mut next = self.build_draft(&previous, account.as_ref(), request).await?;
-        let exposed =
-            previous.secrets.account.clone().filter(|own| own.generation != self.key_generation() && account.is_some());
+        let exposed = previous
+            .secrets
+            .account
+            .clone()
+            .filter(|own| own.generation != self.first_epoch_after_exposure() && account.is_some());
         let exposed = previous.secrets.exposed_account.clone().or(exposed);
         if let Err(obstacle) =
             self.activate_gateway(operator, &previous, &mut next, account.as_ref().map(|it| &it.session)).await
@@ -166,7 +169,7 @@ impl Gateway {
                 caa_record: String::new(),
                 needs_caa: false,
                 validity: None,
-                generation: self.key_generation(),
+                generation: self.first_epoch_after_exposure(),
                 secrets: Sealed::default(),
             };
             return Ok(GatewayDraft { row, secrets: GatewaySecrets::default() });
@@ -181,8 +184,8 @@ impl Gateway {
         gateway: &mut GatewayDraft,
         directory: &str,
         roots_pem: &str,
-    ) -> Result<OrderingAccount, OpenGatewayError> {
-        let generation = self.key_generation();
+    ) -> Result<AcmeOrderAccount, OpenGatewayError> {
+        let generation = self.first_epoch_after_exposure();
         let mut own = gateway.secrets.account.iter().chain(&gateway.secrets.next_account);
         let known = own.find(|own| own.directory == directory && own.generation == generation).cloned();
         let former = known.as_ref().or(gateway.secrets.account.as_ref()).filter(|own| own.directory == directory);
@@ -193,7 +196,7 @@ impl Gateway {
                 None => AcmeSession::register_account(directory, &roots_pem, generation).await?,
             };
             let session = AcmeSession::open(&stored).await?;
-            Ok(OrderingAccount {
+            Ok(AcmeOrderAccount {
                 caa_record: caa::record(&session.caa_identity().await?, session.account_url()),
                 stored,
                 session,
@@ -214,14 +217,14 @@ impl Gateway {
     async fn build_draft(
         &self,
         previous: &GatewayDraft,
-        account: Option<&OrderingAccount>,
+        account: Option<&AcmeOrderAccount>,
         request: OpenGatewayRequest,
     ) -> Result<GatewayDraft, OpenGatewayError> {
         let OpenGatewayRequest { name, ports, source } = request;
         let mut next = previous.clone();
         account.into_iter().for_each(|account| next.use_account(account));
         let GatewayDraft { mut row, mut secrets } = next;
-        let generation = self.key_generation();
+        let generation = self.first_epoch_after_exposure();
         let is_exposed = row.generation != generation;
         if is_exposed || !row.is_open {
             secrets.gateway_token_key = random(&SystemEntropy);
@@ -233,7 +236,7 @@ impl Gateway {
             CertificateSource::Acme { needs_caa, .. } => {
                 let record = || format!("{name}. CAA {}", row.caa_record);
                 if needs_caa
-                    && !caa::is_restricted_to(&name, &row.caa_record)
+                    && !caa::caa_allows_only(&name, &row.caa_record)
                         .await
                         .map_err(|_| OpenGatewayError::Dns(record()))?
                 {
@@ -285,7 +288,7 @@ impl Gateway {
             self.store_draft(operator, &meanwhile).await?;
         }
         let open = meanwhile.row.ports;
-        test_ports(&name, ports, |port| [open.browsers, open.programs].contains(&port)).await?;
+        check_ports_reachable(&name, ports, |port| [open.browsers, open.programs].contains(&port)).await?;
         if let Some(session) = session {
             retry_until_reachable(&name, ports.challenge, || {
                 acme::probe_http_challenge(&name, ports.challenge, session.thumbprint())
@@ -293,7 +296,7 @@ impl Gateway {
             .await?;
             let own = gateway.row.validity.and(gateway.key());
             let now = self.requests().consensus().corrected_clock_time();
-            let advice = async { session.renewal_advice(own.as_ref()?).await }.await.map(|(from, _)| from);
+            let advice = async { session.suggested_renewal_time(own.as_ref()?).await }.await.map(|(from, _)| from);
             if gateway.row.validity.is_none_or(|validity| renewal_time(validity, advice) <= now) {
                 (gateway.secrets.certificate_pem, gateway.secrets.key_pem) = session
                     .order_certificate(&name, own.as_ref())
@@ -304,12 +307,13 @@ impl Gateway {
         let key = gateway.key().ok_or_else(|| {
             OpenGatewayError::CertificateAuthority(anyhow::anyhow!(Phrase("service-certificate-for-another-name")))
         })?;
-        (gateway.row.validity, gateway.row.generation) = (Some(certificate_validity(&key)), self.key_generation());
+        (gateway.row.validity, gateway.row.generation) =
+            (Some(certificate_validity(&key)), self.first_epoch_after_exposure());
         gateway.secrets.exposed_account = None;
         self.store_draft(operator, gateway).await?;
-        test_ports(&name, ports, |_| true).await?;
+        check_ports_reachable(&name, ports, |_| true).await?;
         // A cluster that serves only programs has no web app that could answer the probe.
-        if self.units_offering(&self.requests().consensus().status(), Sign::ServesOwnStaff).is_empty() {
+        if self.units_reporting_flag(&self.requests().consensus().status(), Sign::ServesOwnStaff).is_empty() {
             return Ok(());
         }
         let probe = || async {
@@ -342,7 +346,11 @@ impl Gateway {
     }
 }
 
-async fn test_ports(name: &str, ports: GatewayPorts, is_open: impl Fn(u16) -> bool) -> Result<(), OpenGatewayError> {
+async fn check_ports_reachable(
+    name: &str,
+    ports: GatewayPorts,
+    is_open: impl Fn(u16) -> bool,
+) -> Result<(), OpenGatewayError> {
     for port in [ports.browsers, ports.programs] {
         if port != 0 && is_open(port) {
             let address = format!("{name}:{port}");

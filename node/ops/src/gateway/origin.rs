@@ -22,7 +22,7 @@ pub(crate) struct VisitorOrigin {
 }
 
 /// Reduces an address to the one that identifies its internet link. An IPv6 subscriber has a whole /64.
-pub(super) fn subscriber_prefix(address: IpAddr) -> IpAddr {
+pub(super) fn internet_link_address(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V6(ip) => Ipv6Addr::from_bits(ip.to_bits() & u128::MAX << 64).into(),
         ip => ip,
@@ -31,7 +31,7 @@ pub(super) fn subscriber_prefix(address: IpAddr) -> IpAddr {
 
 impl VisitorOrigin {
     pub(super) fn of_visitor(visitor: IpAddr, nodes: &BTreeMap<u64, IpAddr>) -> Self {
-        let is_beside = |address: &IpAddr| subscriber_prefix(*address) == subscriber_prefix(visitor);
+        let is_beside = |address: &IpAddr| internet_link_address(*address) == internet_link_address(visitor);
         // If all nodes share the visitor's address, a proxy hides the real addresses, and a match means nothing.
         let is_hidden = nodes.values().all(is_beside);
         let co_located = nodes.iter().filter(|(_, address)| is_beside(address) && !is_hidden).map(|(node, _)| *node);
@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn origin_lists_co_located_nodes_and_round_trips() {
+    async fn visitor_origin_lists_nodes_at_the_same_address_and_survives_encoding() {
         let nodes: BTreeMap<_, _> =
             (1..).zip(["2001:db8::1", "2001:db8:0:1::1", "192.0.2.1"].map(|ip| ip.parse().unwrap())).collect();
         let origin = VisitorOrigin::of_visitor("2001:db8::77".parse().unwrap(), &nodes);

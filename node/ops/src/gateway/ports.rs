@@ -6,7 +6,7 @@
 //! Anybody on the internet may connect, so visitors must not starve Raft. The lobby and the seats are both limited, a silent
 //! visitor never gets a tunnel, and tunnels open at a fixed rate.
 
-use super::origin::{VisitorOrigin, subscriber_prefix};
+use super::origin::{VisitorOrigin, internet_link_address};
 use super::{Gateway, challenge};
 use crate::signals::self_checks::Sign;
 use plantao_net::transport::{ConnectionLimiter, Listener, Network, Stream, TrackedConnection};
@@ -85,14 +85,15 @@ impl Gateway {
     async fn choose_serving_unit(&self, offer: Sign, serving_unit: &watch::Sender<Option<u64>>) {
         loop {
             let status = self.requests().consensus().status();
-            let mut fit = self.units_offering(&status, offer);
+            let mut fit = self.units_reporting_flag(&status, offer);
             let current = *serving_unit.borrow();
             // The staff of an overdue unit are about to arrive. Programs are connected all day, and a false alarm would cut them.
             if offer == Sign::ServesVisitors && fit.iter().any(|node| !self.is_peer_overdue(*node)) {
                 fit.retain(|node| !self.is_peer_overdue(*node));
             }
-            let stays =
-                |node: &u64| fit.contains(node) || (fit.is_empty() && self.reported_signs_of(&status, *node).is_some());
+            let stays = |node: &u64| {
+                fit.contains(node) || (fit.is_empty() && self.self_checks_reported_by(&status, *node).is_some())
+            };
             let chosen = current.filter(stays).or(fit.first().copied());
             if chosen != current {
                 info!(node = chosen, ?offer, "the gateway has another serving unit");
@@ -160,7 +161,7 @@ async fn queue_new_connections(listener: &Listener, arrive: mpsc::Sender<Visitor
 async fn accept_connection(listener: &Listener) -> VisitorConnection {
     loop {
         match listener.accept().await {
-            Ok((visitor, from)) => return (visitor, subscriber_prefix(from.ip())),
+            Ok((visitor, from)) => return (visitor, internet_link_address(from.ip())),
             // The process is out of file descriptors until a connection ends.
             Err(_) => sleep(POLL_INTERVAL).await,
         }
@@ -178,8 +179,9 @@ async fn forward_connection(
     let found = timeout(WAIT_MAX, serving_unit.wait_for(Option::is_some)).await?.ok().and_then(|node| *node);
     let node = found.ok_or(io::ErrorKind::NotConnected)?;
     let copying = async {
-        let mut unit =
-            timeout(WAIT_MAX, gateway.0.parts.tunnels.open_to_port(node, to)).await?.map_err(io::Error::other)?;
+        let mut unit = timeout(WAIT_MAX, gateway.0.parts.tunnels.open_stream_without_relay(node, to))
+            .await?
+            .map_err(io::Error::other)?;
         if to == TunnelPort::Page {
             let consensus = gateway.requests().consensus();
             unit.write_all(&VisitorOrigin::of_visitor(source, &consensus.reachability().caller_ips()).encode()).await?;

@@ -44,8 +44,8 @@ impl Gateway {
             }
             let status = self.requests().consensus().status();
             // A silent off-site node and stopped web apps have their own warnings.
-            let can_answer =
-                self.reaches_off_site_node(&status) && !self.units_offering(&status, Sign::ServesVisitors).is_empty();
+            let can_answer = self.reaches_off_site_node(&status)
+                && !self.units_reporting_flag(&status, Sign::ServesVisitors).is_empty();
             let pause = match open.as_ref().and_then(|open| Some((open, &open.secrets.as_ref()?.1))) {
                 Some((open, key)) if can_answer => match probe_once(open, key).await.err() {
                     Some(ProbeFault::ForeignCertificate) if changed_at.elapsed() < SWITCH_TIME_MAX => POLL_INTERVAL,
@@ -73,7 +73,7 @@ impl Gateway {
 
     /// Whether the gateway is open but unreachable from this unit. Also starts the regular probes at once, which warn if that
     /// lasts.
-    pub(super) async fn probe_is_unreachable(&self) -> bool {
+    pub(super) async fn probe_gateway_is_unreachable(&self) -> bool {
         let Some(open) = self.open_state() else { return false };
         self.0.probe_now.notify_one();
         !matches!(timeout(PROBE_TIME_MAX, fetch_certificate(&open.row.name, open.row.ports.browsers)).await, Ok(Ok(_)))
@@ -103,7 +103,7 @@ async fn probe_once(OpenGateway { row, .. }: &OpenGateway, key: &GatewayCertific
         return Err(ProbeFault::ForeignCertificate);
     }
     // A failed DNS lookup does not mean that the CAA record is missing.
-    if row.needs_caa && !caa::is_restricted_to(&row.name, &row.caa_record).await.unwrap_or(true) {
+    if row.needs_caa && !caa::caa_allows_only(&row.name, &row.caa_record).await.unwrap_or(true) {
         return Err(ProbeFault::NoCaaRecord);
     }
     Ok(())

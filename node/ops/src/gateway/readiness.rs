@@ -69,7 +69,7 @@ pub(crate) enum FailoverProblem {
 
 impl FailoverProblem {
     /// Returns the name of the matching case of check D38.
-    pub(crate) const fn doctor_case_name(self) -> &'static str {
+    pub(crate) const fn finding_case_name(self) -> &'static str {
         match self {
             Self::SecondUnit => "one-unit",
             Self::Gateway => "closed",
@@ -106,7 +106,8 @@ impl Gateway {
         let view = self.requests().view();
         let now = self.requests().time_of_day()?;
         let mark = self.config_fingerprint();
-        let stores = |node: &u64| self.reported_signs_of(&status, *node).is_some_and(|signs| signs.has(Sign::CanStore));
+        let stores =
+            |node: &u64| self.self_checks_reported_by(&status, *node).is_some_and(|signs| signs.has(Sign::CanStore));
         let unfit = status.members.iter().map(|one| one.id).filter(|node| !stores(node));
         let topology = open.as_ref().map(|_| {
             links::topology(consensus, &status, &links::known_links(consensus, &status)).with_storage_faults(unfit)
@@ -117,7 +118,7 @@ impl Gateway {
         };
         let every_node = plantao_node_rules::rows::every_node(view)?;
         let all: Vec<_> = devices(view)?.into_iter().filter(|_| open.is_some()).map(judge).collect::<Result<_, _>>()?;
-        let serving_units = self.units_offering(&status, Sign::ServesVisitors);
+        let serving_units = self.units_reporting_flag(&status, Sign::ServesVisitors);
         let has_off_site_node = self.reaches_off_site_node(&status);
         let is_certified = open
             .as_ref()
@@ -125,7 +126,7 @@ impl Gateway {
             .is_some_and(|(_, end)| consensus.corrected_clock_time() < end);
         let units = Vec::from_iter(status.members.iter().filter(|one| one.member.keyed));
         let of = |node: u64, name: &str| {
-            let offers = |offer| self.reported_signs_of(&status, node).is_some_and(|offers| offers.has(offer));
+            let offers = |offer| self.self_checks_reported_by(&status, node).is_some_and(|offers| offers.has(offer));
             let browsers = browsers
                 .iter()
                 .filter(|(one, standing)| one.node.0 == node && *standing == BrowserStatus::Allowed)
@@ -166,8 +167,10 @@ impl Gateway {
         let result = |unit: FailoverReadiness| {
             let finding = match unit.problem {
                 None => STAFF_GO_ON.finding_with([]),
-                Some(problem @ FailoverProblem::Evidence) => STAFF_UNPROVED.finding_with([&problem.doctor_case_name()]),
-                Some(problem) => STAFF_LACK.finding_with([&problem.doctor_case_name()]),
+                Some(problem @ FailoverProblem::Evidence) => {
+                    STAFF_UNPROVED.finding_with([&problem.finding_case_name()])
+                }
+                Some(problem) => STAFF_LACK.finding_with([&problem.finding_case_name()]),
             };
             finding.about_subject(unit.node, &unit.name)
         };
@@ -199,7 +202,7 @@ impl Gateway {
     }
 
     /// Returns the generation of the cluster's keys that began after the last exposure.
-    pub(super) fn key_generation(&self) -> u32 {
+    pub(super) fn first_epoch_after_exposure(&self) -> u32 {
         let newest = self.requests().keyring().current_key_version();
         // A read error can be ignored here, because unreadable rows stop the node.
         plantao_node_rules::rows::first_unexposed_epoch(&**self.requests().state(), newest).unwrap_or(newest)
@@ -219,7 +222,7 @@ impl Gateway {
             let days = left_ms / DAY_MS;
             findings.push(DOOR_CERTIFICATE_ENDS.finding_with([&days]));
         }
-        if row.generation != self.key_generation() {
+        if row.generation != self.first_epoch_after_exposure() {
             findings.push(DOOR_KEY_EXPOSED.finding_with([]));
         }
         // A read error can be ignored here, because unreadable rows stop the node.

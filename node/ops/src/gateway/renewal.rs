@@ -45,13 +45,13 @@ impl Gateway {
         loop {
             sleep(POLL_INTERVAL).await;
             if let Some(open) = self.open_state().filter(|open| !open.row.account.is_empty()) {
-                self.renew_in_turn(&open, &mut attempts).await;
+                self.renew_certificate_when_due(&open, &mut attempts).await;
             }
         }
     }
 
     /// Renews when due, and returns once the gateway's row has changed. If two units order at once, the rules keep one result.
-    async fn renew_in_turn(&self, open: &Arc<OpenGateway>, attempts: &mut u32) -> Option<()> {
+    async fn renew_certificate_when_due(&self, open: &Arc<OpenGateway>, attempts: &mut u32) -> Option<()> {
         let validity = open.row.validity?;
         let (secrets, key) = open.secrets.as_ref()?;
         let turn = TURN_MAX.min(Duration::from_millis(validity.1.millis().abs_diff(validity.0.millis()) / 18));
@@ -60,14 +60,16 @@ impl Gateway {
         let (mut ask_at, mut since) = (Instant::now(), Instant::now());
         while Arc::ptr_eq(open, &self.open_state()?) {
             if Instant::now() >= ask_at {
-                let asked =
-                    async { AcmeSession::open(secrets.account.as_ref()?).await.ok()?.renewal_advice(key).await }.await;
+                let asked = async {
+                    AcmeSession::open(secrets.account.as_ref()?).await.ok()?.suggested_renewal_time(key).await
+                }
+                .await;
                 ask_at =
                     Instant::now() + asked.map_or(PAUSE_MAX, |(_, pause)| pause.clamp(ADVICE_PAUSE_MIN, PAUSE_MAX));
                 advice = asked.map(|(from, _)| from).or(advice);
             }
             let status = consensus.status();
-            let units = self.units_offering(&status, Sign::CanWrite);
+            let units = self.units_reporting_flag(&status, Sign::CanWrite);
             let is_due = renewal_time(validity, advice) <= consensus.corrected_clock_time()
                 && self.reaches_off_site_node(&status);
             let turns =

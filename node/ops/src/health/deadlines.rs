@@ -6,7 +6,7 @@ use crate::signals::outages::OutageTracker;
 use plantao_messages::{Lang, say};
 use plantao_net::archive::DAY_MS;
 use plantao_node_clinic::outbox::OutboxRequests;
-use plantao_node_clinic::pipeline::board::PostedFact;
+use plantao_node_clinic::pipeline::board::ReplicatedFactTopic;
 use plantao_node_clinic::pipeline::provisional::majority::Majority;
 use plantao_node_clinic::pipeline::provisional::state::OutboxState;
 use plantao_node_clinic::pipeline::{Error, Requests};
@@ -79,7 +79,7 @@ impl Deadlines {
     ) -> Result<Vec<Deadline>, Error> {
         let view = self.requests.view();
         let name = self.locks.name_of(node);
-        let set_ms = PostedFact::OutboxTimeLimit(node).read(view)?.and_then(|(ms, _)| ms.parse().ok());
+        let set_ms = ReplicatedFactTopic::OutboxTimeLimit(node).read(view)?.and_then(|(ms, _)| ms.parse().ok());
         let term_ms =
             rows::effective_served_unit(view, node)?.and(Majority::new(&self.requests).time_limit_for(set_ms));
         let all = [

@@ -11,7 +11,7 @@ use crate::health::about::NodeComponents;
 use crate::signals::cached::Cached;
 use crate::signals::import_sources;
 use plantao_messages::protection::{
-    CertificateFacts, ComputerFacts, CopyFacts, DrillFacts, PeopleFacts, ProtectionFacts,
+    AccountSecurityFacts, CertificateFacts, ComputerFacts, CopyFacts, DrillFacts, ProtectionFacts,
 };
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_clinic::people::People;
@@ -70,7 +70,7 @@ impl Protection {
         let everybody = rows::people(view)?;
         let restored_at = plantao_node_rules::ops::backup::last_restored_at(view)?;
         let now_of_day = self.requests.time_of_day()?;
-        let people = PeopleFacts {
+        let people = AccountSecurityFacts {
             failed_sign_ins: rows::failed_sign_ins(view, period)?,
             locked: everybody.iter().filter(|one| one.is_locked(now_of_day)).count(),
             reviews_due: everybody.iter().filter(|one| one.needs_review(now, restored_at)).count(),
@@ -83,7 +83,7 @@ impl Protection {
         computers.retain(|(_, status)| status.state != BackupState::Removed);
         Ok(ProtectionFacts {
             people: (!everybody.is_empty() || people.emergencies > 0).then_some(people),
-            copies: proof.map(copy_facts),
+            copies: proof.map(summarize_copy_proof),
             archived_ms: archive
                 .periods
                 .last()
@@ -116,7 +116,7 @@ impl Protection {
     /// Proves the copies again if the last proof is too old. The proof goes on if the caller stops waiting.
     pub(crate) async fn refresh_copy_proof(&self, silent: BTreeSet<NodeId>, accepts_old: bool) {
         let last = self.last_copy_proof().flatten();
-        let holds = silent.is_empty() && last.as_ref().is_some_and(|last| copy_facts(last).holds);
+        let holds = silent.is_empty() && last.as_ref().is_some_and(|last| summarize_copy_proof(last).holds);
         let accepts_old = accepts_old && last.is_some();
         let age_max = if holds { PROOF_AGE_MAX } else { FAILED_PROOF_AGE_MAX };
         let prover = self.prover.clone().without_nodes(silent);
@@ -154,11 +154,15 @@ impl Protection {
     }
 }
 
-fn copy_facts(report: &proof::ProofReport) -> CopyFacts {
+fn summarize_copy_proof(report: &proof::ProofReport) -> CopyFacts {
     CopyFacts {
         holds: report.verdict() != proof::ProofVerdict::DoesNotHold,
         is_simulated: report.verdict() == proof::ProofVerdict::HoldsSimulated,
-        nodes: report.holders.iter().map(|one| (one.name.clone(), one.answer != proof::NodeResponse::Silent)).collect(),
+        nodes: report
+            .holders
+            .iter()
+            .map(|one| (one.name.clone(), one.answer != proof::HolderResponseKind::Silent))
+            .collect(),
     }
 }
 

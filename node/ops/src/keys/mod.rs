@@ -12,6 +12,6 @@ mod rotation;
 pub mod service;
 mod slots;
 
-pub use rotation::{FetchRootKey, RotationFollower};
+pub use rotation::{FetchRootKey, KeyRotationDriver};
 pub(crate) use rotation::{WantedRootKeys, has_missed_rotation, has_root_key_source, may_fetch_root_key};
 pub use slots::RootKeySlots;

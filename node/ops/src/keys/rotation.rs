@@ -96,14 +96,14 @@ enum RotationStep {
 }
 
 #[derive(Clone)]
-pub struct RotationFollower {
+pub struct KeyRotationDriver {
     pub requests: Requests,
     pub identity: Identity,
     pub slots: Arc<RootKeySlots>,
     pub fetch: FetchRootKey,
 }
 
-impl RotationFollower {
+impl KeyRotationDriver {
     pub async fn run(self) {
         let (mut waiting, mut warned) = (None, None::<Instant>);
         loop {

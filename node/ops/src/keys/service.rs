@@ -86,7 +86,7 @@ impl rpc::admin::KeyService for KeyServices {
             .map_err(to_status)?;
         if let Some(person) = person.filter(|_| proposed.is_none()) {
             Privacy::new(&self.requests)
-                .confirm_by_recovery_key(operator, person)
+                .confirm_person_by_recovery_key(operator, person)
                 .await
                 .and_then(|done| done.confirmed_version())
                 .map_err(to_status)?;

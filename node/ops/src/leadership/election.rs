@@ -1,7 +1,7 @@
 //! A manual failover: an operator makes this node stand for election. This is safe even if the operator is mistaken,
 //! because the node needs the votes of a majority, and it cannot get them if it lacks an acknowledged entry.
 
-use super::{Error, ForcedElection};
+use super::{Error, ForcedElectionAuthor};
 use plantao_node_clinic::pipeline::Requests;
 use plantao_node_raft::consensus::{Consensus, RaftStatus, TransferError};
 use plantao_node_rules::{Actor, Rejection};
@@ -31,7 +31,7 @@ fn require_majority(consensus: &Consensus, status: &RaftStatus) -> Result<(), Er
 }
 
 /// Returns why this node was not elected, as far as it can tell.
-fn election_failure(consensus: &Consensus, status: &RaftStatus) -> Error {
+fn not_elected_error(consensus: &Consensus, status: &RaftStatus) -> Error {
     match (status.leader, require_majority(consensus, status)) {
         (Some(leader), _) => Error::LeaderHeard { leader },
         (None, Err(few)) => few,
@@ -47,7 +47,7 @@ fn election_failure(consensus: &Consensus, status: &RaftStatus) -> Error {
 /// See [`Error`]; nothing changes then.
 pub async fn force_election(
     requests: &Requests,
-    forced: &ForcedElection,
+    forced: &ForcedElectionAuthor,
     actor: Actor,
     reason: &str,
     deadline: Instant,
@@ -80,7 +80,7 @@ pub async fn force_election(
         }
         if Instant::now() >= deadline {
             forced.clear();
-            return Err(election_failure(consensus, &now));
+            return Err(not_elected_error(consensus, &now));
         }
         // Retry, because the other voters may have heard the old leader a moment longer than this node did.
         if tried.elapsed() >= lease {

@@ -23,9 +23,9 @@ const ATTEMPTS_MAX: u32 = 200;
 
 /// The operator and the reason behind a forced election, kept until this node leads. Clones share their state.
 #[derive(Clone, Default)]
-pub struct ForcedElection(Arc<Mutex<Option<(Actor, String)>>>);
+pub struct ForcedElectionAuthor(Arc<Mutex<Option<(Actor, String)>>>);
 
-impl ForcedElection {
+impl ForcedElectionAuthor {
     /// Attributes the next term in which this node leads to this operator.
     pub(super) fn attribute_to(&self, actor: Actor, reason: &str) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some((actor, reason.to_owned()));
@@ -33,10 +33,10 @@ impl ForcedElection {
 
     /// Forgets the operator, because this node was not elected.
     pub(super) fn clear(&self) {
-        self.take_operator();
+        self.take_operator_and_reason();
     }
 
-    fn take_operator(&self) -> Option<(Actor, String)> {
+    fn take_operator_and_reason(&self) -> Option<(Actor, String)> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
 }
@@ -45,13 +45,13 @@ impl ForcedElection {
 pub async fn record_leader_changes(
     requests: Requests,
     identity: Identity,
-    forced: ForcedElection,
+    forced: ForcedElectionAuthor,
     mut tenures: TenureWatcher,
 ) {
     while let Some(tenure) = tenures.next_tenure().await {
         let mut change = leader_change_report(NodeId(requests.consensus().node()), &tenure);
         // The operator's request is used up even if this term began with a handover, so that no later term is attributed to it.
-        if let Some((actor, reason)) = forced.take_operator()
+        if let Some((actor, reason)) = forced.take_operator_and_reason()
             && !tenure.handed_over
         {
             change.kind = LeaderChangeKind::Forced;

@@ -13,6 +13,6 @@ pub mod service;
 pub use election::{ElectionOutcome, force_election};
 pub use error::Error;
 pub use handover::{Handover, HandoverOutcome, hand_over};
-pub use history::{ForcedElection, record_leader_changes};
+pub use history::{ForcedElectionAuthor, record_leader_changes};
 pub use policy::change_policy;
 pub use policy_driver::LeadershipPolicyDriver;

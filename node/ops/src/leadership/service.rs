@@ -3,7 +3,7 @@
 use super::convert;
 use crate::health::claims::Claims;
 use crate::leadership;
-use crate::leadership::ForcedElection;
+use crate::leadership::ForcedElectionAuthor;
 use crate::members::{MembershipReconciler, MembershipRefusal};
 use plantao_node_base::work;
 use plantao_node_clinic::grpc::convert::error_to_status as status_of;
@@ -26,7 +26,7 @@ const ELECTIONS_MAX: u32 = 5;
 #[derive(Clone)]
 pub struct LeadershipServices {
     requests: Requests,
-    forced_election: ForcedElection,
+    forced_election: ForcedElectionAuthor,
     members: MembershipReconciler,
     claims: Claims,
 }
@@ -35,7 +35,7 @@ impl LeadershipServices {
     /// `forced_election` is shared with the task that records changes of leader.
     pub fn new(
         requests: Requests,
-        forced_election: ForcedElection,
+        forced_election: ForcedElectionAuthor,
         members: MembershipReconciler,
         claims: Claims,
     ) -> Self {

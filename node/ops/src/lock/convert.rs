@@ -2,7 +2,7 @@
 
 use super::ServerLocks;
 use super::UnlockServerAddress;
-use super::ledger::{UnlockCall, UnlockDeposit, UnlockOrders};
+use super::ledger::{DepositedUnlockSecret, UnlockOrders, UnlockSecretRequest};
 use super::orders::Ledgers;
 use anyhow::Context as _;
 use plantao_messages::lock::LockReason;
@@ -55,7 +55,7 @@ impl ServerLocks {
         Ok((answer.removed_node_id == local_identity.node, answer.incarnation))
     }
 
-    pub(super) async fn send_deposit(&self, to: NodeId, deposit: &UnlockDeposit) -> anyhow::Result<()> {
+    pub(super) async fn send_deposit(&self, to: NodeId, deposit: &DepositedUnlockSecret) -> anyhow::Result<()> {
         let request = v1::DepositRequest {
             header: Some(self.0.parts.local_identity.header(to.0)),
             report: minicbor::to_vec(deposit)?.into(),
@@ -77,7 +77,7 @@ impl rpc::peer::KeeperService for ServerLocks {
     async fn farewell(&self, request: Request<v1::FarewellRequest>) -> Result<Response<v1::FarewellResponse>, Status> {
         let key = peer_identity(&request)?.leaf.key.as_bytes();
         let local_identity = &self.0.parts.local_identity;
-        if !self.farewell_keys().unwrap_or_default().iter().any(|(_, posted)| posted == key) {
+        if !self.removal_confirmation_keys().unwrap_or_default().iter().any(|(_, posted)| posted == key) {
             return Err(Status::permission_denied("this node holds no unlock secret for that key"));
         }
         let removed = self
@@ -103,7 +103,7 @@ impl rpc::peer::KeeperService for ServerLocks {
             if !self.admit_within_rate_limit(unit) {
                 return Err(Status::resource_exhausted("that server has just asked to be unlocked"));
             }
-            self.answer_unlock_call(unit, &deposit, &UnlockCall { routers, attempt, address })
+            self.answer_unlock_call(unit, &deposit, &UnlockSecretRequest { routers, attempt, address })
                 .await
                 .map_err(internal_error)?
                 .map(Vec::from)

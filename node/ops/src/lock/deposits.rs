@@ -5,14 +5,14 @@
 //! it is reachable ─► the row names it ─► the key store has its slot ─► it has the secret ─► a test unlock request reaches it
 //! ```
 
-use super::ledger::UnlockDeposit;
+use super::ledger::DepositedUnlockSecret;
 use super::{ServerLocks, UnlockClient, UnlockServerAddress, UnlockServerSecret};
 use futures_util::future::join_all;
 use plantao_messages::lock::LockReason;
 use plantao_net::pki::locked_server_tls;
 use plantao_net::system::key_store::{KeyFolder, UnlockRequest};
-use plantao_node_base::work::{blocking, may_block};
-use plantao_node_clinic::pipeline::board::PostedFact;
+use plantao_node_base::work::{blocking, run_possibly_blocking};
+use plantao_node_clinic::pipeline::board::ReplicatedFactTopic;
 use plantao_node_clinic::pipeline::propose_as_node;
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::ops::lock::rows::lock;
@@ -78,7 +78,7 @@ struct DepositTracker {
 }
 
 struct ConfirmedDeposit {
-    target: (UnlockServerAddress, UnlockDeposit),
+    target: (UnlockServerAddress, DepositedUnlockSecret),
     deposited_at: Instant,
     probed_at: Instant,
 }
@@ -96,14 +96,14 @@ impl ServerLocks {
     }
 
     async fn maintain_once(&self, tracker: &mut DepositTracker) -> anyhow::Result<()> {
-        let Some(folder) = may_block(|| self.key_folder()) else {
+        let Some(folder) = run_possibly_blocking(|| self.key_folder()) else {
             self.0.own_lock.send_replace(OwnLockStatus::default());
-            return self.record_own_lock(None).await;
+            return self.propose_own_lock_report(None).await;
         };
         let mut state = self.query_key_store(&folder, None).await?;
         let tls = &self.0.parts.tls;
         let cluster = tls.identity().cluster().to_string();
-        let client = UnlockClient(may_block(|| {
+        let client = UnlockClient(run_possibly_blocking(|| {
             locked_server_tls(&state.seed, &cluster, &self.0.parts.roots, tls.time_floor().clone())
         })?);
         let key = *client.0.credentials().leaf().key.as_bytes();
@@ -118,7 +118,7 @@ impl ServerLocks {
             let chosen = if is_code_only { Vec::new() } else { self.choose_unlock_servers(&held, tracker).await? };
             let unlock_servers = chosen.iter().map(|unlock_server| NodeId(unlock_server.node)).collect();
             let operators = state.operators.clone();
-            self.record_own_lock(Some(LockReport {
+            self.propose_own_lock_report(Some(LockReport {
                 key: Tag(key),
                 may_hold_old_keys: state.may_hold_old_keys,
                 unlock_servers,
@@ -126,7 +126,7 @@ impl ServerLocks {
             }))
             .await?;
             let portable = if state.has_portable_router { "yes" } else { "" };
-            PostedFact::PortableRouter(self.requests().node())
+            ReplicatedFactTopic::PortableRouter(self.requests().node())
                 .post(portable.to_owned(), self.requests(), &self.identity())
                 .await?;
             if chosen != held {
@@ -155,7 +155,7 @@ impl ServerLocks {
         state
     }
 
-    async fn record_own_lock(&self, own: Option<LockReport>) -> anyhow::Result<()> {
+    async fn propose_own_lock_report(&self, own: Option<LockReport>) -> anyhow::Result<()> {
         if lock(self.view(), self.requests().node())?.map(|row| row.lock) != own {
             propose_as_node(self.requests(), &self.0.parts.tls.identity(), Command::NoteLock(NoteLock(own)))
                 .await?
@@ -215,7 +215,7 @@ impl ServerLocks {
         let open_within_ms = self.0.parts.settings.open_within_ms();
         let mut supplying = Vec::new();
         for (unlock_server, secret) in &state.unlock_servers {
-            let deposit = UnlockDeposit {
+            let deposit = DepositedUnlockSecret {
                 key: *client.0.credentials().leaf().key.as_bytes(),
                 secret: Some(*secret),
                 routers: state.routers.clone(),
@@ -241,7 +241,7 @@ impl ServerLocks {
     async fn deposit_and_probe(
         &self,
         client: &UnlockClient,
-        target: (UnlockServerAddress, UnlockDeposit),
+        target: (UnlockServerAddress, DepositedUnlockSecret),
         last: Option<ConfirmedDeposit>,
     ) -> Option<ConfirmedDeposit> {
         let (unlock_server, deposit) = &target;

@@ -54,7 +54,7 @@ impl UnlockOrders {
 
 /// The secret and facts that an unlocked unit leaves with an unlock server, which never passes them on.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
-pub(super) struct UnlockDeposit {
+pub(super) struct DepositedUnlockSecret {
     /// The fingerprint of the key with which the locked server calls.
     #[cbor(n(0), with = "minicbor::bytes")]
     pub(super) key: [u8; 32],
@@ -125,7 +125,7 @@ pub(super) struct UnlockLedger {
 }
 
 /// A locked server's request for its secret.
-pub(super) struct UnlockCall {
+pub(super) struct UnlockSecretRequest {
     pub(super) routers: Vec<String>,
     pub(super) attempt: u64,
     pub(super) address: String,
@@ -133,7 +133,7 @@ pub(super) struct UnlockCall {
 
 /// The facts outside the ledger that an unlock decision needs.
 #[derive(Clone, Copy)]
-pub(super) struct UnlockContext {
+pub(super) struct UnlockDecisionFacts {
     pub(super) now_ms: i64,
     pub(super) is_member: bool,
     /// The unit's node has just responded, so the caller must be a clone.
@@ -170,7 +170,7 @@ impl UnlockLedger {
     }
 
     /// Advances the silence by `ran_ms` of running time, or to the wall-clock time since the last deposit if that is more.
-    pub(super) fn advance_silence(&mut self, ran_ms: i64, now_ms: i64) {
+    pub(super) fn advance_offline_time(&mut self, ran_ms: i64, now_ms: i64) {
         if let Some(last_deposit_ms) = self.last_deposit_ms {
             self.silence_ms = self.silence_ms.saturating_add(ran_ms).max(now_ms.saturating_sub(last_deposit_ms));
         }
@@ -182,8 +182,8 @@ impl UnlockLedger {
     /// Records a deposit by the unlocked unit. Returns whether the unlock code was used since the `former` deposit.
     pub(super) fn record_deposit(
         &mut self,
-        former: Option<&UnlockDeposit>,
-        new: &UnlockDeposit,
+        former: Option<&DepositedUnlockSecret>,
+        new: &DepositedUnlockSecret,
         address: &str,
         now_ms: i64,
     ) -> bool {
@@ -203,11 +203,11 @@ impl UnlockLedger {
     /// Decides an unlock request. Also returns whether the decision is a new event, because a waiting server repeats its request.
     pub(super) fn answer_unlock_call(
         &mut self,
-        deposit: &UnlockDeposit,
-        call: &UnlockCall,
-        now: UnlockContext,
+        deposit: &DepositedUnlockSecret,
+        call: &UnlockSecretRequest,
+        now: UnlockDecisionFacts,
     ) -> (Result<UnlockServerSecret, LockReason>, bool) {
-        self.advance_silence(0, now.now_ms);
+        self.advance_offline_time(0, now.now_ms);
         let is_repeated =
             self.answered.is_some_and(|(attempt, then)| attempt == call.attempt && self.silence_ms - then < REPEAT_MS);
         let answer = self.decide_unlock(deposit, call, now, is_repeated);
@@ -237,9 +237,9 @@ impl UnlockLedger {
 
     fn decide_unlock(
         &mut self,
-        deposit: &UnlockDeposit,
-        call: &UnlockCall,
-        now: UnlockContext,
+        deposit: &DepositedUnlockSecret,
+        call: &UnlockSecretRequest,
+        now: UnlockDecisionFacts,
         is_repeated: bool,
     ) -> Result<UnlockServerSecret, LockReason> {
         let within_ms = deposit.open_within_ms.into_iter().chain(now.open_within_ms).min().unwrap_or(UNLOCK_WITHIN_MS);
@@ -280,7 +280,7 @@ impl UnlockLedger {
 
 /// Whether a thief may have had a server unlocked.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum TheftVerdict {
+pub(crate) enum UnlockedByThiefVerdict {
     NotUnlocked,
     Unlocked,
     /// At least one unlock server does not respond.

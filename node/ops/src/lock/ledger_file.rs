@@ -1,7 +1,7 @@
 //! The file in which a node stores its ledgers and the units' secrets, encrypted under its storage key. It is in no log, snapshot
 //! or archive. If it is lost, the unlocked units deposit their secrets again.
 
-use super::ledger::{UnlockDeposit, UnlockLedger};
+use super::ledger::{DepositedUnlockSecret, UnlockLedger};
 use minicbor::{Decode, Encode};
 use plantao_node_base::work::blocking;
 use plantao_node_rules::NodeId;
@@ -24,17 +24,17 @@ pub(super) struct LockState {
     pub(super) ledgers: BTreeMap<NodeId, UnlockLedger>,
     /// A removed unit's deposit stays, without its secret, so that a thief's unlock request is still recorded.
     #[n(1)]
-    pub(super) deposits: BTreeMap<NodeId, UnlockDeposit>,
+    pub(super) deposits: BTreeMap<NodeId, DepositedUnlockSecret>,
     #[n(2)]
     pub(super) unsent: Vec<Notice>,
 }
 
 pub(super) struct LockStateFile {
     state: Mutex<LockState>,
-    disk: Arc<tokio::sync::Mutex<SavedFile>>,
+    disk: Arc<tokio::sync::Mutex<SavedLockState>>,
 }
 
-struct SavedFile {
+struct SavedLockState {
     path: PathBuf,
     seal: Arc<StorageCipher>,
     saved: LockState,
@@ -50,7 +50,7 @@ impl LockStateFile {
             );
         }
         let saved = found.unwrap_or_default();
-        Self { state: saved.clone().into(), disk: Arc::new(SavedFile { path, seal, saved }.into()) }
+        Self { state: saved.clone().into(), disk: Arc::new(SavedLockState { path, seal, saved }.into()) }
     }
 
     /// Accesses the lock state in memory, without waiting for the disk. A change is written by the next [`Self::save`].

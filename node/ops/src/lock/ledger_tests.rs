@@ -7,15 +7,15 @@ const HOME: &[&str] = &["home"];
 
 struct UnlockServer {
     ledger: UnlockLedger,
-    deposit: UnlockDeposit,
-    now: UnlockContext,
+    deposit: DepositedUnlockSecret,
+    now: UnlockDecisionFacts,
     attempt: u64,
 }
 
 impl UnlockServer {
     fn new() -> Self {
         let routers = vec!["home".to_owned()];
-        let deposit = UnlockDeposit {
+        let deposit = DepositedUnlockSecret {
             key: [1; 32],
             secret: Some([2; 32]),
             routers,
@@ -23,7 +23,7 @@ impl UnlockServer {
             unlock_id: 1,
             unlock_code_uses: 0,
         };
-        let now = UnlockContext { now_ms: START_MS, is_member: true, is_running: false, open_within_ms: None };
+        let now = UnlockDecisionFacts { now_ms: START_MS, is_member: true, is_running: false, open_within_ms: None };
         let mut ledger = UnlockLedger::default();
         ledger.record_deposit(None, &deposit, "", START_MS);
         Self { ledger, deposit, now, attempt: 0 }
@@ -32,7 +32,7 @@ impl UnlockServer {
     /// Requests an unlock, and returns the refusal, or `None` if the secret is given.
     fn refusal(&mut self, routers: &[&str]) -> Option<LockReason> {
         self.attempt += 1;
-        let call = UnlockCall {
+        let call = UnlockSecretRequest {
             routers: routers.iter().map(ToString::to_string).collect(),
             attempt: self.attempt,
             address: String::new(),
@@ -46,7 +46,7 @@ impl UnlockServer {
 
     fn deposit_after_unlock_code(&mut self) {
         let former = self.deposit.clone();
-        self.deposit = UnlockDeposit {
+        self.deposit = DepositedUnlockSecret {
             unlock_id: former.unlock_id + 1,
             unlock_code_uses: former.unlock_code_uses + 1,
             ..former.clone()
@@ -91,7 +91,7 @@ fn unlock_requests_and_clock_changes_do_not_reduce_offline_time() {
         assert_eq!(by_calendar.refusal(HOME), refusal, "day {day}");
     }
     let mut by_running = UnlockServer::new();
-    (0..5).for_each(|_| by_running.ledger.advance_silence(DAY_MS, START_MS));
+    (0..5).for_each(|_| by_running.ledger.advance_offline_time(DAY_MS, START_MS));
     assert_eq!(by_running.refusal(HOME), Some(LockReason::SilentTooLong));
 }
 
@@ -112,9 +112,9 @@ fn allow_order_permits_one_repeatable_unlock_within_an_hour() {
 fn allow_order_never_unlocks_a_clone_or_a_removed_or_code_only_server() {
     let now = UnlockServer::new().now;
     for (now, refusal) in [
-        (UnlockContext { is_running: true, ..now }, LockReason::Copy),
-        (UnlockContext { is_member: false, ..now }, LockReason::Removed),
-        (UnlockContext { open_within_ms: Some(0), ..now }, LockReason::UnlockCodeOnly),
+        (UnlockDecisionFacts { is_running: true, ..now }, LockReason::Copy),
+        (UnlockDecisionFacts { is_member: false, ..now }, LockReason::Removed),
+        (UnlockDecisionFacts { open_within_ms: Some(0), ..now }, LockReason::UnlockCodeOnly),
     ] {
         let mut unlock_server = UnlockServer { now, ..UnlockServer::new() };
         unlock_server.order(false);

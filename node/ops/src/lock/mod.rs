@@ -20,7 +20,7 @@ mod unlock_client;
 mod unlock_server;
 
 pub use deposits::KeyStoreState;
-pub(crate) use ledger::{TheftVerdict, UnlockEventKind};
+pub(crate) use ledger::{UnlockEventKind, UnlockedByThiefVerdict};
 pub(crate) use orders::LockSummary;
 pub use removal::RemovalShutdown;
 pub(crate) use removal::removed_node_locked_at;

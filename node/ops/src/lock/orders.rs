@@ -1,7 +1,7 @@
 //! Delivers a person's block or allow order to the unlock servers, and collects their ledgers. Neither needs a majority.
 
 use super::ServerLocks;
-use super::ledger::{TheftVerdict, UnlockEvent, UnlockLedger, UnlockOrders, may_be_unlocked_by_thief};
+use super::ledger::{UnlockEvent, UnlockLedger, UnlockOrders, UnlockedByThiefVerdict, may_be_unlocked_by_thief};
 use futures_util::future::join_all;
 use plantao_node_clinic::pipeline::{Error, node_actor};
 use plantao_node_rules::ops::lock::OrderLock;
@@ -29,7 +29,7 @@ pub(crate) struct LockSummary {
     pub(crate) is_code_only: bool,
     /// The unit's unlock servers, each with whether it responded.
     pub(crate) unlock_servers: Vec<(NodeId, bool)>,
-    pub(crate) verdict: TheftVerdict,
+    pub(crate) verdict: UnlockedByThiefVerdict,
     pub(crate) last_unlocked_ms: i64,
     /// The events, newest first.
     pub(crate) events: Vec<UnlockEvent>,
@@ -63,9 +63,9 @@ impl ServerLocks {
         events.sort_by_key(|event| Reverse(event.at_ms));
         let last_unlocked_ms = ledgers.iter().filter_map(|ledger| ledger.last_deposit_ms).max().unwrap_or(0);
         let verdict = match unlock_servers.iter().filter_map(notes).count() {
-            _ if may_be_unlocked_by_thief(&events, last_unlocked_ms, stolen_ms) => TheftVerdict::Unlocked,
-            answered if answered < unlock_servers.len() => TheftVerdict::Unknown,
-            _ => TheftVerdict::NotUnlocked,
+            _ if may_be_unlocked_by_thief(&events, last_unlocked_ms, stolen_ms) => UnlockedByThiefVerdict::Unlocked,
+            answered if answered < unlock_servers.len() => UnlockedByThiefVerdict::Unknown,
+            _ => UnlockedByThiefVerdict::NotUnlocked,
         };
         Ok(LockSummary {
             orders: self.unlock_orders_of(unit)?,
@@ -86,7 +86,7 @@ impl ServerLocks {
 
     /// Blocks or allows the unlocking of `unit`. Returns the unlock servers' state afterwards, and whether the order is in the
     /// log.
-    pub(crate) async fn order_block_or_allow(
+    pub(crate) async fn block_or_allow_unlock(
         &self,
         actor: Actor,
         unit: NodeId,

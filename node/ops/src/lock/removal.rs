@@ -19,7 +19,7 @@ use plantao_net::system::key_store::UnlockRequest;
 use plantao_net::transport::ClientTls;
 use plantao_node_base::work::blocking;
 use plantao_node_clinic::pipeline::Error;
-use plantao_node_clinic::pipeline::board::PostedFact;
+use plantao_node_clinic::pipeline::board::ReplicatedFactTopic;
 use plantao_node_clinic::state_machine::is_removed;
 use plantao_node_rules::{ClusterTime, NodeId, View, ViewFault, rows};
 use std::sync::atomic::Ordering;
@@ -37,7 +37,7 @@ const CONFIRMATIONS_MAX: usize = 30;
 /// Returns when a removed node confirmed that it had locked itself. Ignores a server that had the same id before a restore.
 pub(crate) fn removed_node_locked_at(view: &dyn View, node: NodeId) -> Result<Option<ClusterTime>, ViewFault> {
     let joined_at = rows::node(view, node)?.map(|row| row.joined_at);
-    Ok(PostedFact::LockConfirmed(node)
+    Ok(ReplicatedFactTopic::LockConfirmed(node)
         .read(view)?
         .map(|(_, at)| at)
         .filter(|at| is_removed(view, node.0) && Some(*at) > joined_at))
@@ -55,12 +55,12 @@ pub struct RemovalShutdown {
 
 impl RemovalShutdown {
     /// Locks the key store, notifies the web app, runs `stop`, and only then confirms to the members.
-    pub async fn lock_and_confirm(self, stop: impl Future<Output = bool>) {
+    pub async fn lock_stop_and_confirm(self, stop: impl Future<Output = bool>) {
         let folder = self.locks.key_folder();
         let closed = blocking(move || folder.map_or(Ok(()), |folder| folder.call(&UnlockRequest::Close))).await;
         self.locks.0.has_left.store(true, Ordering::Relaxed);
         let is_web_app_told =
-            timeout(WEB_APP_LEARNS_WITHIN, self.locks.0.parts.web_apps.wait_for_next_calls()).await.is_ok();
+            timeout(WEB_APP_LEARNS_WITHIN, self.locks.0.parts.web_apps.wait_for_web_app_calls()).await.is_ok();
         if !(stop.await && is_web_app_told && matches!(closed, Ok(Ok(())))) {
             return error!(what_now = "switch this computer off", "this removed computer may still be open");
         }
@@ -130,8 +130,8 @@ impl ServerLocks {
         let tls = tls.await??.with_revocations(parts.tls.revocations().clone());
         if is_well {
             let key = HEXLOWER.encode(tls.credentials().leaf().key.as_bytes());
-            PostedFact::FarewellKey(own).post(key.clone(), self.requests(), &identity).await?;
-            if PostedFact::FarewellKey(own).read(self.view())?.is_some_and(|(posted, _)| posted == key) {
+            ReplicatedFactTopic::FarewellKey(own).post(key.clone(), self.requests(), &identity).await?;
+            if ReplicatedFactTopic::FarewellKey(own).read(self.view())?.is_some_and(|(posted, _)| posted == key) {
                 self.0.posted_key_generation.store(generation, Ordering::Relaxed);
             }
             return Ok(None);
@@ -145,7 +145,7 @@ impl ServerLocks {
         });
         let next_node = rows::cluster(self.view())?.map_or(u64::MAX, |cluster| cluster.next_node.0);
         let farewell = RemovalShutdown { locks: self.clone(), tls, members: members.collect(), next_node };
-        if PostedFact::FarewellKey(own).read(self.view())?.is_none() {
+        if ReplicatedFactTopic::FarewellKey(own).read(self.view())?.is_none() {
             // No member answers a node that was removed before it had posted its key, so its own rows must do.
             let status = self.requests().consensus().status();
             let may_vote = status.member(own.0).is_some_and(|member| member.voter || status.is_membership_changing);
@@ -158,10 +158,10 @@ impl ServerLocks {
     }
 
     /// Returns the farewell keys of all nodes, including removed ones.
-    pub(super) fn farewell_keys(&self) -> Result<Vec<(NodeId, [u8; 32])>, ViewFault> {
+    pub(super) fn removal_confirmation_keys(&self) -> Result<Vec<(NodeId, [u8; 32])>, ViewFault> {
         let mut keys = Vec::new();
         for (node, _) in rows::every_node(self.view())? {
-            let posted = PostedFact::FarewellKey(node).read(self.view())?;
+            let posted = ReplicatedFactTopic::FarewellKey(node).read(self.view())?;
             keys.extend(
                 posted.and_then(|(key, _)| Some((node, HEXLOWER.decode(key.as_bytes()).ok()?.try_into().ok()?))),
             );
@@ -175,10 +175,14 @@ impl ServerLocks {
         let has_left = |node: &NodeId| {
             is_removed(self.view(), node.0) && !status.is_membership_changing && status.member(node.0).is_none()
         };
-        let node =
-            self.farewell_keys()?.into_iter().rfind(|(_, own)| own == key).map(|(node, _)| node).filter(has_left);
+        let node = self
+            .removal_confirmation_keys()?
+            .into_iter()
+            .rfind(|(_, own)| own == key)
+            .map(|(node, _)| node)
+            .filter(has_left);
         if let Some(node) = node.filter(|_| has_locked) {
-            PostedFact::LockConfirmed(node)
+            ReplicatedFactTopic::LockConfirmed(node)
                 .post(HEXLOWER.encode(key), self.requests(), &self.0.parts.tls.identity())
                 .await?;
         }

@@ -1,11 +1,11 @@
 //! The public service that lists locked servers, and blocks or allows their automatic unlocking.
 
 use crate::erasure::{exposure_ended_at, node_left_at};
-use crate::lock::{LockSummary, ServerLocks, TheftVerdict, UnlockEventKind};
+use crate::lock::{LockSummary, ServerLocks, UnlockEventKind, UnlockedByThiefVerdict};
 use plantao_node_clinic::calls::Calls;
 use plantao_node_clinic::grpc::{caller_of, to_status};
-use plantao_node_clinic::people::convert::may_see_protection;
-use plantao_node_clinic::pipeline::board::PostedFact;
+use plantao_node_clinic::people::convert::may_see_security_status;
+use plantao_node_clinic::pipeline::board::ReplicatedFactTopic;
 use plantao_node_clinic::pipeline::{Caller, Error};
 use plantao_node_clinic::state_machine::is_removed;
 use plantao_node_rules::security::privacy::KeyHolder;
@@ -21,7 +21,7 @@ impl rpc::public::LockService for ServerLocks {
         &self,
         request: Request<v1::ListLocksRequest>,
     ) -> Result<Response<v1::ListLocksResponse>, Status> {
-        authorize_role(self, &caller_of(&request)?, may_see_protection).await.map_err(to_status)?;
+        authorize_role(self, &caller_of(&request)?, may_see_security_status).await.map_err(to_status)?;
         let stolen_ms = Some(request.get_ref().since_ms).filter(|since_ms| *since_ms > 0);
         Ok(Response::new(v1::ListLocksResponse {
             computers: list_server_locks(self, stolen_ms).await.map_err(to_status)?,
@@ -41,7 +41,7 @@ impl rpc::public::LockService for ServerLocks {
         }
         let was_blocked = self.unlock_orders_of(unit).is_ok_and(|orders| orders.order.blocks);
         let (summary, is_logged) =
-            self.order_block_or_allow(actor, unit, blocks).await.map_err(|fault| to_status(fault.into()))?;
+            self.block_or_allow_unlock(actor, unit, blocks).await.map_err(|fault| to_status(fault.into()))?;
         if !blocks && !was_blocked && summary.as_ref().is_some_and(|summary| summary.is_code_only) {
             return Err(localized_status(tonic::Code::InvalidArgument, Phrase("service-no-other-node-can-unlock")));
         }
@@ -90,7 +90,7 @@ fn server_lock_to_wire(
         state: lock_state(locks, unit)?.into(),
         is_removed: is_removed(view, unit.0),
         closed_ms: crate::lock::removed_node_locked_at(view, unit)?.map_or(0, |at| at.millis()),
-        has_portable_router: PostedFact::PortableRouter(unit).read(view)?.is_some(),
+        has_portable_router: ReplicatedFactTopic::PortableRouter(unit).read(view)?.is_some(),
         keys_replaced: left.is_some() && left <= rotated,
         is_destroyed: rows::declared_destroyed_at(view, KeyHolder::Node(unit))?.is_some()
             && rows::declared_stolen_at(view, KeyHolder::Node(unit))?.is_none(),
@@ -123,9 +123,9 @@ fn server_lock_to_wire(
         v1::LockEvent { at_ms: event.at_ms, kind: kind.into(), address: event.address }
     });
     let verdict = match verdict {
-        TheftVerdict::NotUnlocked => v1::LockVerdict::NotOpened,
-        TheftVerdict::Unlocked => v1::LockVerdict::Opened,
-        TheftVerdict::Unknown => v1::LockVerdict::Unknown,
+        UnlockedByThiefVerdict::NotUnlocked => v1::LockVerdict::NotOpened,
+        UnlockedByThiefVerdict::Unlocked => v1::LockVerdict::Opened,
+        UnlockedByThiefVerdict::Unknown => v1::LockVerdict::Unknown,
     };
     Ok(v1::ComputerLock {
         is_running,

@@ -1,6 +1,6 @@
 //! An unlock server. It stores the deposits of unlocked units, answers locked ones, and tracks how long each has been silent.
 
-use super::ledger::{ROUTERS_MAX, UNLOCK_WITHIN_MS, UnlockCall, UnlockContext, UnlockDeposit};
+use super::ledger::{DepositedUnlockSecret, ROUTERS_MAX, UNLOCK_WITHIN_MS, UnlockDecisionFacts, UnlockSecretRequest};
 use super::ledger_file::LockState;
 use super::{ServerLocks, UnlockServerSecret};
 use anyhow::ensure;
@@ -35,13 +35,13 @@ impl ServerLocks {
             let ran_ms = i64::try_from(ran.as_millis()).unwrap_or(i64::MAX);
             let now_ms = self.now_ms();
             self.0.state_file.with_state(|state| {
-                state.ledgers.values_mut().for_each(|ledger| ledger.advance_silence(ran_ms, now_ms))
+                state.ledgers.values_mut().for_each(|ledger| ledger.advance_offline_time(ran_ms, now_ms))
             });
             if self.destroy_stale_secrets() || saved.is_none_or(|at| at.elapsed() >= SAVE_EVERY) {
                 saved = self.0.state_file.save().await.ok().map(|()| Instant::now());
             }
             // A read error can be ignored here, because unreadable rows stop the node.
-            for (_, key) in self.farewell_keys().unwrap_or_default() {
+            for (_, key) in self.removal_confirmation_keys().unwrap_or_default() {
                 self.0.parts.tls.server().admissions().admit_locked_server_key(key);
             }
             if let Err(error) = self.retry_unlogged_orders().await {
@@ -74,7 +74,7 @@ impl ServerLocks {
         !unwanted.is_empty()
     }
 
-    fn is_unlock_server_of(&self, unit: NodeId, deposit: &UnlockDeposit) -> anyhow::Result<bool> {
+    fn is_unlock_server_of(&self, unit: NodeId, deposit: &DepositedUnlockSecret) -> anyhow::Result<bool> {
         let row = lock(self.view(), unit)?;
         Ok(row.is_some_and(|row| {
             row.lock.key.0 == deposit.key && row.lock.unlock_servers.contains(&self.requests().node())
@@ -84,7 +84,7 @@ impl ServerLocks {
     pub(super) async fn store_deposit(
         &self,
         unit: NodeId,
-        mut deposit: UnlockDeposit,
+        mut deposit: DepositedUnlockSecret,
         address: &str,
     ) -> anyhow::Result<()> {
         ensure!(self.is_unlock_server_of(unit, &deposit)?, "this node is not registered as an unlock server yet");
@@ -112,7 +112,7 @@ impl ServerLocks {
     }
 
     /// Finds the deposit for `key`. A server that has rejoined has its key under two node ids, and the later id counts.
-    pub(super) fn deposit_of(&self, key: &[u8; 32]) -> Option<(NodeId, UnlockDeposit)> {
+    pub(super) fn deposit_of(&self, key: &[u8; 32]) -> Option<(NodeId, DepositedUnlockSecret)> {
         self.0.state_file.with_state(|state| {
             state.deposits.iter().rfind(|(_, one)| one.key == *key).map(|(unit, one)| (*unit, one.clone()))
         })
@@ -129,8 +129,8 @@ impl ServerLocks {
     pub(super) async fn answer_unlock_call(
         &self,
         unit: NodeId,
-        deposit: &UnlockDeposit,
-        call: &UnlockCall,
+        deposit: &DepositedUnlockSecret,
+        call: &UnlockSecretRequest,
     ) -> anyhow::Result<Result<UnlockServerSecret, LockReason>> {
         // Ask the others first: this node may have missed an order to block the unit. If the unit itself responds, the caller is
         // a clone.
@@ -147,7 +147,7 @@ impl ServerLocks {
         if own.zip(least).is_some_and(|(own, least)| own - least > STALE_MS) {
             return Ok(Err(LockReason::NoAnswer));
         }
-        let now = UnlockContext {
+        let now = UnlockDecisionFacts {
             now_ms: self.now_ms(),
             is_member: !is_removed(self.view(), unit.0) && self.requests().consensus().member(unit.0).is_some(),
             is_running: answers.contains_key(&unit),

@@ -17,8 +17,8 @@ const SAVE_EVERY: Duration = Duration::from_secs(1);
 
 /// Returns the time that an earlier run saved. Without that file, falls back to the last confirmed cluster time.
 pub fn load_time_floor(data: &DataDir) -> Option<SystemTime> {
-    let saved_ms =
-        read_checked_number(&data.time_floor_file()).or_else(|| read_checked_number(&data.confirmed_read_file()))?;
+    let saved_ms = read_checked_number(&data.time_floor_file())
+        .or_else(|| read_checked_number(&data.last_confirmed_read_time_file()))?;
     Some(system_time(ClusterTime::saturating_from_millis(saved_ms)))
 }
 

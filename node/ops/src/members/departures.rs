@@ -4,7 +4,7 @@
 //! If only one site stays, no second copy could heal the first, so its node reads each such file again. A node that has
 //! not answered since it began to leave is removed without waiting, unless it has the only copy of a file.
 
-use super::judge::{Departure, ReliantFiles, RemovalUrgency, responding_members};
+use super::judge::{Departure, FilesOnLeavingNodes, RemovalUrgency, responding_members};
 use plantao_node_clinic::images::maintenance::ChunkMaintenance;
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_rules::layout::ReleaseMember;
@@ -65,7 +65,7 @@ impl Departures {
             verified.clear();
         }
         for (node, since) in leaving {
-            let release = ReleaseMember::for_current_count(view, node)?;
+            let release = ReleaseMember::at_file_count_start(view, node)?;
             let (mut reliance, unverified) =
                 self.chunk_maintenance.files_at_risk([node].into(), responding_members(&consensus.status())).await?;
             let until = Instant::now() + VERIFY_TIME_MAX;
@@ -84,7 +84,7 @@ impl Departures {
             // A node that has been silent since it began to leave cannot supply files, so the cluster does not wait for it.
             let leaving_for = u64::try_from(consensus.cluster_time().millis() - since.millis()).unwrap_or(0);
             let is_lost = silence(node.0) >= LOST_AFTER.max(Duration::from_millis(leaving_for));
-            let files = ReliantFiles {
+            let files = FilesOnLeavingNodes {
                 reliance,
                 urgency: if is_lost { RemovalUrgency::AtOnce } else { RemovalUrgency::AfterCopying },
             };

@@ -1,7 +1,7 @@
 //! Decides whether a node may leave, lose its vote or be switched off, whether an operator or the leader asks. The rules know how
 //! many nodes will vote. Only the leader knows which of them respond, and which files rely on a node.
 
-use plantao_client::topology::{OutageObstacle, Topology, majority_site};
+use plantao_client::topology::{NodeShutdownObstacle, Topology, majority_site};
 use plantao_node_clinic::images::maintenance::FilesAtRisk;
 use plantao_node_clinic::pipeline::Error;
 use plantao_node_raft::consensus::RaftStatus;
@@ -28,14 +28,14 @@ pub enum RemovalUrgency {
 
 /// The files that rely on the nodes that a change removes.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
-pub(super) struct ReliantFiles {
+pub(super) struct FilesOnLeavingNodes {
     pub(super) reliance: FilesAtRisk,
     pub(super) urgency: RemovalUrgency,
 }
 
 /// The effect of a change that is not refused.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct ChangeEffect {
+pub struct MembershipChangeEffect {
     /// The nodes that vote afterwards.
     pub voters: BTreeSet<u64>,
     /// The site that will have a majority of the votes, if any, and its number of votes.
@@ -107,8 +107,8 @@ pub(super) fn check_membership_change(
     wanted: &DesiredMembership,
     status: &RaftStatus,
     changes: &[MemberChange],
-    ReliantFiles { reliance, urgency }: ReliantFiles,
-) -> Result<ChangeEffect, MembershipRefusal> {
+    FilesOnLeavingNodes { reliance, urgency }: FilesOnLeavingNodes,
+) -> Result<MembershipChangeEffect, MembershipRefusal> {
     let change_of = |id: u64| changes.iter().rfind(|change| change.node.0 == id).map(|change| change.to);
     let (mut had, mut voters) = (BTreeSet::new(), BTreeSet::new());
     for (id, want) in wanted {
@@ -142,7 +142,11 @@ pub(super) fn check_membership_change(
 
     let sites = voters.iter().filter_map(|id| Some(wanted.get(id)?.site.as_str()));
     let crowded = majority_site(sites).filter(|_| !planted(Bug::SitesNotAsked));
-    Ok(ChangeEffect { crowded_site: crowded.map(|(site, votes)| (site.to_owned(), votes)), voters, awaited_files })
+    Ok(MembershipChangeEffect {
+        crowded_site: crowded.map(|(site, votes)| (site.to_owned(), votes)),
+        voters,
+        awaited_files,
+    })
 }
 
 /// Refuses if the others cannot carry on while `node` is off. Only nodes that have caught up count. `status` must be the leader's.
@@ -158,12 +162,12 @@ pub(super) fn check_node_may_go_offline(
         topology.with_storage_faults(status.members.iter().map(|member| member.id).filter(|id| !is_ready(id)));
     let why = match topology.outage_obstacle(node, &units.iter().copied().filter(is_ready).collect()) {
         None => return Ok(()),
-        Some(OutageObstacle::Majority) => text!("code-NODE_NEEDED.majority", node = name(node)),
-        Some(OutageObstacle::Relay(others)) => {
+        Some(NodeShutdownObstacle::Majority) => text!("code-NODE_NEEDED.majority", node = name(node)),
+        Some(NodeShutdownObstacle::Relay(others)) => {
             let others = Vec::from_iter(others.into_iter().map(name)).join(", ");
             text!("code-NODE_NEEDED.relay", node = name(node), others)
         }
-        Some(OutageObstacle::Unit) => text!("code-NODE_NEEDED.unit", node = name(node)),
+        Some(NodeShutdownObstacle::Unit) => text!("code-NODE_NEEDED.unit", node = name(node)),
     };
     Err(MembershipRefusal::NodeNeeded(why))
 }
@@ -171,7 +175,7 @@ pub(super) fn check_node_may_go_offline(
 /// The last count for a node that is leaving.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Departure {
-    pub(super) files: ReliantFiles,
+    pub(super) files: FilesOnLeavingNodes,
     /// The command that removes the node, unless the members or its files have changed since the count began.
     pub(super) release: ReleaseMember,
 }

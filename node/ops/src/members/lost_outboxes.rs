@@ -28,7 +28,7 @@ const OUTAGE_REPORTED_AFTER: Duration = Duration::from_secs(5);
 
 /// The last state of the leader's link to a member, seen while that member still belonged to the cluster.
 #[derive(Clone, Copy)]
-enum LeaderContact {
+enum LastMemberContact {
     Responding,
     SilentSince(ClusterTime),
 }
@@ -43,7 +43,7 @@ enum DepartureKind {
 pub(super) struct LostOutboxWatcher {
     requests: Requests,
     identity: Identity,
-    contacts: BTreeMap<NodeId, LeaderContact>,
+    contacts: BTreeMap<NodeId, LastMemberContact>,
 }
 
 impl LostOutboxWatcher {
@@ -91,14 +91,14 @@ impl LostOutboxWatcher {
         let consensus = self.requests.consensus();
         let links = links::known_links(consensus, &consensus.status());
         let contact = match links.iter().find(|link| (link.from, link.to) == (leader, node.0)) {
-            _ if node.0 == leader => LeaderContact::Responding,
-            Some(link) if link.reachable => LeaderContact::Responding,
+            _ if node.0 == leader => LastMemberContact::Responding,
+            Some(link) if link.reachable => LastMemberContact::Responding,
             Some(link) => {
                 let since = subtract_duration(consensus.cluster_time(), link.state_age);
                 // Keep the earliest start, because a restarted leader has seen only the last part of the silence.
                 match self.contacts.get(&node) {
-                    Some(LeaderContact::SilentSince(known)) => LeaderContact::SilentSince(since.min(*known)),
-                    _ => LeaderContact::SilentSince(since),
+                    Some(LastMemberContact::SilentSince(known)) => LastMemberContact::SilentSince(since.min(*known)),
+                    _ => LastMemberContact::SilentSince(since),
                 }
             }
             None => return,
@@ -122,8 +122,8 @@ impl LostOutboxWatcher {
                 let known = [majority_lost_at(view, end)?, reported].into_iter().flatten().min();
                 Some(known.unwrap_or(subtract_duration(end, PROVISIONAL_SPAN_MAX)))
             }
-            (_, Some(LeaderContact::Responding)) => None,
-            (_, Some(LeaderContact::SilentSince(seen))) => Some(reported.map_or(*seen, |since| since.min(*seen))),
+            (_, Some(LastMemberContact::Responding)) => None,
+            (_, Some(LastMemberContact::SilentSince(seen))) => Some(reported.map_or(*seen, |since| since.min(*seen))),
             // An incident stays open for a while after its node is back, so only an ended incident is reliable.
             (_, None) => incident.filter(|one| one.ended.is_some()).map(|one| one.since),
         };

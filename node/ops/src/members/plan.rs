@@ -17,8 +17,8 @@
 //! that an operator has demoted.
 
 use super::judge::{
-    Departure, DesiredMember, DesiredMembership, MembershipRefusal, ReliantFiles, WaitReason, check_membership_change,
-    has_responding_majority, is_responding, promotion_wait_reason,
+    Departure, DesiredMember, DesiredMembership, FilesOnLeavingNodes, MembershipRefusal, WaitReason,
+    check_membership_change, has_responding_majority, is_responding, promotion_wait_reason,
 };
 use plantao_node_raft::consensus::types::Member;
 use plantao_node_raft::consensus::{MemberStatus, RaftStatus};
@@ -36,7 +36,7 @@ pub(super) fn read_desired_membership(
     departure_of: impl Fn(NodeId) -> Option<Departure>,
 ) -> Result<DesiredMembership, ViewFault> {
     let standings = layout::effective_roles(view)?;
-    let role_after_replacement = layout::departure_role(view)?;
+    let role_after_replacement = layout::role_for_departing_member(view)?;
     let mut wanted = DesiredMembership::new();
     for (id, row) in rows::every_node(view)? {
         let Some(&role) = standings.get(&id) else { continue };
@@ -123,7 +123,7 @@ impl MembershipPlan {
 
 /// When a learner replaces a silent voter.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct SilentVoterPolicy {
+pub(super) struct SilentVoterReplacement {
     /// A voter is replaced after this much silence. `None` turns replacement off.
     pub(super) after: Option<Duration>,
     /// How long this node has been the leader. A member that it never heard from has been silent for at least that long.
@@ -132,7 +132,7 @@ pub(super) struct SilentVoterPolicy {
     pub(super) node_in_maintenance: Option<NodeId>,
 }
 
-impl SilentVoterPolicy {
+impl SilentVoterReplacement {
     /// Turns replacement off while automation is paused or the cluster is under maintenance, because silence then proves nothing.
     pub(super) fn from_policy(
         policy: &LeadershipPolicy,
@@ -149,10 +149,10 @@ impl SilentVoterPolicy {
 pub(super) fn plan_membership(
     desired: &DesiredMembership,
     status: &RaftStatus,
-    replacement_policy: SilentVoterPolicy,
+    replacement_policy: SilentVoterReplacement,
 ) -> MembershipPlan {
     let mut plan = MembershipPlan::default();
-    plan_non_voter_handover(desired, status, &mut plan);
+    plan_handover_from_learner(desired, status, &mut plan);
     for (id, want) in desired {
         if want.role != DesiredRole::Removed && status.member(*id).is_none() {
             let step = MembershipStep::Add { node: *id, member: want.member.clone() };
@@ -189,7 +189,7 @@ pub(super) fn plan_membership(
 }
 
 /// Plans a handover if the leader is no voter. A node can be elected before its demotion commits, and then leads forever.
-fn plan_non_voter_handover(desired: &DesiredMembership, status: &RaftStatus, plan: &mut MembershipPlan) {
+fn plan_handover_from_learner(desired: &DesiredMembership, status: &RaftStatus, plan: &mut MembershipPlan) {
     let Some(want) = desired.get(&status.node).filter(|want| want.role != DesiredRole::Voter) else { return };
     if status.member(status.node).is_some_and(|member| !member.voter) {
         let voters = status.members.iter().filter(|member| member.voter).map(|member| member.id);
@@ -252,8 +252,8 @@ const fn role_change(node: u64, to: DesiredRole) -> MemberChange {
 /// Returns what a change that the leader itself starts must wait for.
 fn wait_reason_for(desired: &DesiredMembership, status: &RaftStatus, changes: &[MemberChange]) -> WaitReason {
     let removed = changes.iter().find(|change| change.to == DesiredRole::Removed);
-    let files =
-        removed.map_or(Some(ReliantFiles::default()), |change| Some(desired.get(&change.node.0)?.departure?.files));
+    let files = removed
+        .map_or(Some(FilesOnLeavingNodes::default()), |change| Some(desired.get(&change.node.0)?.departure?.files));
     match files.map(|files| check_membership_change(desired, status, changes, files)) {
         Some(Ok(verdict)) if verdict.awaited_files == 0 => WaitReason::Next,
         Some(Ok(verdict)) => WaitReason::Copying { files: verdict.awaited_files },
@@ -314,11 +314,11 @@ fn plan_vote_changes(desired: &DesiredMembership, status: &RaftStatus, plan: &mu
 fn find_vote_to_move(
     desired: &DesiredMembership,
     status: &RaftStatus,
-    replacement_policy: SilentVoterPolicy,
+    replacement_policy: SilentVoterReplacement,
 ) -> Option<(u64, u64)> {
     let after = replacement_policy.after?;
     let crowding = |changes: &[MemberChange]| {
-        let verdict = check_membership_change(desired, status, changes, ReliantFiles::default()).ok()?;
+        let verdict = check_membership_change(desired, status, changes, FilesOnLeavingNodes::default()).ok()?;
         Some(verdict.crowded_site.map_or(0, |(_, votes)| votes))
     };
     let crowding_now = crowding(&[])?;

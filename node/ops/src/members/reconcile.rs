@@ -3,11 +3,11 @@
 
 use super::departures::Departures;
 use super::judge::{
-    ChangeEffect, DesiredMembership, MembershipRefusal, ReliantFiles, RemovalUrgency, check_membership_change,
-    check_node_may_go_offline, is_responding, responding_members,
+    DesiredMembership, FilesOnLeavingNodes, MembershipChangeEffect, MembershipRefusal, RemovalUrgency,
+    check_membership_change, check_node_may_go_offline, is_responding, responding_members,
 };
 use super::lost_outboxes::LostOutboxWatcher;
-use super::plan::{MembershipPlan, MembershipStep, SilentVoterPolicy, plan_membership, read_desired_membership};
+use super::plan::{MembershipPlan, MembershipStep, SilentVoterReplacement, plan_membership, read_desired_membership};
 use crate::signals::links;
 use plantao_net::identity::Identity;
 use plantao_node_clinic::images::maintenance::{ChunkMaintenance, FilesAtRisk};
@@ -56,7 +56,7 @@ pub struct MembershipOrder {
 pub struct ChangeForecast {
     /// The layout version before the change.
     pub version: u32,
-    pub verdict: ChangeEffect,
+    pub verdict: MembershipChangeEffect,
     /// The number of future voters that respond now.
     pub answering: usize,
 }
@@ -105,7 +105,7 @@ impl MembershipReconciler {
     /// The state cannot be read.
     pub fn plan(&self) -> Result<(RaftStatus, MembershipPlan), Error> {
         let status = self.requests.consensus().status();
-        let plan = plan_membership(&self.desired_membership()?, &status, self.silent_voter_policy()?);
+        let plan = plan_membership(&self.desired_membership()?, &status, self.silent_voter_replacement()?);
         Ok((status, plan))
     }
 
@@ -127,8 +127,11 @@ impl MembershipReconciler {
         self.leader_status()?;
         let MembershipPreview { layout, before, .. } =
             layout::preview_changes(view, &changes, version, allow_fewer_voters)?.map_err(MembershipRefusal::Rules)?;
-        let exit =
-            if urgency == RemovalUrgency::AfterCopying { layout::departure_role(view)? } else { DesiredRole::Removed };
+        let exit = if urgency == RemovalUrgency::AfterCopying {
+            layout::role_for_departing_member(view)?
+        } else {
+            DesiredRole::Removed
+        };
         let mut removed = BTreeSet::new();
         for change in changes.iter_mut().filter(|change| change.to == DesiredRole::Removed) {
             if before.get(&change.node) != Some(&DesiredRole::Removed) {
@@ -146,7 +149,7 @@ impl MembershipReconciler {
         if moves_vote && (status.is_membership_changing || plan.next.is_some()) {
             return Err(MembershipRefusal::ChangeInProgress);
         }
-        let verdict = check_membership_change(&wanted, &status, &changes, ReliantFiles { reliance, urgency })?;
+        let verdict = check_membership_change(&wanted, &status, &changes, FilesOnLeavingNodes { reliance, urgency })?;
         if verdict.awaited_files > 0 {
             // The node must wait as one that is leaving. The rules refuse that until the upgrade is finalized.
             changes.iter_mut().filter(|it| it.to == DesiredRole::Removed).for_each(|it| it.to = DesiredRole::Leaving);
@@ -200,7 +203,7 @@ impl MembershipReconciler {
         let mut last_error: Option<String> = None;
         loop {
             sleep(PAUSE).await;
-            if !self.sample_log_end() {
+            if !self.sample_last_index_if_leader() {
                 last_error = None;
                 continue;
             }
@@ -222,7 +225,7 @@ impl MembershipReconciler {
     }
 
     /// Samples the last log index, and returns whether this node is the leader.
-    fn sample_log_end(&self) -> bool {
+    fn sample_last_index_if_leader(&self) -> bool {
         let status = self.requests.consensus().status();
         let mut observations = self.observations();
         if !status.is_leader() {
@@ -282,7 +285,8 @@ impl MembershipReconciler {
             // The file count is outdated, so wait for the next one.
             MembershipStep::Release(release)
                 if release
-                    != ReleaseMember::for_current_count(self.requests.view(), release.node).map_err(Error::from)? => {}
+                    != ReleaseMember::at_file_count_start(self.requests.view(), release.node)
+                        .map_err(Error::from)? => {}
             MembershipStep::Release(release) => {
                 self.propose(Command::ReleaseMember(release)).await?;
                 info!(node = release.node.0, "no file relies on a node that is leaving, so it is removed");
@@ -328,9 +332,9 @@ impl MembershipReconciler {
         Ok(())
     }
 
-    fn silent_voter_policy(&self) -> Result<SilentVoterPolicy, Error> {
+    fn silent_voter_replacement(&self) -> Result<SilentVoterReplacement, Error> {
         let policy = rows::leadership_policy(&**self.requests.state())?;
-        Ok(SilentVoterPolicy::from_policy(
+        Ok(SilentVoterReplacement::from_policy(
             &policy,
             self.requests.clock().now(),
             self.replace_silent_after,

@@ -1,7 +1,7 @@
 //! Converts e-mail settings between protobuf messages and the rules' types.
 
 use crate::notices::monitor_origin;
-use crate::notices::wording::with_wording;
+use crate::notices::wording::with_subject_and_body;
 use plantao_node_clinic::pipeline::Error;
 use plantao_node_rules::ops::notices::{MailSettings, MailTlsMode, Password};
 use plantao_node_rules::{Command, View, rows};
@@ -65,6 +65,9 @@ pub(super) fn get_mail_response(view: &dyn View, zone: &CalendarZone) -> Result<
     Ok(v1::GetMailResponse {
         mail: Some(mail),
         monitor: monitor.and_then(|url| monitor_origin(&url.0)).unwrap_or_default(),
-        waiting: rows::unsent_notices(view)?.into_iter().map(|notice| with_wording(notice, zone).subject).collect(),
+        waiting: rows::unsent_notices(view)?
+            .into_iter()
+            .map(|notice| with_subject_and_body(notice, zone).subject)
+            .collect(),
     })
 }

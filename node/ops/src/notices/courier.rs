@@ -26,14 +26,14 @@ impl MailSender {
         if is_mail_held(notices.requests.view()).unwrap_or(true) {
             return;
         }
-        let is_paused = notices.claims.mail_check().pauses_sending(current, notices.now().millis());
+        let is_paused = notices.claims.mail_check().is_sending_paused(current, notices.now().millis());
         let waiting =
             Vec::from_iter(waiting.iter().copied().filter(|notice| !is_paused || notice.former_mail.is_some()));
         for (delivery, notice) in self.attempts.due_deliveries(&waiting, current, Instant::now()) {
             self.attempts.begin_attempt(delivery.clone(), Instant::now());
             let mail = notice.mail_settings(current).clone();
             let cluster = notices.identity.cluster().as_str().to_owned();
-            let notice = wording::with_wording(notice.clone(), &notices.zone);
+            let notice = wording::with_subject_and_body(notice.clone(), &notices.zone);
             let list = wording::erasure_list_attachment(&notice, &notices.requests);
             // One full mailbox, or a former server, says nothing about this node's access to the mail server.
             let check = notice.former_mail.is_none().then(|| notices.claims.mail_check().clone());

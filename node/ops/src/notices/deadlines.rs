@@ -80,7 +80,7 @@ impl Notices {
                 let name = self.locks.name_of(self.requests.node());
                 notice(
                     format!("{}.extended", work.id),
-                    say::extension_mail(&name, &deadlines.format_time(PtBr, work.at_ms)),
+                    say::provisional_mode_extended_mail(&name, &deadlines.format_time(PtBr, work.at_ms)),
                 )
             }));
         if leads || (!condition.is_confirmed && report.unit.is_none()) {
@@ -104,7 +104,7 @@ impl Notices {
         let is_unit = |node| rows::effective_served_unit(self.requests.view(), node);
         let all = match (topic.split('-').next(), super::nodes_of_topic(topic).next().map(NodeId)) {
             // A node that the cluster confirms has another fault, and does not work provisionally.
-            (Some("silent"), Some(node)) if self.claims.has_confirmed_read(node.0) => return Ok(String::new()),
+            (Some("silent"), Some(node)) if self.claims.has_majority_confirmed_read(node.0) => return Ok(String::new()),
             (Some("silent"), Some(node)) => deadlines.silent_unit_deadlines(PtBr, node, since)?,
             (Some("alone"), Some(node)) if is_unit(node)?.is_none() => deadlines.all_silent_unit_deadlines(PtBr)?,
             // It may not take provisional work yet.
@@ -117,7 +117,7 @@ impl Notices {
             _ => return Ok(String::new()),
         };
         let line = |one: &Deadline| {
-            let (title, rest) = say::split_with_time(PtBr, &one.text, &deadlines.format_time(PtBr, one.at_ms));
+            let (title, rest) = say::split_deadline_text(PtBr, &one.text, &deadlines.format_time(PtBr, one.at_ms));
             format!("\nPrazo: {title}.\n{rest}\n")
         };
         let has_term = all.iter().any(|one| one.id.starts_with("unheard"))

@@ -37,7 +37,7 @@ impl Downtime {
     }
 
     /// Forgets the trouble that an e-mail has reported as resolved `ago`.
-    pub(super) fn forget_resolved(&mut self, ago: Duration, now: Instant) {
+    pub(super) fn forget_resolved_downtime(&mut self, ago: Duration, now: Instant) {
         self.spans.retain(|span| now - span.start < ago || (self.is_down && span.end == now));
     }
 
@@ -84,7 +84,7 @@ mod tests {
             if mails.len() % 2 == 0 {
                 mails.extend(downtime.alarm_due(threshold, now).map(|_| second));
             } else if let Some(calm) = downtime.all_clear_due(threshold, now) {
-                downtime.forget_resolved(calm, now);
+                downtime.forget_resolved_downtime(calm, now);
                 mails.push(second);
             }
         }

@@ -36,11 +36,11 @@ use downtime::{Downtime, Observation};
 use plantao_messages::notices as say;
 use plantao_messages::notices::ProblemNotice;
 use plantao_net::identity::Identity;
-use plantao_node_clinic::pipeline::board::{PostedFact, subtract_duration};
+use plantao_node_clinic::pipeline::board::{ReplicatedFactTopic, subtract_duration};
 use plantao_node_clinic::pipeline::provisional::majority::Majority;
 use plantao_node_clinic::pipeline::{Error, Requests, propose_as_node};
 use plantao_node_rules::ops::backup::active_mail_settings;
-use plantao_node_rules::ops::notices::{Notice, NoticeIncident, QueueNotice, TopicState};
+use plantao_node_rules::ops::notices::{Notice, NoticeIncident, NoticeTopicHealth, QueueNotice};
 use plantao_node_rules::{ClusterTime, Command, Interval, rows};
 use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
 use stalled::OutboxStallDetector;
@@ -49,7 +49,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use tracing::debug;
-use troubles::TroubleScan;
+use troubles::ProblemScan;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const RETRY_EVERY_MAX: Duration = Duration::from_secs(30);
@@ -117,7 +117,7 @@ impl Notices {
             seen.values_mut().for_each(|downtime| downtime.record(Observation::Muted, Instant::now()));
             return Ok(());
         }
-        let scan = TroubleScan::collect(self, delivery)?;
+        let scan = ProblemScan::collect(self, delivery)?;
         let leads = self.requests.consensus().is_leader();
         // A node that has left cannot end its own incidents.
         let is_ours = |topic: &str| scan.watches_topic(topic) || (leads && self.is_about_removed_node(topic));
@@ -135,7 +135,8 @@ impl Notices {
             downtime
                 .record(found.map_or(quiet, |found| Observation::Trouble(found.lasting.min(condition.lasting))), now);
             if let Some(ended) = last.as_ref().and_then(|last| last.ended) {
-                downtime.forget_resolved(Duration::from_millis(self.now().millis().abs_diff(ended.millis())), now);
+                downtime
+                    .forget_resolved_downtime(Duration::from_millis(self.now().millis().abs_diff(ended.millis())), now);
             }
             let ago = found.map_or_else(
                 || downtime.all_clear_due(self.after, now),
@@ -169,13 +170,13 @@ impl Notices {
             return Ok(());
         }
         let term = Majority::new(requests).accept_for_ms().map(|ms| ms.to_string()).unwrap_or_default();
-        PostedFact::OutboxTimeLimit(node).post(term, requests, &self.identity).await?;
-        let (posted, _) = PostedFact::WebAppAddress(node).read(requests.view())?.unwrap_or_default();
+        ReplicatedFactTopic::OutboxTimeLimit(node).post(term, requests, &self.identity).await?;
+        let (posted, _) = ReplicatedFactTopic::WebAppAddress(node).read(requests.view())?.unwrap_or_default();
         let former = posted.split(' ').next().unwrap_or_default();
         let Some(address) = self.web_apps.own_address(node.0).filter(|address| address != former) else {
             return Ok(());
         };
-        PostedFact::WebAppAddress(node)
+        ReplicatedFactTopic::WebAppAddress(node)
             .post(format!("{address} {former}").trim().to_owned(), requests, &self.identity)
             .await
     }
@@ -188,8 +189,10 @@ impl Notices {
         trouble: Option<&ProblemNotice>,
         since: ClusterTime,
     ) -> Option<(NoticeIncident, Notice)> {
-        let turn = trouble
-            .map_or(TopicState::Healthy { since }, |trouble| TopicState::Failing { title: &trouble.title, since });
+        let turn = trouble.map_or(NoticeTopicHealth::Healthy { since }, |trouble| NoticeTopicHealth::Failing {
+            title: &trouble.title,
+            since,
+        });
         // A node that has left cannot fail again, so the last message does not wait for an hour of calm.
         let last = last.map(|last| NoticeIncident {
             is_relapse: last.is_relapse && !self.is_about_removed_node(topic),
@@ -202,7 +205,9 @@ impl Notices {
                 let deadlines = self.incident_deadlines_text(topic, since).unwrap_or_default();
                 (
                     trouble.title.clone(),
-                    trouble.first_body(&moment) + &deadlines + if incident.is_relapse { say::UNSTABLE } else { "" },
+                    trouble.first_mail_body(&moment)
+                        + &deadlines
+                        + if incident.is_relapse { say::UNSTABLE } else { "" },
                 )
             }
             None if self.is_about_removed_node(topic) => say::node_removed_mail(&incident.title),

@@ -145,7 +145,7 @@ impl Notices {
             if url != called {
                 (called, due, failures) = (url, Instant::now(), 0);
             }
-            if let Some(url) = called.as_ref().filter(|_| Instant::now() >= due && self.could_raise_alarm()) {
+            if let Some(url) = called.as_ref().filter(|_| Instant::now() >= due && self.can_send_alarm_mail()) {
                 // The error would quote the URL, which is a secret.
                 failures = if call_monitor_url(&url.0).await.is_ok() { 0 } else { failures + 1 };
                 due = Instant::now() + if failures == 0 { MONITOR_CALL_INTERVAL } else { RETRY_AFTER };
@@ -156,9 +156,9 @@ impl Notices {
         }
     }
 
-    fn could_raise_alarm(&self) -> bool {
+    fn can_send_alarm_mail(&self) -> bool {
         let can_commit = self.outages.availability().is_confirmed
-            && self.requests.consensus().low_disks_that_block_writes().is_none();
+            && self.requests.consensus().low_disk_voters_if_blocking().is_none();
         can_commit
             && self
                 .claims

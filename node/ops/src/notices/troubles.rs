@@ -24,7 +24,7 @@ use tokio::time::Instant;
 /// An operator starts a node some time after it has joined.
 const FIRST_START_WITHIN: Duration = Duration::from_secs(3_600);
 
-pub(super) struct ActiveTrouble {
+pub(super) struct OngoingProblem {
     pub(super) trouble: ProblemNotice,
     /// How long the trouble is known to have lasted.
     pub(super) lasting: Duration,
@@ -32,18 +32,18 @@ pub(super) struct ActiveTrouble {
     pub(super) threshold: Duration,
 }
 
-pub(super) struct TroubleScan<'a> {
+pub(super) struct ProblemScan<'a> {
     notices: &'a Notices,
     status: RaftStatus,
     /// The current troubles, keyed by topic.
-    pub(super) troubles: BTreeMap<String, ActiveTrouble>,
+    pub(super) troubles: BTreeMap<String, OngoingProblem>,
     /// The prefixes of the topics that this node reports now.
     watched: Vec<String>,
     /// Topics that neither begin nor end an incident now.
     pub(super) muted: BTreeSet<String>,
 }
 
-impl<'a> TroubleScan<'a> {
+impl<'a> ProblemScan<'a> {
     pub(super) fn collect(notices: &'a Notices, delivery: &mut OutboxStallDetector) -> Result<Self, Error> {
         let requests = &notices.requests;
         let status = notices.requests.consensus().status();
@@ -52,7 +52,7 @@ impl<'a> TroubleScan<'a> {
         let watched = vec![format!("node-{}-", status.node)];
         let mut scan = Self { notices, status, troubles: BTreeMap::new(), watched, muted: BTreeSet::new() };
         if !policy.is_in_maintenance(notices.now()) {
-            scan.add_web_app_troubles();
+            scan.add_web_app_problems();
             scan.add_failed_claims(&report.claims);
             if scan.status.is_leader() {
                 scan.watched.extend(["network-", "silent-", "failed-", "link-", "mail-"].map(str::to_owned));
@@ -68,7 +68,7 @@ impl<'a> TroubleScan<'a> {
         let undelivered = scan.about_this_node(UNDELIVERED_WORK.finding_with([&0, &0]));
         match delivery.overdue_for(outbox_backlog(requests)?, Instant::now()) {
             Some(overdue) if overdue >= notices.after => {
-                scan.add_trouble(undelivered.topic(), &undelivered).lasting = overdue
+                scan.add_ongoing_problem(undelivered.topic(), &undelivered).lasting = overdue
             }
             Some(_) => scan.mute_topic(undelivered.topic()),
             None => {}
@@ -82,7 +82,7 @@ impl<'a> TroubleScan<'a> {
     /// Mutes what follows from switching this node's server off: its silence, its links, its web app and its gateway.
     fn mute_topics_of_offline_node(&mut self, node: u64) {
         let has_gateway = self.status.member(node).is_some_and(|member| !member.member.keyed);
-        let follows = |topic: &String, _: &mut ActiveTrouble| match topic.split('-').next() {
+        let follows = |topic: &String, _: &mut OngoingProblem| match topic.split('-').next() {
             Some("silent" | "failed" | "link" | "page") => nodes_of_topic(topic).any(|named| named == node),
             Some("node") => has_gateway && topic.ends_with(&format!("-{}", DOOR_UNREACHED.code)),
             _ => false,
@@ -98,9 +98,9 @@ impl<'a> TroubleScan<'a> {
         finding.about_subject(self.status.node, &links::member_name(&self.status, self.status.node))
     }
 
-    fn add_trouble(&mut self, topic: String, finding: &Finding) -> &mut ActiveTrouble {
+    fn add_ongoing_problem(&mut self, topic: String, finding: &Finding) -> &mut OngoingProblem {
         let found =
-            || ActiveTrouble { trouble: finding.notice(), lasting: finding.lasting, threshold: self.notices.after };
+            || OngoingProblem { trouble: finding.notice(), lasting: finding.lasting, threshold: self.notices.after };
         self.troubles.entry(topic).or_insert_with(found)
     }
 
@@ -123,13 +123,13 @@ impl<'a> TroubleScan<'a> {
             MailRule::After(seconds) if finding.lasting < Duration::from_secs(seconds) => {
                 self.mute_topic(finding.topic())
             }
-            MailRule::Sent | MailRule::After(_) => _ = self.add_trouble(finding.topic(), finding),
-            MailRule::AtOnce => self.add_trouble(finding.topic(), finding).threshold = Duration::ZERO,
+            MailRule::Sent | MailRule::After(_) => _ = self.add_ongoing_problem(finding.topic(), finding),
+            MailRule::AtOnce => self.add_ongoing_problem(finding.topic(), finding).threshold = Duration::ZERO,
         }
         Ok(())
     }
 
-    fn add_web_app_troubles(&mut self) {
+    fn add_web_app_problems(&mut self) {
         let topics = format!("page-{}-", self.status.node);
         let notices = self.notices;
         for (address, reach) in notices.claims.web_app_reachability() {
@@ -137,9 +137,10 @@ impl<'a> TroubleScan<'a> {
             match reach {
                 Reachability::Confirmed(_) | Reachability::Unchecked => {}
                 Reachability::Awaited => self.mute_topic(topic),
-                Reachability::LostAddress(cause) => _ = self.add_trouble(topic, &self.about_this_node(cause)),
+                Reachability::LostAddress(cause) => _ = self.add_ongoing_problem(topic, &self.about_this_node(cause)),
                 Reachability::Late(lasting) | Reachability::Silent(lasting) => {
-                    let found = self.add_trouble(topic, &self.about_this_node(PAGE_SILENT.finding_with([&address])));
+                    let found =
+                        self.add_ongoing_problem(topic, &self.about_this_node(PAGE_SILENT.finding_with([&address])));
                     (found.lasting, found.threshold) = (lasting, notices.after.max(notices.web_apps.silence_max()));
                 }
             }
@@ -154,7 +155,7 @@ impl<'a> TroubleScan<'a> {
             let Some(cause) = one.finding().filter(|_| one.to_wire().status() != "limit") else { continue };
             match (one.claim, &one.state) {
                 (Claim::Mail, ClaimState::Fails(_)) if can_report => {
-                    self.add_trouble(cause.topic(), &cause).threshold = mail_check::OUTAGE_TOLERANCE;
+                    self.add_ongoing_problem(cause.topic(), &cause).threshold = mail_check::OUTAGE_TOLERANCE;
                 }
                 (Claim::Mail, _) => {
                     self.mute_topic(MAIL_FAILS.finding_with([]).about_subject(one.node, &one.subject).topic())

@@ -40,7 +40,7 @@ impl MinorityNotifier {
 
     pub(super) async fn run_once(&mut self, notices: &Notices) -> Result<(), Error> {
         let before = self.unlogged.clone();
-        let result = self.advance_incident(notices).await;
+        let result = self.update_cut_off_incident(notices).await;
         if self.unlogged != before {
             let file = notices.file.clone();
             let bytes = codec::encode_row(&self.unlogged);
@@ -50,7 +50,7 @@ impl MinorityNotifier {
         result
     }
 
-    async fn advance_incident(&mut self, notices: &Notices) -> Result<(), Error> {
+    async fn update_cut_off_incident(&mut self, notices: &Notices) -> Result<(), Error> {
         let view = &**notices.requests.state();
         let condition = notices.outages.availability();
         let topic = format!("alone-{}", notices.requests.node());
@@ -81,7 +81,7 @@ impl MinorityNotifier {
             notices.after.saturating_sub(recent.earlier_stoppage_time()).max(ELECTION_TIME_MAX.min(notices.after));
         // The time of the last confirmation survives a restart, and with it the Message-ID.
         if let Some(since) = condition.confirmed_at.filter(|_| self.unlogged.is_none() && condition.lasting >= patience)
-            && let Some(trouble) = trouble_to_report(notices, condition.lasting)?
+            && let Some(trouble) = problem_to_report(notices, condition.lasting)?
         {
             self.unlogged = notices
                 .next_incident(&topic, logged.as_ref(), Some(&trouble), since)
@@ -111,7 +111,7 @@ impl MinorityNotifier {
 }
 
 /// Returns the trouble to report, or `None` if another node sends the e-mail.
-fn trouble_to_report(notices: &Notices, lasting: Duration) -> Result<Option<ProblemNotice>, Error> {
+fn problem_to_report(notices: &Notices, lasting: Duration) -> Result<Option<ProblemNotice>, Error> {
     let consensus = notices.requests.consensus();
     let status = notices.requests.consensus().status();
     let (silent, reached): (Vec<_>, Vec<_>) =

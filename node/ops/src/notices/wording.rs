@@ -11,7 +11,7 @@ use plantao_node_rules::{ClusterTime, Role};
 use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
 
 /// The notice with its subject and body.
-pub(crate) fn with_wording(notice: Notice, zone: &CalendarZone) -> Notice {
+pub(crate) fn with_subject_and_body(notice: Notice, zone: &CalendarZone) -> Notice {
     let Some(change) = notice.change else { return notice };
     let at = format_time(zone, change.at);
     let by = match change.by {

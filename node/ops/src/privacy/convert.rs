@@ -9,7 +9,7 @@ use plantao_node_clinic::grpc::convert::{
     ApiResult, copy_id, id_to_wire, invalid, next_page_token_of, parse_optional, parse_page, patient_id,
     position_to_wire,
 };
-use plantao_node_clinic::grpc::validate::check_line;
+use plantao_node_clinic::grpc::validate::check_single_line_text;
 use plantao_node_clinic::pipeline::{Draft, Error, ReadContext, Requests};
 use plantao_node_clinic::privacy::{LegalHold, Privacy};
 use plantao_node_rules::clinic::audit::Action;
@@ -36,7 +36,7 @@ pub(super) fn set_retention_draft(request: &v1::SetRetentionRequest) -> ApiResul
 pub(super) fn set_hold_draft(request: &v1::SetHoldRequest) -> ApiResult<Draft> {
     Ok(Draft::Hold(
         patient_id("patient_id", &request.patient_id)?,
-        check_line("reason", &request.reason, 1, REASON_CHARS_MAX)?,
+        check_single_line_text("reason", &request.reason, 1, REASON_CHARS_MAX)?,
     ))
 }
 
@@ -259,7 +259,7 @@ fn erasure_to_wire(requests: &Requests, row: &ErasureRow) -> ApiResult<v1::Erasu
         ErasureProgress::Waiting(due) => {
             shown.minutes_left = due.saturating_sub(wait_clock::current_minute(view)?);
             if shown.minutes_left == 0 {
-                let units = privacy::units_without_drained_report(view, due, requests.consensus().cluster_time())?;
+                let units = privacy::units_lacking_outbox_report(view, due, requests.consensus().cluster_time())?;
                 shown.awaited_units = units.into_iter().map(|node| node_name(view, node)).collect::<ApiResult<_>>()?;
             }
             v1::ErasureStage::Waiting

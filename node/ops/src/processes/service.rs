@@ -48,7 +48,7 @@ impl rpc::public::PageProcessService for ProcessControl {
             return Err(error_to_status(&Error::Denied));
         }
         let mut answer = self.record_report(request.into_inner());
-        if crate::signals::web_apps::is_installed_with(&caller.to_string(), self.requests.node().0) {
+        if crate::signals::web_apps::is_web_app_of_node(&caller.to_string(), self.requests.node().0) {
             answer.settings.extend(self.web_settings.borrow().clone());
         }
         Ok(Response::new(answer))

@@ -21,10 +21,10 @@ pub use plantao_proto::admin::v1::warning::Scope;
 macro_rules! kinds {
     ($($name:ident($($value:ident),*): $severity:expr => { $($field:ident: $setting:expr),* $(,)? };)*) => {
         $(
-            pub(crate) const $name: $crate::signals::finding::DeclaredKind<{ <[&str]>::len(&[$(stringify!($value)),*]) }> = {
+            pub(crate) const $name: $crate::signals::finding::FindingKindWithArity<{ <[&str]>::len(&[$(stringify!($value)),*]) }> = {
                 #[allow(unused_imports, reason = "each kind uses a few of them")]
                 use $crate::signals::finding::vocabulary::*;
-                DeclaredKind(&FindingKind {
+                FindingKindWithArity(&FindingKind {
                     name: stringify!($name),
                     values: &[$(stringify!($value)),*],
                     severity: $severity,
@@ -45,7 +45,7 @@ pub(crate) mod vocabulary {
     pub(crate) use super::Scope::{Anyone, Leader};
     pub(crate) use super::Severity::{Effect, Fault, Limit, Missing, Passed, Task, Unknown};
     pub(crate) use super::Urgency::{Risk, Soon, Stopped, Today, Unconfirmed};
-    pub(crate) use super::{DeclaredKind, FindingKind};
+    pub(crate) use super::{FindingKind, FindingKindWithArity};
     pub(crate) use plantao_messages::claims::Claim::{
         GoesOn, Locked, Reached, Restorable, SameData, Saves, Spare, TwoSites,
     };
@@ -167,15 +167,15 @@ impl FindingKind {
 }
 
 /// A kind whose sentences take `N` values.
-pub(crate) struct DeclaredKind<const N: usize>(pub(crate) &'static FindingKind);
+pub(crate) struct FindingKindWithArity<const N: usize>(pub(crate) &'static FindingKind);
 
-impl<const N: usize> DeclaredKind<N> {
+impl<const N: usize> FindingKindWithArity<N> {
     pub(crate) fn finding_with(&self, values: [&dyn Display; N]) -> Finding {
         Finding::new(self.0, &values)
     }
 }
 
-impl<const N: usize> Deref for DeclaredKind<N> {
+impl<const N: usize> Deref for FindingKindWithArity<N> {
     type Target = FindingKind;
 
     fn deref(&self) -> &FindingKind {

@@ -1,16 +1,16 @@
 //! What status, metrics, e-mail and the page *Proteção* say about the sources of regular imports. No personal data.
 
 use crate::signals::finding::{Finding, kinds};
-use plantao_messages::protection::{IncompleteImport, SourceFacts};
+use plantao_messages::protection::{ImportSourceFacts, IncompleteImport};
 use plantao_node_clinic::pipeline::Requests;
-use plantao_node_rules::rows::ImportShortfall;
+use plantao_node_rules::rows::ImportOmissionCounts;
 use plantao_node_rules::{ViewFault, rows};
 
 kinds! {
     IMPORT_LATE(name): Fault(Soon) => {
         code: code::IMPORT_LATE, claim: Some(Restorable), scope: Leader,
         checksum_of: "theregularimportfrom{name}islate,andthestoreddataisnotaffected", mail: Sent,
-        topic: "network-source-#", notice: Some(|it| ProblemNotice::late_source(&it.subject)), task: tasks::IMPORT,
+        topic: "network-source-#", notice: Some(|it| ProblemNotice::late_import_source(&it.subject)), task: tasks::IMPORT,
     };
     IMPORT_INCOMPLETE(name, problems, tables): Fault(Soon) => {
         code: code::IMPORT_INCOMPLETE, claim: Some(Restorable), scope: Leader,
@@ -41,11 +41,11 @@ fn incomplete_import_notice(finding: &Finding) -> plantao_messages::notices::Pro
 }
 
 /// The sources that are expected again, by name.
-pub(crate) fn regular_sources(requests: &Requests) -> Result<Vec<SourceFacts>, ViewFault> {
+pub(crate) fn regular_sources(requests: &Requests) -> Result<Vec<ImportSourceFacts>, ViewFault> {
     let now = requests.consensus().cluster_time();
     let sources = rows::regular_sources(&**requests.state())?.into_iter();
     Ok(sources
-        .map(|(name, row)| SourceFacts {
+        .map(|(name, row)| ImportSourceFacts {
             name,
             ms_ago: now.millis() - row.last_export_at.millis(),
             is_late: row.is_late(now),
@@ -61,9 +61,9 @@ pub(crate) fn late_sources(requests: &Requests) -> Result<Vec<String>, ViewFault
 /// The sources whose newest unattended import left something out.
 pub(crate) fn incomplete_sources(requests: &Requests) -> Result<Vec<IncompleteImport>, ViewFault> {
     let all = rows::source_states(&**requests.state())?.into_iter().map(|(source, memory)| (source, memory.shortfall));
-    let short = all.filter(|(_, shortfall)| *shortfall != ImportShortfall::default());
+    let short = all.filter(|(_, shortfall)| *shortfall != ImportOmissionCounts::default());
     Ok(short
-        .map(|(source, ImportShortfall { problems, stopped_tables })| IncompleteImport {
+        .map(|(source, ImportOmissionCounts { problems, stopped_tables })| IncompleteImport {
             source,
             problems,
             stopped_tables,

@@ -137,7 +137,7 @@ impl MailCheck {
     }
 
     /// Whether messages wait, which they do for an hour after a refused password. Providers block an address that repeats one.
-    pub(crate) fn pauses_sending(&self, mail: &MailSettings, now_ms: i64) -> bool {
+    pub(crate) fn is_sending_paused(&self, mail: &MailSettings, now_ms: i64) -> bool {
         self.state_for(mail).record.login_refused_ms.is_some_and(|at_ms| (now_ms - at_ms).abs() < HOUR_MS)
     }
 
@@ -254,9 +254,9 @@ mod tests {
                 && check.is_check_due(&mail, DAY_MS)
                 && check.status(1) == MailStatus::Fails
         );
-        assert_eq!([HOUR_MS - 1, HOUR_MS].map(|ms| check.pauses_sending(&mail, ms)), [true, false]);
+        assert_eq!([HOUR_MS - 1, HOUR_MS].map(|ms| check.is_sending_paused(&mail, ms)), [true, false]);
         let corrected = MailSettings { password: Password("new".into()), ..mail };
-        assert!(check.is_check_due(&corrected, 1) && !check.pauses_sending(&corrected, 1));
+        assert!(check.is_check_due(&corrected, 1) && !check.is_sending_paused(&corrected, 1));
         assert_eq!(check.status(1), MailStatus::Untried);
     }
 }

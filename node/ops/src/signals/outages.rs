@@ -62,7 +62,7 @@ impl OutageTracker {
         let confirmed_at = read_checked_number(&file).map(ClusterTime::saturating_from_millis);
         if let Some(at) = confirmed_at {
             let waited_ms =
-                read_checked_number(&waited_file(&file)).map_or(0, |until| until.saturating_sub(at.millis()));
+                read_checked_number(&waited_time_path(&file)).map_or(0, |until| until.saturating_sub(at.millis()));
             Majority::new(&requests).restore_contact(at, Duration::from_millis(waited_ms.try_into().unwrap_or(0)));
         }
         let state = OutageState { working_since: None, waiting_since: Some(Instant::now()), confirmed_at };
@@ -72,7 +72,7 @@ impl OutageTracker {
     pub(crate) fn availability(&self) -> Availability {
         let state = self.state();
         let waited = state.waiting_since.map_or(Duration::ZERO, |since| since.elapsed());
-        let working = state.working_since.filter(|_| waited <= self.tolerated_pause()).map(|since| since.elapsed());
+        let working = state.working_since.filter(|_| waited <= self.tolerated_read_wait()).map(|since| since.elapsed());
         Availability {
             is_confirmed: working.is_some(),
             lasting: working.unwrap_or(waited),
@@ -93,7 +93,7 @@ impl OutageTracker {
     }
 
     /// Returns the longest wait for a read that is not an outage. On high-latency links every read takes some round trips.
-    fn tolerated_pause(&self) -> Duration {
+    fn tolerated_read_wait(&self) -> Duration {
         OUTAGE_MIN + self.requests.consensus().round_trips().longest() * 3
     }
 
@@ -102,8 +102,11 @@ impl OutageTracker {
         // Only a read ends an outage.
         let is_confirmed = (self.availability().is_confirmed && consensus.could_serve_linearizable_read())
             || matches!(
-                timeout(READ_PROBE_TIMEOUT - OUTAGE_MIN + self.tolerated_pause(), self.requests.catch_up_committed())
-                    .await,
+                timeout(
+                    READ_PROBE_TIMEOUT - OUTAGE_MIN + self.tolerated_read_wait(),
+                    self.requests.catch_up_committed()
+                )
+                .await,
                 Ok(Ok(_))
             );
         // A full disk still serves reads, and the web app names it as the reason.
@@ -124,7 +127,7 @@ impl OutageTracker {
                     let waited_ms =
                         i64::try_from(Majority::new(&self.requests).uptime_since_confirmation().as_millis())
                             .unwrap_or(i64::MAX);
-                    let file = waited_file(&self.file);
+                    let file = waited_time_path(&self.file);
                     files
                         .run_unless_busy(move || write_checked_number(&file, at.millis().saturating_add(waited_ms)))
                         .await;
@@ -141,7 +144,7 @@ impl OutageTracker {
             let save = move || {
                 write_checked_number(&file, now.millis());
                 if has_waited {
-                    let _ = std::fs::remove_file(waited_file(&file));
+                    let _ = std::fs::remove_file(waited_time_path(&file));
                 }
             };
             files.run_unless_busy(save).await;
@@ -156,7 +159,7 @@ impl OutageTracker {
             };
             let since = Instant::now() - silence;
             self.state().waiting_since = Some(since);
-            Majority::new(&self.requests).record_read_waiting(since);
+            Majority::new(&self.requests).mark_read_awaiting_majority(since);
         }
     }
 
@@ -165,7 +168,7 @@ impl OutageTracker {
         let waited = state.waiting_since.take()?.elapsed();
         let was_stopped = state.working_since.is_none();
         let before = state.confirmed_at.replace(end);
-        if waited <= self.tolerated_pause() && !was_stopped {
+        if waited <= self.tolerated_read_wait() && !was_stopped {
             return None;
         }
         state.working_since = Some(Instant::now());
@@ -206,7 +209,7 @@ impl BackgroundWriter {
     }
 }
 
-fn waited_file(confirmed: &Path) -> PathBuf {
+fn waited_time_path(confirmed: &Path) -> PathBuf {
     confirmed.with_extension("waited")
 }
 

@@ -48,12 +48,12 @@ pub(crate) enum Sign {
 }
 
 #[derive(Clone, Copy, Default, Debug)]
-pub(crate) struct SelfCheckSigns {
+pub(crate) struct SelfCheckFlags {
     bits: u32,
     pub(crate) age: Duration,
 }
 
-impl SelfCheckSigns {
+impl SelfCheckFlags {
     /// Returns the signs that `node` last reported, or `None` if it is silent. Two nodes of which one votes exchange their reports every second.
     pub(crate) fn reported_by(
         consensus: &Consensus,

@@ -143,7 +143,7 @@ impl WebAppMonitor {
     }
 
     /// Returns a hash of the address and the root certificate of the web app of this node's own unit.
-    pub(crate) fn own_fingerprint(&self, node: u64) -> Option<u64> {
+    pub(crate) fn own_web_app_fingerprint(&self, node: u64) -> Option<u64> {
         let known = self.known();
         Some(known.web_apps.get(&known.own_address(node)?)?.report.as_ref()?.page_mark)
     }
@@ -165,7 +165,7 @@ impl WebAppMonitor {
     }
 
     /// Returns when each web app that is running has called again, and has had time to act on the answer.
-    pub(crate) async fn wait_for_next_calls(&self) {
+    pub(crate) async fn wait_for_web_app_calls(&self) {
         let (before, running) = {
             let known = self.known();
             (known.calls, known.states())
@@ -323,7 +323,7 @@ impl KnownWebApps {
     fn own_address(&self, node: u64) -> Option<String> {
         // A web app without `--host` calls itself `localhost`, which leads nobody else to it.
         let named = self.web_apps.iter().filter(|(address, _)| !address.starts_with("localhost:"));
-        let best = named.max_by_key(|(_, web_app)| (is_installed_with(&web_app.identity, node), web_app.first_call));
+        let best = named.max_by_key(|(_, web_app)| (is_web_app_of_node(&web_app.identity, node), web_app.first_call));
         best.map(|(address, _)| address.clone())
     }
 
@@ -337,7 +337,7 @@ impl KnownWebApps {
 }
 
 /// Whether `identity` is that of the web app that was installed with `node`.
-pub(crate) fn is_installed_with(identity: &str, node: u64) -> bool {
+pub(crate) fn is_web_app_of_node(identity: &str, node: u64) -> bool {
     identity.ends_with(&format!("/node-{node}"))
 }
 

@@ -44,7 +44,7 @@ pub fn add_reflection(routes: &mut RoutesBuilder, descriptors: &[&[u8]]) -> anyh
 
 /// The facts that decide which services are reported as serving.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-struct ServingFacts {
+struct ServingStatusInputs {
     /// Clients should use another node, because this node is drained, has a bad disk, cannot serve the format level, or is
     /// stopping.
     should_avoid: bool,
@@ -52,7 +52,7 @@ struct ServingFacts {
     sealed: bool,
 }
 
-impl ServingFacts {
+impl ServingStatusInputs {
     fn status(self, works_sealed: bool) -> ServingStatus {
         let serves = !self.should_avoid && (!self.sealed || works_sealed);
         if serves { ServingStatus::Serving } else { ServingStatus::NotServing }
@@ -74,10 +74,10 @@ impl GrpcHealthPublisher {
 
     /// Reports the node as not serving, until [`Self::publish_continuously`] publishes its real status.
     pub async fn publish_not_serving(&self) {
-        self.publish(ServingFacts { should_avoid: true, sealed: false }).await;
+        self.publish(ServingStatusInputs { should_avoid: true, sealed: false }).await;
     }
 
-    async fn publish(&self, condition: ServingFacts) {
+    async fn publish(&self, condition: ServingStatusInputs) {
         for service in SERVICES {
             self.reporter
                 .set_service_status(service, condition.status(SERVICES_WITHOUT_ROOT_KEY.contains(service)))
@@ -105,7 +105,7 @@ impl GrpcHealthPublisher {
             let has_bad_disk = requests.consensus().disk_fault(requests.node().0).is_some();
             let is_served = requests.consensus().levels().is_level_served();
             let should_avoid = drained || has_bad_disk || !is_served || self.is_stopping.load(Ordering::Relaxed);
-            let now = ServingFacts { should_avoid, sealed: requests.keyring().is_sealed() };
+            let now = ServingStatusInputs { should_avoid, sealed: requests.keyring().is_sealed() };
             if published != Some(now) {
                 self.publish(now).await;
                 if published.is_some() {
@@ -120,7 +120,7 @@ impl GrpcHealthPublisher {
     /// Reports every service as not serving from here on, because the node is stopping.
     pub async fn publish_stopping(&self) {
         self.is_stopping.store(true, Ordering::Relaxed);
-        self.publish(ServingFacts { should_avoid: true, sealed: false }).await;
+        self.publish(ServingStatusInputs { should_avoid: true, sealed: false }).await;
     }
 
     /// Ends the health watch streams, because an open stream would delay the server's shutdown.
@@ -157,11 +157,14 @@ mod tests {
             let names = [WHOLE_SERVER, "plantao.public.v1.PatientService", "plantao.public.v1.AuditService"];
             [check(names[0]).await.ok(), check(names[1]).await.ok(), check(names[2]).await.ok()]
         };
-        let all = ServingFacts { should_avoid: false, sealed: false };
+        let all = ServingStatusInputs { should_avoid: false, sealed: false };
         assert_eq!(published(all).await, [Some(open); 3]);
         assert_eq!(check("plantao.public.v1.BatchService").await.ok(), Some(open));
-        assert_eq!(published(ServingFacts { sealed: true, ..all }).await, [Some(closed), Some(closed), Some(open)]);
-        assert_eq!(published(ServingFacts { should_avoid: true, ..all }).await, [Some(closed); 3]);
+        assert_eq!(
+            published(ServingStatusInputs { sealed: true, ..all }).await,
+            [Some(closed), Some(closed), Some(open)]
+        );
+        assert_eq!(published(ServingStatusInputs { should_avoid: true, ..all }).await, [Some(closed); 3]);
         assert_eq!(
             check("plantao.admin.v1.ClusterService").await.map_err(|status| status.code()),
             Err(tonic::Code::NotFound)

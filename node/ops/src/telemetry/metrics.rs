@@ -97,7 +97,7 @@ pub async fn run_node_gauges(requests: Requests, certificate: watch::Receiver<Re
         gauge!(CERTIFICATE_LIFE_LEFT).set(certificate.borrow().remaining_lifetime_share(now));
         gauge!(CERTIFICATE_RELOAD_FAILED).set(f64::from(u8::from(certificate.borrow().is_failing())));
         gauge!(UPTIME).set(started.elapsed().as_secs_f64());
-        refresh_provisional_work(&requests);
+        refresh_outbox_gauges(&requests);
         if let Ok(late) = import_sources::late_sources(&requests) {
             gauge!(SOURCES_LATE).set(as_gauge(late.len() as u64));
         }
@@ -105,7 +105,7 @@ pub async fn run_node_gauges(requests: Requests, certificate: watch::Receiver<Re
 }
 
 /// Refreshes the gauges about provisional work. Ignores a read error, because an unreadable state stops the node.
-fn refresh_provisional_work(requests: &Requests) {
+fn refresh_outbox_gauges(requests: &Requests) {
     if let Ok(outbox) = OutboxRequests::new(requests).outbox_report() {
         let age_ms = outbox.oldest.map_or(0, |oldest| requests.consensus().cluster_time().millis() - oldest.millis());
         gauge!(OUTBOX_ACCEPTING).set(u8::from(outbox.state == OutboxState::Accepting));

@@ -194,7 +194,8 @@ impl Upgrades {
         let started_at = Instant::now();
         let mut logged = None;
         while !consensus.levels().is_level_served() {
-            if let (Some(finding), Ok(status)) = (unserved_level_finding(consensus), self.survey_node_programs().await)
+            if let (Some(finding), Ok(status)) =
+                (unsupported_format_finding(consensus), self.survey_node_programs().await)
             {
                 let is_ready =
                     |one: &&NodeProgram| one.program.as_ref().is_some_and(|it| it.version == PROGRAM_VERSION);
@@ -239,14 +240,14 @@ kinds! {
 }
 
 /// Returns a finding if this node's data has a level that it does not serve. A new member has no data yet, and gets none.
-pub(crate) fn unserved_level_finding(consensus: &Consensus) -> Option<Finding> {
+pub(crate) fn unsupported_format_finding(consensus: &Consensus) -> Option<Finding> {
     let levels = consensus.levels();
     (!levels.is_level_served() && consensus.applied_progress().index > 0)
         .then(|| LEVEL_NOT_SERVED.finding_with([&levels.reached_level()]))
 }
 
 /// Returns the finding about an unserved level as a status that refuses a call. The caller may try another node.
-pub fn unserved_level_status(consensus: &Consensus) -> Option<Status> {
-    let finding = unserved_level_finding(consensus)?.to_wire();
+pub fn unsupported_format_status(consensus: &Consensus) -> Option<Status> {
+    let finding = unsupported_format_finding(consensus)?.to_wire();
     Some(error_status(Code::Unavailable, finding.message, finding.code, &finding.help, true))
 }

@@ -42,7 +42,7 @@ use super::convert::{self, ConvertError, LocalIdentity};
 use crate::consensus::links::abridge::AbridgeState;
 use crate::consensus::time::clocks::PeerClocks;
 use crate::transport::{Lane, PeerChannels};
-use plantao_node_base::work::blocking_future;
+use plantao_node_base::work::spawn_on_blocking_thread;
 use plantao_node_store::storage::snapshot::VerifiedSnapshot;
 
 /// Timeout of an append with entries. It is far above the time of any flush.
@@ -191,7 +191,7 @@ impl PeerClient {
     /// Whether this heartbeat was queued on a high-latency link, and should be dropped. openraft dates a response by the time
     /// when its heartbeat was queued, and stops all heartbeats for seconds once the newest response is older than the lease. On
     /// such a link, only fresh heartbeats keep the leadership.
-    fn take_stale_heartbeat(&mut self) -> bool {
+    fn should_drop_queued_heartbeat(&mut self) -> bool {
         self.heartbeat_answered_at.take().is_some_and(|at| at.elapsed() < QUEUED_WITHIN)
             && self.network.pacer.round_trips.to_peer(self.target) >= LONG_ROUND_TRIP
     }
@@ -210,7 +210,7 @@ impl PeerClient {
 
     /// Captures what this node knows of the peer, before it sends a request under `vote`.
     fn baseline(&self, vote: &Vote) -> RequestBaseline {
-        self.network.rollback_detector.request_baseline(self.target, Some(to_stored_vote(vote)))
+        self.network.rollback_detector.peer_state_before_request(self.target, Some(to_stored_vote(vote)))
     }
 
     /// Rejects the response if the peer's reported progress shows a rollback or a clone. Otherwise waits until the id of the
@@ -301,7 +301,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         if self.network.pacer.are_appends_paused(request.vote.leader_id.term) {
             return Err(unreachable_error(&std::io::Error::other("this leader is stepping down")));
         }
-        if self.take_stale_heartbeat() {
+        if self.should_drop_queued_heartbeat() {
             return Err(unreachable_error(&std::io::Error::other("a fresh heartbeat follows")));
         }
 
@@ -450,7 +450,7 @@ impl PeerClient {
             first_part,
         };
         let (parts, queue) = mpsc::channel(PARTS_AHEAD);
-        let reading = blocking_future(async move { send_snapshot_parts(&snapshot, header, &parts).await });
+        let reading = spawn_on_blocking_thread(async move { send_snapshot_parts(&snapshot, header, &parts).await });
         let installed = client.install_snapshot(ReceiverStream::new(queue)).await;
         // This does not block: the finished call has dropped the queue, and a closed queue ends the reader.
         let read = reading.await;

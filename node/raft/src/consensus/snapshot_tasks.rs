@@ -37,7 +37,7 @@ pub async fn run_checkpoints(store: Arc<dyn StateStore>, mut progress: watch::Re
     loop {
         let durable = store.last_checkpoint().map_or(0, |entry| entry.index);
         let is_due = |progress: &AppliedProgress| {
-            work_in_entries(progress.index.saturating_sub(durable), rows, store.row_count()) >= CHECKPOINT_ENTRIES
+            work_as_entry_count(progress.index.saturating_sub(durable), rows, store.row_count()) >= CHECKPOINT_ENTRIES
         };
         if progress.wait_for(is_due).await.is_err() {
             return;
@@ -116,11 +116,11 @@ async fn request_snapshot_when_due(
         let (last, rows) = last_snapshot.unwrap_or_default().max(last_requested);
         let due = distance();
         let is_due = |progress: &AppliedProgress| {
-            work_in_entries(progress.index.saturating_sub(last), rows, store.row_count()) >= due
+            work_as_entry_count(progress.index.saturating_sub(last), rows, store.row_count()) >= due
         };
         let Ok(index) = progress.wait_for(is_due).await.map(|progress| progress.index) else { return };
         // The distance grows with the rows, so the snapshot may no longer be due.
-        if work_in_entries(index.saturating_sub(last), rows, store.row_count()) < distance() {
+        if work_as_entry_count(index.saturating_sub(last), rows, store.row_count()) < distance() {
             continue;
         }
         // A snapshot needs about as much space as the rows, and must not fill the disk.
@@ -142,7 +142,7 @@ async fn request_snapshot_when_due(
                 }
             };
             if timeout(SNAPSHOT_TIMEOUT, waiting).await.is_ok()
-                && consensus.purge_log_step(index - since / 4).await.is_err()
+                && consensus.advance_log_purge(index - since / 4).await.is_err()
             {
                 return;
             }
@@ -151,7 +151,7 @@ async fn request_snapshot_when_due(
 }
 
 /// Measures the work since the last checkpoint or snapshot, in entries. The state had `rows_then` rows at that time.
-fn work_in_entries(entries: u64, rows_then: u64, rows_now: u64) -> u64 {
+fn work_as_entry_count(entries: u64, rows_then: u64, rows_now: u64) -> u64 {
     entries.max(rows_now.saturating_sub(rows_then) / ROWS_AS_ENTRY)
 }
 
@@ -165,7 +165,11 @@ mod tests {
     #[test]
     fn checkpoint_distance_counts_a_batch_by_its_rows() {
         assert_eq!(
-            [work_in_entries(100, 500, 1_700), work_in_entries(100, 500, 32_500), work_in_entries(100, 500, 0)],
+            [
+                work_as_entry_count(100, 500, 1_700),
+                work_as_entry_count(100, 500, 32_500),
+                work_as_entry_count(100, 500, 0)
+            ],
             [100, 2_000, 100]
         );
     }

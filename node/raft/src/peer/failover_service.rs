@@ -7,18 +7,18 @@ use tonic::{Request, Response, Status};
 use super::authorizer::{CallerNode, PeerAuthorizer};
 use crate::consensus::FastFailover;
 
-pub struct PeerSuccessionService {
+pub struct PeerFailoverService {
     authorizer: PeerAuthorizer,
     failover: FastFailover,
 }
 
-impl PeerSuccessionService {
+impl PeerFailoverService {
     pub fn new(authorizer: PeerAuthorizer, failover: FastFailover) -> Self {
         Self { authorizer, failover }
     }
 }
 
-impl SuccessionService for PeerSuccessionService {
+impl SuccessionService for PeerFailoverService {
     async fn confirm_leader_gone(
         &self,
         request: Request<wire::ConfirmLeaderGoneRequest>,

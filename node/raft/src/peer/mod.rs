@@ -10,7 +10,7 @@ mod streaming;
 mod temporary_relay;
 
 pub use authorizer::{CallerNode, PeerAuthorizer};
-pub use failover_service::PeerSuccessionService;
+pub use failover_service::PeerFailoverService;
 pub use forward_service::PeerForwardService;
 pub use raft_service::PeerRaftService;
 pub use temporary_relay::TemporaryRelay;

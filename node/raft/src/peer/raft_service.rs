@@ -50,7 +50,7 @@ impl PeerRaftService {
         request: wire::AppendRequest,
     ) -> Result<wire::AppendResponse, Status> {
         let from = self.authorizer.authorize_call(caller, request.header.as_ref())?;
-        self.consensus.on_append(from, request).await.map_err(inbound_status)
+        self.consensus.on_append(from, request).await.map_err(status_for_inbound_error)
     }
 
     #[allow(clippy::result_large_err)]
@@ -61,7 +61,7 @@ impl PeerRaftService {
     }
 }
 
-fn inbound_status(error: InboundError) -> Status {
+fn status_for_inbound_error(error: InboundError) -> Status {
     match &error {
         InboundError::Malformed(cause) => Status::invalid_argument(format!("{error}: {cause}")),
         InboundError::Impostor { .. } => Status::permission_denied(error.to_string()),
@@ -73,7 +73,7 @@ fn inbound_status(error: InboundError) -> Status {
     }
 }
 
-fn snapshot_status(error: snapshot::Error) -> Status {
+fn status_for_snapshot_error(error: snapshot::Error) -> Status {
     match error {
         snapshot::Error::Damaged { .. } | snapshot::Error::OutOfOrder { .. } | snapshot::Error::Incomplete { .. } => {
             Status::data_loss(error.to_string())
@@ -97,7 +97,7 @@ async fn blocking<T: Send + 'static>(
     plantao_node_base::work::blocking(work)
         .await
         .map_err(|_| Status::internal("the snapshot cannot be stored"))?
-        .map_err(snapshot_status)
+        .map_err(status_for_snapshot_error)
 }
 
 impl RaftService for PeerRaftService {
@@ -127,14 +127,14 @@ impl RaftService for PeerRaftService {
         let caller = CallerNode::from_request(&request)?;
         let request = request.into_inner();
         let from = self.authorizer.authorize_call(caller, request.header.as_ref())?;
-        self.consensus.on_vote(from, request).await.map(Response::new).map_err(inbound_status)
+        self.consensus.on_vote(from, request).await.map(Response::new).map_err(status_for_inbound_error)
     }
 
     async fn pre_vote(&self, request: Request<wire::VoteRequest>) -> Result<Response<wire::VoteResponse>, Status> {
         let caller = CallerNode::from_request(&request)?;
         let request = request.into_inner();
         let from = self.authorizer.authorize_call(caller, request.header.as_ref())?;
-        self.consensus.on_pre_vote(from, request).await.map(Response::new).map_err(inbound_status)
+        self.consensus.on_pre_vote(from, request).await.map(Response::new).map_err(status_for_inbound_error)
     }
 
     async fn transfer_leader(
@@ -144,7 +144,7 @@ impl RaftService for PeerRaftService {
         let caller = CallerNode::from_request(&request)?;
         let request = request.into_inner();
         let from = self.authorizer.authorize_call(caller, request.header.as_ref())?;
-        self.consensus.on_transfer(from, request).await.map(Response::new).map_err(inbound_status)
+        self.consensus.on_transfer(from, request).await.map(Response::new).map_err(status_for_inbound_error)
     }
 
     async fn install_snapshot(
@@ -157,7 +157,7 @@ impl RaftService for PeerRaftService {
             return Err(Status::invalid_argument("a snapshot begins with its header"));
         };
         let from = self.authorizer.authorize_call(caller, header.header.as_ref())?;
-        self.consensus.check_snapshot_header(from, &header).await.map_err(inbound_status)?;
+        self.consensus.check_snapshot_header(from, &header).await.map_err(status_for_inbound_error)?;
         let id = parse_snapshot_id(&header.description)?;
         let _guard = self.snapshot_receive_lock()?;
         let snapshots = Arc::clone(&self.snapshots);
@@ -166,7 +166,7 @@ impl RaftService for PeerRaftService {
         let snapshots = Arc::clone(&self.snapshots);
         let verified: Arc<VerifiedSnapshot> = blocking(move || snapshots.finish_and_make_current(received)).await?;
         let result = self.consensus.on_snapshot(from, header.vote, verified).await;
-        result.map(Response::new).map_err(inbound_status)
+        result.map(Response::new).map_err(status_for_inbound_error)
     }
 
     async fn snapshot_progress(

@@ -87,11 +87,12 @@ impl TemporaryRelay {
     }
 
     /// Returns a `Network` in which every connection leads to the peer port of the unit that `tls` accepts as `expected`.
-    pub async fn network_to_server(&self, tls: &ClientTls, expected: ExpectedServer) -> Option<Network> {
+    pub async fn tunnel_network_to_unit(&self, tls: &ClientTls, expected: ExpectedServer) -> Option<Network> {
         for node in self.relayed_nodes() {
             let tunnel = TunnelNetwork { tunnels: self.hello_service.tunnels.clone(), node };
-            let securing =
-                async { tls.start_tls(tunnel.tunnels.open_to_port(node, wire::Port::Peer).await?, expected).await };
+            let securing = async {
+                tls.start_tls(tunnel.tunnels.open_stream_without_relay(node, wire::Port::Peer).await?, expected).await
+            };
             if let Ok(Ok(_)) = timeout(CONNECT_TIMEOUT, securing).await {
                 return Some(Network::Foreign(Arc::new(tunnel)));
             }
@@ -113,7 +114,8 @@ struct TunnelNetwork {
 impl SocketProvider for TunnelNetwork {
     fn connect<'a>(&'a self, _: &'a str) -> BoxedFuture<'a, io::Result<Box<dyn Socket>>> {
         Box::pin(async {
-            let stream = self.tunnels.open_to_port(self.node, wire::Port::Peer).await.map_err(io::Error::other)?;
+            let stream =
+                self.tunnels.open_stream_without_relay(self.node, wire::Port::Peer).await.map_err(io::Error::other)?;
             Ok(Box::new(stream) as Box<dyn Socket>)
         })
     }

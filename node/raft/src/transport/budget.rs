@@ -79,7 +79,7 @@ impl RequestMemoryBudget {
         streams.retain(|_, token| Arc::strong_count(token) > 1);
         let token = streams.entry(caller).or_default();
         if Arc::strong_count(token) > STREAMS_MAX {
-            return Err(exhausted_status(0));
+            return Err(too_many_requests_status(0));
         }
         self.wrap_body(caller, body, Some(token.clone()))
     }
@@ -88,7 +88,7 @@ impl RequestMemoryBudget {
     fn wrap_body(&self, caller: CallerId, body: Body, stream_token: Option<Arc<()>>) -> Result<Body, Status> {
         let mut charge = MemoryCharge { budget: self.clone(), caller, bytes: 0 };
         if !charge.try_set_bytes(BASE_BYTES) {
-            return Err(exhausted_status(0));
+            return Err(too_many_requests_status(0));
         }
         Ok(Body::new(MeteredBody { body, charge, framing: MessageFraming::default(), stream_token }))
     }
@@ -181,7 +181,7 @@ impl HttpBody for MeteredBody {
             // The decoder refuses an oversized message before it reserves memory, and that refusal is final, so nothing is
             // charged.
             if (charge.bytes + 1..=MESSAGE_BYTES_MAX).contains(&longest) && !charge.try_set_bytes(longest) {
-                return Poll::Ready(Some(Err(exhausted_status(messages_started))));
+                return Poll::Ready(Some(Err(too_many_requests_status(messages_started))));
             }
         }
         Poll::Ready(frame)
@@ -193,7 +193,7 @@ impl HttpBody for MeteredBody {
 }
 
 /// Builds the refusal. A service may already have acted on the request's `earlier` messages.
-fn exhausted_status(earlier: usize) -> Status {
+fn too_many_requests_status(earlier: usize) -> Status {
     coded_status(
         Code::ResourceExhausted,
         "too many unfinished requests are open at this node",

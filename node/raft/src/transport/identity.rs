@@ -47,7 +47,7 @@ impl PeerIdentity {
     ///
     /// # Errors
     /// The chain is empty, or its first certificate is not a Plantão certificate.
-    pub fn relayed_caller(&self, chain: Vec<Vec<u8>>) -> Result<Self, LeafError> {
+    pub fn relayed_caller_identity(&self, chain: Vec<Vec<u8>>) -> Result<Self, LeafError> {
         let chain: Vec<_> = chain.into_iter().map(CertificateDer::from).collect();
         let none = CertificateDer::from(Vec::new());
         let leaf = Leaf::from_der(chain.first().unwrap_or(&none))?;

@@ -98,11 +98,11 @@ impl TlsReloader {
     ///
     /// # Errors
     /// The system gives no randomness.
-    pub fn new_key_request(&self) -> Result<KeyWithCsr, InstallError> {
+    pub fn generate_key_and_csr(&self) -> Result<KeyWithCsr, InstallError> {
         KeyWithCsr::new(Some(&self.identity())).map_err(InstallError::Key)
     }
 
-    /// Installs the certificate that was issued for `new_key_request`'s key. Blocks for a few small synced writes.
+    /// Installs the certificate that was issued for `generate_key_and_csr`'s key. Blocks for a few small synced writes.
     ///
     /// # Errors
     /// The certificate has another key or identity, is revoked, fails under the current roots, or does not outlast the current
@@ -174,7 +174,7 @@ impl TlsReloader {
             let credentials = self.client.credentials();
             let roots = credentials.root_certificates();
             let list = RevocationList::from_pem(lists, roots).map_err(InstallError::Revocations)?;
-            list.check_already_valid(unix_seconds(self.now())).map_err(InstallError::Revocations)?;
+            list.check_validity_has_begun(unix_seconds(self.now())).map_err(InstallError::Revocations)?;
             list.check_may_replace(&self.revocations.current(), roots).map_err(InstallError::Revocations)?;
             let path = pending_path(&self.revoked);
             write_synced(&path, lists, 0o644)?;

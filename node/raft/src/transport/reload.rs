@@ -355,7 +355,7 @@ impl TlsReloader {
         let credentials = self.client.credentials();
         let roots = credentials.root_certificates();
         let list = RevocationList::from_pem(&bytes, roots).map_err(ReloadError::Revocations)?;
-        list.check_already_valid(unix_seconds(self.now())).map_err(ReloadError::Revocations)?;
+        list.check_validity_has_begun(unix_seconds(self.now())).map_err(ReloadError::Revocations)?;
         if list == *current {
             return Ok(ReloadOutcome::Unchanged);
         }

@@ -33,13 +33,13 @@ impl RoundTrips {
         });
     }
 
-    /// Records the [`Self::longest_own_ms`] that `peer` reported.
+    /// Records the [`Self::longest_measured_ms`] that `peer` reported.
     pub fn record_reported_longest(&self, peer: u64, longest_ms: u32) {
         self.change(peer, |trips| trips.reported = Duration::from_millis(longest_ms.into()).min(ROUND_TRIP_MAX));
     }
 
     /// The longest round trip that this node has measured itself.
-    pub fn longest_own_ms(&self) -> u32 {
+    pub fn longest_measured_ms(&self) -> u32 {
         let longest = self.table().values().map(|(trips, _)| trips.own).max().unwrap_or_default();
         u32::try_from(longest.as_millis()).unwrap_or(u32::MAX)
     }
@@ -91,7 +91,7 @@ mod tests {
         trips.record_round_trip(2, ms(1_900));
         assert_eq!([trips.to_peer(2), trips.to_peer(3), trips.longest()], [Duration::ZERO; 3]);
         trips.record_reported_longest(2, 800);
-        assert_eq!((trips.to_peer(2), trips.longest(), trips.longest_own_ms()), (Duration::ZERO, ms(800), 40));
+        assert_eq!((trips.to_peer(2), trips.longest(), trips.longest_measured_ms()), (Duration::ZERO, ms(800), 40));
         trips.record_round_trip(3, ms(60_000));
         trips.record_round_trip(3, ms(60_000));
         assert_eq!([trips.to_peer(3), trips.longest()], [ROUND_TRIP_MAX; 2]);

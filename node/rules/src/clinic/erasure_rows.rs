@@ -225,8 +225,8 @@ impl ErasureRow {
             numbers.extend(belongs.then_some(self.number));
             numbers.sort_unstable();
         }
-        edit.put(privacy_head_key(), &head);
-        edit.put(erasure_key(self.number), self);
+        edit.put(privacy_head_row_key(), &head);
+        edit.put(erasure_row_key(self.number), self);
         for ErasureTarget { patient, .. } in &self.patients {
             if self.is_undecided() {
                 edit.put(erasure_of_patient_key(*patient), &self.number);
@@ -260,22 +260,22 @@ pub enum KeyHolder {
     Copy(#[n(0)] CopyId),
 }
 
-pub(crate) fn privacy_head_key() -> Vec<u8> {
+pub(crate) fn privacy_head_row_key() -> Vec<u8> {
     key(prefix::PRIVACY_HEAD, &[])
 }
 
 /// Returns the default if the cluster has never stored this row.
 pub fn privacy_head(view: &dyn View) -> Result<PrivacyHead, ViewFault> {
-    Ok(read(view, &privacy_head_key())?.unwrap_or_default())
+    Ok(read(view, &privacy_head_row_key())?.unwrap_or_default())
 }
 
-pub(crate) fn legal_hold_key(patient: PatientId) -> Vec<u8> {
+pub(crate) fn legal_hold_row_key(patient: PatientId) -> Vec<u8> {
     key(prefix::HOLD, &[patient.as_bytes()])
 }
 
 /// The legal hold that was set on this registration.
 pub fn legal_hold(view: &dyn View, patient: PatientId) -> Result<Option<HoldRow>, ViewFault> {
-    read(view, &legal_hold_key(patient))
+    read(view, &legal_hold_row_key(patient))
 }
 
 /// Legal holds in order of their patients' ids, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -288,17 +288,17 @@ pub fn legal_holds(
     rows.iter().map(|(id, key, value)| Ok((PatientId::from_bytes(*id), decode(key, value)?))).collect()
 }
 
-fn erasure_key(number: u32) -> Vec<u8> {
+fn erasure_row_key(number: u32) -> Vec<u8> {
     key(prefix::ERASURE, &[&number.to_be_bytes()])
 }
 
 pub fn erasure(view: &dyn View, number: u32) -> Result<Option<ErasureRow>, ViewFault> {
-    read(view, &erasure_key(number))
+    read(view, &erasure_row_key(number))
 }
 
 /// Erasures below the number `before`, the newest first, at most `limit` (and [`PAGE_ROWS_MAX`]).
 pub fn erasures(view: &dyn View, before: Option<u32>, limit: usize) -> Result<Vec<ErasureRow>, ViewFault> {
-    let range = KeyRange::with_prefix(key(prefix::ERASURE, &[])).before(erasure_key(before.unwrap_or(u32::MAX)));
+    let range = KeyRange::with_prefix(key(prefix::ERASURE, &[])).before(erasure_row_key(before.unwrap_or(u32::MAX)));
     read_range(view, range, Order::Descending, limit.min(PAGE_ROWS_MAX))
 }
 
@@ -322,13 +322,13 @@ pub fn is_patient_hidden(view: &dyn View, patient: PatientId) -> Result<bool, Vi
     Ok(!hiding.is_empty() && undecided_erasure_of(view, patient)?.is_some_and(|number| hiding.contains(&number)))
 }
 
-pub(crate) fn outbox_drained_key(node: NodeId) -> Vec<u8> {
+pub(crate) fn outbox_drained_row_key(node: NodeId) -> Vec<u8> {
     key(prefix::DRAINED, &[&node.0.to_be_bytes()])
 }
 
 /// Returns a unit's last report that it had no provisional writes left.
 pub fn outbox_drained_report(view: &dyn View, node: NodeId) -> Result<Option<OutboxDrained>, ViewFault> {
-    read(view, &outbox_drained_key(node))
+    read(view, &outbox_drained_row_key(node))
 }
 
 pub(crate) fn erasure_list_row_key(id: KeyId) -> Vec<u8> {

@@ -12,7 +12,7 @@ use crate::base::view::{View, ViewFault};
 use crate::clinic::audit::rows::{AuditPosition, audit_of_patient, latest_audit_of_patient};
 use crate::clinic::imports::ImportSubject;
 use crate::clinic::imports::rows::import_mark;
-use crate::clinic::patients::rows::{merged_registrations, merged_registrations_key};
+use crate::clinic::patients::rows::{merged_registrations, merged_registrations_row_key};
 use crate::clinic::records::rows::record;
 use crate::model::audit_entry::{Action, AuditEntry, Module, Object};
 use crate::model::values::Role;
@@ -40,7 +40,7 @@ struct Separation {
 /// # Errors
 /// The rows cannot be read.
 pub fn wrong_merge_since(view: &dyn View, patient: PatientId) -> Result<Option<ClusterTime>, ViewFault> {
-    if view.get(&merged_registrations_key(patient))?.is_none() {
+    if view.get(&merged_registrations_row_key(patient))?.is_none() {
         return Ok(None);
     }
     let group = merged_registrations(view, patient)?;
@@ -76,7 +76,7 @@ pub fn wrong_merge_since(view: &dyn View, patient: PatientId) -> Result<Option<C
 
 /// Whether a merge of this registration may have been undone at this time or later.
 pub fn is_separated_since(view: &dyn View, patient: PatientId, since: ClusterTime) -> Result<bool, ViewFault> {
-    if view.get(&merged_registrations_key(patient))?.is_none() {
+    if view.get(&merged_registrations_row_key(patient))?.is_none() {
         return Ok(false);
     }
     let mut is_separated = false;

@@ -10,7 +10,7 @@ use crate::clinic::agenda::{
 };
 use crate::clinic::consents::{GrantConsent, RevokeConsent};
 use crate::clinic::images::OpenUpload;
-use crate::clinic::imports::{ImportAction, ImportSubject, ImportTarget, MarkDetail};
+use crate::clinic::imports::{ImportAction, ImportSubject, ImportTarget, UnversionedMarkDetail};
 use crate::clinic::patients::{AmendPatient, RegisterPatient};
 use crate::clinic::people::{AccessChange, AuthStep, Authenticate, ManagePerson};
 use crate::clinic::provisional::OutboxAction;
@@ -113,7 +113,7 @@ impl Command {
                         CommandDescription::STANDALONE.with_import_actions(&[Write]),
                         vec![ImportTarget {
                             subject,
-                            detail: Some(MarkDetail::Main(merge.main)),
+                            detail: Some(UnversionedMarkDetail::Main(merge.main)),
                             replaces_content: true,
                         }],
                     )
@@ -177,7 +177,7 @@ impl Command {
             ),
             Self::BlockTime(blocking) => {
                 let subject = ImportSubject::Block(blocking.block.id);
-                let detail = Some(MarkDetail::Block(blocking.clone()));
+                let detail = Some(UnversionedMarkDetail::Block(blocking.clone()));
                 (
                     CommandDescription::STANDALONE.with_import_actions(if blocking.remove {
                         &[Write, Retract, Undo]

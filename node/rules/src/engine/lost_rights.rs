@@ -44,7 +44,7 @@ const PENDING_ACTIONS: [CancelPending; 11] = [
 ];
 
 /// Adds to `effects` the cancellation of the pending actions of each actor who loses a right through those effects.
-pub(crate) fn cancel_pending_actions(
+pub(crate) fn cancel_actions_on_lost_rights(
     context: &RuleContext<'_>,
     right: &Right,
     effects: &mut Effects,

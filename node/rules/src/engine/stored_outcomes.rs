@@ -27,17 +27,17 @@ pub struct StoredOutcome {
     pub outcome: Outcome,
 }
 
-pub fn stored_outcome_key(request: RequestId) -> Vec<u8> {
+pub fn stored_outcome_row_key(request: RequestId) -> Vec<u8> {
     key(prefix::OUTCOME, &[request.as_bytes()])
 }
 
 /// Returns the stored outcome of a request, unless it has been purged.
 pub fn outcome(view: &dyn View, request: RequestId) -> Result<Option<StoredOutcome>, ViewFault> {
-    read(view, &stored_outcome_key(request))
+    read(view, &stored_outcome_row_key(request))
 }
 
 /// Key of the index row that orders stored outcomes by expiry.
-pub fn outcome_expiry_key(not_after: ClusterTime, request: RequestId) -> Vec<u8> {
+pub fn outcome_expiry_row_key(not_after: ClusterTime, request: RequestId) -> Vec<u8> {
     key(prefix::OUTCOME_EXPIRY, &[&not_after.to_key(), request.as_bytes()])
 }
 
@@ -50,9 +50,9 @@ pub(crate) fn expired_outcomes(
 ) -> Result<Vec<(ClusterTime, RequestId)>, ViewFault> {
     let mut range = KeyRange::with_prefix(key(prefix::OUTCOME_EXPIRY, &[]));
     if let Some((time, request)) = cursor {
-        range = range.after(&outcome_expiry_key(time, request));
+        range = range.after(&outcome_expiry_row_key(time, request));
     }
-    range = range.before(outcome_expiry_key(now, RequestId::default()));
+    range = range.before(outcome_expiry_row_key(now, RequestId::default()));
     let rows = view.range(&range.from, &range.to, Order::Ascending, limit)?;
     rows.iter()
         .map(|(mark, _)| {

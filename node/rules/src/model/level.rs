@@ -70,7 +70,7 @@ pub fn level_row(view: &dyn View) -> Result<Option<LevelRow>, ViewFault> {
 }
 
 /// The key under which a level's row is kept once the cluster has left that level. Levels below [`LEVEL_5`] leave no row.
-pub(crate) fn former_level_key(level: u32) -> Vec<u8> {
+pub(crate) fn former_level_row_key(level: u32) -> Vec<u8> {
     key(prefix::LEVEL, &[&level.to_be_bytes()])
 }
 
@@ -82,7 +82,7 @@ pub(crate) fn former_level_key(level: u32) -> Vec<u8> {
 pub fn level_reached_at(view: &dyn View, level: u32) -> Result<Option<ClusterTime>, ViewFault> {
     let Some(current) = level_row(view)?.filter(|row| row.level >= level) else { return Ok(None) };
     for former in level..current.level.min(LEVEL_NEWEST) {
-        if let Some(row) = read::<LevelRow>(view, &former_level_key(former))? {
+        if let Some(row) = read::<LevelRow>(view, &former_level_row_key(former))? {
             return Ok(Some(row.raised_at));
         }
     }

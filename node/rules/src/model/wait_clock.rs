@@ -16,13 +16,13 @@ pub const ANNOUNCED_DAYS: u64 = 3;
 /// The leader reports the minutes in steps of this size. A change of leader loses less than one step.
 pub const STEP_MINUTES: u64 = 10;
 
-pub(crate) fn wait_clock_key() -> Vec<u8> {
+pub(crate) fn wait_clock_row_key() -> Vec<u8> {
     key(prefix::WAIT_CLOCK, &[])
 }
 
 /// The minutes that leaders have counted so far.
 pub fn current_minute(view: &dyn View) -> Result<u64, ViewFault> {
-    Ok(read(view, &wait_clock_key())?.unwrap_or(0))
+    Ok(read(view, &wait_clock_row_key())?.unwrap_or(0))
 }
 
 /// Returns the minute at which a wait that begins now is over. Adds one step, because the step that is being counted began
@@ -32,7 +32,7 @@ pub(crate) fn due_minute_after(view: &dyn View, days: u64) -> Result<u64, ViewFa
 }
 
 /// Whether a wait that ends at `due` begins another of its days between two readings of the clock.
-pub(crate) fn starts_new_day(due: u64, before: u64, after: u64) -> bool {
+pub(crate) fn countdown_loses_a_day(due: u64, before: u64, after: u64) -> bool {
     let days_left = |now: u64| due.saturating_sub(now).saturating_sub(STEP_MINUTES).div_ceil(DAY_MINUTES);
     days_left(after) < days_left(before) && days_left(after) > 0
 }

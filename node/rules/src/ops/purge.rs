@@ -49,13 +49,13 @@ pub fn requested(view: &dyn View) -> Result<PurgeRow, ViewFault> {
     Ok(read(view, &purge_row_key())?.unwrap_or_default())
 }
 
-fn last_purge_key(node: NodeId) -> Vec<u8> {
+fn last_purge_row_key(node: NodeId) -> Vec<u8> {
     key(prefix::PURGED, &[&node.0.to_be_bytes()])
 }
 
 /// Returns a node's last purge, which is all zero if the node has never purged.
 pub fn last_purge(view: &dyn View, node: NodeId) -> Result<LastPurge, ViewFault> {
-    Ok(read(view, &last_purge_key(node))?.unwrap_or_default())
+    Ok(read(view, &last_purge_row_key(node))?.unwrap_or_default())
 }
 
 /// Makes each archive replace its set of keys.
@@ -100,7 +100,7 @@ impl Rule for NotePurged {
         }
         Ok(Effects {
             node: Some(context.via),
-            ..Effects::row(last_purge_key(context.via), &LastPurge { number: self.0, at: context.now })
+            ..Effects::row(last_purge_row_key(context.via), &LastPurge { number: self.0, at: context.now })
         })
     }
 }

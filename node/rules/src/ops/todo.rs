@@ -1,7 +1,7 @@
 //! Operators' decisions about the items of `plantao todo` (docs/decisions/application.md). Nodes compute the items themselves.
 //!
 //! ```text
-//! 95 id     TodoDecisionRow
+//! 95 id     TodoResolutionRow
 //! ```
 //!
 //! A step that is marked as done covers only earlier events, so the next key rotation lists its steps again.
@@ -23,7 +23,7 @@ const ID_BYTES_MAX: usize = 64;
 
 /// An operator's decision about a to-do item.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub enum TodoDecision {
+pub enum OperatorResolution {
     /// The clinic accepts this risk, for this reason.
     #[n(0)]
     Accepted(#[n(0)] String),
@@ -34,43 +34,43 @@ pub enum TodoDecision {
 
 /// The latest decision about one to-do item.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct TodoDecisionRow {
+pub struct TodoResolutionRow {
     /// The item's id.
     #[n(0)]
     pub id: String,
     #[n(1)]
-    pub decision: TodoDecision,
+    pub decision: OperatorResolution,
     #[n(2)]
     pub at: ClusterTime,
 }
 
-impl TodoDecisionRow {
+impl TodoResolutionRow {
     /// Returns the reason and the expiry of an acceptance that is still valid.
     pub fn acceptance(&self, now: ClusterTime) -> Option<(&str, ClusterTime)> {
         let until = ClusterTime::saturating_from_millis(self.at.millis().saturating_add(ACCEPTED_FOR_MS));
         match &self.decision {
-            TodoDecision::Accepted(reason) if now < until => Some((reason, until)),
+            OperatorResolution::Accepted(reason) if now < until => Some((reason, until)),
             _ => None,
         }
     }
 }
 
-pub(crate) fn todo_decision_key(id: &str) -> Vec<u8> {
+pub(crate) fn todo_resolution_row_key(id: &str) -> Vec<u8> {
     key(prefix::TODO_REMARK, &[id.as_bytes()])
 }
 
 /// Returns the latest decision about each item, by id.
-pub fn todo_decisions(view: &dyn View) -> Result<Vec<TodoDecisionRow>, ViewFault> {
-    read_range(view, KeyRange::with_prefix(todo_decision_key("")), Order::Ascending, DECISIONS_MAX)
+pub fn todo_resolutions(view: &dyn View) -> Result<Vec<TodoResolutionRow>, ViewFault> {
+    read_range(view, KeyRange::with_prefix(todo_resolution_row_key("")), Order::Ascending, DECISIONS_MAX)
 }
 
-pub fn todo_decision(view: &dyn View, id: &str) -> Result<Option<TodoDecisionRow>, ViewFault> {
-    read(view, &todo_decision_key(id))
+pub fn todo_resolution(view: &dyn View, id: &str) -> Result<Option<TodoResolutionRow>, ViewFault> {
+    read(view, &todo_resolution_row_key(id))
 }
 
 /// When an operator last took this step.
-pub fn step_done_at(view: &dyn View, id: &str) -> Result<Option<ClusterTime>, ViewFault> {
-    Ok(todo_decision(view, id)?.filter(|row| row.decision == TodoDecision::Done).map(|row| row.at))
+pub fn todo_done_at(view: &dyn View, id: &str) -> Result<Option<ClusterTime>, ViewFault> {
+    Ok(todo_resolution(view, id)?.filter(|row| row.decision == OperatorResolution::Done).map(|row| row.at))
 }
 
 /// Records an operator's decision about a to-do item.
@@ -81,7 +81,7 @@ pub struct SettleTodo {
     pub id: String,
     /// `None` withdraws the last decision.
     #[n(1)]
-    pub decision: Option<TodoDecision>,
+    pub decision: Option<OperatorResolution>,
 }
 
 impl Rule for SettleTodo {
@@ -97,21 +97,24 @@ impl Rule for SettleTodo {
         let is_plain = self.id.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
         require(is_plain && (1..=ID_BYTES_MAX).contains(&self.id.len()), Field::Content)?;
         match &self.decision {
-            Some(TodoDecision::Accepted(reason)) => check_required_reason(reason),
-            Some(TodoDecision::Done) | None => Ok(()),
+            Some(OperatorResolution::Accepted(reason)) => check_required_reason(reason),
+            Some(OperatorResolution::Done) | None => Ok(()),
         }
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut edit = Edit::new(context.view);
-        let stays = |row: &TodoDecisionRow| {
-            row.id != self.id && (row.decision == TodoDecision::Done || row.acceptance(context.now).is_some())
+        let stays = |row: &TodoResolutionRow| {
+            row.id != self.id && (row.decision == OperatorResolution::Done || row.acceptance(context.now).is_some())
         };
-        let (kept, ended): (Vec<_>, Vec<_>) = todo_decisions(context.view)?.into_iter().partition(stays);
-        ended.iter().for_each(|row| edit.delete(todo_decision_key(&row.id)));
+        let (kept, ended): (Vec<_>, Vec<_>) = todo_resolutions(context.view)?.into_iter().partition(stays);
+        ended.iter().for_each(|row| edit.delete(todo_resolution_row_key(&row.id)));
         if let Some(decision) = self.decision.clone() {
             require(kept.len() < DECISIONS_MAX, Field::Content)?;
-            edit.put(todo_decision_key(&self.id), &TodoDecisionRow { id: self.id.clone(), decision, at: context.now });
+            edit.put(
+                todo_resolution_row_key(&self.id),
+                &TodoResolutionRow { id: self.id.clone(), decision, at: context.now },
+            );
         }
         Ok(Effects::changed(0, edit.into_changes()))
     }

@@ -2,8 +2,8 @@
 
 use super::kinds::prefix;
 use crate::base::view::{View, ViewFault};
-use crate::clinic::agenda::rows::{owner_key, window_prefix_bytes};
-use crate::clinic::audit::rows::{AuditPosition, audit_head, audit_key, newest_audit_entries};
+use crate::clinic::agenda::rows::{cacheable_prefix_length, owner_key};
+use crate::clinic::audit::rows::{AuditPosition, audit_head, audit_row_key, newest_audit_entries};
 use crate::model::level::{level, level_key};
 use crate::model::row::{PAGE_ROWS_MAX, prefix_of};
 use plantao_node_types::schema::RowSchema;
@@ -15,7 +15,7 @@ const RECENT_PAGES: usize = 10;
 pub const SCHEMA: &RowSchema = &RowSchema {
     is_never_overwritten,
     owner_key,
-    window_prefix_len: window_prefix_bytes,
+    window_prefix_len: cacheable_prefix_length,
     history_kinds: &[prefix::APPOINTMENT_VERSION, prefix::RECORD_VERSION, prefix::AUDIT, prefix::AUDIT_BY_PATIENT],
     audit_trail_kind: prefix::AUDIT,
     gapless_audit_start: gapless_audit_start_key,
@@ -50,10 +50,10 @@ fn gapless_audit_start_key(view: &dyn View) -> Result<Vec<u8>, ViewFault> {
     for _ in 0..RECENT_PAGES {
         for (position, entry) in newest_audit_entries(view, Some(oldest), PAGE_ROWS_MAX)? {
             if entry.sequence != wanted {
-                return Ok(audit_key(oldest));
+                return Ok(audit_row_key(oldest));
             }
             (oldest, wanted) = (position, wanted.saturating_sub(1));
         }
     }
-    Ok(audit_key(oldest))
+    Ok(audit_row_key(oldest))
 }

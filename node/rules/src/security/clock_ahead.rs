@@ -51,7 +51,7 @@ impl Rule for NoteTimeOfDay {
             let access = person.access.clone().cap_expiries(day);
             if access != person.access {
                 person.access = access;
-                put(&mut changes, people::rows::person_key(person.id), &person);
+                put(&mut changes, people::rows::person_row_key(person.id), &person);
             }
         }
         // A join token expires by cluster time, which stands still. So its expiry moves back by the real time since the last
@@ -60,7 +60,7 @@ impl Rule for NoteTimeOfDay {
         if passed_ms > 0 {
             for mut row in members::rows::join_tokens(context.view, members::TOKENS_MAX)? {
                 row.not_after = ClusterTime::saturating_from_millis(row.not_after.millis().saturating_sub(passed_ms));
-                put(&mut changes, members::rows::join_token_key(&row.token), &row);
+                put(&mut changes, members::rows::join_token_row_key(&row.token), &row);
             }
         }
         Ok(Effects::unaudited(changes))

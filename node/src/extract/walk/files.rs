@@ -7,7 +7,7 @@ use super::{DocumentVersion, Extractor};
 use anyhow::Result;
 use data_encoding::HEXLOWER;
 use plantao_client::Id;
-use plantao_import::{CarriedLine, content_digest};
+use plantao_import::{ExtractedStateLine, content_digest};
 use plantao_node_clinic::images::content_type;
 use plantao_node_ops::backup::archive::chunks_of_image;
 use plantao_node_rules::clinic::images::{FileCategory, chunk_count};
@@ -48,10 +48,10 @@ impl Extractor<'_> {
             && row.category() != FileCategory::Images
             && self.is_id_from_content(id, &by_content)?
         {
-            self.write_import_state(&CarriedLine::FileByContent { id: file.to_string() })?;
+            self.write_import_state(&ExtractedStateLine::FileByContent { id: file.to_string() })?;
         }
         if row.withdrawal.is_none() && about.document.is_some() {
-            self.write_import_state(&CarriedLine::FileResource {
+            self.write_import_state(&ExtractedStateLine::FileResource {
                 id: file.to_string(),
                 document: String::from_utf8_lossy(about.document()).into_owned(),
             })?;
@@ -79,17 +79,17 @@ impl Extractor<'_> {
                 let at = convert::format_time(withdrawal.at);
                 let reason = String::from_utf8_lossy(&reason);
                 let cells = [path.as_str(), &patient, &unit, kind, &sha256, &id, name, &at, &reason];
-                self.out.append_file_row(WITHDRAWN_TABLE, &cells)?;
+                self.out.append_csv_row(WITHDRAWN_TABLE, &cells)?;
             }
             (None, FileCategory::Images) => {
                 let cells =
                     [path.as_str(), &patient, kind, media_type, &bytes, &sha256, &date, &id, &consent, name, remarks];
-                self.out.append_file_row(IMAGES_TABLE, &cells)?;
+                self.out.append_csv_row(IMAGES_TABLE, &cells)?;
             }
             (None, FileCategory::Documents | FileCategory::UnitDocuments) => {
                 let cells =
                     [path.as_str(), &patient, &unit, kind, &bytes, &sha256, &date, &id, &consent, name, remarks];
-                self.out.append_file_row(DOCUMENTS_TABLE, &cells)?;
+                self.out.append_csv_row(DOCUMENTS_TABLE, &cells)?;
             }
         }
         Ok(())

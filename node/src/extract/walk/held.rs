@@ -4,9 +4,9 @@ use super::super::convert;
 use super::{Extractor, uuid};
 use anyhow::Result;
 use data_encoding::BASE64;
-use plantao_import::{CarriedLine, CarriedRecord};
+use plantao_import::{ExtractedHeldRecord, ExtractedStateLine};
 use plantao_json::object;
-use plantao_node_rules::rows::{HeldReason, HeldRow, PAGE_ROWS_MAX, prefix};
+use plantao_node_rules::rows::{HeldItemRow, HeldReason, PAGE_ROWS_MAX, prefix};
 use plantao_node_rules::{PatientId, RecordId, rows};
 use plantao_node_store::crypto::Kind;
 use plantao_node_store::storage::fs::create_dir_durably;
@@ -28,7 +28,7 @@ impl Extractor<'_> {
         }
     }
 
-    fn write_held_item(&mut self, patient: PatientId, item: RecordId, row: &HeldRow) -> Result<()> {
+    fn write_held_item(&mut self, patient: PatientId, item: RecordId, row: &HeldItemRow) -> Result<()> {
         let source = rows::import(self.plain.view(), row.import)?.map(|import| import.source).unwrap_or_default();
         let mut line = object! {
             patient: String = patient.to_string(),
@@ -49,11 +49,11 @@ impl Extractor<'_> {
             });
             let kind = record.kind.clone();
             let authored_ms = record.authored_at.millis();
-            carried = Some(CarriedRecord { kind, authored_ms, base64: BASE64.encode(&document) });
+            carried = Some(ExtractedHeldRecord { kind, authored_ms, base64: BASE64.encode(&document) });
         }
         let unit = self.directory_entry(prefix::UNIT, row.unit.as_bytes())?.fhir_id;
         let reason = held_reason_name(row.reason).to_owned();
-        self.write_import_state(&CarriedLine::Held {
+        self.write_import_state(&ExtractedStateLine::Held {
             id: item.to_string(),
             patient: patient.to_string(),
             unit,

@@ -5,14 +5,14 @@ use crate::extract::convert::demographics_to_wire;
 use anyhow::Result;
 use data_encoding::HEXLOWER;
 use plantao_client::Id;
-use plantao_import::{CarriedLine, possible_labels};
+use plantao_import::{ExtractedStateLine, possible_patient_labels};
 use plantao_import_read::CARRIED_FILE;
 use plantao_net::id::{LabelKind, id_for_label};
 use plantao_node_clinic::pipeline::DemographicsContent;
 use plantao_node_clinic::scan::scan_rows;
 use plantao_node_rules::clinic::agenda;
 use plantao_node_rules::clinic::imports::{
-    ImportSubject, VersionAndMark, all_label_notes, follow_successors, is_erased_or_hidden, label_registrations,
+    ImportSubject, VersionAndMark, all_label_links, current_import_subject, is_erased_or_hidden, label_registrations,
     patient_of_label, version_and_mark,
 };
 use plantao_node_rules::model::outcome::Resource;
@@ -71,7 +71,7 @@ fn label_with_source(source: &str, label: &str) -> String {
 }
 
 impl Extractor<'_> {
-    pub(super) fn write_import_state(&mut self, line: &CarriedLine) -> Result<()> {
+    pub(super) fn write_import_state(&mut self, line: &ExtractedStateLine) -> Result<()> {
         Ok(self.out.append_line(CARRIED_FILE, serde_json::to_string(line)?)?)
     }
 
@@ -94,7 +94,7 @@ impl Extractor<'_> {
         let kind = item_kind_name(subject).to_owned();
         let id = uuid(subject.id());
         let changed_by_staff = now.is_changed_by_staff();
-        self.write_import_state(&CarriedLine::Origin {
+        self.write_import_state(&ExtractedStateLine::Origin {
             kind,
             id,
             source,
@@ -130,16 +130,16 @@ impl Extractor<'_> {
     ) -> Result<Option<String>> {
         let view = self.plain.view();
         for who in versions.map(demographics_to_wire) {
-            for label in possible_labels(&who, Id::from_bytes(*unit.as_bytes()))
+            for label in possible_patient_labels(&who, Id::from_bytes(*unit.as_bytes()))
                 .iter()
                 .map(|label| label_with_source(source, label))
             {
                 for id in self.patient_ids_of_label(&label)? {
-                    if follow_successors(view, ImportSubject::Patient(patient_of_label(view, id)?))?
+                    if current_import_subject(view, ImportSubject::Patient(patient_of_label(view, id)?))?
                         == ImportSubject::Patient(patient)
                     {
                         self.numbering.add_label(&label);
-                        self.queue_label_notes(&label, patient)?;
+                        self.queue_label_registrations(&label, patient)?;
                         return Ok(Some(label));
                     }
                 }
@@ -148,10 +148,10 @@ impl Extractor<'_> {
         Ok(None)
     }
 
-    fn queue_label_notes(&mut self, label: &str, id: PatientId) -> Result<()> {
+    fn queue_label_registrations(&mut self, label: &str, id: PatientId) -> Result<()> {
         for other in label_registrations(self.plain.view(), id)?.others {
             if !is_erased_or_hidden(self.plain.view(), other)? {
-                self.notes.push(CarriedLine::Noted { label: label.to_owned(), patient: other.to_string() });
+                self.notes.push(ExtractedStateLine::Noted { label: label.to_owned(), patient: other.to_string() });
             }
         }
         Ok(())
@@ -159,9 +159,9 @@ impl Extractor<'_> {
 
     /// Writes the labels that map to an erased patient or to another registration. No row contains them, so candidate numbers are
     /// tried. Returns how many erased, imported patients have no label that was found.
-    pub(super) fn write_labels_without_rows(&mut self) -> Result<u64> {
+    pub(super) fn find_and_write_unstored_labels(&mut self) -> Result<u64> {
         let view = self.plain.view();
-        let mut wanted: BTreeSet<PatientId> = all_label_notes(view)?.into_keys().collect();
+        let mut wanted: BTreeSet<PatientId> = all_label_links(view)?.into_keys().collect();
         let (mut erased, mut unfound) = (Vec::new(), BTreeSet::new());
         for row in scan_rows::<PatientRow>(view, prefix::PATIENT) {
             let id = PatientId::from_bytes(row?.0);
@@ -184,11 +184,11 @@ impl Extractor<'_> {
                     unfound.retain(|patient| *patient != id && !found.others.contains(patient));
                     erased.push(label.clone());
                 } else if patient_of_label(view, id)? == id {
-                    self.queue_label_notes(&label, id)?;
+                    self.queue_label_registrations(&label, id)?;
                 }
             }
         }
-        let erased = erased.into_iter().map(|label| CarriedLine::Erased { label });
+        let erased = erased.into_iter().map(|label| ExtractedStateLine::Erased { label });
         erased.chain(std::mem::take(&mut self.notes)).try_for_each(|line| self.write_import_state(&line))?;
         Ok(unfound.len() as u64)
     }
@@ -196,10 +196,11 @@ impl Extractor<'_> {
     pub(super) fn write_erasure_tokens(&mut self) -> Result<()> {
         let tokens = plantao_node_rules::security::privacy::tokens_of_erased_patients(self.plain.view())?;
         let keys = if tokens.is_empty() { Vec::new() } else { self.plain.erasure_keys()? };
-        keys.iter()
-            .try_for_each(|key| self.write_import_state(&CarriedLine::ErasureKey { key: HEXLOWER.encode(&key.0) }))?;
+        keys.iter().try_for_each(|key| {
+            self.write_import_state(&ExtractedStateLine::ErasureKey { key: HEXLOWER.encode(&key.0) })
+        })?;
         tokens.iter().try_for_each(|token| {
-            self.write_import_state(&CarriedLine::ErasureToken { token: HEXLOWER.encode(&token.0) })
+            self.write_import_state(&ExtractedStateLine::ErasureToken { token: HEXLOWER.encode(&token.0) })
         })
     }
 
@@ -209,7 +210,11 @@ impl Extractor<'_> {
                 memory.notes.map(|notes| self.plain.source_notes(&name, &notes)).transpose()?.unwrap_or_default();
             let notes = String::from_utf8_lossy(&notes).into_owned();
             if !(notes.is_empty() && memory.non_clinical_titles.is_empty()) {
-                self.write_import_state(&CarriedLine::Source { name, notes, open_titles: memory.non_clinical_titles })?;
+                self.write_import_state(&ExtractedStateLine::Source {
+                    name,
+                    notes,
+                    open_titles: memory.non_clinical_titles,
+                })?;
             }
         }
         Ok(())
@@ -224,7 +229,7 @@ impl Extractor<'_> {
             let reason = self.plain.decrypt_directory(unit, block.id.as_bytes(), &block.reason)?.name;
             let (start_ms, end_ms) = (block.during.start.millis(), block.during.end.millis());
             let unit = self.directory_entry(prefix::UNIT, unit.as_bytes())?.fhir_id;
-            self.write_import_state(&CarriedLine::Block {
+            self.write_import_state(&ExtractedStateLine::Block {
                 id: block.id.to_string(),
                 unit,
                 resource: uuid(id),

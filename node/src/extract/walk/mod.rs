@@ -14,7 +14,7 @@ use anyhow::{Context as _, Result};
 use minicbor::Decode;
 use plantao_client::record_fingerprint::fingerprint;
 use plantao_fhir_read::is_fhir_id;
-use plantao_import::{CLUSTER_LABEL, CarriedLine};
+use plantao_import::{CLUSTER_LABEL, ExtractedStateLine};
 use plantao_json::{Object, object};
 use plantao_net::id::{LabelKind, id_for_label};
 use plantao_net::time::TIME_MS_MIN;
@@ -75,7 +75,7 @@ pub(super) struct Extractor<'a> {
     authors: BTreeMap<ActorId, String>,
     numbering: import_state::PatientNumberPatterns,
     /// Notes about labels are held back, because they must be written after the origins of all patients.
-    notes: Vec<CarriedLine>,
+    notes: Vec<ExtractedStateLine>,
     totals: ExtractTotals,
 }
 
@@ -89,7 +89,7 @@ struct DocumentVersion<'a> {
 }
 
 /// Who made a version, when and why.
-struct VersionChange<'a> {
+struct VersionAuthorship<'a> {
     at: ClusterTime,
     by: ActorId,
     /// The encrypted reason, and the version that its encryption is bound to.
@@ -138,14 +138,14 @@ impl<'a> Extractor<'a> {
     }
 
     pub(super) fn run(mut self) -> Result<ExtractTotals> {
-        self.write_import_state(&CarriedLine::Cluster { id: uuid(self.plain.id_from_label(CLUSTER_LABEL)?) })?;
+        self.write_import_state(&ExtractedStateLine::Cluster { id: uuid(self.plain.id_from_label(CLUSTER_LABEL)?) })?;
         self.write_each(prefix::UNIT, Self::write_unit)?;
         self.write_each(prefix::PRACTITIONER, Self::write_practitioner)?;
         self.write_each(prefix::ROOM, Self::write_room)?;
         self.write_people()?;
         self.write_import_sources()?;
         self.totals.counts.patients = self.write_each(prefix::PATIENT, Self::patient)?;
-        self.totals.without_label += self.write_labels_without_rows()?;
+        self.totals.without_label += self.find_and_write_unstored_labels()?;
         self.write_erasure_tokens()?;
         // Overbookings (encaixes) are written last, because an import makes the later of two overlapping bookings the encaixe.
         for is_encaixe in [false, true] {
@@ -217,7 +217,7 @@ impl<'a> Extractor<'a> {
         )?;
         self.directory.insert((prefix::UNIT, id), DirectoryEntry { fhir_id: row.slug.clone(), name: content.name });
         let zone = rows::unit_zone(self.plain.view(), UnitId::from_bytes(id))?;
-        zone.map_or(Ok(()), |zone| self.write_import_state(&CarriedLine::Zone { unit: row.slug.clone(), zone }))
+        zone.map_or(Ok(()), |zone| self.write_import_state(&ExtractedStateLine::Zone { unit: row.slug.clone(), zone }))
     }
 
     fn write_practitioner(&mut self, id: [u8; 16], row: &PractitionerRow) -> Result<()> {
@@ -298,11 +298,11 @@ impl<'a> Extractor<'a> {
                 &[Sha256::digest(&last.document).into()],
             )?;
         }
-        for version in self.version_range(row.version) {
+        for version in self.history_versions_to_write(row.version) {
             let (person, stored) = self.decrypt_demographics(patient, version)?;
             let change =
-                VersionChange { at: stored.at, by: stored.by, reason: Some(version).zip(stored.reason.as_ref()) };
-            self.write_listed_version(
+                VersionAuthorship { at: stored.at, by: stored.by, reason: Some(version).zip(stored.reason.as_ref()) };
+            self.write_history_version(
                 &DocumentVersion { version, ..document },
                 &change,
                 convert::patient_to_fhir(patient, &unit.fhir_id, &person, &[]).to_string().as_bytes(),
@@ -383,12 +383,15 @@ impl<'a> Extractor<'a> {
             let imported_digests = ImportedBooking { patient, slot: then.slot, state: then.state, details }.digest();
             self.write_origin(ImportSubject::Booking(appointment), imported, None, &[imported_digests])?;
         }
-        for version in self.version_range(row.version) {
+        for version in self.history_versions_to_write(row.version) {
             // Clusters below format level 3 kept no earlier versions of a booking.
             let Some(then) = rows::appointment_version(view, appointment, version)? else { continue };
-            let change =
-                VersionChange { at: then.at, by: then.by, reason: Some(then.reason_version).zip(then.reason.as_ref()) };
-            self.write_listed_version(
+            let change = VersionAuthorship {
+                at: then.at,
+                by: then.by,
+                reason: Some(then.reason_version).zip(then.reason.as_ref()),
+            };
+            self.write_history_version(
                 &DocumentVersion { version, ..document },
                 &change,
                 resource(self, &then)?.to_string().as_bytes(),
@@ -469,17 +472,17 @@ impl<'a> Extractor<'a> {
             }
         }
         self.out.append_line("index.ndjson", line)?;
-        for version in self.version_range(row.version) {
+        for version in self.history_versions_to_write(row.version) {
             let (bytes, stored) = open(&self.plain, version)?;
             let change =
-                VersionChange { at: stored.at, by: stored.by, reason: Some(version).zip(stored.reason.as_ref()) };
-            self.write_listed_version(&DocumentVersion { version, ..document }, &change, &bytes)?;
+                VersionAuthorship { at: stored.at, by: stored.by, reason: Some(version).zip(stored.reason.as_ref()) };
+            self.write_history_version(&DocumentVersion { version, ..document }, &change, &bytes)?;
         }
         Ok(())
     }
 
     /// Returns the range of versions to write: all versions of a changed item if they were requested, and otherwise none.
-    fn version_range(&self, current: u32) -> std::ops::RangeInclusive<u32> {
+    fn history_versions_to_write(&self, current: u32) -> std::ops::RangeInclusive<u32> {
         1..=if self.versions == VersionSelection::All && current > 1 { current } else { 0 }
     }
 
@@ -488,10 +491,10 @@ impl<'a> Extractor<'a> {
         Ok(self.out.append_line("index.ndjson", line)?)
     }
 
-    fn write_listed_version(
+    fn write_history_version(
         &mut self,
         document: &DocumentVersion<'_>,
-        change: &VersionChange<'_>,
+        change: &VersionAuthorship<'_>,
         bytes: &[u8],
     ) -> Result<()> {
         let mut line = self.write_document_file(

@@ -5,11 +5,11 @@ use super::import_state::{hexadecimal, item_kind_name};
 use super::{Extractor, uuid};
 use anyhow::Result;
 use data_encoding::HEXLOWER;
-use plantao_import::{CarriedLine, label_by_content};
-use plantao_node_clinic::imports::chart_fingerprint;
+use plantao_import::{ExtractedStateLine, label_by_content};
+use plantao_node_clinic::imports::record_fingerprint_in_chart;
 use plantao_node_clinic::scan::scan_rows;
 use plantao_node_rules::clinic::agenda;
-use plantao_node_rules::clinic::imports::{ImportSubject, MarkDetail, follow_successors};
+use plantao_node_rules::clinic::imports::{ImportSubject, UnversionedMarkDetail, current_import_subject};
 use plantao_node_rules::rows::{ImportMark, ImportRow, prefix};
 use plantao_node_rules::{AppointmentId, ConsentId, ImageId, PatientId, RecordId, rows};
 
@@ -24,13 +24,13 @@ impl Extractor<'_> {
     ) -> Result<()> {
         self.write_withdrawal(subject)?;
         let Some(mark) = self.staff_withdrawal_mark(subject)? else { return Ok(()) };
-        self.write_removed(subject, &mark, imported_digests)?;
+        self.write_removed_import_item(subject, &mark, imported_digests)?;
         let Some(essence) = self.imported_digests(subject, &mark, imported_digests)?.pop() else { return Ok(()) };
         let kind = item_kind_name(subject).to_owned();
         let id = uuid(subject.id());
         let source = mark.source(self.plain.view())?.unwrap_or_default();
-        let imported_digests = hexadecimal(&[chart_fingerprint(patient, &essence)]);
-        self.write_import_state(&CarriedLine::Gone {
+        let imported_digests = hexadecimal(&[record_fingerprint_in_chart(patient, &essence)]);
+        self.write_import_state(&ExtractedStateLine::Gone {
             kind,
             id,
             source,
@@ -42,11 +42,12 @@ impl Extractor<'_> {
 
     pub(super) fn write_withdrawn_file(&mut self, subject: ImportSubject, imported_digests: &[[u8; 32]]) -> Result<()> {
         self.write_withdrawal(subject)?;
-        self.staff_withdrawal_mark(subject)?.map_or(Ok(()), |mark| self.write_removed(subject, &mark, imported_digests))
+        self.staff_withdrawal_mark(subject)?
+            .map_or(Ok(()), |mark| self.write_removed_import_item(subject, &mark, imported_digests))
     }
 
     fn write_withdrawal(&mut self, subject: ImportSubject) -> Result<()> {
-        self.write_import_state(&CarriedLine::Withdrawn {
+        self.write_import_state(&ExtractedStateLine::Withdrawn {
             kind: item_kind_name(subject).to_owned(),
             id: uuid(subject.id()),
         })
@@ -61,7 +62,7 @@ impl Extractor<'_> {
     pub(super) fn write_undone_imports(&mut self) -> Result<()> {
         for row in scan_rows::<ImportRow>(self.plain.view(), prefix::IMPORT) {
             if let (id, ImportRow { undone_at: Some(_), .. }) = row? {
-                self.write_import_state(&CarriedLine::Undone { id: uuid(id) })?;
+                self.write_import_state(&ExtractedStateLine::Undone { id: uuid(id) })?;
             }
         }
         Ok(())
@@ -74,7 +75,7 @@ impl Extractor<'_> {
         for row in scan_rows::<ImportMark>(view, prefix::IMPORT_MARK) {
             let (id, mark) = row?;
             let is_removed = match &mark.detail {
-                Some(MarkDetail::Block(set)) if !set.remove => {
+                Some(UnversionedMarkDetail::Block(set)) if !set.remove => {
                     agenda::overlapping_blocks(view, set.resource, set.block.during)?
                         .iter()
                         .all(|block| block.id != set.block.id)
@@ -94,14 +95,14 @@ impl Extractor<'_> {
                 ImportSubject::Block(AppointmentId::from_bytes(id)),
             ] {
                 if rows::import_mark(view, subject)?.as_ref() == Some(&mark) {
-                    self.write_removed(subject, &mark, &[])?;
+                    self.write_removed_import_item(subject, &mark, &[])?;
                 }
             }
         }
         Ok(())
     }
 
-    fn write_removed(
+    fn write_removed_import_item(
         &mut self,
         subject: ImportSubject,
         mark: &ImportMark,
@@ -119,7 +120,7 @@ impl Extractor<'_> {
         let id = uuid(subject.id());
         let imported_digests = hexadecimal(&imported_digests);
         let source = mark.source(self.plain.view())?.unwrap_or_default();
-        self.write_import_state(&CarriedLine::Gone {
+        self.write_import_state(&ExtractedStateLine::Gone {
             kind,
             id,
             source,
@@ -132,6 +133,6 @@ impl Extractor<'_> {
     /// Whether an import has derived this id from the file's content.
     pub(super) fn is_id_from_content(&self, id: [u8; 16], content_digest: &[u8]) -> Result<bool> {
         let first = ImageId::from_bytes(self.plain.id_from_label(&label_by_content(content_digest))?);
-        Ok(follow_successors(self.plain.view(), ImportSubject::File(first))?.id() == id)
+        Ok(current_import_subject(self.plain.view(), ImportSubject::File(first))?.id() == id)
     }
 }

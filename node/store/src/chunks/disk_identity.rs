@@ -23,10 +23,10 @@ const DEVICES_MAX: usize = 64;
 /// # Errors
 /// Fails if the path's metadata cannot be read.
 pub fn disk_id_of(path: &Path) -> io::Result<DiskId> {
-    disk_id_with_roots(path, Path::new("/sys"), Path::new("/etc/machine-id"))
+    disk_id_from_system_paths(path, Path::new("/sys"), Path::new("/etc/machine-id"))
 }
 
-fn disk_id_with_roots(path: &Path, sys: &Path, machine_id: &Path) -> io::Result<DiskId> {
+fn disk_id_from_system_paths(path: &Path, sys: &Path, machine_id: &Path) -> io::Result<DiskId> {
     let device = fs::metadata(path)?.dev();
     let major = rustix::fs::major(device);
     let minor = rustix::fs::minor(device);
@@ -110,7 +110,7 @@ mod tests {
 
         fn identity(&self) -> DiskId {
             let machine = self.home.path().join("machine-id");
-            disk_id_with_roots(self.home.path(), &self.home.path().join("sys"), &machine).unwrap()
+            disk_id_from_system_paths(self.home.path(), &self.home.path().join("sys"), &machine).unwrap()
         }
     }
 

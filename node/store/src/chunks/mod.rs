@@ -37,7 +37,7 @@
 //!   a copy under the same lock, and its rename replaces any bad file.
 //! - e: under the lock, the second operation finds no file. An open file stays readable after its name is gone.
 //! - f: `remove` runs its re-check under the lock, and a put records under the same lock that it is about to issue a receipt. If
-//!   the put comes first, the re-check sees a recent put ([`RemovalFacts::time_since_receipt`]) and refuses. If the removal comes first, the
+//!   the put comes first, the re-check sees a recent put ([`ChunkRemovalInputs::time_since_receipt`]) and refuses. If the removal comes first, the
 //!   put finds nothing and writes the chunk again. A receipt from before a restart counts as issued at the start.
 //! - g: the reader either has the file open and gets its bytes, or finds no file. Nothing needed the chunk any more (m).
 //! - h: removals hold the lock, and the second one reports that there was no copy.
@@ -76,7 +76,9 @@ pub use content_type::ContentType;
 pub use directory::index::{ChunkTotals, StoredChunk};
 pub use directory::layout::DirectoryScanReport;
 pub use directory::syscalls::FileObserver;
-pub use directory::{ChunkDirectory, ChunkDirectoryOptions, DirectoryStats, Receipt, RemovalFacts, RemovalOutcome};
+pub use directory::{
+    ChunkDirectory, ChunkDirectoryOptions, ChunkRemovalInputs, DirectoryStats, Receipt, RemovalOutcome,
+};
 pub use error::{ChunkFault, GetError, OpenStoreError, PutError, RemoveError};
 pub use set_digest::{ChunkSetDigest, PARTITIONS, partition_of};
 pub use settings::{ChunkSettings, LinkSettings};

@@ -105,7 +105,7 @@ pub fn place_copies(
     // Prefer more sites to more media: one fire destroys both copies at a site, but two similar disks seldom fail together.
     for sites in (SITES_MIN..=sites.min(copies)).rev() {
         for media in (1..=media.min(rules.media).min(copies).max(1)).rev() {
-            let wanted = PlacementTarget { copies, sites, media, off_site: rules.off_site_min };
+            let wanted = RequiredCopyCounts { copies, sites, media, off_site: rules.off_site_min };
             if let Some(set) = first_satisfying_set(&ranked, &wanted) {
                 return Ok(set.iter().map(|candidate| candidate.node).collect());
             }
@@ -115,7 +115,7 @@ pub fn place_copies(
     Err(PlacementError::TooFewSites { sites: 1 })
 }
 
-struct PlacementTarget {
+struct RequiredCopyCounts {
     copies: usize,
     sites: usize,
     media: usize,
@@ -140,12 +140,12 @@ fn count_distinct<'a>(
 /// Returns the first set, in ranking order, that satisfies `wanted`. The search prunes partial sets that cannot satisfy it.
 fn first_satisfying_set<'a>(
     ranked: &[&'a PlacementCandidate],
-    wanted: &PlacementTarget,
+    wanted: &RequiredCopyCounts,
 ) -> Option<Vec<&'a PlacementCandidate>> {
     fn extend_set<'a>(
         set: &mut Vec<&'a PlacementCandidate>,
         rest: &[&'a PlacementCandidate],
-        wanted: &PlacementTarget,
+        wanted: &RequiredCopyCounts,
     ) -> bool {
         let missing = wanted.copies - set.len();
         let off_site = set.iter().filter(|candidate| candidate.is_off_site).count();

@@ -1,6 +1,6 @@
 //! Settings of the chunk directory, and bandwidth limits for sending chunks to other nodes.
 
-use super::bandwidth::calendar::LinkCaps;
+use super::bandwidth::calendar::LinkBandwidthCalendars;
 use super::bandwidth::zone::CalendarZone;
 use plantao_node_base::config::parsers::{
     YEAR, boolean, byte_size, duration, number, path, text, text_with_error_details,
@@ -49,9 +49,9 @@ settings! {
     /// What images may take of the links to other nodes.
     pub struct LinkSettings in "links" {
         /// Bandwidth limits for images by node and time of day, such as "cofre = 07:00-20:00 1 Mbit/s, else unlimited; * = else 20 Mbit/s". The name "archive" limits backups to disks and buckets.
-        caps: LinkCaps = "bulk", default("\"else unlimited\""),
+        caps: LinkBandwidthCalendars = "bulk", default("\"else unlimited\""),
             text_with_error_details("text, as \"cofre = 07:00-20:00 1 Mbit/s, else unlimited\"", |text| {
-                LinkCaps::parse(text).map_err(|faults| faults.iter().map(ToString::to_string).collect())
+                LinkBandwidthCalendars::parse(text).map_err(|faults| faults.iter().map(ToString::to_string).collect())
             });
         /// Time zone of the hours in links.bulk.
         zone: CalendarZone = "zone", default("\"America/Sao_Paulo\""),

@@ -8,7 +8,7 @@
 //! A call runs to its end even if the caller gives up, so a put is never left half done. Each waiting caller holds one
 //! chunk, so memory is bounded by the number of callers, and the callers limit that number themselves.
 
-use super::directory::{ChunkDirectory, Receipt, RemovalFacts, RemovalOutcome};
+use super::directory::{ChunkDirectory, ChunkRemovalInputs, Receipt, RemovalOutcome};
 use super::error::{GetError, PutError, RemoveError};
 use bytes::Bytes;
 use plantao_node_types::ChunkId;
@@ -63,7 +63,7 @@ impl ChunkStore {
     pub async fn remove(
         &self,
         id: ChunkId,
-        may_remove: impl FnOnce(&RemovalFacts) -> bool + Send + 'static,
+        may_remove: impl FnOnce(&ChunkRemovalInputs) -> bool + Send + 'static,
     ) -> Result<RemovalOutcome, RemoveError> {
         let removed = self.run_on_worker(&self.writer_permits, move |directory| directory.remove(id, may_remove)).await;
         removed.unwrap_or(Err(RemoveError::Stopped))

@@ -31,9 +31,9 @@ pub(super) struct AuthenticationFailed;
 /// Encrypts `body` in place and returns its tag.
 pub(super) fn encrypt(key: &[u8; KEY_BYTES], associated_data: &[u8], body: &mut [u8]) -> [u8; TAG_BYTES] {
     if body.len() < LONG_MESSAGE_BYTES_MIN {
-        encrypt_short(key, associated_data, body)
+        encrypt_short_message(key, associated_data, body)
     } else {
-        encrypt_long(key, associated_data, body)
+        encrypt_long_message(key, associated_data, body)
     }
 }
 
@@ -48,13 +48,13 @@ pub(super) fn decrypt(
     tag: &[u8; TAG_BYTES],
 ) -> Result<(), AuthenticationFailed> {
     if body.len() < LONG_MESSAGE_BYTES_MIN {
-        decrypt_short(key, associated_data, body, tag)
+        decrypt_short_message(key, associated_data, body, tag)
     } else {
-        decrypt_long(key, associated_data, body, tag)
+        decrypt_long_message(key, associated_data, body, tag)
     }
 }
 
-fn encrypt_short(key: &[u8; KEY_BYTES], associated_data: &[u8], body: &mut [u8]) -> [u8; TAG_BYTES] {
+fn encrypt_short_message(key: &[u8; KEY_BYTES], associated_data: &[u8], body: &mut [u8]) -> [u8; TAG_BYTES] {
     let cipher = Aes256Gcm::new(key.into());
     cipher
         .encrypt_inout_detached(&Nonce::default(), associated_data, InOutBuf::from(body))
@@ -62,7 +62,7 @@ fn encrypt_short(key: &[u8; KEY_BYTES], associated_data: &[u8], body: &mut [u8])
         .into()
 }
 
-fn decrypt_short(
+fn decrypt_short_message(
     key: &[u8; KEY_BYTES],
     associated_data: &[u8],
     body: &mut [u8],
@@ -74,7 +74,7 @@ fn decrypt_short(
     decrypted.map_err(|_| AuthenticationFailed)
 }
 
-fn ring_key(key: &[u8; KEY_BYTES]) -> long::LessSafeKey {
+fn ring_aes_gcm_key(key: &[u8; KEY_BYTES]) -> long::LessSafeKey {
     long::LessSafeKey::new(long::UnboundKey::new(&long::AES_256_GCM, key).expect("AES-256 takes 32 bytes"))
 }
 
@@ -82,14 +82,14 @@ fn zero_nonce() -> long::Nonce {
     long::Nonce::assume_unique_for_key([0; long::NONCE_LEN])
 }
 
-fn encrypt_long(key: &[u8; KEY_BYTES], associated_data: &[u8], body: &mut [u8]) -> [u8; TAG_BYTES] {
-    let tag = ring_key(key)
+fn encrypt_long_message(key: &[u8; KEY_BYTES], associated_data: &[u8], body: &mut [u8]) -> [u8; TAG_BYTES] {
+    let tag = ring_aes_gcm_key(key)
         .seal_in_place_separate_tag(zero_nonce(), long::Aad::from(associated_data), body)
         .expect(SIZE_INVARIANT);
     *tag.as_ref().first_chunk().expect("a tag of GCM has 16 bytes")
 }
 
-fn decrypt_long(
+fn decrypt_long_message(
     key: &[u8; KEY_BYTES],
     associated_data: &[u8],
     body: &mut [u8],
@@ -97,7 +97,7 @@ fn decrypt_long(
 ) -> Result<(), AuthenticationFailed> {
     let associated_data = long::Aad::from(associated_data);
     let tag = long::Tag::from(*tag);
-    let decrypted = ring_key(key).open_in_place_separate_tag(zero_nonce(), associated_data, tag, body, 0..);
+    let decrypted = ring_aes_gcm_key(key).open_in_place_separate_tag(zero_nonce(), associated_data, tag, body, 0..);
     decrypted.map(drop).map_err(|_| AuthenticationFailed)
 }
 
@@ -123,13 +123,13 @@ mod tests {
         ] {
             let plaintext: Vec<u8> = (0..length).map(|at| (at * 31) as u8).collect();
             let (mut short, mut long) = (plaintext.clone(), plaintext.clone());
-            let tag = encrypt_short(&key, associated_data, &mut short);
-            assert_eq!(tag, encrypt_long(&key, associated_data, &mut long), "{length}");
+            let tag = encrypt_short_message(&key, associated_data, &mut short);
+            assert_eq!(tag, encrypt_long_message(&key, associated_data, &mut long), "{length}");
             assert_eq!(short, long, "{length}");
-            assert_eq!(decrypt_long(&key, associated_data, &mut short, &tag), Ok(()));
-            assert_eq!(decrypt_short(&key, associated_data, &mut long, &tag), Ok(()));
+            assert_eq!(decrypt_long_message(&key, associated_data, &mut short, &tag), Ok(()));
+            assert_eq!(decrypt_short_message(&key, associated_data, &mut long, &tag), Ok(()));
             assert!(short == plaintext && long == plaintext, "{length}");
-            for decrypt in [decrypt_short, decrypt_long] {
+            for decrypt in [decrypt_short_message, decrypt_long_message] {
                 let mut sealed = plaintext.clone();
                 let mut tag = encrypt(&key, associated_data, &mut sealed);
                 assert_eq!(decrypt(&key, b"elsewhere", &mut sealed.clone(), &tag), Err(AuthenticationFailed));

@@ -28,12 +28,12 @@ pub struct LoadedSlot {
     /// The newest valid copy.
     pub slot: KeySlot,
     /// If the other copy differs, calling [`KeySlotFile::store`] with the same slot repairs it.
-    pub other: OtherCopyState,
+    pub other: UnusedSlotCopyState,
 }
 
 /// The state of the copy that was not used.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum OtherCopyState {
+pub enum UnusedSlotCopyState {
     /// Both copies are identical.
     Same,
     /// The copy is older, because a crash came between the two writes. A secret that was meant to be replaced may still decrypt
@@ -143,16 +143,16 @@ impl KeySlotFile {
         let loaded = |slot, other| Ok(LoadedSlot { slot, other });
         match (read_copy(&self.first), read_copy(&self.second)) {
             (CopyState::Valid(first), CopyState::Valid(second)) if first == second => {
-                loaded(first, OtherCopyState::Same)
+                loaded(first, UnusedSlotCopyState::Same)
             }
             (CopyState::Valid(first), CopyState::Valid(second)) => {
                 let newer = if second.owner().serial > first.owner().serial { second } else { first };
-                loaded(newer, OtherCopyState::Older)
+                loaded(newer, UnusedSlotCopyState::Older)
             }
             (CopyState::Valid(slot), CopyState::Missing) | (CopyState::Missing, CopyState::Valid(slot)) => {
-                loaded(slot, OtherCopyState::Missing)
+                loaded(slot, UnusedSlotCopyState::Missing)
             }
-            (CopyState::Valid(slot), _) | (_, CopyState::Valid(slot)) => loaded(slot, OtherCopyState::Damaged),
+            (CopyState::Valid(slot), _) | (_, CopyState::Valid(slot)) => loaded(slot, UnusedSlotCopyState::Damaged),
             (CopyState::Missing, CopyState::Missing) => Err(SlotFileError::Missing { path: path() }),
             (CopyState::Invalid(source), _) | (_, CopyState::Invalid(source)) => {
                 Err(SlotFileError::NoValidCopy { path: path(), source })

@@ -213,7 +213,7 @@ impl DataDir {
 
     /// File: when the node last confirmed a read.
     #[must_use]
-    pub fn confirmed_read_file(&self) -> PathBuf {
+    pub fn last_confirmed_read_time_file(&self) -> PathBuf {
         self.root.join("confirmed")
     }
 

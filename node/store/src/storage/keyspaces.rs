@@ -34,7 +34,7 @@ pub const TREE_RANGE_STARTS: &[u8] = &[0x00, 0x40, 0x50, 0x51, 0x52, 0x58, 0x60,
 pub const KEY_BYTES_MAX: usize = 1024;
 
 /// Whether the rules may store a row under this key.
-pub fn is_domain_key(key: &[u8]) -> bool {
+pub fn is_rules_row_key(key: &[u8]) -> bool {
     key.len() <= KEY_BYTES_MAX && key.first().is_some_and(|first| (0x10..=0xEF).contains(first))
 }
 
@@ -63,13 +63,13 @@ mod tests {
 
     #[test]
     fn domain_keys_never_collide_with_internal_keys() {
-        assert!(!is_domain_key(&[]));
-        assert!(!is_domain_key(META_KEY));
-        assert!(!is_domain_key(&part_key(&[0x10], 0)));
-        assert!(!is_domain_key(&snapshot_part_context(&[0x10; 16], 0)));
-        assert!(!is_domain_key(DOMAIN_TO));
-        assert!(is_domain_key(DOMAIN_FROM) && is_domain_key(&[0xEF, 0xFF]));
-        assert!(is_domain_key(&[0x10; KEY_BYTES_MAX]) && !is_domain_key(&[0x10; KEY_BYTES_MAX + 1]));
+        assert!(!is_rules_row_key(&[]));
+        assert!(!is_rules_row_key(META_KEY));
+        assert!(!is_rules_row_key(&part_key(&[0x10], 0)));
+        assert!(!is_rules_row_key(&snapshot_part_context(&[0x10; 16], 0)));
+        assert!(!is_rules_row_key(DOMAIN_TO));
+        assert!(is_rules_row_key(DOMAIN_FROM) && is_rules_row_key(&[0xEF, 0xFF]));
+        assert!(is_rules_row_key(&[0x10; KEY_BYTES_MAX]) && !is_rules_row_key(&[0x10; KEY_BYTES_MAX + 1]));
         let mut keys =
             vec![part_key(b"\x10a", 0), part_key(b"\x10a", 256), part_key(b"\x10a\0", 0), part_key(b"\x10", 0)];
         keys.sort();

@@ -292,7 +292,7 @@ impl UnverifiedState {
     pub fn read_format_level(&self) -> Result<u32, Error> {
         let key = (self.options.schema.level_key)();
         let value = rows::get_row(self.instance.engine(), &*self.options.cipher, &key)?;
-        self.options.schema.level_of_row(value).map_err(|_| Error::Damaged { prefix: key[0] })
+        self.options.schema.decode_format_level(value).map_err(|_| Error::Damaged { prefix: key[0] })
     }
 
     /// Lets [`Self::verify`] leave out the history and the snapshot. The caller then runs [`StateStore::check_history`] and

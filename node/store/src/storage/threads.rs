@@ -1,6 +1,6 @@
 //! Lets the steps of bulk work, such as filling an engine or writing a snapshot, run at the same time.
 
-use plantao_net::system::work::is_inline;
+use plantao_net::system::work::is_blocking_work_inline;
 use std::panic::resume_unwind;
 use std::sync::mpsc::sync_channel;
 use std::thread;
@@ -24,7 +24,7 @@ impl Parallelism {
         mut items: impl Iterator<Item = T>,
         work: impl FnOnce(&mut dyn Iterator<Item = T>) -> R + Send,
     ) -> R {
-        if self == Self::One || is_inline() {
+        if self == Self::One || is_blocking_work_inline() {
             return work(&mut items);
         }
         thread::scope(|scope| {

@@ -6,7 +6,7 @@ use anyhow::Context;
 use plantao_client::Cluster;
 use plantao_node_local::local_cluster::LocalCluster;
 use plantao_node_local::local_cluster::checks::{
-    AcknowledgedReport, OverlapReport, check_acknowledged_writes, find_overlaps,
+    AcknowledgedWritesReport, OverlapReport, check_acknowledged_writes, find_overlaps,
 };
 use plantao_node_local::local_cluster::load::{LoadFixture, WriteLedger};
 use serde::Serialize;
@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 #[derive(Debug, Default, Serialize)]
 pub struct FinalChecks {
     /// Keyed by node name.
-    pub acknowledged: BTreeMap<String, AcknowledgedReport>,
+    pub acknowledged: BTreeMap<String, AcknowledgedWritesReport>,
     /// Writes whose outcome was still unknown when their request expired.
     undecided: u64,
     /// Writes that failed for a reason that the load does not expect.
@@ -46,7 +46,7 @@ impl FinalChecks {
 
     /// Whether no write is lost, undecided or failed, all replicas are equal, and nobody is double-booked.
     pub fn passed(&self) -> bool {
-        self.acknowledged.values().all(AcknowledgedReport::passed)
+        self.acknowledged.values().all(AcknowledgedWritesReport::passed)
             && (self.undecided, self.failed) == (0, 0)
             && self.digests_equal
             && self.overlaps.passed()
@@ -77,7 +77,7 @@ pub async fn check_writes_on_each_node(
     client: &Cluster,
     fixture: &LoadFixture,
     ledger: &WriteLedger,
-) -> anyhow::Result<BTreeMap<String, AcknowledgedReport>> {
+) -> anyhow::Result<BTreeMap<String, AcknowledgedWritesReport>> {
     cluster.wait_until_settled().await?;
     let mut found = BTreeMap::new();
     for node in cluster.nodes().iter().filter(|node| node.spec().keyed) {

@@ -27,7 +27,7 @@ const DOCUMENT_KINDS: [&str; 4] = ["other", "report", "term", "contract"];
 
 const PHOTO_KINDS: [&str; 3] = ["exam", "before", "after"];
 
-pub(super) fn take_data(attachment: &mut Value) -> Option<String> {
+pub(super) fn take_attachment_data(attachment: &mut Value) -> Option<String> {
     if let Value::String(data) = attachment.as_object_mut()?.remove("data")? { Some(data) } else { None }
 }
 
@@ -46,7 +46,7 @@ impl ConsentForm {
     ) -> Result<Option<Self>, FhirError> {
         let mut attachment = members.get("sourceAttachment");
         let mut about = ResourceMembers::default();
-        let Some(data) = take_data(&mut attachment) else { return Ok(None) };
+        let Some(data) = take_attachment_data(&mut attachment) else { return Ok(None) };
         about.set("type", &json!({ "text": KIND_CONSENT_FORM }));
         let (file, bytes) = tokio::task::block_in_place(|| decode_attachment(&about, &attachment, data))?;
         let consent =
@@ -116,7 +116,7 @@ pub(super) async fn store(
     if let Some(header) = dicom_header::read_header_patient(&bytes) {
         let request = v1::GetPatientRequest { patient_id: patient.to_wire(), ..Default::default() };
         let response =
-            program.client.get_patient(request).await.map_err(|error| FhirError::from(error).for_reference())?;
+            program.client.get_patient(request).await.map_err(|error| FhirError::from(error).with_404_as_422())?;
         let response = response.patient.unwrap_or_default();
         if HeaderMatch::compare(&header, &response.combined.or(response.demographics).unwrap_or_default())
             == HeaderMatch::Other
@@ -132,7 +132,7 @@ pub(super) async fn store(
     let v1::Image { kind, name, remarks, taken_ms, .. } = file.clone();
     let media_type = file.media_type();
     let source = Arc::new(bytes);
-    let options = PutOptions { document: file.document.clone(), ..upload::put_options() };
+    let options = PutOptions { document: file.document.clone(), ..upload::file_upload_options() };
     if media_type == v1::MediaType::Document {
         let document = NewDocument {
             id,
@@ -170,7 +170,7 @@ pub(super) async fn store(
 /// Returns the patient's newest valid consent for images. The node checks the consent again.
 async fn find_image_consent(program: &CallingProgram, patient: Id) -> Result<Id, FhirError> {
     let consents = v1::ChartSelection { patient_id: patient.to_wire(), r#type: "Consent".into(), ..Default::default() };
-    let consents = program.select_first_page(Selection::Chart(consents)).await.map_err(FhirError::for_reference)?;
+    let consents = program.select_first_page(Selection::Chart(consents)).await.map_err(FhirError::with_404_as_422)?;
     let now = time::now_ms();
     let valid = consents.into_iter().rev().find_map(|found| {
         let Some(Content::Consent(consent)) = found.content else { return None };

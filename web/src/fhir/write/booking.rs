@@ -86,7 +86,7 @@ pub(super) async fn plan_booking_writes(planning: &PlanInputs<'_>, submitted: Bo
     }
     steps.set_state(state, sent.get("cancelationReason")["text"].as_str().unwrap_or(REASON));
     if let Some(previous) = planning.current {
-        steps.store_other_members(planning, &served::to_resource("Appointment", previous));
+        steps.plan_document_replacement(planning, &served::to_resource("Appointment", previous));
     }
     Ok(WritePlan { writes: steps.writes, after: Content::Appointment(steps.booking) })
 }
@@ -148,7 +148,7 @@ impl BookingPlan {
     }
 
     /// Replaces the booking's document, unless a read would already return the resource that was sent.
-    fn store_other_members(&mut self, planning: &PlanInputs<'_>, stored: &ResourceMembers) {
+    fn plan_document_replacement(&mut self, planning: &PlanInputs<'_>, stored: &ResourceMembers) {
         let mut sent = ResourceMembers::parse(&planning.document);
         // A description that only repeats the former service must not contradict the new one.
         if sent.get("description").as_str().is_some_and(|text| stored.get("serviceType")[0]["text"] == text)

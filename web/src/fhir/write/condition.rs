@@ -12,7 +12,7 @@ use plantao_client::Id;
 use plantao_client::images::sha256_of;
 use plantao_client::services::LINEARIZABLE;
 use plantao_fhir_read::is_cpf_system;
-use plantao_import::{SharedKey, is_same_person};
+use plantao_import::{SharedIdentifier, is_same_person};
 use plantao_import_read::Item;
 use plantao_net::normalize::fold_case_and_accents;
 use plantao_proto::fhir::IDENTIFIERS_MAX;
@@ -157,7 +157,7 @@ async fn find_matching_patient(
     person: &v1::Demographics,
     condition: &v1::PatientSelection,
 ) -> Result<Option<WriteTarget>, FhirError> {
-    let key = if condition.cpf.is_empty() { SharedKey::Number } else { SharedKey::Cpf };
+    let key = if condition.cpf.is_empty() { SharedIdentifier::Number } else { SharedIdentifier::Cpf };
     let (mut main, mut stored, mut agrees) = (None, None, false);
     for found in program.select_first_page(Selection::Patients(condition.clone())).await? {
         let Some(Content::Patient(holder)) = found.content else { continue };

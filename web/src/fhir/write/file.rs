@@ -3,7 +3,7 @@
 //! The file arrives as one JSON string, so a spool on the disk would save nothing. Each program sends one large file at a time,
 //! and the web app takes two, so no program can block the uploads of the others.
 
-use super::attachment::{decode_attachment, store, take_data};
+use super::attachment::{decode_attachment, store, take_attachment_data};
 use super::{REASON, SubmittedResource, WriteTarget, check_same_patient, patient_id, record, submitted};
 use crate::common::time;
 use crate::fhir::issue::FhirError;
@@ -13,7 +13,7 @@ use plantao_client::Id;
 use plantao_client::clinical::referenced_file_id;
 use plantao_fhir::served;
 use plantao_fhir::served::ResourceMembers;
-use plantao_fhir::validation::search_interval;
+use plantao_fhir::validation::parse_search_date_range;
 use plantao_import_read::{DOCUMENT_BYTES_MAX, Item, Record};
 use plantao_proto::fhir::IDENTIFIERS_MAX;
 use plantao_proto::public::v1;
@@ -25,7 +25,7 @@ pub(super) async fn write_document_reference(
     mut sent: SubmittedResource,
 ) -> Result<FhirReply, FhirError> {
     let mut content = sent.members.get("content");
-    let data = content.pointer_mut("/0/attachment").and_then(take_data);
+    let data = content.pointer_mut("/0/attachment").and_then(take_attachment_data);
     sent.members.set("content", &Value::Null);
     let Item::Record(submitted) = submitted::parse_import_item(sent.members.to_json().as_bytes())? else {
         return Err(FhirError::not_found());
@@ -59,7 +59,7 @@ pub(super) async fn write_document_reference(
     };
     let attachment = &content[0]["attachment"];
     let (mut file, bytes) = tokio::task::block_in_place(|| decode_attachment(&sent.members, attachment, data))?;
-    let date = submitted.authored.or_else(|| Some(search_interval(attachment["creation"].as_str()?)?.0));
+    let date = submitted.authored.or_else(|| Some(parse_search_date_range(attachment["creation"].as_str()?)?.0));
     file.taken_ms = date.map_or_else(time::now_ms, |date| program.search_zone().to_utc_ms(date));
     (file.id, file.patient_id) = (target.id.to_wire(), patient.to_wire());
     check_replaced_reports(program, &sent.members, patient).await?;

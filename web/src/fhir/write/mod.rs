@@ -100,12 +100,16 @@ async fn commit_writes(
         Err(writes) => {
             let writes = writes.into_iter().map(|write| v1::BatchWrite { write: Some(write) }).collect();
             let request = v1::WriteBatchRequest { header: None, mode: v1::BatchMode::AllOrNothing.into(), writes };
-            program.client.write_batch(request).await.map_err(|error| (None, FhirError::from(error).for_reference()))?
+            program
+                .client
+                .write_batch(request)
+                .await
+                .map_err(|error| (None, FhirError::from(error).with_404_as_422()))?
         }
     };
     let refusals = outcomes.iter().enumerate().filter_map(|(place, outcome)| Some((place, outcome.as_ref().err()?)));
     match refusals.min_by_key(|(_, error)| error.code() == Some(code::BATCH_BROKEN)) {
-        Some((place, error)) => Err((Some(place), FhirError::from(error.clone()).for_reference())),
+        Some((place, error)) => Err((Some(place), FhirError::from(error.clone()).with_404_as_422())),
         None => Ok(outcomes.into_iter().flatten().collect()),
     }
 }

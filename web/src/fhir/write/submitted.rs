@@ -72,7 +72,7 @@ impl SubmittedResource {
                 "PUT with your own UUID, which is safe to repeat",
             ));
         }
-        condition.check_only(&["identifier"])?;
+        condition.check_allowed_parameters(&["identifier"])?;
         let condition = (!condition.is_empty()).then(|| condition.patient_selection()).transpose()?;
         let if_match = (!if_match.is_empty()).then(|| if_match.trim_start_matches("W/").trim_matches('"').to_owned());
         Ok(Self { kind, id, body_id, members, condition, consent_form, if_match, version_id })

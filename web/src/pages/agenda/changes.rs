@@ -88,12 +88,12 @@ async fn read_change_list(req: &StaffRequest) -> Result<ChangeList, Problem> {
             continue;
         }
         let (section, mut row) = match last.module() {
-            v1::Module::Patients => (0, registration_row(change, last, patient)),
+            v1::Module::Patients => (0, registration_change_row(change, last, patient)),
             v1::Module::Agenda if last.object_kind == "appointment" => {
-                (1, booking_row(change, histories.get(&last.object_id), req, &directory))
+                (1, booking_change_row(change, histories.get(&last.object_id), req, &directory))
             }
-            v1::Module::Agenda => (1, blocks_row(directory.name(&last.object_id))),
-            _ => (2, chart_row(last, req)),
+            v1::Module::Agenda => (1, blocks_change_row(directory.name(&last.object_id))),
+            _ => (2, chart_change_row(last, req)),
         };
         if row.name.is_empty() {
             row.name = patients.name(&last.patient_id);
@@ -127,7 +127,11 @@ pub(super) async fn read_booking_histories(
     Ok(histories)
 }
 
-fn registration_row(change: &v1::UnitChange, last: &v1::Change, patient: Option<&patients::PatientView>) -> ChangeRow {
+fn registration_change_row(
+    change: &v1::UnitChange,
+    last: &v1::Change,
+    patient: Option<&patients::PatientView>,
+) -> ChangeRow {
     let action = match last.action.as_str() {
         "merge" => "Cadastros unidos",
         "separate" => "Cadastros separados",
@@ -151,7 +155,7 @@ fn registration_row(change: &v1::UnitChange, last: &v1::Change, patient: Option<
     }
 }
 
-fn booking_row(
+fn booking_change_row(
     change: &v1::UnitChange,
     history: Option<&BookingHistory>,
     req: &StaffRequest,
@@ -182,7 +186,7 @@ fn booking_row(
     }
 }
 
-fn blocks_row(name: &str) -> ChangeRow {
+fn blocks_change_row(name: &str) -> ChangeRow {
     ChangeRow {
         name: name.to_owned(),
         action: "Bloqueios alterados: confira na agenda".to_owned(),
@@ -191,7 +195,7 @@ fn blocks_row(name: &str) -> ChangeRow {
 }
 
 /// The list holds no clinical text, because it is printed and lies in the open.
-fn chart_row(last: &v1::Change, req: &StaffRequest) -> ChangeRow {
+fn chart_change_row(last: &v1::Change, req: &StaffRequest) -> ChangeRow {
     let action = if last.action == "commit" { "criou".to_owned() } else { words::translate_audit_key(&last.action) };
     let chart = format!("/prontuario?paciente={}", id_text(&last.patient_id));
     let href = if req.is_clinician() { chart } else { String::new() };

@@ -44,11 +44,11 @@ pub(super) async fn describe_conflict(
     let blocks = list_blocks(req, during).await.unwrap_or_default();
     let is_closed = |directory| whole_unit_block_ids(&blocks, &directory).contains(&holder_id);
     let busy = if Directory::of(req).await.is_ok_and(is_closed) { "A unidade está fechada" } else { busy };
-    format!("{busy} neste horário: {}", describe_holder(req, holder_id, &blocks).await)
+    format!("{busy} neste horário: {}", describe_slot_occupant(req, holder_id, &blocks).await)
 }
 
 /// The reason and the end of one of the blocks, or the patient, time and place of a booking that stands in the way.
-pub(super) async fn describe_holder(req: &StaffRequest, appointment_id: Bytes, blocks: &[v1::Block]) -> String {
+pub(super) async fn describe_slot_occupant(req: &StaffRequest, appointment_id: Bytes, blocks: &[v1::Block]) -> String {
     if let Some(block) = blocks.iter().find(|block| block.id == appointment_id) {
         let end = match req.zone.clock(block.end_ms).as_str() {
             "00:00" => format!("o fim de {}", req.zone.day(block.end_ms - 1).strftime("%d/%m/%Y")),

@@ -24,11 +24,11 @@ impl SilentUnitWarning {
         let silent = req.client.find_silent_units(v1::FindSilentUnitsRequest { slot: Some(slot) }).await.ok()?;
         let line = |unit: &v1::SilentUnit| match unit.since_ms {
             0 => format!("{} está sem contato.", unit.name),
-            since_ms => format!("{} está sem contato desde {}.", unit.name, req.zone.short_moment(since_ms)),
+            since_ms => format!("{} está sem contato desde {}.", unit.name, req.zone.format_short_datetime(since_ms)),
         };
         // At the gateway, the silent unit's staff book here, so skip their unit unless its server holds undelivered work.
         let skips_own = req.http.gateway_client().is_some_and(|gateway_client| gateway_client.last_heard.waiting == 0);
-        let others = silent.units.iter().filter(|silent| !(skips_own && req.is_home(&silent.unit_id)));
+        let others = silent.units.iter().filter(|silent| !(skips_own && req.is_browser_in_unit(&silent.unit_id)));
         let lines: Vec<String> = others.map(line).collect();
         (!lines.is_empty()).then_some(Self { lines })
     }

@@ -183,8 +183,10 @@ async fn check_plan_restores_all(req: &StaffRequest, plan: &RestorePlan, slot: &
     let mut why = obstacle_text(item).to_owned();
     if item.obstacle() == RestoreObstacle::SlotTaken {
         let blocks = occupancy::list_blocks(req, slot.start_ms..slot.end_ms).await.unwrap_or_default();
-        why =
-            format!("{why} por {}", occupancy::describe_holder(req, item.holder_appointment_id.clone(), &blocks).await);
+        why = format!(
+            "{why} por {}",
+            occupancy::describe_slot_occupant(req, item.holder_appointment_id.clone(), &blocks).await
+        );
     }
     let what = format!("Não dá para desfazer: {why}");
     Err(Problem::new(StatusCode::CONFLICT, &what, "Nada foi alterado. Se precisar, agende em outro horário."))

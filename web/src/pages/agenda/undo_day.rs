@@ -70,7 +70,7 @@ pub(crate) async fn plan(mut req: StaffRequest) -> PageResult {
     req.http.fields.suggest_new_id()?;
     let day = req.http.fields.parsed("dia")?;
     let (mut at_ms, mut plan) = (0, None);
-    match read_plan(&req, day).await {
+    match read_day_undo_plan(&req, day).await {
         Ok((at, found)) => (at_ms, plan) = (at, Some(found)),
         Err(problem) => req = req.with_problem(problem),
     }
@@ -84,13 +84,13 @@ pub(crate) async fn plan(mut req: StaffRequest) -> PageResult {
 }
 
 pub(crate) async fn apply(req: StaffRequest) -> PageResult {
-    match req.run_majority_change(apply_day_plan(&req)).await {
+    match req.run_majority_change(apply_day_undo_plan(&req)).await {
         Err(problem) => plan(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn apply_day_plan(req: &StaffRequest) -> Result<String, Problem> {
+async fn apply_day_undo_plan(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let (day, at_ms) = (fields.parsed("dia")?, fields.parsed("instante")?);
     // Without a digest, the node would accept any plan.
@@ -98,7 +98,7 @@ async fn apply_day_plan(req: &StaffRequest) -> Result<String, Problem> {
     let plan_digest = digest.ok_or_else(|| Problem::field("plano"))?.into();
     let reason = Some(fields.get("motivo")).filter(|text| !text.is_empty()).ok_or_else(|| Problem::field("motivo"))?;
     let before_ms = fetch_plan(req, day, at_ms).await?.summary.as_of.unwrap_or_default().time_ms;
-    let scope = Some(day_scope(req, day)?);
+    let scope = Some(day_restore_scope(req, day)?);
     let restore_id = fields.id("novo")?;
     let request = v1::ApplyRestoreRequest { scope, at_ms, reason: reason.to_owned(), restore_id, plan_digest };
     let (count, left) = undo::apply_restore(req, request).await?;
@@ -117,7 +117,7 @@ async fn apply_day_plan(req: &StaffRequest) -> Result<String, Problem> {
     AgendaView::of(fields, day).url_with_receipt(req, receipt)
 }
 
-async fn read_plan(req: &StaffRequest, day: Date) -> Result<(i64, UndoPlan), Problem> {
+async fn read_day_undo_plan(req: &StaffRequest, day: Date) -> Result<(i64, UndoPlan), Problem> {
     let fields = &req.http.fields;
     let at_ms = if fields.has("instante") {
         fields.parsed("instante")?
@@ -174,7 +174,7 @@ async fn latest(req: &StaffRequest, day: Date) -> Result<Vec<RecentChange>, Prob
     for (last, author, state) in of_day {
         let patient = patients.name(&last.patient_id);
         let line = |at_ms, what, author| RecentChange {
-            text: booking_history::join_parts(&[&req.zone.short_moment(at_ms), &patient, what, author]),
+            text: booking_history::join_parts(&[&req.zone.format_short_datetime(at_ms), &patient, what, author]),
             before_ms: at_ms - 1,
         };
         latest.push(line(last.at_ms, state, author));
@@ -190,10 +190,10 @@ async fn fetch_plan(req: &StaffRequest, day: Date, at_ms: i64) -> Result<Restore
     if at_ms > time::now_ms() {
         return Err(Problem::invalid("Essa hora ainda não chegou."));
     }
-    Ok(req.client.plan_restore(v1::PlanRestoreRequest { scope: Some(day_scope(req, day)?), at_ms }).await?)
+    Ok(req.client.plan_restore(v1::PlanRestoreRequest { scope: Some(day_restore_scope(req, day)?), at_ms }).await?)
 }
 
-fn day_scope(req: &StaffRequest, day: Date) -> Result<v1::RestoreScope, Problem> {
+fn day_restore_scope(req: &StaffRequest, day: Date) -> Result<v1::RestoreScope, Problem> {
     let during = req.zone.days(day, 1)?;
     Ok(v1::RestoreScope {
         unit_id: req.unit.id.clone(),

@@ -134,12 +134,12 @@ impl AuditTrailPage<'_> {
         self.href("/acessos", &[("quem", ""), ("ver", "tudo")])
     }
 
-    fn line_href(&self, day: &DaySummary, actor: &str) -> String {
+    fn actor_day_details_href(&self, day: &DaySummary, actor: &str) -> String {
         let date = day.date.to_string();
         self.href("/acessos", &[("quem", actor), ("de", &date), ("ate", &date), ("ver", "tudo")])
     }
 
-    fn sheet_href(&self) -> String {
+    fn csv_export_href(&self) -> String {
         self.href("/acessos.csv", &[])
     }
 }

@@ -167,7 +167,7 @@ pub(crate) async fn current_alerts_digest(req: &StaffRequest) -> Result<String, 
 }
 
 /// Whether a fact of an allergy is routine, unlike its substance and danger. With eight allergies, such facts fill the screen.
-pub(super) fn is_routine(entry: &RecordView, fact: &Fact) -> bool {
+pub(super) fn is_routine_allergy_fact(entry: &RecordView, fact: &Fact) -> bool {
     let is_named = entry.summary.allergy == Some(AllergyStatus::Present) && !entry.summary.title.is_empty();
     is_named && matches!((&*fact.label, &*fact.value), ("Tipo", "alergia") | ("Categoria" | "Início" | "Registro", _))
 }

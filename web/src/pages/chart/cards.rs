@@ -56,7 +56,7 @@ impl<'a> ChartCards<'a> {
 
     fn upload_form(&self) -> photos::PhotoUploadForm<'_> {
         let req = self.req;
-        let has_consent = self.consents.iter().flatten().any(consents::covers_images);
+        let has_consent = self.consents.iter().flatten().any(consents::is_valid_for_images);
         photos::PhotoUploadForm {
             req,
             fields: &req.http.fields,

@@ -27,7 +27,7 @@ pub(crate) async fn decide_held_item(req: StaffRequest) -> PageResult {
     }
 }
 
-pub(crate) async fn decide_column(req: StaffRequest) -> PageResult {
+pub(crate) async fn review_imported_column(req: StaffRequest) -> PageResult {
     if !req.is_clinician() {
         return Err(Problem::denied());
     }

@@ -51,7 +51,7 @@ impl ImportedColumns {
     }
 
     /// Returns the titles of unreviewed columns that hold a mark. "APLV" with an X is an allergy that no word list knows.
-    pub(crate) fn marked_titles(&self) -> String {
+    pub(crate) fn unreviewed_ticked_titles(&self) -> String {
         let facts = self.columns.iter().filter(|column| !column.is_open).map(|column| &column.fact);
         let unknown =
             facts.filter(|fact| is_tick_mark(&fact.value) && !values::may_name_allergy(&fact.label, &fact.value));

@@ -43,7 +43,7 @@ impl NoteKind {
         let mut resource = match self {
             Self::Progress => json!({ "status": "completed", "subject": patient, "date": time }),
             Self::Allergy => {
-                json!({ "clinicalStatus": allergy_state("active"), "patient": patient, "recordedDate": time })
+                json!({ "clinicalStatus": allergy_status_coding("active"), "patient": patient, "recordedDate": time })
             }
             Self::Medicine => json!({ "status": "active", "subject": patient, "dateAsserted": time }),
         };
@@ -108,7 +108,7 @@ pub(super) fn with_text(document: &[u8], text: &str) -> Option<Vec<u8>> {
 pub(super) fn with_ended_status(document: &[u8], has_ended: bool) -> Option<Vec<u8>> {
     let state = |ended| if has_ended { ended } else { "active" };
     let field = match serde_json::from_slice::<Value>(document).ok()?["resourceType"].as_str()? {
-        "AllergyIntolerance" => ("clinicalStatus", allergy_state(state("inactive"))),
+        "AllergyIntolerance" => ("clinicalStatus", allergy_status_coding(state("inactive"))),
         "MedicationStatement" | "MedicationRequest" => ("status", state("stopped").into()),
         "Flag" => ("status", state("inactive").into()),
         _ => return None,
@@ -116,7 +116,7 @@ pub(super) fn with_ended_status(document: &[u8], has_ended: bool) -> Option<Vec<
     Some(replace_fields(document, vec![field]))
 }
 
-fn allergy_state(code: &str) -> Value {
+fn allergy_status_coding(code: &str) -> Value {
     json!({ "coding": [{ "system": ALLERGY_STATES, "code": code }] })
 }
 

@@ -108,7 +108,7 @@ async fn show_open_chart(req: &StaffRequest) -> PageResult {
     let pinned = std::mem::take(&mut chart.pinned).into_iter().map(entry).collect();
     let page = ChartPage {
         fields,
-        header: PatientHeader::new(req, &patient, PatientTab::Chart).with_today(today.as_ref()),
+        header: PatientHeader::new(req, &patient, PatientTab::Chart).with_todays_booking(today.as_ref()),
         unfinished: today.as_ref().and_then(|today| today.unfinished.as_deref()),
         patient: &patient,
         warns_of_merge: separation::has_wrong_merge_warning(&chart.gaps),
@@ -146,8 +146,8 @@ pub(crate) async fn save(mut req: StaffRequest) -> PageResult {
 }
 
 async fn save_chart_form(req: &StaffRequest) -> Result<String, Problem> {
-    Box::pin(separation::check_not_separated(req)).await?;
-    Box::pin(separation::check_warning_seen(req)).await?;
+    Box::pin(separation::check_patients_still_merged(req)).await?;
+    Box::pin(separation::check_wrong_merge_warning_seen(req)).await?;
     let fields = &req.http.fields;
     if fields.has("nega") {
         record_no_known_allergy(req).await?;

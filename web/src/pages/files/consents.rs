@@ -79,7 +79,7 @@ impl ConsentsPage<'_> {
 
     /// Whether the person has just revoked a consent, and another consent keeps the photographs accessible despite a revoked one.
     fn is_revoked_in_part(&self) -> bool {
-        let is_withdrawn = |row: &ConsentRow| row.consent.revoked && names_images(&row.consent);
+        let is_withdrawn = |row: &ConsentRow| row.consent.revoked && has_images_purpose(&row.consent);
         self.fields.get("feito") == "revogar" && self.image_consent_count() > 0 && self.rows.iter().any(is_withdrawn)
     }
 
@@ -105,12 +105,12 @@ fn captions(consent: &v1::Consent) -> String {
     Vec::from_iter(named.map(|(.., caption)| *caption)).join(" · ")
 }
 
-fn names_images(consent: &v1::Consent) -> bool {
+fn has_images_purpose(consent: &v1::Consent) -> bool {
     consent.purposes().any(|purpose| purpose == Purpose::ClinicalImages)
 }
 
-pub(crate) fn covers_images(consent: &v1::Consent) -> bool {
-    state(consent) == VALID && names_images(consent)
+pub(crate) fn is_valid_for_images(consent: &v1::Consent) -> bool {
+    state(consent) == VALID && has_images_purpose(consent)
 }
 
 impl ConsentRow {
@@ -118,12 +118,12 @@ impl ConsentRow {
         is_provisional(self.consent.version)
     }
 
-    fn names_sharing(&self) -> bool {
+    fn has_sharing_purpose(&self) -> bool {
         self.consent.purposes().any(|purpose| purpose == Purpose::Sharing)
     }
 
     fn allows_images(&self) -> bool {
-        covers_images(&self.consent)
+        is_valid_for_images(&self.consent)
     }
 
     fn of(req: &StaffRequest, consent: v1::Consent, documents: &[v1::File]) -> Self {
@@ -180,7 +180,7 @@ async fn list_consents(
 pub(super) async fn find_image_consent(req: &StaffRequest, patient_id: Bytes) -> Result<Option<Id>, Problem> {
     let find = async |read| {
         let all = list_consents(req, patient_id.clone(), read, false).await?;
-        Ok(all.into_iter().find(covers_images).and_then(|it| Id::from_wire(&it.id).ok()))
+        Ok(all.into_iter().find(is_valid_for_images).and_then(|it| Id::from_wire(&it.id).ok()))
     };
     // A stale read is safe, because the rules refuse a consent that was revoked meanwhile. But it may miss a consent that the
     // previous form granted a moment ago, through a node that has failed since.
@@ -340,7 +340,7 @@ pub(crate) async fn add(Upload(mut req, body): Upload) -> PageResult {
 }
 
 async fn store_consent(req: &StaffRequest, sent: &UploadedFiles) -> Result<String, Problem> {
-    Box::pin(crate::pages::shared::separation::check_not_separated(req)).await?;
+    Box::pin(crate::pages::shared::separation::check_patients_still_merged(req)).await?;
     let fields = &req.http.fields;
     let is_new = !fields.has("id");
     let consent_forms = sent.in_field("arquivo");

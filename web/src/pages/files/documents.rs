@@ -94,7 +94,7 @@ pub(crate) async fn add(Upload(mut req, body): Upload) -> PageResult {
 }
 
 async fn store_documents(req: &StaffRequest, sent: &UploadedFiles) -> Result<String, Problem> {
-    Box::pin(crate::pages::shared::separation::check_not_separated(req)).await?;
+    Box::pin(crate::pages::shared::separation::check_patients_still_merged(req)).await?;
     let fields = &req.http.fields;
     let uploads = sent.in_field("arquivo");
     let patient_id: Option<Id> = fields.has("paciente").then(|| fields.parsed("paciente")).transpose()?;

@@ -83,11 +83,11 @@ impl Gallery<'_> {
         self.list.files.iter().any(|file| file.is_revoked)
     }
 
-    fn has_closed_without_consent(&self) -> bool {
+    fn has_revoked_treatment_photo(&self) -> bool {
         self.list.files.iter().any(|file| file.is_revoked && file.is_for_treatment_only())
     }
 
-    fn has_treatment_only(&self) -> bool {
+    fn has_treatment_only_photo(&self) -> bool {
         self.list.files.iter().any(|file| file.may_open && file.is_for_treatment_only())
     }
 
@@ -139,7 +139,7 @@ pub(crate) async fn add(Upload(mut req, body): Upload) -> PageResult {
 }
 
 async fn store_photos(req: &StaffRequest, sent: &UploadedFiles) -> Result<String, Problem> {
-    Box::pin(crate::pages::shared::separation::check_not_separated(req)).await?;
+    Box::pin(crate::pages::shared::separation::check_patients_still_merged(req)).await?;
     let fields = &req.http.fields;
     let photos = sent.in_field("arquivo");
     let (patient_id, opened_ms): (Id, i64) = (fields.parsed("paciente")?, fields.parsed("agora")?);

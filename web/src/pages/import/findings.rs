@@ -160,7 +160,7 @@ impl<'a> ImportFindings<'a> {
             other: one
                 .other
                 .parse()
-                .map_or_else(|_| DuplicateOf::Line(words::place_of_key(&one.other)), DuplicateOf::Patient),
+                .map_or_else(|_| DuplicateOf::Line(words::format_file_and_line(&one.other)), DuplicateOf::Patient),
         };
         self.report.duplicates.iter().take(DUPLICATES_MAX).map(shown).collect()
     }
@@ -173,7 +173,7 @@ impl IssueGroup {
         own.sort_by_key(|issue| (&issue.file, issue.line));
         let by_code = ImportProblem { code: cause.code, ..ImportProblem::default() };
         let problem = own.first().map_or(by_code, |issue| words::issue_to_problem(issue));
-        let places = own.into_iter().take(PLACES_MAX).map(words::place_of_issue).collect();
+        let places = own.into_iter().take(PLACES_MAX).map(words::describe_issue_and_location).collect();
         Self { count: cause.count, what: problem.cause(Lang::PtBr), fix: problem.remedy(Frontend::WebApp), places }
     }
 

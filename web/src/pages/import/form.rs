@@ -9,8 +9,8 @@ use crate::common::problem::Problem;
 use crate::import_jobs::ImportChoices;
 use crate::pages::shared::words::phones;
 use plantao_fhir::readable::format_cpf;
-use plantao_import::{FileReport, HeldPatient, ImportReport, MissingBookings, PatientDecision, PersonDetails};
-use plantao_import_read::{BookingStatus, ColumnMeaning, Format, MarkAnswer, TableKind, TableLayout};
+use plantao_import::{FileReport, HeldPatient, ImportReport, MissingBookingPolicy, PatientDecision, PersonDetails};
+use plantao_import_read::{BookingStatus, ColumnMeaning, Format, NoteOrStrikeAnswer, TableKind, TableLayout};
 use plantao_messages::import::Frontend;
 use plantao_messages::{Lang, import};
 use plantao_text::Text;
@@ -28,13 +28,13 @@ const SOURCE_CHARS_MAX: usize = 32;
 const UNANSWERED: &str = "?";
 const IGNORED: &str = "ignorar";
 /// Each option's form value, caption and meaning. The next two tables have the same layout.
-pub(super) const MISSING: [(&str, &str, MissingBookings); 3] = [
-    ("", "Listar", MissingBookings::Report),
-    ("cancelar", "Cancelar: foram apagados no outro programa", MissingBookings::Cancel),
-    ("manter", "Manter: o arquivo é só uma parte da agenda", MissingBookings::Keep),
+pub(super) const MISSING: [(&str, &str, MissingBookingPolicy); 3] = [
+    ("", "Listar", MissingBookingPolicy::Report),
+    ("cancelar", "Cancelar: foram apagados no outro programa", MissingBookingPolicy::Cancel),
+    ("manter", "Manter: o arquivo é só uma parte da agenda", MissingBookingPolicy::Keep),
 ];
-const MARKS: [(&str, &str, MarkAnswer); 2] =
-    [("importar", "Importar", MarkAnswer::Import), (IGNORED, "Ignorar", MarkAnswer::Ignore)];
+const MARKS: [(&str, &str, NoteOrStrikeAnswer); 2] =
+    [("importar", "Importar", NoteOrStrikeAnswer::Import), (IGNORED, "Ignorar", NoteOrStrikeAnswer::Ignore)];
 const STATUSES: [(&str, &str, BookingStatus); 6] = [
     ("agendado", "Agendado", BookingStatus::Booked),
     ("confirmado", "Confirmado", BookingStatus::Confirmed),
@@ -59,7 +59,7 @@ fn select_options<T: PartialEq>(all: &[(&'static str, &'static str, T)], present
 }
 
 /// A file or a sheet.
-pub(super) struct FilePart<'a> {
+pub(super) struct FileOrSheet<'a> {
     pub(super) index: usize,
     pub(super) file: &'a FileReport,
     /// The table's layout. `None` unless the part is a table whose columns fit into the form.
@@ -86,7 +86,7 @@ pub(super) struct PossibleMatch<'a> {
 }
 
 /// Returns the parts with the tables first. Within each group, the parts that need attention come first.
-pub(super) fn file_parts(report: &ImportReport) -> Vec<FilePart<'_>> {
+pub(super) fn files_and_sheets(report: &ImportReport) -> Vec<FileOrSheet<'_>> {
     let mut files: Vec<(usize, &FileReport)> = listed_files(report).collect();
     files.sort_by_key(|(_, file)| (file.table.is_none(), !file.needs_attention));
     let mut parts = Vec::new();
@@ -94,7 +94,7 @@ pub(super) fn file_parts(report: &ImportReport) -> Vec<FilePart<'_>> {
     for (index, file) in files.into_iter().take(PARTS_MAX) {
         let layout = file.table.as_ref().filter(|layout| columns + layout.columns.len() <= COLUMNS_MAX);
         columns += layout.map_or(0, |layout| layout.columns.len());
-        parts.push(FilePart { index, file, layout });
+        parts.push(FileOrSheet { index, file, layout });
     }
     parts
 }
@@ -129,7 +129,7 @@ pub(super) fn parse_choices(
         ..previous.clone()
     };
     if let Some(report) = report {
-        file_parts(report).iter().for_each(|part| parse_table_choices(fields, part, &mut choices));
+        files_and_sheets(report).iter().for_each(|part| parse_table_choices(fields, part, &mut choices));
         let decided = possible_matches(previous, report).into_iter().enumerate().filter_map(|(at, doubt)| {
             let decision = match fields.find(&format!("pessoa-{at}"))? {
                 "mesma" => PatientDecision::SamePerson,
@@ -148,7 +148,7 @@ pub(super) fn parse_choices(
 }
 
 /// Records only the person's changes as corrections, so after a change of kind, the other columns are matched again.
-fn parse_table_choices(fields: &FormFields, part: &FilePart<'_>, choices: &mut ImportChoices) {
+fn parse_table_choices(fields: &FormFields, part: &FileOrSheet<'_>, choices: &mut ImportChoices) {
     let (Some(layout), name) = (part.layout, &part.file.file) else { return };
     let sent = fields.find(&format!("tabela-{}", part.index));
     let kind = TableKind::ALL.into_iter().find(|kind| Some(kind.name()) == sent);
@@ -188,7 +188,7 @@ fn parse_source_name(typed: &str) -> Result<String, Problem> {
     Ok(typed.to_owned())
 }
 
-impl FilePart<'_> {
+impl FileOrSheet<'_> {
     const fn is_ignored(&self) -> bool {
         !self.file.is_read && !self.file.needs_attention
     }
@@ -204,7 +204,7 @@ impl FilePart<'_> {
     pub(super) fn kinds(&self) -> Vec<SelectOption> {
         let offer = |kind: TableKind| SelectOption {
             value: kind.name(),
-            caption: words::table_kind(kind),
+            caption: words::table_kind_label(kind),
             is_chosen: Some(kind) == self.kind(),
         };
         let unknown = (self.kind().is_none() && !self.is_ignored())
@@ -288,7 +288,7 @@ impl FilePart<'_> {
 
 impl PossibleMatch<'_> {
     pub(super) fn place(&self) -> String {
-        words::place_of_key(&self.held.key)
+        words::format_file_and_line(&self.held.key)
     }
 
     /// Returns each field's label, its value in the file and its value in the cluster.

@@ -1,7 +1,7 @@
 //! The page of one uploaded file: its progress, its preview with the person's choices, and its result.
 
 use super::findings::{DOWNLOADED_ROWS_MAX, ImportFindings};
-use super::form::{self, FilePart, PossibleMatch, SelectOption};
+use super::form::{self, FileOrSheet, PossibleMatch, SelectOption};
 use super::{TITLE, check_role, words};
 use crate::common::problem::{PageResult, Problem};
 use crate::import_jobs::{ImportChoices, ImportJob, JobProgress, JobStage, JobState, JobStep};
@@ -39,7 +39,7 @@ struct PreviewPage<'a> {
     choices: &'a ImportChoices,
     /// `None` after a failure, when only the options are shown.
     findings: Option<ImportFindings<'a>>,
-    parts: Vec<FilePart<'a>>,
+    parts: Vec<FileOrSheet<'a>>,
     doubts: Vec<PossibleMatch<'a>>,
     has_changed: bool,
     /// The source names of earlier imports. Under a new name, the same program's patients would be imported a second time.
@@ -197,7 +197,7 @@ impl<'a> PreviewPage<'a> {
             revision: state.revision,
             choices: &state.choices,
             findings: report.map(|report| ImportFindings::of(req, job, report)),
-            parts: report.map(form::file_parts).unwrap_or_default(),
+            parts: report.map(form::files_and_sheets).unwrap_or_default(),
             doubts: report.map(|report| form::possible_matches(&state.choices, report)).unwrap_or_default(),
             has_changed: false,
             earlier_sources: Vec::new(),
@@ -217,7 +217,7 @@ impl<'a> PreviewPage<'a> {
         self.findings.is_some() && (answers > 0 || self.has_problems())
     }
 
-    fn missing_bookings(&self) -> [SelectOption; 3] {
+    fn missing_booking_options(&self) -> [SelectOption; 3] {
         form::MISSING.map(|(value, caption, missing)| SelectOption {
             value,
             caption: caption.into(),
@@ -229,12 +229,12 @@ impl<'a> PreviewPage<'a> {
         self.findings.as_ref().is_some_and(|findings| !findings.report.is_clean())
     }
 
-    fn unlisted_parts(&self) -> usize {
+    fn unlisted_file_and_sheet_count(&self) -> usize {
         self.findings.as_ref().map_or(0, |findings| form::listed_files(findings.report).count() - self.parts.len())
     }
 
     /// Counts the held patients that do not fit on this page.
-    fn unlisted_doubts(&self) -> usize {
+    fn unlisted_held_patient_count(&self) -> usize {
         let held = self.findings.as_ref().map_or(0, |findings| findings.report.held.len());
         held.saturating_sub(self.doubts.iter().filter(|doubt| doubt.decision.is_none()).count())
     }

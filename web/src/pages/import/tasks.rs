@@ -65,7 +65,7 @@ pub(crate) async fn approve_held_records(req: StaffRequest) -> PageResult {
         let mut token = Bytes::new();
         loop {
             let v1::ListHeldResponse { mut items, next_page_token, .. } =
-                import_tasks::read_held_page(&req, true, &token).await?;
+                import_tasks::read_held_items_page(&req, true, &token).await?;
             items.retain(|item| item.reason() == HeldReason::Clinician && item.source == source);
             req.client.settle_held(v1::SettleHeldRequest { verdict: v1::HeldVerdict::Approved.into(), items }).await?;
             token = next_page_token;

@@ -49,7 +49,7 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
         .iter()
         .filter(|count| count.count > 0)
         .partition(|count| matches!(count.step(), UndoStep::Withdrawn | UndoStep::Restored));
-    let (steps, left) = (undo_rows(&req, steps).await?, undo_rows(&req, left).await?);
+    let (steps, left) = (build_undo_table_rows(&req, steps).await?, build_undo_table_rows(&req, left).await?);
     req.page(TITLE, &UndoPage { req: &req, import, steps, left })
 }
 
@@ -97,7 +97,7 @@ async fn find_import(req: &StaffRequest, id: Id) -> Result<v1::Import, Problem> 
     Err(Problem::not_found())
 }
 
-async fn undo_rows(req: &StaffRequest, counts: Vec<&v1::UndoCount>) -> Result<Vec<UndoRow>, Problem> {
+async fn build_undo_table_rows(req: &StaffRequest, counts: Vec<&v1::UndoCount>) -> Result<Vec<UndoRow>, Problem> {
     let mut lines = Vec::new();
     for count in counts {
         let mut links = match count.kind() {

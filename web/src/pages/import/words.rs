@@ -7,7 +7,7 @@ use plantao_messages::import::{Frontend, ImportProblem};
 use plantao_messages::say;
 use plantao_proto::public::v1;
 
-pub(super) fn table_kind(kind: TableKind) -> String {
+pub(super) fn table_kind_label(kind: TableKind) -> String {
     say!(PtBr, "import-table-kind", key = kind.name())
 }
 
@@ -22,9 +22,9 @@ pub(super) fn issue_to_problem(issue: &Issue) -> ImportProblem<'_> {
 }
 
 /// "agenda.csv, linha 7, coluna “Hora”: início"
-pub(super) fn place_of_issue(issue: &Issue) -> String {
+pub(super) fn describe_issue_and_location(issue: &Issue) -> String {
     // The id of an object would mean nothing to the reader.
-    let other = issue.other.as_deref().filter(|other| other.contains(':')).map(place_of_key);
+    let other = issue.other.as_deref().filter(|other| other.contains(':')).map(format_file_and_line);
     let problem = ImportProblem { other: other.as_deref(), ..issue_to_problem(issue) };
     match problem.detail(PtBr) {
         Some(detail) => format!("{}: {detail}", problem.location(Frontend::WebApp)),
@@ -37,7 +37,7 @@ pub(super) fn place(file: &str, line: u64) -> String {
 }
 
 /// "pacientes.csv, linha 7" for `pacientes.csv:7`.
-pub(super) fn place_of_key(key: &str) -> String {
+pub(super) fn format_file_and_line(key: &str) -> String {
     let parts = key.rsplit_once(':').and_then(|(file, line)| Some((file, line.parse().ok()?)));
     parts.map_or_else(|| key.to_owned(), |(file, line)| place(file, line))
 }

@@ -62,7 +62,7 @@ struct RegistrationPage<'a> {
 
 pub(crate) async fn form(mut req: StaffRequest) -> PageResult {
     if !req.http.fields.has("id") {
-        return new_form(req, PatientMatches::default());
+        return render_new_patient_form(req, PatientMatches::default());
     }
     let patient = patients::read_patient(&req, req.http.fields.id("id")?).await?;
     let mut duplicates = Vec::new();
@@ -102,7 +102,7 @@ pub(crate) async fn form(mut req: StaffRequest) -> PageResult {
     req.page("Pacientes", &page)
 }
 
-fn new_form(mut req: StaffRequest, matches: PatientMatches) -> PageResult {
+fn render_new_patient_form(mut req: StaffRequest, matches: PatientMatches) -> PageResult {
     let searched = req.http.fields.get("busca").to_owned();
     if let Some((name, value)) = field_for_search_text(&searched) {
         req.http.fields.set_if_empty(name, value);
@@ -129,7 +129,7 @@ pub(crate) async fn save(req: StaffRequest) -> PageResult {
             patients::find_patients(&req, By::Like(demographics_from_form(fields))).await.unwrap_or_default();
         matches.found.retain(|one| one.id != fields.get("novo"));
         if !matches.found.is_empty() {
-            return new_form(req, matches);
+            return render_new_patient_form(req, matches);
         }
     }
     match req.run_change(register_patient(&req)).await {
@@ -147,7 +147,7 @@ async fn ask_correct_or_new(mut req: StaffRequest) -> PageResult {
     let what = "Este cadastro já tinha sido salvo, com outros dados.";
     let fix = "A sua mudança não foi salva. Se é a mesma pessoa, clique no nome dela e corrija o cadastro.";
     let problem = Problem::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix);
-    new_form(req.with_problem(problem), PatientMatches { found, ..PatientMatches::default() })
+    render_new_patient_form(req.with_problem(problem), PatientMatches { found, ..PatientMatches::default() })
 }
 
 async fn register_patient(req: &StaffRequest) -> Result<String, Problem> {
@@ -182,7 +182,7 @@ async fn save_correction(mut req: StaffRequest) -> PageResult {
 
 async fn amend_patient(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
-    let patient_id = edited_id(fields)?;
+    let patient_id = edited_registration_id(fields)?;
     let stored = patients::read_registration(req, patient_id.clone(), 0).await?.own_demographics();
     let mut who = demographics_from_form(fields);
     check_for_typos(&who, &stored, req.zone.today())?;
@@ -205,7 +205,7 @@ async fn amend_patient(req: &StaffRequest) -> Result<String, Problem> {
 /// Merges a concurrent change of the registration into the form, which can then be saved again. In fields that both people
 /// changed, this person's input stays.
 async fn merge_concurrent_change(req: &mut StaffRequest) -> Result<Problem, Problem> {
-    let id = edited_id(&req.http.fields)?;
+    let id = edited_registration_id(&req.http.fields)?;
     let seen_version = req.http.fields.parsed("versao")?;
     req.wait_for_confirmed_writes().await;
     let current = patients::read_registration(req, id.clone(), 0).await?;
@@ -233,7 +233,7 @@ async fn merge_concurrent_change(req: &mut StaffRequest) -> Result<Problem, Prob
     Ok(Problem::new(StatusCode::UNPROCESSABLE_ENTITY, &what, fix))
 }
 
-fn edited_id(fields: &FormFields) -> Result<Bytes, Problem> {
+fn edited_registration_id(fields: &FormFields) -> Result<Bytes, Problem> {
     fields.id(if fields.has("cadastro") { "cadastro" } else { "id" })
 }
 

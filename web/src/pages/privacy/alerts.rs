@@ -52,11 +52,11 @@ async fn review_alert(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let explanation = check_text_length(fields.get("explicacao"), "Explicação", 1..=500)?;
     let request = v1::ReviewAlertRequest { header: None, number: fields.parsed("alerta")?, explanation };
-    req.client.review_alert(request).await.map_err(review_problem)?;
+    req.client.review_alert(request).await.map_err(alert_review_problem)?;
     Ok(format!("{PATH}?salvo=1"))
 }
 
-fn review_problem(error: plantao_client::Error) -> Problem {
+fn alert_review_problem(error: plantao_client::Error) -> Problem {
     match error.code() {
         code @ Some(code::NEEDS_SECOND_PERSON) => Problem {
             code,
@@ -136,7 +136,7 @@ impl AlertsPage<'_> {
     }
 
     fn time_text(&self, alert: &v1::Alert) -> String {
-        format!("Alerta nº {} · {}", alert.number, self.req.zone.weekday_moment(alert.at_ms))
+        format!("Alerta nº {} · {}", alert.number, self.req.zone.format_weekday_datetime(alert.at_ms))
     }
 
     fn review_text(&self, alert: &v1::Alert) -> String {

@@ -46,7 +46,7 @@ pub(super) async fn show(mut req: StaffRequest) -> PageResult {
     if !req.is_clinician() {
         return Err(Problem::denied());
     }
-    let own = copy_tasks::list_own_requests(&req).await.map_err(privacy_problem)?;
+    let own = copy_tasks::list_exportable_copy_requests(&req).await.map_err(privacy_problem)?;
     if req.works_fully() {
         req.copy_tasks = copy_tasks::count_and_cache(&req, &own);
     }
@@ -66,7 +66,11 @@ async fn start_export(req: &StaffRequest) -> PageResult {
     req.require_majority()?;
     let number: u32 = req.http.fields.parsed("pedido")?;
     if !req.is_clinician()
-        || !copy_tasks::list_own_requests(req).await.map_err(privacy_problem)?.iter().any(|one| one.number == number)
+        || !copy_tasks::list_exportable_copy_requests(req)
+            .await
+            .map_err(privacy_problem)?
+            .iter()
+            .any(|one| one.number == number)
     {
         let what = "Este pedido não está com você, ou já foi encerrado.";
         return Err(Problem::new(StatusCode::FORBIDDEN, what, "Fale com o encarregado de dados."));
@@ -89,10 +93,11 @@ async fn start_export(req: &StaffRequest) -> PageResult {
     };
     let disposition = format!("attachment; filename=\"copia-{number}.zip\"");
     let headers = [("content-type", "application/zip".to_owned()), ("content-disposition", disposition)];
-    Ok((headers, Body::from_stream(stream::iter([Ok(first)]).chain(remaining_body(received, task)))).into_response())
+    Ok((headers, Body::from_stream(stream::iter([Ok(first)]).chain(remaining_export_stream(received, task))))
+        .into_response())
 }
 
-fn remaining_body(
+fn remaining_export_stream(
     mut received: mpsc::Receiver<Bytes>,
     task: JoinHandle<Result<(), Problem>>,
 ) -> impl Stream<Item = io::Result<Bytes>> {
@@ -139,7 +144,7 @@ mod tests {
             pipe.write_all(&vec![0; PIECE_BYTES_MAX + 1]).unwrap();
             outcome
         });
-        remaining_body(received, task).map(|item| item.is_ok()).collect().await
+        remaining_export_stream(received, task).map(|item| item.is_ok()).collect().await
     }
 
     #[tokio::test]

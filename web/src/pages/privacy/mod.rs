@@ -86,7 +86,7 @@ const PERMIT_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Template)]
 #[template(path = "privacy/frame.html")]
-struct PrivacyFrame<'a> {
+struct PrivacyPageLayout<'a> {
     req: &'a StaffRequest,
     /// The address of the current tab.
     tab: &'static str,
@@ -108,7 +108,7 @@ pub(super) fn routes() -> Router<Arc<App>> {
         .route("/privacidade/relatorio", get(retention::report::show))
         .route(
             retention::erasure_list::PATH,
-            get_post(retention::erasure_list::show, retention::erasure_list::confirm_none_is_newer),
+            get_post(retention::erasure_list::show, retention::erasure_list::confirm_no_newer_erasure_list),
         )
         .route(
             "/privacidade/lista/arquivo",
@@ -123,7 +123,7 @@ pub(super) fn routes() -> Router<Arc<App>> {
         .route(incidents::PATH, get(incidents::list))
         .route(incidents::NEW_PATH, get_post(incidents::form, incidents::save))
         .route(incidents::INCIDENT_PATH, get_post(incident::show, incident::save))
-        .route("/privacidade/afetados.csv", get(incident::download_affected))
+        .route("/privacidade/afetados.csv", get(incident::download_affected_contacts))
         .route(reports::inventory::PATH, get(reports::inventory::show))
         .route(reports::statement::PATH, get_post(reports::statement::show, reports::statement::save))
         .route(reports::countries::PATH, get_post(reports::countries::show, reports::countries::save))
@@ -134,7 +134,7 @@ pub(super) fn routes() -> Router<Arc<App>> {
 fn render_page(req: &StaffRequest, tab: &'static str, content: &impl Template) -> PageResult {
     let (group, tabs) =
         GROUPS.into_iter().find(|(_, tabs)| tabs.iter().any(|(path, _)| *path == tab)).unwrap_or(GROUPS[0]);
-    req.page("Privacidade", &PrivacyFrame { req, tab, group, tabs, content: content.render()? })
+    req.page("Privacidade", &PrivacyPageLayout { req, tab, group, tabs, content: content.render()? })
 }
 
 fn check_role(req: &StaffRequest) -> Result<(), Problem> {
@@ -164,7 +164,7 @@ async fn change_as_officer(req: &StaffRequest, write: impl Future<Output = Resul
 }
 
 /// Evidence needs a linearizable read. A unit that is cut off reads locally, and the page then offers no signed files.
-fn freshest_read(req: &StaffRequest) -> Option<v1::ReadOptions> {
+fn freshest_read_options(req: &StaffRequest) -> Option<v1::ReadOptions> {
     Some(if req.works_fully() { LINEARIZABLE } else { LOCAL })
 }
 

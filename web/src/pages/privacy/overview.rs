@@ -55,7 +55,7 @@ pub(super) async fn show(mut req: StaffRequest) -> PageResult {
         open.duties().iter().filter(|one| is_wanted(one)).map(|one| duty_item(&req, one)).collect()
     };
     let mut items = of(|one| one.number != 0);
-    items.extend(rotation_item(&req, &open).into_iter().chain(unchecked_list_item(&req, &open)));
+    items.extend(rotation_item(&req, &open).into_iter().chain(unchecked_erasure_list_item(&req, &open)));
     items.extend(open.erasures.iter().rev().map(|one| OverviewItem {
         href: format!("/privacidade/eliminacao?id={}", one.number),
         title: format!("Eliminação nº {}", one.number),
@@ -120,13 +120,13 @@ fn rotation_item(req: &StaffRequest, open: &OpenPrivacyMatters) -> Option<Overvi
     })
 }
 
-fn unchecked_list_item(req: &StaffRequest, open: &OpenPrivacyMatters) -> Option<OverviewItem> {
+fn unchecked_erasure_list_item(req: &StaffRequest, open: &OpenPrivacyMatters) -> Option<OverviewItem> {
     open.privacy.list_unchecked.then(|| OverviewItem {
         href: erasure_list::PATH.to_owned(),
         title: "Conferir a lista de eliminações".to_owned(),
         detail: "A rede foi restaurada, e pacientes eliminados podem ter voltado".to_owned(),
         state: ("Aguarda o encarregado".to_owned(), "warn"),
-        is_task: open.list_awaits_person(req),
+        is_task: open.erasure_list_awaits_person(req),
         action: DECIDE,
     })
 }

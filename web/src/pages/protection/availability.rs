@@ -26,7 +26,7 @@ fn day_ranges(zone: &Zone, now_ms: i64) -> impl Iterator<Item = Range<i64>> {
 }
 
 pub(super) fn first_day(zone: &Zone, report: &v1::GetProtectionResponse) -> String {
-    day_ranges(zone, report.now_ms).next().map(|day| zone.short_day(day.start)).unwrap_or_default()
+    day_ranges(zone, report.now_ms).next().map(|day| zone.format_short_day(day.start)).unwrap_or_default()
 }
 
 /// For each day, whether a restore reaches it.
@@ -51,14 +51,14 @@ impl AvailabilityBar {
             } else {
                 ("mute", "sem informação".to_owned())
             };
-            days.push((tone, format!("{}: {what}", zone.short_day(day.start))));
+            days.push((tone, format!("{}: {what}", zone.format_short_day(day.start))));
         }
         let summary = match last {
-            _ if place.since_ms != 0 => format!("sem contato desde {}", zone.short_moment(place.since_ms)),
-            Some(ms) => format!("{} fora; última vez em {}", duration(total_ms), zone.short_day(ms)),
+            _ if place.since_ms != 0 => format!("sem contato desde {}", zone.format_short_datetime(place.since_ms)),
+            Some(ms) => format!("{} fora; última vez em {}", duration(total_ms), zone.format_short_day(ms)),
             None if place.known_to_ms < now_ms => "sem informação recente".to_owned(),
             None if days.iter().all(|(tone, _)| *tone == "good") => "sem paradas".to_owned(),
-            None => format!("sem paradas desde {}", zone.short_day(place.known_from_ms)),
+            None => format!("sem paradas desde {}", zone.format_short_day(place.known_from_ms)),
         };
         Self { days, summary }
     }

@@ -69,17 +69,20 @@ fn facts(computer: &v1::Computer, zone: &Zone) -> Vec<String> {
     }
     let mut facts = vec![match computer.last_protected_ms {
         0 => "Nenhum backup protegido.".to_owned(),
-        at => format!("Último backup protegido: {} ({}).", zone.weekday_moment(at), time::format_age(at)),
+        at => format!("Último backup protegido: {} ({}).", zone.format_weekday_datetime(at), time::format_age(at)),
     }];
     if computer.state() == BackupState::OnlyInUnit {
         let left = match computer.time_left_ms.map(|ms| i64::try_from(ms).unwrap_or(i64::MAX)) {
             Some(ms) => format!("Tempo estimado para a segunda cópia: {}.", duration(ms)),
             None => "Ainda não há previsão para a segunda cópia.".to_owned(),
         };
-        facts.push(format!("O backup de {} está em um só local. {left}", zone.short_moment(computer.last_backup_ms)));
+        facts.push(format!(
+            "O backup de {} está em um só local. {left}",
+            zone.format_short_datetime(computer.last_backup_ms)
+        ));
     }
     if computer.failed_at_ms != 0 {
-        facts.push(format!("Falhou em {}.", zone.short_moment(computer.failed_at_ms)));
+        facts.push(format!("Falhou em {}.", zone.format_short_datetime(computer.failed_at_ms)));
     }
     if computer.pruning_until_ms != 0 {
         facts.push(format!("A TI liberou a exclusão de backups até as {}.", zone.clock(computer.pruning_until_ms)));

@@ -19,7 +19,7 @@ pub(super) fn rows<'a>(zone: &Zone, report: &'a v1::GetProtectionResponse) -> Ve
 }
 
 /// Whether the clinic lacks a backup disk. A bucket counts as a disk, and a folder does not.
-pub(super) fn lacks_disk(report: &v1::GetProtectionResponse) -> bool {
+pub(super) fn lacks_backup_disk(report: &v1::GetProtectionResponse) -> bool {
     report.backups.iter().all(|backup| backup.folder)
 }
 
@@ -29,7 +29,7 @@ pub(super) fn node_copy_cells(zone: &Zone, place: &v1::ProtectionPlace) -> [Cell
     let copy = place.copy.filter(|_| !matches!(place.state(), State::Silent | State::Unspecified));
     let records = match copy {
         _ if place.since_ms != 0 && place.state() != State::Unspecified => {
-            ("warn", format!("até {}", zone.short_moment(place.since_ms)))
+            ("warn", format!("até {}", zone.format_short_datetime(place.since_ms)))
         }
         Some(copy) if copy.records_agree && place.state() == State::Works => ("good", "agora".to_owned()),
         Some(_) => ("warn", "não conferidos".to_owned()),
@@ -47,16 +47,16 @@ pub(super) fn node_copy_cells(zone: &Zone, place: &v1::ProtectionPlace) -> [Cell
 
 fn backup_row<'a>(zone: &Zone, backup: &'a v1::ProtectionBackup, now_ms: i64) -> CopyRow<'a> {
     let is_late = now_ms > backup.due_ms;
-    let until = format!("até {}", zone.short_day(backup.updated_ms));
+    let until = format!("até {}", zone.format_short_day(backup.updated_ms));
     let records = (if is_late { "warn" } else { "good" }, until);
     let images = if backup.missing_chunks > 0 { ("warn", "incompletas".to_owned()) } else { records.clone() };
     let next = match backup {
         v1::ProtectionBackup { failed: true, .. } => ("bad", "o último backup falhou".to_owned()),
-        _ if is_late => ("warn", format!("atrasada desde {}", zone.short_day(backup.due_ms))),
+        _ if is_late => ("warn", format!("atrasada desde {}", zone.format_short_day(backup.due_ms))),
         v1::ProtectionBackup { plugged_in: true, .. } => ("warn", "continua conectado".to_owned()),
         v1::ProtectionBackup { tried_ms: 0, folder: false, .. } => ("warn", "falta restaurar em teste".to_owned()),
         _ if backup.bucket || backup.folder => ("", time::format_age(backup.updated_ms)),
-        _ => ("booked", format!("conecte até {}", zone.short_day(backup.due_ms))),
+        _ => ("booked", format!("conecte até {}", zone.format_short_day(backup.due_ms))),
     };
     let kind = match (backup.bucket, backup.folder) {
         (true, _) => "nuvem",

@@ -64,8 +64,8 @@ pub(super) async fn handle_gateway_form(req: &StaffRequest) -> Option<Result<Str
     Some(match req.http.fields.get("acao") {
         "ensaiar" => start_rehearsal(req).await,
         "dispensar" | "contar" => excuse_device(req).await,
-        "manter" => decide_on_browsers(req, true).await,
-        "encerrar" => decide_on_browsers(req, false).await,
+        "manter" => readmit_or_end_browsers(req, true).await,
+        "encerrar" => readmit_or_end_browsers(req, false).await,
         _ => return None,
     })
 }
@@ -91,7 +91,7 @@ async fn excuse_device(req: &StaffRequest) -> Result<String, Problem> {
     Ok("/protecao?salvo=1".to_owned())
 }
 
-async fn decide_on_browsers(req: &StaffRequest, keep: bool) -> Result<String, Problem> {
+async fn readmit_or_end_browsers(req: &StaffRequest, keep: bool) -> Result<String, Problem> {
     let ids = req.http.fields.all("navegador").map(|id| HEXLOWER.decode(id.as_bytes()).ok().map(Into::into));
     let browsers: Vec<_> = ids.collect::<Option<_>>().ok_or_else(|| Problem::field("navegador"))?;
     if browsers.is_empty() {

@@ -47,7 +47,7 @@ pub(super) struct LockOrderOutcome {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum LockOrder {
+pub(super) enum UnlockPermissionOrder {
     Block,
     Allow,
 }
@@ -114,7 +114,7 @@ fn describe_lock_state(req: &StaffRequest, server: &v1::ComputerLock) -> Vec<Str
     let mut facts = vec![match server.last_open_ms {
         _ if server.is_running => "Está ligado e funcionando.".to_owned(),
         0 => "Não responde.".to_owned(),
-        ms => format!("Não responde desde {}.", req.zone.short_moment(ms)),
+        ms => format!("Não responde desde {}.", req.zone.format_short_datetime(ms)),
     }];
     if server.has_moved {
         facts.push(
@@ -136,7 +136,7 @@ fn describe_lock_state(req: &StaffRequest, server: &v1::ComputerLock) -> Vec<Str
     facts
 }
 
-impl LockOrder {
+impl UnlockPermissionOrder {
     /// Parses this section's forms. Returns `None` if the form belongs to another section.
     pub(super) fn of(fields: &FormFields) -> Option<Self> {
         match fields.get("acao") {
@@ -235,11 +235,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn block_is_complete_only_when_every_unlock_server_and_the_log_have_it() {
+    fn blocking_an_unlock_is_complete_only_when_all_unlock_servers_and_the_log_have_it() {
         let outcome = |is_blocked, answers, is_logged| {
             let unlock_servers = vec![v1::LockKeeper { node_id: 3, name: "cofre".into(), answers }];
             let server = Some(v1::ComputerLock { is_blocked, keepers: unlock_servers, ..Default::default() });
-            LockOrder::Block.outcome(&v1::OrderLockResponse { computer: server, is_logged })
+            UnlockPermissionOrder::Block.outcome(&v1::OrderLockResponse { computer: server, is_logged })
         };
         let all = [
             outcome(true, true, true),

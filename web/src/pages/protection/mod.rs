@@ -75,7 +75,7 @@ pub(super) async fn show(mut req: StaffRequest) -> PageResult {
     let mut computers: Vec<ComputerCard> =
         all.iter().map(|one| ComputerCard::of(one, unit_name(&req, one), &req.zone)).collect();
     computers.sort_by_key(|card| card.advice.is_empty());
-    let decides = handover_tasks::can_decide(&req);
+    let decides = handover_tasks::can_decide_handover(&req);
     let gateway = gateway::GatewaySection::of(&req).await;
     let (report, tasks) = (&report, tasks::ManagerTasks::of(&report));
     let rows = rows::ServerRow::all(report, &req.zone, &locks, gateway.as_ref());
@@ -119,7 +119,7 @@ pub(super) async fn save(req: StaffRequest) -> PageResult {
     if !req.has_role(Kind::Manager) {
         return Err(Problem::denied());
     }
-    if let Some(order) = locks::LockOrder::of(&req.http.fields) {
+    if let Some(order) = locks::UnlockPermissionOrder::of(&req.http.fields) {
         return order.submit(req).await;
     }
     let answer = req.run_majority_change(decide_handover(&req)).await;

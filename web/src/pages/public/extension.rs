@@ -9,7 +9,7 @@ use plantao_proto::public::v1;
 
 #[derive(Template)]
 #[template(path = "extension.html")]
-struct ExtensionForm<'a> {
+struct ProvisionalExtensionForm<'a> {
     http: &'a BrowserRequest,
     until: String,
     is_done: bool,
@@ -22,7 +22,11 @@ fn render_page(http: &BrowserRequest, is_done: bool) -> PageResult {
     http.page(
         None,
         "Prorrogar",
-        &ExtensionForm { http, until: Zone::from_name(&outbox.time_zone).weekday_moment(until_ms), is_done },
+        &ProvisionalExtensionForm {
+            http,
+            until: Zone::from_name(&outbox.time_zone).format_weekday_datetime(until_ms),
+            is_done,
+        },
     )
 }
 

@@ -11,7 +11,7 @@ use qrcode::render::svg;
 
 #[derive(Template)]
 #[template(path = "trust.html")]
-struct TrustPage {
+struct TrustCertificatePage {
     origin: String,
     /// This page by plain HTTP, as text and as a QR code.
     address: String,
@@ -27,11 +27,15 @@ pub(crate) async fn show(http: BrowserRequest) -> PageResult {
     let code = QrCode::new(&address).map_err(|_| Problem::not_found())?;
     let picture = code.render::<svg::Color<'_>>().module_dimensions(5, 5).build();
     let picture = picture[picture.find("<svg").unwrap_or(0)..].to_owned();
-    http.page(None, "Confiar nesta página", &TrustPage { fingerprint: fingerprint(pem), origin, address, picture })
+    http.page(
+        None,
+        "Confiar nesta página",
+        &TrustCertificatePage { fingerprint: fingerprint(pem), origin, address, picture },
+    )
 }
 
 /// An iPhone offers to install a certificate only if it comes with this type.
-pub(crate) async fn root_for_iphone(http: BrowserRequest) -> PageResult {
+pub(crate) async fn serve_iphone_root_certificate(http: BrowserRequest) -> PageResult {
     let pem = http.root_pem()?.to_owned();
     Ok(([("content-type", "application/x-x509-ca-cert")], pem).into_response())
 }

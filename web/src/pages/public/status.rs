@@ -135,7 +135,7 @@ pub(crate) async fn heartbeat(http: BrowserRequest) -> PageResult {
 }
 
 /// Answers the heartbeat of a signed-in page. The page must clear itself if its user has left or changed.
-pub(crate) async fn heartbeat_of_person(http: BrowserRequest) -> PageResult {
+pub(crate) async fn answer_signed_in_heartbeat(http: BrowserRequest) -> PageResult {
     // No node can check the session now, and the open page may be the only agenda left.
     if http.cluster_view.service_state == ServiceState::Down
         && http.app.unlocked_sessions.get(http.cookie(Cookie::Ticket)).is_some()
@@ -147,7 +147,7 @@ pub(crate) async fn heartbeat_of_person(http: BrowserRequest) -> PageResult {
         return Ok(StatusCode::UNAUTHORIZED.into_response());
     };
     req.http.cluster_view = wait_for_view_change(&req.http, Some(&req.unit.id)).await;
-    let version = req.http.cluster_view.current_version_of(Some(&req.unit.id), req.http.fields.get("versao"));
+    let version = req.http.cluster_view.current_page_version(Some(&req.unit.id), req.http.fields.get("versao"));
     let mut heartbeat_body = heartbeat_body(&req.http, &version, req.service_state());
     if req.service_state() != ServiceState::Down {
         let banner = Banner::of(&req.http, Some(&req)).shown.iter().map(Template::render).collect::<Result<_, _>>()?;
@@ -176,7 +176,7 @@ async fn wait_for_view_change(http: &BrowserRequest, unit: Option<&[u8]>) -> Clu
     drop(
         tokio::time::timeout(
             HEARTBEAT_WAIT,
-            cluster_view.wait_for(|cluster_view| cluster_view.current_version_of(unit, seen) != seen),
+            cluster_view.wait_for(|cluster_view| cluster_view.current_page_version(unit, seen) != seen),
         )
         .await,
     );

@@ -36,7 +36,7 @@ impl AgendaView {
 
     /// Encodes the view as the value of the field `vista`.
     pub(crate) fn token(self) -> String {
-        format!("{}_{}_{}", self.span_parameter(), self.grouping_parameter(), self.only_text())
+        format!("{}_{}_{}", self.span_parameter(), self.grouping_parameter(), self.filter_id_text())
     }
 
     pub(crate) fn href(self) -> String {
@@ -98,7 +98,7 @@ impl AgendaView {
         if self.by_room { "sala" } else { "profissional" }
     }
 
-    pub(crate) fn only_text(self) -> String {
+    pub(crate) fn filter_id_text(self) -> String {
         self.only.map(|id| id.to_string()).unwrap_or_default()
     }
 }

@@ -25,8 +25,13 @@ impl ClaimView {
             "fails" => ("warn", "não".to_owned()),
             _ => ("mute", "não se sabe".to_owned()),
         };
-        let answer =
-            claims::answer_sentence(Lang::PtBr, claim.status(), (claim.age_ms, claim.read_age_ms), claim.left_ms, &why);
+        let answer = claims::claim_answer_sentence(
+            Lang::PtBr,
+            claim.status(),
+            (claim.age_ms, claim.read_age_ms),
+            claim.left_ms,
+            &why,
+        );
         Some(Self { tone, label: kind.label(), title: kind.title(Lang::PtBr), answer, brief })
     }
 }

@@ -161,7 +161,7 @@ impl BookingRow {
         let slot = booking.slot.clone().unwrap_or_default();
         let unit = req.units.iter().find(|unit| unit.id == slot.unit_id).unwrap_or(&req.unit);
         let zone = places.zone(&unit.id);
-        let mut time = zone.weekday_moment(slot.start_ms);
+        let mut time = zone.format_weekday_datetime(slot.start_ms);
         if zone.clock(slot.start_ms) != req.zone.clock(slot.start_ms) {
             time.push_str(" (hora local)");
         }

@@ -41,7 +41,7 @@ impl<'a> PatientHeader<'a> {
         Self { req, patient, current, today: None }
     }
 
-    pub(crate) fn with_today(self, today: Option<&'a TodaysBooking>) -> Self {
+    pub(crate) fn with_todays_booking(self, today: Option<&'a TodaysBooking>) -> Self {
         Self { today, ..self }
     }
 

@@ -13,7 +13,7 @@ use plantao_fhir::readable;
 use plantao_proto::public::v1;
 
 /// Refuses a form whose page included a registration that is now another person's.
-pub(crate) async fn check_not_separated(req: &StaffRequest) -> Result<(), Problem> {
+pub(crate) async fn check_patients_still_merged(req: &StaffRequest) -> Result<(), Problem> {
     let fields = &req.http.fields;
     let others = fields.get("juntos").split(' ').filter(|id| *id != fields.get("paciente"));
     let others: Vec<Id> = others.filter_map(|id| id.parse().ok()).collect();
@@ -31,7 +31,7 @@ pub(crate) async fn check_not_separated(req: &StaffRequest) -> Result<(), Proble
 }
 
 /// A new record ends the chart's warning of a wrong merge, so its author must say that they have checked the chart.
-pub(crate) async fn check_warning_seen(req: &StaffRequest) -> Result<(), Problem> {
+pub(crate) async fn check_wrong_merge_warning_seen(req: &StaffRequest) -> Result<(), Problem> {
     let fields = &req.http.fields;
     let is_from_chart = fields.find("juntos").is_some();
     if !is_from_chart || fields.has("avisado") {

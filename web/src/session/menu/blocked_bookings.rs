@@ -14,7 +14,7 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Caches each unit's last count, with the version that the unit's pages had at that time.
 #[derive(Default)]
-pub(crate) struct BlockedCountCache(Mutex<HashMap<Bytes, (usize, String)>>);
+pub(crate) struct BlockedBookingCountCache(Mutex<HashMap<Bytes, (usize, String)>>);
 
 pub(crate) async fn list_blocked_bookings(req: &StaffRequest) -> Result<Vec<v1::Appointment>, Error> {
     if !req.can_book() {
@@ -31,7 +31,10 @@ pub(crate) async fn count_blocked_bookings(req: &StaffRequest) -> usize {
     let counts = || req.http.app.blocked.0.lock().unwrap_or_else(PoisonError::into_inner);
     let version = |count| match count {
         0 => cluster_view.version(Some(unit)),
-        _ => cluster_view.version_of_days(unit, &(0..i64::MAX)) + &(crate::common::time::now_ms() / 60_000).to_string(),
+        _ => {
+            cluster_view.agenda_page_version(unit, &(0..i64::MAX))
+                + &(crate::common::time::now_ms() / 60_000).to_string()
+        }
     };
     let known = counts().get(unit).filter(|(count, seen)| *seen == version(*count)).map(|(count, _)| *count);
     if !req.can_book() || known.is_some() {

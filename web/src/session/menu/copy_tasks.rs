@@ -13,7 +13,7 @@ const SEARCHED_MAX: u32 = 200;
 const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Returns the copy requests that this person may export, oldest first.
-pub(crate) async fn list_own_requests(req: &StaffRequest) -> Result<Vec<v1::CopyRequest>, Error> {
+pub(crate) async fn list_exportable_copy_requests(req: &StaffRequest) -> Result<Vec<v1::CopyRequest>, Error> {
     let page = Some(v1::Page { size: SEARCHED_MAX, ..Default::default() });
     let mut all =
         req.client.list_copy_requests(v1::ListCopyRequestsRequest { read: Some(LOCAL), page }).await?.requests;
@@ -40,6 +40,6 @@ pub(crate) async fn count_awaiting_export(req: &StaffRequest) -> Option<usize> {
         return count;
     }
     // A timeout is cached as "no requests", so that a slow node is not asked again for each page.
-    let read = tokio::time::timeout(TIMEOUT, Box::pin(list_own_requests(req))).await;
+    let read = tokio::time::timeout(TIMEOUT, Box::pin(list_exportable_copy_requests(req))).await;
     count_and_cache(req, &read.ok().and_then(Result::ok).unwrap_or_default())
 }

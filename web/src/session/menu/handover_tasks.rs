@@ -28,13 +28,13 @@ pub(crate) async fn list_computers(req: &StaffRequest) -> Result<Vec<v1::Compute
 }
 
 /// Whether this person can decide a handover now. Nobody can while the unit is cut off.
-pub(crate) fn can_decide(req: &StaffRequest) -> bool {
+pub(crate) fn can_decide_handover(req: &StaffRequest) -> bool {
     req.has_role(Kind::Manager) && req.works_fully()
 }
 
 /// Counts the handovers that wait for this person, and refreshes the cache.
 pub(crate) fn count_and_cache(req: &StaffRequest, computers: &[v1::Computer]) -> usize {
-    if !can_decide(req) {
+    if !can_decide_handover(req) {
         return 0;
     }
     let count = computers.iter().filter(|one| one.handover.as_ref().is_some_and(|open| !open.confirmed)).count();
@@ -42,7 +42,7 @@ pub(crate) fn count_and_cache(req: &StaffRequest, computers: &[v1::Computer]) ->
 }
 
 pub(crate) async fn count_awaiting_handovers(req: &StaffRequest) -> usize {
-    if !can_decide(req) {
+    if !can_decide_handover(req) {
         return 0;
     }
     if let Some(count) = req.http.app.handovers.get(req) {

@@ -13,7 +13,7 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 const COUNTED_PAGES: usize = 4;
 
 /// Returns one page of the items that imports have held back: those with a record, or those without.
-pub(crate) async fn read_held_page(
+pub(crate) async fn read_held_items_page(
     req: &StaffRequest,
     with_record: bool,
     token: &[u8],
@@ -31,7 +31,7 @@ pub(crate) async fn read_held_items(
     let mut items = Vec::new();
     let mut token = axum::body::Bytes::new();
     for _ in 0..pages {
-        let answer = read_held_page(req, with_record, &token).await?;
+        let answer = read_held_items_page(req, with_record, &token).await?;
         items.extend(answer.items);
         token = answer.next_page_token;
         if token.is_empty() {

@@ -54,14 +54,17 @@ impl OpenPrivacyMatters {
         req.has_role(Kind::Manager) && self.rotation().is_some_and(|one| one.stage() == RotationStage::AwaitsManager)
     }
 
-    pub(crate) fn list_awaits_person(&self, req: &StaffRequest) -> bool {
+    pub(crate) fn erasure_list_awaits_person(&self, req: &StaffRequest) -> bool {
         req.has_role(Kind::Dpo) && self.privacy.list_unchecked
     }
 
     pub(crate) fn count_for(&self, req: &StaffRequest) -> usize {
         let erasures = self.erasures.iter().filter(|one| erasure_awaits_person(req, one)).count();
         let duties = self.duties().iter().filter(|one| duty_awaits_person(req, one)).count();
-        erasures + duties + usize::from(self.rotation_awaits_person(req)) + usize::from(self.list_awaits_person(req))
+        erasures
+            + duties
+            + usize::from(self.rotation_awaits_person(req))
+            + usize::from(self.erasure_list_awaits_person(req))
     }
 }
 

@@ -10,7 +10,7 @@ use super::command_line::CommandLine;
 use super::proofs::ImportChecks;
 use super::words::issue_to_problem;
 use crate::output::escape::sanitize;
-use plantao_import::{ImportReport, IssueKind, StoredInDoubt};
+use plantao_import::{DoubtfulStoredItem, ImportReport, IssueKind};
 use plantao_messages::import::{Frontend, ImportProblem};
 use plantao_messages::{Lang, codes, say};
 use plantao_net::system::shell::shell_word;
@@ -87,7 +87,7 @@ impl ImportExplanation<'_> {
 
     fn rows_with_doubtful_patient(&self) -> Vec<String> {
         let Self { report, lang, .. } = *self;
-        let line = |it: &StoredInDoubt| {
+        let line = |it: &DoubtfulStoredItem| {
             let place = ImportProblem { file: &it.file, line: it.line, ..ImportProblem::default() }
                 .location(Frontend::Terminal(lang));
             format!(

@@ -55,7 +55,7 @@ pub fn parse_phones(text: &str) -> (Vec<String>, Option<Fault>) {
     }
     let mut numbers: Vec<String> = Vec::new();
     let mut has_lost_digits = false;
-    for candidate in runs_of_digits(&without_carrier_mark(text)).iter().flat_map(|run| split_at_blanks(run)) {
+    for candidate in runs_of_digits(&without_carrier_placeholder(text)).iter().flat_map(|run| split_at_blanks(run)) {
         if !is_phone(&candidate) {
             // Fewer digits belong to a remark, as in "até 18h".
             has_lost_digits |= count_digits(&candidate) >= 4;
@@ -82,7 +82,7 @@ pub fn add_area_code(number: &mut String, code: &str) {
 }
 
 fn is_phone(text: &str) -> bool {
-    let text = without_carrier_mark(text);
+    let text = without_carrier_placeholder(text);
     text.len() <= PHONE_BYTES_MAX && text.chars().all(is_phone_char) && PHONE_DIGITS.contains(&count_digits(&text))
 }
 
@@ -95,7 +95,7 @@ fn count_digits(text: &str) -> usize {
 }
 
 /// Brazilians write "(0xx11)", where the letters stand for the code of any carrier.
-fn without_carrier_mark(text: &str) -> String {
+fn without_carrier_placeholder(text: &str) -> String {
     const MARKS: [&str; 6] = ["0xx", "0XX", "0 xx", "0 XX", "0(xx)", "0(XX)"];
     if !text.contains(['x', 'X']) {
         return text.to_owned();

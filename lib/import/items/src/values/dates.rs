@@ -185,25 +185,27 @@ fn read_day(text: &str, order: DateOrder) -> Option<(Date, bool)> {
     let is_filler = |word: &str| word.len() > 1 && FILLERS.iter().any(|filler| filler.starts_with(word));
     let words: Vec<&str> = key.split(' ').filter(|word| !is_filler(word)).collect();
     let in_order = |first, second, year| match order {
-        DateOrder::DayFirst => day_of(year, second, first),
-        DateOrder::MonthFirst => day_of(year, first, second),
+        DateOrder::DayFirst => date_from_parts(year, second, first),
+        DateOrder::MonthFirst => date_from_parts(year, first, second),
     };
     match words[..] {
         [digits] if digits.len() == 8 && digits.is_ascii() => {
             let is_year_first = digits.starts_with("19") || digits.starts_with("20");
-            let year_first = day_of(&digits[..4], &digits[4..6], &digits[6..]).filter(|_| is_year_first);
+            let year_first = date_from_parts(&digits[..4], &digits[4..6], &digits[6..]).filter(|_| is_year_first);
             let year_last = || in_order(&digits[..2], &digits[2..4], &digits[4..]).filter(|(day, _)| day.year() < 2100);
             year_first.or_else(year_last)
         }
-        [year, month, day] if parse_digits::<i16>(year, 4).is_some() && year.len() == 4 => day_of(year, month, day),
-        [day, month, year] if month_by_name(month).is_some() => day_of(year, month, day),
-        [month, day, year] if month_by_name(month).is_some() => day_of(year, month, day),
+        [year, month, day] if parse_digits::<i16>(year, 4).is_some() && year.len() == 4 => {
+            date_from_parts(year, month, day)
+        }
+        [day, month, year] if month_by_name(month).is_some() => date_from_parts(year, month, day),
+        [month, day, year] if month_by_name(month).is_some() => date_from_parts(year, month, day),
         [first, second, year] => in_order(first, second, year),
         _ => None,
     }
 }
 
-fn day_of(year: &str, month: &str, day: &str) -> Option<(Date, bool)> {
+fn date_from_parts(year: &str, month: &str, day: &str) -> Option<(Date, bool)> {
     let has_short_year = year.len() == 2;
     let year = match parse_digits::<i16>(year, 4)? {
         short if has_short_year && short < SHORT_YEAR_PIVOT => 2000 + short,

@@ -13,7 +13,7 @@ pub use dates::{DateOrder, parse_birth_date, parse_date, parse_moment, parse_tim
 pub use plantao_import_words::allergies::{denies_allergy, may_name_allergy, may_name_medicine};
 pub use plantao_import_words::allergies::{is_allergy_title, is_reaction_title, mentions_allergy, mentions_reaction};
 pub use plantao_import_words::spelling::{comparison_key, single_line};
-pub use plantao_import_words::spelling::{is_symbol, key_or_symbol};
+pub use plantao_import_words::spelling::{comparison_key_or_symbols, has_only_symbols};
 pub use statuses::{is_outcome_in_future, parse_status};
 
 pub use dates::{INSTANT_MS_MAX, add_duration, today};
@@ -53,7 +53,7 @@ pub fn has_doctor_title(name: &str) -> bool {
 }
 
 /// Replaces each number in a file's or a sheet's name with `*`, so that the name is the same in each nightly export.
-pub fn name_pattern(name: &str) -> String {
+pub fn wildcard_numbers_in_name(name: &str) -> String {
     let pieces: Vec<&str> = name.split(|c: char| c.is_ascii_digit() || c == '*').collect();
     let last = pieces.len() - 1;
     let kept = pieces.iter().enumerate().filter(|(at, piece)| !piece.is_empty() || *at == 0 || *at == last);
@@ -62,7 +62,7 @@ pub fn name_pattern(name: &str) -> String {
 
 /// Parses a yes or a no, as people and programs write them.
 pub fn parse_flag(cell: &str) -> Option<bool> {
-    match key_or_symbol(cell).trim_end_matches(['\u{fe0e}', '\u{fe0f}']) {
+    match comparison_key_or_symbols(cell).trim_end_matches(['\u{fe0e}', '\u{fe0f}']) {
         "✓" | "✔" | "✅" | "☑" | "√" => Some(true),
         "sim" | "s" | "yes" | "y" | "true" | "t" | "verdadeiro" | "1" | "x" => Some(true),
         "nao" | "n" | "no" | "false" | "f" | "falso" | "0" => Some(false),

@@ -14,7 +14,7 @@ fn single_line_removes_only_characters_that_a_node_rejects() {
 }
 
 #[test]
-fn spellings_of_one_text_have_one_key() {
+fn comparison_key_ignores_case_accents_and_punctuation() {
     for text in ["Nº do Prontuário", " no_do_PRONTUARIO:", "Nº\tdo Prontua\u{301}\u{200b}rio"] {
         assert_eq!(comparison_key(text), "no do prontuario");
     }

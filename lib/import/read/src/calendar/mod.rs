@@ -27,7 +27,7 @@ use serde::Serialize;
 use std::collections::{HashMap, HashSet};
 use std::io::{self, BufRead};
 use std::ops::ControlFlow;
-use times::{EventPeriod, EventTime, OccurrenceNames, Series};
+use times::{EventPeriod, EventTime, OccurrenceNamer, Series};
 
 /// A series without an end is expanded this far ahead.
 const YEARS_AHEAD: i16 = 2;
@@ -69,7 +69,7 @@ struct CalendarReader<'a, 'b> {
     sink: EntrySink<'b>,
     horizon: Date,
     /// The naming scheme of each series, by `UID`.
-    namings: HashMap<String, OccurrenceNames>,
+    namings: HashMap<String, OccurrenceNamer>,
     /// The ids of the occurrences that a separate event overrides.
     overridden: HashSet<String>,
     entries: u32,
@@ -85,7 +85,7 @@ impl CalendarReader<'_, '_> {
             if is_series(&event)
                 && let Some(first) = event.get("DTSTART").and_then(|start| EventTime::parse_from(start, header))
             {
-                self.namings.insert(event.text("UID").to_owned(), OccurrenceNames::parse_from(&event, &first, header));
+                self.namings.insert(event.text("UID").to_owned(), OccurrenceNamer::parse_from(&event, &first, header));
             }
             if is_series(&event) || event.get("RECURRENCE-ID").is_some() {
                 waiting_bytes += event.bytes + header.name.len() + header.zone.len() + 2 * values::ID_BYTES_MAX;
@@ -130,14 +130,14 @@ impl CalendarReader<'_, '_> {
         header: &CalendarHeader,
     ) -> Result<Option<(EventTemplate, Vec<Occurrence>)>, Fault> {
         let uid = event.text("UID");
-        let id_at = |naming: &OccurrenceNames, start: &EventTime| match uid {
+        let id_at = |naming: &OccurrenceNamer, start: &EventTime| match uid {
             "" => String::new(),
             uid => values::id_or_hash(&format!("{uid}-{}", naming.name(start))),
         };
         let mut id = values::id_or_hash(uid);
         if let Some(original) = event.get("RECURRENCE-ID") {
             let original = EventTime::parse_from(original, header).ok_or(Fault::BadTime { field: "RECURRENCE-ID" })?;
-            let without_series = OccurrenceNames::parse_from(event, &original, header);
+            let without_series = OccurrenceNamer::parse_from(event, &original, header);
             id = id_at(self.namings.get(uid).unwrap_or(&without_series), &original);
             self.overridden.extend(Some(id.clone()).filter(|id| !id.is_empty()));
         }
@@ -151,7 +151,7 @@ impl CalendarReader<'_, '_> {
         let series = Series::parse_from(event, &first, header, self.horizon)?;
         self.exhausted_rules += u32::from(series.is_exhausted);
         draft.is_incomplete |= series.is_incomplete;
-        let naming = OccurrenceNames::parse_from(event, &first, header);
+        let naming = OccurrenceNamer::parse_from(event, &first, header);
         let all = series.starts.iter().map(|clock| {
             let start = first.with_clock_time(*clock);
             let status = if series.deleted.contains(clock) { BookingStatus::Cancelled } else { status };

@@ -116,13 +116,13 @@ impl EventTime {
 }
 
 /// Names the occurrences of a series by their days, so that their ids stay the same when the series moves to another hour.
-pub(super) struct OccurrenceNames {
+pub(super) struct OccurrenceNamer {
     first: EventTime,
     /// Occurrences that `RDATE` adds at another hour. They may share a day with others, so their names include the time.
     added: HashSet<DateTime>,
 }
 
-impl OccurrenceNames {
+impl OccurrenceNamer {
     pub(super) fn parse_from(event: &Event, first: &EventTime, header: &CalendarHeader) -> Self {
         let added =
             listed_times(event, "RDATE", header).unwrap_or_default().into_iter().map(|when| when.in_series_zone(first));
@@ -188,7 +188,7 @@ impl Series {
         let mut is_exhausted = false;
         if let Some(rule) = event.get("RRULE") {
             let rule = RecurrenceRule::read(&rule.value, first, header).ok_or(Fault::BadTime { field: "RRULE" })?;
-            is_exhausted = rule.add_starts(&mut starts, horizon);
+            is_exhausted = rule.add_occurrence_starts(&mut starts, horizon);
         }
         let on_clock = |when: &EventTime| when.in_series_zone(first);
         starts.extend(listed_times(event, "RDATE", header)?.iter().map(on_clock));
@@ -245,7 +245,7 @@ impl RecurrenceRule {
     }
 
     /// Returns whether the rule ran out of days before its end.
-    fn add_starts(&self, starts: &mut BTreeSet<DateTime>, horizon: Date) -> bool {
+    fn add_occurrence_starts(&self, starts: &mut BTreeSet<DateTime>, horizon: Date) -> bool {
         let seconds = self.unbounded.into_iter().map(|start| start.timestamp());
         for start in seconds.filter_map(|second| Timestamp::from_second(second).ok()) {
             let start = TimeZone::UTC.to_datetime(start);

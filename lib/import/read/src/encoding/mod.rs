@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bad_byte_in_utf8_reaches_the_reader() {
+    fn invalid_byte_in_utf8_text_is_passed_through_unchanged() {
         let bytes = [b"Ant\xf4nio\n", "João\nJosé\n".as_bytes()].concat();
         let mut text = Vec::new();
         Utf8Reader::new(bytes.as_slice()).read_to_end(&mut text).unwrap();

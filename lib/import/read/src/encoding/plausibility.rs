@@ -60,50 +60,50 @@ impl Neighbours<'_> {
             (' ', 'à', ' ' | 's' | 'q') | (' ', 'é', ' ') => USUAL,
             (' ', 'á' | 'ó' | 'ô' | 'ø', ' ') => RARE,
             (' ', _, ' ') => IMPOSSIBLE,
-            (' ', 'é', _) => rare_unless(letter == 'É' || self.precedes_any("p b d g tic tn ter. ra ri s.")),
-            (' ', 'ê', _) => rare_unless("xnm".contains(next)),
-            (' ', 'í', _) => rare_unless(self.precedes_any("nd ng nt ri ca co si sq ta go mp do li")),
-            (' ', 'ú', _) => rare_unless("lmntrv".contains(next)),
+            (' ', 'é', _) => usual_or_rare_score(letter == 'É' || self.precedes_any("p b d g tic tn ter. ra ri s.")),
+            (' ', 'ê', _) => usual_or_rare_score("xnm".contains(next)),
+            (' ', 'í', _) => usual_or_rare_score(self.precedes_any("nd ng nt ri ca co si sq ta go mp do li")),
+            (' ', 'ú', _) => usual_or_rare_score("lmntrv".contains(next)),
             (' ', 'ã' | 'õ' | 'ç', _) | ('a', 'ê', _) | (_, 'ú', 'u') | (_, 'á', 'a' | 'o') => ODD,
-            (_, 'á', 'e') => odd_unless(self.precedes_any("ez en")),
+            (_, 'á', 'e') => usual_or_odd_score(self.precedes_any("ez en")),
             (_, 'ä', 'e') => RARE,
-            (_, 'í', 'e') => odd_unless(self.precedes_any("eis")),
-            (_, 'í', 'n') => rare_unless(!self.precedes_any("nci")),
-            (_, 'á', ' ') => rare_unless(!self.follows_any("a e ei os es as is el or")),
-            (_, 'í', ' ') => rare_unless("au".contains(previous)),
+            (_, 'í', 'e') => usual_or_odd_score(self.precedes_any("eis")),
+            (_, 'í', 'n') => usual_or_rare_score(!self.precedes_any("nci")),
+            (_, 'á', ' ') => usual_or_rare_score(!self.follows_any("a e ei os es as is el or")),
+            (_, 'í', ' ') => usual_or_rare_score("au".contains(previous)),
             (_, 'í', 's') if self.precedes_any("s.") => {
-                rare_unless("aeou".contains(previous) && !self.follows_any("gu qu"))
+                usual_or_rare_score("aeou".contains(previous) && !self.follows_any("gu qu"))
             }
-            (_, 'ô', ' ') => rare_unless("vblr".contains(previous)),
+            (_, 'ô', ' ') => usual_or_rare_score("vblr".contains(previous)),
             (_, 'ú' | 'à', ' ') | ('a', 'é', _) => RARE,
-            (_, 'ú', _) => {
-                rare_unless("ajln".contains(previous) || self.precedes_any("sc si st bl bi be vi rg ni nc lt pl do"))
-            }
-            (_, 'â', _) => rare_unless("mn".contains(next)),
-            (_, 'ã', _) => odd_unless("oesiz ".contains(next)),
-            (_, 'õ', _) => odd_unless(next == 'e'),
+            (_, 'ú', _) => usual_or_rare_score(
+                "ajln".contains(previous) || self.precedes_any("sc si st bl bi be vi rg ni nc lt pl do"),
+            ),
+            (_, 'â', _) => usual_or_rare_score("mn".contains(next)),
+            (_, 'ã', _) => usual_or_odd_score("oesiz ".contains(next)),
+            (_, 'õ', _) => usual_or_odd_score(next == 'e'),
             // MS-DOS's "ÃO" is Windows's "ÇO", which few words have: "BRAÇO", "ENDEREÇO", "LOURENÇO".
-            (_, 'ç', 'o') => {
-                rare_unless(self.follows_any("a u re me be vi osti li di ri mo co po ro mar for ter ber en an al"))
-            }
-            (_, 'ç', _) => odd_unless("aeiounrlcp".contains(previous) && "auãõáâóôú".contains(next)),
+            (_, 'ç', 'o') => usual_or_rare_score(
+                self.follows_any("a u re me be vi osti li di ri mo co po ro mar for ter ber en an al"),
+            ),
+            (_, 'ç', _) => usual_or_odd_score("aeiounrlcp".contains(previous) && "auãõáâóôú".contains(next)),
             (_, 'á' | 'é' | 'ê' | 'í' | 'ó' | 'ô', _) => USUAL,
             (_, 'à' | 'ì' | 'ò' | 'ù' | 'û' | 'ÿ' | 'ý' | 'ð' | 'þ', 'a'..) => ODD,
             ('b'..='d' | 'j'..='n' | 'r', 'š' | 'ž', 'h' | 'l'..='n' | 'r' | 't' | 'd') => ODD,
-            (_, 'œ', _) => odd_unless(next == 'u'),
+            (_, 'œ', _) => usual_or_odd_score(next == 'u'),
             ('a' | 'e' | 'i' | 'o' | 'u', 'ñ', 'a' | 'e' | 'i' | 'o') => USUAL,
-            _ => rare_unless(self.is_in_foreign_word()),
+            _ => usual_or_rare_score(self.is_in_foreign_word()),
         };
         // Programs that change only the case of ASCII letters write "JOãO" and "JosÉ", so a wrong case proves little.
         let case = if letter.is_lowercase() {
             let follows_capitals = matches!(self.before, [.., b'A'..=b'Z', b'A'..=b'Z']);
-            rare_unless(!self.next.is_ascii_uppercase() && !follows_capitals)
+            usual_or_rare_score(!self.next.is_ascii_uppercase() && !follows_capitals)
         } else if previous != ' ' && (self.previous.is_ascii_lowercase() || self.next.is_ascii_lowercase()) {
             if "ÁÂÃÇÉÊÍÓÔÕÚÑÜ".contains(letter) { RARE } else { IMPOSSIBLE }
         } else {
             USUAL
         };
-        spelling + case + odd_unless(!self.previous.is_ascii_digit())
+        spelling + case + usual_or_odd_score(!self.previous.is_ascii_digit())
     }
 
     fn rate_sign(&self, sign: char) -> i8 {
@@ -112,31 +112,34 @@ impl Neighbours<'_> {
         match sign {
             '’' | '´' if begins_word => {
                 let is_elision = self.follows_any("d l t") && "aeiouháéó".contains(self.next);
-                rare_unless(self.next.is_uppercase() || is_elision || self.precedes_any("t.") || self.is_possessive())
+                usual_or_rare_score(
+                    self.next.is_uppercase() || is_elision || self.precedes_any("t.") || self.is_possessive(),
+                )
             }
-            '’' => rare_unless(!self.follows_any("a u")),
-            '\u{a0}' if ends_word => rare_unless(self.next.is_uppercase() || self.next.is_ascii_digit()),
-            '\u{a0}' => rare_unless(follows_digit || !self.next.is_lowercase()),
-            '–' | '—' => rare_unless(!ends_word && !begins_word),
+            '’' => usual_or_rare_score(!self.follows_any("a u")),
+            '\u{a0}' if ends_word => usual_or_rare_score(self.next.is_uppercase() || self.next.is_ascii_digit()),
+            '\u{a0}' => usual_or_rare_score(follows_digit || !self.next.is_lowercase()),
+            '–' | '—' => usual_or_rare_score(!ends_word && !begins_word),
             '°' | 'º' | 'ª' => {
-                rare_unless(follows_digit || ends_word != begins_word) + odd_unless(self.may_abbreviate())
+                usual_or_rare_score(follows_digit || ends_word != begins_word)
+                    + usual_or_odd_score(self.may_abbreviate())
             }
             '…' => RARE,
             '‘' | '\u{ad}' if ends_word => RARE,
             _ if ends_word && begins_word => IMPOSSIBLE,
-            '÷' => odd_unless(!begins_word),
+            '÷' => usual_or_odd_score(!begins_word),
             '”' | '±' | '×' | '≤' | '≥' | '®' => USUAL,
             '™' | '´' => RARE,
-            '²' | '³' => odd_unless(follows_digit || self.follows_any("m")),
-            '‘' | '“' | '•' | '©' => odd_unless(!ends_word),
+            '²' | '³' => usual_or_odd_score(follows_digit || self.follows_any("m")),
+            '‘' | '“' | '•' | '©' => usual_or_odd_score(!ends_word),
             '«' | '»' | '¨' => ODD,
             _ if ends_word => IMPOSSIBLE,
-            'µ' => odd_unless(self.precedes_any("g. s. l. m. a. v. ui. mol")),
-            '·' => rare_unless(!begins_word && !matches!(self.before, [.., b'A'..=b'Z', b' '])),
+            'µ' => usual_or_odd_score(self.precedes_any("g. s. l. m. a. v. ui. mol")),
+            '·' => usual_or_rare_score(!begins_word && !matches!(self.before, [.., b'A'..=b'Z', b' '])),
             '¡' | '¿' if begins_word => RARE,
             _ if begins_word => IMPOSSIBLE,
             '€' | '½' => USUAL,
-            '¼' | '¾' => rare_unless(!follows_digit),
+            '¼' | '¾' => usual_or_rare_score(!follows_digit),
             '§' | '†' if !follows_digit => RARE,
             '£' | '‰' => RARE,
             _ => IMPOSSIBLE,
@@ -185,10 +188,10 @@ fn is_letter(it: char) -> bool {
     it.is_ascii_alphabetic() || (matches!(it, 'À'..='ž') && !matches!(it, '×' | '÷' | 'ı'))
 }
 
-const fn rare_unless(is_usual: bool) -> i8 {
+const fn usual_or_rare_score(is_usual: bool) -> i8 {
     if is_usual { USUAL } else { RARE }
 }
 
-const fn odd_unless(is_usual: bool) -> i8 {
+const fn usual_or_odd_score(is_usual: bool) -> i8 {
     if is_usual { USUAL } else { ODD }
 }

@@ -2,7 +2,7 @@
 
 use crate::fault::Fault;
 use crate::inventory::source::ByteSource;
-use crate::inventory::{InventoryFile, ancestors, layouts, split_last};
+use crate::inventory::{InventoryFile, ancestors, layouts, split_folder_and_name};
 use crate::recognise::{FileType, names};
 use crate::table::Corrections;
 use crate::{encoding, recognise};
@@ -13,7 +13,7 @@ const SMALL_BYTES_MAX: u64 = 256 << 10;
 
 /// Gives each accompanying file the type [`FileType::Ignored`].
 pub(super) fn mark_ignored(files: &mut [InventoryFile]) {
-    let layouts = OwnLayoutFolders::detect(files);
+    let layouts = PlantaoExportFolders::detect(files);
     let reasons: Vec<Option<Fault>> =
         files.iter().map(|file| layouts.ignore_reason(file).or_else(|| standalone_ignore_reason(file))).collect();
     for (file, ignore_reason) in files.iter_mut().zip(reasons) {
@@ -22,16 +22,18 @@ pub(super) fn mark_ignored(files: &mut [InventoryFile]) {
 }
 
 /// The folders that hold one of Plantão's own export layouts.
-struct OwnLayoutFolders<'a> {
+struct PlantaoExportFolders<'a> {
     standard: HashSet<&'a str>,
     extracts: HashSet<&'a str>,
 }
 
-impl<'a> OwnLayoutFolders<'a> {
+impl<'a> PlantaoExportFolders<'a> {
     fn detect(files: &'a [InventoryFile]) -> Self {
-        let sources: HashMap<(&str, &str), &ByteSource> =
-            files.iter().filter_map(|file| Some((split_last(&file.address.path), file.source.as_ref()?))).collect();
-        let standard = sources.keys().filter(|(_, name)| layouts::standard_phase(name).is_some());
+        let sources: HashMap<(&str, &str), &ByteSource> = files
+            .iter()
+            .filter_map(|file| Some((split_folder_and_name(&file.address.path), file.source.as_ref()?)))
+            .collect();
+        let standard = sources.keys().filter(|(_, name)| layouts::phase_of_standard_file(name).is_some());
         let is_extract =
             |folder: &&str| layouts::is_extract_output(&|name| sources.get(&(*folder, name)).copied().cloned());
         let with_index = sources.keys().filter(|(_, name)| *name == "index.ndjson").map(|(folder, _)| *folder);
@@ -42,12 +44,12 @@ impl<'a> OwnLayoutFolders<'a> {
     }
 
     fn ignore_reason(&self, file: &InventoryFile) -> Option<Fault> {
-        let (folder, name) = split_last(&file.address.path);
+        let (folder, name) = split_folder_and_name(&file.address.path);
         let is_in_extract = self.extracts.contains(folder);
-        let holds_views = |(above, name)| self.extracts.contains(above) && layouts::is_folder_of_views(name);
+        let holds_views = |(above, name)| self.extracts.contains(above) && layouts::is_redundant_extract_folder(name);
         let is_view = (is_in_extract
             && file.source.as_ref().is_some_and(|source| layouts::is_redundant_view(name, source)))
-            || ancestors(&file.address.path).map(split_last).any(holds_views)
+            || ancestors(&file.address.path).map(split_folder_and_name).any(holds_views)
             || (layouts::is_conflicting_bookings_file(name) && self.standard.contains(folder));
         if is_view {
             return Some(Fault::SecondView);
@@ -64,7 +66,7 @@ fn standalone_ignore_reason(file: &InventoryFile) -> Option<Fault> {
     };
     let is_companion = match file.file_type {
         FileType::Json => {
-            layouts::standard_phase(name).is_none()
+            layouts::phase_of_standard_file(name).is_none()
                 && small_text().is_some_and(|text| recognise::is_export_metadata(&text))
         }
         FileType::Text if names::has_extension(name, "toml") => {

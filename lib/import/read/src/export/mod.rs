@@ -41,7 +41,7 @@ pub struct ExportOptions {
 /// A part has changed or become unreadable since the export was opened. All entries yielded so far came from the unchanged file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{fault}")]
-pub struct PartInterrupted {
+pub struct PartReadError {
     /// The index of the part's [`PartOutline`].
     pub part: u32,
     /// Why reading stopped, usually [`Fault::Changed`].
@@ -145,7 +145,7 @@ impl Export {
     }
 
     /// For the output of `plantaod extract`, returns the part with the state that is carried over besides the items.
-    pub fn carried_state_part(&self) -> Option<u32> {
+    pub fn extract_state_part_index(&self) -> Option<u32> {
         let is_carried = |outline: &PartOutline| {
             outline.status == ReadStatus::Ignored(Fault::SecondView.into())
                 && outline.name.rsplit('/').next() == Some(CARRIED_FILE)
@@ -161,8 +161,8 @@ impl Export {
         &self,
         part: u32,
         visit: &mut dyn FnMut(u32, &[u8]) -> ControlFlow<()>,
-    ) -> Result<(), PartInterrupted> {
-        let failed = |fault| PartInterrupted { part, fault };
+    ) -> Result<(), PartReadError> {
+        let failed = |fault| PartReadError { part, fault };
         let source =
             self.parts.get(part as usize).and_then(|part| part.source.as_ref()).ok_or(failed(Fault::NoFile))?;
         let meter = ReadMeter::silent();
@@ -191,7 +191,7 @@ impl Export {
         &self,
         phase: Phase,
         take: &mut dyn FnMut(ExportEntry) -> ControlFlow<()>,
-    ) -> Result<(), PartInterrupted> {
+    ) -> Result<(), PartReadError> {
         let mut flow = ControlFlow::Continue(());
         for (part, outline) in (0..).zip(&self.outlines) {
             if flow.is_break() || outline.entries[phase as usize] == 0 {
@@ -204,7 +204,7 @@ impl Export {
                 flow
             };
             let outcome = self.read_part(part, &ReadMeter::silent(), &mut sink);
-            outcome.map_err(|(fault, _)| PartInterrupted { part, fault })?;
+            outcome.map_err(|(fault, _)| PartReadError { part, fault })?;
         }
         Ok(())
     }

@@ -2,7 +2,7 @@
 
 use crate::encoding::Utf8Reader;
 use crate::inventory::FileAddress;
-use crate::inventory::source::{ByteSource, FileWindow, fault_error};
+use crate::inventory::source::{ByteSource, FileWindow, fault_to_io_error};
 use crate::item::{
     Attachment, AttachmentLocation, AttachmentOwner, ExportEntry, ExportPosition, Item, PatientRef, Phase,
 };
@@ -89,7 +89,7 @@ impl<'a> SourceOpener<'a> {
     ) -> io::Result<Workbook<BufReader<MeteredReader<'a, FileWindow>>>> {
         let file = BufReader::new(MeteredReader { inner: source.open_window()?, meter: self.meter });
         Workbook::open(file, self.limits.workbook_bytes_max, self.limits.workbook_strings_bytes_max)
-            .map_err(fault_error)
+            .map_err(fault_to_io_error)
     }
 
     /// Calls `read` with the rows of a sheet, or with the rows of a CSV file if no sheet is given.

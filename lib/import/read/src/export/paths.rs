@@ -3,7 +3,7 @@
 
 use crate::fault::Fault;
 use crate::folders;
-use crate::inventory::{FileAddress, InventoryFile, split_last};
+use crate::inventory::{FileAddress, InventoryFile, split_folder_and_name};
 use crate::recognise::{FileType, names};
 use crate::values;
 use std::cmp::Ordering;
@@ -60,7 +60,7 @@ impl PathIndex {
             return Some(file);
         }
         // Matches the written `C:/Sistema/fotos/1042/a.jpg` to `fotos/1042/a.jpg`.
-        let (folder, file_name) = split_last(wanted);
+        let (folder, file_name) = split_folder_and_name(wanted);
         let mut endings = folder.match_indices('/').map(|(find_exact, _)| &wanted[find_exact..]);
         if let Some(file) = endings.find_map(|ending| self.find_exact(&format!("{}{ending}", table.folder()))) {
             return Some(file);
@@ -68,7 +68,7 @@ impl PathIndex {
         // Only the file name matches, so the file must not be in a folder that may be a patient's.
         single_item(self.paths_ending_in(&fold_case_and_accents(&format!("/{file_name}")))).filter(|file| {
             let below = file.path.strip_prefix(table.folder()).unwrap_or(&file.path[file.root_offset..]);
-            !split_last(below).0.split('/').any(folders::may_name_patient)
+            !split_folder_and_name(below).0.split('/').any(folders::may_name_patient)
         })
     }
 

@@ -30,7 +30,9 @@ pub(super) fn survey_export(
     companions::mark_ignored(&mut inventory.files);
     let mut sheets: Vec<Vec<Sheet>> =
         inventory.files.iter_mut().map(|file| tables::survey_tables(file, opener, &options.corrections)).collect();
-    crate::table::share_number_format(sheets.iter_mut().flatten().filter_map(|sheet| sheet.survey.table.as_mut().ok()));
+    crate::table::copy_patient_number_format(
+        sheets.iter_mut().flatten().filter_map(|sheet| sheet.survey.table.as_mut().ok()),
+    );
     let (paths, listed) = tables::find_files_named_by_rows(&mut inventory, &sheets, opener)?;
     sheets.resize_with(inventory.files.len(), Vec::new);
 
@@ -92,7 +94,7 @@ impl PartCollector<'_> {
         let has_table = sheets.iter().any(|sheet| sheet.survey.table.is_ok());
         let has_columns =
             sheets.iter().any(|sheet| sheet.survey.layout.as_ref().is_some_and(|it| it.columns.len() > 1));
-        let standard = layouts::standard_phase(file.address.file_name());
+        let standard = layouts::phase_of_standard_file(file.address.file_name());
         let may_be_fhir = match file.file_type {
             FileType::Json => true,
             FileType::Text | FileType::Unknown if !has_table => {
@@ -123,7 +125,7 @@ impl PartCollector<'_> {
             }
             // An XLS or ODS file in a patient's folder is a document, because early imports stored it as one.
             FileType::Document(_) if self.folders.owners_by_folder(file).names_a_person => {
-                self.push_document(file, Vec::new())
+                self.push_unparsed_file(file, Vec::new())
             }
             _ if has_table => self.push_sheets(file, sheets),
             FileType::Refused(fault) if !matches!(fault, Fault::Empty | Fault::ImageFormat) => {
@@ -138,7 +140,7 @@ impl PartCollector<'_> {
             FileType::Refused(fault) => self.push_with_status(file, unread_status(fault)),
             FileType::Json | FileType::Program => self.push_with_status(file, unread_status(Fault::UnknownFormat)),
             FileType::Text | FileType::Workbook | FileType::Document(_) | FileType::Unknown => {
-                self.push_document(file, sheets)
+                self.push_unparsed_file(file, sheets)
             }
         }
     }
@@ -185,7 +187,7 @@ impl PartCollector<'_> {
     }
 
     /// A file that no reader takes is kept as a document if it lies in a patient's folder.
-    fn push_document(&mut self, file: &InventoryFile, sheets: Vec<Sheet>) {
+    fn push_unparsed_file(&mut self, file: &InventoryFile, sheets: Vec<Sheet>) {
         let owners = self.folders.owners_by_folder(file);
         let is_table = matches!(file.file_type, FileType::Workbook | FileType::Document(Fault::SpreadsheetFormat))
             || names::has_extension(file.address.file_name(), "csv")

@@ -33,7 +33,7 @@ pub(super) fn survey_tables(
         FileType::Text => survey_csv(&file.address.name, source, opener, corrections).map(|sheet| vec![sheet]),
         FileType::Workbook => survey_workbook(&file.address.name, source, opener, corrections),
         // A file that cannot be read as a workbook keeps its type, because it may still go into a chart as a document.
-        FileType::Document(fault) if is_other_workbook(file, fault) => {
+        FileType::Document(fault) if is_non_xlsx_workbook(file, fault) => {
             let sheets = survey_workbook(&file.address.name, source, opener, corrections).map_err(fault_of);
             if let Err(fault @ (Fault::TooLarge | Fault::Encrypted)) = sheets {
                 file.file_type = FileType::Document(fault);
@@ -49,7 +49,7 @@ pub(super) fn survey_tables(
 }
 
 /// Whether the file is XLS, ODS, or HTML named like a workbook. Other HTML tables are mostly reports about one patient.
-fn is_other_workbook(file: &InventoryFile, fault: Fault) -> bool {
+fn is_non_xlsx_workbook(file: &InventoryFile, fault: Fault) -> bool {
     let is_binary = || {
         file.source
             .as_ref()
@@ -138,7 +138,7 @@ fn add_files_beside_table(
     sheet: &Sheet,
     opener: SourceOpener<'_>,
 ) -> Result<(), OpenError> {
-    let Some(folder) = inventory.folder_of_named_file(index) else {
+    let Some(folder) = inventory.folder_of_file_argument(index) else {
         return Ok(());
     };
     let found = RefCell::new(BTreeSet::new());

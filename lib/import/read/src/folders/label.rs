@@ -242,7 +242,8 @@ fn tokenize(text: &str) -> Vec<Token<'_>> {
         let mut rest = words.as_slice();
         while let Some(word) = rest.first() {
             let numbers = rest.iter().take_while(|word| word.bytes().all(|byte| byte.is_ascii_digit())).count();
-            let (token, used) = if numbers == 0 { (Token::from_word(word), 1) } else { digit_token(&rest[..numbers]) };
+            let (token, used) =
+                if numbers == 0 { (Token::from_word(word), 1) } else { parse_digit_groups(&rest[..numbers]) };
             tokens.push(token);
             rest = &rest[used..];
         }
@@ -251,7 +252,7 @@ fn tokenize(text: &str) -> Vec<Token<'_>> {
 }
 
 /// Returns the token at the start of some digit groups, and the number of groups that it consumes.
-fn digit_token<'a>(groups: &[&'a str]) -> (Token<'a>, usize) {
+fn parse_digit_groups<'a>(groups: &[&'a str]) -> (Token<'a>, usize) {
     let lengths: Vec<usize> = groups.iter().take(4).map(|group| group.len()).collect();
     let cpf_groups = match lengths[..] {
         [3, 3, 3, 2] => 4,

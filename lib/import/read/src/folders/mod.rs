@@ -8,7 +8,7 @@ mod label;
 mod tests;
 mod words;
 
-use crate::inventory::{FileAddress, InventoryFile, ancestors, split_last};
+use crate::inventory::{FileAddress, InventoryFile, ancestors, split_folder_and_name};
 use crate::item::PatientRef;
 use crate::recognise::{FileType, names};
 use crate::{media, values};
@@ -44,7 +44,7 @@ impl<'a> FolderIndex<'a> {
     pub(crate) fn build(files: &'a [InventoryFile]) -> Self {
         let mut folders = Self::default();
         for InventoryFile { address, file_type, .. } in files {
-            let (folder, file_name) = split_last(&address.path);
+            let (folder, file_name) = split_folder_and_name(&address.path);
             if *file_type == FileType::DicomDirectory {
                 folders.discs.insert(folder);
             }
@@ -84,7 +84,7 @@ impl<'a> FolderIndex<'a> {
     pub(crate) fn candidate_owners(&self, file: &InventoryFile) -> Vec<PatientRef> {
         let header = || file.source.as_ref().filter(|_| file.file_type == FileType::Dicom).and_then(media::patient_of);
         let mut found = self.owners_by_folder(file);
-        if !self.is_named_by_disc(file, &file.address.path) {
+        if !self.is_dicom_on_disc(file, &file.address.path) {
             match label_of_file(file.address.file_name()) {
                 PathLabel::Person { who, .. } if found.is_convincing => found.add_person_from_file_name(who),
                 PathLabel::Person { who, is_sure } => found.add_person(who, is_sure),
@@ -105,7 +105,7 @@ impl<'a> FolderIndex<'a> {
         let labels = self.folder_labels(file);
         let mut found = OwnerCandidates::default();
         // `Davi Reis/filho` has the photographs of somebody else.
-        if RELATIVES.contains(&values::comparison_key(split_last(file.address.folder()).1).as_str()) {
+        if RELATIVES.contains(&values::comparison_key(split_folder_and_name(file.address.folder()).1).as_str()) {
             return found;
         }
         for label in &labels {
@@ -132,10 +132,10 @@ impl<'a> FolderIndex<'a> {
         let FileAddress { path, root_offset: root_at, .. } = &file.address;
         let may_be_patients = |folder: &&str| folder.len() > *root_at && !self.clinic_folders.contains(folder);
         let label = |folder: &str| {
-            let name = split_last(folder).1;
+            let name = split_folder_and_name(folder).1;
             let is_archive = names::has_extension(name, "zip");
             match PathLabel::parse(if is_archive { names::split_extension(name).0 } else { name }) {
-                _ if self.is_named_by_disc(file, folder) => PathLabel::Neutral,
+                _ if self.is_dicom_on_disc(file, folder) => PathLabel::Neutral,
                 // These numbers count the archives of a large export, or the series of a CD.
                 PathLabel::Number(number) if (is_archive && is_counter(&number)) || self.is_inside_disc(folder) => {
                     PathLabel::Neutral
@@ -152,7 +152,7 @@ impl<'a> FolderIndex<'a> {
         ancestors(path).any(|folder| self.discs.contains(folder))
     }
 
-    fn is_named_by_disc(&self, file: &InventoryFile, path: &str) -> bool {
+    fn is_dicom_on_disc(&self, file: &InventoryFile, path: &str) -> bool {
         file.file_type == FileType::Dicom && self.is_inside_disc(path)
     }
 
@@ -240,7 +240,7 @@ fn unambiguous_patient_number<'a>(folders: &'a [PathLabel], file: &PathLabel) ->
 /// Whether the user gave a numbered folder such as `Maria Silva/1` or `2024/3`. The parent folder can only rule the number out,
 /// and never identifies a patient: it may be the home directory of the user, who may be a patient too.
 fn is_numbered_subfolder(address: &FileAddress, labels: &[PathLabel]) -> bool {
-    let above = split_last(address.path[..address.root_offset].trim_end_matches('/')).1;
+    let above = split_folder_and_name(address.path[..address.root_offset].trim_end_matches('/')).1;
     let root = address.path[address.root_offset..].split('/').next().unwrap_or_default();
     labels.first().is_some_and(|first| matches!(first, PathLabel::Number(_)) && *first == PathLabel::parse(root))
         && matches!(

@@ -46,7 +46,7 @@ impl<'a> Inventory<'a> {
             // A link that the user names keeps its own name and place, beside the other files of its folder.
             let place = resolve_parent(written).unwrap_or_else(|| real.clone());
             let path = place.to_string_lossy().trim_end_matches('/').to_owned();
-            let last = super::split_last(&path).1;
+            let last = super::split_folder_and_name(&path).1;
             let is_only_folder = paths.len() == 1 && metadata.is_dir();
             let name = if is_only_folder { String::new() } else { root_names.make_unique(last) };
             let address = FileAddress { root_offset: path.len() - last.len(), name, path };
@@ -94,7 +94,7 @@ impl<'a> Inventory<'a> {
             return self.add_unread(address, FileType::Ignored(Fault::NoClinicalData));
         }
         // These folders hold a file per record, which can be millions of files.
-        if layouts::is_folder_of_views(address.file_name()) && path.parent().is_some_and(is_extract_output) {
+        if layouts::is_redundant_extract_folder(address.file_name()) && path.parent().is_some_and(is_extract_output) {
             return self.add_unread(with_display_name(address), FileType::Ignored(Fault::SecondView));
         }
         if depth > self.limits.depth_max {
@@ -153,7 +153,7 @@ impl<'a> Inventory<'a> {
     }
 
     /// The folder of the file at `index`, if the user named that file itself.
-    pub(crate) fn folder_of_named_file(&self, index: usize) -> Option<PathBuf> {
+    pub(crate) fn folder_of_file_argument(&self, index: usize) -> Option<PathBuf> {
         let ByteSource::Disk { path, .. } = self.files[index].source.as_ref()?.as_stored() else { return None };
         path.parent().filter(|_| self.disk.roots.contains(path)).map(Path::to_owned)
     }

@@ -14,13 +14,13 @@ const TABLES_FOR_PEOPLE: [(&str, &str); 2] = [
 ];
 
 /// The phase whose FHIR file has this name in the standard layout.
-pub(crate) fn standard_phase(file_name: &str) -> Option<Phase> {
+pub(crate) fn phase_of_standard_file(file_name: &str) -> Option<Phase> {
     let is_its_file =
         |phase: &Phase| phase.standard_file_name().eq_ignore_ascii_case(without_gzip_extension(file_name));
     Phase::ALL.into_iter().filter(|phase| *phase != Phase::Images).find(is_its_file)
 }
 
-/// Whether the file holds bookings that are meant to be refused. Only `submit_conflicting` sends them.
+/// Whether the file holds bookings that are meant to be refused. Only `submit_conflicting_bookings` sends them.
 pub(crate) fn is_conflicting_bookings_file(file_name: &str) -> bool {
     file_name.ends_with("-conflicting.ndjson")
 }
@@ -47,7 +47,7 @@ pub(crate) fn is_redundant_view(file_name: &str, source: &ByteSource) -> bool {
 }
 
 /// Whether a folder of this name in the output of `extract` holds only files that are not imported.
-pub(crate) fn is_folder_of_views(name: &str) -> bool {
+pub(crate) fn is_redundant_extract_folder(name: &str) -> bool {
     ["patients", "records", "consents", "appointments", "withdrawn", "pending", "held"].contains(&name)
 }
 
@@ -56,5 +56,5 @@ fn first_line(source: &ByteSource) -> Option<String> {
     Some(encoding::decode_sample(&head).lines().next().unwrap_or_default().to_owned())
 }
 
-/// See [`Export::carried_state_part`](crate::Export::carried_state_part).
+/// See [`Export::extract_state_part_index`](crate::Export::extract_state_part_index).
 pub const CARRIED_FILE: &str = "carried.ndjson";

@@ -37,16 +37,16 @@ impl FileAddress {
     }
 
     pub(crate) fn folder(&self) -> &str {
-        split_last(&self.path).0
+        split_folder_and_name(&self.path).0
     }
 
     pub(crate) fn file_name(&self) -> &str {
-        split_last(&self.path).1
+        split_folder_and_name(&self.path).1
     }
 }
 
 /// Splits a path into its folder and its last component.
-pub(crate) fn split_last(path: &str) -> (&str, &str) {
+pub(crate) fn split_folder_and_name(path: &str) -> (&str, &str) {
     path.rsplit_once('/').unwrap_or(("", path))
 }
 
@@ -158,7 +158,7 @@ impl<'a> Inventory<'a> {
             _ => ByteSource::Open(self.scratch.copy(source).map_err(fault_of)?),
         };
         let directory = archive::ZipDirectory::read(seekable, self.limits)?;
-        if let Some(file_type) = recognise::office_type(&head, &|name| directory.has_member(name)) {
+        if let Some(file_type) = recognise::detect_office_type(&head, &|name| directory.has_member(name)) {
             return Ok(file_type);
         }
         if nesting > 1 {

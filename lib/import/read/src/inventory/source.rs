@@ -124,7 +124,7 @@ impl ByteSource {
         let mut archive = archive.open_window()?;
         let start =
             entry.as_ref().with_reader(&mut archive, ZipReadOptions::new()).map_err(zip_error_to_io)?.data_start();
-        archive.seek(SeekFrom::Start(start.ok_or_else(|| fault_error(Fault::Damaged))?))?;
+        archive.seek(SeekFrom::Start(start.ok_or_else(|| fault_to_io_error(Fault::Damaged))?))?;
         let packed = archive.take(entry.compressed_size());
         Ok(if is_deflated {
             Box::new(VerifyingReader::new(DeflateDecoder::new(packed), entry))
@@ -139,7 +139,7 @@ impl ByteSource {
             Self::Disk { path, stamp } => {
                 // Opening a pipe that has taken the file's place would wait for ever.
                 if !path.metadata().is_ok_and(|metadata| FileStamp::from_metadata(&metadata) == *stamp) {
-                    return Err(fault_error(Fault::Changed));
+                    return Err(fault_to_io_error(Fault::Changed));
                 }
                 Ok(FileWindow::new(Backing::File(Arc::new(File::open(path)?), Some(*stamp)), 0, stamp.bytes))
             }
@@ -210,7 +210,7 @@ impl FileWindow {
     pub(crate) fn into_body(self) -> io::Result<Body> {
         match self.backing {
             Backing::Memory(memory) => Ok(Body::Memory(memory)),
-            Backing::File(file, _) if file.metadata()?.len() != self.bytes => Err(fault_error(Fault::Changed)),
+            Backing::File(file, _) if file.metadata()?.len() != self.bytes => Err(fault_to_io_error(Fault::Changed)),
             Backing::File(file, _) => {
                 let mut file = file.try_clone()?;
                 file.rewind().map(|()| Body::File(file))
@@ -230,7 +230,7 @@ impl Read for FileWindow {
                 let outcome = file.read_exact_at(buffer, offset);
                 if stamp.is_some_and(|stamp| !file.metadata().is_ok_and(|now| FileStamp::from_metadata(&now) == stamp))
                 {
-                    return Err(fault_error(Fault::Changed));
+                    return Err(fault_to_io_error(Fault::Changed));
                 }
                 outcome?;
             }
@@ -304,24 +304,24 @@ impl<R: Read> Read for VerifyingReader<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let bytes = self.unpacked.read(buffer)?;
         self.crc.update(&buffer[..bytes]);
-        self.bytes_left = self.bytes_left.checked_sub(bytes as u64).ok_or_else(|| fault_error(Fault::Damaged))?;
+        self.bytes_left = self.bytes_left.checked_sub(bytes as u64).ok_or_else(|| fault_to_io_error(Fault::Damaged))?;
         let is_damaged = match self.bytes_left {
             0 => self.crc.sum() != self.crc_wanted,
             _ => bytes == 0 && !buffer.is_empty(),
         };
-        if is_damaged { Err(fault_error(Fault::Damaged)) } else { Ok(bytes) }
+        if is_damaged { Err(fault_to_io_error(Fault::Damaged)) } else { Ok(bytes) }
     }
 }
 
 /// An error that carries a fault through a reader.
-pub(crate) fn fault_error(fault: Fault) -> io::Error {
+pub(crate) fn fault_to_io_error(fault: Fault) -> io::Error {
     io::Error::other(fault)
 }
 
 pub(crate) fn zip_error_to_io(failure: zip::result::ZipError) -> io::Error {
     match failure {
         zip::result::ZipError::Io(failure) => failure,
-        _ => fault_error(Fault::Damaged),
+        _ => fault_to_io_error(Fault::Damaged),
     }
 }
 

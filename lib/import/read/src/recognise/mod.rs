@@ -64,8 +64,8 @@ pub(crate) fn detect_type(head: &[u8], bytes: u64) -> FileType {
         return FileType::Refused(Fault::Empty);
     }
     picture_type(head)
-        .or_else(|| binary_type(head))
-        .unwrap_or_else(|| text::text_type(head, bytes <= head.len() as u64))
+        .or_else(|| detect_binary_type(head))
+        .unwrap_or_else(|| text::detect_text_type(head, bytes <= head.len() as u64))
 }
 
 pub(crate) fn is_gzip(head: &[u8]) -> bool {
@@ -73,7 +73,7 @@ pub(crate) fn is_gzip(head: &[u8]) -> bool {
 }
 
 /// Returns the type of a ZIP archive that is an office document. `has` says whether the archive has a member of a given name.
-pub(crate) fn office_type(head: &[u8], has: &dyn Fn(&str) -> bool) -> Option<FileType> {
+pub(crate) fn detect_office_type(head: &[u8], has: &dyn Fn(&str) -> bool) -> Option<FileType> {
     let is_open_document = has("mimetype") && has("content.xml");
     if has("xl/workbook.xml") {
         Some(FileType::Workbook)
@@ -101,7 +101,7 @@ fn picture_type(head: &[u8]) -> Option<FileType> {
     }
 }
 
-fn binary_type(head: &[u8]) -> Option<FileType> {
+fn detect_binary_type(head: &[u8]) -> Option<FileType> {
     const OTHER_ARCHIVES: [&[u8]; 5] =
         [b"7z\xbc\xaf\x27\x1c", b"Rar!\x1a\x07", b"\xfd7zXZ\0", b"\x28\xb5\x2f\xfd", b"PK\x07\x08"];
     let is_other_archive = starts_with_any(head, &OTHER_ARCHIVES)

@@ -27,7 +27,7 @@ const PERSONAL_WORDS: [&str; 16] = [
 const LABEL_BYTES_MAX: usize = 80;
 
 /// `is_whole` says that `head` is all of the file.
-pub(super) fn text_type(head: &[u8], is_whole: bool) -> FileType {
+pub(super) fn detect_text_type(head: &[u8], is_whole: bool) -> FileType {
     let decoded = encoding::decode_sample(head);
     let text = decoded.trim_start();
     if text.is_empty() && is_whole {

@@ -32,7 +32,7 @@ pub struct Corrections {
     general: TableCorrections,
     /// The sections, keyed by the name of a part or by a suffix of that name.
     sections: BTreeMap<String, TableCorrections>,
-    /// The corrections from the source's earlier imports, keyed by [`values::name_pattern`].
+    /// The corrections from the source's earlier imports, keyed by [`values::wildcard_numbers_in_name`].
     #[serde(skip)]
     earlier: BTreeMap<String, TableCorrections>,
     /// The source's stored answers predate the questions about values, so those questions must not stop its imports.
@@ -52,14 +52,14 @@ pub(super) struct TableCorrections {
     columns: Vec<(String, Option<ColumnMeaning>)>,
     /// Statuses, keyed by the source's normalised word.
     statuses: BTreeMap<String, BookingStatus>,
-    pub(super) notes: Option<MarkAnswer>,
-    pub(super) struck: Option<MarkAnswer>,
+    pub(super) notes: Option<NoteOrStrikeAnswer>,
+    pub(super) struck: Option<NoteOrStrikeAnswer>,
 }
 
 /// How to treat notes on cells, or rows that are struck through.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum MarkAnswer {
+pub enum NoteOrStrikeAnswer {
     /// A note goes into the chart. A row is imported like any other.
     Import,
     /// The note or the row is not imported.
@@ -146,16 +146,20 @@ impl Corrections {
 
     /// Sets the status that a word means in a part.
     pub fn set_status(&mut self, part_name: &str, word: &str, status: BookingStatus) {
-        self.sections.entry(part_name.to_owned()).or_default().statuses.insert(values::key_or_symbol(word), status);
+        self.sections
+            .entry(part_name.to_owned())
+            .or_default()
+            .statuses
+            .insert(values::comparison_key_or_symbols(word), status);
     }
 
     /// Sets how the notes on a part's cells are treated.
-    pub fn set_notes_answer(&mut self, part_name: &str, answer: MarkAnswer) {
+    pub fn set_notes_answer(&mut self, part_name: &str, answer: NoteOrStrikeAnswer) {
         self.sections.entry(part_name.to_owned()).or_default().notes = Some(answer);
     }
 
     /// Sets how a part's struck-through rows are treated.
-    pub fn set_struck_rows_answer(&mut self, part_name: &str, answer: MarkAnswer) {
+    pub fn set_struck_rows_answer(&mut self, part_name: &str, answer: NoteOrStrikeAnswer) {
         self.sections.entry(part_name.to_owned()).or_default().struck = Some(answer);
     }
 
@@ -181,7 +185,7 @@ impl Corrections {
             section.columns =
                 titled.filter(|(_, title)| !title.is_empty()).map(|(meaning, title)| (title, meaning)).collect();
             if section != TableCorrections::default() {
-                sections.insert(values::name_pattern(name.rsplit('/').next().unwrap_or(name)), section);
+                sections.insert(values::wildcard_numbers_in_name(name.rsplit('/').next().unwrap_or(name)), section);
             }
         }
         Self { sections, ..Self::default() }
@@ -225,7 +229,7 @@ impl Corrections {
         let mut matching: Vec<_> =
             self.sections.iter().filter(|(name, _)| section_matches_part(name, part_name)).collect();
         matching.sort_by_key(|(name, _)| name.len());
-        let pattern = values::name_pattern(part_name.rsplit('/').next().unwrap_or(part_name));
+        let pattern = values::wildcard_numbers_in_name(part_name.rsplit('/').next().unwrap_or(part_name));
         let mut all = self.earlier.get(&pattern).cloned().unwrap_or_default();
         for section in std::iter::once(&self.general).chain(matching.into_iter().map(|(_, section)| section)) {
             all.is_ignored = section.is_ignored || (all.is_ignored && section.kind.is_none());
@@ -242,7 +246,7 @@ impl Corrections {
 
 /// Whether a section name matches a part by its path, file, workbook or sheet. A `*` in the name matches any number.
 fn section_matches_part(name: &str, part_name: &str) -> bool {
-    let spelled = if name.contains('*') { values::name_pattern } else { str::to_lowercase };
+    let spelled = if name.contains('*') { values::wildcard_numbers_in_name } else { str::to_lowercase };
     let name = spelled(&name.replace('\\', "/"));
     let part = spelled(part_name);
     let ends_so =
@@ -319,7 +323,7 @@ impl TableCorrections {
                 for (word, value) in statuses {
                     let status = values::parse_status(&normalised_word(value))
                         .ok_or((CorrectionsFault::UnknownStatus, value.span()))?;
-                    self.statuses.insert(values::key_or_symbol(word.get_ref()), status);
+                    self.statuses.insert(values::comparison_key_or_symbols(word.get_ref()), status);
                 }
             }
             _ => return Err((CorrectionsFault::UnknownKey, value.span())),
@@ -328,10 +332,10 @@ impl TableCorrections {
     }
 }
 
-fn parse_mark_answer(value: &Spanned<DeValue<'_>>) -> Result<MarkAnswer, FaultWithSpan> {
+fn parse_mark_answer(value: &Spanned<DeValue<'_>>) -> Result<NoteOrStrikeAnswer, FaultWithSpan> {
     match normalised_word(value).as_str() {
-        "importar" | "import" => Ok(MarkAnswer::Import),
-        "ignorar" | "ignore" => Ok(MarkAnswer::Ignore),
+        "importar" | "import" => Ok(NoteOrStrikeAnswer::Import),
+        "ignorar" | "ignore" => Ok(NoteOrStrikeAnswer::Ignore),
         _ => Err((CorrectionsFault::UnknownKey, value.span())),
     }
 }

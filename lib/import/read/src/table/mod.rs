@@ -18,9 +18,9 @@ pub(crate) mod survey;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use columns::numbering::share_number_format;
-pub use corrections::{Corrections, CorrectionsError, CorrectionsFault, MarkAnswer};
-pub use entries::fields::chart_alias;
+pub(crate) use columns::numbering::copy_patient_number_format;
+pub use corrections::{Corrections, CorrectionsError, CorrectionsFault, NoteOrStrikeAnswer};
+pub use entries::fields::chart_number_alias;
 pub use plantao_import_words::titles::is_chart_number;
 pub use source::cells::escape_formula;
 pub(crate) use source::csv_file::csv_rows;
@@ -130,8 +130,8 @@ impl Table {
         let mut attached = HashMap::new();
         self.for_each_row(rows, &mut |row| {
             let position = ExportPosition { part, line: row.line };
-            entries::files::claim_file(self, &row, files);
-            if row.marks.is_struck && self.corrections.struck == Some(MarkAnswer::Ignore) {
+            entries::files::mark_row_file_listed(self, &row, files);
+            if row.marks.is_struck && self.corrections.struck == Some(NoteOrStrikeAnswer::Ignore) {
                 return ControlFlow::Continue(());
             }
             let entries = RowFields::new(self, &row, position, files).and_then(|mut fields| {

@@ -2,10 +2,10 @@
 
 use super::columns::header::{ColumnMatching, HeaderScore, Heading};
 use super::columns::numbering::PatientNumberFormat;
-use super::columns::questions::ColumnConventions;
+use super::columns::questions::IdAndSexDetector;
 use super::columns::value_patterns::ColumnStats;
 use super::columns::{doubts, header, kind, questions};
-use super::corrections::{Corrections, MarkAnswer, TableCorrections};
+use super::corrections::{Corrections, NoteOrStrikeAnswer, TableCorrections};
 use super::entries::{agenda, records};
 use super::source::rows::{Row, RowOrigin, RowSource};
 use super::{Table, titles};
@@ -84,7 +84,7 @@ pub(crate) fn survey_table(name: &str, rows: &mut dyn RowSource, corrections: &C
         }
     };
     let mut matching = ColumnMatching::new(kind, &headings, samples, &corrections);
-    doubts::mark_suspicious_by_name(name, kind, &mut matching.headings);
+    doubts::mark_allergy_table_columns(name, kind, &mut matching.headings);
     let missing = missing_column(kind, &matching);
     let has_visits = kind == TableKind::Patients && matching.has_visits();
     let is_named_otherwise =
@@ -100,8 +100,8 @@ pub(crate) fn survey_table(name: &str, rows: &mut dyn RowSource, corrections: &C
     (table.id_prefix, table.default_practitioner) = (records::id_prefix(name, &table.headings), owner);
     table.defers_questions = defers_questions;
     let TableCorrections { notes, struck, .. } = table.corrections;
-    let has_unread_marks =
-        rows.has_unread_marks() && (notes, struck) != (Some(MarkAnswer::Ignore), Some(MarkAnswer::Import));
+    let has_unread_marks = rows.has_unread_marks()
+        && (notes, struck) != (Some(NoteOrStrikeAnswer::Ignore), Some(NoteOrStrikeAnswer::Import));
     (layout.questions.has_notes, layout.questions.has_struck_rows) = (rows.has_unread_marks(), rows.has_unread_marks());
     let table = match missing {
         _ if let Some(line) = garbled => Err(ReadStatus::Unread(Fault::Garbled.into(), line)),
@@ -217,7 +217,7 @@ fn check_rows(
     rows: &mut dyn RowSource,
     questions: &mut TableQuestions,
 ) -> io::Result<Option<(Problem, u32)>> {
-    let mut conventions = ColumnConventions::default();
+    let mut conventions = IdAndSexDetector::default();
     let mut columns = vec![ColumnStats::default(); table.headings.len()];
     let mut evidence = vec![DateOrderEvidence::default(); table.headings.len()];
     let mut width = table.headings.len();

@@ -4,9 +4,9 @@
 //!
 //! | the question | its function |
 //! |---|---|
-//! | a number or a CPF leads to this patient: is the item theirs? | [`weigh_reference`], then [`is_competing_match`] |
+//! | a number or a CPF leads to this patient: is the item theirs? | [`weigh_patient_reference`], then [`is_competing_match`] |
 //! | a name fits these patients: whose is the item? | [`match_by_name`] |
-//! | a row of patients meets a stored one: are they one person? | [`compare_same_id`], [`compare_same_uuid`], [`compare_same_cpf`], [`is_correction`] |
+//! | a row of patients meets a stored one: are they one person? | [`compare_patients_sharing_id`], [`compare_patients_sharing_uuid`], [`compare_patients_sharing_cpf`], [`is_correction`] |
 
 use super::names::{self, NameLikeness};
 use crate::PersonDetails;
@@ -171,30 +171,33 @@ impl PersonIdentity<'_> {
     pub(crate) fn matches_dicom_header(&self, header: &PersonIdentity<'_>) -> bool {
         let evidence = header.compare(self);
         let is_enough = evidence.name.is_none() || header.name().contains(' ') || evidence.is_confirmed();
-        is_enough && weigh_reference(header, self) != ReferenceSupport::Against
+        is_enough && weigh_patient_reference(header, self) != PatientReferenceVerdict::Against
     }
 }
 
 /// Whether a reference supports or contradicts the patient to whom its number or its CPF leads.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum ReferenceSupport {
+pub(super) enum PatientReferenceVerdict {
     For,
     /// The reference supports the patient, unless another patient [`is_competing_match`].
     ForUnlessCompeting,
     Against,
 }
 
-pub(super) fn weigh_reference(reference: &PersonIdentity<'_>, holder: &PersonIdentity<'_>) -> ReferenceSupport {
+pub(super) fn weigh_patient_reference(
+    reference: &PersonIdentity<'_>,
+    holder: &PersonIdentity<'_>,
+) -> PatientReferenceVerdict {
     let evidence = reference.compare(holder);
     let says = reference.numbers;
     let says_more = (says.birth != 0 && evidence.birth.is_none()) || (says.cpf != 0 && evidence.cpf.is_none());
     match evidence.name {
-        _ if evidence.has_contradiction() => ReferenceSupport::Against,
+        _ if evidence.has_contradiction() => PatientReferenceVerdict::Against,
         // A son often has his father's name plus one word.
-        Some(NameLikeness::Longer) if !evidence.is_confirmed() => ReferenceSupport::Against,
-        Some(NameLikeness::Equal) if !says_more && evidence.phone != Some(false) => ReferenceSupport::For,
-        None => ReferenceSupport::For,
-        Some(_) => ReferenceSupport::ForUnlessCompeting,
+        Some(NameLikeness::Longer) if !evidence.is_confirmed() => PatientReferenceVerdict::Against,
+        Some(NameLikeness::Equal) if !says_more && evidence.phone != Some(false) => PatientReferenceVerdict::For,
+        None => PatientReferenceVerdict::For,
+        Some(_) => PatientReferenceVerdict::ForUnlessCompeting,
     }
 }
 
@@ -291,7 +294,7 @@ pub(super) enum IdentityMatch {
 }
 
 /// Compares two patients with the same id. They match if nothing disagrees, and the birth date or the CPF confirms the name.
-pub(super) fn compare_same_id(ours: &PersonIdentity<'_>, theirs: &PersonIdentity<'_>) -> IdentityMatch {
+pub(super) fn compare_patients_sharing_id(ours: &PersonIdentity<'_>, theirs: &PersonIdentity<'_>) -> IdentityMatch {
     let evidence = ours.compare(theirs);
     let has_first_name = ours.shares_first_name(theirs);
     let [birth, cpf] = [evidence.birth, evidence.cpf].map(|it| it == Some(true));
@@ -316,13 +319,13 @@ pub(super) fn compare_same_id(ours: &PersonIdentity<'_>, theirs: &PersonIdentity
     }
 }
 
-/// Like [`compare_same_id`], but for a UUID. Two programs never share a UUID, so the id itself is evidence, and the same full name
+/// Like [`compare_patients_sharing_id`], but for a UUID. Two programs never share a UUID, so the id itself is evidence, and the same full name
 /// is enough if nothing else disagrees.
-pub(super) fn compare_same_uuid(ours: &PersonIdentity<'_>, theirs: &PersonIdentity<'_>) -> IdentityMatch {
+pub(super) fn compare_patients_sharing_uuid(ours: &PersonIdentity<'_>, theirs: &PersonIdentity<'_>) -> IdentityMatch {
     let evidence = ours.compare(theirs);
     let is_namesake = evidence.name == Some(NameLikeness::Equal) && ours.name().contains(' ');
     let is_uncontested = is_namesake && !evidence.has_contradiction() && evidence.phone != Some(false);
-    if is_uncontested || compare_same_id(ours, theirs) == IdentityMatch::Same {
+    if is_uncontested || compare_patients_sharing_id(ours, theirs) == IdentityMatch::Same {
         IdentityMatch::Same
     } else {
         IdentityMatch::Perhaps
@@ -330,11 +333,11 @@ pub(super) fn compare_same_uuid(ours: &PersonIdentity<'_>, theirs: &PersonIdenti
 }
 
 /// Compares two patients with the same CPF and different ids. Twins share a birth date, and a son may have his father's name.
-pub(super) fn compare_same_cpf(ours: &PersonIdentity<'_>, theirs: &PersonIdentity<'_>) -> IdentityMatch {
+pub(super) fn compare_patients_sharing_cpf(ours: &PersonIdentity<'_>, theirs: &PersonIdentity<'_>) -> IdentityMatch {
     let evidence = ours.compare(theirs);
     match evidence.birth {
         Some(false) if !ours.shares_first_name(theirs) => IdentityMatch::Other,
-        Some(true) => compare_same_id(ours, theirs),
+        Some(true) => compare_patients_sharing_id(ours, theirs),
         None if evidence.name == Some(NameLikeness::Equal) => IdentityMatch::Same,
         _ => IdentityMatch::Perhaps,
     }
@@ -358,7 +361,7 @@ pub(super) fn is_correction(ours: &PersonIdentity<'_>, theirs: &PersonIdentity<'
 
 /// The key that led from a description to a stored patient.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum SharedKey {
+pub enum SharedIdentifier {
     /// The CPF, which a family may share.
     Cpf,
     /// The source's own number.
@@ -366,13 +369,13 @@ pub enum SharedKey {
 }
 
 /// Whether an import would take the two for one person without asking anybody.
-pub fn is_same_person(sent: &v1::Demographics, stored: &v1::Patient, key: SharedKey) -> bool {
+pub fn is_same_person(sent: &v1::Demographics, stored: &v1::Patient, key: SharedIdentifier) -> bool {
     let ours = PersonIdentity::from_values(sent);
     let theirs = PersonIdentity::from_stored(stored);
     let is_repeated = ours.name() == theirs.name() && ours.numbers.birth == 0 && is_correction(&ours, &theirs);
     match key {
-        SharedKey::Cpf => compare_same_cpf(&ours, &theirs) == IdentityMatch::Same,
-        SharedKey::Number => compare_same_id(&ours, &theirs) == IdentityMatch::Same || is_repeated,
+        SharedIdentifier::Cpf => compare_patients_sharing_cpf(&ours, &theirs) == IdentityMatch::Same,
+        SharedIdentifier::Number => compare_patients_sharing_id(&ours, &theirs) == IdentityMatch::Same || is_repeated,
     }
 }
 
@@ -383,7 +386,7 @@ pub fn is_other_person(sent: &v1::Demographics, stored: &v1::Patient) -> bool {
     let evidence = ours.compare(&theirs);
     evidence.name == Some(NameLikeness::Differs)
         && [evidence.birth, evidence.cpf].contains(&Some(false))
-        && compare_same_id(&ours, &theirs) == IdentityMatch::Other
+        && compare_patients_sharing_id(&ours, &theirs) == IdentityMatch::Other
 }
 
 pub(super) fn values_contradict(one: &str, other: &str) -> bool {

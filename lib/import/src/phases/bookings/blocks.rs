@@ -6,7 +6,7 @@
 use crate::ImportRun;
 use crate::batches::HaltReason;
 use crate::client::{ImportClient, run_concurrently};
-use crate::ledger::{ItemChange, ItemError, ItemOutcome, TallyKind};
+use crate::ledger::{CountedItemKind, ItemChange, ItemError, ItemOutcome};
 use futures_util::FutureExt;
 use plantao_import_read::{Booking, BookingStatus, ExportPosition, Fault};
 use plantao_net::id::{Id, LabelKind, id_for_label};
@@ -56,7 +56,7 @@ impl ImportRun<'_> {
             return Err(Fault::BadLength.into());
         }
         if end_ms <= unix_ms(SystemTime::now()) || blocks.len() >= COLLECTED_MAX {
-            self.ledger.report_set_aside(position, Fault::BlockLeftOut);
+            self.ledger.report_value_set_aside(position, Fault::BlockLeftOut);
             return Ok(());
         }
         let practitioner = self.resolve_practitioner(unit, booking.practitioner.as_ref()).await?;
@@ -82,9 +82,9 @@ impl ImportRun<'_> {
             let count = counts.entry(block.resource).or_default();
             *count += 1;
             if *count > BLOCKS_MAX {
-                self.ledger.report_set_aside(block.position, Fault::BlockLeftOut);
+                self.ledger.report_value_set_aside(block.position, Fault::BlockLeftOut);
             } else if !ids.insert(block.query.id.clone()) {
-                self.ledger.count_change(TallyKind::Block, ItemChange::Unchanged);
+                self.ledger.count_change(CountedItemKind::Block, ItemChange::Unchanged);
             } else {
                 return true;
             }
@@ -99,7 +99,7 @@ impl ImportRun<'_> {
             let is_listed = matches!(outcome, Ok(ItemChange::New)) && reasons.len() < crate::ISSUES_MAX;
             reasons
                 .extend(reason.filter(|reason| is_listed && !reason.is_empty() && !reasons.contains(reason)).cloned());
-            self.ledger.count_outcome(TallyKind::Block, block.position, outcome);
+            self.ledger.count_outcome(CountedItemKind::Block, block.position, outcome);
         }
         Ok(())
     }

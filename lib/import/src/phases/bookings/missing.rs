@@ -1,12 +1,12 @@
 //! Finds future bookings that the source imported earlier, and that its current export lacks. Most programs delete a booking
 //! instead of cancelling it, but an export may also be partial. So they are listed, and cancelled only if the caller says so.
 
-use super::BookingPhase;
+use super::BookingImportState;
 use crate::batches::HaltReason;
 use crate::client::{format_id, parse_id};
-use crate::ledger::{ItemError, TallyKind};
+use crate::ledger::{CountedItemKind, ItemError};
 use crate::phases::bookings;
-use crate::{ImportRun, MissingBookings};
+use crate::{ImportRun, MissingBookingPolicy};
 use bytes::Bytes;
 use futures_util::TryStreamExt;
 use plantao_client::error::Error;
@@ -44,7 +44,10 @@ impl AgendaCoverage {
 }
 
 impl ImportRun<'_> {
-    pub(super) async fn reconcile_missing_bookings(&mut self, agenda: &mut BookingPhase) -> Result<(), HaltReason> {
+    pub(super) async fn reconcile_missing_bookings(
+        &mut self,
+        agenda: &mut BookingImportState,
+    ) -> Result<(), HaltReason> {
         let Some(position) = self.complete_agenda_position() else { return Ok(()) };
         let (client, coverage) = (self.client, &self.coverage);
         let has_unread_rows = coverage.has_unread_rows || self.history.has_truncated_rows();
@@ -60,7 +63,7 @@ impl ImportRun<'_> {
                     // A dry run still finds the bookings that it would have cancelled.
                     && !agenda.occupancy.has_vacated(&booking.id)
                     && coverage.practitioners.contains(&slot.practitioner_id)
-                    && !(self.id_claims.is_claimed(id)
+                    && !(self.assigned_ids.is_claimed(id)
                         || coverage.held_ids.contains(&id)
                         || coverage.held_starts.contains(&slot.start_ms))
             };
@@ -81,14 +84,14 @@ impl ImportRun<'_> {
             for finding in client.compare_items(queries).await? {
                 if !finding.is_of_source
                     || finding.is_changed_by_staff
-                    || self.id_claims.is_claimed(parse_id(&finding.id)?)
+                    || self.assigned_ids.is_claimed(parse_id(&finding.id)?)
                 {
                     continue;
                 }
-                if client.options.missing == MissingBookings::Cancel && !has_unread_rows {
+                if client.options.missing == MissingBookingPolicy::Cancel && !has_unread_rows {
                     agenda.occupancy.vacate(&finding.id);
                     match bookings::cancel_booking(client, &finding).await {
-                        Ok(change) => self.ledger.count_change(TallyKind::Booking, change),
+                        Ok(change) => self.ledger.count_change(CountedItemKind::Booking, change),
                         Err(error) => self.ledger.add_issue(position, error),
                     }
                 } else {
@@ -108,7 +111,7 @@ impl ImportRun<'_> {
             || outlines.iter().any(|it| {
                 matches!(it.status, ReadStatus::Unread(..)) && may_be_agenda(it.table.as_ref().and_then(|it| it.kind))
             });
-        let is_asked = options.is_update && options.source.is_some() && options.missing != MissingBookings::Keep;
+        let is_asked = options.is_update && options.source.is_some() && options.missing != MissingBookingPolicy::Keep;
         let part = (0..).zip(outlines).find(|(_, outline)| outline.entries[Phase::Appointments as usize] > 0)?.0;
         (is_asked && !is_partial).then_some(ExportPosition { part, line: 0 })
     }

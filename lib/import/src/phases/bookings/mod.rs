@@ -10,7 +10,7 @@ use crate::batches::{HaltReason, ItemWithDoubt};
 use crate::client::{ImportClient, parse_id, run_concurrently};
 use crate::item_ids::{IdentifiedItem, ItemCandidate};
 use crate::labels::{sha256, short_digest};
-use crate::ledger::{ItemChange, ItemError, ItemOutcome, TallyKind};
+use crate::ledger::{CountedItemKind, ItemChange, ItemError, ItemOutcome};
 use crate::matching::chart_lookup::LookupPurpose;
 use crate::matching::event_titles::SearchedWordPairs;
 use crate::{ITEMS_AT_ONCE, ImportRun};
@@ -38,7 +38,7 @@ pub(crate) type BookingItem = IdentifiedItem<Bytes>;
 
 /// The state that the phase keeps between its batches.
 #[derive(Default)]
-pub(crate) struct BookingPhase {
+pub(crate) struct BookingImportState {
     /// Slots that this import has assigned, and that the cluster's last responses do not show.
     pub(super) occupancy: SlotOccupancy,
     pub(crate) waiting: Vec<BookingItem>,
@@ -46,7 +46,7 @@ pub(crate) struct BookingPhase {
     /// The parts whose table has lost its ids.
     pub(super) without_ids: HashSet<u32>,
     /// The missing values of each row in the current batch.
-    pub(super) blanks: HashMap<ExportPosition, MissingValues>,
+    pub(super) blanks: HashMap<ExportPosition, BlankBookingFields>,
     /// For the source's history: whether every accepted row had each trait.
     pub(super) traits: HashMap<u32, bool>,
     /// The allergies that events mention, and their digests.
@@ -59,12 +59,12 @@ pub(crate) struct BookingPhase {
 
 /// The values that a row lacks.
 #[derive(Clone, Copy)]
-pub(super) struct MissingValues {
+pub(super) struct BlankBookingFields {
     pub(crate) status: bool,
     pub(crate) unit: bool,
 }
 
-impl BookingPhase {
+impl BookingImportState {
     /// Notes an event's possible allergy once, because a series mentions the same allergy on each of its days.
     fn add_possible_allergy(&mut self, position: ExportPosition, booking: &plantao_import_read::Booking) {
         let document = booking.title.as_ref().and_then(|title| title.possible_allergy.clone());
@@ -110,7 +110,7 @@ impl BookingItem {
 
 impl ImportRun<'_> {
     pub(crate) async fn import_bookings(&mut self) -> Result<(), HaltReason> {
-        let mut agenda = BookingPhase::default();
+        let mut agenda = BookingImportState::default();
         let mut batches = self.begin_phase(Phase::Appointments);
         while let Some(items) = self.next_items(&mut batches).await? {
             let mut candidates = self.booking_candidates(&mut agenda, items).await?;
@@ -121,7 +121,7 @@ impl ImportRun<'_> {
                 agenda
                     .traits
                     .extend(self.command_trait_digest(item.position, &item.query.unit_id).map(|it| (it, true)));
-                if let Err(error) = self.cancel_displaced(&mut agenda, item).await {
+                if let Err(error) = self.cancel_booking_with_reused_id(&mut agenda, item).await {
                     self.ledger.add_issue(item.position, error);
                 }
             }
@@ -131,7 +131,7 @@ impl ImportRun<'_> {
                 Box::pin(self.resolve_overlaps(&mut agenda)).await?;
             }
         }
-        self.history.update_traits(std::mem::take(&mut agenda.traits));
+        self.history.update_agenda_traits(std::mem::take(&mut agenda.traits));
         Box::pin(self.reconcile_missing_bookings(&mut agenda)).await?;
         Box::pin(self.resolve_overlaps(&mut agenda)).await?;
         Box::pin(self.import_blocks(agenda.blocks)).await
@@ -140,7 +140,7 @@ impl ImportRun<'_> {
     /// Returns the bookings of a batch, and adds its blocks to `agenda`.
     pub(crate) async fn booking_candidates(
         &mut self,
-        agenda: &mut BookingPhase,
+        agenda: &mut BookingImportState,
         items: Vec<(ExportPosition, Item)>,
     ) -> Result<Vec<ItemCandidate<Bytes>>, HaltReason> {
         let bookings = items.into_iter().filter_map(|(position, item)| {
@@ -150,7 +150,7 @@ impl ImportRun<'_> {
         self.resolve_labels(bookings.iter().filter_map(|(_, booking)| booking.patient.as_ref()).collect()).await?;
         let (mut candidates, mut released) = (Vec::new(), Vec::new());
         let blanks =
-            |it: &plantao_import_read::Booking| MissingValues { status: it.lacks_status, unit: it.unit.is_none() };
+            |it: &plantao_import_read::Booking| BlankBookingFields { status: it.lacks_status, unit: it.unit.is_none() };
         agenda.blanks = bookings.iter().map(|(position, booking)| (*position, blanks(booking))).collect();
         for (position, mut booking) in bookings {
             let drafted = match Box::pin(self.resolve_event_title(&mut agenda.searched, position, &mut booking)).await {
@@ -171,16 +171,16 @@ impl ImportRun<'_> {
             };
             if let Err(error) = drafted {
                 self.track_held_booking(&booking);
-                Box::pin(self.report_if_stored(position, &Item::Booking(booking), &error)).await;
-                self.ledger.count_outcome(TallyKind::Booking, position, Err(error));
+                Box::pin(self.report_held_item_if_stored(position, &Item::Booking(booking), &error)).await;
+                self.ledger.count_outcome(CountedItemKind::Booking, position, Err(error));
             }
         }
-        self.keep_legacy_ids(&mut candidates, released).await?;
+        self.keep_legacy_booking_ids(&mut candidates, released).await?;
         Ok(candidates)
     }
 
     /// Early imports stored a patient's first booking under the patient's number. That booking keeps its id.
-    async fn keep_legacy_ids(
+    async fn keep_legacy_booking_ids(
         &self,
         candidates: &mut [ItemCandidate<Bytes>],
         labels: Vec<(usize, String)>,
@@ -215,7 +215,7 @@ impl ImportRun<'_> {
 
     async fn booking_candidate(
         &mut self,
-        agenda: &mut BookingPhase,
+        agenda: &mut BookingImportState,
         position: ExportPosition,
         booking: &plantao_import_read::Booking,
     ) -> Result<ItemCandidate<Bytes>, ItemError> {
@@ -279,7 +279,7 @@ impl ImportRun<'_> {
         let details = sha256(booking_details(&booking.document).as_bytes());
         Ok(ItemCandidate {
             position,
-            kind: TallyKind::Booking,
+            kind: CountedItemKind::Booking,
             id,
             has_own_id: !booking.id.is_empty(),
             has_number: (1..=NUMBER_BYTES_MAX).contains(&booking.id.len()),
@@ -292,11 +292,15 @@ impl ImportRun<'_> {
     }
 
     /// Cancels the old booking if the source gave its id to another patient, because a booking's patient cannot change.
-    async fn cancel_displaced(&self, agenda: &mut BookingPhase, item: &mut BookingItem) -> Result<(), ItemError> {
+    async fn cancel_booking_with_reused_id(
+        &self,
+        agenda: &mut BookingImportState,
+        item: &mut BookingItem,
+    ) -> Result<(), ItemError> {
         let Some(old) = item.displaced.take() else { return Ok(()) };
         let booking = build_cancellation(self.client, &old).await?;
         let cancelled = v1::ItemQuery { id: old.id.clone(), ..booking_query(parse_id(&old.unit_id)?, booking) };
-        let finding = self.client.compare_one(cancelled.clone()).await?;
+        let finding = self.client.compare_single_item(cancelled.clone()).await?;
         if !finding.is_same {
             agenda.occupancy.vacate(&finding.id);
             put_booking(self.client, &finding, cancelled.booking, Bytes::new(), OverlapPolicy::Refuse).await?;
@@ -307,7 +311,7 @@ impl ImportRun<'_> {
     /// Writes the bookings whose slots are free, and queues the others.
     pub(super) async fn write_or_queue_bookings(
         &mut self,
-        agenda: &mut BookingPhase,
+        agenda: &mut BookingImportState,
         wanted: Vec<BookingItem>,
     ) -> Result<(), HaltReason> {
         agenda.occupancy.reset(self.client);
@@ -321,7 +325,7 @@ impl ImportRun<'_> {
                     false => self.client.check_update_allowed(&item.finding, fields).err().map(Err),
                 };
                 if let Some(outcome) = settled {
-                    self.ledger.count_outcome(TallyKind::Booking, item.position, outcome);
+                    self.ledger.count_outcome(CountedItemKind::Booking, item.position, outcome);
                     continue;
                 }
             }
@@ -348,7 +352,7 @@ impl ImportRun<'_> {
         for (position, outcome) in run_concurrently(wanted.into_iter().map(write).collect(), ITEMS_AT_ONCE).await {
             let is_written = matches!(outcome, Ok(ItemChange::New | ItemChange::Updated));
             self.ledger.report.encaixes += u64::from(is_written && overlap == OverlapPolicy::Encaixe);
-            self.ledger.count_outcome(TallyKind::Booking, position, outcome);
+            self.ledger.count_outcome(CountedItemKind::Booking, position, outcome);
         }
     }
 }

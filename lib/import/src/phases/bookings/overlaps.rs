@@ -6,11 +6,11 @@
 //!         ─► the rest: an encaixe if only this source's bookings are in the way and the caller allows it; otherwise refused
 //! ```
 
-use super::{BookingItem, BookingPhase, LENGTH_MS_MAX, OverlapPolicy};
+use super::{BookingImportState, BookingItem, LENGTH_MS_MAX, OverlapPolicy};
 use crate::ImportRun;
 use crate::batches::HaltReason;
 use crate::client::{ImportClient, format_id};
-use crate::ledger::{ItemError, TallyKind};
+use crate::ledger::{CountedItemKind, ItemError};
 use bytes::Bytes;
 use plantao_import_read::Fault;
 use plantao_net::id::Id;
@@ -96,29 +96,29 @@ impl SlotOccupancy {
 }
 
 impl ImportRun<'_> {
-    pub(super) async fn resolve_overlaps(&mut self, agenda: &mut BookingPhase) -> Result<(), HaltReason> {
+    pub(super) async fn resolve_overlaps(&mut self, agenda: &mut BookingImportState) -> Result<(), HaltReason> {
         for _ in 0..ROUNDS_MAX {
             let before = agenda.waiting.len();
-            let waiting = self.recompare_waiting(agenda).await?;
+            let waiting = self.recompare_waiting_bookings(agenda).await?;
             self.write_or_queue_bookings(agenda, waiting).await?;
             if agenda.waiting.len() == before {
                 break;
             }
         }
-        let waiting = self.recompare_waiting(agenda).await?;
+        let waiting = self.recompare_waiting_bookings(agenda).await?;
         agenda.occupancy.reset(self.client);
-        let (cycles, rest) = split_cycles(&mut agenda.occupancy, waiting);
+        let (cycles, rest) = split_off_cyclic_moves(&mut agenda.occupancy, waiting);
         agenda.waiting = rest;
         agenda.waiting.extend(Box::pin(self.swap_slots(cycles)).await);
-        let waiting = self.recompare_waiting(agenda).await?;
+        let waiting = self.recompare_waiting_bookings(agenda).await?;
         self.write_or_queue_bookings(agenda, waiting).await?;
 
-        let waiting = self.recompare_waiting(agenda).await?;
+        let waiting = self.recompare_waiting_bookings(agenda).await?;
         agenda.occupancy.reset(self.client);
         let mut encaixes = Vec::new();
         for item in waiting {
             match self.blocking_error(&agenda.occupancy, &item) {
-                Some(error) => self.ledger.count_outcome(TallyKind::Booking, item.position, Err(error)),
+                Some(error) => self.ledger.count_outcome(CountedItemKind::Booking, item.position, Err(error)),
                 None => {
                     agenda.occupancy.occupy(&item);
                     encaixes.push(item);
@@ -132,14 +132,17 @@ impl ImportRun<'_> {
     }
 
     /// Takes the waiting bookings, and compares them again. Reports those that staff have changed meanwhile.
-    async fn recompare_waiting(&mut self, agenda: &mut BookingPhase) -> Result<Vec<BookingItem>, HaltReason> {
+    async fn recompare_waiting_bookings(
+        &mut self,
+        agenda: &mut BookingImportState,
+    ) -> Result<Vec<BookingItem>, HaltReason> {
         let waiting = std::mem::take(&mut agenda.waiting);
         let findings = self.client.compare_items(waiting.iter().map(|item| item.query.clone()).collect()).await?;
         let mut still = Vec::new();
         for (item, finding) in waiting.into_iter().zip(findings) {
             if finding.is_changed_by_staff && !finding.is_same {
                 self.ledger.count_outcome(
-                    TallyKind::Booking,
+                    CountedItemKind::Booking,
                     item.position,
                     Err(ItemError::ConflictsWith(Fault::ChangedByStaff, format_id(&finding.id))),
                 );
@@ -154,7 +157,7 @@ impl ImportRun<'_> {
     fn blocking_error(&self, occupancy: &SlotOccupancy, item: &BookingItem) -> Option<ItemError> {
         let about = |fault, holder: &v1::Holder| ItemError::ConflictsWith(fault, format_id(&holder.id));
         let is_ours = |holder: &v1::Holder| {
-            let is_in_files = Id::from_wire(&holder.id).is_ok_and(|id| self.id_claims.is_claimed(id));
+            let is_in_files = Id::from_wire(&holder.id).is_ok_and(|id| self.assigned_ids.is_claimed(id));
             holder.is_of_source && (is_in_files || self.client.options.source.is_some())
         };
         if let Some(holder) =
@@ -181,7 +184,10 @@ impl ImportRun<'_> {
 }
 
 /// Separates the moves that are blocked only by other such moves, and assigns them their slots.
-fn split_cycles(occupancy: &mut SlotOccupancy, waiting: Vec<BookingItem>) -> (Vec<BookingItem>, Vec<BookingItem>) {
+fn split_off_cyclic_moves(
+    occupancy: &mut SlotOccupancy,
+    waiting: Vec<BookingItem>,
+) -> (Vec<BookingItem>, Vec<BookingItem>) {
     let mut targets = SlotOccupancy::default();
     let mut moving = HashSet::new();
     for item in waiting.iter().filter(|item| item.finding.exists && item.finding.slot != Some(item.slot())) {

@@ -3,7 +3,7 @@
 
 use super::BookingItem;
 use crate::ImportRun;
-use crate::ledger::{ItemChange, ItemError, TallyKind};
+use crate::ledger::{CountedItemKind, ItemChange, ItemError};
 use crate::phases::bookings;
 use bytes::Bytes;
 use plantao_proto::limits::BATCH_WRITES_MAX;
@@ -17,7 +17,7 @@ impl ImportRun<'_> {
         for group in independent_groups(cycles) {
             let writes = swap_writes(&group);
             if writes.len() <= BATCH_WRITES_MAX && self.write_atomically(writes).await.unwrap_or(false) {
-                group.iter().for_each(|_| self.ledger.count_change(TallyKind::Booking, ItemChange::Updated));
+                group.iter().for_each(|_| self.ledger.count_change(CountedItemKind::Booking, ItemChange::Updated));
             } else {
                 left.extend(group);
             }

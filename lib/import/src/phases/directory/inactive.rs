@@ -27,7 +27,7 @@ impl InactiveEntry {
 }
 
 impl ImportRun<'_> {
-    pub(crate) async fn retire_inactive(&mut self) {
+    pub(crate) async fn retire_inactive_entries(&mut self) {
         for (position, InactiveEntry { kind, id }) in std::mem::take(&mut self.inactive) {
             let request = v1::RetireEntryRequest { header: None, kind: kind.into(), id: id.to_wire(), undo: false };
             match self.client.write(|cluster| cluster.retire_entry(request)).await {

@@ -8,7 +8,7 @@ mod resolve;
 
 use crate::batches::{BatchReader, HaltReason};
 use crate::labels::is_uuid;
-use crate::ledger::{ItemChange, ItemError, ItemOutcome, TallyKind};
+use crate::ledger::{CountedItemKind, ItemChange, ItemError, ItemOutcome};
 use crate::matching::single_item;
 use crate::{ImportError, ImportRun};
 use bytes::Bytes;
@@ -180,7 +180,7 @@ impl ImportRun<'_> {
                 }
                 let listed = DirectoryEntry::new(id, unit_slug(&unit, id), unit.name, unit.document);
                 let outcome = self.import_entry(position, EntryKind::Unit, id, listed).await;
-                self.ledger.count_outcome(TallyKind::Unit, position, outcome);
+                self.ledger.count_outcome(CountedItemKind::Unit, position, outcome);
                 if self.directory.units.contains_key(&id) {
                     self.directory.unit_labels.entry(unit.id).or_insert(id);
                     of_files.insert(id);
@@ -220,7 +220,7 @@ impl ImportRun<'_> {
             for (position, item) in items {
                 let Item::Practitioner(practitioner) = item else { continue };
                 let outcome = self.import_practitioner(position, practitioner).await;
-                self.ledger.count_outcome(TallyKind::Practitioner, position, outcome);
+                self.ledger.count_outcome(CountedItemKind::Practitioner, position, outcome);
             }
         }
         Ok(())
@@ -248,7 +248,7 @@ impl ImportRun<'_> {
         let of_id = labels.max_by_key(|(label, _)| label.len()).map(|(_, unit)| *unit);
         // The ids of professionals are shared by all sources, and two programs may both have a professional 1.
         let is_taken = self.directory.practitioners.get(&id).is_some_and(|listed| listed.names_other_person(&name));
-        if is_taken && self.client.options.source.is_some() && !is_uuid(&text) && !self.id_claims.is_claimed(id) {
+        if is_taken && self.client.options.source.is_some() && !is_uuid(&text) && !self.assigned_ids.is_claimed(id) {
             let unit =
                 of_id.filter(|_| unit.is_none()).map_or_else(|| self.resolve_unit(position, unit.as_ref()), Ok)?;
             let (own, change) =
@@ -278,7 +278,7 @@ impl ImportRun<'_> {
                 let is_ours = room.unit.as_ref().is_some_and(|unit| self.directory.find_unit_by_ref(unit).is_some());
                 if room.is_declared || is_ours {
                     let outcome = self.import_room(position, room).await;
-                    self.ledger.count_outcome(TallyKind::Room, position, outcome);
+                    self.ledger.count_outcome(CountedItemKind::Room, position, outcome);
                     continue;
                 }
                 self.ledger.count_skipped(position);
@@ -314,7 +314,7 @@ impl ImportRun<'_> {
         id: Id,
         ours: DirectoryEntry,
     ) -> ItemOutcome {
-        if let Some(outcome) = self.id_claims.claim_directory_id(id, position) {
+        if let Some(outcome) = self.assigned_ids.reserve_directory_entry_id(id, position) {
             return outcome;
         }
         let Some(theirs) = self.directory.entries_mut(kind).get(&id).cloned() else {

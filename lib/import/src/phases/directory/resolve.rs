@@ -4,7 +4,7 @@
 use super::{Directory, DirectoryEntry, REMEMBERED_MAX, label_unless_uuid};
 use crate::ImportRun;
 use crate::labels::content_label;
-use crate::ledger::{ItemChange, ItemError, TallyKind};
+use crate::ledger::{CountedItemKind, ItemChange, ItemError};
 use crate::matching::single_item;
 use bytes::Bytes;
 use plantao_client::error::Error;
@@ -93,7 +93,7 @@ impl ImportRun<'_> {
         }
         let chosen = self.directory.chosen_unit.ok_or(Fault::UnknownUnit)?;
         if matches!(reference, DirectoryRef::Named { .. }) {
-            self.ledger.report_set_aside(position, Fault::OtherUnit);
+            self.ledger.report_value_set_aside(position, Fault::OtherUnit);
         }
         Ok(chosen)
     }
@@ -213,7 +213,7 @@ impl ImportRun<'_> {
             }
         };
         let change = self.register_entry(EntryKind::Room, id, listed).await?;
-        self.ledger.count_change(TallyKind::Room, change);
+        self.ledger.count_change(CountedItemKind::Room, change);
         Ok(id)
     }
 
@@ -221,8 +221,10 @@ impl ImportRun<'_> {
     async fn ensure_entry(&mut self, kind: EntryKind, unit: Id, code: &str, name: &str) -> Result<Id, ItemError> {
         let (id, change) = self.find_or_register_entry(kind, unit, code, name, Bytes::new()).await?;
         if change == ItemChange::New {
-            self.ledger
-                .count_change(if kind == EntryKind::Room { TallyKind::Room } else { TallyKind::Practitioner }, change);
+            self.ledger.count_change(
+                if kind == EntryKind::Room { CountedItemKind::Room } else { CountedItemKind::Practitioner },
+                change,
+            );
         }
         Ok(id)
     }

@@ -14,7 +14,7 @@ use crate::batches::{HaltReason, ItemWithDoubt};
 use crate::client::{ImportClient, format_id, parse_id, run_concurrently};
 use crate::item_ids::{IdentifiedItem, ItemCandidate};
 use crate::labels::{content_label, sha256, short_digest};
-use crate::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome, TallyKind};
+use crate::ledger::{ChartRef, CountedItemKind, ItemChange, ItemError, ItemOutcome};
 use crate::matching::chart_lookup::LookupPurpose;
 use crate::matching::names;
 use crate::own_items::ExportedResource;
@@ -60,8 +60,8 @@ impl ImportRun<'_> {
     pub(crate) async fn import_records(&mut self) -> Result<(), HaltReason> {
         let mut batches = self.begin_phase(Phase::Records);
         let mut waiting = Vec::new();
-        while let Some(items) = self.next_with_doubts(&mut batches).await? {
-            waiting.extend(self.write_entry_batch(items).await?);
+        while let Some(items) = self.next_items_with_doubts(&mut batches).await? {
+            waiting.extend(self.write_chart_item_batch(items).await?);
             if waiting.len() >= WAITING_MAX {
                 Box::pin(self.match_records_without_id(std::mem::take(&mut waiting))).await?;
             }
@@ -71,20 +71,22 @@ impl ImportRun<'_> {
 
     /// Imports records that a later phase has found, in the same way as this phase does.
     pub(super) async fn import_late_records(&mut self, items: Vec<ItemWithDoubt>) -> Result<(), HaltReason> {
-        let waiting = self.write_entry_batch(items).await?;
+        let waiting = self.write_chart_item_batch(items).await?;
         self.match_records_without_id(waiting).await
     }
 
     /// Writes a batch. Returns the records without an id that must wait, because their chart has other records of the same time.
-    async fn write_entry_batch(
+    async fn write_chart_item_batch(
         &mut self,
         items: Vec<ItemWithDoubt>,
     ) -> Result<Vec<IdentifiedItem<ChartItem>>, HaltReason> {
-        let mut candidates = self.chart_candidates(items).await?;
+        let mut candidates = self.build_chart_item_candidates(items).await?;
         Box::pin(self.keep_legacy_documents(&mut candidates)).await?;
         let mut findings = self.compare_candidates(&mut candidates).await?;
         let differing = candidates.iter_mut().zip(&mut findings).filter(|(_, it)| it.version != 0 && !it.is_same);
-        let jobs = differing.map(|(entry, finding)| match_own_export(self.client, entry, finding).boxed()).collect();
+        let jobs = differing
+            .map(|(entry, finding)| match_item_exported_from_here(self.client, entry, finding).boxed())
+            .collect();
         run_concurrently(jobs, ITEMS_AT_ONCE).await;
         let (waiting, ready) =
             self.assign_ids(candidates, findings).await?.into_iter().partition(|entry| !entry.finding.alike.is_empty());
@@ -140,7 +142,8 @@ impl ImportRun<'_> {
                 .iter()
                 .filter(|other| other.has_essence)
                 .filter_map(|it| Id::from_wire(&it.id).ok());
-            if let Some(id) = same.into_iter().find(|id| self.id_claims.claim_for_line_without_id(*id, entry.position))
+            if let Some(id) =
+                same.into_iter().find(|id| self.assigned_ids.assign_id_to_unlabelled_line(*id, entry.position))
             {
                 entry.query.id = id.to_wire();
                 found.push(at);
@@ -158,16 +161,16 @@ impl ImportRun<'_> {
                 .finding
                 .alike
                 .iter()
-                .find(|other| Id::from_wire(&other.id).is_ok_and(|id| !self.id_claims.is_claimed(id)));
+                .find(|other| Id::from_wire(&other.id).is_ok_and(|id| !self.assigned_ids.is_claimed(id)));
             let is_dated_note =
                 entry.query.nameless.as_ref().is_some_and(|it| it.kind == NOTE && it.authored_ms != TIME_MS_MIN);
             match other.filter(|_| is_dated_note && self.client.options.is_update && entry.item.doubt.is_none()) {
                 Some(_) if entry.finding.is_dismissed => {
-                    self.ledger.count_change(TallyKind::Record, ItemChange::Unchanged)
+                    self.ledger.count_change(CountedItemKind::Record, ItemChange::Unchanged)
                 }
                 Some(other) => {
                     self.ledger.count_outcome(
-                        TallyKind::Record,
+                        CountedItemKind::Record,
                         entry.position,
                         Err(ItemError::ConflictsWith(Fault::SecondNote, format_id(&other.id))),
                     );
@@ -177,7 +180,7 @@ impl ImportRun<'_> {
             }
         }
         self.write_entries(ready).await?;
-        self.send_holds().await
+        self.send_markers_and_held_items().await
     }
 
     async fn write_entries(&mut self, identified: Vec<IdentifiedItem<ChartItem>>) -> Result<(), HaltReason> {
@@ -197,12 +200,12 @@ impl ImportRun<'_> {
             run_concurrently(jobs, ITEMS_AT_ONCE).await
         {
             if let Some([from, patient, to]) = moved {
-                self.id_claims.record_changed_id(from, patient, to);
+                self.assigned_ids.record_changed_id(from, patient, to);
             }
             if is_rewritten && outcome.is_ok() {
-                self.ledger.report_set_aside(position, Fault::Rewritten);
+                self.ledger.report_value_set_aside(position, Fault::Rewritten);
             }
-            if kind == TallyKind::Record
+            if kind == CountedItemKind::Record
                 && matches!(
                     outcome,
                     Err(ItemError::Call(_) | ItemError::Different(_) | ItemError::ConflictsWith(Fault::OtherRecord, _))
@@ -218,14 +221,18 @@ impl ImportRun<'_> {
     /// Handles an entry that must not be written, and returns whether this entry is one.
     fn hold_if_uncertain(&mut self, entry: &IdentifiedItem<ChartItem>) -> Result<bool, HaltReason> {
         let (ChartItem { chart, doubt, content, .. }, finding) = (&entry.item, &entry.finding);
-        let kind = if matches!(content, ChartContent::Consent(_)) { TallyKind::Consent } else { TallyKind::Record };
+        let kind = if matches!(content, ChartContent::Consent(_)) {
+            CountedItemKind::Consent
+        } else {
+            CountedItemKind::Record
+        };
         match doubt {
             // A clinician has decided, and the row itself is already counted.
             Some(_) if finding.exists || finding.is_dismissed => {}
             Some(Doubt::Possible { problem, is_answered }) => {
                 self.hold_record(entry, HeldReason::Meaning)?;
                 match is_answered {
-                    true => self.ledger.report_set_aside(entry.position, *problem),
+                    true => self.ledger.report_value_set_aside(entry.position, *problem),
                     false => self.ledger.add_issue(entry.position, ItemError::Problem(*problem)),
                 }
             }
@@ -235,7 +242,7 @@ impl ImportRun<'_> {
                 if self.hold_record(entry, HeldReason::Clinician)? {
                     self.ledger.report.awaiting_clinician += 1;
                 } else {
-                    self.holds.mark_charts(
+                    self.holds.queue_chart_markers(
                         &self.labels.clinician_marker_label(kind, chart.patient),
                         &[*chart],
                         HeldReason::Clinician,
@@ -245,7 +252,7 @@ impl ImportRun<'_> {
             }
             None => {
                 if !matches!(content, ChartContent::Record { is_entered_in_error: false, .. }) {
-                    self.holds.mark_obsolete(|| self.labels.clinician_marker_label(kind, chart.patient));
+                    self.holds.note_obsolete_marker(|| self.labels.clinician_marker_label(kind, chart.patient));
                 }
                 return Ok(false);
             }
@@ -265,7 +272,7 @@ impl ImportRun<'_> {
         Ok(true)
     }
 
-    async fn chart_candidates(
+    async fn build_chart_item_candidates(
         &mut self,
         items: Vec<ItemWithDoubt>,
     ) -> Result<Vec<ItemCandidate<ChartItem>>, HaltReason> {
@@ -273,35 +280,36 @@ impl ImportRun<'_> {
         let (mut candidates, mut nameless) = (Vec::new(), Vec::new());
         for (position, item, doubt) in items {
             let Some((label, who, document)) = identity_parts(&item) else { continue };
-            let kind = if matches!(item, Item::Consent(_)) { TallyKind::Consent } else { TallyKind::Record };
+            let kind =
+                if matches!(item, Item::Consent(_)) { CountedItemKind::Consent } else { CountedItemKind::Record };
             let found = self.resolve_chart(position, who, self.lookup_purpose(&item)).await;
             // The marker must survive a correction, which usually changes the patient's number or adds a birth date.
             let marker = || match label.as_str() {
-                "" => self.labels.marker_label(
+                "" => self.labels.chart_marker_label(
                     "nameless",
                     &[&fingerprint(document), names::first_and_last(&names::normalize_name(&who.name)).0.as_bytes()],
                 ),
-                label => self.labels.marker_label("entry", &[&[kind as u8], label.as_bytes()]),
+                label => self.labels.chart_marker_label("entry", &[&[kind as u8], label.as_bytes()]),
             };
             match found {
                 Ok(chart) => {
-                    self.holds.mark_obsolete(marker);
+                    self.holds.note_obsolete_marker(marker);
                     self.holds.track_readable_record(position.part, chart.patient);
                     // An entry without an id is identified by its content.
                     nameless.extend(
                         label.is_empty().then(|| content_label("entry", &[chart.patient.as_bytes(), document])),
                     );
-                    candidates.extend(self.chart_candidate(position, (chart, doubt), item));
+                    candidates.extend(self.build_chart_item_candidate(position, (chart, doubt), item));
                 }
                 Err(_) if doubt == Some(Doubt::Dismissed) => {}
                 Err(error) => {
                     self.holds.mark_possible_charts(marker, &error);
-                    Box::pin(self.report_if_stored(position, &item, &error)).await;
+                    Box::pin(self.report_held_item_if_stored(position, &item, &error)).await;
                     self.ledger.count_outcome(kind, position, Err(error));
                 }
             }
         }
-        let ids = self.client.secret_ids(&nameless).await?;
+        let ids = self.client.keyed_ids_for_labels(&nameless).await?;
         for (candidate, id) in candidates.iter_mut().filter(|entry| !entry.has_own_id).zip(ids) {
             candidate.id = id;
         }
@@ -321,7 +329,7 @@ impl ImportRun<'_> {
         unit.map_or(LookupPurpose::Chart, LookupPurpose::Visit)
     }
 
-    fn chart_candidate(
+    fn build_chart_item_candidate(
         &mut self,
         position: ExportPosition,
         (chart, doubt): (ChartRef, Option<Doubt>),
@@ -358,7 +366,7 @@ impl ImportRun<'_> {
                 let is_entered_in_error = record.is_entered_in_error;
                 let may_be_cut = self.ledger.is_unterminated_line(position);
                 (
-                    TallyKind::Record,
+                    CountedItemKind::Record,
                     id,
                     record.kind,
                     ChartContent::Record { request, is_entered_in_error, may_be_cut, is_row },
@@ -368,7 +376,7 @@ impl ImportRun<'_> {
                 let id = self.labels.item_id(LabelKind::Consent, &consent.id);
                 query.set_kind(v1::ItemKind::Consent);
                 (
-                    TallyKind::Consent,
+                    CountedItemKind::Consent,
                     id,
                     String::new(),
                     ChartContent::Consent(self.build_source_consent(id, chart, consent)),
@@ -394,14 +402,18 @@ impl ImportRun<'_> {
 }
 
 /// Treats an entry that this cluster itself exported as the stored item. If the stored item cannot be read, the entry differs.
-async fn match_own_export(client: &ImportClient, entry: &mut ItemCandidate<ChartItem>, finding: &mut v1::ItemFinding) {
+async fn match_item_exported_from_here(
+    client: &ImportClient,
+    entry: &mut ItemCandidate<ChartItem>,
+    finding: &mut v1::ItemFinding,
+) {
     let document = match &mut entry.item.content {
         ChartContent::Record { request, .. } => &mut request.document,
         ChartContent::Consent(stated) => &mut stated.request.document,
     };
     let Some(line) = ExportedResource::parse(document, &finding.id) else { return };
     let stored = match entry.kind {
-        TallyKind::Consent => line.matching_consent_document(client, finding).await,
+        CountedItemKind::Consent => line.matching_consent_document(client, finding).await,
         _ => line.matching_record_document(client, finding).await,
     };
     let stored = stored.ok().flatten();
@@ -424,9 +436,11 @@ fn record_without_id(request: &v1::AddRecordRequest) -> v1::NamelessRecord {
 
 fn expected_item(entry: &IdentifiedItem<ChartItem>) -> Option<ExpectedItem> {
     let (kind, document) = match &entry.item.content {
-        ChartContent::Record { request, is_entered_in_error: false, .. } => (TallyKind::Record, &request.document),
+        ChartContent::Record { request, is_entered_in_error: false, .. } => {
+            (CountedItemKind::Record, &request.document)
+        }
         ChartContent::Consent(stated) if stated.is_stored_as_consent() => {
-            (TallyKind::Consent, &stated.request.document)
+            (CountedItemKind::Consent, &stated.request.document)
         }
         _ => return None,
     };
@@ -434,7 +448,7 @@ fn expected_item(entry: &IdentifiedItem<ChartItem>) -> Option<ExpectedItem> {
 }
 
 struct WriteResult {
-    kind: TallyKind,
+    kind: CountedItemKind,
     position: ExportPosition,
     chart: ChartRef,
     outcome: ItemOutcome,
@@ -462,7 +476,7 @@ async fn write_chart_item(client: &ImportClient, entry: IdentifiedItem<ChartItem
                 if is_entered_in_error { record.withdraw_record().await } else { record.store_record().await };
             let outcome = client.ignore_concurrent_duplicate(outcome, &query).await;
             WriteResult {
-                kind: TallyKind::Record,
+                kind: CountedItemKind::Record,
                 position,
                 chart,
                 outcome,
@@ -474,7 +488,7 @@ async fn write_chart_item(client: &ImportClient, entry: IdentifiedItem<ChartItem
             let outcome = Box::pin(stated.write(client, &query, &finding)).await;
             let ids = [&query.id, &stated.request.patient_id, &stated.request.consent_id].map(|id| parse_id(id).ok());
             let moved = if let [Some(from), Some(patient), Some(to)] = ids { Some([from, patient, to]) } else { None };
-            WriteResult { kind: TallyKind::Consent, position, chart, outcome, moved, is_rewritten: false }
+            WriteResult { kind: CountedItemKind::Consent, position, chart, outcome, moved, is_rewritten: false }
         }
     }
 }

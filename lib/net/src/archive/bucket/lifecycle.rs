@@ -1,7 +1,7 @@
 //! Finds lifecycle rules that would make the provider delete files that a restore needs. A stolen access key cannot delete a
 //! version, but it can make the version noncurrent, and such a rule then deletes it.
 
-use super::versions::names_cold_storage;
+use super::versions::mentions_cold_storage_class;
 use super::{Bucket, xml};
 use crate::archive::{BucketWarning, KEPT_DAYS_MIN};
 
@@ -33,7 +33,7 @@ fn lifecycle_warnings(rules: &str, prefix: &str) -> Vec<BucketWarning> {
             warnings.push(BucketWarning::RuleExpiresFiles { rule: rule() });
         }
         let mut moves = xml::elements(&body, "Transition").chain(xml::elements(&body, "NoncurrentVersionTransition"));
-        if moves.any(|to| names_cold_storage(&to)) && (covers(&archive) || covers(&images)) {
+        if moves.any(|to| mentions_cold_storage_class(&to)) && (covers(&archive) || covers(&images)) {
             warnings.push(BucketWarning::RuleFreezesFiles { rule: rule() });
         }
         let Some(noncurrent) = xml::elements(&body, "NoncurrentVersionExpiration").next() else { continue };

@@ -57,7 +57,7 @@ impl ObjectVersions {
 }
 
 /// Whether an XML element names a storage class whose files must be thawed before a read.
-pub(super) fn names_cold_storage(element: &str) -> bool {
+pub(super) fn mentions_cold_storage_class(element: &str) -> bool {
     matches!(xml::text(element, "StorageClass").as_deref(), Some("GLACIER" | "DEEP_ARCHIVE"))
 }
 
@@ -184,8 +184,11 @@ fn parse_versions_page(page: &str, prefix: &str, found: &mut BTreeMap<String, Ob
             continue;
         };
         let bytes = xml::text(&element, "Size").and_then(|size| size.parse().ok()).unwrap_or(0);
-        let version =
-            ObjectVersion { id, entry: FileMetadata { bytes, written_ms }, is_cold: names_cold_storage(&element) };
+        let version = ObjectVersion {
+            id,
+            entry: FileMetadata { bytes, written_ms },
+            is_cold: mentions_cold_storage_class(&element),
+        };
         found.entry(path).or_default().versions.push(version);
     }
     for element in xml::elements(page, "DeleteMarker") {

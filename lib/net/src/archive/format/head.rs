@@ -20,7 +20,7 @@ const FIRST_LINE: &str = "# plantao archive 1\n";
 
 /// A cluster's permission for a node to write its archive.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct ArchiveGrant {
+pub struct ArchiveWritePermit {
     /// The cluster's name.
     pub cluster: String,
     /// The cluster's id.
@@ -35,10 +35,10 @@ pub struct ArchiveGrant {
     pub node_key: PublicKey,
 }
 
-impl ArchiveGrant {
+impl ArchiveWritePermit {
     /// Signs the grant. `signer` must be the private half of the cluster key.
-    pub fn sign(self, signer: &Signer) -> SignedGrant {
-        SignedGrant { signature: signer.sign(self.text().as_bytes()), grant: self }
+    pub fn sign(self, signer: &Signer) -> SignedArchivePermit {
+        SignedArchivePermit { signature: signer.sign(self.text().as_bytes()), grant: self }
     }
 
     /// The folder of the series that a node writes with this key.
@@ -58,20 +58,20 @@ impl ArchiveGrant {
 
 /// A grant whose signature matches the cluster key inside it. The reader must decide whether to trust that key.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct SignedGrant {
-    grant: ArchiveGrant,
+pub struct SignedArchivePermit {
+    grant: ArchiveWritePermit,
     signature: Vec<u8>,
 }
 
-impl std::ops::Deref for SignedGrant {
-    type Target = ArchiveGrant;
+impl std::ops::Deref for SignedArchivePermit {
+    type Target = ArchiveWritePermit;
 
-    fn deref(&self) -> &ArchiveGrant {
+    fn deref(&self) -> &ArchiveWritePermit {
         &self.grant
     }
 }
 
-impl SignedGrant {
+impl SignedArchivePermit {
     /// The lines with which every head begins.
     pub fn text(&self) -> String {
         format!("{}# grant-signature {}\n", self.grant.text(), HEXLOWER.encode(&self.signature))
@@ -79,7 +79,7 @@ impl SignedGrant {
 
     /// Parses the grant at the start of a head, and verifies its signature.
     pub fn parse(text: &str) -> Option<Self> {
-        let grant = ArchiveGrant {
+        let grant = ArchiveWritePermit {
             cluster: header_field(text, "network")?.parse::<crate::identity::Slug>().ok()?.to_string(),
             cluster_id: header_field(text, "network-id")?.parse().ok()?,
             cluster_key: PublicKey(from_hex(header_field(text, "network-key")?)?),
@@ -107,7 +107,7 @@ impl SignedGrant {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Head {
     /// The grant of the node that wrote the head.
-    pub grant: SignedGrant,
+    pub grant: SignedArchivePermit,
     /// The root key, encrypted with the recovery key.
     pub recovery_slot: Vec<u8>,
     /// Starts at 1, and grows with each restore or quorum recovery that led to this timeline.
@@ -139,7 +139,7 @@ impl Head {
 
     /// Returns the folder of the head's series.
     pub fn series(&self) -> String {
-        ArchiveGrant::series_folder(self.grant.node, &self.grant.node_key)
+        ArchiveWritePermit::series_folder(self.grant.node, &self.grant.node_key)
     }
 
     /// Returns the head's path in its series. Newer heads sort later.
@@ -194,7 +194,7 @@ impl Head {
     pub(crate) fn parse(bytes: &[u8], signature: &[u8]) -> Option<Self> {
         let text = std::str::from_utf8(bytes).ok()?;
         Some(Self {
-            grant: SignedGrant::parse(text).filter(|grant| grant.node_key.verifies(bytes, signature))?,
+            grant: SignedArchivePermit::parse(text).filter(|grant| grant.node_key.verifies(bytes, signature))?,
             recovery_slot: HEXLOWER.decode(header_field(text, "recovery-slot")?.as_bytes()).ok()?,
             incarnation: header_field(text, "incarnation")?.parse().ok()?,
             lineage: text.lines().filter_map(Fork::parse).collect(),

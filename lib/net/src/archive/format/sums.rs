@@ -50,7 +50,7 @@ pub(crate) fn list_path(digest: &Digest) -> String {
     format!("lists/{}.sha256", HEXLOWER.encode(&digest[..8]))
 }
 
-pub(crate) fn is_list_path(path: &str) -> bool {
+pub(crate) fn is_checksum_list_path(path: &str) -> bool {
     path.strip_prefix("lists/").and_then(|name| from_hex::<8>(name.strip_suffix(".sha256")?)).is_some()
 }
 

@@ -42,7 +42,7 @@ pub fn read_environment_file(file: &Path) -> io::Result<BTreeMap<String, String>
 ///
 /// # Errors
 /// The installed program would not start. The text gives the reason.
-pub async fn rehearse_start(changes: &BTreeMap<String, Option<String>>) -> Result<(), String> {
+pub async fn check_program_would_start(changes: &BTreeMap<String, Option<String>>) -> Result<(), String> {
     let mut command = tokio::process::Command::from(command());
     for (name, value) in changes {
         match value {
@@ -63,11 +63,11 @@ pub async fn rehearse_start(changes: &BTreeMap<String, Option<String>>) -> Resul
 
 /// Remembers whether the last `--check` run (a *rehearsal*) found that this process would start again.
 #[derive(Default, Debug)]
-pub struct RehearsalStatus {
+pub struct StartCheckStatus {
     has_failed: AtomicBool,
 }
 
-impl RehearsalStatus {
+impl StartCheckStatus {
     /// Whether the last rehearsal has failed.
     pub fn has_failed(&self) -> bool {
         self.has_failed.load(Ordering::Relaxed)
@@ -93,7 +93,7 @@ pub fn disable_core_dumps() {
 }
 
 /// Replaces this process with the installed program. Returns only if that fails.
-pub fn exec_installed() -> io::Error {
+pub fn exec_installed_program() -> io::Error {
     command().exec()
 }
 

@@ -102,7 +102,7 @@ impl ForwardedRequests {
                 "node {sender} has no root key, so it may not forward client requests; connect to another node"
             )));
         }
-        let caller = node.and_then(|node| node.relayed_caller(chain).ok());
+        let caller = node.and_then(|node| node.relayed_caller_identity(chain).ok());
         caller.map(Some).ok_or_else(|| {
             localized_status(tonic::Code::InvalidArgument, Phrase("server-certificate-of-program-missing"))
         })

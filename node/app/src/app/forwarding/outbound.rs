@@ -1,6 +1,6 @@
 //! The sending side of forwarding: finds a node that can serve requests, and forwards requests to it.
 
-use super::super::listeners::starting_status;
+use super::super::listeners::node_starting_refusal;
 use super::{PUBLIC_PREFIX, set_caller_chain, set_peer_header};
 use futures_util::future::join_all;
 use http::{Request, Response};
@@ -101,7 +101,7 @@ impl RequestForwarder {
         } else {
             describe_start_progress(&self.verification)
         };
-        starting_status(format!("{why}, and no other node can take the request")).into_http()
+        node_starting_refusal(format!("{why}, and no other node can take the request")).into_http()
     }
 
     /// Forwards a request, and returns the other node's response or an error that says why there is none.

@@ -1,6 +1,6 @@
 //! Converts the messages about restic repositories.
 
-use super::{RepositoryError, ResticAccess};
+use super::{RepositoryError, ResticCredentialsAndOptions};
 use crate::grpc::convert::ApiResult;
 use crate::pipeline::Error;
 use plantao_node_rules::security::computers::{FileKind, FileName, ResticServerRow};
@@ -13,14 +13,14 @@ use tonic::{Code, Status};
 /// This limit exceeds every account name, and is short enough for a row's key.
 const USER_BYTES_MAX: usize = 64;
 
-pub(super) fn parse_access(access: Option<v1::RepositoryAccess>) -> ResticAccess {
+pub(super) fn parse_access(access: Option<v1::RepositoryAccess>) -> ResticCredentialsAndOptions {
     let v1::RepositoryAccess { repository, user, password, as_of_ms, reports, installation } =
         access.unwrap_or_default();
     let as_of = (as_of_ms != 0).then(|| ClusterTime::saturating_from_millis(as_of_ms));
     let user = if user.len() <= USER_BYTES_MAX { user } else { String::new() };
     let digest = (!installation.is_empty()).then(|| plantao_node_rules::base::digest::of_bytes(&installation));
     let installation = digest.and_then(|digest| digest.first_chunk().copied()).map(u64::from_be_bytes);
-    ResticAccess { as_of, repository, user, password, reports, installation }
+    ResticCredentialsAndOptions { as_of, repository, user, password, reports, installation }
 }
 
 pub(super) fn parse_snapshot_prefix(snapshot: &[u8]) -> ApiResult<&[u8]> {
@@ -28,7 +28,7 @@ pub(super) fn parse_snapshot_prefix(snapshot: &[u8]) -> ApiResult<&[u8]> {
     is_id.then_some(snapshot).ok_or(Error::Invalid { field: "snapshot", why: Phrase("service-must-4-to-32-bytes") })
 }
 
-pub(super) fn parse_server(
+pub(super) fn parse_restic_server(
     v1::OfferRepositoriesRequest { address, ca_pem }: v1::OfferRepositoriesRequest,
 ) -> ResticServerRow {
     ResticServerRow { address, ca_pem }

@@ -31,7 +31,7 @@ use plantao_node_rules::security::computers::{
     ComputerRow, DeleteBackupFile, FileContent, FileKind, FileName, FileRow, NoteBackupServer, ResticServerRow,
 };
 use plantao_node_rules::{ClusterTime, Command, NodeId, Outcome, Rejection, UploadId, rows};
-use reports::CurrentRuns;
+use reports::RunningResticBackups;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
@@ -40,7 +40,7 @@ use tokio::time::Instant;
 const INTAKE_BYTES_MAX: usize = 96 << 20;
 
 /// The credentials and options of one restic request.
-pub struct ResticAccess {
+pub struct ResticCredentialsAndOptions {
     pub repository: String,
     pub user: String,
     pub password: String,
@@ -68,7 +68,7 @@ pub struct Repositories {
     /// One permit for each byte of the files that are being received.
     intake: Arc<Semaphore>,
     allowances: Arc<RateLimits>,
-    runs: Arc<CurrentRuns>,
+    runs: Arc<RunningResticBackups>,
 }
 
 impl Repositories {
@@ -98,7 +98,7 @@ impl Repositories {
     /// See [`RepositoryError`].
     pub async fn list_files(
         &self,
-        access: &ResticAccess,
+        access: &ResticCredentialsAndOptions,
         kind: FileKind,
         after: Option<[u8; 32]>,
     ) -> Result<FileListing, RepositoryError> {
@@ -106,9 +106,9 @@ impl Repositories {
         let computer = self.authenticate(access)?;
         let mut first_number = 0;
         if kind == FileKind::Key {
-            self.check_run_rate(&computer)?;
+            self.check_backup_run_rate(&computer)?;
             ComputerAccounts::new(self.requests()).audit_repository_open(&computer).await?;
-            first_number = computers::first_visible_key_number(self.requests().view(), &computer)?;
+            first_number = computers::first_visible_restic_key(self.requests().view(), &computer)?;
         }
         let page = computers::rows::files(self.requests().view(), (computer.id, kind), after, PAGE_ROWS_MAX)?;
         let next = page.last().filter(|_| page.len() == PAGE_ROWS_MAX).map(|(file, _)| file.sha256);
@@ -122,7 +122,7 @@ impl Repositories {
     /// See [`RepositoryError`].
     pub async fn read_file(
         &self,
-        access: &ResticAccess,
+        access: &ResticCredentialsAndOptions,
         file: FileName,
         (offset, length): (u64, u64),
     ) -> Result<(u64, Bytes), RepositoryError> {
@@ -150,7 +150,11 @@ impl Repositories {
     ///
     /// # Errors
     /// See [`RepositoryError`].
-    pub async fn delete_file(&self, access: &ResticAccess, file: FileName) -> Result<(), RepositoryError> {
+    pub async fn delete_file(
+        &self,
+        access: &ResticCredentialsAndOptions,
+        file: FileName,
+    ) -> Result<(), RepositoryError> {
         let computer = self.authenticate_writer(access).await?;
         let may_prune = computer.may_prune(self.requests().consensus().cluster_time()) && file.kind != FileKind::Config;
         // restic deletes the file after each failed upload. That is not an attack on the backups.
@@ -173,7 +177,7 @@ impl Repositories {
         self.images.requests()
     }
 
-    fn check_run_rate(&self, computer: &ComputerRow) -> Result<(), RepositoryError> {
+    fn check_backup_run_rate(&self, computer: &ComputerRow) -> Result<(), RepositoryError> {
         if self.allowances.try_take(computer.id, LimitedRequest::Run, Instant::now()) {
             Ok(())
         } else {
@@ -189,25 +193,29 @@ impl Repositories {
     }
 
     /// Authenticates the computer that requests a change.
-    async fn authenticate_writer(&self, access: &ResticAccess) -> Result<ComputerRow, RepositoryError> {
+    async fn authenticate_writer(&self, access: &ResticCredentialsAndOptions) -> Result<ComputerRow, RepositoryError> {
         self.requests().catch_up_committed().await?;
         let computer = self.authenticate(access)?;
         if access.as_of.is_some() { Err(RepositoryError::ReadOnly) } else { Ok(computer) }
     }
 
     /// Authenticates a computer. A caller with a wrong password learns only that the password is wrong.
-    fn authenticate(&self, access: &ResticAccess) -> Result<ComputerRow, RepositoryError> {
+    fn authenticate(&self, access: &ResticCredentialsAndOptions) -> Result<ComputerRow, RepositoryError> {
         let view = self.requests().view();
         let row = computers::rows::computer(view, &access.user)?;
         let row = row.filter(|row| is_password_of(row, &access.password)).ok_or(RepositoryError::WrongPassword)?;
         if access.repository != row.name {
             return Err(RepositoryError::OtherRepository);
         }
-        computers::check_account(view, &row)??;
+        computers::check_backup_account_usable(view, &row)??;
         Ok(row)
     }
 
-    fn find_file(&self, access: &ResticAccess, file: FileName) -> Result<(ComputerRow, FileRow), RepositoryError> {
+    fn find_file(
+        &self,
+        access: &ResticCredentialsAndOptions,
+        file: FileName,
+    ) -> Result<(ComputerRow, FileRow), RepositoryError> {
         let computer = self.authenticate(access)?;
         let row = computers::rows::file(self.requests().view(), computer.id, file)?;
         Ok((computer, row.filter(|row| row.is_visible(access.as_of)).ok_or(RepositoryError::NoSuchFile)?))
@@ -235,7 +243,7 @@ impl Repositories {
                 // here, and fill the disk past its reserve.
                 let is_here =
                     self.images.chunks().store().is_some_and(|store| store.directory().stored(&chunk).is_some());
-                let mut holders = self.other_holders(*upload)?;
+                let mut holders = self.other_nodes_receipts_first(*upload)?;
                 holders.extend(is_here.then_some(self.images.node()));
                 Ok(self.images.fetch_and_decrypt(owner, &key, chunk, &holders).await?)
             }
@@ -243,7 +251,7 @@ impl Repositories {
     }
 
     /// Returns the other nodes, those with a receipt first. After a cluster restore, a node may have chunks without a receipt.
-    fn other_holders(&self, upload: UploadId) -> Result<Vec<NodeId>, RepositoryError> {
+    fn other_nodes_receipts_first(&self, upload: UploadId) -> Result<Vec<NodeId>, RepositoryError> {
         let holders = ChunkHolders::read(self.requests().view())?;
         let with_receipt = CopyCounts::read_for(self.requests().view(), &holders, upload)?.nodes;
         let mut nodes =

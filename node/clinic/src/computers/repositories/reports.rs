@@ -3,7 +3,7 @@
 //! Some installed scripts report only a failure, and name no snapshot. Each of their runs begins by reading the config, so
 //! the failure belongs to the snapshot that has arrived since then, if there is one.
 
-use super::{Repositories, RepositoryError, ResticAccess};
+use super::{Repositories, RepositoryError, ResticCredentialsAndOptions};
 use plantao_node_rules::security::computers::{
     ComputerRow, FileKind, FileName, NoteInstallation, ReportBackupComplete, ReportBackupFailure,
     can_record_installations, snapshots,
@@ -19,9 +19,9 @@ const REPORT_TIME_MAX: Duration = Duration::from_secs(10 * 60);
 
 /// For each computer, the snapshot of its current run.
 #[derive(Default)]
-pub(super) struct CurrentRuns(Mutex<BTreeMap<ComputerId, (FileName, Instant)>>);
+pub(super) struct RunningResticBackups(Mutex<BTreeMap<ComputerId, (FileName, Instant)>>);
 
-impl CurrentRuns {
+impl RunningResticBackups {
     pub(super) fn set_snapshot(&self, computer: ComputerId, snapshot: FileName) {
         self.lock_runs().insert(computer, (snapshot, Instant::now()));
     }
@@ -44,13 +44,17 @@ impl Repositories {
     ///
     /// # Errors
     /// See [`RepositoryError`].
-    pub async fn report_installation(&self, access: &ResticAccess) -> Result<(), RepositoryError> {
+    pub async fn report_installation(&self, access: &ResticCredentialsAndOptions) -> Result<(), RepositoryError> {
         let computer = self.authenticate_writer(access).await?;
-        self.check_run_rate(&computer)?;
-        self.adopt_installation(&computer, access).await
+        self.check_backup_run_rate(&computer)?;
+        self.record_script_installation(&computer, access).await
     }
 
-    async fn adopt_installation(&self, computer: &ComputerRow, access: &ResticAccess) -> Result<(), RepositoryError> {
+    async fn record_script_installation(
+        &self,
+        computer: &ComputerRow,
+        access: &ResticCredentialsAndOptions,
+    ) -> Result<(), RepositoryError> {
         if access.installation.is_none() || !can_record_installations(self.requests().view())? {
             return Ok(());
         }
@@ -59,11 +63,14 @@ impl Repositories {
     }
 
     /// Authenticates the reporting computer. A second installation's report is recorded as a second writer, and refused.
-    async fn authenticate_reporter(&self, access: &ResticAccess) -> Result<ComputerRow, RepositoryError> {
+    async fn authenticate_reporter(
+        &self,
+        access: &ResticCredentialsAndOptions,
+    ) -> Result<ComputerRow, RepositoryError> {
         let computer = self.authenticate_writer(access).await?;
-        self.check_run_rate(&computer)?;
+        self.check_backup_run_rate(&computer)?;
         if computer.installation.is_none() {
-            self.adopt_installation(&computer, access).await?;
+            self.record_script_installation(&computer, access).await?;
         } else if computer.installation != access.installation {
             let note = NoteInstallation { computer: computer.name.clone(), installation: None };
             self.propose_as_computer(&computer, Command::NoteInstallation(note)).await?;
@@ -76,7 +83,7 @@ impl Repositories {
     ///
     /// # Errors
     /// See [`RepositoryError`].
-    pub async fn report_failure(&self, access: &ResticAccess) -> Result<(), RepositoryError> {
+    pub async fn report_failure(&self, access: &ResticCredentialsAndOptions) -> Result<(), RepositoryError> {
         let computer = self.authenticate_reporter(access).await?;
         let snapshot = self.runs.current_snapshot(computer.id).filter(|_| !access.reports);
         let report = ReportBackupFailure { computer: computer.name.clone(), snapshot };
@@ -89,7 +96,7 @@ impl Repositories {
     /// See [`RepositoryError`].
     pub async fn report_complete_snapshot(
         &self,
-        access: &ResticAccess,
+        access: &ResticCredentialsAndOptions,
         id_prefix: &[u8],
     ) -> Result<(), RepositoryError> {
         let computer = self.authenticate_reporter(access).await?;

@@ -3,7 +3,7 @@
 
 use super::Repositories;
 use super::convert::{
-    error_to_status, parse_access, parse_file_kind, parse_file_name, parse_server, parse_snapshot_prefix,
+    error_to_status, parse_access, parse_file_kind, parse_file_name, parse_restic_server, parse_snapshot_prefix,
 };
 use crate::grpc::{caller_of, to_status};
 use crate::pipeline::Error;
@@ -27,7 +27,7 @@ impl rpc::public::RepositoryService for RepositoryServices {
         &self,
         request: Request<v1::OfferRepositoriesRequest>,
     ) -> Result<Response<v1::OfferRepositoriesResponse>, Status> {
-        self.0.register_server(parse_server(require_web_app(request)?)).await.map_err(error_to_status)?;
+        self.0.register_server(parse_restic_server(require_web_app(request)?)).await.map_err(error_to_status)?;
         Ok(Response::new(v1::OfferRepositoriesResponse {}))
     }
 

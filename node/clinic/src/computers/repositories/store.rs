@@ -1,7 +1,7 @@
 //! Receives a file of a repository. The file's SHA-256 is compared with its name before any chunk is written, so that a refused
 //! file takes no disk space.
 
-use super::{Repositories, RepositoryError, ResticAccess};
+use super::{Repositories, RepositoryError, ResticCredentialsAndOptions};
 use crate::computers::ComputerAccounts;
 use crate::images::chunks::placement;
 use crate::images::{ChunkReceipt, Error, StoreChunkError};
@@ -67,7 +67,7 @@ impl Repositories {
     /// See [`RepositoryError`].
     pub async fn admit_file(
         &self,
-        access: &ResticAccess,
+        access: &ResticCredentialsAndOptions,
         file: FileName,
         bytes: u64,
     ) -> Result<(ComputerRow, FileAdmission), RepositoryError> {
@@ -93,7 +93,7 @@ impl Repositories {
     /// See [`RepositoryError`].
     pub async fn begin_file(
         &self,
-        access: &ResticAccess,
+        access: &ResticCredentialsAndOptions,
         file: FileName,
         bytes: u64,
     ) -> Result<IncomingFile, RepositoryError> {
@@ -132,7 +132,7 @@ impl Repositories {
             FileAdmission::Known(row) if row.deleted_at.is_none() => return Ok(()),
             FileAdmission::Known(_) => NewFileContent::Known,
             FileAdmission::New if file.kind.is_small() => {
-                self.check_run_rate(&computer)?;
+                self.check_backup_run_rate(&computer)?;
                 NewFileContent::Small(ComputerAccounts::new(self.requests()).encrypt_small_file(
                     &key,
                     &computer,

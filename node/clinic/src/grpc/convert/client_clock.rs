@@ -1,12 +1,12 @@
 //! Explains the rejection of a request whose deadline is wrong because the client's clock is wrong.
 
-use crate::pipeline::DeadlineTimes;
+use crate::pipeline::DeadlineAndNow;
 use plantao_net::time::format_rfc3339;
 use plantao_node_rules::Rejection;
 use plantao_proto::public::v1;
 
 /// Adds both times and the cluster's clock to the rejection. Nothing was done, so the client may retry with a new deadline.
-pub(super) fn explain_wrong_clock(rejection: &Rejection, times: DeadlineTimes, message: &mut v1::Rejection) {
+pub(super) fn explain_wrong_clock(rejection: &Rejection, times: DeadlineAndNow, message: &mut v1::Rejection) {
     let [limit, now] = [times.not_after, times.now]
         .map(|time| format_rfc3339(time.millis()).unwrap_or_else(|| time.millis().to_string()));
     message.message = format!("{rejection}: its time limit is {limit}, and the clocks of this cluster say {now}");
@@ -37,7 +37,7 @@ mod tests {
             }
         };
         let time = |ms| ClusterTime::from_millis(ms).unwrap();
-        let named = told(Some(DeadlineTimes { not_after: time(1_795_435_200_000), now: time(1_795_435_800_000) }));
+        let named = told(Some(DeadlineAndNow { not_after: time(1_795_435_200_000), now: time(1_795_435_800_000) }));
         for part in ["2026-11-23T12:00:00Z", "2026-11-23T12:10:00Z", "clock"] {
             assert!(named.message.contains(part), "{}", named.message);
         }

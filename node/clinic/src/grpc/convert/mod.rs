@@ -301,7 +301,7 @@ mod tests {
     const MILLIS: i64 = SECONDS * 1_000;
 
     #[test]
-    fn seconds_are_not_taken_for_milliseconds() {
+    fn timestamp_given_in_seconds_is_refused() {
         let told = |checked: ApiResult<ClusterTime>| checked.map_err(|error| error.to_string());
         for seconds in [1, SECONDS, 4_102_444_800] {
             let refused = told(parse_time_after_1970("slot.start_ms", seconds)).expect_err("it lies in 1970");

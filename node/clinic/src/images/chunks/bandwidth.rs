@@ -19,7 +19,7 @@
 use plantao_node_base::clock::SharedClock;
 use plantao_node_raft::consensus::Consensus;
 use plantao_node_rules::{ClusterTime, NodeId};
-use plantao_node_store::chunks::bandwidth::calendar::{BandwidthCalendar, BandwidthCap, LinkCaps};
+use plantao_node_store::chunks::bandwidth::calendar::{BandwidthCalendar, BandwidthCap, LinkBandwidthCalendars};
 use plantao_node_store::chunks::bandwidth::token_bucket::TokenBucket;
 use plantao_node_store::chunks::bandwidth::transfer_queue::TransferPriority;
 use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
@@ -49,7 +49,7 @@ type QueueRank = (TransferPriority, i64, u64);
 type NameLookup = Box<dyn Fn(NodeId) -> Option<String> + Send + Sync>;
 
 struct Inner {
-    caps: LinkCaps,
+    caps: LinkBandwidthCalendars,
     zone: CalendarZone,
     clock: SharedClock,
     name_of: NameLookup,
@@ -85,7 +85,7 @@ pub struct TransferPermit {
 
 impl BandwidthLimiter {
     /// Creates the links with the configured caps. Node names come from the Raft membership.
-    pub fn new(caps: LinkCaps, zone: CalendarZone, clock: SharedClock, consensus: Consensus) -> Self {
+    pub fn new(caps: LinkBandwidthCalendars, zone: CalendarZone, clock: SharedClock, consensus: Consensus) -> Self {
         Self::with_name_lookup(
             caps,
             zone,
@@ -94,7 +94,12 @@ impl BandwidthLimiter {
         )
     }
 
-    fn with_name_lookup(caps: LinkCaps, zone: CalendarZone, clock: SharedClock, name_of: NameLookup) -> Self {
+    fn with_name_lookup(
+        caps: LinkBandwidthCalendars,
+        zone: CalendarZone,
+        clock: SharedClock,
+        name_of: NameLookup,
+    ) -> Self {
         Self(Arc::new(Inner { caps, zone, clock, name_of, links: Mutex::default() }))
     }
 
@@ -202,7 +207,7 @@ impl Link {
 impl LinkQueue {
     fn enqueue(&mut self, lane: TransferPriority, newest: ClusterTime) -> QueueRank {
         self.arrivals += 1;
-        let rank = (lane, lane.rank_in_lane(newest), self.arrivals);
+        let rank = (lane, lane.rank_within_priority(newest), self.arrivals);
         self.waiting.insert(rank);
         rank
     }
@@ -280,7 +285,7 @@ mod tests {
 
     fn links(caps: &str, clock: &Arc<ScriptedClock>) -> BandwidthLimiter {
         let name = |node: NodeId| Some(if node == OFF_SITE { "cofre" } else { "jardins" }.to_owned());
-        let (caps, zone) = (LinkCaps::parse(caps).unwrap(), CalendarZone::parse("UTC").unwrap());
+        let (caps, zone) = (LinkBandwidthCalendars::parse(caps).unwrap(), CalendarZone::parse("UTC").unwrap());
         BandwidthLimiter::with_name_lookup(caps, zone, Arc::clone(clock) as SharedClock, Box::new(name))
     }
 
@@ -390,7 +395,7 @@ mod tests {
     }
 
     #[test]
-    fn the_rate_is_measured_over_busy_time_only() {
+    fn link_rate_is_measured_only_while_transfers_run() {
         let clock = Arc::new(ScriptedClock::new(NIGHT));
         let links = links("else unlimited", &clock);
         assert_eq!(links.throughput(UNIT), None);

@@ -1,7 +1,7 @@
 //! Converts the messages of `plantao.peer.v1.ChunkService` to and from the node's types. A peer may send anything, so
 //! every input yields a value or an error.
 
-use super::upload_notes::{ChunkNote, NOTES_MAX};
+use super::upload_notes::{NOTES_MAX, UploadChunkNote};
 use bytes::Bytes;
 use plantao_node_rules::{ChunkId, DiskId, StoreIncarnation, UploadId, ViewFault};
 use plantao_node_store::chunks::challenge::PossessionAnswer;
@@ -178,7 +178,7 @@ fn parse_refusal(value: i32) -> ChunkRefusal {
     }
 }
 
-pub(crate) fn put_refusal(error: &StoreChunkError) -> ChunkRefusal {
+pub(crate) fn refusal_for_store_error(error: &StoreChunkError) -> ChunkRefusal {
     match error {
         StoreChunkError::NoStore | StoreChunkError::Put(PutError::DirectoryLost) => ChunkRefusal::NoStore,
         StoreChunkError::Put(PutError::Full { .. }) => ChunkRefusal::Full,
@@ -210,7 +210,7 @@ pub(super) fn put_request(
     wire::PutChunkRequest { header: Some(header), chunk_id: id_to_wire(id), sealed, upload_id, sequence }
 }
 
-pub(super) fn parse_put(
+pub(super) fn parse_put_chunk_response(
     response: wire::PutChunkResponse,
 ) -> Result<Result<ChunkReceipt, ChunkRefusal>, MalformedMessage> {
     use wire::put_chunk_response::Result as Wire;
@@ -235,7 +235,9 @@ pub(crate) fn get_response(result: Result<Option<Bytes>, GetError>) -> wire::Get
     wire::GetChunkResponse { result: Some(result) }
 }
 
-pub(super) fn parse_get(response: wire::GetChunkResponse) -> Result<Result<Bytes, ChunkRefusal>, MalformedMessage> {
+pub(super) fn parse_get_chunk_response(
+    response: wire::GetChunkResponse,
+) -> Result<Result<Bytes, ChunkRefusal>, MalformedMessage> {
     use wire::get_chunk_response::Result as Wire;
     match response.result {
         Some(Wire::Sealed(sealed)) if !sealed.is_empty() && sealed.len() <= CHUNK_BYTES_MAX => Ok(Ok(sealed)),
@@ -252,7 +254,7 @@ pub(crate) fn have_response(stored: Vec<u32>, incarnation: StoreIncarnation) -> 
     wire::HaveChunksResponse { stored_bytes: stored, store_incarnation: Bytes::copy_from_slice(incarnation.as_bytes()) }
 }
 
-pub(super) fn parse_have(
+pub(super) fn parse_have_chunks_response(
     id_count: usize,
     response: wire::HaveChunksResponse,
 ) -> Result<Vec<Option<u32>>, MalformedMessage> {
@@ -276,7 +278,7 @@ pub(crate) fn verify_response(
     }
 }
 
-pub(super) fn parse_verify(
+pub(super) fn parse_verify_chunks_response(
     id_count: usize,
     response: wire::VerifyChunksResponse,
 ) -> Result<(Vec<bool>, Option<ChunkReceipt>), MalformedMessage> {
@@ -427,7 +429,9 @@ pub(crate) fn list_response(chunks: &[ListedChunk]) -> wire::ListHeldResponse {
     wire::ListHeldResponse { chunks: chunks.collect() }
 }
 
-pub(super) fn parse_list(response: wire::ListHeldResponse) -> Result<Vec<ListedChunk>, MalformedMessage> {
+pub(super) fn parse_chunk_list_response(
+    response: wire::ListHeldResponse,
+) -> Result<Vec<ListedChunk>, MalformedMessage> {
     if response.chunks.len() > LIST_MAX {
         return Err(MalformedMessage("the length of a list"));
     }
@@ -445,7 +449,7 @@ pub(super) fn notes_request(header: PeerHeader, upload: UploadId) -> wire::Uploa
     wire::UploadNotesRequest { header: Some(header), upload_id: Bytes::copy_from_slice(upload.as_bytes()) }
 }
 
-pub(crate) fn notes_response(notes: &[ChunkNote]) -> wire::UploadNotesResponse {
+pub(crate) fn notes_response(notes: &[UploadChunkNote]) -> wire::UploadNotesResponse {
     let notes = notes.iter().map(|note| wire::upload_notes_response::Note {
         sequence: note.sequence,
         chunk_id: id_to_wire(&note.chunk),
@@ -454,13 +458,15 @@ pub(crate) fn notes_response(notes: &[ChunkNote]) -> wire::UploadNotesResponse {
     wire::UploadNotesResponse { notes: notes.collect() }
 }
 
-pub(super) fn parse_notes(response: wire::UploadNotesResponse) -> Result<Vec<ChunkNote>, MalformedMessage> {
+pub(super) fn parse_upload_notes_response(
+    response: wire::UploadNotesResponse,
+) -> Result<Vec<UploadChunkNote>, MalformedMessage> {
     if response.notes.len() > NOTES_MAX + 1 {
         return Err(MalformedMessage("the number of notes"));
     }
     let notes = response.notes.iter().map(|note| {
         let chunk = parse_chunk_id(&note.chunk_id)?;
-        Ok(ChunkNote { sequence: note.sequence, chunk, stored_bytes: note.stored_bytes })
+        Ok(UploadChunkNote { sequence: note.sequence, chunk, stored_bytes: note.stored_bytes })
     });
     notes.collect()
 }
@@ -473,27 +479,30 @@ mod tests {
     // A peer may send anything. Malformed responses must be rejected without a panic.
     #[test]
     fn malformed_responses_are_rejected() {
-        assert!(parse_put(wire::PutChunkResponse { result: None }).is_err());
+        assert!(parse_put_chunk_response(wire::PutChunkResponse { result: None }).is_err());
         let short = wire::ChunkReceipt { store_incarnation: Bytes::from_static(b"short"), gc_epoch: 0 };
         let short = wire::put_chunk_response::Result::Receipt(short);
-        assert!(parse_put(wire::PutChunkResponse { result: Some(short) }).is_err());
+        assert!(parse_put_chunk_response(wire::PutChunkResponse { result: Some(short) }).is_err());
         let later = wire::put_chunk_response::Result::Refusal(99);
-        assert_eq!(parse_put(wire::PutChunkResponse { result: Some(later) }).unwrap(), Err(ChunkRefusal::Busy));
+        assert_eq!(
+            parse_put_chunk_response(wire::PutChunkResponse { result: Some(later) }).unwrap(),
+            Err(ChunkRefusal::Busy)
+        );
         for length in [0, CHUNK_BYTES_MAX + 1] {
             let sealed = wire::get_chunk_response::Result::Sealed(vec![0; length].into());
-            assert!(parse_get(wire::GetChunkResponse { result: Some(sealed) }).is_err(), "{length}");
+            assert!(parse_get_chunk_response(wire::GetChunkResponse { result: Some(sealed) }).is_err(), "{length}");
         }
         let incarnation = Bytes::from_static(&[1; 16]);
         let answer = wire::HaveChunksResponse { stored_bytes: vec![1], store_incarnation: incarnation };
-        assert!(parse_have(2, answer.clone()).is_err());
-        assert_eq!(parse_have(1, answer).unwrap(), [Some(1)]);
-        assert!(parse_verify(1, wire::VerifyChunksResponse { good: vec![], receipt: None }).is_err());
+        assert!(parse_have_chunks_response(2, answer.clone()).is_err());
+        assert_eq!(parse_have_chunks_response(1, answer).unwrap(), [Some(1)]);
+        assert!(parse_verify_chunks_response(1, wire::VerifyChunksResponse { good: vec![], receipt: None }).is_err());
         assert!(parse_challenge(1, wire::ChallengeResponse { answers: vec![] }).is_err());
         assert!(parse_inventory(wire::HeldResponse::default()).is_err());
         assert!(parse_chunk_ids(&vec![Bytes::from_static(&[1; 32]); 3], 2).is_err());
         assert!(parse_chunk_ids(&[Bytes::from_static(&[1; 31])], 2).is_err());
         let note = wire::upload_notes_response::Note { sequence: 0, chunk_id: Bytes::new(), stored_bytes: 1 };
-        assert!(parse_notes(wire::UploadNotesResponse { notes: vec![note] }).is_err());
+        assert!(parse_upload_notes_response(wire::UploadNotesResponse { notes: vec![note] }).is_err());
         let question = wire::ListHeldRequest { partition: Some(256), ..Default::default() };
         assert!(parse_list_query(&question).is_err());
         let question = wire::ListHeldRequest { limit: 100_000, ..Default::default() };
@@ -503,7 +512,7 @@ mod tests {
     #[test]
     fn messages_survive_a_round_trip() {
         let receipt = ChunkReceipt { incarnation: StoreIncarnation::from_bytes([3; 16]), gc_epoch: 9 };
-        assert_eq!(parse_put(put_response(Ok(receipt))).unwrap(), Ok(receipt));
+        assert_eq!(parse_put_chunk_response(put_response(Ok(receipt))).unwrap(), Ok(receipt));
         for refusal in [
             ChunkRefusal::NoStore,
             ChunkRefusal::Full,
@@ -513,14 +522,17 @@ mod tests {
             ChunkRefusal::CheckFailed,
             ChunkRefusal::Busy,
         ] {
-            assert_eq!(parse_put(put_response(Err(refusal))).unwrap(), Err(refusal));
+            assert_eq!(parse_put_chunk_response(put_response(Err(refusal))).unwrap(), Err(refusal));
         }
-        assert_eq!(parse_get(get_response(Ok(Some(Bytes::from_static(b"x"))))).unwrap(), Ok(Bytes::from_static(b"x")));
-        assert_eq!(parse_get(get_response(Ok(None))).unwrap(), Err(ChunkRefusal::Missing));
+        assert_eq!(
+            parse_get_chunk_response(get_response(Ok(Some(Bytes::from_static(b"x"))))).unwrap(),
+            Ok(Bytes::from_static(b"x"))
+        );
+        assert_eq!(parse_get_chunk_response(get_response(Ok(None))).unwrap(), Err(ChunkRefusal::Missing));
         let answers = vec![PossessionAnswer::Proof([4; 32]), PossessionAnswer::None, PossessionAnswer::ReadFailed];
         assert_eq!(parse_challenge(3, challenge_response(answers.clone())).unwrap(), answers);
-        let all = [ChunkNote { sequence: 3, chunk: ChunkId::from_bytes([5; 32]), stored_bytes: 200 }];
-        assert_eq!(parse_notes(notes_response(&all)).unwrap(), all);
+        let all = [UploadChunkNote { sequence: 3, chunk: ChunkId::from_bytes([5; 32]), stored_bytes: 200 }];
+        assert_eq!(parse_upload_notes_response(notes_response(&all)).unwrap(), all);
         let partition = PartitionSummary {
             count: 2,
             bytes: 300,

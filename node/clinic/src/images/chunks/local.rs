@@ -7,7 +7,7 @@
 //! This module calls no other node and decrypts no chunk.
 
 use super::convert::{ChunkInventory, ChunkReceipt, ListedChunk, PartitionSummary, StoreChunkError, page_of_chunks};
-use super::upload_notes::{ChunkNote, UploadNotes};
+use super::upload_notes::{UploadChunkNote, UploadNotes};
 use bytes::Bytes;
 use plantao_node_raft::disk_space_monitor::free_bytes;
 use plantao_node_rules::clinic::images;
@@ -135,7 +135,7 @@ impl LocalChunks {
             return Err(StoreChunkError::NoStore);
         }
         if let Some((upload, sequence)) = upload_position {
-            self.0.upload_notes.note(upload, ChunkNote { sequence, chunk: id, stored_bytes: kept.bytes });
+            self.0.upload_notes.note(upload, UploadChunkNote { sequence, chunk: id, stored_bytes: kept.bytes });
         }
         Ok(ChunkReceipt { incarnation, gc_epoch })
     }

@@ -7,7 +7,7 @@
 use super::bandwidth::BandwidthLimiter;
 use super::convert;
 use super::convert::{ChunkInventory, ChunkReceipt, ChunkRefusal, HAVE_MAX, LIST_MAX, ListedChunk, MalformedMessage};
-use super::upload_notes::ChunkNote;
+use super::upload_notes::UploadChunkNote;
 use bytes::Bytes;
 use plantao_net::transport::MESSAGE_BYTES_MAX;
 use plantao_node_raft::consensus::{Consensus, LocalIdentity};
@@ -153,7 +153,8 @@ impl ChunkPeers {
         let request = convert::put_request(header, &id, sealed, upload_position);
         let answer =
             call_with_timeout(node, CHUNK_TIME_MAX, request, |request| async move { client.put_chunk(request).await });
-        let kept = convert::parse_put(answer.await?).map_err(|source| PeerError::Malformed { node, source })?;
+        let kept =
+            convert::parse_put_chunk_response(answer.await?).map_err(|source| PeerError::Malformed { node, source })?;
         kept.map_err(|refusal| PeerError::Refused { node, refusal })
     }
 
@@ -186,7 +187,8 @@ impl ChunkPeers {
         let request = convert::get_request(header, &id, can_wait);
         let answer =
             call_with_timeout(node, time_max, request, |request| async move { client.get_chunk(request).await });
-        let given = convert::parse_get(answer.await?).map_err(|source| PeerError::Malformed { node, source })?;
+        let given =
+            convert::parse_get_chunk_response(answer.await?).map_err(|source| PeerError::Malformed { node, source })?;
         let sealed = given.map_err(|refusal| PeerError::Refused { node, refusal })?;
         if chunk_id(&sealed) == id { Ok(sealed) } else { Err(PeerError::DigestMismatch { node, id }) }
     }
@@ -201,7 +203,8 @@ impl ChunkPeers {
         let request = convert::have_request(header, ids);
         let answer =
             call_with_timeout(node, QUERY_TIMEOUT, request, |request| async move { client.have_chunks(request).await });
-        convert::parse_have(ids.len(), answer.await?).map_err(|source| PeerError::Malformed { node, source })
+        convert::parse_have_chunks_response(ids.len(), answer.await?)
+            .map_err(|source| PeerError::Malformed { node, source })
     }
 
     /// Makes the node read and verify these chunks. Returns which are good, and a receipt for the good ones. Takes at most
@@ -224,7 +227,8 @@ impl ChunkPeers {
                 request,
                 |request| async move { client.verify_chunks(request).await },
             );
-        convert::parse_verify(ids.len(), answer.await?).map_err(|source| PeerError::Malformed { node, source })
+        convert::parse_verify_chunks_response(ids.len(), answer.await?)
+            .map_err(|source| PeerError::Malformed { node, source })
     }
 
     /// Requests proofs that a node has these chunks (`chunks::challenge`). The caller must compare them with the correct proofs.
@@ -273,14 +277,14 @@ impl ChunkPeers {
         let request = convert::list_request(header, partition, after.as_ref(), limit.min(LIST_MAX));
         let answer =
             call_with_timeout(node, QUERY_TIMEOUT, request, |request| async move { client.list_held(request).await });
-        convert::parse_list(answer.await?).map_err(|source| PeerError::Malformed { node, source })
+        convert::parse_chunk_list_response(answer.await?).map_err(|source| PeerError::Malformed { node, source })
     }
 
     /// Requests the list of chunks that a node has received for an open upload.
     ///
     /// # Errors
     /// See [`PeerError`].
-    pub async fn fetch_upload_notes(&self, node: NodeId, upload: UploadId) -> Result<Vec<ChunkNote>, PeerError> {
+    pub async fn fetch_upload_notes(&self, node: NodeId, upload: UploadId) -> Result<Vec<UploadChunkNote>, PeerError> {
         let (mut client, header) = self.client_for(node)?;
         let request = convert::notes_request(header, upload);
         let answer =
@@ -290,7 +294,7 @@ impl ChunkPeers {
                 request,
                 |request| async move { client.upload_notes(request).await },
             );
-        convert::parse_notes(answer.await?).map_err(|source| PeerError::Malformed { node, source })
+        convert::parse_upload_notes_response(answer.await?).map_err(|source| PeerError::Malformed { node, source })
     }
 }
 

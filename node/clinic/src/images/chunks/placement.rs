@@ -74,7 +74,7 @@ pub(crate) fn choose_nodes_including(
 ///
 /// # Errors
 /// The state cannot be read.
-pub(crate) fn complete_placement(
+pub(crate) fn top_up_placement(
     view: &dyn View,
     image: ImageId,
     placement: &[NodeId],
@@ -220,7 +220,7 @@ mod tests {
         }
         for (one, other) in (1..=5).flat_map(|one| (one + 1..=5).map(move |other| (one, other))) {
             let completed =
-                complete_placement(&rows.0, ImageId::from_bytes([7; 16]), &[one, other, 9].map(NodeId)).unwrap();
+                top_up_placement(&rows.0, ImageId::from_bytes([7; 16]), &[one, other, 9].map(NodeId)).unwrap();
             assert_eq!(completed, [one, other, 6].map(NodeId));
         }
     }

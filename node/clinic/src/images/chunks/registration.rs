@@ -66,7 +66,7 @@ impl From<ViewFault> for RegistrationError {
 impl DirectoryRegistration {
     /// Opens the directory before the node serves, if that needs no other node. Images never stop the agenda, so a failure only
     /// leaves the directory to [`Self::run`].
-    pub async fn open_at_start(&self) {
+    pub async fn open_directory_at_start(&self) {
         let this = self.clone();
         drop(blocking(move || this.is_directory_present().then(|| this.open_directory())).await);
     }

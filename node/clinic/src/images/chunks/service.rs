@@ -64,7 +64,7 @@ impl ChunkService for PeerChunkService {
         };
         self.bandwidth.charge_received(from, sealed.len() as u64);
         let kept = self.chunks.put(id, sealed, of).await;
-        Ok(Response::new(convert::put_response(kept.map_err(|error| convert::put_refusal(&error)))))
+        Ok(Response::new(convert::put_response(kept.map_err(|error| convert::refusal_for_store_error(&error)))))
     }
 
     async fn get_chunk(

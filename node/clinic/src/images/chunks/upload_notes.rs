@@ -13,7 +13,7 @@ pub const NOTES_MAX: usize = 2_048;
 
 /// One chunk of an upload.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct ChunkNote {
+pub struct UploadChunkNote {
     /// Number of the chunk, from 0.
     pub sequence: u32,
     pub chunk: ChunkId,
@@ -36,7 +36,7 @@ impl UploadNotes {
     }
 
     /// Records that this node has a chunk of an upload. A later note with the same sequence number replaces it.
-    pub fn note(&self, upload: UploadId, note: ChunkNote) {
+    pub fn note(&self, upload: UploadId, note: UploadChunkNote) {
         if usize::try_from(note.sequence).map_or(true, |sequence| sequence >= NOTES_MAX) {
             return;
         }
@@ -53,11 +53,11 @@ impl UploadNotes {
     }
 
     /// Returns the notes of an upload, in sequence order.
-    pub fn chunks_of(&self, upload: UploadId) -> Vec<ChunkNote> {
+    pub fn chunks_of(&self, upload: UploadId) -> Vec<UploadChunkNote> {
         let inner = self.lock();
         let notes = inner.uploads.get(&upload).into_iter().flatten();
         notes
-            .map(|(sequence, (chunk, stored_bytes))| ChunkNote {
+            .map(|(sequence, (chunk, stored_bytes))| UploadChunkNote {
                 sequence: *sequence,
                 chunk: *chunk,
                 stored_bytes: *stored_bytes,
@@ -84,8 +84,8 @@ mod tests {
         UploadId::from_bytes(bytes)
     }
 
-    fn note(sequence: u32, byte: u8) -> ChunkNote {
-        ChunkNote { sequence, chunk: ChunkId::from_bytes([byte; 32]), stored_bytes: 107 }
+    fn note(sequence: u32, byte: u8) -> UploadChunkNote {
+        UploadChunkNote { sequence, chunk: ChunkId::from_bytes([byte; 32]), stored_bytes: 107 }
     }
 
     #[test]

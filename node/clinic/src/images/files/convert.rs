@@ -3,7 +3,7 @@
 use super::list::{FileOwner, FilesQuery, ListedFile};
 use crate::grpc::convert;
 use crate::grpc::convert::ApiResult;
-use crate::grpc::validate::{REASON_CHARS_MAX, check_line};
+use crate::grpc::validate::{REASON_CHARS_MAX, check_single_line_text};
 use crate::images::convert::{detailed_image_to_wire, parse_cursor};
 use crate::pipeline::{Draft, Requests};
 use plantao_node_rules::clinic::images::{ReinstateFile, WithdrawFile};
@@ -13,7 +13,7 @@ use plantao_proto::public::v1::list_files_request::Of;
 use plantao_text::Phrase;
 
 pub(super) fn withdrawal_draft(request: &v1::WithdrawFileRequest) -> ApiResult<Draft> {
-    let reason = check_line("reason", &request.reason, 1, REASON_CHARS_MAX)?;
+    let reason = check_single_line_text("reason", &request.reason, 1, REASON_CHARS_MAX)?;
     Ok(Draft::WithdrawFile(convert::image_id("file_id", &request.file_id)?, reason))
 }
 

@@ -103,7 +103,7 @@ impl Files<'_> {
             if !sees_consent_forms_only && is_outside_programs_unit(actor, &row) {
                 files.push(ListedFile::without_content(id, row));
             } else if !sees_consent_forms_only || images::may_read_consent_form(actor, &row) {
-                let blocked_by = images::read_rejection(self.view(), &row, now)?;
+                let blocked_by = images::file_read_rejection(self.view(), &row, now)?;
                 files.push(self.decrypt_listed_file(id, row, blocked_by).await?);
             } else if row.sent_by == actor.id {
                 files.push(self.decrypt_listed_file(id, row, Some(Rejection::Denied)).await?);
@@ -131,7 +131,7 @@ impl Files<'_> {
             }
         };
         let unit = rows::patient(self.view(), patient)?.map(|row| row.unit);
-        if Majority::new(self).is_overdue_for(actor) {
+        if Majority::new(self).expired_limit_restricts(actor) {
             return Err(Error::CutOffTooLong);
         }
         self.authorize_read(actor, module, unit, Object::Many, Some(patient)).await?;

@@ -18,11 +18,11 @@ use crate::pipeline::{Consistency, Error};
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::clinic::images;
 use plantao_node_rules::clinic::images::{
-    ChunkEpoch, FinishGc, PART_CHUNKS_MAX, PutTombstones, UPLOAD_MS_MAX, may_unlink_chunk,
+    ChunkWithTombstoneEpoch, FinishGc, PART_CHUNKS_MAX, PutTombstones, UPLOAD_MS_MAX, may_unlink_chunk,
 };
-use plantao_node_rules::rows::{PAGE_ROWS_MAX, StoreRef, TombstoneRow};
+use plantao_node_rules::rows::{ChunkDirectoryRef, PAGE_ROWS_MAX, TombstoneRow};
 use plantao_node_rules::{ChunkId, ClusterTime, Command, Outcome, View, ViewFault, rows};
-use plantao_node_store::chunks::{ChunkStore, RemovalFacts, RemovalOutcome};
+use plantao_node_store::chunks::{ChunkRemovalInputs, ChunkStore, RemovalOutcome};
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -40,7 +40,7 @@ const ORPHAN_SCAN_INTERVAL_MAX: Duration = Duration::from_secs(3_600);
 const UNLINKS_MAX: usize = 2_048;
 /// Limit on the orphaned chunks for which one pass proposes tombstones.
 const ORPHANS_MAX: usize = 4 * PART_CHUNKS_MAX;
-/// Limit on the deletion epochs that `EpochTimes` remembers.
+/// Limit on the deletion epochs that `GcEpochLastSeen` remembers.
 const EPOCHS_MAX: usize = 4_096;
 /// Safety margin, because the times of puts are recorded in whole seconds.
 const ROUNDING: Duration = Duration::from_secs(2);
@@ -51,9 +51,9 @@ const LEADER_CONTACT_MAX: Duration = Duration::from_secs(10);
 
 /// The last instant at which this node's state had each deletion epoch.
 #[derive(Default)]
-struct EpochTimes(VecDeque<(u64, Instant)>);
+struct GcEpochLastSeen(VecDeque<(u64, Instant)>);
 
-impl EpochTimes {
+impl GcEpochLastSeen {
     /// Records that the state is at `epoch`. The caller must have read the epoch after `now`.
     fn record_epoch(&mut self, epoch: u64, now: Instant) {
         match self.0.back_mut() {
@@ -68,21 +68,21 @@ impl EpochTimes {
     }
 
     /// The last instant at which the state was known to be before `epoch`.
-    fn last_seen_before(&self, epoch: u64) -> Option<Instant> {
+    fn last_instant_before_epoch(&self, epoch: u64) -> Option<Instant> {
         self.0.iter().rev().find(|(seen, _)| *seen < epoch).map(|(_, until)| *until)
     }
 
     /// Returns how old a chunk's last put must be before a tombstone of `epoch` may unlink it. Every receipt for the chunk then
     /// has an earlier epoch, or is too old for any upload.
     fn put_age_min(&self, epoch: u64, now: Instant) -> Duration {
-        let since = self.last_seen_before(epoch).map(|until| now.saturating_duration_since(until) + ROUNDING);
+        let since = self.last_instant_before_epoch(epoch).map(|until| now.saturating_duration_since(until) + ROUNDING);
         since.unwrap_or(UPLOAD_TIME_MAX).min(UPLOAD_TIME_MAX)
     }
 }
 
 /// Runs garbage collection until the node stops.
 pub async fn collect_garbage(maintenance: ChunkMaintenance) {
-    let mut epochs = EpochTimes::default();
+    let mut epochs = GcEpochLastSeen::default();
     let pass_every = PASS_INTERVAL_MAX.min(maintenance.options.delete_after / 4).max(EPOCH_SAMPLE_INTERVAL);
     let orphans_every = ORPHAN_SCAN_INTERVAL_MAX.min(maintenance.options.orphan_after / 4).max(EPOCH_SAMPLE_INTERVAL);
     let start = Instant::now();
@@ -113,18 +113,20 @@ fn log_failure(result: Result<(), Error>) {
 }
 
 /// Catches up with the leader, and returns this node's chunk directory and its identity in the rows, if it is registered.
-async fn registered_directory(maintenance: &ChunkMaintenance) -> Result<Option<(StoreRef, ChunkStore)>, Error> {
+async fn registered_directory(
+    maintenance: &ChunkMaintenance,
+) -> Result<Option<(ChunkDirectoryRef, ChunkStore)>, Error> {
     maintenance.requests.wait_for_consistency(Consistency::Linearizable).await?;
     let registered = maintenance.chunks.registered_incarnation()?;
     let store = maintenance.chunks.store().cloned();
     let node = maintenance.chunks.node();
-    Ok(registered.zip(store).map(|(incarnation, store)| (StoreRef { node, incarnation }, store)))
+    Ok(registered.zip(store).map(|(incarnation, store)| (ChunkDirectoryRef { node, incarnation }, store)))
 }
 
 /// Returns the tombstones that wait for this directory and are older than `delete_after`.
 fn due_tombstones(
     view: &dyn View,
-    own_store: StoreRef,
+    own_store: ChunkDirectoryRef,
     now: ClusterTime,
     delete_after: Duration,
 ) -> Result<Vec<(ChunkId, TombstoneRow)>, ViewFault> {
@@ -148,8 +150,8 @@ fn due_tombstones(
     }
 }
 
-async fn unlink_due_chunks(maintenance: &ChunkMaintenance, epochs: &EpochTimes) -> Result<(), Error> {
-    if rows::images_head(&**maintenance.chunks.state())?.tombstones == 0 {
+async fn unlink_due_chunks(maintenance: &ChunkMaintenance, epochs: &GcEpochLastSeen) -> Result<(), Error> {
+    if rows::image_counters(&**maintenance.chunks.state())?.tombstones == 0 {
         return Ok(());
     }
     let Some((own_store, store)) = registered_directory(maintenance).await? else { return Ok(()) };
@@ -158,7 +160,7 @@ async fn unlink_due_chunks(maintenance: &ChunkMaintenance, epochs: &EpochTimes) 
     let tombstones = due_tombstones(&*state, own_store, now, maintenance.options.delete_after)?;
     let mut finished = Vec::new();
     for (chunk, row) in tombstones {
-        let tombstone_id = ChunkEpoch { chunk, epoch: row.epoch };
+        let tombstone_id = ChunkWithTombstoneEpoch { chunk, epoch: row.epoch };
         if store.directory().stored(&chunk).is_none() {
             finished.push(tombstone_id);
             continue;
@@ -194,11 +196,11 @@ async fn unlink_due_chunks(maintenance: &ChunkMaintenance, epochs: &EpochTimes) 
 
 /// Returns the final check before an unlink, which runs under the chunk's lock.
 fn unlink_guard<V: View + Send + Sync + ?Sized + 'static>(
-    tombstone_id: ChunkEpoch,
+    tombstone_id: ChunkWithTombstoneEpoch,
     put_age_min: Duration,
     state: Arc<V>,
     has_leader: impl FnOnce() -> bool + Send + 'static,
-) -> impl FnOnce(&RemovalFacts) -> bool + Send + 'static {
+) -> impl FnOnce(&ChunkRemovalInputs) -> bool + Send + 'static {
     move |presence| {
         // Each of the two checks protects a chunk that is referenced again, so the planted bug `NamedUnlinked` must disable both.
         let is_quiet =
@@ -212,9 +214,9 @@ fn unlink_guard<V: View + Send + Sync + ?Sized + 'static>(
 fn find_orphans(
     view: &dyn View,
     store: &ChunkStore,
-    own_store: StoreRef,
+    own_store: ChunkDirectoryRef,
     written_before: ClusterTime,
-) -> Result<Vec<ChunkEpoch>, ViewFault> {
+) -> Result<Vec<ChunkWithTombstoneEpoch>, ViewFault> {
     let mut found = Vec::new();
     let mut after = None;
     loop {
@@ -229,7 +231,7 @@ fn find_orphans(
             let waits = tombstone.as_ref().is_some_and(|row| row.waiting.contains(&own_store));
             let is_old = store.directory().file_modified_at(&held.id).is_some_and(|at| at < written_before);
             if !waits && is_old {
-                found.push(ChunkEpoch { chunk: held.id, epoch: tombstone.map_or(0, |row| row.epoch) });
+                found.push(ChunkWithTombstoneEpoch { chunk: held.id, epoch: tombstone.map_or(0, |row| row.epoch) });
                 if found.len() >= ORPHANS_MAX {
                     return Ok(found);
                 }

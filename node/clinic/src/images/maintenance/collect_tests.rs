@@ -7,23 +7,23 @@ use plantao_node_rules::rows::{PartId, UploadState};
 
 const DAY: Duration = Duration::from_secs(86_400);
 
-fn own_store() -> StoreRef {
-    StoreRef { node: US, incarnation: incarnation(1) }
+fn own_store() -> ChunkDirectoryRef {
+    ChunkDirectoryRef { node: US, incarnation: incarnation(1) }
 }
 
 #[test]
 fn minimum_chunk_age_for_unlink_counts_from_the_previous_gc_epoch() {
     let start = Instant::now();
     let second = |n| start + Duration::from_secs(n);
-    let mut epochs = EpochTimes::default();
-    assert_eq!(epochs.last_seen_before(3), None, "nothing is known of the time before the start");
+    let mut epochs = GcEpochLastSeen::default();
+    assert_eq!(epochs.last_instant_before_epoch(3), None, "nothing is known of the time before the start");
     epochs.record_epoch(2, second(0));
     epochs.record_epoch(2, second(10));
     epochs.record_epoch(4, second(11));
     epochs.record_epoch(5, second(20));
-    assert_eq!((epochs.last_seen_before(2), epochs.last_seen_before(3)), (None, Some(second(10))));
+    assert_eq!((epochs.last_instant_before_epoch(2), epochs.last_instant_before_epoch(3)), (None, Some(second(10))));
     assert_eq!(
-        (epochs.last_seen_before(4), epochs.last_seen_before(5), epochs.last_seen_before(9)),
+        (epochs.last_instant_before_epoch(4), epochs.last_instant_before_epoch(5), epochs.last_instant_before_epoch(9)),
         (Some(second(10)), Some(second(11)), Some(second(20)))
     );
     // A put at second 10 is 90 s ago at second 100; the epoch came between 10 and 11.
@@ -39,7 +39,7 @@ fn minimum_chunk_age_for_unlink_counts_from_the_previous_gc_epoch() {
 #[test]
 fn a_tombstone_is_due_after_its_delay_and_only_for_directories_it_waits_for() {
     let mut rows = Rows::default();
-    let other = StoreRef { node: US, incarnation: incarnation(9) };
+    let other = ChunkDirectoryRef { node: US, incarnation: incarnation(9) };
     for (n, made, waiting) in [(1, 0, own_store()), (2, 86_400_000, own_store()), (3, 0, other)] {
         rows.add_tombstone(chunk(n).0, 1, made, None, waiting);
     }
@@ -61,7 +61,7 @@ async fn a_chunk_is_unlinked_only_if_every_precondition_holds() {
     store.directory().put(id, &bytes).unwrap();
     let mut good = Rows::default();
     good.add_tombstone(id, 5, 0, Some(patient(1)), own_store());
-    let what = ChunkEpoch { chunk: id, epoch: 5 };
+    let what = ChunkWithTombstoneEpoch { chunk: id, epoch: 5 };
     let try_with = async |rows: &Rows, quiet_min: Duration, is_led: bool| {
         let allows = unlink_guard(what, quiet_min, Arc::new(rows.0.clone()), move || is_led);
         store.remove(id, allows).await.unwrap()
@@ -94,10 +94,13 @@ fn an_unreferenced_chunk_is_an_orphan_once_it_is_old_enough() {
     rows.add_part(PartId { upload: upload(2), part: 0 }, &[chunk(2).0]);
     // One tombstone waits for this directory. The other waits only for another node, because its chunk has since come back here.
     rows.add_tombstone(chunk(3).0, 4, 0, None, own_store());
-    rows.add_tombstone(chunk(4).0, 4, 0, None, StoreRef { node: NodeId(2), incarnation: incarnation(2) });
+    rows.add_tombstone(chunk(4).0, 4, 0, None, ChunkDirectoryRef { node: NodeId(2), incarnation: incarnation(2) });
     let left_over = |before| find_orphans(&rows.0, &store, own_store(), before).unwrap();
     assert!(left_over(time_at(0)).is_empty(), "an upload may still be under way");
-    let mut expected = vec![ChunkEpoch { chunk: chunk(4).0, epoch: 4 }, ChunkEpoch { chunk: chunk(5).0, epoch: 0 }];
+    let mut expected = vec![
+        ChunkWithTombstoneEpoch { chunk: chunk(4).0, epoch: 4 },
+        ChunkWithTombstoneEpoch { chunk: chunk(5).0, epoch: 0 },
+    ];
     expected.sort_by(|a, b| a.chunk.as_bytes().cmp(b.chunk.as_bytes()));
     assert_eq!(left_over(ClusterTime::MAX), expected);
 }

@@ -28,7 +28,7 @@ pub async fn expire_uploads(maintenance: ChunkMaintenance) {
         if !maintenance.requests.consensus().is_leader() {
             continue;
         }
-        if let Err(error) = expire_once(&maintenance).await
+        if let Err(error) = propose_upload_expiry_if_due(&maintenance).await
             && !matches!(error, Error::Unavailable { .. } | Error::Busy | Error::Unknown)
         {
             warn!(%error, "uploads that are over cannot be ended");
@@ -36,7 +36,7 @@ pub async fn expire_uploads(maintenance: ChunkMaintenance) {
     }
 }
 
-async fn expire_once(maintenance: &ChunkMaintenance) -> Result<(), Error> {
+async fn propose_upload_expiry_if_due(maintenance: &ChunkMaintenance) -> Result<(), Error> {
     let progress = maintenance.requests.consensus().applied_progress();
     // The leader stamps the next entry with at least this time.
     let now = maintenance.requests.consensus().cluster_time();
@@ -44,7 +44,7 @@ async fn expire_once(maintenance: &ChunkMaintenance) -> Result<(), Error> {
     if !rows::expired_uploads(&**state, now, 1)?.is_empty() {
         maintenance.propose_as_node(Command::ExpireIntents(ExpireIntents)).await?;
         info!("uploads that nobody went on with were ended");
-    } else if rows::images_head(&**state)?.tombstones > 0 {
+    } else if rows::image_counters(&**state)?.tombstones > 0 {
         // Tombstones wait for days of cluster time, which stands still while nobody writes. This entry expires no upload and only
         // advances the time.
         let behind_ms = u64::try_from(now.millis().saturating_sub(progress.time.millis())).unwrap_or(0);

@@ -16,7 +16,7 @@ const PAGE_CHUNKS: usize = 20_000;
 
 /// A cursor in the list of missing chunks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum MissingCursor {
+pub enum MissingChunksCursor {
     /// The images of booked patients, in one page.
     Booked,
     /// All images and documents, after this upload.
@@ -28,7 +28,7 @@ pub enum MissingCursor {
 pub struct MissingChunks {
     /// The missing chunks, each with its stored size.
     pub chunks: Vec<(ChunkId, u32)>,
-    pub next: Option<MissingCursor>,
+    pub next: Option<MissingChunksCursor>,
 }
 
 impl ChunkMaintenance {
@@ -36,19 +36,19 @@ impl ChunkMaintenance {
     ///
     /// # Errors
     /// The node has no chunk directory, or its rows cannot be read.
-    pub fn missing_chunks(&self, from: MissingCursor) -> Result<MissingChunks, Error> {
+    pub fn missing_chunks(&self, from: MissingChunksCursor) -> Result<MissingChunks, Error> {
         let view = self.requests.view();
         let node = self.chunks.node();
         let directory = self.chunks.store().ok_or(Error::NoStore)?.directory();
         let holders = ChunkHolders::read(view)?;
         let mut uploads = Vec::<(UploadId, UploadRow)>::new();
         match from {
-            MissingCursor::Booked => {
+            MissingChunksCursor::Booked => {
                 for id in booked::uploads_of_booked_patients(view, node, self.requests.consensus().cluster_time())? {
                     uploads.extend(rows::upload(view, id)?.map(|row| (id, row)));
                 }
             }
-            MissingCursor::Images(after) | MissingCursor::Backups(after) => {
+            MissingChunksCursor::Images(after) | MissingChunksCursor::Backups(after) => {
                 uploads = rows::uploads(view, after, PAGE_UPLOADS)?
             }
         }
@@ -56,7 +56,7 @@ impl ChunkMaintenance {
         let mut last = None;
         for (id, row) in uploads {
             last = Some(id);
-            if !row.is_committed() || row.is_backup() != matches!(from, MissingCursor::Backups(_)) {
+            if !row.is_committed() || row.is_backup() != matches!(from, MissingChunksCursor::Backups(_)) {
                 continue;
             }
             if row.placement.contains(&node)
@@ -71,10 +71,10 @@ impl ChunkMaintenance {
             }
         }
         let next = match (from, last) {
-            (MissingCursor::Booked, _) => Some(MissingCursor::Images(None)),
-            (MissingCursor::Images(_), Some(_)) => Some(MissingCursor::Images(last)),
-            (MissingCursor::Images(_), None) => Some(MissingCursor::Backups(None)),
-            (MissingCursor::Backups(_), _) => last.map(|_| MissingCursor::Backups(last)),
+            (MissingChunksCursor::Booked, _) => Some(MissingChunksCursor::Images(None)),
+            (MissingChunksCursor::Images(_), Some(_)) => Some(MissingChunksCursor::Images(last)),
+            (MissingChunksCursor::Images(_), None) => Some(MissingChunksCursor::Backups(None)),
+            (MissingChunksCursor::Backups(_), _) => last.map(|_| MissingChunksCursor::Backups(last)),
         };
         Ok(MissingChunks { chunks, next })
     }

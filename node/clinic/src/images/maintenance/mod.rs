@@ -32,11 +32,11 @@ mod wanted;
 
 pub use collect::collect_garbage;
 pub use expire_uploads::expire_uploads;
-pub use from_backup::{MissingChunks, MissingCursor};
+pub use from_backup::{MissingChunks, MissingChunksCursor};
 pub use rebalance::rebalance_images;
 pub use reliance::{FilesAtRisk, UnverifiedCopies};
 pub use repair::run_repair;
-pub use report::{DirectoryFigures, ImagesReport, NodeCopies};
+pub use report::{ChunkDirectoryFigures, ImagesReport, NodeCopies};
 pub use repositories::maintain_repositories;
 pub use scrubbing::run_scrub;
 

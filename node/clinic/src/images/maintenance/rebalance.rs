@@ -5,7 +5,7 @@
 //! later with its old placement, so the leader repeats the scan after pauses that double.
 
 use super::ChunkMaintenance;
-use crate::images::chunks::placement::complete_placement;
+use crate::images::chunks::placement::top_up_placement;
 use crate::pipeline::Error;
 use plantao_node_rules::clinic::images::{COPIES_WANTED, ChunkHolder, ChunkHolders, RePlace, SITES_MIN};
 use plantao_node_rules::rows::PAGE_ROWS_MAX;
@@ -91,7 +91,7 @@ fn find_under_replicated(view: &dyn View, limit: usize) -> Result<Vec<(UploadId,
             if !is_poor {
                 continue;
             }
-            let placement = complete_placement(view, upload.image, &upload.placement)?;
+            let placement = top_up_placement(view, upload.image, &upload.placement)?;
             if placement != upload.placement {
                 found.push((*id, placement));
                 if found.len() >= limit {

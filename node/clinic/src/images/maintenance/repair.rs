@@ -10,7 +10,7 @@
 //! one incarnation, and the smallest deletion epoch that was read before any of its chunks was verified.
 
 use super::fetch::{ChunkSource, FetchError, PeerBackoff, backoff};
-use super::wanted::{self, CompareError, ListingBudget, MissingPart};
+use super::wanted::{self, CompareError, MissingPart, MissingPartsBudget};
 use super::{ChunkMaintenance, booked, chunk_log_field};
 use crate::images::ChunkReceipt;
 use crate::pipeline::Error;
@@ -184,7 +184,7 @@ impl RepairTask {
             self.listed.is_none_or(|(expected, at)| expected != store.expected || now >= at + RELIST_INTERVAL);
         if store.expected != store.received && !self.listing && is_moved && self.queued_chunk_count() < WAITING_MAX / 2
         {
-            self.start_listing(&store, now);
+            self.start_listing_missing_parts(&store, now);
         }
         let bad: u64 = self.maintenance.chunks.store().map_or(0, |store| store.directory().bad_copy_count());
         if bad != self.bad_seen {
@@ -194,7 +194,7 @@ impl RepairTask {
             self.compare_at = now;
         }
         if now >= self.compare_at && !self.comparing {
-            self.start_comparison(now);
+            self.start_lost_chunk_scan(now);
         }
     }
 
@@ -203,7 +203,7 @@ impl RepairTask {
         usize::try_from(queued_chunks).unwrap_or(usize::MAX)
     }
 
-    fn start_listing(&mut self, store: &StoreRow, now: Instant) {
+    fn start_listing_missing_parts(&mut self, store: &StoreRow, now: Instant) {
         self.listing = true;
         self.listed = Some((store.expected, now));
         self.backoffs.retain(|_, (_, until)| now < *until + RETRY_MAX);
@@ -225,7 +225,7 @@ impl RepairTask {
         let backups =
             usize::try_from(self.lanes.backlog().chunks[TransferPriority::Backup as usize]).unwrap_or(usize::MAX);
         let is_far_behind = store.expected.minus(store.received).chunks > FEW_CHUNKS;
-        let mut room = ListingBudget {
+        let mut room = MissingPartsBudget {
             images: WAITING_MAX.saturating_sub(self.queued_chunk_count()),
             backups: if self.has_room_for_backups() { BACKUPS_WAITING_MAX.saturating_sub(backups) } else { 0 },
         };
@@ -234,7 +234,7 @@ impl RepairTask {
             let mut listing = || {
                 let booked =
                     if is_far_behind { booked::uploads_of_booked_patients(&*state, node, before)? } else { Vec::new() };
-                let mut parts = wanted::parts_without_receipt_of(
+                let mut parts = wanted::upload_parts_without_receipt(
                     &*state,
                     (node, registered),
                     (&booked, before),
@@ -252,7 +252,7 @@ impl RepairTask {
         self.maintenance.chunks.has_free_bytes(self.maintenance.options.backup_free_bytes_min)
     }
 
-    fn start_comparison(&mut self, now: Instant) {
+    fn start_lost_chunk_scan(&mut self, now: Instant) {
         self.comparing = true;
         self.compare_at = now + self.maintenance.options.compare_interval;
         let Some(store) = self.maintenance.chunks.store().cloned() else { return };

@@ -5,7 +5,7 @@ use super::ChunkMaintenance;
 use super::backlog::{ChunkBacklog, LinkRate, estimate_backlog};
 use crate::images::chunks::convert::ChunkInventory;
 use crate::pipeline::Error;
-use plantao_node_rules::rows::{ChunkTotals, ImagesHead, PAGE_ROWS_MAX};
+use plantao_node_rules::rows::{ChunkTotals, ImageCounters, PAGE_ROWS_MAX};
 use plantao_node_rules::{NodeId, rows};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -28,12 +28,12 @@ pub struct NodeCopies {
     /// The part of `expected` that has no receipt, and the time to fetch it, estimated from this node's view of the links.
     pub backlog: ChunkBacklog,
     /// The node's own figures about its directory; `None` if it did not answer in time.
-    pub directory: Option<DirectoryFigures>,
+    pub directory: Option<ChunkDirectoryFigures>,
 }
 
 /// The figures that a node reports about its own chunk directory.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct DirectoryFigures {
+pub struct ChunkDirectoryFigures {
     pub chunks: u64,
     pub bytes: u64,
     /// Time since the least recently verified chunk was verified.
@@ -46,7 +46,7 @@ pub struct DirectoryFigures {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ImagesReport {
     /// Cluster-wide totals.
-    pub head: ImagesHead,
+    pub head: ImageCounters,
     /// The nodes with a registered directory, in order.
     pub nodes: Vec<NodeCopies>,
     /// Whether this node has a directory that can be used.
@@ -93,14 +93,14 @@ impl ChunkMaintenance {
     ///
     /// # Errors
     /// The state cannot be read.
-    pub fn time_to_next_site(&self) -> Result<Option<Duration>, Error> {
+    pub fn shortest_backlog_time(&self) -> Result<Option<Duration>, Error> {
         let behind = self.report_from_rows(|_| true)?.nodes.into_iter().filter(|node| node.backlog.amount.bytes > 0);
         Ok(behind.filter_map(|node| node.backlog.estimated_time).min())
     }
 
     fn report_from_rows(&self, wanted: impl Fn(NodeId) -> bool) -> Result<ImagesReport, Error> {
         let state = &**self.chunks.state();
-        let head = rows::images_head(state)?;
+        let head = rows::image_counters(state)?;
         let stores = plantao_node_rules::ops::members::rows::stores(state, None, PAGE_ROWS_MAX)?;
         let live: Vec<_> = stores.into_iter().filter(|(_, row)| row.retired_at.is_none()).collect();
         let us = self.chunks.node();
@@ -132,11 +132,11 @@ impl ChunkMaintenance {
     }
 
     /// Returns the figures of this node's chunk directory.
-    pub fn local_directory_state(&self) -> Option<DirectoryFigures> {
+    pub fn local_directory_state(&self) -> Option<ChunkDirectoryFigures> {
         let counters = self.chunks.store()?.directory().stats();
         let now = self.requests.clock().now().millis();
         let age = counters.stored.oldest_check.map_or(0, |at| now.saturating_sub(at.millis()));
-        Some(DirectoryFigures {
+        Some(ChunkDirectoryFigures {
             chunks: counters.stored.count,
             bytes: counters.stored.bytes,
             oldest_check_age: Duration::from_millis(u64::try_from(age).unwrap_or(0)),
@@ -144,25 +144,25 @@ impl ChunkMaintenance {
         })
     }
 
-    async fn query_directories(&self, nodes: Vec<NodeId>) -> BTreeMap<NodeId, DirectoryFigures> {
+    async fn query_directories(&self, nodes: Vec<NodeId>) -> BTreeMap<NodeId, ChunkDirectoryFigures> {
         let us = self.chunks.node();
         let mut asked = JoinSet::new();
         for node in nodes.into_iter().filter(|node| *node != us && self.peers.is_reachable(*node)) {
             let peers = self.peers.clone();
             asked.spawn(async move { (node, timeout(ANSWER_TIME_MAX, peers.fetch_inventory(node)).await) });
         }
-        let mut found: BTreeMap<NodeId, DirectoryFigures> =
+        let mut found: BTreeMap<NodeId, ChunkDirectoryFigures> =
             self.local_directory_state().map(|own| (us, own)).into_iter().collect();
         while let Some(answer) = asked.join_next().await {
             if let Ok((node, Ok(Ok(report)))) = answer {
-                found.insert(node, DirectoryFigures::from_report(&report));
+                found.insert(node, ChunkDirectoryFigures::from_report(&report));
             }
         }
         found
     }
 }
 
-impl DirectoryFigures {
+impl ChunkDirectoryFigures {
     fn from_report(report: &ChunkInventory) -> Self {
         let ages = report.partitions.iter().map(|partition| partition.oldest_check_age);
         Self {

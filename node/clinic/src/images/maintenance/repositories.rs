@@ -79,13 +79,13 @@ async fn maintain_once(
         // After a restore, the files may still be on the backup copy.
         if Instant::now() >= search.due && !rows::awaits_image_restore(view)? {
             search.due = Instant::now() + SEARCH_INTERVAL;
-            search_next_page(maintenance, &row, first.number, search).await?;
+            report_next_lost_files(maintenance, &row, first.number, search).await?;
         }
     }
     Ok(())
 }
 
-async fn search_next_page(
+async fn report_next_lost_files(
     maintenance: &ChunkMaintenance,
     row: &ComputerRow,
     first: u64,

@@ -6,8 +6,8 @@ use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_rules::clinic::images::{ChunkEntry, MediaType, part_digest};
 use plantao_node_rules::cluster::NodeRow;
 use plantao_node_rules::rows::{
-    ChunkRow, ChunkTotals, ExpectedPartRow, ImageRow, PartId, PartRow, ReceiptRow, StoreRef, StoreRow, TombstoneRow,
-    UploadRow, UploadState,
+    ChunkDirectoryRef, ChunkRow, ChunkTotals, ExpectedPartRow, ImageRow, PartId, PartRow, ReceiptRow, StoreRow,
+    TombstoneRow, UploadRow, UploadState,
 };
 use plantao_node_rules::{rows, *};
 use plantao_node_store::chunks::{ChunkDirectory, ChunkDirectoryOptions, ChunkStore};
@@ -100,7 +100,7 @@ impl Rows {
     }
 
     pub(crate) fn upload(&mut self, id: UploadId, of: PatientId, state: UploadState, placement: &[NodeId]) {
-        self.put(rows::upload_key(id), &upload_row(id, of, state, placement));
+        self.put(rows::upload_row_key(id), &upload_row(id, of, state, placement));
         if state == UploadState::Open {
             self.0.write(&Changes::from([(rows::upload_by_patient_key(of, id), Some(Vec::new()))]));
         }
@@ -111,7 +111,7 @@ impl Rows {
         let entries: Vec<ChunkEntry> =
             chunks.iter().map(|chunk| ChunkEntry { chunk: *chunk, stored_bytes: 200 }).collect();
         for chunk in chunks {
-            self.put(rows::chunk_reference_key(*chunk, of), &ChunkRow { stored_bytes: 200 });
+            self.put(rows::chunk_reference_row_key(*chunk, of), &ChunkRow { stored_bytes: 200 });
         }
         let digest = part_digest(of.upload, of.part, &entries);
         self.put(rows::part_key(of), &PartRow { chunks: entries, digest, epoch: 0 });
@@ -123,7 +123,7 @@ impl Rows {
         self.upload(of.upload, patient(n), UploadState::Committed(time_at(committed)), &[US]);
         self.add_part(of, chunks);
         let row = ExpectedPartRow { chunks: u32::try_from(chunks.len()).unwrap(), bytes: 200, received };
-        self.put(rows::expected_part_key(US, time_at(committed), of), &row);
+        self.put(rows::expected_part_row_key(US, time_at(committed), of), &row);
         if let Some(incarnation) = received {
             self.add_receipt(of, US, incarnation);
         }
@@ -133,18 +133,18 @@ impl Rows {
     pub(crate) fn add_backup_file(&mut self, n: u8, committed: i64, chunks: &[ChunkId]) {
         self.add_image(n, committed, chunks, None);
         let row = upload_row(upload(n), patient(n), UploadState::Committed(time_at(committed)), &[US]);
-        self.put(rows::upload_key(upload(n)), &UploadRow { patient: None, media_type: MediaType::Backup, ..row });
+        self.put(rows::upload_row_key(upload(n)), &UploadRow { patient: None, media_type: MediaType::Backup, ..row });
     }
 
     /// Adds a committed image that is placed on these nodes, without its parts.
     pub(crate) fn add_committed_image(&mut self, n: u8, placement: &[NodeId]) {
         let row = upload_row(upload(n), patient(n), UploadState::Committed(time_at(1)), placement);
-        self.put(rows::upload_key(upload(n)), &row);
-        self.put(rows::image_key(row.image), &ImageRow::from_upload(upload(n), &row, time_at(1)));
+        self.put(rows::upload_row_key(upload(n)), &row);
+        self.put(rows::image_row_key(row.image), &ImageRow::from_upload(upload(n), &row, time_at(1)));
     }
 
     pub(crate) fn add_receipt(&mut self, of: PartId, node: NodeId, incarnation: StoreIncarnation) {
-        self.put(rows::receipt_key(of, node), &ReceiptRow { incarnation, gc_epoch: 0, at: time_at(0) });
+        self.put(rows::receipt_row_key(of, node), &ReceiptRow { incarnation, gc_epoch: 0, at: time_at(0) });
     }
 
     pub(crate) fn add_tombstone(
@@ -153,10 +153,10 @@ impl Rows {
         epoch: u64,
         made: i64,
         of: Option<PatientId>,
-        waiting: StoreRef,
+        waiting: ChunkDirectoryRef,
     ) {
         self.put(
-            rows::tombstone_key(chunk),
+            rows::tombstone_row_key(chunk),
             &TombstoneRow { epoch, at: time_at(made), patient: of, waiting: vec![waiting] },
         );
     }

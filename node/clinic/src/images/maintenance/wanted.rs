@@ -27,7 +27,7 @@ pub(super) struct MissingPart {
 
 /// Limits on the chunks that a listing may return. The last part of each kind may exceed them.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct ListingBudget {
+pub(super) struct MissingPartsBudget {
     pub(super) images: usize,
     pub(super) backups: usize,
 }
@@ -39,7 +39,7 @@ pub(super) fn parts_without_receipt(
     (node, registered): (NodeId, StoreIncarnation),
     before: ClusterTime,
     skip: &BTreeSet<PartId>,
-    mut budget: ListingBudget,
+    mut budget: MissingPartsBudget,
 ) -> Result<Vec<MissingPart>, ViewFault> {
     let (mut found, mut after): (_, Option<ExpectedPartCursor>) = (Vec::new(), None);
     if planted(Bug::RepairForgets) {
@@ -83,12 +83,12 @@ pub(super) fn parts_without_receipt(
 
 /// Returns the parts of these uploads that [`parts_without_receipt`] would find, in upload order. Adds them to `skip`, and
 /// reduces `budget`.
-pub(super) fn parts_without_receipt_of(
+pub(super) fn upload_parts_without_receipt(
     view: &dyn View,
     (node, registered): (NodeId, StoreIncarnation),
     (uploads, before): (&[UploadId], ClusterTime),
     skip: &mut BTreeSet<PartId>,
-    budget: &mut ListingBudget,
+    budget: &mut MissingPartsBudget,
 ) -> Result<Vec<MissingPart>, ViewFault> {
     let mut found = Vec::new();
     for upload in uploads.iter().copied().filter(|_| !planted(Bug::RepairForgets)) {

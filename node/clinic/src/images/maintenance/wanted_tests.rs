@@ -26,8 +26,14 @@ fn parts_without_a_receipt_are_listed_for_repair_newest_first() {
     let list = |before_ms, skip: &[u8], images| {
         let skip = skip.iter().map(|n| PartId { upload: upload(*n), part: 0 }).collect();
         upload_numbers(
-            &parts_without_receipt(&rows.0, (US, ours), before(before_ms), &skip, ListingBudget { images, backups: 9 })
-                .unwrap(),
+            &parts_without_receipt(
+                &rows.0,
+                (US, ours),
+                before(before_ms),
+                &skip,
+                MissingPartsBudget { images, backups: 9 },
+            )
+            .unwrap(),
         )
     };
     assert_eq!(list(LATER, &[], 9), [4, 3, 1]);
@@ -91,7 +97,7 @@ fn chunk_sources_put_receipt_holders_first_and_omit_deleted_chunks() {
     // This receipt is from a directory that is gone.
     rows.add_receipt(of, NodeId(3), incarnation(9));
     assert_eq!(ask(&rows), Some(vec![5, 2, 4, 3]));
-    let us = rows::StoreRef { node: US, incarnation: incarnation(1) };
+    let us = rows::ChunkDirectoryRef { node: US, incarnation: incarnation(1) };
     rows.add_tombstone(id, 1, 0, Some(patient(1)), us);
     assert_eq!(ask(&rows), None);
 }
@@ -109,11 +115,11 @@ fn backup_files_are_repaired_after_images_and_oldest_first() {
         )
     };
     assert_eq!(
-        list(ListingBudget { images: 2, backups: 2 }),
+        list(MissingPartsBudget { images: 2, backups: 2 }),
         [1, 2, 3],
         "newer backups take no room from an old image"
     );
-    assert_eq!(list(ListingBudget { images: 9, backups: 0 }), [1], "a node that is short of disk space");
+    assert_eq!(list(MissingPartsBudget { images: 9, backups: 0 }), [1], "a node that is short of disk space");
 }
 
 #[test]
@@ -123,8 +129,9 @@ fn parts_of_booked_patients_are_listed_before_newer_ones() {
         rows.add_image(n, i64::from(n), &[chunk(n).0], (n == 3).then_some(ours));
     }
     let (booked, mut skip) = ([2, 3, 1, 9].map(upload), BTreeSet::new());
-    let mut room = ListingBudget { images: 3, backups: 0 };
-    let first = parts_without_receipt_of(&rows.0, (US, ours), (&booked, before(LATER)), &mut skip, &mut room).unwrap();
+    let mut room = MissingPartsBudget { images: 3, backups: 0 };
+    let first =
+        upload_parts_without_receipt(&rows.0, (US, ours), (&booked, before(LATER)), &mut skip, &mut room).unwrap();
     let rest = parts_without_receipt(&rows.0, (US, ours), before(LATER), &skip, room).unwrap();
     assert_eq!((upload_numbers(&first), upload_numbers(&rest)), (vec![2, 1], vec![5]));
     assert!(first.iter().all(|part| part.is_booked) && !rest[0].is_booked);

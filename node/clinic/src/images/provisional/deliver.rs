@@ -86,7 +86,7 @@ impl Images {
         let mut image = if is_approved {
             OutboxRequests::new(requests).with_valid_consent(&file.image)?
         } else {
-            OutboxRequests::new(requests).without_rejected_visit(&file.image)?
+            OutboxRequests::new(requests).detach_from_rejected_booking(&file.image)?
         };
         // The unit and the cluster may have used one id for different files. On approval, the unit's file gets a derived id.
         let own = ImageId::from_bytes(derived_id("beside", &[entry.origin.request.as_bytes()]));
@@ -129,8 +129,8 @@ impl Images {
             .unwrap_or_else(|| UploadId::from_bytes(random(entropy)));
         let command = self.open_upload_command(upload, image, &file.content).await?;
         let intent = node_envelope(self.node(), actor, command, requests.consensus().cluster_time(), entropy);
-        let written = self.propose_intent(Ok(intent)).await?.written;
-        let opened = self.progress_after_intent(upload, &written).await?;
+        let written = self.propose_open_upload(Ok(intent)).await?.written;
+        let opened = self.progress_after_opening(upload, &written).await?;
         written.confirmed_version()?;
         let mut next = opened.map_or(0, |view| view.next);
         while next < file.chunk_count() {

@@ -32,7 +32,7 @@ pub struct FileChunk {
     pub data: Bytes,
 }
 
-pub enum IntakeProgress {
+pub enum OutboxUploadProgress {
     /// The client must send this chunk next.
     Next(u32),
     Answered(WriteResult),
@@ -44,9 +44,9 @@ pub enum IntakeProgress {
 type Intake = Arc<tokio::sync::Mutex<Option<(Chunker, [u8; 32])>>>;
 
 #[derive(Default)]
-pub(in crate::images) struct FileIntakes(Mutex<BTreeMap<RequestId, Intake>>);
+pub(in crate::images) struct OutboxUploadsInProgress(Mutex<BTreeMap<RequestId, Intake>>);
 
-impl FileIntakes {
+impl OutboxUploadsInProgress {
     /// Returns a file's intake. At the limit, an idle file is evicted, and its sender must start again.
     fn get_or_create(&self, request: RequestId) -> Result<Intake, Error> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -65,17 +65,17 @@ impl FileIntakes {
 impl Images {
     /// # Errors
     /// See [`Error`].
-    pub async fn receive_into_outbox(&self, caller: &Caller, chunk: FileChunk) -> Result<IntakeProgress, Error> {
+    pub async fn receive_into_outbox(&self, caller: &Caller, chunk: FileChunk) -> Result<OutboxUploadProgress, Error> {
         let requests = self.requests().with_view_for(caller);
         if !requests.skips_leader() {
-            return Ok(IntakeProgress::UploadInstead);
+            return Ok(OutboxUploadProgress::UploadInstead);
         }
         let actor = Calls::new(&requests).identify_caller(caller).await?;
         let Some(actor) = OutboxRequests::new(&requests).provisional_file_actor(&actor, &chunk.file.image)? else {
-            return Ok(IntakeProgress::UploadInstead);
+            return Ok(OutboxUploadProgress::UploadInstead);
         };
         if chunk.data.is_empty() {
-            return Ok(IntakeProgress::Next(0));
+            return Ok(OutboxUploadProgress::Next(0));
         }
         if let Some(written) = OutboxRequests::new(&requests).answer_for_known_file(
             chunk.request,
@@ -83,7 +83,7 @@ impl Images {
             &chunk.file.image,
             &chunk.file.content.sha256,
         )? {
-            return Ok(IntakeProgress::Answered(written));
+            return Ok(OutboxUploadProgress::Answered(written));
         }
         // A separate task does the work, so a disconnecting client cannot leave the running hash out of step with the parts.
         let images = self.with_requests(requests);
@@ -91,7 +91,7 @@ impl Images {
         work::spawn(async move { images.store_chunk(sender, chunk).await }).await.map_err(|_| Error::Busy)?
     }
 
-    async fn store_chunk(&self, sender: (Actor, String), chunk: FileChunk) -> Result<IntakeProgress, Error> {
+    async fn store_chunk(&self, sender: (Actor, String), chunk: FileChunk) -> Result<OutboxUploadProgress, Error> {
         let FileChunk { request, file: NewUpload { image, content, .. }, sequence, data } = chunk;
         let requests = self.requests();
         let parts = FileParts { request, unit: image.unit, bytes: image.bytes };
@@ -112,7 +112,7 @@ impl Images {
             Some((chunker, _)) if sequence == OutboxRequests::new(requests).next_missing_part(&parts) => chunker,
             known => {
                 *intake = known;
-                return Ok(IntakeProgress::Next(if intake.is_some() {
+                return Ok(OutboxUploadProgress::Next(if intake.is_some() {
                     OutboxRequests::new(requests).next_missing_part(&parts)
                 } else {
                     0
@@ -123,7 +123,7 @@ impl Images {
         OutboxRequests::new(requests).write_part(&parts, sequence, &data).await?;
         if chunker.bytes() < image.bytes {
             *intake = Some((chunker, sha256));
-            return Ok(IntakeProgress::Next(sequence + 1));
+            return Ok(OutboxUploadProgress::Next(sequence + 1));
         }
         self.shared.waiting.remove(request);
         let whole = chunker.finish(None).map_err(|error| ingest_error(error, sequence))?;
@@ -134,7 +134,7 @@ impl Images {
             OutboxRequests::new(requests).write_part(&parts, file.chunk_count(), &small).await?;
             file.thumbnail_bytes = u32::try_from(small.len()).ok();
         }
-        Ok(IntakeProgress::Answered(OutboxRequests::new(requests).enqueue_file(request, sender, file).await?))
+        Ok(OutboxUploadProgress::Answered(OutboxRequests::new(requests).enqueue_file(request, sender, file).await?))
     }
 
     async fn thumbnail_of(&self, requests: &Requests, parts: &FileParts, file: &WaitingFile) -> Option<Vec<u8>> {

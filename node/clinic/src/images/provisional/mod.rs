@@ -10,5 +10,5 @@ mod deliver;
 mod intake;
 
 pub use deliver::deliver_files;
-pub(super) use intake::FileIntakes;
-pub use intake::{FileChunk, IntakeProgress};
+pub(super) use intake::OutboxUploadsInProgress;
+pub use intake::{FileChunk, OutboxUploadProgress};

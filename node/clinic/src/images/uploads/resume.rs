@@ -10,7 +10,7 @@
 //! same when it is resumed.
 
 use super::copies::UploadCopies;
-use super::session::{UploadIntake, UploadSession};
+use super::session::{UploadReceiveState, UploadSession};
 use crate::images::Images;
 use crate::images::error::Error;
 use plantao_node_base::work;
@@ -30,7 +30,7 @@ pub(super) const PERMIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// When to search other nodes for chunks of the upload.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum RemoteSearch {
+pub(super) enum RemoteChunkSearchMode {
     /// Search only when the session begins.
     Once,
     /// Search again now, because the client asks where to resume, or says that it has sent everything.
@@ -89,13 +89,13 @@ impl Images {
     pub(super) async fn resume_and_lock_intake(
         &self,
         session: &Arc<UploadSession>,
-        search: RemoteSearch,
-    ) -> Result<OwnedMutexGuard<UploadIntake>, Error> {
+        search: RemoteChunkSearchMode,
+    ) -> Result<OwnedMutexGuard<UploadReceiveState>, Error> {
         let (images, session) = (self.clone(), Arc::clone(session));
         let resuming = work::spawn(async move {
             let waiting = timeout(PERMIT_TIMEOUT, Arc::clone(&session.intake).lock_owned());
             let mut intake = waiting.await.map_err(|_| Error::Busy)?;
-            if !intake.is_resumed || (search == RemoteSearch::Again && intake.whole.is_none()) {
+            if !intake.is_resumed || (search == RemoteChunkSearchMode::Again && intake.whole.is_none()) {
                 images.reuse_earlier_chunks(&session, &mut intake).await;
             }
             Ok(intake)
@@ -105,7 +105,7 @@ impl Images {
 
     /// Reuses the chunks that nodes received in an earlier attempt. It takes consecutive chunks, and stops at the first without a
     /// good copy or at the time limit.
-    async fn reuse_earlier_chunks(&self, session: &Arc<UploadSession>, intake: &mut UploadIntake) {
+    async fn reuse_earlier_chunks(&self, session: &Arc<UploadSession>, intake: &mut UploadReceiveState) {
         intake.is_resumed = true;
         let from = intake.next;
         let deadline = Instant::now() + RESUME_TIME_MAX;
@@ -150,7 +150,7 @@ impl Images {
     }
 
     /// Collects the upload's notes from this node and from the other nodes of its placement, except silent ones.
-    async fn collect_chunk_notes(&self, session: &UploadSession) -> Vec<(NodeId, Vec<crate::images::ChunkNote>)> {
+    async fn collect_chunk_notes(&self, session: &UploadSession) -> Vec<(NodeId, Vec<crate::images::UploadChunkNote>)> {
         let mut notes = vec![(self.node(), self.chunks().upload_notes().chunks_of(session.upload))];
         let others = session.with_copies(UploadCopies::target_nodes).into_iter().filter(|node| *node != self.node());
         let asked = others.map(|node| async move {

@@ -45,7 +45,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(2);
 const KINDS_OF_PHOTOGRAPHED_FORMS: [&str; 3] = [CONSENT_FORM_KIND, "report", "contract"];
 
 /// The part of the image that has arrived.
-pub(crate) struct UploadIntake {
+pub(crate) struct UploadReceiveState {
     /// `None` once the whole file has arrived, or after a refusal.
     chunker: Option<Chunker>,
     /// Set once the whole file has arrived and passed the checks that do not need the client's finish call.
@@ -71,7 +71,7 @@ pub(crate) struct UploadSession {
     pub(crate) row: UploadRow,
     pub(crate) key: Arc<DataKey>,
     cluster: ClusterId,
-    pub(crate) intake: Arc<tokio::sync::Mutex<UploadIntake>>,
+    pub(crate) intake: Arc<tokio::sync::Mutex<UploadReceiveState>>,
     /// Incremented whenever a new call takes over the upload.
     pub(super) call_number: watch::Sender<u64>,
     copies: Mutex<UploadCopies>,
@@ -110,7 +110,7 @@ impl UploadSession {
             upload,
             key,
             cluster,
-            intake: Arc::new(tokio::sync::Mutex::new(UploadIntake {
+            intake: Arc::new(tokio::sync::Mutex::new(UploadReceiveState {
                 chunker: Some(chunker),
                 whole: None,
                 next: 0,
@@ -187,7 +187,7 @@ impl UploadSession {
     }
 
     /// Returns `true` at most once per `every`. The caller should then renew the upload's lease.
-    pub(super) fn take_renewal_turn(&self, every: Duration) -> bool {
+    pub(super) fn take_lease_renewal_turn(&self, every: Duration) -> bool {
         let due = self.times().renewed.elapsed() >= every;
         if due {
             self.update_times(|times| times.renewed = Instant::now());
@@ -196,7 +196,7 @@ impl UploadSession {
     }
 
     /// Returns `true` at most once per `every`. The caller should then look for replacement nodes.
-    pub(super) fn take_replacement_turn(&self, every: Duration) -> bool {
+    pub(super) fn take_node_replacement_turn(&self, every: Duration) -> bool {
         let due = self.times().replaced.elapsed() >= every;
         if due {
             self.update_times(|times| times.replaced = Instant::now());
@@ -219,7 +219,7 @@ impl UploadSession {
     /// See [`Error`].
     pub(super) async fn receive_chunk(
         &self,
-        intake: &mut UploadIntake,
+        intake: &mut UploadReceiveState,
         sequence: u32,
         data: Bytes,
         deadline: Instant,
@@ -268,7 +268,7 @@ impl UploadSession {
     /// Reuses a chunk that some node already has. The chunk is hashed, but not encrypted again.
     pub(super) async fn reuse_chunk(
         &self,
-        intake: &mut UploadIntake,
+        intake: &mut UploadReceiveState,
         sealed: EncryptedChunk,
         plaintext: Bytes,
     ) -> Result<(), Error> {
@@ -281,7 +281,7 @@ impl UploadSession {
     /// Hashes one chunk and, if `encrypts` is set, encrypts it, on a blocking thread.
     async fn hash_and_encrypt(
         &self,
-        intake: &mut UploadIntake,
+        intake: &mut UploadReceiveState,
         sequence: u32,
         data: Bytes,
         encrypts: bool,
@@ -310,7 +310,7 @@ impl UploadSession {
         Ok(sealed)
     }
 
-    fn accept_chunk(&self, intake: &mut UploadIntake, sequence: u32, sealed: EncryptedChunk) {
+    fn accept_chunk(&self, intake: &mut UploadReceiveState, sequence: u32, sealed: EncryptedChunk) {
         self.queue_chunk(sequence, sealed);
         intake.next = sequence + 1;
     }
@@ -389,7 +389,7 @@ async fn send_chunks_to(session: Arc<UploadSession>, images: Images, node: NodeI
         if Instant::now() >= not_before {
             verify_claimed_chunks(&session, &images, node, is_local).await;
             while in_flight.len() < IN_FLIGHT_MAX
-                && let Some(job) = session.take_job(node)
+                && let Some(job) = session.take_send_job(node)
             {
                 let (session, images) = (Arc::clone(&session), images.clone());
                 in_flight.spawn(async move { send_chunk(&session, &images, node, is_local, job).await });
@@ -424,7 +424,7 @@ async fn send_chunks_to(session: Arc<UploadSession>, images: Images, node: NodeI
 
 impl UploadSession {
     /// Takes the node's next job. It wakes no waiter, because nothing that other tasks wait for changes.
-    fn take_job(&self, node: NodeId) -> Option<SendJob> {
+    fn take_send_job(&self, node: NodeId) -> Option<SendJob> {
         self.copies.lock().unwrap_or_else(PoisonError::into_inner).next_job(node)
     }
 }

@@ -8,7 +8,7 @@
 //! The node acknowledges nothing earlier than usual: the commit still needs the intent and receipts from two sites. If
 //! the log rejects the intent, no row refers to the chunks, and garbage collection removes them as orphans.
 
-use super::steps::{IntentOutcome, NewUpload, UploadProgress, UploadSlot};
+use super::steps::{ChunkSendPermit, IntentOutcome, NewUpload, UploadProgress};
 use crate::images::error::Error;
 use crate::images::{Files, Images};
 use crate::pipeline;
@@ -19,21 +19,21 @@ use plantao_node_rules::{Outcome, Overlay, UploadId, rows};
 use std::sync::Arc;
 
 /// An upload intent that was proposed and has no outcome yet.
-pub struct PendingUploadIntent {
+pub struct ProposedUploadOpening {
     images: Images,
     upload: UploadId,
     /// The task that proposes the intent. It continues if the client disconnects.
     writing: work::TaskHandle<Result<WriteResult, Error>>,
 }
 
-impl PendingUploadIntent {
+impl ProposedUploadOpening {
     /// Returns the intent's outcome and, if it was confirmed, the upload's progress.
     ///
     /// # Errors
     /// As [`Images::begin`].
     pub async fn wait_for_outcome(self) -> Result<(WriteResult, Option<UploadProgress>), Error> {
         let written = self.writing.await.map_err(|_| pipeline::Error::Unknown)??;
-        let view = self.images.progress_after_intent(self.upload, &written).await?;
+        let view = self.images.progress_after_opening(self.upload, &written).await?;
         Ok((written, view))
     }
 }
@@ -41,23 +41,23 @@ impl PendingUploadIntent {
 impl Images {
     /// Proposes an upload's intent like [`Images::begin`], but does not wait for the outcome. Also returns the right to
     /// send chunks at once, unless this node expects the intent to be rejected.
-    pub async fn begin_pipelined(
+    pub async fn begin_upload_without_waiting(
         &self,
         caller: &Caller,
         header: RequestHeader,
         request_bytes: &[u8],
         begin: NewUpload,
-    ) -> (PendingUploadIntent, Option<UploadSlot>) {
+    ) -> (ProposedUploadOpening, Option<ChunkSendPermit>) {
         let upload = begin.upload;
-        let intent = self.build_intent(caller, header, request_bytes, begin).await;
+        let intent = self.build_open_upload_envelope(caller, header, request_bytes, begin).await;
         let slot = match &intent {
-            Ok(intent) => self.slot_before_commit(upload, intent).await,
+            Ok(intent) => self.early_chunk_send_permit(upload, intent).await,
             Err(_) => None,
         };
         let images = self.clone();
-        let session = slot.as_ref().map(UploadSlot::session);
+        let session = slot.as_ref().map(ChunkSendPermit::session);
         let writing = work::spawn(async move {
-            let answer = images.propose_intent(intent).await;
+            let answer = images.propose_open_upload(intent).await;
             if let Some(session) = session {
                 // The session is dropped if the intent was rejected, has an unknown outcome, or was opened by another call,
                 // perhaps with another placement.
@@ -70,13 +70,13 @@ impl Images {
             }
             answer.map(|answer| answer.written)
         });
-        (PendingUploadIntent { images: self.clone(), upload, writing }, slot)
+        (ProposedUploadOpening { images: self.clone(), upload, writing }, slot)
     }
 
     /// The right to send chunks before the intent is committed. `None` if this node's rows would reject the intent or
     /// already have it, or if the call would have to wait. Other calls do not see the session until the intent is
     /// committed.
-    async fn slot_before_commit(&self, upload: UploadId, intent: &Envelope) -> Option<UploadSlot> {
+    async fn early_chunk_send_permit(&self, upload: UploadId, intent: &Envelope) -> Option<ChunkSendPermit> {
         if self.find_session(upload).is_some() {
             return None;
         }

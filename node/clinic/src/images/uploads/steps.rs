@@ -11,8 +11,8 @@
 //! receipt is too old".
 
 use super::copies::UploadCopies;
-use super::resume::{PERMIT_TIMEOUT, RemoteSearch};
-use super::session::{LocalFault, UploadIntake, UploadSession};
+use super::resume::{PERMIT_TIMEOUT, RemoteChunkSearchMode};
+use super::session::{LocalFault, UploadReceiveState, UploadSession};
 use super::sites::replicate_remaining;
 use super::thumbnails::wait_for_thumbnail;
 use crate::calls::Calls;
@@ -107,17 +107,17 @@ pub enum FinishResult {
 }
 
 /// The right of one call to send chunks of one upload.
-pub struct UploadSlot {
+pub struct ChunkSendPermit {
     images: Images,
     session: Arc<UploadSession>,
     /// `None` while a chunk is being processed.
-    intake: Option<OwnedMutexGuard<UploadIntake>>,
+    intake: Option<OwnedMutexGuard<UploadReceiveState>>,
     turn: watch::Receiver<u64>,
     _permit: OwnedSemaphorePermit,
     deadline: Instant,
 }
 
-impl UploadSlot {
+impl ChunkSendPermit {
     /// Accepts a chunk. Returns `false` if the call's deadline passed before the buffer had room for it.
     ///
     /// # Errors
@@ -212,7 +212,7 @@ fn progress_of(session: &UploadSession, next: u32) -> UploadProgress {
 }
 
 /// Returns the progress of an upload that accepts no more chunks.
-fn ended_progress(upload: UploadId, row: &UploadRow) -> UploadProgress {
+fn progress_of_ended_upload(upload: UploadId, row: &UploadRow) -> UploadProgress {
     let chunks = u32::try_from(chunk_count(row.bytes)).unwrap_or(u32::MAX);
     let is_committed = matches!(row.state, UploadState::Committed(_));
     UploadProgress {
@@ -240,14 +240,14 @@ impl Images {
         begin: NewUpload,
     ) -> Result<(WriteResult, Option<UploadProgress>), Error> {
         let upload = begin.upload;
-        let intent = self.build_intent(caller, header, request_bytes, begin).await;
-        let IntentOutcome { written, .. } = self.propose_intent(intent).await?;
-        let progress = self.progress_after_intent(upload, &written).await?;
+        let intent = self.build_open_upload_envelope(caller, header, request_bytes, begin).await;
+        let IntentOutcome { written, .. } = self.propose_open_upload(intent).await?;
+        let progress = self.progress_after_opening(upload, &written).await?;
         Ok((written, progress))
     }
 
     /// Builds the request that opens an upload. It encrypts the image's metadata and chooses its nodes.
-    pub(super) async fn build_intent(
+    pub(super) async fn build_open_upload_envelope(
         &self,
         caller: &Caller,
         header: RequestHeader,
@@ -293,7 +293,7 @@ impl Images {
 
     /// Proposes the intent, unless building it failed. If the log rejects its placement, this node applies the log up to that
     /// entry and chooses again.
-    pub(crate) async fn propose_intent(&self, intent: Result<Envelope, Error>) -> Result<IntentOutcome, Error> {
+    pub(crate) async fn propose_open_upload(&self, intent: Result<Envelope, Error>) -> Result<IntentOutcome, Error> {
         let intent = match intent {
             Ok(intent) => intent,
             Err(Error::Request(pipeline::Error::Erased)) => {
@@ -334,7 +334,7 @@ impl Images {
     }
 
     /// Returns the upload's progress after its intent had the outcome `written`, or `None` if the intent was rejected.
-    pub(crate) async fn progress_after_intent(
+    pub(crate) async fn progress_after_opening(
         &self,
         upload: UploadId,
         written: &WriteResult,
@@ -343,11 +343,11 @@ impl Images {
         self.requests().wait_applied(written.index).await?;
         let row = self.upload_row(upload).await?;
         if row.state != UploadState::Open {
-            return Ok(Some(ended_progress(upload, &row)));
+            return Ok(Some(progress_of_ended_upload(upload, &row)));
         }
         let session = self.get_or_create_session(upload, row, changed).await?;
         // The search for an earlier attempt's chunks may take long. After a timeout, the client can query the status.
-        let resumed = timeout(BEGIN_TIME_MAX, self.resume_and_lock_intake(&session, RemoteSearch::Once)).await;
+        let resumed = timeout(BEGIN_TIME_MAX, self.resume_and_lock_intake(&session, RemoteChunkSearchMode::Once)).await;
         let next = resumed.ok().transpose()?.map_or(0, |intake| intake.next);
         Ok(Some(progress_of(&session, next)))
     }
@@ -359,10 +359,10 @@ impl Images {
     pub async fn upload_status(&self, actor: &Actor, upload: UploadId) -> Result<UploadProgress, Error> {
         let row = self.authorized_upload(actor, upload, Action::Create).await?;
         if row.state != UploadState::Open {
-            return Ok(ended_progress(upload, &row));
+            return Ok(progress_of_ended_upload(upload, &row));
         }
         let session = self.get_or_create_session(upload, row, false).await?;
-        let next = self.resume_and_lock_intake(&session, RemoteSearch::Again).await?.next;
+        let next = self.resume_and_lock_intake(&session, RemoteChunkSearchMode::Again).await?.next;
         Ok(progress_of(&session, next))
     }
 
@@ -370,7 +370,7 @@ impl Images {
     ///
     /// # Errors
     /// The upload is unknown or not open, the caller may not send it, or too many uploads are in progress.
-    pub async fn receive(&self, actor: &Actor, upload: UploadId) -> Result<UploadSlot, Error> {
+    pub async fn receive(&self, actor: &Actor, upload: UploadId) -> Result<ChunkSendPermit, Error> {
         let row = self.authorized_upload(actor, upload, Action::Create).await?;
         if row.state != UploadState::Open {
             return Err(Error::Refused(Rejection::UploadClosed));
@@ -380,20 +380,20 @@ impl Images {
         let session = self.get_or_create_session(upload, row, false).await?;
         session.call_number.send_modify(|turn| *turn += 1);
         let turn = session.call_number.subscribe();
-        let intake = self.resume_and_lock_intake(&session, RemoteSearch::Once).await?;
-        Ok(UploadSlot { turn, ..self.new_slot(session, intake, permit) })
+        let intake = self.resume_and_lock_intake(&session, RemoteChunkSearchMode::Once).await?;
+        Ok(ChunkSendPermit { turn, ..self.new_slot(session, intake, permit) })
     }
 
-    /// Creates an `UploadSlot` whose deadline is `CALL_TIME_MAX` from now.
+    /// Creates an `ChunkSendPermit` whose deadline is `CALL_TIME_MAX` from now.
     pub(super) fn new_slot(
         &self,
         session: Arc<UploadSession>,
-        intake: OwnedMutexGuard<UploadIntake>,
+        intake: OwnedMutexGuard<UploadReceiveState>,
         permit: OwnedSemaphorePermit,
-    ) -> UploadSlot {
+    ) -> ChunkSendPermit {
         let turn = session.call_number.subscribe();
         let deadline = Instant::now() + CALL_TIME_MAX;
-        UploadSlot { images: self.clone(), session, intake: Some(intake), turn, _permit: permit, deadline }
+        ChunkSendPermit { images: self.clone(), session, intake: Some(intake), turn, _permit: permit, deadline }
     }
 
     /// Checks the whole file, and commits the image once it is on two sites.
@@ -416,12 +416,12 @@ impl Images {
             UploadState::Committed(_) => {
                 let outcome = Outcome::Confirmed { version: 1, changed: false, node: None };
                 let written = WriteResult::new(outcome, self.requests().consensus().applied_progress().index);
-                return self.committed_result(row.image, written, Some(sha256)).await;
+                return self.committed_upload_result(row.image, written, Some(sha256)).await;
             }
             UploadState::Open => {}
         }
         let session = self.get_or_create_session(upload, row, false).await?;
-        let mut intake = self.resume_and_lock_intake(&session, RemoteSearch::Again).await?;
+        let mut intake = self.resume_and_lock_intake(&session, RemoteChunkSearchMode::Again).await?;
         self.start_thumbnail(&session, &mut intake);
         let Some(whole) = intake.whole else {
             return Err(Error::Incomplete { next: intake.next, chunks: session.chunk_count() });
@@ -455,7 +455,7 @@ impl Images {
                     session.mark_committed();
                     work::spawn(replicate_remaining(self.clone(), Arc::clone(&session)));
                     metrics::count_committed_image();
-                    return self.committed_result(session.row.image, written, None).await;
+                    return self.committed_upload_result(session.row.image, written, None).await;
                 }
             }
             if Instant::now() >= deadline {
@@ -509,7 +509,7 @@ impl Images {
         Ok(propose_as_node(self.requests(), self.identity(), command).await?)
     }
 
-    async fn committed_result(
+    async fn committed_upload_result(
         &self,
         id: ImageId,
         written: WriteResult,
@@ -541,7 +541,7 @@ impl Images {
     /// Renews the lease of an upload that makes progress.
     pub(super) async fn renew_lease(&self, session: &Arc<UploadSession>) {
         session.touch();
-        if session.take_renewal_turn(RENEW_INTERVAL) {
+        if session.take_lease_renewal_turn(RENEW_INTERVAL) {
             // A failure is harmless: the next chunk retries, and a commit renews an expired lease.
             let command = Command::RenewIntent(RenewIntent { upload: session.upload, lease_ms: LEASE_MS });
             if let Err(error) = self.propose_as_node(command).await {

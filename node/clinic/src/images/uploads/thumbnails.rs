@@ -2,7 +2,7 @@
 //! chunk. `chunks::thumbnail` does the decoding and scaling.
 
 use super::copies::THUMBNAIL;
-use super::session::{UploadIntake, UploadSession};
+use super::session::{UploadReceiveState, UploadSession};
 use crate::images::{Images, content_type};
 use plantao_node_base::work;
 use plantao_node_store::chunks::thumbnail::SOURCE_BYTES_MAX;
@@ -17,7 +17,7 @@ pub(crate) const THUMBNAIL_TIME_MAX: Duration = Duration::from_secs(8);
 
 impl Images {
     /// Starts making the thumbnail once the whole image has arrived.
-    pub(super) fn start_thumbnail(&self, session: &Arc<UploadSession>, intake: &mut UploadIntake) {
+    pub(super) fn start_thumbnail(&self, session: &Arc<UploadSession>, intake: &mut UploadReceiveState) {
         let thumbnail = session.row.bytes <= SOURCE_BYTES_MAX as u64;
         let decodes = self.thumbnailer().can_decode(content_type(session.row.media_type));
         let is_there = session.with_copies(|copies| copies.chunk_entry(THUMBNAIL).is_some());
@@ -35,7 +35,7 @@ impl Images {
 }
 
 /// Waits for the upload's thumbnail task, if it has one.
-pub(super) async fn wait_for_thumbnail(intake: &mut UploadIntake) {
+pub(super) async fn wait_for_thumbnail(intake: &mut UploadReceiveState) {
     if let Some(task) = intake.thumbnail.take() {
         // A failure is ignored, because the thumbnail is optional.
         let _ = task.await;

@@ -6,7 +6,7 @@ use crate::grpc::convert::unit_id;
 use crate::grpc::convert::{ApiResult, id_to_wire, invalid, parse_start_time, parse_time_after_1970};
 use crate::grpc::validate::REASON_CHARS_MAX;
 use crate::grpc::validate::check_document;
-use crate::grpc::validate::check_line;
+use crate::grpc::validate::check_single_line_text;
 use crate::pipeline::Draft;
 use crate::pipeline::Requests;
 use plantao_node_rules::clinic::audit::Object;
@@ -49,7 +49,7 @@ pub(crate) fn revoke_consent_draft(request: &v1::RevokeConsentRequest) -> ApiRes
     Ok(Draft::RevokeConsent {
         id: consent_id("consent_id", &request.consent_id)?,
         seen_version: request.seen_version,
-        reason: check_line("reason", &request.reason, 0, REASON_CHARS_MAX)?,
+        reason: check_single_line_text("reason", &request.reason, 0, REASON_CHARS_MAX)?,
     })
 }
 

@@ -7,7 +7,7 @@
 use crate::patients::PatientRegistry;
 use crate::pipeline::Error;
 use crate::pipeline::index::criterion::Criterion;
-use crate::pipeline::index::table::SignatureTable;
+use crate::pipeline::index::table::PatientSearchTable;
 use crate::pipeline::read::readable_registrations;
 use plantao_node_base::work;
 use plantao_node_rules::clinic::audit::{Module, Object};
@@ -52,7 +52,7 @@ impl PatientRegistry<'_> {
     pub(crate) async fn duplicate_pairs_of(&self, patient: PatientId) -> Result<Vec<DuplicatePair>, Error> {
         let (mut criteria, mut pairs) = (Vec::new(), BTreeSet::new());
         for id in readable_registrations(self.view(), patient)? {
-            criteria.extend(self.search_traits_of(id)?.map(Criterion::ProbableDuplicate));
+            criteria.extend(self.packed_search_fields_of(id)?.map(Criterion::ProbableDuplicate));
         }
         for other in self.find_matching(Criterion::Any(criteria), CANDIDATES_MAX).await? {
             pairs.extend(self.resolve_pair(patient, other)?);
@@ -64,8 +64,8 @@ impl PatientRegistry<'_> {
     /// Sorts all patients by their keys, and compares those who share one.
     async fn undecided_pairs(&self, count_max: usize) -> Result<Vec<DuplicatePair>, Error> {
         let (mut keys, mut pairs, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
-        for from in (0..self.with_ready_table(SignatureTable::capacity).await?).step_by(SLOTS_PER_LOCK) {
-            keys.extend(self.with_ready_table(move |table| likeness_keys_from(table, from)).await?);
+        for from in (0..self.with_ready_table(PatientSearchTable::capacity).await?).step_by(SLOTS_PER_LOCK) {
+            keys.extend(self.with_ready_table(move |table| duplicate_match_keys_from(table, from)).await?);
         }
         for turn in work::blocking(move || batches_of_shared_keys(keys)).await.or(Err(Error::Damaged))? {
             for [one, other] in self.with_ready_table(move |table| similar_pairs(table, &turn)).await? {
@@ -99,7 +99,7 @@ impl PatientRegistry<'_> {
     }
 
     fn any_has_cpf(&self, registrations: &[PatientId]) -> Result<bool, Error> {
-        let all = registrations.iter().map(|id| self.search_traits_of(*id)).collect::<Result<Vec<_>, _>>()?;
+        let all = registrations.iter().map(|id| self.packed_search_fields_of(*id)).collect::<Result<Vec<_>, _>>()?;
         Ok(all.iter().flatten().any(|traits| traits.fields().has_cpf))
     }
 }
@@ -107,13 +107,13 @@ impl PatientRegistry<'_> {
 /// The checksum of a likeness key, and the table slot of a patient who has that key.
 type LikenessKey = (u32, u32);
 
-fn likeness_keys_from(table: &SignatureTable, from: u32) -> Vec<LikenessKey> {
+fn duplicate_match_keys_from(table: &PatientSearchTable, from: u32) -> Vec<LikenessKey> {
     let hasher = BuildHasherDefault::<DefaultHasher>::new();
     let mut keys = Vec::new();
     for (place, (_, traits)) in
         (from..).take(SLOTS_PER_LOCK).filter_map(|place| Some((place, table.patient_at(place)?)))
     {
-        keys.extend(traits.fields().likeness_keys().map(|key| (hasher.hash_one(key) as u32, place)));
+        keys.extend(traits.fields().duplicate_match_keys().map(|key| (hasher.hash_one(key) as u32, place)));
     }
     keys
 }
@@ -131,7 +131,7 @@ fn batches_of_shared_keys(mut keys: Vec<LikenessKey>) -> Vec<Vec<LikenessKey>> {
     lock_batches
 }
 
-fn similar_pairs(table: &SignatureTable, keys: &[LikenessKey]) -> Vec<[PatientId; 2]> {
+fn similar_pairs(table: &PatientSearchTable, keys: &[LikenessKey]) -> Vec<[PatientId; 2]> {
     let mut pairs = Vec::new();
     for group in keys.chunk_by(|one, other| one.0 == other.0) {
         // The group is capped, but only a load test has a name that common.

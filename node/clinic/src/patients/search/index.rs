@@ -11,8 +11,8 @@
 
 use crate::patients::PatientRegistry;
 use crate::pipeline::index::IndexState;
-use crate::pipeline::index::criterion::{Criterion, SearchTraits};
-use crate::pipeline::index::table::SignatureTable;
+use crate::pipeline::index::criterion::{Criterion, PackedSearchFields};
+use crate::pipeline::index::table::PatientSearchTable;
 use crate::pipeline::{Error, Requests};
 use plantao_node_base::work;
 use plantao_node_rules::clinic::audit::{Action, Module};
@@ -57,11 +57,11 @@ impl IndexState {
             }
         }
         let ids = Vec::from_iter(self.changed.iter().copied().take(LISTING_STEP));
-        for (id, traits) in ids.iter().copied().zip(PatientRegistry::new(requests).traits_of_all(&ids)?) {
+        for (id, traits) in ids.iter().copied().zip(PatientRegistry::new(requests).search_fields_of_patients(&ids)?) {
             if traits.is_none() && rows::is_patient_hidden(view, id)? {
                 self.hidden.insert(id);
             }
-            self.table.set_traits(id, traits);
+            self.table.set_search_fields(id, traits);
             self.changed.remove(&id);
         }
         Ok(false)
@@ -70,20 +70,20 @@ impl IndexState {
 
 impl PatientRegistry<'_> {
     /// Returns a patient's traits, or `None` for a patient whom no search may find.
-    pub(crate) fn search_traits_of(&self, id: PatientId) -> Result<Option<SearchTraits>, Error> {
+    pub(crate) fn packed_search_fields_of(&self, id: PatientId) -> Result<Option<PackedSearchFields>, Error> {
         let Some(row) = rows::patient(self.view(), id)?.filter(|row| row.withdrawn_at.is_none()) else {
             return Ok(None);
         };
         match self.decrypt_patient(id, &row, row.version) {
             Err(Error::Erased) => Ok(None),
-            opened => Ok(Some(SearchTraits::from_demographics(&opened?.content))),
+            opened => Ok(Some(PackedSearchFields::from_demographics(&opened?.content))),
         }
     }
 
     /// Updates the table to this node's applied index, and then reads it. Other searches can run between the steps.
     async fn with_table<T: Send + 'static>(
         &self,
-        read: impl FnOnce(&SignatureTable) -> T + Send + 'static,
+        read: impl FnOnce(&PatientSearchTable) -> T + Send + 'static,
     ) -> Result<T, Error> {
         if self.keyring().is_sealed() {
             return Err(Error::Sealed);
@@ -116,7 +116,7 @@ impl PatientRegistry<'_> {
         let provisional = self.provisional_patients();
         let mut found = Vec::new();
         for id in &provisional {
-            found.extend(self.search_traits_of(*id)?.filter(|traits| criterion.matches(traits)).map(|_| *id));
+            found.extend(self.packed_search_fields_of(*id)?.filter(|traits| criterion.matches(traits)).map(|_| *id));
             tokio::task::consume_budget().await;
         }
         self.with_ready_table(move |table| {
@@ -132,7 +132,7 @@ impl PatientRegistry<'_> {
     /// As `with_table`, but fails during a long first listing.
     pub(super) async fn with_ready_table<T: Send + 'static>(
         &self,
-        read: impl FnOnce(&SignatureTable) -> T + Send + 'static,
+        read: impl FnOnce(&PatientSearchTable) -> T + Send + 'static,
     ) -> Result<T, Error> {
         let searching = self.with_table(read);
         match self.shared.index.search_wait_deadline() {

@@ -4,8 +4,8 @@
 use super::index::STEP_ITEMS;
 use crate::patients::PatientRegistry;
 use crate::pipeline::Error;
-use crate::pipeline::index::criterion::SearchTraits;
-use crate::pipeline::index::table::IndexedTraits;
+use crate::pipeline::index::criterion::PackedSearchFields;
+use crate::pipeline::index::table::SearchFieldsWithTerms;
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::rows::KeyOwner;
 use plantao_node_rules::{MemView, PatientId, rows};
@@ -15,22 +15,28 @@ const ROWS_OF_PATIENT: usize = 3;
 
 impl PatientRegistry<'_> {
     /// `ids` must be sorted.
-    pub(super) fn traits_of_all(&self, ids: &[PatientId]) -> Result<Vec<Option<IndexedTraits>>, Error> {
-        if ids.len() <= STEP_ITEMS || plantao_net::system::work::is_inline() {
-            return ids.iter().map(|id| Ok(self.search_traits_of(*id)?.map(IndexedTraits::from))).collect();
+    pub(super) fn search_fields_of_patients(
+        &self,
+        ids: &[PatientId],
+    ) -> Result<Vec<Option<SearchFieldsWithTerms>>, Error> {
+        if ids.len() <= STEP_ITEMS || plantao_net::system::work::is_blocking_work_inline() {
+            return ids
+                .iter()
+                .map(|id| Ok(self.packed_search_fields_of(*id)?.map(SearchFieldsWithTerms::from)))
+                .collect();
         }
         let threads = std::thread::available_parallelism().map_or(1, usize::from);
         std::thread::scope(|scope| {
             let runs = ids.chunks(ids.len().div_ceil(threads).max(STEP_ITEMS));
             let mut all = Vec::with_capacity(ids.len());
-            for run in Vec::from_iter(runs.map(|run| scope.spawn(|| self.traits_of_id_range(run)))) {
+            for run in Vec::from_iter(runs.map(|run| scope.spawn(|| self.search_fields_of_id_range(run)))) {
                 all.extend(run.join().map_err(|_| Error::Damaged)??);
             }
             Ok(all)
         })
     }
 
-    fn traits_of_id_range(&self, ids: &[PatientId]) -> Result<Vec<Option<IndexedTraits>>, Error> {
+    fn search_fields_of_id_range(&self, ids: &[PatientId]) -> Result<Vec<Option<SearchFieldsWithTerms>>, Error> {
         let (Some(&first), Some(&last)) = (ids.first(), ids.last()) else { return Ok(Vec::new()) };
         let mut scanned = Vec::new();
         for [from, to] in [
@@ -43,20 +49,20 @@ impl PatientRegistry<'_> {
             scanned.extend(found);
         }
         let scanned = MemView::from_iter(scanned);
-        let of = |id: &PatientId| match self.scanned_traits(&scanned, *id) {
+        let of = |id: &PatientId| match self.search_fields_from_scan(&scanned, *id) {
             Some(traits) if !rows::is_patient_hidden(self.view(), *id)? => Ok(Some(traits)),
-            _ => self.search_traits_of(*id),
+            _ => self.packed_search_fields_of(*id),
         };
-        ids.iter().map(|id| Ok(of(id)?.map(IndexedTraits::from))).collect()
+        ids.iter().map(|id| Ok(of(id)?.map(SearchFieldsWithTerms::from))).collect()
     }
 
     /// Returns the traits of an ordinary patient whose rows were all scanned, and `None` for any other patient.
-    fn scanned_traits(&self, scanned: &MemView, id: PatientId) -> Option<SearchTraits> {
+    fn search_fields_from_scan(&self, scanned: &MemView, id: PatientId) -> Option<PackedSearchFields> {
         let head = rows::patient(scanned, id).ok()?.filter(|head| head.withdrawn_at.is_none())?;
         let version = rows::patient_version(scanned, id, head.version).ok()??;
         let wrapped = rows::data_key(scanned, KeyOwner::Patient(id)).ok()?.filter(|key| !key.is_erased())?;
         let key = self.keyring().uncached_data_key(KeyOwner::Patient(id), &wrapped).ok()?;
-        Some(SearchTraits::from_demographics(
+        Some(PackedSearchFields::from_demographics(
             &self
                 .decrypt_demographics_with(&key, id, head.version, &version.content)
                 .ok()?

@@ -11,7 +11,7 @@ pub use index::index_patients;
 
 use super::PatientRegistry;
 use crate::pipeline::error::default_if_erased;
-use crate::pipeline::index::criterion::{Criterion, SearchTraits, Spelling};
+use crate::pipeline::index::criterion::{Criterion, PackedSearchFields, Spelling};
 use crate::pipeline::index::names::FoldedName;
 use crate::pipeline::{DecryptedPatient, DemographicsContent, Error};
 use plantao_net::normalize::fold_case_and_accents;
@@ -95,7 +95,7 @@ impl PatientRegistry<'_> {
             }
             PatientSearch::ProbableDuplicate(who) => [
                 self.find_by_cpf(&who.cpf)?,
-                self.find_in_index(Criterion::ProbableDuplicate(SearchTraits::from_demographics(who))).await?,
+                self.find_in_index(Criterion::ProbableDuplicate(PackedSearchFields::from_demographics(who))).await?,
             ]
             .concat(),
         };
@@ -141,7 +141,8 @@ impl PatientRegistry<'_> {
                 let Some(row) = rows::patient(view, id)?.filter(|row| row.withdrawn_at.is_some()) else { continue };
                 let who = default_if_erased(self.decrypt_patient(id, &row, row.version).map(|open| open.content))?;
                 found.extend(
-                    (criterion.matches(&SearchTraits::from_demographics(&who)) || !cpf.is_empty() && who.cpf == cpf)
+                    (criterion.matches(&PackedSearchFields::from_demographics(&who))
+                        || !cpf.is_empty() && who.cpf == cpf)
                         .then_some(id),
                 );
             }

@@ -131,7 +131,7 @@ impl ModelCluster {
             TimestampInputs { clock_ms: self.now + self.clock_offset, last_ms, skew_max: Duration::from_secs(5) };
         entry.proposed_at = time(self.steady.next_timestamp(self.instant(), clocks, request_deadline(&entry)));
         let applied = self.nodes[0].apply(&entry);
-        if applied.audit.iter().any(|entry| is_rules_decision(entry.refusal)) {
+        if applied.audit.iter().any(|entry| was_decided_by_rules(entry.refusal)) {
             *self.decided.entry(entry.request_id).or_default() += 1;
         }
         self.log.push(entry);
@@ -166,14 +166,14 @@ impl ModelCluster {
         let day = self.now + self.clock_offset + if node == 0 { 0 } else { 3_000 };
         let rows = &self.nodes[node];
         let times = ClusterAndWallTime { cluster_time: time(rows.time), time_of_day: time(day) };
-        match translate_limit(&rows.view, times, envelope.request_id, envelope.not_after).unwrap() {
-            LimitTranslation::Unchanged => {}
-            LimitTranslation::NotAfter(limit) => envelope.not_after = limit,
-            LimitTranslation::Decided(kept) => return Err(kept.outcome),
-            LimitTranslation::MaybeDecided => {
+        match translate_request_deadline(&rows.view, times, envelope.request_id, envelope.not_after).unwrap() {
+            DeadlineTranslation::Unchanged => {}
+            DeadlineTranslation::NotAfter(limit) => envelope.not_after = limit,
+            DeadlineTranslation::Decided(kept) => return Err(kept.outcome),
+            DeadlineTranslation::MaybeDecided => {
                 let (request, not_after, now) = (envelope.request_id, envelope.not_after, self.instant());
                 if self.caches[node].is_new(&rows.view, times, request, not_after, now).unwrap() {
-                    envelope.not_after = substitute_limit(times);
+                    envelope.not_after = substitute_request_deadline(times);
                 }
             }
         }
@@ -338,15 +338,15 @@ fn expired_or_too_distant_request_deadline_stays_unchanged() {
     let times = ClusterAndWallTime { cluster_time: time(rows.time), time_of_day: time(world.now) };
     for left in [-1, 11 * MINUTE + 1, 9 * HOUR] {
         assert_eq!(
-            translate_limit(&rows.view, times, request(3), time(world.now + left)).unwrap(),
-            LimitTranslation::Unchanged,
+            translate_request_deadline(&rows.view, times, request(3), time(world.now + left)).unwrap(),
+            DeadlineTranslation::Unchanged,
             "{left}"
         );
     }
     let close = ClusterAndWallTime { time_of_day: time(rows.time - AHEAD_MS_MIN + 1), ..times };
     assert_eq!(
-        translate_limit(&rows.view, close, request(3), time(rows.time - 1)).unwrap(),
-        LimitTranslation::Unchanged
+        translate_request_deadline(&rows.view, close, request(3), time(rows.time - 1)).unwrap(),
+        DeadlineTranslation::Unchanged
     );
 }
 

@@ -40,7 +40,7 @@ pub(crate) fn identifier_values(document: &[u8]) -> impl Iterator<Item = String>
 }
 
 /// Whether this member of a booking holds or names a part of a chart.
-pub(crate) fn is_chart_member(name: &str) -> bool {
+pub(crate) fn is_chart_field_of_booking(name: &str) -> bool {
     plantao_proto::fhir::BOOKING_CHART_MEMBERS.contains(&name)
 }
 

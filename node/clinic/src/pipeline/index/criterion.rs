@@ -14,7 +14,7 @@ use zeroize::Zeroizing;
 const LAST_DIGITS: usize = 4;
 
 /// A patient's searchable fields, one per line. They share one allocation, because a node may hold 500,000 patients.
-pub(crate) struct SearchTraits(Zeroizing<Box<str>>);
+pub(crate) struct PackedSearchFields(Zeroizing<Box<str>>);
 
 pub(crate) struct SearchFields<'a> {
     pub(crate) has_cpf: bool,
@@ -27,7 +27,7 @@ pub(crate) struct SearchFields<'a> {
     email: &'a str,
 }
 
-impl SearchTraits {
+impl PackedSearchFields {
     pub(crate) fn from_demographics(who: &DemographicsContent) -> Self {
         let [civil, social] = [&*who.name, who.social_name.as_deref().unwrap_or_default()].map(FoldedName::new);
         let cpf = if who.cpf.is_empty() { "" } else { "cpf" };
@@ -54,7 +54,7 @@ impl SearchTraits {
         terms.extend(fields.identifiers.split_terminator('\t').flat_map(IndexTerm::of_whole_text));
         for name in fields.names() {
             terms.extend(IndexTerm::ngrams(name.letters()));
-            terms.extend(IndexTerm::of_whole_text(&name.bare_letters()));
+            terms.extend(IndexTerm::of_whole_text(&name.letters_without_particles()));
             for word in name.words() {
                 terms.extend(IndexTerm::ngrams(std::iter::once(EDGE).chain(word.chars()).chain([EDGE])));
             }
@@ -101,13 +101,13 @@ pub(crate) enum Criterion {
     Identifier(String),
     /// The e-mail address, in lower case.
     Email(String),
-    ProbableDuplicate(SearchTraits),
+    ProbableDuplicate(PackedSearchFields),
     All(Vec<Criterion>),
     Any(Vec<Criterion>),
 }
 
 impl Criterion {
-    pub(crate) fn matches(&self, traits: &SearchTraits) -> bool {
+    pub(crate) fn matches(&self, traits: &PackedSearchFields) -> bool {
         let one = traits.fields();
         match self {
             Self::Words(typed, Spelling::Exact) => {
@@ -146,7 +146,9 @@ impl Criterion {
                 let phones = other.local_phone_numbers().map(last_digits).map(whole);
                 // A name alone counts only where a birth date is missing.
                 let undated = || if other.birth_date.is_empty() { TermFilter::All(Vec::new()) } else { whole("") };
-                let names = other.names().map(|name| TermFilter::All(vec![whole(&name.bare_letters()), undated()]));
+                let names = other
+                    .names()
+                    .map(|name| TermFilter::All(vec![whole(&name.letters_without_particles()), undated()]));
                 TermFilter::Any(born.into_iter().chain(phones).chain(names).collect())
             }
             Self::All(all) => TermFilter::All(all.iter().map(Self::term_filter).collect()),
@@ -177,7 +179,7 @@ fn word_filter(word: &str, spelling: Spelling) -> TermFilter {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::pipeline::index::table::SignatureTable;
+    use crate::pipeline::index::table::PatientSearchTable;
     use plantao_node_rules::PatientId;
     use proptest::collection::vec;
     use proptest::prelude::*;
@@ -204,11 +206,11 @@ mod tests {
             changes in vec((0..150_u8, proptest::option::weighted(0.8, any_person())), 0..250),
             typed in any_person(),
         ) {
-            let (mut table, mut naive) = (SignatureTable::default(), BTreeMap::new());
+            let (mut table, mut naive) = (PatientSearchTable::default(), BTreeMap::new());
             for (number, who) in changes {
                 let id = PatientId::from_bytes([number; 16]);
-                table.set_traits(id, who.as_ref().map(|who| SearchTraits::from_demographics(who).into()));
-                naive.insert(id, who.as_ref().map(SearchTraits::from_demographics));
+                table.set_search_fields(id, who.as_ref().map(|who| PackedSearchFields::from_demographics(who).into()));
+                naive.insert(id, who.as_ref().map(PackedSearchFields::from_demographics));
             }
             let words = |spelling| Criterion::Words(FoldedName::new(&typed.name), spelling);
             let mut criteria = Vec::from_iter(typed.phones.iter().cloned().map(Criterion::Phone));
@@ -218,7 +220,7 @@ mod tests {
                 Criterion::WholeName(FoldedName::new(&typed.name)),
                 Criterion::All(vec![words(Spelling::OneTypo), Criterion::BirthDate(typed.birth_date.clone())]),
                 Criterion::Any(vec![Criterion::Email(typed.email.clone()), words(Spelling::Exact)]),
-                Criterion::ProbableDuplicate(SearchTraits::from_demographics(&typed)),
+                Criterion::ProbableDuplicate(PackedSearchFields::from_demographics(&typed)),
             ]);
             for criterion in criteria {
                 let find_matching = naive.iter().filter(|(_, traits)| traits.as_ref().is_some_and(|it| criterion.matches(it)));
@@ -230,13 +232,13 @@ mod tests {
 
     #[test]
     fn term_filter_rejects_most_non_matching_patients() {
-        let mut table = SignatureTable::default();
+        let mut table = PatientSearchTable::default();
         for number in 0..10_000_u32 {
             let phones = vec![format!("119{:08}", number * 7_919)];
             let who = DemographicsContent { name: "Maria Silva Santos".to_owned(), phones, ..Default::default() };
-            table.set_traits(
+            table.set_search_fields(
                 PatientId::from_bytes(u128::from(number).to_be_bytes()),
-                Some(SearchTraits::from_demographics(&who).into()),
+                Some(PackedSearchFields::from_demographics(&who).into()),
             );
         }
         for criterion in

@@ -22,7 +22,7 @@ impl<'a> SearchFields<'a> {
             self.local_phone_numbers().any(|ours| other.local_phone_numbers().any(|theirs| ours == theirs));
         let lacks_phone = self.local_phone_numbers().next().is_none() || other.local_phone_numbers().next().is_none();
         let are_alike = |ours: &FoldedName<'a>, theirs: &FoldedName<'a>| {
-            let is_whole = ours.bare_letters() == theirs.bare_letters();
+            let is_whole = ours.letters_without_particles() == theirs.letters_without_particles();
             let is_part = || is_whole || ours.is_part_of(theirs) || theirs.is_part_of(ours);
             let have_surnames =
                 ours.words_after_first().next().is_some() && theirs.words_after_first().next().is_some();
@@ -39,11 +39,14 @@ impl<'a> SearchFields<'a> {
     }
 
     /// Returns the likeness keys. Any two registrations that are alike share one of these texts.
-    pub(crate) fn likeness_keys(&self) -> impl Iterator<Item = String> {
+    pub(crate) fn duplicate_match_keys(&self) -> impl Iterator<Item = String> {
         self.names().flat_map(|name| {
             let first = name.phonetic_first_name();
             let numbers = self.local_phone_numbers().chain([self.birth_date]);
-            numbers.filter(|it| !it.is_empty()).map(move |it| format!("{first}{it}")).chain([name.bare_letters()])
+            numbers
+                .filter(|it| !it.is_empty())
+                .map(move |it| format!("{first}{it}"))
+                .chain([name.letters_without_particles()])
         })
     }
 
@@ -56,19 +59,25 @@ impl<'a> SearchFields<'a> {
 #[cfg(test)]
 mod tests {
     use crate::pipeline::DemographicsContent;
-    use crate::pipeline::index::criterion::SearchTraits;
+    use crate::pipeline::index::criterion::PackedSearchFields;
     use std::collections::{BTreeMap, BTreeSet};
 
     /// "name;birth date;telephone;CPF"
-    fn person(line: &str) -> SearchTraits {
+    fn person(line: &str) -> PackedSearchFields {
         let mut parts = line.split(';').map(str::to_owned);
         let [name, birth_date, phone, cpf] = [(); 4].map(|()| parts.next().unwrap_or_default());
         let phones = Vec::from_iter((!phone.is_empty()).then(|| format!("119{phone:0>8}")));
-        SearchTraits::from_demographics(&DemographicsContent { name, birth_date, phones, cpf, ..Default::default() })
+        PackedSearchFields::from_demographics(&DemographicsContent {
+            name,
+            birth_date,
+            phones,
+            cpf,
+            ..Default::default()
+        })
     }
 
     #[test]
-    fn respellings_are_duplicates_and_relatives_are_not() {
+    fn respelled_names_count_as_duplicate_patients_but_relatives_do_not() {
         for (one, other, expected) in [
             ("Débora D'Ávila Lins;1979-05-02", "Deborah Davila Lins;1979-05-02", true),
             ("Luiz C. de Souza;1979-05-02;1", "Luis Carlos Sousa;1979-05-02;2;cpf", true),
@@ -84,14 +93,14 @@ mod tests {
             ("José Reis;;1", "José Reis Jr.;1979-05-02;1", false),
         ] {
             let pair = [one, other].map(person);
-            let [ours, theirs] = pair.each_ref().map(SearchTraits::fields);
+            let [ours, theirs] = pair.each_ref().map(PackedSearchFields::fields);
             assert_eq!(
                 [ours.is_probable_duplicate(&theirs), theirs.is_probable_duplicate(&ours)],
                 [expected; 2],
                 "{one} and {other}"
             );
             assert!(
-                !expected || ours.likeness_keys().any(|key| theirs.likeness_keys().any(|it| it == key)),
+                !expected || ours.duplicate_match_keys().any(|key| theirs.duplicate_match_keys().any(|it| it == key)),
                 "{one} and {other}"
             );
         }
@@ -136,8 +145,8 @@ mod tests {
             }
         }
         let (mut groups, mut warned) = (BTreeMap::<String, Vec<usize>>::new(), BTreeSet::new());
-        for (at, one) in people.iter().map(SearchTraits::fields).enumerate() {
-            for key in one.likeness_keys() {
+        for (at, one) in people.iter().map(PackedSearchFields::fields).enumerate() {
+            for key in one.duplicate_match_keys() {
                 let group = groups.entry(key).or_default();
                 warned.extend(
                     group

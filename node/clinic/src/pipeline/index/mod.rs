@@ -6,7 +6,7 @@ pub(crate) mod names;
 pub(crate) mod table;
 pub(crate) mod terms;
 
-use crate::pipeline::index::table::SignatureTable;
+use crate::pipeline::index::table::PatientSearchTable;
 use plantao_node_rules::PatientId;
 use plantao_node_rules::rows::AuditStart;
 use std::collections::BTreeSet;
@@ -41,7 +41,7 @@ impl SearchIndex {
 
 #[derive(Default)]
 pub(crate) struct IndexState {
-    pub(crate) table: SignatureTable,
+    pub(crate) table: PatientSearchTable,
     /// The position in the audit trail from which changes are read; `None` until the listing begins.
     pub(crate) audit_trail: Option<AuditStart>,
     /// The listing continues after this patient.

@@ -32,7 +32,7 @@ impl<'a> FoldedName<'a> {
     }
 
     /// Returns the name's letters without particles and blanks.
-    pub(crate) fn bare_letters(&self) -> String {
+    pub(crate) fn letters_without_particles(&self) -> String {
         self.words().filter(|word| !PARTICLES.contains(word)).collect()
     }
 
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn one_typo_is_forgiven_and_two_are_not() {
+    fn name_matches_with_one_typo_but_not_with_two() {
         let name = FoldedName::new("Débora Lins Ana");
         for typed in ["debra", "deborah", "dabora", "deobra", "lims"] {
             assert!(name.contains_with_typo(typed) && !name.contains(typed), "{typed}");

@@ -5,7 +5,7 @@
 //! The words of one term lie side by side for 1,024 patients, because fetching them costs more than testing them.
 //! Lists of patients for each term would need more memory, and an erasure would have to search them.
 
-use super::criterion::SearchTraits;
+use super::criterion::PackedSearchFields;
 use super::terms::{BLOCK_WORDS, Bits, COLUMNS, IndexTerm, NOBODY, TermFilter};
 use plantao_node_rules::PatientId;
 use std::collections::BTreeMap;
@@ -15,20 +15,20 @@ const WORD_PATIENTS: usize = u64::BITS as usize;
 const BLOCK_PATIENTS: usize = BLOCK_WORDS * WORD_PATIENTS;
 
 /// Traits with their index terms. Any thread can compute the terms, but only one thread can change the table.
-pub(crate) struct IndexedTraits {
-    traits: SearchTraits,
+pub(crate) struct SearchFieldsWithTerms {
+    traits: PackedSearchFields,
     terms: Vec<IndexTerm>,
 }
 
-impl From<SearchTraits> for IndexedTraits {
-    fn from(traits: SearchTraits) -> Self {
+impl From<PackedSearchFields> for SearchFieldsWithTerms {
+    fn from(traits: PackedSearchFields) -> Self {
         Self { terms: traits.terms(), traits }
     }
 }
 
 struct PatientBlock {
     columns: Zeroizing<[Bits; COLUMNS]>,
-    patients: [Option<(PatientId, SearchTraits)>; BLOCK_PATIENTS],
+    patients: [Option<(PatientId, PackedSearchFields)>; BLOCK_PATIENTS],
 }
 
 /// Returns the word and the bit for the patient in this slot of a block.
@@ -48,16 +48,16 @@ fn slots(bits: Bits) -> impl Iterator<Item = usize> {
 }
 
 #[derive(Default)]
-pub(crate) struct SignatureTable {
+pub(crate) struct PatientSearchTable {
     /// Boxed, because a vector that grows would leave copies of the columns that nothing wipes.
     blocks: Vec<Box<PatientBlock>>,
     slots: BTreeMap<PatientId, u32>,
     free: Vec<u32>,
 }
 
-impl SignatureTable {
+impl PatientSearchTable {
     /// Replaces a patient's traits, or wipes them.
-    pub(crate) fn set_traits(&mut self, id: PatientId, signed: Option<IndexedTraits>) {
+    pub(crate) fn set_search_fields(&mut self, id: PatientId, signed: Option<SearchFieldsWithTerms>) {
         if let Some(place) = self.slots.remove(&id) {
             let (block, at) = self.block_of(place);
             let (word, bit) = word_and_bit(at);
@@ -65,7 +65,7 @@ impl SignatureTable {
             block.patients[at] = None;
             self.free.push(place);
         }
-        let Some(IndexedTraits { traits, terms }) = signed else { return };
+        let Some(SearchFieldsWithTerms { traits, terms }) = signed else { return };
         // If no slot is free, the slots in use have no gaps, so their count is the next slot.
         let place = self.free.pop().unwrap_or(self.slots.len() as u32);
         self.slots.insert(id, place);
@@ -80,7 +80,7 @@ impl SignatureTable {
         (self.slots.len() + self.free.len()) as u32
     }
 
-    pub(crate) fn patient_at(&self, place: u32) -> Option<&(PatientId, SearchTraits)> {
+    pub(crate) fn patient_at(&self, place: u32) -> Option<&(PatientId, PackedSearchFields)> {
         self.blocks.get(place as usize / BLOCK_PATIENTS)?.patients[place as usize % BLOCK_PATIENTS].as_ref()
     }
 
@@ -96,7 +96,7 @@ impl SignatureTable {
     pub(crate) fn patients_passing<'a>(
         &'a self,
         filter: &'a TermFilter,
-    ) -> impl Iterator<Item = (PatientId, &'a SearchTraits)> {
+    ) -> impl Iterator<Item = (PatientId, &'a PackedSearchFields)> {
         self.blocks.iter().flat_map(|block| {
             let slots = slots(filter.apply(&block.columns, [u64::MAX; BLOCK_WORDS]));
             slots.filter_map(|at| block.patients[at].as_ref()).map(|(id, traits)| (*id, traits))

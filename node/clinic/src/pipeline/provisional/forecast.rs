@@ -219,7 +219,7 @@ impl Requests {
     }
 
     /// Returns the version that a provisional request resulted in: in this handle's forecast, or else in the cluster.
-    pub(crate) fn version_made_by(&self, request: RequestId) -> Result<Option<u32>, Error> {
+    pub(crate) fn version_produced_by_request(&self, request: RequestId) -> Result<Option<u32>, Error> {
         if let Some(version) =
             self.forecast_view.as_ref().and_then(|view| view.forecast.layer().versions.get(&request).copied())
         {

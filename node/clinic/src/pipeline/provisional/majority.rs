@@ -23,7 +23,7 @@ pub(crate) struct MajorityContact {
     /// Whether a majority has confirmed a read since this start.
     was_confirmed: bool,
     confirmed_at: Option<ClusterTime>,
-    pub(crate) round: DeliveryRound,
+    pub(crate) round: DeliveriesSinceReconnect,
 }
 
 impl MajorityContact {
@@ -33,7 +33,7 @@ impl MajorityContact {
             waited_before: Duration::ZERO,
             was_confirmed: false,
             confirmed_at: None,
-            round: DeliveryRound::default(),
+            round: DeliveriesSinceReconnect::default(),
         }
     }
 
@@ -44,7 +44,7 @@ impl MajorityContact {
 
 /// The changes that were delivered since the link last came back.
 #[derive(Clone, Copy, Default, Debug)]
-pub struct DeliveryRound {
+pub struct DeliveriesSinceReconnect {
     pub back_at: Option<ClusterTime>,
     pub confirmed: u32,
     pub held: u32,
@@ -63,7 +63,7 @@ impl Majority<'_> {
     }
 
     /// Records that a read has been waiting for a majority since `since`.
-    pub fn record_read_waiting(&self, since: Instant) {
+    pub fn mark_read_awaiting_majority(&self, since: Instant) {
         self.outbox().contact().waiting_since = Some(since);
     }
 
@@ -72,7 +72,7 @@ impl Majority<'_> {
         let has_work = self.outbox().queue().has_changes();
         let mut contact = self.outbox().contact();
         if contact.time_waiting() >= self.outbox().settings.after || (has_work && !contact.was_confirmed) {
-            contact.round = DeliveryRound { back_at: Some(at), ..DeliveryRound::default() };
+            contact.round = DeliveriesSinceReconnect { back_at: Some(at), ..DeliveriesSinceReconnect::default() };
         }
         (contact.waiting_since, contact.waited_before) = (None, Duration::ZERO);
         (contact.was_confirmed, contact.confirmed_at) = (true, Some(at));

@@ -1,6 +1,6 @@
 //! Decides whether the outbox accepts work.
 
-use super::time_limit::OutagePhase;
+use super::time_limit::OutageTimeLimitState;
 use crate::pipeline::provisional::majority::Majority;
 use crate::pipeline::{Error, Requests};
 use crate::state_machine::is_removed;
@@ -56,7 +56,7 @@ impl Requests {
             OutboxState::Sealed
         } else if is_refused || is_removed(view, self.node().0) {
             OutboxState::RolledBack
-        } else if Majority::new(self).outage_phase() == OutagePhase::Overdue {
+        } else if Majority::new(self).outage_time_limit_state() == OutageTimeLimitState::Overdue {
             OutboxState::CutOffTooLong
         } else if is_full || (Majority::new(self).is_cut_off() && self.has_bad_disk()) {
             OutboxState::Full

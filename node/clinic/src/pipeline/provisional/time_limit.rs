@@ -26,7 +26,7 @@ pub(crate) const DEFAULT_LIMIT_MS: i64 = 3 * DAY_MS;
 const TODAY_WITHIN_MS: i64 = 25 * 3_600_000;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum OutagePhase {
+pub(crate) enum OutageTimeLimitState {
     Usual,
     Extended,
     Overdue,
@@ -46,16 +46,16 @@ impl Majority<'_> {
     }
 
     /// Returns the extended time limit that managers have granted in this outage.
-    pub(crate) fn extended_ms(&self) -> Option<i64> {
+    pub(crate) fn extended_time_limit_ms(&self) -> Option<i64> {
         let since = self.confirmed_at();
         self.outbox().queue().extension.filter(|(made_at, _)| *made_at >= since).map(|(_, limit_ms)| limit_ms)
     }
 
     pub(crate) fn limit_ms(&self) -> Option<i64> {
-        Some(self.time_limit_for(self.accept_for_ms())?.max(self.extended_ms().unwrap_or(0)))
+        Some(self.time_limit_for(self.accept_for_ms())?.max(self.extended_time_limit_ms().unwrap_or(0)))
     }
 
-    pub(crate) fn outage_phase(&self) -> OutagePhase {
+    pub(crate) fn outage_time_limit_state(&self) -> OutageTimeLimitState {
         let has_requests = !self.outbox().queue().requests.is_empty();
         // While requests are waiting, the node accepts new ones right from its start. So the limit must apply at once, or a
         // restart would gain time.
@@ -63,9 +63,9 @@ impl Majority<'_> {
         let is_past =
             |limit_ms: Option<i64>| limit_ms.is_some_and(|limit_ms| limit_ms > 0 && self.cut_off_ms() > limit_ms);
         match () {
-            () if !is_alone || !is_past(self.time_limit_for(self.accept_for_ms())) => OutagePhase::Usual,
-            () if is_past(self.limit_ms()) => OutagePhase::Overdue,
-            () => OutagePhase::Extended,
+            () if !is_alone || !is_past(self.time_limit_for(self.accept_for_ms())) => OutageTimeLimitState::Usual,
+            () if is_past(self.limit_ms()) => OutageTimeLimitState::Overdue,
+            () => OutageTimeLimitState::Extended,
         }
     }
 
@@ -75,7 +75,7 @@ impl Majority<'_> {
         let used_ms = self.cut_off_ms();
         let is_allowed = settings.may_extend.unwrap_or(settings.accept_for.is_none());
         let limit_ms = self.limit_ms().filter(|limit_ms| is_allowed && *limit_ms > 0 && self.is_cut_off());
-        let is_near = |limit_ms: &i64| self.extended_ms().is_none() || limit_ms - used_ms <= 2 * DAY_MS;
+        let is_near = |limit_ms: &i64| self.extended_time_limit_ms().is_none() || limit_ms - used_ms <= 2 * DAY_MS;
         let from_ms =
             limit_ms.filter(is_near).map(|limit_ms| limit_ms.max(used_ms)).filter(|ms| *ms < millis(EXTENDED_MAX));
         from_ms.map(|from_ms| (from_ms + DEFAULT_LIMIT_MS).min(millis(EXTENDED_MAX)))
@@ -131,11 +131,12 @@ impl Majority<'_> {
 
     /// Whether the expired time limit restricts this actor. It restricts sessions only: programs read with their certificates, as
     /// on any node without a majority.
-    pub(crate) fn is_overdue_for(&self, actor: &Actor) -> bool {
-        actor.via_program.is_some_and(|through| !through.is_asserted) && self.outage_phase() == OutagePhase::Overdue
+    pub(crate) fn expired_limit_restricts(&self, actor: &Actor) -> bool {
+        actor.via_program.is_some_and(|through| !through.is_asserted)
+            && self.outage_time_limit_state() == OutageTimeLimitState::Overdue
     }
 
-    pub(crate) fn is_readable_when_overdue(
+    pub(crate) fn is_readable_past_time_limit(
         &self,
         actor: &Actor,
         object: Object,

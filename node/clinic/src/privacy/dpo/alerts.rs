@@ -17,7 +17,7 @@ use plantao_node_rules::ops::notices::{Notice, NoticeIncident, QueueNotice};
 use plantao_node_rules::ops::upgrade::{LEVEL_5, level_reached_at};
 use plantao_node_rules::rows::PAGE_ROWS_MAX;
 use plantao_node_rules::security::dpo;
-use plantao_node_rules::security::dpo::{AlertKind, NewAlert, NoteUse, ProgramPeak, UnusualUse};
+use plantao_node_rules::security::dpo::{AlertKind, NewAlert, NoteUse, ProgramBusiestHour, UnusualUse};
 use plantao_node_rules::{ClusterTime, Command, MatterId, rows};
 use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
 use std::collections::VecDeque;
@@ -113,7 +113,7 @@ impl AuditMonitor {
         }
         let mut peaks = Vec::new();
         if progress.peaks_noted.elapsed() >= PEAKS_EVERY {
-            (peaks, progress.peaks_noted) = (progress.tally.take_peaks(PEAKS_MAX), Instant::now());
+            (peaks, progress.peaks_noted) = (progress.tally.take_program_chart_peaks(PEAKS_MAX), Instant::now());
         }
         if !peaks.is_empty() || from > noted + LAG_MAX {
             self.record_checkpoint(from, peaks, None).await?;
@@ -177,7 +177,7 @@ impl AuditMonitor {
     async fn record_checkpoint(
         &self,
         from: u64,
-        peaks: Vec<ProgramPeak>,
+        peaks: Vec<ProgramBusiestHour>,
         alert: Option<NewAlert>,
     ) -> Result<(), Error> {
         self.propose_and_apply(Command::NoteUse(NoteUse { from, peaks, alert })).await
@@ -220,10 +220,10 @@ impl AuditMonitor {
 fn reminder_for(duty: &OfficerDuty) -> Option<(i64, String)> {
     let (day, left) = duty.deadline.filter(|_| duty.is_due)?;
     let (days, what) = match duty.kind {
-        DutyKind::IncidentNotices => (1, say::notices_reminder(duty.number, duty.is_practice)),
-        DutyKind::IncidentSupplement => (1, say::supplement_reminder(duty.number, duty.is_practice)),
-        DutyKind::IncidentDeclaration => (1, say::declaration_reminder(duty.number, duty.is_practice)),
-        DutyKind::PatientCopy if left <= COPY_WARNING_DAYS => (1, say::copy_reminder(duty.number)),
+        DutyKind::IncidentNotices => (1, say::incident_notices_reminder(duty.number, duty.is_practice)),
+        DutyKind::IncidentSupplement => (1, say::anpd_supplement_reminder(duty.number, duty.is_practice)),
+        DutyKind::IncidentDeclaration => (1, say::anpd_declaration_reminder(duty.number, duty.is_practice)),
+        DutyKind::PatientCopy if left <= COPY_WARNING_DAYS => (1, say::patient_copy_request_reminder(duty.number)),
         DutyKind::AccessReview => (7, say::REVIEW_REMINDER.to_owned()),
         DutyKind::Practice => (7, say::EXERCISE_REMINDER.to_owned()),
         _ => return None,

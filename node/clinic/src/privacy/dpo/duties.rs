@@ -7,7 +7,7 @@ use jiff::civil::Date;
 use plantao_node_rules::ops::upgrade::{LEVEL_5, LEVEL_6, level_reached_at};
 use plantao_node_rules::security::dpo;
 use plantao_node_rules::security::dpo::{
-    CopyRequestRow, IncidentRow, Matter, PrivacySettings, ResponseDecision, ReviewRow, matters,
+    CopyRequestRow, IncidentDutyStep, IncidentRow, Matter, PrivacySettings, ReviewRow, matters,
 };
 use plantao_node_rules::{ClusterTime, View, ViewFault, rows};
 use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
@@ -71,16 +71,17 @@ impl<'a> DeadlineCalculator<'a> {
         business_days_after(self.local_date(row.known_at), days, &settings.holidays)
     }
 
-    pub(crate) fn supplement_deadline(&self, row: &IncidentRow) -> Option<Date> {
+    pub(crate) fn anpd_supplement_deadline(&self, row: &IncidentRow) -> Option<Date> {
         let notified = self.local_date(row.owes_supplement_since()?);
         let days = SUPPLEMENT_BUSINESS_DAYS * if self.settings.is_small_business { 2 } else { 1 };
         Some(business_days_after(notified, days, &self.settings.holidays))
     }
 
     /// An incident that was closed before the cluster could record declarations needs no declaration.
-    pub(crate) fn declaration_deadline(&self, row: &IncidentRow) -> Option<Date> {
+    pub(crate) fn notice_declaration_deadline(&self, row: &IncidentRow) -> Option<Date> {
         let since = self.declares_since?;
-        let is_owed = row.lacks_declaration() && row.decided_at(ResponseDecision::Closed).is_none_or(|at| at >= since);
+        let is_owed =
+            row.owes_anpd_declaration() && row.decided_at(IncidentDutyStep::Closed).is_none_or(|at| at >= since);
         is_owed.then(|| {
             business_days_after(self.notices_deadline(row), DECLARATION_BUSINESS_DAYS, &self.settings.holidays)
         })
@@ -105,16 +106,16 @@ pub(crate) fn list_duties(
         OfficerDuty { kind, number, count: 0, deadline, is_due: true, is_practice: false }
     };
     let incidents = all_rows::<IncidentRow>(view)?;
-    for row in incidents.iter().filter(|row| row.decided_at(ResponseDecision::Closed).is_none()) {
-        let (kind, day) = match deadlines.supplement_deadline(row) {
+    for row in incidents.iter().filter(|row| row.decided_at(IncidentDutyStep::Closed).is_none()) {
+        let (kind, day) = match deadlines.anpd_supplement_deadline(row) {
             _ if row.owes_notices() => (DutyKind::IncidentNotices, Some(deadlines.notices_deadline(row))),
             Some(day) => (DutyKind::IncidentSupplement, Some(day)),
-            None if deadlines.declaration_deadline(row).is_some() => continue,
+            None if deadlines.notice_declaration_deadline(row).is_some() => continue,
             None => (DutyKind::IncidentClosing, None),
         };
         found.push(OfficerDuty { is_practice: row.opening.is_practice, ..duty(kind, row.number, day) });
     }
-    for (row, day) in incidents.iter().filter_map(|row| Some((row, deadlines.declaration_deadline(row)?))) {
+    for (row, day) in incidents.iter().filter_map(|row| Some((row, deadlines.notice_declaration_deadline(row)?))) {
         found.push(OfficerDuty {
             is_practice: row.opening.is_practice,
             ..duty(DutyKind::IncidentDeclaration, row.number, Some(day))
@@ -127,7 +128,7 @@ pub(crate) fn list_duties(
     let practised = incidents
         .iter()
         .filter(|row| row.opening.is_practice)
-        .filter_map(|row| row.decided_at(ResponseDecision::Closed))
+        .filter_map(|row| row.decided_at(IncidentDutyStep::Closed))
         .max();
     for (kind, last, days) in
         [(DutyKind::AccessReview, reviewed, REVIEW_DAYS), (DutyKind::Practice, practised, PRACTICE_DAYS)]

@@ -42,7 +42,7 @@ pub(crate) fn data_locations(view: &dyn View) -> Result<Vec<DataLocation>, ViewF
     let copies = rows::archive_copies(view)?.into_iter();
     found.extend(copies.map(|(id, row)| (KeyHolder::Copy(id), row.content.location, String::new())));
     let place = |(holder, name, configured): (KeyHolder, String, String)| {
-        let confirmed = dpo::confirmed_residence(view, holder)?;
+        let confirmed = dpo::confirmed_holder_country(view, holder)?;
         let confirmed_at = confirmed.as_ref().map(|row| row.signed.at);
         let country = confirmed.map_or(configured, |row| row.country);
         let is_bucket = matches!(holder, KeyHolder::Copy(_)) && is_bucket_url(&name);

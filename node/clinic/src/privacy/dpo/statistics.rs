@@ -4,7 +4,7 @@ use super::calendar::age_on;
 use super::zone_of;
 use crate::pipeline::{Error, Requests};
 use crate::privacy::Privacy;
-use crate::privacy::dpo_data::CountedKind;
+use crate::privacy::dpo_data::StatisticsEventKind;
 use jiff::civil::Date;
 use plantao_node_rules::rows::PAGE_ROWS_MAX;
 use plantao_node_rules::{ClusterTime, Interval, rows};
@@ -20,7 +20,7 @@ pub(crate) struct StatisticsCell {
     pub(crate) month: i8,
     pub(crate) unit: String,
     pub(crate) band: &'static str,
-    pub(crate) what: CountedKind,
+    pub(crate) what: StatisticsEventKind,
 }
 
 /// Counts the items and the patients of each cell in `year`. Blocks the thread.

@@ -9,7 +9,9 @@ use super::zone_of;
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object};
 use plantao_node_rules::clinic::people::LOCKOUT_MS;
 use plantao_node_rules::clinic::people::programs::program;
-use plantao_node_rules::security::dpo::{AlertKind, PrivacySettings, ProgramPeak, UnusualUse, recent_peak_charts};
+use plantao_node_rules::security::dpo::{
+    AlertKind, PrivacySettings, ProgramBusiestHour, UnusualUse, recent_hourly_charts_max,
+};
 use plantao_node_rules::{ActorId, ClusterTime, PatientId, View, ViewFault, rows};
 use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,7 +24,7 @@ const SHORT_MINUTES: i64 = 10;
 const PATIENTS_MAX: usize = 5_000;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct CounterKey(AlertKind, Option<ActorId>);
+struct AlertKindAndActor(AlertKind, Option<ActorId>);
 
 #[derive(Default)]
 struct MinuteCounts {
@@ -38,13 +40,13 @@ type ProgramUse = (ActorId, ClusterTime);
 
 #[derive(Default)]
 pub(super) struct UsageCounter {
-    minutes: BTreeMap<(CounterKey, i64), MinuteCounts>,
+    minutes: BTreeMap<(AlertKindAndActor, i64), MinuteCounts>,
     /// The minutes whose preceding hour has gained entries since the last call of `find_unusual_uses`.
-    changed: BTreeSet<(CounterKey, i64)>,
+    changed: BTreeSet<(AlertKindAndActor, i64)>,
     /// For each person: the current use of a web app, and the one before.
     web_app_uses: BTreeMap<ActorId, (ProgramUse, Option<ProgramUse>)>,
     unusual_uses: Vec<UnusualUse>,
-    /// The most charts read in one hour, by program and day, since the last call of `take_peaks`.
+    /// The most charts read in one hour, by program and day, since the last call of `take_program_chart_peaks`.
     peaks: BTreeMap<(ActorId, u32), u32>,
 }
 
@@ -62,7 +64,7 @@ impl UsageCounter {
         let actor = entry.actor;
         let at = entry.made_at.unwrap_or(entry.at);
         if let Some(through) = actor.via_program {
-            self.track_web_app(actor.id, (through.program, at));
+            self.detect_use_from_two_places(actor.id, (through.program, at));
         }
         let is_chart = matches!(entry.module, Module::Records | Module::Images | Module::Documents);
         // A program with a secret can list every patient from the internet, so each of its patient reads counts.
@@ -71,16 +73,16 @@ impl UsageCounter {
             (Action::Read, _, 0)
                 if entry.patient.is_some() && actor.via_program.is_none() && (is_chart || has_secret()?) =>
             {
-                CounterKey(AlertKind::ManyChartsByProgram, Some(actor.id))
+                AlertKindAndActor(AlertKind::ManyChartsByProgram, Some(actor.id))
             }
             (Action::Read, _, 0) if is_chart && entry.patient.is_some() => {
                 let hour = zone_of(limits.view, actor.unit, limits.zone)?.local_time(at).hour();
                 if limits.settings.is_night(hour.unsigned_abs()) {
                     self.record_unusual_use(AlertKind::Night, actor.id, at);
                 }
-                CounterKey(AlertKind::ManyCharts, Some(actor.id))
+                AlertKindAndActor(AlertKind::ManyCharts, Some(actor.id))
             }
-            (Action::Read, _, 1..) => CounterKey(AlertKind::RefusedReads, Some(actor.id)),
+            (Action::Read, _, 1..) => AlertKindAndActor(AlertKind::RefusedReads, Some(actor.id)),
             (Action::SignIn, Object::Person(login), 1..) => {
                 let until = rows::person(limits.view, login)?.and_then(|row| row.access.locked_until);
                 // Further attempts at a locked login belong to its alert.
@@ -88,7 +90,7 @@ impl UsageCounter {
                     self.record_unusual_use(AlertKind::Lockout, login, at);
                     return Ok(true);
                 }
-                CounterKey(AlertKind::FailedSignIns, None)
+                AlertKindAndActor(AlertKind::FailedSignIns, None)
             }
             _ => return Ok(actor.via_program.is_some()),
         };
@@ -106,7 +108,7 @@ impl UsageCounter {
 
     /// Returns the unusual uses found since the last call.
     pub(super) fn find_unusual_uses(&mut self, limits: &AlertContext<'_>) -> Result<Vec<UnusualUse>, ViewFault> {
-        for (series @ CounterKey(kind, actor), minute) in std::mem::take(&mut self.changed) {
+        for (series @ AlertKindAndActor(kind, actor), minute) in std::mem::take(&mut self.changed) {
             let last = |minutes: i64| {
                 self.minutes.range((series, minute + 1 - minutes)..=(series, minute)).map(|(_, one)| one)
             };
@@ -127,7 +129,9 @@ impl UsageCounter {
                     *peak = count.max(*peak);
                     (
                         count,
-                        settings.charts_per_hour.max(recent_peak_charts(limits.view, program, day)?.saturating_mul(3)),
+                        settings
+                            .charts_per_hour
+                            .max(recent_hourly_charts_max(limits.view, program, day)?.saturating_mul(3)),
                     )
                 }
                 _ => (charts(), settings.charts_per_hour),
@@ -141,13 +145,13 @@ impl UsageCounter {
     }
 
     /// Removes and returns at most `limit` of the peaks that have grown.
-    pub(super) fn take_peaks(&mut self, limit: usize) -> Vec<ProgramPeak> {
+    pub(super) fn take_program_chart_peaks(&mut self, limit: usize) -> Vec<ProgramBusiestHour> {
         let taken = std::iter::from_fn(|| self.peaks.pop_first()).take(limit);
-        taken.map(|((program, day), charts)| ProgramPeak { program, day, charts }).collect()
+        taken.map(|((program, day), charts)| ProgramBusiestHour { program, day, charts }).collect()
     }
 
     /// Tracks a person's web app. Moving to another one is normal after a failure; returning to the first within minutes is not.
-    fn track_web_app(&mut self, person: ActorId, (program, at): ProgramUse) {
+    fn detect_use_from_two_places(&mut self, person: ActorId, (program, at): ProgramUse) {
         let (current, before) = self.web_app_uses.entry(person).or_insert(((program, at), None));
         if at < current.1 {
             return;

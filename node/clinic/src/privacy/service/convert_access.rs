@@ -4,7 +4,7 @@ use super::convert_duties::{actor_name, decrypt_text};
 use super::{PrivacyOfficerServices, json_time};
 use crate::directory::units;
 use crate::grpc::convert::{ApiResult, id_to_wire, matter_id, role_name};
-use crate::grpc::validate::{REASON_CHARS_MAX, check_line};
+use crate::grpc::validate::{REASON_CHARS_MAX, check_single_line_text};
 use crate::pipeline::{Draft, Error};
 use crate::privacy::Privacy;
 use crate::privacy::dpo_data::ActorDescription;
@@ -150,7 +150,7 @@ pub(super) async fn sign_review_draft(
         return Err(Error::Denied);
     }
     let id = matter_id("id", &request.id)?;
-    let remarks = check_line("remarks", &request.remarks, 0, REASON_CHARS_MAX)?;
+    let remarks = check_single_line_text("remarks", &request.remarks, 0, REASON_CHARS_MAX)?;
     let remarks = Privacy::new(services.requests()).encrypt_dpo_text(id.as_bytes(), remarks.as_bytes())?;
     Ok(Draft::Plain(Command::SignReview(rules::SignReview { id, remarks })))
 }

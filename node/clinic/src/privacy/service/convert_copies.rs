@@ -4,7 +4,7 @@ use super::PrivacyOfficerServices;
 use super::convert_access::actors_with_access;
 use super::convert_duties::{actor_name, page_of_rows, parse_time_or_now};
 use crate::agenda;
-use crate::agenda::convert::FromTexts;
+use crate::agenda::convert::FromBookingTexts;
 use crate::audit;
 use crate::grpc::convert;
 use crate::grpc::convert::{ApiResult, actor_id, id_to_wire, invalid, matter_id, patient_id, role_name};
@@ -13,7 +13,7 @@ use crate::patients;
 use crate::pipeline::{Draft, Requests};
 use crate::privacy::Privacy;
 use crate::privacy::dpo::duties::DeadlineCalculator;
-use crate::privacy::patient_copy::{CopyCursor, CopyItem, EarlierVersion};
+use crate::privacy::patient_copy::{CopyItem, EarlierVersion, PatientCopyCursor};
 use crate::records;
 use plantao_node_rules::clinic::agenda::Slot;
 use plantao_node_rules::clinic::audit::{Action, Module};
@@ -112,7 +112,7 @@ pub(super) async fn read_copy_page(
     actor: &Actor,
     request: &v1::ReadCopyRequest,
 ) -> ApiResult<v1::ReadCopyResponse> {
-    let Some(from) = CopyCursor::parse(&request.page_token) else {
+    let Some(from) = PatientCopyCursor::parse(&request.page_token) else {
         return invalid("page_token", Phrase("service-not-valid-token-of-list"));
     };
     let requests = services.requests();
@@ -137,17 +137,17 @@ pub(super) async fn read_copy_page(
     let item = |(item, earlier): (_, Vec<_>)| {
         Ok(v1::CopyItem {
             item: Some(item_to_wire(requests, item)?),
-            earlier: earlier.into_iter().map(earlier_to_wire).collect(),
+            earlier: earlier.into_iter().map(earlier_version_to_wire).collect(),
         })
     };
-    let (gaps, denial) = Privacy::new(requests).copy_warnings(request.number).await?;
+    let (gaps, denial) = Privacy::new(requests).patient_copy_warnings(request.number).await?;
     Ok(v1::ReadCopyResponse {
         as_of: None,
         items: found.into_iter().zip(earlier).map(item).collect::<ApiResult<_>>()?,
         next_page_token: next.map(|next| next.page_token().into()).unwrap_or_default(),
         names: names.into_values().flatten().collect(),
         gaps: convert::gaps_to_wire(gaps),
-        denial: denial.map(records::convert::denial_to_wire),
+        denial: denial.map(records::convert::allergy_denial_to_wire),
     })
 }
 
@@ -206,7 +206,7 @@ fn item_to_wire(requests: &Requests, item: CopyItem) -> ApiResult<Item> {
     })
 }
 
-fn earlier_to_wire(version: EarlierVersion) -> v1::EarlierVersion {
+fn earlier_version_to_wire(version: EarlierVersion) -> v1::EarlierVersion {
     match version {
         EarlierVersion::Registration(at, content) => v1::EarlierVersion {
             written_ms: at.millis(),

@@ -3,7 +3,7 @@
 use super::PrivacyOfficerServices;
 use crate::grpc::convert;
 use crate::grpc::convert::{ApiResult, copy_id, id_to_wire, invalid, parse_optional};
-use crate::grpc::validate::{REASON_CHARS_MAX, check_line};
+use crate::grpc::validate::{REASON_CHARS_MAX, check_single_line_text};
 use crate::pipeline::profiles::Profiles;
 use crate::pipeline::{Draft, Requests};
 use crate::privacy::Privacy;
@@ -62,7 +62,7 @@ pub(crate) fn parse_country(code: &str) -> ApiResult<String> {
     if code.len() == 2 && code.bytes().all(|letter| letter.is_ascii_uppercase()) && !residency::is_country(code) {
         return invalid("country", Phrase("service-not-valid-country-code"));
     }
-    check_line("country", code, 0, 2)
+    check_single_line_text("country", code, 0, 2)
 }
 
 /// Returns one page of the rows that `filter` accepts, newest first, and the token of the next page.
@@ -209,7 +209,7 @@ pub(super) async fn review_alert_draft(
     _: &Actor,
     request: &v1::ReviewAlertRequest,
 ) -> ApiResult<Draft> {
-    let explanation = check_line("explanation", &request.explanation, 1, REASON_CHARS_MAX)?;
+    let explanation = check_single_line_text("explanation", &request.explanation, 1, REASON_CHARS_MAX)?;
     let sealed =
         Privacy::new(services.requests()).encrypt_dpo_text(&alert_object_id(request.number), explanation.as_bytes())?;
     Ok(Draft::Plain(Command::ReviewAlert(rules::ReviewAlert(request.number, sealed))))
@@ -257,9 +257,10 @@ pub(super) async fn transfer_basis_draft(
     let Some(v1::TransferBasis { country, basis }) = &request.basis else {
         return invalid("basis", Phrase("request-missing"));
     };
-    let basis = check_line("basis", basis, 0, plantao_node_rules::model::limits::REASON_BYTES_MAX)?;
+    let basis = check_single_line_text("basis", basis, 0, plantao_node_rules::model::limits::REASON_BYTES_MAX)?;
     // Removing a basis works for any code, even one that is not a known country.
-    let country = if basis.is_empty() { check_line("country", country, 0, 2) } else { parse_country(country) }?;
+    let country =
+        if basis.is_empty() { check_single_line_text("country", country, 0, 2) } else { parse_country(country) }?;
     Ok(Draft::Plain(Command::SetTransferBasis(rules::SetTransferBasis { country, basis })))
 }
 

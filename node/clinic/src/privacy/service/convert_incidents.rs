@@ -4,7 +4,7 @@ use super::convert_duties::{actor_name, decrypt_text, page_of_rows, parse_recent
 use super::{PrivacyOfficerServices, convert_letters, convert_theft};
 use crate::grpc::convert;
 use crate::grpc::convert::{ApiResult, actor_id, id_to_wire, invalid, matter_id, parse_optional, patient_id};
-use crate::grpc::validate::check_line;
+use crate::grpc::validate::check_single_line_text;
 use crate::outbox::OutboxRequests;
 use crate::pipeline::{Draft, Error};
 use crate::privacy::Privacy;
@@ -14,7 +14,7 @@ use plantao_node_rules::clinic::audit::Action;
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::security::dpo as rules;
 use plantao_node_rules::security::dpo::{
-    AffectedCounts, AffectedScope, IncidentEntryRow, IncidentRow, IncidentStep, ResponseDecision, ResponsePhase,
+    AffectedCounts, AffectedScope, IncidentDutyStep, IncidentEntryRow, IncidentRow, IncidentStep, ResponsePhase,
 };
 use plantao_node_rules::{Actor, ClusterTime, Command, rows};
 use plantao_proto::public::v1::{self, IncidentDecision, IncidentPhase, incident_entry};
@@ -43,14 +43,14 @@ const PHASES: [(ResponsePhase, IncidentPhase); 6] = [
     (ResponsePhase::Communication, IncidentPhase::Communication),
 ];
 
-const DECISIONS: [(ResponseDecision, IncidentDecision); 7] = [
-    (ResponseDecision::DeclarationSent, IncidentDecision::DeclarationSent),
-    (ResponseDecision::RegulatorNotified, IncidentDecision::AuthorityTold),
-    (ResponseDecision::RegulatorNotifiedInPart, IncidentDecision::AuthorityToldInPart),
-    (ResponseDecision::SupplementSent, IncidentDecision::SupplementSent),
-    (ResponseDecision::PatientsNotified, IncidentDecision::PatientsTold),
-    (ResponseDecision::NoNotice, IncidentDecision::NoNotice),
-    (ResponseDecision::Closed, IncidentDecision::Closed),
+const DECISIONS: [(IncidentDutyStep, IncidentDecision); 7] = [
+    (IncidentDutyStep::DeclarationSent, IncidentDecision::DeclarationSent),
+    (IncidentDutyStep::RegulatorNotified, IncidentDecision::AuthorityTold),
+    (IncidentDutyStep::RegulatorNotifiedInPart, IncidentDecision::AuthorityToldInPart),
+    (IncidentDutyStep::SupplementSent, IncidentDecision::SupplementSent),
+    (IncidentDutyStep::PatientsNotified, IncidentDecision::PatientsTold),
+    (IncidentDutyStep::NoNotice, IncidentDecision::NoNotice),
+    (IncidentDutyStep::Closed, IncidentDecision::Closed),
 ];
 
 fn enum_to_wire<T: PartialEq, W: Copy + Into<i32>>(pairs: &[(T, W)], value: &T) -> i32 {
@@ -70,7 +70,7 @@ pub(super) async fn open_incident_draft(
     request: &v1::OpenIncidentRequest,
 ) -> ApiResult<Draft> {
     let id = matter_id("id", &request.id)?;
-    let title = check_line("title", &request.title, 1, TITLE_CHARS_MAX)?;
+    let title = check_single_line_text("title", &request.title, 1, TITLE_CHARS_MAX)?;
     Ok(Draft::Plain(Command::OpenIncident(rules::OpenIncident {
         id,
         title: Privacy::new(services.requests()).encrypt_dpo_text(id.as_bytes(), title.as_bytes())?,
@@ -80,7 +80,7 @@ pub(super) async fn open_incident_draft(
     })))
 }
 
-pub(super) async fn entry_draft(
+pub(super) async fn incident_entry_draft(
     services: &PrivacyOfficerServices,
     actor: &Actor,
     request: &v1::AddIncidentEntryRequest,
@@ -92,7 +92,7 @@ pub(super) async fn entry_draft(
         return invalid("entry.step", Phrase("request-missing"));
     };
     let text = text.trim().replace("\r\n", "\n");
-    check_line("text", &text.replace(['\n', '\t'], " "), 0, TEXT_CHARS_MAX)?;
+    check_single_line_text("text", &text.replace(['\n', '\t'], " "), 0, TEXT_CHARS_MAX)?;
     if text.len() > rules::TEXT_BYTES_MAX {
         return invalid("text", Phrase("service-too-long"));
     }
@@ -132,7 +132,7 @@ fn parse_scope(asked: &v1::IncidentScope) -> ApiResult<AffectedScope> {
             period: convert::parse_interval(asked.from_ms, asked.to_ms)?,
         },
         (0, false) => AffectedScope::Lost {
-            place: check_line("lost_place", &asked.lost_place, 1, TITLE_CHARS_MAX)?,
+            place: check_single_line_text("lost_place", &asked.lost_place, 1, TITLE_CHARS_MAX)?,
             until: parse_recent_time("to_ms", asked.to_ms)?,
             keys_lost: asked.keys_lost,
         },
@@ -168,7 +168,7 @@ fn recount_incident(services: &PrivacyOfficerServices, number: u32, scope: Affec
     let head = rows::audit_head(view)?.sequence;
     let known = counts().get(&number).cloned();
     let counted = match known {
-        Some((former, seen, counted)) if former == scope && !rules::may_be_outdated_since(view, &scope, seen)? => {
+        Some((former, seen, counted)) if former == scope && !rules::affected_may_have_changed(view, &scope, seen)? => {
             counted
         }
         _ => count_affected(services, &scope)?,
@@ -199,7 +199,7 @@ pub(super) async fn get_incident(
 ) -> ApiResult<v1::GetIncidentResponse> {
     Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
     let mut row = incident_row(services, request.number)?;
-    let is_open = row.decided_at(ResponseDecision::Closed).is_none();
+    let is_open = row.decided_at(IncidentDutyStep::Closed).is_none();
     let mut gaps = Vec::new();
     if let Some((scope @ AffectedScope::Actors { .. }, counted)) = row.scope.as_mut().filter(|_| is_open) {
         let number = request.number;
@@ -220,8 +220,11 @@ pub(super) async fn get_incident(
         theft,
         authority_draft: [if gaps.is_empty() { "" } else { COUNT_IN_DOUBT }, &facts.regulator_draft()].concat(),
         patients_draft: facts.patients_draft(),
-        declaration_draft: convert_letters::declaration_text(services, &facts, &incident, &entries),
-        missing: convert_letters::missing_phases(&incident, &entries).into_iter().map(Into::into).collect(),
+        declaration_draft: convert_letters::notice_declaration_text(services, &facts, &incident, &entries),
+        missing: convert_letters::undocumented_incident_phases(&incident, &entries)
+            .into_iter()
+            .map(Into::into)
+            .collect(),
         controller: facts.controller,
         officer: facts.officer,
         incident: Some(incident),
@@ -241,11 +244,11 @@ fn incident_to_wire(services: &PrivacyOfficerServices, row: &IncidentRow) -> Api
         due_day: deadlines.notices_deadline(row).to_string(),
         phase: enum_to_wire(&PHASES, &row.phase),
         authority_told_ms: ms(row.regulator_notified_at()),
-        patients_told_ms: ms(row.decided_at(ResponseDecision::PatientsNotified)),
-        closed_ms: ms(row.decided_at(ResponseDecision::Closed)),
-        supplement_due_day: deadlines.supplement_deadline(row).map(|day| day.to_string()).unwrap_or_default(),
-        declaration_due_day: deadlines.declaration_deadline(row).map(|day| day.to_string()).unwrap_or_default(),
-        declared_ms: ms(row.decided_at(ResponseDecision::DeclarationSent)),
+        patients_told_ms: ms(row.decided_at(IncidentDutyStep::PatientsNotified)),
+        closed_ms: ms(row.decided_at(IncidentDutyStep::Closed)),
+        supplement_due_day: deadlines.anpd_supplement_deadline(row).map(|day| day.to_string()).unwrap_or_default(),
+        declaration_due_day: deadlines.notice_declaration_deadline(row).map(|day| day.to_string()).unwrap_or_default(),
+        declared_ms: ms(row.decided_at(IncidentDutyStep::DeclarationSent)),
         no_notice: row.has_decided_against_notices(),
         scope,
         affected,

@@ -6,11 +6,11 @@ use super::convert_theft::unit_servers as unit_computers;
 use super::{PrivacyOfficerServices, json_enum_name, json_time};
 use crate::agenda::convert::state_to_wire;
 use crate::grpc::convert::{ApiResult, invalid, role_name};
-use crate::grpc::validate::{REASON_CHARS_MAX, check_line};
+use crate::grpc::validate::{REASON_CHARS_MAX, check_single_line_text};
 use crate::pipeline::{Draft, Error, Requests, role_of};
 use crate::privacy::Privacy;
 use crate::privacy::dpo::statistics::yearly_statistics;
-use crate::privacy::dpo_data::CountedKind;
+use crate::privacy::dpo_data::StatisticsEventKind;
 use crate::scan::ItemCounts;
 use plantao_messages::{dpo as say, say};
 use plantao_net::identity::Kind;
@@ -40,7 +40,7 @@ const CLASSES: [(DataClass, Module); 8] = [
 ];
 
 /// Completes the statement, so that it has exactly one entry for each data class.
-fn complete_statement(statement: v1::Statement) -> v1::Statement {
+fn fill_missing_data_classes(statement: v1::Statement) -> v1::Statement {
     let class = |(class, _): (DataClass, _)| {
         let given = statement.classes.iter().find(|one| one.class() == class).cloned();
         given.unwrap_or(v1::ClassStatement { class: class.into(), ..Default::default() })
@@ -57,7 +57,7 @@ fn count_missing_fields(statement: &v1::Statement) -> u32 {
     statement_fields(statement).map(|text| u32::from(text.trim().is_empty())).sum()
 }
 
-pub(super) fn statement_of(services: &PrivacyOfficerServices) -> ApiResult<v1::Statement> {
+pub(super) fn read_processing_statement(services: &PrivacyOfficerServices) -> ApiResult<v1::Statement> {
     read_statement(services.requests())
 }
 
@@ -72,18 +72,19 @@ pub(crate) fn clinic_name(requests: &Requests) -> ApiResult<String> {
 fn read_statement(requests: &Requests) -> ApiResult<v1::Statement> {
     let sealed = rules::inventory_statement(requests.view())?.map(|row| row.content).unwrap_or_default();
     let bytes = Privacy::new(requests).decrypt_dpo_text(STATEMENT, &sealed)?;
-    v1::Statement::decode(bytes.as_slice()).map(complete_statement).map_err(|_| Error::Damaged)
+    v1::Statement::decode(bytes.as_slice()).map(fill_missing_data_classes).map_err(|_| Error::Damaged)
 }
 
-pub(super) async fn statement_draft(
+pub(super) async fn processing_statement_draft(
     services: &PrivacyOfficerServices,
     _: &Actor,
     request: &v1::SetStatementRequest,
 ) -> ApiResult<Draft> {
-    let Some(statement) = request.statement.clone().map(complete_statement) else {
+    let Some(statement) = request.statement.clone().map(fill_missing_data_classes) else {
         return invalid("statement", Phrase("request-missing"));
     };
-    statement_fields(&statement).try_for_each(|text| check_line("statement", text, 0, REASON_CHARS_MAX).map(drop))?;
+    statement_fields(&statement)
+        .try_for_each(|text| check_single_line_text("statement", text, 0, REASON_CHARS_MAX).map(drop))?;
     let content = Privacy::new(services.requests()).encrypt_dpo_text(STATEMENT, &statement.encode_to_vec())?;
     Ok(Draft::Plain(Command::SetStatement(SetStatement { content, missing: count_missing_fields(&statement) })))
 }
@@ -94,7 +95,7 @@ pub(super) async fn get_inventory(
     request: &v1::GetInventoryRequest,
 ) -> ApiResult<v1::GetInventoryResponse> {
     Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
-    let statement = statement_of(services)?;
+    let statement = read_processing_statement(services)?;
     let missing = count_missing_fields(&statement);
     if request.only_statement {
         return Ok(v1::GetInventoryResponse { statement: Some(statement), missing, ..Default::default() });
@@ -150,7 +151,7 @@ fn data_class_facts(
     counts: ItemCounts,
 ) -> ApiResult<Vec<v1::ClassFacts>> {
     let view = services.requests().view();
-    let of_patients = say::patient_retention(rows::privacy_head(view)?.chart_years());
+    let of_patients = say::patient_retention_text(rows::privacy_head(view)?.chart_years());
     let facts = |(class, module): (DataClass, Module)| {
         let (count, retention) = match class {
             DataClass::Bookings => (counts.bookings, of_patients.as_str()),
@@ -205,8 +206,8 @@ pub(super) async fn get_statistics(
         .await?;
     let cells = found.into_iter().map(|(cell, (count, patients))| {
         let what = match cell.what {
-            CountedKind::Booking(state) => statistics_cell::What::BookingState(state_to_wire(state).into()),
-            CountedKind::Record(kind) => statistics_cell::What::RecordKind(kind),
+            StatisticsEventKind::Booking(state) => statistics_cell::What::BookingState(state_to_wire(state).into()),
+            StatisticsEventKind::Record(kind) => statistics_cell::What::RecordKind(kind),
         };
         let month = cell.month.unsigned_abs().into();
         let age_band = cell.band.to_owned();

@@ -1,7 +1,7 @@
 //! Builds the parts of an incident's file that leave the clinic: the facts for its draft notices, and its signed report.
 
 use super::convert_duties::actor_name;
-use super::convert_inventory::statement_of;
+use super::convert_inventory::read_processing_statement;
 use super::{PrivacyOfficerServices, json_enum_name, json_time};
 use crate::grpc::convert::{ApiResult, actor_id};
 use plantao_messages::dpo::IncidentFacts;
@@ -23,7 +23,7 @@ pub(super) fn incident_facts(
             |one: &&v1::IncidentEntry| phases.iter().any(|phase| one.step == Some(Step::Phase((*phase).into())));
         Vec::from_iter(entries.iter().filter(is_wanted).map(|one| one.text.as_str())).join("\n")
     };
-    let v1::Statement { controller, officer, processors, .. } = statement_of(services)?;
+    let v1::Statement { controller, officer, processors, .. } = read_processing_statement(services)?;
     let scope = incident.scope.as_ref();
     let notified_ms = [incident.authority_told_ms, incident.patients_told_ms];
     let last_ms = if notified_ms.contains(&0) {
@@ -51,7 +51,7 @@ pub(super) fn incident_facts(
 }
 
 /// Returns the declaration, which is empty until the patients have been notified.
-pub(super) fn declaration_text(
+pub(super) fn notice_declaration_text(
     services: &PrivacyOfficerServices,
     facts: &IncidentFacts,
     incident: &v1::Incident,
@@ -65,7 +65,10 @@ pub(super) fn declaration_text(
 
 /// Lists the phases that still need a note (Resolution CD/ANPD 15/2024, art. 10, § 1). A reason for sending no notice counts as
 /// the assessment.
-pub(super) fn missing_phases(incident: &v1::Incident, entries: &[v1::IncidentEntry]) -> Vec<IncidentPhase> {
+pub(super) fn undocumented_incident_phases(
+    incident: &v1::Incident,
+    entries: &[v1::IncidentEntry],
+) -> Vec<IncidentPhase> {
     use IncidentPhase::{Assessment, Communication, Containment, Eradication, Identification, Recovery};
     let has = |phase: IncidentPhase| entries.iter().any(|one| one.step == Some(Step::Phase(phase.into())));
     let is_needless = |phase| match phase {
@@ -86,9 +89,9 @@ pub(super) fn report_json(
     incident: &v1::Incident,
     entries: &[v1::IncidentEntry],
 ) -> ApiResult<Value> {
-    let v1::Statement { controller, officer, .. } = statement_of(services)?;
+    let v1::Statement { controller, officer, .. } = read_processing_statement(services)?;
     let given = |text: &str| json!(Some(text).filter(|text| !text.is_empty()));
-    let missing = missing_phases(incident, entries)
+    let missing = undocumented_incident_phases(incident, entries)
         .into_iter()
         .map(|phase| json_enum_name(phase.as_str_name(), "INCIDENT_PHASE_"));
     Ok(json!({

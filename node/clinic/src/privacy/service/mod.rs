@@ -106,13 +106,13 @@ let message = request.get_ref();
 methods! {
     writes {
         set_desk_settings: SetDeskSettingsRequest -> SetDeskSettingsResponse, convert_duties::settings_draft;
-        set_statement: SetStatementRequest -> SetStatementResponse, convert_inventory::statement_draft;
+        set_statement: SetStatementRequest -> SetStatementResponse, convert_inventory::processing_statement_draft;
         open_copy_request: OpenCopyRequestRequest -> OpenCopyRequestResponse, convert_copies::open_request_draft;
         end_copy_request: EndCopyRequestRequest -> EndCopyRequestResponse, convert_copies::end_request_draft;
         note_copy_exported: NoteCopyExportedRequest -> NoteCopyExportedResponse, convert_copies::copy_exported_draft;
         review_alert: ReviewAlertRequest -> ReviewAlertResponse, convert_duties::review_alert_draft;
         open_incident: OpenIncidentRequest -> OpenIncidentResponse, convert_incidents::open_incident_draft;
-        add_incident_entry: AddIncidentEntryRequest -> AddIncidentEntryResponse, convert_incidents::entry_draft;
+        add_incident_entry: AddIncidentEntryRequest -> AddIncidentEntryResponse, convert_incidents::incident_entry_draft;
         sign_access_review: SignAccessReviewRequest -> SignAccessReviewResponse, convert_access::sign_review_draft;
         set_transfer_basis: SetTransferBasisRequest -> SetTransferBasisResponse, convert_duties::transfer_basis_draft;
         declare_country: DeclareCountryRequest -> DeclareCountryResponse, convert_duties::country_draft;

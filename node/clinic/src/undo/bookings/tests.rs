@@ -141,7 +141,7 @@ impl Clinic {
             plan.items.extend(plan_booking(&self.view, scope, since, id).unwrap().map(|(item, _)| item));
         }
         plan.items.sort_by_key(PlanItem::sort_key);
-        group_into_entries(&self.view, &mut plan).unwrap();
+        group_into_log_entries(&self.view, &mut plan).unwrap();
         plan
     }
 
@@ -234,7 +234,7 @@ impl Clinic {
 
 proptest! {
     #[test]
-    fn every_plan_is_accepted_and_produces_the_planned_state(
+    fn every_booking_undo_plan_is_accepted_and_produces_the_planned_state(
         before in operations(30),
         since in operations(30),
         by in prop::option::of(1_u8..4),

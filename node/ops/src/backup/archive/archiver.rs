@@ -6,11 +6,11 @@ use super::lineage;
 use super::mark::ArchiveMark;
 use super::peers::ArchivePeers;
 use super::retention::RetentionPolicy;
-use super::series::{ArchiveSeries, SeriesTarget};
+use super::series::{ArchiveSeries, SeriesWriteOptions};
 use super::settings::ArchiveSettings;
-use super::writer::{ArchiveWriter, WriterInput};
+use super::writer::{ArchiveWriter, ArchiveWriterSources};
 use plantao_net::archive::{
-    ArchiveGrant, ArchiveLocation, FileName, Head, PublicKey, RestorablePeriod, SeriesListing, Signer,
+    ArchiveLocation, ArchiveWritePermit, FileName, Head, PublicKey, RestorablePeriod, SeriesListing, Signer,
 };
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_clinic::metrics;
@@ -116,18 +116,18 @@ struct Inner {
     identity: Arc<NodeIdentity>,
     snapshots: Arc<SnapshotStore>,
     peers: ArchivePeers,
-    input: WriterInput,
-    target: SeriesTarget,
+    input: ArchiveWriterSources,
+    target: SeriesWriteOptions,
     policy: RetentionPolicy,
     interval: Duration,
     status: watch::Sender<ArchiveStatus>,
-    pending_input: Mutex<PendingInput>,
+    pending_input: Mutex<QueuedArchiverInput>,
     wake: Notify,
 }
 
 /// Input that other tasks have queued for the archiver's next run.
 #[derive(Default)]
-struct PendingInput {
+struct QueuedArchiverInput {
     /// This node has applied everything that was committed up to this time.
     complete_ms: Option<i64>,
     damaged: BTreeSet<FileName>,
@@ -153,8 +153,8 @@ impl Archiver {
             mark: ArchiveMark::default(),
         };
         Self(Arc::new(Inner {
-            input: WriterInput { log, state: Arc::clone(requests.state()), revoked_file },
-            target: SeriesTarget { directory: data_dir, free_bytes_min, signer: Arc::new(signer), entropy },
+            input: ArchiveWriterSources { log, state: Arc::clone(requests.state()), revoked_file },
+            target: SeriesWriteOptions { directory: data_dir, free_bytes_min, signer: Arc::new(signer), entropy },
             policy: RetentionPolicy { days: settings.days, bytes_max: settings.bytes_max },
             interval: settings.interval,
             status: watch::Sender::new(status),
@@ -189,11 +189,11 @@ impl Archiver {
     /// Returns the folder of this node's series within the archive's directory.
     pub(super) fn series_folder(&self) -> String {
         let rotations = rows::cluster_signing_keys(&*self.0.input.state).unwrap_or_default();
-        ArchiveGrant::series_folder(self.0.identity.node.0, &self.signer_after(&rotations).public())
+        ArchiveWritePermit::series_folder(self.0.identity.node.0, &self.signer_after_rotations(&rotations).public())
     }
 
     /// Each key rotation gives the node a new signing key, and with it a new series.
-    fn signer_after(&self, rotations: &[ClusterSigningKeys]) -> Arc<Signer> {
+    fn signer_after_rotations(&self, rotations: &[ClusterSigningKeys]) -> Arc<Signer> {
         let first = &self.0.target.signer;
         rotations.last().map_or_else(|| Arc::clone(first), |last| Arc::new(first.derive(&last.after.0)))
     }
@@ -235,7 +235,7 @@ impl Archiver {
         }
     }
 
-    fn pending_input(&self) -> std::sync::MutexGuard<'_, PendingInput> {
+    fn pending_input(&self) -> std::sync::MutexGuard<'_, QueuedArchiverInput> {
         self.0.pending_input.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -294,7 +294,7 @@ impl Archiver {
         }
         writer
             .series
-            .set_image_count(rows::images_head(&*self.0.input.state).map_err(ArchiveWriteError::input)?.images);
+            .set_image_count(rows::image_counters(&*self.0.input.state).map_err(ArchiveWriteError::input)?.images);
         let pending_input = std::mem::take(&mut *self.pending_input());
         for name in &pending_input.damaged {
             writer.series.verify_reported_file(name).await?;
@@ -329,7 +329,7 @@ impl Archiver {
             return Ok(None);
         };
         let location = self.open_location()?;
-        let target = SeriesTarget { signer: self.signer_after(&rotations), ..target.clone() };
+        let target = SeriesWriteOptions { signer: self.signer_after_rotations(&rotations), ..target.clone() };
         let survey = SeriesListing::read_from(&location).await?;
         let key = target.signer.public();
         // After a power cut the rows may be behind the archive until the node has applied its log again.

@@ -24,7 +24,7 @@ impl ErasureLists {
         self.until_ms = self.until_ms.max(until_ms);
     }
 
-    pub(super) fn add_doubted_list(&mut self, keys: &[ErasedKey]) {
+    pub(super) fn add_unverified_list(&mut self, keys: &[ErasedKey]) {
         self.doubted.extend(erasure_times_by_key(keys));
     }
 
@@ -46,7 +46,7 @@ impl ErasureLists {
         if is_verified {
             self.add_verified_list(&list.keys, list.until_ms)
         } else {
-            self.add_doubted_list(&list.keys)
+            self.add_unverified_list(&list.keys)
         }
         Ok(is_verified)
     }

@@ -31,7 +31,7 @@ pub(super) struct ArchivedKeys {
 }
 
 /// The changes that put the keys back into replayed rows.
-pub(super) struct KeyRestoration {
+pub(super) struct KeyRestoringChanges {
     pub(super) changes: Changes,
     /// The number of patients and units whose key is neither in a key file nor on an erasure list.
     pub(super) lost_key_count: u64,
@@ -54,7 +54,7 @@ impl ArchivedKeys {
 
     /// Stores the cluster's own key rows from `set`, unless they are incomplete or an earlier set has supplied them.
     pub(super) fn add_cluster_keys(&mut self, set: &Changes) {
-        let ends = [rows::recovery_slot_key(), rows::data_key_row_key(KeyOwner::ContentTag)];
+        let ends = [rows::recovery_slot_row_key(), rows::data_key_row_key(KeyOwner::ContentTag)];
         let has_public_keys = set.keys().any(|row| row.first() == Some(&prefix::CLUSTER_KEYS));
         if self.cluster_keys.rows().is_empty() && has_public_keys && ends.iter().all(|row| set.contains_key(row)) {
             self.cluster_keys.write(set);
@@ -81,7 +81,7 @@ impl ArchivedKeys {
         (cluster, root): (ClusterId, &RootKey),
         lists: &ErasureLists,
         now: ClusterTime,
-    ) -> Result<KeyRestoration, ReadError> {
+    ) -> Result<KeyRestoringChanges, ReadError> {
         let (mut rows, mut lost_key_count, held) = (Overlay::new(view), 0, rows::key_rows(view)?);
         let is_owned = |row: &[u8]| matches!(rows::data_key_owner(row), Some(KeyOwner::Patient(_) | KeyOwner::Unit(_)));
         let mut epoch = rows::cluster(view)?.map_or(1, |row| row.epoch);
@@ -94,7 +94,7 @@ impl ArchivedKeys {
             );
             epoch = self.epoch()?;
         }
-        rows.write(rotation::adjust_restored_keys(&rows, epoch, now)?);
+        rows.write(rotation::adjust_restored_rotation_rows(&rows, epoch, now)?);
         let keyring = keyring_with_root(cluster, root);
         plantao_node_clinic::pipeline::keys::install_keyring(&keyring, &rows)?;
         if keyring.is_sealed() {
@@ -115,7 +115,7 @@ impl ArchivedKeys {
                 && let Ok(key) = keyring.data_key(owner, whole)
                 && let Some(tokens) = missing_erasure_tokens(&keyring, view, patient, &key)?
             {
-                rows.write(tokens.restored_rows(view)?);
+                rows.write(tokens.token_rows_for_restore(view)?);
             }
             let key = match whole.filter(|_| !is_listed) {
                 Some(key) => key.clone(),
@@ -129,7 +129,7 @@ impl ArchivedKeys {
                 rows.write(Changes::from([(row, Some(codec::encode_row(&key)))]));
             }
         }
-        Ok(KeyRestoration { changes: rows.into_changes(), lost_key_count })
+        Ok(KeyRestoringChanges { changes: rows.into_changes(), lost_key_count })
     }
 }
 

@@ -33,4 +33,4 @@ pub use peers::ArchivePeers;
 pub use replay::{ReplayResult, create_scratch_store, replay};
 pub use sender::{ArchiveSender, PeerArchiveService, chunks_of_image, chunks_of_upload};
 pub use settings::ArchiveSettings;
-pub use sources::{ArchiveSecret, ArchiveSources, LossPolicy};
+pub use sources::{ArchiveSecret, ArchiveSources, LostFilePolicy};

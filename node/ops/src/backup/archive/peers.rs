@@ -5,7 +5,7 @@ use futures_util::TryStreamExt as _;
 use plantao_client::Id;
 use plantao_client::services::receive_file;
 use plantao_net::archive;
-use plantao_net::archive::{ArchiveGrant, ArchiveSource, Catalog, PublicKey, SignedGrant};
+use plantao_net::archive::{ArchiveSource, ArchiveWritePermit, Catalog, PublicKey, SignedArchivePermit};
 use plantao_node_clinic::pipeline::Requests;
 use plantao_node_clinic::privacy::Privacy;
 use plantao_node_raft::consensus::LocalIdentity;
@@ -43,7 +43,7 @@ impl ArchivePeers {
 
     /// Returns the grant for this node's key after `rotations` key rotations. A node with the root key signs the grant itself.
     /// Any other node gets it from the first unit that answers.
-    pub(super) async fn obtain_signing_grant(&self, key: PublicKey, rotations: usize) -> Option<SignedGrant> {
+    pub(super) async fn obtain_signing_grant(&self, key: PublicKey, rotations: usize) -> Option<SignedArchivePermit> {
         if let Some((grant, _)) =
             self.sign_grant(self.own_identity.node, key).filter(|(_, signed_after)| *signed_after as usize == rotations)
         {
@@ -53,7 +53,7 @@ impl ArchivePeers {
         for (_, mut peer) in self.peer_archives().into_iter().filter(|(keyed, _)| *keyed).collect::<Vec<_>>() {
             let request = wire::GetGrantRequest { header: peer.header, node_key: key.0.to_vec().into() };
             if let Ok(Ok(answer)) = timeout(GRANT_TIME_MAX, peer.client.get_grant(request)).await
-                && let Some(grant) = SignedGrant::parse(&answer.get_ref().grant)
+                && let Some(grant) = SignedArchivePermit::parse(&answer.get_ref().grant)
                 && (grant.node, grant.node_key, answer.get_ref().rotations as usize)
                     == (self.own_identity.node, key, rotations)
             {
@@ -79,10 +79,10 @@ impl ArchivePeers {
     }
 
     /// Signs a grant for `node_key`. Also returns the number of rotations that led to the signing key.
-    pub(super) fn sign_grant(&self, node: u64, node_key: PublicKey) -> Option<(SignedGrant, u32)> {
+    pub(super) fn sign_grant(&self, node: u64, node_key: PublicKey) -> Option<(SignedArchivePermit, u32)> {
         let keys = Privacy::new(&self.requests).signing_keys().ok()?;
         let rotations = Privacy::new(&self.requests).rotation_count_of(&keys.signer().public()).ok()?;
-        let grant = ArchiveGrant {
+        let grant = ArchiveWritePermit {
             cluster: self.cluster_name.clone(),
             cluster_id: Id::from_bytes(*self.own_identity.cluster.as_bytes()),
             cluster_key: keys.signer().public(),

@@ -28,7 +28,7 @@ const HEADS_KEPT: usize = 3;
 
 /// Where and how a series is written.
 #[derive(Clone)]
-pub(super) struct SeriesTarget {
+pub(super) struct SeriesWriteOptions {
     pub(super) directory: PathBuf,
     /// No file is added that would leave less free space than this.
     pub(super) free_bytes_min: u64,
@@ -44,7 +44,7 @@ pub(super) struct StagedFile {
 }
 
 pub(super) struct ArchiveSeries {
-    target: SeriesTarget,
+    target: SeriesWriteOptions,
     location: ArchiveLocation,
     head: Head,
     /// The files that the next head will list.
@@ -62,7 +62,7 @@ pub(super) struct ArchiveSeries {
 impl ArchiveSeries {
     /// Opens the series of `head`, and continues from the files that `survey` found.
     pub(super) fn open(
-        target: SeriesTarget,
+        target: SeriesWriteOptions,
         location: ArchiveLocation,
         mut head: Head,
         survey: &SeriesListing,

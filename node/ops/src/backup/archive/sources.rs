@@ -32,7 +32,7 @@ pub enum ArchiveSecret {
 
 /// The policy of a restore for a file that no copy has intact.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum LossPolicy {
+pub enum LostFilePolicy {
     /// [`ArchiveSources::check_loss`] fails.
     Refuse,
     /// The restore continues without the file.
@@ -52,7 +52,7 @@ pub struct ArchiveSources {
     /// The end time of the series that need the recovery key of a later rotation.
     rotated_until_ms: Option<i64>,
     newest_recovery_key: RecoveryKeyLabel,
-    loss: LossPolicy,
+    loss: LostFilePolicy,
     damage_report: Mutex<DamageReport>,
 }
 
@@ -69,7 +69,12 @@ impl ArchiveSources {
     /// # Errors
     /// A location cannot be read, none has an archive, one has an archive that the secret does not authenticate, or the archives
     /// hold several branches.
-    pub fn open(runtime: Handle, names: &[String], secret: ArchiveSecret, loss: LossPolicy) -> Result<Self, ReadError> {
+    pub fn open(
+        runtime: Handle,
+        names: &[String],
+        secret: ArchiveSecret,
+        loss: LostFilePolicy,
+    ) -> Result<Self, ReadError> {
         Self::open_timeline(runtime, names, secret, loss, None)
     }
 
@@ -81,7 +86,7 @@ impl ArchiveSources {
         runtime: Handle,
         names: &[String],
         secret: ArchiveSecret,
-        loss: LossPolicy,
+        loss: LostFilePolicy,
         wanted: Option<&str>,
     ) -> Result<Self, ReadError> {
         let locations = names.iter().map(|name| ArchiveLocation::open(name)).collect::<Result<Vec<_>, _>>()?;
@@ -250,7 +255,7 @@ impl ArchiveSources {
     ///
     /// # Errors
     /// A location cannot be read.
-    pub fn oldest_keys_ms(&self) -> Result<Vec<(CopyId, i64)>, ReadError> {
+    pub fn oldest_key_file_times(&self) -> Result<Vec<(CopyId, i64)>, ReadError> {
         let mut oldest = Vec::new();
         for place in &self.locations {
             let id = self.runtime.block_on(place.copy_id())?.map(|id| CopyId::from_bytes(*id.as_bytes()));
@@ -286,7 +291,7 @@ impl ArchiveSources {
     /// Something was lost, and the caller does not accept a loss.
     pub fn check_loss(&self) -> Result<Vec<Text>, ReadError> {
         let lost = Vec::from_iter(self.damage_report().lost.values().cloned());
-        if lost.is_empty() || self.loss == LossPolicy::Accept { Ok(lost) } else { Err(ReadError::Loss(lost)) }
+        if lost.is_empty() || self.loss == LostFilePolicy::Accept { Ok(lost) } else { Err(ReadError::Loss(lost)) }
     }
 
     /// Reads an encrypted chunk. Its id is its digest and comes from verified rows, which authenticates the chunk.
@@ -301,7 +306,7 @@ impl ArchiveSources {
     ///
     /// # Errors
     /// A location cannot be read.
-    pub fn chunks_with_files(&self) -> Result<BTreeSet<ChunkId>, ReadError> {
+    pub fn stored_chunk_ids(&self) -> Result<BTreeSet<ChunkId>, ReadError> {
         let mut ids = BTreeSet::new();
         for place in &self.locations {
             let paths = self.runtime.block_on(place.list("chunks"))?.into_keys();
@@ -346,7 +351,7 @@ impl ArchiveSources {
         let is_whole =
             self.read_key_files(&self.chosen.catalogs, &mut keys)? & self.read_key_files(ancestor, &mut keys)?;
         // Replaced key files need no signature: a key is used only if it decrypts and a verified row has its key id.
-        for place in self.locations.iter().filter(|_| !is_whole && self.loss == LossPolicy::Accept) {
+        for place in self.locations.iter().filter(|_| !is_whole && self.loss == LostFilePolicy::Accept) {
             for path in self.runtime.block_on(place.list("archive"))?.keys().filter(|path| path.contains("/keys/")) {
                 if let Some(found) =
                     self.runtime.block_on(place.read(path))?.and_then(|file| self.decrypt_and_decode(&file))
@@ -437,7 +442,7 @@ impl SeriesByTrust {
                 sorted.trusted.push(catalog);
                 continue;
             }
-            sorted.erasures.add_doubted_list(&head.erased);
+            sorted.erasures.add_unverified_list(&head.erased);
             if head.former_keys.contains(&key) && head.until_ms > newest_head.until_ms {
                 sorted.rotated_until_ms = sorted.rotated_until_ms.max(Some(head.until_ms));
             } else if newest_head.former_keys.contains(&head.grant.cluster_key) && Some(head.incarnation) < since {

@@ -37,14 +37,14 @@ const SNAPSHOT_BACKOFF: u32 = 20;
 
 /// The sources from which a run reads.
 #[derive(Clone)]
-pub(super) struct WriterInput {
+pub(super) struct ArchiveWriterSources {
     pub(super) log: RaftLog,
     pub(super) state: Arc<dyn StateStore>,
     pub(super) revoked_file: PathBuf,
 }
 
 pub(super) struct ArchiveWriter {
-    input: WriterInput,
+    input: ArchiveWriterSources,
     pub(super) series: ArchiveSeries,
     policy: RetentionPolicy,
     /// The list of revoked certificates that this process archived last.
@@ -64,7 +64,7 @@ struct SnapshotBackoff {
 }
 
 impl ArchiveWriter {
-    pub(super) fn new(input: WriterInput, series: ArchiveSeries, policy: RetentionPolicy) -> Self {
+    pub(super) fn new(input: ArchiveWriterSources, series: ArchiveSeries, policy: RetentionPolicy) -> Self {
         Self { input, series, policy, revoked: Vec::new(), backoff: None, key_changes: 0, has_replaced_keys: false }
     }
 
@@ -83,12 +83,12 @@ impl ArchiveWriter {
             now_ms,
         );
         // Without keys, a head would look as if all patients were erased.
-        if self.last_key_set().is_some() {
+        if self.full_key_file_name().is_some() {
             self.publish_head(complete_ms.filter(|_| written.is_ok())).await?;
         }
         written?;
         let is_fresh = |set: &FileName| self.has_replaced_keys || Some(set.time_ms) > stale_ms;
-        if let Some(stale_ms) = stale_ms.filter(|_| self.last_key_set().is_some_and(is_fresh)) {
+        if let Some(stale_ms) = stale_ms.filter(|_| self.full_key_file_name().is_some_and(is_fresh)) {
             self.series.delete_unlisted_key_files(if self.has_replaced_keys { i64::MAX } else { stale_ms }).await?;
             self.key_changes = wanted.key_changes;
         }
@@ -109,7 +109,7 @@ impl ArchiveWriter {
             return Err(ArchiveWriteError::NoSpace);
         }
         let meta = self.input.state.meta();
-        self.check_not_rotated()?;
+        self.check_keys_not_rotated()?;
         let bytes_before: u64 = self.series.files().values().sum();
         self.write_entries(&meta).await?;
         let fresh_bytes = self.series.files().values().sum::<u64>().saturating_sub(bytes_before);
@@ -119,12 +119,12 @@ impl ArchiveWriter {
         let purged_ms = (purged.number > 0 && !is_awaited).then(|| purged.at.millis());
         let has_gap = self.last_period().is_none_or(|last_period| last_period.last < applied_index_of(&meta));
         if has_gap || is_worthwhile || is_snapshot_due(self.series.files(), meta.last_time, purged_ms) {
-            if self.last_key_set().is_some() {
+            if self.full_key_file_name().is_some() {
                 self.publish_head(None).await?;
             }
             self.write_snapshot().await?;
             self.series.delete_old_unlisted_files(now_ms).await?;
-        } else if self.last_key_set().is_none_or(|set| Some(set.time_ms) <= stale_ms) {
+        } else if self.full_key_file_name().is_none_or(|set| Some(set.time_ms) <= stale_ms) {
             self.replace_key_files().await?;
             self.series.delete_old_unlisted_files(now_ms).await?;
         }
@@ -132,7 +132,7 @@ impl ArchiveWriter {
     }
 
     /// Fails if the keys were rotated. Call it after reading rows: no post-rotation data may be encrypted to the former key.
-    fn check_not_rotated(&self) -> Result<(), ArchiveWriteError> {
+    fn check_keys_not_rotated(&self) -> Result<(), ArchiveWriteError> {
         let rotations = rows::cluster_signing_keys(&*self.input.state).map_err(ArchiveWriteError::input)?.len();
         if rotations == self.series.head().former_keys.len() { Ok(()) } else { Err(ArchiveWriteError::Rotated) }
     }
@@ -152,7 +152,7 @@ impl ArchiveWriter {
         restorable_periods(self.series.files().keys(), i64::MIN).pop()
     }
 
-    fn last_key_set(&self) -> Option<&FileName> {
+    fn full_key_file_name(&self) -> Option<&FileName> {
         self.series.files().keys().find(|name| name.kind == FileKind::Keys && name.first == 0)
     }
 
@@ -223,7 +223,7 @@ impl ArchiveWriter {
             .await
             .map_err(ArchiveWriteError::input)?
             .map_err(ArchiveWriteError::input)?;
-        self.check_not_rotated()?;
+        self.check_keys_not_rotated()?;
         let meta = Arc::clone(frozen.meta());
         let mut view = ThrottledScan::new(frozen, plantao_node_base::work::sleep_blocking);
         // The node has applied more since this run began, and the next run continues after the snapshot.
@@ -264,7 +264,7 @@ impl ArchiveWriter {
         let is_rotated = !self.series.head().former_keys.is_empty();
         let reading = blocking(move || read_key_set(&*state, is_rotated)).await.map_err(ArchiveWriteError::input)?;
         let keys = reading.map_err(ArchiveWriteError::input)?;
-        self.check_not_rotated()?;
+        self.check_keys_not_rotated()?;
         let files = self.write_key_files(name, keys).await?;
         self.series.unlist_files(|name| name.kind == FileKind::Keys);
         self.series.add_files(files);

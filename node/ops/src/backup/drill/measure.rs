@@ -15,7 +15,7 @@ use plantao_text::{Phrase, text};
 use std::collections::BTreeMap;
 
 /// The times that the node measured before it started the sandbox.
-pub(super) struct FetchTimes {
+pub(super) struct DrillFetchTimes {
     /// The moment of the disaster.
     pub(super) started_at: ClusterTime,
     /// Time taken to obtain the archive files for the rows.
@@ -25,10 +25,10 @@ pub(super) struct FetchTimes {
 }
 
 /// Compares the restored data with `live`, and returns each module's measures. Blocks, because it reads a row for every item.
-pub(super) fn measure_modules(
+pub(super) fn measure_restore_per_module(
     live: &dyn View,
     summary: &RestoredSummary,
-    times: &FetchTimes,
+    times: &DrillFetchTimes,
 ) -> Result<Vec<DrillMeasurement>, DrillError> {
     let (sequence, restored_digest) = summary.trail;
     let entry = rows::audit_from_sequence(live, sequence, 1)?.pop();
@@ -72,7 +72,7 @@ pub(super) fn measure_modules(
             is_estimated: is_sample,
         });
     }
-    if let Some(live) = count_backup_files(live)? {
+    if let Some(live) = count_restic_files(live)? {
         let missed = missed.get(&Module::Backups).filter(|_| summary.backup_files < live);
         measurements.push(DrillMeasurement {
             module: Module::Backups,
@@ -91,7 +91,7 @@ pub(super) fn measure_modules(
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn count_backup_files(view: &dyn View) -> Result<Option<u64>, ViewFault> {
+pub fn count_restic_files(view: &dyn View) -> Result<Option<u64>, ViewFault> {
     Ok(computers::rows::computers(view)?.iter().map(|row| row.next_number).reduce(u64::saturating_add))
 }
 

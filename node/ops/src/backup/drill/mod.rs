@@ -18,12 +18,12 @@ mod schedule;
 mod settings;
 
 pub use file_stream::BackupFileStream;
-pub use measure::count_backup_files;
+pub use measure::count_restic_files;
 pub use report::{module_name, signed_drill_report};
 pub use runner::{DrillOptions, Drills};
 pub use samples::{DrillSamples, SampledBackupFile, SampledVersion};
 pub use sandbox::{RestoredSummary, SandboxFailure, SandboxRequest, ServedSamples};
-pub use schedule::{DRILLS_READ_MAX, ScenarioResults};
+pub use schedule::{DRILLS_READ_MAX, LatestDrillResults};
 pub use settings::DrillSettings;
 
 use plantao_text::{Phrase, Text};

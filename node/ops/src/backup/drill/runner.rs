@@ -1,10 +1,10 @@
 //! The task that runs this node's drills, one after the other, and its handle.
 
 use super::disaster::{BackupSource, Disaster};
-use super::measure::FetchTimes;
+use super::measure::DrillFetchTimes;
 use super::samples::DrillSamples;
 use super::sandbox::SandboxRequest;
-use super::schedule::{DRILLS_READ_MAX, ScenarioResults};
+use super::schedule::{DRILLS_READ_MAX, LatestDrillResults};
 use super::{BackupFileStream, DrillError, DrillSettings, measure, sandbox};
 use crate::backup::archive::{ArchivePeers, ArchiveSender, ArchiveState};
 use plantao_net::archive::ArchiveLocation;
@@ -205,7 +205,7 @@ impl Drills {
                 _ => true,
             };
             if is_possible
-                && ScenarioResults::from_drills(scenario, &drills).is_due(created_at, now)
+                && LatestDrillResults::from_drills(scenario, &drills).is_due(created_at, now)
                 && self.start_drill(self.0.node, scenario, None).await.is_ok()
             {
                 return Some(());
@@ -262,8 +262,11 @@ impl Drills {
         let started = Instant::now();
         let is_streamed = matches!(current.backup, Some(BackupSource::Streamed(_)));
         let (places, chunks_time) = disaster.stage_surviving_files(scenario, current.backup, &chunks).await?;
-        let watch =
-            FetchTimes { started_at, rows_ms: millis(started.elapsed() - chunks_time), chunks_ms: millis(chunks_time) };
+        let watch = DrillFetchTimes {
+            started_at,
+            rows_ms: millis(started.elapsed() - chunks_time),
+            chunks_ms: millis(chunks_time),
+        };
         let has_all_images = scenario.reads_a_backup();
         let undoes_a_day = scenario == DrillScenario::Deletion;
         let erased =
@@ -285,7 +288,7 @@ impl Drills {
         }
         // Another node's archive may be ahead of this node.
         requests.catch_up_committed().await.map_err(|_| DrillError::Stopped(Phrase("drill-no-leader")))?;
-        blocking(move || measure::measure_modules(requests.state(), &restored, &watch)).await?
+        blocking(move || measure::measure_restore_per_module(requests.state(), &restored, &watch)).await?
     }
 
     /// Completes when disk space or memory runs short, and returns the reason.

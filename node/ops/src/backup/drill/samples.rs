@@ -70,7 +70,7 @@ impl DrillSamples {
             let of_image = chunks_of_image(view, &row)?;
             if bytes < IMAGE_BYTES
                 && of_image.iter().all(&is_reachable)
-                && images::read_rejection(view, &row, now)?.is_none()
+                && images::file_read_rejection(view, &row, now)?.is_none()
                 && let Some(image) = none_if_erased(plain.decrypt_image_metadata(ImageId::from_bytes(id), &row))?
             {
                 samples.images.push(SampledVersion {

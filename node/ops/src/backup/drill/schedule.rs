@@ -17,7 +17,7 @@ const FIRST_AFTER_MS: i64 = 7 * DAY_MS;
 
 /// The latest results of one scenario.
 #[derive(Clone, Copy, Debug)]
-pub struct ScenarioResults {
+pub struct LatestDrillResults {
     /// The start of the scenario's last drill that recovered the data.
     pub restored_at: Option<ClusterTime>,
     /// The number of the scenario's last completed drill, if that drill failed.
@@ -25,7 +25,7 @@ pub struct ScenarioResults {
     tried_at: Option<ClusterTime>,
 }
 
-impl ScenarioResults {
+impl LatestDrillResults {
     /// `drills` must be sorted newest first.
     pub fn from_drills(scenario: DrillScenario, drills: &[DrillRow]) -> Self {
         let mut ours = drills.iter().filter(|drill| drill.scenario == scenario);
@@ -71,7 +71,7 @@ mod tests {
         let (mut drills, mut nights, mut overdue) = (Vec::new(), Vec::new(), BTreeSet::new());
         for (night, minute) in (0..100).flat_map(|night| (0..60).map(move |minute| (night, minute))) {
             let now = ClusterTime::saturating_from_millis(night * DAY_MS + minute * 60_000);
-            if ScenarioResults::from_drills(DrillScenario::Deletion, &drills)
+            if LatestDrillResults::from_drills(DrillScenario::Deletion, &drills)
                 .is_due(ClusterTime::saturating_from_millis(0), now)
             {
                 let verdict = match night {
@@ -95,7 +95,7 @@ mod tests {
                 nights.push(night);
             }
             overdue.extend(
-                ScenarioResults::from_drills(DrillScenario::Deletion, &drills).is_overdue(now).then_some(night),
+                LatestDrillResults::from_drills(DrillScenario::Deletion, &drills).is_overdue(now).then_some(night),
             );
         }
         assert_eq!(nights, [7, 37, 38, 39, 69, 99]);

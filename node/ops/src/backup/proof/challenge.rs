@@ -73,7 +73,7 @@ pub(super) async fn challenge_holders(
 
 /// The correct proof for a chunk, if it could be established.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum ReferenceProof {
+enum ExpectedPossessionProof {
     Proof([u8; 32]),
     /// No node that claims the chunk could return its bytes.
     NoBytes,
@@ -86,13 +86,13 @@ async fn reference_proofs(
     holder_client: &Arc<dyn ChunkHolderClient>,
     nonce: [u8; 32],
     answers: &AnswersByChunk,
-) -> BTreeMap<ChunkId, ReferenceProof> {
+) -> BTreeMap<ChunkId, ExpectedPossessionProof> {
     let mut reference_proofs = BTreeMap::new();
     let permits = Arc::new(Semaphore::new(FETCHED_AT_ONCE));
     let mut fetching = JoinSet::new();
     for (id, of) in answers {
         if let Some(agreed_proof) = agreed_possession_proof(of) {
-            reference_proofs.insert(*id, ReferenceProof::Proof(agreed_proof));
+            reference_proofs.insert(*id, ExpectedPossessionProof::Proof(agreed_proof));
             continue;
         }
         let claims = of.iter().filter(|(_, possession)| matches!(possession, PossessionAnswer::Proof(_)));
@@ -127,15 +127,15 @@ async fn fetch_and_compute_proof(
     nonce: &[u8; 32],
     id: ChunkId,
     claims: &[NodeId],
-) -> ReferenceProof {
-    let mut reference = ReferenceProof::NoBytes;
+) -> ExpectedPossessionProof {
+    let mut reference = ExpectedPossessionProof::NoBytes;
     for node in claims {
         match holder_client.fetch_chunk(*node, id).await {
-            Ok(bytes) => return ReferenceProof::Proof(possession_proof(nonce, &id, &bytes)),
+            Ok(bytes) => return ExpectedPossessionProof::Proof(possession_proof(nonce, &id, &bytes)),
             Err(
                 PeerError::Unreachable { .. }
                 | PeerError::Refused { refusal: ChunkRefusal::Busy | ChunkRefusal::CheckFailed, .. },
-            ) => reference = ReferenceProof::Unknown,
+            ) => reference = ExpectedPossessionProof::Unknown,
             Err(_) => {}
         }
     }
@@ -144,23 +144,23 @@ async fn fetch_and_compute_proof(
 
 fn judge_possession_answers(
     answers: &AnswersByChunk,
-    reference_proofs: &BTreeMap<ChunkId, ReferenceProof>,
+    reference_proofs: &BTreeMap<ChunkId, ExpectedPossessionProof>,
 ) -> BTreeMap<NodeId, ChallengeResult> {
     let mut judged: BTreeMap<NodeId, ChallengeResult> = BTreeMap::new();
     for (id, of) in answers {
-        let reference = reference_proofs.get(id).copied().unwrap_or(ReferenceProof::Unknown);
+        let reference = reference_proofs.get(id).copied().unwrap_or(ExpectedPossessionProof::Unknown);
         for (node, possession) in of {
             let one = judged.entry(*node).or_default();
             one.challenged_count += 1;
             match (possession, reference) {
-                (PossessionAnswer::Proof(proof), ReferenceProof::Proof(reference)) if *proof == reference => {
+                (PossessionAnswer::Proof(proof), ExpectedPossessionProof::Proof(reference)) if *proof == reference => {
                     one.proved += 1
                 }
-                (PossessionAnswer::Proof(_), ReferenceProof::Proof(_) | ReferenceProof::NoBytes) => {
+                (PossessionAnswer::Proof(_), ExpectedPossessionProof::Proof(_) | ExpectedPossessionProof::NoBytes) => {
                     one.refuted.insert(*id);
                 }
                 (PossessionAnswer::None, _) => drop(one.missing.insert(*id)),
-                (PossessionAnswer::ReadFailed, _) | (PossessionAnswer::Proof(_), ReferenceProof::Unknown) => {
+                (PossessionAnswer::ReadFailed, _) | (PossessionAnswer::Proof(_), ExpectedPossessionProof::Unknown) => {
                     one.unanswered += 1
                 }
             }

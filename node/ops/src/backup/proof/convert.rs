@@ -1,7 +1,7 @@
 //! Converts proof requests and reports to and from protobuf messages.
 
 use super::{
-    CopiesPage, CopiesQuery, FindingKind, HolderReport, NodeResponse, ObjectCopies, ObjectCopy, ObjectsReport,
+    CopiesPage, CopiesQuery, FindingKind, HolderReport, HolderResponseKind, ObjectCopies, ObjectCopy, ObjectKindReport,
     ProofFinding, ProofOptions, ProofPhase, ProofProgress, ProofReport, ProofVerdict,
 };
 use bytes::Bytes;
@@ -80,12 +80,12 @@ fn verdict_to_wire(verdict: ProofVerdict) -> i32 {
     .into()
 }
 
-fn node_response_to_wire(response: NodeResponse) -> i32 {
+fn node_response_to_wire(response: HolderResponseKind) -> i32 {
     match response {
-        NodeResponse::Answered => wire::HolderAnswer::Answered,
-        NodeResponse::Silent => wire::HolderAnswer::Silent,
-        NodeResponse::NoStore => wire::HolderAnswer::NoStore,
-        NodeResponse::Refuted => wire::HolderAnswer::Refuted,
+        HolderResponseKind::Answered => wire::HolderAnswer::Answered,
+        HolderResponseKind::Silent => wire::HolderAnswer::Silent,
+        HolderResponseKind::NoStore => wire::HolderAnswer::NoStore,
+        HolderResponseKind::Refuted => wire::HolderAnswer::Refuted,
     }
     .into()
 }
@@ -144,7 +144,7 @@ fn holder_to_wire(holder: &HolderReport) -> wire::ProofHolder {
     }
 }
 
-fn objects_report_to_wire(report: &ObjectsReport) -> wire::ProofObjects {
+fn objects_report_to_wire(report: &ObjectKindReport) -> wire::ProofObjects {
     // Without any objects there is no minimum, so report 0.
     let least = |count| if report.objects == 0 { 0 } else { count };
     wire::ProofObjects {

@@ -3,7 +3,7 @@
 use super::copy_source::ChunkHolderClient;
 use super::evidence::StateComparison;
 use super::prover::{KnownNodes, ProveError, Prover, agreeing_state_locations};
-use super::report::NodeResponse;
+use super::report::HolderResponseKind;
 use super::safety::{CopyCounts, CopyLocation, ProofVerdict};
 use plantao_node_clinic::images::PeerError;
 use plantao_node_clinic::images::chunks::convert::{ChunkInventory, ChunkRefusal, HAVE_MAX};
@@ -36,7 +36,7 @@ pub struct ObjectCopy {
     pub site: String,
     pub country: String,
     /// How the node responded.
-    pub answer: NodeResponse,
+    pub answer: HolderResponseKind,
     /// The number of chunks that the node should have; 0 for the state.
     pub chunks: u32,
     /// The number of those chunks that the node has.
@@ -117,7 +117,7 @@ fn find_images(view: &dyn View, query: CopiesQuery) -> Result<ImagePage, ViewFau
 
 /// One node's report on the requested chunks.
 struct HolderChunkReport {
-    answer: NodeResponse,
+    answer: HolderResponseKind,
     held: Option<ChunkInventory>,
     present: BTreeSet<ChunkId>,
 }
@@ -131,20 +131,20 @@ async fn query_holder(
     let nothing = |answer| HolderChunkReport { answer, held: None, present: BTreeSet::new() };
     let held = match holder_client.holdings_summary(node).await {
         Ok(held) => held,
-        Err(PeerError::Refused { refusal: ChunkRefusal::NoStore, .. }) => return nothing(NodeResponse::NoStore),
-        Err(_) => return nothing(NodeResponse::Silent),
+        Err(PeerError::Refused { refusal: ChunkRefusal::NoStore, .. }) => return nothing(HolderResponseKind::NoStore),
+        Err(_) => return nothing(HolderResponseKind::Silent),
     };
     if registered != Some(held.incarnation) {
-        return nothing(NodeResponse::NoStore);
+        return nothing(HolderResponseKind::NoStore);
     }
     let mut present = BTreeSet::new();
     for batch in ids.chunks(HAVE_MAX) {
         let Ok(answers) = holder_client.stored_chunk_sizes(node, batch).await else {
-            return nothing(NodeResponse::Silent);
+            return nothing(HolderResponseKind::Silent);
         };
         present.extend(batch.iter().zip(answers).filter(|(_, bytes)| bytes.is_some()).map(|(id, _)| *id));
     }
-    HolderChunkReport { answer: NodeResponse::Answered, held: Some(held), present }
+    HolderChunkReport { answer: HolderResponseKind::Answered, held: Some(held), present }
 }
 
 impl Prover {
@@ -234,9 +234,9 @@ fn state_copies(facts: &KnownNodes, states: &StateComparison) -> ObjectCopies {
             site: known.description.site.clone(),
             country: known.description.country.clone(),
             answer: match last_report {
-                None => NodeResponse::Silent,
-                Some(_) if whole.contains_key(node) => NodeResponse::Answered,
-                Some(_) => NodeResponse::Refuted,
+                None => HolderResponseKind::Silent,
+                Some(_) if whole.contains_key(node) => HolderResponseKind::Answered,
+                Some(_) => HolderResponseKind::Refuted,
             },
             chunks: 0,
             held: 0,
@@ -252,7 +252,7 @@ fn judge_object_copies(
     copies: Vec<ObjectCopy>,
     is_whole: impl Fn(&ObjectCopy) -> bool,
 ) -> ObjectCopies {
-    let whole = |copy: &&ObjectCopy| copy.answer == NodeResponse::Answered && is_whole(copy);
+    let whole = |copy: &&ObjectCopy| copy.answer == HolderResponseKind::Answered && is_whole(copy);
     let places: Vec<&CopyLocation> = copies.iter().filter(whole).map(|copy| &copy.location).collect();
     let errors = u32::try_from(copies.len() - places.len()).unwrap_or(u32::MAX);
     let safety = CopyCounts::of(places.iter().copied(), true);

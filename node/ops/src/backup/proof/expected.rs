@@ -95,7 +95,7 @@ impl ExpectedCopies {
 }
 
 /// The chunks of one partition that one node should hold.
-pub(super) fn expected_in_partition(
+pub(super) fn expected_chunks_in_partition(
     view: &dyn View,
     node: NodeId,
     partition: u8,

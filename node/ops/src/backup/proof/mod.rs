@@ -27,5 +27,5 @@ pub use copies::{CopiesPage, CopiesQuery, ObjectCopies, ObjectCopy};
 pub use copy_source::{ChunkHolderClient, ClusterChunkHolders};
 pub use evidence::{LocalStateEvidence, StateEvidence, StateEvidenceClient};
 pub use prover::{KnownNodes, ProofOptions, ProofPhase, ProofProgress, ProveError, Prover};
-pub use report::{FindingKind, HolderReport, NodeResponse, ObjectsReport, ProofFinding, ProofReport};
+pub use report::{FindingKind, HolderReport, HolderResponseKind, ObjectKindReport, ProofFinding, ProofReport};
 pub use safety::{CopyCounts, CopyLocation, ProofVerdict};

@@ -4,7 +4,7 @@ use super::challenge::{ChallengeResult, challenge_holders};
 use super::copy_source::ChunkHolderClient;
 use super::evidence::{StateComparison, StateEvidence, StateEvidenceClient};
 use super::expected::{self, ExpectedCopies, FilePlacement};
-use super::report::{FindingCollector, FindingKind, HolderReport, NodeResponse, ObjectsReport, ProofReport};
+use super::report::{FindingCollector, FindingKind, HolderReport, HolderResponseKind, ObjectKindReport, ProofReport};
 use super::safety::CopyLocation;
 use plantao_node_clinic::images::PeerError;
 use plantao_node_clinic::images::chunks::convert::{ChunkInventory, ChunkRefusal};
@@ -127,7 +127,7 @@ pub(super) struct ImageProver {
 #[derive(Default)]
 struct HolderInventory {
     held: Option<ChunkInventory>,
-    answer: Option<NodeResponse>,
+    answer: Option<HolderResponseKind>,
     /// Chunks that the node should have and does not list.
     missing: BTreeSet<ChunkId>,
     challenged: ChallengeResult,
@@ -181,7 +181,7 @@ impl ImageProver {
         let (facts, expected, applied_index) =
             self.read_expected_copies(options, seed, members.clone(), on_progress.clone()).await?;
         let mut inventories = self.collect_inventories(&facts, &expected, &on_progress).await?;
-        self.challenge_and_record(expected_samples(&expected, &inventories), &mut inventories, seed, &on_progress)
+        self.challenge_and_record(chunks_to_challenge(&expected, &inventories), &mut inventories, seed, &on_progress)
             .await;
 
         let mut findings = FindingCollector::default();
@@ -189,7 +189,7 @@ impl ImageProver {
         let holder_reports = holder_reports(&facts, &expected, &inventories, &states, options, &mut findings);
         let locations: BTreeMap<NodeId, CopyLocation> = holder_reports
             .iter()
-            .filter(|holder| holder.answer == NodeResponse::Answered)
+            .filter(|holder| holder.answer == HolderResponseKind::Answered)
             .map(|holder| (holder.location.node, holder.location.clone()))
             .collect();
         let [images, backups] = file_reports(&expected, &incomplete, &locations);
@@ -250,7 +250,7 @@ impl ImageProver {
             let holder_client = Arc::clone(&self.holder_client);
             asking.spawn(async move { (node, holder_client.holdings_summary(node).await) });
         }
-        let silent = || HolderInventory { answer: Some(NodeResponse::Silent), ..HolderInventory::default() };
+        let silent = || HolderInventory { answer: Some(HolderResponseKind::Silent), ..HolderInventory::default() };
         let mut inventories = BTreeMap::from_iter(nodes.intersection(&self.absent).map(|node| (*node, silent())));
         while let Some(answer) = asking.join_next().await {
             let (node, answer) = answer.map_err(|_| ProveError::Interrupted)?;
@@ -260,7 +260,7 @@ impl ImageProver {
                     self.find_missing_chunks(node, held, expected).await?
                 }
                 (Ok(_), _) | (Err(PeerError::Refused { refusal: ChunkRefusal::NoStore, .. }), _) => {
-                    HolderInventory { answer: Some(NodeResponse::NoStore), ..HolderInventory::default() }
+                    HolderInventory { answer: Some(HolderResponseKind::NoStore), ..HolderInventory::default() }
                 }
                 (Err(_), _) => silent(),
             };
@@ -277,21 +277,22 @@ impl ImageProver {
         held: ChunkInventory,
         expected: &ExpectedCopies,
     ) -> Result<HolderInventory, ProveError> {
-        let mut inventory = HolderInventory { answer: Some(NodeResponse::Answered), ..HolderInventory::default() };
+        let mut inventory =
+            HolderInventory { answer: Some(HolderResponseKind::Answered), ..HolderInventory::default() };
         if let Some(of) = expected.nodes.get(&node) {
             for (partition, (should, has)) in (0..=u8::MAX).zip(of.digests.iter().zip(&held.partitions)) {
                 if *should == has.digest {
                     continue;
                 }
                 let state = Arc::clone(&self.state);
-                let read = move || expected::expected_in_partition(&*state, node, partition);
+                let read = move || expected::expected_chunks_in_partition(&*state, node, partition);
                 let mut missing =
                     plantao_node_base::work::blocking(read).await.map_err(|_| ProveError::Interrupted)??;
                 let mut after = None;
                 while !missing.is_empty() {
                     let Ok(page) = self.holder_client.list_chunks(node, partition, after).await else {
                         return Ok(HolderInventory {
-                            answer: Some(NodeResponse::Silent),
+                            answer: Some(HolderResponseKind::Silent),
                             ..HolderInventory::default()
                         });
                     };
@@ -325,7 +326,7 @@ impl ImageProver {
             let Some(inventories) = inventories.get_mut(&node) else { continue };
             inventories.missing.extend(challenged.missing.iter().copied());
             if !challenged.refuted.is_empty() {
-                inventories.answer = Some(NodeResponse::Refuted);
+                inventories.answer = Some(HolderResponseKind::Refuted);
             }
             inventories.challenged = challenged;
         }
@@ -376,11 +377,11 @@ struct IncompleteImage {
 }
 
 /// Returns the sample of each node that answered, without the chunks that the node does not list.
-fn expected_samples(
+fn chunks_to_challenge(
     expected: &ExpectedCopies,
     inventories: &BTreeMap<NodeId, HolderInventory>,
 ) -> BTreeMap<NodeId, Vec<ChunkId>> {
-    let asked = inventories.iter().filter(|(_, inventories)| inventories.answer == Some(NodeResponse::Answered));
+    let asked = inventories.iter().filter(|(_, inventories)| inventories.answer == Some(HolderResponseKind::Answered));
     asked
         .filter_map(|(node, inventories)| {
             let sample = expected.nodes.get(node)?.sample.clone().into_chunks();
@@ -399,23 +400,23 @@ fn holder_reports(
 ) -> Vec<HolderReport> {
     let mut holder_reports = Vec::new();
     for (node, known) in &facts.nodes {
-        let none = HolderInventory { answer: Some(NodeResponse::NoStore), ..HolderInventory::default() };
+        let none = HolderInventory { answer: Some(HolderResponseKind::NoStore), ..HolderInventory::default() };
         let one = inventories.get(node).unwrap_or(&none);
-        let answer = one.answer.unwrap_or(NodeResponse::Silent);
+        let answer = one.answer.unwrap_or(HolderResponseKind::Silent);
         let state = states.last.get(node);
         let held = one.held.as_ref();
         let partitions = || held.into_iter().flat_map(|held| &held.partitions);
         let check_age = partitions().map(|part| part.oldest_check_age).max().unwrap_or_default();
         let of = expected.nodes.get(node);
         match answer {
-            NodeResponse::Silent => findings.add(FindingKind::Silent, *node, None, None),
+            HolderResponseKind::Silent => findings.add(FindingKind::Silent, *node, None, None),
             // A node that should hold nothing needs no directory.
-            NodeResponse::NoStore if of.is_some() || known.store.is_some() => {
+            HolderResponseKind::NoStore if of.is_some() || known.store.is_some() => {
                 findings.add(FindingKind::NoStore, *node, None, None);
             }
-            NodeResponse::Answered | NodeResponse::Refuted | NodeResponse::NoStore => {}
+            HolderResponseKind::Answered | HolderResponseKind::Refuted | HolderResponseKind::NoStore => {}
         }
-        if one.challenged.unanswered > 0 && answer != NodeResponse::Silent {
+        if one.challenged.unanswered > 0 && answer != HolderResponseKind::Silent {
             findings.add(FindingKind::Silent, *node, None, None);
         }
         if check_age > options.check_age_max {
@@ -451,9 +452,9 @@ fn file_reports(
     expected: &ExpectedCopies,
     incomplete: &BTreeMap<ImageId, IncompleteImage>,
     locations: &BTreeMap<NodeId, CopyLocation>,
-) -> [ObjectsReport; 2] {
+) -> [ObjectKindReport; 2] {
     let mut whole = expected.placements.clone();
-    let mut reports = ["images", "backups"].map(ObjectsReport::new);
+    let mut reports = ["images", "backups"].map(ObjectKindReport::new);
     for image in incomplete.values() {
         // An image that came after the placements were counted is not among them.
         if let Some(amount) = whole.get_mut(&image.placement) {
@@ -472,8 +473,8 @@ fn file_reports(
 }
 
 /// Builds the report for the replicated state. It counts as one object, with a copy on each node whose digests agree.
-fn state_copies(facts: &KnownNodes, states: &StateComparison) -> ObjectsReport {
-    let mut report = ObjectsReport::new("state");
+fn state_copies(facts: &KnownNodes, states: &StateComparison) -> ObjectKindReport {
+    let mut report = ObjectKindReport::new("state");
     let locations: Vec<CopyLocation> = agreeing_state_locations(facts, states);
     let rows = states.last.values().map(|state| state.rows).max().unwrap_or(1);
     report.add(rows.max(1), 0, locations.iter());

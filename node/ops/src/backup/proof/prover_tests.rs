@@ -83,15 +83,15 @@ fn rows_of_images() -> Changes {
             lease_until: at,
             state: UploadState::Committed(at),
         };
-        put(rows::upload_key(upload), codec::encode_row(&row));
-        put(rows::image_key(row.image), codec::encode_row(&ImageRow::from_upload(upload, &row, at)));
+        put(rows::upload_row_key(upload), codec::encode_row(&row));
+        put(rows::image_row_key(row.image), codec::encode_row(&ImageRow::from_upload(upload, &row, at)));
         let chunks = vec![ChunkEntry { chunk, stored_bytes: 200 }];
         let part = PartRow { digest: clinic::images::part_digest(upload, 0, &chunks), chunks, epoch: 0 };
         put(rows::part_key(of), codec::encode_row(&part));
-        put(rows::chunk_reference_key(chunk, of), codec::encode_row(&ChunkRow { stored_bytes: 200 }));
+        put(rows::chunk_reference_row_key(chunk, of), codec::encode_row(&ChunkRow { stored_bytes: 200 }));
         for (node, ..) in NODES.iter().filter(|(node, ..)| *node != 3 || image != IMAGES) {
             let row = ReceiptRow { incarnation: incarnation(*node), gc_epoch: 0, at };
-            put(rows::receipt_key(of, NodeId(*node)), codec::encode_row(&row));
+            put(rows::receipt_row_key(of, NodeId(*node)), codec::encode_row(&row));
         }
     }
     changes
@@ -300,7 +300,7 @@ async fn lost_chunks_are_reported_separately_from_chunks_never_received() {
         |kind, image, chunk| ProofFinding { kind, node: NodeId(3), image: Some(image_id(image)), chunk: Some(chunk) };
     assert_eq!(report.findings, [finding(FindingKind::Lost, 1, first), finding(FindingKind::Awaited, IMAGES, last)]);
     let cofre = &report.holders[2];
-    assert_eq!((cofre.lost_chunks, cofre.awaited_chunks, cofre.answer), (1, 1, NodeResponse::Answered));
+    assert_eq!((cofre.lost_chunks, cofre.awaited_chunks, cofre.answer), (1, 1, HolderResponseKind::Answered));
     let images = &report.objects[0];
     assert_eq!(
         (images.objects, images.lacking_three_copies, images.lacking_two_media, images.lacking_off_site),
@@ -317,7 +317,7 @@ async fn a_node_that_claims_chunks_it_lacks_is_refuted_and_counts_as_no_copy() {
     });
     let report = world.prove_images().await;
     let jardins = &report.holders[1];
-    assert_eq!((jardins.answer, jardins.held_chunks, jardins.proved), (NodeResponse::Refuted, 40, 0));
+    assert_eq!((jardins.answer, jardins.held_chunks, jardins.proved), (HolderResponseKind::Refuted, 40, 0));
     assert_eq!(finding_kinds(&report), [(FindingKind::Refuted, 2); 10]);
     assert_eq!(report.objects[0].lacking_three_copies, 40);
     assert_eq!(report.verdict(), ProofVerdict::DoesNotHold);
@@ -330,7 +330,7 @@ async fn a_node_that_claims_chunks_it_lacks_is_refuted_and_counts_as_no_copy() {
     assert_eq!(report.holders.iter().map(|holder| holder.proved).collect::<Vec<_>>(), [0, 0, 10]);
     world.change_node(3, |change_node| change_node.silent = true);
     world.change_node(1, |change_node| change_node.silent = true);
-    assert_eq!(world.prove_images().await.holders[1].answer, NodeResponse::Refuted);
+    assert_eq!(world.prove_images().await.holders[1].answer, HolderResponseKind::Refuted);
 }
 
 #[tokio::test]
@@ -339,7 +339,7 @@ async fn bit_rot_an_overdue_check_and_a_silent_node_are_errors() {
     world.change_node(1, |change_node| change_node.rotten = change_node.chunks.keys().copied().collect());
     let report = world.prove_images().await;
     assert_eq!(finding_kinds(&report), [(FindingKind::Lost, 1); 10]);
-    assert_eq!((report.holders[0].answer, report.holders[0].lost_chunks), (NodeResponse::Answered, 10));
+    assert_eq!((report.holders[0].answer, report.holders[0].lost_chunks), (HolderResponseKind::Answered, 10));
     assert_eq!(report.objects[0].lacking_three_copies, 10);
 
     let world = ProofFixture::new();
@@ -367,7 +367,7 @@ async fn wrong_chunk_store_diverged_state_and_unanswered_challenge_are_errors() 
         (report.verdict(), finding_kinds(&report)),
         (ProofVerdict::DoesNotHold, vec![(FindingKind::NoStore, 2)])
     );
-    assert_eq!((report.holders[1].answer, report.objects[0].lacking_three_copies), (NodeResponse::NoStore, 40));
+    assert_eq!((report.holders[1].answer, report.objects[0].lacking_three_copies), (HolderResponseKind::NoStore, 40));
 
     let mut world = ProofFixture::new();
     world.diverged.insert(NodeId(3));

@@ -9,7 +9,7 @@ pub(super) const FINDINGS_MAX: usize = 1_000;
 
 /// How a node responded.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum NodeResponse {
+pub enum HolderResponseKind {
     Answered,
     /// The node did not answer.
     Silent,
@@ -56,7 +56,7 @@ pub struct HolderReport {
     pub site: String,
     pub country: String,
     /// How the node responded to the requests about its chunks.
-    pub answer: NodeResponse,
+    pub answer: HolderResponseKind,
     pub expected_chunks: u64,
     pub expected_bytes: u64,
     /// Expected chunks that the node lacks although it gave a receipt for them.
@@ -83,7 +83,7 @@ pub struct HolderReport {
 
 /// All objects of one kind.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct ObjectsReport {
+pub struct ObjectKindReport {
     /// `images`, `state` or `backups`.
     pub kind: &'static str,
     pub objects: u64,
@@ -101,7 +101,7 @@ pub struct ObjectsReport {
     pub lacking_off_site: u64,
 }
 
-impl ObjectsReport {
+impl ObjectKindReport {
     /// Creates a report without objects.
     pub(super) fn new(kind: &'static str) -> Self {
         let most = CopyCounts { copies: u32::MAX, media: u32::MAX, off_site: u32::MAX };
@@ -153,7 +153,7 @@ pub struct ProofReport {
     /// Nodes that should hold copies.
     pub holders: Vec<HolderReport>,
     /// Images, the state, and the files of backups if there are any.
-    pub objects: Vec<ObjectsReport>,
+    pub objects: Vec<ObjectKindReport>,
     /// The first [`FINDINGS_MAX`] findings.
     pub findings: Vec<ProofFinding>,
     /// The number of all findings, including those that are not listed.

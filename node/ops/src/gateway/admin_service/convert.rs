@@ -57,7 +57,7 @@ fn is_dns_name(name: &str) -> bool {
 pub(crate) fn gateway(gateway: &Gateway) -> Result<v1::Door, Error> {
     let unit = |unit: FailoverReadiness| v1::DoorUnit {
         node_name: unit.name,
-        lack: unit.problem.map_or("", FailoverProblem::doctor_case_name).to_owned(),
+        lack: unit.problem.map_or("", FailoverProblem::finding_case_name).to_owned(),
         browsers: u32::try_from(unit.browsers).unwrap_or(u32::MAX),
     };
     let units = gateway.failover_readiness()?.into_iter().map(unit).collect();

@@ -1,6 +1,6 @@
 //! Converts the gateway's state and its browsers to public API messages.
 
-use crate::gateway::{BrowserAdmission, FailoverProblem, FailoverReadiness, Gateway};
+use crate::gateway::{BrowserAdmissionVerdict, FailoverProblem, FailoverReadiness, Gateway};
 use plantao_messages::Lang;
 use plantao_node_clinic::pipeline::{Draft, Error};
 use plantao_node_rules::base::digest;
@@ -15,7 +15,10 @@ pub(super) fn parse_browser_id(bytes: &[u8]) -> Result<Tag, Error> {
     bytes.try_into().map(Tag).or(Err(Error::Invalid { field: "browser", why: Phrase("service-needs-32-bytes") }))
 }
 
-pub(super) fn web_app_response(gateway: &Gateway, known_revision: u64) -> Result<v1::ReportPageResponse, Error> {
+pub(super) fn gateway_config_for_web_app(
+    gateway: &Gateway,
+    known_revision: u64,
+) -> Result<v1::ReportPageResponse, Error> {
     let now_ms = gateway.requests().consensus().corrected_clock_time().millis();
     let Some(open) = gateway.open_state() else {
         // Just after a start, the row is not cached yet. Reporting "closed" would make the web app remove its service workers.
@@ -55,16 +58,17 @@ pub(super) fn check_browser_response(gateway: &Gateway, browser: &[u8]) -> Resul
 
 pub(super) fn admission_to_wire(
     gateway: &Gateway,
-    admission: BrowserAdmission,
+    admission: BrowserAdmissionVerdict,
 ) -> Result<v1::AdmitBrowserResponse, Error> {
     let only =
         |admission: v1::Admission| v1::AdmitBrowserResponse { admission: admission.into(), ..Default::default() };
     Ok(match admission {
-        BrowserAdmission::Unknown => only(v1::Admission::Unspecified),
-        BrowserAdmission::NotNeeded => only(v1::Admission::NotNeeded),
-        BrowserAdmission::Suspended => only(v1::Admission::Suspended),
-        BrowserAdmission::Granted(Browser { node, .. }) | BrowserAdmission::WebAppMoved(Browser { node, .. }) => {
-            let has_moved = matches!(admission, BrowserAdmission::WebAppMoved(_));
+        BrowserAdmissionVerdict::Unknown => only(v1::Admission::Unspecified),
+        BrowserAdmissionVerdict::NotNeeded => only(v1::Admission::NotNeeded),
+        BrowserAdmissionVerdict::Suspended => only(v1::Admission::Suspended),
+        BrowserAdmissionVerdict::Granted(Browser { node, .. })
+        | BrowserAdmissionVerdict::WebAppMoved(Browser { node, .. }) => {
+            let has_moved = matches!(admission, BrowserAdmissionVerdict::WebAppMoved(_));
             let view = &**gateway.requests().state();
             let node_name = node_name(gateway, node)?;
             let served =
@@ -142,5 +146,5 @@ fn node_name(gateway: &Gateway, node: NodeId) -> Result<String, Error> {
 }
 
 fn problem_name(problem: Option<FailoverProblem>) -> String {
-    problem.map_or("", FailoverProblem::doctor_case_name).to_owned()
+    problem.map_or("", FailoverProblem::finding_case_name).to_owned()
 }

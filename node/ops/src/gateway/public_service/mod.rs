@@ -2,11 +2,11 @@
 
 mod convert;
 
-use crate::gateway::{AdmissionReason, Gateway, WebAppReport};
+use crate::gateway::{AdmissionRequestReason, Gateway, WebAppReport};
 use plantao_node_clinic::calls::Calls;
 use plantao_node_clinic::grpc::credentials::parse_token;
 use plantao_node_clinic::grpc::{caller_of, to_status};
-use plantao_node_clinic::people::convert::may_see_protection;
+use plantao_node_clinic::people::convert::may_see_security_status;
 use plantao_node_clinic::pipeline::Error;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::public::v1;
@@ -32,7 +32,7 @@ impl rpc::public::DoorPageService for Gateway {
         check_is_own_web_app(&request)?;
         let v1::ReportPageRequest { serves_staff, visitor_port, revision } = request.into_inner();
         self.record_web_app_report(WebAppReport { serves_staff, visitor_port: visitor_port.try_into().unwrap_or(0) });
-        convert::web_app_response(self, revision).map(Response::new).map_err(to_status)
+        convert::gateway_config_for_web_app(self, revision).map(Response::new).map_err(to_status)
     }
 
     async fn note_browser(
@@ -93,9 +93,9 @@ impl rpc::public::DoorPageService for Gateway {
         // The web app took the token from an encrypted gateway pass. Even an ended session's token still identifies the person.
         let person = parse_token(&message.token).ok().map(|token| token.person);
         let reason = if message.early {
-            AdmissionReason::AnswerLate { co_located: &message.beside_node_ids }
+            AdmissionRequestReason::AnswerLate { co_located: &message.beside_node_ids }
         } else {
-            AdmissionReason::Ordinary
+            AdmissionRequestReason::Ordinary
         };
         let admission = self
             .admit_browser_in_outage(convert::parse_browser_id(&message.browser).map_err(to_status)?, person, reason)
@@ -111,7 +111,9 @@ impl rpc::public::BrowserService for Gateway {
         request: Request<v1::ListBrowsersRequest>,
     ) -> Result<Response<v1::ListBrowsersResponse>, Status> {
         let actor = Calls::new(self.requests()).identify_caller(&caller_of(&request)?).await.map_err(to_status)?;
-        if !may_see_protection(self.requests().actor_in_role(&actor, may_see_protection).map_err(to_status)?.role) {
+        if !may_see_security_status(
+            self.requests().actor_in_role(&actor, may_see_security_status).map_err(to_status)?.role,
+        ) {
             return Err(to_status(Error::Denied));
         }
         convert::list_browsers_response(self).map(Response::new).map_err(to_status)

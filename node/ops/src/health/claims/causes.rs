@@ -4,7 +4,7 @@ use crate::signals::finding::{Finding, kinds};
 use plantao_messages::notices::ProblemNotice;
 use plantao_node_raft::consensus::DiskFault;
 
-fn silence_notice(it: &Finding) -> ProblemNotice {
+fn silent_node_notice(it: &Finding) -> ProblemNotice {
     ProblemNotice::silent_node(&it.subject, it.named_value("is_unit") == "true", it.named_value("spare") != "0")
 }
 
@@ -14,7 +14,7 @@ kinds! {
     // Claim: the node saves writes.
     MEMBER_SILENT(name, is_unit, spare): Fault(Today) => {
         code: code::MEMBER_SILENT, claim: Some(Saves), scope: Leader, id: "silent-{node}", mail: Sent,
-        topic: "silent-{node}", notice: Some(silence_notice), task: tasks::SILENT,
+        topic: "silent-{node}", notice: Some(silent_node_notice), task: tasks::SILENT,
     };
     MEMBER_UNHEARD(name): Fault(Today) => {
         code: code::MEMBER_SILENT, claim: Some(Saves), scope: Leader, id: "silent-{node}", mail: Separately,
@@ -27,7 +27,7 @@ kinds! {
     HUB_STOOD_IN(name, is_unit, spare): Fault(Today) => {
         code: code::RELAY_LOST, claim: Some(Saves), scope: Anyone,
         checksum_of: "anothercomputeronlyrelaysinplaceof{name}", mail: Sent, topic: "silent-{node}",
-        notice: Some(silence_notice), task: tasks::NO_LINK,
+        notice: Some(silent_node_notice), task: tasks::NO_LINK,
     };
     MEMBER_VERIFIES(name, percent): Fault(Soon) => {
         code: code::MEMBER_VERIFIES, claim: Some(Saves), scope: Anyone,

@@ -4,7 +4,7 @@ use super::causes;
 use super::state::ClaimState::{self, Fails, Unknown};
 use crate::gateway::{FailoverProblem, FailoverReadiness};
 use crate::signals::finding::Finding;
-use crate::signals::self_checks::{SelfCheckSigns, Sign};
+use crate::signals::self_checks::{SelfCheckFlags, Sign};
 use crate::upgrade::level::LEVEL_NOT_SERVED;
 use plantao_messages::claims::Claim;
 use plantao_node_raft::consensus::DiskFault;
@@ -15,7 +15,7 @@ pub(super) struct ServerEvidence {
     pub(super) name: String,
     pub(super) is_unit: bool,
     /// `None` while the node is silent.
-    pub(super) signs: Option<SelfCheckSigns>,
+    pub(super) signs: Option<SelfCheckFlags>,
     /// The node's own report of why its last run or start failed.
     pub(super) failure: Option<Text>,
     /// A temporary relay answers in the node's place.
@@ -48,20 +48,20 @@ pub(super) struct ClusterEvidence {
 impl ServerEvidence {
     /// Whether the node counts towards the cluster's fault tolerance.
     pub(super) fn can_store(&self) -> bool {
-        self.has_sign(Sign::CanStore)
-            && !self.has_sign(Sign::WouldNotStart)
+        self.has_self_check_flag(Sign::CanStore)
+            && !self.has_self_check_flag(Sign::WouldNotStart)
             && !self.is_slow_voter
             && self.unsteady.is_none()
     }
 
     /// Whether the node can write patient data, which only a unit with the root key can.
     pub(super) fn can_serve_patients(&self) -> bool {
-        self.is_unit && self.can_store() && self.has_sign(Sign::HasRootKey)
+        self.is_unit && self.can_store() && self.has_self_check_flag(Sign::HasRootKey)
     }
 
     pub(super) fn judge_can_save(&self, cluster: &ClusterEvidence) -> ClaimState {
         let name = &self.name;
-        let Some(signs) = self.signs else { return self.silent_claim_state(cluster) };
+        let Some(signs) = self.signs else { return self.judge_silent_server(cluster) };
         if let Some(percent) = self.verified_percent.as_ref().filter(|_| self.disk.is_none()) {
             return Unknown(causes::MEMBER_VERIFIES.finding_with([name, percent]));
         }
@@ -84,10 +84,10 @@ impl ServerEvidence {
 
     /// Whether the node is a unit that reports that it lacks the root key.
     pub(super) fn is_sealed(&self) -> bool {
-        self.is_unit && self.has_sign(Sign::SelfChecked) && !self.has_sign(Sign::HasRootKey)
+        self.is_unit && self.has_self_check_flag(Sign::SelfChecked) && !self.has_self_check_flag(Sign::HasRootKey)
     }
 
-    fn silent_claim_state(&self, cluster: &ClusterEvidence) -> ClaimState {
+    fn judge_silent_server(&self, cluster: &ClusterEvidence) -> ClaimState {
         let name = &self.name;
         match &self.failure {
             Some(why) => Fails(causes::CANNOT_RUN.finding_with([name, why])),
@@ -102,7 +102,7 @@ impl ServerEvidence {
     }
 
     pub(super) fn judge_reachability(&self) -> ClaimState {
-        match self.attested_signs() {
+        match self.completed_self_checks() {
             Some(signs) if !signs.has(Sign::ExpectsWebApp) => Fails(causes::NO_PAGE.finding_with([])),
             Some(signs) if signs.has(Sign::WebAppFails) => Fails(causes::PAGE_FAULT.finding_with([])),
             Some(signs) if signs.has(Sign::WebAppsReached) => ClaimState::from_evidence(Claim::Reached, signs.age),
@@ -112,7 +112,7 @@ impl ServerEvidence {
     }
 
     pub(super) fn judge_can_send_mail(&self, cluster: &ClusterEvidence) -> ClaimState {
-        match self.attested_signs() {
+        match self.completed_self_checks() {
             _ if !cluster.has_mail => Fails(causes::NO_MAIL.finding_with([])),
             _ if cluster.has_stuck_mail => Fails(causes::MAIL_FAILS.finding_with([])),
             Some(signs) if signs.has(Sign::MailFails) => Fails(causes::MAIL_FAILS.finding_with([])),
@@ -124,11 +124,11 @@ impl ServerEvidence {
         }
     }
 
-    pub(super) fn has_sign(&self, sign: Sign) -> bool {
+    pub(super) fn has_self_check_flag(&self, sign: Sign) -> bool {
         self.signs.is_some_and(|signs| signs.has(sign))
     }
 
-    fn attested_signs(&self) -> Option<SelfCheckSigns> {
+    fn completed_self_checks(&self) -> Option<SelfCheckFlags> {
         self.signs.filter(|signs| signs.has(Sign::SelfChecked))
     }
 }
@@ -139,10 +139,10 @@ pub(super) fn judge_failover(unit: &FailoverReadiness) -> ClaimState {
             .evidence_age
             .map_or_else(ClaimState::without_evidence, |age| ClaimState::from_evidence(Claim::GoesOn, age)),
         Some(lack @ (FailoverProblem::Gateway | FailoverProblem::SecondUnit)) => {
-            Fails(causes::NO_DOOR.finding_with([&lack.doctor_case_name()]))
+            Fails(causes::NO_DOOR.finding_with([&lack.finding_case_name()]))
         }
         Some(lack @ (FailoverProblem::OwnWebApp | FailoverProblem::Evidence)) => {
-            Unknown(causes::DOOR_LACKS.finding_with([&lack.doctor_case_name()]))
+            Unknown(causes::DOOR_LACKS.finding_with([&lack.finding_case_name()]))
         }
         Some(FailoverProblem::Device) => {
             let needed = || unit.devices.iter().filter(|(device, _)| !device.is_excused);
@@ -151,7 +151,7 @@ pub(super) fn judge_failover(unit: &FailoverReadiness) -> ClaimState {
                     .finding_with([&needed().filter(|(_, is_ready)| *is_ready).count(), &needed().count()]),
             )
         }
-        Some(lack) => Fails(causes::DOOR_LACKS.finding_with([&lack.doctor_case_name()])),
+        Some(lack) => Fails(causes::DOOR_LACKS.finding_with([&lack.finding_case_name()])),
     }
 }
 
@@ -163,7 +163,7 @@ mod tests {
     const NOW_MS: i64 = 1_797_940_800_000;
     const NEEDED: [Sign; 4] = [Sign::SelfChecked, Sign::CanStore, Sign::Confirmed, Sign::HasRootKey];
 
-    fn claims_that_hold(signs: SelfCheckSigns) -> [bool; 3] {
+    fn claims_that_hold(signs: SelfCheckFlags) -> [bool; 3] {
         let cluster =
             ClusterEvidence { has_majority: true, has_mail: true, now_ms: NOW_MS, ..ClusterEvidence::default() };
         let unit = ServerEvidence { is_unit: true, signs: Some(signs), ..ServerEvidence::default() };
@@ -174,14 +174,14 @@ mod tests {
     #[test]
     fn claim_needs_positive_evidence_to_hold() {
         for lacking in &NEEDED[1..] {
-            let signs = SelfCheckSigns::default().with(NEEDED.map(|sign| (sign, sign != *lacking)));
+            let signs = SelfCheckFlags::default().with(NEEDED.map(|sign| (sign, sign != *lacking)));
             assert_eq!(claims_that_hold(signs.with([(Sign::ExpectsWebApp, true)])), [false; 3], "{lacking:?}");
         }
     }
 
     #[test]
     fn claim_stops_holding_when_its_evidence_is_too_old() {
-        let signs = SelfCheckSigns::default()
+        let signs = SelfCheckFlags::default()
             .with(NEEDED.into_iter().chain([Sign::ExpectsWebApp, Sign::WebAppsReached]).map(|sign| (sign, true)));
         let after = |seconds, hours: i64| {
             let mut signs = signs.with_mail_accepted(NOW_MS - hours * 3_600_000);

@@ -21,13 +21,13 @@ use crate::signals::cached::Cached;
 use crate::signals::finding::Finding;
 use crate::signals::mail_check::MailCheck;
 use crate::signals::outages::OutageTracker;
-use crate::signals::self_checks::{SelfCheckSigns, Sign};
+use crate::signals::self_checks::{SelfCheckFlags, Sign};
 use crate::signals::web_apps::{Reachability, WebAppMonitor};
 use crate::signals::{links, mail_check};
 use computer::{ClusterEvidence, ServerEvidence};
 use plantao_client::topology::{Topology, majority_site};
 use plantao_messages::claims::Claim;
-use plantao_net::system::process::program::RehearsalStatus;
+use plantao_net::system::process::program::StartCheckStatus;
 use plantao_node_clinic::images::LocalChunks;
 use plantao_node_clinic::outbox::OutboxRequests;
 use plantao_node_clinic::pipeline::board::{is_step_done_since, subtract_duration};
@@ -53,7 +53,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(5);
 const LAST_SIGNS_WITHIN: Duration = Duration::from_secs(2);
 
 /// The components that supply the evidence.
-pub struct ClaimParts {
+pub struct ClaimEvidenceSources {
     pub requests: Requests,
     pub outages: OutageTracker,
     pub web_apps: WebAppMonitor,
@@ -62,7 +62,7 @@ pub struct ClaimParts {
     pub chunks: LocalChunks,
     /// The folder of the Raft log.
     pub log: PathBuf,
-    pub start_check: Arc<RehearsalStatus>,
+    pub start_check: Arc<StartCheckStatus>,
     /// The setting `notices.after`.
     pub after: Duration,
     /// Whether the settings keep this node's keys in the memory of a locked server.
@@ -73,7 +73,7 @@ pub struct ClaimParts {
 type FailureOnsets = BTreeMap<(Claim, u64, String), (&'static str, Instant)>;
 
 pub struct ClaimsInner {
-    parts: ClaimParts,
+    parts: ClaimEvidenceSources,
     onsets: Mutex<FailureOnsets>,
     files: Cached<files::AtRiskCount>,
     /// Why each of these nodes cannot run, and when it reported that.
@@ -85,7 +85,7 @@ pub struct ClaimsInner {
 pub struct Claims(Arc<ClaimsInner>);
 
 impl Claims {
-    pub fn new(parts: ClaimParts) -> Self {
+    pub fn new(parts: ClaimEvidenceSources) -> Self {
         Self(Arc::new(ClaimsInner {
             parts,
             onsets: Mutex::default(),
@@ -96,7 +96,7 @@ impl Claims {
 
     /// Collects evidence and judges the claims in the background. Never returns.
     pub async fn run(self) {
-        self.announce_unserved_format_level().await;
+        self.announce_unsupported_format().await;
         tokio::join!(self.collect_evidence(), self.judge_periodically(), self.count_at_risk_files_forever());
     }
 
@@ -118,7 +118,7 @@ impl Claims {
         judged.extend(
             units.map(|unit| JudgedClaim::new(Claim::GoesOn, unit.node, &unit.name, computer::judge_failover(&unit))),
         );
-        judged.push(JudgedClaim::new(Claim::SameData, 0, "", self.judge_same_data(&status)));
+        judged.push(JudgedClaim::new(Claim::SameData, 0, "", self.judge_data_agreement(&status)));
         judged.push(JudgedClaim::new(Claim::TwoSites, 0, "", self.judge_files_at_two_sites()?));
         for unit in status.members.iter().filter(|member| member.member.keyed) {
             judged.push(JudgedClaim::new(Claim::Locked, unit.id, &unit.member.name, self.judge_lock(&status, unit)?));
@@ -176,13 +176,13 @@ impl Claims {
     }
 
     /// Whether a majority has just confirmed a read of `node`.
-    pub(crate) fn has_confirmed_read(&self, node: u64) -> bool {
+    pub(crate) fn has_majority_confirmed_read(&self, node: u64) -> bool {
         self.signs(&self.consensus().status(), node).is_some_and(|signs| signs.has(Sign::Confirmed))
     }
 
     /// Returns the first node that could send the queued notices.
     pub(crate) fn first_mail_sender(&self, status: &RaftStatus) -> Option<u64> {
-        let can_send = |signs: SelfCheckSigns| signs.has(Sign::MailAccepted) && signs.has(Sign::Confirmed);
+        let can_send = |signs: SelfCheckFlags| signs.has(Sign::MailAccepted) && signs.has(Sign::Confirmed);
         status.members.iter().map(|one| one.id).find(|node| self.signs(status, *node).is_some_and(can_send))
     }
 
@@ -200,8 +200,9 @@ impl Claims {
 
     /// Whether some unit answers, and has not reported that it cannot decrypt patient data.
     pub(crate) fn may_any_unit_decrypt(&self, status: &RaftStatus, links: &[Link]) -> Result<bool, Error> {
-        let may_open =
-            |unit: &ServerEvidence| unit.signs.is_some() && !unit.is_sealed() && !unit.has_sign(Sign::Unserved);
+        let may_open = |unit: &ServerEvidence| {
+            unit.signs.is_some() && !unit.is_sealed() && !unit.has_self_check_flag(Sign::Unserved)
+        };
         Ok(self.server_evidence(status, links)?.iter().any(|(_, computer)| computer.is_unit && may_open(computer)))
     }
 
@@ -214,7 +215,7 @@ impl Claims {
     }
 
     /// Returns how many more sites could fail if these were the voters.
-    pub(crate) fn spare_sites_with(&self, voters: &BTreeSet<u64>) -> Result<usize, Error> {
+    pub(crate) fn site_failures_tolerated_with(&self, voters: &BTreeSet<u64>) -> Result<usize, Error> {
         let status = self.consensus().status();
         let topology = self.topology(&status, &links::known_links(self.consensus(), &status))?;
         Ok(topology.with_voters(voters.clone()).fault_tolerance().unwrap_or(0))
@@ -224,7 +225,7 @@ impl Claims {
     pub(crate) fn full_disks_finding(&self, status: &RaftStatus) -> Option<Finding> {
         let voters = status.members.iter().filter(|member| member.voter).count();
         self.consensus()
-            .low_disks_that_block_writes()
+            .low_disk_voters_if_blocking()
             .map(|full| causes::DISKS_STOP_WRITES.finding_with([&full.len(), &voters]))
     }
 
@@ -236,12 +237,12 @@ impl Claims {
     }
 
     /// Returns the signs that a node has just reported, or `None` if it is silent.
-    pub(crate) fn signs(&self, status: &RaftStatus, node: u64) -> Option<SelfCheckSigns> {
-        let heard = SelfCheckSigns::reported_by(self.consensus(), status, node, SILENCE_MAX);
-        heard.or((node == status.node).then(SelfCheckSigns::default))
+    pub(crate) fn signs(&self, status: &RaftStatus, node: u64) -> Option<SelfCheckFlags> {
+        let heard = SelfCheckFlags::reported_by(self.consensus(), status, node, SILENCE_MAX);
+        heard.or((node == status.node).then(SelfCheckFlags::default))
     }
 
-    fn reported_failure(&self, node: u64, signs: Option<SelfCheckSigns>) -> Option<Text> {
+    fn reported_failure(&self, node: u64, signs: Option<SelfCheckFlags>) -> Option<Text> {
         let mut failures = self.0.failures.lock().unwrap_or_else(PoisonError::into_inner);
         let (reported_at, why) = failures.get(&node)?.clone();
         if signs.is_some_and(|signs| signs.age + LAST_SIGNS_WITHIN < reported_at.elapsed()) {
@@ -331,7 +332,7 @@ impl Claims {
         let units = || servers.iter().map(|(_, computer)| computer).filter(|computer| computer.is_unit);
         let lacks_unit = units().filter(|unit| unit.can_serve_patients()).count() < units().count().min(2);
         let has_spare =
-            topology.fault_tolerance() > Some(0) && !lacks_unit && consensus.low_disks_that_block_writes().is_none();
+            topology.fault_tolerance() > Some(0) && !lacks_unit && consensus.low_disk_voters_if_blocking().is_none();
         let oldest = voters().filter(|voter| voter.can_store()).filter_map(|voter| Some(voter.signs?.age)).max();
         if let Some(age) = oldest.filter(|_| has_spare) {
             return Ok(ClaimState::from_evidence(Claim::Spare, age));
@@ -352,7 +353,7 @@ impl Claims {
     }
 
     /// Each Hello compares the data of two nodes. Two learners exchange no Hello.
-    fn judge_same_data(&self, status: &RaftStatus) -> ClaimState {
+    fn judge_data_agreement(&self, status: &RaftStatus) -> ClaimState {
         let chains = self.consensus().digest_comparer();
         let name = |node| links::member_name(status, node);
         let is_suspended = self.consensus().rollback_detector().suspension().is_some();

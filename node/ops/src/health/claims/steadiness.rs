@@ -44,11 +44,11 @@ impl RecentOutages {
         let alone = Vec::from_iter(
             own().filter(|one| !one.is_explained_by(&self.stoppages)).map(|one| one.during).filter(is_noticeable),
         );
-        let all = self.open_stoppages();
+        let all = self.stoppages_since_last_incident();
         let found = [
             (starts.len() > STARTS_MAX, starts, causes::RESTARTS),
-            (self.weighted_downtime(&alone) > self.after, alone, causes::FLAPS),
-            (self.weighted_downtime(&all) > self.after, all, causes::NETWORK_FLAPS),
+            (self.capped_downtime(&alone) > self.after, alone, causes::FLAPS),
+            (self.capped_downtime(&all) > self.after, all, causes::NETWORK_FLAPS),
         ];
         let is_recent = |times: &[Interval]| times.iter().any(|one| one.end > subtract_duration(self.now, self.after));
         let mut found = found.into_iter().filter(|(is_too_much, times, _)| *is_too_much && is_recent(times));
@@ -57,12 +57,12 @@ impl RecentOutages {
 
     /// Returns the time that the cluster's earlier stoppages add to an ongoing one.
     pub(crate) fn earlier_stoppage_time(&self) -> Duration {
-        self.weighted_downtime(&self.open_stoppages())
+        self.capped_downtime(&self.stoppages_since_last_incident())
     }
 
     /// Returns the longest interval between the short stoppages of a flapping cluster.
     pub(crate) fn flapping_interval(&self) -> Duration {
-        let mut short = self.open_stoppages();
+        let mut short = self.stoppages_since_last_incident();
         short.retain(|one| duration_from_ms(one.length_ms()) < self.after);
         short
             .windows(2)
@@ -71,7 +71,7 @@ impl RecentOutages {
             .unwrap_or_default()
     }
 
-    fn open_stoppages(&self) -> Vec<Interval> {
+    fn stoppages_since_last_incident(&self) -> Vec<Interval> {
         let closed = self.incident_closed_at(|topic| topic.starts_with("alone-"));
         self.stoppages.iter().copied().filter(is_noticeable).filter(|one| Some(one.start) > closed).collect()
     }
@@ -80,7 +80,7 @@ impl RecentOutages {
         self.incidents.iter().filter(|one| is_topic(&one.topic)).filter_map(|one| one.ended).max()
     }
 
-    fn weighted_downtime(&self, times: &[Interval]) -> Duration {
+    fn capped_downtime(&self, times: &[Interval]) -> Duration {
         capped_sum(times.iter().map(|one| duration_from_ms(one.length_ms())), self.after)
     }
 }

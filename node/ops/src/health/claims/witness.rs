@@ -2,9 +2,9 @@
 
 use super::Claims;
 use crate::signals::mail_check::MailStatus;
-use crate::signals::self_checks::{SelfCheckSigns, Sign};
+use crate::signals::self_checks::{SelfCheckFlags, Sign};
 use crate::signals::web_apps::Reachability;
-use crate::upgrade::level::unserved_level_finding;
+use crate::upgrade::level::unsupported_format_finding;
 use plantao_node_base::work::blocking;
 use plantao_node_clinic::images::LocalChunks;
 use rustix::fs::{Access, access};
@@ -40,10 +40,10 @@ struct FolderFaults {
 
 impl Claims {
     /// Ends once the node serves its format level. Until then the other nodes must not take it for silent.
-    pub(super) async fn announce_unserved_format_level(&self) {
+    pub(super) async fn announce_unsupported_format(&self) {
         while !self.consensus().levels().is_level_served() {
-            if unserved_level_finding(self.consensus()).is_some() {
-                SelfCheckSigns::default().with([(Sign::Unserved, true)]).announce(self.consensus());
+            if unsupported_format_finding(self.consensus()).is_some() {
+                SelfCheckFlags::default().with([(Sign::Unserved, true)]).announce(self.consensus());
             }
             sleep(ANNOUNCE_EVERY).await;
         }
@@ -52,21 +52,21 @@ impl Claims {
     pub(super) async fn collect_evidence(&self) {
         let folders = FolderFaults::default();
         tokio::join!(
-            self.announce_signs(&folders),
+            self.announce_self_checks(&folders),
             watch_log_folder(&self.0.parts.log, &folders.is_log_deleted),
             watch_chunk_folder(&self.0.parts.chunks, &folders.are_chunks_unwritable)
         );
     }
 
-    async fn announce_signs(&self, folders: &FolderFaults) {
+    async fn announce_self_checks(&self, folders: &FolderFaults) {
         let mut progress = ReplicationProgress::default();
         loop {
             let signs = self
                 .0
                 .parts
                 .gateway
-                .own_gateway_signs()
-                .with(self.storage_signs(&mut progress, folders))
+                .own_gateway_self_checks()
+                .with(self.storage_self_checks(&mut progress, folders))
                 .with(self.web_apps());
             let signs = match self.0.parts.mail_check.status(self.consensus().cluster_time().millis()) {
                 MailStatus::Accepted { at_ms } => signs.with_mail_accepted(at_ms),
@@ -80,7 +80,7 @@ impl Claims {
         }
     }
 
-    fn storage_signs(&self, progress: &mut ReplicationProgress, folders: &FolderFaults) -> [(Sign, bool); 7] {
+    fn storage_self_checks(&self, progress: &mut ReplicationProgress, folders: &FolderFaults) -> [(Sign, bool); 7] {
         let is_log_deleted = folders.is_log_deleted.load(Ordering::Relaxed);
         let consensus = self.consensus();
         let leader = self.consensus().status().leader;

@@ -41,7 +41,7 @@ pub(super) fn protection_response(todo: &TodoList, report: &TodoReport) -> ApiRe
         todo: report.items.iter().map(todo_entry_to_wire).collect(),
         stopped: report.has_work_stopped(),
         places: site_reports(todo, report, &known, now)?,
-        links: link_pairs(&known),
+        links: link_pairs_to_wire(&known),
         backups: backups.iter().map(|one| backup_copy_to_wire(one, &backups)).collect(),
         drill: facts.drill.map(|drill| v1::ProtectionDrill {
             ended_ms: now.millis() - drill.ms_ago,
@@ -148,7 +148,7 @@ fn site_reports(
             known_from_ms: rows::node(view, node)?.map_or(now, |row| row.joined_at).max(measured_since).millis(),
             known_to_ms: known_to,
             copy: holders
-                .find(|one| one.location.node == node && one.answer == proof::NodeResponse::Answered)
+                .find(|one| one.location.node == node && one.answer == proof::HolderResponseKind::Answered)
                 .map(|one| holder_to_wire(one, now)),
         })
     };
@@ -203,17 +203,17 @@ fn holder_to_wire(holder: &proof::HolderReport, now: ClusterTime) -> place::Copy
 }
 
 /// Lists the links between pairs of nodes. A link counts as working unless one of its ends reports otherwise.
-fn link_pairs(known: &[Link]) -> Vec<v1::ProtectionLink> {
-    let mut link_pairs = BTreeMap::new();
+fn link_pairs_to_wire(known: &[Link]) -> Vec<v1::ProtectionLink> {
+    let mut link_pairs_to_wire = BTreeMap::new();
     for link in known {
         let one_node_id = link.from.min(link.to);
         let other_node_id = link.from.max(link.to);
         let first = v1::ProtectionLink { one_node_id, other_node_id, works: true, relay_node_id: 0 };
-        let pair = link_pairs.entry((one_node_id, other_node_id)).or_insert(first);
+        let pair = link_pairs_to_wire.entry((one_node_id, other_node_id)).or_insert(first);
         pair.works &= link.reachable;
         pair.relay_node_id = link.route.relay().unwrap_or(pair.relay_node_id);
     }
-    link_pairs.into_values().collect()
+    link_pairs_to_wire.into_values().collect()
 }
 
 fn backup_copy_to_wire(one: &BackupCopy, all: &[BackupCopy]) -> v1::ProtectionBackup {

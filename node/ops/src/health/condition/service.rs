@@ -8,7 +8,7 @@ use plantao_node_clinic::agenda::Agenda;
 use plantao_node_clinic::calls::Calls;
 use plantao_node_clinic::grpc::{caller_of, to_status};
 use plantao_node_clinic::outbox::OutboxRequests;
-use plantao_node_clinic::people::convert::may_see_protection;
+use plantao_node_clinic::people::convert::may_see_security_status;
 use plantao_node_clinic::pipeline::provisional::majority::Majority;
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_raft::consensus::DiskFault;
@@ -46,7 +46,7 @@ impl rpc::public::ConditionService for ConditionServices {
         let index = consensus.applied_progress().index;
         let follows = (1..index).contains(&after) && caller_of(&request)?.check_is_web_app().is_ok();
         let mut outdated = follows
-            .then(|| Agenda::new(&self.requests).stale_pages(after, index))
+            .then(|| Agenda::new(&self.requests).web_pages_to_reload(after, index))
             .transpose()
             .map_err(to_status)?
             .unwrap_or_default();
@@ -66,7 +66,7 @@ impl rpc::public::ConditionService for ConditionServices {
                 links::cause_of_outage(consensus, self.todo.collector.components().claims.mail_check().has_internet());
         }
         let access =
-            plantao_node_clinic::people::convert::sign_in_condition(self.requests.view()).map_err(to_status)?;
+            plantao_node_clinic::people::convert::sign_in_health_fields(self.requests.view()).map_err(to_status)?;
         Ok(Response::new(v1::GetConditionResponse {
             router_is_outside: access.router_is_outside,
             manager_waits: access.manager_waits,
@@ -105,7 +105,7 @@ impl rpc::public::ConditionService for ConditionServices {
             confirmed: condition.is_confirmed,
             lasting_ms: u64::try_from(condition.lasting.as_millis()).unwrap_or(u64::MAX),
             unsealed: !removed && !self.requests.keyring().is_sealed(),
-            disks_full: consensus.low_disks_that_block_writes().is_some(),
+            disks_full: consensus.low_disk_voters_if_blocking().is_some(),
             backup_disk: self.todo.protection.disk().disk_state().into(),
             backup_progress: self.todo.protection.disk().progress(),
             contact: self.requests.support_contact().map_err(to_status)?,
@@ -132,7 +132,9 @@ impl rpc::public::ConditionService for ConditionServices {
         request: Request<v1::GetProtectionRequest>,
     ) -> Result<Response<v1::GetProtectionResponse>, Status> {
         let actor = Calls::new(&self.requests).identify_caller(&caller_of(&request)?).await.map_err(to_status)?;
-        if !may_see_protection(self.requests.actor_in_role(&actor, may_see_protection).map_err(to_status)?.role) {
+        if !may_see_security_status(
+            self.requests.actor_in_role(&actor, may_see_security_status).map_err(to_status)?.role,
+        ) {
             return Err(to_status(Error::Denied));
         }
         let report =

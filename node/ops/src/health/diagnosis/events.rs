@@ -161,7 +161,7 @@ fn observe_cluster(findings: &Findings, log_ages: &LogAges, leader_last: Option<
     };
     let warning = |one: &Finding| {
         let [what, _] = one.sentences();
-        (Observation::warning_key(one.kind.code, &what.english()), what)
+        (Observation::warning_identity(one.kind.code, &what.english()), what)
     };
     Observation {
         own_node: status.node,

@@ -85,7 +85,7 @@ impl Observation {
     }
 
     /// Returns the key that identifies a warning across observations.
-    pub(super) fn warning_key(code: u32, message: &str) -> (u32, String) {
+    pub(super) fn warning_identity(code: u32, message: &str) -> (u32, String) {
         (code, message.chars().filter(|c| !c.is_ascii_digit()).collect())
     }
 }
@@ -225,7 +225,7 @@ mod tests {
     #[test]
     fn changed_figures_in_a_warning_raise_no_new_event() {
         let with = |message: &str| {
-            let key = Observation::warning_key(2304, message);
+            let key = Observation::warning_identity(2304, message);
             Observation { warnings: BTreeMap::from([(key, Text::Literal(message.to_owned()))]), ..observe() }
         };
         let (first, later) = (with("cofre is 1200 entries behind"), with("cofre is 900 entries behind"));

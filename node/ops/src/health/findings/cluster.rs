@@ -112,7 +112,7 @@ kinds! {
 
 pub(super) fn check_cluster(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
     for check in [
-        check_stoppage,
+        check_work_stopped,
         check_quorum,
         voters,
         check_sites,
@@ -120,14 +120,14 @@ pub(super) fn check_cluster(cluster: &ClusterFacts, findings: &mut Vec<Finding>)
         check_reachability,
         check_cut_links,
         check_clocks,
-        check_identities,
+        check_suspension_and_refusals,
     ] {
         check(cluster, findings);
     }
 }
 
 /// Finds why the clinic cannot work as usual.
-fn check_stoppage(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
+fn check_work_stopped(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
     findings.extend(cluster.leader.is_none().then(|| NO_LEADER.finding_with([])));
     findings.extend(cluster.full_disks.clone());
     let has_lasted = cluster.lasting >= ELECTION_TIME_MAX;
@@ -282,12 +282,13 @@ fn check_clocks(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
     findings.push(
         widest.map_or(CLOCK_UNKNOWN.finding_with([]), |widest| CLOCK_OK.finding_with([&count, &widest.as_millis()])),
     );
-    findings
-        .extend(cluster.time_ahead.map(|ahead| TIME_AHEAD.finding_with([&ahead.amount_text(), &ahead.until_text()])));
+    findings.extend(
+        cluster.time_ahead.map(|ahead| TIME_AHEAD.finding_with([&ahead.amount_text(), &ahead.format_catch_up_time()])),
+    );
 }
 
 /// Finds why this node takes no part in the cluster, and which peers it refuses. `consensus` decides both.
-fn check_identities(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
+fn check_suspension_and_refusals(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
     // Without a leader, the node `keep` has the entries that the rolled-back node `old` lacks.
     let rejoin = |old: u64, keep: u64| match cluster.leader.is_some() || cluster.peer_hears_leader {
         true => text!("service-add-again-as-new-member", old = cluster.name_of(old)),

@@ -6,11 +6,11 @@ use crate::backup::archive;
 use crate::signals::finding::Finding;
 use crate::signals::links;
 use crate::signals::self_checks::Sign;
-use crate::upgrade::level::unserved_level_finding;
+use crate::upgrade::level::unsupported_format_finding;
 use plantao_client::topology::CriticalRelay;
 use plantao_net::transport::dns;
 use plantao_node_clinic::directory::units;
-use plantao_node_clinic::images::maintenance::DirectoryFigures;
+use plantao_node_clinic::images::maintenance::ChunkDirectoryFigures;
 use plantao_node_clinic::outbox::{MirrorState, OutboxRequests};
 use plantao_node_clinic::pipeline::Error;
 use plantao_node_clinic::pipeline::provisional::state::OutboxState;
@@ -57,7 +57,7 @@ pub(super) struct NodeFacts {
 #[derive(Clone, Default)]
 pub(super) struct ImageFacts {
     /// `None` if the node has no directory that it can use.
-    pub(super) directory: Option<DirectoryFigures>,
+    pub(super) directory: Option<ChunkDirectoryFigures>,
     /// The configured directory, if it is not there.
     pub(super) missing: Option<PathBuf>,
     pub(super) found_bad_lately: bool,
@@ -119,7 +119,7 @@ impl NodeFacts {
             is_unit: components.node.keyed,
             is_sealed: requests.keyring().is_sealed(),
             has_missed_rotation: crate::keys::has_missed_rotation(requests),
-            unserved: unserved_level_finding(consensus),
+            unserved: unsupported_format_finding(consensus),
             certificate: components.certificate.borrow().clone(),
             clock_behind: consensus.local_clock_lag(),
             images: ImageFacts {
@@ -137,7 +137,7 @@ impl NodeFacts {
                 files: outbox.files,
                 home_unit: outbox.unit.map(|unit| units::unit_slug(view, unit)).transpose()?.unwrap_or_default(),
                 units_without_node: match outbox.state {
-                    OutboxState::NoUnit if components.node.keyed => units::units_without_other_node(view, status)?,
+                    OutboxState::NoUnit if components.node.keyed => units::units_no_other_node_serves(view, status)?,
                     _ => Vec::new(),
                 },
             },

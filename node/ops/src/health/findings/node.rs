@@ -78,7 +78,7 @@ kinds! {
     OUTBOX_UNREAD(): Fault(Today) => {
         code: code::OUTBOX_UNREAD, check: "D27 unreadable", mail: Sent, task: tasks::OUTBOX,
     };
-    // Work stops only if the node has lost its majority too, which `cluster::check_stoppage` judges.
+    // Work stops only if the node has lost its majority too, which `cluster::check_work_stopped` judges.
     OUTBOX_CLOSED(): Fault(Today) => {
         code: code::OUTBOX_CLOSED, check: "D27 stopped", claim: Some(Saves), mail: NotSent, task: tasks::OUTBOX_CLOSED,
     };
@@ -105,7 +105,7 @@ pub(super) fn check_node(node: &NodeFacts, findings: &mut Vec<Finding>) {
         check_certificate_expiry(node),
         check_peer_listen_address(node),
         check_audit_journal(node),
-        check_snapshot(node),
+        check_snapshot_lag(node),
     ]);
     for check in [check_certificate_files, check_root_key, check_media, images, outbox, archive] {
         check(node, findings);
@@ -211,7 +211,7 @@ fn check_audit_journal(node: &NodeFacts) -> Finding {
     }
 }
 
-fn check_snapshot(NodeFacts { log, .. }: &NodeFacts) -> Finding {
+fn check_snapshot_lag(NodeFacts { log, .. }: &NodeFacts) -> Finding {
     if log.entries_since_snapshot > log.snapshot_distance.saturating_mul(2) {
         return SNAPSHOT_LATE.finding_with([&log.entries_since_snapshot, &log.snapshot_distance]);
     }

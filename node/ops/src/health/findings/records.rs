@@ -2,7 +2,7 @@
 //! All nodes have the same rows, so only the leader looks.
 
 use crate::backup::copies::{BackupCopy, HOUR_MS};
-use crate::backup::drill::{DRILLS_READ_MAX, ScenarioResults};
+use crate::backup::drill::{DRILLS_READ_MAX, LatestDrillResults};
 use crate::computers::status;
 use crate::erasure::{is_erasure_list_unconfirmed, people_with_exposed_authenticator};
 use crate::signals::finding::{Finding, kinds};
@@ -115,7 +115,7 @@ fn check_backups(view: &dyn View, now: ClusterTime, findings: &mut Vec<Finding>)
     let drills = rows::drills(view, DRILLS_READ_MAX)?;
     for scenario in DrillScenario::ALL {
         findings.extend(
-            ScenarioResults::from_drills(scenario, &drills)
+            LatestDrillResults::from_drills(scenario, &drills)
                 .failed
                 .map(|number| DRILL_FAILED.finding_with([&number, &scenario.name()])),
         );

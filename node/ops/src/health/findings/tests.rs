@@ -10,7 +10,7 @@ use super::*;
 use crate::backup::archive;
 use plantao_client::topology::CriticalRelay;
 use plantao_net::transport::dns::LookupStatus;
-use plantao_node_clinic::images::maintenance::DirectoryFigures;
+use plantao_node_clinic::images::maintenance::ChunkDirectoryFigures;
 use plantao_node_clinic::outbox::MirrorState;
 use plantao_node_clinic::pipeline::provisional::state::OutboxState;
 use plantao_node_raft::consensus::{ClusterTimeAhead, DiskFault, Link, Suspension};
@@ -131,7 +131,8 @@ fn node() -> NodeFacts {
         tls_roots: "ca.crt".into(),
         slots: Vec::new(),
     };
-    let directory = DirectoryFigures { chunks: 12, bytes: 12, oldest_check_age: Duration::from_secs(86_400), bad: 0 };
+    let directory =
+        ChunkDirectoryFigures { chunks: 12, bytes: 12, oldest_check_age: Duration::from_secs(86_400), bad: 0 };
     NodeFacts {
         settings: Arc::new(setup),
         now_seconds: NOW,

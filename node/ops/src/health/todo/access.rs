@@ -3,7 +3,7 @@
 use super::duties::add_unticked_step;
 use crate::signals::finding::{Finding, kinds};
 use plantao_net::identity::{Identity, Kind};
-use plantao_node_clinic::pipeline::board::PostedFact;
+use plantao_node_clinic::pipeline::board::ReplicatedFactTopic;
 use plantao_node_clinic::pipeline::profiles::Profiles;
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_rules::clinic::people::programs::programs;
@@ -39,7 +39,7 @@ pub(super) fn add_access_tasks(findings: &mut Vec<Finding>, requests: &Requests)
     findings.extend((count > 0).then(|| READMISSION.finding_with([&count])));
     let asks_nobody = !router_counts_as_inside(view)?;
     for row in people.iter().filter(|row| !asks_nobody && row.ended_at.is_none()) {
-        let Some((address, at)) = PostedFact::RouterUser(row.id).read(view)? else { continue };
+        let Some((address, at)) = ReplicatedFactTopic::RouterUser(row.id).read(view)? else { continue };
         let name = Profiles::new(requests)
             .decrypt_profile(row)
             .map_or_else(|_| text!("claim-somebody"), |profile| Text::Literal(profile.name));

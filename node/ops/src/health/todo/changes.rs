@@ -4,7 +4,7 @@ use super::duties::add_unticked_step;
 use crate::backup::copies::BackupCopy;
 use crate::signals::finding::{Finding, kinds};
 use plantao_net::identity::{Identity, Kind};
-use plantao_node_clinic::pipeline::board::PostedFact;
+use plantao_node_clinic::pipeline::board::ReplicatedFactTopic;
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_rules::clinic::people::programs::programs;
 use plantao_node_rules::ops::{gateway, lock};
@@ -45,7 +45,7 @@ pub(super) fn add_move_tasks(findings: &mut Vec<Finding>, requests: &Requests) -
         if let Some((_, unit)) = retired.iter().find(|(id, _)| Some(*id) == home) {
             findings.push(RETIRED_SERVER.finding_with([&unit.slug, name]).about_subject(one.id, name));
         }
-        let (addresses, at) = PostedFact::WebAppAddress(node).read(view)?.unwrap_or_default();
+        let (addresses, at) = ReplicatedFactTopic::WebAppAddress(node).read(view)?.unwrap_or_default();
         let Some((new, old)) = addresses.split_once(' ') else { continue };
         add_unticked_step(
             findings,
@@ -61,15 +61,15 @@ pub(super) fn add_move_tasks(findings: &mut Vec<Finding>, requests: &Requests) -
             }
         }
     }
-    if let Some((printed, _)) = PostedFact::PrintedRunbooks.read(view)?
-        && printed != inventory_checksum(requests)?
+    if let Some((printed, _)) = ReplicatedFactTopic::PrintedRunbooks.read(view)?
+        && printed != runbook_inventory_checksum(requests)?
     {
         findings.push(REPRINT.finding_with([]));
     }
     Ok(())
 }
 
-pub(crate) fn inventory_checksum(requests: &Requests) -> Result<String, Error> {
+pub(crate) fn runbook_inventory_checksum(requests: &Requests) -> Result<String, Error> {
     Ok(format!("{:08x}", crc32fast::hash(runbook_inventory(requests)?.concat().as_bytes())))
 }
 
@@ -84,7 +84,7 @@ pub(crate) fn runbook_inventory(requests: &Requests) -> Result<Vec<String>, Erro
         let node = NodeId(one.id);
         let name = &one.member.name;
         let address = &one.member.peer_address;
-        let (web_app, _) = PostedFact::WebAppAddress(node).read(view)?.unwrap_or_default();
+        let (web_app, _) = ReplicatedFactTopic::WebAppAddress(node).read(view)?.unwrap_or_default();
         let web_app = web_app
             .split_whitespace()
             .next()

@@ -6,7 +6,7 @@ use super::table::kind_named;
 use crate::signals::finding::{FindingKind, MailRule, Resolution, Urgency, may_accept};
 use plantao_messages::Lang;
 use plantao_node_clinic::pipeline::{Error, Requests};
-use plantao_node_rules::ops::todo::todo_decisions;
+use plantao_node_rules::ops::todo::todo_resolutions;
 use plantao_proto::admin::v1::{TodoItem, Warning};
 use plantao_text::Phrase;
 
@@ -32,7 +32,7 @@ pub(super) fn todo_entries(lang: Lang, findings: &[Warning], requests: &Requests
         }
     }
     let now = requests.consensus().cluster_time();
-    for remark in todo_decisions(requests.view())? {
+    for remark in todo_resolutions(requests.view())? {
         let Some((reason, until)) = remark.acceptance(now) else { continue };
         for item in entries.iter_mut().filter(|item| item.wire.id == remark.id && item.wire.may_accept) {
             (item.wire.accepted_because, item.wire.accepted_until_ms) = (reason.to_owned(), until.millis());

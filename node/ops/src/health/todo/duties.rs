@@ -2,7 +2,7 @@
 
 use crate::backup::copies::BackupCopy;
 use crate::backup::drill::DRILLS_READ_MAX;
-use crate::erasure::{ErasureReport, KeyLocationState, epoch_began_at, exposure_ended_at, node_left_at};
+use crate::erasure::{ErasureReport, KeyLocationState, exposure_ended_at, key_epoch_began_at, node_left_at};
 use crate::gateway::{FailoverProblem, Gateway};
 use crate::health::claims::causes::FEW_VOTERS;
 use crate::health::deadlines::Deadlines;
@@ -136,8 +136,11 @@ pub(super) fn add_deadline_tasks(
         let topic = one.id.split('.').next().unwrap_or_default();
         let left_ms = one.at_ms - now.millis();
         if (0..one.warning_lead_ms * if one.warning_lead_ms < DAY_MS { 1 } else { days }).contains(&left_ms) {
-            let (what, rest) =
-                plantao_messages::deadlines::split_with_time(lang, &one.text, &deadlines.format_time(lang, one.at_ms));
+            let (what, rest) = plantao_messages::deadlines::split_deadline_text(
+                lang,
+                &one.text,
+                &deadlines.format_time(lang, one.at_ms),
+            );
             findings.push(DEADLINE.finding_with([&topic, &what, &rest.replace('\n', " ")]));
         }
         expired += usize::from(topic.starts_with("certificate-") && (-MONTH_MS..0).contains(&left_ms));
@@ -157,10 +160,10 @@ pub(super) fn add_gateway_tasks(findings: &mut Vec<Finding>, gateway: &Gateway, 
         }
         match unit.problem {
             Some(lack @ FailoverProblem::Gateway) => {
-                findings.push(DOOR_CLOSED.finding_with([&lack.doctor_case_name()]))
+                findings.push(DOOR_CLOSED.finding_with([&lack.finding_case_name()]))
             }
             Some(lack @ FailoverProblem::Browser) => {
-                findings.push(NO_BROWSER.finding_with([&lack.doctor_case_name()]).about_subject(unit.node, &unit.name))
+                findings.push(NO_BROWSER.finding_with([&lack.finding_case_name()]).about_subject(unit.node, &unit.name))
             }
             _ => {}
         }
@@ -207,7 +210,7 @@ fn drill_task(view: &dyn View, facts: &ProtectionFacts) -> Result<Option<Finding
 }
 
 fn last_key_rotation_at(view: &dyn View) -> Result<Option<ClusterTime>, ViewFault> {
-    epoch_began_at(view, rows::cluster(view)?.map_or(0, |row| row.epoch))
+    key_epoch_began_at(view, rows::cluster(view)?.map_or(0, |row| row.epoch))
 }
 
 /// Adds a task for each removed unit, whose disk holds the root key until the keys are rotated or the disk is destroyed.

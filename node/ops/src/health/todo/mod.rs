@@ -91,7 +91,7 @@ impl TodoList {
         self.wait_for_election_end().await;
         let members_findings = self.collector.query_all_members(reader == TodoReader::Prometheus).await;
         let is_complete = members_findings.iter().all(|one| one.has_answered() && !one.has_hung_disk);
-        let outcome = self.copy_proof_for(reader, &members_findings, is_complete).await;
+        let outcome = self.copy_proof_for_reader(reader, &members_findings, is_complete).await;
         let has_proof_ended = outcome.is_some();
         let proof = outcome.flatten();
         let lang = match reader {
@@ -114,7 +114,7 @@ impl TodoList {
     }
 
     /// Returns the outcome of a proof of 3-2-1 that is fresh enough for `reader`, or `None` if that reader cannot wait for one.
-    async fn copy_proof_for(
+    async fn copy_proof_for_reader(
         &self,
         reader: TodoReader,
         members_findings: &[MemberFindings],
@@ -196,7 +196,8 @@ impl TodoReport {
         };
         let worst = self.claims.iter().filter(|one| one.kind == claim.name()).max_by_key(rank)?;
         let why = Lang::PtBr.say(worst.cause_text());
-        let said = claims::answer_sentence(Lang::PtBr, worst.status(), (worst.age_ms, worst.read_age_ms), 0, &why);
+        let said =
+            claims::claim_answer_sentence(Lang::PtBr, worst.status(), (worst.age_ms, worst.read_age_ms), 0, &why);
         let detail = format!("{}{}{said}.", worst.subject, if worst.subject.is_empty() { "" } else { ": " });
         let (answer, detail, advice) = match worst.status() {
             "holds" => (said, String::new(), None),

@@ -4,9 +4,9 @@ use crate::health::todo::{TodoList, changes};
 use crate::operator::propose_for_operator;
 use plantao_messages::Lang;
 use plantao_node_clinic::grpc::convert::error_to_status;
-use plantao_node_clinic::pipeline::board::PostedFact;
+use plantao_node_clinic::pipeline::board::ReplicatedFactTopic;
 use plantao_node_rules::Command;
-use plantao_node_rules::ops::todo::{SettleTodo, TodoDecision, todo_decision};
+use plantao_node_rules::ops::todo::{OperatorResolution, SettleTodo, todo_resolution};
 use plantao_proto::admin::v1::{self, settle_todo_request as asked};
 use plantao_proto::rpc;
 use tonic::{Request, Response, Status};
@@ -32,10 +32,10 @@ impl rpc::admin::TodoService for TodoList {
         request: Request<v1::SettleTodoRequest>,
     ) -> Result<Response<v1::SettleTodoResponse>, Status> {
         let decision = request.get_ref().decision.clone().map(|decision| match decision {
-            asked::Decision::AcceptBecause(reason) => TodoDecision::Accepted(reason),
-            asked::Decision::Done(_) => TodoDecision::Done,
+            asked::Decision::AcceptBecause(reason) => OperatorResolution::Accepted(reason),
+            asked::Decision::Done(_) => OperatorResolution::Done,
         });
-        let former = todo_decision(self.requests.view(), &request.get_ref().id)
+        let former = todo_resolution(self.requests.view(), &request.get_ref().id)
             .map_err(|fault| error_to_status(&fault.into()))?;
         propose_for_operator(&self.requests, &request, |asked| {
             Ok(Command::SettleTodo(SettleTodo { id: asked.id.clone(), decision }))
@@ -44,8 +44,9 @@ impl rpc::admin::TodoService for TodoList {
         // Wait until this node has applied the change, because the caller reads the list next.
         let _ = self.requests.catch_up_committed().await;
         if request.get_ref().id == plantao_messages::todo::RUNBOOKS {
-            let printed = changes::inventory_checksum(&self.requests).map_err(|error| error_to_status(&error))?;
-            PostedFact::PrintedRunbooks
+            let printed =
+                changes::runbook_inventory_checksum(&self.requests).map_err(|error| error_to_status(&error))?;
+            ReplicatedFactTopic::PrintedRunbooks
                 .post(printed, &self.requests, &self.deadlines.locks.identity())
                 .await
                 .map_err(|error| error_to_status(&error))?;

@@ -74,7 +74,7 @@ impl JoinInvitations {
         self.tls.identity()
     }
 
-    pub(super) fn open_or_poll(&self, invite: InviteRequest) -> Result<InviteResponse, Status> {
+    pub(super) fn open_or_poll_invitation(&self, invite: InviteRequest) -> Result<InviteResponse, Status> {
         let key = Fingerprint::from_bytes(&invite.key).ok_or_else(|| Status::invalid_argument("key: 32 bytes"))?;
         if !invite.call_address.is_empty() {
             address::check_peer_address(&invite.call_address)
@@ -120,7 +120,7 @@ impl JoinInvitations {
 
     pub(super) fn submit_application(&self, key: &[u8], application: ApplyRequest) -> Result<ApplyResponse, Status> {
         let mut all = self.open_invitations();
-        let open = all.get_mut(key).ok_or_else(closed_error)?;
+        let open = all.get_mut(key).ok_or_else(invitation_closed_error)?;
         let mut answer =
             ApplyResponse { keyed: open.invite.keyed, site: open.invite.site.clone(), ..ApplyResponse::default() };
         let Some(node) = &application.node else { return Ok(answer) };
@@ -145,11 +145,11 @@ impl JoinInvitations {
     pub(super) fn confirmed_join_request(&self, key: &[u8], seen: Option<Applicant>) -> Result<JoinRequest, Status> {
         let all = self.open_invitations();
         let open = all.get(key).filter(|open| open.applicant() == seen && open.joined.is_none());
-        open.and_then(|open| open.application.clone()?.node).ok_or_else(closed_error)
+        open.and_then(|open| open.application.clone()?.node).ok_or_else(invitation_closed_error)
     }
 
     pub(super) fn record_join_response(&self, key: &[u8], joined: JoinResponse) -> Result<(), Status> {
-        self.open_invitations().get_mut(key).ok_or_else(closed_error)?.joined = Some(joined);
+        self.open_invitations().get_mut(key).ok_or_else(invitation_closed_error)?.joined = Some(joined);
         Ok(())
     }
 
@@ -160,6 +160,6 @@ impl JoinInvitations {
     }
 }
 
-fn closed_error() -> Status {
+fn invitation_closed_error() -> Status {
     localized_status(tonic::Code::PermissionDenied, Phrase("service-invitation-closed"))
 }

@@ -17,4 +17,4 @@ mod unseal;
 
 pub use invitations::JoinInvitations;
 pub use service::JoinServer;
-pub use unseal::{RootKeyPeers, RootSlotOptions, fetch_root_key};
+pub use unseal::{RootKeyFetcher, RootSlotOptions, fetch_root_key};

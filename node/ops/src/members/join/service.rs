@@ -217,7 +217,7 @@ impl rpc::peer::JoinService for JoinServer {
 impl rpc::admin::InvitationService for JoinServer {
     async fn invite(&self, request: Request<admin::InviteRequest>) -> Result<Response<admin::InviteResponse>, Status> {
         self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(|e| error_to_status(&e))?;
-        self.invitations.open_or_poll(request.into_inner()).map(Response::new)
+        self.invitations.open_or_poll_invitation(request.into_inner()).map(Response::new)
     }
 
     async fn accept_applicant(

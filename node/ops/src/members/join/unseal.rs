@@ -20,7 +20,7 @@ const CALL_TIME_MAX: Duration = Duration::from_secs(10);
 
 /// Fetches a root key from the other units. Cheap to clone.
 #[derive(Clone)]
-pub struct RootKeyPeers {
+pub struct RootKeyFetcher {
     pub requests: Requests,
     pub local_identity: LocalIdentity,
     pub channels: PeerChannels,
@@ -54,10 +54,10 @@ pub async fn fetch_root_key(
     channels: PeerChannels,
     options: RootSlotOptions,
 ) {
-    RootKeyPeers { requests, local_identity, channels }.fetch_and_unseal(options).await;
+    RootKeyFetcher { requests, local_identity, channels }.fetch_and_unseal(options).await;
 }
 
-impl RootKeyPeers {
+impl RootKeyFetcher {
     async fn fetch_and_unseal(self, options: RootSlotOptions) {
         let consensus = self.requests.consensus();
         let mut has_logged = false;

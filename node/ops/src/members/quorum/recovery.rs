@@ -27,7 +27,7 @@ pub const REASON_BYTES_MAX: usize = 400;
 
 /// The recovery that this node carries out once it has stopped.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct RecoveryOrder {
+pub struct AcceptedQuorumRecovery {
     /// The operator who asked. The new incarnation's audit trail begins with this actor.
     pub operator: ActorId,
     /// The reason that the operator gave.
@@ -121,17 +121,17 @@ pub struct QuorumRecoverer {
     cluster: String,
     local_identity: LocalIdentity,
     channels: PeerChannels,
-    orders: mpsc::Sender<RecoveryOrder>,
+    orders: mpsc::Sender<AcceptedQuorumRecovery>,
 }
 
 impl QuorumRecoverer {
-    /// `cluster` is the name of the cluster of the node `local_identity`. An accepted [`RecoveryOrder`] goes to the receiver of the channel.
+    /// `cluster` is the name of the cluster of the node `local_identity`. An accepted [`AcceptedQuorumRecovery`] goes to the receiver of the channel.
     pub fn new(
         requests: Requests,
         cluster: String,
         local_identity: LocalIdentity,
         channels: PeerChannels,
-    ) -> (Self, mpsc::Receiver<RecoveryOrder>) {
+    ) -> (Self, mpsc::Receiver<AcceptedQuorumRecovery>) {
         let (orders, ordered) = mpsc::channel(1);
         (Self { requests, cluster, local_identity, channels, orders }, ordered)
     }
@@ -159,7 +159,7 @@ impl QuorumRecoverer {
         let preview = self.preview_recovery(&status, &applied_by_voter)?;
         if !wanted.is_dry_run {
             self.orders
-                .try_send(RecoveryOrder { operator: wanted.operator, reason: wanted.reason })
+                .try_send(AcceptedQuorumRecovery { operator: wanted.operator, reason: wanted.reason })
                 .map_err(|_| RecoveryRefusal::InProgress)?;
             tracing::warn!(
                 incarnation = preview.incarnation,

@@ -214,7 +214,7 @@ impl ApplierThread {
         while count < GROUP_ENTRIES_MAX && bytes < BATCH_BYTES_MAX {
             let Some((Entry { log_id, payload }, responder)) = entries.next() else { break };
             let index = log_id.index;
-            if self.planted_skips_entry(index) {
+            if self.planted_bug_skips_entry(index) {
                 continue;
             }
             let position = plantao_node_types::LogId { term: log_id.leader_id.term, index };
@@ -238,13 +238,13 @@ impl ApplierThread {
                     }
                     last_time = effects.time.millis();
                     bytes += size_in_bytes(&effects.changes);
-                    if !planted_skips_write(index, responder.is_some()) {
+                    if !planted_bug_skips_write(index, responder.is_some()) {
                         overlay.write(effects.changes);
                     }
                     outcome = effects.outcome;
                 }
             }
-            log_digest = digest::extend_chain(&log_digest, position, &proposal, &outcome);
+            log_digest = digest::extend_chain_digest(&log_digest, position, &proposal, &outcome);
             applied = Some(entry_id(&log_id));
             count += 1;
             if let Some(responder) = responder {
@@ -257,7 +257,7 @@ impl ApplierThread {
     }
 
     /// Plants [`Bug::SnapshotSkipsOne`]. Always `false` in a build that ships.
-    fn planted_skips_entry(&self, index: u64) -> bool {
+    fn planted_bug_skips_entry(&self, index: u64) -> bool {
         let snapshot_end = || self.snapshots.current().and_then(|current| current.meta().applied);
         planted(Bug::SnapshotSkipsOne) && snapshot_end().is_some_and(|last| last.index + 1 == index)
     }
@@ -300,7 +300,7 @@ impl ApplierThread {
 }
 
 /// Plants the two bugs that drop the rows of one entry in 64. Always `false` in a build that ships.
-fn planted_skips_write(index: u64, has_responder: bool) -> bool {
+fn planted_bug_skips_write(index: u64, has_responder: bool) -> bool {
     (planted(Bug::ConfirmedNotWritten) || (planted(Bug::FollowerSkips) && !has_responder)) && index.is_multiple_of(64)
 }
 
@@ -319,7 +319,7 @@ fn snapshot_format_level(snapshot: &Arc<VerifiedSnapshot>, schema: &RowSchema) -
         }
     };
     let index = snapshot.meta().applied.map_or(0, |entry| entry.index);
-    schema.level_of_row(value).map_err(|source| ApplyError::View { index, source })
+    schema.decode_format_level(value).map_err(|source| ApplyError::View { index, source })
 }
 
 pub(in crate::consensus) fn entry_id(id: &LogId) -> EntryId {

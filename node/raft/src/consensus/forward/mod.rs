@@ -239,7 +239,7 @@ impl Forwarder {
                     )
                     | Ok(LeaderResponse::Index(_)) => {
                         may_be_proposed = true;
-                        leader_request = self.planted_mishandle_unknown(leader_request)?;
+                        leader_request = self.plant_unknown_outcome_bugs(leader_request)?;
                     }
                     // This attempt certainly proposed nothing, so retry.
                     Err(
@@ -256,7 +256,7 @@ impl Forwarder {
     }
 
     /// Plants the two bugs that mishandle an unknown outcome. In a build that ships, it returns the request unchanged.
-    fn planted_mishandle_unknown(&self, leader_request: LeaderRequest) -> Result<LeaderRequest, ForwardError> {
+    fn plant_unknown_outcome_bugs(&self, leader_request: LeaderRequest) -> Result<LeaderRequest, ForwardError> {
         if planted(Bug::LostIsNotDone) {
             return Err(ForwardError::NoLeader);
         }

@@ -90,7 +90,7 @@ impl ClusterTimeAhead {
     }
 
     /// Formats `until` to the second, in UTC.
-    pub fn until_text(&self) -> String {
+    pub fn format_catch_up_time(&self) -> String {
         let whole = self.until.millis().div_euclid(1_000).saturating_mul(1_000);
         plantao_net::time::format_rfc3339(whole).unwrap_or_else(|| whole.to_string())
     }
@@ -147,7 +147,7 @@ impl Consensus {
     pub fn corrected_clock_time(&self) -> ClusterTime {
         let verdict = self.clock_verdict();
         let now_ms = self.timekeeper.clock.now().millis().saturating_add(verdict.correction_ms());
-        let floor_ms = self.floor_far_ahead_of(now_ms).filter(|_| !self.majority_agrees_on_time(&verdict));
+        let floor_ms = self.time_floor_if_far_ahead(now_ms).filter(|_| !self.majority_agrees_on_time(&verdict));
         ClusterTime::saturating_from_millis(floor_ms.unwrap_or(now_ms))
     }
 
@@ -174,10 +174,10 @@ impl Consensus {
     /// Returns a lower bound on how far this server's clock is behind, if the clock is clearly wrong.
     pub fn local_clock_lag(&self) -> Option<Duration> {
         let now_ms = self.timekeeper.clock.now().millis();
-        self.floor_far_ahead_of(now_ms).map(|floor_ms| Duration::from_millis(floor_ms.abs_diff(now_ms)))
+        self.time_floor_if_far_ahead(now_ms).map(|floor_ms| Duration::from_millis(floor_ms.abs_diff(now_ms)))
     }
 
-    fn floor_far_ahead_of(&self, now_ms: i64) -> Option<i64> {
+    fn time_floor_if_far_ahead(&self, now_ms: i64) -> Option<i64> {
         let is_far = |floor_ms: &i64| Duration::from_millis(floor_ms.abs_diff(now_ms)) >= BEHIND_MIN;
         self.time_floor_ms().filter(|floor_ms| *floor_ms > now_ms).filter(is_far)
     }
@@ -193,8 +193,9 @@ impl Consensus {
         let metrics = metrics.borrow_watched();
         let voters: Vec<u64> = metrics.membership_config.membership().voter_ids().collect();
         let others = voters.iter().filter(|voter| **voter != metrics.id);
-        let offsets: Vec<(u64, i64)> =
-            others.filter_map(|voter| Some((*voter, self.clocks.get(*voter)?.certain_offset_ms()))).collect();
+        let offsets: Vec<(u64, i64)> = others
+            .filter_map(|voter| Some((*voter, self.clocks.get(*voter)?.offset_beyond_uncertainty_ms())))
+            .collect();
         compare_clocks(voters.len(), &offsets, self.skew_max)
     }
 }
@@ -212,7 +213,7 @@ mod tests {
         let amount_text = |ms| time_ahead(ms).map(|time_ahead| time_ahead.amount_text()).unwrap_or_default();
         assert_eq!([60_000, 28_860_000, 30 * 86_400_000].map(amount_text), ["1 min", "8 h 1 min", "30 d 0 h"]);
         assert_eq!(
-            time_ahead(60_000).map(|time_ahead| time_ahead.until_text()).as_deref(),
+            time_ahead(60_000).map(|time_ahead| time_ahead.format_catch_up_time()).as_deref(),
             Some("2026-11-23T12:00:00Z")
         );
     }

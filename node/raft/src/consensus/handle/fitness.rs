@@ -206,7 +206,7 @@ impl Consensus {
         // A lack of disk space is not a stall: clients are refused at once, and the nodes' own entries are still written.
         let lacks_disks = voters().any(|voter| self.disk_fault(voter.id).is_some())
             && 2 * voters().filter(|voter| self.responds_with_healthy_disk(&status, voter)).count() <= voters().count()
-            && self.low_disks_that_block_writes().is_none();
+            && self.low_disk_voters_if_blocking().is_none();
         lacks_disks || self.fitness.state().is_stalled
     }
 

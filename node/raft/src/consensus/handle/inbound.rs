@@ -77,7 +77,7 @@ fn map_raft_stopped<T>(result: Result<T, RaftError<TypeConfig, Infallible>>) -> 
 }
 
 /// Returns the progress that the caller reports in its header.
-fn caller_position_report(header: Option<&wire::PeerHeader>) -> Option<wire::Standing> {
+fn caller_log_position(header: Option<&wire::PeerHeader>) -> Option<wire::Standing> {
     header.and_then(|header| header.standing.clone())
 }
 
@@ -171,7 +171,7 @@ impl Consensus {
         self.clocks.record_request_time(from, request.now_ms);
         let leader_steady_ms = request.network_ms;
         let received_at = tokio::time::Instant::now();
-        let position_report = caller_position_report(request.header.as_ref());
+        let position_report = caller_log_position(request.header.as_ref());
         let confirmed_commit = QuorumTracker::confirmed_commit_index(&request);
         let mut request = convert::parse_append_request(request)?;
         if planted(Bug::CommitOnArrival) {
@@ -242,7 +242,7 @@ impl Consensus {
         from: u64,
         request: wire::VoteRequest,
     ) -> Result<openraft::raft::VoteRequest<TypeConfig>, InboundError> {
-        let position_report = caller_position_report(request.header.as_ref());
+        let position_report = caller_log_position(request.header.as_ref());
         // openraft needs to know which leader has handed over. The message does not say, so this node names its own leader.
         let mut request = convert::parse_vote_request(request, self.voted_for())?;
         if planted(Bug::VoteForShorterLog) {
@@ -262,7 +262,7 @@ impl Consensus {
         from: u64,
         request: wire::TransferLeaderRequest,
     ) -> Result<wire::TransferLeaderResponse, InboundError> {
-        let position_report = caller_position_report(request.header.as_ref());
+        let position_report = caller_log_position(request.header.as_ref());
         let request = convert::parse_transfer_request(request)?;
         check_vote_is_senders(from, request.from_leader())?;
         self.check_no_conflict_or_rollback(from, position_report).await?;
@@ -292,7 +292,7 @@ impl Consensus {
         check_vote_is_senders(from, &vote)?;
         self.suspend_if_leader_conflicts(from, &vote, header.last.map(convert::parse_stored_entry_id).into_iter())
             .await?;
-        self.check_peer_not_rolled_back(from, caller_position_report(header.header.as_ref())).await?;
+        self.check_peer_not_rolled_back(from, caller_log_position(header.header.as_ref())).await?;
         if !self.are_rows_verified() {
             return Err(InboundError::Verifying);
         }

@@ -244,7 +244,7 @@ impl Consensus {
         if self.verified_percent(node).is_some() {
             return Err(TransferError::Verifying { node });
         }
-        let offset = member.clock.map(|clock| clock.certain_offset_ms());
+        let offset = member.clock.map(|clock| clock.offset_beyond_uncertainty_ms());
         if let Some(offset_ms) = excess_offset_ms(&self.clock_verdict(), node, offset, self.skew_max) {
             return Err(TransferError::ClockOff { node, offset_ms });
         }

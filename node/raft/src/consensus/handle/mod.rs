@@ -379,7 +379,7 @@ impl Consensus {
     ///
     /// # Errors
     /// Raft has stopped.
-    pub async fn purge_log_step(&self, index: u64) -> Result<bool, RaftStopped> {
+    pub async fn advance_log_purge(&self, index: u64) -> Result<bool, RaftStopped> {
         let status = self.status();
         if status.purged_index >= index {
             return Ok(true);
@@ -447,7 +447,7 @@ impl Consensus {
     }
 
     /// Returns the voters that are low on disk space, if the other voters are not a majority. Clients may not write then.
-    pub fn low_disks_that_block_writes(&self) -> Option<Vec<u64>> {
+    pub fn low_disk_voters_if_blocking(&self) -> Option<Vec<u64>> {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let voters: Vec<u64> = metrics.membership_config.membership().voter_ids().collect();

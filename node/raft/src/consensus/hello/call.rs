@@ -82,7 +82,7 @@ fn hello_request(
         links,
         objection,
         chain: audit_digest,
-        round_trip_ms: channels.tunnels().round_trips().longest_own_ms(),
+        round_trip_ms: channels.tunnels().round_trips().longest_measured_ms(),
         steps: Vec::new(),
     }
 }

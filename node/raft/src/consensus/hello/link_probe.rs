@@ -54,7 +54,11 @@ impl ConfiguredAddresses {
     ///
     /// A new node replays the memberships from before it joined. Those may lack the relay, or have a former address of it, and
     /// behind NAT the rest of the log arrives only through that relay. So the seeds count until a membership names this node.
-    fn peers_and_hints(&self, node: u64, members: BTreeMap<u64, String>) -> (BTreeMap<u64, String>, Vec<String>) {
+    fn peers_and_search_addresses(
+        &self,
+        node: u64,
+        members: BTreeMap<u64, String>,
+    ) -> (BTreeMap<u64, String>, Vec<String>) {
         let seeds = if members.contains_key(&node) { BTreeMap::new() } else { self.seeds.clone() };
         let hints = self.hints.iter().chain(seeds.values()).cloned().collect();
         (seeds.into_iter().chain(members).collect(), hints)
@@ -105,7 +109,8 @@ async fn keep_sending_hellos(
         let voters = status.members.iter().filter(|member| member.voter).map(|member| member.id);
         consensus.digest_comparer().set_voters(voters.collect(), |node| status.member(node).is_some());
         let member = |member: &MemberStatus| (member.id, member.member.peer_address.clone());
-        let (members, hints) = addresses.peers_and_hints(status.node, status.members.iter().map(member).collect());
+        let (members, hints) =
+            addresses.peers_and_search_addresses(status.node, status.members.iter().map(member).collect());
         let is_new = status.member(status.node).is_none();
         routes.hints.clone_from(&hints);
         routes.set_members(&members);
@@ -273,11 +278,17 @@ mod tests {
         let members = |all: &[&str]| (1..).zip(all.iter().map(ToString::to_string)).collect::<BTreeMap<u64, _>>();
         let addresses =
             ConfiguredAddresses { seeds: members(&["unit:1", "relay:1"]), ..ConfiguredAddresses::default() };
-        assert_eq!(addresses.peers_and_hints(3, members(&[])).0, addresses.seeds);
-        assert_eq!(addresses.peers_and_hints(3, members(&["unit:1"])).0, addresses.seeds, "the founder was alone");
-        assert!(addresses.peers_and_hints(3, members(&["unit:1", "former:1"])).1.contains(&"relay:1".to_owned()));
+        assert_eq!(addresses.peers_and_search_addresses(3, members(&[])).0, addresses.seeds);
+        assert_eq!(
+            addresses.peers_and_search_addresses(3, members(&["unit:1"])).0,
+            addresses.seeds,
+            "the founder was alone"
+        );
+        assert!(
+            addresses.peers_and_search_addresses(3, members(&["unit:1", "former:1"])).1.contains(&"relay:1".to_owned())
+        );
         let joined = members(&["unit:1", "later:1", "own:1"]);
-        assert_eq!(addresses.peers_and_hints(3, joined.clone()), (joined, Vec::new()));
+        assert_eq!(addresses.peers_and_search_addresses(3, joined.clone()), (joined, Vec::new()));
     }
 
     // A clone runs at address x and advertises x. The original at address a does not advertise x.

@@ -48,7 +48,7 @@ pub(super) fn parse_node_start(report: &wire::NodeStart) -> NodeStart {
     NodeStart { node: report.node_id, starts: report.starts, start_id: report.start_id }
 }
 
-pub(super) fn wire_objection(start_id: u32, objection: Objection) -> wire::Objection {
+pub(super) fn wire_identity_refusal(start_id: u32, objection: Objection) -> wire::Objection {
     use wire::objection::Reason;
     let (reason, had, has, other_address) = match objection {
         Objection::RolledBack(LostData::Start) => (Reason::Start, 0, 0, String::new()),
@@ -60,7 +60,7 @@ pub(super) fn wire_objection(start_id: u32, objection: Objection) -> wire::Objec
 }
 
 /// Decodes an objection, and ignores a reason that only a newer version knows. The objector still refuses this node's messages.
-pub(super) fn parse_objection(report: wire::Objection) -> Option<Objection> {
+pub(super) fn parse_start_objection(report: wire::Objection) -> Option<Objection> {
     use wire::objection::Reason;
     Some(match report.reason() {
         Reason::Start => Objection::RolledBack(LostData::Start),

@@ -486,7 +486,7 @@ impl PeerMemory {
     }
 
     /// Keeps the file up to date for as long as the node runs.
-    pub async fn keep_saving(self, file: PeersFile) {
+    pub async fn keep_peers_file_current(self, file: PeersFile) {
         let mut save_requests = self.save_requests.subscribe();
         loop {
             save_requests.mark_unchanged();

@@ -299,7 +299,7 @@ async fn saved_peer_histories_survive_a_restart_but_not_a_new_incarnation() {
     disk.start(12);
     disk.write(20);
     deliver_report(&memory, &disk.progress(), None, now).unwrap();
-    let keeping = tokio::spawn(memory.clone().keep_saving(file));
+    let keeping = tokio::spawn(memory.clone().keep_peers_file_current(file));
     while memory.saved_start_id(2) != Some(12) {
         tokio::task::yield_now().await;
     }

@@ -192,7 +192,7 @@ impl RollbackDetector {
     /// Keeps saving the peers' progress to disk, for as long as the node runs.
     pub async fn keep_saving_peers(self) {
         match self.file.clone() {
-            Some(file) => self.peers.clone().keep_saving(file).await,
+            Some(file) => self.peers.clone().keep_peers_file_current(file).await,
             None => std::future::pending().await,
         }
     }
@@ -231,7 +231,8 @@ impl RollbackDetector {
 
     /// Whether this node is suspended only because a peer may not have noticed its restart yet.
     pub fn is_only_suspected_as_clone(&self) -> bool {
-        self.suspensions.is_disputed(Instant::now()) && matches!(self.suspension(), Some(Suspension::Twice { .. }))
+        self.suspensions.is_suspended_pending_leader(Instant::now())
+            && matches!(self.suspension(), Some(Suspension::Twice { .. }))
     }
 
     /// Returns the running servers that claim a node id of this cluster and that this node refuses.
@@ -251,7 +252,7 @@ impl RollbackDetector {
     }
 
     /// Returns the progress report for a Hello, which adds this node's address and whether it hears a leader.
-    pub(crate) fn hello_position_report(&self, hears_leader: bool) -> Option<wire::Standing> {
+    pub(crate) fn hello_progress_report(&self, hears_leader: bool) -> Option<wire::Standing> {
         self.encode_progress(hears_leader, &self.address)
     }
 
@@ -271,7 +272,7 @@ impl RollbackDetector {
     fn encode_progress(&self, hears_leader: bool, address: &str) -> Option<wire::Standing> {
         let (starts, start_ids) = self.starts.clone()?;
         let suspended = self.suspension().is_some();
-        let disputed = self.suspensions.is_disputed(Instant::now());
+        let disputed = self.suspensions.is_suspended_pending_leader(Instant::now());
         let progress = self.progress.current_progress();
         let peer_address = address.to_owned();
         Some(convert::wire_peer_progress(PeerProgress {
@@ -299,7 +300,11 @@ impl RollbackDetector {
     }
 
     /// Captures what this node knows of `node`, before it sends a request under `vote`.
-    pub(in crate::consensus) fn request_baseline(&self, node: u64, vote: Option<StoredVote>) -> RequestBaseline {
+    pub(in crate::consensus) fn peer_state_before_request(
+        &self,
+        node: u64,
+        vote: Option<StoredVote>,
+    ) -> RequestBaseline {
         RequestBaseline {
             node,
             peer_history: self.peers.peer_history(node),
@@ -322,16 +327,16 @@ impl RollbackDetector {
 
     /// Prepares a Hello to `node`. `hears_leader` says whether this node hears a leader.
     pub(in crate::consensus) fn prepare_hello(&self, node: u64, hears_leader: bool) -> HelloExchange {
-        let position_report = self.hello_position_report(hears_leader);
+        let position_report = self.hello_progress_report(hears_leader);
         let own_committed =
             position_report.as_ref().and_then(|position_report| position_report.held).map(parse_stored_entry_id);
         let objection = self.peers.objection(node, Instant::now()).filter(|_| {
             let is_diverged = self.forked_peers.lock().unwrap_or_else(PoisonError::into_inner).contains(&node);
             self.check_not_suspended().is_ok() && (hears_leader || !is_diverged)
         });
-        let objection = objection.map(|(start_id, objection)| convert::wire_objection(start_id, objection));
+        let objection = objection.map(|(start_id, objection)| convert::wire_identity_refusal(start_id, objection));
         HelloExchange {
-            baseline: self.request_baseline(node, None),
+            baseline: self.peer_state_before_request(node, None),
             sent_at: Instant::now(),
             own_committed,
             position_report,
@@ -379,17 +384,17 @@ impl RollbackDetector {
         let report = self.decode_report(report?, hears_leader);
         self.record_leader_report(&report);
         if peer_objection.is_some() {
-            self.on_objection(from, peer_objection, &report, hears_leader).await;
+            self.handle_identity_refusal(from, peer_objection, &report, hears_leader).await;
         }
         // A suspended node objects to no peer. A node without a leader does not object to a peer with conflicting commits either:
         // a majority may have continued without this node, and this node's memory must not stop that majority.
         if self.check_not_suspended().is_err()
-            || (!hears_leader && self.update_and_check_forked(from, &report, None).await)
+            || (!hears_leader && self.track_log_divergence(from, &report, None).await)
         {
             return None;
         }
         let objection = self.peers.check_and_remember(from, &report, None, Some(connection), Instant::now()).err()?;
-        Some(convert::wire_objection(report.start_id(), objection))
+        Some(convert::wire_identity_refusal(report.start_id(), objection))
     }
 
     /// Decodes a peer's report in a Hello. The leader decides disputes, so it does not treat a merely disputed peer as suspended.
@@ -439,7 +444,7 @@ impl RollbackDetector {
         self.record_leader_report(&report);
         let accepted_starts =
             self.starts_accepted_by_leader(peer, &report, std::mem::take(&mut answer.works_with), now);
-        self.on_objection(peer, answer.objection.take(), &report, hears_leader).await;
+        self.handle_identity_refusal(peer, answer.objection.take(), &report, hears_leader).await;
         if self.suspensions.is_permanent() {
             return;
         }
@@ -449,7 +454,7 @@ impl RollbackDetector {
             .zip(peer_entry)
             .filter(|(own_committed, theirs)| own_committed.index == theirs.index);
         // Check for a conflict even if this node is refused as a clone, because it may hold the only copy of some entries.
-        if self.update_and_check_forked(peer, &report, committed_pair).await {
+        if self.track_log_divergence(peer, &report, committed_pair).await {
             if report.hears_leader && !hears_leader {
                 self.suspend_as_outvoted().await;
             }
@@ -489,7 +494,7 @@ impl RollbackDetector {
     }
 
     /// Whether the log of `node` has diverged from this node's. `committed_pair` has both nodes' committed entries at one index.
-    async fn update_and_check_forked(
+    async fn track_log_divergence(
         &self,
         node: u64,
         report: &PeerProgress,
@@ -509,7 +514,7 @@ impl RollbackDetector {
 
     /// Records the objection of node `peer` to this node, or its absence. While this node hears a leader, it ignores objections
     /// from peers that hear none.
-    async fn on_objection(
+    async fn handle_identity_refusal(
         &self,
         peer: u64,
         objection: Option<wire::Objection>,
@@ -520,7 +525,7 @@ impl RollbackDetector {
         // An objection to an earlier start of this node is out of date.
         let objection =
             objection.filter(|objection| Some(objection.start_id) == ours && (report.hears_leader || !hears_leader));
-        let objection = objection.and_then(convert::parse_objection);
+        let objection = objection.and_then(convert::parse_start_objection);
         let is_certain = objection.as_ref().is_some_and(Objection::proves_rollback);
         let suspensions = self.suspensions.clone();
         let verdict = PeerVerdict { peer, objection, vote: report.progress.vote, hears_leader: report.hears_leader };

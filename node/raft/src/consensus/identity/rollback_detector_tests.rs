@@ -81,7 +81,7 @@ async fn hello_over(connection: &CallerConnection, caller: TestNode<'_>, callee:
     let (standing, objection) = (exchange.position_report.clone(), exchange.objection.clone());
     let in_place = callee.committed_entry_at_caller_index(standing.as_ref()).await;
     let objection = callee.on_hello(from, standing, objection, connection, is_led_there).await;
-    let standing = callee.hello_position_report(is_led_there);
+    let standing = callee.hello_progress_report(is_led_there);
     let vote = standing.as_ref().and_then(|standing| standing.vote);
     let leads = is_led_there && vote.is_some_and(|vote| vote.node_id == to);
     let works_with = if leads { callee.accepted_starts() } else { Vec::new() };
@@ -104,7 +104,7 @@ async fn follower_that_denies_an_entry_it_acknowledged_in_this_term_is_refused()
     let ballot = |term| StoredVote { term, node: 1, committed: true };
     assert_eq!(centro.check_request_report(2, jardins.position_report()), Ok(()));
 
-    let before = centro.request_baseline(2, Some(ballot(3)));
+    let before = centro.peer_state_before_request(2, Some(ballot(3)));
     centro.record_acknowledged_entry(2, ballot(3), Some(id(3, 1, 20)));
     centro.record_acknowledged_entry(2, ballot(3), Some(id(3, 1, 15)));
     assert!(is_denial_refused(&centro, &before, 3, 20), "openraft knows the acknowledgement by now");
@@ -114,10 +114,13 @@ async fn follower_that_denies_an_entry_it_acknowledged_in_this_term_is_refused()
         "which came after the question: the follower lost nothing"
     );
     assert!(!is_denial_refused(&centro, &before, 3, 21));
-    assert!(!is_denial_refused(&centro, &centro.request_baseline(3, Some(ballot(3))), 3, 20));
-    assert!(!is_denial_refused(&centro, &centro.request_baseline(2, Some(ballot(4))), 4, 20), "another lead asks anew");
+    assert!(!is_denial_refused(&centro, &centro.peer_state_before_request(3, Some(ballot(3))), 3, 20));
+    assert!(
+        !is_denial_refused(&centro, &centro.peer_state_before_request(2, Some(ballot(4))), 4, 20),
+        "another lead asks anew"
+    );
 
-    assert!(is_denial_refused(&centro, &centro.request_baseline(2, Some(ballot(3))), 3, 20));
+    assert!(is_denial_refused(&centro, &centro.peer_state_before_request(2, Some(ballot(3))), 3, 20));
     assert!(centro.check_request_report(2, jardins.position_report()).is_err(), "it had it when it was asked");
 }
 
@@ -136,11 +139,11 @@ async fn rolled_back_node_is_suspended_and_stays_so_after_a_restart() {
     let old = tempfile::tempdir().unwrap();
     let log = log_of(old.path(), (0..10).map(|index| id(1, 1, index))).await;
     let copy = start(directory.path(), 2, 3, &log, before);
-    let objection = centro.on_hello(2, copy.hello_position_report(false), None, &connection(), true).await;
+    let objection = centro.on_hello(2, copy.hello_progress_report(false), None, &connection(), true).await;
     assert!(objection.is_some());
     assert!(centro.check_request_report(2, copy.position_report()).is_err());
     let out_of_date = objection.map(|objection| wire::Objection { start_id: 99, ..objection });
-    assert_eq!(copy.on_hello(1, centro.hello_position_report(true), out_of_date, &connection(), false).await, None);
+    assert_eq!(copy.on_hello(1, centro.hello_progress_report(true), out_of_date, &connection(), false).await, None);
     assert_eq!(copy.check_not_suspended(), Ok(()), "told to the start before this one");
     hello((&copy, 2, false), (&centro, 1, true)).await;
     assert_eq!(copy.check_not_suspended(), Err(NodeSuspended));
@@ -152,7 +155,7 @@ async fn rolled_back_node_is_suspended_and_stays_so_after_a_restart() {
     let lacks = LostData::Entries { had: 12, has: 9 };
     assert_eq!(restarted.suspension(), Some(Suspension::RolledBack(RollbackEvidence { lacks, told_by: 1 })));
     assert_eq!(
-        restarted.on_hello(1, centro.hello_position_report(true), None, &connection(), true).await,
+        restarted.on_hello(1, centro.hello_progress_report(true), None, &connection(), true).await,
         None,
         "it has no say"
     );
@@ -182,10 +185,10 @@ async fn outvoted_node_is_suspended_and_does_not_block_the_majority() {
 
     // After its restart, the other nodes may mistake `centro` for a rolled-back node.
     let restarted = start(directory.path(), 1, 4, &log, here);
-    let start_id = restarted.hello_position_report(false).unwrap().start_ids[0];
-    let objection = convert::wire_objection(start_id, Objection::RolledBack(LostData::Vote));
+    let start_id = restarted.hello_progress_report(false).unwrap().start_ids[0];
+    let objection = convert::wire_identity_refusal(start_id, Objection::RolledBack(LostData::Vote));
     assert_eq!(
-        restarted.on_hello(2, old.hello_position_report(true), Some(objection), &connection(), false).await,
+        restarted.on_hello(2, old.hello_progress_report(true), Some(objection), &connection(), false).await,
         None
     );
     assert_eq!(restarted.suspension(), Some(Suspension::Outvoted), "the disk is still to be kept");

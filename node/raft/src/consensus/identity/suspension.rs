@@ -87,7 +87,7 @@ impl Dispute {
 
 /// Whether the leader with this vote overrules the objection of node `peer`. A node with a later vote may follow another leader,
 /// which accepts the other server.
-fn is_overruled(leader: StoredVote, peer: u64, vote: Option<StoredVote>) -> bool {
+fn leader_overrules_peer(leader: StoredVote, peer: u64, vote: Option<StoredVote>) -> bool {
     peer != leader.node && vote <= Some(leader)
 }
 
@@ -111,7 +111,7 @@ impl SuspensionTracker {
     }
 
     /// Whether this node is suspended only until the leader accepts its start.
-    pub(in crate::consensus) fn is_disputed(&self, now: Instant) -> bool {
+    pub(in crate::consensus) fn is_suspended_pending_leader(&self, now: Instant) -> bool {
         let state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         state.permanent.is_none() && state.disputes.values().any(|dispute| dispute.is_active(now))
     }
@@ -126,7 +126,7 @@ impl SuspensionTracker {
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         state.leader = accepts_this_start.then_some((vote, now));
         if accepts_this_start {
-            state.disputes.retain(|peer, dispute| !is_overruled(vote, *peer, dispute.vote));
+            state.disputes.retain(|peer, dispute| !leader_overrules_peer(vote, *peer, dispute.vote));
         }
     }
 
@@ -149,7 +149,10 @@ impl SuspensionTracker {
                 return Ok(());
             }
         };
-        if state.leader.is_some_and(|(leader, verdict)| is_recent(verdict, now) && is_overruled(leader, by, vote)) {
+        if state
+            .leader
+            .is_some_and(|(leader, verdict)| is_recent(verdict, now) && leader_overrules_peer(leader, by, vote))
+        {
             return Ok(());
         }
         let since = state

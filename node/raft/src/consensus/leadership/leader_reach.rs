@@ -20,7 +20,7 @@ const LINKS_STABLE_FOR: Duration = Duration::from_secs(60);
 
 /// The other voters, compared with the leader.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(in crate::consensus) struct LinkComparison {
+pub(in crate::consensus) struct VoterLinkComparison {
     /// The voters that reach a member that the leader has lost, and that reach more members in total.
     pub(in crate::consensus) better: BTreeSet<u64>,
     /// The voters that lack a link that the leader has, or lacked it recently.
@@ -40,7 +40,7 @@ impl MissingLinkHistory {
     }
 
     /// Compares each other voter's links with the leader's. `status` must be the leader's status.
-    pub(in crate::consensus) fn compare_with_leader(&self, status: &RaftStatus, links: &[Link]) -> LinkComparison {
+    pub(in crate::consensus) fn compare_with_leader(&self, status: &RaftStatus, links: &[Link]) -> VoterLinkComparison {
         let links_from = |node: u64| links.iter().filter(move |link| link.from == node);
         let is_unheard = |link: &Link| {
             let silent_for = status.member(link.to).and_then(|member| member.silent_for);
@@ -53,7 +53,7 @@ impl MissingLinkHistory {
         let lost_members: BTreeSet<u64> = links_from(status.node).filter(is_lost).map(|link| link.to).collect();
         let served_members = links_from(status.node).filter(|link| link.reachable && !lost_members.contains(&link.to));
         let served_members: BTreeSet<u64> = served_members.map(|link| link.to).collect();
-        let mut comparison = LinkComparison::default();
+        let mut comparison = VoterLinkComparison::default();
         for voter in status.members.iter().filter(|member| member.voter && member.id != status.node) {
             let reached = || links_from(voter.id).filter(|link| link.reachable);
             let regains = reached().any(|link| lost_members.contains(&link.to) && link.route.relay().is_none());

@@ -22,7 +22,7 @@ use plantao_node_types::leadership::LeaderChangeCause;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
-use super::leader_reach::{LinkComparison, MissingLinkHistory};
+use super::leader_reach::{MissingLinkHistory, VoterLinkComparison};
 use crate::consensus::handle::Consensus;
 use crate::consensus::status::RaftStatus;
 use crate::consensus::time::clock_skew::ClockVerdict;
@@ -87,7 +87,7 @@ impl HandoverDriver for Consensus {
 struct SuccessorOptions<'a> {
     eligible: &'a [u64],
     unfit: &'a [u64],
-    links: &'a LinkComparison,
+    links: &'a VoterLinkComparison,
 }
 
 /// Chooses the leader's successor and the reason, or `None` if the leader should stay. Operators' requests take priority.
@@ -262,7 +262,7 @@ mod tests {
     use crate::transport::RouteKind;
     use std::collections::BTreeSet;
 
-    static EQUAL_LINKS: LinkComparison = LinkComparison { better: BTreeSet::new(), worse: BTreeSet::new() };
+    static EQUAL_LINKS: VoterLinkComparison = VoterLinkComparison { better: BTreeSet::new(), worse: BTreeSet::new() };
     const ALL_ELIGIBLE: SuccessorOptions<'_> = SuccessorOptions { eligible: &[2, 3], unfit: &[], links: &EQUAL_LINKS };
 
     fn status(keyed: [bool; 3]) -> RaftStatus {

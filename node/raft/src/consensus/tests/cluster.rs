@@ -26,7 +26,7 @@ use super::proxy::Proxy;
 use crate::consensus::log_store::LogStore;
 use crate::consensus::types::Member;
 use crate::consensus::*;
-use crate::peer::{PeerAuthorizer, PeerForwardService, PeerRaftService, PeerSuccessionService};
+use crate::peer::{PeerAuthorizer, PeerFailoverService, PeerForwardService, PeerRaftService};
 use crate::transport::{
     Acceptor, AcceptorOptions, PeerChannels, Plane, PlaneLayer, ServerLimits, TlsReloader, server_builder,
 };
@@ -202,7 +202,7 @@ impl TestCluster {
         let raft = PeerRaftService::new(gate.clone(), consensus.clone(), snapshots.clone(), CancellationToken::new())
             .with_failover(succession.clone());
         let watching = succession.clone().watch_leader();
-        let succession = PeerSuccessionService::new(gate.clone(), succession);
+        let succession = PeerFailoverService::new(gate.clone(), succession);
         let forward = PeerForwardService::new(gate, forwarder.clone(), CancellationToken::new());
         let layer = PlaneLayer::new(Plane::Peer, site.tls.server(), clock);
         let mut serving = JoinSet::new();

@@ -25,7 +25,7 @@ pub struct PeerClock {
 
 impl PeerClock {
     /// Returns the part of the offset that the measurement's uncertainty cannot explain.
-    pub fn certain_offset_ms(&self) -> i64 {
+    pub fn offset_beyond_uncertainty_ms(&self) -> i64 {
         let uncertainty_ms = i64::try_from(self.uncertainty.as_millis()).unwrap_or(i64::MAX);
         let certain_ms = self.offset_ms.saturating_abs().saturating_sub(uncertainty_ms).max(0);
         if self.offset_ms < 0 { -certain_ms } else { certain_ms }
@@ -140,7 +140,7 @@ mod tests {
         let clock = Arc::new(ScriptedClock::new(1_000_000));
         let clocks = PeerClocks::new(clock.clone());
         let offset = |peer| clocks.get(peer).unwrap().offset_ms;
-        let certain = |peer| clocks.get(peer).unwrap().certain_offset_ms();
+        let certain = |peer| clocks.get(peer).unwrap().offset_beyond_uncertainty_ms();
         assert_eq!(clocks.get(2), None);
         clocks.record_response_time(2, 1_007_000, Instant::now());
         assert!(is_offset_near(offset(2), 7_000, started_at), "{}", offset(2));

@@ -235,7 +235,7 @@ async fn node_installs_a_certificate_for_its_own_generated_key() {
     let client = pki.client("unit/centro/reception/b");
     let identity = reloader.identity();
     let old = pki.ca.issued_certificates().unwrap()[0].clone();
-    let request = reloader.new_key_request().unwrap();
+    let request = reloader.generate_key_and_csr().unwrap();
     assert!(!request.request_pem().contains("PRIVATE"));
     // Issue a second later, so that the new certificate outlasts the current one.
     let later = SystemTime::now() + Duration::from_secs(1);
@@ -247,7 +247,7 @@ async fn node_installs_a_certificate_for_its_own_generated_key() {
     let before = files(&paths);
 
     // Each must be refused: another key, another node, a client's identity, no later expiry, another CA, and no certificate.
-    let other = reloader.new_key_request().unwrap();
+    let other = reloader.generate_key_and_csr().unwrap();
     let foreign = TestPki::new();
     foreign.issue("node/1");
     let of_foreign = foreign.ca.sign_request(request.request_pem(), &wanted(&identity), later).unwrap();
@@ -316,8 +316,8 @@ async fn roots_that_would_invalidate_this_node_or_a_connected_peer_are_refused()
     for reloader in [&first, &second] {
         reloader.install_roots(both.as_bytes()).unwrap();
     }
-    assert!(pki.ca.switch_root().unwrap());
-    assert!(!pki.ca.switch_root().unwrap(), "once");
+    assert!(pki.ca.activate_pending_root().unwrap());
+    assert!(!pki.ca.activate_pending_root().unwrap(), "once");
     let renew = |paths: &CredentialsPaths| {
         let directory = paths.certificate.parent().unwrap();
         pki.ca.renew(directory, &"leaf".parse().unwrap(), RenewWhen::Now, SystemTime::now()).unwrap();

@@ -228,7 +228,7 @@ impl Tunnels {
     ///
     /// # Errors
     /// The node is not reached, or keeps that port closed.
-    pub async fn open_to_port(&self, node: u64, port: Port) -> Result<Stream, ConnectError> {
+    pub async fn open_stream_without_relay(&self, node: u64, port: Port) -> Result<Stream, ConnectError> {
         match self.needs_callback(node) {
             true => self.callbacks.request_callback(node, port).await.map_err(ConnectError::Tcp),
             // The member proves who it is and opens its own port, so no stranger at its address gets the caller's bytes.

@@ -124,7 +124,8 @@ impl TunnelSession {
             return Ok(());
         }
         let Ok(Ok(far)) =
-            timeout(self.tunnels.detour_time_max(), self.tunnels.open_to_port(open.node_id, open.port())).await
+            timeout(self.tunnels.detour_time_max(), self.tunnels.open_stream_without_relay(open.node_id, open.port()))
+                .await
         else {
             return send_tunnel_response(&mut connection, "the relay does not reach that node").await;
         };

@@ -11,7 +11,7 @@ use crate::model::values::AppointmentState::{Arrived, Closed};
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn check_in_version(
+pub fn arrival_booking_version(
     view: &dyn View,
     id: AppointmentId,
     row: &AppointmentRow,

@@ -61,12 +61,12 @@ pub struct BlockTime {
 fn blocks_key(resource: Resource) -> Option<Vec<u8>> {
     match resource {
         Resource::Practitioner(id) => Some(key(prefix::BLOCKS, &[&[0], id.as_bytes()])),
-        Resource::Room(id) => Some(room_blocks_key(id)),
+        Resource::Room(id) => Some(room_blocks_row_key(id)),
         Resource::Patient(_) => None,
     }
 }
 
-pub(super) fn room_blocks_key(id: RoomId) -> Vec<u8> {
+pub(super) fn room_blocks_row_key(id: RoomId) -> Vec<u8> {
     key(prefix::BLOCKS, &[&[1], id.as_bytes()])
 }
 

@@ -42,7 +42,7 @@ impl Rule for Book {
         Ok(Right {
             unit: Some(self.slot.unit),
             patient: Some(self.patient),
-            ..booking_right(action_for_overlap(&self.overlap, Action::Create), self.appointment)
+            ..booking_right(action_needed_for_overlap(&self.overlap, Action::Create), self.appointment)
         })
     }
 
@@ -112,7 +112,7 @@ impl Rule for MoveAppointment {
             unit: Some(row.as_ref().map_or(self.slot.unit, |row| row.slot.unit)),
             second_unit: Some(self.slot.unit),
             patient: row.map(|row| row.patient),
-            ..booking_right(action_for_overlap(&self.overlap, Action::Move), self.appointment)
+            ..booking_right(action_needed_for_overlap(&self.overlap, Action::Move), self.appointment)
         })
     }
 
@@ -233,7 +233,7 @@ fn booking_right(action: Action, id: AppointmentId) -> Right {
     Right::new(Module::Agenda, action, Object::Appointment(id))
 }
 
-fn action_for_overlap(overlap: &Overlap, action: Action) -> Action {
+fn action_needed_for_overlap(overlap: &Overlap, action: Action) -> Action {
     match overlap {
         Overlap::Refuse => action,
         Overlap::Encaixe { .. } => Action::Encaixe,

@@ -31,7 +31,7 @@ pub(crate) use rights::scope;
 pub(crate) use unit_blocks::copy_unit_blocks;
 
 pub use amend::{AmendAppointment, BookingAmendment};
-pub use arrival::{check_in_version, is_same_visit};
+pub use arrival::{arrival_booking_version, is_same_visit};
 pub use blocks::{Block, BlockTime, overlapping_blocks};
 pub use commands::{Book, ChangeAppointmentState, MoveAppointment, is_allowed_transition};
 pub use overlap::first_overlapping_booking;

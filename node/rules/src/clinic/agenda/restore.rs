@@ -199,7 +199,7 @@ impl Rule for ReturnAppointments {
         }
         let mut changes = overlay.into_changes();
         if let Some(restore) = restore {
-            put(&mut changes, rows::restore_key(self.restore), &restore);
+            put(&mut changes, rows::restore_row_key(self.restore), &restore);
         }
         Ok(Effects { affected, ..Effects::changed(0, changes) })
     }

@@ -53,7 +53,7 @@ impl<T> BookingTexts<Option<T>> {
         TextKind::ALL.into_iter().filter_map(|kind| Some((kind, self[kind].as_ref()?)))
     }
 
-    fn has_at_most_service(&self) -> bool {
+    fn has_no_text_but_service(&self) -> bool {
         self.present().all(|(kind, _)| kind == TextKind::Service)
     }
 }
@@ -101,7 +101,7 @@ impl<C> Decode<'_, C> for TextKind {
 
 impl<C, T: Encode<C>> Encode<C> for BookingTexts<Option<T>> {
     fn encode<W: encode::Write>(&self, encoder: &mut Encoder<W>, ctx: &mut C) -> Result<(), encode::Error<W::Error>> {
-        if self.has_at_most_service() {
+        if self.has_no_text_but_service() {
             return self[TextKind::Service].encode(encoder, ctx);
         }
         encoder.map(self.present().count() as u64)?;
@@ -124,7 +124,11 @@ impl<'b, C, T: Decode<'b, C>> Decode<'b, C> for BookingTexts<Option<T>> {
             let (kind, text) = entry?;
             texts[kind] = Some(text);
         }
-        if texts.has_at_most_service() { Err(decode::Error::message("a map of only the service")) } else { Ok(texts) }
+        if texts.has_no_text_but_service() {
+            Err(decode::Error::message("a map of only the service"))
+        } else {
+            Ok(texts)
+        }
     }
 
     fn nil() -> Option<Self> {

@@ -1,7 +1,7 @@
 //! A block of the whole unit, such as a holiday, is the same block in every room that is in use. A room that comes into use
 //! gets those blocks too, because otherwise it would open the unit on that day.
 
-use super::blocks::{BLOCKS_MAX, Block, overlapping_blocks, room_blocks_key};
+use super::blocks::{BLOCKS_MAX, Block, overlapping_blocks, room_blocks_row_key};
 use crate::base::id::{RoomId, UnitId};
 use crate::base::time::{ClusterTime, Interval};
 use crate::base::view::{Changes, View, ViewFault};
@@ -43,10 +43,10 @@ pub(crate) fn copy_unit_blocks(
 ) -> Result<(), ViewFault> {
     let shared = unit_wide_blocks(context.view, unit, Interval { start: context.now, end: ClusterTime::MAX })?;
     if !shared.is_empty() {
-        let mut room_blocks: Vec<Block> = read(context.view, &room_blocks_key(room))?.unwrap_or_default();
+        let mut room_blocks: Vec<Block> = read(context.view, &room_blocks_row_key(room))?.unwrap_or_default();
         room_blocks.retain(|block| shared.iter().all(|other| other.id != block.id));
         let all: Vec<Block> = shared.into_iter().chain(room_blocks).take(BLOCKS_MAX).collect();
-        put(changes, room_blocks_key(room), &all);
+        put(changes, room_blocks_row_key(room), &all);
     }
     Ok(())
 }

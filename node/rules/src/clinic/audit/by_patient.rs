@@ -10,7 +10,7 @@
 //! One professional's week counts as the whole unit's week. The answer joins one person's agendas of one day, so that
 //! they do not bury the reads of the chart.
 
-use super::rows::{AuditPosition, audit_by_patient_key, opened_agenda_key, position_of_key, run_containing};
+use super::rows::{AuditPosition, audit_by_patient_key, opened_agenda_row_key, position_of_key, run_containing};
 use crate::base::id::PatientId;
 use crate::base::time::{ClusterTime, Interval};
 use crate::base::view::{Order, View, ViewFault};
@@ -122,7 +122,7 @@ fn opened_agenda_ranges(
         BTreeSet::from_iter(slots.iter().map(|(it, _)| (it.unit, it.interval.start, it.interval.end)))
     {
         let earliest = ClusterTime::saturating_from_millis(start.millis() - OPENED_AGENDA_MS_MAX);
-        let [mut from, to] = [earliest, end].map(|day| opened_agenda_key(unit, day, AuditPosition::default()));
+        let [mut from, to] = [earliest, end].map(|day| opened_agenda_row_key(unit, day, AuditPosition::default()));
         while let Some((mark, _)) = view.range(&from, &to, Order::Ascending, 1)?.pop() {
             let day =
                 mark.split_last_chunk::<{ size_of::<u64>() + size_of::<u16>() }>().map_or(&[][..], |(day, _)| day);

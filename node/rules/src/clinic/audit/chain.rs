@@ -99,7 +99,7 @@ impl AuditAppender {
             put_marker(changes, rows::audit_by_patient_key(patient, position));
         }
         if let crate::model::audit_entry::Object::Agenda { unit, days, .. } = entry.object {
-            put_marker(changes, rows::opened_agenda_key(unit, days.start, position));
+            put_marker(changes, rows::opened_agenda_row_key(unit, days.start, position));
         }
         self.entries.push(entry);
         self.digests.push(self.head.digest);
@@ -113,11 +113,11 @@ impl AuditAppender {
         for (ordinal, (entries, digests)) in (0..=u16::MAX).step_by(run_length).zip(runs) {
             put(
                 changes,
-                rows::audit_key(AuditPosition { index: self.index, ordinal }),
+                rows::audit_row_key(AuditPosition { index: self.index, ordinal }),
                 &RunWithDigests { entries, digests },
             );
         }
-        put(changes, rows::audit_head_key(), &self.head);
+        put(changes, rows::audit_head_row_key(), &self.head);
         Ok(self.entries)
     }
 }

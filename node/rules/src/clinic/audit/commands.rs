@@ -133,7 +133,7 @@ impl Rule for NoteReads {
         }
         let mut changes = Changes::new();
         if last != before {
-            put(&mut changes, rows::journal_key(node, journal), &last);
+            put(&mut changes, rows::journal_row_key(node, journal), &last);
         }
         Ok(Effects { changed: last != before, reads: Some(entries), changes, ..Effects::default() })
     }

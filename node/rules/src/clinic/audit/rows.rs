@@ -40,13 +40,13 @@ pub struct AuditHead {
     pub purged_request: Option<RequestId>,
 }
 
-pub fn audit_head_key() -> Vec<u8> {
+pub fn audit_head_row_key() -> Vec<u8> {
     key(prefix::AUDIT_HEAD, &[])
 }
 
 /// Returns the audit trail's head, or the default for an empty trail.
 pub fn audit_head(view: &dyn View) -> Result<AuditHead, ViewFault> {
-    Ok(read(view, &audit_head_key())?.unwrap_or_default())
+    Ok(read(view, &audit_head_row_key())?.unwrap_or_default())
 }
 
 /// The position of an entry in the audit trail.
@@ -59,7 +59,7 @@ pub struct AuditPosition {
 }
 
 /// Key of the row whose first audit entry is at `position`.
-pub fn audit_key(position: AuditPosition) -> Vec<u8> {
+pub fn audit_row_key(position: AuditPosition) -> Vec<u8> {
     key(prefix::AUDIT, &[&position.index.to_be_bytes(), &position.ordinal.to_be_bytes()])
 }
 
@@ -75,7 +75,7 @@ pub(super) fn position_of_key(key: &[u8]) -> Result<AuditPosition, ViewFault> {
     Ok(AuditPosition { index: u64::from_be_bytes(*index), ordinal: u16::from_be_bytes(*ordinal) })
 }
 
-pub(super) fn opened_agenda_key(unit: UnitId, start: ClusterTime, position: AuditPosition) -> Vec<u8> {
+pub(super) fn opened_agenda_row_key(unit: UnitId, start: ClusterTime, position: AuditPosition) -> Vec<u8> {
     key(
         prefix::AUDIT_BY_DAY,
         &[unit.as_bytes(), &start.to_key(), &position.index.to_be_bytes(), &position.ordinal.to_be_bytes()],
@@ -149,8 +149,10 @@ fn entries_from(
     index_end: u64,
     limit: usize,
 ) -> Result<Vec<PositionedEntry>, ViewFault> {
-    let range =
-        KeyRange { from: audit_key(first.run_start()), to: audit_key(AuditPosition { index: index_end, ordinal: 0 }) };
+    let range = KeyRange {
+        from: audit_row_key(first.run_start()),
+        to: audit_row_key(AuditPosition { index: index_end, ordinal: 0 }),
+    };
     scan_entries(view, range, Order::Ascending, limit, &|position| position >= first)
 }
 
@@ -163,7 +165,7 @@ fn indexed_entry(view: &dyn View, mark: &[u8]) -> Result<PositionedEntry, ViewFa
 
 /// Returns all entries of the row that contains the position `wanted`.
 pub(super) fn run_containing(view: &dyn View, wanted: AuditPosition) -> Result<Vec<PositionedEntry>, ViewFault> {
-    for key in [wanted, wanted.run_start()].map(audit_key) {
+    for key in [wanted, wanted.run_start()].map(audit_row_key) {
         let run = view.get(&key)?.map(|value| decode_run(&key, &value)).transpose()?.unwrap_or_default();
         if run.iter().any(|(position, _)| *position == wanted) {
             return Ok(run);
@@ -197,7 +199,7 @@ pub fn newest_audit_entries(
 ) -> Result<Vec<(AuditPosition, AuditEntry)>, ViewFault> {
     let mut range = KeyRange::with_prefix(key(prefix::AUDIT, &[]));
     if let Some(before) = before {
-        range = range.before(audit_key(before));
+        range = range.before(audit_row_key(before));
     }
     scan_entries(view, range, Order::Descending, limit, &|position| before.is_none_or(|before| position < before))
 }
@@ -268,13 +270,13 @@ pub(crate) fn latest_audit_of_patient(
 }
 
 /// Key of a journal's last sequence.
-pub fn journal_key(node: NodeId, journal: JournalId) -> Vec<u8> {
+pub fn journal_row_key(node: NodeId, journal: JournalId) -> Vec<u8> {
     key(prefix::JOURNAL, &[&node.0.to_be_bytes(), journal.as_bytes()])
 }
 
 /// Returns the sequence of the journal's last read that reached the audit trail, or 0 if none has.
 pub fn last_journal_sequence(view: &dyn View, node: NodeId, journal: JournalId) -> Result<u64, ViewFault> {
-    Ok(read(view, &journal_key(node, journal))?.unwrap_or_default())
+    Ok(read(view, &journal_row_key(node, journal))?.unwrap_or_default())
 }
 
 /// Returns a log index below which no change has a time of `since` or later. The search relies on changes being ordered by time.

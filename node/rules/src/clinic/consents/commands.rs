@@ -121,7 +121,7 @@ impl Rule for GrantConsent {
         let version_row =
             ConsentVersionRow { at: context.now, by: context.actor.id, revokes: false, content: self.content.clone() };
         let mut changes = Changes::new();
-        put(&mut changes, rows::consent_key(id), &row);
+        put(&mut changes, rows::consent_row_key(id), &row);
         put(&mut changes, rows::consent_version_key(id, 1), &version_row);
         put_marker(&mut changes, rows::consent_by_patient_key(patient, id));
         Ok(Effects::changed(1, changes))
@@ -174,7 +174,11 @@ impl Rule for RevokeConsent {
             ConsentVersionRow { at: context.now, by: context.actor.id, revokes: true, content: self.reason.clone() };
         let mut changes = Changes::new();
         put(&mut changes, rows::consent_version_key(id, next), &version_row);
-        put(&mut changes, rows::consent_key(id), &ConsentRow { revoked_at: Some(context.now), version: next, ..row });
+        put(
+            &mut changes,
+            rows::consent_row_key(id),
+            &ConsentRow { revoked_at: Some(context.now), version: next, ..row },
+        );
         Ok(Effects::changed(next, changes))
     }
 }

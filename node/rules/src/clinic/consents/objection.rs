@@ -41,7 +41,7 @@ impl Rule for NoteObjection {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         directory::rows::unit(context.view, self.unit)?.ok_or(Rejection::Unknown { what: ObjectKind::Unit })?;
         patients::check_patient_active(context.view, self.patient)?;
-        let key = rows::objection_key(self.patient);
+        let key = rows::objection_row_key(self.patient);
         if context.view.get(&key)?.is_some() {
             return Ok(Effects::unchanged(1));
         }

@@ -82,12 +82,12 @@ pub struct ConsentVersionRow {
     pub content: Sealed,
 }
 
-pub fn consent_key(id: ConsentId) -> Vec<u8> {
+pub fn consent_row_key(id: ConsentId) -> Vec<u8> {
     key(prefix::CONSENT, &[id.as_bytes()])
 }
 
 pub fn consent(view: &dyn View, id: ConsentId) -> Result<Option<ConsentRow>, ViewFault> {
-    read(view, &consent_key(id))
+    read(view, &consent_row_key(id))
 }
 
 pub fn consent_version_key(id: ConsentId, version: u32) -> Vec<u8> {
@@ -145,14 +145,14 @@ pub struct ObjectionRow {
     pub unit: UnitId,
 }
 
-pub(crate) fn objection_key(patient: PatientId) -> Vec<u8> {
+pub(crate) fn objection_row_key(patient: PatientId) -> Vec<u8> {
     key(prefix::OBJECTION, &[patient.as_bytes()])
 }
 
 /// Whether an objection is noted for any registration of this person.
 pub fn has_objection(view: &dyn View, patient: PatientId) -> Result<bool, ViewFault> {
     for id in merged_registrations(view, patient)? {
-        if view.get(&objection_key(id))?.is_some() {
+        if view.get(&objection_row_key(id))?.is_some() {
             return Ok(true);
         }
     }

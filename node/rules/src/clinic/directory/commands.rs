@@ -60,7 +60,7 @@ impl Rule for RegisterUnit {
         };
         let mut changes = Changes::new();
         put(&mut changes, rows::unit_row_key(id), &row);
-        put(&mut changes, rows::unit_slug_key(&self.slug), &id);
+        put(&mut changes, rows::unit_slug_row_key(&self.slug), &id);
         keys::store_data_key(context.view, &mut changes, KeyOwner::Unit(id), &self.key)?;
         Ok(Effects::changed(1, changes))
     }
@@ -101,7 +101,7 @@ impl Rule for RegisterPractitioner {
         let row =
             PractitionerRow { unit, registered_at, registered_by, content: self.content.clone(), retired_at: None };
         let mut changes = Changes::new();
-        put(&mut changes, rows::practitioner_key(id), &row);
+        put(&mut changes, rows::practitioner_row_key(id), &row);
         put_marker(&mut changes, rows::practitioner_by_unit_key(unit, id));
         Ok(Effects::changed(1, changes))
     }
@@ -132,7 +132,7 @@ impl RegisterRoom {
         let registered_by = context.actor.id;
         let row = RoomRow { unit, registered_at, registered_by, content: self.content.clone(), retired_at: None };
         let mut changes = Changes::new();
-        put(&mut changes, rows::room_key(id), &row);
+        put(&mut changes, rows::room_row_key(id), &row);
         put_marker(&mut changes, rows::room_by_unit_key(unit, id));
         Ok(Effects::changed(1, changes))
     }
@@ -158,7 +158,7 @@ impl Rule for SetUnitZone {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         rows::unit(context.view, self.0)?.ok_or(Rejection::Unknown { what: ObjectKind::Unit })?;
         let mut changes = Changes::new();
-        put(&mut changes, rows::unit_zone_key(self.0), &self.1);
+        put(&mut changes, rows::unit_zone_row_key(self.0), &self.1);
         Ok(Effects::changed(1, changes))
     }
 }

@@ -82,11 +82,11 @@ impl DirectoryEntryId {
             }
             Self::Practitioner(id) => {
                 let row = rows::practitioner(view, id)?.ok_or(unknown)?;
-                Effects::row(rows::practitioner_key(id), &PractitionerRow { content, retired_at, ..row })
+                Effects::row(rows::practitioner_row_key(id), &PractitionerRow { content, retired_at, ..row })
             }
             Self::Room(id) => {
                 let row = rows::room(view, id)?.ok_or(unknown)?;
-                Effects::row(rows::room_key(id), &RoomRow { content, retired_at, ..row })
+                Effects::row(rows::room_row_key(id), &RoomRow { content, retired_at, ..row })
             }
         })
     }

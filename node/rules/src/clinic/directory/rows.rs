@@ -80,22 +80,22 @@ pub fn unit(view: &dyn View, id: UnitId) -> Result<Option<UnitRow>, ViewFault> {
     read(view, &unit_row_key(id))
 }
 
-pub(super) fn unit_zone_key(id: UnitId) -> Vec<u8> {
+pub(super) fn unit_zone_row_key(id: UnitId) -> Vec<u8> {
     key(prefix::UNIT_ZONE, &[id.as_bytes()])
 }
 
 /// The name of a unit's time zone, if one was set. No rule reads it.
 pub fn unit_zone(view: &dyn View, id: UnitId) -> Result<Option<String>, ViewFault> {
-    read(view, &unit_zone_key(id))
+    read(view, &unit_zone_row_key(id))
 }
 
 /// Key of the row that maps a slug to its unit.
-pub fn unit_slug_key(slug: &str) -> Vec<u8> {
+pub fn unit_slug_row_key(slug: &str) -> Vec<u8> {
     key(prefix::UNIT_SLUG, &[slug.as_bytes()])
 }
 
 pub fn unit_by_slug(view: &dyn View, slug: &str) -> Result<Option<UnitId>, ViewFault> {
-    read(view, &unit_slug_key(slug))
+    read(view, &unit_slug_row_key(slug))
 }
 
 /// Units in order of their id, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -104,12 +104,12 @@ pub fn units(view: &dyn View, after: Option<UnitId>, limit: usize) -> Result<Vec
     rows.into_iter().map(|(id, key, value)| Ok((UnitId::from_bytes(id), decode(&key, &value)?))).collect()
 }
 
-pub fn practitioner_key(id: PractitionerId) -> Vec<u8> {
+pub fn practitioner_row_key(id: PractitionerId) -> Vec<u8> {
     key(prefix::PRACTITIONER, &[id.as_bytes()])
 }
 
 pub fn practitioner(view: &dyn View, id: PractitionerId) -> Result<Option<PractitionerRow>, ViewFault> {
-    read(view, &practitioner_key(id))
+    read(view, &practitioner_row_key(id))
 }
 
 /// Key of a professional's row in the index by unit.
@@ -129,12 +129,12 @@ pub fn practitioners(
     rows.into_iter().map(|(id, key, value)| Ok((PractitionerId::from_bytes(id), decode(&key, &value)?))).collect()
 }
 
-pub fn room_key(id: RoomId) -> Vec<u8> {
+pub fn room_row_key(id: RoomId) -> Vec<u8> {
     key(prefix::ROOM, &[id.as_bytes()])
 }
 
 pub fn room(view: &dyn View, id: RoomId) -> Result<Option<RoomRow>, ViewFault> {
-    read(view, &room_key(id))
+    read(view, &room_row_key(id))
 }
 
 /// Key of a room's row in the index by unit.

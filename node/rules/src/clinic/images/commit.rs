@@ -9,7 +9,7 @@ use super::receipts::{Receipt, put_receipts};
 use super::rights::right_on_upload;
 use super::rows::{self, ImageRow, PartId, PartRow, UploadRow, UploadState};
 use super::status;
-use super::upload::{check_owner_is_active, put_part};
+use super::upload::{check_patient_active_if_any, put_part};
 use crate::base::id::{ImageId, UploadId};
 use crate::base::planted::{Bug, planted};
 use crate::base::view::{Changes, Overlay, View, ViewFault};
@@ -92,33 +92,33 @@ fn commit_open_upload(
     if context.now >= row.lease_until {
         return Err(Rejection::LeaseOver.into());
     }
-    check_owner_is_active(view, row.patient)?;
+    check_patient_active_if_any(view, row.patient)?;
     check_consent(view, context.now, row.category(), (row.patient, row.consent))?;
 
     let mut changes = Changes::new();
     let mut accounting = StoreAccounting::new(view);
-    let mut expect_part = |part: u32, part_row: &PartRow| -> Result<(), RuleError> {
+    let mut assign_part_to_node = |part: u32, part_row: &PartRow| -> Result<(), RuleError> {
         let part_id = PartId { upload: id, part };
         let copies = status::copies_of_part(view, part_id, part_row)?;
         if copies.sites < SITES_MIN && !planted(Bug::OneSiteEnough) {
             return Err(Rejection::TooFewSites { part, sites: copies.sites }.into());
         }
         for node in &row.placement {
-            accounting.expect_part(&mut changes, *node, context.now, part_id, part_row)?;
+            accounting.assign_part_to_node(&mut changes, *node, context.now, part_id, part_row)?;
         }
         Ok(())
     };
     for part in 0..part_count(row.bytes) {
         let part_row = rows::part(view, PartId { upload: id, part })?.ok_or(Rejection::ManifestIncomplete { part })?;
-        expect_part(part, &part_row)?;
+        assign_part_to_node(part, &part_row)?;
     }
     let thumbnail = rows::part(view, PartId { upload: id, part: PART_OF_THUMBNAIL })?;
     if let Some(part_row) = &thumbnail {
-        expect_part(PART_OF_THUMBNAIL, part_row)?;
+        assign_part_to_node(PART_OF_THUMBNAIL, part_row)?;
     }
     accounting.write_totals(&mut changes);
 
-    let mut head = rows::images_head(view)?;
+    let mut head = rows::image_counters(view)?;
     head.open_uploads = head.open_uploads.saturating_sub(1);
     head.images = head.images.saturating_add(1);
     head.image_bytes = head.image_bytes.saturating_add(row.bytes);
@@ -127,15 +127,15 @@ fn commit_open_upload(
         extracted: extracted.cloned(),
         ..ImageRow::from_upload(id, &row, context.now)
     };
-    put(&mut changes, rows::images_head_key(), &head);
-    put(&mut changes, rows::image_key(row.image), &image);
+    put(&mut changes, rows::image_counters_row_key(), &head);
+    put(&mut changes, rows::image_row_key(row.image), &image);
     add_to_indexes(&mut changes, row.image, &image);
-    delete(&mut changes, rows::upload_lease_key(row.lease_until, id));
+    delete(&mut changes, rows::upload_lease_row_key(row.lease_until, id));
     if let Some(patient) = row.patient {
         delete(&mut changes, rows::upload_by_patient_key(patient, id));
     }
     let state = UploadState::Committed(context.now);
-    put(&mut changes, rows::upload_key(id), &UploadRow { state, content: Sealed::default(), ..row });
+    put(&mut changes, rows::upload_row_key(id), &UploadRow { state, content: Sealed::default(), ..row });
     Ok(Effects::changed(1, changes))
 }
 

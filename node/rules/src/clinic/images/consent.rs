@@ -62,7 +62,7 @@ pub fn import_needs_consent(view: &dyn View, patient: PatientId) -> Result<bool,
 
 /// Returns the rejection if the file is withdrawn, or if a revocation or objection blocks reading it at `at`. An expired consent
 /// blocks only new images: images taken under it remain part of the chart.
-pub fn read_rejection(view: &dyn View, image: &ImageRow, at: ClusterTime) -> Result<Option<Rejection>, ViewFault> {
+pub fn file_read_rejection(view: &dyn View, image: &ImageRow, at: ClusterTime) -> Result<Option<Rejection>, ViewFault> {
     if image.withdrawal.is_some() {
         return Ok(Some(Rejection::FileWithdrawn));
     }

@@ -2,7 +2,7 @@
 //! creates tombstones for its chunks.
 
 use super::placement::StoreAccounting;
-use super::rows::{self, ImageRow, ImagesHead, PartId, UploadRow, UploadState};
+use super::rows::{self, ImageCounters, ImageRow, PartId, UploadRow, UploadState};
 use super::upload::close_upload;
 use crate::base::id::{ImageId, UploadId};
 use crate::base::view::{Changes, View, ViewFault};
@@ -13,13 +13,13 @@ pub(crate) fn erase_file(view: &dyn View, id: ImageId, row: &ImageRow) -> Result
     let mut changes = Changes::new();
     super::commit::add_to_indexes(&mut changes, id, row);
     changes.values_mut().for_each(|mark| *mark = None);
-    delete(&mut changes, rows::image_key(id));
+    delete(&mut changes, rows::image_row_key(id));
     changes.extend(discard_upload(view, row.upload)?);
 
-    let mut head = rows::images_head(view)?;
+    let mut head = rows::image_counters(view)?;
     head.images = head.images.saturating_sub(1);
     head.image_bytes = head.image_bytes.saturating_sub(row.bytes);
-    put(&mut changes, rows::images_head_key(), &head);
+    put(&mut changes, rows::image_counters_row_key(), &head);
     Ok(changes)
 }
 
@@ -32,21 +32,21 @@ pub(crate) fn discard_upload(view: &dyn View, id: UploadId) -> Result<Changes, V
     let mut changes = Changes::new();
     for (part, _) in rows::parts(view, id, None, PAGE_ROWS_MAX)? {
         for node in &upload.placement {
-            accounting.forget_part(&mut changes, *node, at, PartId { upload: id, part })?;
+            accounting.unassign_part_from_node(&mut changes, *node, at, PartId { upload: id, part })?;
         }
     }
     accounting.write_totals(&mut changes);
     // The head counts only open uploads and this one is committed, so a dummy head is passed.
-    close_upload(view, id, upload, &mut ImagesHead::default(), &mut changes)?;
+    close_upload(view, id, upload, &mut ImageCounters::default(), &mut changes)?;
     Ok(changes)
 }
 
 /// Ends an upload that is still open.
 pub(crate) fn erase_upload(view: &dyn View, id: UploadId, row: UploadRow) -> Result<Changes, ViewFault> {
     debug_assert_eq!(row.state, UploadState::Open);
-    let mut head = rows::images_head(view)?;
+    let mut head = rows::image_counters(view)?;
     let mut changes = Changes::new();
     close_upload(view, id, row, &mut head, &mut changes)?;
-    put(&mut changes, rows::images_head_key(), &head);
+    put(&mut changes, rows::image_counters_row_key(), &head);
     Ok(changes)
 }

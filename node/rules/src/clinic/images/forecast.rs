@@ -75,7 +75,7 @@ impl ImageRow {
     /// Returns the row that lets a reader open the file by its id, without listing the file.
     pub fn row_without_indexes(&self, id: ImageId) -> Changes {
         let mut changes = Changes::new();
-        put(&mut changes, rows::image_key(id), self);
+        put(&mut changes, rows::image_row_key(id), self);
         changes
     }
 

@@ -5,7 +5,7 @@
 
 use super::manifest::PART_CHUNKS_MAX;
 use super::rights::right_on_upload;
-use super::rows::{self, ImagesHead, PartId, StoreRef, TombstoneRow, UploadState};
+use super::rows::{self, ChunkDirectoryRef, ImageCounters, PartId, TombstoneRow, UploadState};
 use crate::base::id::{ChunkId, NodeId, PatientId, UploadId};
 use crate::base::planted::{Bug, planted};
 use crate::base::time::ClusterTime;
@@ -21,7 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// A chunk and the epoch of its tombstone. Epoch 0 means that it has no tombstone.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
-pub struct ChunkEpoch {
+pub struct ChunkWithTombstoneEpoch {
     #[n(0)]
     pub chunk: ChunkId,
     #[n(1)]
@@ -30,7 +30,7 @@ pub struct ChunkEpoch {
 
 /// Returns the latest deletion epoch. A node reads it from its own state *before* it verifies the bytes for a receipt.
 pub fn gc_epoch(view: &dyn View) -> Result<u64, ViewFault> {
-    Ok(rows::images_head(view)?.epoch)
+    Ok(rows::image_counters(view)?.epoch)
 }
 
 /// Whether a chunk may be unlinked: the tombstone of this epoch still exists, no part references the chunk, and its patient has
@@ -39,7 +39,7 @@ pub fn gc_epoch(view: &dyn View) -> Result<u64, ViewFault> {
 ///
 /// # Errors
 /// The rows cannot be read: nothing is unlinked then.
-pub fn may_unlink_chunk(view: &dyn View, target: ChunkEpoch) -> Result<bool, ViewFault> {
+pub fn may_unlink_chunk(view: &dyn View, target: ChunkWithTombstoneEpoch) -> Result<bool, ViewFault> {
     let Some(tombstone) = rows::tombstone(view, target.chunk)?.filter(|row| row.epoch == target.epoch) else {
         return Ok(false);
     };
@@ -51,18 +51,18 @@ pub fn may_unlink_chunk(view: &dyn View, target: ChunkEpoch) -> Result<bool, Vie
 struct TombstoneBatch {
     at: ClusterTime,
     patient: Option<PatientId>,
-    waiting: Vec<StoreRef>,
-    head: ImagesHead,
+    waiting: Vec<ChunkDirectoryRef>,
+    head: ImageCounters,
     changes: Changes,
 }
 
 impl TombstoneBatch {
     fn new(context: &RuleContext<'_>, patient: Option<PatientId>) -> Result<Self, ViewFault> {
-        let mut head = rows::images_head(context.view)?;
+        let mut head = rows::image_counters(context.view)?;
         head.epoch = head.epoch.saturating_add(1);
         let stores = stores(context.view, None, PAGE_ROWS_MAX)?;
         let live = stores.into_iter().filter(|(_, row)| row.retired_at.is_none());
-        let waiting = live.map(|(node, row)| StoreRef { node, incarnation: row.incarnation }).collect();
+        let waiting = live.map(|(node, row)| ChunkDirectoryRef { node, incarnation: row.incarnation }).collect();
         Ok(Self { at: context.now, patient, waiting, head, changes: Changes::new() })
     }
 
@@ -72,11 +72,11 @@ impl TombstoneBatch {
         }
         let patient = self.patient.or(before.and_then(|row| row.patient));
         let row = TombstoneRow { epoch: self.head.epoch, at: self.at, patient, waiting: self.waiting.clone() };
-        put(&mut self.changes, rows::tombstone_key(chunk), &row);
+        put(&mut self.changes, rows::tombstone_row_key(chunk), &row);
     }
 
     fn into_effects(mut self) -> Effects {
-        put(&mut self.changes, rows::images_head_key(), &self.head);
+        put(&mut self.changes, rows::image_counters_row_key(), &self.head);
         Effects::changed(0, self.changes)
     }
 }
@@ -111,7 +111,7 @@ impl Rule for DropPart {
         let mut batch = TombstoneBatch::new(context, row.patient)?;
         let chunks: BTreeSet<ChunkId> = part_row.chunks.iter().map(|entry| entry.chunk).collect();
         for chunk in chunks {
-            delete(&mut batch.changes, rows::chunk_reference_key(chunk, item));
+            delete(&mut batch.changes, rows::chunk_reference_row_key(chunk, item));
             // Two references are fetched, because one may be this part itself.
             let references = rows::parts_of_chunk(view, chunk, None, 2)?;
             if references.iter().all(|(other, _)| *other == item) {
@@ -120,12 +120,12 @@ impl Rule for DropPart {
             }
         }
         for (node, _) in rows::receipts(view, item)? {
-            delete(&mut batch.changes, rows::receipt_key(item, node));
+            delete(&mut batch.changes, rows::receipt_row_key(item, node));
         }
         delete(&mut batch.changes, rows::part_key(item));
         if rows::parts(view, id, None, 2)?.iter().all(|(other, _)| *other == self.part) {
-            delete(&mut batch.changes, rows::upload_key(id));
-            delete(&mut batch.changes, rows::upload_closed_key(id));
+            delete(&mut batch.changes, rows::upload_row_key(id));
+            delete(&mut batch.changes, rows::upload_closed_row_key(id));
         }
         Ok(batch.into_effects())
     }
@@ -141,12 +141,12 @@ pub struct PutTombstones {
     /// 1 to 512 chunks, each with the epoch of the tombstone that the node saw (0 for none). A chunk is skipped if a part
     /// references it, or if its tombstone has another epoch.
     #[n(1)]
-    pub chunks: Vec<ChunkEpoch>,
+    pub chunks: Vec<ChunkWithTombstoneEpoch>,
 }
 
 impl Rule for PutTombstones {
     fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(right_of_node(self.node))
+        Ok(right_to_note_copies(self.node))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -154,7 +154,7 @@ impl Rule for PutTombstones {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        check_sender(context, self.node)?;
+        check_sender_owns_store(context, self.node)?;
         let mut batch = TombstoneBatch::new(context, None)?;
         let distinct: BTreeMap<ChunkId, u64> = self.chunks.iter().map(|item| (item.chunk, item.epoch)).collect();
         for (chunk, seen) in distinct {
@@ -175,12 +175,12 @@ pub struct FinishGc {
     pub node: NodeId,
     /// 1 to 512 chunks. A chunk is skipped if it has no tombstone of the given epoch.
     #[n(1)]
-    pub chunks: Vec<ChunkEpoch>,
+    pub chunks: Vec<ChunkWithTombstoneEpoch>,
 }
 
 impl Rule for FinishGc {
     fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(right_of_node(self.node))
+        Ok(right_to_note_copies(self.node))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -189,46 +189,46 @@ impl Rule for FinishGc {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let node = self.node;
-        check_sender(context, node)?;
+        check_sender_owns_store(context, node)?;
         let stores: BTreeMap<NodeId, _> = stores(context.view, None, PAGE_ROWS_MAX)?.into_iter().collect();
-        let waits = |item: &StoreRef| {
+        let waits = |item: &ChunkDirectoryRef| {
             let current = stores.get(&item.node).filter(|row| row.retired_at.is_none());
             item.node != node && current.is_some_and(|row| row.incarnation == item.incarnation)
         };
-        let mut head = rows::images_head(context.view)?;
+        let mut head = rows::image_counters(context.view)?;
         let mut changes = Changes::new();
-        let distinct: BTreeSet<ChunkEpoch> = self.chunks.iter().copied().collect();
-        for ChunkEpoch { chunk, epoch } in distinct {
+        let distinct: BTreeSet<ChunkWithTombstoneEpoch> = self.chunks.iter().copied().collect();
+        for ChunkWithTombstoneEpoch { chunk, epoch } in distinct {
             let Some(mut row) = rows::tombstone(context.view, chunk)?.filter(|row| row.epoch == epoch) else {
                 continue;
             };
             let before = row.waiting.len();
             row.waiting.retain(waits);
             if row.waiting.is_empty() {
-                delete(&mut changes, rows::tombstone_key(chunk));
+                delete(&mut changes, rows::tombstone_row_key(chunk));
                 head.epoch_floor = head.epoch_floor.max(epoch);
                 head.tombstones = head.tombstones.saturating_sub(1);
             } else if row.waiting.len() != before {
-                put(&mut changes, rows::tombstone_key(chunk), &row);
+                put(&mut changes, rows::tombstone_row_key(chunk), &row);
             }
         }
         if changes.is_empty() {
             return Ok(Effects::unchanged(0));
         }
-        put(&mut changes, rows::images_head_key(), &head);
+        put(&mut changes, rows::image_counters_row_key(), &head);
         Ok(Effects::changed(0, changes))
     }
 }
 
-fn right_of_node(node: NodeId) -> Right {
+fn right_to_note_copies(node: NodeId) -> Right {
     Right::new(Module::Images, Action::NoteCopies, Object::Node(node))
 }
 
-fn check_chunk_count(chunks: &[ChunkEpoch]) -> Result<(), Rejection> {
+fn check_chunk_count(chunks: &[ChunkWithTombstoneEpoch]) -> Result<(), Rejection> {
     require((1..=PART_CHUNKS_MAX).contains(&chunks.len()), Field::Chunks)
 }
 
-fn check_sender(context: &RuleContext<'_>, node: NodeId) -> Result<(), RuleError> {
+fn check_sender_owns_store(context: &RuleContext<'_>, node: NodeId) -> Result<(), RuleError> {
     if node != context.via {
         return Err(Rejection::Invalid { field: Field::Node }.into());
     }

@@ -37,8 +37,8 @@ pub(crate) use rights::{document_scope, scope, unit_document_scope};
 
 pub use category::{CONSENT_FORM_KIND, FileCategory};
 pub use commit::CommitUpload;
-pub use consent::{import_needs_consent, read_rejection};
-pub use gc::{ChunkEpoch, DropPart, FinishGc, PutTombstones, gc_epoch, may_unlink_chunk};
+pub use consent::{file_read_rejection, import_needs_consent};
+pub use gc::{ChunkWithTombstoneEpoch, DropPart, FinishGc, PutTombstones, gc_epoch, may_unlink_chunk};
 pub use limits::*;
 pub use manifest::*;
 pub use placement::RePlace;

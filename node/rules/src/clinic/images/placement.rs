@@ -74,15 +74,15 @@ impl Rule for RePlace {
             for (part, part_row) in rows::parts(context.view, id, None, PAGE_ROWS_MAX)? {
                 let part_id = PartId { upload: id, part };
                 for node in row.placement.iter().filter(|node| !placement.contains(node)) {
-                    accounting.forget_part(&mut changes, *node, at, part_id)?;
+                    accounting.unassign_part_from_node(&mut changes, *node, at, part_id)?;
                 }
                 for node in placement.iter().filter(|node| !row.placement.contains(node)) {
-                    accounting.expect_part(&mut changes, *node, at, part_id, &part_row)?;
+                    accounting.assign_part_to_node(&mut changes, *node, at, part_id, &part_row)?;
                 }
             }
             accounting.write_totals(&mut changes);
         }
-        put(&mut changes, rows::upload_key(id), &UploadRow { placement, ..row });
+        put(&mut changes, rows::upload_row_key(id), &UploadRow { placement, ..row });
         Ok(Effects::changed(0, changes))
     }
 }
@@ -108,7 +108,7 @@ impl<'a> StoreAccounting<'a> {
     }
 
     /// Records that a node should hold a part, which the node may have already.
-    pub(super) fn expect_part(
+    pub(super) fn assign_part_to_node(
         &mut self,
         changes: &mut Changes,
         node: NodeId,
@@ -120,7 +120,7 @@ impl<'a> StoreAccounting<'a> {
         // The count fits, because a part has at most 512 chunks.
         let chunks = u32::try_from(part.chunks.len()).unwrap_or(u32::MAX);
         let row = ExpectedPartRow { chunks, bytes: part.stored_bytes(), received };
-        put(changes, rows::expected_part_key(node, committed_at, part_id), &row);
+        put(changes, rows::expected_part_row_key(node, committed_at, part_id), &row);
         self.update_totals(node, &row, ChunkTotals::plus)
     }
 
@@ -140,7 +140,7 @@ impl<'a> StoreAccounting<'a> {
     }
 
     /// Records that a node no longer needs to hold a part.
-    pub(super) fn forget_part(
+    pub(super) fn unassign_part_from_node(
         &mut self,
         changes: &mut Changes,
         node: NodeId,
@@ -148,7 +148,7 @@ impl<'a> StoreAccounting<'a> {
         part_id: PartId,
     ) -> Result<(), ViewFault> {
         let Some(row) = rows::expected_part(self.view, node, committed_at, part_id)? else { return Ok(()) };
-        delete(changes, rows::expected_part_key(node, committed_at, part_id));
+        delete(changes, rows::expected_part_row_key(node, committed_at, part_id));
         self.update_totals(node, &row, ChunkTotals::minus)
     }
 
@@ -165,7 +165,7 @@ impl<'a> StoreAccounting<'a> {
         if row.received != Some(store.incarnation) {
             row.received = Some(store.incarnation);
             store.received = store.received.plus(row.totals());
-            put(changes, rows::expected_part_key(node, committed_at, part_id), &row);
+            put(changes, rows::expected_part_row_key(node, committed_at, part_id), &row);
         }
         Ok(())
     }

@@ -4,7 +4,7 @@
 use super::limits::RECEIPTS_MAX;
 use super::placement::StoreAccounting;
 use super::rights::right_on_upload;
-use super::rows::{self, ImagesHead, PartId, ReceiptRow, UploadState};
+use super::rows::{self, ImageCounters, PartId, ReceiptRow, UploadState};
 use crate::base::id::{NodeId, PartDigest, StoreIncarnation, UploadId};
 use crate::base::view::{Changes, View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
@@ -68,7 +68,7 @@ impl Rule for PutReceipts {
 
 /// Stores the valid receipts. Receipts may arrive in any order and repeatedly, and a newer one replaces the stored one.
 pub(super) fn put_receipts(context: &RuleContext<'_>, receipts: &[Receipt]) -> RuleResult {
-    let head = rows::images_head(context.view)?;
+    let head = rows::image_counters(context.view)?;
     let mut changes = Changes::new();
     let mut accounting = StoreAccounting::new(context.view);
     let mut seen = BTreeSet::new();
@@ -92,7 +92,7 @@ pub(super) fn put_receipts(context: &RuleContext<'_>, receipts: &[Receipt]) -> R
         let before = rows::receipt(context.view, part_id, receipt.node)?;
         let newer = before.is_none_or(|b| b.incarnation != row.incarnation || b.gc_epoch < row.gc_epoch);
         if newer {
-            put(&mut changes, rows::receipt_key(part_id, receipt.node), &row);
+            put(&mut changes, rows::receipt_row_key(part_id, receipt.node), &row);
         }
     }
     match first_refusal {
@@ -108,7 +108,7 @@ pub(super) fn put_receipts(context: &RuleContext<'_>, receipts: &[Receipt]) -> R
 /// Checks that a receipt is valid, and returns the state of its upload.
 fn check_receipt(
     view: &dyn View,
-    head: &ImagesHead,
+    head: &ImageCounters,
     part_id: PartId,
     receipt: &Receipt,
 ) -> Result<UploadState, RuleError> {

@@ -78,7 +78,7 @@ pub(crate) fn store_restic_file(
         lease_until: context.now,
         state: UploadState::Open,
     };
-    edit.put(rows::upload_key(id), &row);
+    edit.put(rows::upload_row_key(id), &row);
     edit.write(put_part(&RuleContext { view: &edit, ..*context }, id, 0, &new.chunks)?.changes);
     edit.write(put_receipts(&RuleContext { view: &edit, ..*context }, &[new.receipt])?.changes);
 
@@ -87,11 +87,11 @@ pub(crate) fn store_restic_file(
     let mut accounting = StoreAccounting::new(&edit);
     let mut changes = Changes::new();
     for node in &row.placement {
-        accounting.expect_part(&mut changes, *node, context.now, part_id, &part)?;
+        accounting.assign_part_to_node(&mut changes, *node, context.now, part_id, &part)?;
     }
     accounting.write_totals(&mut changes);
     edit.write(changes);
     row.state = UploadState::Committed(context.now);
-    edit.put(rows::upload_key(id), &row);
+    edit.put(rows::upload_row_key(id), &row);
     Ok(edit.into_changes())
 }

@@ -10,7 +10,7 @@ use super::limits::{
 use super::manifest::{ChunkEntry, IMAGE_BYTES_MAX, MediaType, PART_CHUNKS_MAX, is_valid_part, part_digest};
 use super::placement;
 use super::rights::{right_on_file, right_on_upload};
-use super::rows::{self, ChunkRow, ImagesHead, PartId, PartRow, UploadRow, UploadState};
+use super::rows::{self, ChunkRow, ImageCounters, PartId, PartRow, UploadRow, UploadState};
 use crate::base::id::*;
 use crate::base::planted::{Bug, planted};
 use crate::base::time::ClusterTime;
@@ -171,7 +171,7 @@ impl Rule for OpenUpload {
         }
         check_new_file(view, context.now, new)?;
         let placement = placement::check_two_sites(view, &self.placement)?;
-        let mut head = rows::images_head(view)?;
+        let mut head = rows::image_counters(view)?;
         if head.open_uploads >= OPEN_UPLOADS_MAX {
             return Err(Rejection::TooManyUploads.into());
         }
@@ -194,10 +194,10 @@ impl Rule for OpenUpload {
             state: UploadState::Open,
         };
         let mut changes = Changes::new();
-        put(&mut changes, rows::images_head_key(), &head);
-        put(&mut changes, rows::upload_key(id), &row);
-        put(&mut changes, rows::image_reservation_key(new.image), &id);
-        put_marker(&mut changes, rows::upload_lease_key(row.lease_until, id));
+        put(&mut changes, rows::image_counters_row_key(), &head);
+        put(&mut changes, rows::upload_row_key(id), &row);
+        put(&mut changes, rows::image_reservation_row_key(new.image), &id);
+        put_marker(&mut changes, rows::upload_lease_row_key(row.lease_until, id));
         if let Some(patient) = new.patient {
             put_marker(&mut changes, rows::upload_by_patient_key(patient, id));
             identifiers::index_tokens(&mut changes, patient, new.image.as_bytes(), &new.tokens)?;
@@ -233,9 +233,9 @@ impl Rule for RenewIntent {
             return Ok(Effects::unchanged(0));
         }
         let mut changes = Changes::new();
-        delete(&mut changes, rows::upload_lease_key(row.lease_until, id));
-        put_marker(&mut changes, rows::upload_lease_key(lease_until, id));
-        put(&mut changes, rows::upload_key(id), &UploadRow { lease_until, ..row });
+        delete(&mut changes, rows::upload_lease_row_key(row.lease_until, id));
+        put_marker(&mut changes, rows::upload_lease_row_key(lease_until, id));
+        put(&mut changes, rows::upload_row_key(id), &UploadRow { lease_until, ..row });
         Ok(Effects::changed(0, changes))
     }
 }
@@ -291,9 +291,9 @@ impl Rule for AbandonUpload {
             UploadState::Committed(_) => Err(Rejection::UploadClosed.into()),
             UploadState::Open => {
                 let mut changes = Changes::new();
-                let mut head = rows::images_head(context.view)?;
+                let mut head = rows::image_counters(context.view)?;
                 close_upload(context.view, id, row, &mut head, &mut changes)?;
-                put(&mut changes, rows::images_head_key(), &head);
+                put(&mut changes, rows::image_counters_row_key(), &head);
                 Ok(Effects::changed(0, changes))
             }
         }
@@ -326,7 +326,7 @@ impl Rule for ExpireIntents {
             return Ok(Effects::unchanged(0));
         }
         let mut changes = Changes::new();
-        let mut head = rows::images_head(context.view)?;
+        let mut head = rows::image_counters(context.view)?;
         let mut affected = Vec::new();
         for (id, row) in expired {
             affected.push(AffectedObject {
@@ -337,7 +337,7 @@ impl Rule for ExpireIntents {
             });
             close_upload(context.view, id, row, &mut head, &mut changes)?;
         }
-        put(&mut changes, rows::images_head_key(), &head);
+        put(&mut changes, rows::image_counters_row_key(), &head);
         Ok(Effects { affected, ..Effects::changed(0, changes) })
     }
 }
@@ -347,7 +347,7 @@ pub(super) fn check_new_file(view: &dyn View, at: ClusterTime, new: &NewImage) -
     if directory::rows::unit(view, new.unit)?.is_none() {
         return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
     }
-    check_owner_is_active(view, new.patient)?;
+    check_patient_active_if_any(view, new.patient)?;
     if let Some((visit, patient)) = new.visit.zip(new.patient) {
         let row =
             agenda::rows::appointment(view, visit)?.ok_or(Rejection::Unknown { what: ObjectKind::Appointment })?;
@@ -358,7 +358,7 @@ pub(super) fn check_new_file(view: &dyn View, at: ClusterTime, new: &NewImage) -
     check_consent(view, at, new.category(), (new.patient, new.consent))
 }
 
-pub(super) fn check_owner_is_active(view: &dyn View, patient: Option<PatientId>) -> Result<(), RuleError> {
+pub(super) fn check_patient_active_if_any(view: &dyn View, patient: Option<PatientId>) -> Result<(), RuleError> {
     patient.map_or(Ok(()), |id| patients::check_patient_active(view, id).map(drop))
 }
 
@@ -384,7 +384,7 @@ pub(super) fn put_part(context: &RuleContext<'_>, id: UploadId, part: u32, chunk
     let mut changes = Changes::new();
     let head = remove_tombstones(context.view, distinct.keys(), &mut changes)?;
     for (chunk, stored_bytes) in distinct {
-        put(&mut changes, rows::chunk_reference_key(chunk, part_id), &ChunkRow { stored_bytes });
+        put(&mut changes, rows::chunk_reference_row_key(chunk, part_id), &ChunkRow { stored_bytes });
     }
     let part_row = PartRow { chunks: chunks.to_vec(), digest: part_digest(id, part, chunks), epoch: head.epoch_floor };
     put(&mut changes, rows::part_key(part_id), &part_row);
@@ -396,20 +396,20 @@ fn remove_tombstones<'a>(
     view: &dyn View,
     chunks: impl Iterator<Item = &'a ChunkId>,
     changes: &mut Changes,
-) -> Result<ImagesHead, RuleError> {
-    let before = rows::images_head(view)?;
+) -> Result<ImageCounters, RuleError> {
+    let before = rows::image_counters(view)?;
     let mut head = before;
     if head.tombstones > 0 && !planted(Bug::NamedUnlinked) {
         for chunk in chunks {
             if let Some(tombstone) = rows::tombstone(view, *chunk)? {
-                delete(changes, rows::tombstone_key(*chunk));
+                delete(changes, rows::tombstone_row_key(*chunk));
                 head.epoch_floor = head.epoch_floor.max(tombstone.epoch);
                 head.tombstones = head.tombstones.saturating_sub(1);
             }
         }
     }
     if head != before {
-        put(changes, rows::images_head_key(), &head);
+        put(changes, rows::image_counters_row_key(), &head);
     }
     Ok(head)
 }
@@ -419,21 +419,21 @@ pub(super) fn close_upload(
     view: &dyn View,
     id: UploadId,
     row: UploadRow,
-    head: &mut ImagesHead,
+    head: &mut ImageCounters,
     changes: &mut Changes,
 ) -> Result<(), ViewFault> {
     head.open_uploads = head.open_uploads.saturating_sub((row.state == UploadState::Open).into());
-    delete(changes, rows::upload_lease_key(row.lease_until, id));
+    delete(changes, rows::upload_lease_row_key(row.lease_until, id));
     if let Some(patient) = row.patient {
         delete(changes, rows::upload_by_patient_key(patient, id));
     }
-    delete(changes, rows::image_reservation_key(row.image));
+    delete(changes, rows::image_reservation_row_key(row.image));
     if rows::parts(view, id, None, 1)?.is_empty() {
-        delete(changes, rows::upload_key(id));
+        delete(changes, rows::upload_row_key(id));
     } else {
-        put_marker(changes, rows::upload_closed_key(id));
+        put_marker(changes, rows::upload_closed_row_key(id));
         let closed = UploadRow { state: UploadState::Closed, content: Sealed::default(), ..row };
-        put(changes, rows::upload_key(id), &closed);
+        put(changes, rows::upload_row_key(id), &closed);
     }
     Ok(())
 }

@@ -4,7 +4,7 @@ use super::category::FileCategory;
 use super::limits::check_metadata_size;
 use super::rights::right_on_image;
 use super::rows::{self, ImageRow, Withdrawal};
-use super::upload::check_owner_is_active;
+use super::upload::check_patient_active_if_any;
 use crate::base::id::ImageId;
 use crate::base::time::ClusterTime;
 use crate::base::view::{View, ViewFault};
@@ -67,7 +67,7 @@ impl Rule for WithdrawFile {
             return Ok(Effects::unchanged(1));
         }
         let withdrawal = Some(Withdrawal { at: context.now, by: context.actor.id, reason: self.reason.clone() });
-        Ok(Effects::row(rows::image_key(self.image), &ImageRow { withdrawal, ..row }))
+        Ok(Effects::row(rows::image_row_key(self.image), &ImageRow { withdrawal, ..row }))
     }
 }
 
@@ -97,10 +97,10 @@ impl Rule for ReinstateFile {
         if row.withdrawal.is_none() {
             return Ok(Effects::unchanged(1));
         }
-        check_owner_is_active(context.view, row.patient)?;
+        check_patient_active_if_any(context.view, row.patient)?;
         if row.restorable_until().is_some_and(|until| context.now >= until) {
             return Err(Rejection::RemovedForGood.into());
         }
-        Ok(Effects::row(rows::image_key(self.image), &ImageRow { withdrawal: None, ..row }))
+        Ok(Effects::row(rows::image_row_key(self.image), &ImageRow { withdrawal: None, ..row }))
     }
 }

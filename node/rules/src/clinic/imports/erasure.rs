@@ -21,13 +21,13 @@ pub(crate) fn erase_import_items(
 ) -> Result<(), ViewFault> {
     let Some(newest) = rows::import_mark(edit, subject)? else { return Ok(()) };
     if !newest.is_superseded && !matches!(subject, ImportSubject::Patient(_)) {
-        edit.delete(rows::import_mark_key(subject));
+        edit.delete(rows::import_mark_row_key(subject));
     }
     if let Some(origin) = &newest.origin {
         sources.extend(origin.source.clone());
-        if edit.get(&rows::import_mark_key(subject))?.is_some() {
+        if edit.get(&rows::import_mark_row_key(subject))?.is_some() {
             let origin = Some(ImportOrigin { source_digests: Vec::new(), ..origin.clone() });
-            edit.put(rows::import_mark_key(subject), &ImportMark { origin, ..newest.clone() });
+            edit.put(rows::import_mark_row_key(subject), &ImportMark { origin, ..newest.clone() });
         }
     }
     let mut mark = Some(newest);
@@ -35,7 +35,7 @@ pub(crate) fn erase_import_items(
         sources.extend(rows::import(edit, import)?.map(|row| row.source));
         let cursor = ItemCursor { undo_stage: subject.undo_stage(), number: item };
         mark = rows::import_item(edit, import, cursor)?.and_then(|item| item.before);
-        edit.delete(rows::import_item_key(import, cursor));
+        edit.delete(rows::import_item_row_key(import, cursor));
     }
     Ok(())
 }
@@ -43,17 +43,17 @@ pub(crate) fn erase_import_items(
 /// Lets imports bring a label's erased patients again, under new ids. Returns whether that changed anything, or `None` if the
 /// label has no erased patient.
 pub(crate) fn release_erased_label(edit: &mut Edit<'_>, label: PatientId) -> Result<Option<bool>, ViewFault> {
-    let notes = labels::stored_label_notes(edit, label)?;
+    let notes = labels::stored_label_links(edit, label)?;
     let mut is_new = None;
     if notes.iter().any(|(patient, _)| *patient == label) {
-        edit.delete(labels::label_note_key(label, label));
+        edit.delete(labels::label_link_row_key(label, label));
         is_new = Some(true);
     }
     for patient in notes.iter().map(|(patient, _)| *patient).chain([label]) {
         if is_erased(edit, patient)? {
             let current = version_and_mark(edit, ImportSubject::Patient(patient))?;
             let mark = ImportMark { version: current.version, is_superseded: true, ..ImportMark::NONE };
-            edit.put(rows::import_mark_key(ImportSubject::Patient(patient)), &mark);
+            edit.put(rows::import_mark_row_key(ImportSubject::Patient(patient)), &mark);
             is_new = is_new.max(Some(!current.mark.is_superseded));
         }
     }
@@ -62,7 +62,7 @@ pub(crate) fn release_erased_label(edit: &mut Edit<'_>, label: PatientId) -> Res
         let next = PatientId::from_bytes(successor_subject(ImportSubject::Patient(label)).id());
         for (patient, import) in notes {
             if !is_erased(edit, patient)? {
-                edit.put(labels::label_note_key(next, patient), &import);
+                edit.put(labels::label_link_row_key(next, patient), &import);
             }
         }
     }

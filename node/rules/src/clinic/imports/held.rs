@@ -6,7 +6,7 @@
 //!           ├► Dismissed   a clinician says no; the row stays without content, so that no import asks again
 //!           └► Approved    a clinician says yes; the content becomes a record under the item's id
 //!
-//! c6 patient[16] | item[16]                            HeldRow
+//! c6 patient[16] | item[16]                            HeldItemRow
 //! c7 list u8 |  source | 00 | item[16] | patient[16]   ImportId: the items that still wait
 //! ```
 //! An item whose patient is in doubt has no content, because the content may be another person's.
@@ -70,7 +70,7 @@ pub struct HeldRecord {
 
 /// An item that waits in one chart.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct HeldRow {
+pub struct HeldItemRow {
     /// The import that held the item.
     #[n(0)]
     pub import: ImportId,
@@ -92,7 +92,7 @@ pub struct HeldRow {
 
 /// The two lists of held items. Only actors who may write records can see the second.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum HeldItemList {
+pub enum HeldItemCategory {
     /// Items without content.
     Markers = 0,
     /// Items with a record.
@@ -116,7 +116,7 @@ pub struct HoldItem {
     pub key: HeldItemKey,
     /// Must not be marked as dismissed.
     #[n(1)]
-    pub row: HeldRow,
+    pub row: HeldItemRow,
 }
 
 impl Rule for HoldItem {
@@ -157,7 +157,7 @@ impl Rule for HoldItem {
         }
         let mut changes = delete_held_item(context.view, self.key)?;
         put(&mut changes, held_item_row_key(self.key), &self.row);
-        put(&mut changes, waiting_index_key(self.row.list(), &import.source, self.key), &self.row.import);
+        put(&mut changes, undecided_item_index_key(self.row.list(), &import.source, self.key), &self.row.import);
         Ok(Effects::changed(0, changes))
     }
 }
@@ -217,7 +217,11 @@ impl Rule for SettleHeld {
             HeldVerdict::Dismissed => {
                 // A clinician cannot dismiss this reason: only the person who imports can say who has a patient number.
                 require(row.reason != HeldReason::Number, Field::Kind)?;
-                put(&mut changes, held_item_row_key(self.key), &HeldRow { record: None, is_dismissed: true, ..row });
+                put(
+                    &mut changes,
+                    held_item_row_key(self.key),
+                    &HeldItemRow { record: None, is_dismissed: true, ..row },
+                );
             }
             HeldVerdict::Approved => {
                 let HeldRecord { kind, authored_at, content } =
@@ -231,15 +235,15 @@ impl Rule for SettleHeld {
     }
 }
 
-impl HeldRow {
+impl HeldItemRow {
     /// Whether a clinician has dismissed the item with this text.
     #[must_use]
     pub fn is_dismissed_for_text(&self, text_digest: Option<Tag>) -> bool {
         self.is_dismissed && self.text_digest == text_digest
     }
 
-    const fn list(&self) -> HeldItemList {
-        if self.record.is_some() { HeldItemList::Records } else { HeldItemList::Markers }
+    const fn list(&self) -> HeldItemCategory {
+        if self.record.is_some() { HeldItemCategory::Records } else { HeldItemCategory::Markers }
     }
 }
 
@@ -248,7 +252,7 @@ pub(super) fn delete_held_item(view: &dyn View, key: HeldItemKey) -> Result<Chan
     let mut changes = Changes::new();
     if let Some(row) = held_item(view, key)? {
         delete(&mut changes, held_item_row_key(key));
-        delete(&mut changes, waiting_index_key(row.list(), &source_name(view, &row)?, key));
+        delete(&mut changes, undecided_item_index_key(row.list(), &source_name(view, &row)?, key));
     }
     Ok(changes)
 }
@@ -270,7 +274,7 @@ pub(crate) fn erase_held_items(
     Ok(all.len())
 }
 
-fn source_name(view: &dyn View, row: &HeldRow) -> Result<String, ViewFault> {
+fn source_name(view: &dyn View, row: &HeldItemRow) -> Result<String, ViewFault> {
     Ok(rows::import(view, row.import)?.map(|import| import.source).unwrap_or_default())
 }
 
@@ -278,12 +282,16 @@ fn held_item_row_key(HeldItemKey { patient, item }: HeldItemKey) -> Vec<u8> {
     key(prefix::IMPORT_HELD, &[patient.as_bytes(), item.as_bytes()])
 }
 
-fn waiting_index_key(list: HeldItemList, source: &str, HeldItemKey { patient, item }: HeldItemKey) -> Vec<u8> {
+fn undecided_item_index_key(
+    list: HeldItemCategory,
+    source: &str,
+    HeldItemKey { patient, item }: HeldItemKey,
+) -> Vec<u8> {
     key(prefix::IMPORT_WAITING, &[&[list as u8], source.as_bytes(), &[0], item.as_bytes(), patient.as_bytes()])
 }
 
 /// Returns a held item, even if it was dismissed.
-pub fn held_item(view: &dyn View, key: HeldItemKey) -> Result<Option<HeldRow>, ViewFault> {
+pub fn held_item(view: &dyn View, key: HeldItemKey) -> Result<Option<HeldItemRow>, ViewFault> {
     read(view, &held_item_row_key(key))
 }
 
@@ -293,7 +301,7 @@ pub fn held_items_of_patient(
     patient: PatientId,
     after: Option<RecordId>,
     limit: usize,
-) -> Result<Vec<(RecordId, HeldRow)>, ViewFault> {
+) -> Result<Vec<(RecordId, HeldItemRow)>, ViewFault> {
     let mut range = KeyRange::with_prefix(key(prefix::IMPORT_HELD, &[patient.as_bytes()]));
     if let Some(item) = after {
         range = range.after(&held_item_row_key(HeldItemKey { patient, item }));
@@ -315,7 +323,7 @@ pub struct UndecidedItem {
 /// Lists the undecided items of one source or of all, beyond the cursor `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
 pub fn undecided_held_items(
     view: &dyn View,
-    list: HeldItemList,
+    list: HeldItemCategory,
     source: Option<&str>,
     after: &[u8],
     limit: usize,

@@ -56,12 +56,12 @@ impl Rule for NoteLabel {
         }
         patients::check_patient_active(context.view, self.patient)?;
         let mut changes = Changes::new();
-        if !live_label_notes(context.view, self.label)?.contains(&self.patient) {
-            let others = stored_label_notes(context.view, self.label)?
+        if !valid_label_registrations(context.view, self.label)?.contains(&self.patient) {
+            let others = stored_label_links(context.view, self.label)?
                 .into_iter()
                 .filter(|(patient, _)| *patient != self.patient);
             require(others.count() < NOTES_MAX, Field::Patients)?;
-            put(&mut changes, label_note_key(self.label, self.patient), &self.import);
+            put(&mut changes, label_link_row_key(self.label, self.patient), &self.import);
         }
         Ok(Effects::unaudited(changes))
     }
@@ -86,7 +86,7 @@ pub struct LabelRegistrations {
 /// # Errors
 /// The rows cannot be read.
 pub fn label_registrations(view: &dyn View, label: PatientId) -> Result<LabelRegistrations, ViewFault> {
-    let others = live_label_notes(view, label)?;
+    let others = valid_label_registrations(view, label)?;
     let label_patient = patients::rows::patient(view, label)?.map(|_| label);
     let all: Vec<PatientId> = label_patient.into_iter().chain(others.iter().copied()).collect();
     let mut visible = Vec::new();
@@ -100,7 +100,7 @@ pub fn label_registrations(view: &dyn View, label: PatientId) -> Result<LabelReg
         }
         _ => false,
     };
-    let is_erased_elsewhere = label_patient.is_none() && view.get(&label_note_key(label, label))?.is_some();
+    let is_erased_elsewhere = label_patient.is_none() && view.get(&label_link_row_key(label, label))?.is_some();
     let is_erased = label_patient
         .map_or(visible.len() < all.len() || is_erased_elsewhere, |label_patient| !visible.contains(&label_patient));
     let is_in_doubt = held_item(view, HeldItemKey { patient: label, item: RecordId::from_bytes(*label.as_bytes()) })?
@@ -117,9 +117,9 @@ pub fn is_erased_or_hidden(view: &dyn View, patient: PatientId) -> Result<bool, 
 }
 
 /// Lists the registrations that a label's notes lead to. Skips notes of undone imports, and undone or released registrations.
-pub(super) fn live_label_notes(view: &dyn View, label: PatientId) -> Result<Vec<PatientId>, ViewFault> {
+pub(super) fn valid_label_registrations(view: &dyn View, label: PatientId) -> Result<Vec<PatientId>, ViewFault> {
     let mut patients_of_label = Vec::new();
-    for (patient, import) in stored_label_notes(view, label)?.into_iter().filter(|(patient, _)| *patient != label) {
+    for (patient, import) in stored_label_links(view, label)?.into_iter().filter(|(patient, _)| *patient != label) {
         let erased_at = patients::rows::patient(view, patient)?.and_then(|row| row.erased_at);
         // An undo after the erasure must not void the note, or a later import could bring the patient back.
         let is_undone = rows::import(view, import)?
@@ -133,18 +133,18 @@ pub(super) fn live_label_notes(view: &dyn View, label: PatientId) -> Result<Vec<
 }
 
 /// Lists all of a label's notes, each with the import that stored it.
-pub(super) fn stored_label_notes(view: &dyn View, label: PatientId) -> Result<Vec<(PatientId, ImportId)>, ViewFault> {
+pub(super) fn stored_label_links(view: &dyn View, label: PatientId) -> Result<Vec<(PatientId, ImportId)>, ViewFault> {
     let range = KeyRange::with_prefix(key(prefix::IMPORT_LABEL, &[label.as_bytes()]));
     let rows = view.range(&range.from, &range.to, Order::Ascending, NOTES_MAX)?;
     rows.iter().map(|(key, value)| Ok((PatientId::from_bytes(trailing_id(key)?), decode(key, value)?))).collect()
 }
 
-pub(super) fn label_note_key(label: PatientId, patient: PatientId) -> Vec<u8> {
+pub(super) fn label_link_row_key(label: PatientId, patient: PatientId) -> Vec<u8> {
     key(prefix::IMPORT_LABEL, &[label.as_bytes(), patient.as_bytes()])
 }
 
 /// Copies the notes that lead to erased patients from `newest` into rows that were restored to an earlier time.
-pub(crate) fn copy_erased_label_notes(edit: &mut Edit<'_>, newest: &dyn View) -> Result<(), ViewFault> {
+pub(crate) fn copy_erased_label_links(edit: &mut Edit<'_>, newest: &dyn View) -> Result<(), ViewFault> {
     for_each_row(newest, KeyRange::with_prefix(vec![prefix::IMPORT_LABEL.byte()]), &mut |key, value| {
         if patients::rows::is_erased(newest, PatientId::from_bytes(trailing_id(key)?))? {
             edit.put(key.to_vec(), &decode::<ImportId>(key, value)?);

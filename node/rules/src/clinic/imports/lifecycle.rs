@@ -79,7 +79,7 @@ impl Rule for NoteImport {
         row.exported_at = self.exported_at.map(|at| at.min(context.now)).or(row.exported_at);
         (row.is_finished, row.problems) = (self.is_finished, self.problems);
         sources::update_source(context, &row, self.every_ms, &mut changes)?;
-        put(&mut changes, rows::import_key(self.import), &row);
+        put(&mut changes, rows::import_row_key(self.import), &row);
         Ok(Effects::unaudited(changes))
     }
 }
@@ -125,7 +125,7 @@ impl Rule for BeginUndo {
         let row = row.ok_or(Rejection::Unknown { what: ObjectKind::Import })?;
         let mut changes = Changes::new();
         if row.undone_at.is_none() {
-            put(&mut changes, rows::import_key(self.0), &ImportRow { undone_at: Some(context.now), ..row });
+            put(&mut changes, rows::import_row_key(self.0), &ImportRow { undone_at: Some(context.now), ..row });
         }
         Ok(Effects::unaudited(changes))
     }

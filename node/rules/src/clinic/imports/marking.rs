@@ -2,7 +2,7 @@
 //! items.
 
 use super::held::{self, HeldItemKey};
-use super::rows::{self, ImportItem, ImportMark, ImportRow, ImportSubject, ItemCursor, MarkDetail};
+use super::rows::{self, ImportItem, ImportMark, ImportRow, ImportSubject, ItemCursor, UnversionedMarkDetail};
 use super::versions::{VersionAndMark, block_version_and_mark, version_and_mark};
 use crate::base::id::ImportId;
 use crate::base::view::{Overlay, View, ViewFault};
@@ -32,7 +32,7 @@ pub enum ImportAction {
 pub(crate) struct ImportTarget {
     pub(crate) subject: ImportSubject,
     /// Set for a block or a merge.
-    pub(crate) detail: Option<MarkDetail>,
+    pub(crate) detail: Option<UnversionedMarkDetail>,
     /// The command replaces the whole content, so nothing of the staff's work is left in the new version.
     pub(crate) replaces_content: bool,
 }
@@ -78,7 +78,7 @@ impl ImportedCommand<'_> {
             return Ok(effects);
         }
         let (version, detail) = match subject {
-            ImportSubject::File(_) => (1, Some(MarkDetail::Intent(context.now))),
+            ImportSubject::File(_) => (1, Some(UnversionedMarkDetail::Intent(context.now))),
             ImportSubject::Merge(_) => (1, target.detail.clone()),
             ImportSubject::Block(_) => (before.version.saturating_add(1), target.detail.clone()),
             _ => (effects.version, None),
@@ -108,9 +108,9 @@ impl ImportedCommand<'_> {
         if let (ImportSubject::Record(item), Some(patient)) = (subject, right.patient) {
             effects.changes.extend(held::delete_held_item(context.view, HeldItemKey { patient, item })?);
         }
-        put(&mut effects.changes, rows::import_mark_key(subject), &mark);
-        put(&mut effects.changes, rows::import_item_key(self.import, item.cursor()), &item);
-        put(&mut effects.changes, rows::import_key(self.import), &row);
+        put(&mut effects.changes, rows::import_mark_row_key(subject), &mark);
+        put(&mut effects.changes, rows::import_item_row_key(self.import, item.cursor()), &item);
+        put(&mut effects.changes, rows::import_row_key(self.import), &row);
         effects.changed |= is_retraction;
         Ok(effects)
     }
@@ -164,15 +164,15 @@ impl ImportedCommand<'_> {
             if let (ImportSubject::Consent(id), true) = (subject, effects.changed) {
                 put_marker(&mut changes, consents::rows::import_undo_marker_key(id));
             }
-            delete(&mut changes, rows::import_item_key(self.import, item.cursor()));
+            delete(&mut changes, rows::import_item_row_key(self.import, item.cursor()));
             match (subject, item.before) {
-                (ImportSubject::Merge(_), _) => delete(&mut changes, rows::import_mark_key(subject)),
+                (ImportSubject::Merge(_), _) => delete(&mut changes, rows::import_mark_row_key(subject)),
                 (_, Some(before)) => {
-                    put(&mut changes, rows::import_mark_key(subject), &ImportMark { version, detail, ..before })
+                    put(&mut changes, rows::import_mark_row_key(subject), &ImportMark { version, detail, ..before })
                 }
                 (_, None) => {
                     let mark = ImportMark { version, detail, is_superseded: true, ..before_undo.mark };
-                    put(&mut changes, rows::import_mark_key(subject), &mark);
+                    put(&mut changes, rows::import_mark_row_key(subject), &mark);
                 }
             }
             overlay.write(changes);
@@ -185,12 +185,12 @@ impl ImportTarget {
     /// Reads the target's version and mark. Rejects a block whose id an import has used for another professional or room, and the
     /// removal of an unknown block.
     fn version_and_mark(&self, view: &dyn View) -> Result<VersionAndMark, RuleError> {
-        let Some(MarkDetail::Block(block_command)) = &self.detail else {
+        let Some(UnversionedMarkDetail::Block(block_command)) = &self.detail else {
             return Ok(version_and_mark(view, self.subject)?);
         };
         let current = block_version_and_mark(view, block_command.block.id, block_command.resource)?;
         match &current.mark.detail {
-            Some(MarkDetail::Block(known))
+            Some(UnversionedMarkDetail::Block(known))
                 if known.resource != block_command.resource && !current.mark.is_superseded =>
             {
                 Err(Rejection::Exists { what: ObjectKind::Appointment }.into())
@@ -204,7 +204,7 @@ impl ImportTarget {
 /// Builds the mark that an undo will restore. A block has no versions, so the mark stores the block's current content.
 fn mark_before_write(view: &dyn View, current: &VersionAndMark) -> Result<ImportMark, ViewFault> {
     let mut mark = current.to_current_mark();
-    if let Some(MarkDetail::Block(written)) = &mut mark.detail {
+    if let Some(UnversionedMarkDetail::Block(written)) = &mut mark.detail {
         *written = match agenda::block(view, written.resource, written.block.id)? {
             Some(block) => BlockTime { block, remove: false, ..*written },
             None => BlockTime { remove: true, ..written.clone() },

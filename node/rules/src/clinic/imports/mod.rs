@@ -24,17 +24,17 @@ mod withdrawal;
 
 pub(crate) use erasure::{erase_import_items, release_erased_label};
 pub(crate) use held::erase_held_items;
-pub(crate) use labels::copy_erased_label_notes;
+pub(crate) use labels::copy_erased_label_links;
 pub(crate) use marking::{ImportTarget, ImportedCommand};
-pub(crate) use origins::load_actors_import;
+pub(crate) use origins::load_own_import;
 
 pub use held::{HeldVerdict, HoldItem, SettleHeld};
 pub use labels::{LabelRegistrations, NoteLabel, is_erased_or_hidden, label_registrations};
 pub use lifecycle::{BeginUndo, EVERY_MS_MAX, NoteImport};
 pub use marking::ImportAction;
-pub use origins::{NoteErasedLabel, NoteOrigin, all_label_notes, patient_of_label};
-pub use rows::{ImportOrigin, ImportSubject, MarkDetail};
+pub use origins::{NoteErasedLabel, NoteOrigin, all_label_links, patient_of_label};
+pub use rows::{ImportOrigin, ImportSubject, UnversionedMarkDetail};
 pub use source_state::{NoteSource, is_source_name};
-pub use undo::{LeaveReason, UndoAction, UndoPlanner};
-pub use versions::{VersionAndMark, block_version_and_mark, follow_successors, version_and_mark};
+pub use undo::{UndoAction, UndoPlanner, UndoSkipReason};
+pub use versions::{VersionAndMark, block_version_and_mark, current_import_subject, version_and_mark};
 pub use withdrawal::WithdrawPatient;

@@ -6,7 +6,7 @@
 //!
 //! The cluster accepts an origin only for an item that the same caller has just imported.
 
-use super::labels::{label_note_key, stored_label_notes};
+use super::labels::{label_link_row_key, stored_label_links};
 use super::rows::{self, ImportMark, ImportOrigin, ImportRow, ImportSubject};
 use super::source_state::is_source_name;
 use super::versions::version_and_mark;
@@ -61,7 +61,7 @@ impl Rule for NoteOrigin {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let import = load_actors_import(context, self.import)?;
+        let import = load_own_import(context, self.import)?;
         let current = version_and_mark(context.view, self.subject)?;
         let mut edit = Edit::new(context.view);
         if self.is_superseded || self.origin.is_withdrawn {
@@ -69,7 +69,7 @@ impl Rule for NoteOrigin {
                 let origin = Some(ImportOrigin { label: None, ..self.origin.clone() });
                 let is_superseded = self.is_superseded;
                 edit.put(
-                    rows::import_mark_key(self.subject),
+                    rows::import_mark_row_key(self.subject),
                     &ImportMark { origin, is_superseded, ..ImportMark::NONE },
                 );
             }
@@ -84,7 +84,7 @@ impl Rule for NoteOrigin {
         let mut origin = self.origin.clone();
         if let (ImportSubject::Patient(patient), Some(label)) = (self.subject, origin.label) {
             patients::check_patient_active(context.view, patient)?;
-            edit.put(label_note_key(label, patient), &self.import);
+            edit.put(label_link_row_key(label, patient), &self.import);
             // If the label already has its own patient here, it has referred to two people. The note records that, and the mark
             // gets no label.
             origin.label = origin.label.filter(|_| matches!(patients::rows::patient(context.view, label), Ok(None)));
@@ -92,7 +92,7 @@ impl Rule for NoteOrigin {
         let overridden_version =
             current.mark.overridden_version.or(self.is_changed_by_staff.then_some(current.mark.version));
         edit.put(
-            rows::import_mark_key(self.subject),
+            rows::import_mark_row_key(self.subject),
             &ImportMark { origin: Some(origin), overridden_version, ..current.mark },
         );
         Ok(Effects::unaudited(edit.into_changes()))
@@ -124,18 +124,18 @@ impl Rule for NoteErasedLabel {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        load_actors_import(context, self.import)?;
+        load_own_import(context, self.import)?;
         let mut edit = Edit::new(context.view);
         if patients::rows::patient(context.view, self.label)?.is_none()
-            && stored_label_notes(context.view, self.label)?.is_empty()
+            && stored_label_links(context.view, self.label)?.is_empty()
         {
-            edit.put(label_note_key(self.label, self.label), &self.import);
+            edit.put(label_link_row_key(self.label, self.label), &self.import);
         }
         Ok(Effects::unaudited(edit.into_changes()))
     }
 }
 
-pub(crate) fn load_actors_import(context: &RuleContext<'_>, import: ImportId) -> Result<ImportRow, RuleError> {
+pub(crate) fn load_own_import(context: &RuleContext<'_>, import: ImportId) -> Result<ImportRow, RuleError> {
     let row =
         rows::import(context.view, import)?.filter(|row| row.undone_at.is_none()).ok_or(Rejection::ImportClosed)?;
     if row.author.id == context.actor.id { Ok(row) } else { Err(Rejection::Denied.into()) }
@@ -146,7 +146,7 @@ pub(crate) fn load_actors_import(context: &RuleContext<'_>, import: ImportId) ->
 /// # Errors
 /// The rows cannot be read.
 pub fn patient_of_label(view: &dyn View, label: PatientId) -> Result<PatientId, ViewFault> {
-    for (patient, _) in stored_label_notes(view, label)? {
+    for (patient, _) in stored_label_links(view, label)? {
         let mark = rows::import_mark(view, ImportSubject::Patient(patient))?.filter(|mark| !mark.is_superseded);
         if mark.and_then(|mark| mark.origin?.label) == Some(label) {
             return Ok(patient);
@@ -159,7 +159,7 @@ pub fn patient_of_label(view: &dyn View, label: PatientId) -> Result<PatientId, 
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn all_label_notes(view: &dyn View) -> Result<BTreeMap<PatientId, Vec<PatientId>>, ViewFault> {
+pub fn all_label_links(view: &dyn View) -> Result<BTreeMap<PatientId, Vec<PatientId>>, ViewFault> {
     let mut notes: BTreeMap<PatientId, Vec<PatientId>> = BTreeMap::new();
     for_each_row(view, KeyRange::with_prefix(vec![prefix::IMPORT_LABEL.byte()]), &mut |key, _| {
         let label = trailing_id(key.split_last_chunk::<16>().map_or(key, |(start, _)| start))?;

@@ -134,7 +134,7 @@ pub struct ImportMark {
     pub is_superseded: bool,
     /// Set for objects that have no versions.
     #[n(5)]
-    pub detail: Option<MarkDetail>,
+    pub detail: Option<UnversionedMarkDetail>,
     /// Set if the import took the object from another cluster's extract. Needs format level 6.
     #[n(6)]
     pub origin: Option<ImportOrigin>,
@@ -183,7 +183,7 @@ impl ImportMark {
 
 /// Extra data with which a mark can tell whether an unversioned object is still as the import wrote it.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub enum MarkDetail {
+pub enum UnversionedMarkDetail {
     /// The command that set or removed a block.
     #[n(0)]
     Block(#[n(0)] BlockTime),
@@ -229,12 +229,12 @@ pub struct ItemCursor {
     pub number: u64,
 }
 
-pub(super) fn import_key(id: ImportId) -> Vec<u8> {
+pub(super) fn import_row_key(id: ImportId) -> Vec<u8> {
     key(prefix::IMPORT, &[id.as_bytes()])
 }
 
 pub fn import(view: &dyn View, id: ImportId) -> Result<Option<ImportRow>, ViewFault> {
-    read(view, &import_key(id))
+    read(view, &import_row_key(id))
 }
 
 pub(super) fn import_by_time_key(started_at: ClusterTime, id: ImportId) -> Vec<u8> {
@@ -260,22 +260,22 @@ pub fn imports(
         .collect()
 }
 
-pub(crate) fn import_mark_key(subject: ImportSubject) -> Vec<u8> {
+pub(crate) fn import_mark_row_key(subject: ImportSubject) -> Vec<u8> {
     key(prefix::IMPORT_MARK, &[&[subject.undo_stage()], &subject.id()])
 }
 
 /// Returns an object's stored mark. [`version_and_mark`](crate::clinic::imports::version_and_mark) compares it with the object's current state.
 pub fn import_mark(view: &dyn View, subject: ImportSubject) -> Result<Option<ImportMark>, ViewFault> {
-    read(view, &import_mark_key(subject))
+    read(view, &import_mark_row_key(subject))
 }
 
-pub(super) fn import_item_key(import: ImportId, cursor: ItemCursor) -> Vec<u8> {
+pub(super) fn import_item_row_key(import: ImportId, cursor: ItemCursor) -> Vec<u8> {
     key(prefix::IMPORT_ITEM, &[import.as_bytes(), &[cursor.undo_stage], &(!cursor.number).to_be_bytes()])
 }
 
 /// Returns an item, unless it has been undone.
 pub fn import_item(view: &dyn View, import: ImportId, cursor: ItemCursor) -> Result<Option<ImportItem>, ViewFault> {
-    read(view, &import_item_key(import, cursor))
+    read(view, &import_item_row_key(import, cursor))
 }
 
 /// The items that are not undone, by stage and the newest first, beyond `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -287,7 +287,7 @@ pub fn import_items(
 ) -> Result<Vec<ImportItem>, ViewFault> {
     let mut range = KeyRange::with_prefix(key(prefix::IMPORT_ITEM, &[import.as_bytes()]));
     if let Some(after) = after {
-        range = range.after(&import_item_key(import, after));
+        range = range.after(&import_item_row_key(import, after));
     }
     let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
     rows.iter().map(|(key, value)| decode(key, value)).collect()

@@ -41,7 +41,7 @@ pub struct SourceNotes {
 
 /// Counts what the newest unattended import of a source left out.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct ImportShortfall {
+pub struct ImportOmissionCounts {
     /// Rows and files that need attention.
     #[n(0)]
     pub problems: u64,
@@ -56,7 +56,7 @@ pub struct SourceState {
     #[n(0)]
     pub notes: Option<SourceNotes>,
     #[n(1)]
-    pub shortfall: ImportShortfall,
+    pub shortfall: ImportOmissionCounts,
     /// The sorted titles of the columns that a person has declared non-clinical. Reception may read their values.
     #[n(2)]
     pub non_clinical_titles: Vec<String>,
@@ -73,7 +73,7 @@ pub struct NoteSource {
     pub notes: Option<SourceNotes>,
     /// Replaces the shortfall.
     #[n(2)]
-    pub shortfall: Option<ImportShortfall>,
+    pub shortfall: Option<ImportOmissionCounts>,
     /// Column titles that are declared non-clinical.
     #[n(3)]
     pub added_titles: Vec<String>,
@@ -102,7 +102,7 @@ impl Rule for NoteSource {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let stored: Option<SourceState> = read(context.view, &source_state_key(&self.source))?;
+        let stored: Option<SourceState> = read(context.view, &source_state_row_key(&self.source))?;
         require(stored.is_some() || source_states(context.view)?.len() < SOURCES_MAX, Field::Source)?;
         let before = stored.unwrap_or_default();
         let mut non_clinical_titles: Vec<String> =
@@ -115,23 +115,23 @@ impl Rule for NoteSource {
         let notes = self.notes.clone().or(before.notes);
         let row = SourceState { notes, shortfall: self.shortfall.unwrap_or(before.shortfall), non_clinical_titles };
         let mut changes = Changes::new();
-        put(&mut changes, source_state_key(&self.source), &row);
+        put(&mut changes, source_state_row_key(&self.source), &row);
         Ok(if is_audited { Effects::changed(0, changes) } else { Effects::unaudited(changes) })
     }
 }
 
-pub(super) fn source_state_key(name: &str) -> Vec<u8> {
+pub(super) fn source_state_row_key(name: &str) -> Vec<u8> {
     key(prefix::IMPORT_MEMORY, &[name.as_bytes()])
 }
 
 /// Returns a source's stored state, or the default if there is none.
 pub fn source_state(view: &dyn View, name: &str) -> Result<SourceState, ViewFault> {
-    Ok(read(view, &source_state_key(name))?.unwrap_or_default())
+    Ok(read(view, &source_state_row_key(name))?.unwrap_or_default())
 }
 
 /// Returns the stored state of all sources, ordered by name.
 pub fn source_states(view: &dyn View) -> Result<Vec<(String, SourceState)>, ViewFault> {
-    let range = KeyRange::with_prefix(source_state_key(""));
+    let range = KeyRange::with_prefix(source_state_row_key(""));
     let rows = view.range(&range.from, &range.to, Order::Ascending, SOURCES_MAX)?;
     let name = |key: &[u8]| String::from_utf8_lossy(key.get(1..).unwrap_or_default()).into_owned();
     rows.iter().map(|(key, value)| Ok((name(key), decode(key, value)?))).collect()

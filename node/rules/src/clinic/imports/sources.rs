@@ -1,7 +1,7 @@
 //! Named import sources, and when each source's next export is expected.
 
 use super::rows::ImportRow;
-use super::source_state::{SOURCES_MAX, source_state_key};
+use super::source_state::{SOURCES_MAX, source_state_row_key};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, Order, View, ViewFault};
 use crate::model::limits::require;
@@ -93,7 +93,7 @@ pub(super) fn update_source(
     if import.source.is_empty() {
         return Ok(());
     }
-    let mut source = match read(context.view, &source_key(&import.source))? {
+    let mut source = match read(context.view, &source_row_key(&import.source))? {
         Some(source) => source,
         None if make_room_for_source(context.view, changes)? => {
             StoredSource { first_seen_at: context.now, ..StoredSource::default() }
@@ -109,7 +109,7 @@ pub(super) fn update_source(
             source.count_daily_update(context.now);
         }
     }
-    put(changes, source_key(&import.source), &source);
+    put(changes, source_row_key(&import.source), &source);
     Ok(())
 }
 
@@ -124,20 +124,20 @@ fn make_room_for_source(view: &dyn View, changes: &mut Changes) -> Result<bool, 
         .filter(|(_, source)| source.as_regular_source().is_none())
         .min_by_key(|(_, source)| source.last_export_at());
     if let Some((name, _)) = oldest {
-        delete(changes, source_key(name));
-        if view.get(&source_state_key(name))?.is_some() {
-            delete(changes, source_state_key(name));
+        delete(changes, source_row_key(name));
+        if view.get(&source_state_row_key(name))?.is_some() {
+            delete(changes, source_state_row_key(name));
         }
     }
     Ok(oldest.is_some())
 }
 
-fn source_key(name: &str) -> Vec<u8> {
+fn source_row_key(name: &str) -> Vec<u8> {
     key(prefix::IMPORT_SOURCE, &[name.as_bytes()])
 }
 
 fn stored_sources(view: &dyn View) -> Result<Vec<(String, StoredSource)>, ViewFault> {
-    let range = KeyRange::with_prefix(source_key(""));
+    let range = KeyRange::with_prefix(source_row_key(""));
     let rows = view.range(&range.from, &range.to, Order::Ascending, SOURCES_MAX)?;
     let name = |key: &[u8]| String::from_utf8_lossy(key.get(1..).unwrap_or_default()).into_owned();
     rows.iter().map(|(key, value)| Ok((name(key), decode(key, value)?))).collect()

@@ -10,7 +10,7 @@
 //! A booking that the undo cancels stays in its patient's agenda, where the audit trail finds who has seen the patient's name.
 
 use super::labels::is_erased_or_hidden;
-use super::rows::{ImportItem, ImportSubject, MarkDetail};
+use super::rows::{ImportItem, ImportSubject, UnversionedMarkDetail};
 use super::versions::version_and_mark;
 use super::withdrawal::all_patient_objects_match;
 use crate::base::id::{AppointmentId, ConsentId, ImageId, ImportId, PatientId, RecordId, UnitId, UploadId};
@@ -33,7 +33,7 @@ const CPF_CHAIN_MAX: u32 = 16;
 pub enum UndoAction {
     /// The file never arrived, or the patient was erased, so there is nothing to undo.
     Nothing,
-    Leave(LeaveReason),
+    Leave(UndoSkipReason),
     AbandonUpload(UploadId),
     WithdrawFile(ImageId),
     /// Restores the item's booking, and in the same log entry the bookings that must leave its old slot.
@@ -68,7 +68,7 @@ pub enum UndoAction {
 
 /// The reason why the undo leaves an item in place.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum LeaveReason {
+pub enum UndoSkipReason {
     /// Staff or a later import changed the object, or added data to the patient that the undo does not remove.
     Changed,
     /// The consent is revoked, and a revocation is never undone.
@@ -96,10 +96,10 @@ impl UndoPlanner<'_> {
     /// # Errors
     /// The rows cannot be read.
     pub fn plan(&self, item: &ImportItem) -> PlanResult {
-        self.plan_with_depth(item, CPF_CHAIN_MAX)
+        self.plan_item_undo(item, CPF_CHAIN_MAX)
     }
 
-    fn plan_with_depth(&self, item: &ImportItem, depth: u32) -> PlanResult {
+    fn plan_item_undo(&self, item: &ImportItem, depth: u32) -> PlanResult {
         if self.is_erased(item.subject)? {
             return Ok(UndoAction::Nothing);
         }
@@ -112,11 +112,15 @@ impl UndoPlanner<'_> {
             (ImportSubject::File(_), _) if current.mark.import != Some(self.import) => Ok(UndoAction::Nothing),
             (ImportSubject::File(id), _) if current.version == 0 => self.plan_open_upload(id),
             // A consent changes only by its revocation.
-            (ImportSubject::Consent(_), _) if !is_open || to.is_some() => Ok(UndoAction::Leave(LeaveReason::Revoked)),
-            _ if !is_open => Ok(UndoAction::Leave(LeaveReason::Changed)),
+            (ImportSubject::Consent(_), _) if !is_open || to.is_some() => {
+                Ok(UndoAction::Leave(UndoSkipReason::Revoked))
+            }
+            _ if !is_open => Ok(UndoAction::Leave(UndoSkipReason::Changed)),
             (ImportSubject::File(id), _) => self.plan_file_withdrawal(id),
             (ImportSubject::Booking(id), _) => self.plan_booking_restore(id),
-            (ImportSubject::Block(_), Some(MarkDetail::Block(written))) => self.plan_block_undo(item, written),
+            (ImportSubject::Block(_), Some(UnversionedMarkDetail::Block(written))) => {
+                self.plan_block_undo(item, written)
+            }
             (ImportSubject::Record(id), _) => self.plan_record_undo(id, seen, to),
             (ImportSubject::Consent(id), _) => {
                 let unit = consents::rows::consent(self.view, id)?.map(|row| row.unit);
@@ -127,12 +131,16 @@ impl UndoPlanner<'_> {
                     UndoAction::RevokeConsent { id, seen },
                 ))
             }
-            (ImportSubject::Merge(duplicate), Some(MarkDetail::Main(main))) => self.plan_separation(duplicate, main),
+            (ImportSubject::Merge(duplicate), Some(UnversionedMarkDetail::Main(main))) => {
+                self.plan_separation(duplicate, main)
+            }
             (ImportSubject::Patient(id), _) => match to {
-                Some(to) => self.plan_changed_patient(item, UndoAction::RestorePatient { id, seen, to }, id, to, depth),
-                None => self.plan_new_patient(id),
+                Some(to) => {
+                    self.plan_patient_change_undo(item, UndoAction::RestorePatient { id, seen, to }, id, to, depth)
+                }
+                None => self.plan_new_patient_undo(id),
             },
-            (ImportSubject::Block(_) | ImportSubject::Merge(_), _) => Ok(UndoAction::Leave(LeaveReason::Changed)),
+            (ImportSubject::Block(_) | ImportSubject::Merge(_), _) => Ok(UndoAction::Leave(UndoSkipReason::Changed)),
         }
     }
 
@@ -161,7 +169,7 @@ impl UndoPlanner<'_> {
         unit: Option<UnitId>,
         undo_action: UndoAction,
     ) -> UndoAction {
-        if (self.has_right)(module, action, unit) { undo_action } else { UndoAction::Leave(LeaveReason::Denied) }
+        if (self.has_right)(module, action, unit) { undo_action } else { UndoAction::Leave(UndoSkipReason::Denied) }
     }
 
     fn undoable_item(&self, subject: ImportSubject) -> Result<Option<ImportItem>, ViewFault> {
@@ -197,22 +205,22 @@ impl UndoPlanner<'_> {
         let mut items = Vec::new();
         let mut unit = None;
         while let Some(id) = wanted.get(items.len()).copied() {
-            let leave = |why| Ok(UndoAction::Leave(if id == first { why } else { LeaveReason::Taken }));
+            let leave = |why| Ok(UndoAction::Leave(if id == first { why } else { UndoSkipReason::Taken }));
             let row = agenda::rows::appointment(self.view, id)?;
             let Some((item, row)) = self.undoable_item(ImportSubject::Booking(id))?.zip(row) else {
-                return leave(LeaveReason::Changed);
+                return leave(UndoSkipReason::Changed);
             };
             let version = item.before.map(|before| before.version);
             let earlier = version.map(|to| agenda::rows::appointment_version(self.view, id, to)).transpose()?.flatten();
             let units = [Some(row.slot.unit), earlier.as_ref().map(|earlier| earlier.slot.unit)];
             if !units.into_iter().flatten().all(|unit| (self.has_right)(Module::Agenda, Action::Restore, Some(unit))) {
-                return leave(LeaveReason::Denied);
+                return leave(UndoSkipReason::Denied);
             }
             if let Some(earlier) = earlier.filter(|earlier| Occupancy::of(earlier.state) == Occupancy::Held) {
                 if agenda::is_slot_retired(self.view, &earlier.slot)?
                     || patients::rows::is_withdrawn(self.view, row.patient)?
                 {
-                    return leave(LeaveReason::Taken);
+                    return leave(UndoSkipReason::Taken);
                 }
                 for (_, holder) in agenda::booking_restore_conflicts(self.view, id, row.patient, &earlier)? {
                     if !wanted.contains(&holder) {
@@ -221,7 +229,7 @@ impl UndoPlanner<'_> {
                 }
             }
             if wanted.len() > RESTORE_BOOKINGS_MAX {
-                return leave(LeaveReason::Taken);
+                return leave(UndoSkipReason::Taken);
             }
             unit.get_or_insert(row.slot.unit);
             let to = version.map_or(RestoreTarget::Cancelled, RestoreTarget::Version);
@@ -233,7 +241,7 @@ impl UndoPlanner<'_> {
     fn plan_block_undo(&self, item: &ImportItem, written: BlockTime) -> PlanResult {
         let command = match item.before.as_ref().and_then(|before| before.detail.clone()) {
             // Bookings that were made meanwhile stay, as they do when a professional falls ill.
-            Some(MarkDetail::Block(before)) => BlockTime { keep_bookings: Some(true), ..before },
+            Some(UnversionedMarkDetail::Block(before)) => BlockTime { keep_bookings: Some(true), ..before },
             _ => BlockTime { remove: true, ..written },
         };
         Ok(self.action_if_allowed(Module::Agenda, Action::Block, command.unit(self.view)?, UndoAction::Block(command)))
@@ -241,12 +249,12 @@ impl UndoPlanner<'_> {
 
     fn plan_record_undo(&self, id: RecordId, seen: u32, to: Option<u32>) -> PlanResult {
         let Some(row) = records::rows::record(self.view, id)? else {
-            return Ok(UndoAction::Leave(LeaveReason::Changed));
+            return Ok(UndoAction::Leave(UndoSkipReason::Changed));
         };
         let (action, undo_action) = match to {
             None => (Action::Withdraw, UndoAction::WithdrawRecord { id, seen }),
             Some(_) if patients::rows::is_withdrawn(self.view, row.patient)? => {
-                return Ok(UndoAction::Leave(LeaveReason::Changed));
+                return Ok(UndoAction::Leave(UndoSkipReason::Changed));
             }
             Some(to) => (Action::Amend, UndoAction::RestoreRecord { id, patient: row.patient, seen, to }),
         };
@@ -256,19 +264,19 @@ impl UndoPlanner<'_> {
     fn plan_separation(&self, duplicate: PatientId, main: PatientId) -> PlanResult {
         for id in [duplicate, main] {
             if !(self.has_right)(Module::Patients, Action::Separate, self.unit_of_patient(id)?) {
-                return Ok(UndoAction::Leave(LeaveReason::Denied));
+                return Ok(UndoAction::Leave(UndoSkipReason::Denied));
             }
         }
         let mut staying = patients::rows::merged_registrations(self.view, main)?;
         staying.retain(|id| *id != duplicate);
         match patients::check_separable(self.view, duplicate, &staying) {
             Ok(()) => Ok(UndoAction::Separate(MergePatients { duplicate, main, undo: true })),
-            Err(RuleError::Rejected(_)) => Ok(UndoAction::Leave(LeaveReason::Taken)),
+            Err(RuleError::Rejected(_)) => Ok(UndoAction::Leave(UndoSkipReason::Taken)),
             Err(RuleError::Fault(fault)) => Err(fault),
         }
     }
 
-    fn plan_new_patient(&self, id: PatientId) -> PlanResult {
+    fn plan_new_patient_undo(&self, id: PatientId) -> PlanResult {
         let mut is_alone = true;
         if !self.is_gone_after_undo(ImportSubject::Merge(id))? {
             for other in patients::rows::merged_registrations(self.view, id)? {
@@ -276,7 +284,7 @@ impl UndoPlanner<'_> {
             }
         }
         if !is_alone || !all_patient_objects_match(self.view, id, &|subject| self.is_gone_after_undo(subject))? {
-            return Ok(UndoAction::Leave(LeaveReason::Changed));
+            return Ok(UndoAction::Leave(UndoSkipReason::Changed));
         }
         Ok(self.action_if_allowed(
             Module::Patients,
@@ -301,7 +309,7 @@ impl UndoPlanner<'_> {
         }
     }
 
-    fn plan_changed_patient(
+    fn plan_patient_change_undo(
         &self,
         item: &ImportItem,
         undo_action: UndoAction,
@@ -313,7 +321,7 @@ impl UndoPlanner<'_> {
             let registrations = patients::rows::merged_registrations(self.view, id)?;
             for (holder, token) in patients::rows::patients_by_token(self.view, &cpf, None, PAGE_ROWS_MAX)? {
                 if token.unique && !registrations.contains(&holder) && !self.undo_frees_cpf(holder, cpf, item, depth)? {
-                    return Ok(UndoAction::Leave(LeaveReason::Taken));
+                    return Ok(UndoAction::Leave(UndoSkipReason::Taken));
                 }
             }
         }
@@ -324,7 +332,7 @@ impl UndoPlanner<'_> {
     fn undo_frees_cpf(&self, holder: PatientId, cpf: Tag, waiting: &ImportItem, depth: u32) -> Result<bool, ViewFault> {
         let item = self.undoable_item(ImportSubject::Patient(holder))?.filter(|item| item.number > waiting.number);
         let Some((item, depth)) = item.zip(depth.checked_sub(1)) else { return Ok(false) };
-        Ok(match self.plan_with_depth(&item, depth)? {
+        Ok(match self.plan_item_undo(&item, depth)? {
             UndoAction::WithdrawPatient(_) => true,
             UndoAction::RestorePatient { to, .. } => self.cpf_token_at_version(holder, to)? != Some(cpf),
             _ => false,

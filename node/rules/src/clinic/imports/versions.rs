@@ -7,7 +7,7 @@
 //! block    that of its mark while it is as the mark has it, and one more otherwise
 //! ```
 
-use super::rows::{self, ImportItem, ImportMark, ImportSubject, ItemCursor, MarkDetail};
+use super::rows::{self, ImportItem, ImportMark, ImportSubject, ItemCursor, UnversionedMarkDetail};
 use crate::base::digest;
 use crate::base::id::{AppointmentId, ConsentId, ImageId, ImportId, PatientId, RecordId};
 use crate::base::view::{View, ViewFault};
@@ -77,10 +77,10 @@ pub fn version_and_mark(view: &dyn View, subject: ImportSubject) -> Result<Versi
         (ImportSubject::Record(id), _) => records::rows::record(view, id)?.map_or(0, |row| row.version),
         (ImportSubject::Consent(id), _) => consents::rows::consent(view, id)?.map_or(0, |row| row.version),
         (ImportSubject::Booking(id), _) => agenda::rows::appointment(view, id)?.map_or(0, |row| row.version),
-        (ImportSubject::Merge(id), Some(MarkDetail::Main(main))) => {
+        (ImportSubject::Merge(id), Some(UnversionedMarkDetail::Main(main))) => {
             patients::rows::merged_registrations(view, *main)?.contains(&id).into()
         }
-        (ImportSubject::Block(_), Some(MarkDetail::Block(written))) => {
+        (ImportSubject::Block(_), Some(UnversionedMarkDetail::Block(written))) => {
             mark.version.saturating_add((!block_matches_mark(view, written)?).into())
         }
         (ImportSubject::Merge(_) | ImportSubject::Block(_), _) => 0,
@@ -105,7 +105,7 @@ pub fn block_version_and_mark(
     let block_command = BlockTime { resource, block, remove: false, keep_bookings: None };
     Ok(VersionAndMark {
         version: 1,
-        mark: ImportMark { detail: Some(MarkDetail::Block(block_command)), ..ImportMark::NONE },
+        mark: ImportMark { detail: Some(UnversionedMarkDetail::Block(block_command)), ..ImportMark::NONE },
     })
 }
 
@@ -113,7 +113,7 @@ pub fn block_version_and_mark(
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn follow_successors(view: &dyn View, mut subject: ImportSubject) -> Result<ImportSubject, ViewFault> {
+pub fn current_import_subject(view: &dyn View, mut subject: ImportSubject) -> Result<ImportSubject, ViewFault> {
     for _ in 0..SUCCESSORS_MAX {
         if !rows::import_mark(view, subject)?.is_some_and(|mark| mark.is_superseded) {
             break;
@@ -143,8 +143,7 @@ fn file_version_and_mark(view: &dyn View, id: ImageId, mark: ImportMark) -> Resu
         None => None,
     };
     // The import's upload was abandoned, and somebody else sent a file under the same id.
-    let is_foreign_upload =
-        matches!((&mark.detail, upload), (Some(MarkDetail::Intent(at)), Some(upload)) if upload.opened_at > *at);
+    let is_foreign_upload = matches!((&mark.detail, upload), (Some(UnversionedMarkDetail::Intent(at)), Some(upload)) if upload.opened_at > *at);
     let version = images::rows::image(view, id)?.map_or(0, |row| 1 + u32::from(row.withdrawal.is_some()));
     Ok(VersionAndMark { version, mark: if is_foreign_upload { ImportMark::NONE } else { mark } })
 }

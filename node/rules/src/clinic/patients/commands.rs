@@ -203,13 +203,13 @@ fn check_cpf_unique(view: &dyn View, patient: PatientId, tokens: &[Tag]) -> Resu
 
 fn replace_search_tokens(changes: &mut Changes, patient: PatientId, before: &[Tag], after: &[Tag]) {
     for token in before {
-        delete(changes, rows::patient_token_key(token, patient));
+        delete(changes, rows::patient_token_row_key(token, patient));
     }
     // Iterate backwards, so that the first token stays marked as unique even if it appears again later.
     for (position, token) in after.iter().enumerate().rev() {
         if *token != NO_TOKEN {
             let row = PatientTokenRow { unique: position == 0 };
-            put(changes, rows::patient_token_key(token, patient), &row);
+            put(changes, rows::patient_token_row_key(token, patient), &row);
         }
     }
 }

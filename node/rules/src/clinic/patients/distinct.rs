@@ -55,7 +55,7 @@ impl Rule for TellApart {
             others.retain(|id| *id != other);
             others.extend((!self.undo).then_some(other));
             require(others.len() <= OTHERS_MAX, Field::Content)?;
-            put(&mut changes, distinct_registrations_key(id), &others);
+            put(&mut changes, distinct_registrations_row_key(id), &others);
             affected.push(AffectedObject {
                 object: Object::Patient(other),
                 patient: Some(id),
@@ -67,11 +67,11 @@ impl Rule for TellApart {
     }
 }
 
-pub(crate) fn distinct_registrations_key(id: PatientId) -> Vec<u8> {
+pub(crate) fn distinct_registrations_row_key(id: PatientId) -> Vec<u8> {
     key(prefix::TOLD_APART, &[id.as_bytes()])
 }
 
 /// Returns the registrations that somebody has marked as a different person from `id`.
 pub fn distinct_registrations(view: &dyn View, id: PatientId) -> Result<Vec<PatientId>, ViewFault> {
-    Ok(read(view, &distinct_registrations_key(id))?.unwrap_or_default())
+    Ok(read(view, &distinct_registrations_row_key(id))?.unwrap_or_default())
 }

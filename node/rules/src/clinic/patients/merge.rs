@@ -72,7 +72,7 @@ impl Rule for MergePatients {
         if self.undo {
             group.retain(|id| *id != self.duplicate);
             check_separable(context.view, self.duplicate, &group)?;
-            put(&mut changes, rows::merged_registrations_key(self.duplicate), &[self.duplicate]);
+            put(&mut changes, rows::merged_registrations_row_key(self.duplicate), &[self.duplicate]);
         } else {
             // An undo separates only one registration. So the duplicate may not bring others along, which would stay in a
             // stranger's chart.
@@ -82,7 +82,7 @@ impl Rule for MergePatients {
             group.push(self.duplicate);
             check_same_person(context.view, &group)?;
         }
-        group.iter().for_each(|id| put(&mut changes, rows::merged_registrations_key(*id), &group));
+        group.iter().for_each(|id| put(&mut changes, rows::merged_registrations_row_key(*id), &group));
         Ok(Effects { affected, ..Effects::changed(0, changes) })
     }
 }

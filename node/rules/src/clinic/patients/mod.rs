@@ -11,7 +11,7 @@ mod rights;
 pub(crate) mod rows;
 
 pub(crate) use commands::{check_patient_active, withdraw_patient};
-pub(crate) use distinct::distinct_registrations_key;
+pub(crate) use distinct::distinct_registrations_row_key;
 pub(crate) use merge::check_separable;
 pub(crate) use rights::scope;
 

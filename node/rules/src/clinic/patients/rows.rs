@@ -116,7 +116,7 @@ pub fn all_patient_ids(view: &dyn View, after: Option<PatientId>, limit: usize) 
     Ok(rows.into_iter().map(|(id, ..)| PatientId::from_bytes(id)).collect())
 }
 
-pub fn patient_token_key(token: &Tag, id: PatientId) -> Vec<u8> {
+pub fn patient_token_row_key(token: &Tag, id: PatientId) -> Vec<u8> {
     key(prefix::PATIENT_TOKEN, &[&token.0, id.as_bytes()])
 }
 
@@ -129,17 +129,17 @@ pub fn patients_by_token(
 ) -> Result<Vec<(PatientId, PatientTokenRow)>, ViewFault> {
     let mut range = KeyRange::with_prefix(key(prefix::PATIENT_TOKEN, &[&token.0]));
     if let Some(after) = after {
-        range = range.after(&patient_token_key(token, after));
+        range = range.after(&patient_token_row_key(token, after));
     }
     let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
     rows.iter().map(|(key, value)| Ok((PatientId::from_bytes(trailing_id(key)?), decode(key, value)?))).collect()
 }
 
-pub(crate) fn merged_registrations_key(id: PatientId) -> Vec<u8> {
+pub(crate) fn merged_registrations_row_key(id: PatientId) -> Vec<u8> {
     key(prefix::SAME_PERSON, &[id.as_bytes()])
 }
 
 /// All registrations that were merged with this one, itself included, the main one first.
 pub fn merged_registrations(view: &dyn View, id: PatientId) -> Result<Vec<PatientId>, ViewFault> {
-    Ok(read(view, &merged_registrations_key(id))?.unwrap_or_else(|| vec![id]))
+    Ok(read(view, &merged_registrations_row_key(id))?.unwrap_or_else(|| vec![id]))
 }

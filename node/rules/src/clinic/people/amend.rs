@@ -3,11 +3,11 @@
 //! New duties need the same approval as an invitation with those duties. Until a second person approves, they are only a
 //! proposal, and the person keeps the old duties.
 
-use super::approval::{OtherParty, check_different_person};
+use super::approval::{PartyBarredFromApproving, check_different_person};
 use super::duties::{Duties, DutiesProposal};
 use super::is_staff;
 use super::manage::{check_oversees, check_units_exist, has_other_manager, is_only_manager, load_active_person};
-use super::rows::{self, Credentials, PersonRow, invitation_ticket};
+use super::rows::{self, Credentials, PersonRow, expiring_invitation};
 use super::takeover::{check_manager_agrees, needs_manager_approval};
 use crate::base::id::{ActorId, PractitionerId};
 use crate::base::view::{View, ViewFault};
@@ -19,7 +19,7 @@ use crate::model::outcome::{ObjectKind, Rejection};
 use crate::model::row::Edit;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::{Role, Sealed, Tag};
-use crate::ops::notices::{SensitiveKind, announce_change};
+use crate::ops::notices::{SensitiveKind, announce_sensitive_change};
 use minicbor::{Decode, Encode};
 
 /// Changes a person. A part that is `None` stays as it is.
@@ -91,7 +91,7 @@ impl Rule for AmendPerson {
             }
             row.proposal = Some(proposal);
         }
-        Ok(if row == before { Effects::unchanged(1) } else { Effects::row(rows::person_key(row.id), &row) })
+        Ok(if row == before { Effects::unchanged(1) } else { Effects::row(rows::person_row_key(row.id), &row) })
     }
 }
 
@@ -127,14 +127,14 @@ impl Rule for SettleDuties {
         check_oversees(context, &row.units)?;
         let proposal = row.proposal.take().filter(|one| one.duties == self.duties).ok_or(Rejection::OtherProposal)?;
         if self.decline {
-            return Ok(Effects::row(rows::person_key(row.id), &row));
+            return Ok(Effects::row(rows::person_row_key(row.id), &row));
         }
         check_oversees(context, &proposal.duties.units)?;
         // A clinic with one manager has nobody else who could answer what an operator proposes for that manager.
         if !is_only_manager(context.view, &row)? {
-            check_different_person(context, OtherParty::Login(row.id))?;
+            check_different_person(context, PartyBarredFromApproving::Login(row.id))?;
         }
-        check_different_person(context, OtherParty::Caller(proposal.by))?;
+        check_different_person(context, PartyBarredFromApproving::Caller(proposal.by))?;
         if row.role != proposal.duties.role {
             check_manager_agrees(context, proposal.by, proposal.duties.role)?;
         }
@@ -151,7 +151,7 @@ pub(crate) fn drop_duty_proposals_by(
 ) -> Result<(), ViewFault> {
     for row in rows::people(edit)? {
         if row.proposal.as_ref().is_some_and(|proposal| proposal.by.id == author) {
-            edit.put(rows::person_key(row.id), &PersonRow { proposal: None, ..row });
+            edit.put(rows::person_row_key(row.id), &PersonRow { proposal: None, ..row });
         }
     }
     Ok(())
@@ -181,7 +181,7 @@ fn apply_new_duties(
         row.access.sessions.retain(|session| session.has_second_factor);
         if !row.access.has_authenticator() {
             row.access = Credentials {
-                invitation: Some(invitation_ticket(invitation, context.now)),
+                invitation: Some(expiring_invitation(invitation, context.now)),
                 invited_by: (crate::model::level::level(context.view)? >= crate::model::level::LEVEL_7)
                     .then_some(by.id),
                 ..Credentials::default()
@@ -196,9 +196,9 @@ fn apply_new_duties(
     let Duties { role, other_roles, units } = duties;
     let other_roles = (!other_roles.is_empty()).then_some(other_roles);
     let row = PersonRow { role, other_roles, units, proposal: None, ..row };
-    let mut effects = Effects::row(rows::person_key(row.id), &row);
+    let mut effects = Effects::row(rows::person_row_key(row.id), &row);
     if let Some(announcement) = announcement {
-        announce_change(context, &mut effects.changes, announcement)?;
+        announce_sensitive_change(context, &mut effects.changes, announcement)?;
     }
     Ok(effects)
 }

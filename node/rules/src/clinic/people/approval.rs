@@ -14,7 +14,7 @@ pub(crate) const SUPERVISORS: &[Role] = &[Role::Manager, Role::Dpo];
 
 /// The person from whom an approver must differ.
 #[derive(Clone, Copy)]
-pub(crate) enum OtherParty {
+pub(crate) enum PartyBarredFromApproving {
     /// The person concerned, or a person who agreed in their own session.
     Login(ActorId),
     /// A caller who may have used a certificate. One human can hold two certificates, or an operator's certificate and an
@@ -23,11 +23,14 @@ pub(crate) enum OtherParty {
 }
 
 /// Rejects the command if its actor is the same person as `party`.
-pub(crate) fn check_different_person(context: &RuleContext<'_>, party: OtherParty) -> Result<(), Rejection> {
+pub(crate) fn check_different_person(
+    context: &RuleContext<'_>,
+    party: PartyBarredFromApproving,
+) -> Result<(), Rejection> {
     let holds_certificates = |actor: Actor| actor.via_program.is_none() || actor.role == Role::Operator;
     let is_same = match party {
-        OtherParty::Login(id) => id == context.actor.id,
-        OtherParty::Caller(first) => {
+        PartyBarredFromApproving::Login(id) => id == context.actor.id,
+        PartyBarredFromApproving::Caller(first) => {
             first.id == context.actor.id || (holds_certificates(first) && holds_certificates(context.actor))
         }
     };
@@ -42,7 +45,7 @@ pub(crate) fn check_different_reviewer(
     in_charge: impl Fn(&PersonRow) -> bool,
 ) -> Result<(), RuleError> {
     let could_review = |row: &PersonRow| row.id != reviewed && has_any_role(row, SUPERVISORS) && in_charge(row);
-    match check_different_person(context, OtherParty::Login(reviewed)) {
+    match check_different_person(context, PartyBarredFromApproving::Login(reviewed)) {
         Err(refusal) if rows::people(context.view)?.iter().any(could_review) => Err(refusal.into()),
         _ => Ok(()),
     }
@@ -54,7 +57,7 @@ pub(crate) fn still_has_role(view: &dyn View, id: ActorId, roles: &[Role]) -> Re
 }
 
 /// Refuses the second step if the first person is no longer entitled. A step by a certificate has no person to check.
-pub(crate) fn check_approver_has_role(view: &dyn View, first: &Actor) -> Result<(), RuleError> {
+pub(crate) fn check_first_approver_role(view: &dyn View, first: &Actor) -> Result<(), RuleError> {
     let has_lapsed = is_signed_in(first) && level(view)? >= LEVEL_6 && !still_has_role(view, first.id, &[first.role])?;
     if has_lapsed { Err(Rejection::FirstApproverLeft.into()) } else { Ok(()) }
 }

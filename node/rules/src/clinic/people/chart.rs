@@ -3,12 +3,12 @@
 use super::approval::check_different_reviewer;
 use super::duties::includes_units;
 use super::manage::check_oversees;
-use super::rows::{self, EmergencyRow, add_ms};
+use super::rows::{self, EmergencyAccessRow, add_ms};
 use crate::base::id::{ActorId, AppointmentId, PatientId, UnitId};
 use crate::base::time::{ClusterTime, Interval};
 use crate::base::view::{Order, View, ViewFault};
 use crate::clinic::agenda::rows::{AgendaFilter, AgendaOwner};
-use crate::clinic::agenda::{Slot, check_in_version, rows as agenda};
+use crate::clinic::agenda::{Slot, arrival_booking_version, rows as agenda};
 use crate::clinic::patients::rows as patients;
 use crate::clinic::records::rows as records;
 use crate::model::audit_entry::{Action, Module, Object};
@@ -54,7 +54,7 @@ pub fn has_emergency_access(
     let now = time_of_day(view, at)?;
     let registrations = patients::merged_registrations(view, patient)?;
     // An access that is dated far ahead, because the clocks were ahead at the time, counts as ended.
-    let is_current = |row: &&EmergencyRow| now == at || row.at <= add_ms(now, EMERGENCY_MS);
+    let is_current = |row: &&EmergencyAccessRow| now == at || row.at <= add_ms(now, EMERGENCY_MS);
     Ok(rows::emergency_accesses(view, add_ms(now, -EMERGENCY_MS))?
         .iter()
         .filter(is_current)
@@ -79,7 +79,8 @@ fn has_booking_in_window(
             return Ok(true);
         }
         if level(view)? >= LEVEL_5
-            && check_in_version(view, *id, row)?.is_some_and(|arrival| arrival.by != reader.id && is_near(arrival.slot))
+            && arrival_booking_version(view, *id, row)?
+                .is_some_and(|arrival| arrival.by != reader.id && is_near(arrival.slot))
         {
             return Ok(true);
         }
@@ -157,9 +158,14 @@ impl Rule for BreakGlass {
         context.actor.via_program.ok_or(Rejection::Denied)?;
         patients::patient(context.view, *patient)?.ok_or(Rejection::Unknown { what: ObjectKind::Patient })?;
         let at = unique_emergency_start(context)?;
-        let row =
-            EmergencyRow { at, actor: context.actor, patient: *patient, reason: reason.clone(), reviewed_by: None };
-        Ok(Effects::row(rows::emergency_key(at, context.actor.id), &row))
+        let row = EmergencyAccessRow {
+            at,
+            actor: context.actor,
+            patient: *patient,
+            reason: reason.clone(),
+            reviewed_by: None,
+        };
+        Ok(Effects::row(rows::emergency_access_row_key(at, context.actor.id), &row))
     }
 }
 
@@ -194,14 +200,14 @@ impl Rule for ReviewEmergency {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let key = rows::emergency_key(self.0, self.1);
-        let row: EmergencyRow = read(context.view, &key)?.ok_or(Rejection::Invalid { field: Field::Id })?;
+        let key = rows::emergency_access_row_key(self.0, self.1);
+        let row: EmergencyAccessRow = read(context.view, &key)?.ok_or(Rejection::Invalid { field: Field::Id })?;
         check_oversees(context, row.actor.unit.as_slice())?;
         if level(context.view)? >= LEVEL_5 {
             check_different_reviewer(context, row.actor.id, |other| {
                 includes_units(&other.units, row.actor.unit.as_slice())
             })?;
         }
-        Ok(Effects::row(key, &EmergencyRow { reviewed_by: row.reviewed_by.or(Some(context.actor.id)), ..row }))
+        Ok(Effects::row(key, &EmergencyAccessRow { reviewed_by: row.reviewed_by.or(Some(context.actor.id)), ..row }))
     }
 }

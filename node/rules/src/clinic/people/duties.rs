@@ -73,7 +73,7 @@ impl Duties {
     /// Whether the duties combine the operator role with another. Operators hold the certificates, so such a person could be
     /// their own second approver.
     #[must_use]
-    pub fn combines_operator_role(&self) -> bool {
+    pub fn is_operator_with_other_roles(&self) -> bool {
         self.role == Role::Operator && !self.other_roles.is_empty()
     }
 
@@ -86,7 +86,7 @@ impl Duties {
 
     pub(super) fn check_limits(&self) -> Result<(), Rejection> {
         let is_in_order = Self::new(&self.roles(), self.units.clone()).as_ref() == Some(self);
-        require(is_in_order && !self.combines_operator_role(), Field::Kind)?;
+        require(is_in_order && !self.is_operator_with_other_roles(), Field::Kind)?;
         require((usize::from(is_staff(self.role))..=MEMBERS_MAX).contains(&self.units.len()), Field::Id)
     }
 }

@@ -1,9 +1,9 @@
 //! Giving and ending access.
 
-use super::approval::{OtherParty, check_approver_has_role, check_different_person};
+use super::approval::{PartyBarredFromApproving, check_different_person, check_first_approver_role};
 use super::duties::{Duties, includes_units};
 use super::is_staff;
-use super::rows::{self, Credentials, PEOPLE_MAX, PersonRow, invitation_ticket};
+use super::rows::{self, Credentials, PEOPLE_MAX, PersonRow, expiring_invitation};
 use super::takeover::{self, RESTORE_APPROVER};
 use crate::base::id::{ActorId, UnitId};
 use crate::base::view::{Changes, View, ViewFault};
@@ -116,7 +116,7 @@ impl AccessChange {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn by_recovery_key(view: &dyn View) -> Result<Self, ViewFault> {
+    pub fn recovery_key_confirmation(view: &dyn View) -> Result<Self, ViewFault> {
         Ok(if level(view)? >= LEVEL_8 { Self::Vouch } else { Self::Confirm })
     }
 }
@@ -149,12 +149,12 @@ impl Rule for ManagePerson {
         };
         check_oversees(context, &row.units)?;
         if self.1 != AccessChange::Keep || !is_only_manager(context.view, &row)? {
-            check_different_person(context, OtherParty::Login(row.id))?;
+            check_different_person(context, PartyBarredFromApproving::Login(row.id))?;
         }
         let is_manager = row.role == Role::Manager;
         let (row, announcement) = match self.1 {
             AccessChange::Keep => {
-                return Ok(Effects::row(rows::person_key(row.id), &PersonRow { reviewed_at: context.now, ..row }));
+                return Ok(Effects::row(rows::person_row_key(row.id), &PersonRow { reviewed_at: context.now, ..row }));
             }
             AccessChange::Reset(invitation) => {
                 let announcement = is_manager.then_some(SensitiveKind::ManagerReset);
@@ -163,8 +163,8 @@ impl Rule for ManagePerson {
             AccessChange::Confirm | AccessChange::Vouch => {
                 if let Some(first) = row.first_approver.filter(|_| self.1 == AccessChange::Confirm) {
                     takeover::check_manager_agrees(context, first, row.role)?;
-                    check_different_person(context, OtherParty::Caller(first))?;
-                    check_approver_has_role(context.view, &first)?;
+                    check_different_person(context, PartyBarredFromApproving::Caller(first))?;
+                    check_first_approver_role(context.view, &first)?;
                 }
                 let is_announced = is_manager && self.1 == AccessChange::Vouch && row.first_approver.is_some();
                 (PersonRow { first_approver: None, ..row }, is_announced.then_some(SensitiveKind::ManagerVouched))
@@ -194,7 +194,7 @@ fn save_person(
     row: &PersonRow,
     announcement: Option<SensitiveKind>,
 ) -> RuleResult {
-    edit.put(rows::person_key(row.id), row);
+    edit.put(rows::person_row_key(row.id), row);
     announcement.map_or(Ok(()), |announcement| announce_in_edit(context, &mut edit, announcement))?;
     Ok(Effects::changed(1, edit.into_changes()))
 }
@@ -210,7 +210,10 @@ pub(crate) fn cancel_invitations_by(
         if row.access.invitation.is_some() && link_holder == Some(author) {
             takeover::cancel_invitation_wait(edit, row.id)?;
             let first_approver = row.first_approver.filter(|first| *first == RESTORE_APPROVER);
-            edit.put(rows::person_key(row.id), &PersonRow { first_approver, access: Credentials::default(), ..row });
+            edit.put(
+                rows::person_row_key(row.id),
+                &PersonRow { first_approver, access: Credentials::default(), ..row },
+            );
         }
     }
     Ok(())
@@ -236,7 +239,7 @@ impl Rule for NoteName {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         Ok(match rows::program_asserted_name(context.view, self.0)? {
             Some(_) => Effects::unchanged(1),
-            None => Effects::row(rows::asserted_name_key(self.0), &self.1),
+            None => Effects::row(rows::asserted_name_row_key(self.0), &self.1),
         })
     }
 }
@@ -260,7 +263,7 @@ pub(crate) fn sign_out_all(view: &dyn View, exposure: fn(&Credentials) -> Option
         let is_exposed = exposure(&row.access);
         let access = Credentials { sessions: Vec::new(), invitation: None, is_exposed, ..row.access.clone() };
         if access != row.access {
-            put(&mut changes, rows::person_key(row.id), &PersonRow { access, ..row });
+            put(&mut changes, rows::person_row_key(row.id), &PersonRow { access, ..row });
         }
     }
     Ok(changes)
@@ -292,7 +295,7 @@ fn may_be_reinvited(view: &dyn View, row: &PersonRow) -> Result<bool, ViewFault>
 fn with_new_invitation(context: &RuleContext<'_>, row: PersonRow, digest: Tag) -> Result<PersonRow, ViewFault> {
     let is_enough = (is_staff(row.role) && context.actor.role == Role::Manager)
         || (is_only_manager(context.view, &row)? && !takeover::needs_manager_approval(context.view, row.role)?);
-    let invitation = Some(invitation_ticket(digest, context.now));
+    let invitation = Some(expiring_invitation(digest, context.now));
     Ok(PersonRow {
         first_approver: (!is_enough).then_some(context.actor),
         access: Credentials {

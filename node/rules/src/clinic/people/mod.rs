@@ -23,7 +23,7 @@ mod takeover;
 
 pub(crate) use amend::drop_duty_proposals_by;
 pub(crate) use approval::{
-    OtherParty, SUPERVISORS, check_approver_has_role, check_different_person, check_different_reviewer,
+    PartyBarredFromApproving, SUPERVISORS, check_different_person, check_different_reviewer, check_first_approver_role,
     check_signed_in_person, still_has_role,
 };
 pub(crate) use duties::includes_units;

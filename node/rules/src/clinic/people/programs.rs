@@ -7,9 +7,11 @@
 //! ```
 //! A program's name is stored with the asserted names, so all code that looks up an actor's name finds it.
 
-use super::approval::{OtherParty, check_approver_has_role, check_different_person, check_signed_in_person};
+use super::approval::{
+    PartyBarredFromApproving, check_different_person, check_first_approver_role, check_signed_in_person,
+};
 use super::manage::{check_oversees, check_units_exist};
-use super::rows::{add_ms, asserted_name_key};
+use super::rows::{add_ms, asserted_name_row_key};
 use crate::base::id::{ActorId, UnitId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, Order, View, ViewFault};
@@ -22,7 +24,7 @@ use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResul
 use crate::model::time_of_day::time_of_day;
 use crate::model::values::{Actor, Role, Sealed, Tag};
 use crate::ops::members::countries::{check_transfer_basis, is_country};
-use crate::ops::notices::{SensitiveKind, announce_change};
+use crate::ops::notices::{SensitiveKind, announce_sensitive_change};
 use minicbor::{Decode, Encode};
 
 /// The lifetime of an access token.
@@ -157,8 +159,8 @@ impl ProgramRow {
         let waiting = self.proposal.filter(|_| self.version == seen_version);
         let ProposedGrant { grant, secret, by } = waiting.ok_or(Rejection::OtherProposal)?;
         check_oversees(context, grant.unit.as_slice())?;
-        check_different_person(context, OtherParty::Login(by.id))?;
-        check_approver_has_role(context.view, &by)?;
+        check_different_person(context, PartyBarredFromApproving::Login(by.id))?;
+        check_first_approver_role(context.view, &by)?;
         check_transfer_basis(context.view, &self.country)?;
         let row = Self { grant, proposal: None, ..self };
         if secret.is_none() {
@@ -170,12 +172,12 @@ impl ProgramRow {
     }
 }
 
-fn program_key(id: ActorId) -> Vec<u8> {
+fn program_row_key(id: ActorId) -> Vec<u8> {
     key(prefix::PROGRAM, &[id.as_bytes()])
 }
 
 pub fn program(view: &dyn View, id: ActorId) -> Result<Option<ProgramRow>, ViewFault> {
-    read(view, &program_key(id))
+    read(view, &program_row_key(id))
 }
 
 /// Returns all programs that were ever registered.
@@ -189,7 +191,7 @@ pub fn clear_program_secrets(restored: &dyn View) -> Result<Changes, ViewFault> 
     let mut changes = Changes::new();
     for restored_row in programs(restored)? {
         let row = ProgramRow { secret: None, proposal: None, tokens: Vec::new(), ..restored_row };
-        put(&mut changes, program_key(row.id), &row);
+        put(&mut changes, program_row_key(row.id), &row);
     }
     Ok(changes)
 }
@@ -201,7 +203,7 @@ pub(crate) fn drop_grant_proposals_by(
 ) -> Result<(), ViewFault> {
     for row in programs(edit)?.into_iter().filter(|row| row.proposal.is_some_and(|requested| requested.by.id == author))
     {
-        edit.put(program_key(row.id), &ProgramRow { proposal: None, ..row });
+        edit.put(program_row_key(row.id), &ProgramRow { proposal: None, ..row });
     }
     Ok(())
 }
@@ -211,7 +213,7 @@ pub(crate) fn drop_grant_proposals_by(
 pub(crate) fn mark_secrets_exposed(edit: &mut Edit<'_>, former_manager: ActorId) -> Result<(), ViewFault> {
     for row in programs(edit)? {
         if row.secret.is_some() && row.seen_by.is_none_or(|manager| manager == former_manager) {
-            edit.put(program_key(row.id), &ProgramRow { is_exposed: Some(true), ..row });
+            edit.put(program_row_key(row.id), &ProgramRow { is_exposed: Some(true), ..row });
         }
     }
     Ok(())
@@ -295,9 +297,9 @@ impl Rule for ManageProgram {
         let version = stored.as_ref().map_or(1, |row| row.version.saturating_add(1));
         require(stored.is_some() || programs(context.view)?.len() < PROGRAMS_MAX, Field::Content)?;
         let row = ProgramRow { version, ..self.row_after_step(context, stored.filter(|row| !row.is_ended))? };
-        let mut effects = Effects::row(program_key(self.0), &row);
+        let mut effects = Effects::row(program_row_key(self.0), &row);
         if let ProgramStep::Register { name, .. } = &self.1 {
-            put(&mut effects.changes, asserted_name_key(self.0), name);
+            put(&mut effects.changes, asserted_name_row_key(self.0), name);
         }
         let announcement = match self.1 {
             ProgramStep::Confirm(_) => SensitiveKind::ProgramConfirmed,
@@ -305,7 +307,7 @@ impl Rule for ManageProgram {
             _ if row.proposal.is_some() => SensitiveKind::ProgramProposed,
             _ => return Ok(effects),
         };
-        announce_change(context, &mut effects.changes, announcement)?;
+        announce_sensitive_change(context, &mut effects.changes, announcement)?;
         Ok(effects)
     }
 }
@@ -399,6 +401,6 @@ impl Rule for IssueToken {
         row.tokens.retain(|(token, until)| now < *until && *token != self.token);
         row.tokens.push((self.token, add_ms(now, TOKEN_MS)));
         row.tokens.drain(..row.tokens.len().saturating_sub(TOKENS_MAX));
-        Ok(Effects::row(program_key(row.id), &row))
+        Ok(Effects::row(program_row_key(row.id), &row))
     }
 }

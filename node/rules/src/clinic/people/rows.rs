@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! a0 person[16]                PersonRow          a2 actor[16]       encrypted name of an asserted person
-//! a1 time[8] | actor[16]       EmergencyRow       a3 day[8]          u32: failed sign-ins
+//! a1 time[8] | actor[16]       EmergencyAccessRow       a3 day[8]          u32: failed sign-ins
 //! ```
 
 use super::duties::{Duties, DutiesProposal};
@@ -115,7 +115,7 @@ pub struct ExpiringSecret {
 
 /// One emergency access.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct EmergencyRow {
+pub struct EmergencyAccessRow {
     /// The start of the access, which lasts an hour.
     #[n(0)]
     pub at: ClusterTime,
@@ -202,12 +202,12 @@ impl PersonRow {
 }
 
 #[must_use]
-pub fn person_key(id: ActorId) -> Vec<u8> {
+pub fn person_row_key(id: ActorId) -> Vec<u8> {
     key(prefix::PERSON, &[id.as_bytes()])
 }
 
 pub fn person(view: &dyn View, id: ActorId) -> Result<Option<PersonRow>, ViewFault> {
-    read(view, &person_key(id))
+    read(view, &person_row_key(id))
 }
 
 /// Returns all people, including those who have left.
@@ -215,34 +215,34 @@ pub fn people(view: &dyn View) -> Result<Vec<PersonRow>, ViewFault> {
     read_range(view, KeyRange::with_prefix(key(prefix::PERSON, &[])), Order::Ascending, PEOPLE_MAX)
 }
 
-pub(super) fn emergency_key(at: ClusterTime, actor: ActorId) -> Vec<u8> {
+pub(super) fn emergency_access_row_key(at: ClusterTime, actor: ActorId) -> Vec<u8> {
     key(prefix::EMERGENCY, &[&at.to_key(), actor.as_bytes()])
 }
 
 /// The last thousand emergency accesses from `since` on, newest first.
-pub fn emergency_accesses(view: &dyn View, since: ClusterTime) -> Result<Vec<EmergencyRow>, ViewFault> {
+pub fn emergency_accesses(view: &dyn View, since: ClusterTime) -> Result<Vec<EmergencyAccessRow>, ViewFault> {
     let range = KeyRange::with_prefix(key(prefix::EMERGENCY, &[])).after(&key(prefix::EMERGENCY, &[&since.to_key()]));
     read_range(view, range, Order::Descending, PAGE_ROWS_MAX)
 }
 
-pub(super) fn asserted_name_key(id: ActorId) -> Vec<u8> {
+pub(super) fn asserted_name_row_key(id: ActorId) -> Vec<u8> {
     key(prefix::ASSERTED_NAME, &[id.as_bytes()])
 }
 
 /// The name that a program first gave for a person.
 pub fn program_asserted_name(view: &dyn View, id: ActorId) -> Result<Option<Sealed>, ViewFault> {
-    read(view, &asserted_name_key(id))
+    read(view, &asserted_name_row_key(id))
 }
 
-pub(super) fn failed_sign_ins_key(at: ClusterTime) -> Vec<u8> {
+pub(super) fn failed_sign_ins_row_key(at: ClusterTime) -> Vec<u8> {
     key(prefix::FAILED_SIGN_INS, &[&(at.millis() / DAY_MS).to_be_bytes()])
 }
 
 /// Failed sign-ins on the days (UTC) of `period`.
 pub fn failed_sign_ins(view: &dyn View, period: Interval) -> Result<u64, ViewFault> {
     let range = KeyRange {
-        from: failed_sign_ins_key(period.start),
-        to: crate::model::row::next_key(&failed_sign_ins_key(period.end)),
+        from: failed_sign_ins_row_key(period.start),
+        to: crate::model::row::next_key(&failed_sign_ins_row_key(period.end)),
     };
     Ok(read_range::<u32>(view, range, Order::Ascending, PAGE_ROWS_MAX)?.into_iter().map(u64::from).sum())
 }
@@ -251,6 +251,6 @@ pub(super) fn add_ms(time: ClusterTime, by_ms: i64) -> ClusterTime {
     ClusterTime::saturating_from_millis(time.millis().saturating_add(by_ms))
 }
 
-pub(super) fn invitation_ticket(invitation: Tag, now: ClusterTime) -> ExpiringSecret {
+pub(super) fn expiring_invitation(invitation: Tag, now: ClusterTime) -> ExpiringSecret {
     ExpiringSecret { digest: invitation, until: add_ms(now, INVITATION_MS), has_second_factor: false }
 }

@@ -14,7 +14,7 @@ use crate::model::row::read;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::time_of_day::time_of_day;
 use crate::model::values::{Sealed, Tag};
-use crate::ops::notices::{SensitiveKind, announce_change};
+use crate::ops::notices::{SensitiveKind, announce_sensitive_change};
 use minicbor::{Decode, Encode};
 
 const FAILURES_MAX: u32 = 10;
@@ -41,7 +41,7 @@ impl Authenticate {
     }
 
     /// For an attempt from outside, swaps the inside and outside counts of failures. A second call swaps them back.
-    fn swap_failure_counts(&self, mut row: PersonRow) -> PersonRow {
+    fn swap_failures_if_outside(&self, mut row: PersonRow) -> PersonRow {
         if self.is_from_outside() {
             let access = &mut row.access;
             let other = access.outside_failures.unwrap_or_default();
@@ -54,7 +54,7 @@ impl Authenticate {
 
     /// Rejects the attempt, and counts it for the day and for the person, if the login exists.
     fn record_failure(&self, view: &dyn View, row: Option<PersonRow>, at: ClusterTime) -> Result<Effects, ViewFault> {
-        let day_key = rows::failed_sign_ins_key(at);
+        let day_key = rows::failed_sign_ins_row_key(at);
         let failures_of_day = read::<u32>(view, &day_key)?.unwrap_or(0).saturating_add(1);
         let mut effects = Effects::row(day_key, &failures_of_day);
         // Attempts during a lockout do not prolong it.
@@ -74,7 +74,7 @@ impl Authenticate {
     }
 
     fn save_person(&self, row: PersonRow) -> Effects {
-        Effects::row(rows::person_key(row.id), &self.swap_failure_counts(row))
+        Effects::row(rows::person_row_key(row.id), &self.swap_failures_if_outside(row))
     }
 }
 
@@ -193,13 +193,13 @@ impl Rule for Authenticate {
         if let AuthStep::Extend { checked, factor, session, .. } = *step {
             let mut effects = Self(*person, AuthStep::SignIn { checked, factor, session }, *outside).decide(context)?;
             if effects.refusal.is_none() {
-                announce_change(context, &mut effects.changes, SensitiveKind::WorkExtended)?;
+                announce_sensitive_change(context, &mut effects.changes, SensitiveKind::WorkExtended)?;
             }
             return Ok(Effects { changed: true, ..effects });
         }
         // A session that began while its unit was cut off lasts no longer for being delivered late.
         let at = time_of_day(context.view, context.made_at.unwrap_or(context.now))?;
-        let row = rows::person(context.view, *person)?.map(|row| self.swap_failure_counts(row));
+        let row = rows::person(context.view, *person)?.map(|row| self.swap_failures_if_outside(row));
         let records_sign_in_time = matches!(step, AuthStep::SignIn { .. }) && level(context.view)? >= LEVEL_6;
         let signed_in_at = row.as_ref().and_then(|row| row.signed_in_at).max(records_sign_in_time.then_some(at));
         if context.made_at.is_some() && matches!(step, AuthStep::SignIn { .. }) {

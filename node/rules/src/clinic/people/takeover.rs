@@ -11,7 +11,7 @@
 //! that level an operator can confirm too.
 
 use super::approval::is_signed_in;
-use super::rows::{self, Credentials, PersonRow, invitation_ticket};
+use super::rows::{self, Credentials, PersonRow, expiring_invitation};
 use crate::base::id::ActorId;
 use crate::base::view::{Changes, View, ViewFault};
 use crate::model::level::{LEVEL_8, level};
@@ -45,7 +45,7 @@ fn has_been_manager(row: &PersonRow) -> bool {
 /// Records that the person was a manager. Otherwise an operator could end the only manager's access, and invite a "first" one.
 pub(crate) fn mark_former_manager(edit: &mut Edit<'_>, before: &PersonRow, after: &PersonRow) {
     if has_been_manager(before) {
-        edit.put(rows::person_key(after.id), &PersonRow { was_manager: Some(true), ..after.clone() });
+        edit.put(rows::person_row_key(after.id), &PersonRow { was_manager: Some(true), ..after.clone() });
     }
 }
 
@@ -74,14 +74,17 @@ pub(super) fn start_invitation_wait(
     let waits =
         needs_manager_approval(context.view, row.role)? && !rows::people(context.view)?.iter().any(could_confirm);
     if waits {
-        edit.put(invitation_wait_key(row.id), &wait_clock::due_minute_after(context.view, wait_clock::ANNOUNCED_DAYS)?);
+        edit.put(
+            invitation_wait_row_key(row.id),
+            &wait_clock::due_minute_after(context.view, wait_clock::ANNOUNCED_DAYS)?,
+        );
     }
     Ok(waits)
 }
 
 pub(super) fn cancel_invitation_wait(edit: &mut Edit<'_>, person: ActorId) -> Result<(), ViewFault> {
-    if edit.get(&invitation_wait_key(person))?.is_some() {
-        edit.delete(invitation_wait_key(person));
+    if edit.get(&invitation_wait_row_key(person))?.is_some() {
+        edit.delete(invitation_wait_row_key(person));
     }
     Ok(())
 }
@@ -93,11 +96,11 @@ pub(crate) fn activate_due_invitations(
     minute: u64,
 ) -> Result<(), ViewFault> {
     for (person, _) in manager_invitation_waits(context.view)?.into_iter().filter(|(_, due)| *due <= minute) {
-        edit.delete(invitation_wait_key(person));
+        edit.delete(invitation_wait_row_key(person));
         let Some(row) = rows::person(context.view, person)?.filter(|row| row.role == Role::Manager) else { continue };
-        let invitation = row.access.invitation.map(|waiting| invitation_ticket(waiting.digest, context.now));
+        let invitation = row.access.invitation.map(|waiting| expiring_invitation(waiting.digest, context.now));
         let access = Credentials { invitation, ..row.access.clone() };
-        edit.put(rows::person_key(person), &PersonRow { first_approver: None, access, ..row });
+        edit.put(rows::person_row_key(person), &PersonRow { first_approver: None, access, ..row });
     }
     Ok(())
 }
@@ -110,7 +113,7 @@ pub fn manager_invitation_waits(view: &dyn View) -> Result<Vec<(ActorId, u64)>, 
     let mut waits = Vec::new();
     for_each_row(
         view,
-        KeyRange::with_prefix(wait_clock::wait_clock_key()).after(&wait_clock::wait_clock_key()),
+        KeyRange::with_prefix(wait_clock::wait_clock_row_key()).after(&wait_clock::wait_clock_row_key()),
         &mut |key, due| {
             waits.push((ActorId::from_bytes(trailing_id(key)?), decode(key, due)?));
             Ok(())
@@ -119,7 +122,7 @@ pub fn manager_invitation_waits(view: &dyn View) -> Result<Vec<(ActorId, u64)>, 
     Ok(waits)
 }
 
-fn invitation_wait_key(person: ActorId) -> Vec<u8> {
+fn invitation_wait_row_key(person: ActorId) -> Vec<u8> {
     key(prefix::WAIT_CLOCK, &[person.as_bytes()])
 }
 
@@ -135,7 +138,7 @@ pub fn require_readmission(restored: &dyn View, manager: Option<ActorId>) -> Res
         let first = row.first_approver.filter(|first| *first != RESTORE_APPROVER);
         let has_way_in = row.access.is_enrolled() || row.access.invitation.is_some();
         let first_approver = first.or((has_way_in && Some(row.id) != manager).then_some(RESTORE_APPROVER));
-        edit.put(rows::person_key(row.id), &PersonRow { first_approver, ..row });
+        edit.put(rows::person_row_key(row.id), &PersonRow { first_approver, ..row });
     }
     Ok(edit.into_changes())
 }

@@ -50,7 +50,7 @@ impl RequestOrigin {
 
     pub(super) fn put_delivery_result(&self, changes: &mut Changes, at: ClusterTime, state: DeliveryState) {
         let row = DeliveryResultRow { tag: self.tag, made_at: self.made_at.min(at), decided_at: at, state };
-        put(changes, rows::delivery_result_key(self.request), &row);
+        put(changes, rows::delivery_result_row_key(self.request), &row);
     }
 
     /// Builds a pending item for this request alone.

@@ -51,11 +51,11 @@ impl Rule for Resolve {
             return Err(Rejection::Denied.into());
         }
         let mut changes = Changes::new();
-        delete(&mut changes, rows::pending_item_key(item.id));
+        delete(&mut changes, rows::pending_item_row_key(item.id));
         delete(&mut changes, rows::pending_by_unit_key(item.unit, item.id));
         let mut requests = vec![item.id];
         for (number, step) in (1..).zip(rows::pending_requests(context.view, item.id)?) {
-            delete(&mut changes, rows::pending_request_key(item.id, number));
+            delete(&mut changes, rows::pending_request_row_key(item.id, number));
             requests.push(step.request);
         }
         let state = if self.discard { DeliveryState::Discarded } else { DeliveryState::Resolved };
@@ -65,7 +65,7 @@ impl Rule for Resolve {
             {
                 put(
                     &mut changes,
-                    rows::delivery_result_key(request),
+                    rows::delivery_result_row_key(request),
                     &DeliveryResultRow { state, decided_at: context.now, ..row },
                 );
             }

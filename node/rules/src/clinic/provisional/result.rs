@@ -122,7 +122,7 @@ impl Rule for NoteDelivery {
                     owner: held.owner,
                     content: held.content.clone(),
                 };
-                put(&mut changes, rows::pending_request_key(item.id, item.count), &step);
+                put(&mut changes, rows::pending_request_row_key(item.id, item.count), &step);
                 (item, held.code)
             }
         };

@@ -169,16 +169,16 @@ pub struct PendingRequestRow {
     pub content: Sealed,
 }
 
-pub(super) fn delivery_result_key(request: RequestId) -> Vec<u8> {
+pub(super) fn delivery_result_row_key(request: RequestId) -> Vec<u8> {
     key(prefix::REQUEST_RESULT, &[request.as_bytes()])
 }
 
 /// Returns the result of a provisional request; `None` until the request is delivered.
 pub fn delivery_result(view: &dyn View, request: RequestId) -> Result<Option<DeliveryResultRow>, ViewFault> {
-    read(view, &delivery_result_key(request))
+    read(view, &delivery_result_row_key(request))
 }
 
-pub(super) fn pending_item_key(id: RequestId) -> Vec<u8> {
+pub(super) fn pending_item_row_key(id: RequestId) -> Vec<u8> {
     key(prefix::PENDING, &[id.as_bytes()])
 }
 
@@ -187,7 +187,7 @@ pub(super) fn pending_by_unit_key(unit: UnitId, id: RequestId) -> Vec<u8> {
 }
 
 pub fn pending_item(view: &dyn View, id: RequestId) -> Result<Option<PendingRow>, ViewFault> {
-    read(view, &pending_item_key(id))
+    read(view, &pending_item_row_key(id))
 }
 
 /// The open items of one unit or of all, in the order of their ids, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -207,19 +207,19 @@ pub fn pending_items(
     }
     let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
     // An item may be resolved between the two reads.
-    rows.iter().filter_map(|(key, _)| item_by_index_key(view, key).transpose()).collect()
+    rows.iter().filter_map(|(key, _)| pending_item_by_index_key(view, key).transpose()).collect()
 }
 
-fn item_by_index_key(view: &dyn View, key: &[u8]) -> Result<Option<PendingRow>, ViewFault> {
+fn pending_item_by_index_key(view: &dyn View, key: &[u8]) -> Result<Option<PendingRow>, ViewFault> {
     pending_item(view, RequestId::from_bytes(trailing_id(key)?))
 }
 
 pub(super) fn put_pending_item(changes: &mut Changes, row: &PendingRow) {
-    put(changes, pending_item_key(row.id), row);
+    put(changes, pending_item_row_key(row.id), row);
     put_marker(changes, pending_by_unit_key(row.unit, row.id));
 }
 
-pub(super) fn pending_request_key(id: RequestId, step: u32) -> Vec<u8> {
+pub(super) fn pending_request_row_key(id: RequestId, step: u32) -> Vec<u8> {
     key(prefix::PENDING_STEP, &[id.as_bytes(), &step.to_be_bytes()])
 }
 
@@ -233,13 +233,13 @@ pub fn pending_requests(view: &dyn View, id: RequestId) -> Result<Vec<PendingReq
     )
 }
 
-pub(super) fn served_unit_key(node: NodeId) -> Vec<u8> {
+pub(super) fn served_unit_row_key(node: NodeId) -> Vec<u8> {
     key(prefix::SERVED_UNIT, &[&node.0.to_be_bytes()])
 }
 
 /// Returns the unit that a node has declared that it serves.
 pub fn declared_served_unit(view: &dyn View, node: NodeId) -> Result<Option<UnitId>, ViewFault> {
-    read(view, &served_unit_key(node))
+    read(view, &served_unit_row_key(node))
 }
 
 /// Returns the unit whose provisional work a node accepts: the declared unit, or else the one named like the node's site, or else

@@ -31,7 +31,7 @@ impl Rule for ServeUnit {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let key = rows::served_unit_key(context.via);
+        let key = rows::served_unit_row_key(context.via);
         let mut changes = Changes::new();
         match self.0 {
             None => delete(&mut changes, key),

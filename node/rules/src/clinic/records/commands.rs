@@ -76,7 +76,7 @@ impl Rule for AddRecord {
             former_date: None,
         };
         let mut changes = Changes::new();
-        put(&mut changes, rows::record_key(id), &row);
+        put(&mut changes, rows::record_row_key(id), &row);
         put(&mut changes, rows::record_version_key(id, 1), &version);
         put_marker(&mut changes, rows::record_by_patient_key(patient, authored_at, id));
         Ok(Effects::changed(1, changes))
@@ -231,6 +231,6 @@ fn write_next_version(
         put_marker(&mut changes, rows::record_by_patient_key(row.patient, authored_at, id));
     }
     put(&mut changes, rows::record_version_key(id, next), &version);
-    put(&mut changes, rows::record_key(id), &RecordRow { version: next, authored_at, ..row });
+    put(&mut changes, rows::record_row_key(id), &RecordRow { version: next, authored_at, ..row });
     Effects::changed(next, changes)
 }

@@ -60,12 +60,12 @@ pub struct RecordVersionRow {
     pub former_date: Option<ClusterTime>,
 }
 
-pub fn record_key(id: RecordId) -> Vec<u8> {
+pub fn record_row_key(id: RecordId) -> Vec<u8> {
     key(prefix::RECORD, &[id.as_bytes()])
 }
 
 pub fn record(view: &dyn View, id: RecordId) -> Result<Option<RecordRow>, ViewFault> {
-    read(view, &record_key(id))
+    read(view, &record_row_key(id))
 }
 
 pub fn record_version_key(id: RecordId, version: u32) -> Vec<u8> {

@@ -85,7 +85,7 @@ pub fn apply(view: &dyn View, log_id: LogId, envelope: &Envelope) -> Result<Appl
         return Ok(ApplyOutput::without_changes(final_outcome));
     }
 
-    let mut changes = purge_if_due(view, log_id.index, now, &envelope.command, &mut trail, changes)?;
+    let mut changes = purge_outcomes_if_due(view, log_id.index, now, &envelope.command, &mut trail, changes)?;
     trail.head().last_time = Some(now);
     let audit = trail.finish(view, &mut changes)?;
     Ok(ApplyOutput { outcome: final_outcome, changes, audit })
@@ -132,7 +132,7 @@ fn stored_outcome_for_retry(envelope: &Envelope, stored: StoredOutcome) -> Apply
     let outcome = stored.outcome.clone();
     let mut changes = Changes::new();
     if envelope.not_after > stored.not_after {
-        delete(&mut changes, stored_outcomes::outcome_expiry_key(stored.not_after, envelope.request_id));
+        delete(&mut changes, stored_outcomes::outcome_expiry_row_key(stored.not_after, envelope.request_id));
         store_outcome(&mut changes, envelope, &outcome);
     }
     ApplyOutput { outcome, changes, audit: Vec::new() }
@@ -144,13 +144,13 @@ fn store_outcome(changes: &mut Changes, envelope: &Envelope, outcome: &Outcome) 
     }
     let Envelope { request_id, content_tag, not_after, .. } = envelope;
     let row = StoredOutcome { content_tag: *content_tag, not_after: *not_after, outcome: outcome.clone() };
-    put(changes, stored_outcomes::stored_outcome_key(*request_id), &row);
-    put_marker(changes, stored_outcomes::outcome_expiry_key(*not_after, *request_id));
+    put(changes, stored_outcomes::stored_outcome_row_key(*request_id), &row);
+    put_marker(changes, stored_outcomes::outcome_expiry_row_key(*not_after, *request_id));
 }
 
 /// Returns `changes`, with the deletion of expired outcomes added if this log entry is due for a purge. A batch of requests always
 /// is, because it stores many outcomes at once.
-fn purge_if_due(
+fn purge_outcomes_if_due(
     view: &dyn View,
     log_index: u64,
     now: ClusterTime,
@@ -185,8 +185,8 @@ fn purge_outcomes(
         false => (now, head.purged_time.zip(head.purged_request)),
     };
     for (not_after, request) in stored_outcomes::expired_outcomes(view, cursor, now, limit)? {
-        delete(&mut changes, stored_outcomes::outcome_expiry_key(not_after, request));
-        delete(&mut changes, stored_outcomes::stored_outcome_key(request));
+        delete(&mut changes, stored_outcomes::outcome_expiry_row_key(not_after, request));
+        delete(&mut changes, stored_outcomes::stored_outcome_row_key(request));
         head.purged_time = Some(not_after);
         head.purged_request = Some(request);
     }
@@ -259,18 +259,19 @@ fn check_and_decide(
     } else if let Err(rejection) = command.check_limits() {
         Err(rejection.into())
     } else {
-        let context = RuleContext { view, now, actor, via, made_at: capped_made_at(envelope, now), import: None };
+        let context =
+            RuleContext { view, now, actor, via, made_at: capped_provisional_time(envelope, now), import: None };
         let mut result = command.decide(&context);
         if let Ok(effects @ Effects { refusal: None, .. }) = &mut result {
             crate::security::privacy::cancel_outdated_erasures(&context, required_right, effects)?;
-            crate::engine::lost_rights::cancel_pending_actions(&context, required_right, effects)?;
+            crate::engine::lost_rights::cancel_actions_on_lost_rights(&context, required_right, effects)?;
         }
         result
     })
 }
 
 /// Returns when a cut-off unit accepted the command. That unit's clock is unchecked, so the time is capped at cluster time.
-fn capped_made_at(envelope: &Envelope, now: ClusterTime) -> Option<ClusterTime> {
+fn capped_provisional_time(envelope: &Envelope, now: ClusterTime) -> Option<ClusterTime> {
     envelope.command.made_at().map(|made_at| made_at.min(now))
 }
 
@@ -278,7 +279,7 @@ fn capped_made_at(envelope: &Envelope, now: ClusterTime) -> Option<ClusterTime> 
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn outcome_before_rule(view: &dyn View, envelope: &Envelope) -> Result<Option<Outcome>, ViewFault> {
+pub fn retry_or_admission_refusal(view: &dyn View, envelope: &Envelope) -> Result<Option<Outcome>, ViewFault> {
     Ok(match admit_request(view, envelope.proposed_at, envelope)? {
         RequestAdmission::New => None,
         RequestAdmission::Retry(stored) => Some(stored.outcome),
@@ -358,6 +359,6 @@ fn audit_entry(
         request_id: Some(envelope.request_id),
         refusal: result.err().map_or(0, Rejection::code),
         previous: [0; 32],
-        made_at: capped_made_at(envelope, now),
+        made_at: capped_provisional_time(envelope, now),
     }
 }

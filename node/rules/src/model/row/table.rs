@@ -77,7 +77,7 @@ macro_rules! with_table {
             AUDIT_BY_DAY = 0x74: (Mark, 4, Untouched);
 
             // Images and their stores
-            IMAGES_HEAD = 0x80: (rows::ImagesHead, 1, Updated);
+            IMAGES_HEAD = 0x80: (rows::ImageCounters, 1, Updated);
             STORE = 0x81: (rows::StoreRow, 1, Updated);
             STORE_INCARNATION = 0x82: (NodeId, 1, Untouched);
             UPLOAD = 0x83: (rows::UploadRow, 1, DeletedLater);
@@ -100,11 +100,11 @@ macro_rules! with_table {
             NOTICE = 0x92: (rows::Notice, 4, Untouched);
             OUTAGE = 0x93: (rows::Outage, 4, Untouched);
             SENSITIVE_CHANGE = 0x94: (notices::SensitiveChange, 5, Untouched);
-            TODO_REMARK = 0x95: (todo::TodoDecisionRow, 6, Untouched);
+            TODO_REMARK = 0x95: (todo::TodoResolutionRow, 6, Untouched);
 
             // People
             PERSON = 0xa0: (rows::PersonRow, 4, Untouched);
-            EMERGENCY = 0xa1: (rows::EmergencyRow, 4, KeptSealed);
+            EMERGENCY = 0xa1: (rows::EmergencyAccessRow, 4, KeptSealed);
             ASSERTED_NAME = 0xa2: (Sealed, 4, Untouched);
             FAILED_SIGN_INS = 0xa3: (u32, 4, Untouched);
             PROGRAM = 0xa4: (people::programs::ProgramRow, 6, Untouched);
@@ -122,7 +122,7 @@ macro_rules! with_table {
             DPO = 0xad:
                 0 (dpo::PrivacySettings, 5, Untouched),
                 1 (dpo::SetStatement, 5, Untouched),
-                2 (dpo::AlertScan, 5, Untouched);
+                2 (dpo::AlertScanProgress, 5, Untouched);
             RESIDENCE = 0xae: (dpo::Residence, 5, Untouched);
             TRANSFER_BASIS = 0xaf: (String, 5, Untouched);
 
@@ -148,7 +148,7 @@ macro_rules! with_table {
             IMPORT_ITEM = 0xc3: (rows::ImportItem, 5, Deleted);
             IMPORT_SOURCE = 0xc4: (rows::StoredSource, 5, Untouched);
             IMPORT_LABEL = 0xc5: (ImportId, 5, Kept);
-            IMPORT_HELD = 0xc6: (rows::HeldRow, 6, Deleted);
+            IMPORT_HELD = 0xc6: (rows::HeldItemRow, 6, Deleted);
             IMPORT_WAITING = 0xc7: (ImportId, 6, Deleted);
             IMPORT_MEMORY = 0xc8: (rows::SourceState, 6, Untouched);
 

@@ -41,20 +41,20 @@ impl Rule for NoteCopy {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_not_nil(&[self.copy.is_nil()])?;
-        self.content.as_ref().map_or(Ok(()), check_copy_content)
+        self.content.as_ref().map_or(Ok(()), check_backup_copy_content)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let copies = rows::archive_copies(context.view)?;
         let known = copies.iter().find(|(id, _)| *id == self.copy).map(|(_, row)| row);
-        let key = rows::archive_copy_key(self.copy);
+        let key = rows::archive_copy_row_key(self.copy);
         let mut changes = Changes::new();
         match (&self.content, known) {
             (None, None) => return Ok(Effects::unchanged(0)),
             (None, Some(row)) => {
                 delete(&mut changes, key);
                 if level(context.view)? >= LEVEL_5 {
-                    put(&mut changes, rows::forgotten_copy_key(self.copy), row);
+                    put(&mut changes, rows::forgotten_copy_row_key(self.copy), row);
                 }
             }
             (Some(_), None) if copies.len() >= COPIES_MAX => return Err(Rejection::TooManyCopies.into()),
@@ -64,7 +64,7 @@ impl Rule for NoteCopy {
     }
 }
 
-pub(super) fn check_copy_content(content: &CopyContent) -> Result<(), Rejection> {
+pub(super) fn check_backup_copy_content(content: &CopyContent) -> Result<(), Rejection> {
     check_time_range(&[content.period.start, content.period.end])?;
     require(!content.location.is_empty(), Field::Content)?;
     check_path(&content.location)
@@ -104,7 +104,7 @@ impl Rule for BeginDrill {
         let number = last.map_or(1, |last| last.number.saturating_add(1));
         let row = DrillRow { number, scenario: self.scenario, node: context.via, started_at: context.now, end: None };
         let mut changes = Changes::new();
-        put(&mut changes, rows::drill_key(number), &row);
+        put(&mut changes, rows::drill_row_key(number), &row);
         Ok(Effects::changed(number, changes))
     }
 }
@@ -155,7 +155,7 @@ impl Rule for EndDrill {
         let mut changes = Changes::new();
         put(
             &mut changes,
-            rows::drill_key(self.number),
+            rows::drill_row_key(self.number),
             &DrillRow { end: Some((context.now, self.result.clone())), ..row },
         );
         Ok(Effects::changed(self.number, changes))

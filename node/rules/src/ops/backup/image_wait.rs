@@ -1,7 +1,7 @@
 //! A restore may leave the images and the computers' backups on the backup copy, so that the clinic can resume work sooner. Until
 //! an operator has restored those too, a chunk that no node has does not count as lost.
 
-use super::rows::{awaits_image_restore, image_wait_key};
+use super::rows::{awaits_image_restore, image_wait_row_key};
 use crate::base::view::{Changes, View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, level};
@@ -15,18 +15,18 @@ use minicbor::{Decode, Encode};
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn begin_image_wait(view: &dyn View) -> Result<Changes, ViewFault> {
+pub fn mark_awaiting_image_restore(view: &dyn View) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
     if level(view)? >= LEVEL_5 {
-        put_marker(&mut changes, image_wait_key());
+        put_marker(&mut changes, image_wait_row_key());
     }
     Ok(changes)
 }
 
 /// Clears the wait for images. Restored rows need this too, because the cluster that wrote the archive may have been waiting.
 #[must_use]
-pub fn clear_image_wait() -> Changes {
-    Changes::from([(image_wait_key(), None)])
+pub fn clear_awaiting_image_restore() -> Changes {
+    Changes::from([(image_wait_row_key(), None)])
 }
 
 /// Ends the wait for images: an operator has restored all chunks, or has accepted the loss of the missing ones.
@@ -50,6 +50,6 @@ impl Rule for EndImageWait {
         if !awaits_image_restore(context.view)? {
             return Ok(Effects::unchanged(0));
         }
-        Ok(Effects::changed(0, clear_image_wait()))
+        Ok(Effects::changed(0, clear_awaiting_image_restore()))
     }
 }

@@ -3,7 +3,7 @@
 //!
 //! The images' rows stay, so a chart still shows that they existed, and a copy that turns up later can bring them back.
 
-use super::rows::lost_chunk_key;
+use super::rows::lost_chunk_row_key;
 use crate::base::id::ChunkId;
 use crate::base::view::{Changes, View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
@@ -24,7 +24,7 @@ pub const LOST_CHUNKS_MAX: usize = 256;
 pub fn mark_chunks_lost(view: &dyn View, chunks: &[ChunkId]) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
     if level(view)? >= LEVEL_6 {
-        chunks.iter().for_each(|chunk| put_marker(&mut changes, lost_chunk_key(*chunk)));
+        chunks.iter().for_each(|chunk| put_marker(&mut changes, lost_chunk_row_key(*chunk)));
     }
     Ok(changes)
 }

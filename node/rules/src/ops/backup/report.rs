@@ -1,6 +1,6 @@
 //! Events of a backup copy: an update, a check, a failed backup, or its disk being plugged in or unplugged.
 
-use super::commands::{check_copy_content, check_path};
+use super::commands::{check_backup_copy_content, check_path};
 use super::rows::{self, COPIES_MAX, CopyCheckSummary, CopyContent, CopyMedium, CopyRow};
 use crate::base::id::CopyId;
 use crate::base::time::ClusterTime;
@@ -80,7 +80,7 @@ pub enum TrialRestoreKey {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn can_record_checks(view: &dyn View) -> Result<bool, ViewFault> {
+pub fn can_record_backup_checks(view: &dyn View) -> Result<bool, ViewFault> {
     Ok(level(view)? >= LEVEL_8)
 }
 
@@ -102,7 +102,7 @@ impl Rule for ReportCopy {
     fn check_limits(&self) -> Result<(), Rejection> {
         check_not_nil(&[self.copy.is_nil()])?;
         let CopyEvent::BackedUp(content, medium) = &self.event else { return Ok(()) };
-        check_copy_content(content)?;
+        check_backup_copy_content(content)?;
         let fits = |name: &String| (1..=COPY_NAME_BYTES_MAX).contains(&name.len()) && !name.contains(char::is_control);
         require(medium.name.as_ref().is_none_or(fits), Field::Content)?;
         [&medium.mount_point, &medium.volume, &medium.folder].into_iter().try_for_each(|path| check_path(path))
@@ -138,7 +138,7 @@ impl Rule for ReportCopy {
             _ => return Ok(Effects::unchanged(0)),
         };
         let mut changes = Changes::new();
-        put(&mut changes, rows::archive_copy_key(self.copy), &row);
+        put(&mut changes, rows::archive_copy_row_key(self.copy), &row);
         Ok(Effects::changed(0, changes))
     }
 }

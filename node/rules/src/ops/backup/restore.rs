@@ -5,11 +5,11 @@ use crate::base::id::NodeId;
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, View, ViewFault};
 use crate::model::row::{PAGE_ROWS_MAX, delete, put};
-use crate::ops::leadership::rows::{handover_key, leadership_policy_key};
+use crate::ops::leadership::rows::{handover_row_key, leadership_policy_row_key};
 use crate::ops::members::rows;
 use crate::ops::members::rows::{ClusterRow, LayoutRow, NodeDescription, NodeRow};
-use crate::ops::notices::rows::{MailSettings, mail_settings, mail_settings_key, notice_key, unsent_notices};
-use crate::ops::todo::{TodoDecision, TodoDecisionRow, step_done_at, todo_decision_key};
+use crate::ops::notices::rows::{MailSettings, mail_settings, mail_settings_row_key, notice_row_key, unsent_notices};
+use crate::ops::todo::{OperatorResolution, TodoResolutionRow, todo_done_at, todo_resolution_row_key};
 
 /// The node with which a restored cluster starts.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -44,9 +44,9 @@ pub fn prepare_restore(
     put(&mut changes, rows::cluster_row_key(), &cluster);
     put(&mut changes, rows::node_row_key(node), &NodeRow { description, joined_at: at, root_handed: true });
     let version = rows::layout(view)?.version.saturating_add(1);
-    put(&mut changes, rows::layout_key(), &LayoutRow { version, ..LayoutRow::default() });
-    let tokens = rows::join_tokens(view, PAGE_ROWS_MAX)?.into_iter().map(|row| rows::join_token_key(&row.token));
-    for key in tokens.chain([rows::desired_role_key(node), handover_key(), leadership_policy_key()]) {
+    put(&mut changes, rows::layout_row_key(), &LayoutRow { version, ..LayoutRow::default() });
+    let tokens = rows::join_tokens(view, PAGE_ROWS_MAX)?.into_iter().map(|row| rows::join_token_row_key(&row.token));
+    for key in tokens.chain([rows::desired_role_row_key(node), handover_row_key(), leadership_policy_row_key()]) {
         delete(&mut changes, key);
     }
     Ok(changes)
@@ -61,16 +61,16 @@ const MAIL_HELD: &str = "mail-held";
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn hold_mail(view: &dyn View, at: ClusterTime) -> Result<Changes, ViewFault> {
+pub fn pause_mail_after_restore(view: &dyn View, at: ClusterTime) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
     let MailSettings { server, monitor, .. } = mail_settings(view)?;
     if !server.is_empty() || monitor.is_some() {
         put(
             &mut changes,
-            todo_decision_key(MAIL_HELD),
-            &TodoDecisionRow { id: MAIL_HELD.to_owned(), decision: TodoDecision::Done, at },
+            todo_resolution_row_key(MAIL_HELD),
+            &TodoResolutionRow { id: MAIL_HELD.to_owned(), decision: OperatorResolution::Done, at },
         );
-        delete(&mut changes, todo_decision_key(REAL_CLUSTER));
+        delete(&mut changes, todo_resolution_row_key(REAL_CLUSTER));
     }
     Ok(changes)
 }
@@ -80,7 +80,7 @@ pub fn hold_mail(view: &dyn View, at: ClusterTime) -> Result<Changes, ViewFault>
 /// # Errors
 /// The rows cannot be read.
 pub fn is_mail_held(view: &dyn View) -> Result<bool, ViewFault> {
-    Ok(step_done_at(view, MAIL_HELD)?.is_some() && step_done_at(view, REAL_CLUSTER)?.is_none())
+    Ok(todo_done_at(view, MAIL_HELD)?.is_some() && todo_done_at(view, REAL_CLUSTER)?.is_none())
 }
 
 /// Returns the mail settings that nodes use. While mail is held, they name no mail server and no monitor.
@@ -102,10 +102,10 @@ pub fn disable_mail(view: &dyn View) -> Result<Changes, ViewFault> {
     let MailSettings { server, contact, monitor, .. } = mail_settings(view)?;
     // A cluster below format level 4 must not get this row.
     if !server.is_empty() || monitor.is_some() {
-        put(&mut changes, mail_settings_key(), &MailSettings { contact, ..MailSettings::default() });
+        put(&mut changes, mail_settings_row_key(), &MailSettings { contact, ..MailSettings::default() });
     }
     for notice in unsent_notices(view)? {
-        delete(&mut changes, notice_key(notice.at, &notice.id));
+        delete(&mut changes, notice_row_key(notice.at, &notice.id));
     }
     Ok(changes)
 }

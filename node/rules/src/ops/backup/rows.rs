@@ -21,22 +21,22 @@ pub(super) const COPIES_MAX: usize = 100;
 /// After this time a drill counts as stopped, so that a node lost during a drill does not block the next drill.
 pub const DRILL_MS_MAX: i64 = 4 * 60 * 60 * 1000;
 
-pub(super) fn image_wait_key() -> Vec<u8> {
+pub(super) fn image_wait_row_key() -> Vec<u8> {
     key(prefix::IMAGE_WAIT, &[])
 }
 
 /// Whether a restore has left the images on the backup copy, and no operator has restored them yet.
 pub fn awaits_image_restore(view: &dyn View) -> Result<bool, ViewFault> {
-    Ok(view.get(&image_wait_key())?.is_some())
+    Ok(view.get(&image_wait_row_key())?.is_some())
 }
 
-pub(super) fn lost_chunk_key(chunk: ChunkId) -> Vec<u8> {
+pub(super) fn lost_chunk_row_key(chunk: ChunkId) -> Vec<u8> {
     key(prefix::GIVEN_UP, &[chunk.as_bytes()])
 }
 
 /// Whether an operator has accepted that this chunk is lost. A backup copy without such a chunk still counts as complete.
 pub fn is_chunk_lost(view: &dyn View, chunk: ChunkId) -> Result<bool, ViewFault> {
-    Ok(view.get(&lost_chunk_key(chunk))?.is_some())
+    Ok(view.get(&lost_chunk_row_key(chunk))?.is_some())
 }
 
 /// Describes the backup on a disk or in a bucket.
@@ -312,7 +312,7 @@ impl DrillRow {
     }
 }
 
-pub fn archive_copy_key(id: CopyId) -> Vec<u8> {
+pub fn archive_copy_row_key(id: CopyId) -> Vec<u8> {
     key(prefix::ARCHIVE_COPY, &[id.as_bytes()])
 }
 
@@ -322,7 +322,7 @@ pub fn archive_copies(view: &dyn View) -> Result<Vec<(CopyId, CopyRow)>, ViewFau
     rows.iter().map(|(id, key, value)| Ok((CopyId::from_bytes(*id), decode(key, value)?))).collect()
 }
 
-pub(crate) fn forgotten_copy_key(id: CopyId) -> Vec<u8> {
+pub(crate) fn forgotten_copy_row_key(id: CopyId) -> Vec<u8> {
     key(prefix::FORGOTTEN_COPY, &[id.as_bytes()])
 }
 
@@ -332,12 +332,12 @@ pub fn forgotten_copies(view: &dyn View) -> Result<Vec<(CopyId, CopyRow)>, ViewF
     rows.iter().map(|(id, key, value)| Ok((CopyId::from_bytes(*id), decode(key, value)?))).collect()
 }
 
-pub fn drill_key(number: u32) -> Vec<u8> {
+pub fn drill_row_key(number: u32) -> Vec<u8> {
     key(prefix::DRILL, &[&number.to_be_bytes()])
 }
 
 pub fn drill(view: &dyn View, number: u32) -> Result<Option<DrillRow>, ViewFault> {
-    read(view, &drill_key(number))
+    read(view, &drill_row_key(number))
 }
 
 /// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) drills, newest first.

@@ -165,7 +165,7 @@ impl<'a> CertificateTableEdit<'a> {
     }
 
     fn finish(mut self) -> Effects {
-        put(&mut self.changes, rows::lease_clock_key(), &self.clock);
+        put(&mut self.changes, rows::lease_clock_row_key(), &self.clock);
         Effects::changed(0, self.changes)
     }
 }

@@ -137,12 +137,12 @@ impl LeaseClock {
     }
 }
 
-pub(super) fn lease_clock_key() -> Vec<u8> {
+pub(super) fn lease_clock_row_key() -> Vec<u8> {
     key(prefix::LEASE_CLOCK, &[])
 }
 
 pub fn lease_clock(view: &dyn View) -> Result<LeaseClock, ViewFault> {
-    Ok(read(view, &lease_clock_key())?.unwrap_or_default())
+    Ok(read(view, &lease_clock_row_key())?.unwrap_or_default())
 }
 
 #[must_use]

@@ -14,7 +14,7 @@ use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::time_of_day::time_of_day;
 use crate::model::values::{Role, Sealed, Tag};
 use crate::ops::lock::rows::unlock_order;
-use crate::ops::notices::{SensitiveKind, announce_change};
+use crate::ops::notices::{SensitiveKind, announce_sensitive_change};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
@@ -42,14 +42,14 @@ impl Rule for GatewayConfig {
         let former = rows::gateway_config(context.view)?.filter(|former| former.is_open);
         if self.is_open && former.as_ref().is_none_or(|former| (&former.name, former.ports) != (&self.name, self.ports))
         {
-            announce_change(context, &mut changes, SensitiveKind::GatewayEnabled)?;
+            announce_sensitive_change(context, &mut changes, SensitiveKind::GatewayEnabled)?;
         } else if !self.is_open && former.is_some() {
-            announce_change(context, &mut changes, SensitiveKind::GatewayDisabled)?;
+            announce_sensitive_change(context, &mut changes, SensitiveKind::GatewayDisabled)?;
             for browser in rows::browsers(context.view)? {
                 delete(&mut changes, rows::browser_row_key(&browser.id));
             }
         }
-        put(&mut changes, rows::gateway_config_key(), self);
+        put(&mut changes, rows::gateway_config_row_key(), self);
         Ok(Effects::changed(0, changes))
     }
 }
@@ -94,7 +94,7 @@ impl Rule for RenewGateway {
             thumbprint: self.thumbprint.clone().unwrap_or(gateway.thumbprint),
             ..gateway
         });
-        Ok(renewed.map_or(Effects::unchanged(1), |gateway| Effects::row(rows::gateway_config_key(), &gateway)))
+        Ok(renewed.map_or(Effects::unchanged(1), |gateway| Effects::row(rows::gateway_config_row_key(), &gateway)))
     }
 }
 
@@ -213,7 +213,7 @@ impl Rule for NoteGatewayUse {
             return Err(Rejection::Denied.into());
         }
         if self.is_first {
-            announce_change(context, &mut changes, SensitiveKind::GatewayUsed)?;
+            announce_sensitive_change(context, &mut changes, SensitiveKind::GatewayUsed)?;
         }
         let seen = Browser { people: None, ..browser.clone() };
         let mut gateway_use = GatewayUse { browser: seen, person: self.person, first_at: now, last_at: now };

@@ -112,7 +112,7 @@ impl ClinicDevice {
 
     /// Whether the device's evidence dates from when the web app of `node` had another address or root certificate.
     #[must_use]
-    pub fn has_outdated_evidence(&self, node: NodeId, web_app_fingerprint: u64) -> bool {
+    pub fn is_reach_evidence_outdated(&self, node: NodeId, web_app_fingerprint: u64) -> bool {
         self.node == node
             && self.last_use.evidence.is_some_and(|evidence| evidence.web_app_fingerprint != web_app_fingerprint)
     }
@@ -156,12 +156,12 @@ impl Rule for NoteDevice {
             for stale_device in
                 old.iter().chain(former).chain(browser_to_evict(&kept, |other| (other.node, other.used_at)))
             {
-                delete(&mut changes, device_key(&stale_device.last_use.id));
+                delete(&mut changes, device_row_key(&stale_device.last_use.id));
             }
         }
         let (days, is_excused) = known.map_or((0, false), |known| (known.usage_day_bits(now), known.is_excused));
         let row = ClinicDevice { last_use: self.clone(), node: context.via, used_at: now, days: days | 1, is_excused };
-        put(&mut changes, device_key(&self.id), &row);
+        put(&mut changes, device_row_key(&self.id), &row);
         Ok(Effects::unaudited(changes))
     }
 }
@@ -186,14 +186,14 @@ impl Rule for NoteWebAppFingerprint {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut changes = Changes::new();
         for mut device in
-            devices(context.view)?.into_iter().filter(|device| device.has_outdated_evidence(context.via, self.0))
+            devices(context.view)?.into_iter().filter(|device| device.is_reach_evidence_outdated(context.via, self.0))
         {
             device.last_use.evidence = device.last_use.evidence.map(|evidence| GatewayReachEvidence {
                 gateway_fingerprint: VOID_FINGERPRINT,
                 web_app_fingerprint: self.0,
                 ..evidence
             });
-            put(&mut changes, device_key(&device.last_use.id), &device);
+            put(&mut changes, device_row_key(&device.last_use.id), &device);
         }
         Ok(Effects::unaudited(changes))
     }
@@ -226,16 +226,16 @@ impl Rule for ExcuseDevice {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         check_is_manager(context)?;
         let row = device(context.view, &self.id)?.map(|known| ClinicDevice { is_excused: self.is_excused, ..known });
-        Ok(row.map_or(Effects::unchanged(0), |row| Effects::row(device_key(&self.id), &row)))
+        Ok(row.map_or(Effects::unchanged(0), |row| Effects::row(device_row_key(&self.id), &row)))
     }
 }
 
-fn device_key(id: &Tag) -> Vec<u8> {
+fn device_row_key(id: &Tag) -> Vec<u8> {
     key(prefix::DEVICE, &[&id.0])
 }
 
 pub fn device(view: &dyn View, id: &Tag) -> Result<Option<ClinicDevice>, ViewFault> {
-    read(view, &device_key(id))
+    read(view, &device_row_key(id))
 }
 
 /// Returns all devices, including idle ones.

@@ -158,13 +158,13 @@ impl Browser {
     }
 }
 
-pub(super) fn gateway_config_key() -> Vec<u8> {
+pub(super) fn gateway_config_row_key() -> Vec<u8> {
     key(prefix::GATEWAY, &[])
 }
 
 /// Returns the gateway's settings, if an operator has ever configured it.
 pub fn gateway_config(view: &dyn View) -> Result<Option<GatewayConfig>, ViewFault> {
-    read(view, &gateway_config_key())
+    read(view, &gateway_config_row_key())
 }
 
 pub(super) fn browser_row_key(id: &Tag) -> Vec<u8> {

@@ -19,13 +19,13 @@ pub use plantao_node_types::keys::{ClusterSigningKeys, KeyOwner, WrappedKey};
 /// The prefix that [`data_key_row_key`] gives to the row keys of all patients' data keys.
 pub const PATIENT_KEYS: [u8; 2] = [prefix::DATA_KEY.byte(), 0];
 
-pub fn recovery_slot_key() -> Vec<u8> {
+pub fn recovery_slot_row_key() -> Vec<u8> {
     key(prefix::RECOVERY_SLOT, &[])
 }
 
 /// Returns the root key, wrapped by the recovery key.
 pub fn recovery_slot(view: &dyn View) -> Result<Option<Sealed>, ViewFault> {
-    read(view, &recovery_slot_key())
+    read(view, &recovery_slot_row_key())
 }
 
 /// Row key of an epoch's key-encryption key.
@@ -89,7 +89,7 @@ pub fn cluster_data_keys(view: &dyn View) -> Result<Vec<(KeyOwner, WrappedKey)>,
 
 /// Returns every row that holds a key, in order: about 200 bytes per patient.
 pub fn key_rows(view: &dyn View) -> Result<Vec<Row>, ViewFault> {
-    let wrapped = KeyRange { from: recovery_slot_key(), to: vec![prefix::DATA_KEY.byte() + 1] };
+    let wrapped = KeyRange { from: recovery_slot_row_key(), to: vec![prefix::DATA_KEY.byte() + 1] };
     let mut all_rows = Vec::new();
     for mut range in [wrapped, KeyRange::with_prefix(key(prefix::CLUSTER_KEYS, &[]))] {
         loop {
@@ -112,7 +112,7 @@ pub fn rewrap_cursor(view: &dyn View) -> Result<Option<Vec<u8>>, ViewFault> {
 }
 
 /// Key of the row that the rotation to an epoch wrote.
-pub fn cluster_signing_keys_key(epoch: u32) -> Vec<u8> {
+pub fn cluster_signing_keys_row_key(epoch: u32) -> Vec<u8> {
     key(prefix::CLUSTER_KEYS, &[&epoch.to_be_bytes()])
 }
 

@@ -135,12 +135,12 @@ impl Rule for LeaderChangeReport {
         }
         let mut changes = Changes::new();
         if let Some(oldest) = history.last().filter(|_| is_full) {
-            delete(&mut changes, rows::leader_change_key(oldest.report.term));
+            delete(&mut changes, rows::leader_change_row_key(oldest.report.term));
         }
         let mut row = LeaderChangeRow { report: *self, at: context.now, reason: String::new(), by: None };
         if let Some(handover) = rows::handover(context.view)?.filter(|handover| handover.term < self.term) {
             // The handover's term is over, so its row is deleted even if the handover failed or named another node.
-            delete(&mut changes, rows::handover_key());
+            delete(&mut changes, rows::handover_row_key());
             if handover.to == self.to && matches!(self.kind, LeaderChangeKind::Planned | LeaderChangeKind::Forced) {
                 row.report.cause = handover.cause;
                 row.reason = handover.reason;
@@ -150,10 +150,10 @@ impl Rule for LeaderChangeReport {
         if row.report.cause == LeaderChangeCause::Scheduled {
             let policy = rows::leadership_policy(context.view)?;
             if policy.schedule.is_some() {
-                put(&mut changes, rows::leadership_policy_key(), &LeadershipPolicy { schedule: None, ..policy });
+                put(&mut changes, rows::leadership_policy_row_key(), &LeadershipPolicy { schedule: None, ..policy });
             }
         }
-        put(&mut changes, rows::leader_change_key(self.term), &row);
+        put(&mut changes, rows::leader_change_row_key(self.term), &row);
         Ok(Effects::changed(0, changes))
     }
 }
@@ -190,7 +190,7 @@ impl Rule for BeginHandover {
         check_may_lead(context.view, to, context.now)?;
         let row = HandoverRow { to, term, cause, reason: self.reason.clone(), by: context.actor.id, at: context.now };
         let mut changes = Changes::new();
-        put(&mut changes, rows::handover_key(), &row);
+        put(&mut changes, rows::handover_row_key(), &row);
         Ok(Effects::changed(0, changes))
     }
 }
@@ -234,7 +234,7 @@ impl Rule for SetLeadershipPolicy {
             return Ok(Effects::unchanged(0));
         }
         let mut changes = Changes::new();
-        put(&mut changes, rows::leadership_policy_key(), &after);
+        put(&mut changes, rows::leadership_policy_row_key(), &after);
         Ok(Effects::changed(0, changes))
     }
 }
@@ -253,7 +253,7 @@ pub(crate) fn cancel_policy_changes_by(
     policy.maintenance.take_if(|maintenance| maintenance.by == author);
     policy.node_maintenance.take_if(|maintenance| maintenance.window.by == author);
     if policy != before {
-        edit.put(rows::leadership_policy_key(), &policy);
+        edit.put(rows::leadership_policy_row_key(), &policy);
     }
     Ok(())
 }

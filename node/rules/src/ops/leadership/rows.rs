@@ -202,13 +202,13 @@ impl LeadershipPolicy {
     }
 }
 
-pub fn leader_change_key(term: u64) -> Vec<u8> {
+pub fn leader_change_row_key(term: u64) -> Vec<u8> {
     key(prefix::LEADERSHIP, &[&term.to_be_bytes()])
 }
 
 /// Returns the leader change that began `term`, if its row is still kept.
 pub fn leader_change(view: &dyn View, term: u64) -> Result<Option<LeaderChangeRow>, ViewFault> {
-    read(view, &leader_change_key(term))
+    read(view, &leader_change_row_key(term))
 }
 
 /// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) leader changes, latest term first.
@@ -218,19 +218,19 @@ pub fn leader_changes(view: &dyn View, limit: usize) -> Result<Vec<LeaderChangeR
     rows.iter().map(|(key, value)| decode(key, value)).collect()
 }
 
-pub fn handover_key() -> Vec<u8> {
+pub fn handover_row_key() -> Vec<u8> {
     key(prefix::HANDOVER, &[])
 }
 
 /// Returns the last announced handover, unless the leader of a later term has reported since.
 pub fn handover(view: &dyn View) -> Result<Option<HandoverRow>, ViewFault> {
-    read(view, &handover_key())
+    read(view, &handover_row_key())
 }
 
-pub fn leadership_policy_key() -> Vec<u8> {
+pub fn leadership_policy_row_key() -> Vec<u8> {
     key(prefix::LEADERSHIP_POLICY, &[])
 }
 
 pub fn leadership_policy(view: &dyn View) -> Result<LeadershipPolicy, ViewFault> {
-    Ok(read(view, &leadership_policy_key())?.unwrap_or_default())
+    Ok(read(view, &leadership_policy_row_key())?.unwrap_or_default())
 }

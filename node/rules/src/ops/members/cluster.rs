@@ -16,7 +16,7 @@ use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{Edit, delete, put};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::{Sealed, Tag};
-use crate::ops::keys::rows::{KeyOwner, WrappedKey, data_key_row_key, epoch_key_row_key, recovery_slot_key};
+use crate::ops::keys::rows::{KeyOwner, WrappedKey, data_key_row_key, epoch_key_row_key, recovery_slot_row_key};
 use minicbor::{Decode, Encode};
 
 pub use super::rows::{ClusterRow, JoinTokenRow, NODES_MAX, NodeDescription, NodeRow};
@@ -98,7 +98,7 @@ impl Rule for CreateCluster {
         let node = NodeRow { description: first_node.clone(), joined_at: context.now, root_handed: first_node.keyed };
         let mut changes = Changes::new();
         put(&mut changes, rows::cluster_row_key(), &row);
-        put(&mut changes, recovery_slot_key(), recovery_slot);
+        put(&mut changes, recovery_slot_row_key(), recovery_slot);
         put(&mut changes, epoch_key_row_key(search_key.epoch), epoch_key);
         put(&mut changes, data_key_row_key(KeyOwner::Search), search_key);
         put(&mut changes, data_key_row_key(KeyOwner::ContentTag), tag_key);
@@ -159,12 +159,12 @@ pub(super) fn create_join_token(context: &RuleContext<'_>, token: JoinTokenRow) 
     let outdated = unspent.iter().filter(|row| row.not_after < context.now).take(PURGED_TOKENS_MAX);
     let mut changes = Changes::new();
     for row in outdated {
-        delete(&mut changes, rows::join_token_key(&row.token));
+        delete(&mut changes, rows::join_token_row_key(&row.token));
     }
     if unspent.len() == TOKENS_MAX && changes.is_empty() {
         return Err(Rejection::TokenRefused.into());
     }
-    put(&mut changes, rows::join_token_key(&token.token), &token);
+    put(&mut changes, rows::join_token_row_key(&token.token), &token);
     Ok(Effects::changed(0, changes))
 }
 
@@ -174,7 +174,7 @@ pub(crate) fn revoke_join_tokens_by(
     author: ActorId,
 ) -> Result<(), ViewFault> {
     let authors_tokens = rows::join_tokens(edit, TOKENS_MAX)?.into_iter().filter(|row| row.made_by == Some(author));
-    authors_tokens.for_each(|row| edit.delete(rows::join_token_key(&row.token)));
+    authors_tokens.for_each(|row| edit.delete(rows::join_token_row_key(&row.token)));
     Ok(())
 }
 
@@ -228,9 +228,9 @@ impl Rule for RedeemJoinToken {
             let role = DesiredRole::Learner;
             let replaces = Some(old);
             let row = DesiredRoleRow { role, changed_at: context.now, by, reason, replaces };
-            put(&mut changes, rows::desired_role_key(id), &row);
+            put(&mut changes, rows::desired_role_row_key(id), &row);
         }
-        delete(&mut changes, rows::join_token_key(token));
+        delete(&mut changes, rows::join_token_row_key(token));
         put(&mut changes, rows::node_row_key(id), &NodeRow { description, joined_at: context.now, root_handed: false });
         put(&mut changes, rows::cluster_row_key(), &ClusterRow { next_node, ..cluster });
         Ok(Effects { node: Some(id), ..Effects::changed(0, changes) })

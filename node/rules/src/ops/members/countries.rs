@@ -13,18 +13,18 @@ use crate::model::rule::RuleError;
 /// Data in this country needs no legal basis for a transfer.
 pub const HOME_COUNTRY: &str = "BR";
 
-pub(crate) fn transfer_basis_key(country: &str) -> Vec<u8> {
+pub(crate) fn transfer_basis_row_key(country: &str) -> Vec<u8> {
     key(prefix::TRANSFER_BASIS, &[country.as_bytes()])
 }
 
 /// Returns the legal basis for transferring data to `country`.
 pub fn transfer_basis(view: &dyn View, country: &str) -> Result<Option<String>, ViewFault> {
-    read(view, &transfer_basis_key(country))
+    read(view, &transfer_basis_row_key(country))
 }
 
 /// Each country that has a basis, with that basis.
 pub fn transfer_bases(view: &dyn View) -> Result<Vec<(String, String)>, ViewFault> {
-    let range = KeyRange::with_prefix(transfer_basis_key(""));
+    let range = KeyRange::with_prefix(transfer_basis_row_key(""));
     let rows = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
     let country = |key: &[u8]| String::from_utf8_lossy(key.get(1..).unwrap_or_default()).into_owned();
     rows.iter().map(|(key, value)| Ok((country(key), decode(key, value)?))).collect()

@@ -56,7 +56,7 @@ pub fn members_with_root_key(view: &dyn View) -> Result<BTreeSet<NodeId>, ViewFa
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn departure_role(view: &dyn View) -> Result<DesiredRole, ViewFault> {
+pub fn role_for_departing_member(view: &dyn View) -> Result<DesiredRole, ViewFault> {
     Ok(if level(view)? >= LEVEL_8 { DesiredRole::Leaving } else { DesiredRole::Removed })
 }
 

@@ -29,13 +29,13 @@ use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{delete, put};
 use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::Tag;
-use crate::ops::notices::{SensitiveKind, announce_change};
+use crate::ops::notices::{SensitiveKind, announce_sensitive_change};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
 pub use super::desired_roles::{
-    DesiredRoles, MembershipPreview, VOTERS_SAFE_MIN, count_voters, departure_role, effective_roles, is_removed,
-    leaving_members, members_with_root_key, preview_changes, roles_after, sites_of_staying_members,
+    DesiredRoles, MembershipPreview, VOTERS_SAFE_MIN, count_voters, effective_roles, is_removed, leaving_members,
+    members_with_root_key, preview_changes, role_for_departing_member, roles_after, sites_of_staying_members,
 };
 pub use super::rows::{DesiredRole, DesiredRoleRow, LayoutRow, MemberChange, Replacement};
 
@@ -194,7 +194,7 @@ impl Rule for PlanReplacement {
         let mut effects = create_join_token(context, row)?;
         for old in rows::join_tokens(context.view, cluster::TOKENS_MAX)? {
             if old.token != token && old.replaces.as_ref().is_some_and(|replaces| replaces.node == node) {
-                delete(&mut effects.changes, rows::join_token_key(&old.token));
+                delete(&mut effects.changes, rows::join_token_row_key(&old.token));
             }
         }
         Ok(effects)
@@ -236,14 +236,15 @@ impl Rule for SucceedMember {
         if matches!(new_role, DesiredRole::Leaving | DesiredRole::Removed) {
             return Err(Rejection::NodeRemoved.into());
         }
-        let old_role_after = if self.keep_old { DesiredRole::Learner } else { departure_role(context.view)? };
+        let old_role_after =
+            if self.keep_old { DesiredRole::Learner } else { role_for_departing_member(context.view)? };
         let new_role_after = if old_role == DesiredRole::Voter { DesiredRole::Voter } else { new_role };
         let role_changes =
             [MemberChange { node: new, to: new_role_after }, MemberChange { node: old, to: old_role_after }];
         let reason = rows::desired_role(context.view, new)?.map(|row| row.reason).unwrap_or_default();
         let mut changed = Changes::new();
         if self.keep_old && old_role == DesiredRole::Voter && level(context.view)? >= LEVEL_7 {
-            announce_change(context, &mut changed, SensitiveKind::VoteMoved)?;
+            announce_sensitive_change(context, &mut changed, SensitiveKind::VoteMoved)?;
         }
         for change in role_changes {
             set_desired_role(context, change, &reason, &mut changed)?;
@@ -273,7 +274,7 @@ impl ReleaseMember {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn for_current_count(view: &dyn View, node: NodeId) -> Result<Self, ViewFault> {
+    pub fn at_file_count_start(view: &dyn View, node: NodeId) -> Result<Self, ViewFault> {
         let received = rows::live_store(view, node)?.map(|store| store.received).unwrap_or_default();
         Ok(Self { node, version: rows::layout(view)?.version, received })
     }
@@ -296,7 +297,7 @@ impl Rule for ReleaseMember {
         let layout = rows::layout(context.view)?;
         let leaving = rows::desired_role(context.view, self.node)?.filter(|row| row.role == DesiredRole::Leaving);
         let Some(row) = leaving else { return Ok(Effects::unchanged(layout.version)) };
-        if *self != Self::for_current_count(context.view, self.node)? {
+        if *self != Self::at_file_count_start(context.view, self.node)? {
             return Err(Rejection::StaleVersion { current: layout.version }.into());
         }
         let mut changes = Changes::new();
@@ -335,7 +336,7 @@ fn put_desired_role(
     row: DesiredRoleRow,
     changes: &mut Changes,
 ) -> Result<(), ViewFault> {
-    put(changes, rows::desired_role_key(node), &row);
+    put(changes, rows::desired_role_row_key(node), &row);
     if row.role == DesiredRole::Removed
         && let Some(store) = rows::live_store(context.view, node)?
     {
@@ -356,7 +357,7 @@ fn still_effective_changes(staged: &[MemberChange], current_roles: &DesiredRoles
 
 fn put_next_layout_version(changes: &mut Changes, layout: LayoutRow) -> u32 {
     let version = layout.version.saturating_add(1);
-    put(changes, rows::layout_key(), &LayoutRow { version, ..layout });
+    put(changes, rows::layout_row_key(), &LayoutRow { version, ..layout });
     version
 }
 

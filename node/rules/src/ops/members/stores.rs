@@ -71,7 +71,7 @@ impl Rule for RegisterStore {
                 if rows::node_of_store_incarnation(context.view, incarnation)?.is_some() {
                     return Err(Rejection::StoreRefused.into());
                 }
-                put(&mut changes, rows::store_incarnation_key(incarnation), &node);
+                put(&mut changes, rows::store_incarnation_row_key(incarnation), &node);
                 StoreRow {
                     incarnation,
                     disk,

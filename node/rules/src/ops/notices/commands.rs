@@ -2,7 +2,7 @@
 
 use super::outbox::enqueue_notices;
 use super::rows::{self, MailSettings, Notice, Outage};
-use super::{NoticeIncident, SensitiveKind, announce_change};
+use super::{NoticeIncident, SensitiveKind, announce_sensitive_change};
 use crate::base::id::NodeId;
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, Order, View, ViewFault};
@@ -35,12 +35,14 @@ impl Rule for Outage {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         require(self.node == context.via, Field::Node)?;
         let mut changes = Changes::new();
-        let kept =
-            rows::outage_key(ClusterTime::saturating_from_millis(context.now.millis() - OUTAGES_KEPT_MS), NodeId(0));
+        let kept = rows::outage_row_key(
+            ClusterTime::saturating_from_millis(context.now.millis() - OUTAGES_KEPT_MS),
+            NodeId(0),
+        );
         for (old, _) in context.view.range(&[prefix::OUTAGE.byte()], &kept, Order::Ascending, 2)? {
             delete(&mut changes, old);
         }
-        put(&mut changes, rows::outage_key(self.during.end, self.node), self);
+        put(&mut changes, rows::outage_row_key(self.during.end, self.node), self);
         Ok(Effects::unaudited(changes))
     }
 }
@@ -70,9 +72,9 @@ impl Rule for MailSettings {
         former.monitor = former.monitor.or_else(|| self.monitor.clone());
         if !former.server.is_empty() && former != *self {
             let kind = if self.server.is_empty() { SensitiveKind::MailEnded } else { SensitiveKind::MailChanged };
-            announce_change(context, &mut changes, kind)?;
+            announce_sensitive_change(context, &mut changes, kind)?;
         }
-        put(&mut changes, rows::mail_settings_key(), self);
+        put(&mut changes, rows::mail_settings_row_key(), self);
         Ok(Effects::changed(0, changes))
     }
 }
@@ -121,7 +123,7 @@ impl Rule for QueueNotice {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut changes = Changes::new();
         if rows::incident(context.view, &self.incident.topic)? == self.seen {
-            put(&mut changes, rows::incident_key(&self.incident.topic), &self.incident);
+            put(&mut changes, rows::incident_row_key(&self.incident.topic), &self.incident);
             if let Some(notice) = &self.notice {
                 enqueue_notices(context.view, &mut changes, std::slice::from_ref(notice))?;
             }
@@ -148,7 +150,7 @@ impl Rule for NoteSent {
     }
 
     fn decide(&self, _: &RuleContext<'_>) -> RuleResult {
-        Ok(Effects::unaudited(Changes::from([(rows::notice_key(self.0, &self.1), None)])))
+        Ok(Effects::unaudited(Changes::from([(rows::notice_row_key(self.0, &self.1), None)])))
     }
 }
 
@@ -175,7 +177,11 @@ impl Rule for NoteServed {
         if let Some(notice) = rows::notice(context.view, self.0, &self.1)? {
             let mut served = notice.mail_settings(&rows::mail_settings(context.view)?).to.clone();
             served.retain(|to| notice.is_done_for(to) || self.2.contains(to));
-            put(&mut changes, rows::notice_key(self.0, &self.1), &Notice { done_recipients: Some(served), ..notice });
+            put(
+                &mut changes,
+                rows::notice_row_key(self.0, &self.1),
+                &Notice { done_recipients: Some(served), ..notice },
+            );
         }
         Ok(Effects::unaudited(changes))
     }

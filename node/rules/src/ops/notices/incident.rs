@@ -28,7 +28,7 @@ pub struct NoticeIncident {
 
 /// The observed state of a topic.
 #[derive(Clone, Copy, Debug)]
-pub enum TopicState<'a> {
+pub enum NoticeTopicHealth<'a> {
     Failing { title: &'a str, since: ClusterTime },
     Healthy { since: ClusterTime },
 }
@@ -39,17 +39,17 @@ impl NoticeIncident {
     pub fn next_incident(
         topic: &str,
         last: Option<&Self>,
-        state: TopicState<'_>,
+        state: NoticeTopicHealth<'_>,
         now: ClusterTime,
         delay_ms: i64,
     ) -> Option<Self> {
         let age_ms = |since: ClusterTime| now.millis().saturating_sub(since.millis());
         match (state, last.filter(|last| last.ended.is_none())) {
-            (TopicState::Failing { title, since }, None) if age_ms(since) >= delay_ms => {
+            (NoticeTopicHealth::Failing { title, since }, None) if age_ms(since) >= delay_ms => {
                 let is_relapse = last.and_then(|last| last.ended).is_some_and(|ended| age_ms(ended) < RELAPSE_MS);
                 Some(Self { topic: topic.to_owned(), title: title.to_owned(), since, ended: None, is_relapse })
             }
-            (TopicState::Healthy { since }, Some(open))
+            (NoticeTopicHealth::Healthy { since }, Some(open))
                 if age_ms(since) >= if open.is_relapse { RELAPSE_MS } else { delay_ms } =>
             {
                 Some(Self { ended: Some(since), ..open.clone() })

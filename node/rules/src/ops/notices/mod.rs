@@ -13,9 +13,9 @@ pub(crate) mod rows;
 mod sensitive;
 
 pub use commands::{NoteSent, NoteServed, QueueNotice};
-pub use incident::{NoticeIncident, TopicState};
+pub use incident::{NoticeIncident, NoticeTopicHealth};
 pub use outages::{WriteStoppage, merge_outages};
 pub(crate) use outbox::queue_notice_if_mail_is_on;
 pub use rows::{MailSettings, MailTlsMode, Notice, Outage, Password};
 pub use sensitive::{SensitiveChange, SensitiveKind};
-pub(crate) use sensitive::{announce_change, announce_in_edit};
+pub(crate) use sensitive::{announce_in_edit, announce_sensitive_change};

@@ -8,10 +8,10 @@ use crate::model::row::{delete, put};
 pub(super) fn enqueue_notices(view: &dyn View, changes: &mut Changes, notices: &[Notice]) -> Result<(), ViewFault> {
     let waiting = rows::unsent_notices(view)?;
     for oldest in waiting.iter().take((waiting.len() + notices.len()).saturating_sub(OUTBOX_MAX)) {
-        delete(changes, rows::notice_key(oldest.at, &oldest.id));
+        delete(changes, rows::notice_row_key(oldest.at, &oldest.id));
     }
     for notice in notices {
-        put(changes, rows::notice_key(notice.at, &notice.id), notice);
+        put(changes, rows::notice_row_key(notice.at, &notice.id), notice);
     }
     Ok(())
 }

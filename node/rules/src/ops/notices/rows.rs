@@ -131,21 +131,21 @@ pub struct Outage {
     pub was_stopped: bool,
 }
 
-pub(crate) fn mail_settings_key() -> Vec<u8> {
+pub(crate) fn mail_settings_row_key() -> Vec<u8> {
     key(prefix::MAIL, &[])
 }
 
 pub fn mail_settings(view: &dyn View) -> Result<MailSettings, ViewFault> {
-    Ok(read(view, &mail_settings_key())?.unwrap_or_default())
+    Ok(read(view, &mail_settings_row_key())?.unwrap_or_default())
 }
 
-pub(super) fn incident_key(topic: &str) -> Vec<u8> {
+pub(super) fn incident_row_key(topic: &str) -> Vec<u8> {
     key(prefix::INCIDENT, &[topic.as_bytes()])
 }
 
 /// The latest incident of a topic.
 pub fn incident(view: &dyn View, topic: &str) -> Result<Option<NoticeIncident>, ViewFault> {
-    read(view, &incident_key(topic))
+    read(view, &incident_row_key(topic))
 }
 
 /// The latest incident of each topic.
@@ -153,7 +153,7 @@ pub fn incidents(view: &dyn View) -> Result<Vec<NoticeIncident>, ViewFault> {
     read_range(view, KeyRange::with_prefix(key(prefix::INCIDENT, &[])), Order::Ascending, PAGE_ROWS_MAX)
 }
 
-pub(crate) fn notice_key(at: ClusterTime, id: &str) -> Vec<u8> {
+pub(crate) fn notice_row_key(at: ClusterTime, id: &str) -> Vec<u8> {
     key(prefix::NOTICE, &[&at.to_key(), id.as_bytes()])
 }
 
@@ -163,10 +163,10 @@ pub fn unsent_notices(view: &dyn View) -> Result<Vec<Notice>, ViewFault> {
 }
 
 pub(super) fn notice(view: &dyn View, at: ClusterTime, id: &str) -> Result<Option<Notice>, ViewFault> {
-    read(view, &notice_key(at, id))
+    read(view, &notice_row_key(at, id))
 }
 
-pub(super) fn sensitive_change_key(number: u64) -> Vec<u8> {
+pub(super) fn sensitive_change_row_key(number: u64) -> Vec<u8> {
     key(prefix::SENSITIVE_CHANGE, &[&number.to_be_bytes()])
 }
 
@@ -175,12 +175,12 @@ pub fn sensitive_changes(view: &dyn View, limit: usize) -> Result<Vec<SensitiveC
     read_range(view, KeyRange::with_prefix(key(prefix::SENSITIVE_CHANGE, &[])), Order::Descending, limit)
 }
 
-pub(super) fn outage_key(end: ClusterTime, node: NodeId) -> Vec<u8> {
+pub(super) fn outage_row_key(end: ClusterTime, node: NodeId) -> Vec<u8> {
     key(prefix::OUTAGE, &[&end.to_key(), &node.0.to_be_bytes()])
 }
 
 /// The outages that ended after `since`, newest first.
 pub fn outages(view: &dyn View, since: ClusterTime) -> Result<Vec<Outage>, ViewFault> {
-    let range = KeyRange::with_prefix(key(prefix::OUTAGE, &[])).after(&outage_key(since, NodeId(0)));
+    let range = KeyRange::with_prefix(key(prefix::OUTAGE, &[])).after(&outage_row_key(since, NodeId(0)));
     read_range(view, range, Order::Descending, OUTAGES_READ_MAX)
 }

@@ -131,20 +131,20 @@ pub enum SensitiveKind {
     ManagerVouched,
 }
 
-/// Like [`announce_change`], but reads from and writes to `rows`, so it sees their pending changes.
+/// Like [`announce_sensitive_change`], but reads from and writes to `rows`, so it sees their pending changes.
 pub(crate) fn announce_in_edit(
     context: &RuleContext<'_>,
     rows: &mut Edit<'_>,
     kind: SensitiveKind,
 ) -> Result<(), ViewFault> {
     let mut changes = Changes::new();
-    announce_change(&RuleContext { view: rows, ..*context }, &mut changes, kind)?;
+    announce_sensitive_change(&RuleContext { view: rows, ..*context }, &mut changes, kind)?;
     rows.write(changes);
     Ok(())
 }
 
 /// Records the change, and queues its e-mail for the recipients that the rows have before this entry.
-pub(crate) fn announce_change(
+pub(crate) fn announce_sensitive_change(
     context: &RuleContext<'_>,
     changes: &mut Changes,
     kind: SensitiveKind,
@@ -154,9 +154,9 @@ pub(crate) fn announce_change(
     }
     let number = rows::sensitive_changes(context.view, 1)?.first().map_or(1, |last| last.number.saturating_add(1));
     let change = SensitiveChange { number, at: context.now, kind, by: context.actor.role };
-    put(changes, rows::sensitive_change_key(number), &change);
+    put(changes, rows::sensitive_change_row_key(number), &change);
     if number > CHANGES_KEPT {
-        delete(changes, rows::sensitive_change_key(number - CHANGES_KEPT));
+        delete(changes, rows::sensitive_change_row_key(number - CHANGES_KEPT));
     }
     let mail = rows::mail_settings(context.view)?;
     if mail.server.is_empty() {

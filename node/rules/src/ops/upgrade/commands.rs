@@ -91,7 +91,7 @@ impl Rule for RaiseLevel {
         let mut changes = Changes::new();
         put(&mut changes, level::level_key(), &row);
         if let Some(former) = level::level_row(context.view)?.filter(|former| former.level >= LEVEL_5) {
-            put(&mut changes, level::former_level_key(former.level), &former);
+            put(&mut changes, level::former_level_row_key(former.level), &former);
         }
         Ok(Effects::changed(to, changes))
     }

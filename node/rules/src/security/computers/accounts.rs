@@ -26,7 +26,7 @@ const INTERVAL_MS_MAX: u64 = 366 * 24 * 60 * 60 * 1_000;
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn check_account(view: &dyn View, row: &ComputerRow) -> Result<Result<(), Rejection>, ViewFault> {
+pub fn check_backup_account_usable(view: &dyn View, row: &ComputerRow) -> Result<Result<(), Rejection>, ViewFault> {
     Ok(if row.removed_at.is_some() {
         Err(Rejection::ComputerRemoved)
     } else if is_account_current(view, &row.account)? {
@@ -47,7 +47,7 @@ pub(super) fn load_calling_computer(context: &RuleContext<'_>, computer: &str) -
     if context.actor != row.actor() {
         return Err(Rejection::Denied.into());
     }
-    check_account(context.view, &row)??;
+    check_backup_account_usable(context.view, &row)??;
     Ok(row)
 }
 

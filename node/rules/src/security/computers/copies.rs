@@ -1,11 +1,11 @@
 //! Tracks how much of a repository is stored at two sites, and records files that no site has.
 
-use super::deletion::drop_file;
+use super::deletion::delete_file_permanently;
 use super::rights::{computer_rule_basics, load_computer};
 use super::rows::{self, CopyProgress, FileArrival, FileKind, RepositoryDamage};
 use crate::base::id::ComputerId;
 use crate::base::view::{View, ViewFault};
-use crate::clinic::images::rows::StoreRef;
+use crate::clinic::images::rows::ChunkDirectoryRef;
 use crate::clinic::images::{ChunkHolders, CopyCounts, SITES_MIN};
 use crate::model::limits::require;
 use crate::model::outcome::{Field, Rejection};
@@ -24,9 +24,10 @@ pub(super) fn copy_progress(
     holders: &ChunkHolders,
     computer: ComputerId,
 ) -> Result<CopyProgress, ViewFault> {
-    let counts =
-        |store: &StoreRef| holders.0.get(&store.node).is_some_and(|holder| holder.incarnation == store.incarnation);
-    let row = read::<CopyProgress>(view, &rows::copy_progress_key(computer))?;
+    let counts = |store: &ChunkDirectoryRef| {
+        holders.0.get(&store.node).is_some_and(|holder| holder.incarnation == store.incarnation)
+    };
+    let row = read::<CopyProgress>(view, &rows::copy_progress_row_key(computer))?;
     Ok(row.filter(|row| row.stores.iter().all(counts)).unwrap_or_default())
 }
 
@@ -35,7 +36,7 @@ pub(super) fn copy_progress(
 /// # Errors
 /// The rows cannot be read.
 pub fn replicated_file_number_end(view: &dyn View, computer: ComputerId) -> Result<u64, ViewFault> {
-    Ok(read::<CopyProgress>(view, &rows::copy_progress_key(computer))?.map_or(0, |row| row.below))
+    Ok(read::<CopyProgress>(view, &rows::copy_progress_row_key(computer))?.map_or(0, |row| row.below))
 }
 
 /// Lists up to `limit` files, starting with the first that is not known to be at two sites.
@@ -86,9 +87,10 @@ impl Rule for NoteBackupCopied {
         }
         let mut edit = Edit::new(context.view);
         if let Some(FileArrival { number, arrived_bytes, .. }) = last {
-            let stores = holders.0.iter().map(|(&node, holder)| StoreRef { node, incarnation: holder.incarnation });
+            let stores =
+                holders.0.iter().map(|(&node, holder)| ChunkDirectoryRef { node, incarnation: holder.incarnation });
             let row = CopyProgress { below: number.saturating_add(1), arrived_bytes, stores: stores.collect() };
-            edit.put(rows::copy_progress_key(computer), &row);
+            edit.put(rows::copy_progress_row_key(computer), &row);
         }
         Ok(Effects::unaudited(edit.into_changes()))
     }
@@ -118,10 +120,10 @@ impl Rule for NoteBackupLost {
         let mut edit = Edit::new(context.view);
         let mut lost = 0;
         for number in &self.numbers {
-            let Some(FileArrival { file, .. }) = read(&edit, &rows::arrival_key(computer.id, *number))? else {
+            let Some(FileArrival { file, .. }) = read(&edit, &rows::arrival_row_key(computer.id, *number))? else {
                 continue;
             };
-            drop_file(&mut edit, &mut computer, file)?;
+            delete_file_permanently(&mut edit, &mut computer, file)?;
             lost += 1;
             // A lost snapshot is no damage, because no other file references it. A lost file that was already deleted does count,
             // because an undo would bring back the files that reference it.

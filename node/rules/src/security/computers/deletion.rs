@@ -132,7 +132,7 @@ impl Rule for DeleteBackupFile {
             return Ok(Effects::unaudited(edit.into_changes()));
         };
         if kind == FileKind::Lock {
-            drop_file(&mut edit, &mut computer, self.file)?;
+            delete_file_permanently(&mut edit, &mut computer, self.file)?;
             return Ok(into_effects(kind, edit));
         }
         if level(context.view)? >= LEVEL_6 {
@@ -235,11 +235,15 @@ fn remove_from_in_use_index(edit: &mut Edit<'_>, computer: &ComputerRow, kind: F
 }
 
 /// Deletes a file's rows permanently. The garbage collection in `images` then deletes its chunks.
-pub(super) fn drop_file(edit: &mut Edit<'_>, computer: &mut ComputerRow, file: FileName) -> Result<(), ViewFault> {
+pub(super) fn delete_file_permanently(
+    edit: &mut Edit<'_>,
+    computer: &mut ComputerRow,
+    file: FileName,
+) -> Result<(), ViewFault> {
     let Some(row) = rows::file(edit, computer.id, file)? else { return Ok(()) };
     if let FileContent::Chunks(upload) = row.content {
         edit.write(images::discard_upload(edit, upload)?);
-        edit.delete(rows::arrival_key(computer.id, row.number));
+        edit.delete(rows::arrival_row_key(computer.id, row.number));
     }
     remove_from_in_use_index(edit, computer, file.kind, &row);
     remove_from_deleted_index(edit, computer, file.kind, &row);
@@ -363,11 +367,11 @@ impl Rule for ExpireBackupFiles {
             computer.damage.get_or_insert(RepositoryDamage::default());
         }
         for file in &files {
-            drop_file(&mut edit, &mut computer, *file)?;
+            delete_file_permanently(&mut edit, &mut computer, *file)?;
         }
         if is_past_restore_window(&computer, at) && files.len() < EXPIRED_FILES_MAX {
             edit.delete(rows::computer_row_key(&computer.name));
-            edit.delete(rows::copy_progress_key(computer.id));
+            edit.delete(rows::copy_progress_row_key(computer.id));
         } else if files.is_empty() {
             return Ok(Effects::unchanged(0));
         } else {

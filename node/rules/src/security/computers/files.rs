@@ -150,7 +150,7 @@ impl Rule for StoreBackupFile {
                         computer.arrived_bytes = computer.arrived_bytes.saturating_add(self.bytes);
                         let (upload, arrived_bytes) = (new.upload, computer.arrived_bytes);
                         let arrival = FileArrival { number, file: self.file, upload, arrived_bytes };
-                        edit.put(rows::arrival_key(computer.id, number), &arrival);
+                        edit.put(rows::arrival_row_key(computer.id, number), &arrival);
                         FileContent::Chunks(upload)
                     }
                 };
@@ -179,7 +179,7 @@ fn accepts_key_files(context: &RuleContext<'_>, computer: &ComputerRow) -> Resul
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn first_visible_key_number(view: &dyn View, computer: &ComputerRow) -> Result<u64, ViewFault> {
+pub fn first_visible_restic_key(view: &dyn View, computer: &ComputerRow) -> Result<u64, ViewFault> {
     let config = FileName { kind: FileKind::Config, sha256: [0; 32] };
     let Some(config) = rows::file(view, computer.id, config)? else { return Ok(u64::MAX) };
     let keys = rows::files(view, (computer.id, FileKind::Key), None, PAGE_ROWS_MAX)?;

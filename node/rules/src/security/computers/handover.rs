@@ -1,7 +1,7 @@
 //! Hands a computer's passwords to an operator. The passwords decrypt all of the computer's backups, so an operator requests
 //! them, a manager confirms, and the operator collects them once.
 
-use super::accounts::{check_account, save_computer};
+use super::accounts::{check_backup_account_usable, save_computer};
 use super::rights::{computer_rule_basics, load_active_computer, right_on_computer};
 use super::rows::{self, ComputerRow, PasswordHandover};
 use crate::base::id::ActorId;
@@ -117,7 +117,7 @@ impl Rule for CollectSecrets {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let row = load_active_computer(context.view, &self.computer)?;
-        check_account(context.view, &row)??;
+        check_backup_account_usable(context.view, &row)??;
         let own = row.unexpired_handover(context.now).filter(|open| open.requested_by == context.actor.id);
         if own.is_none_or(|open| open.confirmed_by.is_none() && !self.is_trial) {
             return Err(Rejection::HandoverUnconfirmed.into());

@@ -27,7 +27,7 @@ pub(crate) use rights::scope;
 
 pub use accounts::{
     AddComputer, COMPUTERS_MAX, ChangeComputer, QUOTA_BYTES_MIN, RemoveComputer, RenewAccount, carry_over_accounts,
-    check_account,
+    check_backup_account_usable,
 };
 pub use copies::{
     LOST_FILES_MAX, NoteBackupCopied, NoteBackupLost, files_awaiting_copy, is_at_two_sites, replicated_file_number_end,
@@ -35,7 +35,7 @@ pub use copies::{
 pub use deletion::{AllowPruning, DeleteBackupFile, ExpireBackupFiles, PRUNING_MS_MAX, RestoreDeleted, is_expiry_due};
 pub use files::{
     FILE_BYTES_MAX, FileAdmission, NewFileContent, SMALL_FILE_BYTES_MAX, StoreBackupFile, check_file_admission,
-    first_visible_key_number,
+    first_visible_restic_key,
 };
 pub use handover::{AskHandover, CollectSecrets, DecideHandover};
 pub use installation::{NoteInstallation, can_record_installations};

@@ -14,7 +14,7 @@ use crate::base::id::{ActorId, ComputerId, NodeId, UnitId, UploadId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
 use crate::clinic::images::RESTORABLE_MS;
-use crate::clinic::images::rows::StoreRef;
+use crate::clinic::images::rows::ChunkDirectoryRef;
 use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, read, read_range, trailing_node_id};
 use crate::model::values::{Actor, Role, Sealed, Tag};
 use minicbor::{Decode, Encode};
@@ -309,7 +309,7 @@ pub struct CopyProgress {
     pub(super) arrived_bytes: u64,
     /// The stores that existed at the count. The row is void once any of them is gone.
     #[n(2)]
-    pub(super) stores: Vec<StoreRef>,
+    pub(super) stores: Vec<ChunkDirectoryRef>,
 }
 
 /// The address at which restic reaches a node's web app.
@@ -365,7 +365,7 @@ pub fn files(
     rows.iter().map(named).collect()
 }
 
-pub(super) fn arrival_key(computer: ComputerId, number: u64) -> Vec<u8> {
+pub(super) fn arrival_row_key(computer: ComputerId, number: u64) -> Vec<u8> {
     key(prefix::REPOSITORY_ARRIVAL, &[computer.as_bytes(), &number.to_be_bytes()])
 }
 
@@ -376,7 +376,7 @@ pub fn file_arrivals(
     from: u64,
     limit: usize,
 ) -> Result<Vec<FileArrival>, ViewFault> {
-    let range = KeyRange { from: arrival_key(computer, from), to: arrival_key(computer, u64::MAX) };
+    let range = KeyRange { from: arrival_row_key(computer, from), to: arrival_row_key(computer, u64::MAX) };
     read_range(view, range, Order::Ascending, limit.min(PAGE_ROWS_MAX))
 }
 
@@ -428,16 +428,16 @@ pub(super) fn undeleted_file_arrivals(
     let fault = || ViewFault::Row { prefix: prefix::REPOSITORY_IN_USE.byte() };
     let arrival = |(key, _): &(Vec<u8>, Vec<u8>)| {
         let number = u64::from_be_bytes(*key.last_chunk().ok_or_else(fault)?);
-        read(view, &arrival_key(computer, number))?.ok_or_else(fault)
+        read(view, &arrival_row_key(computer, number))?.ok_or_else(fault)
     };
     view.range(&from, &to, Order::Descending, limit)?.iter().map(arrival).collect()
 }
 
-pub(super) fn copy_progress_key(computer: ComputerId) -> Vec<u8> {
+pub(super) fn copy_progress_row_key(computer: ComputerId) -> Vec<u8> {
     key(prefix::REPOSITORY_COPIED, &[computer.as_bytes()])
 }
 
-pub(super) fn restic_server_key(node: NodeId) -> Vec<u8> {
+pub(super) fn restic_server_row_key(node: NodeId) -> Vec<u8> {
     key(prefix::REPOSITORY_SERVER, &[&node.0.to_be_bytes()])
 }
 

@@ -36,7 +36,7 @@ impl Rule for NoteBackupServer {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut edit = Edit::new(context.view);
-        edit.put(rows::restic_server_key(context.via), &self.0);
+        edit.put(rows::restic_server_row_key(context.via), &self.0);
         Ok(Effects::unaudited(edit.into_changes()))
     }
 }

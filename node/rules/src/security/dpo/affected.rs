@@ -112,7 +112,7 @@ pub fn affected_patients(view: &dyn View, scope: &AffectedScope) -> Result<BTree
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn may_be_outdated_since(view: &dyn View, scope: &AffectedScope, seen: u64) -> Result<bool, ViewFault> {
+pub fn affected_may_have_changed(view: &dyn View, scope: &AffectedScope, seen: u64) -> Result<bool, ViewFault> {
     let mut before = None;
     loop {
         let page = newest_audit_entries(view, before, PAGE_ROWS_MAX)?;
@@ -177,7 +177,7 @@ fn patients_touched_by(view: &dyn View, ids: &[ActorId], period: Interval) -> Re
         }
     }
     if !opened_agendas.is_empty() {
-        add_bookings_of_days(view, &opened_agendas, &mut bookings)?;
+        add_opened_agenda_bookings(view, &opened_agendas, &mut bookings)?;
         for id in bookings {
             patient_ids.extend(patient_if_shown(view, id, &opened_agendas)?);
         }
@@ -185,7 +185,7 @@ fn patients_touched_by(view: &dyn View, ids: &[ActorId], period: Interval) -> Re
     Ok(patient_ids)
 }
 
-fn add_bookings_of_days(
+fn add_opened_agenda_bookings(
     view: &dyn View,
     opened_agendas: &OpenedAgendas,
     bookings: &mut BTreeSet<AppointmentId>,

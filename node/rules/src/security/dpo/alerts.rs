@@ -135,7 +135,7 @@ impl Matter for AlertRow {
 
 /// The replicated progress of the search for alerts, which each leader continues.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct AlertScan {
+pub struct AlertScanProgress {
     /// The audit trail sequence at which the next leader begins to read; 0 until a leader has reported one.
     #[n(0)]
     pub from: u64,
@@ -144,18 +144,18 @@ pub struct AlertScan {
     pub waiting: u32,
 }
 
-fn alert_scan_key() -> Vec<u8> {
+fn alert_scan_row_key() -> Vec<u8> {
     key(prefix::DPO, &[&[2]])
 }
 
 /// Returns how far the audit trail has been searched for alerts.
-pub fn alert_scan(view: &dyn View) -> Result<AlertScan, ViewFault> {
-    Ok(read(view, &alert_scan_key())?.unwrap_or_default())
+pub fn alert_scan(view: &dyn View) -> Result<AlertScanProgress, ViewFault> {
+    Ok(read(view, &alert_scan_row_key())?.unwrap_or_default())
 }
 
 /// The busiest hour of one program on one day.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct ProgramPeak {
+pub struct ProgramBusiestHour {
     /// The id of the program's certificate.
     #[n(0)]
     pub program: ActorId,
@@ -167,13 +167,16 @@ pub struct ProgramPeak {
     pub charts: u32,
 }
 
-fn peak_key(program: ActorId, day: u32) -> Vec<u8> {
+fn busiest_hour_row_key(program: ActorId, day: u32) -> Vec<u8> {
     key(prefix::PROGRAM_PEAK, &[program.as_bytes(), &day.to_be_bytes()])
 }
 
 /// Returns the number of charts in a program's busiest hour of the thirty days before `day`.
-pub fn recent_peak_charts(view: &dyn View, program: ActorId, day: u32) -> Result<u32, ViewFault> {
-    let range = KeyRange { from: peak_key(program, day.saturating_sub(PEAK_DAYS)), to: peak_key(program, day) };
+pub fn recent_hourly_charts_max(view: &dyn View, program: ActorId, day: u32) -> Result<u32, ViewFault> {
+    let range = KeyRange {
+        from: busiest_hour_row_key(program, day.saturating_sub(PEAK_DAYS)),
+        to: busiest_hour_row_key(program, day),
+    };
     Ok(read_range(view, range, Order::Ascending, PEAK_DAYS as usize)?.into_iter().max().unwrap_or(0))
 }
 
@@ -194,12 +197,12 @@ pub struct NewAlert {
 /// The leader reports what it has found in the audit trail.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NoteUse {
-    /// See [`AlertScan::from`]. The stored value never decreases.
+    /// See [`AlertScanProgress::from`]. The stored value never decreases.
     #[n(0)]
     pub from: u64,
     /// A stored peak never decreases.
     #[n(1)]
-    pub peaks: Vec<ProgramPeak>,
+    pub peaks: Vec<ProgramBusiestHour>,
     /// If an existing alert covers this use, only that alert's count is raised.
     #[n(2)]
     pub alert: Option<NewAlert>,
@@ -227,7 +230,7 @@ impl Rule for NoteUse {
         let mut affected = Vec::new();
         state.from = state.from.max(self.from);
         for peak in &self.peaks {
-            record_peak(&mut edit, *peak)?;
+            record_busiest_hour(&mut edit, *peak)?;
         }
         if let Some(NewAlert { id, usage, mail: (subject, body) }) = self.alert.clone()
             && !is_alert_raised(context.view, &usage)?
@@ -253,7 +256,7 @@ impl Rule for NoteUse {
             row.usage.count = usage.count;
             edit.put(matter_key::<AlertRow>(row.number), &row);
         }
-        edit.put(alert_scan_key(), &state);
+        edit.put(alert_scan_row_key(), &state);
         let changes = edit.into_changes();
         Ok(if affected.is_empty() {
             Effects::unaudited(changes)
@@ -263,12 +266,15 @@ impl Rule for NoteUse {
     }
 }
 
-fn record_peak(edit: &mut Edit<'_>, ProgramPeak { program, day, charts }: ProgramPeak) -> Result<(), ViewFault> {
-    let known: u32 = read(edit, &peak_key(program, day))?.unwrap_or(0);
-    edit.put(peak_key(program, day), &known.max(charts));
+fn record_busiest_hour(
+    edit: &mut Edit<'_>,
+    ProgramBusiestHour { program, day, charts }: ProgramBusiestHour,
+) -> Result<(), ViewFault> {
+    let known: u32 = read(edit, &busiest_hour_row_key(program, day))?.unwrap_or(0);
+    edit.put(busiest_hour_row_key(program, day), &known.max(charts));
     // Each new day deletes up to two peaks that no comparison needs any more.
-    let needed = peak_key(program, day.saturating_sub(2 * PEAK_DAYS));
-    for (old, _) in edit.range(&peak_key(program, 0), &needed, Order::Ascending, 2)? {
+    let needed = busiest_hour_row_key(program, day.saturating_sub(2 * PEAK_DAYS));
+    for (old, _) in edit.range(&busiest_hour_row_key(program, 0), &needed, Order::Ascending, 2)? {
         edit.delete(old);
     }
     Ok(())
@@ -311,8 +317,8 @@ pub(super) fn review_alert(context: &RuleContext<'_>, row: AlertRow, explanation
         save_matter(&AlertRow { reviewed: Some((Attribution::from_context(context), explanation)), ..row });
     crate::model::row::put(
         &mut effects.changes,
-        alert_scan_key(),
-        &AlertScan { waiting: state.waiting.saturating_sub(1), ..state },
+        alert_scan_row_key(),
+        &AlertScanProgress { waiting: state.waiting.saturating_sub(1), ..state },
     );
     Ok(effects)
 }

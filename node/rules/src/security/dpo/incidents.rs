@@ -51,7 +51,7 @@ pub struct IncidentRow {
     pub scope: Option<(AffectedScope, AffectedCounts)>,
     /// Holds each decision at most once.
     #[n(6)]
-    pub decisions: Vec<(ResponseDecision, ClusterTime)>,
+    pub decisions: Vec<(IncidentDutyStep, ClusterTime)>,
     /// The number of entries in the file.
     #[n(7)]
     pub incident_entries: u32,
@@ -82,7 +82,7 @@ pub enum ResponsePhase {
 /// A step that settles a legal duty of the incident response.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[cbor(index_only)]
-pub enum ResponseDecision {
+pub enum IncidentDutyStep {
     #[n(0)]
     RegulatorNotified,
     #[n(1)]
@@ -126,13 +126,13 @@ pub enum IncidentStep {
     Scope(#[n(0)] AffectedScope, #[n(1)] AffectedCounts),
     /// Settles a duty.
     #[n(2)]
-    Decide(#[n(0)] ResponseDecision),
+    Decide(#[n(0)] IncidentDutyStep),
     /// Corrects the time at which the clinic learnt of the incident.
     #[n(3)]
     Known(#[n(0)] ClusterTime),
     /// Settles a duty that was met at this earlier time. Level 6.
     #[n(4)]
-    Decided(#[n(0)] ResponseDecision, #[n(1)] ClusterTime),
+    Decided(#[n(0)] IncidentDutyStep, #[n(1)] ClusterTime),
 }
 
 /// One immutable entry of an incident's file.
@@ -159,51 +159,51 @@ impl Matter for IncidentRow {
 impl IncidentRow {
     /// Returns when the decision was carried out, or else when the officer recorded it.
     #[must_use]
-    pub fn decided_at(&self, decision: ResponseDecision) -> Option<ClusterTime> {
+    pub fn decided_at(&self, decision: IncidentDutyStep) -> Option<ClusterTime> {
         self.decisions.iter().find(|(one, _)| *one == decision).map(|(_, at)| *at)
     }
 
     /// Returns the time of the first notice to the ANPD, complete or partial.
     #[must_use]
     pub fn regulator_notified_at(&self) -> Option<ClusterTime> {
-        self.decided_at(ResponseDecision::RegulatorNotified)
-            .or(self.decided_at(ResponseDecision::RegulatorNotifiedInPart))
+        self.decided_at(IncidentDutyStep::RegulatorNotified)
+            .or(self.decided_at(IncidentDutyStep::RegulatorNotifiedInPart))
     }
 
     /// Whether the officer has decided against notices, and sent none since.
     #[must_use]
     pub fn has_decided_against_notices(&self) -> bool {
         let has_notified =
-            self.regulator_notified_at().or(self.decided_at(ResponseDecision::PatientsNotified)).is_some();
-        self.decided_at(ResponseDecision::NoNotice).is_some() && !has_notified
+            self.regulator_notified_at().or(self.decided_at(IncidentDutyStep::PatientsNotified)).is_some();
+        self.decided_at(IncidentDutyStep::NoNotice).is_some() && !has_notified
     }
 
     /// Whether the ANPD or the patients must still be notified.
     #[must_use]
     pub fn owes_notices(&self) -> bool {
         !self.has_decided_against_notices()
-            && self.regulator_notified_at().and(self.decided_at(ResponseDecision::PatientsNotified)).is_none()
+            && self.regulator_notified_at().and(self.decided_at(IncidentDutyStep::PatientsNotified)).is_none()
     }
 
     /// The time of a preliminary notice that still lacks its supplement.
     #[must_use]
     pub fn owes_supplement_since(&self) -> Option<ClusterTime> {
-        self.decided_at(ResponseDecision::RegulatorNotifiedInPart)
-            .filter(|_| self.decided_at(ResponseDecision::SupplementSent).is_none())
+        self.decided_at(IncidentDutyStep::RegulatorNotifiedInPart)
+            .filter(|_| self.decided_at(IncidentDutyStep::SupplementSent).is_none())
     }
 
     /// Whether the patients were notified, and the ANPD has not yet received the declaration of that.
     #[must_use]
-    pub fn lacks_declaration(&self) -> bool {
-        self.decided_at(ResponseDecision::PatientsNotified).is_some()
-            && self.decided_at(ResponseDecision::DeclarationSent).is_none()
+    pub fn owes_anpd_declaration(&self) -> bool {
+        self.decided_at(IncidentDutyStep::PatientsNotified).is_some()
+            && self.decided_at(IncidentDutyStep::DeclarationSent).is_none()
     }
 
     /// Whether the file is open and nothing is missing in it.
     #[must_use]
     pub fn can_close(&self) -> bool {
         let is_settled = !self.owes_notices() && self.owes_supplement_since().is_none();
-        is_settled && self.scope.is_some() && self.decided_at(ResponseDecision::Closed).is_none()
+        is_settled && self.scope.is_some() && self.decided_at(IncidentDutyStep::Closed).is_none()
     }
 
     fn apply_step(&mut self, step: &IncidentStep, at: ClusterTime, level: u32) -> Result<(), Rejection> {
@@ -212,19 +212,19 @@ impl IncidentRow {
             _ => (step, at),
         };
         let may_follow_closing =
-            matches!(step, IncidentStep::Note(_) | IncidentStep::Decide(ResponseDecision::DeclarationSent));
+            matches!(step, IncidentStep::Note(_) | IncidentStep::Decide(IncidentDutyStep::DeclarationSent));
         require(
             self.incident_entries < if matches!(step, IncidentStep::Decide(_)) { ENTRIES_MAX } else { NOTES_MAX },
             Field::Content,
         )?;
-        if self.decided_at(ResponseDecision::Closed).is_some() && !may_follow_closing {
+        if self.decided_at(IncidentDutyStep::Closed).is_some() && !may_follow_closing {
             return Err(Rejection::IncidentIncomplete);
         }
         match step {
             IncidentStep::Note(phase) => self.phase = *phase,
             IncidentStep::Scope(scope, affected) => {
                 if let Some((before, counted)) = self.scope.replace((scope.clone(), *affected)) {
-                    self.decisions.retain(|(decision, _)| *decision != ResponseDecision::NoNotice);
+                    self.decisions.retain(|(decision, _)| *decision != IncidentDutyStep::NoNotice);
                     // The same scope has more patients once a unit that was cut off has reported its reads.
                     if !before.covers(scope) || affected.patients > counted.patients {
                         self.reopen_notices();
@@ -235,7 +235,7 @@ impl IncidentRow {
                 }
             }
             IncidentStep::Known(known_at) => self.known_at = at.min(*known_at),
-            IncidentStep::Decide(ResponseDecision::Closed) if !self.can_close() => {
+            IncidentStep::Decide(IncidentDutyStep::Closed) if !self.can_close() => {
                 return Err(Rejection::IncidentIncomplete);
             }
             IncidentStep::Decide(decision) if !self.may_decide(*decision) => return Err(Rejection::WrongStage),
@@ -251,27 +251,27 @@ impl IncidentRow {
         self.decisions.retain(|(decision, _)| {
             !matches!(
                 decision,
-                ResponseDecision::PatientsNotified
-                    | ResponseDecision::SupplementSent
-                    | ResponseDecision::DeclarationSent
+                IncidentDutyStep::PatientsNotified
+                    | IncidentDutyStep::SupplementSent
+                    | IncidentDutyStep::DeclarationSent
             )
         });
         for (decision, _) in
-            self.decisions.iter_mut().filter(|(decision, _)| *decision == ResponseDecision::RegulatorNotified)
+            self.decisions.iter_mut().filter(|(decision, _)| *decision == IncidentDutyStep::RegulatorNotified)
         {
-            *decision = ResponseDecision::RegulatorNotifiedInPart;
+            *decision = IncidentDutyStep::RegulatorNotifiedInPart;
         }
     }
 
-    fn may_decide(&self, decision: ResponseDecision) -> bool {
+    fn may_decide(&self, decision: IncidentDutyStep) -> bool {
         match decision {
-            ResponseDecision::RegulatorNotified | ResponseDecision::RegulatorNotifiedInPart => {
+            IncidentDutyStep::RegulatorNotified | IncidentDutyStep::RegulatorNotifiedInPart => {
                 self.regulator_notified_at().is_none()
             }
-            ResponseDecision::SupplementSent => self.owes_supplement_since().is_some(),
-            ResponseDecision::DeclarationSent => self.lacks_declaration(),
-            ResponseDecision::NoNotice => self.decisions.is_empty(),
-            ResponseDecision::PatientsNotified | ResponseDecision::Closed => self.decided_at(decision).is_none(),
+            IncidentDutyStep::SupplementSent => self.owes_supplement_since().is_some(),
+            IncidentDutyStep::DeclarationSent => self.owes_anpd_declaration(),
+            IncidentDutyStep::NoNotice => self.decisions.is_empty(),
+            IncidentDutyStep::PatientsNotified | IncidentDutyStep::Closed => self.decided_at(decision).is_none(),
         }
     }
 }
@@ -373,7 +373,7 @@ impl Rule for AddIncidentEntry {
     fn required_level(&self) -> u32 {
         match self.step {
             IncidentStep::Note(ResponsePhase::Assessment)
-            | IncidentStep::Decide(ResponseDecision::DeclarationSent)
+            | IncidentStep::Decide(IncidentDutyStep::DeclarationSent)
             | IncidentStep::Decided(..) => LEVEL_6,
             _ => LEVEL_5,
         }
@@ -384,14 +384,14 @@ impl Rule for AddIncidentEntry {
         match &self.step {
             IncidentStep::Note(_)
             | IncidentStep::Known(_)
-            | IncidentStep::Decide(ResponseDecision::NoNotice)
-            | IncidentStep::Decided(ResponseDecision::NoNotice, _)
+            | IncidentStep::Decide(IncidentDutyStep::NoNotice)
+            | IncidentStep::Decided(IncidentDutyStep::NoNotice, _)
                 if self.text.0.is_empty() =>
             {
                 Err(Rejection::ReasonMissing)
             }
             IncidentStep::Decided(decision, at) => {
-                require(*decision != ResponseDecision::Closed, Field::Kind).and(check_time_range(&[*at]))
+                require(*decision != IncidentDutyStep::Closed, Field::Kind).and(check_time_range(&[*at]))
             }
             IncidentStep::Scope(scope, _) => scope.check_limits(),
             _ => Ok(()),
@@ -404,7 +404,7 @@ impl Rule for AddIncidentEntry {
             return Ok(Effects::unchanged(self.number));
         }
         row.apply_step(&self.step, context.now, level(context.view)?)?;
-        if self.step == IncidentStep::Decide(ResponseDecision::Closed) {
+        if self.step == IncidentStep::Decide(IncidentDutyStep::Closed) {
             row.settings_at_close = Some(privacy_settings(context.view)?);
         }
         let mut effects = save_matter(&row);

@@ -13,7 +13,7 @@
 //! a8 kind u8 | number u32            CopyRequestRow, AlertRow, IncidentRow or ReviewRow
 //! a9 incident u32 | entry u32        IncidentEntryRow    aa review u32 | place u32     Grantee
 //! ab kind u8 | actor[16] | time[8]   marker of an alert    ac program[16] | day u32      u32: charts in its busiest hour
-//! ad 0, 1, 2                         PrivacySettings, the encrypted statement, AlertScan
+//! ad 0, 1, 2                         PrivacySettings, the encrypted statement, AlertScanProgress
 //! ae holder                          Residence
 //! ```
 
@@ -26,18 +26,18 @@ mod residency;
 mod reviews;
 pub mod settings;
 
-pub use affected::{AffectedScope, affected_patients, may_be_outdated_since};
+pub use affected::{AffectedScope, affected_may_have_changed, affected_patients};
 pub use alerts::{
-    AlertKind, AlertRow, AlertScan, NewAlert, NoteUse, ProgramPeak, ReviewAlert, UnusualUse, alert_scan,
-    alert_with_lower_count, is_alert_raised, recent_peak_charts,
+    AlertKind, AlertRow, AlertScanProgress, NewAlert, NoteUse, ProgramBusiestHour, ReviewAlert, UnusualUse, alert_scan,
+    alert_with_lower_count, is_alert_raised, recent_hourly_charts_max,
 };
 pub use copies::{CopyRequestRow, EndCopy, NoteExported, OpenCopy};
 pub use incidents::{
-    AddIncidentEntry, AffectedCounts, IncidentEntryRow, IncidentRow, IncidentStep, OpenIncident, ResponseDecision,
+    AddIncidentEntry, AffectedCounts, IncidentDutyStep, IncidentEntryRow, IncidentRow, IncidentStep, OpenIncident,
     ResponsePhase, TEXT_BYTES_MAX, incident_entries,
 };
 pub use matter::{Attribution, Matter, matter, matters};
-pub use residency::{DeclareCountry, Residence, SetTransferBasis, confirmed_residence};
+pub use residency::{DeclareCountry, Residence, SetTransferBasis, confirmed_holder_country};
 pub use reviews::{Grantee, ReviewRow, SignReview, grantees, reviewed_grantees};
 pub use settings::{Holiday, PrivacySettings, SetPrivacySettings, SetStatement, inventory_statement, privacy_settings};
 

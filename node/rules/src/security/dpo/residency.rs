@@ -10,7 +10,7 @@ use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{key, prefix, read};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::ops::backup::rows::archive_copies;
-use crate::ops::members::countries::{HOME_COUNTRY, check_transfer_basis, is_country, transfer_basis_key};
+use crate::ops::members::countries::{HOME_COUNTRY, check_transfer_basis, is_country, transfer_basis_row_key};
 use crate::ops::members::rows::node;
 use minicbor::{Decode, Encode};
 
@@ -24,7 +24,7 @@ pub struct Residence {
     pub signed: Attribution,
 }
 
-fn residence_key(holder: KeyHolder) -> Vec<u8> {
+fn holder_country_row_key(holder: KeyHolder) -> Vec<u8> {
     match holder {
         KeyHolder::Node(node) => key(prefix::RESIDENCE, &[&[0], &node.0.to_be_bytes()]),
         KeyHolder::Copy(copy) => key(prefix::RESIDENCE, &[&[1], copy.as_bytes()]),
@@ -32,8 +32,8 @@ fn residence_key(holder: KeyHolder) -> Vec<u8> {
 }
 
 /// Returns `None` while nobody has confirmed the holder's country.
-pub fn confirmed_residence(view: &dyn View, holder: KeyHolder) -> Result<Option<Residence>, ViewFault> {
-    read(view, &residence_key(holder))
+pub fn confirmed_holder_country(view: &dyn View, holder: KeyHolder) -> Result<Option<Residence>, ViewFault> {
+    read(view, &holder_country_row_key(holder))
 }
 
 /// Confirms that a node or a copy is in this country.
@@ -66,7 +66,7 @@ impl Rule for DeclareCountry {
         }
         check_transfer_basis(context.view, &self.1)?;
         Ok(Effects::row(
-            residence_key(self.0),
+            holder_country_row_key(self.0),
             &Residence { country: self.1.clone(), signed: Attribution::from_context(context) },
         ))
     }
@@ -99,8 +99,8 @@ impl Rule for SetTransferBasis {
 
     fn decide(&self, _: &RuleContext<'_>) -> RuleResult {
         Ok(match self.basis.trim() {
-            "" => Effects::changed(1, Changes::from([(transfer_basis_key(&self.country), None)])),
-            basis => Effects::row(transfer_basis_key(&self.country), &basis),
+            "" => Effects::changed(1, Changes::from([(transfer_basis_row_key(&self.country), None)])),
+            basis => Effects::row(transfer_basis_row_key(&self.country), &basis),
         })
     }
 }

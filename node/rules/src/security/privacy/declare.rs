@@ -30,7 +30,7 @@ impl Rule for DeclareDestroyed {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        check_out_of_use(context.view, self.0)?;
+        check_key_holder_unused(context.view, self.0)?;
         if erasure_rows::declared_destroyed_at(context.view, self.0)?.is_some() {
             return Ok(Effects::unchanged(1));
         }
@@ -56,7 +56,7 @@ impl Rule for DeclareStolen {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        check_out_of_use(context.view, self.0)?;
+        check_key_holder_unused(context.view, self.0)?;
         if erasure_rows::declared_stolen_at(context.view, self.0)?.is_some() {
             return Ok(Effects::unchanged(1));
         }
@@ -64,7 +64,7 @@ impl Rule for DeclareStolen {
     }
 }
 
-fn check_out_of_use(view: &dyn View, holder: KeyHolder) -> Result<(), RuleError> {
+fn check_key_holder_unused(view: &dyn View, holder: KeyHolder) -> Result<(), RuleError> {
     let is_out_of_use = match holder {
         KeyHolder::Node(node) => {
             crate::ops::members::rows::node(view, node)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?;

@@ -1,9 +1,9 @@
 //! Carries an erasure out, and records what follows it.
 
-use super::request::{after_cancellation, check_erasure_targets, erasure_effects, save_erasure};
+use super::request::{cancelled_or_reset_erasure, check_erasure_targets, erasure_effects, save_erasure};
 use super::rows::{CancellationCause, ErasureProgress, ErasureReason, ErasureRow, ErasureTarget};
 use super::sweep::{delete_patient_objects, destroy_patient_key};
-use super::wait::units_without_drained_report;
+use super::wait::units_lacking_outbox_report;
 use crate::base::id::PatientId;
 use crate::base::planted::{Bug, planted};
 use crate::base::view::{View, ViewFault};
@@ -48,13 +48,16 @@ impl Rule for Erase {
             return Err(Rejection::WrongStage.into());
         };
         if wait_clock::current_minute(context.view)? < due
-            || !units_without_drained_report(context.view, due, context.now)?.is_empty()
+            || !units_lacking_outbox_report(context.view, due, context.now)?.is_empty()
         {
             return Err(Rejection::StillWaiting.into());
         }
         if let Some(cause) = cancellation_cause(context, &row)? {
-            let cancelled =
-                save_erasure(context, &after_cancellation(row, context, cause), Some(SensitiveKind::ErasureCancelled))?;
+            let cancelled = save_erasure(
+                context,
+                &cancelled_or_reset_erasure(row, context, cause),
+                Some(SensitiveKind::ErasureCancelled),
+            )?;
             return Ok(Effects { refusal: Some(Rejection::WrongStage), ..cancelled });
         }
         destroy_patient_keys(context, Edit::new(context.view), row)
@@ -161,7 +164,7 @@ impl Rule for ReleasePatient {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut edit = Edit::new(context.view);
         let is_new = imports::release_erased_label(&mut edit, self.0)?.ok_or(Rejection::WrongStage)?;
-        super::tokens::release_label_tokens(&mut edit, self.0)?;
+        super::tokens::allow_erased_label_reimport(&mut edit, self.0)?;
         Ok(if is_new { Effects::changed(0, edit.into_changes()) } else { Effects::unchanged(0) })
     }
 }

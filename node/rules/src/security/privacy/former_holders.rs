@@ -12,7 +12,7 @@ use crate::model::level;
 use crate::model::level::LEVEL_5;
 use crate::model::row::Edit;
 use crate::ops::backup::rows::{
-    CopyContent, CopyKind, CopyMedium, CopyRow, archive_copies, archive_copy_key, forgotten_copy_key,
+    CopyContent, CopyKind, CopyMedium, CopyRow, archive_copies, archive_copy_row_key, forgotten_copy_row_key,
 };
 use crate::ops::members::rows as members;
 use crate::ops::members::rows::NodeRow;
@@ -44,7 +44,7 @@ pub fn record_replaced_server(view: &dyn View, node: NodeId, at: ClusterTime) ->
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn record_source_copy(
+pub fn record_restore_source(
     view: &dyn View,
     copy: CopyId,
     mut place: String,
@@ -52,12 +52,12 @@ pub fn record_source_copy(
 ) -> Result<Changes, ViewFault> {
     let mut edit = Edit::new(view);
     let is_known =
-        archive_copies(view)?.iter().any(|(id, _)| *id == copy) || view.get(&forgotten_copy_key(copy))?.is_some();
+        archive_copies(view)?.iter().any(|(id, _)| *id == copy) || view.get(&forgotten_copy_row_key(copy))?.is_some();
     if level::level(view)? >= LEVEL_5 && !is_known {
         place.retain(|sign| !sign.is_control());
         let content =
             CopyContent { location: place, period: Interval { start: at, end: at }, bytes: 0, missing_chunks: 0 };
-        edit.put(forgotten_copy_key(copy), &CopyRow::new(content, at));
+        edit.put(forgotten_copy_row_key(copy), &CopyRow::new(content, at));
     }
     Ok(edit.into_changes())
 }
@@ -73,7 +73,7 @@ pub fn record_oldest_keys_time(view: &dyn View, copy: CopyId, keys_from: Cluster
         && let Some(medium) = &mut row.medium
     {
         medium.oldest_keys_at = Some(keys_from);
-        edit.put(archive_copy_key(copy), &row);
+        edit.put(archive_copy_row_key(copy), &row);
     }
     Ok(edit.into_changes())
 }
@@ -87,7 +87,7 @@ pub fn record_last_copy_update(view: &dyn View, copy: CopyId, at: ClusterTime) -
     if let Some((_, mut row)) = archive_copies(view)?.into_iter().find(|(id, row)| *id == copy && row.backed_up_at < at)
     {
         (row.backed_up_at, row.content.period.end, row.connected_since, row.failure) = (at, at, Some(at), None);
-        edit.put(archive_copy_key(copy), &row);
+        edit.put(archive_copy_row_key(copy), &row);
     }
     Ok(edit.into_changes())
 }
@@ -110,7 +110,7 @@ pub(super) fn record_later_key_holders(
     let known = archive_copies(edit)?;
     for (copy, row) in archive_copies(newest)? {
         if known.iter().all(|(id, _)| *id != copy) {
-            edit.put(forgotten_copy_key(copy), &row);
+            edit.put(forgotten_copy_row_key(copy), &row);
         }
     }
     Ok(())
@@ -155,6 +155,6 @@ fn record_former_server(
         name: None,
         recovery_key_number: None,
     });
-    edit.put(forgotten_copy_key(former_server_id(node, row)), &CopyRow { medium, ..CopyRow::new(content, at) });
+    edit.put(forgotten_copy_row_key(former_server_id(node, row)), &CopyRow { medium, ..CopyRow::new(content, at) });
     Ok(())
 }

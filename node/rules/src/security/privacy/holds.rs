@@ -6,7 +6,7 @@ use crate::base::view::{Changes, View, ViewFault};
 use crate::clinic::erasure_rows;
 use crate::clinic::patients::rows::patient;
 use crate::clinic::people;
-use crate::clinic::people::{OtherParty, SUPERVISORS};
+use crate::clinic::people::{PartyBarredFromApproving, SUPERVISORS};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_6, level};
 use crate::model::limits::check_content_sizes;
@@ -39,7 +39,7 @@ impl Rule for SetHold {
             return Err(Rejection::PatientErased.into());
         }
         let row = HoldRow { at: context.now, by: context.actor, reason: self.1.clone(), lifted_by: None };
-        Ok(Effects::row(erasure_rows::legal_hold_key(self.0), &row))
+        Ok(Effects::row(erasure_rows::legal_hold_row_key(self.0), &row))
     }
 }
 
@@ -65,12 +65,12 @@ impl Rule for LiftHold {
         let row = erasure_rows::legal_hold(context.view, self.0)?.ok_or(Rejection::WrongStage)?;
         let Some(first) = first_lift_approver(context.view, &row)? else {
             return Ok(Effects::row(
-                erasure_rows::legal_hold_key(self.0),
+                erasure_rows::legal_hold_row_key(self.0),
                 &HoldRow { lifted_by: Some(context.actor), ..row },
             ));
         };
-        people::check_different_person(context, OtherParty::Login(first.id))?;
-        Ok(Effects::changed(2, Changes::from([(erasure_rows::legal_hold_key(self.0), None)])))
+        people::check_different_person(context, PartyBarredFromApproving::Login(first.id))?;
+        Ok(Effects::changed(2, Changes::from([(erasure_rows::legal_hold_row_key(self.0), None)])))
     }
 }
 

@@ -1,7 +1,7 @@
 //! The erasure list in a running cluster: signing it, and loading a list that is newer than a restored archive.
 
 use super::erase::destroy_patient_keys;
-use super::request::{after_cancellation, erasure_effects};
+use super::request::{cancelled_or_reset_erasure, erasure_effects};
 use super::retention::retention_period;
 use super::rows::{
     CancellationCause, ErasureProgress, ErasureReason, ErasureRow, ErasureTarget, ListSignature, PrivacyHead,
@@ -81,7 +81,10 @@ pub(super) fn unerased_targets(view: &dyn View, entries: &[ErasureListEntry]) ->
 }
 
 /// The patients of these list entries who are neither erased nor hidden by a doubted erasure.
-pub(super) fn visible_targets(view: &dyn View, entries: &[ErasureListEntry]) -> Result<Vec<ErasureTarget>, ViewFault> {
+pub(super) fn unhidden_erasure_targets(
+    view: &dyn View,
+    entries: &[ErasureListEntry],
+) -> Result<Vec<ErasureTarget>, ViewFault> {
     let mut targets = Vec::new();
     for one in unerased_targets(view, entries)? {
         targets.extend((!erasure_rows::is_patient_hidden(view, one.patient)?).then_some(one));
@@ -150,7 +153,7 @@ impl Rule for LoadErasureList {
         if self.entries.is_empty() {
             let list_checked_incarnation = cluster(context.view)?.map_or(0, |row| row.incarnation());
             edit.put(
-                erasure_rows::privacy_head_key(),
+                erasure_rows::privacy_head_row_key(),
                 &PrivacyHead { list_checked_incarnation, ..erasure_rows::privacy_head(context.view)? },
             );
         }
@@ -163,14 +166,14 @@ impl Rule for LoadErasureList {
         let patients = if self.is_verified {
             unerased_targets(context.view, &self.entries)?
         } else {
-            visible_targets(context.view, &self.entries)?
+            unhidden_erasure_targets(context.view, &self.entries)?
         };
         if patients.is_empty() {
             Ok(Effects::changed(0, edit.into_changes()))
         } else if self.is_verified {
             erase_verified_patients(context, edit, patients)
         } else {
-            hide_doubted_patients(context, edit, patients)
+            hide_unverified_list_patients(context, edit, patients)
         }
     }
 }
@@ -194,13 +197,17 @@ fn erase_verified_patients(context: &RuleContext<'_>, mut edit: Edit<'_>, patien
 }
 
 /// Opens a doubted erasure, which hides the patients of an unverified list until two people decide.
-fn hide_doubted_patients(context: &RuleContext<'_>, mut edit: Edit<'_>, patients: Vec<ErasureTarget>) -> RuleResult {
+fn hide_unverified_list_patients(
+    context: &RuleContext<'_>,
+    mut edit: Edit<'_>,
+    patients: Vec<ErasureTarget>,
+) -> RuleResult {
     // A registration is in at most one undecided erasure, so stop the other one. Any step of that erasure would unhide
     // the patient.
     for one in &patients {
         let number = erasure_rows::undecided_erasure_of(&edit, one.patient)?;
         if let Some(other) = number.map(|number| erasure_rows::erasure(&edit, number)).transpose()?.flatten() {
-            after_cancellation(other, context, CancellationCause::Restore).save(&mut edit)?;
+            cancelled_or_reset_erasure(other, context, CancellationCause::Restore).save(&mut edit)?;
         }
     }
     let row = ErasureRow::new(context.view, ErasureReason::Doubted, patients, context.now)?;
@@ -231,7 +238,7 @@ impl Rule for SignErasureList {
         let mut edit = Edit::new(context.view);
         let covers = |one: &ListSignature| (one.list_length, one.cluster_key);
         if head.list_length == self.0.list_length && head.signature.as_ref().map(covers) != Some(covers(&self.0)) {
-            edit.put(erasure_rows::privacy_head_key(), &PrivacyHead { signature: Some(self.0.clone()), ..head });
+            edit.put(erasure_rows::privacy_head_row_key(), &PrivacyHead { signature: Some(self.0.clone()), ..head });
             announce_in_edit(context, &mut edit, SensitiveKind::ErasuresListed)?;
         }
         Ok(Effects::unaudited(edit.into_changes()))

@@ -28,7 +28,8 @@ pub(crate) use rights::scope;
 pub use declare::{DeclareDestroyed, DeclareStolen};
 pub use erase::{Erase, ReleasePatient, Sweep};
 pub use former_holders::{
-    FORMER_SERVER_SUFFIX, record_last_copy_update, record_oldest_keys_time, record_replaced_server, record_source_copy,
+    FORMER_SERVER_SUFFIX, record_last_copy_update, record_oldest_keys_time, record_replaced_server,
+    record_restore_source,
 };
 pub use holds::{LiftHold, SetHold, first_lift_approver};
 pub use list::{
@@ -43,4 +44,6 @@ pub use tokens::{
     NoteErasureTokens, NoteForeignTokens, foreign_erasure_keys, matches_erased_patient, patients_with_erasure_token,
     tokens_of_erased_patients,
 };
-pub use wait::{CountMinutes, DRAINED_REPORT_TTL_MS, NoteDrained, needs_wait_clock, units_without_drained_report};
+pub use wait::{
+    CountMinutes, DRAINED_REPORT_TTL_MS, NoteDrained, has_unexpired_waiting_period, units_lacking_outbox_report,
+};

@@ -5,7 +5,7 @@ use super::rows::{CancellationCause, ErasureProgress, ErasureReason, ErasureRow,
 use crate::base::id::{ActorId, PatientId};
 use crate::base::view::{View, ViewFault};
 use crate::clinic::erasure_rows;
-use crate::clinic::people::OtherParty;
+use crate::clinic::people::PartyBarredFromApproving;
 use crate::clinic::provisional::rows::PendingRow;
 use crate::clinic::{patients, people};
 use crate::model::audit_entry::{Action, Module, Object};
@@ -102,7 +102,7 @@ impl Rule for ConfirmErasure {
                 save_erasure(context, &row, Some(SensitiveKind::ErasureRequested))
             }
             Some(officer) if has_role(Role::Manager)? => {
-                people::check_different_person(context, OtherParty::Login(officer.id))?;
+                people::check_different_person(context, PartyBarredFromApproving::Login(officer.id))?;
                 row.confirmed = Some((context.actor, context.now));
                 row.stage = ErasureProgress::Waiting(wait_clock::due_minute_after(context.view, WAIT_DAYS)?);
                 save_erasure(context, &row, Some(SensitiveKind::ErasureWaits))
@@ -141,7 +141,7 @@ impl Rule for CancelErasure {
                         None,
                     );
                 }
-                Some(first) => people::check_different_person(context, OtherParty::Login(first.id))?,
+                Some(first) => people::check_different_person(context, PartyBarredFromApproving::Login(first.id))?,
             }
         }
         let stage = ErasureProgress::Cancelled(context.now, CancellationCause::Person);
@@ -221,12 +221,16 @@ fn cancel_erasures(
     if all.is_empty() {
         return Ok(());
     }
-    all.into_iter().try_for_each(|row| after_cancellation(row, context, cause).save(edit))?;
+    all.into_iter().try_for_each(|row| cancelled_or_reset_erasure(row, context, cause).save(edit))?;
     announce_in_edit(context, edit, SensitiveKind::ErasureCancelled)
 }
 
 /// Returns the erasure as cancelled. A doubted erasure instead keeps hiding its patients, and two people must decide again.
-pub(super) fn after_cancellation(row: ErasureRow, context: &RuleContext<'_>, cause: CancellationCause) -> ErasureRow {
+pub(super) fn cancelled_or_reset_erasure(
+    row: ErasureRow,
+    context: &RuleContext<'_>,
+    cause: CancellationCause,
+) -> ErasureRow {
     match row.basis {
         ErasureReason::Doubted => reset_approvals(row),
         _ => ErasureRow { stage: ErasureProgress::Cancelled(context.now, cause), ..row },

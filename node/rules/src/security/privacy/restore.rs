@@ -1,7 +1,7 @@
 //! The changes that keep a restore from bringing back an erased patient. They are not commands, because no node runs yet.
 
 use super::former_holders::record_later_key_holders;
-use super::list::{resolve_list_entries, visible_targets};
+use super::list::{resolve_list_entries, unhidden_erasure_targets};
 use super::request::reset_approvals;
 use super::rows::{CancellationCause, ErasureProgress, ErasureReason, ErasureRow, PrivacyHead};
 use super::sweep::{add_to_erasure_list, delete_patient_objects, destroy_patient_key};
@@ -52,7 +52,7 @@ pub fn hide_listed_patients(
     at: ClusterTime,
 ) -> Result<(Changes, u64), ViewFault> {
     let mut edit = Edit::new(view);
-    let hidden = visible_targets(view, &resolve_list_entries(view, list)?)?;
+    let hidden = unhidden_erasure_targets(view, &resolve_list_entries(view, list)?)?;
     for patients in hidden.chunks(super::PATIENTS_MAX) {
         level::raise_restored_level(&mut edit, LEVEL_5, at)?;
         ErasureRow::new(&edit, ErasureReason::Doubted, patients.to_vec(), at)?.save(&mut edit)?;
@@ -83,7 +83,7 @@ pub fn cancel_undecided_erasures(view: &dyn View, at: ClusterTime) -> Result<Cha
 /// The rows cannot be read.
 pub fn carry_over_privacy_rows(restored: &dyn View, newest: &dyn View, at: ClusterTime) -> Result<Changes, ViewFault> {
     let mut edit = Edit::new(restored);
-    let is_used = newest.get(&erasure_rows::privacy_head_key())?.is_some()
+    let is_used = newest.get(&erasure_rows::privacy_head_row_key())?.is_some()
         || !erasure_rows::legal_holds(newest, None, 1)?.is_empty();
     if is_used {
         level::raise_restored_level(&mut edit, LEVEL_5, at)?;
@@ -109,13 +109,13 @@ pub fn carry_over_privacy_rows(restored: &dyn View, newest: &dyn View, at: Clust
             let stub = [
                 key.to_vec(),
                 data_key_row_key(KeyOwner::Patient(id)),
-                imports::rows::import_mark_key(ImportSubject::Patient(id)),
+                imports::rows::import_mark_row_key(ImportSubject::Patient(id)),
             ];
             stub.into_iter().try_for_each(|key| copy(&mut edit, key))?;
         }
         Ok(())
     })?;
-    imports::copy_erased_label_notes(&mut edit, newest)?;
+    imports::copy_erased_label_links(&mut edit, newest)?;
     carry_over_erasure_tokens(&mut edit, newest, at)?;
     for prefix in [prefix::DESTROYED, prefix::FORGOTTEN_COPY] {
         for_each_row(newest, of_kind(prefix), &mut |key, _| copy(&mut edit, key.to_vec()))?;
@@ -124,7 +124,10 @@ pub fn carry_over_privacy_rows(restored: &dyn View, newest: &dyn View, at: Clust
         for_each_row(newest, of_kind(prefix::PURGED), &mut |key, _| copy(&mut edit, key.to_vec()))?;
         copy(&mut edit, purge::purge_row_key())?;
         let chart_years = erasure_rows::privacy_head(newest)?.chart_years;
-        edit.put(erasure_rows::privacy_head_key(), &PrivacyHead { chart_years, ..erasure_rows::privacy_head(&edit)? });
+        edit.put(
+            erasure_rows::privacy_head_row_key(),
+            &PrivacyHead { chart_years, ..erasure_rows::privacy_head(&edit)? },
+        );
     }
     Ok(edit.into_changes())
 }

@@ -223,7 +223,7 @@ impl Rule for SetRetention {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let head = PrivacyHead { chart_years: Some(self.0), ..erasure_rows::privacy_head(context.view)? };
-        Ok(Effects::row(erasure_rows::privacy_head_key(), &head))
+        Ok(Effects::row(erasure_rows::privacy_head_row_key(), &head))
     }
 }
 

@@ -21,7 +21,7 @@ use std::collections::BTreeSet;
 pub(super) fn destroy_patient_key(edit: &mut Edit<'_>, id: PatientId, at: ClusterTime) -> Result<(), ViewFault> {
     let Some(row) = patients::rows::patient(edit, id)?.filter(|row| row.erased_at.is_none()) else { return Ok(()) };
     edit.write(patients::withdraw_patient(edit, at, id, PatientRow { erased_at: Some(at), ..row })?);
-    edit.delete(erasure_rows::legal_hold_key(id));
+    edit.delete(erasure_rows::legal_hold_row_key(id));
     if let Some(key) = data_key(edit, KeyOwner::Patient(id))? {
         add_to_erasure_list(edit, key.key_id, at)?;
         edit.put(data_key_row_key(KeyOwner::Patient(id)), &key.erased());
@@ -34,7 +34,7 @@ pub(super) fn add_to_erasure_list(edit: &mut Edit<'_>, key: KeyId, at: ClusterTi
     if edit.get(&erasure_rows::erasure_list_row_key(key))?.is_none() {
         let mut head = erasure_rows::privacy_head(edit)?;
         head.list_length = head.list_length.saturating_add(1);
-        edit.put(erasure_rows::privacy_head_key(), &head);
+        edit.put(erasure_rows::privacy_head_row_key(), &head);
         edit.put(erasure_rows::erasure_list_row_key(key), &at);
     }
     Ok(())
@@ -61,7 +61,7 @@ pub(super) fn delete_patient_objects(
     for (id, row) in records::records_of_patient(edit, patient, None, Order::Ascending, None, limit - deleted.len())? {
         (1..=row.version).for_each(|version| edit.delete(records::record_version_key(id, version)));
         edit.delete(records::record_by_patient_key(patient, row.authored_at, id));
-        edit.delete(records::record_key(id));
+        edit.delete(records::record_row_key(id));
         deleted.push(ImportSubject::Record(id));
     }
     for (id, row) in files::open_uploads_of_patient(edit, patient, limit - deleted.len())? {
@@ -84,14 +84,14 @@ pub(super) fn delete_patient_objects(
         (1..=row.version).for_each(|version| edit.delete(consents::consent_version_key(id, version)));
         edit.delete(consents::consent_by_patient_key(patient, id));
         edit.delete(consents::import_undo_marker_key(id));
-        edit.delete(consents::consent_key(id));
+        edit.delete(consents::consent_row_key(id));
         deleted.push(ImportSubject::Consent(id));
     }
     if deleted.len() < limit && patients::rows::patient_version(edit, patient, 1)?.is_some() {
         let versions = patients::rows::patient(edit, patient)?.map_or(0, |row| row.version);
         (1..=versions).for_each(|version| edit.delete(patients::rows::patient_version_key(patient, version)));
         unlink_erased_patient(edit, patient)?;
-        edit.delete(consents::objection_key(patient));
+        edit.delete(consents::objection_row_key(patient));
         imports::erase_import_items(edit, ImportSubject::Merge(patient), sources)?;
         deleted.push(ImportSubject::Patient(patient));
     }
@@ -106,16 +106,16 @@ fn unlink_erased_patient(edit: &mut Edit<'_>, erased: PatientId) -> Result<(), V
     for id in patients::rows::merged_registrations(edit, erased)? {
         staying.extend((!patients::rows::is_erased(edit, id)?).then_some(id));
     }
-    staying.iter().for_each(|id| edit.put(patients::rows::merged_registrations_key(*id), &staying));
-    edit.delete(patients::rows::merged_registrations_key(erased));
+    staying.iter().for_each(|id| edit.put(patients::rows::merged_registrations_row_key(*id), &staying));
+    edit.delete(patients::rows::merged_registrations_row_key(erased));
     for other in patients::distinct_registrations(edit, erased)? {
         let mut others = patients::distinct_registrations(edit, other)?;
         others.retain(|id| *id != erased);
-        edit.put(patients::distinct_registrations_key(other), &others);
+        edit.put(patients::distinct_registrations_row_key(other), &others);
     }
     // Delete only a row that exists: below level 7, all versions of the binary must produce the same changes.
-    if edit.get(&patients::distinct_registrations_key(erased))?.is_some() {
-        edit.delete(patients::distinct_registrations_key(erased));
+    if edit.get(&patients::distinct_registrations_row_key(erased))?.is_some() {
+        edit.delete(patients::distinct_registrations_row_key(erased));
     }
     Ok(())
 }

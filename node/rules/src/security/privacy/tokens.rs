@@ -58,13 +58,13 @@ impl NoteErasureTokens {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn restored_rows(&self, restored: &dyn View) -> Result<Changes, ViewFault> {
+    pub fn token_rows_for_restore(&self, restored: &dyn View) -> Result<Changes, ViewFault> {
         Ok(if level::level(restored)? < LEVEL_7 { Changes::new() } else { self.rows() })
     }
 
     fn rows(&self) -> Changes {
         let mut changes = Changes::new();
-        self.tokens.iter().for_each(|token| put_marker(&mut changes, erasure_token_key(*token, self.patient)));
+        self.tokens.iter().for_each(|token| put_marker(&mut changes, erasure_token_row_key(*token, self.patient)));
         changes
     }
 }
@@ -117,7 +117,7 @@ impl Rule for NoteForeignTokens {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        imports::load_actors_import(context, self.import)?;
+        imports::load_own_import(context, self.import)?;
         let mut changes = Changes::new();
         let mut count = foreign_erasure_keys(context.view)?.len();
         for (Tag(digest), sealed) in &self.keys {
@@ -126,7 +126,7 @@ impl Rule for NoteForeignTokens {
             put(&mut changes, row, sealed);
         }
         require(count <= FOREIGN_KEYS_MAX, Field::Tokens)?;
-        self.tokens.iter().for_each(|token| put_marker(&mut changes, erasure_token_key(*token, FOREIGN_PATIENT)));
+        self.tokens.iter().for_each(|token| put_marker(&mut changes, erasure_token_row_key(*token, FOREIGN_PATIENT)));
         Ok(Effects::unaudited(changes))
     }
 }
@@ -172,10 +172,10 @@ pub fn tokens_of_erased_patients(view: &dyn View) -> Result<Vec<Tag>, ViewFault>
 }
 
 /// Lets imports register the person of this label, although they have the tokens of an erased patient.
-pub(super) fn release_label_tokens(edit: &mut Edit<'_>, label: PatientId) -> Result<(), ViewFault> {
+pub(super) fn allow_erased_label_reimport(edit: &mut Edit<'_>, label: PatientId) -> Result<(), ViewFault> {
     if level::level(edit)? >= LEVEL_8 {
         let mut changes = Changes::new();
-        put_marker(&mut changes, erasure_token_key(RELEASED, current_patient_id(edit, label)?));
+        put_marker(&mut changes, erasure_token_row_key(RELEASED, current_patient_id(edit, label)?));
         edit.write(changes);
     }
     Ok(())
@@ -183,18 +183,18 @@ pub(super) fn release_label_tokens(edit: &mut Edit<'_>, label: PatientId) -> Res
 
 /// Whether the officer has released `label`. At every level, a release gives the erased registration's own label a new id.
 fn is_label_released(view: &dyn View, erased: PatientId, label: PatientId) -> Result<bool, ViewFault> {
-    Ok(current_patient_id(view, erased)? == label || view.get(&erasure_token_key(RELEASED, label))?.is_some())
+    Ok(current_patient_id(view, erased)? == label || view.get(&erasure_token_row_key(RELEASED, label))?.is_some())
 }
 
 fn current_patient_id(view: &dyn View, label: PatientId) -> Result<PatientId, ViewFault> {
-    Ok(PatientId::from_bytes(imports::follow_successors(view, ImportSubject::Patient(label))?.id()))
+    Ok(PatientId::from_bytes(imports::current_import_subject(view, ImportSubject::Patient(label))?.id()))
 }
 
 fn is_erased(view: &dyn View, patient: PatientId) -> Result<bool, ViewFault> {
     Ok(patient == FOREIGN_PATIENT || imports::is_erased_or_hidden(view, patient)?)
 }
 
-fn erasure_token_key(Tag(token): Tag, patient: PatientId) -> Vec<u8> {
+fn erasure_token_row_key(Tag(token): Tag, patient: PatientId) -> Vec<u8> {
     key(prefix::ERASURE_TOKEN, &[&token, patient.as_bytes()])
 }
 

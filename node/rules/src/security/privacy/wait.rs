@@ -52,11 +52,11 @@ impl Rule for CountMinutes {
         }
         let mut edit = Edit::new(context.view);
         let now = self.seen.saturating_add(self.minutes);
-        edit.put(wait_clock::wait_clock_key(), &now);
+        edit.put(wait_clock::wait_clock_row_key(), &now);
         people::activate_due_invitations(context, &mut edit, now)?;
         let mut announcements: Vec<_> = wait_deadlines(context.view)?
             .into_iter()
-            .filter(|(due, _)| wait_clock::starts_new_day(*due, self.seen, now))
+            .filter(|(due, _)| wait_clock::countdown_loses_a_day(*due, self.seen, now))
             .collect();
         announcements.dedup_by_key(|(_, kind)| *kind);
         announcements.into_iter().try_for_each(|(_, kind)| announce_in_edit(context, &mut edit, kind))?;
@@ -68,7 +68,7 @@ impl Rule for CountMinutes {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn needs_wait_clock(view: &dyn View) -> Result<bool, ViewFault> {
+pub fn has_unexpired_waiting_period(view: &dyn View) -> Result<bool, ViewFault> {
     let now = wait_clock::current_minute(view)?;
     Ok(wait_deadlines(view)?.into_iter().any(|(due, _)| due > now))
 }
@@ -105,7 +105,7 @@ impl Rule for NoteDrained {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         require(self.0 <= wait_clock::current_minute(context.view)?, Field::Content)?;
         let drained = OutboxDrained { minute: self.0, at: context.now };
-        Ok(Effects::unaudited(Effects::row(erasure_rows::outbox_drained_key(context.via), &drained).changes))
+        Ok(Effects::unaudited(Effects::row(erasure_rows::outbox_drained_row_key(context.via), &drained).changes))
     }
 }
 
@@ -114,7 +114,7 @@ impl Rule for NoteDrained {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn units_without_drained_report(view: &dyn View, due: u64, now: ClusterTime) -> Result<Vec<NodeId>, ViewFault> {
+pub fn units_lacking_outbox_report(view: &dyn View, due: u64, now: ClusterTime) -> Result<Vec<NodeId>, ViewFault> {
     let counts = |report: OutboxDrained| {
         report.minute >= due && now.millis().saturating_sub(report.at.millis()) <= DRAINED_REPORT_TTL_MS
     };

@@ -14,7 +14,7 @@ use crate::model::values::Sealed;
 use crate::model::wait_clock;
 use crate::ops::keys;
 use crate::ops::members::layout;
-use crate::ops::members::rows::{cluster, join_token_key, join_tokens};
+use crate::ops::members::rows::{cluster, join_token_row_key, join_tokens};
 use crate::ops::notices::{SensitiveKind, announce_in_edit};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
@@ -77,9 +77,9 @@ impl Rule for ProposeRotation {
             stage: RotationStage::Proposed,
         };
         let mut edit = Edit::new(context.view);
-        edit.put(rows::rotation_key(), &row);
+        edit.put(rows::rotation_row_key(), &row);
         // A server that joined with an older token would get the new key although the operator has not vouched for it.
-        join_tokens(context.view, PAGE_ROWS_MAX)?.iter().for_each(|row| edit.delete(join_token_key(&row.token)));
+        join_tokens(context.view, PAGE_ROWS_MAX)?.iter().for_each(|row| edit.delete(join_token_row_key(&row.token)));
         announce_in_edit(context, &mut edit, SensitiveKind::RotationProposed)?;
         Ok(Effects::changed(epoch, edit.into_changes()))
     }
@@ -110,7 +110,7 @@ impl Rule for NoteRecoveryKeyCheck {
         Ok(match self.proposed {
             None => Effects::row(rows::recovery_check_row_key(), &context.now),
             Some(root) => Effects::row(
-                rows::rotation_key(),
+                rows::rotation_row_key(),
                 &RotationRow { is_recovery_key_typed: true, ..proposed(context.view, root)? },
             ),
         })
@@ -143,7 +143,7 @@ impl Rule for ConfirmRotation {
         if row.confirmed_by.is_some() {
             return Ok(Effects::unchanged(row.epoch));
         }
-        people::check_approver_has_role(context.view, &row.proposed_by)?;
+        people::check_first_approver_role(context.view, &row.proposed_by)?;
         let mut edit = Edit::new(context.view);
         let mut due_minute = 0;
         if matches!(row.cause, RotationCause::RecoveryKeyLost | RotationCause::CaDriveLost) {
@@ -151,7 +151,7 @@ impl Rule for ConfirmRotation {
             announce_in_edit(context, &mut edit, SensitiveKind::RotationWaits)?;
         }
         let row = RotationRow { confirmed_by: Some(context.actor), due_minute, ..row };
-        edit.put(rows::rotation_key(), &row);
+        edit.put(rows::rotation_row_key(), &row);
         Ok(Effects::changed(row.epoch, edit.into_changes()))
     }
 }
@@ -182,7 +182,7 @@ impl Rule for CancelRotation {
 }
 
 fn cancel_rotation(context: &RuleContext<'_>, edit: &mut Edit<'_>, row: &RotationRow) -> Result<(), ViewFault> {
-    edit.put(rows::rotation_key(), &RotationRow { stage: RotationStage::Cancelled(context.now), ..row.clone() });
+    edit.put(rows::rotation_row_key(), &RotationRow { stage: RotationStage::Cancelled(context.now), ..row.clone() });
     announce_in_edit(context, edit, SensitiveKind::RotationCancelled)
 }
 
@@ -197,7 +197,7 @@ pub(crate) fn revoke_rotation_steps_by(
     if row.proposed_by.id == author {
         cancel_rotation(context, edit, &row)?;
     } else if row.confirmed_by.is_some_and(|manager| manager.id == author) {
-        edit.put(rows::rotation_key(), &RotationRow { confirmed_by: None, due_minute: 0, ..row });
+        edit.put(rows::rotation_row_key(), &RotationRow { confirmed_by: None, due_minute: 0, ..row });
     }
     Ok(())
 }
@@ -220,7 +220,7 @@ impl Rule for NoteRoot {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        Ok(Effects { node: Some(context.via), ..Effects::row(rows::root_key_report_key(context.via), &self.0) })
+        Ok(Effects { node: Some(context.via), ..Effects::row(rows::root_key_report_row_key(context.via), &self.0) })
     }
 }
 

@@ -18,6 +18,6 @@ mod switch;
 pub(crate) use decision::revoke_rotation_steps_by;
 
 pub use decision::{CancelRotation, ConfirmRotation, NoteRecoveryKeyCheck, NoteRoot, ProposeRotation};
-pub use restore::adjust_restored_keys;
+pub use restore::adjust_restored_rotation_rows;
 pub use rows::{RotationCause, RotationRow, RotationStage};
 pub use switch::{REWRAP_KEYS_MAX, RewrapKeys, SwitchKeys, keys_to_rewrap};

@@ -15,16 +15,16 @@ use minicbor::bytes::ByteVec;
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn adjust_restored_keys(view: &dyn View, epoch: u32, at: ClusterTime) -> Result<Changes, ViewFault> {
+pub fn adjust_restored_rotation_rows(view: &dyn View, epoch: u32, at: ClusterTime) -> Result<Changes, ViewFault> {
     let mut edit = Edit::new(view);
     let Some(cluster_row) = cluster(view)? else { return Ok(Changes::new()) };
     if cluster_row.epoch != epoch {
         edit.put(cluster_row_key(), &ClusterRow { epoch, ..cluster_row });
-        edit.delete(rows::rotation_key());
+        edit.delete(rows::rotation_row_key());
         raise_restored_level(&mut edit, LEVEL_5, at)?;
     }
     if let Some(row) = rows::rotation(&edit)?.filter(|row| row.stage == RotationStage::Proposed) {
-        edit.put(rows::rotation_key(), &RotationRow { stage: RotationStage::Cancelled(at), ..row });
+        edit.put(rows::rotation_row_key(), &RotationRow { stage: RotationStage::Cancelled(at), ..row });
     }
     if keys::data_key(view, KeyOwner::FormerEpoch)?.is_some() || keys::rewrap_cursor(view)?.is_some() {
         edit.put(keys::rewrap_cursor_key(), &ByteVec::from(Vec::new()));

@@ -106,34 +106,34 @@ impl RotationRow {
     }
 }
 
-pub(super) fn rotation_key() -> Vec<u8> {
+pub(super) fn rotation_row_key() -> Vec<u8> {
     key(prefix::ROTATION, &[])
 }
 
 /// The latest rotation.
 pub fn rotation(view: &dyn View) -> Result<Option<RotationRow>, ViewFault> {
-    read(view, &rotation_key())
+    read(view, &rotation_row_key())
 }
 
-pub(super) fn unexposed_epoch_key(epoch: u32) -> Vec<u8> {
+pub(super) fn routine_rotation_row_key(epoch: u32) -> Vec<u8> {
     key(prefix::UNEXPOSED_EPOCH, &[&epoch.to_be_bytes()])
 }
 
 /// The first epoch whose secrets are still safe in `epoch`: no rotation since then followed an exposure or a loss.
 pub fn first_unexposed_epoch(view: &dyn View, mut epoch: u32) -> Result<u32, ViewFault> {
-    while epoch > 1 && view.get(&unexposed_epoch_key(epoch))?.is_some() {
+    while epoch > 1 && view.get(&routine_rotation_row_key(epoch))?.is_some() {
         epoch -= 1;
     }
     Ok(epoch)
 }
 
-pub(super) fn root_key_report_key(node: NodeId) -> Vec<u8> {
+pub(super) fn root_key_report_row_key(node: NodeId) -> Vec<u8> {
     key(prefix::ROOT_HELD, &[&node.0.to_be_bytes()])
 }
 
 /// The newest root key that a unit has reported; `None` before the first rotation.
 pub fn newest_root_key_of(view: &dyn View, node: NodeId) -> Result<Option<KeyId>, ViewFault> {
-    read(view, &root_key_report_key(node))
+    read(view, &root_key_report_row_key(node))
 }
 
 pub(super) fn recovery_check_row_key() -> Vec<u8> {

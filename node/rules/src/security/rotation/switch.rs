@@ -58,21 +58,21 @@ impl Rule for SwitchKeys {
             edit.put(keys::data_key_row_key(owner), key);
         }
         edit.put(cluster_row_key(), &ClusterRow { epoch, ..cluster_row });
-        edit.put(keys::recovery_slot_key(), &row.recovery_slot);
+        edit.put(keys::recovery_slot_row_key(), &row.recovery_slot);
         edit.delete(keys::epoch_key_row_key(former));
         edit.put(keys::epoch_key_row_key(epoch), &self.epoch_key);
-        edit.put(keys::cluster_signing_keys_key(epoch), &self.signing_keys);
+        edit.put(keys::cluster_signing_keys_row_key(epoch), &self.signing_keys);
         edit.put(keys::rewrap_cursor_key(), &ByteVec::from(Vec::new()));
         edit.put(rows::recovery_check_row_key(), &context.now);
         if level(context.view)? >= LEVEL_6 {
             edit.put(rows::recovery_creation_row_key(epoch), &row.proposed_at);
         }
         edit.put(
-            rows::rotation_key(),
+            rows::rotation_row_key(),
             &RotationRow { stage: RotationStage::Switched { at: context.now, purge: None }, ..row },
         );
         if row.cause == RotationCause::NotExposed {
-            edit.put(rows::unexposed_epoch_key(epoch), &context.now);
+            edit.put(rows::routine_rotation_row_key(epoch), &context.now);
             edit.write(people::sign_out_all(context.view, |access| access.is_exposed)?);
         } else {
             edit.write(people::sign_out_all(context.view, |access| access.has_authenticator().then_some(true))?);
@@ -130,7 +130,7 @@ impl Rule for RewrapKeys {
         let purge = Some(purge::request_purge(&mut edit)?);
         if let Some(row @ RotationRow { stage: RotationStage::Switched { at, .. }, .. }) = rows::rotation(context.view)?
         {
-            edit.put(rows::rotation_key(), &RotationRow { stage: RotationStage::Switched { at, purge }, ..row });
+            edit.put(rows::rotation_row_key(), &RotationRow { stage: RotationStage::Switched { at, purge }, ..row });
         }
         Ok(Effects::changed(epoch, edit.into_changes()))
     }

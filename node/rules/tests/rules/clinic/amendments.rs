@@ -103,7 +103,7 @@ fn a_block_over_bookings_keeps_them_and_refuses_new_ones() {
 }
 
 #[test]
-fn readers_own_booking_opens_a_chart_only_after_anothers_check_in() {
+fn clinicians_own_booking_grants_chart_access_only_after_another_persons_check_in() {
     let (mut world, reader, reception) =
         (World::at_level(5), signed_in(9, Role::Clinician), actor_with_role(Role::Reception, None));
     let table = [

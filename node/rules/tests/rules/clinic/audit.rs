@@ -72,7 +72,7 @@ fn audit_entries_read_the_same_whether_or_not_they_share_a_row() {
             told.extend(world.apply(&envelope).audit);
         }
         let stored =
-            world.rows.rows().range(rows::audit_key(rows::AuditPosition { index: first, ordinal: 0 })..vec![0x71]);
+            world.rows.rows().range(rows::audit_row_key(rows::AuditPosition { index: first, ordinal: 0 })..vec![0x71]);
         assert_eq!(stored.count(), rows_expected);
         let (entries, head) = (all_audit_entries(&world), rows::audit_head(&world.rows).unwrap());
         assert_eq!(

@@ -158,7 +158,7 @@ impl VersionModel {
             ] {
                 marks.insert(rows::agenda_key(of, occupancy, interval, *id));
                 if class.is_long() && now.holds_slot() {
-                    *counts.entry(rows::long_bookings_key(of, class)).or_default() += 1;
+                    *counts.entry(rows::long_booking_count_key(of, class)).or_default() += 1;
                 }
             }
         }

@@ -4,7 +4,8 @@ use crate::world::*;
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::consents::RevokeConsent;
 use plantao_node_rules::clinic::images::{
-    MediaType, NewImage, OpenUpload, RESTORABLE_MS, ReinstateFile, WithdrawFile, may_read_consent_form, read_rejection,
+    MediaType, NewImage, OpenUpload, RESTORABLE_MS, ReinstateFile, WithdrawFile, file_read_rejection,
+    may_read_consent_form,
 };
 use plantao_node_rules::model::outcome::Field;
 use plantao_node_rules::*;
@@ -57,7 +58,7 @@ fn row(world: &World, n: u8) -> rows::ImageRow {
 }
 
 fn refusal_to_read(world: &World, n: u8) -> Option<Rejection> {
-    read_rejection(&world.rows, &row(world, n), time(world.now)).unwrap()
+    file_read_rejection(&world.rows, &row(world, n), time(world.now)).unwrap()
 }
 
 /// Stores a document that belongs to no patient.
@@ -110,7 +111,7 @@ fn a_document_needs_two_sites_and_level_five() {
 }
 
 #[test]
-fn only_a_consent_form_names_a_consent_and_it_outlives_the_revocation() {
+fn only_a_consent_form_links_to_a_consent_and_the_form_outlives_its_revocation() {
     let mut world = world_with_stores();
     let report = open_document(1, |document| document.consent = Some(consent(1)));
     assert_eq!(world.send(report), rejected(Rejection::Invalid { field: Field::Kind }));

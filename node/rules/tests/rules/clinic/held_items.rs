@@ -7,8 +7,8 @@ use plantao_node_rules::clinic::consents::{GrantConsent, RevokeConsent};
 use plantao_node_rules::clinic::imports::{BeginUndo, HeldVerdict, HoldItem, NoteSource, SettleHeld};
 use plantao_node_rules::model::outcome::{Field, ObjectKind};
 use plantao_node_rules::rows::{
-    HeldItemKey, HeldItemList, HeldReason, HeldRecord, HeldRow, ImportShortfall, NON_CLINICAL_TITLES_MAX, Purpose,
-    SourceNotes,
+    HeldItemCategory, HeldItemKey, HeldItemRow, HeldReason, HeldRecord, ImportOmissionCounts, NON_CLINICAL_TITLES_MAX,
+    Purpose, SourceNotes,
 };
 use plantao_node_rules::*;
 
@@ -24,7 +24,7 @@ fn hold_item(key: HeldItemKey, reason: HeldReason, text: Option<&str>) -> Comman
     });
     Command::HoldItem(HoldItem {
         key,
-        row: HeldRow { import: import(1), unit: unit(1), reason, record, is_dismissed: false, text_digest: None },
+        row: HeldItemRow { import: import(1), unit: unit(1), reason, record, is_dismissed: false, text_digest: None },
     })
 }
 
@@ -46,7 +46,7 @@ fn grant_for(purpose: Purpose) -> Command {
 
 pub(crate) fn samples() -> Vec<Command> {
     let notes = Some(SourceNotes { unit: unit(1), content: sealed("notes") });
-    let shortfall = Some(ImportShortfall { problems: 3, stopped_tables: 1 });
+    let shortfall = Some(ImportOmissionCounts { problems: 3, stopped_tables: 1 });
     vec![
         Command::NoteImport(note(1)),
         hold_item(key(1, 1), HeldReason::Identity, None),
@@ -72,7 +72,7 @@ fn world_with_import() -> World {
 }
 
 fn undecided_items(world: &World) -> [Vec<HeldItemKey>; 2] {
-    [HeldItemList::Markers, HeldItemList::Records].map(|shelf| {
+    [HeldItemCategory::Markers, HeldItemCategory::Records].map(|shelf| {
         let items = rows::undecided_held_items(&world.rows, shelf, Some("antigo"), &[], 10).unwrap();
         items.into_iter().map(|item| item.key).collect()
     })
@@ -149,7 +149,7 @@ fn held_items_are_erased_with_their_patient() {
 #[test]
 fn source_state_update_keeps_unset_fields_and_enforces_limits() {
     let mut world = world_with_import();
-    let shortfall = ImportShortfall { problems: 3, stopped_tables: 0 };
+    let shortfall = ImportOmissionCounts { problems: 3, stopped_tables: 0 };
     let first = NoteSource { shortfall: Some(shortfall), ..declare_non_clinical(["bairro".into(), "obs".into()]) };
     send_all(
         &mut world,

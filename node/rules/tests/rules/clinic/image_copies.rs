@@ -5,8 +5,8 @@
 use crate::world::*;
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::images::{
-    AbandonUpload, ChunkEntry, ChunkEpoch, ChunkHolders, CopyCounts, DropPart, ExpireIntents, FinishGc, PutTombstones,
-    RePlace, Receipt, gc_epoch, may_unlink_chunk,
+    AbandonUpload, ChunkEntry, ChunkHolders, ChunkWithTombstoneEpoch, CopyCounts, DropPart, ExpireIntents, FinishGc,
+    PutTombstones, RePlace, Receipt, gc_epoch, may_unlink_chunk,
 };
 use plantao_node_rules::rows::{ChunkTotals, ExpectedChunks, PartId, PartRow, StoreRow, UploadRow, UploadState};
 use plantao_node_rules::{rows, *};
@@ -87,7 +87,7 @@ impl ClusterModel {
     fn unlink_allowed_chunks(&mut self, node: usize) {
         let view = self.view(node).clone();
         for (chunk, tombstone) in rows::tombstones(&view, None, 99).unwrap() {
-            let what = ChunkEpoch { chunk, epoch: tombstone.epoch };
+            let what = ChunkWithTombstoneEpoch { chunk, epoch: tombstone.epoch };
             let Node { disk, receipt_epochs, .. } = &mut self.nodes[node];
             let receipt_epochs = receipt_epochs.get(&chunk).is_some_and(|epoch| *epoch >= tombstone.epoch);
             if !disk.contains(&chunk) || (!receipt_epochs && may_unlink_chunk(&view, what).unwrap()) {
@@ -102,7 +102,8 @@ impl ClusterModel {
         let view = self.view(node);
         let unnamed = self.nodes[node].disk.iter().filter(|chunk| !rows::is_chunk_referenced(view, **chunk).unwrap());
         let epoch = |chunk| rows::tombstone(view, chunk).unwrap().map_or(0, |row| row.epoch);
-        let chunks: Vec<_> = unnamed.map(|chunk| ChunkEpoch { chunk: *chunk, epoch: epoch(*chunk) }).collect();
+        let chunks: Vec<_> =
+            unnamed.map(|chunk| ChunkWithTombstoneEpoch { chunk: *chunk, epoch: epoch(*chunk) }).collect();
         if !chunks.is_empty() {
             self.reports.push(Command::PutTombstones(PutTombstones { node: NodeId(NODES[node].into()), chunks }));
         }
@@ -230,7 +231,7 @@ fn check_counters(view: &MemView) {
         .map(|(key, value)| (UploadId::from_bytes(key[1..].try_into().unwrap()), codec::decode_row(value).unwrap()))
         .collect();
     let in_state = |wanted: fn(UploadState) -> bool| uploads.iter().filter(|(_, row)| wanted(row.state)).count();
-    let head = rows::images_head(view).unwrap();
+    let head = rows::image_counters(view).unwrap();
     let committed = in_state(|state| matches!(state, UploadState::Committed(_)));
     let open = in_state(|state| state == UploadState::Open);
     assert_eq!(head.images as usize, committed);

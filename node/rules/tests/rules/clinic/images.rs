@@ -5,9 +5,9 @@ use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::clinic::consents::{GrantConsent, RevokeConsent};
 use plantao_node_rules::clinic::images::{
-    AbandonUpload, ChunkEpoch, ChunkHolders, CopyCounts, DropPart, ExpireIntents, FinishGc, ImageStatus, LEASE_MS_MAX,
-    OpenUpload, PutManifestPart, PutTombstones, RePlace, RenewIntent, UPLOAD_MS_MAX, gc_epoch, may_unlink_chunk,
-    read_rejection,
+    AbandonUpload, ChunkHolders, ChunkWithTombstoneEpoch, CopyCounts, DropPart, ExpireIntents, FinishGc, ImageStatus,
+    LEASE_MS_MAX, OpenUpload, PutManifestPart, PutTombstones, RePlace, RenewIntent, UPLOAD_MS_MAX, file_read_rejection,
+    gc_epoch, may_unlink_chunk,
 };
 use plantao_node_rules::ops::members::{RegisterStore, RetireStore};
 use plantao_node_rules::rows::{ChunkTotals, ExpectedChunks, ImageCursor, PartId, PlacedChunks, Purpose, UploadState};
@@ -57,7 +57,7 @@ fn image_commits_only_once_it_is_on_a_second_site() {
     assert!(there(&world));
     assert_eq!(world.send(commit_upload(1)), confirmed(1, false));
     assert_eq!(world.send(open_upload(1, 1, 1)), confirmed(0, false));
-    let head = rows::images_head(&world.rows).unwrap();
+    let head = rows::image_counters(&world.rows).unwrap();
     assert_eq!((head.images, head.image_bytes, head.open_uploads), (1, 1_048_577, 0));
     let row = rows::upload(&world.rows, upload(1)).unwrap().unwrap();
     assert_eq!((row.state, row.content), (UploadState::Committed(time(world.now - 2000)), sealed("")));
@@ -251,7 +251,7 @@ fn abandoned_upload_ends_when_its_lease_expires() {
     assert_eq!(rows::upload(view, upload(2)).unwrap(), None, "nothing hung on it");
     assert_eq!(rows::open_uploads(view, 9).unwrap()[0].0, upload(3));
     assert_eq!(rows::closed_uploads(view, 9).unwrap()[0].0, upload(1));
-    assert_eq!(rows::images_head(view).unwrap().open_uploads, 1);
+    assert_eq!(rows::image_counters(view).unwrap().open_uploads, 1);
     // The image's id is free for another try.
     send_all(&mut world, open_upload(4, 1, 1));
     assert_eq!(world.send(renew(1, 10_000)), rejected(Rejection::UploadClosed));
@@ -282,7 +282,7 @@ fn new_reference_removes_the_tombstone_of_an_unreferenced_chunk() {
     assert_eq!(rows::tombstone(&world.rows, chunk(1)).unwrap(), None, "an image names it");
     let tombstone = rows::tombstone(&world.rows, chunk(50)).unwrap().unwrap();
     assert_eq!((tombstone.epoch, tombstone.patient, tombstone.waiting.len()), (1, Some(patient(1)), 4));
-    let of = |n, epoch| ChunkEpoch { chunk: chunk(n), epoch };
+    let of = |n, epoch| ChunkWithTombstoneEpoch { chunk: chunk(n), epoch };
     let may = |world: &World, what| may_unlink_chunk(&world.rows, what).unwrap();
     assert!(may(&world, of(50, 1)) && !may(&world, of(50, 2)) && !may(&world, of(1, 1)));
     send_all(&mut world, open_upload(3, 3, 1));
@@ -298,11 +298,12 @@ fn new_reference_removes_the_tombstone_of_an_unreferenced_chunk() {
     send_all(&mut world, put_receipts(&[receipt(1, &chunks, 3, 3, 0)]));
 
     // A node reports orphaned chunks.
-    let orphans = |node, chunks: &[ChunkEpoch]| {
+    let orphans = |node, chunks: &[ChunkWithTombstoneEpoch]| {
         Command::PutTombstones(PutTombstones { node: NodeId(node), chunks: chunks.to_vec() })
     };
-    let finish =
-        |node, chunks: &[ChunkEpoch]| Command::FinishGc(FinishGc { node: NodeId(node), chunks: chunks.to_vec() });
+    let finish = |node, chunks: &[ChunkWithTombstoneEpoch]| {
+        Command::FinishGc(FinishGc { node: NodeId(node), chunks: chunks.to_vec() })
+    };
     assert_eq!(world.send(orphans(1, &[of(1, 0), of(50, 0)])), confirmed(0, false), "named");
     send_all(&mut world, orphans(1, &[of(1, 0), of(60, 0), of(61, 0)]));
     assert_eq!(world.send(orphans(2, &[of(60, 0)])), confirmed(0, false), "it has one already");
@@ -317,7 +318,7 @@ fn new_reference_removes_the_tombstone_of_an_unreferenced_chunk() {
     send_all(&mut world, Command::RetireStore(RetireStore { node: NodeId(4), incarnation: incarnation(4) }));
     send_all(&mut world, finish(2, &[of(60, 3)]));
     assert_eq!(rows::tombstone(&world.rows, chunk(60)).unwrap(), None);
-    let head = rows::images_head(&world.rows).unwrap();
+    let head = rows::image_counters(&world.rows).unwrap();
     assert_eq!((head.epoch, head.epoch_floor, head.tombstones), (3, 3, 1));
     assert_eq!(rows::tombstones(&world.rows, None, 9).unwrap()[0].0, chunk(61));
     assert!(rows::tombstones(&world.rows, Some(chunk(61)), 9).unwrap().is_empty());
@@ -326,13 +327,13 @@ fn new_reference_removes_the_tombstone_of_an_unreferenced_chunk() {
 /// A node that finds the chunk later restarts the tombstone's wait. The chunk still belongs to the same patient, whose next
 /// upload may be about to name it.
 #[test]
-fn restarted_tombstone_keeps_its_patient() {
+fn chunk_tombstone_keeps_its_patient_when_its_wait_restarts() {
     let mut world = image_world();
     send_all(&mut world, open_upload(1, 1, 1));
     send_all(&mut world, put_part(1, two_chunks(1, 50)));
     send_all(&mut world, Command::AbandonUpload(AbandonUpload { upload: upload(1) }));
     send_all(&mut world, Command::DropPart(DropPart { upload: upload(1), part: 0 }));
-    let of = |epoch| ChunkEpoch { chunk: chunk(50), epoch };
+    let of = |epoch| ChunkWithTombstoneEpoch { chunk: chunk(50), epoch };
     send_all(&mut world, Command::PutTombstones(PutTombstones { node: NodeId(1), chunks: vec![of(1)] }));
     let tombstone = rows::tombstone(&world.rows, chunk(50)).unwrap().unwrap();
     assert_eq!((tombstone.epoch, tombstone.patient), (2, Some(patient(1))));
@@ -393,11 +394,11 @@ fn images_are_listed_by_patient_and_by_unit() {
 }
 
 #[test]
-fn a_revoked_consent_blocks_reading_until_there_is_another() {
+fn revoked_consent_blocks_reading_an_image_until_a_new_consent_is_granted() {
     let mut world = image_world();
     upload_image(&mut world, 1, 1, &[1, 2]);
     let row = rows::image(&world.rows, image(1)).unwrap().unwrap();
-    let block = |world: &World, hour| read_rejection(&world.rows, &row, time(START + hour * HOUR)).unwrap();
+    let block = |world: &World, hour| file_read_rejection(&world.rows, &row, time(START + hour * HOUR)).unwrap();
     assert_eq!(block(&world, 1), None);
     assert_eq!(block(&world, 2000), None, "it ran out, which takes nothing back");
     world.now = START + 10 * HOUR;
@@ -448,10 +449,13 @@ fn clients_may_send_no_image_command_but_opening_and_committing() {
     // No node may register another node's directory, or report that another node lacks a chunk.
     for command in [
         register_store(2, 9),
-        Command::FinishGc(FinishGc { node: NodeId(2), chunks: vec![ChunkEpoch { chunk: chunk(1), epoch: 1 }] }),
+        Command::FinishGc(FinishGc {
+            node: NodeId(2),
+            chunks: vec![ChunkWithTombstoneEpoch { chunk: chunk(1), epoch: 1 }],
+        }),
         Command::PutTombstones(PutTombstones {
             node: NodeId(2),
-            chunks: vec![ChunkEpoch { chunk: chunk(1), epoch: 0 }],
+            chunks: vec![ChunkWithTombstoneEpoch { chunk: chunk(1), epoch: 0 }],
         }),
     ] {
         let envelope = Envelope { via: NodeId(1), ..world.envelope(command) };

@@ -3,7 +3,7 @@
 use crate::clinic::documents::world_with_stores;
 use crate::world::*;
 use plantao_node_rules::clinic::consents::{GrantConsent, NoteObjection, RevokeConsent};
-use plantao_node_rules::clinic::images::{MediaType, OpenUpload, gc_epoch, read_rejection};
+use plantao_node_rules::clinic::images::{MediaType, OpenUpload, file_read_rejection, gc_epoch};
 use plantao_node_rules::clinic::imports::{BeginUndo, ImportAction, NoteImport};
 use plantao_node_rules::rows::Purpose;
 use plantao_node_rules::*;
@@ -70,7 +70,7 @@ fn world_with_photograph() -> World {
 
 fn is_read_blocked(world: &World) -> bool {
     let row = rows::image(&world.rows, image(1)).unwrap().unwrap();
-    read_rejection(&world.rows, &row, time(world.now + HOUR)).unwrap().is_some()
+    file_read_rejection(&world.rows, &row, time(world.now + HOUR)).unwrap().is_some()
 }
 
 fn revoke(n: u8) -> Command {

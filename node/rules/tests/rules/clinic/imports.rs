@@ -9,8 +9,8 @@ use plantao_node_rules::clinic::agenda::{
 use plantao_node_rules::clinic::consents::{NoteObjection, RevokeConsent};
 use plantao_node_rules::clinic::images::AbandonUpload;
 use plantao_node_rules::clinic::imports::{
-    BeginUndo, ImportAction, ImportSubject, LeaveReason, NoteImport, NoteLabel, UndoAction, UndoPlanner,
-    WithdrawPatient, follow_successors, label_registrations, version_and_mark,
+    BeginUndo, ImportAction, ImportSubject, NoteImport, NoteLabel, UndoAction, UndoPlanner, UndoSkipReason,
+    WithdrawPatient, current_import_subject, label_registrations, version_and_mark,
 };
 use plantao_node_rules::clinic::patients::{AmendPatient, MergePatients};
 use plantao_node_rules::clinic::records::AmendRecord;
@@ -152,7 +152,7 @@ fn command_for(world: &World, undo_action: UndoAction) -> Option<Command> {
 
 /// Undoes an import, asserts that the result matches the dry run, and returns the objects that stay.
 #[track_caller]
-fn undo(world: &mut World, n: u8) -> Vec<(ImportSubject, LeaveReason)> {
+fn undo(world: &mut World, n: u8) -> Vec<(ImportSubject, UndoSkipReason)> {
     let [foreseen, stays] = dry_run_and_undo(world, n);
     assert_eq!(stays, foreseen, "the dry run foresees it");
     stays
@@ -160,7 +160,7 @@ fn undo(world: &mut World, n: u8) -> Vec<(ImportSubject, LeaveReason)> {
 
 /// Returns the objects that stay according to the dry run, and those that really stay.
 #[track_caller]
-fn dry_run_and_undo(world: &mut World, n: u8) -> [Vec<(ImportSubject, LeaveReason)>; 2] {
+fn dry_run_and_undo(world: &mut World, n: u8) -> [Vec<(ImportSubject, UndoSkipReason)>; 2] {
     let import = import(n);
     let undo_action =
         |world: &World, item| UndoPlanner { view: &world.rows, import, has_right: &|_, _, _| true }.plan(item).unwrap();
@@ -186,7 +186,7 @@ fn dry_run_and_undo(world: &mut World, n: u8) -> [Vec<(ImportSubject, LeaveReaso
         };
         match command.map(|command| world.send(command)) {
             None | Some(Outcome::Confirmed { changed: true, .. }) => {}
-            Some(Outcome::Rejected(Rejection::SlotTaken { .. })) => stays.push((item.subject, LeaveReason::Taken)),
+            Some(Outcome::Rejected(Rejection::SlotTaken { .. })) => stays.push((item.subject, UndoSkipReason::Taken)),
             Some(outcome) => panic!("{item:?}: {outcome:?}"),
         }
     }
@@ -315,7 +315,7 @@ fn staff_change_stays_marked_after_a_withdrawal_and_its_undo() {
     assert_eq!(undo(&mut world, 2), []);
     let now = version_and_mark(&world.rows, subject).unwrap();
     assert_eq!((now.version, now.imported_version(), now.is_changed_by_staff()), (4, 1, true));
-    assert_eq!(undo(&mut world, 1), [(subject, LeaveReason::Changed)]);
+    assert_eq!(undo(&mut world, 1), [(subject, UndoSkipReason::Changed)]);
 }
 
 #[test]
@@ -324,7 +324,7 @@ fn undo_stops_at_a_staff_change_between_two_imports() {
     send_all(&mut world, [add_record(1, 1, 1), amend_record(1, 1), in_import(1, withdraw_record(record(1), 2, false))]);
     send_all(&mut world, [amend_record(1, 3), in_import(2, withdraw_record(record(1), 4, true))]);
     assert_eq!(undo(&mut world, 2), []);
-    assert_eq!(undo(&mut world, 1), [(ImportSubject::Record(record(1)), LeaveReason::Changed)]);
+    assert_eq!(undo(&mut world, 1), [(ImportSubject::Record(record(1)), UndoSkipReason::Changed)]);
 }
 
 #[test]
@@ -387,7 +387,7 @@ fn undo_withdraws_an_imported_patient_with_their_data_and_frees_the_cpf() {
     for subject in
         [ImportSubject::Patient(patient(9)), ImportSubject::Record(record(1)), ImportSubject::Booking(appointment(1))]
     {
-        let next = follow_successors(view, subject).unwrap();
+        let next = current_import_subject(view, subject).unwrap();
         assert_eq!((next == subject, version_and_mark(view, next).unwrap().version), (false, 0));
     }
     for work in
@@ -408,10 +408,10 @@ fn undo_leaves_objects_that_staff_or_a_later_import_changed() {
     send_all(&mut world, [in_import(2, amend_record(1, 1)), in_import(2, revoke(consent(1), 1)), add_record(2, 8, 1)]);
     let [record, eight, nine] =
         [ImportSubject::Record(record(1)), ImportSubject::Patient(patient(8)), ImportSubject::Patient(patient(9))];
-    assert_eq!(undo(&mut world, 1), [record, nine, eight].map(|subject| (subject, LeaveReason::Changed)));
-    assert_eq!(undo(&mut world, 2), [(ImportSubject::Consent(consent(1)), LeaveReason::Revoked)]);
+    assert_eq!(undo(&mut world, 1), [record, nine, eight].map(|subject| (subject, UndoSkipReason::Changed)));
+    assert_eq!(undo(&mut world, 2), [(ImportSubject::Consent(consent(1)), UndoSkipReason::Revoked)]);
     assert!(!is_changed_by_staff(&world, record));
-    assert_eq!(undo(&mut world, 1), [(eight, LeaveReason::Changed)]);
+    assert_eq!(undo(&mut world, 1), [(eight, UndoSkipReason::Changed)]);
 }
 
 #[test]
@@ -424,30 +424,30 @@ fn undo_restores_swapped_slots_and_a_cpf_unless_they_were_taken() {
     send_all(&mut world, [in_import(1, amend_patient(patient(2), 1, vec![tag(12)]))]);
     send_all(&mut world, [book(4, 4, at(3), Overlap::Refuse), register_patient(8, 1, vec![tag(2)])]);
     let taken = [ImportSubject::Booking(appointment(3)), ImportSubject::Patient(patient(2))];
-    assert_eq!(undo(&mut world, 1), taken.map(|subject| (subject, LeaveReason::Taken)));
+    assert_eq!(undo(&mut world, 1), taken.map(|subject| (subject, UndoSkipReason::Taken)));
     assert_eq!([1, 2, 3].map(|n| slot_of(&world, n)), [1, 2, 7].map(|hour| (at(hour), Booked)));
     assert_eq!(rows::patients_by_token(&world.rows, &tag(1), None, 9).unwrap()[0].0, patient(1));
     assert!(!is_changed_by_staff(&world, ImportSubject::Booking(appointment(1))), "the next import applies again");
 }
 
 #[test]
-fn imports_write_to_the_successor_of_a_retracted_id_until_the_undo() {
+fn item_retracted_by_an_import_gets_a_new_id_until_that_import_is_undone() {
     let mut world = world_with_imports();
     let subjects = [ImportSubject::Record(record(1)), ImportSubject::Block(appointment(90))];
     send_all(&mut world, [in_import(1, add_record(1, 1, 1)), in_import(1, block(5, false))]);
     let retractions = [withdraw_record(record(1), 1, false), block(5, true)];
     send_all(&mut world, retractions.clone().map(|command| command.wrap_in_import(import(2), ImportAction::Retract)));
     for (subject, again) in subjects.into_iter().zip(retractions) {
-        assert_ne!(follow_successors(&world.rows, subject).unwrap(), subject);
+        assert_ne!(current_import_subject(&world.rows, subject).unwrap(), subject);
         assert_eq!(world.send(again.wrap_in_import(import(2), ImportAction::Retract)), confirmed(2, false));
     }
     assert_eq!(undo(&mut world, 2), []);
     for subject in subjects {
-        assert_eq!(follow_successors(&world.rows, subject).unwrap(), subject);
+        assert_eq!(current_import_subject(&world.rows, subject).unwrap(), subject);
         assert!(!is_changed_by_staff(&world, subject));
     }
     send_all(&mut world, [block(6, false)]);
-    assert_eq!(undo(&mut world, 1), [(subjects[1], LeaveReason::Changed)]);
+    assert_eq!(undo(&mut world, 1), [(subjects[1], UndoSkipReason::Changed)]);
 }
 
 #[test]
@@ -535,7 +535,7 @@ proptest! {
         let mut world = world_after_writes(writes);
         for n in order {
             let [foreseen, mut stays] = dry_run_and_undo(&mut world, n);
-            stays.retain(|left| left.1 != LeaveReason::Taken || foreseen.contains(left));
+            stays.retain(|left| left.1 != UndoSkipReason::Taken || foreseen.contains(left));
             prop_assert_eq!(stays, foreseen);
         }
     }

@@ -49,7 +49,7 @@ fn origin_label_maps_only_to_a_patient_that_the_caller_imported() {
 }
 
 #[test]
-fn label_erased_in_another_cluster_outlasts_an_undo_and_ends_with_a_release() {
+fn label_erased_in_another_cluster_stays_blocked_after_an_undo_until_released() {
     let mut world = clinic_at(6);
     send_all(&mut world, samples().into_iter().chain([Command::BeginUndo(BeginUndo(import(1)))]));
     assert!(label_registrations(&world.rows, patient(22)).unwrap().is_erased);

@@ -162,7 +162,7 @@ fn a_restore_revives_no_session_code_or_password() {
 }
 
 #[test]
-fn readers_own_actions_open_no_chart_except_an_emergency() {
+fn clinicians_own_actions_grant_no_chart_access_except_emergency_access() {
     let (mut world, reader, reception) =
         (World::at_level_4(), signed_in(9, Role::Clinician), actor_with_role(Role::Reception, None));
     let opens = |world: &World| may_open_chart(&world.rows, &reader, patient(1), time(world.now), 720 * HOUR).unwrap();

@@ -124,7 +124,7 @@ fn request_is_delivered_once_even_after_its_stored_outcome_expires() {
 }
 
 #[test]
-fn later_conflicting_delivery_is_rejected_without_a_recorded_result() {
+fn provisional_booking_for_a_taken_slot_is_rejected_and_changes_no_object() {
     let mut world = World::at_level(5);
     world.send(book(2, 2, slot(1, 1, 2, hours(1, 2)), Overlap::Refuse));
     let before = world.object_rows();
@@ -213,7 +213,7 @@ fn delivered_emergency_access_and_failed_sign_in_keep_their_original_time() {
 }
 
 #[test]
-fn delivered_sign_in_never_counts_as_a_failure() {
+fn delivered_provisional_sign_in_never_counts_as_a_failed_sign_in() {
     let mut world = World::at_level(5);
     let step = |step| Command::Authenticate(Authenticate(person(9), step, None));
     let checked = Tag(base::digest::of_bytes(&sealed("hash").0));

@@ -92,7 +92,7 @@ fn operators_invitation_of_a_manager_needs_the_recovery_key_or_a_wait() {
         send_as_operator(&mut world, steps.clone());
         let mut vouched = world.clone();
         send_as_operator(&mut vouched, [manage_person(n, AccessChange::Vouch)]);
-        assert!(invitation_works(&vouched, n) && !privacy::needs_wait_clock(&vouched.rows).unwrap());
+        assert!(invitation_works(&vouched, n) && !privacy::has_unexpired_waiting_period(&vouched.rows).unwrap());
 
         advance_wait_clock(&mut world, WAIT_MINUTES - 1);
         world.now += 72 * HOUR;
@@ -124,7 +124,7 @@ fn invitation_has_no_wait_if_a_manager_can_confirm_or_none_ever_enrolled() {
 }
 
 #[test]
-fn after_a_restore_only_the_named_manager_or_the_recovery_key_readmits() {
+fn after_a_restore_only_the_named_manager_or_the_recovery_key_readmits_staff() {
     let mut world = clinic(8);
     let changes = require_readmission(&world.rows, Some(person(1))).unwrap();
     world.rows.write(&changes);

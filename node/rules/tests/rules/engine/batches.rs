@@ -7,7 +7,7 @@ use plantao_node_rules::clinic::audit::verify_chain;
 use plantao_node_rules::clinic::images::ExpireIntents;
 use plantao_node_rules::command::{Batch, BatchGrouping, BatchPart};
 use plantao_node_rules::model::outcome::{Field, ObjectKind};
-use plantao_node_rules::ops::backup::{EndImageWait, begin_image_wait};
+use plantao_node_rules::ops::backup::{EndImageWait, mark_awaiting_image_restore};
 use plantao_node_rules::rows::{AuditStart, prefix};
 use plantao_node_rules::{rows, *};
 use proptest::prelude::*;
@@ -190,7 +190,7 @@ fn batch_and_image_wait_commands_match_the_golden_file() {
     let mut text = golden_text(commands.clone(), vec![Rejection::BatchBroken]);
     let outcome = world.send(commands[0].clone());
     assert_eq!(codec::decode_outcome(&codec::encode_outcome(&outcome)).unwrap(), outcome);
-    world.rows.write(&begin_image_wait(&world.rows).unwrap());
+    world.rows.write(&mark_awaiting_image_restore(&world.rows).unwrap());
     print_rows(&mut text, &world, |first| [prefix::OUTCOME, prefix::IMAGE_WAIT].contains(&first));
     assert_eq!(text, include_str!("../../batches.golden"), "the file now:\n{text}");
 
@@ -198,6 +198,6 @@ fn batch_and_image_wait_commands_match_the_golden_file() {
     assert_eq!([(); 2].map(|()| world.send(commands[1].clone())), [confirmed(0, true), confirmed(0, false)]);
     assert!(
         !rows::awaits_image_restore(&world.rows).unwrap()
-            && begin_image_wait(&World::at_level_4().rows).unwrap().is_empty()
+            && mark_awaiting_image_restore(&World::at_level_4().rows).unwrap().is_empty()
     );
 }

@@ -212,7 +212,7 @@ fn same_log_gives_the_golden_outcomes_and_rows() {
             }
             audit.iter().for_each(|entry| written.extend(encode_row(entry)));
             let at = LogId { term: 1, index: world.index };
-            digest = base::digest::extend_chain(&digest, at, &encode_envelope(&envelope), &written);
+            digest = base::digest::extend_chain_digest(&digest, at, &encode_envelope(&envelope), &written);
             sent.push(envelope);
         }
         let hexadecimal: String = digest.iter().map(|byte| format!("{byte:02x}")).collect();

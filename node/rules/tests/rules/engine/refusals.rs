@@ -6,8 +6,8 @@ use plantao_node_rules::clinic::audit::NoteReads;
 use plantao_node_rules::clinic::consents::{GrantConsent, RevokeConsent};
 use plantao_node_rules::clinic::directory::{RegisterPractitioner, RegisterUnit};
 use plantao_node_rules::clinic::images::{
-    AbandonUpload, ChunkEpoch, CommitUpload, DropPart, FinishGc, ManifestPart, OpenUpload, PutManifestPart,
-    PutTombstones, RePlace, Receipt, RenewIntent,
+    AbandonUpload, ChunkWithTombstoneEpoch, CommitUpload, DropPart, FinishGc, ManifestPart, OpenUpload,
+    PutManifestPart, PutTombstones, RePlace, Receipt, RenewIntent,
 };
 use plantao_node_rules::clinic::patients::RegisterPatient;
 use plantao_node_rules::clinic::records::{AddRecord, AmendRecord};
@@ -322,7 +322,7 @@ fn image_rejection_cases() -> Vec<(World, Command, Rejection)> {
     use Rejection::*;
     let invalid = |field| Invalid { field };
     let unknown = |what| Unknown { what };
-    let (chunks, node, one) = (two_chunks(1, 2), NodeId(1), |n| ChunkEpoch { chunk: chunk(n), epoch: 0 });
+    let (chunks, node, one) = (two_chunks(1, 2), NodeId(1), |n| ChunkWithTombstoneEpoch { chunk: chunk(n), epoch: 0 });
     let base = image_world();
     let mut opened = base.clone();
     opened.send(open_upload(1, 1, 1));

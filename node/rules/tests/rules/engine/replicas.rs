@@ -41,7 +41,7 @@ proptest! {
             let applied = apply(&rows, at, envelope).unwrap();
             rows.write(&applied.changes);
             let bytes = codec::encode_envelope(envelope);
-            chain.push(base::digest::extend_chain(&chain[n], at, &bytes, &codec::encode_outcome(&applied.outcome)));
+            chain.push(base::digest::extend_chain_digest(&chain[n], at, &bytes, &codec::encode_outcome(&applied.outcome)));
             truth.push(rows);
             outcomes.push(applied.outcome);
         }
@@ -59,7 +59,7 @@ proptest! {
                     let bytes = codec::encode_envelope(envelope);
                     let applied = apply(&overlay, at, &codec::decode_envelope(&bytes).unwrap()).unwrap();
                     prop_assert_eq!(&applied.outcome, &outcomes[place]);
-                    link = base::digest::extend_chain(&link, at, &bytes, &codec::encode_outcome(&applied.outcome));
+                    link = base::digest::extend_chain_digest(&link, at, &bytes, &codec::encode_outcome(&applied.outcome));
                     overlay.write(applied.changes);
                 }
                 let changes = overlay.into_changes();

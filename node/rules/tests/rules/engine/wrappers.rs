@@ -97,7 +97,7 @@ fn wrapped_command_gets_the_same_outcome_as_the_command_alone() {
 }
 
 #[test]
-fn each_description_matches_the_audited_object_patient_and_version() {
+fn command_description_matches_its_audit_entry_and_resulting_version() {
     for_each_sample(|world, command| {
         let (mut world, described) = (world.clone(), command.description());
         assert!(described.outbox.is_none() || described.object.is_some(), "{command:?}");

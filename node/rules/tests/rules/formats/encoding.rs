@@ -5,7 +5,7 @@ use crate::ops::leadership::{leadership_samples, two_nodes};
 use crate::world::*;
 use plantao_node_rules::clinic::agenda::Overlap;
 use plantao_node_rules::clinic::audit::ReadNote;
-use plantao_node_rules::clinic::images::{ChunkEpoch, DropPart, FinishGc, RePlace};
+use plantao_node_rules::clinic::images::{ChunkWithTombstoneEpoch, DropPart, FinishGc, RePlace};
 use plantao_node_rules::codec::*;
 use plantao_node_rules::command::AppointmentState;
 use plantao_node_rules::model::outcome::{Field, ObjectKind, Resource};
@@ -264,7 +264,10 @@ fn damaged_rows_of_images_are_faults() {
         put_receipts(&[receipt(7, &chunks, 3, 3, 2)]),
         Command::DropPart(DropPart { upload: upload(3), part: 0 }),
         Command::RePlace(RePlace { upload: upload(1), placement: vec![NodeId(1), NodeId(3)] }),
-        Command::FinishGc(FinishGc { node: NodeId(1), chunks: vec![ChunkEpoch { chunk: chunk(7), epoch: 2 }] }),
+        Command::FinishGc(FinishGc {
+            node: NodeId(1),
+            chunks: vec![ChunkWithTombstoneEpoch { chunk: chunk(7), epoch: 2 }],
+        }),
         register_store(4, 4),
     ];
     let mut faults = std::collections::BTreeSet::new();

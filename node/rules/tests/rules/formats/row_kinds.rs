@@ -49,7 +49,7 @@ fn with_rare_rows() -> World {
     for n in [1, 2] {
         world.send(book(n, n, slot(1, 1, 1, hours(9, 12)), Overlap::Refuse));
     }
-    world.rows.write(&ops::backup::begin_image_wait(&world.rows).unwrap());
+    world.rows.write(&ops::backup::mark_awaiting_image_restore(&world.rows).unwrap());
     world
 }
 

@@ -71,7 +71,7 @@ fn clock_jump_of_years_ends_no_certificate_lease() {
 }
 
 #[test]
-fn use_does_not_admit_a_certificate_and_a_revocation_is_final() {
+fn using_a_certificate_neither_admits_it_nor_undoes_its_revocation() {
     let mut world = World::at_level_4();
     for command in [note_use(0), note_use(2), revoke(1), note_use(1)] {
         world.send(command);

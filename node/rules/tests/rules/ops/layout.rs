@@ -211,7 +211,7 @@ pub(crate) fn departure_samples() -> (World, Vec<Command>) {
 fn leaving_member_is_removed_only_after_an_up_to_date_count_of_its_files() {
     let (mut world, _) = departure_samples();
     let release =
-        |world: &World| Command::ReleaseMember(ReleaseMember::for_current_count(&world.rows, NodeId(4)).unwrap());
+        |world: &World| Command::ReleaseMember(ReleaseMember::at_file_count_start(&world.rows, NodeId(4)).unwrap());
     assert_eq!(world.send(release(&world)), confirmed(0, false), "node 4 is not leaving");
     assert_eq!(world.send(change_members(&[role_change(4, DesiredRole::Leaving)], 0)), confirmed(1, true));
     assert!(rows::live_store(&world.rows, NodeId(4)).unwrap().is_some());
@@ -220,7 +220,7 @@ fn leaving_member_is_removed_only_after_an_up_to_date_count_of_its_files() {
         [1, 2, 3].map(NodeId)
     );
 
-    let counted = ReleaseMember::for_current_count(&world.rows, NodeId(4)).unwrap();
+    let counted = ReleaseMember::at_file_count_start(&world.rows, NodeId(4)).unwrap();
     let before_a_receipt = ReleaseMember { received: rows::ChunkTotals { parts: 1, chunks: 1, bytes: 1 }, ..counted };
     for outdated in [before_a_receipt, ReleaseMember { version: 0, ..counted }] {
         assert_eq!(world.send(Command::ReleaseMember(outdated)), rejected(Rejection::StaleVersion { current: 1 }));

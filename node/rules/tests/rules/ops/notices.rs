@@ -60,7 +60,7 @@ pub(crate) fn samples_of_level_5() -> Vec<Command> {
 }
 
 #[test]
-fn notice_records_its_served_recipients_while_others_wait() {
+fn unsent_notice_records_which_recipients_have_already_been_mailed() {
     let mut world = World::at_level(5);
     for command in [
         Command::SetMail(mail(&["a", "b", "c"])),
@@ -151,9 +151,9 @@ fn twenty_link_flaps_in_an_hour_send_at_most_three_notices() {
             let began = second.min(3_599) / 180 * 180;
             let Interval { start, end } = seconds(began, began + down);
             let turn = if second < began + down {
-                TopicState::Failing { title: "", since: start }
+                NoticeTopicHealth::Failing { title: "", since: start }
             } else {
-                TopicState::Healthy { since: end }
+                NoticeTopicHealth::Healthy { since: end }
             };
             if let Some(next) = NoticeIncident::next_incident("x", last.as_ref(), turn, seconds(0, second).end, 45_000)
             {

@@ -133,7 +133,7 @@ fn golden_levels(kind: &str) -> Vec<Vec<u32>> {
 
 /// A joining node writes its newest level into the log, and the cluster's older binaries must be able to read that entry.
 #[test]
-fn newer_binary_joins_without_a_newer_format() {
+fn join_entry_of_a_newer_binary_is_readable_by_older_binaries() {
     assert_eq!(upgrade::level_needed_to_read(&redeem(8, Some(LEVEL_NEWEST))), 2);
 }
 

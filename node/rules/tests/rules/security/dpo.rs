@@ -28,7 +28,11 @@ fn open_copy(n: u8, clinician: ActorId) -> Command {
 pub(crate) fn raise_alert(n: u8, who: u8, at: i64) -> Command {
     let found = UnusualUse { kind: AlertKind::ManyCharts, actor: Some(person(who)), at: time(at), count: 51 };
     let alert = Some(NewAlert { id: matter_id(n), usage: found, mail: ("assunto".into(), "texto".into()) });
-    Command::NoteUse(NoteUse { from: 7, peaks: vec![ProgramPeak { program: actor(1), day: 100, charts: 9 }], alert })
+    Command::NoteUse(NoteUse {
+        from: 7,
+        peaks: vec![ProgramBusiestHour { program: actor(1), day: 100, charts: 9 }],
+        alert,
+    })
 }
 
 fn open_incident(n: u8, alert: Option<u32>) -> Command {
@@ -74,7 +78,7 @@ pub(crate) fn samples() -> Vec<Command> {
         ),
         entry(6, lost_server_scope()),
         entry(7, IncidentStep::Known(time(START))),
-        entry(8, IncidentStep::Decide(ResponseDecision::NoNotice)),
+        entry(8, IncidentStep::Decide(IncidentDutyStep::NoNotice)),
         Command::SignReview(SignReview { id: matter_id(9), remarks: sealed("ok") }),
         set_transfer_basis("PT", "Resolução 32/2026"),
         declare_country("PT"),
@@ -86,7 +90,7 @@ pub(crate) fn provoke_rejections() -> [Rejection; 3] {
     let mut world = clinic();
     send_all(&mut world, [open_incident(1, None)]);
     let commands =
-        [entry(2, IncidentStep::Decide(ResponseDecision::Closed)), declare_country("US"), open_copy(3, manager().id)];
+        [entry(2, IncidentStep::Decide(IncidentDutyStep::Closed)), declare_country("US"), open_copy(3, manager().id)];
     assert_eq!(commands.map(|command| world.send(command)), REFUSALS.map(rejected));
     REFUSALS
 }
@@ -121,7 +125,7 @@ fn an_alert_is_raised_once_and_reviewed_by_somebody_else() {
             raise_alert(4, 9, START),
         ],
     );
-    assert_eq!(alert_scan(&world.rows).unwrap(), AlertScan { from: 7, waiting: 3 });
+    assert_eq!(alert_scan(&world.rows).unwrap(), AlertScanProgress { from: 7, waiting: 3 });
     let review = Command::ReviewAlert(ReviewAlert(1, sealed("fui eu")));
     assert_eq!(world.send_as(officer(), review.clone()), rejected(Rejection::NeedsSecondPerson));
     assert_eq!(world.send_as(officer(), open_incident(5, Some(1))), confirmed(1, true));
@@ -129,13 +133,13 @@ fn an_alert_is_raised_once_and_reviewed_by_somebody_else() {
     assert_eq!(world.send_as(manager(), review), confirmed(1, true));
     assert_eq!(world.send_as(officer(), open_incident(6, Some(3))), confirmed(2, true));
     assert_eq!(alert_scan(&world.rows).unwrap().waiting, 1);
-    let peaks = [100, 101, 130, 131].map(|day| recent_peak_charts(&world.rows, actor(1), day).unwrap());
+    let peaks = [100, 101, 130, 131].map(|day| recent_hourly_charts_max(&world.rows, actor(1), day).unwrap());
     assert_eq!(peaks, [0, 9, 9, 0]);
 }
 
 #[test]
 fn incident_closes_only_when_no_notice_is_owed_and_then_accepts_only_notes() {
-    use ResponseDecision::*;
+    use IncidentDutyStep::*;
     let (mut world, mut n) = (clinic(), 10);
     send_all(&mut world, [open_incident(1, None)]);
     let (incomplete, not_next) = (Some(Rejection::IncidentIncomplete), Some(Rejection::WrongStage));
@@ -189,11 +193,11 @@ fn wider_incident_scope_requires_a_new_notice_to_patients() {
         (locked(), lost_server_scope(), true),
     ] {
         let mut world = clinic();
-        let told = [ResponseDecision::RegulatorNotified, ResponseDecision::PatientsNotified].map(IncidentStep::Decide);
+        let told = [IncidentDutyStep::RegulatorNotified, IncidentDutyStep::PatientsNotified].map(IncidentStep::Decide);
         let steps = [first].into_iter().chain(told).chain([next.clone()]);
         send_all(&mut world, [open_incident(1, None)]);
         (11..).zip(steps).for_each(|(n, step)| send_all(&mut world, [entry(n, step)]));
-        let closed = world.send(entry(20, IncidentStep::Decide(ResponseDecision::Closed)));
+        let closed = world.send(entry(20, IncidentStep::Decide(IncidentDutyStep::Closed)));
         assert_eq!(closed == rejected(Rejection::IncidentIncomplete), is_owed, "{next:?}");
         let row: IncidentRow = matter(&world.rows, 1).unwrap().unwrap();
         let found = (row.owes_notices(), row.owes_supplement_since().is_some(), row.settings_at_close.is_none());
@@ -216,8 +220,8 @@ fn alert_count_grows_while_the_use_continues() {
 }
 
 #[test]
-fn first_incident_scope_reopens_notices_and_the_declaration_may_follow_closing() {
-    use ResponseDecision::*;
+fn first_incident_scope_makes_notices_due_again_and_declaration_may_follow_closing() {
+    use IncidentDutyStep::*;
     let (mut world, IncidentStep::Scope(scope, _)) = (clinic_at(6), lost_server_scope()) else { unreachable!() };
     let row = |world: &World| matter::<IncidentRow>(&world.rows, 1).unwrap().unwrap();
     send_all(
@@ -240,11 +244,11 @@ fn first_incident_scope_reopens_notices_and_the_declaration_may_follow_closing()
         [entry(6, told), entry(7, IncidentStep::Decide(SupplementSent)), entry(8, IncidentStep::Decide(Closed))],
     );
     assert_eq!(
-        (row(&world).decided_at(PatientsNotified), row(&world).lacks_declaration()),
+        (row(&world).decided_at(PatientsNotified), row(&world).owes_anpd_declaration()),
         (Some(time(START - DAY)), true)
     );
     send_all(&mut world, [entry(9, IncidentStep::Decide(DeclarationSent))]);
-    assert!(!row(&world).lacks_declaration());
+    assert!(!row(&world).owes_anpd_declaration());
 }
 
 #[test]

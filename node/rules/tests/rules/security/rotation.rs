@@ -260,7 +260,7 @@ fn a_restore_cancels_a_proposal_and_finishes_a_rewrapping_before_the_next_rotati
     send_all(&mut world, [propose(2, RotationCause::Exposed), type_recovery_key(2), note_root(2), confirm(2)]);
     let (then, at) = (world.clone(), time(world.now));
     let mut same = then.clone();
-    same.rows.write(&security::rotation::adjust_restored_keys(&same.rows, 1, at).unwrap());
+    same.rows.write(&security::rotation::adjust_restored_rotation_rows(&same.rows, 1, at).unwrap());
     assert_eq!(rows::rotation(&same.rows).unwrap().unwrap().stage, RotationStage::Cancelled(at));
 
     // Combine the rows from before the switch with the newest keys.
@@ -268,7 +268,7 @@ fn a_restore_cancels_a_proposal_and_finishes_a_rewrapping_before_the_next_rotati
     let keys = rows::key_rows(&world.rows).unwrap().into_iter().map(|(key, value)| (key, Some(value)));
     world.rows = then.rows;
     world.rows.write(&keys.chain([(rows::epoch_key_row_key(1), None)]).collect());
-    world.rows.write(&security::rotation::adjust_restored_keys(&world.rows, 2, at).unwrap());
+    world.rows.write(&security::rotation::adjust_restored_rotation_rows(&world.rows, 2, at).unwrap());
     assert_no_key_is_lost(&world);
     assert_eq!(world.send(propose(3, RotationCause::Exposed)), rejected(Rejection::RotationUnderWay));
     rewrap_all(&mut world);

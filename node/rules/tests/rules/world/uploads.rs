@@ -2,9 +2,9 @@
 
 use super::*;
 use plantao_node_rules::clinic::images::{
-    AbandonUpload, CHUNK_BYTES, ChunkEntry, ChunkEpoch, CommitUpload, DropPart, ExpireIntents, FRAME_BYTES,
-    ManifestPart, MediaType, NewImage, OpenUpload, PART_OF_THUMBNAIL, PutManifestPart, PutReceipts, RePlace, Receipt,
-    RenewIntent, part_digest,
+    AbandonUpload, CHUNK_BYTES, ChunkEntry, ChunkWithTombstoneEpoch, CommitUpload, DropPart, ExpireIntents,
+    FRAME_BYTES, ManifestPart, MediaType, NewImage, OpenUpload, PART_OF_THUMBNAIL, PutManifestPart, PutReceipts,
+    RePlace, Receipt, RenewIntent, part_digest,
 };
 use plantao_node_rules::ops::members::RetireStore;
 
@@ -102,7 +102,7 @@ pub(crate) fn random_mixed_command(raw: [u8; 8]) -> Command {
     let n = 1 + a % 6;
     let chunks = two_chunks(1 + n % 2, 11);
     let node = 1 + b % 4;
-    let of = ChunkEpoch { chunk: chunk([1, 2, 11, 40][usize::from(c % 4)]), epoch: u64::from(d % 3) };
+    let of = ChunkWithTombstoneEpoch { chunk: chunk([1, 2, 11, 40][usize::from(c % 4)]), epoch: u64::from(d % 3) };
     match kind % 24 {
         0..=7 => random_command([a, b, c, d, raw[4], raw[5], raw[6], raw[7]]),
         8 | 9 => open_upload(n, 1 + a % 5, 1 + b % 3),
@@ -168,9 +168,12 @@ pub(crate) fn image_samples() -> Vec<Command> {
         Command::DropPart(DropPart { upload: upload(2), part: 0 }),
         Command::PutTombstones(PutTombstones {
             node: NodeId(2),
-            chunks: vec![ChunkEpoch { chunk: chunk(7), epoch: 0 }],
+            chunks: vec![ChunkWithTombstoneEpoch { chunk: chunk(7), epoch: 0 }],
         }),
-        Command::FinishGc(FinishGc { node: NodeId(2), chunks: vec![ChunkEpoch { chunk: chunk(7), epoch: 2 }] }),
+        Command::FinishGc(FinishGc {
+            node: NodeId(2),
+            chunks: vec![ChunkWithTombstoneEpoch { chunk: chunk(7), epoch: 2 }],
+        }),
         open_upload(3, 3, 3),
         put_part(3, two_chunks(5, 6)),
         put_receipts(&[receipt(3, &two_chunks(5, 6), 1, 1, 2)]),

@@ -207,19 +207,19 @@ impl fmt::Display for BandwidthCalendar {
 
 /// The calendars of all links of a node.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct LinkCaps {
+pub struct LinkBandwidthCalendars {
     named: Vec<(String, BandwidthCalendar)>,
     others: BandwidthCalendar,
 }
 
-impl Default for LinkCaps {
+impl Default for LinkBandwidthCalendars {
     /// No caps.
     fn default() -> Self {
         Self { named: Vec::new(), others: BandwidthCalendar::UNLIMITED }
     }
 }
 
-impl LinkCaps {
+impl LinkBandwidthCalendars {
     /// Parses the caps of all links, in the grammar of the module comment.
     ///
     /// # Errors

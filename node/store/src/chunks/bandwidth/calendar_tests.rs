@@ -71,15 +71,16 @@ fn parsing_reports_all_errors_at_once() {
 
 #[test]
 fn each_link_has_its_own_bandwidth_calendar() {
-    let caps = LinkCaps::parse("cofre = 07:00-20:00 1 Mbit/s, else unlimited; * = else 20 Mbit/s").unwrap();
+    let caps =
+        LinkBandwidthCalendars::parse("cofre = 07:00-20:00 1 Mbit/s, else unlimited; * = else 20 Mbit/s").unwrap();
     assert_eq!(caps.calendar_for("cofre").cap(minute_at(8, 0)), MBIT);
     assert_eq!(caps.calendar_for("jardins").cap(minute_at(8, 0)), BandwidthCap::Bits(20_000_000));
     assert_eq!(
-        LinkCaps::parse("else 5 Mbit/s").unwrap().calendar_for("any").cap(minute_at(0, 0)),
+        LinkBandwidthCalendars::parse("else 5 Mbit/s").unwrap().calendar_for("any").cap(minute_at(0, 0)),
         BandwidthCap::Bits(5_000_000)
     );
-    assert_eq!(LinkCaps::default().calendar_for("any"), &BandwidthCalendar::UNLIMITED);
-    assert_eq!(LinkCaps::parse("else unlimited").unwrap(), LinkCaps::default());
+    assert_eq!(LinkBandwidthCalendars::default().calendar_for("any"), &BandwidthCalendar::UNLIMITED);
+    assert_eq!(LinkBandwidthCalendars::parse("else unlimited").unwrap(), LinkBandwidthCalendars::default());
     for (text, faults) in [
         ("", 1),
         ("Cofre = else none", 1),
@@ -88,7 +89,12 @@ fn each_link_has_its_own_bandwidth_calendar() {
         ("a = else fast; B = else slow; c = 1", 4),
         (";", 3),
     ] {
-        assert_eq!(LinkCaps::parse(text).unwrap_err().len(), faults, "{text}: {:?}", LinkCaps::parse(text));
+        assert_eq!(
+            LinkBandwidthCalendars::parse(text).unwrap_err().len(),
+            faults,
+            "{text}: {:?}",
+            LinkBandwidthCalendars::parse(text)
+        );
     }
 }
 
@@ -138,7 +144,7 @@ proptest! {
 
     #[test]
     fn parsing_any_text_never_panics(text in ".{0,60}") {
-        let _ = LinkCaps::parse(&text);
+        let _ = LinkBandwidthCalendars::parse(&text);
     }
 
     /// The estimated transfer time agrees with the sum of the rates, minute by minute.

@@ -39,7 +39,7 @@ impl TransferPriority {
     }
 
     /// Orders the chunks within the lane by the time of their file. The lowest goes first.
-    pub const fn rank_in_lane(self, time: ClusterTime) -> i64 {
+    pub const fn rank_within_priority(self, time: ClusterTime) -> i64 {
         match self {
             Self::Awaited => 0,
             Self::Fresh | Self::Backlog => time.millis().saturating_neg(),
@@ -74,7 +74,7 @@ impl QueueTotals {
     }
 }
 
-/// The sort key of the queue: lane, then [`TransferPriority::rank_in_lane`], then arrival.
+/// The sort key of the queue: lane, then [`TransferPriority::rank_within_priority`], then arrival.
 type QueueRank = (TransferPriority, i64, u64);
 
 /// The bounded queue of one link. It holds each chunk at most once.
@@ -101,7 +101,7 @@ impl TransferQueue {
     /// Queues a chunk. A chunk that is already queued keeps the higher of its two priorities. If the queue overflows, the last
     /// chunk in order is dropped and returned, and that may be the new chunk.
     pub fn push(&mut self, chunk: QueuedChunk) -> Option<QueuedChunk> {
-        let rank = (chunk.lane, chunk.lane.rank_in_lane(chunk.taken_at), self.arrivals);
+        let rank = (chunk.lane, chunk.lane.rank_within_priority(chunk.taken_at), self.arrivals);
         self.arrivals += 1;
         if let Some((_, previous_rank)) = self.waiting.get(&chunk.id) {
             if (previous_rank.0, previous_rank.1) <= (rank.0, rank.1) {

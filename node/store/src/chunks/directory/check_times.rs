@@ -21,7 +21,7 @@ const ENTRIES_MAX: usize = 1 << 20;
 pub(super) const FILE_BYTES_MAX: u64 = (HEAD_BYTES + ENTRIES_MAX * ENTRY_BYTES + DIGEST_BYTES) as u64;
 
 /// Encodes a check file. Entries beyond the limit are left out, and their check times are lost at the next start.
-pub(crate) fn encode_check_file(partition: u8, entries: &[(ChunkId, UnixSeconds)]) -> Vec<u8> {
+pub(crate) fn encode_check_times(partition: u8, entries: &[(ChunkId, UnixSeconds)]) -> Vec<u8> {
     let entries = entries.get(..ENTRIES_MAX).unwrap_or(entries);
     let mut bytes = Vec::with_capacity(HEAD_BYTES + entries.len() * ENTRY_BYTES + DIGEST_BYTES);
     bytes.extend_from_slice(&MAGIC);
@@ -36,8 +36,8 @@ pub(crate) fn encode_check_file(partition: u8, entries: &[(ChunkId, UnixSeconds)
     bytes
 }
 
-/// `None` unless these are exactly the bytes that [`encode_check_file`] makes for that partition.
-pub(crate) fn decode_check_file(partition: u8, bytes: &[u8]) -> Option<Vec<(ChunkId, UnixSeconds)>> {
+/// `None` unless these are exactly the bytes that [`encode_check_times`] makes for that partition.
+pub(crate) fn decode_check_times(partition: u8, bytes: &[u8]) -> Option<Vec<(ChunkId, UnixSeconds)>> {
     let (content, digest) = bytes.split_last_chunk::<DIGEST_BYTES>()?;
     if blake3::hash(content).as_bytes() != digest {
         return None;
@@ -61,8 +61,8 @@ pub(crate) fn decode_check_file(partition: u8, bytes: &[u8]) -> Option<Vec<(Chun
 }
 
 /// Decodes a check file and encodes it again, for `plantao_node::fuzzing`.
-pub fn reencode_check_file(partition: u8, bytes: &[u8]) -> Option<Vec<u8>> {
-    Some(encode_check_file(partition, &decode_check_file(partition, bytes)?))
+pub fn reencode_check_times(partition: u8, bytes: &[u8]) -> Option<Vec<u8>> {
+    Some(encode_check_times(partition, &decode_check_times(partition, bytes)?))
 }
 
 #[cfg(test)]
@@ -81,17 +81,17 @@ mod tests {
 
     #[test]
     fn a_check_file_round_trips_and_damage_is_rejected() {
-        let bytes = encode_check_file(7, &sample());
-        assert!(decode_check_file(7, &bytes).unwrap() == sample());
-        assert!(decode_check_file(7, &encode_check_file(7, &[])).unwrap().is_empty());
-        assert!(decode_check_file(8, &bytes).is_none(), "of another partition");
+        let bytes = encode_check_times(7, &sample());
+        assert!(decode_check_times(7, &bytes).unwrap() == sample());
+        assert!(decode_check_times(7, &encode_check_times(7, &[])).unwrap().is_empty());
+        assert!(decode_check_times(8, &bytes).is_none(), "of another partition");
         for length in 0..bytes.len() {
-            assert!(decode_check_file(7, &bytes[..length]).is_none(), "{length}");
+            assert!(decode_check_times(7, &bytes[..length]).is_none(), "{length}");
         }
         for bit in 0..bytes.len() * 8 {
             let mut flipped = bytes.clone();
             flipped[bit / 8] ^= 1 << (bit % 8);
-            assert!(decode_check_file(7, &flipped).is_none(), "bit {bit}");
+            assert!(decode_check_times(7, &flipped).is_none(), "bit {bit}");
         }
     }
 
@@ -100,10 +100,10 @@ mod tests {
     fn entries_out_of_order_or_of_another_partition_are_refused() {
         let mut swapped = sample();
         swapped.swap(0, 1);
-        assert!(decode_check_file(7, &encode_check_file(7, &swapped)).is_none());
+        assert!(decode_check_times(7, &encode_check_times(7, &swapped)).is_none());
         let mut twice = sample();
         twice[1] = twice[0];
-        assert!(decode_check_file(7, &encode_check_file(7, &twice)).is_none());
-        assert!(decode_check_file(8, &encode_check_file(8, &sample())).is_none());
+        assert!(decode_check_times(7, &encode_check_times(7, &twice)).is_none());
+        assert!(decode_check_times(8, &encode_check_times(8, &sample())).is_none());
     }
 }

@@ -177,7 +177,7 @@ fn io_errors_mark_a_copy_bad_but_resource_exhaustion_does_not() {
         assert!(matches!(directory.get(id), Err(GetError::Quarantined { fault: ChunkFault::Unreadable, .. })));
         assert!(!directory.put(id, &bytes(1)).unwrap().already_stored);
     }
-    assert!(directory.faults().all_fired());
+    assert!(directory.faults().all_injected_failures_fired());
     assert_eq!(bad_copy_count(&directory), 2);
 }
 

@@ -215,7 +215,7 @@ impl ChunkIndex {
         self.lock_partition(number).totals()
     }
 
-    pub(super) fn all_totals(&self) -> ChunkTotals {
+    pub(super) fn totals_of_all_partitions(&self) -> ChunkTotals {
         let mut total = ChunkTotals::default();
         for number in 0..=u8::MAX {
             let part = self.totals(number);
@@ -315,7 +315,7 @@ mod tests {
                 }
             }
             let ids: Vec<ChunkId> = model.keys().map(|bytes| ChunkId::from_bytes(*bytes)).collect();
-            let total = held.all_totals();
+            let total = held.totals_of_all_partitions();
             prop_assert_eq!(total.count, model.len() as u64);
             prop_assert_eq!(total.bytes, model.values().map(|(bytes, _)| u64::from(*bytes)).sum::<u64>());
             prop_assert_eq!(total.digest, ChunkSetDigest::from_ids(&ids));
@@ -343,7 +343,7 @@ mod tests {
     }
 
     #[test]
-    fn an_existing_copy_counts_as_put_when_the_store_opened() {
+    fn time_since_put_of_a_preexisting_chunk_counts_from_the_stores_opening() {
         let held = ChunkIndex::new();
         held.fill_partition(7, vec![(id(7, 2), 10, UnixSeconds(5)), (id(7, 1), 11, UnixSeconds(4))]);
         assert_eq!(held.time_since_put(&id(7, 1), 90), Some(Duration::from_secs(90)));
@@ -363,7 +363,7 @@ mod tests {
         // Take the fastest of many runs, because other load on the machine only adds time.
         let once = || {
             let started = std::time::Instant::now();
-            let total = held.all_totals();
+            let total = held.totals_of_all_partitions();
             assert_eq!((total.count, total.bytes), (100_000, 100_000 << 20));
             assert_eq!(total.oldest_check, Some(UnixSeconds(0).to_cluster_time()));
             assert!(held.most_overdue_partition(UnixSeconds(0)).is_some());

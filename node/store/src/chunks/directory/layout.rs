@@ -94,7 +94,7 @@ impl DirectoryLayout {
         })
     }
 
-    pub(super) fn check_file_path(&self, number: u8) -> PathBuf {
+    pub(super) fn check_times_path(&self, number: u8) -> PathBuf {
         self.root.join("checks").join(format!("{number:02x}"))
     }
 
@@ -102,13 +102,15 @@ impl DirectoryLayout {
         self.root.join("incarnation")
     }
 
-    fn start_empty_path(&self) -> PathBuf {
+    fn start_empty_marker_path(&self) -> PathBuf {
         self.root.join("start-empty")
     }
 
     /// Whether a node has used the directory, or an operator has marked it for use with `start-empty`.
     pub(super) fn is_chunk_directory(&self) -> bool {
-        [self.incarnation_path(), self.partition_path(0), self.start_empty_path()].iter().any(|path| path.exists())
+        [self.incarnation_path(), self.partition_path(0), self.start_empty_marker_path()]
+            .iter()
+            .any(|path| path.exists())
     }
 
     /// Makes the next [`Self::lock_and_prepare`] give the directory a new incarnation.
@@ -137,7 +139,7 @@ impl DirectoryLayout {
             }
         };
         self.create_subdirectories().map_err(OpenStoreError::Directory)?;
-        drop(fs::remove_file(self.start_empty_path()));
+        drop(fs::remove_file(self.start_empty_marker_path()));
         findings.leftovers = self.delete_incoming_files().map_err(OpenStoreError::Directory)?;
         Ok(PreparedDirectory { lock, incarnation, findings })
     }
@@ -207,8 +209,8 @@ impl DirectoryLayout {
     }
 
     fn read_check_times(&self, number: u8, findings: &mut DirectoryScanReport) -> BTreeMap<ChunkId, UnixSeconds> {
-        match read_bounded(&self.check_file_path(number), check_times::FILE_BYTES_MAX) {
-            Ok(bytes) => match check_times::decode_check_file(number, &bytes) {
+        match read_bounded(&self.check_times_path(number), check_times::FILE_BYTES_MAX) {
+            Ok(bytes) => match check_times::decode_check_times(number, &bytes) {
                 Some(entries) => return entries.into_iter().collect(),
                 None => findings.unusable_check_files += 1,
             },

@@ -17,7 +17,7 @@ pub(super) mod syscalls;
 use super::directory::group_sync::{GroupSync, SyncFailure};
 use super::directory::index::{ChunkIndex, ChunkTotals, StoredChunk, UnixSeconds};
 use super::directory::layout::{DirectoryLayout, DirectoryScanReport, PreparedDirectory};
-use super::directory::syscalls::{ChunkSyscalls, FileObserver, ReadFailure, ReadSource, is_disk_full};
+use super::directory::syscalls::{ChunkSyscalls, FileObserver, PageCacheUse, ReadFailure, is_disk_full};
 use super::error::{ChunkFault, GetError, OpenStoreError, PutError, RemoveError};
 use super::set_digest::{PARTITIONS, partition_of};
 use crate::crypto::chunk_cipher::{CHUNK_BYTES_MAX, chunk_id};
@@ -62,7 +62,7 @@ pub struct Receipt {
 
 /// The facts from which a caller decides, under the chunk's lock, whether to remove a chunk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct RemovalFacts {
+pub struct ChunkRemovalInputs {
     pub chunk: StoredChunk,
     /// Time since this node last issued a receipt for the chunk, or since the node started. A restart forgets earlier receipts,
     /// so a removal must wait as long after a start as after a receipt.
@@ -120,14 +120,14 @@ fn increment(counter: &AtomicU64) {
 }
 
 /// The state of one incarnation of the directory. It is replaced as a whole when a lost directory is recreated.
-struct DirectoryInstance {
+struct DirectoryIncarnationState {
     incarnation: StoreIncarnation,
     /// `None` only while the directory is being recreated.
     lock: Option<DirectoryLock>,
     syncs: Box<[GroupSync]>,
 }
 
-impl DirectoryInstance {
+impl DirectoryIncarnationState {
     fn new(incarnation: StoreIncarnation, lock: DirectoryLock) -> Self {
         Self { incarnation, lock: Some(lock), syncs: (0..PARTITIONS).map(|_| GroupSync::default()).collect() }
     }
@@ -151,7 +151,7 @@ pub struct ChunkDirectory {
     opened_at: Instant,
     open_findings: DirectoryScanReport,
     /// A put holds this lock shared, so that its receipt names the incarnation in which the chunk was written.
-    instance: RwLock<DirectoryInstance>,
+    instance: RwLock<DirectoryIncarnationState>,
     /// The chunk locks. The comment of [`crate::chunks`] lists the races that they prevent.
     stripes: Box<[Mutex<()>]>,
     index: ChunkIndex,
@@ -197,7 +197,7 @@ impl ChunkDirectory {
             entropy,
             opened_at: Instant::now(),
             open_findings,
-            instance: RwLock::new(DirectoryInstance::new(incarnation, lock)),
+            instance: RwLock::new(DirectoryIncarnationState::new(incarnation, lock)),
             stripes: (0..STRIPES).map(|_| Mutex::default()).collect(),
             index,
             poisoned: AtomicBool::new(false),
@@ -215,7 +215,7 @@ impl ChunkDirectory {
 
     /// Returns the directory's identity. Its receipts count only after the Raft log has registered this incarnation.
     pub fn incarnation(&self) -> StoreIncarnation {
-        self.read_instance().incarnation
+        self.read_lock_instance().incarnation
     }
 
     pub fn path(&self) -> &Path {
@@ -224,7 +224,7 @@ impl ChunkDirectory {
 
     /// Whether the directory still has its incarnation and all its partitions. Costs one small read and 256 name lookups.
     pub fn is_intact(&self) -> bool {
-        let incarnation = self.read_instance().incarnation;
+        let incarnation = self.read_lock_instance().incarnation;
         self.layout.is_intact_with_incarnation(incarnation)
     }
 
@@ -250,7 +250,7 @@ impl ChunkDirectory {
         instance.lock = None;
         let PreparedDirectory { lock, incarnation, findings: mut open_findings } =
             self.layout.lock_and_prepare(&*self.entropy)?;
-        *instance = DirectoryInstance::new(incarnation, lock);
+        *instance = DirectoryIncarnationState::new(incarnation, lock);
         self.index.clear();
         // An operator may have restored chunks without the incarnation file. Index them; repair fetches the rest.
         self.layout.fill_index(&self.index, UnixSeconds::from_cluster_time(self.clock.now()), &mut open_findings)?;
@@ -270,7 +270,7 @@ impl ChunkDirectory {
         if chunk_id(bytes) != id {
             return Err(PutError::DigestMismatch { id });
         }
-        let instance = self.read_instance();
+        let instance = self.read_lock_instance();
         if self.poisoned.load(Ordering::SeqCst) {
             return Err(PutError::Poisoned);
         }
@@ -293,7 +293,7 @@ impl ChunkDirectory {
 
     fn confirm_existing_copy(&self, id: ChunkId, length: u32) -> Result<bool, PutError> {
         let _lock = self.lock_chunk(&id);
-        match self.inspect_copy(&id, ReadSource::Cached) {
+        match self.inspect_copy(&id, PageCacheUse::Cached) {
             CopyState::Good(_) => {
                 // Record the put under the lock, so that a concurrent removal sees that a receipt is about to be issued.
                 self.index.record_put(id, length, self.now(), self.uptime_seconds());
@@ -320,7 +320,7 @@ impl ChunkDirectory {
         let incoming = IncomingFile(&path);
         self.disk.write(&mut file, bytes).map_err(|source| self.write_error("write", source))?;
         if !planted(Bug::ReceiptBeforeSync) {
-            self.disk.sync_file(&file, &path).map_err(|source| self.sync_error(source))?;
+            self.disk.sync_file(&file, &path).map_err(|source| self.classify_sync_error_and_poison(source))?;
         }
         drop(file);
         let _lock = self.lock_chunk(&id);
@@ -352,7 +352,7 @@ impl ChunkDirectory {
 
     /// Classifies a failed sync. A full disk loses only this file, which is deleted. Any other failure may have dropped pages
     /// that still look written, so the directory refuses all further puts.
-    fn sync_error(&self, source: io::Error) -> PutError {
+    fn classify_sync_error_and_poison(&self, source: io::Error) -> PutError {
         if is_disk_full(&source) {
             return self.write_error("sync", source);
         }
@@ -360,7 +360,7 @@ impl ChunkDirectory {
         PutError::Sync(source)
     }
 
-    fn sync_partition(&self, instance: &DirectoryInstance, id: ChunkId) -> Result<(), DirectorySyncError> {
+    fn sync_partition(&self, instance: &DirectoryIncarnationState, id: ChunkId) -> Result<(), DirectorySyncError> {
         let number = partition_of(&id);
         let Some(group) = instance.syncs.get(usize::from(number)) else { return Err(DirectorySyncError::Lost) };
         let path = self.layout.partition_path(number);
@@ -390,7 +390,7 @@ impl ChunkDirectory {
     /// # Errors
     /// See [`GetError`]. If [`GetError::needs_other_copy`] holds, the caller should ask another node.
     pub fn get(&self, id: ChunkId) -> Result<Vec<u8>, GetError> {
-        let bytes = self.read_verified(id, ReadSource::Cached)?;
+        let bytes = self.read_verified(id, PageCacheUse::Cached)?;
         increment(&self.counters.read);
         Ok(bytes)
     }
@@ -399,7 +399,7 @@ impl ChunkDirectory {
     pub fn verify_on_disk(&self, id: ChunkId) -> Result<Vec<u8>, GetError> {
         let bytes = match self.index.get(&id) {
             Some(_) if planted(Bug::ScrubBlind) => fs::read(self.layout.chunk_path(&id)).unwrap_or_default(),
-            _ => self.read_verified(id, ReadSource::Disk)?,
+            _ => self.read_verified(id, PageCacheUse::Disk)?,
         };
         let _lock = self.lock_chunk(&id);
         // A chunk that was removed during the read must not return to the index.
@@ -410,7 +410,7 @@ impl ChunkDirectory {
         Ok(bytes)
     }
 
-    fn read_verified(&self, id: ChunkId, source: ReadSource) -> Result<Vec<u8>, GetError> {
+    fn read_verified(&self, id: ChunkId, source: PageCacheUse) -> Result<Vec<u8>, GetError> {
         match self.inspect_copy(&id, source) {
             CopyState::Good(bytes) => return Ok(bytes),
             CopyState::TransientError(source) => return Err(GetError::Read { id, source }),
@@ -437,9 +437,9 @@ impl ChunkDirectory {
     pub fn remove(
         &self,
         id: ChunkId,
-        may_remove: impl FnOnce(&RemovalFacts) -> bool,
+        may_remove: impl FnOnce(&ChunkRemovalInputs) -> bool,
     ) -> Result<RemovalOutcome, RemoveError> {
-        let instance = self.read_instance();
+        let instance = self.read_lock_instance();
         if self.poisoned.load(Ordering::SeqCst) {
             return Err(RemoveError::Poisoned);
         }
@@ -448,7 +448,7 @@ impl ChunkDirectory {
         let (Some(chunk), Some(time_since_receipt)) = (self.index.get(&id), time_since_receipt) else {
             return Ok(RemovalOutcome::NotFound);
         };
-        if !may_remove(&RemovalFacts { chunk, time_since_receipt }) {
+        if !may_remove(&ChunkRemovalInputs { chunk, time_since_receipt }) {
             return Ok(RemovalOutcome::Kept);
         }
         match fs::remove_file(self.layout.chunk_path(&id)) {
@@ -534,7 +534,7 @@ impl ChunkDirectory {
             removed: get(&counters.removed),
             full: get(&counters.full),
             poisoned: self.poisoned.load(Ordering::SeqCst),
-            stored: self.index.all_totals(),
+            stored: self.index.totals_of_all_partitions(),
         }
     }
 
@@ -560,8 +560,8 @@ impl ChunkDirectory {
     pub(super) fn save_check_times(&self, partition: u8) -> bool {
         let Some(entries) = self.index.take_unsaved_check_times(partition) else { return true };
         let saved = write_durably(
-            &self.layout.check_file_path(partition),
-            &check_times::encode_check_file(partition, &entries),
+            &self.layout.check_times_path(partition),
+            &check_times::encode_check_times(partition, &entries),
         )
         .is_ok();
         if !saved {
@@ -570,7 +570,7 @@ impl ChunkDirectory {
         saved
     }
 
-    fn inspect_copy(&self, id: &ChunkId, source: ReadSource) -> CopyState {
+    fn inspect_copy(&self, id: &ChunkId, source: PageCacheUse) -> CopyState {
         match self.disk.read(&self.layout.chunk_path(id), CHUNK_BYTES_MAX, source) {
             Ok(bytes) if chunk_id(&bytes) == *id => CopyState::Good(bytes),
             Ok(_) => CopyState::Bad(ChunkFault::Digest),
@@ -611,7 +611,7 @@ impl ChunkDirectory {
         self.stripes[stripe].lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn read_instance(&self) -> RwLockReadGuard<'_, DirectoryInstance> {
+    fn read_lock_instance(&self) -> RwLockReadGuard<'_, DirectoryIncarnationState> {
         self.instance.read().unwrap_or_else(PoisonError::into_inner)
     }
 

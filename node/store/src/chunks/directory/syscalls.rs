@@ -24,7 +24,7 @@ pub(in crate::chunks) enum Syscall {
 
 /// Whether a read may use the page cache.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum ReadSource {
+pub(crate) enum PageCacheUse {
     Cached,
     /// Drops the file's cached pages before and after the read, so that the read reaches the disk and evicts no hotter data.
     Disk,
@@ -134,7 +134,7 @@ impl ChunkSyscalls {
     }
 
     /// Reads a regular file of 1 to `bytes_max` bytes. Never follows a symbolic link or blocks on a pipe.
-    pub(crate) fn read(&self, path: &Path, bytes_max: usize, source: ReadSource) -> Result<Vec<u8>, ReadFailure> {
+    pub(crate) fn read(&self, path: &Path, bytes_max: usize, source: PageCacheUse) -> Result<Vec<u8>, ReadFailure> {
         self.injected_fault(Syscall::Open).map_err(classify_read_error)?;
         let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
         let file: File = match rustix::fs::open(path, flags, Mode::empty()) {
@@ -151,14 +151,14 @@ impl ChunkSyscalls {
         if length == 0 || length > bytes_max {
             return Err(ReadFailure::Length);
         }
-        if source == ReadSource::Disk {
+        if source == PageCacheUse::Disk {
             page_cache::drop_page_cache(&file);
         }
         let mut bytes = Vec::with_capacity(length + 1);
         self.injected_fault(Syscall::Read).map_err(classify_read_error)?;
         // The file can grow after its length was checked, so limit the read too.
         (&file).take(bytes_max as u64 + 1).read_to_end(&mut bytes).map_err(classify_read_error)?;
-        if source == ReadSource::Disk {
+        if source == PageCacheUse::Disk {
             // A scrub of all images must not evict the database from the page cache.
             page_cache::drop_page_cache(&file);
         }
@@ -204,7 +204,7 @@ pub(super) mod faults {
         }
 
         /// Whether every injected failure has fired.
-        pub(in crate::chunks) fn all_fired(&self) -> bool {
+        pub(in crate::chunks) fn all_injected_failures_fired(&self) -> bool {
             self.0.lock().unwrap().is_empty()
         }
 

@@ -28,12 +28,12 @@ pub struct NodeIdentity {
     /// Whether this node may hold the root key.
     pub keyed: bool,
     /// The format level that the cluster was raised to, or `None` at the first level.
-    pub level_mark: Option<LevelMark>,
+    pub level_mark: Option<FormatLevelMark>,
 }
 
 /// The mark that records a format level above the first in a data directory.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct LevelMark {
+pub struct FormatLevelMark {
     /// At least 2.
     pub level: u32,
     /// The version of the program that wrote the mark, and therefore supports that level.
@@ -138,7 +138,7 @@ impl NodeIdentity {
     ///
     /// # Errors
     /// See [`IdentityError`]; `Damaged` if the level does not increase, which is a bug in the caller.
-    pub fn write_level_mark(&self, path: &Path, level_mark: LevelMark) -> Result<Self, IdentityError> {
+    pub fn write_level_mark(&self, path: &Path, level_mark: FormatLevelMark) -> Result<Self, IdentityError> {
         if level_mark.level <= self.level() {
             return Err(IdentityError::Damaged);
         }
@@ -184,7 +184,7 @@ fn decode_identity(bytes: &[u8]) -> Result<NodeIdentity, IdentityError> {
     let stored: IdentityJson = serde_json::from_str(json).map_err(|_| IdentityError::Damaged)?;
     let level_mark = match (stored.format, stored.level, stored.program) {
         (FORMAT_FIRST, None, None) => None,
-        (FORMAT, Some(level), Some(program)) if level > LEVEL_FIRST => Some(LevelMark { level, program }),
+        (FORMAT, Some(level), Some(program)) if level > LEVEL_FIRST => Some(FormatLevelMark { level, program }),
         _ => return Err(IdentityError::Damaged),
     };
     Ok(NodeIdentity {
@@ -241,7 +241,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("identity");
         identity().create(&path).unwrap();
-        let to = |level| LevelMark { level, program: "0.2.0".to_owned() };
+        let to = |level| FormatLevelMark { level, program: "0.2.0".to_owned() };
         assert!(identity().write_level_mark(&path, to(1)).is_err());
         let next = identity().write_level_mark(&path, to(2)).unwrap();
         assert_eq!((NodeIdentity::load(&path).unwrap(), next.level(), identity().level()), (next.clone(), 2, 1));
@@ -252,7 +252,7 @@ mod tests {
 
     #[test]
     fn truncated_or_bit_flipped_identity_file_is_reported_as_damaged() {
-        let level_mark = Some(LevelMark { level: 2, program: "0.2.0".to_owned() });
+        let level_mark = Some(FormatLevelMark { level: 2, program: "0.2.0".to_owned() });
         for good in [identity().encode(), NodeIdentity { level_mark, ..identity() }.encode()] {
             assert_damage_is_detected(&good);
         }

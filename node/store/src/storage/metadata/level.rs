@@ -6,7 +6,7 @@
 
 pub use plantao_node_types::level::{LEVEL_FIRST, LEVEL_NEWEST, LEVEL_SERVED};
 
-use super::identity::{IdentityError, LevelMark, NodeIdentity};
+use super::identity::{FormatLevelMark, IdentityError, NodeIdentity};
 use plantao_text::{Phrase, code, text};
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -134,14 +134,14 @@ impl FormatLevels {
         let Some((path, identity)) = &self.identity_file else { return Ok(()) };
         let mut identity = identity.lock().unwrap_or_else(PoisonError::into_inner);
         if level > identity.level() {
-            let level_mark = LevelMark { level, program: PROGRAM_VERSION.to_owned() };
+            let level_mark = FormatLevelMark { level, program: PROGRAM_VERSION.to_owned() };
             *identity = identity.write_level_mark(path, level_mark).map_err(LevelError::MarkNotWritten)?;
             tracing::info!(level, "this directory is marked with the cluster's format level; older programs refuse it");
         }
         Ok(())
     }
 
-    fn current_mark(&self) -> Option<LevelMark> {
+    fn current_mark(&self) -> Option<FormatLevelMark> {
         let (_, identity) = self.identity_file.as_ref()?;
         identity.lock().unwrap_or_else(PoisonError::into_inner).level_mark.clone()
     }

@@ -86,7 +86,7 @@ impl StoredRowsChecksum {
             self.remove_stored_row(key, &[]);
             return Ok(());
         }
-        for key in rows::stored_keys(key, length) {
+        for key in rows::row_and_part_keys(key, length) {
             if let Some(stored) = catch_panic("read", || raw.get(&key))? {
                 self.remove_stored_row(&key, &stored);
             }

@@ -121,7 +121,7 @@ impl HistoryCheck {
     }
 
     /// Writes a batch to the engine between two steps of the check. While the check is pending, the batch must delete no history.
-    pub(super) fn write_between_steps(&self, instance: &EngineInstance, batch: RawBatch) -> Result<(), Error> {
+    pub(super) fn write_batch_during_check(&self, instance: &EngineInstance, batch: RawBatch) -> Result<(), Error> {
         let mut unchecked = self.lock();
         if let Some(UncheckedHistory { from, checksum, .. }) = &mut *unchecked {
             for (key, stored) in batch.iter().filter(|(key, _)| self.schema.is_history(key) && key >= from) {

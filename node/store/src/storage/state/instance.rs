@@ -7,7 +7,7 @@ use super::checksum::StoredRowsChecksum;
 use super::engine::{Engine, EngineError, RawBatch, RawRowView, catch_panic};
 use super::{EngineKind, Error, ROW_BYTES_MAX, RowSource, StateMeta, digest, meta, rows};
 use crate::storage::fs::{FsError, create_dir_durably, sync_dir};
-use crate::storage::keyspaces::{self, is_domain_key};
+use crate::storage::keyspaces::{self, is_rules_row_key};
 use crate::storage::state::row_cipher::RowCipher;
 use crate::storage::threads::Parallelism;
 use plantao_node_types::schema::RowSchema;
@@ -183,7 +183,7 @@ pub(crate) fn read_meta(raw: &dyn RawRowView, cipher: &dyn RowCipher) -> Result<
 
 /// Refuses a key outside the domain's range or an overlong value. No batch or snapshot may contain either.
 pub(crate) fn check_row_limits(key: &[u8], value: Option<&[u8]>) -> Result<(), Error> {
-    if !is_domain_key(key) {
+    if !is_rules_row_key(key) {
         return Err(Error::Key { first: key.first().copied().unwrap_or_default(), length: key.len() });
     }
     match value.map_or(0, <[u8]>::len) {
@@ -202,7 +202,7 @@ fn fill_engine(
 ) -> Result<(), Error> {
     let engine = instance.engine();
     let mut checksum = *instance.checksum();
-    let mut tally = RowTally::default();
+    let mut tally = RowCountAndDigest::default();
     let mut read_result = Ok(());
     let parts = std::iter::from_fn(|| {
         let rows = source.next_rows().and_then(|rows| tally.add_rows(&rows).map(|()| rows));
@@ -230,13 +230,13 @@ fn fill_engine(
 
 /// The count, digest and last key of the rows that a source has supplied so far.
 #[derive(Default)]
-struct RowTally {
+struct RowCountAndDigest {
     rows: u64,
     content: [u8; 32],
     last_key: Vec<u8>,
 }
 
-impl RowTally {
+impl RowCountAndDigest {
     fn add_rows(&mut self, rows: &[Row]) -> Result<(), Error> {
         for (key, value) in rows {
             check_row_limits(key, Some(value))?;

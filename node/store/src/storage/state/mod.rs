@@ -82,7 +82,7 @@ pub struct StateMeta {
 /// The changes of one group of applied entries.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct StateBatch {
-    /// Rows to put and delete. Keys are domain keys ([`super::keyspaces::is_domain_key`]), values at most
+    /// Rows to put and delete. Keys are domain keys ([`super::keyspaces::is_rules_row_key`]), values at most
     /// [`ROW_BYTES_MAX`].
     pub changes: Changes,
     /// The last entry of the group. Its index must be above that of the previous batch.
@@ -260,7 +260,7 @@ pub mod digest {
     /// The digest of no rows.
     pub const EMPTY: [u8; 32] = [0; 32];
 
-    fn to_words(bytes: &[u8; 32]) -> [u64; 4] {
+    fn to_u64_words(bytes: &[u8; 32]) -> [u64; 4] {
         let mut lanes = [0_u64; 4];
         for (lane, chunk) in lanes.iter_mut().zip(bytes.as_chunks().0) {
             *lane = u64::from_le_bytes(*chunk);
@@ -268,8 +268,8 @@ pub mod digest {
         lanes
     }
 
-    fn combine_words(sum: &mut [u8; 32], row: &[u8; 32], operation: fn(u64, u64) -> u64) {
-        let (left, right) = (to_words(sum), to_words(row));
+    fn combine_digests(sum: &mut [u8; 32], row: &[u8; 32], operation: fn(u64, u64) -> u64) {
+        let (left, right) = (to_u64_words(sum), to_u64_words(row));
         for ((chunk, left), right) in sum.as_chunks_mut().0.iter_mut().zip(left).zip(right) {
             *chunk = operation(left, right).to_le_bytes();
         }
@@ -287,16 +287,16 @@ pub mod digest {
 
     /// Adds a row.
     pub fn add_row(sum: &mut [u8; 32], key: &[u8], value: &[u8]) {
-        combine_words(sum, &row_digest(key, value), u64::wrapping_add);
+        combine_digests(sum, &row_digest(key, value), u64::wrapping_add);
     }
 
     /// Adds all rows of another sum.
     pub fn merge(sum: &mut [u8; 32], other: &[u8; 32]) {
-        combine_words(sum, other, u64::wrapping_add);
+        combine_digests(sum, other, u64::wrapping_add);
     }
 
     /// Subtracts a row from the sum.
     pub fn remove_row(sum: &mut [u8; 32], key: &[u8], value: &[u8]) {
-        combine_words(sum, &row_digest(key, value), u64::wrapping_sub);
+        combine_digests(sum, &row_digest(key, value), u64::wrapping_sub);
     }
 }

@@ -36,7 +36,7 @@ fn part_count(length: usize) -> u16 {
 }
 
 /// Returns the engine keys of a row and its parts, for a value of `length` bytes.
-pub(super) fn stored_keys(key: &[u8], length: usize) -> impl Iterator<Item = Vec<u8>> {
+pub(super) fn row_and_part_keys(key: &[u8], length: usize) -> impl Iterator<Item = Vec<u8>> {
     std::iter::once(key.to_vec()).chain((0..part_count(length)).map(|number| part_key(key, number)))
 }
 

@@ -10,7 +10,7 @@ use super::engine::{Engine, catch_panic};
 use super::{Error, RowsVerification, StateMeta, digest, rows};
 use crate::storage::keyspaces::{DOMAIN_FROM, DOMAIN_TO, PART_PREFIX};
 use crate::storage::state::row_cipher::RowCipher;
-use plantao_net::system::work::is_inline;
+use plantao_net::system::work::is_blocking_work_inline;
 use plantao_node_types::schema::RowSchema;
 use plantao_node_types::view::Order;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -156,5 +156,5 @@ impl RowScanner<'_> {
 }
 
 fn scanner_thread_count() -> usize {
-    if is_inline() { 1 } else { thread::available_parallelism().map_or(1, usize::from).min(SCANNERS_MAX) }
+    if is_blocking_work_inline() { 1 } else { thread::available_parallelism().map_or(1, usize::from).min(SCANNERS_MAX) }
 }

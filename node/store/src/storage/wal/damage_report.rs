@@ -147,7 +147,7 @@ impl DamageReport {
     }
 
     /// Returns the range of entries that the log certainly had. Earlier entries were purged.
-    pub fn known_range(&self) -> Option<RangeInclusive<u64>> {
+    pub fn known_entry_range(&self) -> Option<RangeInclusive<u64>> {
         (self.first < self.end).then(|| self.first..=self.end - 1)
     }
 
@@ -159,7 +159,7 @@ impl DamageReport {
     /// Returns the entries that the log had and that are no longer intact.
     pub fn lost_entries(&self) -> IndexRanges {
         let mut lost_entries = IndexRanges::default();
-        self.known_range()
+        self.known_entry_range()
             .into_iter()
             .flatten()
             .filter(|index| !self.intact.contains_key(index))
@@ -177,7 +177,7 @@ impl DamageReport {
 impl fmt::Display for DamageReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let lost_entries = self.lost_entries();
-        match self.known_range() {
+        match self.known_entry_range() {
             Some(known) if !lost_entries.0.is_empty() => {
                 write!(f, ", entries {lost_entries} of {} to {} are unreadable", known.start(), known.end())
             }

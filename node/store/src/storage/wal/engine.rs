@@ -269,7 +269,9 @@ fn read_record_spans(log: &raft_log::RaftLog<LogTypes>) -> io::Result<RecordSpan
         let WALRecord::Action(RaftLogAction::Append(position, EntryRun { count, .. })) = record else { return Ok(()) };
         match position.first_entry_id(count) {
             _ if Some(position.record) <= purged => {}
-            Some(first) if spans.accepts_next(first.index) => spans.add_record(first, position.end, position.record),
+            Some(first) if spans.accepts_next_index(first.index) => {
+                spans.add_record(first, position.end, position.record)
+            }
             None if count == 0 => spans.truncate_from(position.end),
             _ => return Err(invalid_data_error("a record does not follow the one before it")),
         }

@@ -185,7 +185,7 @@ pub(super) fn invalid_data_error(what: &'static str) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, what)
 }
 
-fn read_tag(reader: &mut impl Read, expected: u8) -> io::Result<()> {
+fn expect_tag_byte(reader: &mut impl Read, expected: u8) -> io::Result<()> {
     let mut tag = [0];
     reader.read_exact(&mut tag)?;
     if tag == [expected] { Ok(()) } else { Err(invalid_data_error("a value begins with the wrong tag")) }
@@ -217,7 +217,7 @@ impl Encode for RecordPosition {
 
 impl Decode for RecordPosition {
     fn decode<R: Read>(mut reader: R) -> io::Result<Self> {
-        read_tag(&mut reader, TAG_POSITION)?;
+        expect_tag_byte(&mut reader, TAG_POSITION)?;
         let mut number = || read_u64(&mut reader);
         Ok(Self { record: number()?, term: number()?, node: number()?, end: number()? })
     }
@@ -235,7 +235,7 @@ impl Encode for StoredVote {
 
 impl Decode for StoredVote {
     fn decode<R: Read>(mut reader: R) -> io::Result<Self> {
-        read_tag(&mut reader, TAG_VOTE)?;
+        expect_tag_byte(&mut reader, TAG_VOTE)?;
         let (term, node) = (read_u64(&mut reader)?, read_u64(&mut reader)?);
         let mut committed = [0];
         reader.read_exact(&mut committed)?;
@@ -263,7 +263,7 @@ impl Encode for EntryRun {
 
 impl Decode for EntryRun {
     fn decode<R: Read>(mut reader: R) -> io::Result<Self> {
-        read_tag(&mut reader, TAG_RUN)?;
+        expect_tag_byte(&mut reader, TAG_RUN)?;
         let (count, length) = (read_u32(&mut reader)?, read_u32(&mut reader)?);
         let check = read_u32(&mut reader)?;
         if check != crc32fast::hash(&Self::encode_head(count, length)) || length > CIPHERTEXT_BYTES_MAX {

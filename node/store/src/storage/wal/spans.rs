@@ -39,7 +39,7 @@ impl RecordSpans {
     }
 
     /// Whether an entry with this index may come next.
-    pub(super) fn accepts_next(&self, index: u64) -> bool {
+    pub(super) fn accepts_next_index(&self, index: u64) -> bool {
         self.spans.is_empty() || index == self.end
     }
 

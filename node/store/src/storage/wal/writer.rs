@@ -129,7 +129,7 @@ impl WalShared {
         group.add_job(job);
         match write_result {
             Ok(()) => self.start_sync(engine, group, |_| ()),
-            Err(error) => drop(self.complete_group(group, Err(io_failure(error)))),
+            Err(error) => drop(self.complete_sync_group(group, Err(io_failure(error)))),
         }
     }
 
@@ -144,14 +144,14 @@ impl WalShared {
         let position = SyncedPosition { last: state.last, purged: state.purged, vote: state.vote };
         let shared = Arc::clone(self);
         let synced = FlushCallback::new(move |outcome| {
-            then(shared.complete_group(group, outcome.map(|()| position).map_err(io_failure)))
+            then(shared.complete_sync_group(group, outcome.map(|()| position).map_err(io_failure)))
         });
         // If the flush cannot be submitted, dropping `synced` reports the error through its callback.
         let _ = engine.flush(synced);
     }
 
     /// Completes a group after its sync or a failure: updates the watermark and the memory log, and calls the callbacks.
-    fn complete_group(&self, group: SyncGroup, synced: Result<SyncedPosition, WalError>) -> Result<(), WalError> {
+    fn complete_sync_group(&self, group: SyncGroup, synced: Result<SyncedPosition, WalError>) -> Result<(), WalError> {
         // After a failure, no later sync counts as a success, because earlier data may be lost.
         let outcome = self.check_not_failed().and(synced).and_then(|position| {
             self.watermark_writer.record_synced_position(position);
@@ -159,7 +159,7 @@ impl WalShared {
             if group.has_vote {
                 self.watermark_writer.write_pending()?;
             }
-            if let Some(AppendEnd { truncation_count, end }) = group.last_append {
+            if let Some(AppendEndIndex { truncation_count, end }) = group.last_append {
                 self.memory_log().mark_synced(truncation_count, end);
             }
             Ok(())
@@ -407,9 +407,9 @@ impl LogWriter {
             }
             let synced = match write_result {
                 Ok(()) => self.sync_and_wait(group),
-                Err(error) => self.shared.complete_group(group, Err(error)),
+                Err(error) => self.shared.complete_sync_group(group, Err(error)),
             };
-            // `complete_group` has already reported any error and poisoned the log, so later jobs fail too.
+            // `complete_sync_group` has already reported any error and poisoned the log, so later jobs fail too.
             drop(synced);
             if close.is_some() {
                 return close;
@@ -459,12 +459,12 @@ struct SyncGroup {
     waiting: Vec<(Completion, Option<OwnedSemaphorePermit>)>,
     has_vote: bool,
     /// `None` if the group has no append, or if a truncation follows its last append.
-    last_append: Option<AppendEnd>,
+    last_append: Option<AppendEndIndex>,
 }
 
 /// The index after an append, and how often the log had been truncated when the append was queued.
 #[derive(Clone, Copy)]
-struct AppendEnd {
+struct AppendEndIndex {
     truncation_count: u64,
     end: u64,
 }
@@ -478,7 +478,7 @@ impl SyncGroup {
             WalJob::Append { entries, truncation_count, permit, completion } => {
                 self.last_append = entries
                     .last()
-                    .map(|last| AppendEnd { truncation_count, end: last.id.index + 1 })
+                    .map(|last| AppendEndIndex { truncation_count, end: last.id.index + 1 })
                     .or(self.last_append);
                 self.waiting.push((completion, Some(permit)));
             }

@@ -12,7 +12,7 @@ mod write;
 pub(super) use write::{OverlapPolicy, add_blocks, remove_blocks};
 
 use super::occupancy::whole_unit_block_ids;
-use super::odd_day::OddDay;
+use super::odd_day::UnusualDayConfirmation;
 use super::{occupancy, odd_day};
 use crate::common::fields::{FormFields, id_text};
 use crate::common::problem::{PageResult, Problem};
@@ -44,7 +44,7 @@ struct BlockForm<'a> {
     fields: &'a FormFields,
     directory: Directory,
     existing: Option<ExistingBlock>,
-    odd_day: Option<OddDay>,
+    odd_day: Option<UnusualDayConfirmation>,
     conflicting: Vec<ConflictingBooking>,
     /// The number of conflicting bookings in units where this person does not work.
     unseen: usize,
@@ -87,7 +87,9 @@ pub(crate) async fn form(mut req: StaffRequest) -> PageResult {
         existing = Some(ExistingBlock { reason, summary, days: count_days(&series) });
     }
     let is_conflict = req.http.problem.as_ref().is_some_and(|problem| problem.status == StatusCode::CONFLICT);
-    let odd_day = find_odd_day(&req).and_then(|day| odd_day::detect(&req, day)).filter(|_| req.http.problem.is_some());
+    let odd_day = find_likely_mistyped_day(&req)
+        .and_then(|day| odd_day::detect(&req, day))
+        .filter(|_| req.http.problem.is_some());
     let offers_to_keep = is_conflict && odd_day.as_ref().is_none_or(|day| day.is_confirmed) && existing.is_none();
     if offers_to_keep {
         let (seen, count) = overlapping_bookings(&req, &blocks_from_form(&req, &directory)?).await?;
@@ -112,7 +114,7 @@ pub(crate) async fn save(req: StaffRequest) -> PageResult {
 async fn add_blocks_from_form(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     periods::first_and_last_day(fields)?;
-    if let Some(day) = find_odd_day(req) {
+    if let Some(day) = find_likely_mistyped_day(req) {
         odd_day::check_day_confirmed(req, day)?;
     }
     let directory = Directory::of(req).await?;
@@ -122,7 +124,7 @@ async fn add_blocks_from_form(req: &StaffRequest) -> Result<String, Problem> {
     if count > 0 && bookings == OverlapPolicy::Refuse {
         return Err(Problem::new(
             StatusCode::CONFLICT,
-            &format!("Há {} nesse período", bookings_text(count)),
+            &format!("Há {} nesse período", format_booking_count(count)),
             "Nada foi alterado. Remarque esses pacientes antes, ou bloqueie agora e remarque depois.",
         ));
     }
@@ -138,7 +140,7 @@ async fn add_blocks_from_form(req: &StaffRequest) -> Result<String, Problem> {
     if count > 0 {
         receipt.caveat = format!(
             "Falta remarcar ou cancelar {} nesse período. Cada unidade vê os seus em Pendências.",
-            bookings_text(count)
+            format_booking_count(count)
         );
     }
     view.url_with_receipt(req, Receipt { undo: Some(Undo::RemoveBlocks(blocks)), ..receipt })
@@ -155,7 +157,7 @@ async fn release_blocks(req: &StaffRequest) -> Result<String, Problem> {
 }
 
 /// Returns the form's first or last day if it is probably a typo.
-fn find_odd_day(req: &StaffRequest) -> Option<Date> {
+fn find_likely_mistyped_day(req: &StaffRequest) -> Option<Date> {
     let (first, last) = periods::first_and_last_day(&req.http.fields).ok()?;
     [first, last]
         .into_iter()
@@ -272,7 +274,7 @@ fn count_days(blocks: &[v1::Block]) -> usize {
     blocks.iter().map(|block| &block.id).collect::<BTreeSet<_>>().len()
 }
 
-fn bookings_text(count: usize) -> String {
+fn format_booking_count(count: usize) -> String {
     format!("{count} agendamento{}", if count == 1 { "" } else { "s" })
 }
 

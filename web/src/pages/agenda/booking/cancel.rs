@@ -43,12 +43,12 @@ impl CancelPage<'_> {
 }
 
 /// The form's key includes the start time, so that a booking which a colleague has moved meanwhile is not cancelled unseen.
-fn booking_form_key(booking: &v1::Appointment) -> String {
+fn booking_id_and_start(booking: &v1::Appointment) -> String {
     format!("{}@{}", id_text(&booking.id), booking.slot.as_ref().map_or(0, |slot| slot.start_ms))
 }
 
 fn is_chosen(fields: &FormFields, booking: &v1::Appointment) -> bool {
-    let own = booking_form_key(booking);
+    let own = booking_id_and_start(booking);
     fields.all("horario").any(|chosen| chosen == own)
 }
 

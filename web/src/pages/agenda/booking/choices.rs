@@ -1,6 +1,6 @@
 //! The choices that a booking's form offers beyond the unit's directory: guest professionals, a room, and free times.
 
-use super::vacancy::{BookingSubject, DayVacancies, is_free, nearest_start_times};
+use super::vacancy::{DayVacancies, VacancySearchSubject, is_free, nearest_start_times};
 use crate::common::fields::id_text;
 use crate::common::problem::Problem;
 use crate::pages::agenda::occupancy;
@@ -33,7 +33,7 @@ impl BookingChoices {
         req: &mut StaffRequest,
         directory: &Directory,
         day: Date,
-        subject: &BookingSubject,
+        subject: &VacancySearchSubject,
     ) -> Result<Self, Problem> {
         let mut choices = Self { guests: guests(req).await?, ..Self::default() };
         if let [only] = directory.professionals.as_slice()

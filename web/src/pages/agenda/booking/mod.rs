@@ -6,7 +6,7 @@ mod series;
 pub(super) mod vacancy;
 pub(super) mod write;
 
-use super::odd_day::{self, OddDay};
+use super::odd_day::{self, UnusualDayConfirmation};
 use super::silent_units::{self, SilentUnitWarning};
 use crate::common::fields::{FormFields, id_text};
 use crate::common::problem::{PageResult, Problem};
@@ -29,7 +29,7 @@ use plantao_proto::public::v1;
 use plantao_proto::public::v1::AppointmentState::{self, Arrived, Booked, Cancelled, Closed, NoShow};
 use plantao_text::code;
 use series::BookingSeries;
-use vacancy::BookingSubject;
+use vacancy::VacancySearchSubject;
 
 /// The fields that describe a booking. They are dropped after a colleague's change, so that stale values are not resubmitted.
 const BOOKING_FIELDS: [&str; 7] = ["dia", "hora", "minutos", "profissional", "sala", "encaixe", "livre"];
@@ -44,7 +44,7 @@ struct BookingPage<'a> {
     patient: patients::PatientView,
     booking: Option<BookingView>,
     series: Option<BookingSeries>,
-    odd_day: Option<OddDay>,
+    odd_day: Option<UnusualDayConfirmation>,
     silent: Option<SilentUnitWarning>,
     /// The person came here from registering the patient.
     is_new_patient: bool,
@@ -71,7 +71,7 @@ async fn show(mut req: StaffRequest, series: Option<BookingSeries>) -> PageResul
     let mut history = None;
     if req.http.fields.has("id") {
         let id = req.http.fields.id("id")?;
-        if req.chooses_unit()
+        if req.can_choose_unit()
             && let Some(slug) = find_owning_unit(&req, &id).await
         {
             return Ok(req.redirect(&format!("/agendamento?id={}&unidade={slug}", id_text(&id))).into_response());
@@ -84,7 +84,8 @@ async fn show(mut req: StaffRequest, series: Option<BookingSeries>) -> PageResul
     let mut directory = Directory::of(&req).await?;
     let patient_id =
         history.as_ref().map_or_else(|| req.http.fields.id("paciente"), |one| Ok(one.patient_id.clone()))?;
-    let subject = BookingSubject { patient: patient_id, ignored_booking: req.http.fields.id("id").unwrap_or_default() };
+    let subject =
+        VacancySearchSubject { patient: patient_id, ignored_booking: req.http.fields.id("id").unwrap_or_default() };
     let choices = BookingChoices::load_and_prefill(&mut req, &directory, day, &subject).await?;
     let silent = SilentUnitWarning::for_form(&req).await;
     let patient = patients::read_patient(&req, subject.patient).await?;
@@ -119,7 +120,7 @@ async fn show(mut req: StaffRequest, series: Option<BookingSeries>) -> PageResul
 }
 
 pub(crate) async fn save(mut req: StaffRequest) -> PageResult {
-    if let Err(problem) = Box::pin(crate::pages::shared::separation::check_not_separated(&req)).await {
+    if let Err(problem) = Box::pin(crate::pages::shared::separation::check_patients_still_merged(&req)).await {
         return form(req.with_problem(problem)).await;
     }
     // The buttons for free times only redisplay the form, and so does a warning about a silent unit.
@@ -164,7 +165,7 @@ async fn find_owning_unit(req: &StaffRequest, id: &Bytes) -> Option<String> {
 
 fn prefill_from_booking(history: &BookingHistory, req: &mut StaffRequest) {
     let slot = history.slot();
-    let texts = write::text_inputs(&history.now);
+    let texts = write::editable_text_inputs(&history.now);
     let fields = &mut req.http.fields;
     let is_stale = req.http.problem.as_ref().is_some_and(|problem| problem.code == Some(code::STALE_VERSION));
     // Delivery gives a provisional version another number, although nobody has changed the booking.
@@ -242,7 +243,7 @@ impl BookingView {
         }
     }
 
-    fn cancel_step(&self) -> Option<i32> {
+    fn cancel_state_code(&self) -> Option<i32> {
         is_open(self.now.state()).then_some(Cancelled.into())
     }
 }

@@ -3,7 +3,7 @@
 //! The ids of a series follow from the form's id, so a form that is sent again creates nothing twice. The form carries
 //! a digest of its preview, and the web app books only if it finds the same dates and rooms again.
 
-use super::vacancy::{BookingSubject, DayVacancies, is_free, slot_from_form};
+use super::vacancy::{DayVacancies, VacancySearchSubject, is_free, slot_from_form};
 use crate::common::problem::Problem;
 use crate::pages::agenda::{occupancy, odd_day};
 use crate::pages::shared::directory::Directory;
@@ -103,7 +103,7 @@ impl SeriesSession {
     ) -> Result<(), Problem> {
         let fields = &req.http.fields;
         let chosen = self.slot.room_id.clone();
-        let subject = BookingSubject { patient: fields.id("paciente")?, ignored_booking: self.id.clone() };
+        let subject = VacancySearchSubject { patient: fields.id("paciente")?, ignored_booking: self.id.clone() };
         let mut vacancy = DayVacancies::fetch(req, &self.slot, &subject).await?;
         let best = vacancy.choose_room(&chosen)?;
         if is_series && !is_free(best) {

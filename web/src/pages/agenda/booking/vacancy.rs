@@ -10,7 +10,7 @@ use plantao_proto::public::v1;
 use std::collections::BTreeSet;
 
 /// The patient and the booking for which a free time is sought.
-pub(in crate::pages) struct BookingSubject {
+pub(in crate::pages) struct VacancySearchSubject {
     pub(in crate::pages) patient: Bytes,
     /// The booking that is being moved or resubmitted, and must not conflict with itself. Empty for none.
     pub(in crate::pages) ignored_booking: Bytes,
@@ -19,7 +19,7 @@ pub(in crate::pages) struct BookingSubject {
 pub(in crate::pages) struct DayVacancies {
     /// The rooms, best first.
     pub(super) rooms: Vec<v1::FreeRoom>,
-    /// The slot of [`BookingSubject::ignored_booking`], if that booking exists.
+    /// The slot of [`VacancySearchSubject::ignored_booking`], if that booking exists.
     pub(super) current_slot: Option<v1::Slot>,
 }
 
@@ -28,7 +28,7 @@ impl DayVacancies {
     pub(in crate::pages) async fn fetch(
         req: &StaffRequest,
         wanted: &v1::Slot,
-        subject: &BookingSubject,
+        subject: &VacancySearchSubject,
     ) -> Result<Self, Problem> {
         let day = req.zone.day(wanted.start_ms);
         let midnight_ms = req.zone.days(day, 1)?.start;
@@ -67,7 +67,7 @@ pub(super) fn is_free(room: &v1::FreeRoom) -> bool {
 pub(in crate::pages) async fn assign_room_if_missing(
     req: &StaffRequest,
     slot: v1::Slot,
-    subject: &BookingSubject,
+    subject: &VacancySearchSubject,
 ) -> Result<v1::Slot, Problem> {
     if !slot.room_id.is_empty() {
         return Ok(slot);

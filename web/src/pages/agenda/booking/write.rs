@@ -2,7 +2,7 @@
 //! Each returns the URL of the agenda, which then shows a receipt.
 
 use super::series::{BookingSeries, SeriesSession};
-use super::vacancy::{BookingSubject, assign_room_if_missing, slot_from_form};
+use super::vacancy::{VacancySearchSubject, assign_room_if_missing, slot_from_form};
 use crate::common::problem::Problem;
 use crate::pages::agenda::{occupancy, odd_day, undo};
 use crate::pages::shared::agenda_view::AgendaView;
@@ -50,7 +50,7 @@ pub(super) async fn book_series(req: &StaffRequest, series: &BookingSeries) -> R
             Ok(written) => {
                 let WriteConfirmation { version, is_provisional, changed, .. } = req.track_write(written);
                 if !changed && booked.is_empty() {
-                    check_resubmission(req, id, &document).await?;
+                    check_resubmitted_service(req, id, &document).await?;
                 }
                 // A resubmission returns the current version, but the undo must not cancel a booking that was changed since.
                 // Provisional versions have their own numbering.
@@ -102,8 +102,9 @@ pub(super) async fn change_booking(req: &StaffRequest) -> Result<String, Problem
     } else if let Some((action, amendment)) = amendment_from_form(req) {
         ChangeAttempt { action, result: amend(req, id.clone(), seen_version, amendment).await }
     } else {
-        slot = new_slot_from_form(req, &slot, &BookingSubject { patient: patient_id, ignored_booking: id.clone() })
-            .await?;
+        slot =
+            new_slot_from_form(req, &slot, &VacancySearchSubject { patient: patient_id, ignored_booking: id.clone() })
+                .await?;
         reschedule(req, id.clone(), seen_version, slot.clone()).await
     };
     let (version, changed) = match result.map(|written| req.track_write(written)) {
@@ -165,7 +166,7 @@ async fn reschedule(req: &StaffRequest, appointment_id: Bytes, seen_version: u32
 async fn new_slot_from_form(
     req: &StaffRequest,
     current: &v1::Slot,
-    subject: &BookingSubject,
+    subject: &VacancySearchSubject,
 ) -> Result<v1::Slot, Problem> {
     let day: Date = req.http.fields.parsed("dia")?;
     if day != req.zone.day(current.start_ms) {
@@ -190,7 +191,7 @@ async fn was_already_applied(req: &StaffRequest, id: &Bytes, seen_version: u32, 
 }
 
 /// Returns the name of each input that corrects a text, with the text that `booking` has.
-pub(super) fn text_inputs(booking: &v1::AppointmentVersion) -> [(&'static str, &str); 1] {
+pub(super) fn editable_text_inputs(booking: &v1::AppointmentVersion) -> [(&'static str, &str); 1] {
     [("servico", &booking.service)]
 }
 
@@ -205,7 +206,7 @@ fn amendment_from_form(req: &StaffRequest) -> Option<(&'static str, Amendment)> 
 }
 
 /// Checks that a resubmitted form has the same service. The service is encrypted, so the rules would treat any form as a retry.
-async fn check_resubmission(req: &StaffRequest, id: &Bytes, document: &Bytes) -> Result<(), Problem> {
+async fn check_resubmitted_service(req: &StaffRequest, id: &Bytes, document: &Bytes) -> Result<(), Problem> {
     req.wait_for_confirmed_writes().await;
     let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: true };
     let stored = req.client.get_appointment(request).await?.appointment.unwrap_or_default();

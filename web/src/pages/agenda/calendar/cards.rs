@@ -150,7 +150,7 @@ impl AgendaCard {
         let is_room = resource.kind() == v1::ResourceKind::Room;
         let (professional, room) = if is_room { (Bytes::new(), resource.id) } else { (resource.id, Bytes::new()) };
         Self {
-            href: if req.can_rearrange() { href } else { String::new() },
+            href: if req.can_block_time_and_undo() { href } else { String::new() },
             title: if block.reason.is_empty() { "Bloqueio".to_owned() } else { block.reason },
             place,
             professional,

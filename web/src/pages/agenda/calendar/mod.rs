@@ -93,7 +93,8 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     directory.professionals.sort_by_key(|entry| entry.resource.id != req.person.practitioner_id);
 
     let entries = if view.by_room { &directory.rooms } else { &directory.professionals };
-    let chosen = entries.iter().find(|entry| entry.id == view.only_text()).or(entries.first().filter(|_| view.is_week));
+    let chosen =
+        entries.iter().find(|entry| entry.id == view.filter_id_text()).or(entries.first().filter(|_| view.is_week));
     view = view.filtered_to(chosen.map_or("", |entry| &entry.id));
     let has_more = read_agenda.more;
     let mut cards =
@@ -169,7 +170,7 @@ impl<'a> Agenda<'a> {
         Some(self.view.first_day().year()).filter(|year| *year == self.req.zone.today().year())
     }
 
-    const fn arrival_step() -> i32 {
+    const fn arrived_state_code() -> i32 {
         v1::AppointmentState::Arrived as i32
     }
 

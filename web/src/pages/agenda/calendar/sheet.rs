@@ -57,7 +57,8 @@ async fn allergy_lines(req: &StaffRequest, places: &UnitDirectory, card: &Agenda
     let mut lines = Vec::from_iter(top.alerts.iter().map(|(_, entry)| named(entry)));
     lines.extend(top.possible_allergies.iter().map(|(text, _)| format!("Possível alergia: {text}")));
     lines.extend(top.answer.map(|answer| format!("{} · {}", answer.title, answer.detail)));
-    let unknown = [columns.marked_titles(), columns.unreviewed_texts()].into_iter().filter(|text| !text.is_empty());
+    let unknown =
+        [columns.unreviewed_ticked_titles(), columns.unreviewed_texts()].into_iter().filter(|text| !text.is_empty());
     lines.extend(unknown.map(|text| format!("De outro programa: {text:.160}")));
     if top.has_more || columns.may_be_clinical() || chart.gaps.iter().any(|gap| gap.kind() != GapKind::CutOff) {
         lines.push("Pode haver outras alergias. Confirme com o paciente.".to_owned());

@@ -4,7 +4,7 @@ use super::card::{APPLY, ConflictSide, DiscardOption, PendingCard, PendingCase, 
 use crate::common::fields::id_text;
 use crate::common::problem::Problem;
 use crate::common::time;
-use crate::pages::agenda::booking::vacancy::{BookingSubject, DayVacancies, nearest_start_times};
+use crate::pages::agenda::booking::vacancy::{DayVacancies, VacancySearchSubject, nearest_start_times};
 use crate::pages::shared::directory::Directory;
 use crate::pages::shared::{booking_history, words};
 use crate::session::staff_request::StaffRequest;
@@ -35,8 +35,8 @@ pub(super) async fn booking_card(case: &PendingCase<'_>) -> Result<PendingCard, 
     // Another time would turn a visit that has taken place into one that is still to come.
     let is_over = wanted.state() == v1::AppointmentState::Closed;
     let mut sides = vec![provisional_side(case, &wanted, &names)];
-    sides.extend(holder.map(|holder| holder_side(case, holder)));
-    sides.extend(content.current.as_ref().map(|current| current_side(case, current, &names)));
+    sides.extend(holder.map(|holder| occupant_conflict_side(case, holder)));
+    sides.extend(content.current.as_ref().map(|current| current_booking_conflict_side(case, current, &names)));
     let mut card = PendingCard {
         title: title(case, holder, &slot, &names),
         subtitle: format!("{}, {}", req.zone.spoken(req.zone.day(slot.start_ms)), req.zone.clock(slot.start_ms)),
@@ -48,7 +48,8 @@ pub(super) async fn booking_card(case: &PendingCase<'_>) -> Result<PendingCard, 
     if holder.is_none() {
         (card.advice, card.apply) = match &content.current {
             Some(current) if !case.needs_approval() => {
-                let dropped_ms = dropped_start_ms(&wanted, current).map(|start_ms| req.zone.short_moment(start_ms));
+                let dropped_ms =
+                    dropped_booking_start_ms(&wanted, current).map(|start_ms| req.zone.format_short_datetime(start_ms));
                 let warning = dropped_ms
                     .map(|time| format!("Se valer o que foi feito aqui, {first_name} perde o horário de {time}. "));
                 let advice = format!("{}Confira com {first_name} o que vale:", warning.unwrap_or_default());
@@ -108,16 +109,16 @@ pub(super) async fn booking_card(case: &PendingCase<'_>) -> Result<PendingCard, 
 }
 
 /// The start of the confirmed booking, if the patient no longer has it once the unit's side is applied.
-fn dropped_start_ms(wanted: &v1::Appointment, current: &v1::Appointment) -> Option<i64> {
+fn dropped_booking_start_ms(wanted: &v1::Appointment, current: &v1::Appointment) -> Option<i64> {
     let [wanted_ms, current_ms] = [wanted, current].map(|it| it.slot.as_ref().map_or(0, |slot| slot.start_ms));
     // A new service alone leaves the booking where it is, and a move shows its two times on the card.
     let is_about_its_time = wanted.state() != Booked || wanted.confirmed;
     (current.state() == Booked && wanted_ms != current_ms && is_about_its_time).then_some(current_ms)
 }
 
-pub(super) fn booking_subject(content: &v1::PendingContent) -> BookingSubject {
+pub(super) fn booking_subject(content: &v1::PendingContent) -> VacancySearchSubject {
     let moved = content.current.as_ref().map(|current| current.id.clone()).unwrap_or_default();
-    BookingSubject { patient: content.patient_id.clone(), ignored_booking: moved }
+    VacancySearchSubject { patient: content.patient_id.clone(), ignored_booking: moved }
 }
 
 /// Fills in the form for another time with all of the wanted slot but its hour.
@@ -160,7 +161,7 @@ fn provisional_side(case: &PendingCase<'_>, wanted: &v1::Appointment, names: &Di
     ConflictSide { details, ..case.provisional_side() }
 }
 
-fn holder_side(case: &PendingCase<'_>, holder: &v1::SlotHolder) -> ConflictSide {
+fn occupant_conflict_side(case: &PendingCase<'_>, holder: &v1::SlotHolder) -> ConflictSide {
     let Some(slot) = &holder.slot else {
         return ConflictSide { is_confirmed: true, name: "Horário bloqueado".to_owned(), ..ConflictSide::default() };
     };
@@ -174,7 +175,7 @@ fn holder_side(case: &PendingCase<'_>, holder: &v1::SlotHolder) -> ConflictSide 
     ConflictSide { is_confirmed: true, name, details, ..ConflictSide::default() }
 }
 
-fn current_side(case: &PendingCase<'_>, current: &v1::Appointment, names: &Directory) -> ConflictSide {
+fn current_booking_conflict_side(case: &PendingCase<'_>, current: &v1::Appointment, names: &Directory) -> ConflictSide {
     ConflictSide {
         is_confirmed: true,
         name: "Como está na agenda".to_owned(),
@@ -211,7 +212,7 @@ const fn discard_option(content: &v1::PendingContent) -> DiscardOption {
 async fn suggested_times(
     req: &StaffRequest,
     slot: &v1::Slot,
-    subject: &BookingSubject,
+    subject: &VacancySearchSubject,
 ) -> Result<Vec<(i64, String)>, Problem> {
     let wanted_day = req.zone.day(slot.start_ms);
     let first = wanted_day.max(req.zone.today());
@@ -224,7 +225,9 @@ async fn suggested_times(
             .map(|day| day.starts_ms(&slot.room_id))
             .unwrap_or_default();
         times.extend(
-            nearest_start_times(free, wanted.start_ms, count).into_iter().map(|ms| (ms, req.zone.short_moment(ms))),
+            nearest_start_times(free, wanted.start_ms, count)
+                .into_iter()
+                .map(|ms| (ms, req.zone.format_short_datetime(ms))),
         );
     }
     Ok(times)
@@ -245,7 +248,7 @@ const fn slot_minutes(slot: &v1::Slot) -> i64 {
 
 #[cfg(test)]
 mod tests {
-    use super::{Booked, Cancelled, NoShow, dropped_start_ms, v1};
+    use super::{Booked, Cancelled, NoShow, dropped_booking_start_ms, v1};
 
     #[test]
     fn applying_a_no_show_for_the_old_day_drops_the_rebooked_time() {
@@ -254,10 +257,10 @@ mod tests {
             slot: Some(v1::Slot { start_ms, ..Default::default() }),
             ..Default::default()
         };
-        assert_eq!(dropped_start_ms(&booking(NoShow, 8), &booking(Booked, 22)), Some(22));
-        assert_eq!(dropped_start_ms(&booking(NoShow, 8), &booking(Booked, 8)), None);
-        assert_eq!(dropped_start_ms(&booking(NoShow, 8), &booking(Cancelled, 22)), None);
-        assert_eq!(dropped_start_ms(&booking(Booked, 8), &booking(Booked, 22)), None);
+        assert_eq!(dropped_booking_start_ms(&booking(NoShow, 8), &booking(Booked, 22)), Some(22));
+        assert_eq!(dropped_booking_start_ms(&booking(NoShow, 8), &booking(Booked, 8)), None);
+        assert_eq!(dropped_booking_start_ms(&booking(NoShow, 8), &booking(Cancelled, 22)), None);
+        assert_eq!(dropped_booking_start_ms(&booking(Booked, 8), &booking(Booked, 22)), None);
     }
 
     #[test]

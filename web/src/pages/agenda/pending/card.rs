@@ -88,7 +88,7 @@ impl PendingCase<'_> {
         if zone.day(ms) == zone.today() {
             format!("às {}", zone.clock(ms))
         } else {
-            format!("em {}", zone.short_moment(ms))
+            format!("em {}", zone.format_short_datetime(ms))
         }
     }
 

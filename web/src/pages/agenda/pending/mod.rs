@@ -8,7 +8,7 @@ mod topics;
 
 use super::booking::choices::BookingChoices;
 use super::booking::vacancy::{assign_room_if_missing, slot_from_form};
-use super::odd_day::OddDay;
+use super::odd_day::UnusualDayConfirmation;
 use super::silent_units::SilentUnitWarning;
 use super::{blocks, occupancy, odd_day, silent_units};
 use crate::common::fields::{FormFields, id_text};
@@ -59,7 +59,7 @@ struct PendingItemPage<'a> {
     form: &'a str,
     directory: Directory,
     choices: BookingChoices,
-    odd_day: Option<OddDay>,
+    odd_day: Option<UnusualDayConfirmation>,
     silent: Option<SilentUnitWarning>,
 }
 

@@ -26,12 +26,12 @@ pub(super) async fn patient_card(case: &PendingCase<'_>) -> PendingCard {
     let name = case.patient_name();
     let as_typed = || content.steps.iter().rev().find_map(|step| step.demographics.clone());
     let wanted = content.wanted_patient.clone().or_else(as_typed).unwrap_or_default();
-    let mut own = demographics_side(&wanted);
+    let mut own = demographics_conflict_side(&wanted);
     own.details.push(case.signature("salvo"));
     let mut sides = vec![own];
-    sides.extend(registration_side(case, &content.patient_id).await);
+    sides.extend(registration_conflict_side(case, &content.patient_id).await);
     if !content.existing_patient_id.is_empty() {
-        let other = registration_side(case, &content.existing_patient_id).await;
+        let other = registration_conflict_side(case, &content.existing_patient_id).await;
         sides.extend(other.map(|side| ConflictSide { label: Some("Já tem este CPF"), ..side }));
         return cpf_taken_card(case, sides);
     }
@@ -76,10 +76,11 @@ fn cpf_taken_card(case: &PendingCase<'_>, sides: Vec<ConflictSide>) -> PendingCa
 }
 
 pub(super) async fn same_cpf_card(case: &PendingCase<'_>) -> PendingCard {
-    let mut own = registration_side(case, &case.content.patient_id).await.unwrap_or_else(|| case.provisional_side());
+    let mut own =
+        registration_conflict_side(case, &case.content.patient_id).await.unwrap_or_else(|| case.provisional_side());
     own.details.push(case.signature("cadastrado"));
     let mut sides = vec![ConflictSide { is_confirmed: false, label: Some("Feito sem internet"), ..own }];
-    let existing = registration_side(case, &case.content.existing_patient_id).await;
+    let existing = registration_conflict_side(case, &case.content.existing_patient_id).await;
     sides.extend(existing.map(|side| ConflictSide { label: Some("Já existia"), ..side }));
     let discard = DiscardOption {
         caption: "São duas pessoas",
@@ -118,7 +119,7 @@ pub(super) async fn chart_card(case: &PendingCase<'_>) -> PendingCard {
         ..case.provisional_side()
     };
     let mut sides = vec![own];
-    sides.extend(current.and_then(|found| record_side(case, found)));
+    sides.extend(current.and_then(|found| record_conflict_side(case, found)));
     let (title, advice, apply) = match case.item.code {
         _ if is_consent => {
             (format!("Uma alteração em um termo de {name} não entrou"), case.reason(), "Aplicar ao termo")
@@ -258,11 +259,11 @@ pub(super) fn unknown_topic_card(case: &PendingCase<'_>) -> PendingCard {
 }
 
 fn format_period(case: &PendingCase<'_>) -> String {
-    let [first, last] = [case.item.made_ms, case.item.last_made_ms].map(|ms| case.req.zone.short_moment(ms));
+    let [first, last] = [case.item.made_ms, case.item.last_made_ms].map(|ms| case.req.zone.format_short_datetime(ms));
     if first == last { first } else { format!("de {first} a {last}") }
 }
 
-fn demographics_side(who: &v1::Demographics) -> ConflictSide {
+fn demographics_conflict_side(who: &v1::Demographics) -> ConflictSide {
     let labelled = |label: &str, value: String| if value.is_empty() { value } else { format!("{label} {value}") };
     let civil_name = if who.name == display_name(who) { String::new() } else { who.name.clone() };
     let about = booking_history::join_parts(&[
@@ -281,7 +282,7 @@ fn demographics_side(who: &v1::Demographics) -> ConflictSide {
 }
 
 /// Returns a registration as a side of the card, or `None` if the id is empty or the read fails.
-async fn registration_side(case: &PendingCase<'_>, id: &Bytes) -> Option<ConflictSide> {
+async fn registration_conflict_side(case: &PendingCase<'_>, id: &Bytes) -> Option<ConflictSide> {
     if id.is_empty() {
         return None;
     }
@@ -289,11 +290,11 @@ async fn registration_side(case: &PendingCase<'_>, id: &Bytes) -> Option<Conflic
     Some(ConflictSide {
         is_confirmed: true,
         href: format!("/paciente?id={}", patient.id),
-        ..demographics_side(&patient.own_demographics())
+        ..demographics_conflict_side(&patient.own_demographics())
     })
 }
 
-fn record_side(case: &PendingCase<'_>, response: v1::GetRecordResponse) -> Option<ConflictSide> {
+fn record_conflict_side(case: &PendingCase<'_>, response: v1::GetRecordResponse) -> Option<ConflictSide> {
     let head = response.head?;
     let state = if head.withdrawn { "Retirado do prontuário" } else { "" };
     let signature =

@@ -42,7 +42,7 @@ impl AgendaColumnChoices {
 }
 
 /// Gives an invited professional the column that the form chose. Other roles get none.
-pub(super) async fn link_invited_to_column(req: &StaffRequest, person: &v1::Person) -> Result<(), Problem> {
+pub(super) async fn link_invitee_to_agenda_column(req: &StaffRequest, person: &v1::Person) -> Result<(), Problem> {
     let treats = roles_of(person).iter().any(|role| role == Kind::Clinician.as_str());
     if !treats || !req.http.fields.has("coluna") {
         return Ok(());

@@ -140,7 +140,7 @@ async fn invite(req: &StaffRequest) -> PageResult {
         _ => error.into(),
     })?;
     // The invitation link is shown only once, so it must appear even if linking the column fails.
-    let column_problem = column::link_invited_to_column(req, &invited.person).await.err();
+    let column_problem = column::link_invitee_to_agenda_column(req, &invited.person).await.err();
     req.page(
         "Pessoas",
         &InvitationLinkPage { column_problem, ..InvitationLinkPage::new(req, &invited.person, &invited.token) },

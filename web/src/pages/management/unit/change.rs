@@ -69,7 +69,7 @@ async fn add_entry(req: &StaffRequest, kind: EntryKind) -> Result<(), Problem> {
         let practitioner = Some(v1::Practitioner { id, unit_id, name, ..Default::default() });
         req.client.register_practitioner(v1::RegisterPractitionerRequest { header: None, practitioner }).await?
     };
-    if was_ignored(&written) {
+    if was_new_content_ignored(&written) {
         let what = "Este formulário já tinha sido enviado, com outro nome.";
         return Err(Problem::new(StatusCode::CONFLICT, what, "Clique em Unidade, no alto da página, e tente de novo."));
     }
@@ -90,7 +90,7 @@ async fn add_unit(req: &StaffRequest) -> Result<String, Problem> {
     let name = unique_name_from_form(req, EntryKind::Unit, &id).await?;
     let unit = Some(v1::Unit { id: id.clone(), slug: slug.clone(), name, ..Default::default() });
     match client.register_unit(v1::RegisterUnitRequest { header: None, unit }).await {
-        Ok(written) if !was_ignored(&written) => {}
+        Ok(written) if !was_new_content_ignored(&written) => {}
         Err(error) if error.code() != Some(code::ALREADY_EXISTS) => return Err(error.into()),
         _ => return Err(Problem::invalid("Outra unidade já tem este nome curto.")),
     }
@@ -168,6 +168,6 @@ async fn unique_name_from_form(req: &StaffRequest, kind: EntryKind, id: &[u8]) -
     if is_taken { Err(Problem::invalid("Este nome já está em uso.")) } else { Ok(name.to_owned()) }
 }
 
-fn was_ignored(written: &WriteConfirmation) -> bool {
+fn was_new_content_ignored(written: &WriteConfirmation) -> bool {
     !written.changed && written.kept_content == v1::KeptContent::Different
 }

@@ -6,7 +6,7 @@ mod write;
 use super::proof::SignedFiles;
 use super::words::number;
 use super::{
-    actors, acts_as_officer, alerts, change_as_officer, check_role, csv_response, export_permit, freshest_read,
+    actors, acts_as_officer, alerts, change_as_officer, check_role, csv_response, export_permit, freshest_read_options,
     incidents, privacy_problem, render_page,
 };
 use crate::common::fields::{FormFields, id_text};
@@ -49,7 +49,7 @@ struct Choice {
 
 pub(super) async fn show(mut req: StaffRequest) -> PageResult {
     check_role(&req)?;
-    let request = v1::GetIncidentRequest { read: freshest_read(&req), number: req.http.fields.parsed("id")? };
+    let request = v1::GetIncidentRequest { read: freshest_read_options(&req), number: req.http.fields.parsed("id")? };
     let mut answer = req.client.with_scan_timeouts().get_incident(request).await.map_err(privacy_problem)?;
     let incident = answer.incident.take().unwrap_or_default();
     let is_officer = acts_as_officer(&req);
@@ -80,7 +80,7 @@ pub(super) async fn save(req: StaffRequest) -> PageResult {
 }
 
 /// Downloads the contacts of the affected patients.
-pub(super) async fn download_affected(req: StaffRequest) -> PageResult {
+pub(super) async fn download_affected_contacts(req: StaffRequest) -> PageResult {
     let download = async {
         if !may_list_patients(&req) {
             return Err(Problem::denied());
@@ -143,7 +143,7 @@ impl IncidentPage<'_> {
 
     /// Returns the parts that the incident's file still lacks, each with the phase whose note would supply it.
     fn missing(&self) -> Vec<(&'static str, &'static str)> {
-        self.answer.missing().map(|phase| (words::missing_information(phase), words::phase(phase))).collect()
+        self.answer.missing().map(|phase| (words::missing_note_description(phase), words::phase(phase))).collect()
     }
 
     /// Whether the form for `action` is being shown again after a refusal.
@@ -236,7 +236,7 @@ impl IncidentPage<'_> {
         let chosen = self.fields.get("fase").parse().unwrap_or(self.incident.phase);
         let choice = |phase: v1::IncidentPhase| Choice {
             value: i32::from(phase).to_string(),
-            caption: format!("{}: {}", words::phase(phase), words::phase_hint(phase)),
+            caption: format!("{}: {}", words::phase(phase), words::incident_stage_hint(phase)),
             is_chosen: chosen == i32::from(phase),
         };
         words::PHASES.map(choice).into()

@@ -36,7 +36,7 @@ pub(super) const fn phase(phase: IncidentPhase) -> &'static str {
     }
 }
 
-pub(super) const fn phase_hint(phase: IncidentPhase) -> &'static str {
+pub(super) const fn incident_stage_hint(phase: IncidentPhase) -> &'static str {
     match phase {
         IncidentPhase::Unspecified | IncidentPhase::Identification => "entender o caso",
         IncidentPhase::Assessment => "riscos e danos",
@@ -48,7 +48,7 @@ pub(super) const fn phase_hint(phase: IncidentPhase) -> &'static str {
 }
 
 /// Names the information that the incident's file lacks without a note in this phase.
-pub(super) const fn missing_information(phase: IncidentPhase) -> &'static str {
+pub(super) const fn missing_note_description(phase: IncidentPhase) -> &'static str {
     match phase {
         IncidentPhase::Unspecified | IncidentPhase::Identification => "As circunstâncias e os tipos de dados atingidos",
         IncidentPhase::Assessment => "A avaliação do risco e dos possíveis danos",

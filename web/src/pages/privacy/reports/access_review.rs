@@ -5,8 +5,8 @@ use crate::common::problem::{PageResult, Problem};
 use crate::pages::privacy::actors::ActorList;
 use crate::pages::privacy::proof::SignedFiles;
 use crate::pages::privacy::{
-    check_acknowledged, check_role, check_text_length, freshest_read, privacy_problem, render_page, run_privacy_change,
-    words,
+    check_acknowledged, check_role, check_text_length, freshest_read_options, privacy_problem, render_page,
+    run_privacy_change, words,
 };
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
@@ -37,7 +37,7 @@ struct SignedReviewPage {
 pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     check_role(&req)?;
     let number = if req.http.fields.has("id") { req.http.fields.parsed("id")? } else { 0 };
-    let request = v1::GetAccessReviewRequest { read: freshest_read(&req), number };
+    let request = v1::GetAccessReviewRequest { read: freshest_read_options(&req), number };
     let answer = req.client.get_access_review(request).await.map_err(privacy_problem)?;
     let actors = ActorList::new(&answer.actors, answer.partial);
     let Some(review) = answer.review else {

@@ -61,7 +61,7 @@ async fn save_country_or_basis(req: &StaffRequest) -> Result<String, Problem> {
     };
     match fields.get("acao") {
         "confirmar" => {
-            let place = Some(parse_place(fields.get("lugar"))?);
+            let place = Some(parse_node_or_copy_id(fields.get("lugar"))?);
             let country = country(fields.get("pais"))?;
             client.declare_country(v1::DeclareCountryRequest { header: None, place, country }).await
         }
@@ -82,7 +82,7 @@ async fn save_country_or_basis(req: &StaffRequest) -> Result<String, Problem> {
     Ok(format!("{PATH}?salvo=1"))
 }
 
-fn parse_place(key: &str) -> Result<Place, Problem> {
+fn parse_node_or_copy_id(key: &str) -> Result<Place, Problem> {
     match key.strip_prefix(NODE) {
         Some(id) => id.parse().ok().map(Place::NodeId),
         None => HEXLOWER.decode(key.as_bytes()).ok().map(|id| Place::CopyId(id.into())),
@@ -104,12 +104,12 @@ pub(crate) fn country_row(zone: &Zone, place: &v1::Residence) -> CountryRow {
         PlaceKind::Bucket => ("backup na nuvem", HEXLOWER.encode(&place.copy_id)),
         PlaceKind::Unspecified => ("outra cópia", HEXLOWER.encode(&place.copy_id)),
     };
-    let (is_confirmed, is_home) = (place.confirmed_ms != 0, place.country == HOME_COUNTRY);
-    let name = if is_home { "Brasil" } else { &place.country };
+    let (is_confirmed, is_browser_in_unit) = (place.confirmed_ms != 0, place.country == HOME_COUNTRY);
+    let name = if is_browser_in_unit { "Brasil" } else { &place.country };
     let state = match is_confirmed {
         false if name.is_empty() => ("País a confirmar".to_owned(), "warn"),
         false => (format!("{name}, a confirmar"), "warn"),
-        true if !is_home && place.basis.is_empty() => (format!("{name}, sem base legal"), "bad"),
+        true if !is_browser_in_unit && place.basis.is_empty() => (format!("{name}, sem base legal"), "bad"),
         true => (name.to_owned(), "good"),
     };
     let mut about = vec![kind.to_owned()];

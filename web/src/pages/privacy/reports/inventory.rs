@@ -5,7 +5,7 @@ use crate::common::problem::PageResult;
 use crate::common::time;
 use crate::pages::privacy::actors::ActorList;
 use crate::pages::privacy::proof::SignedFiles;
-use crate::pages::privacy::{acts_as_officer, check_role, freshest_read, privacy_problem, render_page, words};
+use crate::pages::privacy::{acts_as_officer, check_role, freshest_read_options, privacy_problem, render_page, words};
 use crate::pages::shared::words::roles;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
@@ -38,7 +38,7 @@ struct DataClassRow {
 
 pub(crate) async fn show(req: StaffRequest) -> PageResult {
     check_role(&req)?;
-    let request = v1::GetInventoryRequest { read: freshest_read(&req), only_statement: false };
+    let request = v1::GetInventoryRequest { read: freshest_read_options(&req), only_statement: false };
     let answer = req.client.with_scan_timeouts().get_inventory(request).await.map_err(privacy_problem)?;
     let stated = answer.statement.unwrap_or_default();
     let inventory = InventoryPage {
@@ -60,7 +60,7 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
 }
 
 /// Returns the CSS class, the name and the explanation of a server's lock.
-fn lock_of(computer: &v1::ComputerLock) -> (&'static str, String, String) {
+fn lock_style_and_texts(computer: &v1::ComputerLock) -> (&'static str, String, String) {
     let (word, meaning) = lock_state_texts(Lang::PtBr, computer.state());
     (if computer.state() == LockState::Locked { "good" } else { "warn" }, word, meaning)
 }

@@ -3,7 +3,9 @@
 use super::inventory;
 use crate::common::fields::FormFields;
 use crate::common::problem::{PageResult, Problem};
-use crate::pages::privacy::{change_as_officer, check_text_length, freshest_read, privacy_problem, render_page};
+use crate::pages::privacy::{
+    change_as_officer, check_text_length, freshest_read_options, privacy_problem, render_page,
+};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use plantao_net::identity::Kind;
@@ -14,7 +16,7 @@ const TEXT_MAX: usize = 500;
 
 #[derive(Template)]
 #[template(path = "privacy/statement.html")]
-struct StatementForm<'a> {
+struct DataClassStatementForm<'a> {
     fields: &'a FormFields,
     /// Each data class's number, which is the suffix of its field names, and its name.
     classes: Vec<(i32, &'static str)>,
@@ -37,7 +39,7 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
             fields.set_if_empty(&format!("{name}{}", one.class), text);
         }
     }
-    render_page(&req, inventory::PATH, &StatementForm { fields: &req.http.fields, classes })
+    render_page(&req, inventory::PATH, &DataClassStatementForm { fields: &req.http.fields, classes })
 }
 
 pub(crate) async fn save(req: StaffRequest) -> PageResult {
@@ -48,7 +50,7 @@ pub(crate) async fn save(req: StaffRequest) -> PageResult {
 }
 
 async fn read_statement(req: &StaffRequest) -> Result<v1::Statement, Problem> {
-    let request = v1::GetInventoryRequest { read: freshest_read(req), only_statement: true };
+    let request = v1::GetInventoryRequest { read: freshest_read_options(req), only_statement: true };
     Ok(req.client.get_inventory(request).await.map_err(privacy_problem)?.statement.unwrap_or_default())
 }
 
@@ -77,7 +79,7 @@ async fn save_statement(req: &StaffRequest) -> Result<String, Problem> {
     Ok(format!("{}?salvo=1", inventory::PATH))
 }
 
-impl StatementForm<'_> {
+impl DataClassStatementForm<'_> {
     fn value(&self, name: &str, class: &i32) -> &str {
         self.fields.find(&format!("{name}{class}")).unwrap_or_default()
     }

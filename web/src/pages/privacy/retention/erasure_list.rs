@@ -29,7 +29,7 @@ struct ErasureListPage<'a> {
 }
 
 pub(crate) async fn show(req: StaffRequest) -> PageResult {
-    show_with_result(req, None).await
+    show_erasure_list_page(req, None).await
 }
 
 pub(crate) async fn download(req: StaffRequest) -> PageResult {
@@ -46,7 +46,7 @@ pub(crate) async fn download(req: StaffRequest) -> PageResult {
     Ok((headers, answer.list).into_response())
 }
 
-pub(crate) async fn confirm_none_is_newer(req: StaffRequest) -> PageResult {
+pub(crate) async fn confirm_no_newer_erasure_list(req: StaffRequest) -> PageResult {
     let confirm = async {
         check_acknowledged(&req)?;
         req.client.load_erasure_list(v1::LoadErasureListRequest::default()).await.map_err(privacy_problem)?;
@@ -61,12 +61,12 @@ pub(crate) async fn confirm_none_is_newer(req: StaffRequest) -> PageResult {
 /// Loads an uploaded list. The result is shown in the POST's own response, so that no link can fake a result.
 pub(crate) async fn receive_upload(Upload(mut req, unread): Upload) -> PageResult {
     match Box::pin(load_uploaded_list(&mut req, unread)).await {
-        Ok(loaded) => show_with_result(req, Some(loaded)).await,
+        Ok(loaded) => show_erasure_list_page(req, Some(loaded)).await,
         Err(problem) => show(req.with_problem(problem)).await,
     }
 }
 
-async fn show_with_result(req: StaffRequest, loaded: Option<v1::LoadErasureListResponse>) -> PageResult {
+async fn show_erasure_list_page(req: StaffRequest, loaded: Option<v1::LoadErasureListResponse>) -> PageResult {
     check_role(&req)?;
     let privacy = req.client.get_privacy(v1::GetPrivacyRequest { read: Some(LOCAL) }).await.map_err(privacy_problem)?;
     render_page(&req, PATH, &ErasureListPage { req: &req, privacy, loaded, is_officer: acts_as_officer(&req) })

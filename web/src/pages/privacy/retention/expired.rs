@@ -16,7 +16,7 @@ const CALLS_MAX: usize = 5;
 
 #[derive(Template)]
 #[template(path = "privacy/expired.html")]
-struct ExpiredPage {
+struct ExpiredRetentionPage {
     lines: Vec<RetentionRow>,
     chooses: bool,
     /// The value of `depois` for the next page; empty on the last one.
@@ -57,7 +57,7 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
     let mut lines = lines(&req, &retentions).await?;
     lines.sort_by_cached_key(|line| plantao_net::normalize::fold_case_and_accents(&line.name));
     let chooses = acts_as_officer(&req) && lines.iter().any(RetentionRow::is_free);
-    render_page(&req, PATH, &ExpiredPage { lines, chooses, next: HEXLOWER.encode(&token), is_first_page })
+    render_page(&req, PATH, &ExpiredRetentionPage { lines, chooses, next: HEXLOWER.encode(&token), is_first_page })
 }
 
 pub(crate) async fn lines(req: &StaffRequest, retentions: &[v1::Retention]) -> Result<Vec<RetentionRow>, Problem> {

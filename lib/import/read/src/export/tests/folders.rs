@@ -69,7 +69,7 @@ fn no_entry_comes_from_a_file_that_changes_while_it_is_read() {
         assert!(matches!(entry.item, Ok(Item::Patient(patient)) if patient.name == "Helena Prado"));
         ControlFlow::Continue(())
     });
-    assert_eq!(outcome, Err(PartInterrupted { part: 0, fault: Fault::Changed }));
+    assert_eq!(outcome, Err(PartReadError { part: 0, fault: Fault::Changed }));
     assert!((1..5_000).contains(&seen));
 }
 
@@ -83,7 +83,7 @@ fn a_file_replaced_or_removed_after_the_first_pass_is_not_read() {
     std::fs::remove_file(folder.path().join("p.zip")).unwrap();
     assert_eq!(export.open_attachment(&photo).err(), Some(Fault::Changed));
     let outcome = export.read_phase(Phase::Patients, &mut |entry| panic!("{entry:?}"));
-    assert_eq!(outcome, Err(PartInterrupted { part: 2, fault: Fault::Changed }));
+    assert_eq!(outcome, Err(PartReadError { part: 2, fault: Fault::Changed }));
 }
 
 #[test]

@@ -55,7 +55,7 @@ fn a_file_in_the_code_page_of_dos_or_macintosh_is_refused_whole() {
 }
 
 #[test]
-fn a_damaged_first_line_does_not_hide_the_resources() {
+fn fhir_resources_are_read_after_a_damaged_first_line() {
     for first in [PATIENT[30..].to_owned(), PATIENT[..30].to_owned(), "\0".repeat(40_000), "a,b;c ".repeat(9_000)] {
         let folder = ExportFolder::with(&[("x", format!("{first}\n{PATIENT}\n").as_bytes())]);
         let export = folder.open();

@@ -6,7 +6,7 @@ use crate::outline::TableKind;
 use crate::values;
 use crate::values::comparison_key;
 use plantao_import_words::titles;
-use plantao_import_words::titles::MeaningDetail;
+use plantao_import_words::titles::ColumnMeaningVariant;
 
 // These lists hold prefixes of the words in a title. A trailing full stop makes a prefix match a whole word.
 const PHOTOGRAPHS: &str = "foto. fotos. fotograf imagem. imagens. photo. photos. photograph image. images. picture";
@@ -23,7 +23,7 @@ const DATES: &str = "data. date. dt. validade.";
 const OTHER_SUBJECTS: &str = "qtd quant numero. total. count. id. url. link. arquivo caminho. file path. exame laudo";
 
 /// Decides how to read a column whose title is unknown but about photographs. `values` are the column's first values.
-pub(crate) fn photo_column_detail(title: &str, values: &[String], kind: TableKind) -> Option<MeaningDetail> {
+pub(crate) fn classify_photo_column(title: &str, values: &[String], kind: TableKind) -> Option<ColumnMeaningVariant> {
     let title = comparison_key(&titles::without_camel_case(title));
     let words: Vec<String> = title.split(' ').map(|word| format!("{word}.")).collect();
     let has = |starts: &str| starts.split(' ').any(|start| words.iter().any(|word| word.starts_with(start)));
@@ -35,7 +35,11 @@ pub(crate) fn photo_column_detail(title: &str, values: &[String], kind: TableKin
     // "no" negates only at the start of a title. Elsewhere it is the Portuguese word for "in the".
     let is_negated = has(NEGATIONS) || title.starts_with("no ") || (is_joined && title.starts_with("nao"));
     if has(PERMISSIONS) {
-        return if is_negated { Some(MeaningDetail::Negated) } else { (!has(DATES)).then_some(MeaningDetail::Unknown) };
+        return if is_negated {
+            Some(ColumnMeaningVariant::Negated)
+        } else {
+            (!has(DATES)).then_some(ColumnMeaningVariant::Unknown)
+        };
     }
     // In a row of a visit, "Fotos: não" says that none were taken.
     if kind != TableKind::Patients || has(OTHER_SUBJECTS) {
@@ -45,7 +49,7 @@ pub(crate) fn photo_column_detail(title: &str, values: &[String], kind: TableKin
         .iter()
         .filter(|value| parse_consent_answer(&comparison_key(value)) != ConsentAnswer::Doubtful(Fault::ConsentUnclear));
     let has_answers = !has(DATES) && answers.count() * 2 >= values.len();
-    if is_negated { Some(MeaningDetail::Negated) } else { has_answers.then_some(MeaningDetail::Weak) }
+    if is_negated { Some(ColumnMeaningVariant::Negated) } else { has_answers.then_some(ColumnMeaningVariant::Weak) }
 }
 
 pub(crate) fn parse_consent_answer(words: &str) -> ConsentAnswer {

@@ -19,7 +19,7 @@ use crate::table::Table;
 use crate::table::source::cells;
 use crate::table::source::rows::Row;
 use crate::values::{self, comparison_key};
-use plantao_import_words::titles::MeaningDetail;
+use plantao_import_words::titles::ColumnMeaningVariant;
 
 /// Words that mark a patient as deleted in the source.
 const DELETED: [&str; 3] = ["excluido", "excluida", "deleted"];
@@ -27,7 +27,7 @@ const DELETED: [&str; 3] = ["excluido", "excluida", "deleted"];
 const NAMES_IN_CELL_MAX: usize = 2;
 
 /// Marks all free-text columns as possible allergies, if the table is named after allergies and has no allergy column.
-pub(crate) fn mark_suspicious_by_name(part_name: &str, kind: TableKind, headings: &mut [Heading]) {
+pub(crate) fn mark_allergy_table_columns(part_name: &str, kind: TableKind, headings: &mut [Heading]) {
     use ColumnMeaning::{Allergies, Remarks, Service, Text, Title};
     if values::is_allergy_title(part_name.rsplit(['/', '#']).next().unwrap_or_default())
         && !headings.iter().any(|it| it.meaning_before_allergy_answer(kind) == Some(Allergies))
@@ -53,18 +53,20 @@ pub(crate) fn problem_in_column(fault: Fault, column: usize) -> Problem {
 
 impl Table {
     /// Returns the problems that hold the whole row until the user answers.
-    pub(crate) fn doubts_about<'a>(&'a self, row: &'a Row) -> impl Iterator<Item = Problem> + 'a {
+    pub(crate) fn problems_holding_row<'a>(&'a self, row: &'a Row) -> impl Iterator<Item = Problem> + 'a {
         let is_struck = row.marks.is_struck && self.corrections.struck.is_none();
         let of_columns = self.headings.iter().enumerate().filter(|(_, heading)| !heading.is_added_by_importer);
         let of_columns = of_columns.filter_map(move |(column, heading)| {
             let fault = match heading.suspicion {
-                _ if heading.has_sense(ColumnMeaning::Status, MeaningDetail::Deleted)
+                _ if heading.has_meaning_and_detail(ColumnMeaning::Status, ColumnMeaningVariant::Deleted)
                     && self.is_neither_yes_nor_no(&cell_text(row, column)) =>
                 {
                     Fault::MayBeCancelled
                 }
                 _ if heading.is_corrected => return None,
-                Some(Suspicion::Rival(chosen)) if self.rival_values_differ(row, column, chosen) => Fault::RivalColumns,
+                Some(Suspicion::Rival(chosen)) if self.candidate_columns_disagree(row, column, chosen) => {
+                    Fault::RivalColumns
+                }
                 Some(Suspicion::Cancellation) if cells::is_affirmative(&cell_text(row, column)) => {
                     Fault::MayBeCancelled
                 }
@@ -128,7 +130,7 @@ impl Table {
         }
     }
 
-    fn rival_values_differ(&self, row: &Row, rival: usize, chosen: usize) -> bool {
+    fn candidate_columns_disagree(&self, row: &Row, rival: usize, chosen: usize) -> bool {
         let [one, other] = [rival, chosen].map(|column| cell_text(row, column));
         let order = self.corrections.date_order();
         let (one_key, other_key) = (comparison_key(&one), comparison_key(&other));

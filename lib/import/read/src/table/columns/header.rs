@@ -8,7 +8,7 @@ use crate::table::source::cells;
 use crate::table::source::rows::Row;
 use crate::values::{self, comparison_key};
 use plantao_import_words::titles;
-use plantao_import_words::titles::{MeaningDetail, TitleSense};
+use plantao_import_words::titles::{ColumnMeaningVariant, ColumnTitleMeaning};
 
 const TITLE_CHARS_MAX: usize = 80;
 
@@ -20,7 +20,7 @@ pub(crate) struct Heading {
     pub(crate) key: String,
     /// The title as it appears in documents.
     pub(crate) label: String,
-    pub(crate) sense: Option<TitleSense>,
+    pub(crate) sense: Option<ColumnTitleMeaning>,
     /// The importer added this column to a file of refused rows.
     pub(crate) is_added_by_importer: bool,
     /// A correction sets this column's meaning.
@@ -68,8 +68,9 @@ impl Heading {
     /// Returns the meaning, or `None` if only a correction made this an allergy column. A row's question must stay the same after
     /// that answer, so that the importer finds the question again and clears it.
     pub(super) fn meaning_before_allergy_answer(&self, kind: TableKind) -> Option<ColumnMeaning> {
-        let is_listed =
-            || titles::title_sense(&self.title, kind).is_some_and(|it| it.meaning == ColumnMeaning::Allergies);
+        let is_listed = || {
+            titles::title_meaning_in_table(&self.title, kind).is_some_and(|it| it.meaning == ColumnMeaning::Allergies)
+        };
         self.meaning().filter(|meaning| *meaning != ColumnMeaning::Allergies || !self.is_corrected || is_listed())
     }
 
@@ -77,7 +78,7 @@ impl Heading {
         self.key.contains("ddd") || matches!(self.key.as_str(), "codigo de area" | "area code")
     }
 
-    pub(crate) fn has_sense(&self, meaning: ColumnMeaning, detail: MeaningDetail) -> bool {
+    pub(crate) fn has_meaning_and_detail(&self, meaning: ColumnMeaning, detail: ColumnMeaningVariant) -> bool {
         self.sense.is_some_and(|sense| (sense.meaning, sense.detail) == (meaning, detail))
     }
 }
@@ -153,7 +154,7 @@ impl ColumnMatching {
         for (at, heading) in
             matching.headings.iter_mut().enumerate().filter(|(_, heading)| !heading.is_added_by_importer)
         {
-            heading.sense = sense_of(heading, &column_values(at, samples), kind);
+            heading.sense = infer_column_meaning(heading, &column_values(at, samples), kind);
         }
         match kind {
             TableKind::Files => matching.match_file_name_column(),
@@ -162,11 +163,11 @@ impl ColumnMatching {
             _ => {}
         }
         matching.apply_corrections(kind, corrections);
-        matching.choose_among_rivals();
+        matching.choose_column_per_meaning();
         if kind == TableKind::Patients && !matching.has_visits() {
             matching.unmatch_visit_columns();
         }
-        mark_suspicious(kind, &mut matching.headings);
+        mark_suspicious_columns(kind, &mut matching.headings);
         matching
     }
 
@@ -174,8 +175,8 @@ impl ColumnMatching {
         self.headings.iter().any(|heading| heading.meaning() == Some(meaning))
     }
 
-    pub(super) fn has_exactly(&self, meaning: ColumnMeaning, detail: MeaningDetail) -> bool {
-        self.headings.iter().any(|heading| heading.has_sense(meaning, detail))
+    pub(super) fn has_column_with_detail(&self, meaning: ColumnMeaning, detail: ColumnMeaningVariant) -> bool {
+        self.headings.iter().any(|heading| heading.has_meaning_and_detail(meaning, detail))
     }
 
     pub(crate) fn count_meanings(&self, meanings: &[ColumnMeaning]) -> usize {
@@ -188,8 +189,8 @@ impl ColumnMatching {
 
     /// Whether a table of patients has a row for each visit.
     pub(crate) fn has_visits(&self) -> bool {
-        self.has_exactly(ColumnMeaning::Date, MeaningDetail::Plain)
-            || (self.has_exactly(ColumnMeaning::Date, MeaningDetail::Weak)
+        self.has_column_with_detail(ColumnMeaning::Date, ColumnMeaningVariant::Plain)
+            || (self.has_column_with_detail(ColumnMeaning::Date, ColumnMeaningVariant::Weak)
                 && self.count_meanings(&[ColumnMeaning::Service, ColumnMeaning::Text]) > 0)
     }
 
@@ -207,15 +208,18 @@ impl ColumnMatching {
         };
         if self.headings.iter().any(is_patients) {
             for heading in self.headings.iter_mut().filter(|heading| heading.key == "name" || heading.key == "nome") {
-                heading.sense =
-                    Some(TitleSense { meaning: ColumnMeaning::FileName, detail: MeaningDetail::Plain, rank: 0 });
+                heading.sense = Some(ColumnTitleMeaning {
+                    meaning: ColumnMeaning::FileName,
+                    detail: ColumnMeaningVariant::Plain,
+                    rank: 0,
+                });
             }
         }
     }
 
     fn match_contact_columns(&mut self) {
         for heading in self.headings.iter_mut().filter(|heading| heading.sense.is_none()) {
-            heading.sense = titles::address_book_sense(&heading.title);
+            heading.sense = titles::address_book_title_meaning(&heading.title);
             heading.is_from_address_book = heading.sense.is_some();
         }
     }
@@ -227,7 +231,7 @@ impl ColumnMatching {
                 "descricao" | "description" => ColumnMeaning::Remarks,
                 _ => continue,
             };
-            heading.sense = Some(TitleSense { meaning, detail: MeaningDetail::Plain, rank: 0 });
+            heading.sense = Some(ColumnTitleMeaning { meaning, detail: ColumnMeaningVariant::Plain, rank: 0 });
         }
     }
 
@@ -236,7 +240,8 @@ impl ColumnMatching {
             let Some(meaning) = corrections.meaning(at, &heading.title) else { continue };
             if meaning != heading.meaning() {
                 let meaning = meaning.filter(|meaning| ColumnMeaning::for_kind(kind).contains(meaning));
-                heading.sense = meaning.map(|meaning| TitleSense { meaning, detail: MeaningDetail::Plain, rank: 0 });
+                heading.sense =
+                    meaning.map(|meaning| ColumnTitleMeaning { meaning, detail: ColumnMeaningVariant::Plain, rank: 0 });
             }
             heading.is_corrected = true;
         }
@@ -246,7 +251,7 @@ impl ColumnMatching {
     fn unmatch_visit_columns(&mut self) {
         use ColumnMeaning::*;
         for heading in self.headings.iter_mut().filter(|heading| !heading.is_corrected) {
-            if heading.has_sense(Date, MeaningDetail::Weak)
+            if heading.has_meaning_and_detail(Date, ColumnMeaningVariant::Weak)
                 || matches!(heading.meaning(), Some(Start | Service | Practitioner | PractitionerId))
             {
                 heading.sense = None;
@@ -261,17 +266,17 @@ impl ColumnMatching {
     }
 
     /// Gives each meaning to its best column. Unless a correction chose that column, the other candidates become its rivals.
-    fn choose_among_rivals(&mut self) {
+    fn choose_column_per_meaning(&mut self) {
         let mut order: Vec<usize> = (0..self.headings.len()).collect();
         order.sort_by_key(|at| (!self.headings[*at].is_corrected, self.headings[*at].sense.map(|sense| sense.rank)));
-        let mut taken: Vec<(ColumnMeaning, MeaningDetail, usize)> = Vec::new();
+        let mut taken: Vec<(ColumnMeaning, ColumnMeaningVariant, usize)> = Vec::new();
         for at in order {
-            let Some(TitleSense { meaning, detail, .. }) = self.headings[at].sense else { continue };
+            let Some(ColumnTitleMeaning { meaning, detail, .. }) = self.headings[at].sense else { continue };
             if let Some((.., chosen)) = taken.iter().find(|it| (it.0, it.1) == (meaning, detail)) {
                 let is_open = meaning.must_be_unambiguous() && !self.headings[*chosen].is_corrected;
                 (self.headings[at].sense, self.headings[at].suspicion) =
                     (None, is_open.then_some(Suspicion::Rival(*chosen)));
-            } else if !meaning.is_repeatable() && detail != MeaningDetail::Deleted {
+            } else if !meaning.is_repeatable() && detail != ColumnMeaningVariant::Deleted {
                 taken.push((meaning, detail, at));
             }
         }
@@ -287,7 +292,7 @@ pub(super) fn is_address_book(headings: &[Heading]) -> bool {
 pub(crate) fn is_calendar(headings: &[Heading]) -> bool {
     let has = |keys: [&str; 2]| headings.iter().any(|heading| keys.contains(&heading.key.as_str()));
     let names_patient = |heading: &Heading| {
-        let sense = titles::title_sense(&heading.title, TableKind::Agenda);
+        let sense = titles::title_meaning_in_table(&heading.title, TableKind::Agenda);
         sense
             .is_some_and(|it| matches!(it.meaning, ColumnMeaning::Name | ColumnMeaning::PatientId | ColumnMeaning::Cpf))
     };
@@ -298,10 +303,10 @@ pub(crate) fn is_calendar(headings: &[Heading]) -> bool {
 }
 
 /// Returns the meaning of a title. Some titles are ambiguous, and the column's first values decide.
-fn sense_of(heading: &Heading, values: &[String], kind: TableKind) -> Option<TitleSense> {
+fn infer_column_meaning(heading: &Heading, values: &[String], kind: TableKind) -> Option<ColumnTitleMeaning> {
     let most_are = |test: fn(&str) -> bool| values.iter().filter(|value| test(value)).count() * 2 > values.len();
     let is_cpf = |value: &str| values::parse_cpf(value).is_ok_and(|cpf| !cpf.is_empty());
-    let by_title = titles::title_sense(&heading.title, kind);
+    let by_title = titles::title_meaning_in_table(&heading.title, kind);
     let is_bare_patient = titles::PATIENT_WORDS.contains(&heading.key.as_str());
     let meaning = match by_title.map(|sense| sense.meaning) {
         _ if (is_bare_patient || heading.key == "documento" || heading.key == "document") && most_are(is_cpf) => {
@@ -316,7 +321,9 @@ fn sense_of(heading: &Heading, values: &[String], kind: TableKind) -> Option<Tit
             ColumnMeaning::Text
         }
         // "Contato" may be a person, and "Dia" the day of the week.
-        Some(ColumnMeaning::Phone) if by_title?.detail == MeaningDetail::Weak && most_are(has_no_digit) => return None,
+        Some(ColumnMeaning::Phone) if by_title?.detail == ColumnMeaningVariant::Weak && most_are(has_no_digit) => {
+            return None;
+        }
         Some(ColumnMeaning::Date) if most_are(has_no_digit) => return None,
         // "DDD celular" is the whole number, or only its area code.
         Some(ColumnMeaning::Phone)
@@ -325,14 +332,14 @@ fn sense_of(heading: &Heading, values: &[String], kind: TableKind) -> Option<Tit
             return None;
         }
         None if ColumnMeaning::for_kind(kind).contains(&ColumnMeaning::ImageConsent) => {
-            let detail = consent::photo_column_detail(&heading.title, values, kind)?;
-            return Some(TitleSense { meaning: ColumnMeaning::ImageConsent, detail, rank: usize::MAX });
+            let detail = consent::classify_photo_column(&heading.title, values, kind)?;
+            return Some(ColumnTitleMeaning { meaning: ColumnMeaning::ImageConsent, detail, rank: usize::MAX });
         }
         _ => return by_title,
     };
-    ColumnMeaning::for_kind(kind).contains(&meaning).then_some(TitleSense {
+    ColumnMeaning::for_kind(kind).contains(&meaning).then_some(ColumnTitleMeaning {
         meaning,
-        detail: MeaningDetail::Plain,
+        detail: ColumnMeaningVariant::Plain,
         rank: usize::MAX,
     })
 }
@@ -373,7 +380,7 @@ pub(crate) enum Suspicion {
 }
 
 /// Marks the columns whose titles raise a doubt. Rivals are marked already.
-pub(super) fn mark_suspicious(kind: TableKind, headings: &mut [Heading]) {
+pub(super) fn mark_suspicious_columns(kind: TableKind, headings: &mut [Heading]) {
     let has_allergies =
         headings.iter().any(|heading| heading.meaning_before_allergy_answer(kind) == Some(ColumnMeaning::Allergies));
     let mut follows_allergy = false;

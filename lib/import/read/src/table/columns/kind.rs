@@ -11,11 +11,11 @@ use crate::table::source::rows::Row;
 use crate::values::{self, comparison_key};
 use jiff::civil::Time;
 use plantao_import_words::titles;
-use plantao_import_words::titles::MeaningDetail;
+use plantao_import_words::titles::ColumnMeaningVariant;
 
 /// The kind of table that the name of a file or a sheet suggests.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum NameHint {
+enum TableKindHint {
     Kind(TableKind),
     /// Finances or stock.
     Business,
@@ -25,15 +25,15 @@ enum NameHint {
 
 /// Word prefixes in the names of tables. The first matching line wins.
 #[rustfmt::skip]
-const HINTS: [(NameHint, &str); 7] = [
-    (NameHint::Business, "financ caixa contas pagamento recebimento despesa fatur orcamento estoque produto fornecedor venda comiss bill \
+const HINTS: [(TableKindHint, &str); 7] = [
+    (TableKindHint::Business, "financ caixa contas pagamento recebimento despesa fatur orcamento estoque produto fornecedor venda comiss bill \
                    invoice payment stock inventory product supplier budget"),
-    (NameHint::Kind(TableKind::Agenda), "agend consultas horario marcac appointment schedul booking calendar"),
-    (NameHint::Kind(TableKind::Records), "prontuario evoluc anamnes historico alergia allerg record ehr notes"),
-    (NameHint::Kind(TableKind::Files), "anexo arquivos image foto document attachment photo files"),
-    (NameHint::Kind(TableKind::Patients), "paciente cliente patient client"),
-    (NameHint::Kind(TableKind::Practitioners), "profission medicos dentist practitioner physician doctors provider"),
-    (NameHint::Other, "convenio plano procedimentos servicos salas locais unidades usuario funcionario colaborador medicamento \
+    (TableKindHint::Kind(TableKind::Agenda), "agend consultas horario marcac appointment schedul booking calendar"),
+    (TableKindHint::Kind(TableKind::Records), "prontuario evoluc anamnes historico alergia allerg record ehr notes"),
+    (TableKindHint::Kind(TableKind::Files), "anexo arquivos image foto document attachment photo files"),
+    (TableKindHint::Kind(TableKind::Patients), "paciente cliente patient client"),
+    (TableKindHint::Kind(TableKind::Practitioners), "profission medicos dentist practitioner physician doctors provider"),
+    (TableKindHint::Other, "convenio plano procedimentos servicos salas locais unidades usuario funcionario colaborador medicamento \
                    categoria cidades status users employee staff rooms services insurance"),
 ];
 /// Words in the titles of finances and stock. A list of visits may have a price too.
@@ -46,7 +46,7 @@ const COUNCIL_WORDS: &str = "crm cro crp crefito coren conselho especialidade sp
 /// Words in the titles of a list of employees.
 const EMPLOYEE_WORDS: &str = "salario cargo admissao salary";
 
-fn hint_from_name(part_name: &str) -> Option<NameHint> {
+fn hint_from_name(part_name: &str) -> Option<TableKindHint> {
     let file = part_name.rsplit('/').next().unwrap_or_default();
     // The sheet's name takes precedence over the workbook's.
     file.rsplit('#')
@@ -57,7 +57,7 @@ fn hint_from_name(part_name: &str) -> Option<NameHint> {
 /// Whether the table's name suggests another kind, as which its rows would yield more data.
 pub(crate) fn name_suggests_other_kind(part_name: &str, kind: TableKind, matching: &ColumnMatching) -> bool {
     let name = comparison_key(part_name.rsplit(['/', '#']).next().unwrap_or_default());
-    let is_named_so = HINTS.iter().any(|(hint, starts)| *hint == NameHint::Kind(kind) && has_word(&name, starts));
+    let is_named_so = HINTS.iter().any(|(hint, starts)| *hint == TableKindHint::Kind(kind) && has_word(&name, starts));
     match (hint_from_name(part_name), kind) {
         (_, TableKind::Agenda) if CANCELLATIONS.iter().any(|word| has_word(&name, word)) => {
             matching.count_meanings(&[Status, Cancellation]) == 0
@@ -76,12 +76,15 @@ pub(crate) fn name_suggests_other_kind(part_name: &str, kind: TableKind, matchin
         {
             false
         }
-        (Some(NameHint::Kind(TableKind::Agenda)), TableKind::Patients) => true,
-        (Some(NameHint::Kind(TableKind::Agenda)), TableKind::Records) => !matching.has_meaning(Text),
-        (Some(NameHint::Kind(TableKind::Records)), TableKind::Patients) => {
+        (Some(TableKindHint::Kind(TableKind::Agenda)), TableKind::Patients) => true,
+        (Some(TableKindHint::Kind(TableKind::Agenda)), TableKind::Records) => !matching.has_meaning(Text),
+        (Some(TableKindHint::Kind(TableKind::Records)), TableKind::Patients) => {
             matching.count_meanings(&[Text, Allergies]) == 0 && !values::is_allergy_title(&name)
         }
-        (Some(NameHint::Kind(TableKind::Patients | TableKind::Records) | NameHint::Other), TableKind::Agenda) => true,
+        (
+            Some(TableKindHint::Kind(TableKind::Patients | TableKind::Records) | TableKindHint::Other),
+            TableKind::Agenda,
+        ) => true,
         _ => false,
     }
 }
@@ -128,7 +131,7 @@ pub(crate) fn detect_kind(
 
 /// The columns, read as each of the kinds.
 struct KindEvidence<'a> {
-    hint: Option<NameHint>,
+    hint: Option<TableKindHint>,
     headings: &'a [Heading],
     samples: &'a [Row],
     patients: ColumnMatching,
@@ -138,7 +141,7 @@ struct KindEvidence<'a> {
 
 impl KindEvidence<'_> {
     fn name_suggests(&self, kind: TableKind) -> bool {
-        self.hint == Some(NameHint::Kind(kind))
+        self.hint == Some(TableKindHint::Kind(kind))
     }
 
     fn has_title_with(&self, words: &str) -> bool {
@@ -152,11 +155,12 @@ impl KindEvidence<'_> {
     /// Counts the columns that only a patient registration needs.
     fn contact_column_count(&self) -> usize {
         self.patients.count_meanings(&[Phone, Email, Address, Sex, SocialName])
-            + usize::from(self.patients.has_exactly(ImageConsent, MeaningDetail::Plain))
+            + usize::from(self.patients.has_column_with_detail(ImageConsent, ColumnMeaningVariant::Plain))
     }
 
     fn has_clinical_text(&self) -> bool {
-        self.records.has_exactly(Text, MeaningDetail::Plain) || self.records.has_exactly(Text, MeaningDetail::Labelled)
+        self.records.has_column_with_detail(Text, ColumnMeaningVariant::Plain)
+            || self.records.has_column_with_detail(Text, ColumnMeaningVariant::Labelled)
     }
 
     fn looks_like_files(&self, files: &ColumnMatching) -> bool {
@@ -166,7 +170,7 @@ impl KindEvidence<'_> {
             self.contact_column_count() > 0 || self.has_clinical_text() || self.agenda.has_meaning(Status);
         let is_listed =
             files.has_meaning(Sha256) || self.name_suggests(TableKind::Files) || (has_paths && !is_mainly_other);
-        files.has_meaning(File) && files.has_patient() && is_listed && self.hint != Some(NameHint::Business)
+        files.has_meaning(File) && files.has_patient() && is_listed && self.hint != Some(TableKindHint::Business)
     }
 
     fn looks_like_agenda(&self) -> bool {
@@ -183,13 +187,13 @@ impl KindEvidence<'_> {
         let planning_count = agenda.count_meanings(&[Practitioner, PractitionerId, Room, End, Duration, Block]);
         match self.hint {
             _ if !agenda.has_patient() => false,
-            Some(NameHint::Kind(TableKind::Agenda)) => {
+            Some(TableKindHint::Kind(TableKind::Agenda)) => {
                 has_time || (agenda.has_meaning(Date) && !self.has_clinical_text())
             }
             _ if !has_time || self.has_clinical_text() => false,
-            Some(NameHint::Business) => false,
-            Some(NameHint::Kind(TableKind::Records)) if self.records.has_meaning(Text) => false,
-            Some(NameHint::Kind(TableKind::Patients) | NameHint::Other) => {
+            Some(TableKindHint::Business) => false,
+            Some(TableKindHint::Kind(TableKind::Records)) if self.records.has_meaning(Text) => false,
+            Some(TableKindHint::Kind(TableKind::Patients) | TableKindHint::Other) => {
                 planning_count > 0
                     || (agenda.has_meaning(Date) && agenda.has_meaning(Start) && self.contact_column_count() == 0)
             }
@@ -212,8 +216,8 @@ impl KindEvidence<'_> {
         let lists_visits = self.records.count_meanings(&[Date, Service]) == 2 && !self.has_title_with(FINANCE_WORDS);
         match self.hint {
             _ if is_clinical || !self.has_business_title() => false,
-            Some(NameHint::Business) => true,
-            Some(NameHint::Kind(TableKind::Patients | TableKind::Records | TableKind::Practitioners)) => false,
+            Some(TableKindHint::Business) => true,
+            Some(TableKindHint::Kind(TableKind::Patients | TableKind::Records | TableKind::Practitioners)) => false,
             _ => !lists_visits,
         }
     }
@@ -227,7 +231,7 @@ impl KindEvidence<'_> {
         let has_people = self.samples.iter().any(|row| row.filled_cells().any(is_person));
         let may_name_patients =
             has_people || self.has_patient_column() || self.records.count_meanings(&[PatientId, Cpf]) > 0;
-        let is_named_so = self.hint == Some(NameHint::Business);
+        let is_named_so = self.hint == Some(TableKindHint::Business);
         let has_no_events = self.contact_column_count() == 0 && !self.records.has_meaning(Date);
         let is_stock = self.has_title_with(STOCK_WORDS) || !self.records.has_patient();
         !may_name_patients && (is_named_so || (has_no_events && is_stock))
@@ -249,7 +253,7 @@ impl KindEvidence<'_> {
             || (records.has_meaning(BirthDate) && !is_chart);
         if !records.has_patient()
             || (is_registration && self.patients.has_meaning(Name))
-            || self.hint == Some(NameHint::Business)
+            || self.hint == Some(TableKindHint::Business)
         {
             return false;
         }
@@ -272,7 +276,9 @@ impl KindEvidence<'_> {
         if self.has_patient_column() || self.name_suggests(TableKind::Patients) {
             return true;
         }
-        if matches!(self.hint, Some(NameHint::Business | NameHint::Other)) || self.has_title_with(EMPLOYEE_WORDS) {
+        if matches!(self.hint, Some(TableKindHint::Business | TableKindHint::Other))
+            || self.has_title_with(EMPLOYEE_WORDS)
+        {
             return false;
         }
         let names = patients.sample_values(Name, self.samples);
@@ -280,7 +286,7 @@ impl KindEvidence<'_> {
         self.contact_column_count()
             + patients.count_meanings(&[Cpf, BirthDate, Insurance, Allergies, PatientId, Remarks])
             > 0
-            || patients.has_exactly(Name, MeaningDetail::LastName)
+            || patients.has_column_with_detail(Name, ColumnMeaningVariant::LastName)
             || self.headings.iter().filter(|heading| !heading.is_added_by_importer).count() == 1
             || names.iter().filter(is_full_name).count() * 2 > names.len()
     }

@@ -44,7 +44,7 @@ impl PatientNumberFormat {
 }
 
 /// Copies the numbering of an export's tables of patients to its other tables.
-pub(crate) fn share_number_format<'a>(tables: impl Iterator<Item = &'a mut Table>) {
+pub(crate) fn copy_patient_number_format<'a>(tables: impl Iterator<Item = &'a mut Table>) {
     let (patients, others): (Vec<_>, Vec<_>) = tables.partition(|table| table.kind == TableKind::Patients);
     let numbering = patients.iter().fold(PatientNumberFormat::default(), |all, table| all.merge(table.numbering));
     // In a table with digests, the numbers are FHIR ids.

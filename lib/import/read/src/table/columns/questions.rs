@@ -10,7 +10,7 @@ use crate::outline::{ColumnMeaning, STATUSES_MAX, StatusWord, TableKind, TableQu
 use crate::table::Table;
 use crate::table::source::cells;
 use crate::table::source::rows::Row;
-use crate::values::{self, comparison_key, key_or_symbol};
+use crate::values::{self, comparison_key, comparison_key_or_symbols};
 use plantao_import_words::titles;
 use std::collections::HashMap;
 
@@ -34,7 +34,7 @@ pub(crate) fn add_row_questions(questions: &mut TableQuestions, table: &Table, r
             questions.table_problems.push(problem);
         }
     }
-    for column in table.doubts_about(row).filter_map(|problem| problem.column.map(usize::from)) {
+    for column in table.problems_holding_row(row).filter_map(|problem| problem.column.map(usize::from)) {
         questions.columns.insert(column);
         if let Some(Suspicion::Rival(chosen)) = table.headings[column].suspicion {
             questions.columns.insert(chosen);
@@ -50,9 +50,11 @@ pub(crate) fn add_row_questions(questions: &mut TableQuestions, table: &Table, r
     let word = values::single_line(&written, WORD_CHARS_MAX);
     let statuses = &mut questions.statuses;
     let same = statuses.iter().position(|known| known.word == word);
-    match same.or_else(|| statuses.iter().position(|known| key_or_symbol(&known.word) == key_or_symbol(&word))) {
+    match same.or_else(|| {
+        statuses.iter().position(|known| comparison_key_or_symbols(&known.word) == comparison_key_or_symbols(&word))
+    }) {
         Some(at) => statuses[at].rows += 1,
-        None if statuses.len() < STATUSES_MAX && statuses::is_status_word(&key_or_symbol(&word)) => {
+        None if statuses.len() < STATUSES_MAX && statuses::is_status_word(&comparison_key_or_symbols(&word)) => {
             statuses.push(StatusWord { status: statuses::status_of(table, &written), word, rows: 1 });
         }
         None => {}
@@ -96,13 +98,16 @@ pub(crate) fn add_pattern_questions(questions: &mut TableQuestions, table: &mut 
 }
 
 fn value_by_meaning(table: &Table, row: &Row, meaning: ColumnMeaning) -> Option<String> {
-    let column = table.headings.iter().position(|heading| heading.has_sense(meaning, titles::MeaningDetail::Plain))?;
+    let column = table
+        .headings
+        .iter()
+        .position(|heading| heading.has_meaning_and_detail(meaning, titles::ColumnMeaningVariant::Plain))?;
     Some(cells::clean_cell(row.cells.get(column)?)).filter(|value| !value.is_empty())
 }
 
 /// Detects two conventions that titles do not show: whether ids number the patients, and which letters stand for the sexes.
 #[derive(Default)]
-pub(crate) struct ColumnConventions {
+pub(crate) struct IdAndSexDetector {
     /// The patient and the time of the first row with each id, and the id of each patient's first row.
     first_rows: HashMap<String, (String, String)>,
     ids: HashMap<String, String>,
@@ -112,7 +117,7 @@ pub(crate) struct ColumnConventions {
     has_f: bool,
 }
 
-impl ColumnConventions {
+impl IdAndSexDetector {
     pub(crate) fn observe_row(&mut self, table: &Table, row: &Row) {
         let sex = value_by_meaning(table, row, ColumnMeaning::Sex).unwrap_or_default();
         self.has_h |= sex.eq_ignore_ascii_case("h");

@@ -24,7 +24,7 @@ pub(crate) fn is_block_word(words: &str) -> bool {
 }
 
 pub(crate) fn status_of(table: &Table, text: &str) -> Option<BookingStatus> {
-    let words = values::key_or_symbol(text);
+    let words = values::comparison_key_or_symbols(text);
     // iClinic's two-letter codes could mean anything in another program.
     let is_iclinic = || ["event blocked scheduling", "physician id"].iter().any(|title| table.has_titles(&[title]));
     let of_program = || match words.replace(' ', "").as_str() {

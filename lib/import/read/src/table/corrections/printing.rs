@@ -1,6 +1,6 @@
 //! Writes the column matching of an export as a corrections file. Each open question is a comment for the user to fill in.
 
-use super::{Corrections, MarkAnswer, TableCorrections};
+use super::{Corrections, NoteOrStrikeAnswer, TableCorrections};
 use crate::item::BookingStatus;
 use crate::outline::{ColumnMeaning, PartOutline, TableKind, TableLayout};
 use crate::values::{DateOrder, comparison_key};
@@ -45,8 +45,8 @@ impl TableCorrections {
             [("anotacoes", self.notes, questions.has_notes), ("riscadas", self.struck, questions.has_struck_rows)]
         {
             match answer {
-                Some(MarkAnswer::Import) => writeln!(file, "{key} = \"importar\"")?,
-                Some(MarkAnswer::Ignore) => writeln!(file, "{key} = \"ignorar\"")?,
+                Some(NoteOrStrikeAnswer::Import) => writeln!(file, "{key} = \"importar\"")?,
+                Some(NoteOrStrikeAnswer::Ignore) => writeln!(file, "{key} = \"ignorar\"")?,
                 None if is_asked => writeln!(file, "# {key} = \"importar\"  {QUESTION}: importar ou ignorar")?,
                 None => {}
             }

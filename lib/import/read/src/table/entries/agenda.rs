@@ -11,7 +11,7 @@ use crate::table::columns::statuses::{FREE_SLOT_WORDS, is_block_word, status_of}
 use crate::table::rich_text::packed;
 use crate::values::{self, SERVICE_CHARS_MAX, comparison_key};
 use crate::{APPOINTMENT_DOCUMENT_BYTES_MAX, document};
-use plantao_import_words::titles::MeaningDetail;
+use plantao_import_words::titles::ColumnMeaningVariant;
 use serde_json::{Value, json};
 
 /// First words in the block column that mean "not blocked".
@@ -23,11 +23,11 @@ pub(crate) fn read_agenda_row(fields: &mut RowFields) -> Result<(), Problem> {
     if fields.table.ids_are_patient_numbers {
         std::mem::swap(&mut id, &mut legacy_id);
     }
-    let event = take_event(fields);
+    let event = take_event_subject(fields);
     let mut who = fields.take_patient_ref()?.or_else(|| event.as_ref()?.patient.clone());
     let status = fields.take(ColumnMeaning::Status);
     let lacks_status = status.is_none();
-    let status_words = status.as_ref().map(|field| values::key_or_symbol(&field.text)).unwrap_or_default();
+    let status_words = status.as_ref().map(|field| values::comparison_key_or_symbols(&field.text)).unwrap_or_default();
     // A row with an id, a CPF or a birth date is about a person, whatever their name.
     let bare_name = who.as_ref().filter(|who| who.id.is_empty() && who.cpf.is_empty() && who.birth_date.is_empty());
     let name_words = bare_name.map(|who| comparison_key(&who.name)).unwrap_or_default();
@@ -36,7 +36,7 @@ pub(crate) fn read_agenda_row(fields: &mut RowFields) -> Result<(), Problem> {
     {
         return Ok(());
     }
-    let (is_flagged, reason) = take_block_flag(fields, MeaningDetail::Plain);
+    let (is_flagged, reason) = take_block_flag(fields, ColumnMeaningVariant::Plain);
     let is_marked = is_flagged || is_block_word(&status_words) || is_block_word(&name_words);
     let mut service = event.as_ref().map_or_else(|| take_service(fields), |event| event.service.clone());
     if let Some(named) = who.take_if(|_| is_marked).filter(|_| service.is_empty() && is_block_word(&name_words)) {
@@ -53,11 +53,11 @@ pub(crate) fn read_agenda_row(fields: &mut RowFields) -> Result<(), Problem> {
     if status == BookingStatus::Cancelled {
         fields.doubt.take_if(|doubt| matches!(doubt.fault, Fault::MayBeCancelled | Fault::DoubtfulColumn));
     }
-    let is_all_day = take_block_flag(fields, MeaningDetail::AllDay).0 && who.is_none();
+    let is_all_day = take_block_flag(fields, ColumnMeaningVariant::AllDay).0 && who.is_none();
     let (start, end) = times::take_interval(fields, is_all_day)?;
     match &mut who {
         Some(who) if who.phone.is_empty() => who.phone = take_first_phone(fields),
-        None if service.is_empty() => service = fields.take_line(ColumnMeaning::Remarks, SERVICE_CHARS_MAX),
+        None if service.is_empty() => service = fields.take_single_line(ColumnMeaning::Remarks, SERVICE_CHARS_MAX),
         _ => {}
     }
     if who.is_none() && service.is_empty() {
@@ -96,7 +96,7 @@ pub(crate) fn read_agenda_row(fields: &mut RowFields) -> Result<(), Problem> {
     let has_text = visit.has_content();
     (visit.authored, visit.author, visit.title) = (Some(start), booking.practitioner.clone(), booking.service.clone());
     let objection = who.as_ref().and_then(|who| consent::take_photo_consent(fields, who));
-    let overflow = write_document(fields, &mut booking)?;
+    let overflow = write_booking_document(fields, &mut booking)?;
     fields.emit(Phase::Appointments, Ok(Item::Booking(booking)));
     objection.into_iter().for_each(|item| fields.emit(Phase::Records, Ok(item)));
     if let Some((who, text)) = who.as_ref().zip(overflow) {
@@ -109,7 +109,7 @@ pub(crate) fn read_agenda_row(fields: &mut RowFields) -> Result<(), Problem> {
 }
 
 /// Reads the subject from the title and description of a calendar that was exported as a table. Both cells stay for the document.
-fn take_event(fields: &mut RowFields) -> Option<EventSubject> {
+fn take_event_subject(fields: &mut RowFields) -> Option<EventSubject> {
     let title = fields.take(ColumnMeaning::Title)?;
     let description = fields.take(ColumnMeaning::Remarks);
     let subject = EventSubject::from_texts(&title.text, description.as_ref().map_or("", |field| &field.text), "", None);
@@ -128,8 +128,8 @@ pub(crate) fn default_practitioner(part_name: &str, is_calendar: bool) -> Option
 }
 
 /// Returns whether the cell marks a block, and the reason if the cell has one instead of a yes or a no.
-fn take_block_flag(fields: &mut RowFields, detail: MeaningDetail) -> (bool, String) {
-    let Some(field) = fields.take_exactly(ColumnMeaning::Block, detail) else { return (false, String::new()) };
+fn take_block_flag(fields: &mut RowFields, detail: ColumnMeaningVariant) -> (bool, String) {
+    let Some(field) = fields.take_with_detail(ColumnMeaning::Block, detail) else { return (false, String::new()) };
     if let Some(flag) = values::parse_flag(&field.text) {
         return (flag, String::new());
     }
@@ -152,9 +152,9 @@ fn take_first_phone(fields: &mut RowFields) -> String {
 
 /// Returns the service as one line. A cell with more than that is also kept in the document.
 fn take_service(fields: &mut RowFields) -> String {
-    for detail in [MeaningDetail::Plain, MeaningDetail::Weak] {
-        let Some(field) = fields.take_exactly(ColumnMeaning::Service, detail) else { continue };
-        let service = single_line(&packed::packed_names(&field.text), SERVICE_CHARS_MAX);
+    for detail in [ColumnMeaningVariant::Plain, ColumnMeaningVariant::Weak] {
+        let Some(field) = fields.take_with_detail(ColumnMeaning::Service, detail) else { continue };
+        let service = single_line(&packed::names_in_json_cell(&field.text), SERVICE_CHARS_MAX);
         if service != field.text {
             fields.put_back(field);
         }
@@ -166,7 +166,7 @@ fn take_service(fields: &mut RowFields) -> String {
 }
 
 /// Writes the booking's document, and returns the text that did not fit into it.
-fn write_document(fields: &mut RowFields, booking: &mut Booking) -> Result<Option<String>, Problem> {
+fn write_booking_document(fields: &mut RowFields, booking: &mut Booking) -> Result<Option<String>, Problem> {
     let mut extras = fields.take_rest(|_| true);
     let patient = booking.patient.as_ref();
     // The times are kept as text, because FHIR's `start` and `end` need a UTC offset.

@@ -6,11 +6,11 @@ use crate::document::ExtraColumns;
 use crate::fault::Fault;
 use crate::item::{Consent, ConsentAnswer, Item, Moment, PatientRef, Purpose};
 use crate::outline::{ColumnMeaning, TableKind};
-use crate::table::columns::consent::{parse_consent_answer, photo_column_detail};
+use crate::table::columns::consent::{classify_photo_column, parse_consent_answer};
 use crate::table::source::cells;
 use crate::values::{self, DateOrder, ID_BYTES_MAX, comparison_key};
 use plantao_fhir_read::PURPOSE_SYSTEM;
-use plantao_import_words::titles::MeaningDetail;
+use plantao_import_words::titles::ColumnMeaningVariant;
 use serde_json::{Value, json};
 
 /// One cell's answer about photographs.
@@ -22,7 +22,7 @@ struct ConsentCell {
 
 impl ConsentCell {
     /// `None` if the cell neither grants nor objects.
-    fn parse(field: Field, detail: MeaningDetail, order: DateOrder) -> Option<Self> {
+    fn parse(field: Field, detail: ColumnMeaningVariant, order: DateOrder) -> Option<Self> {
         // The cell may be "Sim, em 15/03/2024".
         let text = &field.text;
         let (words, date) = text.split_at(text.find(|c: char| c.is_ascii_digit()).unwrap_or(text.len()));
@@ -31,12 +31,14 @@ impl ConsentCell {
         let words = words.trim_end_matches(" em").trim_end_matches(" on");
         let is_picture = || [" jpg", " jpeg", " png"].iter().any(|ending| comparison_key(text).ends_with(ending));
         let answer = match (detail, values::parse_flag(words), parse_consent_answer(words)) {
-            (MeaningDetail::Plain, _, answer) => answer,
-            (MeaningDetail::Negated, Some(false), _) => return None,
-            (MeaningDetail::Negated, Some(true), _) => ConsentAnswer::Doubtful(Fault::ConsentRefused),
-            (MeaningDetail::Negated, None, ConsentAnswer::Given) => ConsentAnswer::Doubtful(Fault::ConsentUnclear),
+            (ColumnMeaningVariant::Plain, _, answer) => answer,
+            (ColumnMeaningVariant::Negated, Some(false), _) => return None,
+            (ColumnMeaningVariant::Negated, Some(true), _) => ConsentAnswer::Doubtful(Fault::ConsentRefused),
+            (ColumnMeaningVariant::Negated, None, ConsentAnswer::Given) => {
+                ConsentAnswer::Doubtful(Fault::ConsentUnclear)
+            }
             (_, _, ConsentAnswer::Given) => return None,
-            (MeaningDetail::Weak, ..) if is_picture() => return None,
+            (ColumnMeaningVariant::Weak, ..) if is_picture() => return None,
             (_, _, objection) => objection,
         };
         Some(Self { field, answer, date })
@@ -60,17 +62,18 @@ pub(crate) fn take_photo_consent(fields: &mut RowFields, who: &PatientRef) -> Op
     let is_registration = table.kind == TableKind::Patients;
     let mut statements = Vec::new();
     for field in fields.take_all(ColumnMeaning::ImageConsent) {
-        let counts = |detail: &MeaningDetail| *detail != MeaningDetail::Plain || is_registration;
+        let counts = |detail: &ColumnMeaningVariant| *detail != ColumnMeaningVariant::Plain || is_registration;
         let detail = table.headings[field.column].sense.map(|sense| sense.detail).filter(counts);
-        statements.extend(ConsentCell::parse(field.clone(), detail.unwrap_or(MeaningDetail::Unknown), order));
+        statements.extend(ConsentCell::parse(field.clone(), detail.unwrap_or(ColumnMeaningVariant::Unknown), order));
         fields.put_back(field);
     }
     statements.extend(refusal_in_remarks(fields));
     let ConsentCell { field, answer, date } = statements.into_iter().max_by_key(ConsentCell::precedence)?;
     let heading = &table.headings[field.column];
     // The consent date column applies only to the column with the known title.
-    let is_known = heading.has_sense(ColumnMeaning::ImageConsent, MeaningDetail::Plain);
-    let date_field = is_known.then(|| fields.take_exactly(ColumnMeaning::Date, MeaningDetail::Consent)).flatten();
+    let is_known = heading.has_meaning_and_detail(ColumnMeaning::ImageConsent, ColumnMeaningVariant::Plain);
+    let date_field =
+        is_known.then(|| fields.take_with_detail(ColumnMeaning::Date, ColumnMeaningVariant::Consent)).flatten();
     let valid_from = date.or_else(|| values::parse_moment(&date_field.as_ref()?.text, order));
     match date_field {
         Some(date) if valid_from.is_none() && answer != ConsentAnswer::Given => fields.set_aside(date, Fault::BadDate),
@@ -102,7 +105,7 @@ pub(crate) fn take_photo_consent(fields: &mut RowFields, who: &PatientRef) -> Op
 /// Finds the first refusal, such as "Não autoriza fotos", in a column of remarks.
 fn refusal_in_remarks(fields: &RowFields) -> Option<ConsentCell> {
     let refuses =
-        |sentence: &str| photo_column_detail(sentence, &[], TableKind::Agenda) == Some(MeaningDetail::Negated);
+        |sentence: &str| classify_photo_column(sentence, &[], TableKind::Agenda) == Some(ColumnMeaningVariant::Negated);
     let remarks = fields.table.headings.iter().zip(&fields.row.cells).enumerate();
     let mut remarks = remarks.filter(|(_, (heading, _))| heading.meaning() == Some(ColumnMeaning::Remarks));
     let (column, (_, cell)) = remarks.find(|(_, (_, cell))| cell.split(['.', ';', ',', '\n']).any(refuses))?;

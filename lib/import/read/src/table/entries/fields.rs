@@ -14,7 +14,7 @@ use crate::table::source::cells;
 use crate::table::source::rows::Row;
 use crate::table::{FindFile, Table};
 use crate::values::{self, DateOrder, ID_BYTES_MAX, NAME_CHARS_MAX};
-use plantao_import_words::titles::MeaningDetail;
+use plantao_import_words::titles::ColumnMeaningVariant;
 
 /// A value that is not empty.
 #[derive(Clone)]
@@ -66,7 +66,7 @@ impl<'a> RowFields<'a> {
             if cells::is_error(&value) {
                 let problem = Problem { fault: Fault::CellError, column: u16::try_from(column).ok() };
                 match heading.meaning() {
-                    Some(meaning) if is_essential(meaning, table.kind) => return Err(problem),
+                    Some(meaning) if is_essential_column(meaning, table.kind) => return Err(problem),
                     // An unreadable consent answer is not the same as no answer, so the value stays.
                     Some(ColumnMeaning::ImageConsent) => {}
                     _ => value.clear(),
@@ -75,7 +75,7 @@ impl<'a> RowFields<'a> {
             }
             values.push(value);
         }
-        let doubt = table.doubts_about(row).next();
+        let doubt = table.problems_holding_row(row).next();
         Ok(Self {
             table,
             row,
@@ -94,7 +94,7 @@ impl<'a> RowFields<'a> {
         self.table.corrections.date_order()
     }
 
-    fn take_if(&mut self, meaning: ColumnMeaning, is_wanted: impl Fn(MeaningDetail) -> bool) -> Option<Field> {
+    fn take_if(&mut self, meaning: ColumnMeaning, is_wanted: impl Fn(ColumnMeaningVariant) -> bool) -> Option<Field> {
         let fits = |at: &usize| {
             let sense = self.table.headings[*at].sense;
             !self.values[*at].is_empty() && sense.is_some_and(|it| it.meaning == meaning && is_wanted(it.detail))
@@ -105,10 +105,11 @@ impl<'a> RowFields<'a> {
 
     /// Takes the value of the best column with this meaning.
     pub(crate) fn take(&mut self, meaning: ColumnMeaning) -> Option<Field> {
-        self.take_exactly(meaning, MeaningDetail::Plain).or_else(|| self.take_exactly(meaning, MeaningDetail::Weak))
+        self.take_with_detail(meaning, ColumnMeaningVariant::Plain)
+            .or_else(|| self.take_with_detail(meaning, ColumnMeaningVariant::Weak))
     }
 
-    pub(super) fn take_exactly(&mut self, meaning: ColumnMeaning, detail: MeaningDetail) -> Option<Field> {
+    pub(super) fn take_with_detail(&mut self, meaning: ColumnMeaning, detail: ColumnMeaningVariant) -> Option<Field> {
         self.take_if(meaning, |other| other == detail)
     }
 
@@ -117,7 +118,7 @@ impl<'a> RowFields<'a> {
     }
 
     /// Takes the best value as one line, or returns the empty string if there is none.
-    pub(super) fn take_line(&mut self, meaning: ColumnMeaning, chars_max: usize) -> String {
+    pub(super) fn take_single_line(&mut self, meaning: ColumnMeaning, chars_max: usize) -> String {
         self.take(meaning).map(|field| single_line(&field.text, chars_max)).unwrap_or_default()
     }
 
@@ -180,9 +181,9 @@ impl<'a> RowFields<'a> {
 
     /// Takes the full name, which may be spread over several columns.
     pub(super) fn take_name(&mut self) -> String {
-        let mut name = self.take_line(ColumnMeaning::Name, NAME_CHARS_MAX);
-        let rest = [MeaningDetail::MiddleName, MeaningDetail::LastName]
-            .map(|detail| self.take_exactly(ColumnMeaning::Name, detail));
+        let mut name = self.take_single_line(ColumnMeaning::Name, NAME_CHARS_MAX);
+        let rest = [ColumnMeaningVariant::MiddleName, ColumnMeaningVariant::LastName]
+            .map(|detail| self.take_with_detail(ColumnMeaning::Name, detail));
         let first = format!(" {} ", values::comparison_key(&name));
         for part in rest.into_iter().flatten() {
             // "Nome" may be the full name already.
@@ -276,10 +277,10 @@ impl<'a> RowFields<'a> {
     pub(crate) fn take_patient_ref(&mut self) -> Result<Option<PatientRef>, Problem> {
         let mut who =
             PatientRef { id: self.take_id(ColumnMeaning::PatientId)?, name: self.take_name(), ..PatientRef::default() };
-        if let Some(chart) = self.take_exactly(ColumnMeaning::PatientId, MeaningDetail::Chart) {
+        if let Some(chart) = self.take_with_detail(ColumnMeaning::PatientId, ColumnMeaningVariant::Chart) {
             if who.id.is_empty() {
                 who.id = self.id_of(&chart)?;
-                who.alias = chart_alias(&who.id);
+                who.alias = chart_number_alias(&who.id);
             } else {
                 self.put_back(chart);
             }
@@ -299,13 +300,13 @@ impl<'a> RowFields<'a> {
     }
 
     pub(super) fn take_directory_ref(&mut self, meaning: ColumnMeaning) -> Option<DirectoryRef> {
-        let name = self.take_line(meaning, NAME_CHARS_MAX);
+        let name = self.take_single_line(meaning, NAME_CHARS_MAX);
         (!name.is_empty()).then(|| DirectoryRef::Named { code: String::new(), name })
     }
 
     pub(super) fn take_practitioner(&mut self) -> Result<Option<DirectoryRef>, Problem> {
         let mut code = self.take_id(ColumnMeaning::PractitionerId)?;
-        let mut name = self.take_line(ColumnMeaning::Practitioner, NAME_CHARS_MAX);
+        let mut name = self.take_single_line(ColumnMeaning::Practitioner, NAME_CHARS_MAX);
         if code.is_empty() && cells::is_digits(&name) && name.len() <= ID_BYTES_MAX {
             code = std::mem::take(&mut name);
         }
@@ -315,8 +316,8 @@ impl<'a> RowFields<'a> {
     /// Whether the source has deleted or cancelled the row.
     pub(super) fn take_is_deleted(&mut self) -> bool {
         let mut is_deleted =
-            self.take_exactly(ColumnMeaning::Status, MeaningDetail::Active).is_some_and(|it| it.text != "1");
-        while let Some(field) = self.take_exactly(ColumnMeaning::Status, MeaningDetail::Deleted) {
+            self.take_with_detail(ColumnMeaning::Status, ColumnMeaningVariant::Active).is_some_and(|it| it.text != "1");
+        while let Some(field) = self.take_with_detail(ColumnMeaning::Status, ColumnMeaningVariant::Deleted) {
             // Some programs write the day of the deletion.
             is_deleted |= values::parse_flag(&field.text)
                 .unwrap_or_else(|| values::parse_date(&field.text, self.date_order()).is_some());
@@ -359,7 +360,7 @@ impl<'a> RowFields<'a> {
 }
 
 /// Whether a row's meaning would change without this value.
-fn is_essential(meaning: ColumnMeaning, kind: TableKind) -> bool {
+fn is_essential_column(meaning: ColumnMeaning, kind: TableKind) -> bool {
     use ColumnMeaning::*;
     match meaning {
         Id | PatientId | Name | Unit | File | Sha256 | ConsentId => true,
@@ -375,7 +376,7 @@ pub(crate) fn single_line(text: &str, chars_max: usize) -> String {
 }
 
 /// Returns the alias by which other tables refer to a patient by chart number.
-pub fn chart_alias(number: &str) -> String {
+pub fn chart_number_alias(number: &str) -> String {
     format!("chart|{number}")
 }
 

@@ -63,7 +63,7 @@ pub(crate) fn read_file_row(fields: &mut RowFields, attached: &mut HashMap<u32, 
 }
 
 /// Claims the row's file before the row is validated, so that the file of a refused row is not imported as an unlisted file.
-pub(crate) fn claim_file(table: &Table, row: &Row, find_file: FindFile) {
+pub(crate) fn mark_row_file_listed(table: &Table, row: &Row, find_file: FindFile) {
     let column = table.headings.iter().position(|heading| heading.meaning() == Some(ColumnMeaning::File));
     if let Some(path) = column.map(|at| raw_cell(row, at)).filter(|path| !path.is_empty()) {
         let _ = resolve_path(find_file, path);

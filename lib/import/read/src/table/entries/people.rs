@@ -1,6 +1,6 @@
 //! Rows of patients and of professionals.
 
-use super::fields::{RowFields, chart_alias};
+use super::fields::{RowFields, chart_number_alias};
 use super::{consent, fields, records};
 use crate::document::{CPF_SYSTEM, ExtraColumns};
 use crate::fault::Problem;
@@ -59,7 +59,7 @@ pub(crate) fn read_patient(fields: &mut RowFields, seen_patients: &mut SeenPatie
             fields::attach_text(fields, &who, "Cadastro", None, text);
         }
     } else if first_details != details {
-        visit.remarks = changed_details(&patient, &extras);
+        visit.remarks = format_patient_details(&patient, &extras);
     }
     let allergies =
         allergies.iter().map(|text| records::ChartEntry::default().allergy_item(&who, text, &ExtraColumns::default()));
@@ -96,14 +96,14 @@ fn is_personal(meaning: ColumnMeaning) -> bool {
 }
 
 /// Formats the patient's details from a later visit, for the record of that visit.
-fn changed_details(patient: &Patient, extras: &ExtraColumns) -> String {
+fn format_patient_details(patient: &Patient, extras: &ExtraColumns) -> String {
     let own = patient.phones.iter().chain([&patient.email]).filter(|value| !value.is_empty()).cloned();
     own.chain(extras.labelled_lines()).collect::<Vec<_>>().join("; ")
 }
 
 fn take_patient(fields: &mut RowFields) -> Result<Patient, Problem> {
     let mut name = fields.take_name();
-    let social_name = fields.take_line(ColumnMeaning::SocialName, NAME_CHARS_MAX);
+    let social_name = fields.take_single_line(ColumnMeaning::SocialName, NAME_CHARS_MAX);
     if name.is_empty() {
         name.clone_from(&social_name);
     }
@@ -116,7 +116,7 @@ fn take_patient(fields: &mut RowFields) -> Result<Patient, Problem> {
         let number = fields.id_of(&chart)?;
         // If the table has an id column, the chart number is only an alias, because as an id it could be another patient's.
         if fields.table.headings.iter().any(|heading| heading.meaning() == Some(ColumnMeaning::Id)) {
-            aliases.push(chart_alias(&number));
+            aliases.push(chart_number_alias(&number));
             fields.put_back(chart);
         } else {
             id = number;

@@ -9,7 +9,7 @@ use crate::table::Table;
 use crate::table::columns::doubts::{cell_text, problem_in_column};
 use crate::table::columns::header;
 use crate::table::columns::header::{Heading, REACTIONS, Suspicion};
-use crate::table::corrections::{MarkAnswer, TableCorrections};
+use crate::table::corrections::{NoteOrStrikeAnswer, TableCorrections};
 use crate::table::source::cells;
 use crate::table::source::rows::Row;
 use crate::values::{self, comparison_key};
@@ -20,14 +20,14 @@ const LABEL_BYTES_MAX: usize = 24;
 const NAME_WITH_DIGITS_BYTES_MAX: usize = 4;
 
 /// A text for the chart that only a person can confirm.
-pub(super) struct PossibleFact {
+pub(super) struct CandidateChartText {
     text: String,
     is_allergy: bool,
     /// `None` if the text needs no confirmation.
     pub(crate) doubt: Option<Doubt>,
 }
 
-impl PossibleFact {
+impl CandidateChartText {
     pub(crate) fn to_item(&self, who: &PatientRef) -> Item {
         match self.is_allergy {
             true => ChartEntry::default().allergy_item(who, &self.text, &ExtraColumns::default()),
@@ -38,7 +38,7 @@ impl PossibleFact {
 
 impl Table {
     /// Returns the row's possible allergy and its notes. All doubtful cells of a row are combined into one possible allergy.
-    pub(super) fn possible_facts(&self, row: &Row) -> Vec<PossibleFact> {
+    pub(super) fn possible_facts(&self, row: &Row) -> Vec<CandidateChartText> {
         let mut all = Vec::new();
         // The readers of patients and of records handle allergy columns themselves.
         if matches!(self.kind, TableKind::Agenda | TableKind::Files) {
@@ -46,7 +46,7 @@ impl Table {
                 self.headings.iter().enumerate().filter(|(_, it)| it.meaning() == Some(ColumnMeaning::Allergies));
             let values = columns.map(|(at, heading)| (heading, cell_text(row, at)));
             let named = values.filter(|(_, text)| !values::denies_allergy(text) && !cells::is_ambiguous_symbol(text));
-            all.extend(named.map(|(heading, text)| PossibleFact {
+            all.extend(named.map(|(heading, text)| CandidateChartText {
                 text: heading.allergy_text(&text),
                 is_allergy: true,
                 doubt: None,
@@ -57,23 +57,23 @@ impl Table {
             |doubt: &Doubt| if let Doubt::Possible { is_answered, .. } = doubt { u8::from(*is_answered) } else { 2 };
         if let Some(doubt) = clues.iter().map(|clue| clue.doubt).min_by_key(rank) {
             let text = Vec::from_iter(clues.iter().map(|clue| clue.text.as_str())).join(" · ");
-            all.push(PossibleFact { text, is_allergy: true, doubt: Some(doubt) });
+            all.push(CandidateChartText { text, is_allergy: true, doubt: Some(doubt) });
         }
-        all.extend(row.marks.notes.iter().map(|note| fact_from_note(note, &self.corrections)));
+        all.extend(row.marks.notes.iter().map(|note| chart_text_from_note(note, &self.corrections)));
         all
     }
 
     pub(crate) fn allergy_clues(&self, row: &Row) -> Vec<AllergyClue> {
         let columns = self.headings.iter().enumerate().filter(|(_, heading)| !heading.is_added_by_importer);
         let clues = columns.filter_map(|(column, heading)| {
-            let doubt = self.doubt_of_cell(row, column, heading)?;
+            let doubt = self.allergy_doubt_of_cell(row, column, heading)?;
             let text = cell_text(row, column);
             (!values::denies_allergy(&text)).then(|| AllergyClue { column, text: heading.allergy_text(&text), doubt })
         });
         clues.collect()
     }
 
-    fn doubt_of_cell(&self, row: &Row, at: usize, heading: &Heading) -> Option<Doubt> {
+    fn allergy_doubt_of_cell(&self, row: &Row, at: usize, heading: &Heading) -> Option<Doubt> {
         let is_of_table = heading.suspicion == Some(Suspicion::InAllergyTable);
         let is_answered = heading.is_corrected;
         let problem =
@@ -118,13 +118,13 @@ impl Table {
     }
 }
 
-fn fact_from_note(note: &str, corrections: &TableCorrections) -> PossibleFact {
+fn chart_text_from_note(note: &str, corrections: &TableCorrections) -> CandidateChartText {
     let is_allergy = values::mentions_allergy(note);
     let problem = Problem::from(if is_allergy { Fault::PossibleAllergy } else { Fault::CellNote });
     let doubt = match corrections.notes {
         answer if is_allergy || answer.is_none() => Some(Doubt::Possible { problem, is_answered: answer.is_some() }),
-        Some(MarkAnswer::Import) => None,
+        Some(NoteOrStrikeAnswer::Import) => None,
         _ => Some(Doubt::Dismissed),
     };
-    PossibleFact { text: cells::clean_cell(note), is_allergy, doubt }
+    CandidateChartText { text: cells::clean_cell(note), is_allergy, doubt }
 }

@@ -14,7 +14,7 @@ use crate::table::source::cells;
 use crate::values::{self, comparison_key};
 use crate::{DOCUMENT_BYTES_MAX, document};
 use jiff::civil::Time;
-use plantao_import_words::titles::MeaningDetail;
+use plantao_import_words::titles::ColumnMeaningVariant;
 use serde_json::json;
 
 const TITLE_CHARS_MAX: usize = 300;
@@ -102,7 +102,7 @@ impl ChartEntry {
     pub(crate) fn take(fields: &mut RowFields) -> Result<Self, Problem> {
         let mut titles: Vec<String> =
             fields.take_all(ColumnMeaning::Title).into_iter().map(|field| field.text).collect();
-        titles.extend(fields.take(ColumnMeaning::Service).map(|field| packed::packed_names(&field.text)));
+        titles.extend(fields.take(ColumnMeaning::Service).map(|field| packed::names_in_json_cell(&field.text)));
         titles.retain(|title| !title.is_empty());
         let mut visit = Self::take_text(fields)?;
         visit.title = titles.join(" · ");
@@ -119,11 +119,11 @@ impl ChartEntry {
             let heading = &fields.table.headings[field.column];
             let mut plain = packed::cell_to_text(&field.text, &mut images).map_err(|fault| field.problem(fault))?;
             if plain.text == field.text {
-                plain.text.insert_str(0, cells::indent_of_columns(&fields.row.cells[field.column]));
+                plain.text.insert_str(0, cells::alignment_indent(&fields.row.cells[field.column]));
             }
             for (paragraphs, text) in readings.iter_mut().zip([plain.text, plain.legacy_text]) {
-                let is_general =
-                    !heading.has_sense(ColumnMeaning::Text, MeaningDetail::Labelled) && paragraphs.is_empty();
+                let is_general = !heading.has_meaning_and_detail(ColumnMeaning::Text, ColumnMeaningVariant::Labelled)
+                    && paragraphs.is_empty();
                 let gap = if text.starts_with([' ', '\t']) { '\n' } else { ' ' };
                 if !text.is_empty() {
                     paragraphs.push(if is_general { text } else { format!("{}:{gap}{text}", heading.label) });

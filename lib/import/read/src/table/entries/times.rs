@@ -8,7 +8,7 @@ use crate::table::source::cells;
 use crate::values::{self, DateOrder};
 use jiff::SignedDuration;
 use jiff::civil::{DateTime, Time};
-use plantao_import_words::titles::MeaningDetail;
+use plantao_import_words::titles::ColumnMeaningVariant;
 
 const DAY: SignedDuration = SignedDuration::from_hours(24);
 /// An end before its start means the next day, if the booking then lasts at most this long. Otherwise it is a mistake.
@@ -58,14 +58,16 @@ fn split_range(text: &str) -> Option<(&str, Time)> {
 fn combine_date_and_time(day: Option<&str>, time: Option<&str>, order: DateOrder) -> Option<Moment> {
     match (day, time.map(|text| (text, parse_clock_time(text)))) {
         (Some(day), Some((_, Some(clock)))) => Some(Moment::Local(values::parse_date(day, order)?.to_datetime(clock))),
-        (_, Some((text, _))) | (Some(text), None) => {
-            text.parse::<jiff::Timestamp>().ok().and_then(instant_moment).or_else(|| values::parse_moment(text, order))
-        }
+        (_, Some((text, _))) | (Some(text), None) => text
+            .parse::<jiff::Timestamp>()
+            .ok()
+            .and_then(timestamp_to_moment)
+            .or_else(|| values::parse_moment(text, order)),
         (None, None) => None,
     }
 }
 
-fn instant_moment(at: jiff::Timestamp) -> Option<Moment> {
+fn timestamp_to_moment(at: jiff::Timestamp) -> Option<Moment> {
     values::parse_moment(&at.to_string(), DateOrder::DayFirst)
 }
 
@@ -118,7 +120,7 @@ pub(super) fn take_interval(fields: &mut RowFields, is_all_day: bool) -> Result<
         Moment::Local(at) => Some(at),
         Moment::Instant(_) => start_text.parse::<DateTime>().ok(),
     };
-    let end_day = fields.take_exactly(ColumnMeaning::End, MeaningDetail::Day);
+    let end_day = fields.take_with_detail(ColumnMeaning::End, ColumnMeaningVariant::Day);
     let end_time = fields.take(ColumnMeaning::End);
     let bad_end = end_time.as_ref().or(end_day.as_ref()).unwrap_or(last).problem(Fault::BadTime { field: "end" });
     let end_text = end_time.as_ref().map(|field| field.text.as_str());
@@ -160,7 +162,9 @@ fn duration_until(start: Time, end: Time) -> Option<SignedDuration> {
 fn add_duration(start: Moment, length: SignedDuration) -> Option<Moment> {
     match start {
         Moment::Local(at) => at.checked_add(length).ok().map(Moment::Local),
-        Moment::Instant(ms) => instant_moment(jiff::Timestamp::from_millisecond(ms).ok()?.checked_add(length).ok()?),
+        Moment::Instant(ms) => {
+            timestamp_to_moment(jiff::Timestamp::from_millisecond(ms).ok()?.checked_add(length).ok()?)
+        }
     }
 }
 

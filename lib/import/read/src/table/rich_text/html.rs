@@ -103,7 +103,7 @@ impl HtmlLayout {
                 self.grid.begin_row();
             }
             "td" | "th" => {
-                let [rows, columns] = ["rowspan=", "colspan="].map(|name| number_after(name, tag).unwrap_or(1));
+                let [rows, columns] = ["rowspan=", "colspan="].map(|name| numeric_attribute(name, tag).unwrap_or(1));
                 self.grid.begin_cell(plain, rows, columns);
             }
             "br" | "br/" => self.grid.end_line(plain),
@@ -130,18 +130,18 @@ impl List {
     fn new(tag: &str) -> Self {
         let marker =
             marker_of(tag).unwrap_or(if tag.starts_with("ul") { ListMarker::Bullet } else { ListMarker::Number });
-        Self { marker, numbers: vec![number_after("start=", tag).unwrap_or(1)] }
+        Self { marker, numbers: vec![numeric_attribute("start=", tag).unwrap_or(1)] }
     }
 
     /// Counts an item, and returns the beginning of its line.
     fn next_item(&mut self, tag: &str, depth: usize) -> String {
-        let indent = number_after("ql-indent-", tag).unwrap_or(0).min(9) as usize;
+        let indent = numeric_attribute("ql-indent-", tag).unwrap_or(0).min(9) as usize;
         let marker = marker_of(tag).unwrap_or(match self.marker {
             ListMarker::Number => [ListMarker::Number, ListMarker::Letter, ListMarker::Roman][indent % 3],
             other => other,
         });
         self.numbers.resize(indent + 1, 1);
-        let number = number_after(" value=", tag).unwrap_or(self.numbers[indent]);
+        let number = numeric_attribute(" value=", tag).unwrap_or(self.numbers[indent]);
         let is_counted = !matches!(marker, ListMarker::None | ListMarker::Bullet | ListMarker::Box { .. });
         self.numbers[indent] = number.saturating_add(is_counted.into());
         marker.item_prefix(number, depth + indent)
@@ -164,7 +164,7 @@ fn marker_of(tag: &str) -> Option<ListMarker> {
 }
 
 /// Returns the number that follows `name` in a tag, with or without quotes.
-fn number_after(name: &str, tag: &str) -> Option<u32> {
+fn numeric_attribute(name: &str, tag: &str) -> Option<u32> {
     let value = tag.split_once(name)?.1.trim_start_matches(['"', '\'']);
     value.split(|it: char| !it.is_ascii_digit()).next()?.parse().ok()
 }

@@ -9,7 +9,7 @@ use serde_json::{Map, Value};
 /// The keys of a packed block that hold only bookkeeping.
 const TECHNICAL: [&str; 6] = ["id", "pk", "kind", "ordering", "date_added", "tab"];
 
-fn parse_packed_json(cell: &str) -> Option<Value> {
+fn parse_json_cell(cell: &str) -> Option<Value> {
     let json = cell
         .strip_prefix("json::")
         .or_else(|| (cell.starts_with("[{") || cell.starts_with("{\"") || cell == "[]").then_some(cell))?;
@@ -17,8 +17,8 @@ fn parse_packed_json(cell: &str) -> Option<Value> {
 }
 
 /// The names in a packed list, or the cell itself.
-pub(crate) fn packed_names(cell: &str) -> String {
-    let list = match parse_packed_json(cell) {
+pub(crate) fn names_in_json_cell(cell: &str) -> String {
+    let list = match parse_json_cell(cell) {
         None => return cell.to_owned(),
         Some(Value::Array(list)) => list,
         Some(one) => vec![one],
@@ -32,7 +32,7 @@ pub(crate) fn cell_to_text(cell: &str, images: &mut Vec<String>) -> Result<Plain
         return Err(Fault::FormattedText);
     }
     let plain = rtf::rtf_to_text(cell).unwrap_or_else(|| {
-        let packed = parse_packed_json(cell);
+        let packed = parse_json_cell(cell);
         let read = |version, images: &mut Vec<String>| {
             packed
                 .as_ref()
@@ -73,12 +73,12 @@ fn describe_json(value: &Value, version: TextVersion, images: &mut Vec<String>) 
         Value::Null => String::new(),
         Value::String(text) => html::html_to_text(text, version),
         Value::Array(all) => join_lines(all.iter().map(|one| describe_json(one, version, images))),
-        Value::Object(block) => describe_block(block, version, images),
+        Value::Object(block) => describe_json_object(block, version, images),
         other => other.to_string(),
     }
 }
 
-fn describe_block(block: &Map<String, Value>, version: TextVersion, images: &mut Vec<String>) -> String {
+fn describe_json_object(block: &Map<String, Value>, version: TextVersion, images: &mut Vec<String>) -> String {
     let name = block.get("name").and_then(Value::as_str).filter(|_| block.contains_key("value"));
     let is_shown = |key: &str| !TECHNICAL.contains(&key) && (key != "name" || name.is_none());
     let mut fields: Vec<_> = block.iter().filter(|(key, _)| is_shown(key)).collect();

@@ -45,7 +45,7 @@ impl FontTracker {
     }
 
     /// Spaces and the bullet of a list look the same in every font.
-    fn changes_character(&self, letter: char) -> bool {
+    fn is_drawn_as_symbol(&self, letter: char) -> bool {
         self.symbol_fonts.contains(&self.current) && !letter.is_whitespace() && !BULLETS.contains(&letter)
     }
 }
@@ -53,14 +53,14 @@ impl FontTracker {
 /// Returns the plain text, or `None` if the cell is not RTF. Fails if the plain text would say something else.
 pub(crate) fn rtf_to_text(cell: &str) -> Option<Result<PlainText, Fault>> {
     let body = cell.strip_prefix("{\\rtf")?.trim_start_matches(|c: char| c.is_ascii_digit());
-    Some(convert_body(body, TextVersion::Full).and_then(|(text, differs)| {
-        let legacy_text = if differs { convert_body(body, TextVersion::Legacy)?.0 } else { text.clone() };
+    Some(rtf_body_to_text(body, TextVersion::Full).and_then(|(text, differs)| {
+        let legacy_text = if differs { rtf_body_to_text(body, TextVersion::Legacy)?.0 } else { text.clone() };
         Ok(PlainText { text, legacy_text })
     }))
 }
 
 /// Returns the plain text, and whether it has something that the legacy text leaves out.
-fn convert_body(mut rest: &str, version: TextVersion) -> Result<(String, bool), Fault> {
+fn rtf_body_to_text(mut rest: &str, version: TextVersion) -> Result<(String, bool), Fault> {
     let mut plain = String::new();
     let mut differs = false;
     // `hidden_from` is the depth of the group that is being skipped. After `\u`, one character for older readers follows.
@@ -108,7 +108,7 @@ fn convert_body(mut rest: &str, version: TextVersion) -> Result<(String, bool), 
                             && (has_other_code_page || (fonts.foreign.contains(&fonts.current) && number > Some(0x7f)))
                     }
                     // Half of an emoji is no character.
-                    _ => is_unicode && (has_other_skip || letter_of(word, number).is_none()),
+                    _ => is_unicode && (has_other_skip || control_word_char(word, number).is_none()),
                 };
                 // Word writes a sign such as "≥" as a field, whose instruction is metadata and whose result is empty.
                 let is_field = |name| word == "fldinst" && rest.trim_start_matches([' ', '{']).starts_with(name);
@@ -125,19 +125,20 @@ fn convert_body(mut rest: &str, version: TextVersion) -> Result<(String, bool), 
                 }
                 if version == TextVersion::Full
                     && is_shown
-                    && (add_sign(&mut plain, word) || table.apply_control_word(&mut plain, word, number))
+                    && (append_control_word_symbol(&mut plain, word)
+                        || table.apply_control_word(&mut plain, word, number))
                 {
                     (differs, skips) = (true, false);
                     continue;
                 }
-                letter_of(word, number)
+                control_word_char(word, number)
             }
             other => Some(other),
         };
         if let Some(letter) = letter.filter(|_| hidden_from.is_none())
             && (!std::mem::replace(&mut skips, is_unicode) || is_unicode)
         {
-            if fonts.changes_character(letter) {
+            if fonts.is_drawn_as_symbol(letter) {
                 return Err(Fault::FormattedText);
             }
             plain.push(letter);
@@ -155,7 +156,7 @@ fn convert_body(mut rest: &str, version: TextVersion) -> Result<(String, bool), 
 }
 
 /// Adds what a control word shows beyond the legacy text, and returns whether it shows anything.
-fn add_sign(plain: &mut String, word: &str) -> bool {
+fn append_control_word_symbol(plain: &mut String, word: &str) -> bool {
     match word {
         // Word writes a picture twice, the second time for older readers.
         "pict" | "shppict" | "object" => plain.extend((!plain.ends_with(PICTURE)).then_some(PICTURE)),
@@ -247,7 +248,7 @@ fn take_control_word<'a>(rest: &mut &'a str) -> (&'a str, Option<i32>) {
     (word, i32::from_str_radix(number, radix).ok())
 }
 
-fn letter_of(word: &str, number: Option<i32>) -> Option<char> {
+fn control_word_char(word: &str, number: Option<i32>) -> Option<char> {
     match word {
         "par" | "line" | "row" | "\n" => Some('\n'),
         "tab" | "cell" | "~" => Some(' '),

@@ -41,7 +41,7 @@ pub(crate) fn clean_cell(cell: &str) -> String {
 }
 
 /// Returns the blanks that [`clean_cell`] takes from the first of several lines, if they put a title above its column.
-pub(crate) fn indent_of_columns(cell: &str) -> &str {
+pub(crate) fn alignment_indent(cell: &str) -> &str {
     let text = cell.trim();
     let is_wide = |blanks: &str| blanks.contains('\t') || blanks.contains("   ");
     let indent = cell[..cell.len() - cell.trim_start().len()].rsplit(['\r', '\n']).next().unwrap_or_default();
@@ -73,18 +73,18 @@ pub(crate) fn parse_number(cell: &str) -> Option<f64> {
 
 /// Whether a cell holds something other than a no or a database's zero date.
 pub(crate) fn is_affirmative(cell: &str) -> bool {
-    values::is_symbol(cell)
+    values::has_only_symbols(cell)
         || (cell.contains(|c: char| c.is_alphanumeric() && c != '0') && parse_flag(cell) != Some(false))
 }
 
 /// Whether a cell is a symbol or a yes, which means nothing without its column's title.
 pub(crate) fn is_yes_or_symbol(cell: &str) -> bool {
-    values::is_symbol(cell) || parse_flag(cell) == Some(true)
+    values::has_only_symbols(cell) || parse_flag(cell) == Some(true)
 }
 
 /// Whether a cell is a symbol that may mean yes or no, such as a cross, a dot or a question mark.
 pub(crate) fn is_ambiguous_symbol(cell: &str) -> bool {
-    values::is_symbol(cell) && parse_flag(cell).is_none()
+    values::has_only_symbols(cell) && parse_flag(cell).is_none()
 }
 
 /// Normalises dates, times, numbers and booleans, which each program spells differently. Other texts are unchanged.

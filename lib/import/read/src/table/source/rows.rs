@@ -51,7 +51,7 @@ pub(crate) struct Row {
     pub(crate) continuation: Option<Continuation>,
     /// The separator after this column has a blank behind it, as in prose.
     pub(crate) cut_at: Option<usize>,
-    pub(crate) marks: RowMarks,
+    pub(crate) marks: RowAnnotations,
 }
 
 /// Why a line looks like the rest of the row before it.
@@ -64,14 +64,14 @@ pub(crate) enum Continuation {
 
 /// The notes and formatting of a sheet's row.
 #[derive(Clone, Default, Debug)]
-pub(crate) struct RowMarks {
+pub(crate) struct RowAnnotations {
     pub(crate) notes: Vec<String>,
     pub(crate) is_struck: bool,
     /// The columns whose dates are shown without a year.
     pub(crate) yearless: Vec<usize>,
 }
 
-impl RowMarks {
+impl RowAnnotations {
     pub(super) fn add_note(&mut self, note: &str) {
         let note = crate::values::single_line(note, NOTE_CHARS_MAX);
         if !note.is_empty() && self.notes.len() < COLUMNS_MAX {

@@ -20,7 +20,7 @@ fn a_bad_value_is_set_aside_and_stays_in_the_document() {
 }
 
 #[test]
-fn a_charts_number_is_not_confused_with_an_id() {
+fn chart_number_column_is_not_taken_for_the_patient_id() {
     let [Item::Patient(ana)] = &read("ID;Prontuário;Nome;CPF\n1;2;Ana;\n").items()[..] else { panic!() };
     let [Item::Record(record)] = &read("Prontuário;Evolução\n2;Bem\n").items()[..] else { panic!() };
     assert_eq!((ana.id.as_str(), &ana.aliases), ("1", &vec![record.patient.alias.clone()]));

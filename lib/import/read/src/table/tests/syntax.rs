@@ -5,7 +5,7 @@ use crate::LINE_BYTES_MAX;
 use proptest::prelude::*;
 
 #[test]
-fn an_entry_has_the_line_on_which_its_row_begins() {
+fn table_item_reports_the_line_number_on_which_its_row_begins() {
     let text = "sep=;\nClínica Sol\n\nNome;Obs\nAna; \"a;\n\nb\" \n;\nNOME;OBS\nBia;x\nTotal de pacientes: 2;\n";
     for end in ["\n", "\r\n", "\r"] {
         assert_eq!(read(&text.replace('\n', end)).summary(), ["5 Ana", "10 Bia"], "{end:?}");
@@ -115,7 +115,7 @@ fn refused_rows_reimport_as_the_same_items() {
 }
 
 #[test]
-fn a_workbook_is_read_by_stored_values_in_either_epoch() {
+fn workbook_is_read_by_stored_values_in_the_1900_and_1904_date_systems() {
     for (properties, day) in [("", 46402), (r#"date1904="1""#, 46402 - 1462)] {
         let rows = [
             sheet_row(&["Data", "Hora", "Paciente"]),

@@ -31,7 +31,7 @@ fn ods_booking(repeated: u32, patient: &str) -> String {
 }
 
 #[test]
-fn each_format_gives_the_same_booking() {
+fn each_workbook_format_gives_the_same_booking() {
     let empty = r#"<t:table-row t:number-rows-repeated="1048000"><t:table-cell t:number-columns-repeated="16384"/></t:table-row>"#;
     let open = build_ods("", &(ods_booking(1, &ods_cell("", "João<t:s/>Conceição")) + empty));
     let page = "<html><style>td > p {}</style><TABLE><tr><th>Data<th>Hora<th colspan=2>Paciente<th>Profissional\

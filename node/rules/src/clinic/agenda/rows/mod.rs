@@ -31,7 +31,7 @@ use std::ops::RangeInclusive;
 
 pub(super) use versions::ensure_version_row;
 pub use versions::{
-    AppointmentVersionRow, RestoreRow, appointment_version, appointment_version_key, restore, restore_key,
+    AppointmentVersionRow, RestoreRow, appointment_version, appointment_version_key, restore, restore_row_key,
 };
 
 /// Rows fetched per scan: more than a busy professional has in a day.
@@ -205,12 +205,12 @@ impl LengthClass {
     }
 }
 
-pub fn appointment_key(id: AppointmentId) -> Vec<u8> {
+pub fn appointment_row_key(id: AppointmentId) -> Vec<u8> {
     key(prefix::APPOINTMENT, &[id.as_bytes()])
 }
 
 pub fn appointment(view: &dyn View, id: AppointmentId) -> Result<Option<AppointmentRow>, ViewFault> {
-    read(view, &appointment_key(id))
+    read(view, &appointment_row_key(id))
 }
 
 /// Builds an agenda index key up to the start time, with spare capacity for the rest of the key.
@@ -233,7 +233,7 @@ pub fn agenda_key(owner: AgendaOwner, occupancy: Occupancy, interval: Interval, 
 }
 
 /// Key of the number of held bookings of a long class in an agenda.
-pub fn long_bookings_key(agenda: AgendaOwner, class: LengthClass) -> Vec<u8> {
+pub fn long_booking_count_key(agenda: AgendaOwner, class: LengthClass) -> Vec<u8> {
     let (kind, owner) = agenda.key_parts();
     key(prefix::LONG_BOOKINGS, &[&[kind], owner, &[class.key_byte()]])
 }
@@ -241,7 +241,7 @@ pub fn long_bookings_key(agenda: AgendaOwner, class: LengthClass) -> Vec<u8> {
 /// Returns how many held bookings of a long class an agenda has. Every search reads this row, so it stays in memory, whereas even
 /// an empty range scan would cost the storage engine as much as many row reads.
 pub fn long_booking_count(view: &dyn View, owner: AgendaOwner, class: LengthClass) -> Result<u64, ViewFault> {
-    Ok(read(view, &long_bookings_key(owner, class))?.unwrap_or(0))
+    Ok(read(view, &long_booking_count_key(owner, class))?.unwrap_or(0))
 }
 
 /// Returns the index range of the bookings in one agenda and length class that may overlap `interval`. The range looks back by
@@ -261,7 +261,7 @@ const WINDOW_BYTES: usize = 1 + 17 + 1 + 1 + 5;
 /// Returns the length of the prefix that identifies the key's *window*: a group of index rows that overlap searches read
 /// repeatedly, and that a store may therefore cache. `None` for rows that are not searched that way. Keys that share the prefix
 /// are in one window, and every row in a window is a marker (a key without a value).
-pub fn window_prefix_bytes(key: &[u8]) -> Option<usize> {
+pub fn cacheable_prefix_length(key: &[u8]) -> Option<usize> {
     (prefix_of(key) == prefix::AGENDA.byte() && key.len() >= WINDOW_BYTES).then_some(WINDOW_BYTES)
 }
 
@@ -271,7 +271,7 @@ pub fn owner_key(key: &[u8]) -> Option<Vec<u8>> {
     if prefix_of(key) != prefix::AGENDA.byte() {
         return None;
     }
-    AgendaEntry::from_key(key).ok().map(|entry| appointment_key(entry.appointment))
+    AgendaEntry::from_key(key).ok().map(|entry| appointment_row_key(entry.appointment))
 }
 
 /// One booking in an agenda's index.
@@ -441,8 +441,8 @@ fn update_long_counters(
         let count = long_booking_count(view, owner, class)?;
         let count = if new.contains(&(owner, class)) { count.saturating_add(1) } else { count.saturating_sub(1) };
         match count {
-            0 => delete(changes, long_bookings_key(owner, class)),
-            count => put(changes, long_bookings_key(owner, class), &count),
+            0 => delete(changes, long_booking_count_key(owner, class)),
+            count => put(changes, long_booking_count_key(owner, class), &count),
         }
     }
     Ok(())
@@ -467,7 +467,7 @@ pub(super) fn write_booking(
         }
         update_long_counters(context.view, &mut changes, before, Some(after))?;
     }
-    put(&mut changes, appointment_key(id), after);
+    put(&mut changes, appointment_row_key(id), after);
     versions::put_version_row(context, &mut changes, id, before, after)?;
     Ok(changes)
 }
@@ -485,7 +485,7 @@ pub(super) fn free_slot(view: &dyn View, id: AppointmentId, row: &AppointmentRow
 /// Deletes a booking with its versions.
 pub(crate) fn erase_booking(view: &dyn View, id: AppointmentId, row: &AppointmentRow) -> Result<Changes, ViewFault> {
     let mut changes = free_slot(view, id, row)?;
-    delete(&mut changes, appointment_key(id));
+    delete(&mut changes, appointment_row_key(id));
     (1..=row.version).for_each(|version| delete(&mut changes, appointment_version_key(id, version)));
     Ok(changes)
 }
@@ -509,6 +509,6 @@ pub(super) fn take_slot(view: &dyn View, id: AppointmentId, row: &AppointmentRow
         put_marker(&mut changes, key);
     }
     update_long_counters(view, &mut changes, None, Some(row))?;
-    put(&mut changes, appointment_key(id), row);
+    put(&mut changes, appointment_row_key(id), row);
     Ok(changes)
 }

@@ -120,12 +120,12 @@ pub fn appointment_version(
     Ok(current.as_ref().map(AppointmentVersionRow::from_booking))
 }
 
-pub fn restore_key(id: RestoreId) -> Vec<u8> {
+pub fn restore_row_key(id: RestoreId) -> Vec<u8> {
     key(prefix::RESTORE, &[id.as_bytes()])
 }
 
 pub fn restore(view: &dyn View, id: RestoreId) -> Result<Option<RestoreRow>, ViewFault> {
-    read(view, &restore_key(id))
+    read(view, &restore_row_key(id))
 }
 
 /// Adds the row of a booking's new version, if the cluster's format level stores versions.

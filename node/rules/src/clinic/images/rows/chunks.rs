@@ -30,12 +30,12 @@ pub struct TombstoneRow {
     pub patient: Option<PatientId>,
     /// The stores that have not yet reported the chunk as deleted.
     #[n(3)]
-    pub waiting: Vec<StoreRef>,
+    pub waiting: Vec<ChunkDirectoryRef>,
 }
 
 /// One chunk directory of one node.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
-pub struct StoreRef {
+pub struct ChunkDirectoryRef {
     #[n(0)]
     pub node: NodeId,
     #[n(1)]
@@ -72,7 +72,7 @@ impl ExpectedPartRow {
 }
 
 /// Key of the index row from a chunk to a part that references it.
-pub fn chunk_reference_key(chunk: ChunkId, part_id: PartId) -> Vec<u8> {
+pub fn chunk_reference_row_key(chunk: ChunkId, part_id: PartId) -> Vec<u8> {
     key(prefix::CHUNK, &[chunk.as_bytes(), part_id.upload.as_bytes(), &part_id.part.to_be_bytes()])
 }
 
@@ -85,19 +85,19 @@ pub fn parts_of_chunk(
 ) -> Result<Vec<(PartId, ChunkRow)>, ViewFault> {
     let mut range = KeyRange::with_prefix(key(prefix::CHUNK, &[chunk.as_bytes()]));
     if let Some(after) = after {
-        range = range.after(&chunk_reference_key(chunk, after));
+        range = range.after(&chunk_reference_row_key(chunk, after));
     }
     let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
     rows.iter().map(|(key, value)| Ok((PartId::from_key_suffix(key)?, decode(key, value)?))).collect()
 }
 
-pub fn tombstone_key(chunk: ChunkId) -> Vec<u8> {
+pub fn tombstone_row_key(chunk: ChunkId) -> Vec<u8> {
     key(prefix::TOMBSTONE, &[chunk.as_bytes()])
 }
 
 /// Returns a chunk's tombstone, which exists only while it waits for nodes.
 pub fn tombstone(view: &dyn View, chunk: ChunkId) -> Result<Option<TombstoneRow>, ViewFault> {
-    read(view, &tombstone_key(chunk))
+    read(view, &tombstone_row_key(chunk))
 }
 
 /// Tombstones in order of their chunks, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -108,7 +108,7 @@ pub fn tombstones(
 ) -> Result<Vec<(ChunkId, TombstoneRow)>, ViewFault> {
     let mut range = KeyRange::with_prefix(key(prefix::TOMBSTONE, &[]));
     if let Some(after) = after {
-        range = range.after(&tombstone_key(after));
+        range = range.after(&tombstone_row_key(after));
     }
     let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
     rows.iter()
@@ -120,7 +120,7 @@ pub fn tombstones(
 }
 
 /// Key of the row that says that a node should hold a part.
-pub fn expected_part_key(node: NodeId, committed_at: ClusterTime, part_id: PartId) -> Vec<u8> {
+pub fn expected_part_row_key(node: NodeId, committed_at: ClusterTime, part_id: PartId) -> Vec<u8> {
     let parts: [&[u8]; 4] =
         [&node.0.to_be_bytes(), &committed_at.to_key(), part_id.upload.as_bytes(), &part_id.part.to_be_bytes()];
     key(prefix::EXPECTED, &parts)
@@ -133,7 +133,7 @@ pub fn expected_part(
     committed_at: ClusterTime,
     part_id: PartId,
 ) -> Result<Option<ExpectedPartRow>, ViewFault> {
-    read(view, &expected_part_key(node, committed_at, part_id))
+    read(view, &expected_part_row_key(node, committed_at, part_id))
 }
 
 /// A pagination cursor for the parts that a node should hold: the last part of the previous page.
@@ -155,7 +155,7 @@ pub fn expected_parts(
 ) -> Result<Vec<(ExpectedPartCursor, ExpectedPartRow)>, ViewFault> {
     let mut range = KeyRange::with_prefix(key(prefix::EXPECTED, &[&node.0.to_be_bytes()]));
     if let Some(ExpectedPartCursor { committed_at, part_id }) = after {
-        let place = expected_part_key(node, committed_at, part_id);
+        let place = expected_part_row_key(node, committed_at, part_id);
         range = range.after_in_order(place, order);
     }
     let rows = view.range(&range.from, &range.to, order, limit.min(PAGE_ROWS_MAX))?;

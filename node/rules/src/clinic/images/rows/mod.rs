@@ -4,7 +4,7 @@
 //! a row only while the upload is open.
 //!
 //! ```text
-//! 80                                  ImagesHead           88 upload[16] | part u32 | node u64   ReceiptRow
+//! 80                                  ImageCounters           88 upload[16] | part u32 | node u64   ReceiptRow
 //! 83 upload[16]                       UploadRow            89 image[16]                          ImageRow
 //! 84 lease until[8] | upload[16]      marker               8a image[16]                          UploadId
 //! 85 patient[16] | upload[16]         marker               8b patient[16] | taken[8] | image[16] marker
@@ -29,7 +29,7 @@ pub use chunks::*;
 
 /// Cluster-wide counters for images. All are zero before the first command.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct ImagesHead {
+pub struct ImageCounters {
     /// The latest deletion epoch. Each command that creates tombstones increments it.
     #[n(0)]
     pub epoch: u64,
@@ -249,21 +249,21 @@ impl PartId {
     }
 }
 
-pub fn images_head_key() -> Vec<u8> {
+pub fn image_counters_row_key() -> Vec<u8> {
     key(prefix::IMAGES_HEAD, &[])
 }
 
-pub fn images_head(view: &dyn View) -> Result<ImagesHead, ViewFault> {
-    Ok(read(view, &images_head_key())?.unwrap_or_default())
+pub fn image_counters(view: &dyn View) -> Result<ImageCounters, ViewFault> {
+    Ok(read(view, &image_counters_row_key())?.unwrap_or_default())
 }
 
-pub fn upload_key(id: UploadId) -> Vec<u8> {
+pub fn upload_row_key(id: UploadId) -> Vec<u8> {
     key(prefix::UPLOAD, &[id.as_bytes()])
 }
 
 /// An upload that is open, committed, or closed and not yet dropped.
 pub fn upload(view: &dyn View, id: UploadId) -> Result<Option<UploadRow>, ViewFault> {
-    read(view, &upload_key(id))
+    read(view, &upload_row_key(id))
 }
 
 /// Lists uploads of every state in id order after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]). The committed uploads are
@@ -278,7 +278,7 @@ pub fn uploads(
 }
 
 /// Key of an open upload's row in the index by lease expiry.
-pub fn upload_lease_key(until: ClusterTime, id: UploadId) -> Vec<u8> {
+pub fn upload_lease_row_key(until: ClusterTime, id: UploadId) -> Vec<u8> {
     key(prefix::UPLOAD_LEASE, &[&until.to_key(), id.as_bytes()])
 }
 
@@ -296,7 +296,7 @@ pub fn expired_uploads(
 ) -> Result<Vec<(UploadId, UploadRow)>, ViewFault> {
     let next = ClusterTime::saturating_from_millis(at.millis().saturating_add(1));
     let range =
-        KeyRange::with_prefix(key(prefix::UPLOAD_LEASE, &[])).before(upload_lease_key(next, UploadId::default()));
+        KeyRange::with_prefix(key(prefix::UPLOAD_LEASE, &[])).before(upload_lease_row_key(next, UploadId::default()));
     rows_by_index(view, &range, Order::Ascending, limit, upload)
 }
 
@@ -322,7 +322,7 @@ pub fn has_open_upload(view: &dyn View, patient: Option<PatientId>) -> Result<bo
 }
 
 /// Key of a closed upload's row in the index of uploads whose parts wait to be dropped.
-pub fn upload_closed_key(id: UploadId) -> Vec<u8> {
+pub fn upload_closed_row_key(id: UploadId) -> Vec<u8> {
     key(prefix::UPLOAD_CLOSED, &[id.as_bytes()])
 }
 
@@ -355,13 +355,13 @@ pub fn parts(
     rows.iter().map(|(key, value)| Ok((PartId::from_key_suffix(key)?.part, decode(key, value)?))).collect()
 }
 
-pub fn receipt_key(part_id: PartId, node: NodeId) -> Vec<u8> {
+pub fn receipt_row_key(part_id: PartId, node: NodeId) -> Vec<u8> {
     key(prefix::RECEIPT, &[part_id.upload.as_bytes(), &part_id.part.to_be_bytes(), &node.0.to_be_bytes()])
 }
 
 /// Returns a node's latest receipt for a part. The receipt may be from a directory that has since been lost.
 pub fn receipt(view: &dyn View, part_id: PartId, node: NodeId) -> Result<Option<ReceiptRow>, ViewFault> {
-    read(view, &receipt_key(part_id, node))
+    read(view, &receipt_row_key(part_id, node))
 }
 
 /// Receipts for a part in order of the nodes' numbers, at most [`PAGE_ROWS_MAX`].
@@ -371,13 +371,13 @@ pub fn receipts(view: &dyn View, part_id: PartId) -> Result<Vec<(NodeId, Receipt
     rows.iter().map(|(key, value)| Ok((trailing_node_id(key)?, decode(key, value)?))).collect()
 }
 
-pub fn image_key(id: ImageId) -> Vec<u8> {
+pub fn image_row_key(id: ImageId) -> Vec<u8> {
     key(prefix::IMAGE, &[id.as_bytes()])
 }
 
 /// Returns a committed image. An image has no row while its upload is open.
 pub fn image(view: &dyn View, id: ImageId) -> Result<Option<ImageRow>, ViewFault> {
-    read(view, &image_key(id))
+    read(view, &image_row_key(id))
 }
 
 /// Images in order of their id, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -387,13 +387,13 @@ pub fn images(view: &dyn View, after: Option<ImageId>, limit: usize) -> Result<V
 }
 
 /// Key of the row that reserves an image's id from the moment its upload is opened.
-pub fn image_reservation_key(id: ImageId) -> Vec<u8> {
+pub fn image_reservation_row_key(id: ImageId) -> Vec<u8> {
     key(prefix::IMAGE_CLAIM, &[id.as_bytes()])
 }
 
 /// The upload that became this image or may become it.
 pub fn upload_of_image(view: &dyn View, id: ImageId) -> Result<Option<UploadId>, ViewFault> {
-    read(view, &image_reservation_key(id))
+    read(view, &image_reservation_row_key(id))
 }
 
 /// Key of an image's row in the index by patient.

@@ -237,13 +237,13 @@ pub fn every_node(view: &dyn View) -> Result<Vec<(NodeId, NodeRow)>, ViewFault> 
     nodes(view, None, NODES_MAX)
 }
 
-pub fn join_token_key(token: &Tag) -> Vec<u8> {
+pub fn join_token_row_key(token: &Tag) -> Vec<u8> {
     key(prefix::JOIN_TOKEN, &[&token.0])
 }
 
 /// Returns an unspent join token, which may have expired.
 pub fn join_token(view: &dyn View, token: &Tag) -> Result<Option<JoinTokenRow>, ViewFault> {
-    read(view, &join_token_key(token))
+    read(view, &join_token_row_key(token))
 }
 
 /// Join tokens that were not spent, in order of their digest, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -253,13 +253,13 @@ pub fn join_tokens(view: &dyn View, limit: usize) -> Result<Vec<JoinTokenRow>, V
     rows.iter().map(|(key, value)| decode(key, value)).collect()
 }
 
-pub fn desired_role_key(node: NodeId) -> Vec<u8> {
+pub fn desired_role_row_key(node: NodeId) -> Vec<u8> {
     key(prefix::DESIRED_ROLE, &[&node.0.to_be_bytes()])
 }
 
 /// Returns the latest decision on a node's role. `None` means that the node keeps the role with which it joined.
 pub fn desired_role(view: &dyn View, node: NodeId) -> Result<Option<DesiredRoleRow>, ViewFault> {
-    read(view, &desired_role_key(node))
+    read(view, &desired_role_row_key(node))
 }
 
 /// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) decided roles, in node id order.
@@ -269,11 +269,11 @@ pub fn desired_roles(view: &dyn View, limit: usize) -> Result<Vec<(NodeId, Desir
     rows.iter().map(|(key, value)| Ok((trailing_node_id(key)?, decode(key, value)?))).collect()
 }
 
-pub fn layout_key() -> Vec<u8> {
+pub fn layout_row_key() -> Vec<u8> {
     key(prefix::LAYOUT, &[])
 }
 
 /// Returns the layout's version and the staged changes. The version is 0 before the first change.
 pub fn layout(view: &dyn View) -> Result<LayoutRow, ViewFault> {
-    Ok(read(view, &layout_key())?.unwrap_or_default())
+    Ok(read(view, &layout_row_key())?.unwrap_or_default())
 }

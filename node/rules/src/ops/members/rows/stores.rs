@@ -94,11 +94,11 @@ pub fn stores(view: &dyn View, after: Option<NodeId>, limit: usize) -> Result<Ve
 }
 
 /// The key of the permanent row that maps a directory's incarnation to its node.
-pub fn store_incarnation_key(incarnation: StoreIncarnation) -> Vec<u8> {
+pub fn store_incarnation_row_key(incarnation: StoreIncarnation) -> Vec<u8> {
     key(prefix::STORE_INCARNATION, &[incarnation.as_bytes()])
 }
 
 /// The node that registered this directory, now or before.
 pub fn node_of_store_incarnation(view: &dyn View, incarnation: StoreIncarnation) -> Result<Option<NodeId>, ViewFault> {
-    read(view, &store_incarnation_key(incarnation))
+    read(view, &store_incarnation_row_key(incarnation))
 }

@@ -180,9 +180,9 @@ fn deleting_a_pack_that_an_index_still_names_leaves_nothing_protected() {
 fn key_file_of_an_interrupted_restic_init_stays_hidden() {
     let mut world = world_at_level(6);
     send_all(&mut world, [store(Key, 1)]);
-    assert_eq!(first_visible_key_number(&world.rows, &row(&world)).unwrap(), u64::MAX);
+    assert_eq!(first_visible_restic_key(&world.rows, &row(&world)).unwrap(), u64::MAX);
     send_all(&mut world, [store(Key, 2), store(Config, 3)]);
-    assert_eq!(first_visible_key_number(&world.rows, &row(&world)).unwrap(), 1);
+    assert_eq!(first_visible_restic_key(&world.rows, &row(&world)).unwrap(), 1);
 }
 
 #[test]

@@ -287,7 +287,7 @@ fn account_survives_a_new_recovery_key_but_not_a_rotation_after_an_exposure() {
     for (epoch, cause, works) in [(2, NotExposed, true), (3, Exposed, false), (4, NotExposed, false)] {
         send_all(&mut world, crate::security::rotation::steps(epoch, cause));
         crate::security::rotation::rewrap_all(&mut world);
-        assert_eq!(check_account(&world.rows, &row(&world)).unwrap().is_ok(), works, "{epoch}");
+        assert_eq!(check_backup_account_usable(&world.rows, &row(&world)).unwrap().is_ok(), works, "{epoch}");
     }
 }
 

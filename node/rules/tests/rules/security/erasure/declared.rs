@@ -4,7 +4,7 @@
 use super::*;
 use crate::formats::row_kinds::sample_worlds;
 use minicbor::data::Type;
-use plantao_node_rules::clinic::images::{ChunkEpoch, DropPart, FinishGc};
+use plantao_node_rules::clinic::images::{ChunkWithTombstoneEpoch, DropPart, FinishGc};
 use plantao_node_rules::rows::{OnErasure, ROW_KINDS, RowKind, WrappedKey, prefix};
 use std::collections::BTreeMap;
 
@@ -145,7 +145,7 @@ pub(super) fn clean_up_after_sweep(world: &mut World) {
         }
     }
     for (chunk, row) in rows::tombstones(&world.rows, None, 100).unwrap() {
-        let chunks = vec![ChunkEpoch { chunk, epoch: row.epoch }];
+        let chunks = vec![ChunkWithTombstoneEpoch { chunk, epoch: row.epoch }];
         send_all(
             world,
             row.waiting.iter().map(|store| Command::FinishGc(FinishGc { node: store.node, chunks: chunks.clone() })),

@@ -170,7 +170,7 @@ fn unverified_erasure_list_hides_its_patients_until_two_people_decide() {
 }
 
 #[test]
-fn older_erasure_does_not_unhide_a_patient_of_an_unverified_list() {
+fn refused_erasure_leaves_a_patient_of_an_unverified_erasure_list_hidden() {
     let mut world = clinic();
     send_all(&mut world, [request_erasure(&[4], ErasureReason::Request)]);
     assert_eq!(world.send(load_erasure_list(&world, &[4], false)), confirmed(2, true));
@@ -204,11 +204,11 @@ fn signed_erasure_list_spares_data_written_after_the_restore() {
 }
 
 #[test]
-fn restore_lists_a_source_copy_that_is_missing_from_its_own_rows() {
+fn restore_records_its_source_backup_disk_if_the_restored_rows_omit_it() {
     let (mut world, disk) = (clinic(), CopyId::from_bytes([7; 16]));
     for _ in 0..2 {
         world.rows.write(
-            &security::privacy::record_source_copy(&world.rows, disk, "/media/G".to_owned(), time(START)).unwrap(),
+            &security::privacy::record_restore_source(&world.rows, disk, "/media/G".to_owned(), time(START)).unwrap(),
         );
     }
     let listed = rows::forgotten_copies(&world.rows).unwrap();

@@ -346,7 +346,7 @@ fn erasure_wait_is_not_over_after_six_days_even_with_clocks_a_year_ahead() {
         advance_wait_clock(&mut world, minutes);
         report_outboxes_drained(&mut world, &UNITS);
         assert_eq!(world.send(erase(number)), rejected(Rejection::StillWaiting));
-        assert!(needs_wait_clock(&world.rows).unwrap());
+        assert!(has_unexpired_waiting_period(&world.rows).unwrap());
     }
     let late = Command::CountMinutes(CountMinutes { seen: 30 * DAY_MINUTES, minutes: DAY_MINUTES });
     assert_eq!(world.send(late), confirmed(0, false), "a former leader's count");
@@ -355,7 +355,7 @@ fn erasure_wait_is_not_over_after_six_days_even_with_clocks_a_year_ahead() {
     advance_wait_clock(&mut world, 1);
     report_outboxes_drained(&mut world, &UNITS);
     send_all(&mut world, [erase(number)]);
-    assert!(!has_key(&world.rows, 4) && !needs_wait_clock(&world.rows).unwrap());
+    assert!(!has_key(&world.rows, 4) && !has_unexpired_waiting_period(&world.rows).unwrap());
 }
 
 #[test]
@@ -363,7 +363,7 @@ fn erasure_waits_until_each_unit_has_recently_reported_an_empty_outbox() {
     let mut world = clinic();
     let number = begin_erasure(&mut world, &[4], ErasureReason::Request);
     let due = WAIT_DAYS * DAY_MINUTES + STEP_MINUTES;
-    let awaited = |world: &World| units_without_drained_report(&world.rows, due, time(world.now)).unwrap();
+    let awaited = |world: &World| units_lacking_outbox_report(&world.rows, due, time(world.now)).unwrap();
     report_outboxes_drained(&mut world, &UNITS);
     assert_eq!(
         world.send(Command::NoteDrained(NoteDrained(due))),

@@ -137,7 +137,7 @@ proptest! {
         prop_assert_eq!(others(&after), others(&before));
         let counters = |rows: BTreeMap<Vec<u8>, Vec<u8>>| rows.into_iter().filter(|(key, _)| is_counter(key)).collect::<Vec<_>>();
         prop_assert_eq!(counters(after), counters(expected));
-        let sums = |world: &World| rows::images_head(&world.rows).map(|head| (head.open_uploads, head.images, head.image_bytes)).unwrap();
+        let sums = |world: &World| rows::image_counters(&world.rows).map(|head| (head.open_uploads, head.images, head.image_bytes)).unwrap();
         prop_assert_eq!(sums(&world), sums(&without));
     }
 }

@@ -13,7 +13,7 @@
 //! rows unchecked, and `history_check.rs` then verifies them while the node works.
 //!
 //! The engine may be slow, and readers run on the threads that heartbeats need too. So a reader calls the engine, or waits long
-//! for `live`, only inside `may_block`, and `meta` can be read without locking `live`.
+//! for `live`, only inside `run_possibly_blocking`, and `meta` can be read without locking `live`.
 //!
 //! The lock of the rows is `parking_lot`'s, because a reader needs a timeout.
 
@@ -38,7 +38,7 @@ use crate::storage::state::checkpoint::{CheckpointFile, CheckpointRecord};
 use crate::storage::state::row_cipher::RowCipher;
 use crate::storage::threads::Parallelism;
 use parking_lot::{RwLock, RwLockReadGuard};
-use plantao_node_base::work::may_block;
+use plantao_node_base::work::run_possibly_blocking;
 use plantao_node_types::View;
 use plantao_node_types::planted::{Bug, planted};
 use plantao_node_types::schema::RowSchema;
@@ -51,7 +51,7 @@ use std::time::Duration;
 
 /// If this file exists, the next start rebuilds the state, even if a scan would find nothing wrong.
 pub(crate) const DISTRUST_FILE: &str = "DISTRUST";
-/// A reader waits this long for `live` on its own thread. `may_block` would start a thread for each waiting request, and each
+/// A reader waits this long for `live` on its own thread. `run_possibly_blocking` would start a thread for each waiting request, and each
 /// thread keeps a heap of its own.
 const READ_LOCK_TIMEOUT: Duration = Duration::from_millis(20);
 
@@ -73,7 +73,7 @@ impl StoreHealth {
 
     fn check_history(&self) -> Result<(), Error> {
         if self.history_check.is_pending() {
-            self.poison_if_fatal(may_block(|| self.history_check.run_to_end()))
+            self.poison_if_fatal(run_possibly_blocking(|| self.history_check.run_to_end()))
         } else {
             Ok(())
         }
@@ -168,7 +168,7 @@ pub(crate) struct EncryptedState {
     apply_lock: Mutex<()>,
     checkpoint_file: Mutex<CheckpointFile>,
     live: Arc<RwLock<LiveState>>,
-    /// Set after a reader has timed out on `live`, so that later readers enter `may_block` at once.
+    /// Set after a reader has timed out on `live`, so that later readers enter `run_possibly_blocking` at once.
     is_write_slow: AtomicBool,
     /// The `meta` of `live`, changed under its exclusive lock.
     published_meta: Mutex<Arc<StateMeta>>,
@@ -218,11 +218,11 @@ impl EncryptedState {
         &self.health.history_check
     }
 
-    fn read_live(&self) -> RwLockReadGuard<'_, LiveState> {
+    fn read_lock_live_state(&self) -> RwLockReadGuard<'_, LiveState> {
         let timeout = if self.is_write_slow.load(Ordering::Relaxed) { Duration::ZERO } else { READ_LOCK_TIMEOUT };
         self.live.try_read_for(timeout).unwrap_or_else(|| {
             self.is_write_slow.store(true, Ordering::Relaxed);
-            let live = may_block(|| self.live.read());
+            let live = run_possibly_blocking(|| self.live.read());
             self.is_write_slow.store(false, Ordering::Relaxed);
             live
         })
@@ -232,12 +232,12 @@ impl EncryptedState {
         *self.published_meta.lock().unwrap_or_else(PoisonError::into_inner) = Arc::clone(meta);
     }
 
-    fn live_instance(&self) -> Arc<EngineInstance> {
-        Arc::clone(&self.read_live().instance)
+    fn current_engine_instance(&self) -> Arc<EngineInstance> {
+        Arc::clone(&self.read_lock_live_state().instance)
     }
 
     fn instance_and_meta(&self) -> (Arc<EngineInstance>, Arc<StateMeta>) {
-        let live = self.read_live();
+        let live = self.read_lock_live_state();
         (Arc::clone(&live.instance), Arc::clone(&live.meta))
     }
 
@@ -355,7 +355,7 @@ impl EncryptedState {
         if !planted(Bug::RowCacheStale) {
             self.cache.apply_changes(write_buffer.rows());
         }
-        self.health.poison_if_fatal(self.history_check().write_between_steps(instance, writes))?;
+        self.health.poison_if_fatal(self.history_check().write_batch_during_check(instance, writes))?;
         write_buffer.mark_flushed();
         let instance = Arc::clone(instance);
         drop(live);
@@ -441,7 +441,7 @@ impl StateStore for EncryptedState {
     }
 
     fn read(&self, reader: &mut dyn FnMut(&dyn View, &StateMeta)) {
-        let live = self.read_live();
+        let live = self.read_lock_live_state();
         reader(&HistoryCheckedView { store: self, held_lock: Some(&live) }, &live.meta);
     }
 
@@ -467,7 +467,9 @@ impl StateStore for EncryptedState {
     }
 
     fn last_checkpoint(&self) -> Option<EntryId> {
-        may_block(|| self.checkpoint_file.lock().unwrap_or_else(PoisonError::into_inner).record().meta.applied)
+        run_possibly_blocking(|| {
+            self.checkpoint_file.lock().unwrap_or_else(PoisonError::into_inner).record().meta.applied
+        })
     }
 
     fn freeze(&self) -> Result<Box<dyn FrozenView>, Error> {
@@ -497,12 +499,12 @@ impl StateStore for EncryptedState {
     }
 
     fn needs_rewrite(&self) -> bool {
-        self.health.check_usable().is_ok() && self.live_instance().engine().needs_rewrite()
+        self.health.check_usable().is_ok() && self.current_engine_instance().engine().needs_rewrite()
     }
 
     fn check_health(&self) -> Result<(), Error> {
         self.health.check_usable()?;
-        let instance = self.live_instance();
+        let instance = self.current_engine_instance();
         self.health.poison_if_fatal(catch_panic("work", || instance.engine().check_health()))
     }
 }

@@ -49,7 +49,7 @@ impl EncryptedState {
         catch_panic("sync", || instance.engine().sync())?;
 
         // Closing the old engine and deleting its files takes long, so this handle outlives the lock.
-        let old = self.live_instance();
+        let old = self.current_engine_instance();
         let apply_guard = self.apply_lock.lock().unwrap_or_else(PoisonError::into_inner);
         // Frozen views of the old directory expect their rows in its engine.
         self.flush_write_buffer()?;

@@ -2,7 +2,7 @@
 
 use super::{EncryptedState, LiveState, MemoryLookup};
 use crate::storage::state::rows::{self, to_view_fault};
-use plantao_node_base::work::may_block;
+use plantao_node_base::work::run_possibly_blocking;
 use plantao_node_types::view::{Order, Row, range_with_changes};
 use plantao_node_types::{View, ViewFault};
 use std::ops::Range;
@@ -29,7 +29,7 @@ impl HistoryCheckedView<'_> {
     fn with_locked_view<T>(&self, read_rows: impl FnOnce(LockedView<'_>) -> T) -> T {
         match self.held_lock {
             Some(live) => read_rows(LockedView { live, store: self.store }),
-            None => read_rows(LockedView { live: &self.store.read_live(), store: self.store }),
+            None => read_rows(LockedView { live: &self.store.read_lock_live_state(), store: self.store }),
         }
     }
 }
@@ -68,7 +68,7 @@ impl View for LockedView<'_> {
         if let MemoryLookup::Hit(value) = store.look_up_in_memory(live, key) {
             return Ok(value);
         }
-        let value = may_block(|| rows::get_row(live.instance.engine(), &*store.cipher, key));
+        let value = run_possibly_blocking(|| rows::get_row(live.instance.engine(), &*store.cipher, key));
         let value = store.health.poison_if_fatal(value).map_err(to_view_fault)?;
         store.cache.insert(key, value.as_deref());
         Ok(value)
@@ -80,7 +80,9 @@ impl View for LockedView<'_> {
         let read_range = |range: Range<&[u8]>, order, limit| {
             let bounds = (range.start, range.end);
             range_with_changes(&live.write_buffer.changes_covering(&range), range, order, limit, |limit| {
-                may_block(|| rows::read_range(live.instance.engine(), &*store.cipher, bounds, order, limit, usize::MAX))
+                run_possibly_blocking(|| {
+                    rows::read_range(live.instance.engine(), &*store.cipher, bounds, order, limit, usize::MAX)
+                })
             })
         };
         let load = |window: Range<&[u8]>, limit| read_range(window, Order::Ascending, limit);

@@ -226,7 +226,7 @@ fn rows_that_do_not_match_their_meta_never_become_a_snapshot() {
 
 /// A stopping node must not wait for a snapshot of millions of rows.
 #[test]
-fn an_aborted_snapshot_leaves_no_file() {
+fn cancelled_snapshot_build_leaves_only_the_previous_snapshot() {
     let dir = tempfile::tempdir().unwrap();
     let (storage, store, first) = state_with_snapshot(dir.path());
     store.apply(batch(50, Random(50).changes(100, 20))).unwrap();

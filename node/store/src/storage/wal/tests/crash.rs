@@ -152,7 +152,7 @@ fn child(test: &str, directory: &Path, limit_blocks: Option<u32>) -> Child {
 
 /// The child process of the next test: writes until it is killed, and prints each acknowledgement. Does nothing when run alone.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn child_that_is_killed() {
+async fn child_process_that_writes_the_log_until_killed() {
     let Some(directory) = std::env::var_os(CHILD_DIRECTORY) else {
         return;
     };
@@ -205,7 +205,7 @@ async fn acknowledged_log_writes_survive_kill_9() {
     let mut vote = 0;
     let mut said = 0;
     for round in 0..15 {
-        let mut child = child("child_that_is_killed", directory.path(), None);
+        let mut child = child("child_process_that_writes_the_log_until_killed", directory.path(), None);
         let lines = BufReader::new(child.stdout.take().unwrap()).lines();
         let mut heard = 0;
         let (mut cuts, mut kept) = (0_u64, u64::MAX);
@@ -254,7 +254,7 @@ async fn acknowledged_log_writes_survive_kill_9() {
 
 /// The child process of the next test. Does nothing when run alone.
 #[tokio::test]
-async fn child_whose_writes_fail() {
+async fn child_process_whose_log_writes_fail() {
     let Some(directory) = std::env::var_os(CHILD_DIRECTORY) else {
         return;
     };
@@ -298,7 +298,7 @@ async fn child_whose_writes_fail() {
 async fn a_failed_write_stops_the_log_and_loses_nothing() {
     let directory = tempfile::tempdir().unwrap();
     drop(create(directory.path()));
-    let mut child = child("child_whose_writes_fail", directory.path(), Some(64));
+    let mut child = child("child_process_whose_log_writes_fail", directory.path(), Some(64));
     let lines: Vec<_> = BufReader::new(child.stdout.take().unwrap()).lines().map(Result::unwrap).collect();
     assert!(child.wait().unwrap().success(), "{lines:?}");
     assert!(lines.iter().any(|line| line == "poisoned"), "{lines:?}");

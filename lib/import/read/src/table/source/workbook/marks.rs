@@ -3,7 +3,7 @@
 
 use super::xml::{self, Node};
 use crate::fault::Fault;
-use crate::table::source::rows::RowMarks;
+use crate::table::source::rows::RowAnnotations;
 use std::collections::{HashMap, HashSet};
 use std::io::{Read, Seek};
 use std::ops::ControlFlow::Continue;
@@ -15,9 +15,9 @@ const MARKED_ROWS_MAX: usize = 200_000;
 const DAY_AND_MONTH: u32 = 16;
 
 #[derive(Default)]
-pub(super) struct SheetMarks {
+pub(super) struct SheetAnnotations {
     /// The marks, by line number.
-    pub(super) rows: HashMap<u32, RowMarks>,
+    pub(super) rows: HashMap<u32, RowAnnotations>,
     pub(super) are_too_many: bool,
 }
 
@@ -30,7 +30,7 @@ struct Styles {
 }
 
 /// Reads the marks of all sheets, by sheet name.
-pub(super) fn read(archive: &mut ZipArchive<impl Read + Seek>) -> Result<HashMap<String, SheetMarks>, Fault> {
+pub(super) fn read(archive: &mut ZipArchive<impl Read + Seek>) -> Result<HashMap<String, SheetAnnotations>, Fault> {
     let styles = Styles::read(archive)?;
     let members = read_relationships(archive, "xl/workbook.xml")?;
     let mut sheets = Vec::new();
@@ -44,9 +44,9 @@ pub(super) fn read(archive: &mut ZipArchive<impl Read + Seek>) -> Result<HashMap
     let mut rows_max = MARKED_ROWS_MAX;
     for (name, id) in sheets {
         let Some((_, member)) = members.get(&id) else { continue };
-        let mut marks = SheetMarks::default();
+        let mut marks = SheetAnnotations::default();
         if !(styles.struck.is_empty() && styles.yearless.is_empty() && styles.struck_strings.is_empty()) {
-            marks.add_style_marks(archive, member, &styles, rows_max)?;
+            marks.add_style_annotations(archive, member, &styles, rows_max)?;
         }
         for (_, notes) in
             read_relationships(archive, member)?.into_values().filter(|(kind, _)| kind.ends_with("/comments"))
@@ -138,8 +138,8 @@ fn parse_cell_reference(reference: &str) -> Option<(usize, u32)> {
     Some((column.checked_sub(1)?, digits.split(':').next()?.parse().ok()?))
 }
 
-impl SheetMarks {
-    fn update_row_marks(&mut self, line: u32, rows_max: usize, change: impl FnOnce(&mut RowMarks)) {
+impl SheetAnnotations {
+    fn update_row_annotations(&mut self, line: u32, rows_max: usize, change: impl FnOnce(&mut RowAnnotations)) {
         if self.rows.len() < rows_max {
             change(self.rows.entry(line).or_default());
         } else {
@@ -147,7 +147,7 @@ impl SheetMarks {
         }
     }
 
-    fn add_style_marks(
+    fn add_style_annotations(
         &mut self,
         archive: &mut ZipArchive<impl Read + Seek>,
         member: &str,
@@ -168,16 +168,16 @@ impl SheetMarks {
                         (cell.number_attribute("s").unwrap_or(0), cell.attribute("t").as_deref() == Some("s"));
                 }
                 Node::Open("strike", it) if is_strike_enabled(&it) => {
-                    self.update_row_marks(line, rows_max, |marks| marks.is_struck = true)
+                    self.update_row_annotations(line, rows_max, |marks| marks.is_struck = true)
                 }
                 Node::Open("v" | "t", _) => is_value = true,
                 Node::Text(value) if is_value => {
                     let has_struck_run = is_shared && value.parse().is_ok_and(|at| styles.struck_strings.contains(&at));
                     if styles.struck.contains(&style) || has_struck_run {
-                        self.update_row_marks(line, rows_max, |marks| marks.is_struck = true);
+                        self.update_row_annotations(line, rows_max, |marks| marks.is_struck = true);
                     }
                     if styles.yearless.contains(&style) {
-                        self.update_row_marks(line, rows_max, |marks| {
+                        self.update_row_annotations(line, rows_max, |marks| {
                             marks.add_yearless_column(next_column.saturating_sub(1))
                         });
                     }
@@ -208,7 +208,7 @@ impl SheetMarks {
                 Node::Close("comment") => {
                     let note = std::mem::take(&mut note);
                     line.into_iter()
-                        .for_each(|line| self.update_row_marks(line, rows_max, |marks| marks.add_note(&note)));
+                        .for_each(|line| self.update_row_annotations(line, rows_max, |marks| marks.add_note(&note)));
                 }
                 Node::Close(_) => is_text = false,
                 Node::Text(_) => {}

@@ -42,7 +42,7 @@ impl<R: Read + Seek> Workbook<R> {
             b"\xd0\xcf" => Self::Xls(Box::new(xls::Xls::open(file, held_bytes_max)?)),
             b"PK" => {
                 let mut archive = catch_library_failure(|| ZipArchive::new(file))?;
-                check_sizes(&mut archive, bytes_max, held_bytes_max)?;
+                check_zip_member_sizes(&mut archive, bytes_max, held_bytes_max)?;
                 match archive.index_for_name("content.xml") {
                     Some(_) => Self::Ods(ods::Ods::open(archive)?),
                     None => Self::Xlsx(Box::new(xlsx::Xlsx::open(archive)?)),
@@ -110,7 +110,11 @@ fn catch_library_failure<T, E>(call: impl FnOnce() -> Result<T, E>) -> Result<T,
 }
 
 /// Checks the declared sizes, which is quick, and then that no member is larger than it declares.
-fn check_sizes(archive: &mut ZipArchive<impl Read + Seek>, bytes_max: u64, held_bytes_max: u64) -> Result<(), Fault> {
+fn check_zip_member_sizes(
+    archive: &mut ZipArchive<impl Read + Seek>,
+    bytes_max: u64,
+    held_bytes_max: u64,
+) -> Result<(), Fault> {
     if archive.len() > MEMBERS_MAX {
         return Err(Fault::TooLarge);
     }

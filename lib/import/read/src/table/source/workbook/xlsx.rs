@@ -2,7 +2,7 @@
 //!
 //! Merged cells are not filled, because a sheet lists them only at its end.
 
-use super::marks::{self, SheetMarks};
+use super::marks::{self, SheetAnnotations};
 use super::{RowBuilder, catch_library_failure, invalid_data_error, text_of};
 use crate::fault::Fault;
 use crate::table::source::cells;
@@ -16,7 +16,7 @@ use zip::ZipArchive;
 pub(crate) struct Xlsx<R> {
     cells: calamine::Xlsx<R>,
     /// The marks of each sheet, by sheet name.
-    marks: HashMap<String, SheetMarks>,
+    marks: HashMap<String, SheetAnnotations>,
 }
 
 impl<R: Read + Seek> Xlsx<R> {
@@ -41,7 +41,7 @@ impl<R: Read + Seek> Xlsx<R> {
 struct SheetRows<'a, R> {
     xlsx: &'a mut calamine::Xlsx<R>,
     sheet: Option<calamine::Sheet>,
-    marks: Option<&'a SheetMarks>,
+    marks: Option<&'a SheetAnnotations>,
 }
 
 impl<R: Read + Seek> RowSource for SheetRows<'_, R> {
@@ -76,7 +76,8 @@ impl<R: Read + Seek> RowSource for SheetRows<'_, R> {
             if line < current {
                 return Err(invalid_data_error(Fault::Damaged));
             }
-            if line > current && finish(&mut row_builder, std::mem::replace(&mut current, line)).is_break() {
+            if line > current && finish(&mut row_builder, std::mem::replace(&mut current, line)).is_break()
+            {
                 return Ok(());
             }
             match cell.value {

@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_share_bundles_except_parts_and_long_rows() {
+    fn short_rows_share_a_bundle_but_value_parts_and_long_rows_get_their_own() {
         let bundles = bundled(&[(16, 900), (PART_PREFIX, 9), (17, 900), (18, 900), (19, 4_000), (20, 0)]).unwrap();
         let keys = |bundle: &[u8]| Vec::from_iter(rows_in_bundle(bundle).map(|row| row.unwrap().0[0]));
         let found = Vec::from_iter(bundles.iter().map(|(_, bundle)| keys(bundle)));

@@ -32,19 +32,19 @@ impl KeyBloomFilter {
         write_durably(path, &Vec::from_iter(self.0.iter().flat_map(|word| word.to_le_bytes())))
     }
 
-    fn word_and_bits(&self, key: &[u8]) -> (usize, u64) {
+    fn word_index_and_bit_mask(&self, key: &[u8]) -> (usize, u64) {
         let hash = SipHasher13::new().hash(key);
         let bits = [40, 46, 52, 58].into_iter().fold(0, |bits, shift| bits | 1 << (hash >> shift & 63));
         (hash as usize & (self.0.len() - 1), bits)
     }
 
     pub(super) fn insert(&mut self, key: &[u8]) {
-        let (word, bits) = self.word_and_bits(key);
+        let (word, bits) = self.word_index_and_bit_mask(key);
         self.0[word] |= bits;
     }
 
     pub(super) fn may_contain(&self, key: &[u8]) -> bool {
-        let (word, bits) = self.word_and_bits(key);
+        let (word, bits) = self.word_index_and_bit_mask(key);
         self.0[word] & bits == bits
     }
 
