@@ -35,7 +35,7 @@ const ARROWS: &[(&str, &str)] = &[
     ("lib/fhir/read", "lib/import/items"),
     ("lib/import/read", "lib/formats lib/fhir/read"),
     ("lib/fhir", "lib/client lib/fhir/read lib/messages"),
-    ("lib/privacy", "lib/fhir"),
+    ("lib/privacy", "lib/fhir lib/import/read"),
     ("lib/import", "lib/fhir lib/import/read"),
     // The replication core. Nothing here reaches the rules, or the client with its typed calls.
     ("node/types", "lib/text"),

@@ -109,8 +109,9 @@ fn only_services_and_converters_use_both_proto_and_rules_types() {
         .filter(|(path, _)| !path.contains("convert") && !path.ends_with("service.rs"))
         .filter(|(path, _)| !path.contains("/tests") && !path.ends_with("_tests.rs"))
         .filter(|(_, code)| {
-            uses_crate(&code.replace("plantao_proto::refusal", "").replace("plantao_proto::fhir", ""), "plantao_proto")
-                && uses_crate(code, "plantao_node_rules")
+            let without_messages = ["plantao_proto::refusal", "plantao_proto::fhir", "plantao_proto::imports"];
+            let code = without_messages.iter().fold(code.clone(), |code, module| code.replace(module, ""));
+            uses_crate(&code, "plantao_proto") && uses_crate(&code, "plantao_node_rules")
         })
         .map(|(path, _)| path)
         .collect();

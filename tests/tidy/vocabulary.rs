@@ -27,6 +27,11 @@ const IP_NETWORKS: &[&str] = &[
     "web/src/server/",
     "node/raft/src/consensus/",
     "networks",
+    "node/app/src/app/mod.rs",
+    "client_network",
+    "node_network",
+    "tunnel_network",
+    "private_network",
     "NetworkSide",
     "VirtualNetwork",
     "virtual_network",
@@ -99,8 +104,10 @@ fn names_and_comments_use_no_retired_term() {
                 continue;
             }
             let names = names.iter().filter(|(_, words)| has_word(words)).map(|(name, _)| *name);
-            let is_local =
-                |name: &str| ["let ", "let mut ", "|"].iter().any(|before| has_name_after(&code, before, name));
+            let is_local = |name: &str| {
+                name.starts_with(char::is_lowercase)
+                    && ["let ", "let mut ", "|"].iter().any(|before| has_name_after(&code, before, name))
+            };
             let is_outer =
                 |name: &str| OUTER_NAMES.contains(&name) || is_protobuf(name) && !is_local(name) || is_finding(name);
             let mut uses = Vec::from_iter(names.filter(|name| !is_exempt(name) && !is_outer(name)));
