@@ -35,10 +35,7 @@ impl<R: Read + Seek> RowSource for HtmlWorkbook<R> {
         let mut piece = Vec::new();
         // Each piece is a tag without its `<`, and the text up to the next tag.
         while (&mut text).take(2 * LINE_BYTES_MAX as u64).read_until(b'<', &mut piece)? > 0 {
-            if page
-                .feed_piece(&String::from_utf8_lossy(piece.strip_suffix(b"<").unwrap_or(&piece)), visit)
-                .is_break()
-            {
+            if page.feed_piece(&String::from_utf8_lossy(piece.strip_suffix(b"<").unwrap_or(&piece)), visit).is_break() {
                 return Ok(());
             }
             if let Err(error) = str::from_utf8(&piece) {

@@ -76,8 +76,7 @@ impl<R: Read + Seek> RowSource for SheetRows<'_, R> {
             if line < current {
                 return Err(invalid_data_error(Fault::Damaged));
             }
-            if line > current && finish(&mut row_builder, std::mem::replace(&mut current, line)).is_break()
-            {
+            if line > current && finish(&mut row_builder, std::mem::replace(&mut current, line)).is_break() {
                 return Ok(());
             }
             match cell.value {
