@@ -69,6 +69,21 @@ fn parse_origin(kind: &str, item: &str, source: String, brought: &[String]) -> R
     Ok(v1::ItemOrigin { kind: kind.into(), id: parse_uuid(item)?.to_wire(), source, brought, ..Default::default() })
 }
 
+/// Returns the item without its unit and its record.
+fn parse_held_item(item: &str, patient: &str, reason: &str) -> Result<v1::HeldItem, Fault> {
+    let reason =
+        v1::HeldReason::from_str_name(&format!("HELD_REASON_{}", reason.to_uppercase())).ok_or(Fault::Damaged)?;
+    let (id, patient_id) = (parse_uuid(item)?.to_wire(), parse_uuid(patient)?.to_wire());
+    Ok(v1::HeldItem { id, patient_id, reason: reason.into(), ..Default::default() })
+}
+
+fn parse_held_record(
+    ExtractedHeldRecord { kind, authored_ms, base64 }: ExtractedHeldRecord,
+) -> Result<v1::HeldRecord, Fault> {
+    let document = BASE64.decode(base64.as_bytes()).map_err(|_| Fault::Damaged)?.into();
+    Ok(v1::HeldRecord { kind, authored_ms, document })
+}
+
 /// Returns the id if the line is a superseded consent. Both stages need such a line.
 fn superseded_consent(line: Option<&ExtractedStateLine>) -> Option<&str> {
     match line? {
@@ -188,14 +203,10 @@ impl ImportRun<'_> {
             ExtractedStateLine::Block { id: block, unit, resource, is_room, start_ms, end_ms, reason } => {
                 let kind = if is_room { v1::ResourceKind::Room } else { v1::ResourceKind::Practitioner };
                 let resource = parse_uuid(&resource)?;
-                let of = Some(v1::Resource { kind: kind.into(), id: resource.to_wire() });
-                let block = v1::Block { id: parse_uuid(&block)?.to_wire(), resource: of, start_ms, end_ms, reason };
-                batch.blocks.push(PendingBlock::new(
-                    position,
-                    (self.resolve_extracted_unit(&unit)?, resource),
-                    block,
-                    false,
-                ));
+                let owner = Some(v1::Resource { kind: kind.into(), id: resource.to_wire() });
+                let block = v1::Block { id: parse_uuid(&block)?.to_wire(), resource: owner, start_ms, end_ms, reason };
+                let (unit, is_cancelled) = (self.resolve_extracted_unit(&unit)?, false);
+                batch.blocks.push(PendingBlock::new(position, unit, resource, block, is_cancelled));
             }
             ExtractedStateLine::Erased { label } => batch.origins.erased_labels.push(label),
             // The cluster has its own keys, and must not hide the patients whom only the other timeline has erased.
@@ -206,24 +217,17 @@ impl ImportRun<'_> {
             ExtractedStateLine::Source { name, notes, open_titles } => {
                 let request =
                     v1::GetSourceRequest { read: Some(client.read), name: name.clone(), ..Default::default() };
-                let here = client.call_cluster(client.cluster.get_source(request)).await?;
-                if here.notes.is_empty() && here.open_titles.is_empty() {
+                let stored = client.call_cluster(client.cluster.get_source(request)).await?;
+                if stored.notes.is_empty() && stored.open_titles.is_empty() {
                     let request =
                         v1::NoteSourceRequest { name, notes: notes.into(), open_titles, ..Default::default() };
                     client.write(|cluster| cluster.note_source(request)).await?;
                 }
             }
-            ExtractedStateLine::Origin {
-                kind,
-                id: item,
-                source,
-                label,
-                brought,
-                changed_by_staff: is_changed_by_staff,
-            } => {
+            ExtractedStateLine::Origin { kind, id: item, source, label, brought, changed_by_staff } => {
                 let label = label.unwrap_or_default();
                 let origin = parse_origin(&kind, &item, source, &brought)?;
-                batch.origins.origins.push(v1::ItemOrigin { label, is_changed_by_staff, ..origin });
+                batch.origins.origins.push(v1::ItemOrigin { label, is_changed_by_staff: changed_by_staff, ..origin });
             }
             ExtractedStateLine::Gone { kind, id: item, source, brought, by_content, is_superseded } => {
                 let mut origin = parse_origin(&kind, &item, source, &brought)?;
@@ -242,26 +246,10 @@ impl ImportRun<'_> {
                 client.link_label_to_patient(&finding, parse_uuid(&patient)?).await?;
             }
             ExtractedStateLine::Held { id: item, patient, unit, reason, record } => {
-                let reason = v1::HeldReason::from_str_name(&format!("HELD_REASON_{}", reason.to_uppercase()))
-                    .ok_or(Fault::Damaged)?;
-                let record = record.map(|ExtractedHeldRecord { kind, authored_ms, base64 }| {
-                    let document = BASE64.decode(base64.as_bytes()).map_err(|_| Fault::Damaged)?.into();
-                    Ok::<_, Fault>(v1::HeldRecord { kind, authored_ms, document })
-                });
-                let (id, patient_id, unit_id) = (
-                    parse_uuid(&item)?.to_wire(),
-                    parse_uuid(&patient)?.to_wire(),
-                    self.resolve_extracted_unit(&unit)?.to_wire(),
-                );
-                let item = v1::HeldItem {
-                    id,
-                    patient_id,
-                    unit_id,
-                    reason: reason.into(),
-                    record: record.transpose()?,
-                    ..Default::default()
-                };
-                client.store_held_items(vec![item]).await?;
+                let held = parse_held_item(&item, &patient, &reason)?;
+                let unit_id = self.resolve_extracted_unit(&unit)?.to_wire();
+                let record = record.map(parse_held_record).transpose()?;
+                client.store_held_items(vec![v1::HeldItem { unit_id, record, ..held }]).await?;
             }
         }
         Ok(())

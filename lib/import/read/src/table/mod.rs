@@ -78,13 +78,7 @@ pub(crate) struct Table {
 }
 
 impl Table {
-    fn new(
-        kind: TableKind,
-        header_line: u32,
-        headings: Vec<Heading>,
-        corrections: TableCorrections,
-        has_visits: bool,
-    ) -> Self {
+    fn new(kind: TableKind, header_line: u32, headings: Vec<Heading>, corrections: TableCorrections) -> Self {
         let mut ranked_columns: Vec<usize> = (0..headings.len()).filter(|at| headings[*at].sense.is_some()).collect();
         ranked_columns.sort_by_key(|at| (headings[*at].sense.map(|sense| sense.rank), &headings[*at].key));
         Self {
@@ -93,7 +87,7 @@ impl Table {
             headings,
             ranked_columns,
             corrections,
-            has_visits,
+            has_visits: false,
             id_prefix: None,
             unterminated_line: None,
             default_practitioner: None,

@@ -38,7 +38,7 @@ pub(crate) fn survey_table(name: &str, rows: &mut dyn RowSource, corrections: &C
     let defers_questions = corrections.defers_questions;
     let corrections = corrections.section_for(name);
     let origin = rows.origin();
-    let mut first = first_rows(rows)?;
+    let first = first_rows(rows)?;
     let garbled = rows.garbled_line()?;
     let is_hidden = matches!(origin, RowOrigin::Sheet { is_hidden: true, .. }) && corrections.kind.is_none();
     let without_kind = |fault: Fault, line| match fault {
@@ -48,29 +48,17 @@ pub(crate) fn survey_table(name: &str, rows: &mut dyn RowSource, corrections: &C
         _ if let Some(line) = garbled => ReadStatus::Unread(Fault::Garbled.into(), line),
         _ => ReadStatus::Unread(fault.into(), line),
     };
-    let Some(mut at) = header::find_header_row(&first, &corrections) else {
+    let Some(header_index) = header::find_header_row(&first, &corrections) else {
         let fault = if first.is_empty() { Fault::Empty } else { Fault::UnknownTable };
         return Ok(TableSurvey::without_header(without_kind(fault, 0)));
     };
-    if header::is_data_row(&first[at]) {
-        at = insert_numbered_header(&mut first);
-    }
-    let mut samples = first.split_off(at + 1);
-    let header = &first[at];
-    let mut headings: Vec<Heading> = header.cells.iter().map(|cell| Heading::new(cell)).collect();
-    samples.retain(|row| !row.is_footer(false) && !header::is_repeated_header(&headings, row));
+    let (header, mut headings, samples) = split_at_header(first, header_index);
     let samples = &samples[..];
-    let kind = match header.fault {
-        Some(fault) => Err(fault),
-        _ if corrections.is_ignored => Err(Fault::NoClinicalData),
-        // `extract` lists the files that were withdrawn, and they must not be imported.
-        _ if headings.iter().any(|heading| heading.key == "withdrawn at") => Err(Fault::SecondView),
-        _ => corrections.kind.map_or_else(|| kind::detect_kind(name, &headings, samples, &corrections), Ok),
-    };
+    let kind = header.fault.map_or_else(|| decide_kind(name, &headings, samples, &corrections), Err);
     let as_records = ColumnMatching::new(TableKind::Records, &headings, samples, &corrections);
     let as_records = as_records
         .has_patient()
-        .then(|| Table::new(TableKind::Records, header.line, as_records.headings, corrections.clone(), false));
+        .then(|| Table::new(TableKind::Records, header.line, as_records.headings, corrections.clone()));
     let kind = match kind {
         Ok(kind) => kind,
         Err(fault) => {
@@ -96,9 +84,9 @@ pub(crate) fn survey_table(name: &str, rows: &mut dyn RowSource, corrections: &C
         .iter()
         .any(|it| matches!(it.meaning(), Some(ColumnMeaning::Practitioner | ColumnMeaning::PractitionerId)));
     let owner = agenda::default_practitioner(name, header::is_calendar(&headings)).filter(|_| !has_practitioner);
-    let mut table = Table::new(kind, header.line, headings, corrections, has_visits);
+    let mut table = Table::new(kind, header.line, headings, corrections);
     (table.id_prefix, table.default_practitioner) = (records::id_prefix(name, &table.headings), owner);
-    table.defers_questions = defers_questions;
+    (table.has_visits, table.defers_questions) = (has_visits, defers_questions);
     let TableCorrections { notes, struck, .. } = table.corrections;
     let has_unread_marks = rows.has_unread_marks()
         && (notes, struck) != (Some(NoteOrStrikeAnswer::Ignore), Some(NoteOrStrikeAnswer::Import));
@@ -116,10 +104,9 @@ pub(crate) fn survey_table(name: &str, rows: &mut dyn RowSource, corrections: &C
             None => Ok(table),
         },
     };
-    layout
-        .questions
-        .table_problems
-        .extend(layout.questions.is_kind_in_doubt.then(|| Problem::from(Fault::DoubtfulKind)));
+    if layout.questions.is_kind_in_doubt {
+        layout.questions.table_problems.extend([Problem::from(Fault::DoubtfulKind)]);
+    }
     let open_line = table.as_ref().ok().and_then(|table| table.unterminated_line);
     let unread = as_records.filter(|_| {
         table.is_err()
@@ -127,6 +114,35 @@ pub(crate) fn survey_table(name: &str, rows: &mut dyn RowSource, corrections: &C
                 || matches!(kind, TableKind::Patients | TableKind::Records | TableKind::Files))
     });
     Ok(TableSurvey { layout: Some(TableLayout { unterminated_line: open_line, ..layout }), table, unread })
+}
+
+/// Returns the header, its headings, and the rows below it that are samples of the columns' values.
+fn split_at_header(mut rows: Vec<Row>, mut at: usize) -> (Row, Vec<Heading>, Vec<Row>) {
+    if header::is_data_row(&rows[at]) {
+        at = insert_numbered_header(&mut rows);
+    }
+    let mut samples = rows.split_off(at + 1);
+    let header = rows.remove(at);
+    let headings: Vec<Heading> = header.cells.iter().map(|cell| Heading::new(cell)).collect();
+    let may_be_prose = false;
+    samples.retain(|row| !row.is_footer(may_be_prose) && !header::is_repeated_header(&headings, row));
+    (header, headings, samples)
+}
+
+fn decide_kind(
+    name: &str,
+    headings: &[Heading],
+    samples: &[Row],
+    corrections: &TableCorrections,
+) -> Result<TableKind, Fault> {
+    if corrections.is_ignored {
+        return Err(Fault::NoClinicalData);
+    }
+    // `extract` lists the files that were withdrawn, and they must not be imported.
+    if headings.iter().any(|heading| heading.key == "withdrawn at") {
+        return Err(Fault::SecondView);
+    }
+    corrections.kind.map_or_else(|| kind::detect_kind(name, headings, samples, corrections), Ok)
 }
 
 /// Gives a table without titles the header "Coluna 1", "Coluna 2", … above its first data row, and returns the header's index.
@@ -158,7 +174,7 @@ fn build_layout(kind: Option<TableKind>, header_line: u32, headings: &[Heading],
     let width = headings
         .iter()
         .zip(&columns)
-        .rposition(|(it, census)| is_shown(it) || !(it.is_added_by_importer || census.samples.is_empty()))
+        .rposition(|(it, stats)| is_shown(it) || !(it.is_added_by_importer || stats.samples.is_empty()))
         .map_or(0, |last| last + 1);
     let column = |heading: &Heading| Column { title: heading.title.clone(), meaning: heading.meaning() };
     TableLayout {
@@ -174,8 +190,8 @@ fn build_layout(kind: Option<TableKind>, header_line: u32, headings: &[Heading],
 }
 
 fn count_row_cells(columns: &mut [ColumnStats], headings: &[Heading], row: &Row) {
-    for (at, (census, heading)) in columns.iter_mut().zip(headings).enumerate() {
-        census.count_cell(row.cells.get(at).map_or("", |cell| cell), heading.sense.is_none() && !heading.is_corrected);
+    for (at, (stats, heading)) in columns.iter_mut().zip(headings).enumerate() {
+        stats.count_cell(row.cells.get(at).map_or("", |cell| cell), heading.sense.is_none() && !heading.is_corrected);
     }
 }
 
@@ -247,10 +263,10 @@ fn check_rows(
         it.is_corrected && matches!(it.meaning(), Some(ColumnMeaning::Death | ColumnMeaning::Cancellation))
     };
     let reversed =
-        table.headings.iter().zip(&columns).position(|(it, census)| ends_row(it) && census.yes_means_alive(&it.key));
+        table.headings.iter().zip(&columns).position(|(it, stats)| ends_row(it) && stats.yes_means_alive(&it.key));
     let reversed =
         reversed.map(|at| (super::columns::doubts::problem_in_column(Fault::MostlyEnded, at), table.header_line));
-    questions.samples = columns.into_iter().map(|census| census.samples).collect();
+    questions.samples = columns.into_iter().map(|stats| stats.samples).collect();
     (table.numbering, table.unterminated_line) = (numbering, open_line);
     (table.ids_are_patient_numbers, table.has_h_for_men) =
         (conventions.ids_are_patient_numbers(), conventions.has_h_for_men());
@@ -317,7 +333,7 @@ fn date_order_problem(table: &Table, evidence: &[DateOrderEvidence]) -> Option<(
     }
     // If the matched date columns prove no order, a column such as "Data de cadastro" shows how the program writes dates.
     let is_open = dated.iter().any(|at| evidence[*at].is_ambiguous) && evidence.iter().all(|it| it.day_first.is_none());
-    let witness = others.into_iter().find_map(|at| Some((at, evidence[at].month_first?)));
-    let (at, line) = witness.filter(|_| is_open && order == DateOrder::DayFirst)?;
+    let month_first = others.into_iter().find_map(|at| Some((at, evidence[at].month_first?)));
+    let (at, line) = month_first.filter(|_| is_open && order == DateOrder::DayFirst)?;
     problem(Fault::MonthFirst, at, line)
 }

@@ -29,12 +29,7 @@ pub(crate) struct PendingBlock {
 }
 
 impl PendingBlock {
-    pub(crate) fn new(
-        position: ExportPosition,
-        (unit, resource): (Id, Id),
-        block: v1::Block,
-        is_cancelled: bool,
-    ) -> Self {
+    pub(crate) fn new(position: ExportPosition, unit: Id, resource: Id, block: v1::Block, is_cancelled: bool) -> Self {
         let kind = v1::ItemKind::Block.into();
         let id = block.id.clone();
         let start_ms = block.start_ms;
@@ -65,12 +60,8 @@ impl ImportRun<'_> {
         let id = id_for_label(LabelKind::Appointment, &format!("block {practitioner} {own}")).to_wire();
         let resource = Some(v1::Resource { kind: v1::ResourceKind::Practitioner.into(), id: practitioner.to_wire() });
         let block = v1::Block { id, resource, start_ms, end_ms, reason: booking.service.clone() };
-        blocks.push(PendingBlock::new(
-            position,
-            (unit, practitioner),
-            block,
-            booking.status == BookingStatus::Cancelled,
-        ));
+        let is_cancelled = booking.status == BookingStatus::Cancelled;
+        blocks.push(PendingBlock::new(position, unit, practitioner, block, is_cancelled));
         Ok(())
     }
 

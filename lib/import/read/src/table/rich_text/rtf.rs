@@ -54,105 +54,135 @@ impl FontTracker {
 pub(crate) fn rtf_to_text(cell: &str) -> Option<Result<PlainText, Fault>> {
     let body = cell.strip_prefix("{\\rtf")?.trim_start_matches(|c: char| c.is_ascii_digit());
     Some(rtf_body_to_text(body, TextVersion::Full).and_then(|(text, differs)| {
-        let legacy_text = if differs { rtf_body_to_text(body, TextVersion::Legacy)?.0 } else { text.clone() };
+        let legacy = differs.then(|| rtf_body_to_text(body, TextVersion::Legacy)).transpose()?;
+        let legacy_text = legacy.map_or_else(|| text.clone(), |(legacy_text, _)| legacy_text);
         Ok(PlainText { text, legacy_text })
     }))
 }
 
 /// Returns the plain text, and whether it has something that the legacy text leaves out.
 fn rtf_body_to_text(mut rest: &str, version: TextVersion) -> Result<(String, bool), Fault> {
-    let mut plain = String::new();
-    let mut differs = false;
-    // `hidden_from` is the depth of the group that is being skipped. After `\u`, one character for older readers follows.
-    let (mut depth, mut hidden_from, mut skips) = (1_usize, None, false);
-    let (mut has_other_code_page, mut has_other_skip) = (false, false);
-    let (mut fonts, mut table) = (FontTracker::default(), RtfTable::default());
+    let is_full = version == TextVersion::Full;
     let has_typed_tabs = rest.contains('\t');
-    // A writer repeats each number of a list as text, for readers that do not count.
     let has_list_texts = rest.contains("\\pntext") || rest.contains("\\listtext");
+    let mut reader = RtfReader { is_full, has_list_texts, depth: 1, ..RtfReader::default() };
     while let Some(next) = rest.chars().next() {
         rest = &rest[next.len_utf8()..];
-        let mut is_unicode = false;
-        let letter = match next {
+        match next {
             '{' => {
-                depth += 1;
-                fonts.outer.push(fonts.current);
-                None
+                reader.depth += 1;
+                reader.fonts.outer.push(reader.fonts.current);
             }
             '}' => {
-                hidden_from.take_if(|from| *from == depth);
-                depth = depth.saturating_sub(1);
-                fonts.current = fonts.outer.pop().unwrap_or(fonts.default);
-                None
+                reader.hidden_from.take_if(|from| *from == reader.depth);
+                reader.depth = reader.depth.saturating_sub(1);
+                reader.fonts.current = reader.fonts.outer.pop().unwrap_or(reader.fonts.default);
             }
-            '\r' | '\n' => None,
+            '\r' | '\n' => {}
             // Delphi ends a text with this character.
-            '\0' if version == TextVersion::Full => {
-                differs = true;
-                None
-            }
+            '\0' if is_full => reader.differs = true,
             '\\' => {
                 let (word, number) = take_control_word(&mut rest);
-                is_unicode = word == "u";
-                fonts.apply_control_word(word, number);
-                let is_shown = hidden_from.is_none_or(|from| word == "shppict" && from == depth);
-                hidden_from = hidden_from.or(METADATA_GROUPS.contains(&word).then_some(depth));
-                has_other_code_page |=
-                    matches!(word, "mac" | "pc" | "pca") || (word == "ansicpg" && !matches!(number, Some(0 | 1252)));
-                has_other_skip = if word == "uc" { number != Some(1) } else { has_other_skip };
-                let misleads = match word {
-                    "strike" | "striked" | "deleted" | "v" | "footnote" => number != Some(0),
-                    "super" | "up" => number != Some(0) && is_exponent(&plain, rest),
-                    "'" => {
-                        !skips
-                            && (has_other_code_page || (fonts.foreign.contains(&fonts.current) && number > Some(0x7f)))
-                    }
-                    // Half of an emoji is no character.
-                    _ => is_unicode && (has_other_skip || control_word_char(word, number).is_none()),
-                };
-                // Word writes a sign such as "≥" as a field, whose instruction is metadata and whose result is empty.
-                let is_field = |name| word == "fldinst" && rest.trim_start_matches([' ', '{']).starts_with(name);
-                if ["SYMBOL", "FORMCHECKBOX", "FORMDROPDOWN"].into_iter().any(is_field)
-                    || UNSUPPORTED_GROUPS.contains(&word)
-                    || (!has_list_texts && (word == "pnlvlbody" || (word == "ls" && is_shown)))
-                    || (misleads && hidden_from.is_none())
-                {
-                    return Err(Fault::FormattedText);
-                }
-                if let Some(address) = link_address(word, rest).filter(|_| version == TextVersion::Full) {
-                    plain.extend(["<", address, "> "]);
-                    differs = true;
-                }
-                if version == TextVersion::Full
-                    && is_shown
-                    && (append_control_word_symbol(&mut plain, word)
-                        || table.apply_control_word(&mut plain, word, number))
-                {
-                    (differs, skips) = (true, false);
-                    continue;
-                }
-                control_word_char(word, number)
+                reader.apply_control_word(word, number, rest)?;
             }
-            other => Some(other),
-        };
-        if let Some(letter) = letter.filter(|_| hidden_from.is_none())
-            && (!std::mem::replace(&mut skips, is_unicode) || is_unicode)
-        {
-            if fonts.is_drawn_as_symbol(letter) {
-                return Err(Fault::FormattedText);
-            }
-            plain.push(letter);
+            letter => reader.push_letter(letter)?,
         }
     }
+    let RtfReader { mut plain, differs, depth, .. } = reader;
     // A tab skips a column if it follows another one or begins a line. Any other is only a gap.
     let keeps_tabs = plain.starts_with('\t') || plain.contains("\t\t") || plain.contains("\n\t");
     if !keeps_tabs && !has_typed_tabs {
         plain = plain.replace('\t', " ");
     }
-    let keeps_tabs = keeps_tabs && version == TextVersion::Full;
+    let keeps_tabs = keeps_tabs && is_full;
     let plain = plain.trim_end().trim_start_matches(|it: char| it.is_whitespace() && !(keeps_tabs && it == '\t'));
     // An export may have cut a long note off.
     if depth == 0 { Ok((plain.to_owned(), differs || keeps_tabs)) } else { Err(Fault::FormattedText) }
+}
+
+#[derive(Default)]
+struct RtfReader {
+    /// The reader produces the full text, not the legacy text.
+    is_full: bool,
+    /// A writer repeats each number of a list as text, for readers that do not count.
+    has_list_texts: bool,
+    plain: String,
+    /// The text has something that the legacy text leaves out.
+    differs: bool,
+    depth: usize,
+    /// The depth of the group that is being skipped.
+    hidden_from: Option<usize>,
+    /// After `\u`, one character for older readers follows.
+    skips_fallback: bool,
+    has_other_code_page: bool,
+    has_other_skip: bool,
+    fonts: FontTracker,
+    table: RtfTable,
+}
+
+impl RtfReader {
+    /// `rest` is the RTF after the control word.
+    fn apply_control_word(&mut self, word: &str, number: Option<i32>, rest: &str) -> Result<(), Fault> {
+        self.fonts.apply_control_word(word, number);
+        let is_shown = self.hidden_from.is_none_or(|from| word == "shppict" && from == self.depth);
+        self.hidden_from = self.hidden_from.or(METADATA_GROUPS.contains(&word).then_some(self.depth));
+        self.has_other_code_page |=
+            matches!(word, "mac" | "pc" | "pca") || (word == "ansicpg" && !matches!(number, Some(0 | 1252)));
+        if word == "uc" {
+            self.has_other_skip = number != Some(1);
+        }
+        // Word writes a sign such as "≥" as a field, whose instruction is metadata and whose result is empty.
+        let is_field = |name| word == "fldinst" && rest.trim_start_matches([' ', '{']).starts_with(name);
+        if ["SYMBOL", "FORMCHECKBOX", "FORMDROPDOWN"].into_iter().any(is_field)
+            || UNSUPPORTED_GROUPS.contains(&word)
+            || (!self.has_list_texts && (word == "pnlvlbody" || (word == "ls" && is_shown)))
+            || (self.would_mislead(word, number, rest) && self.hidden_from.is_none())
+        {
+            return Err(Fault::FormattedText);
+        }
+        if let Some(address) = link_address(word, rest).filter(|_| self.is_full) {
+            self.plain.extend(["<", address, "> "]);
+            self.differs = true;
+        }
+        if self.is_full
+            && is_shown
+            && (append_control_word_symbol(&mut self.plain, word)
+                || self.table.apply_control_word(&mut self.plain, word, number))
+        {
+            (self.differs, self.skips_fallback) = (true, false);
+        } else if let Some(letter) = control_word_char(word, number).filter(|_| self.hidden_from.is_none()) {
+            // A `\u` is never the fallback of the `\u` before it.
+            self.skips_fallback &= word != "u";
+            self.push_letter(letter)?;
+            self.skips_fallback = word == "u";
+        }
+        Ok(())
+    }
+
+    /// Whether the plain text would say something other than the text with this control word.
+    fn would_mislead(&self, word: &str, number: Option<i32>, rest: &str) -> bool {
+        match word {
+            "strike" | "striked" | "deleted" | "v" | "footnote" => number != Some(0),
+            "super" | "up" => number != Some(0) && is_exponent(&self.plain, rest),
+            "'" => {
+                let is_foreign = self.fonts.foreign.contains(&self.fonts.current) && number > Some(0x7f);
+                !self.skips_fallback && (self.has_other_code_page || is_foreign)
+            }
+            // Half of an emoji is no character.
+            "u" => self.has_other_skip || control_word_char(word, number).is_none(),
+            _ => false,
+        }
+    }
+
+    fn push_letter(&mut self, letter: char) -> Result<(), Fault> {
+        if self.hidden_from.is_none() && !std::mem::take(&mut self.skips_fallback) {
+            if self.fonts.is_drawn_as_symbol(letter) {
+                return Err(Fault::FormattedText);
+            }
+            self.plain.push(letter);
+        }
+        Ok(())
+    }
 }
 
 /// Adds what a control word shows beyond the legacy text, and returns whether it shows anything.
