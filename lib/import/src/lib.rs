@@ -41,7 +41,7 @@ pub use labels::{content_digest, label_by_content};
 pub use matching::identity::{SharedIdentifier, is_other_person, is_same_person};
 pub use phases::bookings::state_for_status as booking_state;
 pub use phases::consents::purpose_to_wire as wire_purpose;
-pub use read_back::{ReadBackReport, read_back, read_back_for_source, read_back_images, read_back_images_for_source};
+pub use read_back::{ReadBackReport, read_back, read_back_images};
 pub use report::{
     DoubtfulStoredItem, FileReport, HeldPatient, ISSUES_MAX, ImportReport, Issue, IssueCause, IssueKind, ItemCounts,
     PersonDetails, ProbableDuplicate, RefusedRow,

@@ -243,25 +243,7 @@ pub async fn read_back(
     read: v1::ReadOptions,
     on_progress: OnProgress<'_>,
 ) -> Result<ReadBackReport, ImportError> {
-    read_back_for_source(cluster, directory, None, read, on_progress).await
-}
-
-/// Like [`read_back`], for data that was imported as the source `name`.
-///
-/// # Errors
-/// Only if the read-back cannot begin.
-pub fn read_back_for_source<'a>(
-    cluster: &'a Cluster,
-    directory: &'a Path,
-    name: Option<&'a str>,
-    read: v1::ReadOptions,
-    on_progress: OnProgress<'a>,
-) -> BoxFuture<'a, Result<ReadBackReport, ImportError>> {
-    Box::pin(async move {
-        importer_for_source(cluster, name)
-            .read_back_phase(super::open_export(directory).await?, Phase::Records, read, on_progress)
-            .await
-    })
+    read_back_directory(cluster, directory, Phase::Records, read, on_progress).await
 }
 
 /// Like [`read_back`], for images and documents.
@@ -274,27 +256,17 @@ pub async fn read_back_images(
     read: v1::ReadOptions,
     on_progress: OnProgress<'_>,
 ) -> Result<ReadBackReport, ImportError> {
-    read_back_images_for_source(cluster, directory, None, read, on_progress).await
+    read_back_directory(cluster, directory, Phase::Images, read, on_progress).await
 }
 
-/// Like [`read_back_images`], for data that was imported as the source `name`.
-///
-/// # Errors
-/// Only if the read-back cannot begin.
-pub fn read_back_images_for_source<'a>(
+fn read_back_directory<'a>(
     cluster: &'a Cluster,
     directory: &'a Path,
-    name: Option<&'a str>,
+    phase: Phase,
     read: v1::ReadOptions,
     on_progress: OnProgress<'a>,
 ) -> BoxFuture<'a, Result<ReadBackReport, ImportError>> {
     Box::pin(async move {
-        importer_for_source(cluster, name)
-            .read_back_phase(super::open_export(directory).await?, Phase::Images, read, on_progress)
-            .await
+        Importer::new(cluster).read_back_phase(super::open_export(directory).await?, phase, read, on_progress).await
     })
-}
-
-fn importer_for_source(cluster: &Cluster, name: Option<&str>) -> Importer {
-    Importer::new(cluster).with_source(name.map(str::to_owned))
 }

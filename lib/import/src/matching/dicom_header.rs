@@ -3,12 +3,11 @@
 //! A header is typed at the device, often abbreviated or replaced by a code. So only a full name or a CPF proves that an exam is
 //! another person's.
 
+use super::names::PARTICLES;
 use plantao_client::images::ImageSource;
 use plantao_import_read::{PatientRef, values};
 use plantao_proto::public::v1::Demographics;
 
-/// Name particles, which are no evidence because almost every name has them.
-const PARTICLES: [&str; 6] = ["da", "das", "de", "do", "dos", "e"];
 /// Only this much of a file is read, because the patient comes before the pixels.
 const HEAD_BYTES_MAX: u64 = 2 << 20;
 

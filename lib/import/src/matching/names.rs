@@ -3,7 +3,8 @@
 use plantao_client::clinical::NAME_SUFFIXES;
 use plantao_net::normalize::fold_case_and_accents;
 
-const PARTICLES: [&str; 6] = ["de", "da", "do", "das", "dos", "e"];
+/// Name particles, which are no evidence because almost every name has them.
+pub(super) const PARTICLES: [&str; 6] = ["de", "da", "do", "das", "dos", "e"];
 const COURTESIES: [&str; 3] = ["sr", "sra", "srta"];
 /// A longer word before a full stop is the end of a sentence, not an abbreviation.
 const ABBREVIATION_CHARS_MAX: usize = 4;
