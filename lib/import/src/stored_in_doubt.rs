@@ -75,7 +75,7 @@ impl ImportRun<'_> {
         let by_content = |kind, content: &[u8]| {
             possible_charts.iter().map(|chart| content_label(kind, &[chart.patient.as_bytes(), content])).collect()
         };
-        let (phase, kinds, own, labels): (_, &[ItemKind], _, Vec<String>) = match item {
+        let (phase, kinds, (label_kind, own_id), labels): (_, &[ItemKind], _, Vec<String>) = match item {
             Item::Record(it) => (
                 Phase::Records,
                 &[ItemKind::Record],
@@ -94,10 +94,10 @@ impl ImportRun<'_> {
             }
             _ => return Ok((Phase::Patients, Vec::new())),
         };
-        let ids = if own.1.is_empty() {
+        let ids = if own_id.is_empty() {
             self.client.keyed_ids_for_labels(&labels).await?
         } else {
-            vec![self.labels.item_id(own.0, own.1)]
+            vec![self.labels.item_id(label_kind, own_id)]
         };
         let query =
             |id: Id, kind: ItemKind| v1::ItemQuery { kind: kind.into(), id: id.to_wire(), ..Default::default() };

@@ -13,28 +13,32 @@ const ALLERGY_STATES: &str = "http://terminology.hl7.org/CodeSystem/allergyintol
 
 /// Values with the titles of their columns, sorted by title.
 #[derive(Default)]
-pub(crate) struct ExtraColumns(Vec<(String, String)>);
+pub(crate) struct ExtraColumns {
+    columns: Vec<(String, String)>,
+}
 
 impl ExtraColumns {
     pub(crate) fn add(&mut self, label: &str, value: String) {
         let pair = (label.to_owned(), value);
-        let at = self.0.partition_point(|other| *other < pair);
-        self.0.insert(at, pair);
+        let at = self.columns.partition_point(|other| *other < pair);
+        self.columns.insert(at, pair);
     }
 
     pub(crate) fn labelled_lines(&self) -> impl Iterator<Item = String> {
-        self.0.iter().map(|(label, value)| format!("{label}: {value}"))
+        self.columns.iter().map(|(label, value)| format!("{label}: {value}"))
     }
 
     /// Adds the values to a document as its last field. Building them as JSON values would take most of a row's time.
     pub(crate) fn append_to(&self, document: &Bytes) -> Bytes {
-        let Some(open) = document.strip_suffix(b"}").filter(|_| !self.0.is_empty()) else { return document.clone() };
+        let Some(open) = document.strip_suffix(b"}").filter(|_| !self.columns.is_empty()) else {
+            return document.clone();
+        };
         let extension = |(label, value): &(String, String)| {
             let [label, value] = [label, value].map(|text| serde_json::to_string(text).unwrap_or_default());
             let parts = format!(r#"{{"url":"title","valueString":{label}}},{{"url":"value","valueString":{value}}}"#);
             format!(r#"{{"url":"{COLUMN_URL}","extension":[{parts}]}}"#)
         };
-        let extensions = self.0.iter().map(extension).collect::<Vec<_>>().join(",");
+        let extensions = self.columns.iter().map(extension).collect::<Vec<_>>().join(",");
         [open, br#","extension":["#, extensions.as_bytes(), b"]}"].concat().into()
     }
 

@@ -23,7 +23,9 @@ pub(crate) type BatchReply = Option<Result<WriteConfirmation, Error>>;
 type QueuedWrite = (Write, oneshot::Sender<BatchReply>);
 
 /// The handle of the task that sends the batches. The task ends when the handle is dropped.
-pub(super) struct WriteBatcher(mpsc::Sender<QueuedWrite>);
+pub(super) struct WriteBatcher {
+    queue: mpsc::Sender<QueuedWrite>,
+}
 
 impl WriteBatcher {
     pub(crate) fn start(cluster: Cluster) -> Self {
@@ -35,12 +37,12 @@ impl WriteBatcher {
                 () = pause_while_voters_lag(cluster.for_nth_caller(0), voters) => {}
             }
         });
-        Self(queue)
+        Self { queue }
     }
 
     pub(crate) async fn write(&self, write: Write) -> BatchReply {
         let (reply, answer) = oneshot::channel();
-        self.0.send((write, reply)).await.ok()?;
+        self.queue.send((write, reply)).await.ok()?;
         answer.await.ok()?
     }
 }

@@ -41,7 +41,9 @@ pub(crate) enum LookupPurpose {
 
 /// The telephone numbers that agendas give with a bare name. Two numbers may mean two namesakes.
 #[derive(Default)]
-pub(crate) struct SeenPhones(HashMap<[u8; 8], Phones>);
+pub(crate) struct SeenPhones {
+    by_name: HashMap<[u8; 8], Phones>,
+}
 
 impl SeenPhones {
     fn name_key(who: &PatientRef) -> Option<[u8; 8]> {
@@ -50,8 +52,8 @@ impl SeenPhones {
     }
 
     pub(crate) fn phones_for(&self, who: &PatientRef) -> Phones {
-        let key = if self.0.is_empty() { None } else { Self::name_key(who) };
-        key.and_then(|key| self.0.get(&key).copied()).unwrap_or_default()
+        let key = if self.by_name.is_empty() { None } else { Self::name_key(who) };
+        key.and_then(|key| self.by_name.get(&key).copied()).unwrap_or_default()
     }
 }
 
@@ -73,9 +75,9 @@ impl ImportRun<'_> {
             for entry in entries {
                 if let Ok(Item::Booking(booking)) = entry.item
                     && let Some(who) = booking.patient.filter(|who| !who.phone.is_empty())
-                    && let Some(key) = SeenPhones::name_key(&who).filter(|_| self.seen_phones.0.len() < NAMES_MAX)
+                    && let Some(key) = SeenPhones::name_key(&who).filter(|_| self.seen_phones.by_name.len() < NAMES_MAX)
                 {
-                    self.seen_phones.0.entry(key).or_default().add_number(&who.phone);
+                    self.seen_phones.by_name.entry(key).or_default().add_number(&who.phone);
                 }
             }
         }
@@ -92,13 +94,13 @@ impl ImportRun<'_> {
         if let Some(own) = self.patient_index.chart_of_row(position).filter(|_| self.ledger.is_table_row(position)) {
             return own;
         }
-        let found = match self.look_up_chart(position, who, purpose).await {
+        let chart = match self.look_up_chart(position, who, purpose).await {
             Err(ItemError::Problem(problem)) if problem.fault == UNKNOWN_PATIENT && purpose == LookupPurpose::Chart => {
                 Box::pin(self.resolve_unknown_patient_number(position, who)).await
             }
-            found => found,
+            chart => chart,
         };
-        match found {
+        match chart {
             // The name of a folder need not mean a patient at all.
             Err(ItemError::UncertainPatient(uncertain))
                 if uncertain.is_partial_match && purpose == LookupPurpose::Folder =>
@@ -108,7 +110,7 @@ impl ImportRun<'_> {
             Err(ItemError::UncertainPatient(uncertain)) if !who.name.is_empty() => {
                 Box::pin(self.apply_decision(position, who, purpose, uncertain)).await
             }
-            found => found,
+            chart => chart,
         }
     }
 

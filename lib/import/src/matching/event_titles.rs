@@ -13,7 +13,9 @@ use std::collections::HashSet;
 
 /// The word pairs that have already been searched for in the cluster.
 #[derive(Default)]
-pub(crate) struct SearchedWordPairs(HashSet<String>);
+pub(crate) struct SearchedWordPairs {
+    pairs: HashSet<String>,
+}
 
 impl ImportRun<'_> {
     /// Corrects the patient, service and status of an event. An event that names no patient becomes a block.
@@ -79,7 +81,7 @@ impl ImportRun<'_> {
         let words: Vec<&str> = title.split(' ').filter(|word| !names::has_name_particle_at_edge(word)).collect();
         let may_begin_name = |word: &str| is_common_name(word) || guess.split(' ').next() == Some(word);
         for pair in words.windows(2).filter(|pair| may_begin_name(pair[0])).map(|pair| pair.join(" ")) {
-            if searched.0.len() < CACHED_LOOKUPS_MAX && searched.0.insert(pair.clone()) {
+            if searched.pairs.len() < CACHED_LOOKUPS_MAX && searched.pairs.insert(pair.clone()) {
                 let found = self.search_name(&pair).await?.patients;
                 self.cluster_patients.names.extend(found.iter().map(|patient| {
                     names::normalize_name(&plantao_client::patients::displayed_demographics(patient).name)

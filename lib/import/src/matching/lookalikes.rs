@@ -27,12 +27,12 @@ impl ImportRun<'_> {
         for (incoming, _) in newcomers {
             let identity = PersonIdentity::from_values(&incoming.demographics);
             let like = v1::Demographics { document: bytes::Bytes::new(), ..incoming.demographics.clone() };
-            let mut found = self.search_patients(By::Like(like)).await?.patients;
+            let mut candidates = self.search_patients(By::Like(like)).await?.patients;
             let namesakes = self.search_name(&incoming.demographics.name).await?.patients.into_iter();
-            found.extend(
+            candidates.extend(
                 namesakes.filter(|other| identity.compare(&PersonIdentity::from_stored(other)).has_whole_name()),
             );
-            for other in found {
+            for other in candidates {
                 let is_present = |id| Id::from_wire(id).is_ok_and(|id| present.contains(&id));
                 let has_vanished = !is_present(&other.id) && !other.duplicate_ids.iter().any(|id| is_present(id));
                 let may_be = identity.compare(&PersonIdentity::from_stored(&other)).cpf != Some(false);

@@ -120,8 +120,13 @@ pub(crate) fn first_and_last(name: &str) -> (&str, &str) {
     (first.trim_end_matches('.'), rest.rsplit(' ').next().unwrap_or_default().trim_end_matches('.'))
 }
 
+pub(crate) fn first_name(name: &str) -> &str {
+    let (first, _) = first_and_last(name);
+    first
+}
+
 pub(super) fn same_first_name(one: &str, other: &str) -> bool {
-    is_same_word(first_and_last(one).0, first_and_last(other).0)
+    is_same_word(first_name(one), first_name(other))
 }
 
 /// Whether only the second names differ, each missing from the other name: "Ana Clara Reis" and "Ana Luísa Reis".

@@ -270,7 +270,7 @@ impl PatientIndex {
     /// The charts of the patients whose names begin with these words.
     pub(crate) fn charts_by_name_prefix(&self, text: &str) -> Vec<ChartRef> {
         let start = names::normalize_name(text) + " ";
-        let first = PatientRef { name: names::first_and_last(&start).0.to_owned(), ..PatientRef::default() };
+        let first = PatientRef { name: names::first_name(&start).to_owned(), ..PatientRef::default() };
         let similar_names = self.similar_names(&PersonIdentity::from_reference(&first)).into_iter();
         similar_names
             .filter(|member| self.identity(member).name().starts_with(&start))

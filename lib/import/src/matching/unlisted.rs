@@ -87,20 +87,20 @@ impl ImportRun<'_> {
                 if uncertain.fault == UNKNOWN_PATIENT { UNKNOWN_PATIENT.into() } else { uncertain.into() }
             });
         }
-        let found = Box::pin(self.find_in_cluster(position, who, purpose)).await;
-        let answer = match &found {
+        let chart = Box::pin(self.find_in_cluster(position, who, purpose)).await;
+        let answer = match &chart {
             Ok(chart) => Ok(*chart),
             Err(ItemError::UncertainPatient(uncertain)) => Err(uncertain.clone()),
             Err(ItemError::Problem(problem)) if problem.fault == UNKNOWN_PATIENT => {
                 Err(UncertainPatient::new(UNKNOWN_PATIENT, None))
             }
-            Err(_) => return found,
+            Err(_) => return chart,
         };
         if self.cluster_patients.cache.len() >= CACHED_LOOKUPS_MAX {
             self.cluster_patients.cache.clear();
         }
         self.cluster_patients.cache.insert(question, answer);
-        found
+        chart
     }
 
     async fn find_in_cluster(
@@ -286,7 +286,7 @@ impl ImportRun<'_> {
 
     async fn find_in_cluster_by_name(&self, who: &PatientRef, purpose: LookupPurpose) -> Result<ChartRef, ItemError> {
         // The search includes the birth date, so that a common name does not fill the result page.
-        let found = match who.birth_date.split('-').collect::<Vec<_>>()[..] {
+        let page = match who.birth_date.split('-').collect::<Vec<_>>()[..] {
             [year, month, day] => {
                 self.search_patients(By::Text(format!("{} {day}/{month}/{year}", name_as_search_text(&who.name))))
                     .await?
@@ -295,11 +295,11 @@ impl ImportRun<'_> {
         };
         let reference = PersonIdentity::from_reference(who);
         let is_booking = matches!(purpose, LookupPurpose::Booking(_));
-        let personas: Vec<PersonIdentity<'_>> = found.patients.iter().map(PersonIdentity::from_stored).collect();
+        let personas: Vec<PersonIdentity<'_>> = page.patients.iter().map(PersonIdentity::from_stored).collect();
         let indexes = match identity::match_by_name(&reference, self.seen_phones.phones_for(who), &personas) {
             // More than a page of names contain these words, usually because the name is a lone first name.
             NameMatch::Nobody | NameMatch::Partial(_)
-                if found.more && matches!(purpose, LookupPurpose::Chart | LookupPurpose::Folder) =>
+                if page.more && matches!(purpose, LookupPurpose::Chart | LookupPurpose::Folder) =>
             {
                 Vec::new()
             }
@@ -307,17 +307,17 @@ impl ImportRun<'_> {
             NameMatch::Nobody | NameMatch::Partial(_) => return Err(UNKNOWN_PATIENT.into()),
             NameMatch::One(at) => {
                 let evidence = reference.compare(&personas[at]);
-                let one = &found.patients[at];
+                let patient = &page.patients[at];
                 let is_enough = is_booking || evidence.is_confirmed() || evidence.phone == Some(true);
                 let may_be_held = self.holds.lacks_patients
                     && !is_booking
                     && evidence.cpf != Some(true)
                     && (evidence.name != Some(NameLikeness::Equal)
-                        || (!is_enough && self.compare_patient(one).await?.is_in_doubt));
-                if !found.more && !may_be_held && (is_enough || self.is_from_this_source(one).await?) {
-                    return chart_of_stored(one);
+                        || (!is_enough && self.compare_patient(patient).await?.is_in_doubt));
+                if !page.more && !may_be_held && (is_enough || self.is_from_this_source(patient).await?) {
+                    return chart_of_stored(patient);
                 }
-                let own = chart_of_stored(one)?;
+                let own = chart_of_stored(patient)?;
                 return Err(UncertainPatient {
                     likeliest: Some(own),
                     ..UncertainPatient::new(Fault::AmbiguousPatient, Some(own))
@@ -327,7 +327,7 @@ impl ImportRun<'_> {
             NameMatch::Doubt(indexes) => indexes,
         };
         let charts: Vec<ChartRef> =
-            indexes.into_iter().filter_map(|at| chart_of_stored(&found.patients[at]).ok()).collect();
+            indexes.into_iter().filter_map(|at| chart_of_stored(&page.patients[at]).ok()).collect();
         Err(match charts[..] {
             [one] => UncertainPatient { likeliest: Some(one), ..UncertainPatient::new(Fault::OtherPatient, charts) },
             _ => UncertainPatient::new(Fault::AmbiguousPatient, charts),

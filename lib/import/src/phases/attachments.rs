@@ -127,9 +127,9 @@ impl ImportRun<'_> {
             AttachmentOwner::Unit(mention) => (None, self.resolve_unit(position, Some(mention))?),
             owner => {
                 let header = content.patient.as_ref().filter(|_| file.sha256.is_none());
-                let found = self.resolve_owner_chart(position, owner, header).await;
+                let resolved = self.resolve_owner_chart(position, owner, header).await;
                 let marker = || self.labels.chart_marker_label("file", &[&content.sha256]);
-                let chart = match found {
+                let chart = match resolved {
                     Ok(chart) => chart,
                     Err(error) => {
                         self.holds.mark_possible_charts(marker, &error);

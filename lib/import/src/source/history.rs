@@ -171,7 +171,8 @@ fn newest_tables(export: &Export) -> BTreeMap<String, (u32, &PartOutline)> {
         let phases = [Phase::Patients, Phase::Records, Phase::Appointments];
         if tables.len() < TABLES_MAX && phases.into_iter().any(|phase| outline.entries[phase as usize] > 0) {
             let newest = tables.entry(table_name_pattern(outline)).or_insert((part, outline));
-            if export.modified_ms(part) > export.modified_ms(newest.0) {
+            let (newest_part, _) = *newest;
+            if export.modified_ms(part) > export.modified_ms(newest_part) {
                 *newest = (part, outline);
             }
         }

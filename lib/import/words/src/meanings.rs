@@ -115,7 +115,8 @@ impl ColumnMeaning {
         let mut all = [Id; NAMES.len()];
         let mut at = 0;
         while at < all.len() {
-            all[at] = NAMES[at].0;
+            let (meaning, ..) = NAMES[at];
+            all[at] = meaning;
             at += 1;
         }
         all
@@ -123,12 +124,14 @@ impl ColumnMeaning {
 
     /// Returns the English name, in snake case.
     pub const fn name(self) -> &'static str {
-        NAMES[self as usize].1
+        let (_, english, _) = NAMES[self as usize];
+        english
     }
 
     /// Returns the Portuguese name.
     pub const fn portuguese_name(self) -> &'static str {
-        NAMES[self as usize].2
+        let (.., portuguese) = NAMES[self as usize];
+        portuguese
     }
 
     /// Finds a meaning by its name in either language.

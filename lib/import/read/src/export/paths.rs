@@ -10,7 +10,9 @@ use std::cmp::Ordering;
 
 /// The files of an export, sorted by their reversed folded paths, so that paths with the same suffix are adjacent.
 #[derive(Default)]
-pub(super) struct PathIndex(Vec<IndexedPath>);
+pub(super) struct PathIndex {
+    paths: Vec<IndexedPath>,
+}
 
 struct IndexedPath {
     path: String,
@@ -33,9 +35,9 @@ impl PathIndex {
                 _ => Err(Fault::NoFile),
             },
         };
-        let mut all: Vec<IndexedPath> = files.iter().enumerate().map(listed).collect();
-        all.sort_by(|a, b| compare_reversed(&a.folded, &b.folded));
-        Self(all)
+        let mut paths: Vec<IndexedPath> = files.iter().enumerate().map(listed).collect();
+        paths.sort_by(|a, b| compare_reversed(&a.folded, &b.folded));
+        Self { paths }
     }
 
     /// Returns the index of the file that a row of `table` names as `written`, a path with `/` separators.
@@ -68,7 +70,8 @@ impl PathIndex {
         // Only the file name matches, so the file must not be in a folder that may be a patient's.
         single_item(self.paths_ending_in(&fold_case_and_accents(&format!("/{file_name}")))).filter(|file| {
             let below = file.path.strip_prefix(table.folder()).unwrap_or(&file.path[file.root_offset..]);
-            !split_folder_and_name(below).0.split('/').any(folders::may_name_patient)
+            let (folder_below, _) = split_folder_and_name(below);
+            !folder_below.split('/').any(folders::may_name_patient)
         })
     }
 
@@ -80,7 +83,7 @@ impl PathIndex {
     }
 
     fn paths_ending_in<'a>(&'a self, ending: &str) -> impl Iterator<Item = &'a IndexedPath> + use<'a> {
-        let rest = &self.0[self.0.partition_point(|file| compare_reversed(&file.folded, ending).is_lt())..];
+        let rest = &self.paths[self.paths.partition_point(|file| compare_reversed(&file.folded, ending).is_lt())..];
         rest[..rest.partition_point(|file| file.folded.ends_with(ending))].iter()
     }
 }

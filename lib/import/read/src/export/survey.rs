@@ -115,8 +115,7 @@ impl PartCollector<'_> {
             FileType::DicomDirectory => self.push_with_status(file, ReadStatus::Ignored(Fault::NoClinicalData.into())),
             FileType::Archive => self.push_with_status(file, ReadStatus::Read),
             FileType::Calendar => {
-                let file_stem =
-                    names::split_extension(names::without_gzip_extension(file.address.file_name())).0.to_owned();
+                let file_stem = names::file_stem(names::without_gzip_extension(file.address.file_name())).to_owned();
                 self.push_with_reader(
                     file,
                     new_outline(&file.address.name, Format::Calendar, ReadStatus::Read),

@@ -141,13 +141,13 @@ fn add_files_beside_table(
     let Some(folder) = inventory.folder_of_file_argument(index) else {
         return Ok(());
     };
-    let found = RefCell::new(BTreeSet::new());
+    let paths = RefCell::new(BTreeSet::new());
     sheet.visit_paths(&inventory.files[index], opener, &|written| {
         let path = folder.join(written).canonicalize().ok().filter(|path| path.starts_with(&folder) && path.is_file());
-        found.borrow_mut().insert(path.ok_or(Fault::NoFile)?);
+        paths.borrow_mut().insert(path.ok_or(Fault::NoFile)?);
         Ok(0)
     });
-    found.into_inner().iter().try_for_each(|path| inventory.add_file_beside(index, &folder, path))
+    paths.into_inner().iter().try_for_each(|path| inventory.add_file_beside(index, &folder, path))
 }
 
 impl Sheet {

@@ -8,7 +8,7 @@ mod label;
 mod tests;
 mod words;
 
-use crate::inventory::{FileAddress, InventoryFile, ancestors, split_folder_and_name};
+use crate::inventory::{FileAddress, InventoryFile, ancestors, last_component, split_folder_and_name};
 use crate::item::PatientRef;
 use crate::recognise::{FileType, names};
 use crate::{media, values};
@@ -83,36 +83,36 @@ impl<'a> FolderIndex<'a> {
     /// Returns the candidate patients of an image, a DICOM file or a PDF.
     pub(crate) fn candidate_owners(&self, file: &InventoryFile) -> Vec<PatientRef> {
         let header = || file.source.as_ref().filter(|_| file.file_type == FileType::Dicom).and_then(media::patient_of);
-        let mut found = self.owners_by_folder(file);
+        let mut owners = self.owners_by_folder(file);
         if !self.is_dicom_on_disc(file, &file.address.path) {
             match label_of_file(file.address.file_name()) {
-                PathLabel::Person { who, .. } if found.is_convincing => found.add_person_from_file_name(who),
-                PathLabel::Person { who, is_sure } => found.add_person(who, is_sure),
-                PathLabel::Number(number) if found.all.is_empty() && self.is_patient_number(file, &number) => {
-                    found.add_number(&number);
+                PathLabel::Person { who, .. } if owners.is_convincing => owners.add_person_from_file_name(who),
+                PathLabel::Person { who, is_sure } => owners.add_person(who, is_sure),
+                PathLabel::Number(number) if owners.all.is_empty() && self.is_patient_number(file, &number) => {
+                    owners.add_number(&number);
                 }
                 _ => {}
             }
         }
-        if !found.is_convincing {
-            found.all.extend(header());
+        if !owners.is_convincing {
+            owners.all.extend(header());
         }
-        found.all
+        owners.all
     }
 
     /// Returns the candidate patients that the enclosing folders suggest.
     pub(crate) fn owners_by_folder(&self, file: &InventoryFile) -> OwnerCandidates {
         let labels = self.folder_labels(file);
-        let mut found = OwnerCandidates::default();
+        let mut owners = OwnerCandidates::default();
         // `Davi Reis/filho` has the photographs of somebody else.
-        if RELATIVES.contains(&values::comparison_key(split_folder_and_name(file.address.folder()).1).as_str()) {
-            return found;
+        if RELATIVES.contains(&values::comparison_key(last_component(file.address.folder())).as_str()) {
+            return owners;
         }
         for label in &labels {
             if let PathLabel::Person { who, is_sure } = label {
                 // In `Maria Silva/2 - Limpeza de Pele`, the number counts her visits.
-                let is_position = !found.all.is_empty() && label::is_small(&who.id);
-                found.add_person(
+                let is_position = !owners.all.is_empty() && label::is_small(&who.id);
+                owners.add_person(
                     PatientRef { id: if is_position { String::new() } else { who.id.clone() }, ..who.clone() },
                     *is_sure,
                 );
@@ -122,9 +122,9 @@ impl<'a> FolderIndex<'a> {
             && !self.may_be_dicom_series(file, number)
             && !is_numbered_subfolder(&file.address, &labels)
         {
-            found.add_number(number);
+            owners.add_number(number);
         }
-        found
+        owners
     }
 
     /// Returns the labels of the enclosing folders that may be a patient's, from the user's path inwards.
@@ -132,9 +132,9 @@ impl<'a> FolderIndex<'a> {
         let FileAddress { path, root_offset: root_at, .. } = &file.address;
         let may_be_patients = |folder: &&str| folder.len() > *root_at && !self.clinic_folders.contains(folder);
         let label = |folder: &str| {
-            let name = split_folder_and_name(folder).1;
+            let name = last_component(folder);
             let is_archive = names::has_extension(name, "zip");
-            match PathLabel::parse(if is_archive { names::split_extension(name).0 } else { name }) {
+            match PathLabel::parse(if is_archive { names::file_stem(name) } else { name }) {
                 _ if self.is_dicom_on_disc(file, folder) => PathLabel::Neutral,
                 // These numbers count the archives of a large export, or the series of a CD.
                 PathLabel::Number(number) if (is_archive && is_counter(&number)) || self.is_inside_disc(folder) => {
@@ -202,7 +202,8 @@ impl OwnerCandidates {
     }
 
     fn add_number(&mut self, number: &Number) {
-        self.add_person(PatientRef { id: number.digits.clone(), ..PatientRef::default() }, false);
+        let is_sure = false;
+        self.add_person(PatientRef { id: number.digits.clone(), ..PatientRef::default() }, is_sure);
     }
 }
 
@@ -240,7 +241,7 @@ fn unambiguous_patient_number<'a>(folders: &'a [PathLabel], file: &PathLabel) ->
 /// Whether the user gave a numbered folder such as `Maria Silva/1` or `2024/3`. The parent folder can only rule the number out,
 /// and never identifies a patient: it may be the home directory of the user, who may be a patient too.
 fn is_numbered_subfolder(address: &FileAddress, labels: &[PathLabel]) -> bool {
-    let above = split_folder_and_name(address.path[..address.root_offset].trim_end_matches('/')).1;
+    let above = last_component(address.path[..address.root_offset].trim_end_matches('/'));
     let root = address.path[address.root_offset..].split('/').next().unwrap_or_default();
     labels.first().is_some_and(|first| matches!(first, PathLabel::Number(_)) && *first == PathLabel::parse(root))
         && matches!(
@@ -258,7 +259,7 @@ fn is_counter(number: &Number) -> bool {
 }
 
 fn label_of_file(file_name: &str) -> PathLabel {
-    match PathLabel::parse(names::split_extension(names::without_gzip_extension(file_name)).0) {
+    match PathLabel::parse(names::file_stem(names::without_gzip_extension(file_name))) {
         // Programs name files by a UUID of their own, and cameras by numbers such as `P1010042`.
         PathLabel::Person { who, .. } if who.name.is_empty() && who.cpf.is_empty() => PathLabel::Neutral,
         other => other,
@@ -278,7 +279,7 @@ pub(crate) fn file_kind_from_path(address: &FileAddress) -> &'static str {
 /// Returns a file's day, from its name or the innermost folder. A date beside a person's name is a birth date.
 pub(crate) fn file_date_from_path(address: &FileAddress) -> Option<jiff::civil::Date> {
     let mut names = address.path[address.root_offset..].rsplit('/');
-    let file = names.next().map(|name| names::split_extension(names::without_gzip_extension(name)).0);
+    let file = names.next().map(|name| names::file_stem(names::without_gzip_extension(name)));
     file.into_iter()
         .chain(names)
         .filter(|name| !matches!(PathLabel::parse(name), PathLabel::Person { is_sure: true, .. }))

@@ -46,7 +46,7 @@ impl<'a> Inventory<'a> {
             // A link that the user names keeps its own name and place, beside the other files of its folder.
             let place = resolve_parent(written).unwrap_or_else(|| real.clone());
             let path = place.to_string_lossy().trim_end_matches('/').to_owned();
-            let last = super::split_folder_and_name(&path).1;
+            let last = super::last_component(&path);
             let is_only_folder = paths.len() == 1 && metadata.is_dir();
             let name = if is_only_folder { String::new() } else { root_names.make_unique(last) };
             let address = FileAddress { root_offset: path.len() - last.len(), name, path };

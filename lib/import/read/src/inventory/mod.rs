@@ -37,17 +37,22 @@ impl FileAddress {
     }
 
     pub(crate) fn folder(&self) -> &str {
-        split_folder_and_name(&self.path).0
+        let (folder, _) = split_folder_and_name(&self.path);
+        folder
     }
 
     pub(crate) fn file_name(&self) -> &str {
-        split_folder_and_name(&self.path).1
+        last_component(&self.path)
     }
 }
 
 /// Splits a path into its folder and its last component.
 pub(crate) fn split_folder_and_name(path: &str) -> (&str, &str) {
     path.rsplit_once('/').unwrap_or(("", path))
+}
+
+pub(crate) fn last_component(path: &str) -> &str {
+    path.rsplit_once('/').map_or(path, |(_, name)| name)
 }
 
 /// Returns the enclosing folders of a path, innermost first.

@@ -38,7 +38,8 @@ impl FileStamp {
     }
 
     pub(crate) const fn modified_ms(&self) -> i64 {
-        self.modified.0.saturating_mul(1_000).saturating_add(self.modified.1 / 1_000_000)
+        let (seconds, nanoseconds) = self.modified;
+        seconds.saturating_mul(1_000).saturating_add(nanoseconds / 1_000_000)
     }
 }
 

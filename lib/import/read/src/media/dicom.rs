@@ -39,7 +39,9 @@ pub fn patient_in_header(file: impl Read) -> Option<PatientRef> {
 
 /// The values that were found, by their tags.
 #[derive(Default)]
-pub(super) struct DicomHeader(BTreeMap<u32, String>);
+pub(super) struct DicomHeader {
+    by_tag: BTreeMap<u32, String>,
+}
 
 impl DicomHeader {
     /// For a damaged file, returns the values that precede the damage.
@@ -104,13 +106,13 @@ impl DicomHeader {
             // Devices often declare another character set than they write, and names here are in UTF-8 or Latin-1.
             let text =
                 str::from_utf8(&kept).map_or_else(|_| WINDOWS_1252.decode_without_bom_handling(&kept).0, Into::into);
-            self.0.insert(tag, text.trim_matches([' ', '\0']).to_owned());
+            self.by_tag.insert(tag, text.trim_matches([' ', '\0']).to_owned());
         }
         io::copy(&mut value, &mut io::sink()).map(drop)
     }
 
     fn text(&self, tag: u32) -> &str {
-        self.0.get(&tag).map_or("", String::as_str)
+        self.by_tag.get(&tag).map_or("", String::as_str)
     }
 
     pub(super) fn taken_at(&self) -> Option<Moment> {

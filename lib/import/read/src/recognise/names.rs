@@ -42,7 +42,7 @@ pub(crate) fn is_system_folder(name: &str) -> bool {
 
 /// Whether the file describes the export itself. *Licença* is not matched, because the word also means a sick note.
 pub(crate) fn is_readme(file_name: &str) -> bool {
-    let stem = values::comparison_key(split_extension(file_name).0).replace(' ', "");
+    let stem = values::comparison_key(file_stem(file_name)).replace(' ', "");
     ["readme", "leiame", "license", "licence", "copying"].contains(&stem.as_str())
 }
 
@@ -59,7 +59,8 @@ pub(crate) fn is_absolute(path: &str) -> bool {
 }
 
 pub(crate) fn has_extension(file_name: &str, ending: &str) -> bool {
-    split_extension(without_gzip_extension(file_name)).1.eq_ignore_ascii_case(ending)
+    let (_, extension) = split_extension(without_gzip_extension(file_name));
+    extension.eq_ignore_ascii_case(ending)
 }
 
 /// Splits a file name into its stem and extension. The `.2024` of `15.03.2024` is not an extension.
@@ -69,6 +70,11 @@ pub(crate) fn split_extension(file_name: &str) -> (&str, &str) {
         ending.len() <= 8 && has_letter && ending.bytes().all(|byte| byte.is_ascii_alphanumeric())
     };
     file_name.rsplit_once('.').filter(|(_, ending)| is_ending(ending)).unwrap_or((file_name, ""))
+}
+
+pub(crate) fn file_stem(file_name: &str) -> &str {
+    let (stem, _) = split_extension(file_name);
+    stem
 }
 
 pub(crate) fn without_gzip_extension(file_name: &str) -> &str {

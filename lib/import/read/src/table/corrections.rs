@@ -181,7 +181,7 @@ impl Corrections {
         for (name, layout) in outlines.filter_map(|outline| Some((&outline.name, outline.table.as_ref()?))) {
             let mut section = self.section_for(name);
             let titles = layout.columns.iter().map(|column| comparison_key(&column.title)).enumerate();
-            let titled = titles.filter_map(|(at, title)| Some((section.meaning(at, &title)?, title)));
+            let titled = titles.filter_map(|(at, title)| Some((section.for_column(at, &title)?.meaning, title)));
             section.columns =
                 titled.filter(|(_, title)| !title.is_empty()).map(|(meaning, title)| (title, meaning)).collect();
             if section != TableCorrections::default() {
@@ -261,6 +261,11 @@ fn key_matches_column(name: &str, at: usize, title: &str) -> bool {
     }
 }
 
+pub(super) struct ColumnCorrection {
+    /// `None` if the column is only to be kept.
+    pub(super) meaning: Option<ColumnMeaning>,
+}
+
 impl TableCorrections {
     pub(super) fn date_order(&self) -> DateOrder {
         self.date_order.unwrap_or_default()
@@ -271,9 +276,9 @@ impl TableCorrections {
         self.minutes.unwrap_or(BOOKING_MINUTES)
     }
 
-    /// `Some(None)` if the column is only to be kept.
-    pub(super) fn meaning(&self, at: usize, title: &str) -> Option<Option<ColumnMeaning>> {
-        self.columns.iter().rev().find(|(name, _)| key_matches_column(name, at, title)).map(|(_, meaning)| *meaning)
+    pub(super) fn for_column(&self, at: usize, title: &str) -> Option<ColumnCorrection> {
+        let (_, meaning) = self.columns.iter().rev().find(|(name, _)| key_matches_column(name, at, title))?;
+        Some(ColumnCorrection { meaning: *meaning })
     }
 
     /// Whether a correction names a column with this title.

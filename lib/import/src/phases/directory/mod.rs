@@ -397,10 +397,10 @@ fn unit_slug(unit: &Unit, id: Id) -> String {
     }
     let name = comparison_key(&unit.name);
     let words: Vec<&str> = name.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty()).collect();
-    let made: String = words.join("-").chars().take(32).collect();
-    match made.trim_end_matches('-') {
+    let slug: String = words.join("-").chars().take(32).collect();
+    match slug.trim_end_matches('-') {
         "" => format!("u-{}", &id.to_string()[..8]),
-        made => made.to_owned(),
+        slug => slug.to_owned(),
     }
 }
 

@@ -134,7 +134,7 @@ impl ImportRun<'_> {
         &mut self,
         mut waiting: Vec<IdentifiedItem<ChartItem>>,
     ) -> Result<(), HaltReason> {
-        let mut found = Vec::new();
+        let mut matched = Vec::new();
         for (at, entry) in waiting.iter_mut().enumerate() {
             let same = entry
                 .finding
@@ -146,11 +146,11 @@ impl ImportRun<'_> {
                 same.into_iter().find(|id| self.assigned_ids.assign_id_to_unlabelled_line(*id, entry.position))
             {
                 entry.query.id = id.to_wire();
-                found.push(at);
+                matched.push(at);
             }
         }
-        let findings = self.client.compare_items(found.iter().map(|at| waiting[*at].query.clone()).collect()).await?;
-        for (at, finding) in found.into_iter().zip(findings) {
+        let findings = self.client.compare_items(matched.iter().map(|at| waiting[*at].query.clone()).collect()).await?;
+        for (at, finding) in matched.into_iter().zip(findings) {
             // The text is the same, so a difference in a kept cell is no reason to touch staff's work, or to ask for an update.
             let is_same = finding.is_same || finding.is_changed_by_staff || !self.client.options.is_update;
             waiting[at].finding = v1::ItemFinding { is_same, ..finding };
@@ -282,16 +282,16 @@ impl ImportRun<'_> {
             let Some((label, who, document)) = identity_parts(&item) else { continue };
             let kind =
                 if matches!(item, Item::Consent(_)) { CountedItemKind::Consent } else { CountedItemKind::Record };
-            let found = self.resolve_chart(position, who, self.lookup_purpose(&item)).await;
+            let resolved = self.resolve_chart(position, who, self.lookup_purpose(&item)).await;
             // The marker must survive a correction, which usually changes the patient's number or adds a birth date.
             let marker = || match label.as_str() {
                 "" => self.labels.chart_marker_label(
                     "nameless",
-                    &[&fingerprint(document), names::first_and_last(&names::normalize_name(&who.name)).0.as_bytes()],
+                    &[&fingerprint(document), names::first_name(&names::normalize_name(&who.name)).as_bytes()],
                 ),
                 label => self.labels.chart_marker_label("entry", &[&[kind as u8], label.as_bytes()]),
             };
-            match found {
+            match resolved {
                 Ok(chart) => {
                     self.holds.note_obsolete_marker(marker);
                     self.holds.track_readable_record(position.part, chart.patient);

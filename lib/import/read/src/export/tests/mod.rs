@@ -27,11 +27,13 @@ pub(crate) fn seeded_config(cases: u32) -> Config {
 }
 
 /// A temporary folder whose name and whose parent's name suggest no patient.
-pub(crate) struct ExportFolder(TempDir);
+pub(crate) struct ExportFolder {
+    parent: TempDir,
+}
 
 impl ExportFolder {
     pub(crate) fn with(files: &[(&str, &[u8])]) -> Self {
-        let folder = Self(tempfile::Builder::new().prefix("clinica ").tempdir().unwrap());
+        let folder = Self { parent: tempfile::Builder::new().prefix("clinica ").tempdir().unwrap() };
         std::fs::create_dir(folder.path()).unwrap();
         for (name, bytes) in files {
             folder.write(name, bytes);
@@ -40,7 +42,7 @@ impl ExportFolder {
     }
 
     pub(crate) fn path(&self) -> PathBuf {
-        self.0.path().join("export")
+        self.parent.path().join("export")
     }
 
     fn write(&self, name: &str, bytes: &[u8]) {

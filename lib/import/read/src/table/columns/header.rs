@@ -237,7 +237,8 @@ impl ColumnMatching {
 
     fn apply_corrections(&mut self, kind: TableKind, corrections: &TableCorrections) {
         for (at, heading) in self.headings.iter_mut().enumerate().filter(|(_, heading)| !heading.is_added_by_importer) {
-            let Some(meaning) = corrections.meaning(at, &heading.title) else { continue };
+            let Some(correction) = corrections.for_column(at, &heading.title) else { continue };
+            let meaning = correction.meaning;
             if meaning != heading.meaning() {
                 let meaning = meaning.filter(|meaning| ColumnMeaning::for_kind(kind).contains(meaning));
                 heading.sense =

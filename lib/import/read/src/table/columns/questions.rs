@@ -139,10 +139,11 @@ impl IdAndSexDetector {
             .headings
             .iter()
             .any(|it| it.meaning() == Some(ColumnMeaning::Id) && !it.key.contains(' ') && !it.is_corrected);
-        let first = self.first_rows.entry(id.clone()).or_insert_with(|| (name.clone(), time.clone()));
-        self.has_recurring_id |= first.1 != time;
+        let (first_name, first_time) =
+            self.first_rows.entry(id.clone()).or_insert_with(|| (name.clone(), time.clone()));
+        self.has_recurring_id |= *first_time != time;
         self.is_mixed |=
-            first.0 != name || !is_bare || value_by_meaning(table, row, ColumnMeaning::PatientId).is_some();
+            *first_name != name || !is_bare || value_by_meaning(table, row, ColumnMeaning::PatientId).is_some();
         self.is_mixed |= *self.ids.entry(name).or_insert_with(|| id.clone()) != id && !self.has_recurring_id;
     }
 

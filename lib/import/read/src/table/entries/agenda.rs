@@ -53,7 +53,8 @@ pub(crate) fn read_agenda_row(fields: &mut RowFields) -> Result<(), Problem> {
     if status == BookingStatus::Cancelled {
         fields.doubt.take_if(|doubt| matches!(doubt.fault, Fault::MayBeCancelled | Fault::DoubtfulColumn));
     }
-    let is_all_day = take_block_flag(fields, ColumnMeaningVariant::AllDay).0 && who.is_none();
+    let (is_marked_all_day, _) = take_block_flag(fields, ColumnMeaningVariant::AllDay);
+    let is_all_day = is_marked_all_day && who.is_none();
     let (start, end) = times::take_interval(fields, is_all_day)?;
     match &mut who {
         Some(who) if who.phone.is_empty() => who.phone = take_first_phone(fields),

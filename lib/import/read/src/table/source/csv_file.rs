@@ -120,7 +120,8 @@ struct Dialect {
 impl Dialect {
     /// Picks the separator that gives a line the most known titles, and failing that the most values.
     fn detect(lines: &[Line], declared: Option<u8>) -> Self {
-        let mut best = (0, Self { separator: declared.unwrap_or(b';'), width: 0, is_spaced: false, is_padded: false });
+        let mut best = Self { separator: declared.unwrap_or(b';'), width: 0, is_spaced: false, is_padded: false };
+        let mut most_known = 0;
         for line in lines {
             let text = String::from_utf8_lossy(&line.bytes);
             for separator in SEPARATORS.map(|usual| declared.unwrap_or(usual)) {
@@ -130,14 +131,14 @@ impl Dialect {
                     .iter()
                     .filter(|cell| !cell.contains([';', '\t', '|', ',']) && titles::is_known_title(cell))
                     .count();
-                if (known, cells.len()) > (best.0, best.1.width) {
+                if (known, cells.len()) > (most_known, best.width) {
                     let is_spaced = cells.iter().skip(1).all(|cell| cell.starts_with(' '));
                     let is_padded = cells.iter().any(|cell| cell.starts_with(' '));
-                    best = (known, Self { separator, width: cells.len(), is_spaced, is_padded });
+                    (most_known, best) = (known, Self { separator, width: cells.len(), is_spaced, is_padded });
                 }
             }
         }
-        best.1
+        best
     }
 
     /// Counts the values of a line, ignoring quotes. Punctuation in prose does not count as a separator.

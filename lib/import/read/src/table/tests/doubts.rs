@@ -7,7 +7,7 @@ const BOOKING: &str = "03/05/2077;09:00;Maria Silva;Ana Lima";
 
 /// Returns each entry's kind and its doubt.
 pub(super) fn doubts(outcome: TableResult) -> Vec<String> {
-    let told = |entry: ExportEntry| {
+    let describe = |entry: ExportEntry| {
         let kind = match entry.item.unwrap() {
             Item::Patient(_) => "patient".to_owned(),
             Item::Record(record) => record.kind,
@@ -22,7 +22,7 @@ pub(super) fn doubts(outcome: TableResult) -> Vec<String> {
             Some(Doubt::Dismissed) => format!("no {kind}"),
         }
     };
-    outcome.entries.unwrap().into_iter().map(told).collect()
+    outcome.entries.unwrap().into_iter().map(describe).collect()
 }
 
 fn doubts_after_corrections(text: &str, corrections: &str) -> Vec<String> {

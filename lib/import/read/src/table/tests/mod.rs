@@ -61,8 +61,8 @@ impl TableResult {
 
     /// Returns each entry's line and a short description.
     fn summary(self) -> Vec<String> {
-        let told = |entry: ExportEntry| {
-            let what = match entry.item {
+        let describe = |entry: ExportEntry| {
+            let description = match entry.item {
                 Err(problem) => format!("{:?}", problem.fault),
                 Ok(Item::Patient(patient)) => patient.name,
                 Ok(Item::Record(record)) => record.kind,
@@ -75,9 +75,9 @@ impl TableResult {
                 Ok(Item::Attachment(_)) => "Attachment".to_owned(),
                 Ok(other) => format!("{other:?}"),
             };
-            format!("{} {what}", entry.position.line)
+            format!("{} {description}", entry.position.line)
         };
-        self.entries.unwrap().into_iter().map(told).collect()
+        self.entries.unwrap().into_iter().map(describe).collect()
     }
 }
 

@@ -9,11 +9,13 @@ use crate::table::source::rows::{COLUMNS_MAX, Row, RowOrigin, RowSource};
 use std::io::{self, BufRead, Read, Seek};
 use std::ops::ControlFlow::{self, Continue};
 
-pub(crate) struct HtmlWorkbook<R>(pub(super) R);
+pub(crate) struct HtmlWorkbook<R> {
+    pub(super) file: R,
+}
 
 impl<R: Read + Seek> HtmlWorkbook<R> {
     pub(super) fn rows(&mut self) -> impl RowSource + '_ {
-        HtmlWorkbook(&mut self.0)
+        HtmlWorkbook { file: &mut self.file }
     }
 }
 
@@ -23,14 +25,14 @@ impl<R: Read + Seek> RowSource for HtmlWorkbook<R> {
     }
 
     fn garbled_line(&mut self) -> io::Result<Option<u32>> {
-        self.0.rewind()?;
+        self.file.rewind()?;
         // The lines of the markup are not those of the sheet.
-        Ok(garbled::first_garbled_line(Utf8Reader::new(&mut self.0))?.map(|_| 0))
+        Ok(garbled::first_garbled_line(Utf8Reader::new(&mut self.file))?.map(|_| 0))
     }
 
     fn visit_rows(&mut self, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> io::Result<()> {
-        self.0.rewind()?;
-        let mut text = Utf8Reader::new(&mut self.0);
+        self.file.rewind()?;
+        let mut text = Utf8Reader::new(&mut self.file);
         let mut page = HtmlTableParser::default();
         let mut piece = Vec::new();
         // Each piece is a tag without its `<`, and the text up to the next tag.

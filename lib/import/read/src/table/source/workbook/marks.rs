@@ -70,14 +70,15 @@ fn read_relationships(
         (_, Some(beside)) => format!("{}/{beside}", folder.rsplit_once('/').unwrap_or_default().0),
         _ => format!("{folder}/{target}"),
     };
-    let mut found = HashMap::new();
+    let mut relationships = HashMap::new();
     xml::visit_member(archive, &format!("{folder}/_rels/{file}.rels"), &mut |node| {
         if let Node::Open("Relationship", it) = node {
-            found.extend(it.attribute("Id").zip(it.attribute("Type").zip(it.attribute("Target").map(resolved))));
+            relationships
+                .extend(it.attribute("Id").zip(it.attribute("Type").zip(it.attribute("Target").map(resolved))));
         }
         Continue(())
     })?;
-    Ok(found)
+    Ok(relationships)
 }
 
 fn is_strike_enabled(strike: &xml::Element<'_>) -> bool {

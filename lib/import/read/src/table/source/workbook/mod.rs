@@ -48,7 +48,7 @@ impl<R: Read + Seek> Workbook<R> {
                     None => Self::Xlsx(Box::new(xlsx::Xlsx::open(archive)?)),
                 }
             }
-            _ => Self::Html(html::HtmlWorkbook(file)),
+            _ => Self::Html(html::HtmlWorkbook { file }),
         })
     }
 

@@ -71,8 +71,8 @@ impl<R: Read + Seek> RowSource for SheetRows<'_, R> {
         while let Some(cell) =
             catch_library_failure(|| reader.next_cell_with_formula_metadata()).map_err(invalid_data_error)?
         {
-            let line = cell.pos.0.saturating_add(1);
-            let column = cell.pos.1 as usize;
+            let (row_index, column) = cell.pos;
+            let (line, column) = (row_index.saturating_add(1), column as usize);
             if line < current {
                 return Err(invalid_data_error(Fault::Damaged));
             }

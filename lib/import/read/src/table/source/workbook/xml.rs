@@ -13,11 +13,13 @@ pub(super) enum Node<'a> {
     Text(&'a str),
 }
 
-pub(super) struct Element<'a>(&'a BytesStart<'a>);
+pub(super) struct Element<'a> {
+    start_tag: &'a BytesStart<'a>,
+}
 
 impl Element<'_> {
     pub(super) fn attribute(&self, name: &str) -> Option<String> {
-        let mut attributes = self.0.attributes();
+        let mut attributes = self.start_tag.attributes();
         let found =
             attributes.with_checks(false).map_while(Result::ok).find(|it| it.key.local_name().as_ref() == name)?;
         Some(unescape(&found.value).ok()?.into_owned())
@@ -49,7 +51,7 @@ fn visit_nodes(member: &mut dyn Read, visit: &mut dyn FnMut(Node<'_>) -> Control
         buffer.clear();
         let flow = match reader.read_event_into(&mut buffer).map_err(|_| Fault::Damaged)? {
             Event::Eof => return Ok(()),
-            Event::Start(start) => visit(Node::Open(start.local_name().as_ref(), Element(&start))),
+            Event::Start(start) => visit(Node::Open(start.local_name().as_ref(), Element { start_tag: &start })),
             Event::End(end) => visit(Node::Close(end.local_name().as_ref())),
             Event::Text(text) => visit(Node::Text(&text)),
             Event::CData(text) => visit(Node::Text(&text)),
