@@ -4,7 +4,7 @@ use crate::ImportError;
 use crate::client::UnreachableReason;
 use plantao_client::error::Error;
 use plantao_import_read::{
-    AttachmentLocation, Doubt, Export, ExportEntry, ExportPosition, Fault, Item, PartReadError, Phase,
+    AttachmentLocation, Export, ExportEntry, ExportPosition, Fault, Item, ItemDoubt, PartReadError, Phase,
 };
 use plantao_proto::imports::COMPARED_MAX;
 use std::ops::ControlFlow;
@@ -36,7 +36,7 @@ impl From<Error> for HaltReason {
 }
 
 /// An item with its place, and with the reader's doubt whether the source means it.
-pub(super) type ItemWithDoubt = (ExportPosition, Item, Option<Doubt>);
+pub(super) type ItemWithDoubt = (ExportPosition, Item, Option<ItemDoubt>);
 
 /// The entries of one phase. A thread reads one batch ahead, and ends when this is dropped.
 pub(super) struct BatchReader {

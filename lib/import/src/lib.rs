@@ -55,13 +55,13 @@ use item_ids::AssignedIds;
 use labels::SourceLabels;
 use ledger::OutcomeLedger;
 use matching::chart_lookup::SeenPhones;
-use matching::decisions::Decisions;
+use matching::decisions::PatientDecisions;
 use matching::possible_names::NameColumnCache;
 use matching::roster::PatientIndex;
 use matching::unlisted::ClusterPatientCache;
 use phases::bookings::missing::AgendaCoverage;
 use phases::consents::Objections;
-use phases::directory::Directory;
+use phases::directory::ClinicDirectory;
 use phases::directory::inactive::InactiveEntry;
 use phases::merges::SourceMerges;
 use plantao_client::connect::Cluster;
@@ -271,12 +271,12 @@ struct ImportRun<'a> {
     export: Arc<Export>,
     ledger: OutcomeLedger<'a>,
     labels: SourceLabels,
-    directory: Directory,
+    directory: ClinicDirectory,
     patient_index: PatientIndex,
     cluster_patients: ClusterPatientCache,
     possible_names: NameColumnCache,
     seen_phones: SeenPhones,
-    decisions: Decisions,
+    decisions: PatientDecisions,
     holds: HeldItems,
     history: SourceHistory,
     coverage: AgendaCoverage,

@@ -7,13 +7,13 @@ use super::item_ids::AssignedIds;
 use super::labels::SourceLabels;
 use super::ledger::{CountedItemKind, ItemError, OutcomeLedger};
 use super::matching::chart_lookup::SeenPhones;
-use super::matching::decisions::Decisions;
+use super::matching::decisions::PatientDecisions;
 use super::matching::possible_names::NameColumnCache;
 use super::matching::roster::PatientIndex;
 use super::matching::unlisted::ClusterPatientCache;
 use super::phases::bookings::missing::AgendaCoverage;
 use super::phases::consents::Objections;
-use super::phases::directory::Directory;
+use super::phases::directory::ClinicDirectory;
 use super::phases::merges::SourceMerges;
 use super::source::history::SourceHistory;
 use super::{ImportError, ImportOptions, ImportReport, ImportRun, Issue, OnProgress};
@@ -21,7 +21,9 @@ use crate::batches::{BatchReader, HaltReason, ItemWithDoubt};
 use crate::extract::lines::ExtractedStateStage;
 use plantao_client::connect::Cluster;
 use plantao_client::services::LINEARIZABLE;
-use plantao_import_read::{Doubt, Export, ExportEntry, ExportPosition, Fault, Item, PartReadError, Phase, ReadStatus};
+use plantao_import_read::{
+    Export, ExportEntry, ExportPosition, Fault, Item, ItemDoubt, PartReadError, Phase, ReadStatus,
+};
 use std::collections::HashSet;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -99,12 +101,12 @@ impl<'a> ImportRun<'a> {
             export,
             ledger,
             labels: SourceLabels::for_source(client.options.source.clone()),
-            directory: Directory::default(),
+            directory: ClinicDirectory::default(),
             patient_index: PatientIndex::default(),
             cluster_patients: ClusterPatientCache::default(),
             possible_names: NameColumnCache::default(),
             seen_phones: SeenPhones::default(),
-            decisions: Decisions::from_options(&client.options),
+            decisions: PatientDecisions::from_options(&client.options),
             holds: HeldItems::default(),
             history: SourceHistory::default(),
             coverage: AgendaCoverage::default(),
@@ -198,7 +200,7 @@ impl<'a> ImportRun<'a> {
                     self.coverage.has_unread_rows |= batches.phase == Phase::Appointments;
                     problem
                 }
-                (Ok(item), Some(Doubt::Meaning(problem))) => {
+                (Ok(item), Some(ItemDoubt::Meaning(problem))) => {
                     Box::pin(self.report_held_item_if_stored(position, &item, &ItemError::Problem(problem))).await;
                     if let Item::Booking(booking) = &item {
                         self.track_held_booking(booking);

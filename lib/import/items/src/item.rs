@@ -70,7 +70,7 @@ pub struct ExportEntry {
     /// Values that were left out of the item. They stay in its document.
     pub set_aside: Vec<Problem>,
     /// Why the item must not be imported as it is.
-    pub doubt: Option<Doubt>,
+    pub doubt: Option<ItemDoubt>,
     /// The patients whose charts may lack a FHIR resource that cannot be imported.
     pub affected_patients: Vec<PatientRef>,
 }
@@ -83,7 +83,7 @@ impl ExportEntry {
 
 /// A reader's uncertainty about an item.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Doubt {
+pub enum ItemDoubt {
     /// The item is ambiguous. It is held until a correction says what it means.
     Meaning(Problem),
     /// The item is a record that the source may or may not mean. A clinician decides in the chart.
@@ -420,7 +420,7 @@ pub enum AttachmentLocation {
 #[derive(Debug)]
 pub struct AttachmentContent {
     /// The bytes to upload.
-    pub body: Body,
+    pub body: AttachmentBody,
     /// The size of the body.
     pub bytes: u64,
     /// The digest of the whole body.
@@ -437,7 +437,7 @@ pub struct AttachmentContent {
 
 /// Bytes that can be read at any offset.
 #[derive(Debug)]
-pub enum Body {
+pub enum AttachmentBody {
     /// The file itself, or an anonymous temporary copy of a large archive member.
     File(std::fs::File),
     /// In memory.

@@ -17,7 +17,7 @@ use plantao_net::id::Id;
 use plantao_proto::public::v1;
 use std::collections::{BTreeSet, HashMap};
 
-pub(crate) struct Decisions {
+pub(crate) struct PatientDecisions {
     /// The decided chart, by the label of a reference. `None` if nobody has decided.
     known: HashMap<String, Option<ChartRef>>,
     /// The keys of the caller's decisions that have not matched a patient yet.
@@ -26,7 +26,7 @@ pub(crate) struct Decisions {
     pub(crate) first_registrations: HashMap<Id, Id>,
 }
 
-impl Decisions {
+impl PatientDecisions {
     pub(crate) fn from_options(options: &ImportOptions) -> Self {
         Self {
             known: HashMap::new(),

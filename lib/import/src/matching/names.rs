@@ -5,7 +5,7 @@ use plantao_net::normalize::fold_case_and_accents;
 
 /// Name particles, which are no evidence because almost every name has them.
 pub(super) const PARTICLES: [&str; 6] = ["de", "da", "do", "das", "dos", "e"];
-const COURTESIES: [&str; 3] = ["sr", "sra", "srta"];
+const COURTESY_TITLES: [&str; 3] = ["sr", "sra", "srta"];
 /// A longer word before a full stop is the end of a sentence, not an abbreviation.
 const ABBREVIATION_CHARS_MAX: usize = 4;
 /// Replaces an accented letter that an earlier export has lost, as in `Jo�o`.
@@ -48,7 +48,7 @@ fn words_of(folded: &str) -> Vec<String> {
         ("jr", _) => Some("junior".to_owned()),
         ("mª", _) => Some("maria".to_owned()),
         (bare, false) if PARTICLES.contains(&bare) => None,
-        (bare, _) if COURTESIES.contains(&bare) => None,
+        (bare, _) if COURTESY_TITLES.contains(&bare) => None,
         (bare, has_stop) if bare.chars().count() <= if has_stop { ABBREVIATION_CHARS_MAX } else { 1 } => {
             Some(format!("{bare}."))
         }

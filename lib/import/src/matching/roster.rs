@@ -16,7 +16,7 @@ use std::sync::OnceLock;
 /// Limit on the namesakes that are compared. A name with more namesakes identifies nobody.
 const NAMESAKES_MAX: usize = 1_000;
 /// In the index, this means that several patients share the key. In a member, it ends the list of namesakes.
-const NONE: u32 = u32::MAX;
+const NO_MEMBER: u32 = u32::MAX;
 
 /// The outcome of the patient phase for one patient.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -162,9 +162,9 @@ impl PatientIndex {
         };
         for alias in &patient.aliases {
             self.index_by(PatientIndexKeyKind::Alias, alias, number);
-            self.index.insert(alias_system_index_key(alias), NONE);
+            self.index.insert(alias_system_index_key(alias), NO_MEMBER);
         }
-        let (mut twin, mut earlier_namesake) = (None, NONE);
+        let (mut twin, mut earlier_namesake) = (None, NO_MEMBER);
         if !is_replaced {
             let is_alike = |other: &&IndexedPatient| self.identity(other).resembles(&persona);
             let has_other_cpf = |other: &IndexedPatient| {
@@ -180,7 +180,7 @@ impl PatientIndex {
             earlier_namesake = self
                 .index
                 .insert(index_key(PatientIndexKeyKind::Name, &comparison_key(&patient.name)), number)
-                .unwrap_or(NONE);
+                .unwrap_or(NO_MEMBER);
         }
         self.names.push_str(&persona.names);
         self.members.push(IndexedPatient {
@@ -220,7 +220,7 @@ impl PatientIndex {
     fn index_by(&mut self, by: PatientIndexKeyKind, text: &str, number: u32) {
         if !text.is_empty() {
             let noted = self.index.entry(index_key(by, text)).or_insert(number);
-            *noted = if *noted == number { number } else { NONE };
+            *noted = if *noted == number { number } else { NO_MEMBER };
         }
     }
 

@@ -19,8 +19,8 @@ use plantao_client::error::Error;
 use plantao_client::images;
 use plantao_client::images::{FileSource, ImageSource, NO_CONSENT, NewDocument, NewImage, PutError, PutOptions};
 use plantao_import_read::{
-    Attachment, AttachmentContent, AttachmentLocation, AttachmentOwner, Body, ExportPosition, Fault, Item, PatientRef,
-    Phase,
+    Attachment, AttachmentBody, AttachmentContent, AttachmentLocation, AttachmentOwner, ExportPosition, Fault, Item,
+    PatientRef, Phase,
 };
 use plantao_net::id::{Id, LabelKind};
 use plantao_net::time::{TIME_MS_MAX, TIME_MS_MIN, unix_ms};
@@ -31,7 +31,7 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 /// The number of concurrent uploads. A few keep links and disks busy, and each holds a few MiB.
-const CONCURRENCY: usize = 4;
+const UPLOADS_AT_ONCE: usize = 4;
 /// Limit on the patients whose consents and images are cached. One patient's files are usually adjacent.
 const PATIENTS_MAX: usize = 1_000;
 
@@ -100,7 +100,7 @@ impl ImportRun<'_> {
                 }
             }
             for ((kind, position, lacks_consent, marker), outcome) in
-                sent.into_iter().zip(run_concurrently(jobs, CONCURRENCY).await)
+                sent.into_iter().zip(run_concurrently(jobs, UPLOADS_AT_ONCE).await)
             {
                 if let Some((label, chart)) = marker.filter(|_| outcome.is_err()) {
                     self.holds.queue_chart_markers(&label, &[chart], v1::HeldReason::Unread);
@@ -439,8 +439,8 @@ impl ImportRun<'_> {
 impl Upload {
     async fn send(self, client: &ImportClient, kind: CountedItemKind) -> ItemOutcome {
         let source: Arc<dyn ImageSource> = match self.content.body {
-            Body::Memory(bytes) => Arc::new(bytes),
-            Body::File(file) => Arc::new(FileSource::new(file).map_err(|_| Fault::NoFile)?),
+            AttachmentBody::Memory(bytes) => Arc::new(bytes),
+            AttachmentBody::File(file) => Arc::new(FileSource::new(file).map_err(|_| Fault::NoFile)?),
         };
         let Some(writer) = client.writer().await? else { return Ok(ItemChange::New) };
         let options = PutOptions {

@@ -16,7 +16,7 @@ use plantao_import_read::{Column, ColumnMeaning};
 use plantao_net::id::Id;
 use plantao_proto::public::v1::{self, AppointmentState};
 
-const ID: &str = "Código";
+const ID_TITLE: &str = "Código";
 
 async fn check_booking_columns(client: &ImportClient, columns: &[Column], item: &BookingItem) -> Result<(), ItemError> {
     let stored = bookings::read_stored_booking(client, &item.finding.id).await?;
@@ -69,7 +69,7 @@ impl ImportRun<'_> {
         let watch = |title, is_there| {
             Some((title, self.agenda_trait_digest(item.position, &item.query.unit_id, title)?, is_there))
         };
-        Some([watch(ID, item.has_own_id)?, watch("Situação", has_status)?, watch("Unidade", !blanks.unit)?])
+        Some([watch(ID_TITLE, item.has_own_id)?, watch("Situação", has_status)?, watch("Unidade", !blanks.unit)?])
     }
 
     /// Returns the titles of the tracked columns in which this row lacks a value, although all earlier rows of its unit had one.
@@ -125,7 +125,7 @@ impl ImportRun<'_> {
             self.ledger.count_outcome(
                 CountedItemKind::Booking,
                 item.position,
-                Err(ItemError::LostColumns(ID.to_owned())),
+                Err(ItemError::LostColumns(ID_TITLE.to_owned())),
             );
         }
         let (client, export) = (self.client, &*self.export);

@@ -47,10 +47,10 @@ impl SourceMerges {
             kind: Option<String>,
         }
         #[derive(Deserialize)]
-        struct Body {
+        struct PatientLinks {
             link: Vec<FhirLink>,
         }
-        let links = serde_json::from_slice::<Body>(&patient.document).map_or(Vec::new(), |body| body.link);
+        let links = serde_json::from_slice::<PatientLinks>(&patient.document).map_or(Vec::new(), |body| body.link);
         for link in links.iter().take(CHAIN_MAX) {
             let other = link.other.as_ref().and_then(|other| referenced_id(other.reference.as_deref()?, "Patient"));
             let (duplicate, main) = match (link.kind.as_deref(), other) {

@@ -16,8 +16,8 @@ const AFFIRMATIONS: &str = "tem tenho teve tive possui possuo sou refere relata 
 /// People who may answer for the patient. They are not fillers, because "mãe não tem" says nothing of the patient.
 const INFORMANTS: &str = "mae pai responsavel acompanhante familiar genitora";
 /// Prefixes of words about an allergy, and of words about the speciality. APLV is the allergy to cow's milk.
-const MENTIONS: [&str; 5] = ["alerg", "allerg", "anafil", "anaphyl", "aplv"];
-const SPECIALITY: [&str; 4] = ["alergo", "alergist", "allergo", "allergist"];
+const ALLERGY_PREFIXES: [&str; 5] = ["alerg", "allerg", "anafil", "anaphyl", "aplv"];
+const SPECIALITY_PREFIXES: [&str; 4] = ["alergo", "alergist", "allergo", "allergist"];
 /// Stems that mark an allergy title, at the start of a word or inside one, as in a database's `TEMALERGIA`.
 const IN_TITLES: [&str; 7] = ["alerg", "allerg", "anafil", "anaphyl", "hipersensib", "intoleran", "reacao"];
 
@@ -51,7 +51,7 @@ pub fn mentions_allergy(text: &str) -> bool {
     let may = text.as_bytes().windows(2).any(is_pair);
     let begins = |starts: &[&str], word: &str| starts.iter().any(|start| word.starts_with(start));
     let mentions = |sentence: &str| {
-        comparison_key(sentence).split(' ').any(|it| begins(&MENTIONS, it) && !begins(&SPECIALITY, it))
+        comparison_key(sentence).split(' ').any(|it| begins(&ALLERGY_PREFIXES, it) && !begins(&SPECIALITY_PREFIXES, it))
     };
     may && text.split(['.', ';', '\n']).any(|sentence| mentions(sentence) && !denies_allergy(sentence))
 }

@@ -12,9 +12,9 @@ use std::collections::BTreeMap;
 pub const COLUMN_URL: &str = "urn:plantao:column";
 
 /// The columns in which the importer repeats the time and the confirmation of a booking.
-const REPEATED: [&str; 3] = ["Início", "Fim", "Confirmado"];
+const REPEATED_TITLES: [&str; 3] = ["Início", "Fim", "Confirmado"];
 /// The members in which a source says more about a booking than its slot, its state and its service.
-const DETAILS: [&str; 7] =
+const DETAIL_MEMBERS: [&str; 7] =
     ["basedOn", "comment", "contained", "patientInstruction", "reasonCode", "reasonReference", "supportingInformation"];
 
 /// The members of a resource, each in its own text.
@@ -72,7 +72,7 @@ fn restore_columns_unless(resource: &mut Members, stored: &Members, replaces: im
 /// The titles and values that only this resource holds.
 pub fn extra_columns(resource: &Value) -> impl Iterator<Item = (&str, &str)> {
     let all = resource["extension"].as_array().into_iter().flatten().filter_map(parse_column_extension);
-    all.filter(|(title, _)| !REPEATED.contains(title))
+    all.filter(|(title, _)| !REPEATED_TITLES.contains(title))
 }
 
 /// Returns a booking's details beyond its slot, state and service, as a text that is equal for equal details. The order of
@@ -81,7 +81,7 @@ pub fn booking_details(document: &[u8]) -> String {
     let resource: Value = serde_json::from_slice(document).unwrap_or_default();
     let mut columns = Vec::from_iter(extra_columns(&resource));
     columns.sort_unstable();
-    let mut details = json!([columns, DETAILS.map(|name| &resource[name])]);
+    let mut details = json!([columns, DETAIL_MEMBERS.map(|name| &resource[name])]);
     details.sort_all_objects();
     details.to_string()
 }

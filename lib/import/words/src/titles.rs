@@ -8,12 +8,13 @@ use std::sync::LazyLock;
 /// No title is longer, so a longer text is not looked up.
 const TITLE_BYTES_MAX: usize = 120;
 /// Words that do not change what a title means: articles, and hints on how to fill the column in.
-const NOISE: &str = "de do da dos o a e s of the em dd mm aa aaaa yyyy hh min minutos com ddd obrigatorio opcional";
+const IGNORED_WORDS: &str =
+    "de do da dos o a e s of the em dd mm aa aaaa yyyy hh min minutos com ddd obrigatorio opcional";
 /// The words for a patient in a title.
 pub const PATIENT_WORDS: [&str; 4] = ["paciente", "patient", "cliente", "client"];
 
 /// Parts of a registration that have no meaning of their own.
-const ADMINISTRATIVE: &str = "numero, complemento, bairro, cidade, municipio, estado, uf, cep, pais, rg, cns, ddd, carteirinha, \
+const ADMINISTRATIVE_TITLES: &str = "numero, complemento, bairro, cidade, municipio, estado, uf, cep, pais, rg, cns, ddd, carteirinha, \
                               data de cadastro";
 
 /// Puts a bare "Nome", which may be anybody's, behind every title that names the patient.
@@ -114,7 +115,7 @@ fn lookup_keys(title: &str) -> [String; 2] {
         other => other,
     };
     let mut essential: Vec<&str> =
-        words.split(' ').filter(|word| !NOISE.split(' ').any(|noise| noise == *word)).map(full).collect();
+        words.split(' ').filter(|word| !IGNORED_WORDS.split(' ').any(|noise| noise == *word)).map(full).collect();
     // "id_paciente" and "paciente_id" are the same.
     essential.sort_unstable();
     [words.replace(' ', ""), essential.concat()]
@@ -178,7 +179,7 @@ pub fn address_book_title_meaning(title: &str) -> Option<ColumnTitleMeaning> {
 /// Whether a column that is kept with a registration holds nothing clinical, as far as its title can show that.
 pub fn is_administrative(title: &str) -> bool {
     use ColumnMeaning::*;
-    let is_listed = ADMINISTRATIVE.split(", ").any(|known| known == comparison_key(title));
+    let is_listed = ADMINISTRATIVE_TITLES.split(", ").any(|known| known == comparison_key(title));
     let is_known = title_meaning_in_table(title, TableKind::Patients)
         .or_else(|| address_book_title_meaning(title))
         .is_some_and(|it| {

@@ -24,7 +24,7 @@ const MONTHS: [[&str; 2]; 12] = [
 ];
 /// Filler words around a date, which are ignored. Their abbreviations are ignored too.
 #[rustfmt::skip]
-const FILLERS: [&str; 19] = [
+const FILLER_WORDS: [&str; 19] = [
     "de", "as", "at", "of", "feira", "domingo", "segunda", "terca", "quarta", "quinta", "sexta", "sabado",
     "sunday", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday",
 ];
@@ -182,7 +182,7 @@ fn start_of_time(text: &str) -> Option<usize> {
 /// The day, and whether its year has two digits.
 fn read_day(text: &str, order: DateOrder) -> Option<(Date, bool)> {
     let key = comparison_key(text);
-    let is_filler = |word: &str| word.len() > 1 && FILLERS.iter().any(|filler| filler.starts_with(word));
+    let is_filler = |word: &str| word.len() > 1 && FILLER_WORDS.iter().any(|filler| filler.starts_with(word));
     let words: Vec<&str> = key.split(' ').filter(|word| !is_filler(word)).collect();
     let in_order = |first, second, year| match order {
         DateOrder::DayFirst => date_from_parts(year, second, first),

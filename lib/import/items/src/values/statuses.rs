@@ -19,14 +19,14 @@ const PHRASES: [(BookingStatus, &str); 6] = [
     (BookingStatus::Closed, "atendid*, realizad*, finalizad*, concluid*, compareceu, encerrad*, executad*, fulfilled, completed, finished, \
                       attended, closed, done"),
 ];
-const NOUNS: [&str; 5] = ["paciente", "cliente", "consulta", "atendimento", "agendamento"];
+const SUBJECT_NOUNS: [&str; 5] = ["paciente", "cliente", "consulta", "atendimento", "agendamento"];
 /// Words that begin a remark on who changed the status, or how.
-const REMARKS: [&str; 7] = ["pelo", "pela", "por", "via", "by", "com", "sem"];
+const REMARK_STARTS: [&str; 7] = ["pelo", "pela", "por", "via", "by", "com", "sem"];
 
 /// Parses the status of a booking, in Portuguese or English, or as FHIR writes it.
 pub fn parse_status(text: &str) -> Option<BookingStatus> {
     let key = comparison_key(text);
-    let words: Vec<&str> = key.split(' ').skip_while(|word| NOUNS.contains(word)).collect();
+    let words: Vec<&str> = key.split(' ').skip_while(|word| SUBJECT_NOUNS.contains(word)).collect();
     let (status, rest) = leading_status(&words)?;
     let has_further = || (0..rest.len()).any(|at| leading_status(&rest[at..]).is_some());
     match (rest.first(), leading_status(rest)) {
@@ -36,7 +36,9 @@ pub fn parse_status(text: &str) -> Option<BookingStatus> {
             Some(status)
         }
         // "Aguardando por exames" does not say that the patient is here.
-        (Some(word), _) if REMARKS.contains(word) && status != BookingStatus::Arrived && !has_further() => Some(status),
+        (Some(word), _) if REMARK_STARTS.contains(word) && status != BookingStatus::Arrived && !has_further() => {
+            Some(status)
+        }
         _ => None,
     }
 }

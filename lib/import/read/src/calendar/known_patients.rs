@@ -15,7 +15,7 @@ const RELATIVES: &[&str] = &[
     "irma", "irmao", "avo", "tia", "tio", "amiga", "amigo", "namorada", "namorado", "bebe", "rn", "responsavel", "resp",
     "acompanhante", "indicacao", "indicado", "indicada",
 ];
-const CROSSES: [char; 4] = ['❌', '✖', '🚫', '⛔'];
+const CROSS_MARKS: [char; 4] = ['❌', '✖', '🚫', '⛔'];
 
 /// A known patient found in the title of an event.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -59,7 +59,7 @@ pub fn find_patient_in_title(title: &str, is_known: &dyn Fn(&str) -> bool) -> Op
     let is_called_off = matches!(status, Some(BookingStatus::Cancelled | BookingStatus::NoShow));
     let doubt = match () {
         () if others || has(RELATIVES) || may_extend_name(title, &words, &first) => Some(Fault::AmbiguousPatient),
-        () if !is_called_off && (has(CANCELLING_WORDS) || title.contains(CROSSES)) => Some(Fault::MayBeCancelled),
+        () if !is_called_off && (has(CANCELLING_WORDS) || title.contains(CROSS_MARKS)) => Some(Fault::MayBeCancelled),
         () => None,
     };
     Some(TitleMatch { name: name.to_owned(), service: subject::service_without_name("", &parts), status, doubt })

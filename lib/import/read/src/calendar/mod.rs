@@ -16,7 +16,7 @@ pub use known_patients::{TitleMatch, find_patient_in_title};
 pub(crate) use subject::{CANCELLING_WORDS, EventSubject};
 
 use crate::fault::{Fault, Problem};
-use crate::item::{Booking, BookingStatus, DirectoryRef, Doubt, ExportEntry, ExportPosition, Item, Phase};
+use crate::item::{Booking, BookingStatus, DirectoryRef, ExportEntry, ExportPosition, Item, ItemDoubt, Phase};
 use crate::values::{self, NAME_CHARS_MAX};
 use crate::{APPOINTMENT_DOCUMENT_BYTES_MAX, EntrySink};
 use bytes::Bytes;
@@ -176,7 +176,7 @@ impl CalendarReader<'_, '_> {
             ExportPosition { part: self.part, line },
             booking.map(Item::Booking).map_err(Problem::from),
         );
-        let doubt = is_premature.then(|| Doubt::Meaning(Fault::FutureStatus.into()));
+        let doubt = is_premature.then(|| ItemDoubt::Meaning(Fault::FutureStatus.into()));
         let entry = ExportEntry { set_aside: set_aside.to_vec(), doubt, ..entry };
         (self.sink)(Phase::Appointments, entry).map_break(|()| StopReason::SinkStopped)
     }

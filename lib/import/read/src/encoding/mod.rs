@@ -15,7 +15,7 @@ const CHUNK_BYTES: u64 = 64 << 10;
 /// The detector sees only this many words with accents, because it tries every byte in 27 encodings.
 const SAMPLE_WORDS: usize = 200;
 /// The bytes that have no character in Windows-1252.
-const UNASSIGNED: [u8; 5] = [0x81, 0x8d, 0x8f, 0x90, 0x9d];
+const UNASSIGNED_BYTES: [u8; 5] = [0x81, 0x8d, 0x8f, 0x90, 0x9d];
 
 /// The text of `R` as UTF-8.
 pub(crate) struct Utf8Reader<R> {
@@ -97,7 +97,7 @@ fn guess_encoding(text: &[u8]) -> &'static Encoding {
         return UTF_8;
     }
     let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
-    for word in others.into_iter().filter(|word| !word.iter().any(|byte| UNASSIGNED.contains(byte))) {
+    for word in others.into_iter().filter(|word| !word.iter().any(|byte| UNASSIGNED_BYTES.contains(byte))) {
         detector.feed(word, false);
     }
     // Brazil's domain makes the detector expect a Western encoding.

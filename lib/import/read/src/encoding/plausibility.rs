@@ -6,10 +6,10 @@ use encoding_rs::{Encoding, MACINTOSH, WINDOWS_1252};
 use oem_cp::code_table::DECODING_TABLE_CP850;
 use std::sync::LazyLock;
 
-const USUAL: i8 = 0;
-const RARE: i8 = 1;
-const ODD: i8 = 2;
-const IMPOSSIBLE: i8 = 4;
+const USUAL_PENALTY: i8 = 0;
+const RARE_PENALTY: i8 = 1;
+const ODD_PENALTY: i8 = 2;
+const IMPOSSIBLE_PENALTY: i8 = 4;
 
 /// The code pages in which Excel saves a table.
 #[derive(Clone, Copy)]
@@ -38,7 +38,7 @@ impl CodePage {
         let decode = |byte: Option<&u8>| byte.map_or('\n', |byte| self.decode(*byte));
         let context = Neighbours { before, after, previous: decode(before.last()), next: decode(after.first()) };
         match self.decode(line[at]) {
-            letter if is_letter(letter) => context.rate_letter(letter).min(IMPOSSIBLE),
+            letter if is_letter(letter) => context.rate_letter(letter).min(IMPOSSIBLE_PENALTY),
             sign => context.rate_sign(sign),
         }
     }
@@ -57,16 +57,16 @@ impl Neighbours<'_> {
         let lower = |it: char| it.to_lowercase().next().filter(|_| is_letter(it)).unwrap_or(' ');
         let (previous, next) = (lower(self.previous), lower(self.next));
         let spelling = match (previous, lower(letter), next) {
-            (' ', 'à', ' ' | 's' | 'q') | (' ', 'é', ' ') => USUAL,
-            (' ', 'á' | 'ó' | 'ô' | 'ø', ' ') => RARE,
-            (' ', _, ' ') => IMPOSSIBLE,
+            (' ', 'à', ' ' | 's' | 'q') | (' ', 'é', ' ') => USUAL_PENALTY,
+            (' ', 'á' | 'ó' | 'ô' | 'ø', ' ') => RARE_PENALTY,
+            (' ', _, ' ') => IMPOSSIBLE_PENALTY,
             (' ', 'é', _) => usual_or_rare_score(letter == 'É' || self.precedes_any("p b d g tic tn ter. ra ri s.")),
             (' ', 'ê', _) => usual_or_rare_score("xnm".contains(next)),
             (' ', 'í', _) => usual_or_rare_score(self.precedes_any("nd ng nt ri ca co si sq ta go mp do li")),
             (' ', 'ú', _) => usual_or_rare_score("lmntrv".contains(next)),
-            (' ', 'ã' | 'õ' | 'ç', _) | ('a', 'ê', _) | (_, 'ú', 'u') | (_, 'á', 'a' | 'o') => ODD,
+            (' ', 'ã' | 'õ' | 'ç', _) | ('a', 'ê', _) | (_, 'ú', 'u') | (_, 'á', 'a' | 'o') => ODD_PENALTY,
             (_, 'á', 'e') => usual_or_odd_score(self.precedes_any("ez en")),
-            (_, 'ä', 'e') => RARE,
+            (_, 'ä', 'e') => RARE_PENALTY,
             (_, 'í', 'e') => usual_or_odd_score(self.precedes_any("eis")),
             (_, 'í', 'n') => usual_or_rare_score(!self.precedes_any("nci")),
             (_, 'á', ' ') => usual_or_rare_score(!self.follows_any("a e ei os es as is el or")),
@@ -75,7 +75,7 @@ impl Neighbours<'_> {
                 usual_or_rare_score("aeou".contains(previous) && !self.follows_any("gu qu"))
             }
             (_, 'ô', ' ') => usual_or_rare_score("vblr".contains(previous)),
-            (_, 'ú' | 'à', ' ') | ('a', 'é', _) => RARE,
+            (_, 'ú' | 'à', ' ') | ('a', 'é', _) => RARE_PENALTY,
             (_, 'ú', _) => usual_or_rare_score(
                 "ajln".contains(previous) || self.precedes_any("sc si st bl bi be vi rg ni nc lt pl do"),
             ),
@@ -87,11 +87,11 @@ impl Neighbours<'_> {
                 self.follows_any("a u re me be vi osti li di ri mo co po ro mar for ter ber en an al"),
             ),
             (_, 'ç', _) => usual_or_odd_score("aeiounrlcp".contains(previous) && "auãõáâóôú".contains(next)),
-            (_, 'á' | 'é' | 'ê' | 'í' | 'ó' | 'ô', _) => USUAL,
-            (_, 'à' | 'ì' | 'ò' | 'ù' | 'û' | 'ÿ' | 'ý' | 'ð' | 'þ', 'a'..) => ODD,
-            ('b'..='d' | 'j'..='n' | 'r', 'š' | 'ž', 'h' | 'l'..='n' | 'r' | 't' | 'd') => ODD,
+            (_, 'á' | 'é' | 'ê' | 'í' | 'ó' | 'ô', _) => USUAL_PENALTY,
+            (_, 'à' | 'ì' | 'ò' | 'ù' | 'û' | 'ÿ' | 'ý' | 'ð' | 'þ', 'a'..) => ODD_PENALTY,
+            ('b'..='d' | 'j'..='n' | 'r', 'š' | 'ž', 'h' | 'l'..='n' | 'r' | 't' | 'd') => ODD_PENALTY,
             (_, 'œ', _) => usual_or_odd_score(next == 'u'),
-            ('a' | 'e' | 'i' | 'o' | 'u', 'ñ', 'a' | 'e' | 'i' | 'o') => USUAL,
+            ('a' | 'e' | 'i' | 'o' | 'u', 'ñ', 'a' | 'e' | 'i' | 'o') => USUAL_PENALTY,
             _ => usual_or_rare_score(self.is_in_foreign_word()),
         };
         // Programs that change only the case of ASCII letters write "JOãO" and "JosÉ", so a wrong case proves little.
@@ -99,9 +99,9 @@ impl Neighbours<'_> {
             let follows_capitals = matches!(self.before, [.., b'A'..=b'Z', b'A'..=b'Z']);
             usual_or_rare_score(!self.next.is_ascii_uppercase() && !follows_capitals)
         } else if previous != ' ' && (self.previous.is_ascii_lowercase() || self.next.is_ascii_lowercase()) {
-            if "ÁÂÃÇÉÊÍÓÔÕÚÑÜ".contains(letter) { RARE } else { IMPOSSIBLE }
+            if "ÁÂÃÇÉÊÍÓÔÕÚÑÜ".contains(letter) { RARE_PENALTY } else { IMPOSSIBLE_PENALTY }
         } else {
-            USUAL
+            USUAL_PENALTY
         };
         spelling + case + usual_or_odd_score(!self.previous.is_ascii_digit())
     }
@@ -124,25 +124,25 @@ impl Neighbours<'_> {
                 usual_or_rare_score(follows_digit || ends_word != begins_word)
                     + usual_or_odd_score(self.may_abbreviate())
             }
-            '…' => RARE,
-            '‘' | '\u{ad}' if ends_word => RARE,
-            _ if ends_word && begins_word => IMPOSSIBLE,
+            '…' => RARE_PENALTY,
+            '‘' | '\u{ad}' if ends_word => RARE_PENALTY,
+            _ if ends_word && begins_word => IMPOSSIBLE_PENALTY,
             '÷' => usual_or_odd_score(!begins_word),
-            '”' | '±' | '×' | '≤' | '≥' | '®' => USUAL,
-            '™' | '´' => RARE,
+            '”' | '±' | '×' | '≤' | '≥' | '®' => USUAL_PENALTY,
+            '™' | '´' => RARE_PENALTY,
             '²' | '³' => usual_or_odd_score(follows_digit || self.follows_any("m")),
             '‘' | '“' | '•' | '©' => usual_or_odd_score(!ends_word),
-            '«' | '»' | '¨' => ODD,
-            _ if ends_word => IMPOSSIBLE,
+            '«' | '»' | '¨' => ODD_PENALTY,
+            _ if ends_word => IMPOSSIBLE_PENALTY,
             'µ' => usual_or_odd_score(self.precedes_any("g. s. l. m. a. v. ui. mol")),
             '·' => usual_or_rare_score(!begins_word && !matches!(self.before, [.., b'A'..=b'Z', b' '])),
-            '¡' | '¿' if begins_word => RARE,
-            _ if begins_word => IMPOSSIBLE,
-            '€' | '½' => USUAL,
+            '¡' | '¿' if begins_word => RARE_PENALTY,
+            _ if begins_word => IMPOSSIBLE_PENALTY,
+            '€' | '½' => USUAL_PENALTY,
             '¼' | '¾' => usual_or_rare_score(!follows_digit),
-            '§' | '†' if !follows_digit => RARE,
-            '£' | '‰' => RARE,
-            _ => IMPOSSIBLE,
+            '§' | '†' if !follows_digit => RARE_PENALTY,
+            '£' | '‰' => RARE_PENALTY,
+            _ => IMPOSSIBLE_PENALTY,
         }
     }
 
@@ -189,9 +189,9 @@ fn is_letter(it: char) -> bool {
 }
 
 const fn usual_or_rare_score(is_usual: bool) -> i8 {
-    if is_usual { USUAL } else { RARE }
+    if is_usual { USUAL_PENALTY } else { RARE_PENALTY }
 }
 
 const fn usual_or_odd_score(is_usual: bool) -> i8 {
-    if is_usual { USUAL } else { ODD }
+    if is_usual { USUAL_PENALTY } else { ODD_PENALTY }
 }

@@ -18,7 +18,7 @@ use crate::media;
 use crate::outline::{PartOutline, ReadStatus};
 use crate::recognise::FileType;
 use crate::table::Corrections;
-use part::{Part, PartReader, ReadMeter, SourceOpener};
+use part::{ExportPart, PartReader, ReadMeter, SourceOpener};
 use paths::PathIndex;
 use plantao_fhir_read::FhirReader;
 use std::fs::File;
@@ -52,7 +52,7 @@ pub struct PartReadError {
 pub struct Export {
     outlines: Vec<PartOutline>,
     /// One part per outline.
-    parts: Vec<Part>,
+    parts: Vec<ExportPart>,
     paths: PathIndex,
     /// The index of the first part of each file in `paths`.
     first_parts: Vec<u32>,
@@ -123,7 +123,7 @@ impl Export {
         is_wanted: &dyn Fn(u32) -> bool,
         visit: &mut dyn FnMut(PatientRef) -> ControlFlow<()>,
     ) {
-        if let Some(Part {
+        if let Some(ExportPart {
             source: Some(source),
             reader: PartReader::Table(listing) | PartReader::Unread(listing),
             ..
@@ -133,7 +133,7 @@ impl Export {
             // Errors are ignored: the table is already reported, and a changed file names no patient.
             let _ = opener
                 .with_rows(source, listing.sheet, &mut |rows| listing.table.for_each_patient(rows, is_wanted, visit));
-        } else if let Some(Part { source: Some(source), reader: PartReader::Fhir(standard), .. }) =
+        } else if let Some(ExportPart { source: Some(source), reader: PartReader::Fhir(standard), .. }) =
             self.parts.get(part as usize)
         {
             let mut sink = |_, entry: ExportEntry| entry.affected_patients.into_iter().try_for_each(&mut *visit);
@@ -245,7 +245,8 @@ impl Export {
     /// # Errors
     /// The part is not an imported table, its file has changed, or `out` fails.
     pub fn write_refused_rows(&self, part: u32, rows: &[(u32, String)], out: &mut dyn Write) -> io::Result<()> {
-        let Some(Part { source: Some(source), reader: PartReader::Table(listing), .. }) = self.parts.get(part as usize)
+        let Some(ExportPart { source: Some(source), reader: PartReader::Table(listing), .. }) =
+            self.parts.get(part as usize)
         else {
             return Err(io::Error::new(io::ErrorKind::InvalidInput, "only the rows of a table can be written back"));
         };
@@ -255,7 +256,7 @@ impl Export {
 
     /// Passes all entries of a part to `sink`. An error has the fault and its line number, or 0 for no line.
     fn read_part(&self, part: u32, meter: &ReadMeter<'_>, sink: crate::EntrySink<'_>) -> Result<(), (Fault, u32)> {
-        let Part { source: Some(source), reader: reading, .. } = &self.parts[part as usize] else {
+        let ExportPart { source: Some(source), reader: reading, .. } = &self.parts[part as usize] else {
             return Ok(());
         };
         let opener = SourceOpener { limits: &self.limits, meter };

@@ -11,7 +11,7 @@ use crate::table::{self, RowSource, Table, Workbook};
 use std::cell::Cell;
 use std::io::{self, BufReader, Read, Seek, SeekFrom};
 
-pub(super) struct Part {
+pub(super) struct ExportPart {
     pub(super) source: Option<ByteSource>,
     pub(super) reader: PartReader,
     pub(super) modified_ms: i64,

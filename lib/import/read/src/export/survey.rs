@@ -5,8 +5,8 @@
 //! ```
 //! The rows come before the other files, because a file that a row names is a patient's document, even if it is a table itself.
 
-use super::part::{FolderAttachment, Part, PartReader, ReadMeter, SourceOpener, TablePart};
-use super::tables::{self, Sheet, unread_status};
+use super::part::{ExportPart, FolderAttachment, PartReader, ReadMeter, SourceOpener, TablePart};
+use super::tables::{self, SurveyedSheet, unread_status};
 use super::{Export, ExportOptions, companions};
 use crate::encoding::garbled;
 use crate::fault::Fault;
@@ -28,7 +28,7 @@ pub(super) fn survey_export(
 ) -> Result<Export, OpenError> {
     let opener = SourceOpener { limits: &options.limits, meter };
     companions::mark_ignored(&mut inventory.files);
-    let mut sheets: Vec<Vec<Sheet>> =
+    let mut sheets: Vec<Vec<SurveyedSheet>> =
         inventory.files.iter_mut().map(|file| tables::survey_tables(file, opener, &options.corrections)).collect();
     crate::table::copy_patient_number_format(
         sheets.iter_mut().flatten().filter_map(|sheet| sheet.survey.table.as_mut().ok()),
@@ -68,16 +68,16 @@ pub(super) fn survey_export(
     }
     parts.count_entries();
     for name in inventory.files_added_since_listing() {
-        let part = Part { source: None, reader: PartReader::Nothing, modified_ms: 0 };
+        let part = ExportPart { source: None, reader: PartReader::Nothing, modified_ms: 0 };
         parts.push(new_outline(&name, Format::Other, unread_status(Fault::Changed)), part);
     }
     Ok(parts.export)
 }
 
 /// Whether a file holds the data of many patients.
-fn lists_many_patients(file: &InventoryFile, sheets: &[Sheet]) -> bool {
+fn lists_many_patients(file: &InventoryFile, sheets: &[SurveyedSheet]) -> bool {
     let lists_patients =
-        |sheet: &Sheet| sheet.survey.table.as_ref().is_ok_and(|table| table.kind() == TableKind::Patients);
+        |sheet: &SurveyedSheet| sheet.survey.table.as_ref().is_ok_and(|table| table.kind() == TableKind::Patients);
     sheets.iter().any(lists_patients) || names::has_extension(file.address.file_name(), "ndjson")
 }
 
@@ -90,7 +90,7 @@ struct PartCollector<'a> {
 }
 
 impl PartCollector<'_> {
-    fn push_file(&mut self, file: &InventoryFile, sheets: Vec<Sheet>) {
+    fn push_file(&mut self, file: &InventoryFile, sheets: Vec<SurveyedSheet>) {
         let has_table = sheets.iter().any(|sheet| sheet.survey.table.is_ok());
         let has_columns =
             sheets.iter().any(|sheet| sheet.survey.layout.as_ref().is_some_and(|it| it.columns.len() > 1));
@@ -186,7 +186,7 @@ impl PartCollector<'_> {
     }
 
     /// A file that no reader takes is kept as a document if it lies in a patient's folder.
-    fn push_unparsed_file(&mut self, file: &InventoryFile, sheets: Vec<Sheet>) {
+    fn push_unparsed_file(&mut self, file: &InventoryFile, sheets: Vec<SurveyedSheet>) {
         let owners = self.folders.owners_by_folder(file);
         let is_table = matches!(file.file_type, FileType::Workbook | FileType::Document(Fault::SpreadsheetFormat))
             || names::has_extension(file.address.file_name(), "csv")
@@ -203,8 +203,8 @@ impl PartCollector<'_> {
         }
     }
 
-    fn push_sheets(&mut self, file: &InventoryFile, sheets: Vec<Sheet>) {
-        for Sheet { name, index, survey } in sheets {
+    fn push_sheets(&mut self, file: &InventoryFile, sheets: Vec<SurveyedSheet>) {
+        for SurveyedSheet { name, index, survey } in sheets {
             let format = match (index, &survey.layout) {
                 (Some(_), _) => Format::Workbook,
                 (None, Some(_)) => Format::Csv,
@@ -246,7 +246,7 @@ impl PartCollector<'_> {
     /// Adds a file that a row names. The file is not unpacked, because the row's size and digest refer to the stored bytes.
     fn push_file_named_by_row(&mut self, file: &InventoryFile) {
         let source = file.source.as_ref().map(|source| source.as_stored().clone());
-        let part = Part { source, reader: PartReader::Nothing, modified_ms: file.modified_ms };
+        let part = ExportPart { source, reader: PartReader::Nothing, modified_ms: file.modified_ms };
         self.push(new_outline(&file.address.name, file.file_type.format(), ReadStatus::Read), part);
     }
 
@@ -259,10 +259,10 @@ impl PartCollector<'_> {
     }
 
     fn push_with_reader(&mut self, file: &InventoryFile, outline: PartOutline, reader: PartReader) {
-        self.push(outline, Part { source: file.source.clone(), reader, modified_ms: file.modified_ms });
+        self.push(outline, ExportPart { source: file.source.clone(), reader, modified_ms: file.modified_ms });
     }
 
-    fn push(&mut self, outline: PartOutline, part: Part) {
+    fn push(&mut self, outline: PartOutline, part: ExportPart) {
         self.export.outlines.push(PartOutline { name: self.names.make_unique(&outline.name), ..outline });
         self.export.parts.push(part);
     }

@@ -14,7 +14,7 @@ use std::io;
 use std::ops::ControlFlow;
 
 /// A CSV file, or a sheet of a workbook.
-pub(super) struct Sheet {
+pub(super) struct SurveyedSheet {
     pub(super) name: String,
     pub(super) index: Option<usize>,
     pub(super) survey: TableSurvey,
@@ -25,7 +25,7 @@ pub(super) fn survey_tables(
     file: &mut InventoryFile,
     opener: SourceOpener<'_>,
     corrections: &Corrections,
-) -> Vec<Sheet> {
+) -> Vec<SurveyedSheet> {
     let Some(source) = &file.source else {
         return Vec::new();
     };
@@ -65,13 +65,13 @@ fn survey_csv(
     source: &ByteSource,
     opener: SourceOpener<'_>,
     corrections: &Corrections,
-) -> io::Result<Sheet> {
+) -> io::Result<SurveyedSheet> {
     let survey = opener.with_rows(source, None, &mut |rows| table::survey_table(name, rows, corrections))?;
     if names::has_extension(name, "txt") && survey.layout.as_ref().is_some_and(is_prose) {
         let survey = TableSurvey::without_header(unread_status(Fault::UnknownFormat));
-        return Ok(Sheet { name: name.to_owned(), index: None, survey });
+        return Ok(SurveyedSheet { name: name.to_owned(), index: None, survey });
     }
-    Ok(Sheet { name: name.to_owned(), index: None, survey })
+    Ok(SurveyedSheet { name: name.to_owned(), index: None, survey })
 }
 
 /// Detects free text. A note that begins "Paciente, 40 anos" looks like a table of patients, with a name on each line.
@@ -84,14 +84,14 @@ fn survey_workbook(
     source: &ByteSource,
     opener: SourceOpener<'_>,
     corrections: &Corrections,
-) -> io::Result<Vec<Sheet>> {
+) -> io::Result<Vec<SurveyedSheet>> {
     let mut workbook = opener.open_workbook(source)?;
     let mut sheets = Vec::new();
     for (index, sheet) in workbook.sheets().into_iter().enumerate() {
         let name = format!("{name}#{}", sheet.name);
         let survey = table::survey_table(&name, &mut *workbook.rows(index), corrections);
         let survey = survey.unwrap_or_else(|failure| TableSurvey::without_header(unread_status(fault_of(failure))));
-        sheets.push(Sheet { name, index: Some(index), survey });
+        sheets.push(SurveyedSheet { name, index: Some(index), survey });
     }
     Ok(sheets)
 }
@@ -99,11 +99,11 @@ fn survey_workbook(
 /// Returns the indices of the files that rows name. `sheets` has the tables of each file in the inventory.
 pub(super) fn find_files_named_by_rows(
     inventory: &mut Inventory<'_>,
-    sheets: &[Vec<Sheet>],
+    sheets: &[Vec<SurveyedSheet>],
     opener: SourceOpener<'_>,
 ) -> Result<(PathIndex, BTreeSet<usize>), OpenError> {
     let all = sheets.iter().enumerate().flat_map(|(index, sheets)| sheets.iter().map(move |sheet| (index, sheet)));
-    let mut lists: Vec<(usize, &Sheet)> = all.filter(|(_, sheet)| sheet.has_file_paths()).collect();
+    let mut lists: Vec<(usize, &SurveyedSheet)> = all.filter(|(_, sheet)| sheet.has_file_paths()).collect();
     if lists.is_empty() {
         return Ok(Default::default());
     }
@@ -135,7 +135,7 @@ pub(super) fn find_files_named_by_rows(
 fn add_files_beside_table(
     inventory: &mut Inventory<'_>,
     index: usize,
-    sheet: &Sheet,
+    sheet: &SurveyedSheet,
     opener: SourceOpener<'_>,
 ) -> Result<(), OpenError> {
     let Some(folder) = inventory.folder_of_file_argument(index) else {
@@ -150,7 +150,7 @@ fn add_files_beside_table(
     paths.into_inner().iter().try_for_each(|path| inventory.add_file_beside(index, &folder, path))
 }
 
-impl Sheet {
+impl SurveyedSheet {
     /// iClinic packs the paths of images into the text of a record, in the column `eventblock_pack`.
     fn has_file_paths(&self) -> bool {
         let has_paths = |column: &Column| match column.meaning {

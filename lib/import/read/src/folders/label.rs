@@ -15,7 +15,7 @@ pub(super) enum PathLabel {
     /// A person. `is_sure` is set if the name has a CPF, a FHIR id or a common name, and not merely unknown words.
     Person { who: PatientRef, is_sure: bool },
     /// One number, without a person's name.
-    Number(Number),
+    Number(PathNumber),
     /// Several numbers.
     Numbers,
     /// Nothing but a year.
@@ -32,13 +32,13 @@ pub(super) enum PathLabel {
 
 /// A number in the name of a folder or file, with its leading zeros.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct Number {
+pub(super) struct PathNumber {
     pub(super) digits: String,
     /// A word such as *paciente* is next to the number.
     pub(super) is_marked: bool,
 }
 
-impl Number {
+impl PathNumber {
     pub(super) fn value(&self) -> u64 {
         self.digits.parse().unwrap_or(u64::MAX)
     }
@@ -98,7 +98,7 @@ impl PathLabel {
         let has_unknown =
             tokens.iter().any(|token| matches!(token, Token::Unknown(_) | Token::Known(_, WordClass::CommonName)));
         let is_time = has(WordClass::Month) || tokens.iter().any(|token| matches!(token, Token::Time(_)));
-        let number = |is_marked| Self::Number(Number { digits: numbers[0].to_owned(), is_marked });
+        let number = |is_marked| Self::Number(PathNumber { digits: numbers[0].to_owned(), is_marked });
         match tokens.as_slice() {
             _ if has_unknown && numbers.is_empty() && !tokens.contains(&Token::Code) => Self::Word,
             [Token::Known(_, WordClass::Marker), Token::Number(_), ..] if numbers.len() == 1 => number(true),

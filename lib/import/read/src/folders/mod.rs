@@ -12,7 +12,7 @@ use crate::inventory::{FileAddress, InventoryFile, ancestors, last_component, sp
 use crate::item::PatientRef;
 use crate::recognise::{FileType, names};
 use crate::{media, values};
-use label::{Number, PathLabel};
+use label::{PathLabel, PathNumber};
 use std::collections::HashSet;
 
 const RELATIVES: [&str; 7] = ["filho", "filha", "mae", "pai", "esposa", "esposo", "marido"];
@@ -157,7 +157,7 @@ impl<'a> FolderIndex<'a> {
     }
 
     /// Whether the number may be a DICOM series, whose folders devices number. A number around a whole CD is not a series.
-    fn may_be_dicom_series(&self, file: &InventoryFile, number: &Number) -> bool {
+    fn may_be_dicom_series(&self, file: &InventoryFile, number: &PathNumber) -> bool {
         file.file_type == FileType::Dicom
             && number.is_small()
             && !number.is_marked
@@ -165,7 +165,7 @@ impl<'a> FolderIndex<'a> {
     }
 
     /// Whether a file's name such as `1042.jpg` is the patient's number.
-    fn is_patient_number(&self, file: &InventoryFile, number: &Number) -> bool {
+    fn is_patient_number(&self, file: &InventoryFile, number: &PathNumber) -> bool {
         let is_explained = self.folder_labels(file).iter().any(|label| *label != PathLabel::Neutral)
             || self.with_counters.contains(file.address.folder())
             || self.is_inside_disc(&file.address.path)
@@ -201,14 +201,14 @@ impl OwnerCandidates {
         }
     }
 
-    fn add_number(&mut self, number: &Number) {
+    fn add_number(&mut self, number: &PathNumber) {
         let is_sure = false;
         self.add_person(PatientRef { id: number.digits.clone(), ..PatientRef::default() }, is_sure);
     }
 }
 
 /// Returns the number in the folder names, if it is the only one and no other part of the path could explain it.
-fn unambiguous_patient_number<'a>(folders: &'a [PathLabel], file: &PathLabel) -> Option<&'a Number> {
+fn unambiguous_patient_number<'a>(folders: &'a [PathLabel], file: &PathLabel) -> Option<&'a PathNumber> {
     let is_number = |label: &PathLabel| matches!(label, PathLabel::Number(_));
     let is_marked = |label: &PathLabel| matches!(label, PathLabel::Number(number) if number.is_marked);
     let at = folders.iter().position(is_marked).or_else(|| folders.iter().position(is_number))?;
@@ -254,7 +254,7 @@ fn is_numbered_subfolder(address: &FileAddress, labels: &[PathLabel]) -> bool {
         )
 }
 
-fn is_counter(number: &Number) -> bool {
+fn is_counter(number: &PathNumber) -> bool {
     !number.is_marked && (number.is_small() || number.is_padded())
 }
 

@@ -27,7 +27,7 @@ pub(super) enum WordClass {
     CommonName,
 }
 
-const WORDS: [(WordClass, &str); 13] = [
+const WORDS_BY_CLASS: [(WordClass, &str); 13] = [
     (WordClass::Marker, "paciente pac patient prontuario pront ficha cliente id cod codigo cpf"),
     (WordClass::Kind("before"), "antes before pre preop"),
     (WordClass::Kind("after"), "depois after pos post posop apos"),
@@ -73,10 +73,10 @@ const WORDS: [(WordClass, &str); 13] = [
     ),
 ];
 
-static KNOWN: LazyLock<HashMap<&str, WordClass>> = LazyLock::new(|| {
-    WORDS.iter().flat_map(|(meaning, words)| words.split_whitespace().map(|word| (word, *meaning))).collect()
+static CLASS_BY_WORD: LazyLock<HashMap<&str, WordClass>> = LazyLock::new(|| {
+    WORDS_BY_CLASS.iter().flat_map(|(meaning, words)| words.split_whitespace().map(|word| (word, *meaning))).collect()
 });
 
 pub(super) fn classify_word(key: &str) -> Option<WordClass> {
-    KNOWN.get(key).copied()
+    CLASS_BY_WORD.get(key).copied()
 }

@@ -4,7 +4,7 @@
 //! An `io::Error` of this module carries its [`Fault`], which [`fault_of`] extracts.
 
 use crate::fault::Fault;
-use crate::item::{Body, Moment};
+use crate::item::{AttachmentBody, Moment};
 use bytes::Bytes;
 use flate2::Crc;
 use flate2::read::{DeflateDecoder, MultiGzDecoder};
@@ -84,7 +84,7 @@ impl ByteSource {
         match self {
             Self::Disk { stamp, .. } => of_stamp(stamp),
             Self::Open(window) => match &window.backing {
-                Backing::File(_, Some(stamp)) => of_stamp(stamp),
+                WindowStorage::File(_, Some(stamp)) => of_stamp(stamp),
                 _ => None,
             },
             Self::Member { archive, entry, .. } => entry_time(entry).map(Moment::Local).or_else(|| archive.modified()),
@@ -142,7 +142,7 @@ impl ByteSource {
                 if !path.metadata().is_ok_and(|metadata| FileStamp::from_metadata(&metadata) == *stamp) {
                     return Err(fault_to_io_error(Fault::Changed));
                 }
-                Ok(FileWindow::new(Backing::File(Arc::new(File::open(path)?), Some(*stamp)), 0, stamp.bytes))
+                Ok(FileWindow::new(WindowStorage::File(Arc::new(File::open(path)?), Some(*stamp)), 0, stamp.bytes))
             }
             Self::Open(window) => Ok(window.clone()),
             Self::Member { memory_bytes_max, .. } | Self::Gzip { memory_bytes_max, .. } => {
@@ -171,31 +171,31 @@ fn entry_time(entry: &OwnedZipFileEntry) -> Option<DateTime> {
 /// A range of an open file or of memory, with a position of its own.
 #[derive(Clone, Debug)]
 pub(crate) struct FileWindow {
-    backing: Backing,
+    backing: WindowStorage,
     start: u64,
     bytes: u64,
     position: u64,
 }
 
 #[derive(Clone, Debug)]
-enum Backing {
+enum WindowStorage {
     /// Our own anonymous temporary files have no stamp.
     File(Arc<File>, Option<FileStamp>),
     Memory(Bytes),
 }
 
 impl FileWindow {
-    const fn new(backing: Backing, start: u64, bytes: u64) -> Self {
+    const fn new(backing: WindowStorage, start: u64, bytes: u64) -> Self {
         Self { backing, start, bytes, position: 0 }
     }
 
     pub(crate) fn from_file(file: File, stamp: FileStamp) -> Self {
-        Self::new(Backing::File(Arc::new(file), Some(stamp)), 0, stamp.bytes)
+        Self::new(WindowStorage::File(Arc::new(file), Some(stamp)), 0, stamp.bytes)
     }
 
     pub(crate) fn from_memory(memory: Bytes) -> Self {
         let bytes = memory.len() as u64;
-        Self::new(Backing::Memory(memory), 0, bytes)
+        Self::new(WindowStorage::Memory(memory), 0, bytes)
     }
 
     pub(crate) const fn length(&self) -> u64 {
@@ -208,13 +208,15 @@ impl FileWindow {
     }
 
     /// Converts the window for a caller outside this crate. The window must cover a whole file.
-    pub(crate) fn into_body(self) -> io::Result<Body> {
+    pub(crate) fn into_body(self) -> io::Result<AttachmentBody> {
         match self.backing {
-            Backing::Memory(memory) => Ok(Body::Memory(memory)),
-            Backing::File(file, _) if file.metadata()?.len() != self.bytes => Err(fault_to_io_error(Fault::Changed)),
-            Backing::File(file, _) => {
+            WindowStorage::Memory(memory) => Ok(AttachmentBody::Memory(memory)),
+            WindowStorage::File(file, _) if file.metadata()?.len() != self.bytes => {
+                Err(fault_to_io_error(Fault::Changed))
+            }
+            WindowStorage::File(file, _) => {
                 let mut file = file.try_clone()?;
-                file.rewind().map(|()| Body::File(file))
+                file.rewind().map(|()| AttachmentBody::File(file))
             }
         }
     }
@@ -226,8 +228,8 @@ impl Read for FileWindow {
         let buffer = &mut buffer[..wanted];
         let offset = self.start + self.position.min(self.bytes);
         match &self.backing {
-            Backing::Memory(memory) => buffer.copy_from_slice(&memory[offset as usize..][..wanted]),
-            Backing::File(file, stamp) => {
+            WindowStorage::Memory(memory) => buffer.copy_from_slice(&memory[offset as usize..][..wanted]),
+            WindowStorage::File(file, stamp) => {
                 let outcome = file.read_exact_at(buffer, offset);
                 if stamp.is_some_and(|stamp| !file.metadata().is_ok_and(|now| FileStamp::from_metadata(&now) == stamp))
                 {
@@ -277,7 +279,7 @@ impl ScratchSpace {
         };
         let start = (&*file).seek(SeekFrom::End(0))?;
         let bytes = source.write_to(&mut &*file)?;
-        Ok(FileWindow::new(Backing::File(file, None), start, bytes))
+        Ok(FileWindow::new(WindowStorage::File(file, None), start, bytes))
     }
 }
 

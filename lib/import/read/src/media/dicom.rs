@@ -15,7 +15,7 @@ use std::io::{self, BufReader, Cursor, Read};
 
 const ACQUISITION_DATE_TIME: u32 = 0x0008_002a;
 /// The tags of the acquisition, content, series and study dates. Each date's time is [`TIME_AFTER_DATE`] tags later.
-const DATES: [u32; 4] = [0x0008_0022, 0x0008_0023, 0x0008_0021, 0x0008_0020];
+const DATE_TAGS: [u32; 4] = [0x0008_0022, 0x0008_0023, 0x0008_0021, 0x0008_0020];
 const TIME_AFTER_DATE: u32 = 0x10;
 const ZONE_OFFSET: u32 = 0x0008_0201;
 const PATIENT_NAME: u32 = 0x0010_0010;
@@ -124,8 +124,9 @@ impl DicomHeader {
         let (clock, own_offset) = both.split_at(both.find(['+', '-']).unwrap_or(both.len()));
         let acquired =
             clock.split_at_checked(8).and_then(|(day, time)| moment(day, time, offset_minutes(own_offset).or(offset)));
-        acquired
-            .or_else(|| DATES.iter().find_map(|tag| moment(self.text(*tag), self.text(tag + TIME_AFTER_DATE), offset)))
+        acquired.or_else(|| {
+            DATE_TAGS.iter().find_map(|tag| moment(self.text(*tag), self.text(tag + TIME_AFTER_DATE), offset))
+        })
     }
 
     /// The device's own patient number means nothing in the clinic, so it is used only if it is a CPF.

@@ -10,7 +10,7 @@ use std::io::BufReader;
 /// Only this much of a file is searched, because the library holds a whole TIFF file in memory.
 const SEARCHED_BYTES_MAX: u64 = 32 << 20;
 /// The date tags, each with the tag of its UTC offset. Plain `DateTime` is omitted: it is the time of the last edit.
-const DATES: [(Tag, Tag); 2] =
+const DATE_OFFSET_TAGS: [(Tag, Tag); 2] =
     [(Tag::DateTimeOriginal, Tag::OffsetTimeOriginal), (Tag::DateTimeDigitized, Tag::OffsetTimeDigitized)];
 
 pub(super) fn taken_at(file: &FileWindow) -> Option<Moment> {
@@ -18,7 +18,7 @@ pub(super) fn taken_at(file: &FileWindow) -> Option<Moment> {
     // Many cameras write some field wrongly, which does not make their date wrong.
     let read = exif::Reader::new().continue_on_error(true).read_from_container(&mut reader);
     let fields = read.or_else(|failure| failure.distill_partial_result(|_| ())).ok()?;
-    DATES.into_iter().find_map(|(date, offset)| read_moment(&fields, date, offset))
+    DATE_OFFSET_TAGS.into_iter().find_map(|(date, offset)| read_moment(&fields, date, offset))
 }
 
 fn read_moment(fields: &Exif, date: Tag, offset: Tag) -> Option<Moment> {

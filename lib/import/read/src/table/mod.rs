@@ -37,7 +37,7 @@ use columns::numbering::PatientNumberFormat;
 use corrections::TableCorrections;
 use entries::fields::RowFields;
 use plantao_import_words::titles;
-use source::rows::{Continuation, Row, RowOrigin};
+use source::rows::{Row, RowContinuation, RowOrigin};
 use std::collections::HashMap;
 use std::io;
 use std::ops::ControlFlow;
@@ -218,7 +218,7 @@ impl Table {
     fn may_continue_previous_row(&self, row: &Row) -> bool {
         let date = self.headings.iter().position(|heading| heading.meaning() == Some(ColumnMeaning::Date));
         match row.continuation {
-            Some(Continuation::LackingValues) => date.is_some_and(|column| {
+            Some(RowContinuation::LackingValues) => date.is_some_and(|column| {
                 row.cells.get(column).is_none_or(|cell| !cell.starts_with(|it: char| it.is_ascii_digit()))
             }),
             other => other.is_some(),

@@ -214,7 +214,7 @@ fn missing_column(kind: TableKind, matching: &ColumnMatching) -> Option<&'static
             if matching
                 .headings
                 .iter()
-                .any(|it| it.suspicion == Some(header::Suspicion::InAllergyTable) && !it.is_corrected) =>
+                .any(|it| it.suspicion == Some(header::ColumnSuspicion::InAllergyTable) && !it.is_corrected) =>
         {
             None
         }

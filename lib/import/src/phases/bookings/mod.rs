@@ -18,7 +18,7 @@ use blocks::PendingBlock;
 use bytes::Bytes;
 use futures_util::FutureExt;
 use overlaps::SlotOccupancy;
-use plantao_import_read::{BookingStatus, Doubt, ExportPosition, Fault, Item, Phase};
+use plantao_import_read::{BookingStatus, ExportPosition, Fault, Item, ItemDoubt, Phase};
 use plantao_import_words::columns::booking_details;
 use plantao_net::id::{Id, LabelKind, id_for_label};
 use plantao_proto::imports::ENCAIXE_REASON;
@@ -83,7 +83,7 @@ impl BookingImportState {
                 unit: None,
                 visit: Some(plantao_import_read::VisitUnit { unit: booking.unit.clone() }),
             };
-            let doubt = Doubt::Possible { problem: Fault::PossibleAllergy.into(), is_answered: false };
+            let doubt = ItemDoubt::Possible { problem: Fault::PossibleAllergy.into(), is_answered: false };
             self.possible_allergies.push((position, Item::Record(record), Some(doubt)));
         }
     }

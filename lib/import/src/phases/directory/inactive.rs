@@ -17,11 +17,11 @@ impl InactiveEntry {
     /// Detects an inactive entry. `Organization` and `Practitioner` use the member `active`, and `Location` uses `status`.
     pub(super) fn detect(kind: EntryKind, id: Id, document: &[u8]) -> Option<Self> {
         #[derive(Deserialize)]
-        struct Body {
+        struct ActivityFields {
             active: Option<bool>,
             status: Option<String>,
         }
-        let body: Body = serde_json::from_slice(document).ok()?;
+        let body: ActivityFields = serde_json::from_slice(document).ok()?;
         (body.active == Some(false) || body.status.as_deref() == Some("inactive")).then_some(Self { kind, id })
     }
 }

@@ -57,7 +57,7 @@ impl DirectoryEntry {
 
 /// The cluster's units, professionals and rooms, and those that this import has added.
 #[derive(Default)]
-pub(crate) struct Directory {
+pub(crate) struct ClinicDirectory {
     pub(crate) units: BTreeMap<Id, DirectoryEntry>,
     pub(crate) practitioners: BTreeMap<Id, DirectoryEntry>,
     pub(crate) rooms: BTreeMap<Id, DirectoryEntry>,
@@ -87,7 +87,7 @@ pub(crate) struct Directory {
 /// Limit on the remembered entries. No clinic has this many units or rooms.
 pub(crate) const REMEMBERED_MAX: usize = 10_000;
 
-impl Directory {
+impl ClinicDirectory {
     /// Matches a unit of an extract by its slug, even if a program registered the unit under an id of its own.
     fn unit_by_extract_slug(&self, unit: &Unit) -> Option<Id> {
         let known = self.units.get(self.unit_labels.get(&unit.id)?)?;
@@ -425,7 +425,7 @@ mod tests {
     fn location_with_the_id_of_another_units_room_is_marked_foreign() {
         let [centro, jardins] = ["centro", "jardins"].map(|label| uuid_or_label_id(LabelKind::Unit, label));
         let is_foreign = |(id, name, unit): (&str, &str, Id)| {
-            let mut directory = Directory::default();
+            let mut directory = ClinicDirectory::default();
             directory.rooms.insert(
                 uuid_or_label_id(LabelKind::Room, "1"),
                 DirectoryEntry::new(centro, "1".into(), "Laser".into(), Bytes::new()),

@@ -1,7 +1,7 @@
 //! Resolves an item's unit, professional and room. Tables and calendars have only names and numbers, so a professional or a room
 //! that the cluster lacks is registered when the first booking needs it.
 
-use super::{Directory, DirectoryEntry, REMEMBERED_MAX, label_unless_uuid};
+use super::{ClinicDirectory, DirectoryEntry, REMEMBERED_MAX, label_unless_uuid};
 use crate::ImportRun;
 use crate::labels::content_label;
 use crate::ledger::{CountedItemKind, ItemChange, ItemError};
@@ -16,16 +16,16 @@ use plantao_proto::public::v1::EntryKind;
 /// The longest name that a node accepts.
 const NAME_CHARS_MAX: usize = 300;
 /// Words before a name that one program writes and another does not.
-const TITLES: [&str; 8] = ["dr", "dra", "doutor", "doutora", "prof", "profa", "unidade", "clinica"];
+const NAME_PREFIXES: [&str; 8] = ["dr", "dra", "doutor", "doutora", "prof", "profa", "unidade", "clinica"];
 
 /// A name without case, accents and titles.
 pub(super) fn normalised_name(name: &str) -> String {
     let name = comparison_key(name);
-    let rest: Vec<&str> = name.split(' ').skip_while(|word| TITLES.contains(word)).collect();
+    let rest: Vec<&str> = name.split(' ').skip_while(|word| NAME_PREFIXES.contains(word)).collect();
     if rest.is_empty() { name } else { rest.join(" ") }
 }
 
-impl Directory {
+impl ClinicDirectory {
     /// Finds a unit by its short name, its id or its name.
     pub(super) fn find_unit(&self, text: &str) -> Option<Id> {
         let by_id = Some(uuid_or_label_id(LabelKind::Unit, text)).filter(|id| self.units.contains_key(id));

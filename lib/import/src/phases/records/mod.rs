@@ -23,7 +23,7 @@ use crate::{ITEMS_AT_ONCE, ImportRun, holds};
 use bytes::Bytes;
 use futures_util::FutureExt;
 use plantao_client::record_fingerprint::fingerprint;
-use plantao_import_read::{Doubt, ExportPosition, Fault, Item, PatientRef, Phase};
+use plantao_import_read::{ExportPosition, Fault, Item, ItemDoubt, PatientRef, Phase};
 use plantao_net::id::{Id, LabelKind};
 use plantao_net::time::TIME_MS_MIN;
 use plantao_proto::public::v1::{self, HeldReason};
@@ -32,11 +32,11 @@ use write::RecordWrite;
 /// Limit on the records that wait for the end of the phase. Above it, they are decided earlier.
 const WAITING_MAX: usize = 20_000;
 /// The resource type of the notes that table rows become.
-const NOTE: &str = "ClinicalImpression";
+const NOTE_KIND: &str = "ClinicalImpression";
 
 struct ChartItem {
     chart: ChartRef,
-    doubt: Option<Doubt>,
+    doubt: Option<ItemDoubt>,
     content: ChartContent,
     /// See [`plantao_import_read::Record::legacy_document`].
     legacy_document: Option<Bytes>,
@@ -163,7 +163,7 @@ impl ImportRun<'_> {
                 .iter()
                 .find(|other| Id::from_wire(&other.id).is_ok_and(|id| !self.assigned_ids.is_claimed(id)));
             let is_dated_note =
-                entry.query.nameless.as_ref().is_some_and(|it| it.kind == NOTE && it.authored_ms != TIME_MS_MIN);
+                entry.query.nameless.as_ref().is_some_and(|it| it.kind == NOTE_KIND && it.authored_ms != TIME_MS_MIN);
             match other.filter(|_| is_dated_note && self.client.options.is_update && entry.item.doubt.is_none()) {
                 Some(_) if entry.finding.is_dismissed => {
                     self.ledger.count_change(CountedItemKind::Record, ItemChange::Unchanged)
@@ -229,7 +229,7 @@ impl ImportRun<'_> {
         match doubt {
             // A clinician has decided, and the row itself is already counted.
             Some(_) if finding.exists || finding.is_dismissed => {}
-            Some(Doubt::Possible { problem, is_answered }) => {
+            Some(ItemDoubt::Possible { problem, is_answered }) => {
                 self.hold_record(entry, HeldReason::Meaning)?;
                 match is_answered {
                     true => self.ledger.report_value_set_aside(entry.position, *problem),
@@ -301,7 +301,7 @@ impl ImportRun<'_> {
                     );
                     candidates.extend(self.build_chart_item_candidate(position, (chart, doubt), item));
                 }
-                Err(_) if doubt == Some(Doubt::Dismissed) => {}
+                Err(_) if doubt == Some(ItemDoubt::Dismissed) => {}
                 Err(error) => {
                     self.holds.mark_possible_charts(marker, &error);
                     Box::pin(self.report_held_item_if_stored(position, &item, &error)).await;
@@ -332,7 +332,7 @@ impl ImportRun<'_> {
     fn build_chart_item_candidate(
         &mut self,
         position: ExportPosition,
-        (chart, doubt): (ChartRef, Option<Doubt>),
+        (chart, doubt): (ChartRef, Option<ItemDoubt>),
         item: Item,
     ) -> Option<ItemCandidate<ChartItem>> {
         let (label, _, document) = identity_parts(&item)?;

@@ -165,9 +165,9 @@ fn a_small_member_is_opened_in_memory_and_a_large_one_in_a_file() {
     let large = [JPEG, &[7; 2_000]].concat();
     let folder = ExportFolder::with(&[("a.zip", &zip(&[("1042/a.jpg", JPEG), ("1042/b.jpg", &large)]))]);
     let export = folder.open_with(ExportLimits { memory_bytes_max: 1_000, ..ExportLimits::default() }).unwrap();
-    let bodies: Vec<Body> =
+    let bodies: Vec<AttachmentBody> =
         attachments(&export).iter().flatten().map(|file| export.open_attachment(file).unwrap().body).collect();
-    let [Body::Memory(small), Body::File(file)] = &bodies[..] else { panic!("{bodies:?}") };
+    let [AttachmentBody::Memory(small), AttachmentBody::File(file)] = &bodies[..] else { panic!("{bodies:?}") };
     let mut copied = Vec::new();
     std::io::Read::read_to_end(&mut &*file, &mut copied).unwrap();
     assert_eq!((&small[..], copied), (JPEG, large));

@@ -17,7 +17,7 @@ const PERMISSIONS: &str = "autoriz consent direito permi pode. podemos. aceit co
 const NEGATIONS: &str = "nao. sem. recus proib nega. negou. negad restri bloque revog veta veto. oposi opoe. desautoriz \
                          not. refus deny. denie opt. optout. prohib forbid revok withdr";
 
-const DATES: &str = "data. date. dt. validade.";
+const DATE_WORDS: &str = "data. date. dt. validade.";
 
 /// With one of these words, a column counts photographs, gives their location, or is about examinations.
 const OTHER_SUBJECTS: &str = "qtd quant numero. total. count. id. url. link. arquivo caminho. file path. exame laudo";
@@ -38,7 +38,7 @@ pub(crate) fn classify_photo_column(title: &str, values: &[String], kind: TableK
         return if is_negated {
             Some(ColumnMeaningVariant::Negated)
         } else {
-            (!has(DATES)).then_some(ColumnMeaningVariant::Unknown)
+            (!has(DATE_WORDS)).then_some(ColumnMeaningVariant::Unknown)
         };
     }
     // In a row of a visit, "Fotos: não" says that none were taken.
@@ -48,7 +48,7 @@ pub(crate) fn classify_photo_column(title: &str, values: &[String], kind: TableK
     let answers = values
         .iter()
         .filter(|value| parse_consent_answer(&comparison_key(value)) != ConsentAnswer::Doubtful(Fault::ConsentUnclear));
-    let has_answers = !has(DATES) && answers.count() * 2 >= values.len();
+    let has_answers = !has(DATE_WORDS) && answers.count() * 2 >= values.len();
     if is_negated { Some(ColumnMeaningVariant::Negated) } else { has_answers.then_some(ColumnMeaningVariant::Weak) }
 }
 

@@ -10,7 +10,7 @@
 //! | struck-through text | the row waits |
 //! | a possible allergy, or a note on a cell | the row goes in, and the chart shows that text as a question |
 
-use super::header::{Heading, Suspicion};
+use super::header::{ColumnSuspicion, Heading};
 use super::value_patterns::{DEAD, ValuePattern, states_death};
 use crate::fault::{Fault, Problem};
 use crate::item::{BookingStatus, Moment};
@@ -22,7 +22,7 @@ use crate::values::{self, comparison_key};
 use plantao_import_words::titles::ColumnMeaningVariant;
 
 /// Words that mark a patient as deleted in the source.
-const DELETED: [&str; 3] = ["excluido", "excluida", "deleted"];
+const DELETED_WORDS: [&str; 3] = ["excluido", "excluida", "deleted"];
 /// Limit on the candidate names in one cell. Each name costs the importer a search.
 const NAMES_IN_CELL_MAX: usize = 2;
 
@@ -34,10 +34,10 @@ pub(crate) fn mark_allergy_table_columns(part_name: &str, kind: TableKind, headi
     {
         for heading in headings
             .iter_mut()
-            .filter(|it| !matches!(it.suspicion, Some(Suspicion::Rival(_) | Suspicion::Cancellation)))
+            .filter(|it| !matches!(it.suspicion, Some(ColumnSuspicion::Rival(_) | ColumnSuspicion::Cancellation)))
         {
             if matches!(heading.meaning_before_allergy_answer(kind), None | Some(Text | Title | Service | Remarks)) {
-                heading.suspicion = Some(Suspicion::InAllergyTable);
+                heading.suspicion = Some(ColumnSuspicion::InAllergyTable);
             }
         }
     }
@@ -64,10 +64,10 @@ impl Table {
                     Fault::MayBeCancelled
                 }
                 _ if heading.is_corrected => return None,
-                Some(Suspicion::Rival(chosen)) if self.candidate_columns_disagree(row, column, chosen) => {
+                Some(ColumnSuspicion::Rival(chosen)) if self.candidate_columns_disagree(row, column, chosen) => {
                     Fault::RivalColumns
                 }
-                Some(Suspicion::Cancellation) if cells::is_affirmative(&cell_text(row, column)) => {
+                Some(ColumnSuspicion::Cancellation) if cells::is_affirmative(&cell_text(row, column)) => {
                     Fault::MayBeCancelled
                 }
                 None if self.kind == TableKind::Patients
@@ -76,7 +76,7 @@ impl Table {
                 {
                     Fault::MarkedPatient
                 }
-                Some(Suspicion::AfterAllergy)
+                Some(ColumnSuspicion::AfterAllergy)
                     if self.kind == TableKind::Patients
                         && !self.defers_questions
                         && marks_deleted_or_dead(heading, row, column) =>
@@ -183,7 +183,7 @@ impl Table {
 }
 
 fn marks_deleted_or_dead(heading: &Heading, row: &Row, column: usize) -> bool {
-    let is_word = |word: &str| DELETED.contains(&word) || DEAD.contains(&word);
+    let is_word = |word: &str| DELETED_WORDS.contains(&word) || DEAD.contains(&word);
     let value = row.cells.get(column).map_or("", |cell| cell.trim());
     let is_titled = heading.key.split(' ').count() <= 3 && heading.key.split(' ').any(is_word);
     (is_titled && cells::is_affirmative(&cells::clean_cell(value)))

@@ -25,7 +25,7 @@ pub(crate) struct Heading {
     pub(crate) is_added_by_importer: bool,
     /// A correction sets this column's meaning.
     pub(crate) is_corrected: bool,
-    pub(crate) suspicion: Option<Suspicion>,
+    pub(crate) suspicion: Option<ColumnSuspicion>,
     /// Set for a kept column whose values raise a question.
     pub(super) value_pattern: Option<super::value_patterns::ValuePattern>,
     /// The meaning comes from the titles of address books. Released versions only kept such a column.
@@ -259,7 +259,7 @@ impl ColumnMatching {
             }
         }
         for at in 0..self.headings.len() {
-            if matches!(self.headings[at].suspicion, Some(Suspicion::Rival(chosen)) if self.headings[chosen].sense.is_none())
+            if matches!(self.headings[at].suspicion, Some(ColumnSuspicion::Rival(chosen)) if self.headings[chosen].sense.is_none())
             {
                 self.headings[at].suspicion = None;
             }
@@ -276,7 +276,7 @@ impl ColumnMatching {
             if let Some((.., chosen)) = taken.iter().find(|it| (it.0, it.1) == (meaning, detail)) {
                 let is_open = meaning.must_be_unambiguous() && !self.headings[*chosen].is_corrected;
                 (self.headings[at].sense, self.headings[at].suspicion) =
-                    (None, is_open.then_some(Suspicion::Rival(*chosen)));
+                    (None, is_open.then_some(ColumnSuspicion::Rival(*chosen)));
             } else if !meaning.is_repeatable() && detail != ColumnMeaningVariant::Deleted {
                 taken.push((meaning, detail, at));
             }
@@ -369,7 +369,7 @@ pub(crate) const REACTIONS: [&str; 3] = ["reacao", "reacoes", "tipo de reacao"];
 
 /// Why the values of an unmatched column may matter.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Suspicion {
+pub(crate) enum ColumnSuspicion {
     Allergy,
     /// The column follows an allergy column, which may hold only a yes.
     AfterAllergy,
@@ -391,12 +391,14 @@ pub(super) fn mark_suspicious_columns(kind: TableKind, headings: &mut [Heading])
         let is_allergy = (values::is_allergy_title(&heading.title) && !is_reaction) || is_follow_up;
         let suspicion = match heading.meaning_before_allergy_answer(kind) {
             _ if kind == TableKind::Practitioners => None,
-            None | Some(ColumnMeaning::Administrative | ColumnMeaning::Text) if is_allergy => Some(Suspicion::Allergy),
+            None | Some(ColumnMeaning::Administrative | ColumnMeaning::Text) if is_allergy => {
+                Some(ColumnSuspicion::Allergy)
+            }
             Some(_) => None,
             None if kind == TableKind::Agenda && CANCELLATIONS.iter().any(|part| heading.key.contains(part)) => {
-                Some(Suspicion::Cancellation)
+                Some(ColumnSuspicion::Cancellation)
             }
-            None => follows_allergy.then_some(Suspicion::AfterAllergy),
+            None => follows_allergy.then_some(ColumnSuspicion::AfterAllergy),
         };
         heading.suspicion = heading.suspicion.or(suspicion);
         follows_allergy = is_allergy || heading.meaning() == Some(ColumnMeaning::Allergies);

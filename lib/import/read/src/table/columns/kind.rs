@@ -25,7 +25,7 @@ enum TableKindHint {
 
 /// Word prefixes in the names of tables. The first matching line wins.
 #[rustfmt::skip]
-const HINTS: [(TableKindHint, &str); 7] = [
+const NAME_HINTS: [(TableKindHint, &str); 7] = [
     (TableKindHint::Business, "financ caixa contas pagamento recebimento despesa fatur orcamento estoque produto fornecedor venda comiss bill \
                    invoice payment stock inventory product supplier budget"),
     (TableKindHint::Kind(TableKind::Agenda), "agend consultas horario marcac appointment schedul booking calendar"),
@@ -51,13 +51,14 @@ fn hint_from_name(part_name: &str) -> Option<TableKindHint> {
     // The sheet's name takes precedence over the workbook's.
     file.rsplit('#')
         .map(comparison_key)
-        .find_map(|name| HINTS.iter().find(|(_, starts)| has_word(&name, starts)).map(|(hint, _)| *hint))
+        .find_map(|name| NAME_HINTS.iter().find(|(_, starts)| has_word(&name, starts)).map(|(hint, _)| *hint))
 }
 
 /// Whether the table's name suggests another kind, as which its rows would yield more data.
 pub(crate) fn name_suggests_other_kind(part_name: &str, kind: TableKind, matching: &ColumnMatching) -> bool {
     let name = comparison_key(part_name.rsplit(['/', '#']).next().unwrap_or_default());
-    let is_named_so = HINTS.iter().any(|(hint, starts)| *hint == TableKindHint::Kind(kind) && has_word(&name, starts));
+    let is_named_so =
+        NAME_HINTS.iter().any(|(hint, starts)| *hint == TableKindHint::Kind(kind) && has_word(&name, starts));
     match (hint_from_name(part_name), kind) {
         (_, TableKind::Agenda) if CANCELLATIONS.iter().any(|word| has_word(&name, word)) => {
             matching.count_meanings(&[Status, Cancellation]) == 0

@@ -1,11 +1,11 @@
 //! Findings that need all rows of a table: the questions for the user, and the conventions of the exporting program.
 
 use super::doubts;
-use super::header::Suspicion;
+use super::header::ColumnSuspicion;
 use super::statuses;
 use super::value_patterns::{ColumnStats, ValuePattern};
 use crate::fault::Fault;
-use crate::item::Doubt;
+use crate::item::ItemDoubt;
 use crate::outline::{ColumnMeaning, STATUSES_MAX, StatusWord, TableKind, TableQuestions};
 use crate::table::Table;
 use crate::table::source::cells;
@@ -23,7 +23,7 @@ pub(crate) fn add_row_questions(questions: &mut TableQuestions, table: &Table, r
     questions.has_struck_rows |= row.marks.is_struck;
     let clues = table.allergy_clues(row);
     for clue in &clues {
-        let Doubt::Possible { problem, is_answered: false } = clue.doubt else { continue };
+        let ItemDoubt::Possible { problem, is_answered: false } = clue.doubt else { continue };
         questions.columns.insert(clue.column);
         // Older stored answers may cover single cells, but lack the title of a mark, and never cover adverse reactions.
         let title = &table.headings[clue.column].key;
@@ -36,7 +36,7 @@ pub(crate) fn add_row_questions(questions: &mut TableQuestions, table: &Table, r
     }
     for column in table.problems_holding_row(row).filter_map(|problem| problem.column.map(usize::from)) {
         questions.columns.insert(column);
-        if let Some(Suspicion::Rival(chosen)) = table.headings[column].suspicion {
+        if let Some(ColumnSuspicion::Rival(chosen)) = table.headings[column].suspicion {
             questions.columns.insert(chosen);
         }
     }
@@ -66,7 +66,7 @@ pub(crate) fn add_pattern_questions(questions: &mut TableQuestions, table: &mut 
     let is_about_patients = matches!(table.kind, TableKind::Patients | TableKind::Agenda | TableKind::Records);
     for (at, (heading, census)) in table.headings.iter_mut().zip(columns).enumerate() {
         let is_open = heading.sense.is_none() && !heading.is_corrected && !heading.is_added_by_importer;
-        let is_unsuspected = matches!(heading.suspicion, None | Some(Suspicion::AfterAllergy));
+        let is_unsuspected = matches!(heading.suspicion, None | Some(ColumnSuspicion::AfterAllergy));
         // An agenda is asked anyway, because one row's question would leave the other statuses unseen.
         let is_asked = questions.columns.contains(&at) && table.kind != TableKind::Agenda;
         if is_about_patients && is_open && is_unsuspected && !is_asked {

@@ -6,7 +6,7 @@ use crate::outline::{ColumnMeaning, PartOutline, TableKind, TableLayout};
 use crate::values::{DateOrder, comparison_key};
 use std::fmt::Write;
 
-const QUESTION: &str = "# DECIDA, e tire o # do início da linha";
+const DECIDE_PROMPT: &str = "# DECIDA, e tire o # do início da linha";
 
 impl Corrections {
     /// Returns the matching of the tables as a corrections file that the user can edit.
@@ -47,7 +47,7 @@ impl TableCorrections {
             match answer {
                 Some(NoteOrStrikeAnswer::Import) => writeln!(file, "{key} = \"importar\"")?,
                 Some(NoteOrStrikeAnswer::Ignore) => writeln!(file, "{key} = \"ignorar\"")?,
-                None if is_asked => writeln!(file, "# {key} = \"importar\"  {QUESTION}: importar ou ignorar")?,
+                None if is_asked => writeln!(file, "# {key} = \"importar\"  {DECIDE_PROMPT}: importar ou ignorar")?,
                 None => {}
             }
         }
@@ -67,7 +67,7 @@ impl TableCorrections {
             let may_be_name = questions.possible_names.contains(&at);
             let comment = if kind.is_none() || is_asked || may_be_name { "# " } else { "" };
             let question = match is_asked {
-                true => format!("  {QUESTION}"),
+                true => format!("  {DECIDE_PROMPT}"),
                 false if may_be_name => "  # se esta coluna tem o nome do paciente, escreva \"nome\"".to_owned(),
                 false => String::new(),
             };
@@ -79,7 +79,7 @@ impl TableCorrections {
             writeln!(file, "\n[{name}.situacoes]")?;
         }
         for it in unknown {
-            writeln!(file, "# {} = \"agendado\"  {QUESTION}", toml_string(&it.word))?;
+            writeln!(file, "# {} = \"agendado\"  {DECIDE_PROMPT}", toml_string(&it.word))?;
         }
         self.statuses
             .iter()

@@ -15,7 +15,8 @@ use plantao_import_words::titles::ColumnMeaningVariant;
 use serde_json::{Value, json};
 
 /// First words in the block column that mean "not blocked".
-const UNBLOCKED: [&str; 9] = ["nao", "n", "sem", "nenhum", "null", "normal", "aberto", "liberado", "desbloqueado"];
+const UNBLOCKED_WORDS: [&str; 9] =
+    ["nao", "n", "sem", "nenhum", "null", "normal", "aberto", "liberado", "desbloqueado"];
 
 pub(crate) fn read_agenda_row(fields: &mut RowFields) -> Result<(), Problem> {
     let mut id = fields.take_id(ColumnMeaning::Id)?;
@@ -135,8 +136,8 @@ fn take_block_flag(fields: &mut RowFields, detail: ColumnMeaningVariant) -> (boo
         return (flag, String::new());
     }
     let words = comparison_key(&field.text);
-    let is_free =
-        FREE_SLOT_WORDS.contains(&words.as_str()) || UNBLOCKED.contains(&words.split(' ').next().unwrap_or_default());
+    let is_free = FREE_SLOT_WORDS.contains(&words.as_str())
+        || UNBLOCKED_WORDS.contains(&words.split(' ').next().unwrap_or_default());
     let is_reason = !is_free && words.contains(char::is_alphabetic);
     let reason = if is_reason { single_line(&field.text, SERVICE_CHARS_MAX) } else { String::new() };
     fields.put_back(field);

@@ -1,6 +1,6 @@
 //! Reads a row's consent to photographs. Only a known title can grant it, but any title about photographs can refuse it.
 
-use super::fields::{Field, RowFields};
+use super::fields::{CellValue, RowFields};
 use crate::document;
 use crate::document::ExtraColumns;
 use crate::fault::Fault;
@@ -15,14 +15,14 @@ use serde_json::{Value, json};
 
 /// One cell's answer about photographs.
 struct ConsentCell {
-    field: Field,
+    field: CellValue,
     answer: ConsentAnswer,
     date: Option<Moment>,
 }
 
 impl ConsentCell {
     /// `None` if the cell neither grants nor objects.
-    fn parse(field: Field, detail: ColumnMeaningVariant, order: DateOrder) -> Option<Self> {
+    fn parse(field: CellValue, detail: ColumnMeaningVariant, order: DateOrder) -> Option<Self> {
         // The cell may be "Sim, em 15/03/2024".
         let text = &field.text;
         let (words, date) = text.split_at(text.find(|c: char| c.is_ascii_digit()).unwrap_or(text.len()));
@@ -109,7 +109,7 @@ fn refusal_in_remarks(fields: &RowFields) -> Option<ConsentCell> {
     let remarks = fields.table.headings.iter().zip(&fields.row.cells).enumerate();
     let mut remarks = remarks.filter(|(_, (heading, _))| heading.meaning() == Some(ColumnMeaning::Remarks));
     let (column, (_, cell)) = remarks.find(|(_, (_, cell))| cell.split(['.', ';', ',', '\n']).any(refuses))?;
-    let field = Field { column, text: cells::clean_cell(cell) };
+    let field = CellValue { column, text: cells::clean_cell(cell) };
     Some(ConsentCell { field, answer: ConsentAnswer::Doubtful(Fault::ConsentRefused), date: None })
 }
 

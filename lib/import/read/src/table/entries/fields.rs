@@ -4,8 +4,8 @@
 use crate::document::{ExtraColumns, bare_attachment};
 use crate::fault::{Fault, Problem};
 use crate::item::{
-    Attachment, AttachmentLocation, AttachmentOwner, ConsentAnswer, DirectoryRef, Doubt, ExportEntry, ExportPosition,
-    Item, Moment, PatientRef, Phase, VisitUnit,
+    Attachment, AttachmentLocation, AttachmentOwner, ConsentAnswer, DirectoryRef, ExportEntry, ExportPosition, Item,
+    ItemDoubt, Moment, PatientRef, Phase, VisitUnit,
 };
 use crate::outline::{ColumnMeaning, TableKind};
 use crate::table::columns::header::looks_like_id;
@@ -18,12 +18,12 @@ use plantao_import_words::titles::ColumnMeaningVariant;
 
 /// A value that is not empty.
 #[derive(Clone)]
-pub(crate) struct Field {
+pub(crate) struct CellValue {
     pub(crate) column: usize,
     pub(crate) text: String,
 }
 
-impl Field {
+impl CellValue {
     pub(crate) fn problem(&self, fault: Fault) -> Problem {
         Problem { fault, column: u16::try_from(self.column).ok() }
     }
@@ -94,26 +94,34 @@ impl<'a> RowFields<'a> {
         self.table.corrections.date_order()
     }
 
-    fn take_if(&mut self, meaning: ColumnMeaning, is_wanted: impl Fn(ColumnMeaningVariant) -> bool) -> Option<Field> {
+    fn take_if(
+        &mut self,
+        meaning: ColumnMeaning,
+        is_wanted: impl Fn(ColumnMeaningVariant) -> bool,
+    ) -> Option<CellValue> {
         let fits = |at: &usize| {
             let sense = self.table.headings[*at].sense;
             !self.values[*at].is_empty() && sense.is_some_and(|it| it.meaning == meaning && is_wanted(it.detail))
         };
         let column = self.table.ranked_columns.iter().copied().find(fits)?;
-        Some(Field { column, text: std::mem::take(&mut self.values[column]) })
+        Some(CellValue { column, text: std::mem::take(&mut self.values[column]) })
     }
 
     /// Takes the value of the best column with this meaning.
-    pub(crate) fn take(&mut self, meaning: ColumnMeaning) -> Option<Field> {
+    pub(crate) fn take(&mut self, meaning: ColumnMeaning) -> Option<CellValue> {
         self.take_with_detail(meaning, ColumnMeaningVariant::Plain)
             .or_else(|| self.take_with_detail(meaning, ColumnMeaningVariant::Weak))
     }
 
-    pub(super) fn take_with_detail(&mut self, meaning: ColumnMeaning, detail: ColumnMeaningVariant) -> Option<Field> {
+    pub(super) fn take_with_detail(
+        &mut self,
+        meaning: ColumnMeaning,
+        detail: ColumnMeaningVariant,
+    ) -> Option<CellValue> {
         self.take_if(meaning, |other| other == detail)
     }
 
-    pub(super) fn take_all(&mut self, meaning: ColumnMeaning) -> Vec<Field> {
+    pub(super) fn take_all(&mut self, meaning: ColumnMeaning) -> Vec<CellValue> {
         std::iter::from_fn(|| self.take_if(meaning, |_| true)).collect()
     }
 
@@ -123,11 +131,11 @@ impl<'a> RowFields<'a> {
     }
 
     /// Puts a value back, for the document.
-    pub(crate) fn put_back(&mut self, field: Field) {
+    pub(crate) fn put_back(&mut self, field: CellValue) {
         self.values[field.column] = field.text;
     }
 
-    pub(crate) fn set_aside(&mut self, field: Field, fault: Fault) {
+    pub(crate) fn set_aside(&mut self, field: CellValue, fault: Fault) {
         self.set_aside.push(field.problem(fault));
         self.put_back(field);
     }
@@ -167,7 +175,7 @@ impl<'a> RowFields<'a> {
         self.take(meaning).map_or(Ok(String::new()), |field| self.id_of(&field))
     }
 
-    pub(super) fn id_of(&self, field: &Field) -> Result<String, Problem> {
+    pub(super) fn id_of(&self, field: &CellValue) -> Result<String, Problem> {
         // A program that treated the id as a number writes "12.0" or "1.042". In a table with digests, these are FHIR ids.
         let number = cells::whole_number_digits(field.text.strip_suffix(".0").unwrap_or(&field.text));
         let number = number.filter(|_| !self.table.has_titles(&["sha256"]));
@@ -250,7 +258,7 @@ impl<'a> RowFields<'a> {
     }
 
     /// The numbers in a cell, as [`values::parse_phones`] gives them, with the row's area code where they lack one.
-    pub(super) fn phones_of(&self, field: &Field) -> (Vec<String>, Option<Fault>) {
+    pub(super) fn phones_of(&self, field: &CellValue) -> (Vec<String>, Option<Fault>) {
         if cells::is_scientific_notation(&field.text) {
             return (Vec::new(), Some(Fault::BadPhone));
         }
@@ -352,7 +360,7 @@ impl<'a> RowFields<'a> {
             }
             // A refusal of photographs is never held, whatever doubt the row has.
             if !matches!(&entry.item, Ok(Item::Consent(consent)) if consent.answer != ConsentAnswer::Given) {
-                entry.doubt = entry.doubt.or(self.doubt.map(Doubt::Meaning));
+                entry.doubt = entry.doubt.or(self.doubt.map(ItemDoubt::Meaning));
             }
         }
         self.entries

@@ -1,7 +1,7 @@
 //! Rows that attach files, such as those of `images.csv` and `documents.csv`. The id of an image derives from its patient, kind,
 //! instant and size, so what those two tables say must reach the item unchanged.
 
-use super::fields::{Field, RowFields};
+use super::fields::{CellValue, RowFields};
 use super::{consent, times};
 use crate::fault::{Fault, Problem};
 use crate::item::{Attachment, AttachmentLocation, AttachmentOwner, DirectoryRef, Item, Phase};
@@ -98,7 +98,7 @@ fn take_remarks(fields: &mut RowFields) -> String {
     values::single_line(&all.join("; "), REMARKS_CHARS_MAX)
 }
 
-fn parse_sha256(field: &Field) -> Result<[u8; 32], Problem> {
+fn parse_sha256(field: &CellValue) -> Result<[u8; 32], Problem> {
     let bytes = HEXLOWER_PERMISSIVE.decode(field.text.as_bytes()).ok();
     bytes.and_then(|bytes| bytes.try_into().ok()).ok_or(field.problem(Fault::OtherFile))
 }

@@ -3,12 +3,12 @@
 use super::records::{AllergyClue, ChartEntry};
 use crate::document::ExtraColumns;
 use crate::fault::{Fault, Problem};
-use crate::item::{Doubt, Item, PatientRef};
+use crate::item::{Item, ItemDoubt, PatientRef};
 use crate::outline::{ColumnMeaning, TableKind};
 use crate::table::Table;
 use crate::table::columns::doubts::{cell_text, problem_in_column};
 use crate::table::columns::header;
-use crate::table::columns::header::{Heading, REACTIONS, Suspicion};
+use crate::table::columns::header::{ColumnSuspicion, Heading, REACTIONS};
 use crate::table::corrections::{NoteOrStrikeAnswer, TableCorrections};
 use crate::table::source::cells;
 use crate::table::source::rows::Row;
@@ -24,7 +24,7 @@ pub(super) struct CandidateChartText {
     text: String,
     is_allergy: bool,
     /// `None` if the text needs no confirmation.
-    pub(crate) doubt: Option<Doubt>,
+    pub(crate) doubt: Option<ItemDoubt>,
 }
 
 impl CandidateChartText {
@@ -53,8 +53,9 @@ impl Table {
             }));
         }
         let clues = self.allergy_clues(row);
-        let rank =
-            |doubt: &Doubt| if let Doubt::Possible { is_answered, .. } = doubt { u8::from(*is_answered) } else { 2 };
+        let rank = |doubt: &ItemDoubt| {
+            if let ItemDoubt::Possible { is_answered, .. } = doubt { u8::from(*is_answered) } else { 2 }
+        };
         if let Some(doubt) = clues.iter().map(|clue| clue.doubt).min_by_key(rank) {
             let text = Vec::from_iter(clues.iter().map(|clue| clue.text.as_str())).join(" · ");
             all.push(CandidateChartText { text, is_allergy: true, doubt: Some(doubt) });
@@ -73,18 +74,18 @@ impl Table {
         clues.collect()
     }
 
-    fn allergy_doubt_of_cell(&self, row: &Row, at: usize, heading: &Heading) -> Option<Doubt> {
-        let is_of_table = heading.suspicion == Some(Suspicion::InAllergyTable);
+    fn allergy_doubt_of_cell(&self, row: &Row, at: usize, heading: &Heading) -> Option<ItemDoubt> {
+        let is_of_table = heading.suspicion == Some(ColumnSuspicion::InAllergyTable);
         let is_answered = heading.is_corrected;
         let problem =
             if is_of_table { Fault::PossibleAllergy.into() } else { problem_in_column(Fault::PossibleAllergy, at) };
         let is_by_title = match heading.suspicion {
-            Some(Suspicion::Allergy) => true,
-            Some(Suspicion::InAllergyTable) => {
+            Some(ColumnSuspicion::Allergy) => true,
+            Some(ColumnSuspicion::InAllergyTable) => {
                 let text = cell_text(row, at);
                 text.len() <= NAME_WITH_DIGITS_BYTES_MAX || !header::looks_like_id(&text)
             }
-            Some(Suspicion::AfterAllergy) => {
+            Some(ColumnSuspicion::AfterAllergy) => {
                 let text = cell_text(row, at);
                 values::parse_flag(&cell_text(row, at.saturating_sub(1))) == Some(true)
                     && values::parse_flag(&text).is_none()
@@ -95,7 +96,7 @@ impl Table {
             || (is_of_table || REACTIONS.contains(&heading.key.as_str())) && self.has_meaning(ColumnMeaning::Allergies);
         let is_possible = match heading.meaning() {
             Some(ColumnMeaning::Allergies) if cells::is_ambiguous_symbol(&cell_text(row, at)) => true,
-            _ if is_by_title && (is_answered || describes_named_one()) => return Some(Doubt::Dismissed),
+            _ if is_by_title && (is_answered || describes_named_one()) => return Some(ItemDoubt::Dismissed),
             _ if is_by_title => true,
             Some(ColumnMeaning::Text) => {
                 row.cells.iter().enumerate().any(|(other, it)| other != at && self.labels_row_as_allergy(other, it))
@@ -106,7 +107,7 @@ impl Table {
             }
             _ => self.kind != TableKind::Records && values::may_name_allergy("", row.cells.get(at)?),
         };
-        is_possible.then_some(Doubt::Possible { problem, is_answered })
+        is_possible.then_some(ItemDoubt::Possible { problem, is_answered })
     }
 
     /// Whether a cell says that its whole row is about an allergy, as "Alergia" does under "Tipo".
@@ -122,9 +123,11 @@ fn chart_text_from_note(note: &str, corrections: &TableCorrections) -> Candidate
     let is_allergy = values::mentions_allergy(note);
     let problem = Problem::from(if is_allergy { Fault::PossibleAllergy } else { Fault::CellNote });
     let doubt = match corrections.notes {
-        answer if is_allergy || answer.is_none() => Some(Doubt::Possible { problem, is_answered: answer.is_some() }),
+        answer if is_allergy || answer.is_none() => {
+            Some(ItemDoubt::Possible { problem, is_answered: answer.is_some() })
+        }
         Some(NoteOrStrikeAnswer::Import) => None,
-        _ => Some(Doubt::Dismissed),
+        _ => Some(ItemDoubt::Dismissed),
     };
     CandidateChartText { text: cells::clean_cell(note), is_allergy, doubt }
 }

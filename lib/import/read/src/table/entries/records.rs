@@ -5,7 +5,7 @@ use super::{consent, fields, files, times};
 use crate::document::ExtraColumns;
 use crate::fault::{Fault, Problem};
 use crate::item::{
-    Attachment, AttachmentLocation, AttachmentOwner, DirectoryRef, Doubt, Item, Moment, PatientRef, Phase, Record,
+    Attachment, AttachmentLocation, AttachmentOwner, DirectoryRef, Item, ItemDoubt, Moment, PatientRef, Phase, Record,
 };
 use crate::outline::ColumnMeaning;
 use crate::table::columns::header::Heading;
@@ -42,13 +42,13 @@ pub(crate) fn read_record_row(fields: &mut RowFields) -> Result<(), Problem> {
     let who = fields.take_patient_ref()?.ok_or_else(|| fields.missing_patient_problem())?;
     // Until a correction names the allergy column, a row of an allergy table is only a question. A note would outlast the answer.
     let is_open = |clue: &AllergyClue| {
-        matches!(clue.doubt, Doubt::Possible { problem: Problem { column: None, .. }, is_answered: false })
+        matches!(clue.doubt, ItemDoubt::Possible { problem: Problem { column: None, .. }, is_answered: false })
     };
     let is_of_allergies = fields
         .table
         .headings
         .iter()
-        .any(|it| it.suspicion == Some(crate::table::columns::header::Suspicion::InAllergyTable));
+        .any(|it| it.suspicion == Some(crate::table::columns::header::ColumnSuspicion::InAllergyTable));
     if is_of_allergies && !fields.table.defers_questions && fields.table.allergy_clues(fields.row).iter().any(is_open) {
         return Ok(());
     }
@@ -267,5 +267,5 @@ pub(super) fn take_allergies(fields: &mut RowFields) -> Vec<String> {
 pub(crate) struct AllergyClue {
     pub(crate) column: usize,
     pub(crate) text: String,
-    pub(crate) doubt: Doubt,
+    pub(crate) doubt: ItemDoubt,
 }

@@ -1,6 +1,6 @@
 //! Points in time that a row spreads over several cells.
 
-use super::fields::{Field, RowFields};
+use super::fields::{CellValue, RowFields};
 use crate::fault::{Fault, Problem};
 use crate::item::Moment;
 use crate::outline::ColumnMeaning;
@@ -142,7 +142,7 @@ pub(super) fn take_interval(fields: &mut RowFields, is_all_day: bool) -> Result<
     }
 }
 
-fn take_whole_days(fields: &mut RowFields, first: &Field) -> Result<(Moment, Moment), Problem> {
+fn take_whole_days(fields: &mut RowFields, first: &CellValue) -> Result<(Moment, Moment), Problem> {
     let order = fields.date_order();
     let start = values::parse_date(&first.text, order).ok_or(first.problem(Fault::BadTime { field: "date" }))?;
     let ends = fields.take_all(ColumnMeaning::End);

@@ -1,7 +1,7 @@
 //! The text of a cell that holds HTML.
 
 use super::entities;
-use super::layout::{Grid, ListMarker};
+use super::layout::{ListMarker, TableGrid};
 use super::plain::{PICTURE, TextVersion, join_lines};
 
 const BREAKING_TAGS: &str = "p br div li tr ul ol table h1 h2 h3 h4 h5 h6";
@@ -76,15 +76,15 @@ pub(super) fn strip_hidden(cell: &str) -> String {
 /// The lists and the table that the reader is in.
 #[derive(Default)]
 struct HtmlLayout {
-    lists: Vec<List>,
-    grid: Grid,
+    lists: Vec<OpenList>,
+    grid: TableGrid,
     /// An item has its marker and no text yet, so a paragraph begins no new line.
     awaits_text: bool,
     /// The note is too large for a record. It becomes a file, which keeps its pictures and the bytes of its legacy text.
     is_file: bool,
 }
 
-struct List {
+struct OpenList {
     marker: ListMarker,
     /// The next number at each indent. Quill nests items by their class, within one list.
     numbers: Vec<u32>,
@@ -94,7 +94,7 @@ impl HtmlLayout {
     /// Follows a tag in lower case. Returns `false` if the full text and the legacy text treat that tag alike.
     fn apply_layout_tag(&mut self, tag: &str, plain: &mut String) -> bool {
         match tag.split([' ', '\r', '\n']).next().unwrap_or_default() {
-            "ol" | "ul" => self.lists.push(List::new(tag)),
+            "ol" | "ul" => self.lists.push(OpenList::new(tag)),
             "/ol" | "/ul" => _ = self.lists.pop(),
             "table" | "/table" => std::mem::take(&mut self.grid).end_row(plain),
             "/tr" => self.grid.end_row(plain),
@@ -126,7 +126,7 @@ impl HtmlLayout {
     }
 }
 
-impl List {
+impl OpenList {
     fn new(tag: &str) -> Self {
         let marker =
             marker_of(tag).unwrap_or(if tag.starts_with("ul") { ListMarker::Bullet } else { ListMarker::Number });

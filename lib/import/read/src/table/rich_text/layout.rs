@@ -6,7 +6,7 @@ const DEPTH_MAX: usize = 9;
 
 /// The row of a table that a reader is in.
 #[derive(Default)]
-pub(super) struct Grid {
+pub(super) struct TableGrid {
     /// Where each cell of the row begins in the text.
     starts: Vec<usize>,
     /// For each column, how many rows from this one on a cell covers.
@@ -15,7 +15,7 @@ pub(super) struct Grid {
     wider_by: usize,
 }
 
-impl Grid {
+impl TableGrid {
     pub(super) fn is_in_row(&self) -> bool {
         !self.starts.is_empty()
     }

@@ -7,7 +7,7 @@ use crate::fault::Fault;
 use serde_json::{Map, Value};
 
 /// The keys of a packed block that hold only bookkeeping.
-const TECHNICAL: [&str; 6] = ["id", "pk", "kind", "ordering", "date_added", "tab"];
+const BOOKKEEPING_KEYS: [&str; 6] = ["id", "pk", "kind", "ordering", "date_added", "tab"];
 
 fn parse_json_cell(cell: &str) -> Option<Value> {
     let json = cell
@@ -80,7 +80,7 @@ fn describe_json(value: &Value, version: TextVersion, images: &mut Vec<String>) 
 
 fn describe_json_object(block: &Map<String, Value>, version: TextVersion, images: &mut Vec<String>) -> String {
     let name = block.get("name").and_then(Value::as_str).filter(|_| block.contains_key("value"));
-    let is_shown = |key: &str| !TECHNICAL.contains(&key) && (key != "name" || name.is_none());
+    let is_shown = |key: &str| !BOOKKEEPING_KEYS.contains(&key) && (key != "name" || name.is_none());
     let mut fields: Vec<_> = block.iter().filter(|(key, _)| is_shown(key)).collect();
     fields.sort_by_key(|(key, _)| (*key != "value", *key));
     join_lines(fields.into_iter().map(|(key, value)| {

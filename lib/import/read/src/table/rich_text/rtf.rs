@@ -1,6 +1,6 @@
 //! The text of a cell that holds RTF, as desktop programs store their notes.
 
-use super::layout::Grid;
+use super::layout::TableGrid;
 use super::plain::{BULLETS, PICTURE, PlainText, TextVersion, is_exponent};
 use crate::fault::Fault;
 use encoding_rs::WINDOWS_1252;
@@ -14,7 +14,7 @@ const METADATA_GROUPS: [&str; 6] = ["fonttbl", "colortbl", "stylesheet", "info",
 const UNSUPPORTED_GROUPS: [&str; 3] = ["shptxt", "mmath", "ffres"];
 /// The control words that the [legacy text](crate::Record::legacy_document) leaves out.
 #[rustfmt::skip]
-const SIGNS: [(&str, char); 15] = [
+const SYMBOL_WORDS: [(&str, char); 15] = [
     ("lquote", '‘'), ("rquote", '’'), ("ldblquote", '“'), ("rdblquote", '”'), ("bullet", '•'), ("emspace", ' '), ("enspace", ' '),
     ("qmspace", ' '), ("nestcell", '|'), ("nestrow", '\n'), ("page", '\n'), ("sect", '\n'), ("column", '\n'), ("softline", '\n'),
     ("tab", '\t'),
@@ -190,7 +190,7 @@ fn append_control_word_symbol(plain: &mut String, word: &str) -> bool {
     match word {
         // Word writes a picture twice, the second time for older readers.
         "pict" | "shppict" | "object" => plain.extend((!plain.ends_with(PICTURE)).then_some(PICTURE)),
-        _ => match SIGNS.iter().find(|(known, _)| *known == word) {
+        _ => match SYMBOL_WORDS.iter().find(|(known, _)| *known == word) {
             Some((_, sign)) => plain.push(*sign),
             None => return false,
         },
@@ -213,7 +213,7 @@ fn link_address<'a>(word: &str, rest: &'a str) -> Option<&'a str> {
 /// The table that the reader is in. RTF merges cells by leaving out a border that other rows have.
 #[derive(Default)]
 struct RtfTable {
-    grid: Grid,
+    grid: TableGrid,
     /// The right borders of the row's cells that have not begun, and of the row with the most cells so far.
     borders: VecDeque<i32>,
     columns: Vec<i32>,

@@ -8,7 +8,7 @@ pub(super) const ERROR: &str = "#VALUE!";
 const ERRORS: [&str; 12] =
     [ERROR, "#VALOR!", "#N/A", "#N/D", "#REF!", "#DIV/0!", "#NAME?", "#NOME?", "#NUM!", "#NÚM!", "#NULL!", "#NULO!"];
 /// Placeholders for an empty cell. "NA" is not among them, because it is a status in iClinic.
-const NULLS: [&str; 11] = ["null", "(null)", "<null>", "\\N", "n/a", "n/d", "nan", "-", "--", "–", "—"];
+const EMPTY_PLACEHOLDERS: [&str; 11] = ["null", "(null)", "<null>", "\\N", "n/a", "n/d", "nan", "-", "--", "–", "—"];
 
 fn needs_escape(cell: &str) -> bool {
     cell.trim_start_matches('\'').trim_start().starts_with(['=', '+', '-', '@'])
@@ -49,7 +49,7 @@ pub(crate) fn alignment_indent(cell: &str) -> &str {
 }
 
 pub(super) fn is_null(cell: &str) -> bool {
-    NULLS.iter().any(|null| null.eq_ignore_ascii_case(cell))
+    EMPTY_PLACEHOLDERS.iter().any(|null| null.eq_ignore_ascii_case(cell))
 }
 
 pub(crate) fn is_error(cell: &str) -> bool {

@@ -1,7 +1,7 @@
 //! The rows of a CSV file. The crate `csv_rows` splits a record into values. This module decides where a record ends, because that
 //! crate silently lets a stray quote swallow the rest of the file, and does not count lines that end in CR.
 
-use super::rows::{COLUMNS_MAX, Continuation, Row, RowOrigin, RowSource};
+use super::rows::{COLUMNS_MAX, Row, RowContinuation, RowOrigin, RowSource};
 use crate::LINE_BYTES_MAX;
 use crate::encoding::{Utf8Reader, garbled};
 use crate::fault::Fault;
@@ -19,15 +19,15 @@ const SNIFFED_LINES: usize = 50;
 /// full of unclosed quotes takes linear time.
 const REREAD_BYTES_MAX: usize = 16 * LINE_BYTES_MAX;
 
-pub(crate) type Text<'a> = Utf8Reader<Box<dyn Read + 'a>>;
+pub(crate) type DecodedText<'a> = Utf8Reader<Box<dyn Read + 'a>>;
 
 /// Returns the rows of the text that `open` gives. Each pass calls `open` again.
-pub(crate) fn csv_rows<'a>(open: &'a dyn Fn() -> io::Result<Text<'a>>) -> impl RowSource + 'a {
+pub(crate) fn csv_rows<'a>(open: &'a dyn Fn() -> io::Result<DecodedText<'a>>) -> impl RowSource + 'a {
     CsvRows { open }
 }
 
 struct CsvRows<'a> {
-    open: &'a dyn Fn() -> io::Result<Text<'a>>,
+    open: &'a dyn Fn() -> io::Result<DecodedText<'a>>,
 }
 
 impl RowSource for CsvRows<'_> {
@@ -63,7 +63,7 @@ struct Line {
 }
 
 struct LineReader<'a> {
-    text: Text<'a>,
+    text: DecodedText<'a>,
     /// Lines that were read and put back.
     ahead: VecDeque<Line>,
     count: u32,
@@ -312,7 +312,7 @@ impl<'a> RecordReader<'a> {
     }
 
     /// Returns why a record may continue the last row, if it may.
-    fn detect_continuation(&mut self, first: &Line, scan: &QuoteScanner) -> Option<Continuation> {
+    fn detect_continuation(&mut self, first: &Line, scan: &QuoteScanner) -> Option<RowContinuation> {
         if scan.record.is_empty() {
             return None;
         }
@@ -332,7 +332,7 @@ impl<'a> RecordReader<'a> {
         let joined = self.open_values.map(|open| if is_prose { open } else { open + scan.values - 1 });
         let joined = joined.filter(|joined| is_prose || (scan.values < width && *joined == width));
         self.open_values = (scan.state == QuoteState::Plain).then(|| joined.unwrap_or(scan.values));
-        joined.map(|_| if is_prose { Continuation::Prose } else { Continuation::LackingValues })
+        joined.map(|_| if is_prose { RowContinuation::Prose } else { RowContinuation::LackingValues })
     }
 
     /// Whether a record of several lines is more likely several rows, with two stray quotes.

@@ -48,7 +48,7 @@ pub(crate) struct Row {
     /// The file ends here, without a line end.
     pub(crate) is_unterminated: bool,
     /// The line looks like the rest of the value with which the row before it ends, and that value has no quotes.
-    pub(crate) continuation: Option<Continuation>,
+    pub(crate) continuation: Option<RowContinuation>,
     /// The separator after this column has a blank behind it, as in prose.
     pub(crate) cut_at: Option<usize>,
     pub(crate) marks: RowAnnotations,
@@ -56,7 +56,7 @@ pub(crate) struct Row {
 
 /// Why a line looks like the rest of the row before it.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Continuation {
+pub(crate) enum RowContinuation {
     Prose,
     /// The line has exactly the values that the row before it lacks.
     LackingValues,

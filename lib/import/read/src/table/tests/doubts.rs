@@ -17,9 +17,9 @@ pub(super) fn doubts(outcome: TableResult) -> Vec<String> {
         };
         match entry.doubt {
             None => kind,
-            Some(Doubt::Meaning(problem)) => format!("waits: {:?}", problem.fault),
-            Some(Doubt::Possible { .. }) => format!("{kind}?"),
-            Some(Doubt::Dismissed) => format!("no {kind}"),
+            Some(ItemDoubt::Meaning(problem)) => format!("waits: {:?}", problem.fault),
+            Some(ItemDoubt::Possible { .. }) => format!("{kind}?"),
+            Some(ItemDoubt::Dismissed) => format!("no {kind}"),
         }
     };
     outcome.entries.unwrap().into_iter().map(describe).collect()

@@ -11,7 +11,7 @@ use std::io::{self, Read, Seek};
 use std::ops::ControlFlow::{self, Break, Continue};
 use zip::ZipArchive;
 
-const CONTENT: &str = "content.xml";
+const CONTENT_MEMBER: &str = "content.xml";
 const SHEETS_MAX: usize = 1_000;
 const STYLES_MAX: usize = 10_000;
 /// Limit on repeated rows with values in one sheet. Only empty rows are repeated much more often.
@@ -31,7 +31,7 @@ impl<R: Read + Seek> Ods<R> {
         let mut hidden = HashSet::new();
         let mut style = None;
         let is_full = |sheets: usize, styles: usize| sheets > SHEETS_MAX || styles > STYLES_MAX;
-        xml::visit_member(&mut archive, CONTENT, &mut |node| {
+        xml::visit_member(&mut archive, CONTENT_MEMBER, &mut |node| {
             match node {
                 Node::Open("style", it) => style = it.attribute("name"),
                 Node::Open("text-properties", it)
@@ -79,7 +79,7 @@ impl<R: Read + Seek> RowSource for SheetRows<'_, R> {
     fn visit_rows(&mut self, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> io::Result<()> {
         let mut sheets_begun = 0;
         let mut sheet = SheetParser::default();
-        xml::visit_member(&mut self.book.archive, CONTENT, &mut |node| {
+        xml::visit_member(&mut self.book.archive, CONTENT_MEMBER, &mut |node| {
             sheets_begun += usize::from(matches!(node, Node::Open("table", _)));
             match node {
                 _ if sheets_begun <= self.sheet => Continue(()),
