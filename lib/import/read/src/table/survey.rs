@@ -105,7 +105,7 @@ pub(crate) fn survey_table(name: &str, rows: &mut dyn RowSource, corrections: &C
         },
     };
     if layout.questions.is_kind_in_doubt {
-        layout.questions.table_problems.extend([Problem::from(Fault::DoubtfulKind)]);
+        layout.questions.table_problems.push(Fault::DoubtfulKind.into());
     }
     let open_line = table.as_ref().ok().and_then(|table| table.unterminated_line);
     let unread = as_records.filter(|_| {
