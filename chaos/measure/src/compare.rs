@@ -27,7 +27,7 @@ const BEHIND_MAX: Duration = Duration::from_millis(500);
 
 /// The options of `chaos compare`.
 #[derive(Debug, clap::Args)]
-pub struct Compare {
+pub struct CompareArgs {
     /// Programs that wait for each answer, one run for each number.
     #[arg(long, value_name = "N,…", value_delimiter = ',', default_value = "1,64,256",
         value_parser = clap::value_parser!(u16).range(1..=4_096))]
@@ -62,7 +62,7 @@ struct ComparisonRow {
 }
 
 #[derive(Debug, Serialize)]
-struct Figures {
+struct ComparisonReport {
     schema_version: u32,
     seconds: u64,
     runs: u8,
@@ -72,14 +72,14 @@ struct Figures {
     held: bool,
 }
 
-pub fn run(arguments: &Compare) -> CommandRun<'_> {
+pub fn run(arguments: &CompareArgs) -> CommandRun<'_> {
     Box::pin(async move {
         let workspace = arguments.common.workspace()?;
         run_until_signal(measure(arguments, &workspace)).await
     })
 }
 
-async fn measure(arguments: &Compare, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+async fn measure(arguments: &CompareArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let cluster_name = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
     let options = ClusterOptions::clinic(workspace.program.clone(), cluster_name, arguments.timers);
     let mut cluster = LocalCluster::create(&workspace.directory, &options).await?;
@@ -138,7 +138,7 @@ async fn measure(arguments: &Compare, workspace: &Workspace) -> anyhow::Result<E
             rows.push(row);
         }
     }
-    arguments.common.write_json(&Figures {
+    arguments.common.write_json(&ComparisonReport {
         schema_version: 1,
         seconds: arguments.seconds,
         runs: arguments.runs,

@@ -29,7 +29,7 @@ const REPORT_BYTES: usize = 30_000;
 
 /// The options of `chaos cost`.
 #[derive(Debug, clap::Args)]
-pub struct Cost {
+pub struct CostArgs {
     /// Figures that --json has written. The command fails if one has grown by a tenth.
     #[arg(long, value_name = "FILE")]
     against: Option<PathBuf>,
@@ -37,11 +37,11 @@ pub struct Cost {
     common: CommonOptions,
 }
 
-pub fn run(arguments: &Cost) -> CommandRun<'_> {
+pub fn run(arguments: &CostArgs) -> CommandRun<'_> {
     Box::pin(async move { run_until_signal(measure(arguments, &arguments.common.workspace()?)).await })
 }
 
-async fn measure(arguments: &Cost, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+async fn measure(arguments: &CostArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     fs::create_dir_all(&workspace.directory)?;
     let figures = BTreeMap::from([
         ("instructions_of_entry", instructions_per_entry(workspace).await?),

@@ -23,7 +23,7 @@ use std::time::{Duration, Instant};
 const WRITES_BETWEEN_FAULTS: usize = 200;
 const CHECKED_EVERY: Duration = Duration::from_millis(20);
 /// A voter suspects a leader only after it has heard that leader for two seconds, and campaigns only once in that time.
-const SETTLING: Duration = Duration::from_millis(2_500);
+const SETTLE_TIME: Duration = Duration::from_millis(2_500);
 
 /// The limit for the median interruption with any timers: voters detect a dead leader process without waiting for its lease.
 const MEDIAN_MAX: Duration = Duration::from_millis(300);
@@ -32,7 +32,7 @@ const FROZEN_MEDIAN_MAX: Duration = Duration::from_millis(900);
 
 /// The options of the command.
 #[derive(Debug, clap::Args)]
-pub struct Failover {
+pub struct FailoverArgs {
     /// How often the leader is killed.
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..=1_000))]
     times: u32,
@@ -61,7 +61,7 @@ struct FailoverRound {
 }
 
 #[derive(Debug, Serialize)]
-struct Figures {
+struct FailoverReport {
     schema_version: u32,
     timers: &'static str,
     rounds: Vec<FailoverRound>,
@@ -74,14 +74,14 @@ struct Figures {
     held: bool,
 }
 
-pub fn run(arguments: &Failover) -> CommandRun<'_> {
+pub fn run(arguments: &FailoverArgs) -> CommandRun<'_> {
     Box::pin(async move {
         let workspace = arguments.common.workspace()?;
         run_until_signal(measure(arguments, &workspace)).await
     })
 }
 
-async fn measure(arguments: &Failover, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+async fn measure(arguments: &FailoverArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
     let options = ClusterOptions::clinic(workspace.program.clone(), cluster, arguments.timers);
     let mut local_cluster = LocalCluster::create(&workspace.directory, &options).await?;
@@ -98,7 +98,7 @@ async fn measure(arguments: &Failover, workspace: &Workspace) -> anyhow::Result<
     print_line(" nth  killed    took over  writes failed    restart       etcd");
     let (mut rounds, mut theirs) = (Vec::new(), Vec::new());
     for nth in 1..=arguments.times {
-        tokio::time::sleep(SETTLING).await;
+        tokio::time::sleep(SETTLE_TIME).await;
         // A client stays with the node that answered last, so with a frozen node it would measure its own timeout. New clients
         // start out spread over both units.
         let fresh = WriteLoad::start(&cluster, &LoadOptions::default()).await?;
@@ -121,7 +121,7 @@ async fn measure(arguments: &Failover, workspace: &Workspace) -> anyhow::Result<
     let aftermath = FinalChecks::run(&local_cluster, &cluster, &fixture, ledger).await?;
     let (median_ms, worst_ms) = median_and_worst(rounds.iter().map(|round| round.writes_failed_ms));
     let median_max_ms = millis(median_max);
-    let figures = Figures {
+    let figures = FailoverReport {
         schema_version: 1,
         timers: arguments.timers.as_str(),
         held: median_ms <= median_max_ms && aftermath.passed(),
@@ -162,7 +162,7 @@ async fn run_round(cluster: &mut LocalCluster, load: &WriteLoad, freeze: bool) -
     })
 }
 
-fn print_summary(figures: &Figures) {
+fn print_summary(figures: &FailoverReport) {
     print_line(&format!(
         "median {} ms (at most {}: {}), worst {} ms",
         figures.median_ms,

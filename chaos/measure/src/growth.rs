@@ -42,9 +42,9 @@ const SNAPSHOT_TIME_MAX: Duration = Duration::from_secs(600);
 /// The memory limit for a node of the large cluster during the measurement.
 const MEMORY_MAX: u64 = 300 << 20;
 /// The pause after filling. Nodes return unused memory to the system, but not at once.
-const REST: Duration = Duration::from_secs(30);
+const PAUSE_AFTER_FILL: Duration = Duration::from_secs(30);
 /// The number of clients that fill a cluster.
-const FILLERS: usize = 256;
+const FILL_CLIENTS: usize = 256;
 /// The longest step of filling; progress is printed after each step.
 const FILL_SECONDS_MAX: u64 = 20;
 /// The approximate writes per second during filling, used to shorten the last step.
@@ -52,7 +52,7 @@ const FILL_RATE: u64 = 3_000;
 
 /// The options of `chaos growth`.
 #[derive(Debug, clap::Args)]
-pub struct Growth {
+pub struct GrowthArgs {
     /// Records of the large cluster; the small one has a tenth.
     #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u64).range(1..=100_000_000))]
     records: u64,
@@ -102,7 +102,7 @@ struct PeakMemory {
 }
 
 #[derive(Debug, Serialize)]
-struct Figures {
+struct GrowthReport {
     schema_version: u32,
     /// The records in the large cluster before the first run.
     records: u64,
@@ -128,7 +128,7 @@ struct StartupTimeReport {
     held: bool,
 }
 
-pub fn run(arguments: &Growth) -> CommandRun<'_> {
+pub fn run(arguments: &GrowthArgs) -> CommandRun<'_> {
     Box::pin(async move {
         let workspace = arguments.common.workspace()?;
         match arguments.starts_only {
@@ -138,7 +138,7 @@ pub fn run(arguments: &Growth) -> CommandRun<'_> {
     })
 }
 
-async fn measure_starts(arguments: &Growth, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+async fn measure_starts(arguments: &GrowthArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     fs::create_dir_all(&workspace.directory)?;
     let mut large = create_cluster(workspace, "large").await?;
     let records = fill_cluster(&large, BenchKind::Write, arguments.records).await?;
@@ -155,7 +155,7 @@ async fn measure_starts(arguments: &Growth, workspace: &Workspace) -> anyhow::Re
     Ok(exit_code(starts.held))
 }
 
-async fn measure(arguments: &Growth, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+async fn measure(arguments: &GrowthArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     fs::create_dir_all(&workspace.directory)?;
     let mut small = create_cluster(workspace, "small").await?;
     let mut large = create_cluster(workspace, "large").await?;
@@ -165,7 +165,7 @@ async fn measure(arguments: &Growth, workspace: &Workspace) -> anyhow::Result<Ex
     let bookings = fill_cluster(&large, BenchKind::Book, arguments.bookings).await?;
     // The memory used for filling at full speed is reported separately, so the nodes get time to release it.
     wait_for_no_snapshot([&small, &large]).await?;
-    sleep(REST).await;
+    sleep(PAUSE_AFTER_FILL).await;
     print_line(&format!(
         "{records} records, {bookings} bookings, and a tenth of them; {} programs, {} turns of {} s each, medians",
         arguments.clients, arguments.runs, arguments.seconds
@@ -202,7 +202,7 @@ async fn measure(arguments: &Growth, workspace: &Workspace) -> anyhow::Result<Ex
     let starts = restarts::measure(&mut large).await?;
     let held = is_fast && is_even && is_small && starts.held;
     let (clients, memory_goal_bytes) = (arguments.clients, MEMORY_MAX);
-    arguments.common.write_json(&Figures {
+    arguments.common.write_json(&GrowthReport {
         schema_version: 2,
         records,
         bookings,
@@ -240,7 +240,7 @@ async fn fill_cluster(cluster: &LocalCluster, kind: BenchKind, count: u64) -> an
 /// Runs operations of `kind` at full speed for `seconds`.
 async fn run_benchmark(cluster: &LocalCluster, kind: BenchKind, seconds: u64) -> anyhow::Result<BenchReport> {
     let duration = Duration::from_secs(seconds);
-    let options = BenchOptions { clients: FILLERS, duration, warmup: Duration::ZERO, ..BenchOptions::new(kind) };
+    let options = BenchOptions { clients: FILL_CLIENTS, duration, warmup: Duration::ZERO, ..BenchOptions::new(kind) };
     Ok(bench::run_benchmark(&cluster.connect(&ConnectOptions::default())?, &options).await?)
 }
 
@@ -264,7 +264,7 @@ async fn wait_for_no_snapshot(clusters: [&LocalCluster; 2]) -> anyhow::Result<()
 
 /// Writes until a snapshot starts, then repeats the write benchmark while the snapshot lasts.
 async fn during_snapshot(
-    arguments: &Growth,
+    arguments: &GrowthArgs,
     large: &LocalCluster,
     usual: &SystemMedians,
 ) -> anyhow::Result<Option<WriteSpeedDuringSnapshot>> {
@@ -305,7 +305,7 @@ fn memory(measured: &BTreeMap<String, u64>, others: &[BTreeMap<String, u64>]) ->
 }
 
 /// Each round runs every kind of operation, so that drift affects all kinds alike. The cluster that goes first alternates.
-async fn compare_clusters(arguments: &Growth, clusters: [&LocalCluster; 2]) -> anyhow::Result<Vec<GrowthRow>> {
+async fn compare_clusters(arguments: &GrowthArgs, clusters: [&LocalCluster; 2]) -> anyhow::Result<Vec<GrowthRow>> {
     let duration = Duration::from_secs(arguments.seconds);
     let clients = usize::from(arguments.clients);
     let mut taken = KINDS.map(|_| [Vec::new(), Vec::new()]);

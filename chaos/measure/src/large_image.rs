@@ -25,9 +25,9 @@ use std::time::Duration;
 /// The goal for a node's peak resident memory.
 const MEMORY_MAX: u64 = 256 << 20;
 /// The test image is generated in pieces of this size.
-const PIECE: usize = 1 << 20;
+const PIECE_BYTES: usize = 1 << 20;
 /// The smallest image size of a `ImageGenerator`. The gallery is created only for its consent.
-const SMALL: usize = 140;
+const IMAGE_BYTES_MIN: usize = 140;
 
 /// The options of `chaos large-image`.
 #[derive(Debug, clap::Args)]
@@ -43,7 +43,7 @@ pub struct LargeImageArgs {
 }
 
 #[derive(Debug, Serialize)]
-struct Figures {
+struct LargeImageReport {
     schema_version: u32,
     image_bytes: u64,
     put_ms: u64,
@@ -60,7 +60,7 @@ struct Figures {
 
 pub fn run(arguments: &LargeImageArgs) -> CommandRun<'_> {
     Box::pin(async move {
-        if arguments.bytes < PIECE as u64 || arguments.bytes > plantao_client::images::IMAGE_BYTES_MAX {
+        if arguments.bytes < PIECE_BYTES as u64 || arguments.bytes > plantao_client::images::IMAGE_BYTES_MAX {
             bail!("--bytes is from 1MiB to 2GiB");
         }
         let workspace = arguments.common.workspace()?;
@@ -76,7 +76,7 @@ async fn measure(arguments: &LargeImageArgs, workspace: &Workspace) -> anyhow::R
     let cluster = local_cluster.connect(&ConnectOptions::default())?;
     let fixture = LoadFixture::register(&cluster, WriteMix::Ordinary).await?;
     let patient = *fixture.patients().first().context("a stage without patients")?;
-    let consent = ImageGenerator::prepare(&cluster, fixture.unit(), patient, SMALL).await?.consent();
+    let consent = ImageGenerator::prepare(&cluster, fixture.unit(), patient, IMAGE_BYTES_MIN).await?.consent();
     let before = peak_memory_by_node(&local_cluster)?;
 
     let (sent, received) = (workspace.directory.join("sent.dcm"), workspace.directory.join("received"));
@@ -94,7 +94,7 @@ async fn measure(arguments: &LargeImageArgs, workspace: &Workspace) -> anyhow::R
     let after = peak_memory_by_node(&local_cluster)?;
 
     let rate = |took: Duration| arguments.bytes as f64 / took.as_secs_f64() / 1e6;
-    let figures = Figures {
+    let figures = LargeImageReport {
         schema_version: 1,
         image_bytes: arguments.bytes,
         put_ms: millis(put.took),
@@ -122,7 +122,7 @@ fn write_test_image(path: &Path, bytes: u64) -> anyhow::Result<()> {
     let mut file = File::create_new(path)?;
     let mut state = u64::from_le_bytes(Id::random()?.as_bytes()[..8].try_into()?) | 1;
     let mut left = bytes;
-    let mut piece = vec![0; PIECE];
+    let mut piece = vec![0; PIECE_BYTES];
     while left > 0 {
         for word in piece.as_chunks_mut::<8>().0 {
             state ^= state << 13;
@@ -134,7 +134,7 @@ fn write_test_image(path: &Path, bytes: u64) -> anyhow::Result<()> {
             piece[..128].fill(0);
             piece[128..132].copy_from_slice(b"DICM");
         }
-        let count = left.min(PIECE as u64);
+        let count = left.min(PIECE_BYTES as u64);
         file.write_all(&piece[..usize::try_from(count)?])?;
         left -= count;
     }
@@ -146,7 +146,7 @@ async fn sha256(path: &Path) -> anyhow::Result<[u8; 32]> {
     Ok(digest(&source).await?)
 }
 
-fn print_summary(figures: &Figures) {
+fn print_summary(figures: &LargeImageReport) {
     print_line(&format!(
         "put of {} bytes: {:.1} s, {:.0} MB/s; get: {:.1} s, {:.0} MB/s",
         figures.image_bytes,

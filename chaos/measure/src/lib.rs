@@ -4,20 +4,20 @@
 //! the optimised crate that awaits it. Take figures from a release build.
 
 mod alternation;
+pub mod bit_flips;
+pub mod catch_up;
 mod cgroup;
 pub mod compare;
 pub mod cost;
 pub mod etcd;
 pub mod failover;
-pub mod flips;
 pub mod growth;
 pub mod large_image;
 pub mod many_chunks;
-pub mod nine;
+pub mod nine_nodes;
 pub mod overload;
-pub mod power;
+pub mod power_cuts;
 mod restarts;
 pub mod scale;
-pub mod scarce;
-pub mod straggler;
+pub mod shortages;
 pub mod thin_line;

@@ -27,8 +27,8 @@ const STATUS_MAX: Duration = Duration::from_secs(1);
 const PROOF_MAX: Duration = Duration::from_secs(5);
 const MEMORY_MAX: u64 = 256 << 20;
 /// How many times `status` and `compliance 321` are run.
-const STATUSES: usize = 5;
-const PROOFS: usize = 3;
+const STATUS_RUNS: usize = 5;
+const PROOF_RUNS: usize = 3;
 /// The length of one measurement of the scrub rate.
 const SCRUB_TIME: Duration = Duration::from_secs(20);
 /// After a start, a node also reads to compare its expected chunks with its stored ones. The scrub rate is measured again until
@@ -78,7 +78,7 @@ struct NodeChunkMeasurements {
 }
 
 #[derive(Debug, Serialize)]
-struct Figures {
+struct ManyChunksReport {
     schema_version: u32,
     chunks: u64,
     image_bytes: u64,
@@ -163,10 +163,10 @@ async fn measure(arguments: &ManyChunksArgs, workspace: &Workspace) -> anyhow::R
     print_line(&format!("reads are those of the scrub alone {} s after the start", calm_after.as_secs()));
     let operator = CliRunner::for_cluster(&local_cluster, &program);
     let (mut status_ms, mut proof_ms, mut proof_codes) = (Vec::new(), Vec::new(), Vec::new());
-    for _ in 0..STATUSES {
+    for _ in 0..STATUS_RUNS {
         status_ms.push(millis(operator.run_ok(&["-o", "json", "status"]).await?.took));
     }
-    for _ in 0..PROOFS {
+    for _ in 0..PROOF_RUNS {
         let output = operator.run(&["compliance", "321"]).await?;
         if proof_ms.is_empty() {
             print_line(output.stdout.trim_end());
@@ -187,7 +187,7 @@ async fn measure(arguments: &ManyChunksArgs, workspace: &Workspace) -> anyhow::R
         };
         nodes.insert(node.name().to_owned(), figures);
     }
-    let mut figures = Figures {
+    let mut figures = ManyChunksReport {
         schema_version: 1,
         chunks: held,
         image_bytes: arguments.bytes,
@@ -281,7 +281,7 @@ fn is_within_budget(rate: u64, budget: u64) -> bool {
     rate > 0 && (rate as f64) < budget as f64 * SCRUB_TOLERANCE
 }
 
-fn print_summary(figures: &Figures) -> bool {
+fn print_summary(figures: &ManyChunksReport) -> bool {
     let mut held = true;
     let mut goal = |line: String, holds: bool| {
         held &= holds;

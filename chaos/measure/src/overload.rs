@@ -6,10 +6,10 @@
 //!         ─► calls that are given up at once ─► calls of empty frames          an ordinary load through both units all the time
 //! ```
 
-mod hostile;
+mod hostile_client;
 
 use anyhow::Context;
-use hostile::TargetNode;
+use hostile_client::TargetNode;
 use plantao_client::services::LOCAL;
 use plantao_client::{Cluster, ConnectOptions, Id};
 use plantao_net::transport::{ClientConnection, ClientTls, Credentials, CredentialsPaths, TlsVersions};
@@ -33,16 +33,16 @@ use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 
 /// This many clients are added, as many as a cluster of fifty units has at its peak.
-const PROGRAMS: usize = 2_560;
-const SILENT: usize = 10_000;
+const EXTRA_CLIENTS: usize = 2_560;
+const SILENT_CONNECTIONS: usize = 10_000;
 /// A silent or idle client reconnects this long after the node closed its connection.
 const RECONNECT_DELAY: Duration = Duration::from_secs(5);
-const IDLE: usize = 2_000;
+const IDLE_CONNECTIONS: usize = 2_000;
 /// The number of concurrent TLS handshakes of idle clients.
 const IDLE_AT_ONCE: usize = 64;
-const READERS: usize = 32;
+const SLOW_READERS: usize = 32;
 /// The number of image reads that each slow reader requests.
-const READS: u32 = 64;
+const READS_PER_READER: u32 = 64;
 const IMAGE_BYTES: usize = 8 << 20;
 /// The number of clients that reset streams or send empty frames.
 const ABUSIVE_CLIENTS: usize = 8;
@@ -60,7 +60,7 @@ const WRITES_BETWEEN_FAULTS: usize = 200;
 
 /// The options of the command.
 #[derive(Debug, clap::Args)]
-pub struct Overload {
+pub struct OverloadArgs {
     /// Seconds of each phase.
     #[arg(long, value_name = "S", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=600))]
     seconds: u64,
@@ -88,10 +88,10 @@ impl OverloadKind {
     fn description(self) -> String {
         match self {
             Self::Nothing => "nothing else".to_owned(),
-            Self::Programs => format!("{PROGRAMS} programs that write"),
-            Self::Silent => format!("{SILENT} connections without a word"),
-            Self::Idle => format!("{IDLE} connections without a call"),
-            Self::SlowReaders => format!("{READERS} callers that read nothing, {READS} images each"),
+            Self::Programs => format!("{EXTRA_CLIENTS} programs that write"),
+            Self::Silent => format!("{SILENT_CONNECTIONS} connections without a word"),
+            Self::Idle => format!("{IDLE_CONNECTIONS} connections without a call"),
+            Self::SlowReaders => format!("{SLOW_READERS} callers that read nothing, {READS_PER_READER} images each"),
             Self::Resets => "calls that are given up at once".to_owned(),
             Self::EmptyFrames => "calls of empty frames".to_owned(),
         }
@@ -100,7 +100,7 @@ impl OverloadKind {
 
 /// The results of one kind of overload.
 #[derive(Debug, Serialize)]
-struct Phase {
+struct OverloadResult {
     burden: OverloadKind,
     /// The writes, connections, calls or frames that the overload achieved.
     made: u64,
@@ -117,24 +117,24 @@ struct Phase {
 }
 
 #[derive(Debug, Serialize)]
-struct Figures {
+struct OverloadReport {
     schema_version: u32,
     seconds: u64,
-    phases: Vec<Phase>,
+    phases: Vec<OverloadResult>,
     memory_max_bytes: u64,
     #[serde(flatten)]
     aftermath: FinalChecks,
     held: bool,
 }
 
-pub fn run(arguments: &Overload) -> CommandRun<'_> {
+pub fn run(arguments: &OverloadArgs) -> CommandRun<'_> {
     Box::pin(async move {
         let workspace = arguments.common.workspace()?;
         run_until_signal(measure(arguments, &workspace)).await
     })
 }
 
-async fn measure(arguments: &Overload, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+async fn measure(arguments: &OverloadArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
     let options = ClusterOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
     let mut local_cluster = LocalCluster::create(&workspace.directory, &options).await?;
@@ -156,7 +156,7 @@ async fn measure(arguments: &Overload, workspace: &Workspace) -> anyhow::Result<
     }
     let (fixture, ledger) = load.stop().await?;
     let aftermath = FinalChecks::run(&local_cluster, &cluster, &fixture, ledger).await?;
-    let figures = Figures {
+    let figures = OverloadReport {
         schema_version: 1,
         seconds: arguments.seconds,
         held: phases.iter().all(|phase| phase.held) && aftermath.passed(),
@@ -189,7 +189,7 @@ async fn run_phase(
     burden: OverloadKind,
     image: Id,
     length: Duration,
-) -> anyhow::Result<Phase> {
+) -> anyhow::Result<OverloadResult> {
     load.wait_for_acknowledged(Instant::now(), WRITES_BETWEEN_FAULTS).await?;
     let client = cluster.connect(&ConnectOptions::default())?;
     let before = current_leadership(cluster, &client).await?;
@@ -211,7 +211,7 @@ async fn run_phase(
     let acknowledged =
         ledger.acknowledged.iter().filter(|done| done.at > started_at && done.at <= ended).count() as u64;
     let all_run = resident_bytes.len() == cluster.nodes().len() && resident_bytes.values().all(|bytes| *bytes > 0);
-    Ok(Phase {
+    Ok(OverloadResult {
         burden,
         made: pressed.made,
         turned_away: pressed.turned_away,
@@ -282,9 +282,9 @@ async fn apply_overload(
     let mut callers = JoinSet::new();
     let gates = Arc::new(tokio::sync::Semaphore::new(IDLE_AT_ONCE));
     let callers_of = match burden {
-        OverloadKind::Silent => SILENT,
-        OverloadKind::Idle => IDLE,
-        OverloadKind::SlowReaders => READERS,
+        OverloadKind::Silent => SILENT_CONNECTIONS,
+        OverloadKind::Idle => IDLE_CONNECTIONS,
+        OverloadKind::SlowReaders => SLOW_READERS,
         _ => ABUSIVE_CLIENTS,
     };
     for _ in 0..callers_of {
@@ -314,7 +314,7 @@ async fn run_many_clients(
     duration: Duration,
 ) -> anyhow::Result<OverloadAcceptanceCounts> {
     let options = BenchOptions {
-        clients: PROGRAMS,
+        clients: EXTRA_CLIENTS,
         duration,
         warmup: Duration::ZERO,
         connections_max: CONNECTIONS,
@@ -362,11 +362,11 @@ async fn run_slow_reader(target: &TargetNode, counts: &SharedOverloadCounters, i
     let asked = async {
         let mut writer = target.open_http2_write_only().await?;
         let request = v1::ReadImageRequest { read: Some(LOCAL), image_id: image.to_wire(), ..Default::default() };
-        writer.send_requests(&request, READS).await?;
-        Ok::<_, hostile::ConnectionError>(writer)
+        writer.send_requests(&request, READS_PER_READER).await?;
+        Ok::<_, hostile_client::ConnectionError>(writer)
     };
     let asked = asked.await;
-    counts.record(asked.is_ok(), u64::from(READS));
+    counts.record(asked.is_ok(), u64::from(READS_PER_READER));
     // Keeps the connection open until the phase ends.
     std::future::pending::<()>().await;
 }
@@ -375,7 +375,7 @@ async fn run_slow_reader(target: &TargetNode, counts: &SharedOverloadCounters, i
 async fn connect_writer(
     target: &TargetNode,
     counts: &SharedOverloadCounters,
-) -> Option<hostile::FrameWriter<tokio::io::WriteHalf<ClientConnection>>> {
+) -> Option<hostile_client::FrameWriter<tokio::io::WriteHalf<ClientConnection>>> {
     let writer = target.open_http2().await.ok();
     if writer.is_none() {
         counts.record(false, 1);
@@ -406,7 +406,7 @@ async fn send_empty_frames(target: &TargetNode, counts: &SharedOverloadCounters)
     }
 }
 
-fn format_phase(phase: &Phase) -> String {
+fn format_phase(phase: &OverloadResult) -> String {
     let peak = phase.resident_bytes.values().copied().max().unwrap_or(0) >> 20;
     let elections = match phase.elections {
         0 => String::new(),

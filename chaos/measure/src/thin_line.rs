@@ -35,11 +35,11 @@ const OFF_SITE: usize = 2;
 /// Each image of the backlog is one chunk, because the backlog shrinks by whole images.
 const IMAGE_BYTES: u64 = 1_000_000;
 /// The number of concurrent image uploads.
-const STORING: usize = 4;
+const CONCURRENT_UPLOADS: usize = 4;
 /// Measuring starts after each cluster has had the load for this long.
 const WARM_UP: Duration = Duration::from_secs(1);
 /// How long one cluster has the load before the other gets it. A turn is short compared with other activity on the machine.
-const TURN: Duration = Duration::from_millis(500);
+const TURN_LENGTH: Duration = Duration::from_millis(500);
 /// The pause between turns, long enough for the response to a turn's last write to arrive.
 const TURN_GAP: Duration = Duration::from_millis(50);
 /// The interval of polling the off-site node, which is also the resolution of each measured lag.
@@ -108,7 +108,7 @@ struct RunResult {
 }
 
 #[derive(Debug, Serialize)]
-struct Figures {
+struct ThinLineReport {
     schema_version: u32,
     rate: String,
     bulk: String,
@@ -169,7 +169,7 @@ async fn measure(arguments: &ThinLineArgs, workspace: &Workspace) -> anyhow::Res
             runs.push(run);
         }
     }
-    let figures = Figures::of(arguments, runs);
+    let figures = ThinLineReport::from_runs(arguments, runs);
     print_summary(&figures);
     arguments.common.write_json(&figures)?;
     with.cluster.stop_all().await?;
@@ -179,12 +179,12 @@ async fn measure(arguments: &ThinLineArgs, workspace: &Workspace) -> anyhow::Res
 
 /// Alternates the load between the two clusters until each has had it for `each`.
 async fn alternate_load(a: &WriteLoad, b: &WriteLoad, each: Duration) {
-    let turns = each.as_millis().div_ceil(TURN.as_millis());
+    let turns = each.as_millis().div_ceil(TURN_LENGTH.as_millis());
     for turn in 0..turns {
         let order = if turn % 2 == 0 { [a, b] } else { [b, a] };
         for load in order {
             load.set_paused(false);
-            tokio::time::sleep(TURN).await;
+            tokio::time::sleep(TURN_LENGTH).await;
             load.set_paused(true);
             tokio::time::sleep(TURN_GAP).await;
         }
@@ -229,7 +229,7 @@ impl BandwidthLimitedCluster {
         let count = bytes.div_ceil(IMAGE_BYTES);
         let mut storing = JoinSet::new();
         for nth in 0..count {
-            if storing.len() == STORING {
+            if storing.len() == CONCURRENT_UPLOADS {
                 storing.join_next().await.context("nothing was being stored")???;
             }
             let endpoint = usize::try_from(nth % 2)?;
@@ -394,8 +394,8 @@ fn apply_lag(seen: &AppliedSamples, index: u64, acknowledged: Instant) -> Durati
     seen.get(at).map_or(LAG_WAIT_MAX, |(at, _)| at.saturating_duration_since(acknowledged))
 }
 
-impl Figures {
-    fn of(arguments: &ThinLineArgs, runs: Vec<RunResult>) -> Self {
+impl ThinLineReport {
+    fn from_runs(arguments: &ThinLineArgs, runs: Vec<RunResult>) -> Self {
         let p99 = |with: bool| {
             let of: Vec<u64> = runs.iter().filter(|run| run.with_backlog == with).map(|run| run.p99_us).collect();
             (median_and_worst(of.iter().copied()), of.iter().copied().min().unwrap_or(0))
@@ -458,7 +458,7 @@ fn print_run(run: &RunResult) {
     ));
 }
 
-fn print_summary(figures: &Figures) {
+fn print_summary(figures: &ThinLineReport) {
     print_line(&format!(
         "p99 of bookings, median of the runs: {:.2} ms without, {:.2} ms with a backlog: {:+.1} % (below {:.0} %: {})",
         micros_to_ms(figures.p99_without_us),

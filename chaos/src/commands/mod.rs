@@ -10,8 +10,8 @@ mod run;
 use crate::run::RunArgs;
 use clap::{Parser, Subcommand};
 use plantao_chaos_measure::{
-    compare, cost, etcd, failover, flips, growth, large_image, many_chunks, nine, overload, power, scale, scarce,
-    straggler, thin_line,
+    bit_flips, catch_up, compare, cost, etcd, failover, growth, large_image, many_chunks, nine_nodes, overload,
+    power_cuts, scale, shortages, thin_line,
 };
 use plantao_test_harness::command::{self, CommandRun};
 use plantao_test_harness::network::delay_proxy;
@@ -61,9 +61,9 @@ enum Command {
     #[command(name = "half-dead")]
     Degraded(degraded::DegradedArgs),
     /// Kill -9 the leader under load, again and again: how long do writes fail?
-    Failover(failover::Failover),
+    Failover(failover::FailoverArgs),
     /// Cut the power of all nodes at once under load, again and again: is an acknowledged write ever lost?
-    Power(power::Power),
+    Power(power_cuts::PowerCutsArgs),
     /// Many programs want one slot at the same moment, again and again, while nodes are cut off and found again
     Races(races::RacesArgs),
     /// Links that lose packets, pass one way only, or come and go: do writes go on, and is any lost?
@@ -71,27 +71,27 @@ enum Command {
     /// An image through the relay of the off-site node: how much slower than the direct way?
     Relayed(relayed::RelayedArgs),
     /// More than a node can serve, from good and bad callers: does it lead on, and in how much memory?
-    Overload(overload::Overload),
+    Overload(overload::OverloadArgs),
     /// No descriptors, threads or memory left for one node: do the others go on, and does it come back?
-    Scarce(scarce::Scarce),
+    Scarce(shortages::ShortagesArgs),
     /// The off-site node comes back up to a million entries later: how long until it has them, and on how much disk?
-    Straggler(straggler::Straggler),
+    Straggler(catch_up::CatchUpArgs),
     /// From three nodes to nine and back under load, with a kill -9 in the middle of each step
-    Nine(nine::Nine),
+    Nine(nine_nodes::NineNodesArgs),
     /// Operations a second and processor time, in turn with etcd on the same machine
-    Compare(compare::Compare),
+    Compare(compare::CompareArgs),
     /// A cluster with a million records in turn with a small one: is it as fast, in how much memory?
-    Growth(growth::Growth),
+    Growth(growth::GrowthArgs),
     /// The instructions of a log entry and of a call, and the memory of a node; needs valgrind
-    Cost(cost::Cost),
+    Cost(cost::CostArgs),
     /// Ten years of a large cluster: import, disk space, search, restart, restore, etcd, and fifty units
-    Scale(scale::Scale),
+    Scale(scale::ScaleArgs),
     /// The off-site node behind a thin line, with images waiting for it: do bookings notice, and when do records get there?
     ThinLineArgs(thin_line::ThinLineArgs),
     /// Nodes that hold many chunks: how long do a status and a proof take, does the scrub keep to its budget?
     ManyChunksArgs(many_chunks::ManyChunksArgs),
     /// Flip single bits of a node's files: it refuses or heals, and is never silently another
-    Flips(flips::Flips),
+    Flips(bit_flips::BitFlipsArgs),
     /// Forward a port with a delay; started by `run`
     #[command(hide = true)]
     Relay(delay_proxy::ProxyArgs),
@@ -108,21 +108,21 @@ pub async fn main() -> ExitCode {
         Command::Mutants(arguments) => Box::pin(mutants::run(arguments)),
         Command::Degraded(arguments) => Box::pin(degraded::run(arguments)),
         Command::Failover(arguments) => failover::run(arguments),
-        Command::Power(arguments) => power::run(arguments),
+        Command::Power(arguments) => power_cuts::run(arguments),
         Command::Races(arguments) => Box::pin(races::run(arguments)),
         Command::Links(arguments) => Box::pin(links::run(arguments)),
         Command::Relayed(arguments) => Box::pin(relayed::run(arguments)),
         Command::Overload(arguments) => overload::run(arguments),
-        Command::Scarce(arguments) => scarce::run(arguments),
-        Command::Straggler(arguments) => straggler::run(arguments),
-        Command::Nine(arguments) => nine::run(arguments),
+        Command::Scarce(arguments) => shortages::run(arguments),
+        Command::Straggler(arguments) => catch_up::run(arguments),
+        Command::Nine(arguments) => nine_nodes::run(arguments),
         Command::Compare(arguments) => compare::run(arguments),
         Command::Growth(arguments) => growth::run(arguments),
         Command::Cost(arguments) => cost::run(arguments),
         Command::Scale(arguments) => scale::run(arguments),
         Command::ThinLineArgs(arguments) => thin_line::run(arguments),
         Command::ManyChunksArgs(arguments) => many_chunks::run(arguments),
-        Command::Flips(arguments) => flips::run(arguments),
+        Command::Flips(arguments) => bit_flips::run(arguments),
         Command::Relay(arguments) => Box::pin(delay_proxy::serve(arguments)),
         Command::LargeImageArgs(arguments) => large_image::run(arguments),
     };
@@ -132,7 +132,7 @@ pub async fn main() -> ExitCode {
 #[expect(clippy::print_stderr, reason = "the last word of a command")]
 fn report_error(error: &anyhow::Error) -> ExitCode {
     eprintln!("chaos: {error:#}");
-    if error.is::<SetupError>() || error.is::<etcd::NoEtcd>() || error.is::<scarce::CgroupsUnavailable>() {
+    if error.is::<SetupError>() || error.is::<etcd::NoEtcd>() || error.is::<shortages::CgroupsUnavailable>() {
         ExitCode::from(command::EXIT_CANNOT_RUN)
     } else {
         ExitCode::FAILURE

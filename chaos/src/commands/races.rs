@@ -380,11 +380,11 @@ mod tests {
     fn arguments(races: u64) -> RacesArgs {
         use clap::Parser;
         #[derive(Parser)]
-        struct Line {
+        struct CommandLine {
             #[command(flatten)]
             races: RacesArgs,
         }
-        Line::parse_from(["races", "--races", &races.to_string()]).races
+        CommandLine::parse_from(["races", "--races", &races.to_string()]).races
     }
 
     #[test]

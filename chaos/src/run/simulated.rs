@@ -261,14 +261,14 @@ mod tests {
     use clap::Parser;
 
     #[derive(clap::Parser)]
-    struct Line {
+    struct CommandLine {
         #[command(flatten)]
         run: RunArgs,
     }
 
     #[test]
     fn seed_process_receives_the_faults_and_the_output_directory() {
-        let Line { run } = Line::parse_from(["", "--faults", "kill,pause", "--out", "out"]);
+        let CommandLine { run } = CommandLine::parse_from(["", "--faults", "kill,pause", "--out", "out"]);
         let sim_arguments = sim_arguments(&run, 7, run.seed_directory(7).as_deref());
         assert_eq!(sim_arguments[sim_arguments.len() - 4..], ["--faults", "kill,pause", "--out", "out/seed-7"]);
     }

@@ -15,7 +15,7 @@ const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 /// Bookings begin and end on multiples of this.
 const QUARTER_MS: i64 = 15 * 60 * 1_000;
 /// The number of start times per day at which clients book, from 08:00.
-const QUARTERS: u64 = 8;
+const START_TIMES_PER_DAY: u64 = 8;
 /// The offset from 08:00 to 14:00.
 const AFTERNOON_MS: i64 = 24 * QUARTER_MS;
 
@@ -172,7 +172,7 @@ impl WorkloadClinic {
         let (room, unit) = rng.one_of(&self.rooms).copied().unwrap_or(self.rooms[0]);
         let practitioner = rng.one_of(&self.practitioners).copied().unwrap_or(self.practitioners[0]);
         let quarter = |n: u64| i64::try_from(n).unwrap_or(0) * QUARTER_MS;
-        let start_ms = Self::day_range_ms(day).0 + quarter(32 + rng.below(QUARTERS));
+        let start_ms = Self::day_range_ms(day).0 + quarter(32 + rng.below(START_TIMES_PER_DAY));
         Slot { unit, practitioner, room, start_ms, end_ms: start_ms + quarter(1 + rng.below(3)) }
     }
 

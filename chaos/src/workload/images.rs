@@ -20,7 +20,7 @@ const IMAGE_STREAM: u64 = 1 << 34;
 /// The number of distinct contents for all patients. They are few, so that one upload needs the chunks that another left behind.
 const CONTENT_COUNT: u64 = 12;
 /// The lengths of the contents: less than a chunk, a chunk plus one byte, and three chunks.
-const LENGTHS: [usize; 6] = [900, 12_345, 140_000, 400_000, 1_048_577, 2_300_000];
+const CONTENT_LENGTHS: [usize; 6] = [900, 12_345, 140_000, 400_000, 1_048_577, 2_300_000];
 /// The start of a JPEG file. The rest is not valid JPEG, so the image gets no thumbnail.
 const JPEG_HEAD: &[u8] = b"\xff\xd8\xff\xe0\0\x10JFIF\0";
 /// The offset at which the JPEG segment that `JPEG_HEAD` begins ends.
@@ -156,8 +156,8 @@ impl ImageLedger {
 /// Generates the bytes of the content with this number.
 fn generate_content(seed: u64, number: u64) -> Bytes {
     let mut rng = SeededRng::new(seed, IMAGE_STREAM + 1 + number);
-    let nth = usize::try_from(number).unwrap_or(0) % LENGTHS.len();
-    let length = if number < CARELESS_CONTENTS { LENGTHS[nth] } else { CARELESS_LENGTH };
+    let nth = usize::try_from(number).unwrap_or(0) % CONTENT_LENGTHS.len();
+    let length = if number < CARELESS_CONTENTS { CONTENT_LENGTHS[nth] } else { CARELESS_LENGTH };
     let mut bytes = JPEG_HEAD.to_vec();
     bytes.resize(length, 0);
     for eight in bytes[JPEG_HEAD.len()..].chunks_mut(8) {
@@ -480,7 +480,7 @@ mod tests {
     fn generated_image_contents_are_distinct_and_reproducible() {
         for number in 0..CONTENT_COUNT {
             let bytes = generate_content(7, number);
-            assert_eq!(bytes.len(), LENGTHS[number as usize % LENGTHS.len()]);
+            assert_eq!(bytes.len(), CONTENT_LENGTHS[number as usize % CONTENT_LENGTHS.len()]);
             assert_eq!(bytes, generate_content(7, number));
             assert!(bytes.starts_with(JPEG_HEAD));
             assert_ne!(bytes, generate_content(8, number));

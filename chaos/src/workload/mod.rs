@@ -41,7 +41,7 @@ const EXPIRY_MARGIN_MS: i64 = 1_000;
 /// One client in this many knows only one node and never retries, so it sees exactly that node's first response.
 const SINGLE_NODE_EVERY: u32 = 3;
 /// A retry pause that is longer than any call, which turns retries off.
-const NEVER: Duration = Duration::from_secs(3_600);
+const NO_RETRY_PAUSE: Duration = Duration::from_secs(3_600);
 
 /// The environment of the clients: real or simulated. Both use tokio for sleeps and timeouts.
 pub(crate) trait WorkloadWorld: Clone {
@@ -112,7 +112,7 @@ fn single_node_client(cluster: &Cluster, nth: u64) -> Cluster {
     let nth = usize::try_from(nth % addresses.len().max(1) as u64).unwrap_or(0);
     let one =
         addresses.get(nth).and_then(|address| cluster.with_only_endpoint(address)).unwrap_or_else(|| cluster.clone());
-    let policy = RetryPolicy { pause_min: NEVER, pause_max: NEVER, ..one.policy().clone() };
+    let policy = RetryPolicy { pause_min: NO_RETRY_PAUSE, pause_max: NO_RETRY_PAUSE, ..one.policy().clone() };
     one.with_policy(policy)
 }
 

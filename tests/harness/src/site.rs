@@ -16,7 +16,7 @@ use std::process::{Child, Stdio};
 pub const OFFICE: &str = "escritorio";
 
 /// The text that an installation prints before the process id of `plantaod unlock`.
-const UNLOCKER: &str = "de desbloqueio roda como processo";
+const UNLOCK_PID_PREFIX: &str = "de desbloqueio roda como processo";
 
 pub struct SimulatedSite {
     directory: tempfile::TempDir,
@@ -240,12 +240,12 @@ impl SimulatedSite {
             };
             text.split(word).skip(1).filter_map(number).last()
         };
-        self.unlockers.extend(last_after(output, UNLOCKER).map(|process| (server.to_owned(), process)));
+        self.unlockers.extend(last_after(output, UNLOCK_PID_PREFIX).map(|process| (server.to_owned(), process)));
         if let Some(page) = last_after(output, "PID").filter(|page| !self.web_apps.contains(page)) {
             self.web_apps.push(page);
             self.own_web_apps.insert(server.to_owned(), page);
         }
-        let node = last_after(&output.replace(UNLOCKER, ""), "processo")?;
+        let node = last_after(&output.replace(UNLOCK_PID_PREFIX, ""), "processo")?;
         self.nodes.insert(server.to_owned(), node);
         Some(node)
     }

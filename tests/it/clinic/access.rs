@@ -35,7 +35,7 @@ fn role_of(kind: Kind) -> Option<Role> {
 }
 
 /// The objects in one unit on which the attempted operations work.
-struct Targets {
+struct UnitObjects {
     unit: Id,
     patient: Id,
     record: Id,
@@ -89,7 +89,7 @@ fn some_demographics() -> wire::Demographics {
     wire::Demographics { name: "Pessoa de Teste".to_owned(), ..wire::Demographics::default() }
 }
 
-async fn attempt_operation(who: &Cluster, operation: (Module, Action), on: &Targets, n: i64) -> Result<(), Error> {
+async fn attempt_operation(who: &Cluster, operation: (Module, Action), on: &UnitObjects, n: i64) -> Result<(), Error> {
     let unit_id = on.unit.to_wire();
     let slot = on.place.slot(1, NOON + 30 * DAY + n * 60 * plantao_test_harness::clinic::world::MINUTE, 30);
     match operation {
@@ -274,7 +274,7 @@ pub(crate) async fn every_role_has_exactly_the_rights_of_the_access_table(world:
         software.register_patient(request).await.unwrap();
         software.add_record(record_request(patient, place.unit, record)).await.unwrap();
         software.grant_consent(consent_request(patient, place.unit, consent)).await.unwrap();
-        things.push(Targets { unit: place.unit, patient, record, consent, place });
+        things.push(UnitObjects { unit: place.unit, patient, record, consent, place });
     }
     let (mut wrong, mut n, mut denied) = (Vec::new(), 0, 0);
     for (kind, role) in Kind::ALL.into_iter().filter_map(|kind| Some((kind, role_of(kind)?))) {

@@ -88,10 +88,10 @@ async fn privacy_consent_grants_no_treatment_and_older_consents_stay(world: &Cli
     }
 }
 
-type Counts = BTreeMap<(ItemKind, UndoStep), u64>;
+type UndoCounts = BTreeMap<(ItemKind, UndoStep), u64>;
 
-async fn run_undo_steps(cluster: &Cluster, import: Id, dry_run: bool) -> Counts {
-    let (mut counts, mut token) = (Counts::new(), Bytes::new());
+async fn run_undo_steps(cluster: &Cluster, import: Id, dry_run: bool) -> UndoCounts {
+    let (mut counts, mut token) = (UndoCounts::new(), Bytes::new());
     loop {
         let request = wire::UndoImportRequest { import_id: import.to_wire(), dry_run, token };
         let part = cluster.undo_import(request).await.unwrap();
@@ -103,7 +103,7 @@ async fn run_undo_steps(cluster: &Cluster, import: Id, dry_run: bool) -> Counts 
     }
 }
 
-async fn undo(cluster: &Cluster, import: Id) -> Counts {
+async fn undo(cluster: &Cluster, import: Id) -> UndoCounts {
     let foreseen = run_undo_steps(cluster, import, true).await;
     assert_eq!(run_undo_steps(cluster, import, false).await, foreseen);
     foreseen
@@ -271,7 +271,7 @@ async fn an_undone_import_leaves_nothing_in_use_and_the_next_one_starts_afresh(w
         undo(&software, import).await,
         expected.map(|(kind, count)| ((kind, UndoStep::Withdrawn), count)).into()
     );
-    assert_eq!(undo(&software, import).await, Counts::new());
+    assert_eq!(undo(&software, import).await, UndoCounts::new());
     assert_eq!(world.list_all_data().await, before);
     let by = Some(wire::find_patients_request::By::Name("Odete".to_owned()));
     assert_eq!(software.find_patients(wire::FindPatientsRequest { read: None, by }).await.unwrap().patients, []);

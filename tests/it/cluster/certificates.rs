@@ -173,14 +173,14 @@ pub(crate) async fn revoked_certificate_is_refused_by_every_node(world: &ClinicF
 }
 
 /// A continuous write load with retries. It records the acknowledged writes and the permanent failures.
-struct Load {
+struct RetryingWriter {
     client: Arc<Mutex<plantao_client::Cluster>>,
     acknowledged: Arc<Mutex<Vec<Vec<u8>>>>,
     failed: Arc<Mutex<Vec<String>>>,
     task: tokio::task::JoinHandle<()>,
 }
 
-impl Load {
+impl RetryingWriter {
     fn start(world: &ClinicFixture) -> Self {
         let client = Arc::new(Mutex::new(world.cluster.client(SOFTWARE, &["centro", "jardins"])));
         let (acknowledged, failed) = (Arc::new(Mutex::new(Vec::new())), Arc::new(Mutex::new(Vec::new())));
@@ -256,7 +256,7 @@ fn renew_client_certificates(world: &ClinicFixture) {
 
 /// Changes the root under load. No write may fail, and every acknowledged write must be present.
 pub(crate) async fn root_certificate_is_rotated_under_load(world: &ClinicFixture) {
-    let load = Load::start(world);
+    let load = RetryingWriter::start(world);
     load.wait_for_progress().await;
     let old = certificate_of(world, "centro").await.root;
     let (code, _, expected_text) = run_pki(world, &["rotate-ca", "switch", "--yes"]).await;

@@ -175,7 +175,7 @@ pub(crate) async fn a_unit_without_its_root_slot_votes_and_serves_no_content(wor
 }
 
 /// A write load that runs until `stop`, and counts its completed writes.
-struct Load {
+struct BackgroundWrites {
     stop: Arc<AtomicBool>,
     done: Arc<AtomicUsize>,
     writers: Vec<tokio::task::JoinHandle<Vec<Id>>>,
@@ -183,7 +183,7 @@ struct Load {
 
 /// Starts writers that keep writing through both units during any fault, and record what was acknowledged. The client retries a
 /// write of unknown outcome under the same request id until it is decided.
-fn start_load(world: &ClinicFixture, day: i64) -> Load {
+fn start_load(world: &ClinicFixture, day: i64) -> BackgroundWrites {
     let (stop, done) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicUsize::new(0)));
     let writer = |n: usize| {
         let order = if n.is_multiple_of(2) { ["centro", "jardins"] } else { ["jardins", "centro"] };
@@ -206,7 +206,7 @@ fn start_load(world: &ClinicFixture, day: i64) -> Load {
         })
     };
     let writers = (0..3).map(writer).collect();
-    Load { stop, done, writers }
+    BackgroundWrites { stop, done, writers }
 }
 
 async fn assert_all_stored(world: &ClinicFixture, through: &str, acknowledged: &[Id]) {
@@ -220,7 +220,7 @@ async fn assert_all_stored(world: &ClinicFixture, through: &str, acknowledged: &
 
 pub(crate) async fn acknowledged_writes_survive_failover_and_a_full_power_cut(world: &mut ClinicFixture) {
     let leader = world.cluster.wait_for_leader().await;
-    let Load { stop, done, writers } = start_load(world, 80);
+    let BackgroundWrites { stop, done, writers } = start_load(world, 80);
     let under_way = |least: usize| {
         let done = Arc::clone(&done);
         async move {

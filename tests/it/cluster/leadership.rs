@@ -52,13 +52,13 @@ async fn transfer_leadership(cluster: &TestCluster, to: &str, reason: &str) -> T
 }
 
 /// Makes bookings one after another until it is stopped, and counts acknowledgements and failures.
-struct Writer {
+struct BookingLoad {
     stop: Arc<AtomicBool>,
     acknowledged: Arc<AtomicU64>,
     task: tokio::task::JoinHandle<Result<u64, Error>>,
 }
 
-impl Writer {
+impl BookingLoad {
     fn start(world: &ClinicFixture, place: UnitFixture, first_day_ms: i64) -> Self {
         let (stop, acknowledged) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
         let cluster = world.cluster.client(plantao_test_harness::clinic::world::SOFTWARE, &["centro", "jardins"]);
@@ -98,7 +98,7 @@ pub(crate) async fn switchover_under_load_fails_no_write(world: &ClinicFixture) 
     let cluster = &world.cluster;
     let before =
         plantao_test_harness::clinic::world::appointments(&world.client_of("centro"), world.jardins.unit).await.len();
-    let writer = Writer::start(
+    let writer = BookingLoad::start(
         world,
         world.jardins,
         plantao_test_harness::clinic::world::NOON + 90 * plantao_test_harness::clinic::world::DAY,

@@ -28,9 +28,9 @@ async fn computer_commands_release_passwords_only_with_a_managers_approval() {
     let listed = &fixture.computer_json("list")["computers"][0];
     assert_eq!((listed["quota_bytes"].as_u64(), listed["every_ms"].as_u64()), (Some(5 << 30), Some(86_400_000)));
     let first =
-        checked_json(&fixture.run_with_manager_answer(&people, &format!("{ADD} -o json"), Answer::Confirm).await);
+        checked_json(&fixture.run_with_manager_answer(&people, &format!("{ADD} -o json"), PromptAnswer::Confirm).await);
     assert!(first["repository"].as_str().unwrap().ends_with(&format!("@{}/restic/caixa/", fixture.web_app("centro"))));
-    let declined = fixture.run_with_manager_answer(&people, ADD, Answer::Decline).await;
+    let declined = fixture.run_with_manager_answer(&people, ADD, PromptAnswer::Decline).await;
     assert_eq!((declined.status.code(), declined.stdout.len()), (Some(6), 0), "{}", output_text(&declined));
     assert!(output_text(&declined).contains("PLT-9151"));
 
@@ -62,13 +62,13 @@ async fn computer_commands_release_passwords_only_with_a_managers_approval() {
     })
     .await;
     let second =
-        checked_json(&fixture.run_with_manager_answer(&people, &format!("{ADD} -o json"), Answer::Confirm).await);
+        checked_json(&fixture.run_with_manager_answer(&people, &format!("{ADD} -o json"), PromptAnswer::Confirm).await);
     assert_ne!(second["repository"], first["repository"]);
     assert_eq!(second["password"], first["password"]);
     assert_eq!(fixture.json("keys status")["computers_to_renew"], serde_json::json!([]));
 }
 
-enum Answer {
+enum PromptAnswer {
     Confirm,
     Decline,
 }
@@ -116,15 +116,19 @@ impl ResticFixture {
     }
 
     /// Runs a command while a manager answers its handover.
-    async fn run_with_manager_answer(&self, people: &People, arguments: &str, answer: Answer) -> Output {
+    async fn run_with_manager_answer(&self, people: &People, arguments: &str, answer: PromptAnswer) -> Output {
         let mut command = self.computer_command(&format!("{arguments} --wait 60s"));
         let waiting = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
         let asked = || async { self.list().await.computers.remove(0).handover.ok_or("no handover") };
         let (name, number) = ("caixa".to_owned(), until("the handover", asked).await.number);
         let manager = people.manager().await;
         let answered = match answer {
-            Answer::Confirm => manager.confirm_handover(wire::ConfirmHandoverRequest { header: None, name, number }),
-            Answer::Decline => manager.decline_handover(wire::DeclineHandoverRequest { header: None, name, number }),
+            PromptAnswer::Confirm => {
+                manager.confirm_handover(wire::ConfirmHandoverRequest { header: None, name, number })
+            }
+            PromptAnswer::Decline => {
+                manager.decline_handover(wire::DeclineHandoverRequest { header: None, name, number })
+            }
         };
         answered.await.unwrap();
         waiting.wait_with_output().unwrap()

@@ -16,7 +16,7 @@ const PAUSE: Duration = Duration::from_millis(10);
 #[ignore = "step computer-backups"]
 async fn restic_via_the_web_app_is_at_least_half_as_fast_as_a_local_directory() {
     let mut fixture = ResticFixture::start(&[NO_MANAGER]).await;
-    let mut bookings = Bookings { made: 0 };
+    let mut bookings = BookingTimer { made: 0 };
     fixture.write_random_file("dados/banco.fdb", BYTES);
     for (nth, restic) in restic_programs().iter().enumerate() {
         fixture.restart(&["jardins", "cofre"], &[SMALL_DISK, NO_MANAGER, NO_LINK]).await;
@@ -49,11 +49,11 @@ fn local_restic_command(computer: &Computer, arguments: &str) -> Command {
     restic
 }
 
-struct Bookings {
+struct BookingTimer {
     made: i64,
 }
 
-impl Bookings {
+impl BookingTimer {
     /// Makes bookings while a command runs. Returns the command's duration, and the bookings' 99th percentile latency.
     async fn measure_during(&mut self, fixture: &ResticFixture, command: &mut Command) -> (Duration, Duration) {
         fixture.clinic.run_expecting(0, "sync");

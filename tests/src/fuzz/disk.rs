@@ -255,7 +255,7 @@ pub(super) mod log_file {
 
     const ENTRIES: u64 = 24;
 
-    struct Base {
+    struct ValidLog {
         directory: tempfile::TempDir,
         files: Vec<(PathBuf, Vec<u8>)>,
         runtime: Runtime,
@@ -270,8 +270,8 @@ pub(super) mod log_file {
         LogEntry { id: EntryId { term: 1 + index / 9, node: 1, index }, payload: payload.into() }
     }
 
-    fn base() -> &'static Mutex<Base> {
-        static BASE: OnceLock<Mutex<Base>> = OnceLock::new();
+    fn base() -> &'static Mutex<ValidLog> {
+        static BASE: OnceLock<Mutex<ValidLog>> = OnceLock::new();
         BASE.get_or_init(|| {
             let memory = Path::new("/dev/shm");
             let directory = if memory.is_dir() { tempfile::tempdir_in(memory) } else { tempfile::tempdir() }.unwrap();
@@ -298,7 +298,7 @@ pub(super) mod log_file {
             let files = paths.into_iter().map(|path| (path.clone(), std::fs::read(path).unwrap()));
             // The lock's file is empty.
             let files = files.filter(|(_, bytes)| !bytes.is_empty()).collect();
-            Mutex::new(Base { directory, files, runtime })
+            Mutex::new(ValidLog { directory, files, runtime })
         })
     }
 

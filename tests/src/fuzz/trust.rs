@@ -17,7 +17,7 @@ fn now() -> SystemTime {
     SystemTime::UNIX_EPOCH + Duration::from_secs(NOW_SECONDS)
 }
 
-struct Trust {
+struct TlsFixture {
     roots: Vec<u8>,
     leaf: Vec<u8>,
     key: Vec<u8>,
@@ -25,8 +25,8 @@ struct Trust {
     credentials: Credentials,
 }
 
-fn trust() -> &'static Trust {
-    static TRUST: OnceLock<Trust> = OnceLock::new();
+fn trust() -> &'static TlsFixture {
+    static TRUST: OnceLock<TlsFixture> = OnceLock::new();
     TRUST.get_or_init(|| {
         let directory = tempfile::tempdir().unwrap();
         let (ca_dir, leaf_dir) = (directory.path().join("authority"), directory.path().join("leaf"));
@@ -44,7 +44,7 @@ fn trust() -> &'static Trust {
         let read = |path: &std::path::Path| std::fs::read(path).unwrap();
         let (leaf, key, roots) = (read(&issued.certificate), read(&issued.key), read(&issued.roots));
         let credentials = Credentials::from_pem(&leaf, &key, &roots, now()).unwrap();
-        Trust { roots, leaf, key, lists, credentials }
+        TlsFixture { roots, leaf, key, lists, credentials }
     })
 }
 

@@ -11,9 +11,9 @@ use std::path::Path;
 const UNITS: [&str; 3] = ["centro", "jardins", "moema"];
 /// Each agenda column has one practitioner and one room.
 const COLUMNS: u32 = 24;
-const GIVEN: &str = "Maria Ana Francisca Antônia Adriana Juliana Márcia Fernanda Patrícia Aline José João Antônio Francisco \
+const GIVEN_NAMES: &str = "Maria Ana Francisca Antônia Adriana Juliana Márcia Fernanda Patrícia Aline José João Antônio Francisco \
     Carlos Paulo Pedro Lucas Luiz Marcos Camila Bruna Letícia Jéssica Beatriz";
-const FAMILY: &str = "Silva Santos Oliveira Souza Rodrigues Ferreira Alves Pereira Lima Gomes Costa Ribeiro Martins Carvalho \
+const FAMILY_NAMES: &str = "Silva Santos Oliveira Souza Rodrigues Ferreira Alves Pereira Lima Gomes Costa Ribeiro Martins Carvalho \
     Almeida Lopes Soares Fernandes Vieira Barbosa Rocha Dias Nascimento Andrade Moreira Nunes Marques Machado Mendes Freitas";
 /// 2020-01-06 at 8 o'clock in São Paulo.
 const FIRST_MS: i64 = 1_578_308_400_000;
@@ -50,7 +50,9 @@ fn patient_id(number: u32) -> String {
 pub(super) fn person_name(number: u32) -> String {
     let pick =
         |purpose, names: &'static str| names.split(' ').cycle().nth((random_bits(purpose, number) % 150) as usize);
-    [pick(1, GIVEN), pick(2, FAMILY), pick(3, FAMILY), pick(4, FAMILY)].map(Option::unwrap_or_default).join(" ")
+    [pick(1, GIVEN_NAMES), pick(2, FAMILY_NAMES), pick(3, FAMILY_NAMES), pick(4, FAMILY_NAMES)]
+        .map(Option::unwrap_or_default)
+        .join(" ")
 }
 
 pub(super) fn phone(number: u32) -> String {

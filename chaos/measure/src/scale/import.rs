@@ -13,9 +13,9 @@ use std::time::{Duration, Instant};
 use tokio::time::sleep;
 
 const BOOKING_PAUSE: Duration = Duration::from_millis(20);
-const UNDISTURBED: Duration = Duration::from_secs(5);
+const BASELINE_TIME: Duration = Duration::from_secs(5);
 /// A node checks its rows twice before it compacts grown files, and compaction then takes some seconds.
-const REST: Duration = Duration::from_secs(45);
+const COMPACTION_WAIT: Duration = Duration::from_secs(45);
 
 pub(super) async fn measure(workspace: &Workspace, patients: u32, runs: usize) -> anyhow::Result<Value> {
     let files = workspace.directory.join("import-files");
@@ -31,7 +31,7 @@ pub(super) async fn measure(workspace: &Workspace, patients: u32, runs: usize) -
         print_line(&format!("  run {run}: PostgreSQL {:.1} s, Plantão {took:.1} s", loaded.seconds));
         if run == runs {
             let at_once = disk_space(&cluster);
-            sleep(REST).await;
+            sleep(COMPACTION_WAIT).await;
             disk = json!({ "postgres": loaded.mebibytes.round(), "at_once": at_once, "at_rest": disk_space(&cluster) });
             print_line(&format!("  rows and indexes in MiB: {disk}"));
         }
@@ -48,7 +48,7 @@ pub(super) async fn measure(workspace: &Workspace, patients: u32, runs: usize) -
     let (cluster, operator) = create_cluster(workspace, "import").await?;
     let booking_client = BookingClient::register(cluster.connect(&ConnectOptions::default())?).await?;
     let alone = booking_p99_ms(&booking_client, async {
-        sleep(UNDISTURBED).await;
+        sleep(BASELINE_TIME).await;
         Ok(())
     })
     .await?;

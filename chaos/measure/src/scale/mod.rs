@@ -8,14 +8,14 @@
 //! ```
 //! No figure has a pass limit, because the figures depend on the machine. `docs/performance.md` lists them.
 
-mod aged;
+mod aged_cluster;
 mod clinic;
+mod four_weeks;
 mod import;
 mod memory;
 mod postgres;
 mod recover;
 mod search;
-mod weeks;
 
 use anyhow::{Context as _, ensure};
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Node, Timers};
@@ -35,7 +35,7 @@ const CATCHING_UP_MAX: Duration = Duration::from_secs(3_600);
 const SNAPSHOT_TIME_MAX: Duration = Duration::from_secs(600);
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
-enum Part {
+enum Measurement {
     Aged,
     Import,
     Search,
@@ -47,7 +47,7 @@ enum Part {
 
 /// The options of `chaos scale`.
 #[derive(Debug, clap::Args)]
-pub struct Scale {
+pub struct ScaleArgs {
     /// The parts to run.
     #[arg(
         long,
@@ -56,7 +56,7 @@ pub struct Scale {
         value_delimiter = ',',
         default_value = "aged,import,search,recover,memory,etcd,units"
     )]
-    only: Vec<Part>,
+    only: Vec<Measurement>,
     /// Runs of each measurement; the median counts.
     #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u8).range(1..=100))]
     runs: u8,
@@ -89,30 +89,32 @@ pub struct Scale {
     common: CommonOptions,
 }
 
-pub fn run(arguments: &Scale) -> CommandRun<'_> {
+pub fn run(arguments: &ScaleArgs) -> CommandRun<'_> {
     Box::pin(async move {
         let workspace = arguments.common.workspace()?;
         run_until_signal(measure(arguments, &workspace)).await
     })
 }
 
-async fn measure(arguments: &Scale, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+async fn measure(arguments: &ScaleArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     std::fs::create_dir_all(&workspace.directory)?;
     let runs = usize::from(arguments.runs);
     let mut figures = Map::from_iter([("schema_version".to_owned(), json!(1))]);
     for part in &arguments.only {
         let (name, found) = match part {
-            Part::Aged => ("aged", Box::pin(aged::measure(workspace, arguments.visits)).await?),
-            Part::Import => ("import", Box::pin(import::measure(workspace, arguments.import_patients, runs)).await?),
-            Part::Search => ("search", Box::pin(search::measure(workspace, arguments.search_patients)).await?),
-            Part::Recover => {
+            Measurement::Aged => ("aged", Box::pin(aged_cluster::measure(workspace, arguments.visits)).await?),
+            Measurement::Import => {
+                ("import", Box::pin(import::measure(workspace, arguments.import_patients, runs)).await?)
+            }
+            Measurement::Search => ("search", Box::pin(search::measure(workspace, arguments.search_patients)).await?),
+            Measurement::Recover => {
                 ("recover", Box::pin(recover::measure(workspace, arguments.records, arguments.images, runs)).await?)
             }
-            Part::Memory => {
+            Measurement::Memory => {
                 ("memory", Box::pin(memory::measure(workspace, arguments.records, arguments.memory)).await?)
             }
-            Part::Etcd => ("etcd", compare_with_etcd(workspace, arguments.runs).await?),
-            Part::Units => ("units", measure_leader_uplink(&arguments.nodes, arguments.line).await?),
+            Measurement::Etcd => ("etcd", compare_with_etcd(workspace, arguments.runs).await?),
+            Measurement::Units => ("units", measure_leader_uplink(&arguments.nodes, arguments.line).await?),
         };
         figures.insert(name.to_owned(), found);
         arguments.common.write_json(&figures)?;

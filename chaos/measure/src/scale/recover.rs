@@ -13,7 +13,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 use tokio::process::Command;
 
-const PUTTING: Duration = Duration::from_secs(5);
+const WRITE_TIME: Duration = Duration::from_secs(5);
 /// A node archives a snapshot after an import that left more than this many MiB of entries.
 const FEW_MEBIBYTES: f64 = 64.0;
 const SNAPSHOTS_WAIT_MAX: Duration = Duration::from_secs(240);
@@ -97,7 +97,7 @@ pub(super) async fn measure(
 async fn put_images(cluster: &LocalCluster, bytes: u64) -> anyhow::Result<()> {
     let options = BenchOptions {
         clients: 4,
-        duration: PUTTING,
+        duration: WRITE_TIME,
         warmup: Duration::ZERO,
         ..BenchOptions::new(BenchKind::ImagePut)
     };

@@ -19,7 +19,7 @@ const STILL_INDEXING: u32 = 2107;
 const INDEXING_MAX: Duration = Duration::from_secs(600);
 
 /// Builds the search for the patient with the given number.
-type Query = fn(u32) -> By;
+type SearchBuilder = fn(u32) -> By;
 
 pub(super) async fn measure(workspace: &Workspace, patients: u32) -> anyhow::Result<Value> {
     let mut rows = Vec::new();
@@ -45,7 +45,7 @@ async fn measure_searches(workspace: &Workspace, patients: u32) -> anyhow::Resul
     let client = Cluster::open(&context, &ConnectOptions::default())?;
     let first = first_search_ms(&client).await?;
 
-    let kinds: [(&str, Query, bool); 4] = [
+    let kinds: [(&str, SearchBuilder, bool); 4] = [
         ("name", |number| By::Name(clinic::person_name(number)), true),
         ("phone", |number| By::Phone(clinic::phone(number)), true),
         ("name_with_typo", |number| By::Text(format!("{}x", clinic::person_name(number))), true),

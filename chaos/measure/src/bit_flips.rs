@@ -40,7 +40,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The options of `chaos flips`.
 #[derive(Debug, clap::Args)]
-pub struct Flips {
+pub struct BitFlipsArgs {
     /// The number of bits to flip, one at a time.
     #[arg(long, default_value_t = 2_000)]
     count: u64,
@@ -70,7 +70,7 @@ struct FlipCounts {
 }
 
 #[derive(Debug, Default, Serialize)]
-struct Figures {
+struct BitFlipReport {
     schema_version: u32,
     seed: u64,
     /// Outcomes judged by `plantaod verify`, by kind of file.
@@ -85,7 +85,7 @@ struct Figures {
     held: bool,
 }
 
-pub fn run(arguments: &Flips) -> CommandRun<'_> {
+pub fn run(arguments: &BitFlipsArgs) -> CommandRun<'_> {
     Box::pin(async move {
         let workspace = arguments.common.workspace()?;
         run_until_signal(measure(arguments, &workspace)).await
@@ -132,7 +132,7 @@ async fn make(workspace: &Workspace) -> anyhow::Result<PopulatedCluster> {
     Ok(PopulatedCluster { cluster, client, fixture, ledger, images })
 }
 
-async fn measure(arguments: &Flips, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+async fn measure(arguments: &BitFlipsArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let started = Instant::now();
     let mut populated = make(workspace).await?;
     let before = digests(&populated.cluster).await?;
@@ -148,7 +148,7 @@ async fn measure(arguments: &Flips, workspace: &Workspace) -> anyhow::Result<Exi
     ));
 
     let mut rng = SeededRng::new(arguments.seed, 31);
-    let mut figures = Figures { schema_version: 1, seed: arguments.seed, ..Figures::default() };
+    let mut figures = BitFlipReport { schema_version: 1, seed: arguments.seed, ..BitFlipReport::default() };
     let mut untouched = BTreeMap::new();
     for at in 0..populated.cluster.nodes().len() {
         let output = run_verify(&populated, workspace, at).await?;
@@ -207,7 +207,7 @@ async fn flip_on_running_cluster(
     populated: &mut PopulatedCluster,
     rng: &mut SeededRng,
     nth: u64,
-    figures: &mut Figures,
+    figures: &mut BitFlipReport,
     workspace: &Workspace,
 ) -> anyhow::Result<()> {
     let at = usize::try_from(rng.below(3))?;
@@ -303,12 +303,12 @@ struct BitFlip {
 
 impl BitFlip {
     fn make(&self) -> anyhow::Result<()> {
-        let told = || format!("cannot change {}", self.path.display());
-        let file = fs::OpenOptions::new().read(true).write(true).open(&self.path).with_context(told)?;
+        let failure = || format!("cannot change {}", self.path.display());
+        let file = fs::OpenOptions::new().read(true).write(true).open(&self.path).with_context(failure)?;
         let mut byte = [0];
-        file.read_exact_at(&mut byte, self.byte).with_context(told)?;
+        file.read_exact_at(&mut byte, self.byte).with_context(failure)?;
         byte[0] ^= 1 << self.bit;
-        file.write_all_at(&byte, self.byte).with_context(told)?;
+        file.write_all_at(&byte, self.byte).with_context(failure)?;
         Ok(())
     }
 }
@@ -460,7 +460,7 @@ fn normalize_message(text: &str) -> String {
     words.join(" ")
 }
 
-fn print_summary(figures: &Figures) {
+fn print_summary(figures: &BitFlipReport) {
     for (where_, verdicts) in [("stopped", &figures.stopped), ("running", &figures.running)] {
         for (kind, of) in verdicts {
             let FlipCounts { flips, told, same, older, silent, panics } = of;

@@ -37,7 +37,7 @@ const SET_ASIDE: &str = "the state was set aside";
 
 /// The options of the command.
 #[derive(Debug, clap::Args)]
-pub struct Power {
+pub struct PowerCutsArgs {
     /// How often the power is cut.
     #[arg(long, default_value_t = 200, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     times: u32,
@@ -64,7 +64,7 @@ pub struct Power {
 }
 
 #[derive(Debug, Default, Serialize)]
-struct Figures {
+struct PowerCutReport {
     schema_version: u32,
     seed: u64,
     lie: bool,
@@ -87,7 +87,7 @@ struct Figures {
     held: bool,
 }
 
-pub fn run(arguments: &Power) -> CommandRun<'_> {
+pub fn run(arguments: &PowerCutsArgs) -> CommandRun<'_> {
     Box::pin(async move {
         let workspace = arguments.common.workspace()?;
         run_until_signal(measure(arguments, &workspace)).await
@@ -101,7 +101,7 @@ struct LossyDiskCluster {
 }
 
 impl LossyDiskCluster {
-    async fn create(arguments: &Power, workspace: &Workspace) -> anyhow::Result<Self> {
+    async fn create(arguments: &PowerCutsArgs, workspace: &Workspace) -> anyhow::Result<Self> {
         if let Some(lack) = missing_prerequisite() {
             return Err(
                 SetupError::Refused { command: "chaos power".to_owned(), stderr: format!("it needs {lack}") }.into()
@@ -130,7 +130,7 @@ impl LossyDiskCluster {
     /// Kills every process, then makes every disk lose power.
     async fn cut_power(
         &mut self,
-        arguments: &Power,
+        arguments: &PowerCutsArgs,
         rng: &mut SeededRng,
         unsynced: &mut BTreeMap<String, u64>,
     ) -> anyhow::Result<()> {
@@ -163,7 +163,7 @@ impl LossyDiskCluster {
     }
 }
 
-async fn measure(arguments: &Power, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+async fn measure(arguments: &PowerCutsArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let started_at = Instant::now();
     let mut testbed = LossyDiskCluster::create(arguments, workspace).await?;
     let client = testbed.cluster.connect(&ConnectOptions::default())?;
@@ -177,7 +177,7 @@ async fn measure(arguments: &Power, workspace: &Workspace) -> anyhow::Result<Exi
         arguments.timers.as_str(),
         if lie { ", disks that lie" } else { "" }
     ));
-    let mut figures = Figures { schema_version: 1, seed, lie, ..Figures::default() };
+    let mut figures = PowerCutReport { schema_version: 1, seed, lie, ..PowerCutReport::default() };
     let mut rng = SeededRng::new(seed, 0x00_90_3e_12);
     let (mut restarts, mut firsts) = (Vec::new(), Vec::new());
     for nth in 1..=arguments.times {
@@ -262,7 +262,7 @@ fn replay_archive(data: &Path, recovery_key: &Path, scratch: &Path, index: u64) 
     Ok(())
 }
 
-fn print_summary(figures: &Figures) {
+fn print_summary(figures: &PowerCutReport) {
     let unsynced: Vec<String> = figures.unsynced.iter().map(|(name, count)| format!("{name} {count}")).collect();
     print_line(&format!(
         "{} cuts in {} s; unsynced changes: {}",

@@ -44,7 +44,7 @@ const WRITES_BETWEEN_FAULTS: usize = 20;
 
 /// The options of `chaos nine`.
 #[derive(Debug, clap::Args)]
-pub struct Nine {
+pub struct NineNodesArgs {
     /// Milliseconds between two writes.
     #[arg(long, value_name = "MS", default_value_t = 50, value_parser = clap::value_parser!(u64).range(1..=10_000))]
     every: u64,
@@ -79,7 +79,7 @@ struct NodeConsistencyReport {
 }
 
 #[derive(Debug, Serialize)]
-struct Figures {
+struct NineNodesReport {
     schema_version: u32,
     timers: &'static str,
     steps: Vec<MembershipStep>,
@@ -98,14 +98,14 @@ struct Figures {
     held: bool,
 }
 
-pub fn run(arguments: &Nine) -> CommandRun<'_> {
+pub fn run(arguments: &NineNodesArgs) -> CommandRun<'_> {
     Box::pin(async move {
         let workspace = arguments.common.workspace()?;
         run_until_signal(measure(arguments, &workspace)).await
     })
 }
 
-async fn measure(arguments: &Nine, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+async fn measure(arguments: &NineNodesArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let cli = find_program(arguments.tool.as_deref(), "plantao", "--tool")?;
     let cluster_name = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
     let options = ClusterOptions::clinic(workspace.program.clone(), cluster_name, arguments.timers);
@@ -125,7 +125,7 @@ async fn measure(arguments: &Nine, workspace: &Workspace) -> anyhow::Result<Exit
     let overlaps = find_overlaps(&cluster.connect(&ConnectOptions::default())?).await?;
     let terms = leaders.finish(&cluster)?;
     let two: Vec<u64> = terms.iter().filter(|(_, nodes)| nodes.len() > 1).map(|(term, _)| *term).collect();
-    let figures = Figures {
+    let figures = NineNodesReport {
         schema_version: 1,
         timers: arguments.timers.as_str(),
         held: at_nine.passed()
@@ -431,7 +431,7 @@ fn parse_leader_term(line: &str) -> Option<u64> {
     (line["message"] == "this node leads").then(|| line["term"].as_u64()).flatten()
 }
 
-fn print_summary(figures: &Figures) {
+fn print_summary(figures: &NineNodesReport) {
     for found in [&figures.at_nine, &figures.at_three] {
         let of = |pick: fn(&AcknowledgedWritesReport) -> u64| found.acknowledged.values().map(pick).sum::<u64>();
         print_line(&format!(

@@ -1,7 +1,9 @@
 //! Measures a cluster that was filled visit by visit, once with a tenth of the visits and once with all. Unlike an import, visits
 //! produce random ids, updates and audited reads.
 
-use super::{clinic, create_cluster, delete_cluster, disk_usage_mib, wait_for_snapshot, wait_until_applied, weeks};
+use super::{
+    clinic, create_cluster, delete_cluster, disk_usage_mib, four_weeks, wait_for_snapshot, wait_until_applied,
+};
 use futures_util::future::try_join_all;
 use plantao_client::ConnectOptions;
 use plantao_node_local::local_cluster::LocalCluster;
@@ -19,10 +21,10 @@ const VISITS_OF_PATIENT: u32 = 10;
 /// The visits represent ten years of work.
 const DAYS: u32 = 3_650;
 /// A chart has 4.5 notes on average, so a visit has about 20 audited reads.
-const OPENINGS: usize = 4;
+const CHART_OPENS: usize = 4;
 const NOTE_BYTES: usize = 700;
 /// The archive runs every 30 s, and the off-site node then moves its rows into sled.
-const REST: Duration = Duration::from_secs(45);
+const ARCHIVE_WAIT: Duration = Duration::from_secs(45);
 
 pub(super) async fn measure(workspace: &Workspace, visits: u32) -> anyhow::Result<Value> {
     let (small, tenth) = Box::pin(measure_after_visits(workspace, visits / 10)).await?;
@@ -30,11 +32,11 @@ pub(super) async fn measure(workspace: &Workspace, visits: u32) -> anyhow::Resul
     let (mut large, mut all) = Box::pin(measure_after_visits(workspace, visits)).await?;
     let day = async |booking_client: BookingClient| {
         for _ in 0..visits.div_ceil(DAYS) {
-            booking_client.run_visit(OPENINGS, NOTE_BYTES).await?;
+            booking_client.run_visit(CHART_OPENS, NOTE_BYTES).await?;
         }
         Ok(())
     };
-    all["four_weeks"] = Box::pin(weeks::simulate_weeks(&mut large, day)).await?;
+    all["four_weeks"] = Box::pin(four_weeks::simulate_weeks(&mut large, day)).await?;
     delete_cluster(large).await?;
     Ok(json!([tenth, all]))
 }
@@ -52,7 +54,7 @@ async fn measure_after_visits(workspace: &Workspace, visits: u32) -> anyhow::Res
         "aged: {visits} visits of {patients} patients, made in {:.0} s",
         started_at.elapsed().as_secs_f64()
     ));
-    sleep(REST).await;
+    sleep(ARCHIVE_WAIT).await;
     let memory = cluster.nodes().iter().map(peak_resident_bytes).collect::<Result<Vec<_>, _>>()?;
 
     cluster.kill_all().await?;
@@ -90,7 +92,7 @@ async fn run_visits(cluster: &LocalCluster, patients: impl Iterator<Item = u32>)
             })
             .await?;
         for _ in 0..VISITS_OF_PATIENT {
-            booking_client.run_visit(OPENINGS, NOTE_BYTES).await?;
+            booking_client.run_visit(CHART_OPENS, NOTE_BYTES).await?;
         }
     }
     Ok(())

@@ -20,11 +20,11 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-const PROGRAMS: usize = 64;
+const CLIENTS: usize = 64;
 /// The clients while the node catches up: an ordinary day's load, not a benchmark.
 const PROGRAMS_LATER: usize = 4;
 /// The length of one burst of writes, after which progress is checked.
-const RUN: Duration = Duration::from_secs(10);
+const BURST_LENGTH: Duration = Duration::from_secs(10);
 /// A node has caught up when it lags by at most this many entries.
 const CAUGHT_UP: u64 = 100;
 const CATCH_UP_MAX: Duration = Duration::from_secs(1_800);
@@ -36,7 +36,7 @@ const DISK_SLACK_BYTES: u64 = 2 << 30;
 
 /// The options of `chaos straggler`.
 #[derive(Debug, clap::Args)]
-pub struct Straggler {
+pub struct CatchUpArgs {
     /// The entries by which the off-site node lags.
     #[arg(long, value_name = "N", default_value_t = 1_000_000, value_parser = clap::value_parser!(u64).range(1_000..=10_000_000))]
     entries: u64,
@@ -53,7 +53,7 @@ struct DiskUsage {
 }
 
 impl DiskUsage {
-    fn of(node: &Node) -> Self {
+    fn measure(node: &Node) -> Self {
         let bytes = |name: &str| bytes_below(&node.data_dir().join(name));
         Self { log: bytes("log"), state: bytes("state"), snapshots: bytes("snapshots") }
     }
@@ -68,7 +68,7 @@ impl DiskUsage {
 }
 
 #[derive(Debug, Serialize)]
-struct Figures {
+struct CatchUpReport {
     schema_version: u32,
     /// The entries by which the off-site node lagged when it restarted.
     behind: u64,
@@ -85,14 +85,14 @@ struct Figures {
     held: bool,
 }
 
-pub fn run(arguments: &Straggler) -> CommandRun<'_> {
+pub fn run(arguments: &CatchUpArgs) -> CommandRun<'_> {
     Box::pin(async move {
         let workspace = arguments.common.workspace()?;
         run_until_signal(measure(arguments, &workspace)).await
     })
 }
 
-async fn measure(arguments: &Straggler, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+async fn measure(arguments: &CatchUpArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let name = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
     let options = ClusterOptions::clinic(workspace.program.clone(), name, Timers::Wan);
     let mut cluster = LocalCluster::create(&workspace.directory, &options).await?;
@@ -100,11 +100,11 @@ async fn measure(arguments: &Straggler, workspace: &Workspace) -> anyhow::Result
         cluster.nodes().iter().position(|node| !node.spec().keyed).context("a network without an off-site node")?;
     let begun_at = committed_index(&cluster).await?;
     cluster.stop(away).await?;
-    print_line(&format!("{} is away while {PROGRAMS} programs write", cluster.nodes()[away].name()));
+    print_line(&format!("{} is away while {CLIENTS} programs write", cluster.nodes()[away].name()));
     let started_at = Instant::now();
     let mut behind = 0;
     while behind < arguments.entries {
-        let run = BenchOptions { duration: RUN, warmup: Duration::ZERO, ..bench_options(PROGRAMS) };
+        let run = BenchOptions { duration: BURST_LENGTH, warmup: Duration::ZERO, ..bench_options(CLIENTS) };
         let report = bench::run_benchmark(&cluster.connect(&ConnectOptions::default())?, &run).await?;
         behind = committed_index(&cluster).await?.saturating_sub(begun_at);
         print_line(&format!(
@@ -131,7 +131,7 @@ async fn measure(arguments: &Straggler, workspace: &Workspace) -> anyhow::Result
         }
         anyhow::ensure!(returned.elapsed() < CATCH_UP_MAX, "it has not caught up within {CATCH_UP_MAX:?}");
         anyhow::ensure!(cluster.crashed_nodes().is_empty(), "a node ended by itself");
-        if told.elapsed() > RUN {
+        if told.elapsed() > BURST_LENGTH {
             told = Instant::now();
             print_line(&format!("{:>9} entries behind", left.unwrap_or(behind)));
         }
@@ -148,7 +148,7 @@ async fn measure(arguments: &Straggler, workspace: &Workspace) -> anyhow::Result
     // All nodes hold the same rows, in two different engines, so the smallest size is the baseline.
     let live = disk_after.values().map(|disk| disk.state + disk.snapshots).min().unwrap_or(0);
     let is_bounded = |disks: &BTreeMap<String, DiskUsage>| disks.values().all(|disk| disk.is_bounded(live));
-    let figures = Figures {
+    let figures = CatchUpReport {
         schema_version: 1,
         behind,
         writes_per_second,
@@ -186,7 +186,7 @@ async fn committed_index(cluster: &LocalCluster) -> anyhow::Result<u64> {
 }
 
 fn disk_usage_by_node(cluster: &LocalCluster) -> BTreeMap<String, DiskUsage> {
-    cluster.nodes().iter().map(|node| (node.name().to_owned(), DiskUsage::of(node))).collect()
+    cluster.nodes().iter().map(|node| (node.name().to_owned(), DiskUsage::measure(node))).collect()
 }
 
 /// Returns the total size of the files below `directory`. Files that vanish during the walk count as 0.

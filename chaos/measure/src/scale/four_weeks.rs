@@ -20,7 +20,7 @@ const DAY_MS: i64 = 86_400_000;
 /// One interval between the archive's snapshots, which is shorter than the lifetime of the cluster's certificates.
 const DAYS: i64 = 28;
 /// This pause is longer than the archive's interval.
-const QUIET: Duration = Duration::from_millis(1_500);
+const QUIET_PERIOD: Duration = Duration::from_millis(1_500);
 const ARCHIVING_MAX: Duration = Duration::from_secs(600);
 
 /// File sizes in bytes, by path.
@@ -82,7 +82,7 @@ async fn wait_for_archive(archive: &Path, before: &FileSizes) -> anyhow::Result<
     let started_at = Instant::now();
     let mut last = before.clone();
     loop {
-        sleep(QUIET).await;
+        sleep(QUIET_PERIOD).await;
         let now = file_sizes(archive);
         if now == last && now != *before {
             return Ok(now);

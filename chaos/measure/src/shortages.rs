@@ -35,8 +35,8 @@ const DESCRIPTORS_LEFT: u64 = 4;
 const THREADS_LEFT: u64 = 1;
 const MEMORY_LEFT: u64 = 4 << 20;
 /// During the shortage, these silent connections and writing clients make the node need more resources.
-const CALLERS: usize = 256;
-const PROGRAMS: usize = 128;
+const SILENT_CONNECTIONS: usize = 256;
+const EXTRA_CLIENTS: usize = 128;
 /// The longest allowed pause in writes, whichever node is starved: one failover together with a node's restart.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -45,7 +45,7 @@ const WRITES_BETWEEN_FAULTS: usize = 200;
 
 /// The options of the command.
 #[derive(Debug, clap::Args)]
-pub struct Scarce {
+pub struct ShortagesArgs {
     /// Seconds of each phase.
     #[arg(long, value_name = "S", default_value_t = 15, value_parser = clap::value_parser!(u64).range(1..=600))]
     seconds: u64,
@@ -76,7 +76,7 @@ impl Shortage {
 
 /// The results of one shortage on one node.
 #[derive(Debug, Serialize)]
-struct Phase {
+struct ShortageResult {
     shortage: Shortage,
     node: String,
     led: bool,
@@ -95,23 +95,23 @@ struct Phase {
 }
 
 #[derive(Debug, Serialize)]
-struct Figures {
+struct ShortageReport {
     schema_version: u32,
     seconds: u64,
-    phases: Vec<Phase>,
+    phases: Vec<ShortageResult>,
     #[serde(flatten)]
     aftermath: FinalChecks,
     held: bool,
 }
 
-pub fn run(arguments: &Scarce) -> CommandRun<'_> {
+pub fn run(arguments: &ShortagesArgs) -> CommandRun<'_> {
     Box::pin(async move {
         let workspace = arguments.common.workspace()?;
         run_until_signal(measure(arguments, &workspace)).await
     })
 }
 
-async fn measure(arguments: &Scarce, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+async fn measure(arguments: &ShortagesArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     // Fails early, before a cluster is created, if control groups are unavailable.
     drop((Cgroup::for_threads()?, Cgroup::for_memory("scarce")?));
     let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
@@ -132,7 +132,7 @@ async fn measure(arguments: &Scarce, workspace: &Workspace) -> anyhow::Result<Ex
     }
     let (fixture, ledger) = load.stop().await?;
     let aftermath = FinalChecks::run(&local_cluster, &cluster, &fixture, ledger).await?;
-    let figures = Figures {
+    let figures = ShortageReport {
         schema_version: 1,
         seconds: arguments.seconds,
         held: phases.iter().all(|phase| phase.held) && aftermath.passed(),
@@ -152,7 +152,7 @@ async fn run_phase(
     shortage: Shortage,
     leads: bool,
     length: Duration,
-) -> anyhow::Result<Phase> {
+) -> anyhow::Result<ShortageResult> {
     load.wait_for_acknowledged(Instant::now(), WRITES_BETWEEN_FAULTS).await?;
     let leader = cluster.wait_for_leader().await?;
     let units = cluster.nodes().iter().enumerate().filter(|(_, node)| node.spec().keyed);
@@ -184,7 +184,7 @@ async fn run_phase(
     let ledger = load.ledger();
     let silence = ledger.longest_interruption(started_at).context("no writes around the phase")?.length();
     let acknowledged = ledger.acknowledged.iter().filter(|done| done.at > started_at && done.at <= over).count() as u64;
-    Ok(Phase {
+    Ok(ShortageResult {
         shortage,
         node: name,
         led: leads,
@@ -201,7 +201,7 @@ async fn run_phase(
 /// Starts clients that load the node, so that it needs more resources.
 fn start_load(cluster: &LocalCluster, node: &Node) -> anyhow::Result<JoinSet<()>> {
     let mut wanting = JoinSet::new();
-    for _ in 0..CALLERS {
+    for _ in 0..SILENT_CONNECTIONS {
         let address = node.public_address();
         wanting.spawn(async move {
             loop {
@@ -216,7 +216,7 @@ fn start_load(cluster: &LocalCluster, node: &Node) -> anyhow::Result<JoinSet<()>
     let client = cluster.connect(&ConnectOptions::default())?;
     let client = client.with_only_endpoint(&node.public_address()).context("the node is none that programs call")?;
     let options = BenchOptions {
-        clients: PROGRAMS,
+        clients: EXTRA_CLIENTS,
         duration: Duration::from_secs(600),
         warmup: Duration::ZERO,
         ..BenchOptions::new(BenchKind::Write)
@@ -279,7 +279,7 @@ impl ResourceLimit {
     }
 }
 
-fn format_phase(phase: &Phase) -> String {
+fn format_phase(phase: &ShortageResult) -> String {
     let ended = match phase.restart_ms {
         Some(restart_ms) => {
             let why = phase.said.as_deref().unwrap_or("without a word");
