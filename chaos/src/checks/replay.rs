@@ -395,7 +395,7 @@ fn check_repeated_requests(calls: &[Call], findings: &mut Findings) {
 /// the rest of the run, so such a timestamp does not tell when a request was decided.
 fn is_from_clock_jump(at_ms: i64, deadline: WriteDeadline) -> bool {
     const TIME_FROZEN_MS_MAX: i64 = 600_000;
-    crate::faults::schedule::CLOCK_JUMPS_MS
+    crate::faults::kinds::CLOCK_JUMPS_MS
         .iter()
         .any(|jump| (jump - TIME_FROZEN_MS_MAX..=*jump).contains(&(at_ms - deadline.not_after_ms)))
 }

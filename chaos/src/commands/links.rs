@@ -5,7 +5,7 @@
 //! loss 0 2 5 10 20 30 % between all nodes ─► each direction of each pair cut ─► each node flapping      healed between two phases
 //! ```
 
-use crate::faults::schedule::{Fault, FaultTarget};
+use crate::faults::kinds::{Fault, FaultTarget};
 use crate::process::link_faults::LinkFaults;
 use crate::process::testbed::Testbed;
 use anyhow::Context;

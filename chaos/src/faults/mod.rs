@@ -2,5 +2,6 @@
 
 pub(crate) mod bit_rot;
 pub(crate) mod directories;
+pub(crate) mod kinds;
 pub(crate) mod reinit_command;
 pub(crate) mod schedule;

@@ -1,7 +1,7 @@
 //! Link faults between nodes. Each node has nftables rules that filter incoming packets, so a cut has a direction.
 //! Clients and operators can always reach every node.
 
-use crate::faults::schedule::Fault;
+use crate::faults::kinds::Fault;
 use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::net::Ipv4Addr;
@@ -94,7 +94,7 @@ mod tests {
 
     #[test]
     fn link_faults_add_cuts_and_a_kill_adds_none() {
-        use crate::faults::schedule::FaultTarget;
+        use crate::faults::kinds::FaultTarget;
         let of = |faults: &[Fault]| {
             let mut cuts = LinkFaults::default();
             faults.iter().for_each(|fault| cuts.add_fault(fault, &[1], 3));

@@ -12,7 +12,8 @@ pub(crate) mod testbed;
 
 use crate::checks::watch::WatchedChanges;
 use crate::checks::{self, Findings};
-use crate::faults::schedule::{FaultKind, draw_schedule};
+use crate::faults::kinds::FaultKind;
+use crate::faults::schedule::draw_schedule;
 use crate::run::{RunArgs, RunTimeline, SeedResult, report};
 use crate::workload::history::HistoryRecorder;
 use crate::workload::{ImageClient, ImageLedger, WorkloadClient, WorkloadClinic, WorkloadShape, WorkloadWorld};

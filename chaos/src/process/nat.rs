@@ -4,7 +4,7 @@
 //! Addresses do not change, so the rules of other faults still work. Clients reach every node, as if inside its unit.
 
 use super::testbed::Testbed;
-use crate::faults::schedule::Fault;
+use crate::faults::kinds::Fault;
 use anyhow::Context;
 use plantao_proto::admin::v1::Link;
 use plantao_test_harness::network::virtual_network::VirtualNetwork;

@@ -3,7 +3,7 @@
 
 use super::link_faults::LinkFaults;
 use crate::faults::bit_rot;
-use crate::faults::schedule::FaultKind;
+use crate::faults::kinds::FaultKind;
 use crate::run::NetworkLayout;
 use anyhow::{Context, bail};
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Node, Timers};

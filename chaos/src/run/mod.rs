@@ -5,7 +5,8 @@ pub(crate) mod report;
 pub(crate) mod simulated;
 
 use crate::checks::Findings;
-use crate::faults::schedule::{Fault, FaultKind, FaultProfile};
+use crate::faults::kinds::{Fault, FaultKind};
+use crate::faults::schedule::FaultProfile;
 use crate::workload::history::Call;
 use plantao_test_harness::command::CommonOptions;
 use serde::Serialize;

@@ -78,7 +78,7 @@ pub(crate) fn draw_svg(seed: u64, timeline: &RunTimeline) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::faults::schedule::{Fault, FaultTarget};
+    use crate::faults::kinds::{Fault, FaultTarget};
     use crate::workload::history::tests::{call, id};
     use crate::workload::history::{Operation, Outcome};
 

@@ -1,6 +1,7 @@
 //! `chaos run --world sim`: runs one `chaos-sim` process per seed, several at a time, and summarises their reports.
 
-use crate::faults::schedule::{FaultProfile, SIMULATED_KINDS};
+use crate::faults::kinds::SIMULATED_KINDS;
+use crate::faults::schedule::FaultProfile;
 use crate::run::RunArgs;
 use anyhow::{Context, bail, ensure};
 use plantao_test_harness::command::{EXIT_CANNOT_RUN, exit_code, find_program, print_line};

@@ -3,7 +3,8 @@
 use super::cluster::SimOptions;
 use super::members::{self, STEP_SECONDS};
 use super::run::{SimPlan, run_simulation};
-use crate::faults::schedule::{FaultKind, FaultProfile, SIMULATED_KINDS};
+use crate::faults::kinds::{FaultKind, SIMULATED_KINDS};
+use crate::faults::schedule::FaultProfile;
 use clap::Parser;
 use std::io::Write;
 use std::path::PathBuf;

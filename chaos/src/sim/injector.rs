@@ -9,7 +9,8 @@
 use super::cluster::{SPARE_HOST, SimCluster, host_name};
 use super::operator::{OperatorQueue, OperatorTask};
 use super::server_faults::ServerSnapshot;
-use crate::faults::schedule::{Fault, FaultTarget, PlannedFault};
+use crate::faults::kinds::{Fault, FaultTarget};
+use crate::faults::schedule::PlannedFault;
 use crate::run::FaultSpan;
 use crate::workload::history::HistoryRecorder;
 use plantao_test_harness::command::nanos;

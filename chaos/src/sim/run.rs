@@ -13,8 +13,9 @@ use crate::checks::outboxes::OutboxCheck;
 use crate::checks::plaintext::{PlaintextPattern, search_directory};
 use crate::checks::watch::WatchedChanges;
 use crate::checks::{FinalCheckInput, Findings, final_state};
+use crate::faults::bit_rot;
+use crate::faults::kinds::FaultKind;
 use crate::faults::schedule::{FaultProfile, draw_schedule};
-use crate::faults::{bit_rot, schedule};
 use crate::run::RunTimeline;
 use crate::run::report::{count_faults, write_seed_files};
 use crate::workload::history::{Call, HistoryRecorder, Outcome};
@@ -106,7 +107,7 @@ pub(crate) struct SimReport {
 pub(crate) struct SimPlan {
     pub(crate) options: SimOptions,
     pub(crate) profile: FaultProfile,
-    pub(crate) kinds: Vec<schedule::FaultKind>,
+    pub(crate) kinds: Vec<FaultKind>,
     /// The duration of the phase with faults.
     pub(crate) faults: Duration,
     pub(crate) trace: Option<PathBuf>,

@@ -2,7 +2,7 @@
 
 use super::faults::{Degradation, DegradationFault, NODES};
 use super::prometheus::Prometheus;
-use crate::faults::schedule::FaultKind;
+use crate::faults::kinds::FaultKind;
 use crate::process::link_faults::LinkFaults;
 use crate::process::testbed::{HEALTHY_DISK_COMMAND, Testbed};
 use anyhow::Context as _;

@@ -1,6 +1,7 @@
 //! For each planted bug: the check that is meant to find it, and the faults under which it shows.
 
-use crate::faults::schedule::{FaultKind, FaultProfile};
+use crate::faults::kinds::FaultKind;
+use crate::faults::schedule::FaultProfile;
 use plantao_node_rules::base::planted::Bug;
 
 /// The faults and the workload of a run.
