@@ -167,7 +167,7 @@ impl FakeImageStore {
 
 impl FakeNode {
     fn with_images<T>(&self, look: impl FnOnce(&mut FakeImageStore) -> T) -> T {
-        look(&mut self.0.lock().unwrap().images)
+        look(&mut self.state.lock().unwrap().images)
     }
 
     /// Ends a call as the script says, after `taken` chunks.

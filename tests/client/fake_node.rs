@@ -54,7 +54,9 @@ pub struct FakeState {
 }
 
 #[derive(Clone, Default)]
-pub struct FakeNode(pub Arc<Mutex<FakeState>>);
+pub struct FakeNode {
+    pub state: Arc<Mutex<FakeState>>,
+}
 
 fn confirmed_outcome(changed: bool) -> Outcome {
     Outcome::Confirmed(v1::Confirmed { version: 1, changed, ..Default::default() })
@@ -77,14 +79,14 @@ fn rejected_outcome(code: u32) -> Outcome {
 
 impl FakeNode {
     pub fn inject_faults(&self, script: &[WriteFault], default_fault: Option<WriteFault>) {
-        let mut state = self.0.lock().unwrap();
+        let mut state = self.state.lock().unwrap();
         state.script = script.iter().copied().collect();
         state.default_fault = default_fault;
         state.request_ids.clear();
     }
 
     pub fn request_ids(&self) -> Vec<Bytes> {
-        self.0.lock().unwrap().request_ids.clone()
+        self.state.lock().unwrap().request_ids.clone()
     }
 
     #[allow(clippy::result_large_err)]
@@ -96,7 +98,7 @@ impl FakeNode {
         apply: impl FnOnce(&mut FakeState) -> Option<Outcome>,
     ) -> Result<Option<v1::WriteOutcome>, Status> {
         let header = header.ok_or_else(|| Status::invalid_argument("no header"))?;
-        let state = &mut *self.0.lock().unwrap();
+        let state = &mut *self.state.lock().unwrap();
         state.request_ids.push(header.request_id.clone());
         let inject_faults = state.script.pop_front().or(state.default_fault).unwrap_or(WriteFault::None);
         match inject_faults {
@@ -139,7 +141,7 @@ impl FakeNode {
 
     #[allow(clippy::result_large_err)]
     fn stored_document(&self, id: &Bytes) -> Result<Bytes, Status> {
-        self.0.lock().unwrap().objects.get(id).cloned().ok_or_else(|| Status::not_found("no such object"))
+        self.state.lock().unwrap().objects.get(id).cloned().ok_or_else(|| Status::not_found("no such object"))
     }
 }
 
@@ -199,18 +201,18 @@ impl v1::directory_service_server::DirectoryService for FakeNode {
         Ok(Response::new(v1::RegisterRoomResponse { outcome }))
     }
     async fn list_units(&self, _: Request<v1::ListUnitsRequest>) -> Answer<v1::ListUnitsResponse> {
-        let units = self.0.lock().unwrap().units.clone();
+        let units = self.state.lock().unwrap().units.clone();
         Ok(Response::new(v1::ListUnitsResponse { units, ..Default::default() }))
     }
     async fn list_practitioners(
         &self,
         _: Request<v1::ListPractitionersRequest>,
     ) -> Answer<v1::ListPractitionersResponse> {
-        let practitioners = self.0.lock().unwrap().practitioners.clone();
+        let practitioners = self.state.lock().unwrap().practitioners.clone();
         Ok(Response::new(v1::ListPractitionersResponse { practitioners, ..Default::default() }))
     }
     async fn list_rooms(&self, _: Request<v1::ListRoomsRequest>) -> Answer<v1::ListRoomsResponse> {
-        let rooms = self.0.lock().unwrap().rooms.clone();
+        let rooms = self.state.lock().unwrap().rooms.clone();
         Ok(Response::new(v1::ListRoomsResponse { rooms, ..Default::default() }))
     }
     not_here! {
@@ -228,7 +230,7 @@ impl v1::patient_service_server::PatientService for FakeNode {
     ) -> Answer<v1::RegisterPatientResponse> {
         let request = request.into_inner();
         let demographics = request.demographics.unwrap();
-        let is_other = self.0.lock().unwrap().people.get(&request.patient_id).is_some_and(|there| {
+        let is_other = self.state.lock().unwrap().people.get(&request.patient_id).is_some_and(|there| {
             // Checks the unit and the CPF, as the real rules do.
             let cpf = there.demographics.as_ref().map(|it| it.cpf.clone());
             there.unit_id != request.unit_id || cpf != Some(demographics.cpf.clone())
@@ -257,11 +259,11 @@ impl v1::patient_service_server::PatientService for FakeNode {
         Ok(Response::new(v1::RegisterPatientResponse { outcome }))
     }
     async fn list_patients(&self, _: Request<v1::ListPatientsRequest>) -> Answer<v1::ListPatientsResponse> {
-        let patients = self.0.lock().unwrap().patients.clone();
+        let patients = self.state.lock().unwrap().patients.clone();
         Ok(Response::new(v1::ListPatientsResponse { patients, ..Default::default() }))
     }
     async fn get_patient(&self, request: Request<v1::GetPatientRequest>) -> Answer<v1::GetPatientResponse> {
-        let patient = self.0.lock().unwrap().people.get(&request.into_inner().patient_id).cloned();
+        let patient = self.state.lock().unwrap().people.get(&request.into_inner().patient_id).cloned();
         let patient = Some(patient.ok_or_else(|| Status::not_found("no such patient"))?);
         Ok(Response::new(v1::GetPatientResponse { patient, ..Default::default() }))
     }
@@ -287,7 +289,7 @@ impl v1::record_service_server::RecordService for FakeNode {
 
     async fn add_record(&self, request: Request<v1::AddRecordRequest>) -> Answer<v1::AddRecordResponse> {
         let it = request.into_inner();
-        let there = self.0.lock().unwrap().records.get(&it.record_id).map(|there| there.authored_ms);
+        let there = self.state.lock().unwrap().records.get(&it.record_id).map(|there| there.authored_ms);
         if there.is_some_and(|authored_ms| authored_ms != it.authored_ms) {
             let outcome = Some(v1::WriteOutcome { outcome: Some(rejected_outcome(1202)), index: 1 });
             return Ok(Response::new(v1::AddRecordResponse { outcome }));
@@ -340,7 +342,7 @@ impl v1::consent_service_server::ConsentService for FakeNode {
     }
     async fn list_consents(&self, request: Request<v1::ListConsentsRequest>) -> Answer<v1::ListConsentsResponse> {
         let patient = request.into_inner().patient_id;
-        let consents = self.0.lock().unwrap().consents.clone();
+        let consents = self.state.lock().unwrap().consents.clone();
         let consents = consents.into_iter().filter(|consent| consent.patient_id == patient).collect();
         Ok(Response::new(v1::ListConsentsResponse { consents, ..Default::default() }))
     }
@@ -435,7 +437,7 @@ fn accepted_note() -> Option<v1::WriteOutcome> {
 #[tonic::async_trait]
 impl v1::import_service_server::ImportService for FakeNode {
     async fn compare_items(&self, request: Request<v1::CompareItemsRequest>) -> Answer<v1::CompareItemsResponse> {
-        let state = self.0.lock().unwrap();
+        let state = self.state.lock().unwrap();
         let findings = request.into_inner().items.iter().map(|query| state.compare_item(query)).collect();
         Ok(Response::new(v1::CompareItemsResponse { findings, may_register_places: true, ..Default::default() }))
     }
@@ -485,7 +487,7 @@ impl v1::change_service_server::ChangeService for FakeNode {
     type WatchStream = Pin<Box<dyn Stream<Item = Result<v1::WatchResponse, Status>> + Send>>;
 
     async fn watch(&self, request: Request<v1::WatchRequest>) -> Answer<Self::WatchStream> {
-        let mut state = self.0.lock().unwrap();
+        let mut state = self.state.lock().unwrap();
         state.watched_from.push(request.into_inner().from_index);
         let events = state.streams.pop_front().ok_or_else(|| Status::unavailable("no more streams"))?;
         let events = events.into_iter().map(|event| Ok(v1::WatchResponse { event: Some(event) }));

@@ -60,11 +60,11 @@ async fn put_image(cluster: &Cluster, new: &NewImage, content: &Bytes) -> Result
 }
 
 fn inject_faults(clinic: &FakeNode, cuts: &[TransferFault]) {
-    clinic.0.lock().unwrap().images.script = cuts.iter().copied().collect();
+    clinic.state.lock().unwrap().images.script = cuts.iter().copied().collect();
 }
 
 fn stored_bytes(clinic: &FakeNode, image: Id) -> Vec<u8> {
-    let state = clinic.0.lock().unwrap();
+    let state = clinic.state.lock().unwrap();
     let upload = &state.images.uploads[&state.images.images[&image.to_wire()]];
     assert_eq!(upload.state, UploadState::Committed);
     upload.chunks.concat()
@@ -102,15 +102,15 @@ async fn an_upload_is_stored_once_despite_any_interruption() {
         let new = new_image(nth as u8);
         inject_faults(&clinic, &cuts);
         let put_now = put_image(&cluster, &new, content).await.unwrap_or_else(|error| panic!("{cuts:?}: {error}"));
-        assert!(clinic.0.lock().unwrap().images.script.is_empty(), "{cuts:?}");
+        assert!(clinic.state.lock().unwrap().images.script.is_empty(), "{cuts:?}");
         assert_eq!(put_now.image.as_ref().unwrap().sha256, sha256_of(content).as_slice());
         let lost = cuts.iter().any(|cut| matches!(cut, TransferFault::LostAnswer));
         assert_eq!(is_new_image(&put_now), !lost, "{cuts:?}");
         assert!(stored_bytes(&clinic, new.image_id) == *content, "{cuts:?}");
         // A repeated upload finds the image, and sends no chunk twice.
-        let taken = clinic.0.lock().unwrap().images.chunks_received;
+        let taken = clinic.state.lock().unwrap().images.chunks_received;
         assert!(!is_new_image(&put_image(&cluster, &new, content).await.unwrap()));
-        assert_eq!(clinic.0.lock().unwrap().images.chunks_received, taken);
+        assert_eq!(clinic.state.lock().unwrap().images.chunks_received, taken);
     }
 }
 
@@ -124,10 +124,10 @@ async fn a_second_client_resumes_an_interrupted_upload() {
     let killed = test_cluster.client("a", std::slice::from_ref(&address), generous_policy());
     let options = PutOptions { stall_timeout: Duration::ZERO, ..PutOptions::default() };
     killed.put_image_with(&new, Arc::new(content.clone()), &options, |_| {}).await.unwrap_err();
-    assert_eq!(clinic.0.lock().unwrap().images.chunks_received, 5);
+    assert_eq!(clinic.state.lock().unwrap().images.chunks_received, 5);
     let put = put_image(&test_cluster.client("b", &[address], generous_policy()), &new, &content).await.unwrap();
     assert!(is_new_image(&put) && stored_bytes(&clinic, new.image_id) == content);
-    assert_eq!(clinic.0.lock().unwrap().images.chunks_received, 9);
+    assert_eq!(clinic.state.lock().unwrap().images.chunks_received, 9);
 }
 
 #[tokio::test]
@@ -149,7 +149,7 @@ async fn a_failed_upload_is_reported_and_commits_nothing() {
         let options = PutOptions { sha256: Some([7; 32]), ..PutOptions::default() };
         let other = cluster.put_image_with(&new_image(0), Arc::new(bytes), &options, |_| {}).await;
         assert!(matches!(other, Err(PutError::OtherDigest)), "{other:?}");
-        let state = clinic.0.lock().unwrap();
+        let state = clinic.state.lock().unwrap();
         assert!(state.images.uploads.values().all(|upload| upload.state == UploadState::Closed));
     }
     let refused = NewImage { kind: "refused".into(), ..new_image(1) };
@@ -322,7 +322,7 @@ async fn a_slow_uplink_is_not_mistaken_for_an_unresponsive_node() {
     let cluster = test_cluster.client("a", &[slow, test_cluster.serve(2, &near).await], RetryPolicy::default());
     let (new, content) = (new_image(1), image_bytes(MIB));
     put_image(&cluster, &new, &content).await.unwrap();
-    assert!(near.0.lock().unwrap().images.uploads.is_empty(), "the upload left its node");
+    assert!(near.state.lock().unwrap().images.uploads.is_empty(), "the upload left its node");
     assert!(stored_bytes(&far, new.image_id) == content);
     assert_eq!(connections.load(Ordering::Relaxed), 2, "a health check waits behind the image, so the spare opens");
 }

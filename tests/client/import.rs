@@ -67,13 +67,13 @@ async fn synthetic_clinic_imports_once_reads_back_and_refuses_conflicts() {
     )
     .unwrap();
     let id: plantao_client::Id = record["id"].as_str().unwrap().parse().unwrap();
-    let document = clinic.0.lock().unwrap().objects[&id.to_wire()].clone();
+    let document = clinic.state.lock().unwrap().objects[&id.to_wire()].clone();
     let mut damaged = document.to_vec();
     damaged[20] ^= 1;
-    clinic.0.lock().unwrap().objects.insert(id.to_wire(), damaged.into());
+    clinic.state.lock().unwrap().objects.insert(id.to_wire(), damaged.into());
     let back = read_back(&cluster, directory.path(), LOCAL, &|_| {}).await.unwrap();
     assert!(!back.all_identical() && back.different == 1, "{back:?}");
-    clinic.0.lock().unwrap().objects.remove(&id.to_wire());
+    clinic.state.lock().unwrap().objects.remove(&id.to_wire());
     let back = read_back(&cluster, directory.path(), LOCAL, &|_| {}).await.unwrap();
     assert!(!back.all_identical() && back.missing == 1, "{back:?}");
 }

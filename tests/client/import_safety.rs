@@ -105,7 +105,7 @@ async fn colliding_ids_of_a_second_source_never_reach_another_patients_chart() {
             assert_eq!(held, [1, 1, 1], "{what}");
             assert!(south.issues.iter().all(|issue| issue.what == IssueKind::HeldBack && issue.code.is_some()));
             let record = id_for_label(LabelKind::Record, "sul-r").to_wire();
-            assert!(!clinic.0.lock().unwrap().objects.contains_key(&record), "{what}");
+            assert!(!clinic.state.lock().unwrap().objects.contains_key(&record), "{what}");
         }
     }
 }
@@ -120,7 +120,7 @@ async fn a_named_source_has_its_own_id_space() {
     let report = importer.run(south.path(), &|_| {}).await.unwrap();
     assert!(report.is_clean() && report.records.new == 1 && report.patients.new == 1, "{report:?}");
     assert!(importer.run(south.path(), &|_| {}).await.unwrap().nothing_changed());
-    assert!(clinic.0.lock().unwrap().objects.contains_key(&secret_id("sul:1").to_wire()));
+    assert!(clinic.state.lock().unwrap().objects.contains_key(&secret_id("sul:1").to_wire()));
 }
 
 #[tokio::test]
@@ -185,7 +185,7 @@ async fn a_refused_consent_grants_nothing_and_blocks_photographs() {
         );
         fs::write(directory.path().join("images.csv"), rows).unwrap();
         let report = import(&cluster, &directory).await;
-        (report, clinic.0.lock().unwrap().consents.len())
+        (report, clinic.state.lock().unwrap().consents.len())
     };
     let run = async |consents: Vec<Value>| run_naming(consents, "").await;
     let (report, granted) = run(vec![consent("c", json!({"provision": {"type": "permit"}}))]).await;
@@ -251,7 +251,7 @@ async fn a_changed_export_is_reported_as_different_and_replaces_nothing() {
     assert!(report.issues.iter().all(|issue| issue.what == IssueKind::Different && !issue.help.is_empty()));
     assert!(!report.nothing_changed() && !report.is_clean());
     let record = id_for_label(LabelKind::Record, "r").to_wire();
-    assert!(String::from_utf8_lossy(&clinic.0.lock().unwrap().objects[&record]).contains("press\u{fffd}o"));
+    assert!(String::from_utf8_lossy(&clinic.state.lock().unwrap().objects[&record]).contains("press\u{fffd}o"));
     // If the birth date differs too, nothing shows that this is the same person.
     let report = import(&cluster, &export("Conceição Lima", "1991-05-01", "pressão 12x8")).await;
     assert_eq!((report.patients.different, report.patients.held_back, report.records.held_back), (1, 1, 1));
@@ -298,7 +298,7 @@ async fn record_dates_are_read_in_the_clinics_time_zone() {
     assert_eq!((report.records.new, report.records.refused), (cases.len() as u64, 2), "{report:?}");
     for (nth, (kind, field, _, authored_ms)) in cases.iter().enumerate() {
         let id = id_for_label(LabelKind::Record, &format!("r-{nth}")).to_wire();
-        assert_eq!(clinic.0.lock().unwrap().records[&id].authored_ms, *authored_ms, "{kind}.{field}");
+        assert_eq!(clinic.state.lock().unwrap().records[&id].authored_ms, *authored_ms, "{kind}.{field}");
     }
 
     // A record that the first version imported under the date that it read counts as present, not as different.
@@ -308,7 +308,7 @@ async fn record_dates_are_read_in_the_clinics_time_zone() {
             _ => TIME_MS_MIN,
         };
         let id = id_for_label(LabelKind::Record, &format!("r-{nth}")).to_wire();
-        clinic.0.lock().unwrap().records.get_mut(&id).unwrap().authored_ms = before;
+        clinic.state.lock().unwrap().records.get_mut(&id).unwrap().authored_ms = before;
     }
     let again = import(&cluster, &directory).await;
     assert_eq!((again.records.unchanged, again.issue_count), (cases.len() as u64, 2), "{again:?}");
@@ -339,7 +339,7 @@ async fn a_patient_is_imported_with_the_current_name_and_cpf() {
         ]);
         let report = import(&cluster, &directory).await;
         assert!(report.is_clean() && report.records.new == 1, "{report:?}");
-        let who = clinic.0.lock().unwrap().people[&secret_id("1").to_wire()].demographics.clone().unwrap();
+        let who = clinic.state.lock().unwrap().people[&secret_id("1").to_wire()].demographics.clone().unwrap();
         assert_eq!((who.name.as_str(), who.cpf.as_str()), (name, cpf), "{rest}");
     }
 }

@@ -64,7 +64,7 @@ async fn an_unsent_or_unproposed_write_is_unavailable_and_not_unknown() {
     let error = cluster.add_record(record_request(1)).await.unwrap_err();
     assert!(matches!(error, Error::Unavailable(_)), "{error}");
     assert!(fixture.clinic.request_ids().len() > 1);
-    assert!(fixture.clinic.0.lock().unwrap().objects.is_empty());
+    assert!(fixture.clinic.state.lock().unwrap().objects.is_empty());
 }
 
 #[tokio::test]

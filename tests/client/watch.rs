@@ -15,7 +15,7 @@ async fn a_watch_resumes_in_the_middle_of_an_entry_and_ends_when_compacted() {
     let (test_cluster, clinic) = (TestCluster::new(), FakeNode::default());
     let address = test_cluster.serve(1, &clinic).await;
     let started = |from_index| Event::Started(Started { from_index, incarnation: 1, recovered_ms: 0 });
-    clinic.0.lock().unwrap().streams = [
+    clinic.state.lock().unwrap().streams = [
         vec![started(4), change(4, 1), change(6, 1)],
         vec![started(6), change(6, 1), change(6, 2), Event::Progress(Progress { index: 8 })],
         vec![Event::Compacted(Compacted { list_from_index: 20 })],
@@ -34,5 +34,5 @@ async fn a_watch_resumes_in_the_middle_of_an_entry_and_ends_when_compacted() {
     assert_eq!(changes, [(4, 1), (6, 1), (6, 2)]);
     assert!(matches!(end, WatchError::Compacted { list_from_index: 20 }), "{end}");
     assert!(watch.next().await.is_none());
-    assert_eq!(clinic.0.lock().unwrap().watched_from, [0, 6, 9]);
+    assert_eq!(clinic.state.lock().unwrap().watched_from, [0, 6, 9]);
 }

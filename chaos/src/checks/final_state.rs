@@ -164,17 +164,19 @@ async fn read_audit_trail(auditor: &Cluster, calls: &[Call]) -> Result<AuditTrai
 /// The refused patient registrations whose retry has not appeared in the audit trail yet, by patient, each with the proposing
 /// node. A node retries a registration under a new request id if a key rotation has ended the epoch of the patient's key.
 #[derive(Default)]
-struct RefusedRegistrations(BTreeMap<Vec<u8>, Vec<(u64, Id)>>);
+struct RefusedRegistrations {
+    by_patient: BTreeMap<Vec<u8>, Vec<(u64, Id)>>,
+}
 
 impl RefusedRegistrations {
     fn add_refusal(&mut self, patient: &[u8], node: u64, request: Id) {
-        self.0.entry(patient.to_vec()).or_default().push((node, request));
+        self.by_patient.entry(patient.to_vec()).or_default().push((node, request));
     }
 
     /// Removes and returns the refused request that `node` retries. Another node may have proposed that request, because a client
     /// that gets no response retries elsewhere.
     fn take_retried_request(&mut self, patient: &[u8], node: u64) -> Option<Id> {
-        let refused = self.0.get_mut(patient).filter(|refused| !refused.is_empty())?;
+        let refused = self.by_patient.get_mut(patient).filter(|refused| !refused.is_empty())?;
         let position = refused.iter().position(|(proposer, _)| *proposer == node).unwrap_or(0);
         Some(refused.remove(position).1)
     }

@@ -47,15 +47,17 @@ pub(crate) enum SearchResult {
 
 /// A bit set of the calls that are placed in the current order.
 #[derive(Clone, PartialEq, Eq, Hash)]
-struct LinearizedCallSet(Vec<u64>);
+struct LinearizedCallSet {
+    bits: Vec<u64>,
+}
 
 impl LinearizedCallSet {
     fn contains(&self, index: usize) -> bool {
-        self.0[index / 64] >> (index % 64) & 1 == 1
+        self.bits[index / 64] >> (index % 64) & 1 == 1
     }
 
     fn toggle_call(&mut self, index: usize) {
-        self.0[index / 64] ^= 1 << (index % 64);
+        self.bits[index / 64] ^= 1 << (index % 64);
     }
 }
 
@@ -70,7 +72,7 @@ pub(crate) fn find_linearization<S: Specification>(
     let sorted: Vec<&TimedCall<S::Action>> = order.iter().map(|index| &calls[*index]).collect();
     let known_count = sorted.iter().filter(|call| call.returned_ns.is_some()).count();
     let mut search = OrderSearch {
-        placed: LinearizedCallSet(vec![0; sorted.len().div_ceil(64)]),
+        placed: LinearizedCallSet { bits: vec![0; sorted.len().div_ceil(64)] },
         first_unplaced: 0,
         visited: HashSet::new(),
         steps: 0,

@@ -11,7 +11,9 @@ const BLOCK_BYTES: usize = 1 << 20;
 
 /// A text to search for, as plain bytes, UTF-16, hex and base64.
 #[derive(Clone, Debug)]
-pub(crate) struct PlaintextPattern(Vec<Finder<'static>>);
+pub(crate) struct PlaintextPattern {
+    encodings: Vec<Finder<'static>>,
+}
 
 impl PlaintextPattern {
     /// `text` must be plain ASCII and at least 12 bytes long, so that it never occurs by chance.
@@ -21,16 +23,16 @@ impl PlaintextPattern {
         let hex: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
         let mut encodings = vec![bytes.to_vec(), wide, hex.to_uppercase().into_bytes(), hex.into_bytes()];
         encodings.extend((0..3).map(|skipped| stable_base64_part(bytes, skipped)));
-        Self(encodings.iter().map(|encoding| Finder::new(encoding).into_owned()).collect())
+        Self { encodings: encodings.iter().map(|encoding| Finder::new(encoding).into_owned()).collect() }
     }
 
     fn longest_encoding_bytes(&self) -> usize {
-        self.0.iter().map(|encoding| encoding.needle().len()).max().unwrap_or(0)
+        self.encodings.iter().map(|encoding| encoding.needle().len()).max().unwrap_or(0)
     }
 
     /// Whether `block` contains the text in any encoding.
     pub(crate) fn occurs_in(&self, block: &[u8]) -> bool {
-        self.0.iter().any(|encoding| encoding.find(block).is_some())
+        self.encodings.iter().any(|encoding| encoding.find(block).is_some())
     }
 }
 

@@ -448,14 +448,16 @@ struct RuleDecision {
 }
 
 /// The in-memory rows of a model cluster, to which the workload's requests are applied in log order.
-struct ModelCluster(MemView);
+struct ModelCluster {
+    view: MemView,
+}
 
 impl ModelCluster {
     /// The log index of the synthetic `CreateCluster` entry. Every real request has a higher index.
     const FIRST_INDEX: u64 = 1;
 
     fn new() -> Self {
-        let mut rules = Self(MemView::default());
+        let mut rules = Self { view: MemView::default() };
         let node = NodeDescription {
             name: "caos".to_owned(),
             site: "caos".to_owned(),
@@ -505,8 +507,8 @@ impl ModelCluster {
             command,
         };
         let log_id = LogId { term: 1, index: entry.index };
-        let applied = plantao_node_rules::apply(&self.0, log_id, &envelope).map_err(|fault| fault.to_string())?;
-        self.0.write(&applied.changes);
+        let applied = plantao_node_rules::apply(&self.view, log_id, &envelope).map_err(|fault| fault.to_string())?;
+        self.view.write(&applied.changes);
         Ok(match applied.outcome {
             RuleOutcome::Confirmed { version, changed, .. } => RuleDecision { refusal: 0, version, changed },
             RuleOutcome::ConfirmedWithConflict { .. } | RuleOutcome::Batch(_) => {
@@ -518,15 +520,15 @@ impl ModelCluster {
 
     fn read_record(&self, record: Id) -> Result<Option<(u32, u64)>, String> {
         let id = RecordId::from_bytes(*record.as_bytes());
-        let Some(row) = rows::record(&self.0, id).map_err(|fault| fault.to_string())? else { return Ok(None) };
-        let version = rows::record_version(&self.0, id, row.version).map_err(|fault| fault.to_string())?;
+        let Some(row) = rows::record(&self.view, id).map_err(|fault| fault.to_string())? else { return Ok(None) };
+        let version = rows::record_version(&self.view, id, row.version).map_err(|fault| fault.to_string())?;
         let number = version.and_then(|version| Some(u64::from_be_bytes(version.content.0.try_into().ok()?)));
         Ok(number.map(|number| (row.version, number)))
     }
 
     fn read_booking(&self, appointment: Id) -> Result<Option<Booking>, String> {
         let id = AppointmentId::from_bytes(*appointment.as_bytes());
-        let row = rows::appointment(&self.0, id).map_err(|fault| fault.to_string())?;
+        let row = rows::appointment(&self.view, id).map_err(|fault| fault.to_string())?;
         Ok(row.map(|row| Booking {
             id: appointment,
             patient: Id::from_bytes(*row.patient.as_bytes()),

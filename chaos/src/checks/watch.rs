@@ -31,11 +31,13 @@ pub(crate) fn is_watched(object_kind: &str) -> bool {
 
 /// The changes that one watching client has received. Clones share the list.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct WatchedChanges(Arc<Mutex<Vec<WatchedChange>>>);
+pub(crate) struct WatchedChanges {
+    changes: Arc<Mutex<Vec<WatchedChange>>>,
+}
 
 impl WatchedChanges {
     fn with_changes<T>(&self, action: impl FnOnce(&mut Vec<WatchedChange>) -> T) -> T {
-        action(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        action(&mut self.changes.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// Watches for ever. If the watch fails permanently, it restarts from the first index, as a real client must.

@@ -47,7 +47,7 @@ fn serve_disk(arguments: &Arguments) -> anyhow::Result<()> {
     let mut config = fuser::Config::default();
     config.mount_options = vec![fuser::MountOption::FSName("chaos-disk".to_owned())];
     config.n_threads = Some(THREADS);
-    let session = fuser::Session::new(FuseDisk(Arc::clone(&disk)), &arguments.mount, &config)
+    let session = fuser::Session::new(FuseDisk { disk: Arc::clone(&disk) }, &arguments.mount, &config)
         .with_context(|| format!("cannot mount at {}", arguments.mount.display()))?;
     let serving = std::thread::Builder::new().name("serve".to_owned()).spawn(move || session.run())?;
     print_line("ready")?;

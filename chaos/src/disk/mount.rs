@@ -18,7 +18,9 @@ const CACHE_TTL: Duration = Duration::ZERO;
 const BLOCK_BYTES: u32 = 4_096;
 
 /// The FUSE file system of one disk.
-pub(super) struct FuseDisk(pub(super) Arc<Disk>);
+pub(super) struct FuseDisk {
+    pub(super) disk: Arc<Disk>,
+}
 
 fn to_fuse_errno(error: rustix::io::Errno) -> Errno {
     Errno::from_i32(error.raw_os_error())
@@ -62,18 +64,18 @@ impl FuseDisk {
 
 impl Filesystem for FuseDisk {
     fn lookup(&self, _: &Request, parent: INodeNo, name: &OsStr, reply: ReplyEntry) {
-        Self::reply_entry(reply, self.0.read_metadata(|tree| tree.look_up(parent.0, name)));
+        Self::reply_entry(reply, self.disk.read_metadata(|tree| tree.look_up(parent.0, name)));
     }
 
     fn getattr(&self, _: &Request, inode: INodeNo, _: Option<FileHandle>, reply: ReplyAttr) {
-        match self.0.read_metadata(|tree| tree.attributes(inode.0)) {
+        match self.disk.read_metadata(|tree| tree.attributes(inode.0)) {
             Ok(stat) => reply.attr(&CACHE_TTL, &to_file_attr(stat)),
             Err(error) => reply.error(to_fuse_errno(error)),
         }
     }
 
     fn setattr(&self, _: &Request, inode: INodeNo, changes: SetAttr, _: Option<FileHandle>, _: bool, reply: ReplyAttr) {
-        let changed = self.0.change_metadata(|tree| {
+        let changed = self.disk.change_metadata(|tree| {
             if let Some(size) = changes.size {
                 tree.resize(inode.0, size)?;
             }
@@ -101,16 +103,16 @@ impl Filesystem for FuseDisk {
     ) {
         Self::reply_entry(
             reply,
-            self.0.change_metadata(|tree| tree.create(parent.0, name, (mode - umask).bits().into(), true)),
+            self.disk.change_metadata(|tree| tree.create(parent.0, name, (mode - umask).bits().into(), true)),
         );
     }
 
     fn unlink(&self, _: &Request, parent: INodeNo, name: &OsStr, reply: ReplyEmpty) {
-        Self::reply_empty(reply, self.0.change_metadata(|tree| tree.remove(parent.0, name, false)));
+        Self::reply_empty(reply, self.disk.change_metadata(|tree| tree.remove(parent.0, name, false)));
     }
 
     fn rmdir(&self, _: &Request, parent: INodeNo, name: &OsStr, reply: ReplyEmpty) {
-        Self::reply_empty(reply, self.0.change_metadata(|tree| tree.remove(parent.0, name, true)));
+        Self::reply_empty(reply, self.disk.change_metadata(|tree| tree.remove(parent.0, name, true)));
     }
 
     fn rename(
@@ -129,16 +131,16 @@ impl Filesystem for FuseDisk {
         }
         let may_replace = flags.is_empty();
         let renamed =
-            self.0.change_metadata(|tree| tree.rename((parent.0, name), (new_parent.0, new_name), may_replace));
+            self.disk.change_metadata(|tree| tree.rename((parent.0, name), (new_parent.0, new_name), may_replace));
         Self::reply_empty(reply, renamed);
     }
 
     fn link(&self, _: &Request, inode: INodeNo, parent: INodeNo, name: &OsStr, reply: ReplyEntry) {
-        Self::reply_entry(reply, self.0.change_metadata(|tree| tree.link(inode.0, parent.0, name)));
+        Self::reply_entry(reply, self.disk.change_metadata(|tree| tree.link(inode.0, parent.0, name)));
     }
 
     fn open(&self, _: &Request, inode: INodeNo, _: OpenFlags, _: bool, reply: ReplyOpen) {
-        match self.0.read_metadata(|tree| tree.open(inode.0)) {
+        match self.disk.read_metadata(|tree| tree.open(inode.0)) {
             Ok(handle) => reply.opened(FileHandle(handle), FopenFlags::FOPEN_DIRECT_IO),
             Err(error) => reply.error(to_fuse_errno(error)),
         }
@@ -157,7 +159,7 @@ impl Filesystem for FuseDisk {
         _: &[SecurityContext<'_>],
         reply: ReplyCreate,
     ) {
-        let created = self.0.change_metadata(|tree| {
+        let created = self.disk.change_metadata(|tree| {
             let stat = tree.create(parent.0, name, (mode - umask).bits().into(), false)?;
             Ok((stat, tree.open(stat.inode)?))
         });
@@ -182,7 +184,7 @@ impl Filesystem for FuseDisk {
         _: Option<LockOwner>,
         reply: ReplyData,
     ) {
-        match self.0.read(handle.0, offset, u64::from(size)) {
+        match self.disk.read(handle.0, offset, u64::from(size)) {
             Ok(bytes) => reply.data(&bytes),
             Err(error) => reply.error(to_fuse_errno(error)),
         }
@@ -200,7 +202,7 @@ impl Filesystem for FuseDisk {
         _: Option<LockOwner>,
         reply: ReplyWrite,
     ) {
-        match self.0.write(handle.0, offset, data) {
+        match self.disk.write(handle.0, offset, data) {
             Ok(()) => reply.written(u32::try_from(data.len()).unwrap_or(0)),
             Err(error) => reply.error(to_fuse_errno(error)),
         }
@@ -220,16 +222,16 @@ impl Filesystem for FuseDisk {
         _: bool,
         reply: ReplyEmpty,
     ) {
-        self.0.close(handle.0);
+        self.disk.close(handle.0);
         reply.ok();
     }
 
     fn fsync(&self, _: &Request, _: INodeNo, handle: FileHandle, _: bool, reply: ReplyEmpty) {
-        Self::reply_empty(reply, self.0.sync(handle.0));
+        Self::reply_empty(reply, self.disk.sync(handle.0));
     }
 
     fn readdir(&self, _: &Request, inode: INodeNo, _: FileHandle, offset: u64, mut reply: ReplyDirectory) {
-        let mut entries = match self.0.read_metadata(|tree| tree.list_directory(inode.0)) {
+        let mut entries = match self.disk.read_metadata(|tree| tree.list_directory(inode.0)) {
             Ok(entries) => entries,
             Err(error) => return reply.error(to_fuse_errno(error)),
         };
@@ -251,15 +253,15 @@ impl Filesystem for FuseDisk {
     }
 
     fn fsyncdir(&self, _: &Request, inode: INodeNo, _: FileHandle, _: bool, reply: ReplyEmpty) {
-        Self::reply_empty(reply, self.0.sync_directory(inode.0));
+        Self::reply_empty(reply, self.disk.sync_directory(inode.0));
     }
 
     fn statfs(&self, _: &Request, _: INodeNo, reply: ReplyStatfs) {
-        let Ok(backing) = rustix::fs::statvfs(&self.0.backing_dir) else { return reply.error(Errno::EIO) };
+        let Ok(backing) = rustix::fs::statvfs(&self.disk.backing_dir) else { return reply.error(Errno::EIO) };
         let block = u64::from(BLOCK_BYTES);
         let (all, mut free) =
             (backing.f_blocks * backing.f_frsize / block, backing.f_bavail * backing.f_frsize / block);
-        if let Some(room) = self.0.with_faults(|faults| faults.free_bytes) {
+        if let Some(room) = self.disk.with_faults(|faults| faults.free_bytes) {
             free = room / block;
         }
         reply.statfs(all, free, free, backing.f_files, backing.f_ffree, BLOCK_BYTES, 255, BLOCK_BYTES);
@@ -278,7 +280,7 @@ impl Filesystem for FuseDisk {
         let Some(end) = offset.checked_add(length) else { return reply.error(Errno::EFBIG) };
         match mode {
             _ if mode.is_empty() => {
-                Self::reply_empty(reply, self.0.change_metadata(|tree| tree.allocate(handle.0, end)))
+                Self::reply_empty(reply, self.disk.change_metadata(|tree| tree.allocate(handle.0, end)))
             }
             FallocateFlags::FALLOC_FL_KEEP_SIZE => reply.ok(),
             _ => reply.error(Errno::EOPNOTSUPP),

@@ -411,7 +411,7 @@ fn mount(parent: &Path, seed: u64) -> Option<(Arc<Disk>, PathBuf, fuser::Backgro
     let [location, objects] = ["mounted", "objects"].map(|name| parent.join(name));
     [&location, &objects].iter().for_each(|path| fs::create_dir(path).unwrap());
     let disk = Arc::new(Disk::new(&objects, seed));
-    match fuser::Session::new(FuseDisk(Arc::clone(&disk)), &location, &fuser::Config::default()) {
+    match fuser::Session::new(FuseDisk { disk: Arc::clone(&disk) }, &location, &fuser::Config::default()) {
         Ok(session) => Some((disk, location, session.spawn().unwrap())),
         Err(error) if rustix::process::geteuid().is_root() && Path::new("/dev/fuse").exists() => panic!("{error}"),
         Err(error) => {

@@ -49,7 +49,9 @@ fn set_simulated_mtime(path: &Path) {
 
 /// Tracks which files of one node are durable. The value survives the node's restarts.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ChunkDisk(Arc<Mutex<TrackedFiles>>);
+pub(crate) struct ChunkDisk {
+    files: Arc<Mutex<TrackedFiles>>,
+}
 
 impl FileObserver for ChunkDisk {
     fn created(&self, path: &Path) {
@@ -88,7 +90,7 @@ impl FileObserver for ChunkDisk {
 
 impl ChunkDisk {
     fn lock(&self) -> MutexGuard<'_, TrackedFiles> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.files.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Simulates a power cut: a file with an unsynced name may vanish, and a file with unsynced bytes is truncated at random.

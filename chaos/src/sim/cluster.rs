@@ -132,7 +132,7 @@ impl SimServer {
 
     pub(super) fn build_platform(&self, server: &Arc<Self>, network: Network) -> Platform {
         Platform {
-            clock: Arc::new(SkewedClock(Arc::clone(&self.skew_ms))),
+            clock: Arc::new(SkewedClock { skew_ms: Arc::clone(&self.skew_ms) }),
             entropy: Arc::new(SystemEntropy),
             network,
             storage: StorageBackend::Foreign(server.clone()),
@@ -154,11 +154,13 @@ impl SimServer {
 }
 
 /// The host's simulated clock plus an adjustable offset.
-struct SkewedClock(Arc<AtomicI64>);
+struct SkewedClock {
+    skew_ms: Arc<AtomicI64>,
+}
 
 impl Clock for SkewedClock {
     fn now(&self) -> plantao_node_rules::ClusterTime {
-        let millis = SystemClock.now().millis().saturating_add(self.0.load(Ordering::Relaxed));
+        let millis = SystemClock.now().millis().saturating_add(self.skew_ms.load(Ordering::Relaxed));
         plantao_node_rules::ClusterTime::saturating_from_millis(millis)
     }
 }

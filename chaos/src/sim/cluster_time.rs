@@ -23,13 +23,15 @@ enum LeaderClockState {
 
 /// The state of the check for each leader, by term and server.
 #[derive(Default)]
-pub(crate) struct ClusterTimeCheck(BTreeMap<(u64, u64), LeaderClockState>);
+pub(crate) struct ClusterTimeCheck {
+    by_term_and_node: BTreeMap<(u64, u64), LeaderClockState>,
+}
 
 impl ClusterTimeCheck {
     /// Checks the latest timestamp of each leader. `now` is the true simulated time since 1970.
     pub(crate) fn check_leader_timestamps(&mut self, cluster: &SimCluster, now: Duration, findings: &mut Findings) {
         let running = cluster.running.borrow();
-        self.0.retain(|(_, id), _| running.contains_key(id));
+        self.by_term_and_node.retain(|(_, id), _| running.contains_key(id));
         for (id, node) in running.iter() {
             let status = node.status();
             if !status.is_leader() {
@@ -37,7 +39,8 @@ impl ClusterTimeCheck {
             }
             let stamp = node.last_timestamp();
             let ahead = stamp.saturating_sub(now);
-            let state = self.0.entry((status.term, *id)).or_insert(LeaderClockState::Unverified(now.max(stamp)));
+            let state =
+                self.by_term_and_node.entry((status.term, *id)).or_insert(LeaderClockState::Unverified(now.max(stamp)));
             match *state {
                 LeaderClockState::Correct if ahead > AHEAD_MAX => {
                     findings.add_violation(

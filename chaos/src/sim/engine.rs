@@ -47,16 +47,18 @@ fn lock(shared: &SharedContents) -> MutexGuard<'_, EngineContents> {
 
 /// The engine directories of one node. They survive the node's restarts.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct EngineDisk(Arc<EngineDiskState>);
+pub(crate) struct EngineDisk {
+    state: Arc<EngineDiskState>,
+}
 
 impl EngineDisk {
     fn directories(&self) -> MutexGuard<'_, BTreeMap<PathBuf, SharedContents>> {
-        self.0.directories.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.directories.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// How often the node has synced any of its engines.
     pub(crate) fn syncs(&self) -> u64 {
-        self.0.syncs.load(Ordering::Relaxed)
+        self.state.syncs.load(Ordering::Relaxed)
     }
 
     pub(crate) fn lose_power(&self, random: &mut StdRng) {
@@ -117,7 +119,7 @@ impl EngineDisk {
             directories.insert(directory.to_owned(), SharedContents::default());
         }
         let contents = Arc::clone(directories.entry(directory.to_owned()).or_default());
-        Ok(SimulatedEngine { contents, disk: Arc::clone(&self.0) })
+        Ok(SimulatedEngine { contents, disk: Arc::clone(&self.state) })
     }
 }
 
@@ -126,15 +128,17 @@ struct SimulatedEngine {
     disk: Arc<EngineDiskState>,
 }
 
-struct RowsView(Arc<Rows>);
+struct RowsView {
+    rows: Arc<Rows>,
+}
 
 impl RawRowView for RowsView {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
-        Ok(self.0.get(key).cloned())
+        Ok(self.rows.get(key).cloned())
     }
 
     fn range(&self, from: &[u8], to: &[u8], order: Order, visit: RowVisitor<'_>) -> Result<(), EngineError> {
-        let range = self.0.range(from.to_vec()..to.to_vec());
+        let range = self.rows.range(from.to_vec()..to.to_vec());
         let mut see = |(key, value): (&Vec<u8>, &Vec<u8>)| visit(key, value);
         match order {
             Order::Ascending => drop(range.map(&mut see).take_while(|proceed| *proceed).count()),
@@ -146,7 +150,7 @@ impl RawRowView for RowsView {
 
 impl SimulatedEngine {
     fn view(&self) -> RowsView {
-        RowsView(Arc::clone(&lock(&self.contents).rows))
+        RowsView { rows: Arc::clone(&lock(&self.contents).rows) }
     }
 }
 

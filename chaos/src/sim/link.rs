@@ -16,7 +16,9 @@ const QUEUE_DELAY_MAX: Duration = Duration::from_millis(50);
 
 /// A host's link to the network. Clones share the same link.
 #[derive(Clone, Default)]
-pub(crate) struct Uplink(Arc<Mutex<UplinkState>>);
+pub(crate) struct Uplink {
+    state: Arc<Mutex<UplinkState>>,
+}
 
 #[derive(Default)]
 struct UplinkState {
@@ -41,7 +43,7 @@ impl Uplink {
     }
 
     fn state(&self) -> MutexGuard<'_, UplinkState> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -89,11 +89,13 @@ impl LogDiskState {
 
 /// One node's log disk, which survives the node's restarts.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct LogDisk(Arc<Mutex<LogDiskState>>);
+pub(crate) struct LogDisk {
+    state: Arc<Mutex<LogDiskState>>,
+}
 
 impl LogDisk {
     pub(crate) fn lock(&self) -> MutexGuard<'_, LogDiskState> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Calls `visit` with the payload of every entry in the log.

@@ -109,7 +109,7 @@ pub(super) fn run(options: &SimOptions) -> anyhow::Result<Value> {
 impl MembersScenario {
     fn run(&mut self) -> anyhow::Result<()> {
         self.wait_until_settled()?;
-        let world = SimulatedWorld(self.cluster.clone());
+        let world = SimulatedWorld { cluster: self.cluster.clone() };
         let clinic = Arc::clone(&self.clinic);
         self.run_as_operator(async move {
             clinic.register_all(&world, &HistoryRecorder::default()).await?;
@@ -259,15 +259,15 @@ impl MembersScenario {
     }
 
     fn store_images(&mut self, number: u64) -> anyhow::Result<()> {
-        let world = SimulatedWorld(self.cluster.clone());
+        let world = SimulatedWorld { cluster: self.cluster.clone() };
         let clinic = Arc::clone(&self.clinic);
         let image_ledger = self.image_ledger.clone();
         // Avoid multiples of three, which make an image client leave its uploads unfinished.
         let number = u32::try_from(number * 3 + 1)?;
         self.run_as_operator(async move {
             let stop = Arc::new(AtomicBool::new(false));
-            let work =
-                ImageClient::new(&world, number, world.0.options.seed, &clinic, &image_ledger).run(Arc::clone(&stop));
+            let work = ImageClient::new(&world, number, world.cluster.options.seed, &clinic, &image_ledger)
+                .run(Arc::clone(&stop));
             tokio::join!(work, async {
                 sleep(UPLOAD_TIME).await;
                 stop.store(true, Ordering::Relaxed);

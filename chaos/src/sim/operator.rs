@@ -51,7 +51,9 @@ pub(crate) enum OperatorTask {
 
 /// The operator's task queue. A simulated host works through it.
 #[derive(Clone, Default)]
-pub(crate) struct OperatorQueue(Rc<RefCell<QueueState>>);
+pub(crate) struct OperatorQueue {
+    state: Rc<RefCell<QueueState>>,
+}
 
 #[derive(Default)]
 struct QueueState {
@@ -63,22 +65,22 @@ struct QueueState {
 
 impl OperatorQueue {
     pub(crate) fn push(&self, task: OperatorTask) {
-        self.0.borrow_mut().tasks.push_back(task);
+        self.state.borrow_mut().tasks.push_back(task);
     }
 
     /// Sets whether the operator reads the nodes' warnings.
     pub(crate) fn set_watching_warnings(&self, is_watching: bool) {
-        self.0.borrow_mut().is_watching = is_watching;
+        self.state.borrow_mut().is_watching = is_watching;
     }
 
     /// Whether a node may have to rejoin as a new member.
     pub(super) fn is_repairing(&self) -> bool {
-        self.0.borrow().is_watching
+        self.state.borrow().is_watching
     }
 
     /// Whether no task is queued or running.
     pub(crate) fn is_idle(&self) -> bool {
-        let waiting = self.0.borrow();
+        let waiting = self.state.borrow();
         waiting.tasks.is_empty() && !waiting.is_busy
     }
 
@@ -89,7 +91,7 @@ impl OperatorQueue {
         operator: &Cluster,
         findings: &RefCell<Findings>,
     ) {
-        if self.0.borrow().is_watching {
+        if self.state.borrow().is_watching {
             cluster.collect_rollback_reports(operator, findings).await;
         }
         while let Some(task) = self.take_next_task() {
@@ -109,12 +111,12 @@ impl OperatorQueue {
                     }
                 }
             }
-            self.0.borrow_mut().is_busy = false;
+            self.state.borrow_mut().is_busy = false;
         }
     }
 
     fn take_next_task(&self) -> Option<OperatorTask> {
-        let mut waiting = self.0.borrow_mut();
+        let mut waiting = self.state.borrow_mut();
         let next = waiting.tasks.pop_front();
         waiting.is_busy = next.is_some();
         next

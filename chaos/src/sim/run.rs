@@ -121,7 +121,9 @@ pub(crate) struct SimPlan {
 
 /// The simulation as the workload's clients see it.
 #[derive(Clone)]
-pub(super) struct SimulatedWorld(pub(super) SimCluster);
+pub(super) struct SimulatedWorld {
+    pub(super) cluster: SimCluster,
+}
 
 impl WorkloadWorld for SimulatedWorld {
     fn now_ns(&self) -> u64 {
@@ -134,7 +136,7 @@ impl WorkloadWorld for SimulatedWorld {
     }
 
     fn cluster(&self, number: u32) -> Cluster {
-        self.0
+        self.cluster
             .connect_as(Kind::Integration, u64::from(number))
             .expect("the identity was issued when the hosts were made")
     }
@@ -304,7 +306,7 @@ impl SimRun {
         is_over: Rc<Cell<bool>>,
         ended: Rc<Cell<u32>>,
     ) {
-        let world = SimulatedWorld(self.cluster.clone());
+        let world = SimulatedWorld { cluster: self.cluster.clone() };
         let ready = Rc::clone(&self.ready);
         let stop = Arc::clone(&self.stop);
         let operator_queue = self.operator_queue.clone();
@@ -318,17 +320,17 @@ impl SimRun {
         // The clerks count as one client.
         let client_hosts = shape.client_count + image_client_count(&self.cluster.options) + 1;
         self.sim.client("desk", async move {
-            while !world.0.is_fully_formed() {
+            while !world.cluster.is_fully_formed() {
                 tokio::time::sleep(Duration::from_millis(200)).await;
             }
             Box::pin(clinic.register_all(&world, &recorder)).await?;
             Box::pin(ImageClient::grant_consents(&world, &clinic)).await?;
-            let mut privacy = Box::pin(PrivacyWorkload::prepare(&world.0, clinic.units()[0], keys)).await?;
+            let mut privacy = Box::pin(PrivacyWorkload::prepare(&world.cluster, clinic.units()[0], keys)).await?;
             ready.set(true);
-            let operator = world.0.connect_as(Kind::Operator, 0)?;
+            let operator = world.cluster.connect_as(Kind::Operator, 0)?;
             let tasks = async {
                 while !stop.load(Ordering::Relaxed) {
-                    Box::pin(operator_queue.run_queued_tasks(&world.0, &operator, &final_findings)).await;
+                    Box::pin(operator_queue.run_queued_tasks(&world.cluster, &operator, &final_findings)).await;
                     tokio::time::sleep(Duration::from_millis(100)).await;
                 }
             };
@@ -346,8 +348,8 @@ impl SimRun {
                 tokio::time::sleep(write_lifetime + Duration::from_secs(1)).await;
             }
             let (auditor, programs) =
-                (world.0.connect_as(Kind::Auditor, 0)?, world.0.connect_as(Kind::Integration, 0)?);
-            let breaks = world.0.breaks.borrow().clone();
+                (world.cluster.connect_as(Kind::Auditor, 0)?, world.cluster.connect_as(Kind::Integration, 0)?);
+            let breaks = world.cluster.breaks.borrow().clone();
             let mut findings = Findings::default();
             let outboxes = OutboxCheck { operator: &operator, client: &programs, breaks: &breaks };
             let collected =
@@ -359,16 +361,16 @@ impl SimRun {
             let names = (1..).map(super::cluster::host_name);
             let nodes = names.zip(programs.addresses()).map(|(name, address)| (name, address.to_owned())).collect();
             let booking_period = WorkloadClinic::booking_period(day, world.now_ns());
-            let faked_syncs = world.0.faked_syncs.borrow().clone();
+            let faked_syncs = world.cluster.faked_syncs.borrow().clone();
             let at_end = FinalCheckInput {
                 auditor,
                 client: programs,
                 nodes,
                 clinic: &clinic,
                 calls: &calls,
-                seed: world.0.options.seed,
+                seed: world.cluster.options.seed,
                 image_ledger,
-                holder_count: node_count(&world.0.options),
+                holder_count: node_count(&world.cluster.options),
                 watcher,
                 booking_period,
                 faked_syncs,
@@ -387,11 +389,11 @@ impl SimRun {
 
     /// Registers the client that watches all changes until `is_over` is set.
     fn spawn_watcher(&mut self, watcher: WatchedChanges, is_over: Rc<Cell<bool>>) {
-        let world = SimulatedWorld(self.cluster.clone());
+        let world = SimulatedWorld { cluster: self.cluster.clone() };
         let ready = Rc::clone(&self.ready);
         self.sim.client("screen", async move {
             wait_for_flag(&ready).await;
-            let cluster = world.0.connect_as(Kind::Integration, 1)?;
+            let cluster = world.cluster.connect_as(Kind::Integration, 1)?;
             tokio::select! {
                 () = watcher.watch_forever(&cluster) => {}
                 () = wait_for_flag(&is_over) => {}
@@ -403,7 +405,7 @@ impl SimRun {
     fn spawn_workload_clients(&mut self, shape: &WorkloadShape, clinic: &Arc<WorkloadClinic>, ended: &Rc<Cell<u32>>) {
         let seed = self.cluster.options.seed;
         for number in 1..=shape.client_count {
-            let world = SimulatedWorld(self.cluster.clone());
+            let world = SimulatedWorld { cluster: self.cluster.clone() };
             let shape = shape.clone();
             let clinic = Arc::clone(clinic);
             let recorder = self.recorder.clone();
@@ -422,7 +424,7 @@ impl SimRun {
     fn spawn_image_clients(&mut self, clinic: &Arc<WorkloadClinic>, ended: &Rc<Cell<u32>>) {
         let SimOptions { seed, pace, .. } = self.cluster.options;
         for number in 1..=image_client_count(&self.cluster.options) {
-            let world = SimulatedWorld(self.cluster.clone());
+            let world = SimulatedWorld { cluster: self.cluster.clone() };
             let clinic = Arc::clone(clinic);
             let image_ledger = self.image_ledger.clone();
             let ready = Rc::clone(&self.ready);
@@ -431,7 +433,7 @@ impl SimRun {
             self.sim.client(format!("f{number}"), async move {
                 wait_for_flag(&ready).await;
                 let mut image_client = ImageClient::new(&world, number, seed, &clinic, &image_ledger).slowed_by(pace);
-                if world.0.options.abandons_uploads {
+                if world.cluster.options.abandons_uploads {
                     image_client = image_client.abandoning_uploads();
                 }
                 Box::pin(image_client.run(stop)).await;
@@ -444,7 +446,7 @@ impl SimRun {
     /// Starts all clerks on one host, because each host costs time at every tick. They count as one client in `ended`.
     fn spawn_clerks(&mut self, shape: WorkloadShape, clinic: Arc<WorkloadClinic>, ended: Rc<Cell<u32>>) {
         let SimOptions { seed, pace, .. } = self.cluster.options;
-        let world = SimulatedWorld(self.cluster.clone());
+        let world = SimulatedWorld { cluster: self.cluster.clone() };
         let recorder = self.recorder.clone();
         let image_ledger = self.image_ledger.clone();
         let (ready, stop) = (Rc::clone(&self.ready), Arc::clone(&self.stop));

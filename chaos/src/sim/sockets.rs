@@ -18,16 +18,18 @@ const CONNECT_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// The cut links on which a connection attempt gets no response. On other cut links the simulator refuses the attempt at once,
 /// like a router that knows of the outage. Clones share the same set.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct BlackholedLinks(Arc<Mutex<BTreeSet<(IpAddr, IpAddr)>>>);
+pub(crate) struct BlackholedLinks {
+    links: Arc<Mutex<BTreeSet<(IpAddr, IpAddr)>>>,
+}
 
 impl BlackholedLinks {
     /// Replaces the set. Each pair is a source address and a destination address.
     pub(crate) fn replace_all(&self, links: BTreeSet<(IpAddr, IpAddr)>) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = links;
+        *self.links.lock().unwrap_or_else(PoisonError::into_inner) = links;
     }
 
     fn contains(&self, from: IpAddr, to: &str) -> bool {
-        let links = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
         to.parse::<SocketAddr>().is_ok_and(|to| links.contains(&(from, to.ip())))
     }
 }
@@ -55,7 +57,7 @@ impl SocketProvider for SimSockets {
                 tokio::time::sleep(CONNECT_RETRY_INTERVAL).await;
             }
             let stream = TcpStream::connect(address).await?;
-            Ok(Box::new(SimConnection(stream, self.link.sender())) as Box<dyn Socket>)
+            Ok(Box::new(SimConnection { stream, sender: self.link.sender() }) as Box<dyn Socket>)
         })
     }
 
@@ -63,53 +65,59 @@ impl SocketProvider for SimSockets {
         Box::pin(async move {
             // A host has one address, and the simulator can bind only to the wildcard address.
             let listener = TcpListener::bind((Ipv4Addr::UNSPECIFIED, address.port())).await?;
-            Ok(Box::new(SimListener(listener, self.link.clone())) as Box<dyn Port>)
+            Ok(Box::new(SimListener { listener, link: self.link.clone() }) as Box<dyn Port>)
         })
     }
 }
 
-struct SimListener(TcpListener, Uplink);
+struct SimListener {
+    listener: TcpListener,
+    link: Uplink,
+}
 
 impl Port for SimListener {
     fn local_addr(&self) -> io::Result<SocketAddr> {
-        self.0.local_addr()
+        self.listener.local_addr()
     }
 
     fn accept(&self) -> BoxedFuture<'_, io::Result<(Box<dyn Socket>, SocketAddr)>> {
         Box::pin(async move {
-            let (stream, from) = self.0.accept().await?;
-            Ok((Box::new(SimConnection(stream, self.1.sender())) as Box<dyn Socket>, from))
+            let (stream, from) = self.listener.accept().await?;
+            Ok((Box::new(SimConnection { stream, sender: self.link.sender() }) as Box<dyn Socket>, from))
         })
     }
 }
 
-struct SimConnection(TcpStream, UplinkSender);
+struct SimConnection {
+    stream: TcpStream,
+    sender: UplinkSender,
+}
 
 impl Socket for SimConnection {
     fn peer_addr(&self) -> io::Result<SocketAddr> {
-        self.0.peer_addr()
+        self.stream.peer_addr()
     }
 }
 
 impl AsyncRead for SimConnection {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_read(cx, buf)
+        Pin::new(&mut self.stream).poll_read(cx, buf)
     }
 }
 
 impl AsyncWrite for SimConnection {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
-        let bytes = ready!(self.1.poll_capacity(cx, buf.len()));
-        let sent = ready!(Pin::new(&mut self.0).poll_write(cx, &buf[..bytes]))?;
-        self.1.record_sent(sent);
+        let bytes = ready!(self.sender.poll_capacity(cx, buf.len()));
+        let sent = ready!(Pin::new(&mut self.stream).poll_write(cx, &buf[..bytes]))?;
+        self.sender.record_sent(sent);
         Poll::Ready(Ok(sent))
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_flush(cx)
+        Pin::new(&mut self.stream).poll_flush(cx)
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_shutdown(cx)
+        Pin::new(&mut self.stream).poll_shutdown(cx)
     }
 }

@@ -200,11 +200,15 @@ impl Call {
 
 /// Records the calls of all clients. Clones write into the same history.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct HistoryRecorder(Arc<Mutex<Vec<Call>>>);
+pub(crate) struct HistoryRecorder {
+    calls: Arc<Mutex<Vec<Call>>>,
+}
 
 /// A handle to a recorded call that still awaits its response.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct PendingCall(usize);
+pub(crate) struct PendingCall {
+    position: usize,
+}
 
 impl HistoryRecorder {
     /// Records the start of a call. Returns `None` if the history is full; the client must then not make the call.
@@ -212,14 +216,14 @@ impl HistoryRecorder {
         self.with_calls(|calls| {
             let index = calls.len();
             (index < CALLS_MAX).then(|| calls.push(call))?;
-            Some(PendingCall(index))
+            Some(PendingCall { position: index })
         })
     }
 
     /// Records the response to a call.
     pub(crate) fn end_call(&self, pending: PendingCall, outcome: Outcome, now_ns: u64) {
         self.with_calls(|calls| {
-            if let Some(call) = calls.get_mut(pending.0) {
+            if let Some(call) = calls.get_mut(pending.position) {
                 call.outcome = outcome;
                 call.returned_ns = Some(now_ns);
             }
@@ -266,7 +270,7 @@ impl HistoryRecorder {
 
     fn with_calls<T>(&self, action: impl FnOnce(&mut Vec<Call>) -> T) -> T {
         // Each change pushes or completes one call, so the history is consistent even if the lock is poisoned.
-        action(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        action(&mut self.calls.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
 

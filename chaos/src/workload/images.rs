@@ -106,12 +106,14 @@ struct ImageLedgerState {
 
 /// The image clients' shared record of uploads and reads. Clones share their state.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ImageLedger(Arc<Mutex<ImageLedgerState>>);
+pub(crate) struct ImageLedger {
+    state: Arc<Mutex<ImageLedgerState>>,
+}
 
 impl ImageLedger {
     fn with_state<T>(&self, action: impl FnOnce(&mut ImageLedgerState) -> T) -> T {
         // Each change is one insertion, so the ledger is consistent even if the lock is poisoned.
-        action(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        action(&mut self.state.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// Every image that a client began to store.

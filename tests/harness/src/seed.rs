@@ -5,20 +5,22 @@ use std::time::Duration;
 
 /// SplitMix64 (Steele, Lea, Flood 2014): one word of state, and every seed is a good one.
 #[derive(Clone, Debug)]
-pub struct SeededRng(u64);
+pub struct SeededRng {
+    state: u64,
+}
 
 impl SeededRng {
     /// Returns the generator for stream `stream` of a seed. The streams of a seed are independent.
     pub fn new(seed: u64, stream: u64) -> Self {
-        let mut rng = Self(seed);
+        let mut rng = Self { state: seed };
         let mixed = rng.next_u64() ^ stream.wrapping_mul(0x9e37_79b9_7f4a_7c15);
-        Self(mixed)
+        Self { state: mixed }
     }
 
     /// Returns 64 random bits.
     pub fn next_u64(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut next_u64 = self.0;
+        self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mut next_u64 = self.state;
         next_u64 = (next_u64 ^ next_u64 >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         next_u64 = (next_u64 ^ next_u64 >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
         next_u64 ^ next_u64 >> 31
@@ -63,7 +65,7 @@ mod tests {
     // A seed quoted in a commit message must reproduce the same run years later.
     #[test]
     fn seeded_rng_output_is_stable_and_differs_by_seed_and_stream() {
-        let mut rng = SeededRng(0);
+        let mut rng = SeededRng { state: 0 };
         assert_eq!([rng.next_u64(), rng.next_u64()], [0xe220_a839_7b1d_cdaf, 0x6e78_9e6a_a1b9_65f4]);
         let first = |seed, stream| SeededRng::new(seed, stream).next_u64();
         assert_eq!(first(7, 1), first(7, 1));

@@ -45,8 +45,12 @@ pub(crate) async fn backup_to_a_bucket_with_object_lock_works(clinic: &BackupFix
         &format!("-ip={host}"),
         &format!("-ip.bind={host}"),
     ]);
-    let Ok(_server) =
-        server.current_dir(clinic.path("s3")).stdout(Stdio::null()).stderr(Stdio::null()).spawn().map(ChildProcess)
+    let Ok(_server) = server
+        .current_dir(clinic.path("s3"))
+        .stdout(Stdio::null())
+        .stderr(Stdio::null())
+        .spawn()
+        .map(|child| ChildProcess { child })
     else {
         return skip("weed (SeaweedFS) is not on this machine");
     };

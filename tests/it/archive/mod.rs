@@ -40,12 +40,14 @@ pub(crate) struct BackupFixture {
 }
 
 /// A process that ends with the test.
-pub(crate) struct ChildProcess(pub(crate) Child);
+pub(crate) struct ChildProcess {
+    pub(crate) child: Child,
+}
 
 impl Drop for ChildProcess {
     fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
+        let _ = self.child.kill();
+        let _ = self.child.wait();
     }
 }
 

@@ -61,11 +61,13 @@ struct ClinicState {
 
 /// A cluster's states over time, oldest first. A restored cluster begins with the states that it shares with its parent.
 #[derive(Clone, Default)]
-struct Timeline(Vec<(i64, ClinicState)>);
+struct Timeline {
+    states: Vec<(i64, ClinicState)>,
+}
 
 impl Timeline {
     fn state_at(&self, ms: i64) -> ClinicState {
-        self.0.iter().rfind(|(at, _)| *at <= ms).map(|(_, state)| state.clone()).unwrap_or_default()
+        self.states.iter().rfind(|(at, _)| *at <= ms).map(|(_, state)| state.clone()).unwrap_or_default()
     }
 }
 
@@ -100,12 +102,14 @@ struct BackupSequence {
 }
 
 /// SplitMix64.
-pub(super) struct SeededRng(pub(super) u64);
+pub(super) struct SeededRng {
+    pub(super) state: u64,
+}
 
 impl SeededRng {
     pub(super) fn below(&mut self, bound: usize) -> usize {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mixed = (self.state ^ (self.state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
         (mixed ^ (mixed >> 31)) as usize % bound
     }
@@ -154,7 +158,8 @@ impl BackupSequence {
         let site = site_with_programs();
         fs::create_dir(site.path("media")).unwrap();
         let (timelines, clusters, disks) = Default::default();
-        let mut sequence = Self { site, rng: SeededRng(seed), timelines, clusters, disks, names: 0, checks: 0 };
+        let mut sequence =
+            Self { site, rng: SeededRng { state: seed }, timelines, clusters, disks, names: 0, checks: 0 };
         sequence.install(ClusterRole::Real, "", Timeline::default());
         sequence.site.run(&sequence.office(ClusterRole::Real), "plantao unit add centro --name Centro");
         sequence.write(ClusterRole::Real);
@@ -259,7 +264,7 @@ impl BackupSequence {
             self.site.repeat_until(&office, &image, 0, "");
             state.images += 1;
         }
-        self.timelines[timeline_index].0.push((now(), state));
+        self.timelines[timeline_index].states.push((now(), state));
     }
 
     fn add_server(&mut self, node: &'static str, command: &str) {
@@ -342,7 +347,7 @@ impl BackupSequence {
         // Either the disk covers the time since the last run, or `back_up` reports the gap and no node has that data.
         let since_ms =
             before.last_backup.filter(|(writer, _)| *writer == timeline_index && !before.is_corrupt).map(|(_, ms)| ms);
-        let next = timeline.0.iter().map(|(ms, _)| *ms).find(|ms| since_ms.is_some_and(|since| *ms > since));
+        let next = timeline.states.iter().map(|(ms, _)| *ms).find(|ms| since_ms.is_some_and(|since| *ms > since));
         let is_lost = |ms: &i64| {
             periods_cover(&periods(&report["restore"]["gaps"]), *ms)
                 && self.clusters[&role].off_site_since.is_none_or(|since| *ms < since)
@@ -357,7 +362,8 @@ impl BackupSequence {
     }
 
     fn pick_restore_time(&mut self, timeline: &Timeline, periods: &[(i64, i64)]) -> Option<i64> {
-        let held: Vec<i64> = timeline.0.iter().map(|(ms, _)| *ms).filter(|ms| periods_cover(periods, *ms)).collect();
+        let held: Vec<i64> =
+            timeline.states.iter().map(|(ms, _)| *ms).filter(|ms| periods_cover(periods, *ms)).collect();
         (!held.is_empty()).then(|| held[self.rng.below(held.len())])
     }
 
@@ -396,14 +402,14 @@ impl BackupSequence {
             .map(|timeline_index| &self.timelines[timeline_index])
             .find(|one| Ok(one.state_at(end_ms)) == restored);
         let mut timeline = timeline.unwrap_or_else(|| panic!("verify ended with 0, and gives {restored:?}")).clone();
-        timeline.0.retain(|(ms, _)| *ms <= end_ms);
+        timeline.states.retain(|(ms, _)| *ms <= end_ms);
         Some((timeline, named))
     }
 
     fn restore(&mut self, role: ClusterRole, disk: usize, when: RestorePoint) {
         let Some((mut past, named)) = self.verify(disk) else { return };
         let at_ms = matches!(when, RestorePoint::Earlier).then(|| self.pick_restore_time(&past, &named[..])).flatten();
-        past.0.retain(|(ms, _)| at_ms.is_none_or(|at_ms| *ms <= at_ms));
+        past.states.retain(|(ms, _)| at_ms.is_none_or(|at_ms| *ms <= at_ms));
         for server in self.clusters.remove(&role).into_iter().flat_map(|lost| lost.servers.into_values()) {
             self.site.stop(&server, Signal::KILL);
         }
@@ -548,7 +554,7 @@ fn backup_reports_no_period_that_needs_a_corrupt_file_of_an_earlier_timeline() {
         serde_json::from_slice(&fs::read(sequence.site.path(&office).join("told.json")).unwrap()).unwrap();
     assert!(report["damaged_files"].as_u64() > Some(0) && report["copy"]["state"] == "failing", "{report}");
     let (named, timeline) = (periods(&report["restore"]["periods"]), sequence.timelines[1].clone());
-    for (ms, state) in timeline.0.into_iter().filter(|(ms, _)| periods_cover(&named, *ms)) {
+    for (ms, state) in timeline.states.into_iter().filter(|(ms, _)| periods_cover(&named, *ms)) {
         assert_eq!(sequence.read_disk_state(0, Some(ms)), Ok(state), "attach named {report}");
     }
     assert_eq!(named.len(), 1, "{report}");

@@ -77,9 +77,9 @@ pub(crate) fn killed_restore_can_be_repeated(clinic: &BackupFixture) {
     let command = clinic.restore_command("morto", "--from disco");
     for step in ["restoring", "state/CHECKPOINT", "chunks/incarnation", "watermark"] {
         let mut shell = clinic.terminal.shell(&clinic.world, &format!("exec {command}"));
-        let mut running = ChildProcess(shell.stdout(Stdio::null()).spawn().unwrap());
+        let mut running = ChildProcess { child: shell.stdout(Stdio::null()).spawn().unwrap() };
         while !clinic.path("morto").join(step).exists() {
-            assert!(running.0.try_wait().unwrap().is_none_or(|status| status.success()), "before {step}");
+            assert!(running.child.try_wait().unwrap().is_none_or(|status| status.success()), "before {step}");
             std::thread::sleep(Duration::from_millis(1));
         }
     }

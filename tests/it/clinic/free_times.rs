@@ -8,12 +8,14 @@ use plantao_test_harness::clinic::world::{ClinicFixture, DAY, MINUTE, NOON, Unit
 const QUARTER: i64 = 15 * MINUTE;
 const QUARTERS: i64 = 16;
 
-struct TestRng(u64);
+struct TestRng {
+    state: u64,
+}
 
 impl TestRng {
     fn below(&mut self, end: usize) -> usize {
-        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        (self.0 >> 33) as usize % end
+        self.state = self.state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        (self.state >> 33) as usize % end
     }
 
     /// Draws a slot with any professional, in a room of this unit.
@@ -65,7 +67,7 @@ async fn every_offered_time_can_be_booked_and_no_free_time_is_hidden() {
     let receptions = ["centro/reception/a", "jardins/reception/b", "moema/reception/c", "rede/integration/d"];
     let (mut offered, mut full) = (0, 0);
     for seed in 1..=12 {
-        let (mut rng, from_ms) = (TestRng(seed), NOON + seed as i64 * DAY);
+        let (mut rng, from_ms) = (TestRng { state: seed }, NOON + seed as i64 * DAY);
         for nth in 0..2 * seed {
             let unit = rng.below(3);
             let slot = rng.random_slot(&places, unit, from_ms);

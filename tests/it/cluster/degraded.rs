@@ -114,7 +114,7 @@ async fn unfinished_requests_take_bounded_memory_while_others_are_served() {
 /// Sends most of a message and waits. Gives the gRPC status of the refusal, or the error of the connection.
 async fn send_unfinished_request(mut channel: Channel, path: &'static str, most: Bytes) -> String {
     let request = http::Request::post(path).header("content-type", "application/grpc");
-    let request = request.body(tonic::body::Body::new(UnfinishedBody(Some(most)))).unwrap();
+    let request = request.body(tonic::body::Body::new(UnfinishedBody { unsent: Some(most) })).unwrap();
     std::future::poll_fn(|context| channel.poll_ready(context)).await.unwrap();
     match channel.call(request).await {
         Ok(answer) => answer.headers()["grpc-status"].to_str().unwrap().to_owned(),
@@ -122,13 +122,15 @@ async fn send_unfinished_request(mut channel: Channel, path: &'static str, most:
     }
 }
 
-struct UnfinishedBody(Option<Bytes>);
+struct UnfinishedBody {
+    unsent: Option<Bytes>,
+}
 
 impl http_body::Body for UnfinishedBody {
     type Data = Bytes;
     type Error = tonic::Status;
 
     fn poll_frame(mut self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, Self::Error>>> {
-        self.0.take().map_or(Poll::Pending, |bytes| Poll::Ready(Some(Ok(Frame::data(bytes)))))
+        self.unsent.take().map_or(Poll::Pending, |bytes| Poll::Ready(Some(Ok(Frame::data(bytes)))))
     }
 }

@@ -19,13 +19,15 @@ use std::time::{Duration, Instant};
 const ELECTION_TIME_MIN: Duration = Duration::from_secs(2);
 
 /// A symlink to the old or the new `plantaod`, which a node runs from its next start on.
-struct ProgramSymlink(PathBuf);
+struct ProgramSymlink {
+    path: PathBuf,
+}
 
 impl ProgramSymlink {
     fn set(&self, program: &Path) {
-        let next = self.0.with_extension("next");
+        let next = self.path.with_extension("next");
         std::os::unix::fs::symlink(program, &next).unwrap();
-        std::fs::rename(next, &self.0).unwrap();
+        std::fs::rename(next, &self.path).unwrap();
     }
 
     /// Restarts one node with `program`, and checks that its process really is that program.
@@ -99,9 +101,10 @@ async fn rolling_upgrade_from_the_last_release_survives_faults() {
         return skip("it needs the program that `.ci/run upgrade` builds");
     };
     let (directory, old, new) = (tempfile::tempdir().unwrap(), Path::new(&old), Path::new(programs::daemon_path()));
-    let installed = ProgramSymlink(directory.path().join("plantaod"));
+    let installed = ProgramSymlink { path: directory.path().join("plantaod") };
     installed.set(old);
-    let mut world = ClinicFixture::start_program(installed.0.to_str().unwrap(), &["raft.snapshot_entries=100"]).await;
+    let mut world =
+        ClinicFixture::start_program(installed.path.to_str().unwrap(), &["raft.snapshot_entries=100"]).await;
     let load = start_load(&world).await;
 
     // Two of three nodes are old, and then one.

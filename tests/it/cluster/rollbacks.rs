@@ -231,12 +231,14 @@ pub(crate) async fn node_with_entries_that_the_majority_lost_keeps_running_and_w
 }
 
 /// A second server with the identity of `jardins`, on its own ports.
-struct ClonedNode(Child);
+struct ClonedNode {
+    child: Child,
+}
 
 impl Drop for ClonedNode {
     fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
+        let _ = self.child.kill();
+        let _ = self.child.wait();
     }
 }
 
@@ -252,7 +254,7 @@ impl ClonedNode {
         for setting in settings.iter().chain(&others) {
             clone.arg("--set").arg(setting);
         }
-        Self(clone.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap())
+        Self { child: clone.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap() }
     }
 }
 
@@ -277,7 +279,7 @@ pub(crate) async fn clone_is_refused_while_the_original_node_is_connected(world:
         ![ROLLED_BACK, TWICE].iter().any(|code| log.contains(&format!("PLT-{code}"))),
         "the original is refused: {log}"
     );
-    assert!(clone.0.try_wait().unwrap().is_none(), "the clone ended");
+    assert!(clone.child.try_wait().unwrap().is_none(), "the clone ended");
     drop(clone);
     until("the warning to go", || async {
         let status = world.cluster.status("centro").await.map_err(|error| error.to_string())?;

@@ -56,13 +56,15 @@ impl EngineControl {
 }
 
 /// Releases the engines when dropped, so that a failed test leaves no thread blocked.
-struct ReleaseOnDrop(Arc<EngineControl>);
+struct ReleaseOnDrop {
+    control: Arc<EngineControl>,
+}
 
 impl Deref for ReleaseOnDrop {
     type Target = EngineControl;
 
     fn deref(&self) -> &EngineControl {
-        &self.0
+        &self.control
     }
 }
 
@@ -132,7 +134,7 @@ fn start(world: &ClinicFixture, node: &str) -> (ReleaseOnDrop, JoinHandle<App>) 
     let starting = tokio::spawn(async move {
         App::start(&config, &platform).await.unwrap_or_else(|error| panic!("{name} does not start: {error:#}"))
     });
-    (ReleaseOnDrop(slow), starting)
+    (ReleaseOnDrop { control: slow }, starting)
 }
 
 async fn wait_until_started(starting: JoinHandle<App>) -> App {

@@ -31,7 +31,7 @@ async fn a_backup_continues_after_its_node_was_killed(fixture: &mut ResticFixtur
     fixture.write_random_file("dados/banco.fdb", bytes);
     fixture.write_random_file("dados/notas/março de 2027.txt", 1_000);
     let mut backup = computer.command(&format!("backup dados --pack-size 8 --limit-upload {limit}"));
-    let mut backup = ChildProcess(backup.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap());
+    let mut backup = ChildProcess { child: backup.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap() };
     until("a part of the backup", || async {
         let used = fixture.state_of(computer).await.used_bytes;
         if used > bytes / 8 { Ok(()) } else { Err(used) }
@@ -40,7 +40,7 @@ async fn a_backup_continues_after_its_node_was_killed(fixture: &mut ResticFixtur
     fixture.clinic.world.cluster.kill("centro").await;
     assert_eq!(fixture.state_of(computer).await.state(), BackupState::NoBackup, "the kill came too late");
     fixture.clinic.world.cluster.start_node("centro").await;
-    assert!(backup.0.wait().unwrap().success(), "restic goes on by itself");
+    assert!(backup.child.wait().unwrap().success(), "restic goes on by itself");
 
     let protected = fixture.wait_for_state(computer, BackupState::Protected).await;
     assert_eq!((protected.last_protected_ms, protected.waiting_bytes), (protected.last_backup_ms, 0));
@@ -60,8 +60,8 @@ async fn pruning_needs_an_operator_and_can_be_undone(fixture: &ResticFixture, co
 
     // restic 0.14 repeats a refused request for a minute.
     let mut refused =
-        ChildProcess(computer.command(prune).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap());
-    let mut complaints = BufReader::new(refused.0.stderr.take().unwrap()).lines().map(Result::unwrap);
+        ChildProcess { child: computer.command(prune).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap() };
+    let mut complaints = BufReader::new(refused.child.stderr.take().unwrap()).lines().map(Result::unwrap);
     assert!(complaints.any(|line| line.contains("403")), "restic was not refused");
     drop(refused);
     computer.run_ok("unlock --remove-all");

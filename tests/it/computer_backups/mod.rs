@@ -83,7 +83,7 @@ impl ResticFixture {
         web_app.arg("--dir").arg(directory).args(["--node", &cluster.node(node).public_address()]);
         web_app.args(["--host", &https.ip().to_string(), "--https", &https.to_string()]);
         web_app.args(["--http", &format!("{}:7480", https.ip())]);
-        ChildProcess(web_app.stderr(Stdio::null()).spawn().unwrap())
+        ChildProcess { child: web_app.stderr(Stdio::null()).spawn().unwrap() }
     }
 
     fn web_app(&self, node: &str) -> SocketAddr {

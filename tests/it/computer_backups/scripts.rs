@@ -224,7 +224,7 @@ async fn a_database_in_use_and_a_second_computer_never_count_as_a_complete_backu
     .await;
 
     let insert = "while sqlite3 exames/indice '.timeout 9000' 'insert into exames values (randomblob(900))'; do sleep 0.05; done";
-    host.servers.push(ChildProcess(host.shell(insert).spawn().unwrap()));
+    host.servers.push(ChildProcess { child: host.shell(insert).spawn().unwrap() });
     assert!(host.run(3, &format!("{PROGRAM} backup")).contains("exames/indice (it is a database that changed"));
     host.run(0, &format!("echo sqlite $PWD/exames/indice >> {CONFIG}/sources && {PROGRAM} backup"));
     host.save_cli_output(&fixture, "restore.sh", "restore servidor --lang en", &[]);
@@ -429,7 +429,7 @@ impl Host {
         ];
         for server in servers {
             let server = self.shell(&format!("exec >> servers.log 2>&1; {server}")).spawn().unwrap();
-            self.servers.push(ChildProcess(server));
+            self.servers.push(ChildProcess { child: server });
         }
         until("the databases to start", || async {
             let answer =

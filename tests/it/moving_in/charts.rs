@@ -74,7 +74,7 @@ pub(super) async fn no_pair_of_sources_puts_a_record_into_another_persons_chart(
     let software = world.client_of("centro");
     let (mut stored, mut held) = (0, 0);
     for seed in 0..if is_full_size() { 1_000 } else { 40 } {
-        let mut rng = TestRng(seed);
+        let mut rng = TestRng { state: seed };
         let sources = [generate_source(seed, 0, &mut rng), generate_source(seed, 1, &mut rng)];
         // Import both sources under one name, as two unnamed sources would be, so that their ids collide.
         for folder in &sources {
@@ -90,7 +90,7 @@ pub(super) async fn no_pair_of_sources_puts_a_record_into_another_persons_chart(
         }
         let files = sources.each_ref().map(|folder| {
             ["pacientes.csv", "evolucoes.csv"]
-                .map(|name| fs::read_to_string(folder.0.path().join(name)).unwrap())
+                .map(|name| fs::read_to_string(folder.directory.path().join(name)).unwrap())
                 .concat()
         });
         assert!(charts.values().all(|people| people.len() == 1), "seed {seed}: {charts:?}\n{}", files.join("\n"));

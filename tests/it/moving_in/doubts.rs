@@ -20,12 +20,12 @@ impl ExportFolder {
             corrections: Corrections::parse(corrections).unwrap(),
             ..Default::default()
         };
-        let export = Export::open(&[self.0.path().to_owned()], reading, &|_| {}).unwrap();
+        let export = Export::open(&[self.directory.path().to_owned()], reading, &|_| {}).unwrap();
         Importer::new(cluster).with_options(options.clone()).run_export(Arc::new(export), &|_| {}).await.unwrap()
     }
 
     fn backdate_file(&self, name: &str, days: u32) {
-        let file = fs::File::options().write(true).open(self.0.path().join(name)).unwrap();
+        let file = fs::File::options().write(true).open(self.directory.path().join(name)).unwrap();
         file.set_modified(SystemTime::now() - ONE_DAY * days).unwrap();
     }
 }
@@ -235,7 +235,7 @@ pub(super) async fn other_patients_name_in_an_unknown_column_holds_the_row(world
             "{notes}"
         );
     }
-    let export = Export::open(&[folder.0.path().to_owned()], Default::default(), &|_| {}).unwrap();
+    let export = Export::open(&[folder.directory.path().to_owned()], Default::default(), &|_| {}).unwrap();
     let unedited = Corrections::default().to_toml(export.outlines());
     assert_eq!(issue_codes(&folder.import_corrected(&software, &options, &unedited).await), [9323], "{unedited}");
     let seen = [records_and_gaps(&software, "Gumercinda").await, records_and_gaps(&software, "Hermengarda").await];

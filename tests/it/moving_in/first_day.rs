@@ -75,7 +75,7 @@ pub(super) async fn only_overlaps_within_one_source_become_encaixes_and_only_wit
     );
 
     let options = ImportOptions { allows_encaixes: true, ..options };
-    let denied = Importer::new(&software).with_options(options.clone()).run(folder.0.path(), &|_| {}).await;
+    let denied = Importer::new(&software).with_options(options.clone()).run(folder.directory.path(), &|_| {}).await;
     assert!(matches!(denied, Err(ImportError::NoRightToEncaixe)), "{denied:?}");
     let report = folder.import(&manager, &options).await;
     assert_eq!((report.appointments.new, report.encaixes, issue_codes(&report)), (1, 1, vec![9277, 9278]));
@@ -103,7 +103,7 @@ pub(super) async fn imported_times_use_the_units_time_zone(world: &ClinicFixture
     let mistyped = ImportOptions { unit: Some("cntro".to_owned()), ..ImportOptions::default() };
     let refused = Importer::new(&software)
         .with_options(mistyped)
-        .run(ExportFolder::with(&[("a.csv", agenda)]).0.path(), &|_| {})
+        .run(ExportFolder::with(&[("a.csv", agenda)]).directory.path(), &|_| {})
         .await;
     assert!(
         matches!(&refused, Err(ImportError::UnknownUnit { known }) if known == &["centro", "jardins"]),
@@ -138,7 +138,7 @@ pub(super) async fn old_photographs_are_imported_unless_the_patient_objected(wor
     }
     assert_eq!(folder.import(&software, &options).await.changes(), 0);
 
-    let export = Export::open(&[folder.0.path().to_owned()], Default::default(), &|_| {}).unwrap();
+    let export = Export::open(&[folder.directory.path().to_owned()], Default::default(), &|_| {}).unwrap();
     let importer = Importer::new(&software).with_options(options);
     let [_, files] = importer.read_back(export.into(), LINEARIZABLE, &|_| {}).await.unwrap();
     assert!(files.all_identical(), "a photograph that stayed out is not missing: {files:#?}");

@@ -74,29 +74,31 @@ async fn import_never_puts_a_note_in_the_wrong_chart() {
 }
 
 /// An export that a test writes and rewrites.
-struct ExportFolder(TempDir);
+struct ExportFolder {
+    directory: TempDir,
+}
 
 impl ExportFolder {
     fn with(files: &[(&str, &str)]) -> Self {
-        let folder = Self(tempfile::tempdir().unwrap());
+        let folder = Self { directory: tempfile::tempdir().unwrap() };
         files.iter().for_each(|(name, text)| folder.write(name, text));
         folder
     }
 
     fn write(&self, name: &str, content: impl AsRef<[u8]>) {
-        let path = self.0.path().join(name);
+        let path = self.directory.path().join(name);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, content).unwrap();
     }
 
     fn replace(&self, name: &str, from: &str, to: &str) {
-        let text = fs::read_to_string(self.0.path().join(name)).unwrap();
+        let text = fs::read_to_string(self.directory.path().join(name)).unwrap();
         assert!(text.contains(from), "{from}");
         self.write(name, text.replace(from, to));
     }
 
     async fn run(&self, cluster: &Cluster, options: &ImportOptions) -> ImportReport {
-        Importer::new(cluster).with_options(options.clone()).run(self.0.path(), &|_| {}).await.unwrap()
+        Importer::new(cluster).with_options(options.clone()).run(self.directory.path(), &|_| {}).await.unwrap()
     }
 
     /// Runs a dry run and then the import, and checks that the dry run predicted the result.
@@ -176,12 +178,14 @@ fn parse_time_ms(time: &str) -> i64 {
 }
 
 /// SplitMix64.
-struct TestRng(u64);
+struct TestRng {
+    state: u64,
+}
 
 impl TestRng {
     fn below(&mut self, bound: u64) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mixed = (self.state ^ (self.state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
         (mixed ^ (mixed >> 31)) % bound
     }

@@ -53,7 +53,7 @@ pub(super) async fn a_folder_that_changes_stops_its_import(world: &ClinicFixture
     };
     let report = Importer::new(&software)
         .with_options(source_options("mutante"))
-        .run(folder.0.path(), &export_again)
+        .run(folder.directory.path(), &export_again)
         .await
         .unwrap();
     assert_eq!((report.stopped_code, report.issues[0].file.as_str()), (Some(9251), "r.csv"));
@@ -81,7 +81,7 @@ pub(super) async fn a_million_rows_need_at_most_300_mib(world: &ClinicFixture) {
             "milhao",
             "-o",
             "json",
-            folder.0.path().to_str().unwrap(),
+            folder.directory.path().to_str().unwrap(),
         ];
         let mut cli = crate::clinic::undo::cli_command(world, SOFTWARE, &words);
         let (mut child, started) = (cli.stdout(Stdio::null()).spawn().unwrap(), Instant::now());

@@ -34,7 +34,7 @@ pub(super) async fn other_units_and_roles_neither_import_nor_undo(world: &Clinic
     folder.replace("a.csv", "09:00", "10:00");
     for who in STRANGERS {
         let stranger = world.cluster.client(who, &["centro"]);
-        let tried = Importer::new(&stranger).with_options(update.clone()).run(folder.0.path(), &|_| {}).await;
+        let tried = Importer::new(&stranger).with_options(update.clone()).run(folder.directory.path(), &|_| {}).await;
         assert!(!tried.as_ref().is_ok_and(ImportReport::is_clean), "{who}: {tried:#?}");
         assert!(undo_import(&stranger, import, UndoMode::Apply, &|_| {}).await.is_err(), "{who}");
         assert_eq!(seen().await, before, "{who}");

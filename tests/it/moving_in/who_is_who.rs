@@ -68,7 +68,7 @@ fn respelled(name: &str, rng: &mut TestRng) -> String {
 
 impl GeneratedClinic {
     fn new(seed: u64) -> Self {
-        let (mut rng, nth) = (TestRng(seed), u32::try_from(seed).unwrap());
+        let (mut rng, nth) = (TestRng { state: seed }, u32::try_from(seed).unwrap());
         let person = |(mark, (given, year, of_cpf, of_phone)): (usize, (&str, u32, u32, u32))| Person {
             mark,
             number: 1_000 + seed * 20 + mark as u64,
@@ -169,7 +169,7 @@ const FAMILY: &str = "da Silva,da Silva,da Silva,dos Santos,dos Santos,Oliveira,
                       Gomes,Araújo,Gonçalves,Magalhães,Simões,Brandão,Damião,Romão,Assunção,Galvão,Falcão,Guimarães,Sá";
 
 pub(super) async fn other_spellings_hold_back_at_most_25_of_5000_patients(world: &ClinicFixture) {
-    let (software, mut rng) = (world.client_of("centro"), TestRng(66));
+    let (software, mut rng) = (world.client_of("centro"), TestRng { state: 66 });
     let pick =
         |list: &'static str, rng: &mut TestRng| list.split(',').nth(rng.below(list.split(',').count() as u64) as usize);
     let (mut first, mut second, mut notes) = (PATIENTS.to_owned(), PATIENTS.to_owned(), NOTES.to_owned());

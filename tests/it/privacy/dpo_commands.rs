@@ -16,7 +16,9 @@ const SOFTWARE: &str = "plantao --cert software.crt --key software.key";
 const SETUP: &str =
     "plantaod setup --network sul --name centro --authority /media/autoridade --recovery-file papel.txt";
 
-struct DpoFixture(SimulatedSite);
+struct DpoFixture {
+    site: SimulatedSite,
+}
 
 #[test]
 #[ignore = "tier long"]
@@ -31,23 +33,23 @@ fn cli_covers_the_data_protection_officers_duties() {
 
 impl DpoFixture {
     fn installed() -> Self {
-        let mut fixture = Self(SimulatedSite::new());
-        let setup = format!("{SETUP} --host {}", fixture.0.address(FIRST));
+        let mut fixture = Self { site: SimulatedSite::new() };
+        let setup = format!("{SETUP} --host {}", fixture.site.address(FIRST));
         fixture.assert_refused(&format!("{setup} --country US"), 1, "--basis");
         fixture.assert_refused(&format!("{setup} --country BR --set node.country=PT"), 1, "node.country = PT");
-        assert_eq!(fixture.0.run(FIRST, "find . -type f"), "");
+        assert_eq!(fixture.site.run(FIRST, "find . -type f"), "");
 
         let mut asked = fixture.on_terminal(&format!("{setup} --no-lock"), "Brasil\n");
-        fixture.0.adopt_processes(FIRST, &mut asked);
+        fixture.site.adopt_processes(FIRST, &mut asked);
         let expected_text = asked.expect_success();
         assert!(
             expected_text.contains("País onde fica este servidor") && expected_text.contains("duas letras, como BR"),
             "{expected_text}"
         );
 
-        fixture.0.run(FIRST, "plantao unit add centro --name Centro");
+        fixture.site.run(FIRST, "plantao unit add centro --name Centro");
         for (name, role) in [("lgpd", "dpo"), ("sala", "clinician"), ("software", "integration")] {
-            fixture.0.run(FIRST, &format!("plantao pki issue --name {name} --role {role} --out ."));
+            fixture.site.run(FIRST, &format!("plantao pki issue --name {name} --role {role} --out ."));
         }
         fixture
     }
@@ -60,15 +62,15 @@ impl DpoFixture {
             "{expected_text}"
         );
         self.assert_refused("plantao member add cofre --off-site --country US", 6, "PLT-1851");
-        let inviting = self.0.spawn(FIRST, "plantao member add cofre --off-site --country US --basis 'contrato 7'");
+        let inviting = self.site.spawn(FIRST, "plantao member add cofre --off-site --country US --basis 'contrato 7'");
         assert_eq!(inviting.word_after("--country"), "US");
-        self.0.join(inviting, "cofre", "--country US");
-        self.0.run("cofre", "grep 'country = \"US\"' plantaod.toml");
+        self.site.join(inviting, "cofre", "--country US");
+        self.site.run("cofre", "grep 'country = \"US\"' plantaod.toml");
 
         self.assert_refused("plantao backup attach fora --country PT", 6, "plantao privacy residency basis PT");
-        assert!(!self.0.path(FIRST).join("fora").exists());
-        self.0.repeat_until(FIRST, "plantao backup attach fora --country US", 0, "");
-        self.0.repeat_until(FIRST, "plantao backup attach gaveta", 0, "");
+        assert!(!self.site.path(FIRST).join("fora").exists());
+        self.site.repeat_until(FIRST, "plantao backup attach fora --country US", 0, "");
+        self.site.repeat_until(FIRST, "plantao backup attach gaveta", 0, "");
         self.assert_refused("plantao privacy residency basis UK contrato", 2, "ISO 3166");
         let places = self.json(OPERATOR, "residency")["places"].take();
         let state = |name: &str| {
@@ -84,7 +86,7 @@ impl DpoFixture {
         assert_eq!(state("gaveta"), json!([null, false, null]));
 
         assert!(self.due_duties().contains(&"residency".to_owned()));
-        self.0.run(FIRST, "eval \"$(plantao privacy residency | grep -o 'plantao privacy residency declare.*')\"");
+        self.site.run(FIRST, "eval \"$(plantao privacy residency | grep -o 'plantao privacy residency declare.*')\"");
         assert!(!self.due_duties().contains(&"residency".to_owned()));
     }
 
@@ -95,12 +97,12 @@ impl DpoFixture {
         let register = format!("{SOFTWARE} patient register --unit centro --id p$n --name \"Bia Nunes $n\"");
         let record = "record add --patient p$n --unit centro --kind Observation --id r$n --authored 2025-03-10";
         let each = format!("{register} --birth-date 1950-01-31 && echo '{{}}' | {SOFTWARE} {record} --document -");
-        self.0.run(FIRST, &format!("for n in $(seq 10); do {each} || exit; done"));
+        self.site.run(FIRST, &format!("for n in $(seq 10); do {each} || exit; done"));
 
         let cells = self.json(OFFICER, "statistics --year 2025")["cells"].take();
         assert!(cells[0]["age_band"] == "60+" && cells[0]["patients"] == 10 && cells[1].is_null(), "{cells}");
         assert_eq!(self.json(OFFICER, "statistics --year 2025 --to ano.csv")["sheet"]["rows"], 1);
-        self.0.run(FIRST, "grep centro ano.csv && ! grep Nunes ano.csv");
+        self.site.run(FIRST, "grep centro ano.csv && ! grep Nunes ano.csv");
     }
 
     fn one_clinician_exports_a_copy(&self) {
@@ -109,12 +111,12 @@ impl DpoFixture {
         assert_eq!(self.json(OFFICER, "copy request p1 --clinician sala --received 2d")["change"]["number"], 1);
         self.assert_refused(&format!("{OFFICER} privacy copy deliver 1"), 6, "PLT-1840");
         self.assert_refused(&format!("{OFFICER} privacy copy export 1 --to copia.zip"), 8, "PLT-1001");
-        self.0.run(FIRST, "! ls -A | grep -E 'copia|part$'");
+        self.site.run(FIRST, "! ls -A | grep -E 'copia|part$'");
 
         let copy = self.json(CLINICIAN, "copy export 1 --to copia.zip")["copy"].take();
         assert!(copy["registrations"] == 1 && copy["records"] == 1, "{copy}");
         assert_eq!(
-            self.0.run(FIRST, "stat -c '%a %s' copia.zip; head -c 2 copia.zip"),
+            self.site.run(FIRST, "stat -c '%a %s' copia.zip; head -c 2 copia.zip"),
             format!("600 {}\nPK", copy["bytes"])
         );
         self.assert_refused(&format!("{CLINICIAN} privacy copy export 1 --to copia.zip"), 2, "já existe");
@@ -123,7 +125,7 @@ impl DpoFixture {
     }
 
     fn an_incident_goes_from_its_alert_to_the_closed_file(&self) {
-        self.0.run(FIRST, &format!("for n in $(seq 7); do {CLINICIAN} record get r$n || exit; done"));
+        self.site.run(FIRST, &format!("for n in $(seq 7); do {CLINICIAN} record get r$n || exit; done"));
         let alert = eventually(|| {
             let alerts = self.json(OFFICER, "alert list")["alerts"].take();
             let is_meant = |one: &&Value| one["kind"] == "many_charts" && one["actor"] == "rede/clinician/sala";
@@ -139,7 +141,7 @@ impl DpoFixture {
         self.json(OFFICER, "incident scope 1 --lost cofre --keys-lost");
         assert_eq!(self.json(OFFICER, "incident list")["incidents"][0]["affected"]["patients"], 10);
         // A read reaches the audit trail a moment after its response.
-        self.0.repeat_until(
+        self.site.repeat_until(
             FIRST,
             &format!("{OFFICER} privacy incident scope 1 --actor sala --from 1d"),
             0,
@@ -149,7 +151,7 @@ impl DpoFixture {
         assert_eq!(self.json(OFFICER, "incident affected 1 --to atingidos.csv")["sheet"]["rows"], 7);
         let draft = self.json(OFFICER, "incident draft 1 patients --out provas")["drafts"][0].take();
         assert_eq!(
-            fs::read_to_string(self.0.path(FIRST).join(draft["file"].as_str().unwrap())).unwrap(),
+            fs::read_to_string(self.site.path(FIRST).join(draft["file"].as_str().unwrap())).unwrap(),
             draft["text"]
         );
 
@@ -204,15 +206,15 @@ impl DpoFixture {
         if !has_tools("openssl") {
             return;
         }
-        let expected_text = self.0.run(FIRST, &format!("{OFFICER} privacy {command} --out provas"));
+        let expected_text = self.site.run(FIRST, &format!("{OFFICER} privacy {command} --out provas"));
         let verify = expected_text[expected_text.find("openssl pkeyutl").unwrap()..].lines().next().unwrap();
-        self.0.run(FIRST, verify);
+        self.site.run(FIRST, verify);
         self.assert_refused(&format!("for file in provas/*.json; do echo >>$file; done; {verify}"), 1, "Failure");
     }
 
     /// The kinds of the duties that need attention. The statement stays incomplete, so there is always one.
     fn due_duties(&self) -> Vec<String> {
-        let (code, text) = self.0.spawn(FIRST, "plantao privacy -o json").wait_for_exit_code();
+        let (code, text) = self.site.spawn(FIRST, "plantao privacy -o json").wait_for_exit_code();
         let document: Value = serde_json::from_str(&text).unwrap();
         assert_matches_schema(&document);
         assert_eq!(code, 4);
@@ -221,20 +223,20 @@ impl DpoFixture {
     }
 
     fn json(&self, cli: &str, command: &str) -> Value {
-        let document = self.0.run_json(FIRST, &format!("{cli} privacy {command}"));
+        let document = self.site.run_json(FIRST, &format!("{cli} privacy {command}"));
         assert_matches_schema(&document);
         document
     }
 
     #[track_caller]
     fn assert_refused(&self, line: &str, code: i32, expected_text: &str) {
-        let (ended, text) = self.0.spawn(FIRST, line).wait_for_exit_code();
+        let (ended, text) = self.site.spawn(FIRST, line).wait_for_exit_code();
         assert!(ended == code && text.contains(expected_text), "{line}: {ended}: {text}");
     }
 
     /// Runs a command on a terminal, through `script` from util-linux, and types `typed` and one more Enter.
     fn on_terminal(&self, line: &str, typed: &str) -> RunningCommand {
-        let mut running = self.0.spawn(FIRST, &format!("script -qec '{line}' /dev/null"));
+        let mut running = self.site.spawn(FIRST, &format!("script -qec '{line}' /dev/null"));
         running.type_lines(typed);
         running
     }

@@ -458,9 +458,9 @@ async fn mail_server(clinic: &BackupFixture) -> Option<ChildProcess> {
     let peer = clinic.world.cluster.node("centro").peer_address();
     let address = format!("{}:2525", peer.rsplit_once(':').unwrap().0);
     let flags = "--tlscert centro/tls/node.crt --tlskey centro/tls/node.key -c aiosmtpd.handlers.Mailbox box";
-    let server = ChildProcess(
-        python(clinic).args(["-m", "aiosmtpd", "-n", "-l", &address]).args(flags.split(' ')).spawn().unwrap(),
-    );
+    let server = ChildProcess {
+        child: python(clinic).args(["-m", "aiosmtpd", "-n", "-l", &address]).args(flags.split(' ')).spawn().unwrap(),
+    };
     until("the mail server", || tokio::net::TcpStream::connect(&address)).await;
     let set = format!(
         "plantao notice set --smtp {address} --smtp-ca centro/tls/ca.crt --from a@c.example --to dona@c.example"

@@ -23,9 +23,9 @@ async fn unit_that_missed_a_rotation_unseals_with_the_new_recovery_key() {
     let rotate =
         "keys rotate --recovery-file papel.txt --new-recovery-file segunda.txt --absent jardins --yes >said 2>&1";
     let mut command =
-        ChildProcess(clinic.terminal.shell(world, &charts::operator_command(world, rotate)).spawn().unwrap());
+        ChildProcess { child: clinic.terminal.shell(world, &charts::operator_command(world, rotate)).spawn().unwrap() };
     people.confirm_rotation().await;
-    let status = until("the command to end", || std::future::ready(command.0.try_wait().unwrap().ok_or(()))).await;
+    let status = until("the command to end", || std::future::ready(command.child.try_wait().unwrap().ok_or(()))).await;
     let expected_text = fs::read_to_string(clinic.path("said")).unwrap();
     assert!(status.success() && expected_text.contains("plantaod unseal"), "{status}: {expected_text}");
     wait_for_rotation(&world.cluster.client(charts::OPERATOR, &["centro"]), |rotation| rotation.epoch == 2).await;

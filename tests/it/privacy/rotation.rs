@@ -287,9 +287,10 @@ impl RotationTrial {
         let rotate = "keys rotate --recovery-file segunda.txt --new-recovery-file terceira.txt --absent jardins --yes";
         let mut shell = clinic.terminal.shell(world, &charts::operator_command(world, rotate));
         shell.env("PLANTAO_ADMIN_ENDPOINTS", &endpoints).stdout(Stdio::null());
-        let mut command = ChildProcess(shell.spawn().unwrap());
+        let mut command = ChildProcess { child: shell.spawn().unwrap() };
         self.people.confirm_rotation().await;
-        let status = until("the command to end", || std::future::ready(command.0.try_wait().unwrap().ok_or(()))).await;
+        let status =
+            until("the command to end", || std::future::ready(command.child.try_wait().unwrap().ok_or(()))).await;
         assert!(status.success(), "{status}");
         let operator = self.operator();
         wait_for_rotation(&operator, |rotation| rotation.epoch == 3 && rotation.unpurged_nodes == ["jardins"]).await;

@@ -195,10 +195,10 @@ pub(super) mod meta_row {
     }
 
     pub(crate) fn run(data: &[u8]) {
-        let mut input = Input(data);
+        let mut input = Input { rest: data };
         let how = input.byte();
         let mut row = input.take(META_BYTES).to_vec();
-        let membership = input.0;
+        let membership = input.rest;
         if how == 1 && row.len() == META_BYTES {
             row[106..110].copy_from_slice(&u32::try_from(membership.len()).unwrap().to_be_bytes());
             row[110..].copy_from_slice(&digest::of_bytes(membership));
@@ -313,7 +313,7 @@ pub(super) mod log_file {
             std::fs::remove_file(file.unwrap().path()).unwrap();
         }
         let mut files = base.files.clone();
-        let mut input = Input(data);
+        let mut input = Input { rest: data };
         while !input.is_exhausted() {
             let number = usize::from(input.byte()) % files.len();
             let bytes = &mut files[number].1;
@@ -424,7 +424,7 @@ pub(super) mod journal_of_reads {
     }
 
     pub(crate) fn run(data: &[u8]) {
-        let mut input = Input(data);
+        let mut input = Input { rest: data };
         let seal = || JournalCipher::new(storage_cipher(), JournalId::from_bytes([9; 16]));
         let first = 5;
         let notes: Vec<ReadNote> =
@@ -438,7 +438,7 @@ pub(super) mod journal_of_reads {
             how if how.is_multiple_of(2) => input.damage(&mut file),
             how => {
                 file.truncate(whole - usize::from(how / 2) % (whole + 1));
-                file.extend_from_slice(input.0);
+                file.extend_from_slice(input.rest);
                 true
             }
         };
@@ -468,14 +468,14 @@ pub(super) mod chunk_directory {
     }
 
     pub(crate) fn run(data: &[u8]) {
-        let mut input = Input(data);
+        let mut input = Input { rest: data };
         match input.byte() {
-            0 => drop(assert_canonical(input.0, fuzzing::round_trip_chunk_incarnation)),
+            0 => drop(assert_canonical(input.rest, fuzzing::round_trip_chunk_incarnation)),
             how => {
                 let partition = input.byte();
-                let mut file = input.0.to_vec();
+                let mut file = input.rest.to_vec();
                 if how == 2 {
-                    file.extend_from_slice(&digest::of_bytes(input.0));
+                    file.extend_from_slice(&digest::of_bytes(input.rest));
                 }
                 if assert_canonical(&file, |bytes| fuzzing::round_trip_chunk_checks(partition, bytes)) {
                     let other = partition.wrapping_add(1);

@@ -1,7 +1,9 @@
 //! Helpers that split a fuzz input into values, and damage bytes as it directs.
 
 /// Reads bytes from the front of a fuzz input, and yields zeros after its end.
-pub(super) struct Input<'a>(pub(super) &'a [u8]);
+pub(super) struct Input<'a> {
+    pub(super) rest: &'a [u8],
+}
 
 impl<'a> Input<'a> {
     pub(super) fn byte(&mut self) -> u8 {
@@ -22,13 +24,13 @@ impl<'a> Input<'a> {
 
     /// Takes at most `count` bytes.
     pub(super) fn take(&mut self, count: usize) -> &'a [u8] {
-        let (taken, rest) = self.0.split_at(count.min(self.0.len()));
-        self.0 = rest;
+        let (taken, rest) = self.rest.split_at(count.min(self.rest.len()));
+        self.rest = rest;
         taken
     }
 
     pub(super) fn is_exhausted(&self) -> bool {
-        self.0.is_empty()
+        self.rest.is_empty()
     }
 
     /// Reads the rest of the input as repeated (offset u16, XOR mask u8), and applies each pair to `bytes`. Returns whether

@@ -1,12 +1,14 @@
 //! Deterministic mutations of corpus inputs, so that the replay test does a little searching without coverage feedback.
 
 /// A small generator (SplitMix64): the same numbers for the same seed, for ever.
-struct MutationRng(u64);
+struct MutationRng {
+    state: u64,
+}
 
 impl MutationRng {
     fn next(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut z = self.0;
+        self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mut z = self.state;
         z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
         z ^ (z >> 31)
@@ -29,7 +31,7 @@ impl<'a> Mutations<'a> {
     /// Mutates `of`, sometimes by crossing it with `other`. The same bytes and `seed` give the same copies.
     pub fn new(of: &'a [u8], other: &'a [u8], bytes_max: usize, seed: u64) -> Self {
         let folded = of.iter().fold(seed, |sum, byte| (sum ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3));
-        Self { of, other, bytes_max, draw: MutationRng(folded) }
+        Self { of, other, bytes_max, draw: MutationRng { state: folded } }
     }
 }
 

@@ -197,7 +197,7 @@ pub(super) mod apply {
     }
 
     pub(crate) fn run(data: &[u8]) {
-        let mut input = Input(data);
+        let mut input = Input { rest: data };
         let mut world = worlds()[usize::from(input.byte() % 3)].clone();
         let group = 1 + usize::from(input.byte() % 8);
         let start = world.rows.clone();

@@ -32,13 +32,13 @@ pub(super) mod sealed_frame {
     }
 
     pub(crate) fn run(data: &[u8]) {
-        let mut input = Input(data);
+        let mut input = Input { rest: data };
         let kind = input.byte();
         if kind == 255 {
             // Bytes that were never encrypted must not decrypt.
             let context = context(Kind::Record, FrameOwner::Cluster, &[], 0);
-            assert!(open(key(), &context, input.0).is_err());
-            assert!(frame_key_id(input.0).is_err() || input.0.len() >= OVERHEAD_BYTES);
+            assert!(open(key(), &context, input.rest).is_err());
+            assert!(frame_key_id(input.rest).is_err() || input.rest.len() >= OVERHEAD_BYTES);
             return;
         }
         let kind = KINDS[usize::from(kind) % KINDS.len()];
@@ -95,7 +95,7 @@ pub(super) mod chunk_frame {
     }
 
     pub(crate) fn run(data: &[u8]) {
-        let mut input = Input(data);
+        let mut input = Input { rest: data };
         let length = usize::from(input.byte());
         let plaintext = input.take(length);
         let patient = PatientId::from_bytes([4; 16]);

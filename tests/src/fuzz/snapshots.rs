@@ -24,7 +24,7 @@ pub(super) mod snapshot {
     }
 
     pub(crate) fn run(data: &[u8]) {
-        let mut input = Input(data);
+        let mut input = Input { rest: data };
         let count = input.byte() % 32;
         if count == 0 {
             return offer_raw_parts(input);

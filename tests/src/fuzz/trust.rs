@@ -144,15 +144,15 @@ pub(super) mod credentials {
 
     pub(crate) fn run(data: &[u8]) {
         let made = trust();
-        let mut input = Input(data);
+        let mut input = Input { rest: data };
         let (mut leaf, mut key, mut roots) = (made.leaf.clone(), made.key.clone(), made.roots.clone());
         match input.byte() % 6 {
             0 => leaf = mutate_pem(input, &leaf),
             1 => key = mutate_pem(input, &key),
             2 => roots = mutate_pem(input, &roots),
-            3 => leaf = input.0.to_vec(),
-            4 => key = input.0.to_vec(),
-            _ => roots = [&roots, input.0].concat(),
+            3 => leaf = input.rest.to_vec(),
+            4 => key = input.rest.to_vec(),
+            _ => roots = [&roots, input.rest].concat(),
         }
         let Ok(read) = Credentials::from_pem(&leaf, &key, &roots, now()) else {
             let untouched = (&leaf, &key, &roots) == (&made.leaf, &made.key, &made.roots);
@@ -181,8 +181,8 @@ pub(super) mod revocations {
 
     pub(crate) fn run(data: &[u8]) {
         let made = trust();
-        let mut input = Input(data);
-        let file = if input.byte() == 0 { mutate_pem(input, &made.lists) } else { input.0.to_vec() };
+        let mut input = Input { rest: data };
+        let file = if input.byte() == 0 { mutate_pem(input, &made.lists) } else { input.rest.to_vec() };
         let roots = made.credentials.root_certificates();
         let Ok(list) = RevocationList::from_pem(&file, roots) else {
             return assert_ne!(file, made.lists, "a good list is refused");

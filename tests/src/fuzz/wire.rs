@@ -218,8 +218,8 @@ pub(super) mod page_token {
             None => assert_ne!(data.len(), 24),
         }
         // A token without its first byte must be rejected.
-        let mut input = Input(data);
+        let mut input = Input { rest: data };
         input.byte();
-        assert!(data.len() != 24 || fuzzing::decode_page_token(input.0).is_none());
+        assert!(data.len() != 24 || fuzzing::decode_page_token(input.rest).is_none());
     }
 }

@@ -20,7 +20,9 @@ pub(crate) struct PrivacyCounts {
 
 /// Checks the key rows during a run. Clones share their state.
 #[derive(Clone, Default)]
-pub(crate) struct KeyRowCheck(Rc<RefCell<KeyRowCheckState>>);
+pub(crate) struct KeyRowCheck {
+    state: Rc<RefCell<KeyRowCheckState>>,
+}
 
 #[derive(Default)]
 struct KeyRowCheckState {
@@ -34,22 +36,22 @@ struct KeyRowCheckState {
 impl KeyRowCheck {
     /// Permits this patient's erasure. Call this before sending the confirmation, because the response may be lost.
     pub(super) fn allow_erasure(&self, patient: Id) {
-        self.0.borrow_mut().erasable.insert(PatientId::from_bytes(*patient.as_bytes()));
+        self.state.borrow_mut().erasable.insert(PatientId::from_bytes(*patient.as_bytes()));
     }
 
     pub(super) fn forbid_erasure(&self, patient: Id) {
-        self.0.borrow_mut().erasable.remove(&PatientId::from_bytes(*patient.as_bytes()));
+        self.state.borrow_mut().erasable.remove(&PatientId::from_bytes(*patient.as_bytes()));
     }
 
     pub(crate) fn counts(&self) -> PrivacyCounts {
-        self.0.borrow().counts
+        self.state.borrow().counts
     }
 
     /// Checks the node with the highest applied index. The digest check ensures that the other nodes have the same rows.
     pub(crate) fn check_key_rows(&self, cluster: &SimCluster, findings: &mut Findings) -> Result<(), ViewFault> {
         let running = cluster.running.borrow();
         let newest = running.values().max_by_key(|node| node.applied_index());
-        newest.map_or(Ok(()), |node| self.0.borrow_mut().check_key_rows(node.view(), findings))
+        newest.map_or(Ok(()), |node| self.state.borrow_mut().check_key_rows(node.view(), findings))
     }
 }
 

@@ -102,25 +102,27 @@ impl Drop for LossyDisk {
 }
 
 /// A small file system in memory, mounted over a directory. Dropping the value unmounts it.
-pub struct Tmpfs(PathBuf);
+pub struct Tmpfs {
+    directory: PathBuf,
+}
 
 impl Tmpfs {
     pub fn mount(directory: &Path) -> anyhow::Result<Self> {
         fs::create_dir_all(directory).with_context(|| format!("cannot make {}", directory.display()))?;
         mount(&["-t", "tmpfs", "-o", &format!("size={TMPFS_BYTES},mode=0700"), "plantao-test"], directory)?;
-        Ok(Self(directory.to_owned()))
+        Ok(Self { directory: directory.to_owned() })
     }
 
     /// Changes an option of the mount, such as `ro` or `rw`.
     pub fn remount(&self, option: &str) -> anyhow::Result<()> {
-        mount(&["-o", &format!("remount,{option}")], &self.0)
+        mount(&["-o", &format!("remount,{option}")], &self.directory)
     }
 
     /// Takes all free space except `left` bytes with one file, and returns its path.
     pub fn fill_free_space(&self, left: u64) -> anyhow::Result<PathBuf> {
-        let ballast = self.0.join(BALLAST);
+        let ballast = self.directory.join(BALLAST);
         let mut file = File::create(&ballast)?;
-        let free = rustix::fs::statvfs(&self.0).context("cannot measure a disk")?;
+        let free = rustix::fs::statvfs(&self.directory).context("cannot measure a disk")?;
         // `fallocate` is instant, so the fault begins on time. The writes below take any space that was freed meanwhile.
         let bytes = free.f_bavail.saturating_mul(free.f_frsize).saturating_sub(left);
         let _ = rustix::fs::fallocate(&file, rustix::fs::FallocateFlags::empty(), 0, bytes.max(1));
@@ -135,14 +137,14 @@ impl Tmpfs {
 
     /// Frees the space that [`Self::fill_free_space`] took.
     pub fn remove_ballast(&self) -> anyhow::Result<()> {
-        fs::remove_file(self.0.join(BALLAST)).context("cannot remove the ballast")
+        fs::remove_file(self.directory.join(BALLAST)).context("cannot remove the ballast")
     }
 }
 
 impl Drop for Tmpfs {
     fn drop(&mut self) {
         // `drop` cannot report a failed unmount.
-        let _ = Command::new("umount").arg("-l").arg(&self.0).output();
+        let _ = Command::new("umount").arg("-l").arg(&self.directory).output();
     }
 }
 

@@ -34,7 +34,7 @@ impl RawTlsClient {
             .with_protocol_versions(&[&rustls::version::TLS13])
             .unwrap()
             .dangerous()
-            .with_custom_certificate_verifier(Arc::new(AcceptAnyServer(provider)));
+            .with_custom_certificate_verifier(Arc::new(AcceptAnyServer { provider }));
         let mut config = match (&self.certificate, &self.key) {
             (Some(certificate), Some(key)) => {
                 let chain = CertificateDer::pem_file_iter(certificate).unwrap().map(Result::unwrap).collect();
@@ -58,7 +58,9 @@ impl RawTlsClient {
 
 /// Accepts any server certificate, because the tests check only what the server accepts.
 #[derive(Debug)]
-struct AcceptAnyServer(Arc<rustls::crypto::CryptoProvider>);
+struct AcceptAnyServer {
+    provider: Arc<rustls::crypto::CryptoProvider>,
+}
 
 impl ServerCertVerifier for AcceptAnyServer {
     fn verify_server_cert(
@@ -91,6 +93,6 @@ impl ServerCertVerifier for AcceptAnyServer {
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.0.signature_verification_algorithms.supported_schemes()
+        self.provider.signature_verification_algorithms.supported_schemes()
     }
 }

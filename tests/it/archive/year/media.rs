@@ -23,11 +23,13 @@ ssize_t write(int file, const void *bytes, size_t length) {
 "#;
 
 /// A mount point, whose disk is unmounted when the test ends.
-pub(super) struct MountPoint(PathBuf);
+pub(super) struct MountPoint {
+    path: PathBuf,
+}
 
 impl Drop for MountPoint {
     fn drop(&mut self) {
-        let _ = Command::new("umount").arg("--lazy").arg(&self.0).output();
+        let _ = Command::new("umount").arg("--lazy").arg(&self.path).output();
     }
 }
 
@@ -35,7 +37,7 @@ impl Year {
     /// Mounts a real disk in place of each backup folder. The disks stay plugged in until they are swapped.
     pub(super) fn format_disks(&mut self) {
         for disk in 0..DISKS {
-            self.ports.push(MountPoint(self.site.path(&format!("media/{disk}"))));
+            self.ports.push(MountPoint { path: self.site.path(&format!("media/{disk}")) });
             self.site
                 .run(LAPTOP, &format!("mkdir /media/{disk} && truncate -s 96M disk{disk} && mkfs.ext4 -q disk{disk}"));
         }

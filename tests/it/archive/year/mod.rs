@@ -275,7 +275,7 @@ fn random_year_restores_or_reports_every_entry() {
     let mut pairs = BTreeSet::new();
     for seed in seeds() {
         println!("PLANTAO_MODEL_SEEDS={seed}..{seed} tests/run year::random_year");
-        let mut rng = SeededRng(seed);
+        let mut rng = SeededRng { state: seed };
         let drawn = Vec::from_iter((0..EVENTS).map(|_| random_event(&mut rng)));
         let keys = if seed % 2 == 1 { KeyStorage::Locked } else { KeyStorage::OnDisk };
         let end = [BackUpToDisk(0), Check, LoseAll(0, RelayDisk::Lost)];
