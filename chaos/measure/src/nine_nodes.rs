@@ -308,11 +308,11 @@ impl ResizeRun {
                 && output.leader_id == output.node_id
             {
                 let count = |which: fn(&&admin::NodeStanding) -> bool| output.nodes.iter().filter(which).count();
-                let now = (count(|node| node.member), count(|node| node.voter));
-                if now == (members, voters) && output.steps.is_empty() {
+                let (member_count, voter_count) = (count(|node| node.member), count(|node| node.voter));
+                if member_count == members && voter_count == voters && output.steps.is_empty() {
                     return Ok(());
                 }
-                last = format!("{} members, {} voters, {} steps left", now.0, now.1, output.steps.len());
+                last = format!("{member_count} members, {voter_count} voters, {} steps left", output.steps.len());
             }
             if Instant::now() > deadline {
                 bail!("{last}, and {members} members and {voters} voters were waited for");

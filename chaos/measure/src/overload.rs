@@ -251,9 +251,12 @@ struct SharedOverloadCounters {
 }
 
 impl SharedOverloadCounters {
-    fn record(&self, is_in: bool, count: u64) {
-        let counter = if is_in { &self.made } else { &self.turned_away };
-        counter.fetch_add(count, Ordering::Relaxed);
+    fn add_accepted(&self, count: u64) {
+        self.made.fetch_add(count, Ordering::Relaxed);
+    }
+
+    fn add_rejected(&self, count: u64) {
+        self.turned_away.fetch_add(count, Ordering::Relaxed);
     }
 }
 
@@ -331,11 +334,11 @@ async fn run_many_clients(
 async fn run_silent_client(target: &TargetNode, counts: &SharedOverloadCounters) {
     loop {
         if let Ok(mut stream) = TcpStream::connect(&target.address).await {
-            counts.record(true, 1);
+            counts.add_accepted(1);
             let mut nothing = [0];
             while stream.read(&mut nothing).await.is_ok_and(|read| read > 0) {}
         }
-        counts.record(false, 1);
+        counts.add_rejected(1);
         tokio::time::sleep(RECONNECT_DELAY).await;
     }
 }
@@ -348,11 +351,11 @@ async fn run_idle_client(target: &TargetNode, counts: &SharedOverloadCounters, g
             target.connect_tls().await
         };
         if let Ok(mut connection) = opened {
-            counts.record(true, 1);
+            counts.add_accepted(1);
             let mut answers = [0; 64];
             while connection.read(&mut answers).await.is_ok_and(|read| read > 0) {}
         }
-        counts.record(false, 1);
+        counts.add_rejected(1);
         tokio::time::sleep(RECONNECT_DELAY).await;
     }
 }
@@ -366,7 +369,11 @@ async fn run_slow_reader(target: &TargetNode, counts: &SharedOverloadCounters, i
         Ok::<_, hostile_client::ConnectionError>(writer)
     };
     let asked = asked.await;
-    counts.record(asked.is_ok(), u64::from(READS_PER_READER));
+    if asked.is_ok() {
+        counts.add_accepted(u64::from(READS_PER_READER));
+    } else {
+        counts.add_rejected(u64::from(READS_PER_READER));
+    }
     // Keeps the connection open until the phase ends.
     std::future::pending::<()>().await;
 }
@@ -378,7 +385,7 @@ async fn connect_writer(
 ) -> Option<hostile_client::FrameWriter<tokio::io::WriteHalf<ClientConnection>>> {
     let writer = target.open_http2().await.ok();
     if writer.is_none() {
-        counts.record(false, 1);
+        counts.add_rejected(1);
         tokio::time::sleep(POLL_INTERVAL).await;
     }
     writer
@@ -388,9 +395,9 @@ async fn send_stream_resets(target: &TargetNode, counts: &SharedOverloadCounters
     loop {
         let Some(mut writer) = connect_writer(target, counts).await else { continue };
         while writer.open_and_reset_streams(RESETS_AT_ONCE).await.is_ok() {
-            counts.record(true, u64::from(RESETS_AT_ONCE));
+            counts.add_accepted(u64::from(RESETS_AT_ONCE));
         }
-        counts.record(false, 1);
+        counts.add_rejected(1);
     }
 }
 
@@ -399,10 +406,10 @@ async fn send_empty_frames(target: &TargetNode, counts: &SharedOverloadCounters)
         let Some(mut writer) = connect_writer(target, counts).await else { continue };
         if let Ok(stream) = writer.open_empty_stream() {
             while writer.send_empty_frames(stream, EMPTY_AT_ONCE).await.is_ok() {
-                counts.record(true, u64::from(EMPTY_AT_ONCE));
+                counts.add_accepted(u64::from(EMPTY_AT_ONCE));
             }
         }
-        counts.record(false, 1);
+        counts.add_rejected(1);
     }
 }
 

@@ -441,7 +441,8 @@ fn micros_to_ms(us: u64) -> f64 {
 }
 
 fn print_run(run: &RunResult) {
-    let moved = run.terms.0 != run.terms.1;
+    let (term_before, term_after) = run.terms;
+    let moved = term_before != term_after;
     print_line(&format!(
         "{:>4}  {:<7}  {:>8}  {:>7.2}  {:>7.2}  {:>7.2}  {:>7} ms, worst {:>6} ms  {:>8.1} MB{}{}",
         run.pair,

@@ -122,7 +122,7 @@ async fn reception_opens_only_signed_consent_forms(clinic: &BackupFixture, repor
 }
 
 fn withdrawn_image_is_unlisted_but_still_stored(clinic: &BackupFixture) {
-    let (of_patient, image) = (format!("--patient {}", clinic.world.patients[0]), clinic.image.0);
+    let (of_patient, image) = (format!("--patient {}", clinic.world.patients[0]), clinic.image_id);
     clinic.run_expecting(0, &clinic.integration_command(&format!("file withdraw {image} --reason 'paciente errado'")));
     assert_eq!(
         clinic.json(0, &clinic.integration_command(&format!("image list {of_patient}")))["images"],
@@ -140,7 +140,7 @@ async fn documents_are_restored_from_an_archive(clinic: &BackupFixture, report: 
         0,
         &format!("cmp laudo.pdf tudo/documents/{report}.pdf && cmp aluguel.pdf tudo/documents/{contract}.pdf"),
     );
-    assert_eq!(fs::read(clinic.path(&format!("tudo/withdrawn/{}.dcm", clinic.image.0))).unwrap(), clinic.image.1);
+    assert_eq!(fs::read(clinic.path(&format!("tudo/withdrawn/{}.dcm", clinic.image_id))).unwrap(), clinic.image_bytes);
     clinic.assert_prints(0, "cat tudo/withdrawn.csv", "paciente errado");
     let drill = clinic.json(0, "plantao drill run ransomware --from disco");
     assert!(drill.to_string().contains(r#""compared":3"#), "the report, the contract and the term: {drill}");

@@ -32,7 +32,10 @@ pub(crate) async fn an_extract_is_imported_into_another_cluster(clinic: &mut Bac
     clinic.assert_prints(0, &extract("copia"), "3 patients, 6 bookings");
     clinic.assert_prints(0, &format!("cat de-copia/patients/{}", clinic.world.patients[0]), PEOPLE[0].0);
     clinic.assert_prints(0, &format!("cat de-copia/records/{}.v1", clinic.record), RECORD_TEXT);
-    assert_eq!(std::fs::read(clinic.path(&format!("de-copia/images/{}.dcm", clinic.image.0))).unwrap(), clinic.image.1);
+    assert_eq!(
+        std::fs::read(clinic.path(&format!("de-copia/images/{}.dcm", clinic.image_id))).unwrap(),
+        clinic.image_bytes
+    );
 
     let other =
         TestCluster::start(programs::daemon_path(), vec![NodeSpec::unit("norte"), NodeSpec::unit("sul")], &[]).await;

@@ -69,7 +69,7 @@ async fn restored_cluster_serves_at_once_and_loads_booked_patients_images_first(
 
     let rest = &clinic.json(0, "plantao backup restore-images ferido disco")["images"];
     assert!(rest["chunks"] == 2 && rest["missing_chunks"] == 0, "{rest}");
-    gallery::assert_reads_back(world, clinic.image.0, &clinic.image.1, &["centro"]).await;
+    gallery::assert_reads_back(world, clinic.image_id, &clinic.image_bytes, &["centro"]).await;
     until("the end of the warning", || async {
         let expected_text = output_text(&clinic.terminal.run(world, "plantao status"));
         if expected_text.contains("PLT-2339") { Err(expected_text) } else { Ok(()) }

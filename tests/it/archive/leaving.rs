@@ -216,7 +216,7 @@ async fn an_import_lists_what_only_the_other_timeline_has_withdrawn_erased_or_un
     assert_eq!(listed().await, [], "both histories have withdrawn them");
 
     set_withdrawn(2, true).await.unwrap();
-    let [patient, record, image] = [clinic.world.patients[1], clinic.record, clinic.image.0].map(|id| id.to_string());
+    let [patient, record, image] = [clinic.world.patients[1], clinic.record, clinic.image_id].map(|id| id.to_string());
     for line in [
         format!(r#"{{"line":"withdrawn","kind":"document","id":"{image}"}}"#),
         format!(r#"{{"line":"undone","id":"{old_program}"}}"#),
@@ -228,7 +228,7 @@ async fn an_import_lists_what_only_the_other_timeline_has_withdrawn_erased_or_un
     let only_there = [(9335, patient), (9336, old_program), (9334, record), (9334, image.clone())];
     assert_eq!(listed().await, only_there);
 
-    let (file_id, reason) = (clinic.image.0.to_wire(), "tremida".to_owned());
+    let (file_id, reason) = (clinic.image_id.to_wire(), "tremida".to_owned());
     software.withdraw_file(v1::WithdrawFileRequest { header: None, file_id, reason }).await.unwrap();
     assert_eq!(listed().await, [&only_there[..1], &[(9337, image)], &only_there[1..3]].concat());
     assert_eq!(software.list_imports(Default::default()).await.unwrap().sources, [], "nobody expects it again");

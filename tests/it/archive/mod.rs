@@ -36,7 +36,8 @@ pub(crate) struct BackupFixture {
     pub(crate) terminal: OperatorTerminal,
     bookings: Vec<Id>,
     record: Id,
-    image: (Id, Bytes),
+    image_id: Id,
+    image_bytes: Bytes,
 }
 
 /// A process that ends with the test.
@@ -65,7 +66,7 @@ impl BackupFixture {
         let bytes = gallery::sample_dicom(1, 2 * MIB + 5);
         gallery::upload_image(&world.client_of("centro"), &image, &bytes).await.unwrap();
         gallery::wait_for_off_site_copy(&world, image.image_id).await;
-        let clinic = Self { world, terminal, bookings, record, image: (image.image_id, bytes) };
+        let clinic = Self { world, terminal, bookings, record, image_id: image.image_id, image_bytes: bytes };
         clinic.flush_archives().await;
         clinic
     }

@@ -146,8 +146,8 @@ pub(crate) async fn lost_cluster_is_restored_to_before_the_attack(clinic: &mut B
         (list_bookings(world, START).await, read_record(world, clinic.record).await),
         (before, RECORD_TEXT.into())
     );
-    gallery::assert_reads_back(world, clinic.image.0, &clinic.image.1, &["centro", "jardins"]).await;
-    gallery::wait_for_off_site_copy(world, clinic.image.0).await;
+    gallery::assert_reads_back(world, clinic.image_id, &clinic.image_bytes, &["centro", "jardins"]).await;
+    gallery::wait_for_off_site_copy(world, clinic.image_id).await;
     let request = wire::ListConsentsRequest {
         read: Some(LINEARIZABLE),
         patient_id: patient.to_wire(),
@@ -220,5 +220,5 @@ async fn single_restored_node_serves_an_image_that_other_nodes_held() {
         &clinic.restore_command("moema/data", "--from disco").replace("--config centro/", "--config moema/"),
     );
     clinic.world.cluster.start_node("moema").await;
-    gallery::assert_reads_back(&clinic.world, clinic.image.0, &clinic.image.1, &["moema"]).await;
+    gallery::assert_reads_back(&clinic.world, clinic.image_id, &clinic.image_bytes, &["moema"]).await;
 }

@@ -23,7 +23,7 @@ pub(super) async fn decision_on_a_held_patient_applies_to_later_imports(world: &
     assert!(later.import(&software, &ImportOptions { decisions, ..options.clone() }).await.is_clean());
     assert!(later.import(&software, &options).await.nothing_changed(), "the decisions last");
     for (name, records) in [("Jandira", 2), ("Leôncio", 1), ("Otávia", 1)] {
-        assert_eq!(chart_documents(&software, find_patient(&software, name).await.0).await.len(), records, "{name}");
+        assert_eq!(chart_documents(&software, patient_id_of(&software, name).await).await.len(), records, "{name}");
     }
     // The source has used number 1 twice for the same person, and number 2 for two different people.
     let notes = "Código;Código do paciente;Data;Evolução\na;1;20/02/2024;Retorno\nb;2;20/02/2024;Gestante\n";
@@ -32,7 +32,7 @@ pub(super) async fn decision_on_a_held_patient_applies_to_later_imports(world: &
     later.write("evolucoes.csv", notes);
     assert!(later.import(&software, &options).await.is_clean());
     for (name, has_note) in [("Leôncio", false), ("Otávia", true)] {
-        let documents = chart_documents(&software, find_patient(&software, name).await.0).await;
+        let documents = chart_documents(&software, patient_id_of(&software, name).await).await;
         assert_eq!(documents.concat().contains("Gestante"), has_note, "{name}");
     }
     let decisions = [("p.csv:9".to_owned(), PatientDecision::SamePerson)].into();

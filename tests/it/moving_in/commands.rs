@@ -18,7 +18,7 @@ fn export(names: &[&str], agenda: &str) -> ExportFolder {
 
 /// The days of September 2077 on which the patient is booked.
 async fn booked_days(cluster: &Cluster, name: &str) -> Vec<i64> {
-    let all = bookings(cluster, find_patient(cluster, name).await.0).await;
+    let all = bookings(cluster, patient_id_of(cluster, name).await).await;
     let live = all.iter().filter(|one| one.state() == Booked);
     live.map(|one| (start_ms(one) - parse_time_ms("2077-09-01T00:00:00-03:00")) / DAY + 1).collect()
 }

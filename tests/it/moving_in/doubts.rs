@@ -31,7 +31,7 @@ impl ExportFolder {
 }
 
 async fn open_chart(cluster: &Cluster, name: &str) -> v1::OpenChartResponse {
-    let patient_id = find_patient(cluster, name).await.0.to_wire();
+    let patient_id = patient_id_of(cluster, name).await.to_wire();
     cluster
         .open_chart(v1::OpenChartRequest { read: Some(LINEARIZABLE), patient_id, ..Default::default() })
         .await
@@ -40,7 +40,7 @@ async fn open_chart(cluster: &Cluster, name: &str) -> v1::OpenChartResponse {
 
 /// Returns the number of a chart's records, and its gap warnings. The list of records must give the same warnings.
 async fn records_and_gaps(cluster: &Cluster, name: &str) -> (usize, Vec<v1::GapKind>) {
-    let (chart, patient_id) = (open_chart(cluster, name).await, find_patient(cluster, name).await.0.to_wire());
+    let (chart, patient_id) = (open_chart(cluster, name).await, patient_id_of(cluster, name).await.to_wire());
     let list = cluster.list_records(v1::ListRecordsRequest { patient_id, ..Default::default() }).await.unwrap();
     assert_eq!(list.gaps, chart.gaps);
     (chart.records.len(), chart.gaps.iter().map(v1::Gap::kind).collect())
@@ -138,7 +138,7 @@ pub(super) async fn remapped_allergy_column_is_reported_while_its_records_remain
         }
         assert!(folder.import(&software, &options).await.is_clean());
         assert_eq!(records_and_gaps(&software, name).await, (0, vec![]));
-        assert_eq!(plantao_client::patients::death_date(&find_patient(&software, name).await.1), None);
+        assert_eq!(plantao_client::patients::death_date(&demographics_of(&software, name).await), None);
     }
 }
 
@@ -151,7 +151,7 @@ pub(super) async fn recorded_death_survives_an_export_that_lacks_it(world: &Clin
             &format!("Código;Nome;Nascimento;Xpto\n1;Nicanor Prates;01/02/1931;{day}\n"),
         )]);
         assert!(folder.import_corrected(&software, &options, "colunas = { Xpto = \"obito\" }").await.is_clean());
-        let patient_id = find_patient(&software, "Nicanor").await.0.to_wire();
+        let patient_id = patient_id_of(&software, "Nicanor").await.to_wire();
         let found =
             software.get_patient(v1::GetPatientRequest { read: Some(LINEARIZABLE), patient_id, version: 0 }).await;
         let who = found.unwrap().patient.unwrap().demographics.unwrap();
@@ -190,7 +190,7 @@ pub(super) async fn a_note_in_doubt_warns_in_each_chart_that_it_may_belong_to(wo
     folder.replace("evolucoes.csv", "1042;;", "1042;Marieta Helena Ourives;");
     let foretold = folder.run(&software, &ImportOptions { is_dry_run: true, ..options.clone() }).await;
     let stored: Vec<_> = foretold.stored_in_doubt.iter().map(|item| (item.line, item.patient_id)).collect();
-    assert_eq!(stored, [(2, find_patient(&software, "Marieta Aparecida").await.0)]);
+    assert_eq!(stored, [(2, patient_id_of(&software, "Marieta Aparecida").await)]);
 
     folder.replace("evolucoes.csv", "\nn;", "\no;");
     assert_eq!(issue_codes(&folder.import(&software, &options).await), [9261]);
@@ -297,7 +297,7 @@ pub(super) async fn a_dismissal_holds_for_every_importer_and_for_that_text_only(
     folder.replace("evolucoes.csv", "um mês", "um ano");
     dismiss().await;
     assert!(
-        chart_documents(&software, find_patient(&software, "Maximiliana").await.0).await.concat().contains("um mês")
+        chart_documents(&software, patient_id_of(&software, "Maximiliana").await).await.concat().contains("um mês")
     );
 }
 

@@ -39,7 +39,7 @@ async fn import_never_brings_back_an_erased_patient() {
     let decisions = [("4".to_owned(), PatientDecision::OtherPerson)].into();
     assert_eq!(reused.import(&software, &ImportOptions { decisions, ..options.clone() }).await.patients.new, 1);
 
-    let (anselmo, dalva) = (find_patient(&software, "Anselmo").await.0, find_patient(&software, "Dalva").await.0);
+    let (anselmo, dalva) = (patient_id_of(&software, "Anselmo").await, patient_id_of(&software, "Dalva").await);
     let number = people.erase(&[anselmo, by_hand, dalva]).await;
     let officer = people.officer().await;
     wait_for_report(&officer, number, |report| {

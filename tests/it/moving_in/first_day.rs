@@ -96,7 +96,7 @@ pub(super) async fn imported_times_use_the_units_time_zone(world: &ClinicFixture
     software.set_unit_zone(v1::SetUnitZoneRequest { header: None, zone }).await.unwrap();
     let agenda = "Data;Hora;Paciente;Profissional;Unidade\n01/04/2077;08:00;Iracema Tapajós;Profissional 0;Jardins\n";
     assert!(ExportFolder::with(&[("agenda.csv", agenda)]).import(&software, &source_options("norte")).await.is_clean());
-    let [booking] = bookings(&software, find_patient(&software, "Iracema Tapajós").await.0).await.try_into().unwrap();
+    let [booking] = bookings(&software, patient_id_of(&software, "Iracema Tapajós").await).await.try_into().unwrap();
     assert_eq!(start_ms(&booking), parse_time_ms("2077-04-01T08:00:00-04:00"));
     assert_eq!(booking.slot.unwrap().practitioner_id, world.jardins.practitioners[0].to_wire());
 
@@ -132,7 +132,7 @@ pub(super) async fn old_photographs_are_imported_unless_the_patient_objected(wor
     assert_eq!((counts, issue_codes(&report)), ((1, 1, 1), vec![9261, 9266]), "{report:#?}");
     for (name, count) in [("Berenice Falcão", 1), ("Clotilde Gouveia", 0)] {
         let request =
-            v1::ListImagesRequest { patient_id: find_patient(&software, name).await.0.to_wire(), ..Default::default() };
+            v1::ListImagesRequest { patient_id: patient_id_of(&software, name).await.to_wire(), ..Default::default() };
         let images = software.list_images(request).await.unwrap().images;
         assert!(images.len() == count && images.iter().all(|image| image.consent_id.is_empty()), "{images:?}");
     }

@@ -152,6 +152,16 @@ async fn find_patient(cluster: &Cluster, name: &str) -> (Id, v1::Demographics) {
     (Id::from_wire(&patient.id).unwrap(), patient.demographics.unwrap())
 }
 
+async fn patient_id_of(cluster: &Cluster, name: &str) -> Id {
+    let (id, _) = find_patient(cluster, name).await;
+    id
+}
+
+async fn demographics_of(cluster: &Cluster, name: &str) -> v1::Demographics {
+    let (_, demographics) = find_patient(cluster, name).await;
+    demographics
+}
+
 async fn chart_documents(cluster: &Cluster, patient: Id) -> Vec<String> {
     let request = v1::ListRecordsRequest { patient_id: patient.to_wire(), ..Default::default() };
     let mut documents = Vec::new();

@@ -54,7 +54,7 @@ pub(super) async fn update_applies_source_changes_but_keeps_staff_edits(world: &
     };
     software.amend_patient(amend).await.unwrap();
     assert_eq!(
-        find_patient(&software, "Eulália").await.1.document,
+        demographics_of(&software, "Eulália").await.document,
         with_number,
         "a correction without a document keeps it"
     );
@@ -98,7 +98,7 @@ pub(super) async fn update_applies_source_changes_but_keeps_staff_edits(world: &
             );
         }
         (
-            find_patient(&software, "Dagoberto").await.1.birth_date,
+            demographics_of(&software, "Dagoberto").await.birth_date,
             chart_documents(&software, dagoberto).await.concat().contains("14x9"),
             agenda,
         )
@@ -106,7 +106,7 @@ pub(super) async fn update_applies_source_changes_but_keeps_staff_edits(world: &
     let of_fausto = |first| vec![(day(11), first), (day(9) + DAY, Arrived), (day(9) + 2 * DAY, Booked)];
     let updated = vec![vec![(day(10), Booked)], vec![(day(9), Booked), (day(11), Booked)], of_fausto(Cancelled)];
     assert_eq!(seen().await, ("1985-05-13".to_owned(), true, updated.clone()));
-    assert_eq!(find_patient(&software, "Eulália").await.1.phones, ["11977770000"]);
+    assert_eq!(demographics_of(&software, "Eulália").await.phones, ["11977770000"]);
 
     undo(&software, &report).await;
     let before = vec![vec![(day(9), Booked)], vec![(day(10), Booked), (day(11), Cancelled)], of_fausto(Booked)];
@@ -125,7 +125,7 @@ pub(super) async fn update_applies_a_bookings_extra_columns(world: &ClinicFixtur
     let patients = "Código;Nome;Data de Nascimento\n1;Zoraide Lisboa;15/03/1985\n";
     let folder = ExportFolder::with(&[("pacientes.csv", patients), ("agenda.csv", agenda)]);
     assert!(folder.import(&software, &plain).await.is_clean());
-    let appointment_id = bookings(&software, find_patient(&software, "Zoraide").await.0).await[0].id.clone();
+    let appointment_id = bookings(&software, patient_id_of(&software, "Zoraide").await).await[0].id.clone();
     let get = v1::GetAppointmentRequest { read: None, appointment_id, content: true };
     let stored = async || {
         let document = software.get_appointment(get.clone()).await.unwrap().appointment.unwrap().document;
@@ -211,7 +211,7 @@ pub(super) async fn an_agenda_that_has_lost_its_ids_replaces_no_booking(world: &
         ("agenda.csv", &format!("{first}b;15/06/2077;09:00;1;Dr. Numerado;Laser;Confirmado\n")),
     ]);
     assert!(folder.import(&software, &options).await.is_clean());
-    let appointment_id = bookings(&software, find_patient(&software, "Zenaide").await.0).await.pop().unwrap().id;
+    let appointment_id = bookings(&software, patient_id_of(&software, "Zenaide").await).await.pop().unwrap().id;
 
     for (title, id) in [("", ""), ("Código;", ";")] {
         let rows = [14, 15].map(|day| format!("{id}{day}/06/2077;09:00;1;Dr. Numerado\n")).concat();
@@ -234,7 +234,7 @@ pub(super) async fn an_agenda_that_has_lost_its_ids_replaces_no_booking(world: &
     assert!(folder.import(&software, &options).await.is_clean());
     assert_eq!(stored(appointment_id).await, (Cancelled, "Laser".to_owned()), "it has vanished");
 
-    let appointment_id = bookings(&software, find_patient(&software, "Zenaide").await.0).await.pop().unwrap().id;
+    let appointment_id = bookings(&software, patient_id_of(&software, "Zenaide").await).await.pop().unwrap().id;
     folder.write("pacientes.csv", format!("{patients}2;Zacarias Tupinambá;05/05/1975\n"));
     folder.replace("agenda.csv", "1;Dr. Numerado;Botox", "2;Dr. Numerado;Luz");
     assert!(folder.import(&software, &options).await.is_clean());
@@ -343,7 +343,7 @@ pub(super) async fn equal_record_ids_of_two_tables_do_not_collide(world: &Clinic
     for night in [&partial, &all] {
         assert!(night.import(&software, &update).await.nothing_changed());
     }
-    assert_eq!(chart_documents(&software, find_patient(&software, "Nilo Trindade").await.0).await.len(), 3);
+    assert_eq!(chart_documents(&software, patient_id_of(&software, "Nilo Trindade").await).await.len(), 3);
 
     // Yesterday's agenda file beside today's does not count as a second table.
     for (name, hour) in [("ontem.csv", 9), ("hoje.csv", 10)] {
@@ -368,7 +368,7 @@ pub(super) async fn next_years_table_takes_no_record_out_of_a_chart(world: &Clin
     let report = export("1;1;11/01/2025;Melanoma").import(&software, &update).await;
     assert_eq!((report.records.updated, issue_codes(&report)), (1, vec![]), "only the date was corrected");
     let [note] =
-        chart_documents(&software, find_patient(&software, "Tarsila Xavante").await.0).await.try_into().unwrap();
+        chart_documents(&software, patient_id_of(&software, "Tarsila Xavante").await).await.try_into().unwrap();
     assert!(note.contains("Melanoma") && note.contains("2025-01-11"), "{note}");
     for (text, listed) in [("Melanoma in situ", vec![]), ("Dieta", vec![9289])] {
         let report = export(&format!("1;1;11/01/2025;{text}")).import(&software, &update).await;
@@ -403,7 +403,7 @@ pub(super) async fn equal_professional_ids_of_two_sources_do_not_collide(world: 
         assert_eq!(renamed.import(&software, &update).await.practitioners.updated, 1, "{source}");
         let partial = ImportOptions { missing: MissingBookingPolicy::Keep, ..update };
         assert!(ExportFolder::with(&[("a.json", &booking(2))]).import(&software, &partial).await.is_clean());
-        let booked = bookings(&software, find_patient(&software, name).await.0).await;
+        let booked = bookings(&software, patient_id_of(&software, name).await).await;
         seen.extend(booked.into_iter().map(|one| one.slot.unwrap().practitioner_id));
     }
     assert!(seen[0] == seen[1] && seen[1] != seen[2] && seen[2] == seen[3], "{seen:?}");

@@ -58,7 +58,7 @@ pub(super) async fn a_folder_that_changes_stops_its_import(world: &ClinicFixture
         .unwrap();
     assert_eq!((report.stopped_code, report.issues[0].file.as_str()), (Some(9251), "r.csv"));
     assert_eq!(
-        chart_documents(&software, find_patient(&software, "Quitéria Salgado").await.0).await,
+        chart_documents(&software, patient_id_of(&software, "Quitéria Salgado").await).await,
         Vec::<String>::new()
     );
 }

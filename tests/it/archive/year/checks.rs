@@ -37,7 +37,7 @@ impl Year {
     pub(super) fn check_disks(&self) {
         self.remount_disks();
         for (number, disk) in self.disks.iter().enumerate().filter_map(|(at, disk)| Some((at, disk.as_ref()?))) {
-            (0..self.recovery_keys.0).for_each(|recovery_key| self.check_disk(number, disk, recovery_key));
+            (0..self.recovery_key_count).for_each(|recovery_key| self.check_disk(number, disk, recovery_key));
         }
     }
 
@@ -80,9 +80,9 @@ impl Year {
         let mut flags = format!("--restore /media/{number} --manager gerente");
         match relay {
             RelayDisk::Readable => flags += &format!(" --restore {data}"),
-            RelayDisk::Lost => self.recovery_keys.1 = disk.recovery_key,
+            RelayDisk::Lost => self.current_recovery_key = disk.recovery_key,
         }
-        self.site.run(LAPTOP, &format!("cp /media/paper{} papel.txt", self.recovery_keys.1));
+        self.site.run(LAPTOP, &format!("cp /media/paper{} papel.txt", self.current_recovery_key));
         let expected_text = self.install(&flags);
         (self.ledger, self.is_restored) = (disk.ledger, true);
         self.erasing.clear();

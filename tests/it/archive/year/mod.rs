@@ -125,7 +125,8 @@ struct Year {
     doomed: BTreeSet<String>,
     disks: [Option<Disk>; DISKS],
     /// The number of recovery keys that were created, and the number of the one that is current.
-    recovery_keys: (usize, usize),
+    recovery_key_count: usize,
+    current_recovery_key: usize,
     /// The clocks begin this many days in the past, because restic rejects a certificate from the future.
     days_behind: usize,
     is_last_backup_failed: bool,
@@ -158,7 +159,8 @@ impl Year {
             erasing: BTreeMap::new(),
             doomed: BTreeSet::new(),
             disks: Default::default(),
-            recovery_keys: (1, 0),
+            recovery_key_count: 1,
+            current_recovery_key: 0,
             days_behind: servers::BLACKOUT_DAYS * events.iter().filter(|event| **event == Event::Blackout).count(),
             is_last_backup_failed: false,
             is_restored: false,
@@ -181,7 +183,7 @@ impl Year {
             ("a patient is erased", !self.ledger.erased.is_empty()),
             (
                 "a disk needs a former paper",
-                self.disks.iter().flatten().any(|disk| disk.recovery_key != self.recovery_keys.1),
+                self.disks.iter().flatten().any(|disk| disk.recovery_key != self.current_recovery_key),
             ),
             ("the last backup failed", self.is_last_backup_failed),
             ("the network was restored", self.is_restored),
@@ -288,7 +290,7 @@ fn random_year_restores_or_reports_every_entry() {
             .pairs,
         );
     }
-    for pairs in Vec::from_iter(pairs).chunk_by(|one, next| one.0 == next.0) {
+    for pairs in Vec::from_iter(pairs).chunk_by(|(condition, _), (next, _)| condition == next) {
         println!("while {}: {}", pairs[0].0, Vec::from_iter(pairs.iter().map(|pair| pair.1.as_str())).join(", "));
     }
 }

@@ -140,7 +140,7 @@ impl Year {
 
     pub(super) fn rotate_keys(&mut self) {
         let absent = if self.off.contains("jardins") { "--absent jardins" } else { "" };
-        let recovery_key = format!("/media/paper{}", self.recovery_keys.0);
+        let recovery_key = format!("/media/paper{}", self.recovery_key_count);
         let mut rotating = self.site.spawn(
             &self.office,
             &format!("plantao keys rotate --recovery-file papel.txt --new-recovery-file {recovery_key} --yes {absent}"),
@@ -149,7 +149,8 @@ impl Year {
         self.runtime.block_on(self.people().confirm_rotation());
         rotating.expect_success();
         self.site.run(&self.office, &format!("cp {recovery_key} papel.txt"));
-        self.recovery_keys = (self.recovery_keys.0 + 1, self.recovery_keys.0);
+        self.current_recovery_key = self.recovery_key_count;
+        self.recovery_key_count += 1;
     }
 
     pub(super) fn steal_second_unit(&mut self) {

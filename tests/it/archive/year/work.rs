@@ -107,7 +107,7 @@ impl Year {
         let expected_text = self.site.run(&self.office, &format!("plantao backup attach /media/{disk}"));
         self.disks[disk] = Some(Disk {
             ledger: self.ledger.clone(),
-            recovery_key: self.recovery_keys.1,
+            recovery_key: self.current_recovery_key,
             provisional: self.provisional.clone(),
         });
         expected_text
