@@ -14,7 +14,7 @@ use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, ConnectOptions, Id};
 use plantao_node_local::local_cluster::checks::check_acknowledged_writes;
 use plantao_node_local::local_cluster::load::{LoadFixture, LoadOptions, WriteLedger, WriteLoad, WriteMix};
-use plantao_node_local::local_cluster::{ClusterOptions, Error, LocalCluster, Timers};
+use plantao_node_local::local_cluster::{Error, LocalCluster, Timers};
 use plantao_proto::public::v1;
 use plantao_synthetic::bench::ImageGenerator;
 use plantao_test_harness::command::{
@@ -102,8 +102,7 @@ struct PopulatedCluster {
 }
 
 async fn make(workspace: &Workspace) -> anyhow::Result<PopulatedCluster> {
-    let name = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let mut options = ClusterOptions::clinic(workspace.program.clone(), name, Timers::Lan);
+    let mut options = workspace.clinic_options(Timers::Lan)?;
     // Makes nodes take small snapshots early, and scrub every copy during the run.
     options.settings = ["raft.snapshot_entries=300", "chunks.scrub_interval=5s", "chunks.simulated_media=true"]
         .map(ToOwned::to_owned)

@@ -7,7 +7,7 @@
 
 use anyhow::Context;
 use plantao_client::ConnectOptions;
-use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Node, Timers};
+use plantao_node_local::local_cluster::{LocalCluster, Node, Timers};
 use plantao_synthetic::bench;
 use plantao_synthetic::bench::{BenchKind, BenchOptions};
 use plantao_test_harness::command::{
@@ -93,8 +93,7 @@ pub fn run(arguments: &CatchUpArgs) -> CommandRun<'_> {
 }
 
 async fn measure(arguments: &CatchUpArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
-    let name = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let options = ClusterOptions::clinic(workspace.program.clone(), name, Timers::Wan);
+    let options = workspace.clinic_options(Timers::Wan)?;
     let mut cluster = LocalCluster::create(&workspace.directory, &options).await?;
     let away =
         cluster.nodes().iter().position(|node| !node.spec().keyed).context("a network without an off-site node")?;

@@ -12,7 +12,7 @@ use crate::alternation::{
     CONNECTIONS, RunResult, SystemMedians, TargetedNodes, WARMUP, cpu_seconds, kind_label, medians, throughput_ratio,
 };
 use crate::etcd::{BenchOperation, Etcd};
-use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
+use plantao_node_local::local_cluster::{LocalCluster, Timers};
 use plantao_synthetic::bench::{BenchKind, BenchOptions};
 use plantao_test_harness::command::{
     CommandRun, CommonOptions, Workspace, exit_code, pass_or_fail, print_line, run_until_signal,
@@ -80,8 +80,7 @@ pub fn run(arguments: &CompareArgs) -> CommandRun<'_> {
 }
 
 async fn measure(arguments: &CompareArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
-    let cluster_name = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let options = ClusterOptions::clinic(workspace.program.clone(), cluster_name, arguments.timers);
+    let options = workspace.clinic_options(arguments.timers)?;
     let mut cluster = LocalCluster::create(&workspace.directory, &options).await?;
     let etcd = Etcd::start(&arguments.etcd, &workspace.directory.join("etcd"), &cluster).await?;
     etcd.populate_benchmark_keys().await?;

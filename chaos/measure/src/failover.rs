@@ -7,7 +7,7 @@ use crate::etcd::{Etcd, NoEtcd};
 use anyhow::Context;
 use plantao_client::ConnectOptions;
 use plantao_node_local::local_cluster::load::{LoadOptions, WriteLoad};
-use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
+use plantao_node_local::local_cluster::{LocalCluster, Timers};
 use plantao_test_harness::clinic::final_checks::FinalChecks;
 use plantao_test_harness::command::{
     CommandRun, CommonOptions, Workspace, exit_code, median_and_worst, millis, pass_or_fail, print_line,
@@ -82,8 +82,7 @@ pub fn run(arguments: &FailoverArgs) -> CommandRun<'_> {
 }
 
 async fn measure(arguments: &FailoverArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
-    let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let options = ClusterOptions::clinic(workspace.program.clone(), cluster, arguments.timers);
+    let options = workspace.clinic_options(arguments.timers)?;
     let mut local_cluster = LocalCluster::create(&workspace.directory, &options).await?;
     let cluster = local_cluster.connect(&ConnectOptions::default())?;
     let mut etcd = match Etcd::start(&arguments.etcd, &workspace.directory.join("etcd"), &local_cluster).await {

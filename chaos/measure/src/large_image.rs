@@ -5,7 +5,7 @@ use anyhow::{Context, bail};
 use plantao_client::images::{FileSource, ImageSource, digest};
 use plantao_client::{ConnectOptions, Id};
 use plantao_node_local::local_cluster::load::{LoadFixture, WriteMix};
-use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
+use plantao_node_local::local_cluster::{LocalCluster, Timers};
 use plantao_synthetic::bench::ImageGenerator;
 use plantao_test_harness::cli::CliRunner;
 use plantao_test_harness::command::{
@@ -70,8 +70,7 @@ pub fn run(arguments: &LargeImageArgs) -> CommandRun<'_> {
 
 async fn measure(arguments: &LargeImageArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let program = find_program(arguments.cli.as_deref(), "plantao", "--cli")?;
-    let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let options = ClusterOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
+    let options = workspace.clinic_options(Timers::Wan)?;
     let mut local_cluster = LocalCluster::create(&workspace.directory, &options).await?;
     let cluster = local_cluster.connect(&ConnectOptions::default())?;
     let fixture = LoadFixture::register(&cluster, WriteMix::Ordinary).await?;

@@ -120,9 +120,7 @@ async fn measure(arguments: &ManyChunksArgs, workspace: &Workspace) -> anyhow::R
         local_cluster.wait_until_settled().await?;
         local_cluster
     } else {
-        let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-        let options = ClusterOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
-        let options = ClusterOptions { settings: vec![simulated()], ..options };
+        let options = ClusterOptions { settings: vec![simulated()], ..workspace.clinic_options(Timers::Wan)? };
         LocalCluster::create(&workspace.directory, &options).await?
     };
     let connections = usize::try_from(arguments.clients)?.div_ceil(8);

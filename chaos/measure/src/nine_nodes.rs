@@ -14,7 +14,7 @@ use plantao_node_local::local_cluster::checks::{
     AcknowledgedWritesReport, OverlapReport, check_acknowledged_writes, find_overlaps,
 };
 use plantao_node_local::local_cluster::load::{LoadFixture, LoadOptions, WriteLedger, WriteLoad, WriteMix};
-use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, NodeSpec, Timers};
+use plantao_node_local::local_cluster::{LocalCluster, NodeSpec, Timers};
 use plantao_proto::admin::v1::{self as admin, MemberChange};
 use plantao_test_harness::cli::CliRunner;
 use plantao_test_harness::command::{
@@ -107,8 +107,7 @@ pub fn run(arguments: &NineNodesArgs) -> CommandRun<'_> {
 
 async fn measure(arguments: &NineNodesArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let cli = find_program(arguments.tool.as_deref(), "plantao", "--tool")?;
-    let cluster_name = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let options = ClusterOptions::clinic(workspace.program.clone(), cluster_name, arguments.timers);
+    let options = workspace.clinic_options(arguments.timers)?;
     let cluster = LocalCluster::create(&workspace.directory, &options).await?;
     let every = Duration::from_millis(arguments.every);
     let options = LoadOptions { work: WriteMix::Contended, every, in_flight_max: 512 };

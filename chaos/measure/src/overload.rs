@@ -14,7 +14,7 @@ use plantao_client::services::LOCAL;
 use plantao_client::{Cluster, ConnectOptions, Id};
 use plantao_net::transport::{ClientConnection, ClientTls, Credentials, CredentialsPaths, TlsVersions};
 use plantao_node_local::local_cluster::load::{LoadOptions, WriteLoad};
-use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
+use plantao_node_local::local_cluster::{LocalCluster, Timers};
 use plantao_proto::public::v1;
 use plantao_synthetic::bench;
 use plantao_synthetic::bench::{BenchKind, BenchOptions, ImageGenerator};
@@ -135,8 +135,7 @@ pub fn run(arguments: &OverloadArgs) -> CommandRun<'_> {
 }
 
 async fn measure(arguments: &OverloadArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
-    let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let options = ClusterOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
+    let options = workspace.clinic_options(Timers::Wan)?;
     let mut local_cluster = LocalCluster::create(&workspace.directory, &options).await?;
     let cluster = local_cluster.connect(&ConnectOptions::default())?;
     let load = WriteLoad::start(&cluster, &LoadOptions::default()).await?;

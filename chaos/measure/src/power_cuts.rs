@@ -7,7 +7,7 @@
 use anyhow::Context;
 use plantao_client::ConnectOptions;
 use plantao_node_local::local_cluster::load::{LoadOptions, WriteLoad, WriteMix};
-use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
+use plantao_node_local::local_cluster::{LocalCluster, Timers};
 use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, LostFilePolicy, create_scratch_store, replay};
 use plantao_node_store::crypto::RecoveryKey;
 use plantao_test_harness::clinic::final_checks::{self, FinalChecks};
@@ -107,8 +107,7 @@ impl LossyDiskCluster {
                 SetupError::Refused { command: "chaos power".to_owned(), stderr: format!("it needs {lack}") }.into()
             );
         }
-        let name = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-        let mut options = ClusterOptions::clinic(workspace.program.clone(), name, arguments.timers);
+        let mut options = workspace.clinic_options(arguments.timers)?;
         // Makes snapshots and archive runs small and frequent, so that cuts interrupt them too.
         options.settings = vec!["raft.snapshot_entries=700".to_owned(), "archive.interval=1s".to_owned()];
         let cluster = LocalCluster::create_empty(&workspace.directory, &options)?;

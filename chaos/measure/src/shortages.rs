@@ -12,7 +12,7 @@ use crate::cgroup::Cgroup;
 use anyhow::Context;
 use plantao_client::ConnectOptions;
 use plantao_node_local::local_cluster::load::{LoadOptions, WriteLoad};
-use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Node, Timers};
+use plantao_node_local::local_cluster::{LocalCluster, Node, Timers};
 use plantao_synthetic::bench;
 use plantao_synthetic::bench::{BenchKind, BenchOptions};
 use plantao_test_harness::clinic::final_checks::FinalChecks;
@@ -114,8 +114,7 @@ pub fn run(arguments: &ShortagesArgs) -> CommandRun<'_> {
 async fn measure(arguments: &ShortagesArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     // Fails early, before a cluster is created, if control groups are unavailable.
     drop((Cgroup::for_threads()?, Cgroup::for_memory("scarce")?));
-    let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let options = ClusterOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
+    let options = workspace.clinic_options(Timers::Wan)?;
     let mut local_cluster = LocalCluster::create(&workspace.directory, &options).await?;
     let cluster = local_cluster.connect(&ConnectOptions::default())?;
     let load = WriteLoad::start(&cluster, &LoadOptions::default()).await?;

@@ -15,7 +15,7 @@ use plantao_client::{AdminNode, Cluster, ConnectOptions};
 use plantao_node_local::local_cluster::load::{
     AcknowledgedWrite, LoadFixture, LoadOptions, ObjectKind, WriteLedger, WriteLoad, WriteMix,
 };
-use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
+use plantao_node_local::local_cluster::{LocalCluster, Timers};
 use plantao_synthetic::bench::ImageGenerator;
 use plantao_test_harness::command::{
     CommandRun, CommonOptions, Workspace, exit_code, median_and_worst, micros, millis, parse_bytes, pass_or_fail,
@@ -198,8 +198,7 @@ impl BandwidthLimitedCluster {
             burst: arguments.burst.clone(),
             latency: arguments.latency.clone(),
         };
-        let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-        let options = ClusterOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
+        let options = workspace.clinic_options(Timers::Wan)?;
         let virtual_network = VirtualNetwork::create(nth, 3, Some(&line))?;
         let mut local_cluster = LocalCluster::create_empty(&workspace.directory.join(name), &options)?;
         for (at, spec) in options.nodes.into_iter().enumerate() {

@@ -6,7 +6,7 @@ use crate::faults::bit_rot;
 use crate::faults::kinds::FaultKind;
 use crate::run::NetworkLayout;
 use anyhow::{Context, bail};
-use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Node, Timers};
+use plantao_node_local::local_cluster::{LocalCluster, Node, Timers};
 use plantao_test_harness::command::Workspace;
 use plantao_test_harness::machine::clocks;
 use plantao_test_harness::machine::disks::{self, LossyDisk, Tmpfs};
@@ -181,8 +181,7 @@ impl Testbed {
         capabilities: &FaultCapabilities,
         seed: u64,
     ) -> anyhow::Result<Self> {
-        let cluster_name = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-        let options = ClusterOptions::clinic(workspace.program.clone(), cluster_name, Timers::Wan);
+        let options = workspace.clinic_options(Timers::Wan)?;
         let directory = &workspace.directory;
         let empty = |cluster, virtual_network| Self {
             cluster,

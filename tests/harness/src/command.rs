@@ -2,6 +2,7 @@
 //! file. The measurements themselves are elsewhere.
 
 use anyhow::{Context, bail};
+use plantao_node_local::local_cluster::{ClusterOptions, Timers};
 use serde::Serialize;
 use std::future::Future;
 use std::io::Write;
@@ -50,6 +51,12 @@ impl Workspace {
     #[must_use]
     pub fn subdirectory(&self, name: &str) -> Self {
         Self { program: self.program.clone(), directory: self.directory.join(name), _temporary: None }
+    }
+
+    /// Returns the options of a cluster named `chaos`, with two units and an off-site node.
+    pub fn clinic_options(&self, timers: Timers) -> anyhow::Result<ClusterOptions> {
+        let name = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
+        Ok(ClusterOptions::clinic(self.program.clone(), name, timers))
     }
 }
 
