@@ -121,7 +121,7 @@ async fn measure(arguments: &CatchUpArgs, workspace: &Workspace) -> anyhow::Resu
     let ordinary = tokio::spawn(async move { bench::run_benchmark(&client, &later).await });
     let written_before = committed_index(&cluster).await?;
     let name = cluster.nodes()[away].name().to_owned();
-    let mut told = Instant::now();
+    let mut last_printed = Instant::now();
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
         let left = cluster.lag_by_node().await?.get(&name).copied();
@@ -130,8 +130,8 @@ async fn measure(arguments: &CatchUpArgs, workspace: &Workspace) -> anyhow::Resu
         }
         anyhow::ensure!(returned.elapsed() < CATCH_UP_MAX, "it has not caught up within {CATCH_UP_MAX:?}");
         anyhow::ensure!(cluster.crashed_nodes().is_empty(), "a node ended by itself");
-        if told.elapsed() > BURST_LENGTH {
-            told = Instant::now();
+        if last_printed.elapsed() > BURST_LENGTH {
+            last_printed = Instant::now();
             print_line(&format!("{:>9} entries behind", left.unwrap_or(behind)));
         }
     }

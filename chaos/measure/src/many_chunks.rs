@@ -133,17 +133,9 @@ async fn measure(arguments: &ManyChunksArgs, workspace: &Workspace) -> anyhow::R
     }
     let storing = started.elapsed();
     let copying = Instant::now();
-    let deadline = copying + COPIES_MAX;
-    let mut backlog = chunk_and_backlog_counts(&cluster).await?.1;
-    while backlog > 0 {
-        if Instant::now() > deadline {
-            bail!("{backlog} copies are still missing after {} s", COPIES_MAX.as_secs());
-        }
-        tokio::time::sleep(POLL_INTERVAL).await;
-        backlog = chunk_and_backlog_counts(&cluster).await?.1;
-    }
+    wait_for_empty_backlog(&cluster, copying + COPIES_MAX).await?;
     let copying = copying.elapsed();
-    let held = chunk_and_backlog_counts(&cluster).await?.0;
+    let (held, _) = chunk_and_backlog_counts(&cluster).await?;
     print_line(&format!(
         "{held} chunks on every node; {lacking} stored in {:.1} s, copied {:.1} s later",
         storing.as_secs_f64(),
@@ -207,6 +199,19 @@ async fn measure(arguments: &ManyChunksArgs, workspace: &Workspace) -> anyhow::R
     arguments.common.write_json(&figures)?;
     local_cluster.stop_all().await?;
     Ok(exit_code(figures.held))
+}
+
+async fn wait_for_empty_backlog(client: &Cluster, deadline: Instant) -> anyhow::Result<()> {
+    loop {
+        let (_, backlog) = chunk_and_backlog_counts(client).await?;
+        if backlog == 0 {
+            return Ok(());
+        }
+        if Instant::now() > deadline {
+            bail!("{backlog} copies are still missing after {} s", COPIES_MAX.as_secs());
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
 }
 
 /// Asks a unit for the smallest number of chunks that any node should hold, and for the missing receipts summed over all nodes.

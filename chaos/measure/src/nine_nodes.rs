@@ -161,6 +161,13 @@ struct ResizeRun {
     steps: Vec<MembershipStep>,
 }
 
+/// The node that a step kills.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Victim {
+    Leader,
+    Follower,
+}
+
 impl ResizeRun {
     async fn grow(&mut self) -> anyhow::Result<NodeConsistencyReport> {
         for name in &NAMES[VOTERS_FIRST..] {
@@ -168,21 +175,22 @@ impl ResizeRun {
         }
         let votes: Vec<_> =
             NAMES[VOTERS_FIRST..VOTERS_MOST].iter().map(|name| (*name, admin::Standing::Voter)).collect();
-        self.change_members_and_kill("two get votes", &votes, true, (NAMES.len(), VOTERS_MOST)).await?;
+        self.change_members_and_kill("two get votes", &votes, Victim::Leader, NAMES.len(), VOTERS_MOST).await?;
         // Pauses the load and lets requests in flight finish, so that only replication goes on during the check.
         self.load.set_paused(true);
         let ledger = wait_for_idle_load(&self.load).await?;
-        let found = check_all_nodes(&self.cluster, self.load.fixture(), &ledger, VOTERS_MOST).await?;
+        let report = check_all_nodes(&self.cluster, self.load.fixture(), &ledger, VOTERS_MOST).await?;
         self.load.set_paused(false);
-        Ok(found)
+        Ok(report)
     }
 
     async fn shrink(&mut self) -> anyhow::Result<()> {
         let fewer: Vec<_> =
             NAMES[VOTERS_FIRST..VOTERS_MOST].iter().map(|name| (*name, admin::Standing::Removed)).collect();
-        self.change_members_and_kill("both go, votes and all", &fewer, true, (NAMES.len() - 2, VOTERS_FIRST)).await?;
+        self.change_members_and_kill("both go, votes and all", &fewer, Victim::Leader, NAMES.len() - 2, VOTERS_FIRST)
+            .await?;
         let rest: Vec<_> = NAMES[VOTERS_MOST..].iter().map(|name| (*name, admin::Standing::Removed)).collect();
-        self.change_members_and_kill("the other four go", &rest, false, (VOTERS_FIRST, VOTERS_FIRST)).await
+        self.change_members_and_kill("the other four go", &rest, Victim::Follower, VOTERS_FIRST, VOTERS_FIRST).await
     }
 
     /// Adds a node with `plantao member add` and `plantaod join`, and kills the leader while the node is admitted.
@@ -195,12 +203,11 @@ impl ResizeRun {
         let token = token["join_token"]["token"].as_str().context("`member add` printed no token")?.to_owned();
         self.cluster.join_with_token(at, &token).await?;
         // The node has an id and is registered in the log, but no leader replicates to it yet.
-        let (killed, led) = self.kill_leader_or_follower(true).await?;
+        let (killed, led) = self.kill_leader_or_follower(Victim::Leader).await?;
         self.cluster.start(at).await?;
         self.cluster.write_node_list()?;
         self.leaders.update_nodes(&self.cluster)?;
-        let voters = VOTERS_FIRST;
-        self.wait_for_members(at + 1, voters).await?;
+        self.wait_for_members(at + 1, VOTERS_FIRST).await?;
         self.finish(started, format!("{name} joins"), killed, led).await
     }
 
@@ -209,8 +216,9 @@ impl ResizeRun {
         &mut self,
         what: &str,
         changes: &[(&str, admin::Standing)],
-        leader_dies: bool,
-        (members, voters): (usize, usize),
+        victim: Victim,
+        members: usize,
+        voters: usize,
     ) -> anyhow::Result<()> {
         let started = self.wait_for_writes_to_succeed().await?;
         let change = |(name, to): &(&str, admin::Standing)| {
@@ -235,7 +243,7 @@ impl ResizeRun {
                 Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
             }
         }
-        let (killed, led) = self.kill_leader_or_follower(leader_dies).await?;
+        let (killed, led) = self.kill_leader_or_follower(victim).await?;
         self.wait_for_members(members, voters).await?;
         for (name, to) in changes {
             if *to == admin::Standing::Removed {
@@ -269,8 +277,9 @@ impl ResizeRun {
         Ok(())
     }
 
-    /// Kills the leader if `leads`, and otherwise a follower among the first three voters.
-    async fn kill_leader_or_follower(&mut self, leads: bool) -> anyhow::Result<(usize, bool)> {
+    /// Kills the leader, or a follower among the first three voters.
+    async fn kill_leader_or_follower(&mut self, victim: Victim) -> anyhow::Result<(usize, bool)> {
+        let leads = victim == Victim::Leader;
         let leader = self.cluster.wait_for_leader().await?;
         let follows = (0..VOTERS_FIRST).find(|at| *at != leader && self.cluster.nodes()[*at].pid().is_some());
         let at = if leads { leader } else { follows.context("no follower runs")? };

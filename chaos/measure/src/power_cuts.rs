@@ -209,10 +209,10 @@ async fn measure(arguments: &PowerCutsArgs, workspace: &Workspace) -> anyhow::Re
         if (lie || nth % CHECK_EVERY == 0) && nth != arguments.times {
             let ledger = load.ledger();
             load.set_paused(true);
-            let found =
+            let reports =
                 final_checks::check_writes_on_each_node(&testbed.cluster, &client, load.fixture(), &ledger).await?;
             load.set_paused(false);
-            if found.values().any(|report| report.missing + report.different > 0) {
+            if reports.values().any(|report| report.missing + report.different > 0) {
                 print_line(&format!("{nth:>4}  writes are lost: no further cut"));
                 break;
             }

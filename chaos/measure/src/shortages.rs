@@ -163,18 +163,18 @@ async fn run_phase(
     let log = node.log_file().to_owned();
     let log_offset = fs::metadata(&log)?.len();
     let started_at = Instant::now();
-    let squeeze = ResourceLimit::impose(shortage, pid)?;
-    let mut wanting = start_load(cluster, node)?;
-    let mut fallen = Vec::new();
+    let resource_limit = ResourceLimit::impose(shortage, pid)?;
+    let mut extra_load = start_load(cluster, node)?;
+    let mut crashed = Vec::new();
     while started_at.elapsed() < length {
         tokio::time::sleep(POLL_INTERVAL).await;
-        fallen.extend(cluster.crashed_nodes());
+        crashed.extend(cluster.crashed_nodes());
     }
-    wanting.shutdown().await;
-    squeeze.lift()?;
-    fallen.extend(cluster.crashed_nodes());
-    let ended = fallen.contains(&at);
-    let others_ended = fallen.iter().filter(|it| **it != at).count();
+    extra_load.shutdown().await;
+    resource_limit.lift()?;
+    crashed.extend(cluster.crashed_nodes());
+    let ended = crashed.contains(&at);
+    let others_ended = crashed.iter().filter(|it| **it != at).count();
     let said = if ended { last_error_line(&log, log_offset)? } else { None };
     let restart_ms = if ended { Some(millis(cluster.start(at).await?)) } else { None };
     let over = Instant::now();
@@ -199,10 +199,10 @@ async fn run_phase(
 
 /// Starts clients that load the node, so that it needs more resources.
 fn start_load(cluster: &LocalCluster, node: &Node) -> anyhow::Result<JoinSet<()>> {
-    let mut wanting = JoinSet::new();
+    let mut extra_load = JoinSet::new();
     for _ in 0..SILENT_CONNECTIONS {
         let address = node.public_address();
-        wanting.spawn(async move {
+        extra_load.spawn(async move {
             loop {
                 if let Ok(mut stream) = TcpStream::connect(&address).await {
                     let mut nothing = [0];
@@ -220,11 +220,11 @@ fn start_load(cluster: &LocalCluster, node: &Node) -> anyhow::Result<JoinSet<()>
         warmup: Duration::ZERO,
         ..BenchOptions::new(BenchKind::Write)
     };
-    wanting.spawn(async move {
+    extra_load.spawn(async move {
         // The benchmark runs until it fails or the phase ends.
         let _ = bench::run_benchmark(&client, &options).await;
     });
-    Ok(wanting)
+    Ok(extra_load)
 }
 
 /// Returns the last error line in a node's log after byte offset `after`.

@@ -110,10 +110,10 @@ struct RetryAfterDeadline {
 fn single_node_client(cluster: &Cluster, nth: u64) -> Cluster {
     let addresses = cluster.addresses();
     let nth = usize::try_from(nth % addresses.len().max(1) as u64).unwrap_or(0);
-    let one =
+    let client =
         addresses.get(nth).and_then(|address| cluster.with_only_endpoint(address)).unwrap_or_else(|| cluster.clone());
-    let policy = RetryPolicy { pause_min: NO_RETRY_PAUSE, pause_max: NO_RETRY_PAUSE, ..one.policy().clone() };
-    one.with_policy(policy)
+    let policy = RetryPolicy { pause_min: NO_RETRY_PAUSE, pause_max: NO_RETRY_PAUSE, ..client.policy().clone() };
+    client.with_policy(policy)
 }
 
 /// One client of the workload.
