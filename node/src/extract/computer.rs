@@ -57,19 +57,19 @@ pub(super) fn write_restic_repository(
     let mut file = fs::File::options().write(true).create_new(true).mode(0o600).open(&password)?;
     writeln!(file, "{}", plain.computer_secrets(&computer)?.restic_password)?;
     let (repository, password) = (repository.display(), password.display());
-    let mut said = std::io::stdout();
+    let mut stdout = std::io::stdout();
     let restic = format!("restic --repo {repository} --password-file {password}");
-    writeln!(said, "{}", text!("server-files-of-written", written, name, repository))?;
+    writeln!(stdout, "{}", text!("server-files-of-written", written, name, repository))?;
     for snapshot in snapshots(plain.view(), &computer, None)? {
         let id = HEXLOWER.encode(&snapshot.id[..4]);
         let time = format_rfc3339(snapshot.stored_at.millis()).unwrap_or_default();
         if snapshot.is_complete {
-            writeln!(said, "{}", text!("server-last-complete-snapshot", id, time, restic))?;
+            writeln!(stdout, "{}", text!("server-last-complete-snapshot", id, time, restic))?;
             return Ok(incomplete);
         }
-        writeln!(said, "{}", text!("server-snapshot-of-incomplete", id, time))?;
+        writeln!(stdout, "{}", text!("server-snapshot-of-incomplete", id, time))?;
     }
-    writeln!(said, "{}", text!("server-no-snapshot-complete-next", restic))?;
+    writeln!(stdout, "{}", text!("server-no-snapshot-complete-next", restic))?;
     Ok(incomplete)
 }
 

@@ -165,24 +165,24 @@ impl ExtractArguments {
         let computers = computer::computer_names(&plain)?;
         let versions = if self.versions { VersionSelection::All } else { VersionSelection::Current };
         let walk = Extractor::new(plain, OutputFiles::create(&self.out, display_time_zone()?)?, chunks, versions);
-        let found = walk.run()?;
+        let summary = walk.run()?;
         let mut out = std::io::stdout();
-        let counts = found.counts;
+        let counts = summary.counts;
         let documents = counts.patients + counts.bookings + counts.records + counts.consents;
         writeln!(out, "{}", text!("server-documents-written", documents, out = self.out.display(), counts))?;
         writeln!(out, "{}", text!("server-copy-holds-what-happened-up", disk_date = convert::format_time(until)))?;
-        writeln!(out, "{}", text!("server-entries-of-audit-trail", trail_entries = found.audit_trail_entries))?;
-        if found.erased_patients > 0 {
-            writeln!(out, "{}", text!("server-patients-erased-or-no-key", erased_patients = found.erased_patients))?;
+        writeln!(out, "{}", text!("server-entries-of-audit-trail", trail_entries = summary.audit_trail_entries))?;
+        if summary.erased_patients > 0 {
+            writeln!(out, "{}", text!("server-patients-erased-or-no-key", erased_patients = summary.erased_patients))?;
         }
-        if found.without_label > 0 {
-            writeln!(out, "{}", text!("server-numbers-of-imported-patients", without_label = found.without_label))?;
+        if summary.without_label > 0 {
+            writeln!(out, "{}", text!("server-numbers-of-imported-patients", without_label = summary.without_label))?;
         }
-        if found.pending_items > 0 {
-            writeln!(out, "{}", text!("server-open-pending-items-in-pending", pending_items = found.pending_items))?;
+        if summary.pending_items > 0 {
+            writeln!(out, "{}", text!("server-open-pending-items-in-pending", pending_items = summary.pending_items))?;
         }
-        if found.held_items > 0 {
-            writeln!(out, "{}", text!("server-items-imports-held-back", held_items = found.held_items))?;
+        if summary.held_items > 0 {
+            writeln!(out, "{}", text!("server-items-imports-held-back", held_items = summary.held_items))?;
         }
         if !computers.is_empty() {
             writeln!(out, "{}", text!("server-backups-of-computers-left-out", computers = computers.join(", ")))?;
@@ -192,7 +192,7 @@ impl ExtractArguments {
         }
         writeln!(out, "{}", Phrase("server-left-out"))?;
         let (given_up, lost): (Vec<_>, Vec<_>) =
-            found.incomplete_images.into_iter().partition(|(_, is_given_up)| *is_given_up);
+            summary.incomplete_images.into_iter().partition(|(_, is_given_up)| *is_given_up);
         if !given_up.is_empty() {
             writeln!(out, "{}", text!("server-files-missing", count = given_up.len()))?;
         }

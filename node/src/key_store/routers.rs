@@ -24,18 +24,18 @@ impl KeyStore {
             return named.split_whitespace().map(str::to_owned).collect();
         }
         let neighbours = ArpEntries::from_file("/proc/net/arp").map(|all| all.0).unwrap_or_default();
-        let mut found = Vec::new();
+        let mut addresses = Vec::new();
         for gateway in default_routes().into_iter().map(|route| route.gateway) {
             match hardware_address(&neighbours, gateway) {
-                Some(address) if found.contains(&address) => {}
-                Some(address) => found.push(address),
+                Some(address) if addresses.contains(&address) => {}
+                Some(address) => addresses.push(address),
                 // The kernel sends an ARP request only when it has a packet to send, which is rare on a backup internet link.
                 None => {
                     drop(UdpSocket::bind("0.0.0.0:0").and_then(|socket| socket.send_to(&[], (gateway, DISCARD_PORT))))
                 }
             }
         }
-        found
+        addresses
     }
 }
 

@@ -73,16 +73,16 @@ pub(super) async fn run(arguments: &LockCommandArguments, console: Console) -> a
     plantao_node_store::crypto::process_protection::protect_process_memory()
         .context(Phrase("server-core-dumps-cannot-turned-off"))?;
     let config_file = std::path::absolute(&arguments.config)?;
-    let found = KeyStore::find(&config_file)?;
+    let existing_store = KeyStore::find(&config_file)?;
     let mut unit = ServerToLock { arguments, config: load_config(&config_file)?, config_file, console };
-    let key_store = || found.as_ref().context(NOT_LOCKED);
+    let key_store = || existing_store.as_ref().context(NOT_LOCKED);
     match &arguments.command {
         Some(Command::UnlockCode) => unit.enter_unlock_code(key_store()?),
         Some(Command::Add { file }) => unit.add_file_to_key_store(key_store()?, file),
         None if arguments.new_unlock_code => unit.replace_unlock_code(key_store()?),
         None if arguments.off => unit.turn_lock_off(key_store()?),
         None if arguments.key_drive_destroyed => unit.forget_key_drive(key_store()?),
-        None => unit.convert_to_locked(found).await,
+        None => unit.convert_to_locked(existing_store).await,
     }
 }
 

@@ -210,11 +210,11 @@ fn the_plan_uses_a_term_above_every_vote_and_names_the_dropped_nodes() {
     let survivor = survivor(&[1, 2, US], None);
     let early = ClusterTime::saturating_from_millis(10);
     let asked = |reason| RequestOrigin { operator: None, reason };
-    let made = plan_recovery(&survivor, &asked("fire"), early, &SystemEntropy).unwrap();
-    assert_eq!((made.term, made.incarnation, made.base), (10, 2, Some(id(7, 1, 918).into())));
-    let alone = offline::membership_in_payload(&made.payloads[0].clone().into()).unwrap().unwrap();
+    let planned = plan_recovery(&survivor, &asked("fire"), early, &SystemEntropy).unwrap();
+    assert_eq!((planned.term, planned.incarnation, planned.base), (10, 2, Some(id(7, 1, 918).into())));
+    let alone = offline::membership_in_payload(&planned.payloads[0].clone().into()).unwrap().unwrap();
     assert_eq!(alone.members, [member(US, "cofre")]);
-    let proposal = plantao_node_raft::consensus::log_store::proposal_in_payload(&made.payloads[1].clone().into())
+    let proposal = plantao_node_raft::consensus::log_store::proposal_in_payload(&planned.payloads[1].clone().into())
         .unwrap()
         .unwrap();
     let envelope = codec::decode_envelope(&proposal).unwrap();
@@ -228,11 +228,12 @@ fn the_plan_uses_a_term_above_every_vote_and_names_the_dropped_nodes() {
     // The actor has the node's role, which every program version knows, and the id of the operator who asked.
     let operator = ActorId::from_bytes([7; 16]);
     for by in [None, Some(operator)] {
-        let made =
+        let planned =
             plan_recovery(&survivor, &RequestOrigin { operator: by, reason: "fire" }, early, &SystemEntropy).unwrap();
-        let proposal = plantao_node_raft::consensus::log_store::proposal_in_payload(&made.payloads[1].clone().into())
-            .unwrap()
-            .unwrap();
+        let proposal =
+            plantao_node_raft::consensus::log_store::proposal_in_payload(&planned.payloads[1].clone().into())
+                .unwrap()
+                .unwrap();
         let actor = codec::decode_envelope(&proposal).unwrap().actor;
         assert_eq!((actor.role, actor.id == operator), (Role::Node, by.is_some()));
     }

@@ -86,11 +86,11 @@ impl Installation<'_> {
     ) -> anyhow::Result<Vec<Text>> {
         let (arguments, node) = (self.arguments, &config.node);
         let table: toml::Table = fs::read_to_string(file)?.parse()?;
-        let mut found = Vec::new();
+        let mut differences = Vec::new();
         for (key, value) in self.parse_set_flags()? {
             let (section, setting) = key.split_once('.').unwrap_or(("node", key));
             let stored = table.get(section).and_then(|section| section.get(setting));
-            found.extend(flag_difference(key, stored.map(ToString::to_string).unwrap_or_default(), Some(value)));
+            differences.extend(flag_difference(key, stored.map(ToString::to_string).unwrap_or_default(), Some(value)));
         }
         let is_set = |key: &str| self.parse_set_flags().is_ok_and(|all| all.iter().any(|(set, _)| *set == key));
         let address =
@@ -106,23 +106,24 @@ impl Installation<'_> {
             flag_difference("--keys", keys.display(), asked_keys.filter(|_| !is_set("slots.storage"))),
             web_app_host.and_then(|host| flag_difference("--page-host", host, arguments.web_app_host.as_ref())),
         ];
-        found.extend(flags.into_iter().flatten());
+        differences.extend(flags.into_iter().flatten());
         let is_unit = config.slots.root.is_some();
         if wanted.purpose.is_some_and(|purpose| (purpose == ServerRole::Unit) != is_unit) {
-            found.push(text!("install-other-purpose", is = if is_unit { "unit" } else { "off-site" }));
+            differences.push(text!("install-other-purpose", is = if is_unit { "unit" } else { "off-site" }));
         }
         if arguments.locking.explicit_choice().is_some_and(|lock| lock != self.key_store.is_some()) {
-            found.push(text!("install-other-lock", is = if self.key_store.is_some() { "locked" } else { "open" }));
+            differences
+                .push(text!("install-other-lock", is = if self.key_store.is_some() { "locked" } else { "open" }));
         }
         if let Some(roots) = &wanted.roots {
             let theirs = root_fingerprints(&fs::read(roots)?)?;
             let own = root_fingerprints(&fs::read(&config.tls.roots)?)?;
             // During a change of the root certificate, the two files share only one root.
             if !theirs.iter().any(|root| own.contains(root)) {
-                found.push(text!("install-ca-differs", file = roots.display()));
+                differences.push(text!("install-ca-differs", file = roots.display()));
             }
         }
-        Ok(found)
+        Ok(differences)
     }
 }
 

@@ -72,7 +72,7 @@ pub(super) async fn join_through_relay(
     let phrase = offer.needs_paper.then(|| obtain_recovery_key(recovery_file, why, console)).transpose()?;
     installation.decide_whether_to_lock(purpose, recovery_file)?;
     let config = installation.write_keys_and_draft_config(&invitation.name, &ports, purpose)?;
-    let found = match invitation.waits_for_inviter || temporary_relay.is_some() {
+    let reachability = match invitation.waits_for_inviter || temporary_relay.is_some() {
         true => CallbackResult::Reached,
         false => {
             call_back::request_call_back(
@@ -86,7 +86,7 @@ pub(super) async fn join_through_relay(
             .await
         }
     };
-    match found {
+    match reachability {
         CallbackResult::Reached | CallbackResult::Unknown { .. } => {}
         CallbackResult::NotReached { .. } if is_loopback(&ports.peer()) == is_loopback(&target.address) => {
             console.print_line(text!("install-calls-out-only", address = ports.peer()));

@@ -259,12 +259,12 @@ fn count_quarantined(chunks: &Path) -> anyhow::Result<u64> {
 
 /// Flips one bit in the middle of a file.
 fn flip_one_bit(file: &Path) -> anyhow::Result<()> {
-    let told = || format!("cannot change {}", file.display());
-    let open = OpenOptions::new().read(true).write(true).open(file).with_context(told)?;
-    let middle = open.metadata().with_context(told)?.len() / 2;
+    let failure = || format!("cannot change {}", file.display());
+    let open = OpenOptions::new().read(true).write(true).open(file).with_context(failure)?;
+    let middle = open.metadata().with_context(failure)?.len() / 2;
     let mut byte = [0];
-    open.read_exact_at(&mut byte, middle).with_context(told)?;
+    open.read_exact_at(&mut byte, middle).with_context(failure)?;
     byte[0] ^= 1;
-    open.write_all_at(&byte, middle).with_context(told)?;
-    open.sync_all().with_context(told)
+    open.write_all_at(&byte, middle).with_context(failure)?;
+    open.sync_all().with_context(failure)
 }

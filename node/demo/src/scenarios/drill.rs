@@ -35,12 +35,12 @@ pub(crate) async fn run_scenario(
         printer.print_detail(&say!(lang, "demo-restored", restored, live, what = name, rpo, rto));
     }
     let is_passed = drill.verdict() == DrillVerdict::Passed;
-    let said = if is_passed {
+    let verdict = if is_passed {
         say!(lang, "demo-drill-passed")
     } else {
         say!(lang, "demo-drill-failed", why = drill.failure_text())
     };
-    printer.print_detail(&said);
-    figures.record_claim("drill", is_passed, said);
+    printer.print_detail(&verdict);
+    figures.record_claim("drill", is_passed, verdict);
     Ok(())
 }

@@ -114,11 +114,11 @@ async fn import_clinic(
     let with_images = resident_bytes(cluster);
     let before_images = before_images.into_inner().unwrap_or_else(PoisonError::into_inner);
     let records = before_images.unwrap_or_else(|| with_images.clone());
-    let told = |resident: &ResidentBytes| {
+    let largest_and_list = |resident: &ResidentBytes| {
         let all = resident.iter().map(|(node, bytes)| format!("{node} {}", format_size(lang, *bytes)));
         (resident.values().copied().max().unwrap_or(u64::MAX), all.collect::<Vec<_>>().join(", "))
     };
-    let (most, all) = told(&records);
+    let (most, all) = largest_and_list(&records);
     let text = say!(lang, "demo-memory-with-records", sizes = all);
     printer.print_detail(&text);
     figures.record_goal(
@@ -127,7 +127,7 @@ async fn import_clinic(
         RESIDENT_MAX,
         say!(lang, "demo-with-goal", text, limit = format_size(lang, RESIDENT_MAX)),
     );
-    let (most, all) = told(&with_images);
+    let (most, all) = largest_and_list(&with_images);
     let text = say!(lang, "demo-memory-with-images", sizes = all);
     printer.print_detail(&text);
     let goal = say!(lang, "demo-with-goal", text, limit = format_size(lang, RESIDENT_WITH_IMAGES_MAX));
@@ -261,18 +261,19 @@ async fn inject_faults(
     printer.print_step(&say!(lang, "demo-load-end-step"));
     let (stage, ledger) = load.stop().await?;
     figures.load = LoadFigures::from(&ledger);
-    let it = &figures.load;
+    let writes = &figures.load;
     let [confirmed, bookings, records, retried, refused] =
-        [it.acknowledged, it.bookings, it.records, it.retried, it.refused].map(|count| printer.format_number(count));
+        [writes.acknowledged, writes.bookings, writes.records, writes.retried, writes.refused]
+            .map(|count| printer.format_number(count));
     let text = say!(lang, "demo-writes", confirmed, bookings, records, retried, refused);
     printer.print_detail(&format!(
         "{text}, {}",
-        say!(lang, "demo-open-writes", undecided = it.undecided, failed = it.failed)
+        say!(lang, "demo-open-writes", undecided = writes.undecided, failed = writes.failed)
     ));
-    if let Some(failure) = &it.first_failure {
+    if let Some(failure) = &writes.first_failure {
         printer.print_detail(&say!(lang, "demo-first-failure", why = printer.format_error(failure)));
     }
-    let decided = it.undecided == 0 && it.failed == 0;
+    let decided = writes.undecided == 0 && writes.failed == 0;
     figures.record_claim("every_write_decided", decided, say!(lang, "demo-all-decided", writes = text));
 
     printer.print_step(&say!(lang, "demo-check-step"));
@@ -319,19 +320,19 @@ async fn inject_faults(
         say!(lang, "demo-digests-equal", index = printer.format_number(first.applied_index)),
     );
     figures.digests = digests.iter().map(DigestFigures::from).collect();
-    let found = find_overlaps(client).await?;
+    let overlaps = find_overlaps(client).await?;
     let text = say!(
         lang,
         "demo-overlaps",
-        bookings = printer.format_number(found.appointments),
-        units = found.units,
-        professionals = found.practitioners,
-        rooms = found.rooms,
-        patients = found.patients
+        bookings = printer.format_number(overlaps.appointments),
+        units = overlaps.units,
+        professionals = overlaps.practitioners,
+        rooms = overlaps.rooms,
+        patients = overlaps.patients
     );
     printer.print_detail(&text);
-    figures.record_claim("nobody_booked_twice", found.passed(), text);
-    figures.overlaps = found;
+    figures.record_claim("nobody_booked_twice", overlaps.passed(), text);
+    figures.overlaps = overlaps;
     Ok(())
 }
 

@@ -194,17 +194,17 @@ mod tests {
     #[test]
     fn each_kind_of_double_booking_is_found_and_adjacent_bookings_are_not() {
         let first = appointment(0, 10, 1, 1, 1);
-        let found = |second: v1::Appointment| {
-            let found = count_overlaps(&[second, first.clone()]);
-            (found.practitioners, found.rooms, found.patients)
+        let overlaps_with = |second: v1::Appointment| {
+            let report = count_overlaps(&[second, first.clone()]);
+            (report.practitioners, report.rooms, report.patients)
         };
-        assert_eq!(found(appointment(10, 20, 1, 1, 1)), (0, 0, 0));
-        assert_eq!(found(appointment(9, 20, 1, 2, 2)), (1, 0, 0));
-        assert_eq!(found(appointment(-5, 20, 2, 1, 2)), (0, 1, 0));
-        assert_eq!(found(appointment(3, 4, 2, 2, 1)), (0, 0, 1));
+        assert_eq!(overlaps_with(appointment(10, 20, 1, 1, 1)), (0, 0, 0));
+        assert_eq!(overlaps_with(appointment(9, 20, 1, 2, 2)), (1, 0, 0));
+        assert_eq!(overlaps_with(appointment(-5, 20, 2, 1, 2)), (0, 1, 0));
+        assert_eq!(overlaps_with(appointment(3, 4, 2, 2, 1)), (0, 0, 1));
         let cancelled = v1::AppointmentState::Cancelled.into();
-        assert_eq!(found(v1::Appointment { state: cancelled, ..appointment(0, 10, 1, 1, 1) }), (0, 0, 0));
-        assert_eq!(found(v1::Appointment { encaixe: true, ..appointment(0, 10, 1, 1, 1) }), (0, 0, 1));
+        assert_eq!(overlaps_with(v1::Appointment { state: cancelled, ..appointment(0, 10, 1, 1, 1) }), (0, 0, 0));
+        assert_eq!(overlaps_with(v1::Appointment { encaixe: true, ..appointment(0, 10, 1, 1, 1) }), (0, 0, 1));
     }
 
     // A short booking can lie between a long one and the one that overlaps it, so comparing neighbours is not enough.

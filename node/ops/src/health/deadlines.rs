@@ -121,14 +121,14 @@ impl Deadlines {
             let days = i64::from(row.used_day) + i64::from(LEASE_DAYS) - i64::from(clock.day);
             let lapse_ms = row.days_left(&clock).and(clock.since).map(|today| today.millis() + days * DAY_MS);
             let end_ms = row.certificate.not_after.millis();
-            let one = match lapse_ms.filter(|ms| is_running && *ms < end_ms) {
+            let deadline = match lapse_ms.filter(|ms| is_running && *ms < end_ms) {
                 Some(ms) => {
                     ending(format!("lease-{serial:.8}.{}", row.used_day), ms, say!(lang, "deadline-lease", name))
                 }
                 None => ending(format!("certificate-{serial:.8}"), end_ms, say!(lang, "deadline-certificate", name)),
             };
-            if longest.get(name).is_none_or(|other| other.at_ms < one.at_ms) {
-                longest.insert(name.to_owned(), one);
+            if longest.get(name).is_none_or(|other| other.at_ms < deadline.at_ms) {
+                longest.insert(name.to_owned(), deadline);
             }
         }
         let mut all = Vec::from_iter(longest.into_values());

@@ -219,12 +219,12 @@ mod tests {
         now: Instant,
         answer: impl Fn(&str) -> Option<Result<(), SmtpRefusal>>,
     ) -> Vec<String> {
-        let mut made = Vec::new();
+        let mut attempted = Vec::new();
         attempts.sync_with_outbox(outbox, now);
         loop {
             let due = attempts.due_deliveries(&outbox.iter().collect::<Vec<_>>(), &mail(), now);
             if due.is_empty() {
-                return made;
+                return attempted;
             }
             for (delivery, _) in due {
                 let name = format!("{} {}", delivery.id, delivery.to);
@@ -232,7 +232,7 @@ mod tests {
                 if let Some(result) = answer(&name) {
                     attempts.end_attempt(&delivery, result, PAUSE, now);
                 }
-                made.push(name);
+                attempted.push(name);
             }
         }
     }

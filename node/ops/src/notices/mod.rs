@@ -127,28 +127,30 @@ impl Notices {
         current.into_iter().for_each(|topic| _ = seen.entry(topic).or_default());
         let mut due = Vec::new();
         for (topic, downtime) in seen {
-            let found = scan.troubles.get(topic);
+            let problem = scan.troubles.get(topic);
             let last = rows::incident(view, topic)?;
             let now = Instant::now();
             let quiet = if scan.muted.contains(topic) { Observation::Muted } else { Observation::Healthy };
             // After a lost majority the others get their time to come back: that silence was another incident.
-            downtime
-                .record(found.map_or(quiet, |found| Observation::Trouble(found.lasting.min(condition.lasting))), now);
+            downtime.record(
+                problem.map_or(quiet, |problem| Observation::Trouble(problem.lasting.min(condition.lasting))),
+                now,
+            );
             if let Some(ended) = last.as_ref().and_then(|last| last.ended) {
                 downtime
                     .forget_resolved_downtime(Duration::from_millis(self.now().millis().abs_diff(ended.millis())), now);
             }
-            let ago = found.map_or_else(
+            let ago = problem.map_or_else(
                 || downtime.all_clear_due(self.after, now),
-                |found| downtime.alarm_due(found.threshold, now),
+                |problem| downtime.alarm_due(problem.threshold, now),
             );
             let Some(since) = ago.filter(|_| is_ours(topic)).map(|ago| subtract_duration(self.now(), ago)) else {
                 continue;
             };
             if let Some((incident, mut notice)) =
-                self.next_incident(topic, last.as_ref(), found.map(|found| &found.trouble), since)
+                self.next_incident(topic, last.as_ref(), problem.map(|problem| &problem.trouble), since)
             {
-                if found.is_some() && !incident.is_relapse && downtime.is_intermittent(self.after) {
+                if problem.is_some() && !incident.is_relapse && downtime.is_intermittent(self.after) {
                     notice.body += say::INTERMITTENT;
                 }
                 due.push((last, incident, notice));

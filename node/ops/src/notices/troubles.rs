@@ -151,18 +151,18 @@ impl<'a> ProblemScan<'a> {
     /// A node's incidents end only when its claims hold again, and not when one cause gives way to another.
     fn add_failed_claims(&mut self, claims: &[JudgedClaim]) {
         let can_report = claims.iter().any(|one| one.claim == Claim::Mail && one.state.cause().is_none());
-        for one in claims {
-            let Some(cause) = one.finding().filter(|_| one.to_wire().status() != "limit") else { continue };
-            match (one.claim, &one.state) {
+        for judged in claims {
+            let Some(cause) = judged.finding().filter(|_| judged.to_wire().status() != "limit") else { continue };
+            match (judged.claim, &judged.state) {
                 (Claim::Mail, ClaimState::Fails(_)) if can_report => {
                     self.add_ongoing_problem(cause.topic(), &cause).threshold = mail_check::OUTAGE_TOLERANCE;
                 }
                 (Claim::Mail, _) => {
-                    self.mute_topic(MAIL_FAILS.finding_with([]).about_subject(one.node, &one.subject).topic())
+                    self.mute_topic(MAIL_FAILS.finding_with([]).about_subject(judged.node, &judged.subject).topic())
                 }
                 // A unit is back only when its staff reach it too.
                 (Claim::Saves | Claim::Reached, _) => {
-                    self.muted.extend(["silent", "failed"].map(|it| format!("{it}-{}", one.node)))
+                    self.muted.extend(["silent", "failed"].map(|it| format!("{it}-{}", judged.node)))
                 }
                 _ => {}
             }

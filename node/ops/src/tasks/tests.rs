@@ -13,8 +13,8 @@ fn counting_task_factory(
     runs_for: Duration,
     panics: bool,
 ) -> (Arc<AtomicU64>, impl FnMut() -> BoxFuture<'static, ()> + Send) {
-    let made = Arc::new(AtomicU64::new(0));
-    let counter = Arc::clone(&made);
+    let starts = Arc::new(AtomicU64::new(0));
+    let counter = Arc::clone(&starts);
     let make = move || -> BoxFuture<'static, ()> {
         counter.fetch_add(1, Ordering::Relaxed);
         Box::pin(async move {
@@ -22,7 +22,7 @@ fn counting_task_factory(
             assert!(!panics, "as the test wants");
         })
     };
-    (made, make)
+    (starts, make)
 }
 
 async fn is_pending(future: impl Future) -> bool {

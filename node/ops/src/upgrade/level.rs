@@ -121,8 +121,8 @@ impl Upgrades {
         let seen = self.requests.consensus().status();
         let address = |(node, row): &(NodeId, NodeRow)| (node.0, peer_address(&seen, *node, &row.description));
         let addresses = nodes.iter().map(address).collect();
-        let mut found = fetch_versions(addresses, self.local_identity, newest, &self.channels).await;
-        found.insert(
+        let mut versions = fetch_versions(addresses, self.local_identity, newest, &self.channels).await;
+        versions.insert(
             self.local_identity.node,
             NodeVersion {
                 version: PROGRAM_VERSION.to_owned(),
@@ -136,7 +136,7 @@ impl Upgrades {
             node,
             name: row.description.name,
             voter: standings.get(&node) == Some(&DesiredRole::Voter),
-            program: found.remove(&node.0),
+            program: versions.remove(&node.0),
         });
         Ok(UpgradeStatus {
             level: raised.as_ref().map_or(upgrade::LEVEL_FIRST, |row| row.level),

@@ -270,13 +270,14 @@ impl Replay<'_> {
         let keys = sources.archived_keys(if is_ancestor { catalogs } else { &[] })?;
         let erased = &sources.erasures().verified;
         let at = ClusterTime::saturating_from_millis(meta.last_time);
-        let found = keys.restore_keys(&self.store, (sources.cluster(), sources.root_key()), sources.erasures(), at)?;
-        if found.lost_key_count > 0 {
+        let restored_keys =
+            keys.restore_keys(&self.store, (sources.cluster(), sources.root_key()), sources.erasures(), at)?;
+        if restored_keys.lost_key_count > 0 {
             sources.record_loss(keys.unreadable);
-            sources.record_loss([text!("request-keys-of-patients", lost = found.lost_key_count)]);
+            sources.record_loss([text!("request-keys-of-patients", lost = restored_keys.lost_key_count)]);
         }
         let mut rows = Overlay::new(self.store);
-        rows.write(found.changes);
+        rows.write(restored_keys.changes);
         let (changes, erased) = privacy::erase_listed_patients(&rows, erased)?;
         rows.write(changes);
         let applied = EntryId { index: self.next_index(), ..meta.applied.unwrap_or_default() };
@@ -286,7 +287,7 @@ impl Replay<'_> {
             last_time: meta.last_time,
             ..StateBatch::default()
         })?;
-        Ok((erased, found.lost_key_count))
+        Ok((erased, restored_keys.lost_key_count))
     }
 }
 

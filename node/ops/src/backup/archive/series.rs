@@ -72,9 +72,9 @@ impl ArchiveSeries {
         // Damaged heads count too, because the next head must sort last.
         let numbers = ours().filter_map(|(_, path)| path.split_once("heads/")?.1.split('-').next()?.parse().ok());
         head.sequence = numbers.fold(head.sequence, u64::max);
-        let found = survey.catalogs.iter().find(|catalog| catalog.head.grant == head.grant);
+        let own_catalog = survey.catalogs.iter().find(|catalog| catalog.head.grant == head.grant);
         let (mut digests, mut sizes) = (BTreeMap::new(), FileSizes::new());
-        for (name, digest) in found.iter().flat_map(|catalog| &catalog.files) {
+        for (name, digest) in own_catalog.iter().flat_map(|catalog| &catalog.files) {
             digests.insert(*name, *digest);
             let entry = survey.entries.get(&format!("{folder}{}", name.path(digest)));
             sizes.extend(entry.map(|entry| (*name, entry.bytes)));
@@ -86,8 +86,8 @@ impl ArchiveSeries {
             ]
             .into(),
             head: Head {
-                until_ms: found.map_or(0, |catalog| catalog.head.until_ms),
-                erased: found.map(|catalog| catalog.head.erased.clone()).unwrap_or_default(),
+                until_ms: own_catalog.map_or(0, |catalog| catalog.head.until_ms),
+                erased: own_catalog.map(|catalog| catalog.head.erased.clone()).unwrap_or_default(),
                 ..head
             },
             // Each start writes all lists anew, which heals damaged ones.
@@ -103,7 +103,7 @@ impl ArchiveSeries {
             series.digests.keys().filter(|name| !series.sizes.contains_key(name)).copied().collect();
         missing.iter().for_each(|name| series.unlist_damaged(name));
         // A snapshot that a crash interrupted is large and useless, so its files are deleted.
-        if found.is_some_and(|catalog| catalog.lost_lists.is_empty()) && survey.damaged_heads.is_empty() {
+        if own_catalog.is_some_and(|catalog| catalog.lost_lists.is_empty()) && survey.damaged_heads.is_empty() {
             let is_left_over = |name: FileName| name.kind == FileKind::Snapshot && !series.sizes.contains_key(&name);
             let left_over = ours().filter(|(_, path)| FileName::parse(path).is_some_and(is_left_over));
             series.dropped = left_over.map(|(path, _)| path.clone()).collect();

@@ -150,18 +150,18 @@ fn judge_possession_answers(
     for (id, of) in answers {
         let reference = reference_proofs.get(id).copied().unwrap_or(ExpectedPossessionProof::Unknown);
         for (node, possession) in of {
-            let one = judged.entry(*node).or_default();
-            one.challenged_count += 1;
+            let tally = judged.entry(*node).or_default();
+            tally.challenged_count += 1;
             match (possession, reference) {
                 (PossessionAnswer::Proof(proof), ExpectedPossessionProof::Proof(reference)) if *proof == reference => {
-                    one.proved += 1
+                    tally.proved += 1
                 }
                 (PossessionAnswer::Proof(_), ExpectedPossessionProof::Proof(_) | ExpectedPossessionProof::NoBytes) => {
-                    one.refuted.insert(*id);
+                    tally.refuted.insert(*id);
                 }
-                (PossessionAnswer::None, _) => drop(one.missing.insert(*id)),
+                (PossessionAnswer::None, _) => drop(tally.missing.insert(*id)),
                 (PossessionAnswer::ReadFailed, _) | (PossessionAnswer::Proof(_), ExpectedPossessionProof::Unknown) => {
-                    one.unanswered += 1
+                    tally.unanswered += 1
                 }
             }
         }

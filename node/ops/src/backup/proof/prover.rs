@@ -255,7 +255,7 @@ impl ImageProver {
         while let Some(answer) = asking.join_next().await {
             let (node, answer) = answer.map_err(|_| ProveError::Interrupted)?;
             let registered = facts.nodes.get(&node).and_then(|known| known.store.as_ref());
-            let one = match (answer, registered) {
+            let inventory = match (answer, registered) {
                 (Ok(held), Some(store)) if held.incarnation == store.incarnation => {
                     self.find_missing_chunks(node, held, expected).await?
                 }
@@ -264,7 +264,7 @@ impl ImageProver {
                 }
                 (Err(_), _) => silent(),
             };
-            inventories.insert(node, one);
+            inventories.insert(node, inventory);
             on_progress(ProofProgress { step: ProofPhase::Held, done: inventories.len() as u64, total });
         }
         Ok(inventories)
@@ -401,22 +401,22 @@ fn holder_reports(
     let mut holder_reports = Vec::new();
     for (node, known) in &facts.nodes {
         let none = HolderInventory { answer: Some(HolderResponseKind::NoStore), ..HolderInventory::default() };
-        let one = inventories.get(node).unwrap_or(&none);
-        let answer = one.answer.unwrap_or(HolderResponseKind::Silent);
+        let inventory = inventories.get(node).unwrap_or(&none);
+        let answer = inventory.answer.unwrap_or(HolderResponseKind::Silent);
         let state = states.last.get(node);
-        let held = one.held.as_ref();
+        let held = inventory.held.as_ref();
         let partitions = || held.into_iter().flat_map(|held| &held.partitions);
         let check_age = partitions().map(|part| part.oldest_check_age).max().unwrap_or_default();
-        let of = expected.nodes.get(node);
+        let share = expected.nodes.get(node);
         match answer {
             HolderResponseKind::Silent => findings.add(FindingKind::Silent, *node, None, None),
             // A node that should hold nothing needs no directory.
-            HolderResponseKind::NoStore if of.is_some() || known.store.is_some() => {
+            HolderResponseKind::NoStore if share.is_some() || known.store.is_some() => {
                 findings.add(FindingKind::NoStore, *node, None, None);
             }
             HolderResponseKind::Answered | HolderResponseKind::Refuted | HolderResponseKind::NoStore => {}
         }
-        if one.challenged.unanswered > 0 && answer != HolderResponseKind::Silent {
+        if inventory.challenged.unanswered > 0 && answer != HolderResponseKind::Silent {
             findings.add(FindingKind::Silent, *node, None, None);
         }
         if check_age > options.check_age_max {
@@ -429,16 +429,16 @@ fn holder_reports(
             site: description.site.clone(),
             country: description.country.clone(),
             answer,
-            expected_chunks: of.map_or(0, |of| of.chunks),
-            expected_bytes: of.map_or(0, |of| of.bytes),
-            lost_chunks: one.lost,
-            awaited_chunks: one.awaited,
+            expected_chunks: share.map_or(0, |share| share.chunks),
+            expected_bytes: share.map_or(0, |share| share.bytes),
+            lost_chunks: inventory.lost,
+            awaited_chunks: inventory.awaited,
             held_chunks: partitions().map(|part| part.count).sum(),
             held_bytes: partitions().map(|part| part.bytes).sum(),
             check_age,
             bad: held.map_or(0, |held| held.bad),
-            challenged: one.challenged.challenged_count,
-            proved: one.challenged.proved,
+            challenged: inventory.challenged.challenged_count,
+            proved: inventory.challenged.proved,
             applied_index: state.map(|state| state.applied_index),
             state_check_age: state.map(|state| state.check_age).unwrap_or_default(),
             state_agrees: states.agreeing_nodes.contains(node),

@@ -38,19 +38,19 @@ pub(super) fn add_move_tasks(findings: &mut Vec<Finding>, requests: &Requests) -
         findings.extend((count > 0).then(|| RETIRED_PEOPLE.finding_with([slug, &count])));
         add_unticked_step(findings, view, RETIRED_THINGS.finding_with([slug]), row.retired_at.unwrap_or_default())?;
     }
-    for one in requests.consensus().status().members {
-        let node = NodeId(one.id);
-        let name = &one.member.name;
+    for member in requests.consensus().status().members {
+        let node = NodeId(member.id);
+        let name = &member.member.name;
         let home = rows::effective_served_unit(view, node)?;
         if let Some((_, unit)) = retired.iter().find(|(id, _)| Some(*id) == home) {
-            findings.push(RETIRED_SERVER.finding_with([&unit.slug, name]).about_subject(one.id, name));
+            findings.push(RETIRED_SERVER.finding_with([&unit.slug, name]).about_subject(member.id, name));
         }
         let (addresses, at) = ReplicatedFactTopic::WebAppAddress(node).read(view)?.unwrap_or_default();
         let Some((new, old)) = addresses.split_once(' ') else { continue };
         add_unticked_step(
             findings,
             view,
-            MOVED_BROWSERS.finding_with([name, &old, &new]).about_subject(one.id, name),
+            MOVED_BROWSERS.finding_with([name, &old, &new]).about_subject(member.id, name),
             at,
         )?;
         for row in
@@ -80,10 +80,10 @@ pub(crate) fn runbook_inventory(requests: &Requests) -> Result<Vec<String>, Erro
     let mut all = BTreeSet::new();
     all.extend(rows::cluster(view)?.map(|row| format!("Objeto: chave de recuperação nº {}", row.epoch)));
     all.extend(["Objeto: pendrive da autoridade certificadora", "Objeto: pendrive de reserva"].map(str::to_owned));
-    for one in requests.consensus().status().members {
-        let node = NodeId(one.id);
-        let name = &one.member.name;
-        let address = &one.member.peer_address;
+    for member in requests.consensus().status().members {
+        let node = NodeId(member.id);
+        let name = &member.member.name;
+        let address = &member.member.peer_address;
         let (web_app, _) = ReplicatedFactTopic::WebAppAddress(node).read(view)?.unwrap_or_default();
         let web_app = web_app
             .split_whitespace()
@@ -93,7 +93,7 @@ pub(crate) fn runbook_inventory(requests: &Requests) -> Result<Vec<String>, Erro
         all.insert(format!("Senha de root: {name}, nó {node}, em {address}{web_app}"));
         all.insert(format!(
             "Provedor: {} {name}",
-            if one.member.keyed { "internet e roteador de" } else { "servidor" }
+            if member.member.keyed { "internet e roteador de" } else { "servidor" }
         ));
         all.extend(
             lock::rows::lock(view, node)?
