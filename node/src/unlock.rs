@@ -228,7 +228,9 @@ fn operator_identity_of(key: &Path) -> Option<String> {
 /// Builds the client that asks the unlock servers. It needs nothing from inside the key store.
 pub(super) fn unlock_client(config: &Config, seed: &[u8; 32]) -> anyhow::Result<UnlockClient> {
     let cluster = NodeIdentity::load(&DataDir::new(&config.node.data_dir).identity_file())?.cluster_name;
-    Ok(UnlockClient(plantao_net::pki::locked_server_tls(seed, &cluster, &config.tls.roots, time_floor(config))?))
+    Ok(UnlockClient {
+        tls: plantao_net::pki::locked_server_tls(seed, &cluster, &config.tls.roots, time_floor(config))?,
+    })
 }
 
 pub(super) fn now_ms(config: &Config) -> i64 {

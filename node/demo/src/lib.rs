@@ -217,17 +217,19 @@ impl DemoDirectory {
 }
 
 /// Signals that end the demonstration.
-struct Interrupts([Signal; 3]);
+struct Interrupts {
+    signals: [Signal; 3],
+}
 
 impl Interrupts {
     fn new() -> std::io::Result<Self> {
         // SIGHUP is handled too: the nodes are not attached to the terminal, and would outlive it.
         let [a, b, c] = [SignalKind::interrupt(), SignalKind::terminate(), SignalKind::hangup()];
-        Ok(Self([signal(a)?, signal(b)?, signal(c)?]))
+        Ok(Self { signals: [signal(a)?, signal(b)?, signal(c)?] })
     }
 
     async fn wait_for_signal(&mut self) {
-        let [a, b, c] = &mut self.0;
+        let [a, b, c] = &mut self.signals;
         tokio::select! {
             _ = a.recv() => {}
             _ = b.recv() => {}

@@ -97,8 +97,9 @@ pub(super) fn start_web_apps(
     printer.print_line(&say!(printer.lang, "demo-in-browser"));
     for (nth, ((at, node), (http, https))) in units.iter().zip(&addresses).enumerate() {
         let next = (nth + 1) % units.len();
+        let ((next_at, _), (next_http, _)) = (units[next], &addresses[next]);
         // A web app is inside its unit, so without internet it cannot reach the other unit's node either.
-        let other_node = cluster.proxied_public_address(*at, units[next].0)?.to_string();
+        let other_node = cluster.proxied_public_address(*at, next_at)?.to_string();
         let mut command = Command::new(&program);
         command
             .arg("--dir")
@@ -108,7 +109,7 @@ pub(super) fn start_web_apps(
         command.args(["--node", &node.public_address(), "--node", &other_node, "--http", http, "--https", https]);
         // A node does not advertise a `localhost` address, and `plantao person reset` would then guess the port in its link.
         command.args(["--host", "127.0.0.1,localhost"]);
-        command.args(["--other-page", &format!("http://{}", addresses[next].0)]);
+        command.args(["--other-page", &format!("http://{next_http}")]);
         // The web app would create the same certificates itself a moment later.
         let key_pin = BrowserCertificates::open(&node.directory().join("web"), &[], SystemTime::now())?.key_pin()?;
         if printer.has_room {

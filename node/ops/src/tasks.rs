@@ -173,7 +173,9 @@ pub struct FailureCount {
 
 /// The failures of a node's tasks. Clones share their state.
 #[derive(Clone)]
-pub struct TaskFailures(Arc<FailureState>);
+pub struct TaskFailures {
+    shared: Arc<FailureState>,
+}
 
 struct FailureState {
     failed: Mutex<BTreeMap<Task, FailureCount>>,
@@ -191,18 +193,18 @@ impl Default for TaskFailures {
 
 impl TaskFailures {
     fn new(switch: Option<PanicSwitch>) -> Self {
-        Self(Arc::new(FailureState { failed: Mutex::default(), fatal: watch::Sender::new(None), switch }))
+        Self { shared: Arc::new(FailureState { failed: Mutex::default(), fatal: watch::Sender::new(None), switch }) }
     }
 
     /// Lists the tasks that failed within the last day, with their failure counts.
     pub fn recent_failures(&self) -> Vec<(Task, FailureCount)> {
-        let failed = self.0.failed.lock().unwrap_or_else(PoisonError::into_inner);
+        let failed = self.shared.failed.lock().unwrap_or_else(PoisonError::into_inner);
         failed.iter().filter(|(_, failed)| failed.last.elapsed() < WARN_FOR).map(|(task, of)| (*task, *of)).collect()
     }
 
     /// Waits until a task fails that the node cannot run without. Cancel safe.
     pub async fn fatal(&self) -> Task {
-        let mut fatal = self.0.fatal.subscribe();
+        let mut fatal = self.shared.fatal.subscribe();
         match fatal.wait_for(Option::is_some).await.map(|task| *task) {
             Ok(Some(task)) => task,
             // This cannot happen, because `self` owns the sender.
@@ -212,7 +214,7 @@ impl TaskFailures {
 
     fn record_failure(&self, task: Task) {
         metrics::count_task_failure(task.name());
-        let mut failed = self.0.failed.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut failed = self.shared.failed.lock().unwrap_or_else(PoisonError::into_inner);
         let times = failed.get(&task).map_or(0, |failed| failed.times) + 1;
         failed.insert(task, FailureCount { times, last: Instant::now() });
     }
@@ -282,7 +284,7 @@ async fn supervise(
     let mut pause = PAUSE_MIN;
     loop {
         let started_at = Instant::now();
-        if let Some(switch) = &report.0.switch {
+        if let Some(switch) = &report.shared.switch {
             run = switch.wrap(task, run);
         }
         let ended = panics::catch_panic(AssertUnwindSafe(run)).await;
@@ -319,7 +321,7 @@ async fn supervise(
                     reason,
                     "a background task failed, and the node cannot do without"
                 );
-                report.0.fatal.send_replace(Some(task));
+                report.shared.fatal.send_replace(Some(task));
                 return;
             }
         };

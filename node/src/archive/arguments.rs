@@ -97,17 +97,19 @@ pub(crate) fn parse_past_time(text: &str) -> Result<i64, String> {
 }
 
 /// Prints progress to standard error at intervals, so a short command prints none.
-pub(crate) struct ProgressPrinter(Cell<Instant>);
+pub(crate) struct ProgressPrinter {
+    printed_at: Cell<Instant>,
+}
 
 impl ProgressPrinter {
     pub(crate) fn new() -> Self {
-        Self(Cell::new(Instant::now()))
+        Self { printed_at: Cell::new(Instant::now()) }
     }
 
     #[expect(clippy::print_stderr, reason = "progress is no result")]
     pub(crate) fn print_if_due(&self, line: Text) {
-        if self.0.get().elapsed() >= PROGRESS_EVERY {
-            self.0.set(Instant::now());
+        if self.printed_at.get().elapsed() >= PROGRESS_EVERY {
+            self.printed_at.set(Instant::now());
             eprintln!("{}", Console::current().lang.say(line));
         }
     }

@@ -269,20 +269,22 @@ impl Foreign {
 
 /// A guard that, when dropped, gives the files that root created in a node's directory to the node's owner.
 #[derive(Debug)]
-pub(crate) struct ChownOnDrop(Option<(PathBuf, u32, u32)>);
+pub(crate) struct ChownOnDrop {
+    root_and_owner: Option<(PathBuf, u32, u32)>,
+}
 
 impl ChownOnDrop {
     /// Creates the guard for a command that opens a stopped node's directory, or fills an empty one.
     pub(crate) fn of(data: &DataDir) -> Self {
         let owner = fs::metadata(data.identity_file()).or_else(|_| fs::metadata(data.root()));
         let owner = owner.ok().filter(|identity| geteuid().is_root() && identity.uid() != 0);
-        Self(owner.map(|identity| (data.root().to_owned(), identity.uid(), identity.gid())))
+        Self { root_and_owner: owner.map(|identity| (data.root().to_owned(), identity.uid(), identity.gid())) }
     }
 }
 
 impl Drop for ChownOnDrop {
     fn drop(&mut self) {
-        let Some((root, user, group)) = self.0.take() else { return };
+        let Some((root, user, group)) = self.root_and_owner.take() else { return };
         let mut directories = vec![root];
         while let Some(directory) = directories.pop() {
             for entry in fs::read_dir(&directory).into_iter().flatten().flatten() {

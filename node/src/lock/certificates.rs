@@ -22,7 +22,9 @@ use std::time::{Duration, Instant, SystemTime};
 const START_TIME_MAX: Duration = Duration::from_secs(120);
 const NO_CLUSTER: Phrase = Phrase("server-locking-needs-server-node");
 
-pub(super) struct CertificateReplacer(CertificateAuthority);
+pub(super) struct CertificateReplacer {
+    ca: CertificateAuthority,
+}
 
 impl ServerToLock<'_> {
     pub(super) fn open_ca(&self) -> anyhow::Result<CertificateReplacer> {
@@ -33,15 +35,14 @@ impl ServerToLock<'_> {
             |path| if self.is_trial() { Ok(()) } else { check_file_off_server(path, self.config_and_data_paths()) };
         let ca = CertificateAuthority::open(&medium)?;
         if !ca.is_protected() {
-            return check(&medium).map(|()| CertificateReplacer(ca));
+            return check(&medium).map(|()| CertificateReplacer { ca });
         }
         let file = self.arguments.recovery_file.as_deref();
         file.map(check).transpose()?;
         let phrase = obtain_recovery_key(file, Phrase("server-ca-encrypted-and-needs-recovery").local(), self.console)?;
-        Ok(CertificateReplacer(CertificateAuthority::open_with_passphrase(
-            &medium,
-            Some(Passphrase::new(&phrase.to_text())),
-        )?))
+        Ok(CertificateReplacer {
+            ca: CertificateAuthority::open_with_passphrase(&medium, Some(Passphrase::new(&phrase.to_text())))?,
+        })
     }
 
     /// Returns the credentials that an installation creates: for the node, its web app, and the operator named after the node.
@@ -91,7 +92,7 @@ impl CertificateReplacer {
         for paths in unit.own_credentials()? {
             let key = KeyWithCsr::new(None)?;
             let signed =
-                self.0.sign_request(key.request_pem(), &self.renewal_request_for(&paths)?, SystemTime::now())?;
+                self.ca.sign_request(key.request_pem(), &self.renewal_request_for(&paths)?, SystemTime::now())?;
             with_retries(|| cluster.admit_certificate((&signed.record).into())).await.context(NO_CLUSTER)?;
             new.push((paths, key, signed));
         }
@@ -105,12 +106,12 @@ impl CertificateReplacer {
         replaced?;
 
         let known = with_retries(|| cluster.certificates()).await?.into_iter().filter_map(|known| known.certificate);
-        let issued = self.0.issued_certificates()?;
+        let issued = self.ca.issued_certificates()?;
         let mut former =
             BTreeMap::from_iter(issued.iter().map(Certificate::from).chain(known).map(|one| (one.serial.clone(), one)));
         let current = Vec::from_iter(new.iter().map(|(.., signed)| &signed.record).chain([&own]));
         // The installation's operator may have its key in another user's home, where this command has not found it.
-        let operator = LeafSpec::for_operator(self.0.cluster(), &unit.config.node.name.parse()?).identity.to_string();
+        let operator = LeafSpec::for_operator(self.ca.cluster(), &unit.config.node.name.parse()?).identity.to_string();
         let is_replaced = |identity: &String| current.iter().any(|record| record.identity == *identity);
         former.retain(|serial, one| {
             (one.identity == operator || is_replaced(&one.identity))
@@ -126,7 +127,7 @@ impl CertificateReplacer {
     fn renewal_request_for(&self, paths: &CredentialsPaths) -> anyhow::Result<LeafSpec> {
         let serial = Leaf::read(&paths.certificate)?.serial;
         let file = paths.certificate.display();
-        let record = self.0.issued_certificates()?.into_iter().find(|record| record.serial == serial);
+        let record = self.ca.issued_certificates()?.into_iter().find(|record| record.serial == serial);
         Ok(LeafSpec::from_record(&record.with_context(|| text!("server-ca-not-issued", file))?)?)
     }
 
@@ -134,14 +135,14 @@ impl CertificateReplacer {
     /// in this process.
     fn connect(&self, unit: &ServerToLock<'_>) -> anyhow::Result<(Cluster, IssuedCertificate)> {
         let node = Leaf::read(&unit.config.tls.certificate)?.identity;
-        ensure!(node.cluster() == self.0.cluster(), Phrase("server-ca-of-another-cluster"));
+        ensure!(node.cluster() == self.ca.cluster(), Phrase("server-ca-of-another-cluster"));
         let name = format!("lock-{}", node.node_id().unwrap_or_default()).parse()?;
         let memory = tempfile::tempdir_in("/dev/shm")?;
         let request =
-            LeafSpec { terms: CertificateTerms::default(), ..LeafSpec::for_operator(self.0.cluster(), &name) };
-        let issued = self.0.issue(&request, memory.path(), &name, SystemTime::now())?;
+            LeafSpec { terms: CertificateTerms::default(), ..LeafSpec::for_operator(self.ca.cluster(), &name) };
+        let issued = self.ca.issue(&request, memory.path(), &name, SystemTime::now())?;
         let context = Context {
-            cluster: self.0.cluster().to_string(),
+            cluster: self.ca.cluster().to_string(),
             endpoints: vec![local_address(unit.config.listen.public).to_string()],
             admin_endpoints: vec![local_address(unit.config.listen.admin).to_string()],
             ca: issued.roots,

@@ -10,15 +10,17 @@ use std::sync::Arc;
 /// The port is open only while a connection is needed, so no stale connection waits there and the installation can check the
 /// port. A stranger who connects first fails the handshake, because the invitation pins the node's certificate.
 pub(super) fn accepting_dialer(listener: SocketAddr) -> Network {
-    Network::Foreign(Arc::new(AcceptOnConnectSockets(listener)))
+    Network::Foreign(Arc::new(AcceptOnConnectSockets { listener }))
 }
 
-struct AcceptOnConnectSockets(SocketAddr);
+struct AcceptOnConnectSockets {
+    listener: SocketAddr,
+}
 
 impl SocketProvider for AcceptOnConnectSockets {
     fn connect<'a>(&'a self, _: &'a str) -> BoxedFuture<'a, io::Result<Box<dyn Socket>>> {
         Box::pin(async {
-            let (stream, _) = Network::System.listen(self.0).await?.accept().await?;
+            let (stream, _) = Network::System.listen(self.listener).await?.accept().await?;
             Ok(Box::new(stream) as Box<dyn Socket>)
         })
     }

@@ -292,7 +292,7 @@ impl App {
         .with(public::import(services.clone()))
         .with(public::batch(services.clone()))
         .with(public::program(services.clone()))
-        .with(public::privacy(PrivacyServices(services.clone())))
+        .with(public::privacy(PrivacyServices { clinic: services.clone() }))
         .with(public::oversight(PrivacyOfficerServices::new(services.clone(), notices.zone.clone())))
         .with(public::computer(computers))
         .with(public::repository(RepositoryServices(repositories)))

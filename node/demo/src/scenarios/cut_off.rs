@@ -62,7 +62,8 @@ pub(crate) async fn run_scenario(
     let text = say!(lang, "demo-provisional-accepted", unit = UNIT);
     printer.print_detail(&text);
     figures.record_claim("provisional_work_accepted", work.is_provisional, text);
-    let rival = book_request(register_patient(&outside, unit, "Rita Campos").await?.0, &slot)?;
+    let (rival_patient, _) = register_patient(&outside, unit, "Rita Campos").await?;
+    let rival = book_request(rival_patient, &slot)?;
     outside.book(rival.clone()).await?;
     printer.print_detail(&say!(lang, "demo-rival-booking", unit = OTHER_UNIT));
 

@@ -87,9 +87,8 @@ async fn check_off_site_copies(
     let (all, off_site) = loop {
         let images = all_images(client).await?;
         let protected = images.iter().filter(|image| image.status() == v1::ImageStatus::Protected).count();
-        let now = (images.len() as u64, protected as u64);
-        if now.0 == now.1 || started_at.elapsed() > OFF_SITE_MAX {
-            break now;
+        if protected == images.len() || started_at.elapsed() > OFF_SITE_MAX {
+            break (images.len() as u64, protected as u64);
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     };

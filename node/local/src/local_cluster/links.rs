@@ -24,7 +24,9 @@ const REFUSAL_PAUSE: Duration = Duration::from_millis(200);
 
 /// The nodes' processes, the links that are cut or delayed, and the connections open on each link.
 #[derive(Debug, Default)]
-pub struct LinkProxies(Mutex<LinksState>);
+pub struct LinkProxies {
+    state: Mutex<LinksState>,
+}
 
 /// The two ends that one proxy connects.
 #[derive(Clone, Debug)]
@@ -133,7 +135,7 @@ impl LinkProxies {
     }
 
     fn state(&self) -> MutexGuard<'_, LinksState> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -11,15 +11,17 @@ const SILENCE_MAX: Duration = Duration::from_secs(10);
 
 /// Clones share their state.
 #[derive(Clone, Default)]
-pub struct PluggedDisk(Arc<Mutex<Option<(Instant, ShowDiskRequest)>>>);
+pub struct PluggedDisk {
+    last_report: Arc<Mutex<Option<(Instant, ShowDiskRequest)>>>,
+}
 
 impl PluggedDisk {
     pub(crate) fn store_report(&self, last_report: ShowDiskRequest) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some((Instant::now(), last_report));
+        *self.last_report.lock().unwrap_or_else(PoisonError::into_inner) = Some((Instant::now(), last_report));
     }
 
     fn last_report(&self) -> ShowDiskRequest {
-        let last_report = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let last_report = *self.last_report.lock().unwrap_or_else(PoisonError::into_inner);
         last_report.filter(|(at, _)| at.elapsed() < SILENCE_MAX).map(|(_, last_report)| last_report).unwrap_or_default()
     }
 

@@ -25,7 +25,9 @@ const MESSAGE_BYTES_MAX: usize = 16 << 10;
 
 /// The mailboxes, keyed by the web app's public key, which stays the same when the web app gets a new certificate.
 #[derive(Clone, Default)]
-pub(super) struct CertificateMailboxes(Arc<Mutex<BTreeMap<Fingerprint, CertificateMailbox>>>);
+pub(super) struct CertificateMailboxes {
+    by_key: Arc<Mutex<BTreeMap<Fingerprint, CertificateMailbox>>>,
+}
 
 struct CertificateMailbox {
     expires_at: Instant,
@@ -68,7 +70,7 @@ impl CertificateMailboxes {
     }
 
     fn live_mailboxes(&self) -> MutexGuard<'_, BTreeMap<Fingerprint, CertificateMailbox>> {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.by_key.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|_, mailbox| mailbox.expires_at > Instant::now());
         all
     }

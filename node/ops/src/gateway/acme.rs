@@ -59,7 +59,7 @@ impl AcmeSession {
 
     /// Returns the name that the CA expects in CAA records, or the CA's host name if it states none.
     pub(super) async fn caa_identity(&self) -> anyhow::Result<String> {
-        let answer = self.http.0.get(&self.directory).send().await?.error_for_status()?;
+        let answer = self.http.client.get(&self.directory).send().await?.error_for_status()?;
         let host = answer.url().host_str().unwrap_or_default().to_owned();
         let directory: serde_json::Value = serde_json::from_slice(&read_body(answer).await?)?;
         ensure!(directory["newOrder"].is_string(), Phrase("service-answer-not-acme-directory"));
@@ -127,7 +127,7 @@ fn certificate_identifier(key: &GatewayCertificate) -> Option<CertificateIdentif
 pub(super) async fn probe_http_challenge(name: &str, port: u16, thumbprint: &str) -> anyhow::Result<()> {
     const TOKEN: &str = "plantao";
     let answer = AcmeHttpClient::new("")?
-        .0
+        .client
         .get(format!("http://{name}:{port}{}{TOKEN}", challenge::CHALLENGE_PATH))
         .send()
         .await?;
@@ -139,16 +139,20 @@ pub(super) async fn probe_http_challenge(name: &str, port: u16, thumbprint: &str
 }
 
 #[derive(Clone)]
-struct AcmeHttpClient(reqwest::Client);
+struct AcmeHttpClient {
+    client: reqwest::Client,
+}
 
 impl AcmeHttpClient {
     fn new(roots_pem: &str) -> anyhow::Result<Self> {
         let builder = transport::http::client(REQUEST_TIME_MAX).user_agent("plantao");
-        Ok(Self(builder.tls_certs_merge(reqwest::Certificate::from_pem_bundle(roots_pem.as_bytes())?).build()?))
+        Ok(Self {
+            client: builder.tls_certs_merge(reqwest::Certificate::from_pem_bundle(roots_pem.as_bytes())?).build()?,
+        })
     }
 
     async fn send(self, request: http::Request<BodyWrapper<Bytes>>) -> anyhow::Result<BytesResponse> {
-        let answer = self.0.execute(request.map(reqwest::Body::wrap).try_into()?).await?;
+        let answer = self.client.execute(request.map(reqwest::Body::wrap).try_into()?).await?;
         let (mut parts, ()) = http::Response::new(()).into_parts();
         (parts.status, parts.headers) = (answer.status(), answer.headers().clone());
         Ok(BytesResponse { parts, body: Box::new(Bytes::from(read_body(answer).await?)) })

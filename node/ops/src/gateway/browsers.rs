@@ -49,7 +49,9 @@ enum BrowserUse {
 
 /// The outages during which browsers have asked this node for admission, keyed by the browsers' home node.
 #[derive(Default)]
-pub(super) struct UnitOutages(BTreeMap<NodeId, UnitOutage>);
+pub(super) struct UnitOutages {
+    by_node: BTreeMap<NodeId, UnitOutage>,
+}
 
 struct UnitOutage {
     last_seen: Instant,
@@ -62,15 +64,15 @@ struct UnitOutage {
 impl UnitOutages {
     /// Returns the outage of `node` that is ongoing, or that ended less than [`ADMISSION_GRACE`] ago.
     fn ongoing_or_recent(&mut self, node: NodeId, is_down: bool) -> Option<&mut UnitOutage> {
-        self.0.retain(|_, outage| outage.last_seen.elapsed() <= ADMISSION_GRACE);
+        self.by_node.retain(|_, outage| outage.last_seen.elapsed() <= ADMISSION_GRACE);
         if is_down {
             let now = Instant::now();
-            self.0
+            self.by_node
                 .entry(node)
                 .or_insert(UnitOutage { last_seen: now, is_address_lost: false, logged_at: BTreeMap::new() })
                 .last_seen = now;
         }
-        self.0.get_mut(&node)
+        self.by_node.get_mut(&node)
     }
 }
 
@@ -160,7 +162,7 @@ impl Gateway {
             BrowserUse::NoOutage => return Ok(BrowserAdmissionVerdict::NotNeeded),
             BrowserUse::Logged => {}
             BrowserUse::Unlogged(_) => {
-                let _turn = self.0.admission_lock.lock().await;
+                let _turn = self.shared.admission_lock.lock().await;
                 // Another admission may have logged a use while this one waited for the lock.
                 if let BrowserUse::Unlogged(note) = use_state() {
                     self.propose_as_node(Command::NoteGatewayUse(note)).await?;
@@ -178,7 +180,7 @@ impl Gateway {
     }
 
     pub(super) async fn propose_as_node(&self, command: Command) -> Result<(), Error> {
-        propose_as_node(self.requests(), &self.0.parts.identity, command).await?.confirmed_version().map(drop)
+        propose_as_node(self.requests(), &self.shared.parts.identity, command).await?.confirmed_version().map(drop)
     }
 }
 

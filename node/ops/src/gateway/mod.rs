@@ -70,9 +70,11 @@ pub struct GatewayParts {
 
 /// This node's part in the gateway. Cheap to clone.
 #[derive(Clone)]
-pub struct Gateway(Arc<Inner>);
+pub struct Gateway {
+    shared: Arc<GatewayShared>,
+}
 
-pub struct Inner {
+pub struct GatewayShared {
     parts: GatewayParts,
     /// `None` while the gateway is closed.
     open_state: watch::Sender<Option<Arc<OpenGateway>>>,
@@ -108,19 +110,21 @@ impl Gateway {
     pub fn new(parts: GatewayParts) -> Self {
         let open_state = watch::Sender::new(None);
         let observations = Mutex::default();
-        Self(Arc::new(Inner {
-            parts,
-            open_state,
-            observations,
-            operator_lock: Default::default(),
-            admission_lock: Default::default(),
-            probe_now: Default::default(),
-        }))
+        Self {
+            shared: Arc::new(GatewayShared {
+                parts,
+                open_state,
+                observations,
+                operator_lock: Default::default(),
+                admission_lock: Default::default(),
+                probe_now: Default::default(),
+            }),
+        }
     }
 
     /// Runs the gateway's background work. Never returns.
     pub async fn run(self) {
-        if self.0.parts.is_unit {
+        if self.shared.parts.is_unit {
             tokio::join!(
                 self.poll_config_row(),
                 self.watch_web_app_fingerprint(),
@@ -134,12 +138,12 @@ impl Gateway {
     }
 
     pub(crate) fn requests(&self) -> &Requests {
-        &self.0.parts.requests
+        &self.shared.parts.requests
     }
 
     /// Returns the gateway's cached state, which is up to half a second old, or `None` if the gateway is closed.
     pub(crate) fn open_state(&self) -> Option<Arc<OpenGateway>> {
-        self.0.open_state.borrow().clone()
+        self.shared.open_state.borrow().clone()
     }
 
     /// Reads the gateway's current row, whether the gateway is open or closed.
@@ -167,20 +171,20 @@ impl Gateway {
             Some((secrets, key))
         };
         let is_same = known.as_ref().map(|known| &known.row) == row.as_ref();
-        let lacks_secrets = self.0.parts.is_unit && known.is_some_and(|known| known.secrets.is_none());
+        let lacks_secrets = self.shared.parts.is_unit && known.is_some_and(|known| known.secrets.is_none());
         if is_same && !lacks_secrets {
             return;
         }
         let open_state = row.map(|row| Arc::new(OpenGateway { secrets: secrets(&row), row }));
         let for_programs = open_state.as_ref().filter(|open_state| open_state.row.ports.programs != 0);
-        self.0
+        self.shared
             .parts
             .admissions
             .set_gateway_key(for_programs.and_then(|open_state| Some(open_state.secrets.as_ref()?.1.clone())));
-        self.0.open_state.send_replace(open_state);
+        self.shared.open_state.send_replace(open_state);
     }
 
     fn observations(&self) -> MutexGuard<'_, Observations> {
-        self.0.observations.lock().unwrap_or_else(PoisonError::into_inner)
+        self.shared.observations.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -12,7 +12,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(3);
 impl Gateway {
     pub(crate) fn own_gateway_self_checks(&self) -> SelfCheckFlags {
         let consensus = self.requests().consensus();
-        let condition = self.0.parts.outages.availability();
+        let condition = self.shared.parts.outages.availability();
         let writes = (condition.is_confirmed || condition.lasting < ELECTION_TIME_MAX)
             && !self.requests().keyring().is_sealed()
             && consensus.disk_fault(consensus.node()).is_none();
@@ -21,7 +21,7 @@ impl Gateway {
             (Sign::ServesOwnStaff, web_app.serves_staff),
             (Sign::ServesVisitors, writes && web_app.visitor_port != 0),
             (Sign::CanWrite, writes),
-            (Sign::ServesPrograms, writes && self.0.parts.accepts_api_tunnels),
+            (Sign::ServesPrograms, writes && self.shared.parts.accepts_api_tunnels),
             (Sign::ReachedGateway, self.observations().probe.reached_gateway),
         ];
         SelfCheckFlags::default().with(offers)

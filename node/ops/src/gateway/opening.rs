@@ -107,7 +107,7 @@ impl Gateway {
         operator: Actor,
         request: OpenGatewayRequest,
     ) -> Result<Option<String>, OpenGatewayError> {
-        let _turn = self.0.operator_lock.lock().await;
+        let _turn = self.shared.operator_lock.lock().await;
         let mut previous = self.check_and_load_gateway(&request).await?;
         let account = match &request.source {
             CertificateSource::Acme { directory, roots_pem, .. } => {
@@ -139,7 +139,7 @@ impl Gateway {
     }
 
     pub(crate) async fn close_gateway(&self, operator: Actor) -> Result<(), Error> {
-        let _turn = self.0.operator_lock.lock().await;
+        let _turn = self.shared.operator_lock.lock().await;
         self.requests().catch_up_committed().await?;
         let Some(row) = self.row()?.filter(|row| row.is_open) else { return Ok(()) };
         self.propose_config_row(operator, Row { is_open: false, ..row }).await

@@ -36,7 +36,7 @@ impl Gateway {
 
     /// Forwards each visitor's bytes to the web app, which terminates TLS.
     pub(super) async fn forward_visitors(&self) {
-        let mut visitors = self.0.parts.visitors.lock().await;
+        let mut visitors = self.shared.parts.visitors.lock().await;
         let mut open = JoinSet::new();
         while let Some(visitor) = visitors.recv().await {
             while open.try_join_next().is_some() {}

@@ -38,7 +38,7 @@ type VisitorConnection = (Stream, IpAddr);
 impl Gateway {
     /// Listens on the ports that the gateway's row names, and follows changes to them.
     pub(super) async fn listen_on_ports(&self) {
-        let mut gateway = self.0.open_state.subscribe();
+        let mut gateway = self.shared.open_state.subscribe();
         loop {
             let ports = gateway.borrow_and_update().as_ref().map(|open| open.row.ports);
             self.observations().bind_errors.clear();
@@ -118,7 +118,7 @@ impl Gateway {
 
     /// Binds the port, and retries until that succeeds. Returns `None` for port 0.
     async fn bind_with_retry(&self, port: u16) -> Option<Listener> {
-        let address = (port != 0).then(|| SocketAddr::new(self.0.parts.listen, port))?;
+        let address = (port != 0).then(|| SocketAddr::new(self.shared.parts.listen, port))?;
         loop {
             match Network::System.listen(address).await {
                 Ok(listener) => {
@@ -179,7 +179,7 @@ async fn forward_connection(
     let found = timeout(WAIT_MAX, serving_unit.wait_for(Option::is_some)).await?.ok().and_then(|node| *node);
     let node = found.ok_or(io::ErrorKind::NotConnected)?;
     let copying = async {
-        let mut unit = timeout(WAIT_MAX, gateway.0.parts.tunnels.open_stream_without_relay(node, to))
+        let mut unit = timeout(WAIT_MAX, gateway.shared.parts.tunnels.open_stream_without_relay(node, to))
             .await?
             .map_err(io::Error::other)?;
         if to == TunnelPort::Page {

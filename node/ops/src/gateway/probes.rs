@@ -33,7 +33,7 @@ pub(super) enum ProbeFault {
 
 impl Gateway {
     pub(super) async fn run_probes(&self) {
-        let mut gateway = self.0.open_state.subscribe();
+        let mut gateway = self.shared.open_state.subscribe();
         let mut failures = 0;
         let mut changed_at = Instant::now();
         let mut fingerprint = self.config_fingerprint();
@@ -63,7 +63,7 @@ impl Gateway {
             };
             tokio::select! {
                 () = sleep(pause) => {}
-                () = self.0.probe_now.notified(), if failures == 0 => {}
+                () = self.shared.probe_now.notified(), if failures == 0 => {}
                 _ = gateway.changed() => changed_at = Instant::now(),
                 // Probe again when the off-site node changes, because the new one may be behind a different firewall.
                 () = self.wait_for_config_change(fingerprint), if can_answer && open.is_some() => {}
@@ -75,7 +75,7 @@ impl Gateway {
     /// lasts.
     pub(super) async fn probe_gateway_is_unreachable(&self) -> bool {
         let Some(open) = self.open_state() else { return false };
-        self.0.probe_now.notify_one();
+        self.shared.probe_now.notify_one();
         !matches!(timeout(PROBE_TIME_MAX, fetch_certificate(&open.row.name, open.row.ports.browsers)).await, Ok(Ok(_)))
     }
 

@@ -29,7 +29,8 @@ const ADVICE_PAUSE_MIN: Duration = Duration::from_secs(60);
 
 pub(super) fn certificate_validity(key: &GatewayCertificate) -> (ClusterTime, ClusterTime) {
     let time = |seconds: i64| ClusterTime::saturating_from_millis(seconds.saturating_mul(1_000));
-    (time(key.validity.0), time(key.validity.1))
+    let (from, until) = key.validity;
+    (time(from), time(until))
 }
 
 /// Renewal is due with a third of the lifetime left, or earlier if the CA advises that, as it does for a revoked certificate.
@@ -54,7 +55,8 @@ impl Gateway {
     async fn renew_certificate_when_due(&self, open: &Arc<OpenGateway>, attempts: &mut u32) -> Option<()> {
         let validity = open.row.validity?;
         let (secrets, key) = open.secrets.as_ref()?;
-        let turn = TURN_MAX.min(Duration::from_millis(validity.1.millis().abs_diff(validity.0.millis()) / 18));
+        let (valid_from, valid_until) = validity;
+        let turn = TURN_MAX.min(Duration::from_millis(valid_until.millis().abs_diff(valid_from.millis()) / 18));
         let consensus = self.requests().consensus();
         let mut advice = None;
         let (mut ask_at, mut since) = (Instant::now(), Instant::now());
@@ -117,7 +119,7 @@ impl Gateway {
     }
 
     async fn propose_renewal(&self, renewal: RenewGateway) -> anyhow::Result<()> {
-        propose_as_node(self.requests(), &self.0.parts.identity, Command::RenewGateway(renewal))
+        propose_as_node(self.requests(), &self.shared.parts.identity, Command::RenewGateway(renewal))
             .await?
             .confirmed_version()?;
         self.requests().catch_up_committed().await?;

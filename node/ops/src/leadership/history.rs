@@ -23,12 +23,14 @@ const ATTEMPTS_MAX: u32 = 200;
 
 /// The operator and the reason behind a forced election, kept until this node leads. Clones share their state.
 #[derive(Clone, Default)]
-pub struct ForcedElectionAuthor(Arc<Mutex<Option<(Actor, String)>>>);
+pub struct ForcedElectionAuthor {
+    pending: Arc<Mutex<Option<(Actor, String)>>>,
+}
 
 impl ForcedElectionAuthor {
     /// Attributes the next term in which this node leads to this operator.
     pub(super) fn attribute_to(&self, actor: Actor, reason: &str) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some((actor, reason.to_owned()));
+        *self.pending.lock().unwrap_or_else(PoisonError::into_inner) = Some((actor, reason.to_owned()));
     }
 
     /// Forgets the operator, because this node was not elected.
@@ -37,7 +39,7 @@ impl ForcedElectionAuthor {
     }
 
     fn take_operator_and_reason(&self) -> Option<(Actor, String)> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).take()
+        self.pending.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
 }
 

@@ -27,7 +27,7 @@ kinds! {
 
 impl ServerLocks {
     pub(crate) fn check_all_locks(&self, status: &RaftStatus, findings: &mut Vec<Finding>) -> Result<(), ViewFault> {
-        let own = self.0.own_lock.borrow().clone();
+        let own = self.shared.own_lock.borrow().clone();
         if own.lacks_unlock_server {
             findings.push(NO_KEEPER.finding_with([]));
         }
@@ -47,8 +47,10 @@ impl ServerLocks {
             let name = &member.member.name;
             let Some(row) = lock(self.view(), unit)? else { continue };
             let orders = self.unlock_orders_of(unit)?;
-            let refusal =
-                self.0.state_file.with_state(|book| book.ledgers.get(&unit)?.refusal.as_deref().map(LockReason::named));
+            let refusal = self
+                .shared
+                .state_file
+                .with_state(|book| book.ledgers.get(&unit)?.refusal.as_deref().map(LockReason::named));
             let is_refused = refusal.is_some_and(|why| {
                 why == LockReason::SilentTooLong || (why == LockReason::OtherRouter && orders.has_router_changed())
             });

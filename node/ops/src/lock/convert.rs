@@ -24,7 +24,7 @@ impl ServerLocks {
 
     pub(super) fn peer_channel(&self, node: NodeId) -> anyhow::Result<Channel> {
         let member = self.requests().consensus().member(node.0).context("that node is not a member")?;
-        Ok(self.0.parts.channels.channel(node.0, &member.peer_address, Lane::Forward)?)
+        Ok(self.shared.parts.channels.channel(node.0, &member.peer_address, Lane::Forward)?)
     }
 
     pub(super) async fn send_unlock_orders(
@@ -34,7 +34,7 @@ impl ServerLocks {
         orders: &BTreeMap<NodeId, UnlockOrders>,
     ) -> anyhow::Result<Ledgers> {
         let request = v1::ShareLedgersRequest {
-            header: Some(self.0.parts.local_identity.header(to.0)),
+            header: Some(self.shared.parts.local_identity.header(to.0)),
             orders: minicbor::to_vec(orders)?.into(),
         };
         Ok(minicbor::decode(&rpc::call(channel, Request::new(request)).await?.ledgers)?)
@@ -50,14 +50,14 @@ impl ServerLocks {
     ) -> anyhow::Result<(bool, u32)> {
         let calling = rpc::call(member.channel(tls)?, Request::new(v1::FarewellRequest { has_closed: has_locked }));
         let answer = tokio::time::timeout(FAREWELL_TIME_MAX, calling).await??;
-        let local_identity = &self.0.parts.local_identity;
+        let local_identity = &self.shared.parts.local_identity;
         anyhow::ensure!(answer.cluster_id == local_identity.cluster.as_bytes()[..]);
         Ok((answer.removed_node_id == local_identity.node, answer.incarnation))
     }
 
     pub(super) async fn send_deposit(&self, to: NodeId, deposit: &DepositedUnlockSecret) -> anyhow::Result<()> {
         let request = v1::DepositRequest {
-            header: Some(self.0.parts.local_identity.header(to.0)),
+            header: Some(self.shared.parts.local_identity.header(to.0)),
             report: minicbor::to_vec(deposit)?.into(),
         };
         rpc::call(self.peer_channel(to)?, Request::new(request)).await?;
@@ -76,7 +76,7 @@ fn malformed_error<E>(_: E) -> Status {
 impl rpc::peer::KeeperService for ServerLocks {
     async fn farewell(&self, request: Request<v1::FarewellRequest>) -> Result<Response<v1::FarewellResponse>, Status> {
         let key = peer_identity(&request)?.leaf.key.as_bytes();
-        let local_identity = &self.0.parts.local_identity;
+        let local_identity = &self.shared.parts.local_identity;
         if !self.removal_confirmation_keys().unwrap_or_default().iter().any(|(_, posted)| posted == key) {
             return Err(Status::permission_denied("this node holds no unlock secret for that key"));
         }
@@ -114,7 +114,7 @@ impl rpc::peer::KeeperService for ServerLocks {
 
     async fn deposit(&self, request: Request<v1::DepositRequest>) -> Result<Response<v1::DepositResponse>, Status> {
         let unit = self
-            .0
+            .shared
             .parts
             .authorizer
             .authorize_call(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
@@ -128,7 +128,7 @@ impl rpc::peer::KeeperService for ServerLocks {
         &self,
         request: Request<v1::ShareLedgersRequest>,
     ) -> Result<Response<v1::ShareLedgersResponse>, Status> {
-        self.0
+        self.shared
             .parts
             .authorizer
             .authorize_call(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;

@@ -97,18 +97,20 @@ impl ServerLocks {
 
     async fn maintain_once(&self, tracker: &mut DepositTracker) -> anyhow::Result<()> {
         let Some(folder) = run_possibly_blocking(|| self.key_folder()) else {
-            self.0.own_lock.send_replace(OwnLockStatus::default());
+            self.shared.own_lock.send_replace(OwnLockStatus::default());
             return self.propose_own_lock_report(None).await;
         };
         let mut state = self.query_key_store(&folder, None).await?;
-        let tls = &self.0.parts.tls;
+        let tls = &self.shared.parts.tls;
         let cluster = tls.identity().cluster().to_string();
-        let client = UnlockClient(run_possibly_blocking(|| {
-            locked_server_tls(&state.seed, &cluster, &self.0.parts.roots, tls.time_floor().clone())
-        })?);
-        let key = *client.0.credentials().leaf().key.as_bytes();
+        let client = UnlockClient {
+            tls: run_possibly_blocking(|| {
+                locked_server_tls(&state.seed, &cluster, &self.shared.parts.roots, tls.time_floor().clone())
+            })?,
+        };
+        let key = *client.tls.credentials().leaf().key.as_bytes();
         // With `open_within` at 0, remove the slots at once, because an offline unlock server would not learn of the setting.
-        let is_code_only = self.0.parts.settings.open_within_ms() == Some(0);
+        let is_code_only = self.shared.parts.settings.open_within_ms() == Some(0);
         if is_code_only && !state.unlock_servers.is_empty() {
             state = self.query_key_store(&folder, Some("[]".to_owned())).await?;
         }
@@ -145,7 +147,7 @@ impl ServerLocks {
         let folder = folder.clone();
         let state =
             blocking(move || folder.call::<KeyStoreState>(&UnlockRequest::UnlockServers(unlock_servers))).await?;
-        self.0.own_lock.send_modify(|own| match &state {
+        self.shared.own_lock.send_modify(|own| match &state {
             Ok(state) => {
                 (own.fault, own.unlock_code_checked_ms) =
                     (state.fault.clone().map(Text::Literal), Some(state.unlock_code_checked_ms))
@@ -157,7 +159,7 @@ impl ServerLocks {
 
     async fn propose_own_lock_report(&self, own: Option<LockReport>) -> anyhow::Result<()> {
         if lock(self.view(), self.requests().node())?.map(|row| row.lock) != own {
-            propose_as_node(self.requests(), &self.0.parts.tls.identity(), Command::NoteLock(NoteLock(own)))
+            propose_as_node(self.requests(), &self.shared.parts.tls.identity(), Command::NoteLock(NoteLock(own)))
                 .await?
                 .confirmed_version()?;
         }
@@ -195,7 +197,7 @@ impl ServerLocks {
         if let Some((is_unit, unlock_server)) =
             others.into_iter().find(|(is_unit, unlock_server)| is_wanted(*is_unit) && is_due(unlock_server))
         {
-            let channel = unlock_server.channel(&self.0.parts.tls.client())?;
+            let channel = unlock_server.channel(&self.shared.parts.tls.client())?;
             let nothing = BTreeMap::new();
             if let Ok(Ok(_)) =
                 timeout(CALL_TIME_MAX, self.send_unlock_orders(channel, NodeId(unlock_server.node), &nothing)).await
@@ -212,11 +214,11 @@ impl ServerLocks {
     }
 
     async fn deposit_with_all(&self, client: &UnlockClient, state: &KeyStoreState, tracker: &mut DepositTracker) {
-        let open_within_ms = self.0.parts.settings.open_within_ms();
+        let open_within_ms = self.shared.parts.settings.open_within_ms();
         let mut supplying = Vec::new();
         for (unlock_server, secret) in &state.unlock_servers {
             let deposit = DepositedUnlockSecret {
-                key: *client.0.credentials().leaf().key.as_bytes(),
+                key: *client.tls.credentials().leaf().key.as_bytes(),
                 secret: Some(*secret),
                 routers: state.routers.clone(),
                 open_within_ms,
@@ -231,7 +233,7 @@ impl ServerLocks {
         }
         tracker.confirmed =
             join_all(supplying).await.into_iter().flatten().map(|one| (one.target.0.node, one)).collect();
-        self.0
+        self.shared
             .own_lock
             .send_modify(|own| own.lacks_unlock_server = tracker.confirmed.is_empty() && open_within_ms != Some(0));
     }

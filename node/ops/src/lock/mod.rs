@@ -69,9 +69,11 @@ pub struct LockParts {
 
 /// This node's part in locking, both for its own server and as an unlock server for others. Cheap to clone.
 #[derive(Clone)]
-pub struct ServerLocks(Arc<LocksInner>);
+pub struct ServerLocks {
+    shared: Arc<LocksShared>,
+}
 
-pub struct LocksInner {
+pub struct LocksShared {
     parts: LockParts,
     state_file: ledger_file::LockStateFile,
     /// The time of each locked server's last unlock request, for rate limiting.
@@ -92,29 +94,34 @@ impl ServerLocks {
                 .values()
                 .for_each(|one| parts.tls.server().admissions().admit_locked_server_key(one.key))
         });
-        Self(Arc::new(LocksInner {
-            parts,
-            state_file,
-            last_request_at: Mutex::default(),
-            own_lock: watch::Sender::default(),
-            has_left: false.into(),
-            posted_key_generation: u64::MAX.into(),
-        }))
+        Self {
+            shared: Arc::new(LocksShared {
+                parts,
+                state_file,
+                last_request_at: Mutex::default(),
+                own_lock: watch::Sender::default(),
+                has_left: false.into(),
+                posted_key_generation: u64::MAX.into(),
+            }),
+        }
     }
 
     pub(crate) fn requests(&self) -> &Requests {
-        &self.0.parts.requests
+        &self.shared.parts.requests
     }
 
     /// Returns this unlock server's e-mails that have not reached all recipients yet.
     pub(crate) fn unsent_notices(&self) -> Vec<Notice> {
-        self.0.state_file.with_state(|state_file| state_file.unsent.clone())
+        self.shared.state_file.with_state(|state_file| state_file.unsent.clone())
     }
 
     pub(crate) async fn mark_notice_sent(&self, id: &str) {
         // A write error can be ignored here, because other tasks report a failing disk.
-        let _ =
-            self.0.state_file.update_and_save(|state_file| state_file.unsent.retain(|notice| notice.id != id)).await;
+        let _ = self
+            .shared
+            .state_file
+            .update_and_save(|state_file| state_file.unsent.retain(|notice| notice.id != id))
+            .await;
     }
 
     /// Whether the server of `node` may still hold old keys. Returns `None` if that server has no lock.
@@ -123,7 +130,7 @@ impl ServerLocks {
     }
 
     pub(crate) fn identity(&self) -> Identity {
-        self.0.parts.tls.identity()
+        self.shared.parts.tls.identity()
     }
 
     /// Returns the name of `node`, even if it was removed.
@@ -136,16 +143,16 @@ impl ServerLocks {
     }
 
     fn key_folder(&self) -> Option<KeyFolder> {
-        self.0.parts.key_files.iter().find_map(|file| KeyFolder::of_key_file(file))
+        self.shared.parts.key_files.iter().find_map(|file| KeyFolder::of_key_file(file))
     }
 
     /// Whether a majority confirms that the rows are current.
     fn are_rows_current(&self) -> bool {
-        self.0.parts.outages.availability().is_confirmed
+        self.shared.parts.outages.availability().is_confirmed
     }
 
     /// Returns the clock's time, but never a time before the last one that a majority agreed on.
     fn now_ms(&self) -> i64 {
-        unix_ms(self.0.parts.tls.time_floor().raise_to_floor(system_time(self.requests().clock().now())))
+        unix_ms(self.shared.parts.tls.time_floor().raise_to_floor(system_time(self.requests().clock().now())))
     }
 }

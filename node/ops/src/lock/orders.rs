@@ -109,11 +109,11 @@ impl ServerLocks {
 
     /// Retries the orders that are not in the log yet.
     pub(super) async fn retry_unlogged_orders(&self) -> Result<(), Error> {
-        for unit in self.0.state_file.with_state(|book| Vec::from_iter(book.ledgers.keys().copied())) {
+        for unit in self.shared.state_file.with_state(|book| Vec::from_iter(book.ledgers.keys().copied())) {
             let orders = self.unlock_orders_of(unit)?;
             if lock(self.view(), unit)?.is_some_and(|row| row.order < orders.order) {
                 self.exchange_orders(&[unit], self.unlock_servers_of(unit)?.into_iter().collect()).await?;
-                self.propose_order(node_actor(&self.0.parts.tls.identity()), unit, orders).await;
+                self.propose_order(node_actor(&self.shared.parts.tls.identity()), unit, orders).await;
             }
         }
         Ok(())
@@ -164,7 +164,7 @@ impl ServerLocks {
         }
         orders.keys().try_for_each(|unit| self.unlock_orders_of(*unit).map(drop))?;
         self.merge_orders(orders.clone());
-        let mut ledgers = self.0.state_file.update_and_save(|book| book.ledgers.clone()).await?;
+        let mut ledgers = self.shared.state_file.update_and_save(|book| book.ledgers.clone()).await?;
         ledgers.retain(|unit, _| orders.contains_key(unit));
         Ok(ledgers)
     }
@@ -172,16 +172,19 @@ impl ServerLocks {
     /// Returns the orders about `unit`, merged from this node's stored state and the replicated rows.
     pub(crate) fn unlock_orders_of(&self, unit: NodeId) -> Result<UnlockOrders, ViewFault> {
         if let Some(row) = lock(self.view(), unit)? {
-            self.0
+            self.shared
                 .state_file
                 .with_state(|book| book.ledgers.entry(unit).or_default().adopt_logged_order(row.lock.key.0, row.order));
         }
-        Ok(self.0.state_file.with_state(|book| book.ledgers.get(&unit).map(|ledger| ledger.orders).unwrap_or_default()))
+        Ok(self
+            .shared
+            .state_file
+            .with_state(|book| book.ledgers.get(&unit).map(|ledger| ledger.orders).unwrap_or_default()))
     }
 
     fn merge_orders(&self, all: impl IntoIterator<Item = (NodeId, UnlockOrders)>) {
         let now_ms = self.now_ms();
-        self.0.state_file.with_state(|book| {
+        self.shared.state_file.with_state(|book| {
             all.into_iter()
                 .for_each(|(unit, orders)| book.ledgers.entry(unit).or_default().merge_orders(orders, now_ms))
         });

@@ -58,9 +58,9 @@ impl RemovalShutdown {
     pub async fn lock_stop_and_confirm(self, stop: impl Future<Output = bool>) {
         let folder = self.locks.key_folder();
         let closed = blocking(move || folder.map_or(Ok(()), |folder| folder.call(&UnlockRequest::Close))).await;
-        self.locks.0.has_left.store(true, Ordering::Relaxed);
+        self.locks.shared.has_left.store(true, Ordering::Relaxed);
         let is_web_app_told =
-            timeout(WEB_APP_LEARNS_WITHIN, self.locks.0.parts.web_apps.wait_for_web_app_calls()).await.is_ok();
+            timeout(WEB_APP_LEARNS_WITHIN, self.locks.shared.parts.web_apps.wait_for_web_app_calls()).await.is_ok();
         if !(stop.await && is_web_app_told && matches!(closed, Ok(Ok(())))) {
             return error!(what_now = "switch this computer off", "this removed computer may still be open");
         }
@@ -79,7 +79,7 @@ impl RemovalShutdown {
 
     /// Asks `member` about the removal, or else a newer node that has taken its address, as a new relay does.
     async fn ask_member_about_removal(&self, member: &UnlockServerAddress, has_locked: bool) -> Option<bool> {
-        let own = self.locks.0.parts.local_identity.incarnation;
+        let own = self.locks.shared.parts.local_identity.incarnation;
         if let Ok((is_removed, incarnation)) = self.locks.ask_if_removed(member, &self.tls, has_locked).await {
             return (incarnation >= own).then_some(is_removed);
         }
@@ -93,7 +93,7 @@ impl RemovalShutdown {
 
 impl ServerLocks {
     pub(crate) fn knows_of_own_removal(&self) -> bool {
-        self.0.has_left.load(Ordering::Relaxed)
+        self.shared.has_left.load(Ordering::Relaxed)
     }
 
     /// Keeps this node's farewell key posted, and returns when a member reports that this node was removed.
@@ -104,25 +104,25 @@ impl ServerLocks {
                 Ok(None) => {}
                 Err(error) => debug!(%error, "the question about a removal is repeated later"),
             }
-            let outage = Some(self.0.parts.outages.availability()).filter(|it| !it.is_confirmed);
+            let outage = Some(self.shared.parts.outages.availability()).filter(|it| !it.is_confirmed);
             sleep(outage.map_or(POLL_INTERVAL, |it| (it.lasting / 5).clamp(POLL_INTERVAL, ASK_INTERVAL_MAX))).await;
         }
     }
 
     async fn check_removal(&self) -> anyhow::Result<Option<RemovalShutdown>> {
-        let parts = &self.0.parts;
+        let parts = &self.shared.parts;
         let own = self.requests().node();
         let is_well = self.are_rows_current() && !is_removed(self.view(), own.0);
         let identity = parts.tls.identity();
-        if is_well && self.0.posted_key_generation.load(Ordering::Relaxed) == parts.tls.server().generation() {
+        if is_well && self.shared.posted_key_generation.load(Ordering::Relaxed) == parts.tls.server().generation() {
             return Ok(None);
         }
         // The farewell key derives from the node's private key, so the thief of a locked server cannot confirm anything.
         let this = self.clone();
         let generation = parts.tls.server().generation();
         let tls = blocking(move || {
-            let parts = &this.0.parts;
-            let cluster_name = this.0.parts.tls.identity().cluster().to_string();
+            let parts = &this.shared.parts;
+            let cluster_name = this.shared.parts.tls.identity().cluster().to_string();
             let seed =
                 blake3::derive_key("plantao 2027-01 farewell key", &Zeroizing::new(std::fs::read(&parts.tls_key)?));
             locked_server_tls(&seed, &cluster_name, &parts.roots, parts.tls.time_floor().clone())
@@ -132,7 +132,7 @@ impl ServerLocks {
             let key = HEXLOWER.encode(tls.credentials().leaf().key.as_bytes());
             ReplicatedFactTopic::FarewellKey(own).post(key.clone(), self.requests(), &identity).await?;
             if ReplicatedFactTopic::FarewellKey(own).read(self.view())?.is_some_and(|(posted, _)| posted == key) {
-                self.0.posted_key_generation.store(generation, Ordering::Relaxed);
+                self.shared.posted_key_generation.store(generation, Ordering::Relaxed);
             }
             return Ok(None);
         }
@@ -183,7 +183,7 @@ impl ServerLocks {
             .filter(has_left);
         if let Some(node) = node.filter(|_| has_locked) {
             ReplicatedFactTopic::LockConfirmed(node)
-                .post(HEXLOWER.encode(key), self.requests(), &self.0.parts.tls.identity())
+                .post(HEXLOWER.encode(key), self.requests(), &self.shared.parts.tls.identity())
                 .await?;
         }
         Ok(node)

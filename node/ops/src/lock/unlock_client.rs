@@ -32,7 +32,9 @@ impl UnlockServerAddress {
 }
 
 /// A client for unlock servers. It holds the only key that a locked server can use.
-pub struct UnlockClient(pub ClientTls);
+pub struct UnlockClient {
+    pub tls: ClientTls,
+}
 
 impl UnlockClient {
     /// Requests the secret from an unlock server. `attempt` must stay the same until the key store is unlocked.
@@ -56,7 +58,7 @@ impl UnlockClient {
         unlock_server: &UnlockServerAddress,
         request: UnlockRequest,
     ) -> Result<bytes::Bytes, LockReason> {
-        let channel = unlock_server.channel(&self.0).map_err(|_| LockReason::NoAnswer)?;
+        let channel = unlock_server.channel(&self.tls).map_err(|_| LockReason::NoAnswer)?;
         let Ok(Ok(answer)) = timeout(ANSWER_TIME_MAX, rpc::call(channel, tonic::Request::new(request))).await else {
             return Err(LockReason::NoAnswer);
         };

@@ -34,15 +34,15 @@ impl ServerLocks {
             let ran = std::mem::replace(&mut counted, Instant::now()).elapsed();
             let ran_ms = i64::try_from(ran.as_millis()).unwrap_or(i64::MAX);
             let now_ms = self.now_ms();
-            self.0.state_file.with_state(|state| {
+            self.shared.state_file.with_state(|state| {
                 state.ledgers.values_mut().for_each(|ledger| ledger.advance_offline_time(ran_ms, now_ms))
             });
             if self.destroy_stale_secrets() || saved.is_none_or(|at| at.elapsed() >= SAVE_EVERY) {
-                saved = self.0.state_file.save().await.ok().map(|()| Instant::now());
+                saved = self.shared.state_file.save().await.ok().map(|()| Instant::now());
             }
             // A read error can be ignored here, because unreadable rows stop the node.
             for (_, key) in self.removal_confirmation_keys().unwrap_or_default() {
-                self.0.parts.tls.server().admissions().admit_locked_server_key(key);
+                self.shared.parts.tls.server().admissions().admit_locked_server_key(key);
             }
             if let Err(error) = self.retry_unlogged_orders().await {
                 debug!(%error, "the orders about locked servers are logged later");
@@ -53,21 +53,21 @@ impl ServerLocks {
 
     /// Returns for how long after its last contact `unit` is unlocked automatically, by the settings that this node knows.
     pub(crate) fn open_within_ms(&self, unit: NodeId) -> Result<Option<i64>, ViewFault> {
-        let of_unit = self.0.state_file.with_state(|state| state.deposits.get(&unit)?.open_within_ms);
+        let of_unit = self.shared.state_file.with_state(|state| state.deposits.get(&unit)?.open_within_ms);
         let within_ms =
-            of_unit.into_iter().chain(self.0.parts.settings.open_within_ms()).min().unwrap_or(UNLOCK_WITHIN_MS);
+            of_unit.into_iter().chain(self.shared.parts.settings.open_within_ms()).min().unwrap_or(UNLOCK_WITHIN_MS);
         Ok(lock(self.view(), unit)?.filter(|row| !row.lock.unlock_servers.is_empty()).map(|_| within_ms))
     }
 
     /// Destroys the secrets of units that were removed or no longer use this unlock server. Returns whether there were any.
     fn destroy_stale_secrets(&self) -> bool {
-        let mut unwanted = self.0.state_file.with_state(|state| state.deposits.clone());
+        let mut unwanted = self.shared.state_file.with_state(|state| state.deposits.clone());
         unwanted.retain(|unit, deposit| {
             let is_over =
                 || self.are_rows_current() && self.is_unlock_server_of(*unit, deposit).is_ok_and(|keeps| !keeps);
             deposit.secret.is_some() && (is_removed(self.view(), unit.0) || is_over())
         });
-        self.0.state_file.with_state(|state| {
+        self.shared.state_file.with_state(|state| {
             let same = state.deposits.iter_mut().filter(|(unit, deposit)| unwanted.get(unit) == Some(deposit));
             same.for_each(|(_, deposit)| deposit.secret = None);
         });
@@ -89,11 +89,11 @@ impl ServerLocks {
     ) -> anyhow::Result<()> {
         ensure!(self.is_unlock_server_of(unit, &deposit)?, "this node is not registered as an unlock server yet");
         deposit.routers.truncate(ROUTERS_MAX);
-        deposit.secret.take_if(|_| self.0.parts.settings.open_within_ms() == Some(0));
+        deposit.secret.take_if(|_| self.shared.parts.settings.open_within_ms() == Some(0));
         let key = deposit.key;
         let name = self.name_of(unit);
         let now_ms = self.now_ms();
-        let taking = self.0.state_file.update_and_save(|state| {
+        let taking = self.shared.state_file.update_and_save(|state| {
             let former = state.deposits.remove(&unit).filter(|former| former.key == key);
             // Keep the former routers if the deposit only lacks some, because a missing router may just be restarting.
             if let Some(former) =
@@ -107,20 +107,20 @@ impl ServerLocks {
             state.deposits.insert(unit, deposit);
         });
         taking.await?;
-        self.0.parts.tls.server().admissions().admit_locked_server_key(key);
+        self.shared.parts.tls.server().admissions().admit_locked_server_key(key);
         Ok(())
     }
 
     /// Finds the deposit for `key`. A server that has rejoined has its key under two node ids, and the later id counts.
     pub(super) fn deposit_of(&self, key: &[u8; 32]) -> Option<(NodeId, DepositedUnlockSecret)> {
-        self.0.state_file.with_state(|state| {
+        self.shared.state_file.with_state(|state| {
             state.deposits.iter().rfind(|(_, one)| one.key == *key).map(|(unit, one)| (*unit, one.clone()))
         })
     }
 
     /// Rate-limits unlock requests. Returns whether `unit` may make one now.
     pub(super) fn admit_within_rate_limit(&self, unit: NodeId) -> bool {
-        let mut asked = self.0.last_request_at.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut asked = self.shared.last_request_at.lock().unwrap_or_else(PoisonError::into_inner);
         asked.retain(|_, at| at.elapsed() < ASK_PAUSE_MIN);
         !asked.contains_key(&unit) && asked.insert(unit, Instant::now()).is_none()
     }
@@ -151,11 +151,11 @@ impl ServerLocks {
             now_ms: self.now_ms(),
             is_member: !is_removed(self.view(), unit.0) && self.requests().consensus().member(unit.0).is_some(),
             is_running: answers.contains_key(&unit),
-            open_within_ms: self.0.parts.settings.open_within_ms(),
+            open_within_ms: self.shared.parts.settings.open_within_ms(),
         };
         let name = self.name_of(unit);
         let at = self.format_time(now.now_ms);
-        let deciding = self.0.state_file.update_and_save(|state| {
+        let deciding = self.shared.state_file.update_and_save(|state| {
             let ledger = state.ledgers.entry(unit).or_default();
             let (answer, is_new_event) = ledger.answer_unlock_call(deposit, call, now);
             let since = ledger
@@ -195,7 +195,7 @@ impl ServerLocks {
     }
 
     fn format_time(&self, at_ms: i64) -> String {
-        self.0
+        self.shared
             .parts
             .zone
             .local_time(ClusterTime::saturating_from_millis(at_ms))

@@ -9,13 +9,15 @@ use tonic::{Request, Response, Status};
 
 /// The clinic's public services, extended here by the one that reports on all nodes.
 #[derive(Clone)]
-pub struct PrivacyServices(pub PublicServices);
+pub struct PrivacyServices {
+    pub clinic: PublicServices,
+}
 
 impl std::ops::Deref for PrivacyServices {
     type Target = PublicServices;
 
     fn deref(&self) -> &PublicServices {
-        &self.0
+        &self.clinic
     }
 }
 

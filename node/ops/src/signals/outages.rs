@@ -193,18 +193,20 @@ impl OutageTracker {
 
 /// Changes the two files in order. The measurement waits only briefly for that, because the disk may be what hangs.
 #[derive(Default)]
-struct BackgroundWriter(Option<TaskHandle<()>>);
+struct BackgroundWriter {
+    running: Option<TaskHandle<()>>,
+}
 
 impl BackgroundWriter {
     /// Runs the write in the background, or skips it if an earlier change has not finished.
     async fn run_unless_busy(&mut self, change: impl FnOnce() + Send + 'static) {
         if self.is_idle().await {
-            self.0 = Some(blocking(change));
+            self.running = Some(blocking(change));
         }
     }
 
     async fn is_idle(&mut self) -> bool {
-        let Some(under_way) = &mut self.0 else { return true };
+        let Some(under_way) = &mut self.running else { return true };
         timeout(POLL_INTERVAL, under_way).await.is_ok()
     }
 }

@@ -11,7 +11,9 @@ type TaskStarts = BTreeMap<Task, (u64, Arc<Notify>)>;
 
 /// Makes the tasks of one node panic. Cheap to clone.
 #[derive(Clone, Default)]
-pub struct PanicSwitch(Arc<Mutex<TaskStarts>>);
+pub struct PanicSwitch {
+    starts: Arc<Mutex<TaskStarts>>,
+}
 
 impl PanicSwitch {
     /// Returns a report whose tasks this switch can kill.
@@ -44,6 +46,6 @@ impl PanicSwitch {
     }
 
     fn lock(&self) -> MutexGuard<'_, TaskStarts> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.starts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -27,7 +27,9 @@ const NUMBERS_MAX: u64 = 5_000_000;
 /// The patterns of the patient numbers that sources use, each with the highest number seen. A pattern is the prefix before the
 /// digits, and the minimum number of digits.
 #[derive(Default)]
-pub(super) struct PatientNumberPatterns(BTreeMap<(String, usize), u64>);
+pub(super) struct PatientNumberPatterns {
+    highest: BTreeMap<(String, usize), u64>,
+}
 
 impl PatientNumberPatterns {
     fn add_label(&mut self, label: &str) {
@@ -35,7 +37,7 @@ impl PatientNumberPatterns {
         if let Some(number) = digits.parse::<u64>().ok().filter(|number| *number < NUMBERS_MAX && !start.contains('#'))
         {
             let width = if digits.starts_with('0') { digits.len() } else { 1 };
-            let highest = self.0.entry((start.to_owned(), width)).or_default();
+            let highest = self.highest.entry((start.to_owned(), width)).or_default();
             *highest = number.max(*highest);
         }
     }
@@ -46,7 +48,7 @@ impl PatientNumberPatterns {
             let width = *width;
             (0..=highest + NUMBERS_BEYOND).map(move |number| format!("{start}{number:0width$}"))
         };
-        self.0.iter().flat_map(of_form).take(NUMBERS_MAX as usize)
+        self.highest.iter().flat_map(of_form).take(NUMBERS_MAX as usize)
     }
 }
 

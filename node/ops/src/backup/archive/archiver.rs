@@ -96,7 +96,9 @@ pub struct ArchiverDependencies {
 
 /// A handle to the archiving task. Cheap to clone.
 #[derive(Clone)]
-pub struct Archiver(Arc<Inner>);
+pub struct Archiver {
+    shared: Arc<ArchiverShared>,
+}
 
 /// The settings that the archiver needs.
 #[derive(Clone, Debug)]
@@ -111,7 +113,7 @@ pub struct ArchiverOptions {
     pub free_bytes_min: u64,
 }
 
-struct Inner {
+struct ArchiverShared {
     requests: Requests,
     identity: Arc<NodeIdentity>,
     snapshots: Arc<SnapshotStore>,
@@ -152,26 +154,28 @@ impl Archiver {
             started_at: None,
             mark: ArchiveMark::default(),
         };
-        Self(Arc::new(Inner {
-            input: ArchiveWriterSources { log, state: Arc::clone(requests.state()), revoked_file },
-            target: SeriesWriteOptions { directory: data_dir, free_bytes_min, signer: Arc::new(signer), entropy },
-            policy: RetentionPolicy { days: settings.days, bytes_max: settings.bytes_max },
-            interval: settings.interval,
-            status: watch::Sender::new(status),
-            pending_input: Mutex::default(),
-            wake: Notify::new(),
-            requests,
-            identity,
-            snapshots,
-            peers,
-        }))
+        Self {
+            shared: Arc::new(ArchiverShared {
+                input: ArchiveWriterSources { log, state: Arc::clone(requests.state()), revoked_file },
+                target: SeriesWriteOptions { directory: data_dir, free_bytes_min, signer: Arc::new(signer), entropy },
+                policy: RetentionPolicy { days: settings.days, bytes_max: settings.bytes_max },
+                interval: settings.interval,
+                status: watch::Sender::new(status),
+                pending_input: Mutex::default(),
+                wake: Notify::new(),
+                requests,
+                identity,
+                snapshots,
+                peers,
+            }),
+        }
     }
 
     /// Returns the status after the last run. If the archive has every committed entry, its last period extends to the last
     /// leader contact.
     pub fn status(&self) -> ArchiveStatus {
-        let mut status = self.0.status.borrow().clone();
-        let consensus = self.0.requests.consensus();
+        let mut status = self.shared.status.borrow().clone();
+        let consensus = self.shared.requests.consensus();
         if let (Some(last), Some(silence)) = (status.periods.last_mut(), consensus.time_since_leader_contact())
             && last.last >= consensus.status().committed_index
         {
@@ -183,35 +187,38 @@ impl Archiver {
 
     /// Opens the archive's directory as an `ArchiveLocation`.
     pub(crate) fn open_location(&self) -> Result<ArchiveLocation, plantao_net::archive::Error> {
-        ArchiveLocation::open_private(&self.0.target.directory)
+        ArchiveLocation::open_private(&self.shared.target.directory)
     }
 
     /// Returns the folder of this node's series within the archive's directory.
     pub(super) fn series_folder(&self) -> String {
-        let rotations = rows::cluster_signing_keys(&*self.0.input.state).unwrap_or_default();
-        ArchiveWritePermit::series_folder(self.0.identity.node.0, &self.signer_after_rotations(&rotations).public())
+        let rotations = rows::cluster_signing_keys(&*self.shared.input.state).unwrap_or_default();
+        ArchiveWritePermit::series_folder(
+            self.shared.identity.node.0,
+            &self.signer_after_rotations(&rotations).public(),
+        )
     }
 
     /// Each key rotation gives the node a new signing key, and with it a new series.
     fn signer_after_rotations(&self, rotations: &[ClusterSigningKeys]) -> Arc<Signer> {
-        let first = &self.0.target.signer;
+        let first = &self.shared.target.signer;
         rotations.last().map_or_else(|| Arc::clone(first), |last| Arc::new(first.derive(&last.after.0)))
     }
 
     /// Runs the archiver, and returns whether all key files are then from after key change number `key_changes`.
     pub async fn refresh_key_files(&self, key_changes: u64, wait_max: Duration) -> bool {
-        if self.0.status.borrow().state == ArchiveState::Disabled {
+        if self.shared.status.borrow().state == ArchiveState::Disabled {
             // Nothing replaces the files of an archive that was turned off, so the operator must remove them.
             let Ok(location) = self.open_location() else { return false };
             return location.list("archive").await.is_ok_and(|files| files.keys().all(|path| !path.contains("/keys/")));
         }
-        self.run_now(wait_max).await && self.0.status.borrow().key_changes >= key_changes
+        self.run_now(wait_max).await && self.shared.status.borrow().key_changes >= key_changes
     }
 
     /// Archives every entry that the cluster has committed. Returns whether that succeeded within `wait_max`.
     pub async fn flush(&self, wait_max: Duration) -> bool {
-        let requested_at_ms = self.0.requests.consensus().cluster_time().millis();
-        if let Ok(Ok(_)) = timeout(LEADER_WAIT_MAX, self.0.requests.catch_up_committed()).await {
+        let requested_at_ms = self.shared.requests.consensus().cluster_time().millis();
+        if let Ok(Ok(_)) = timeout(LEADER_WAIT_MAX, self.shared.requests.catch_up_committed()).await {
             self.pending_input().complete_ms = Some(requested_at_ms);
         }
         self.run_now(wait_max).await
@@ -220,8 +227,8 @@ impl Archiver {
     /// Archives every entry that this node has applied. Returns whether that succeeded within `wait_max`.
     pub async fn run_now(&self, wait_max: Duration) -> bool {
         let requested_at = Instant::now();
-        let mut status = self.0.status.subscribe();
-        self.0.wake.notify_one();
+        let mut status = self.shared.status.subscribe();
+        self.shared.wake.notify_one();
         let result =
             status.wait_for(|status| status.state == ArchiveState::Disabled || status.started_at >= Some(requested_at));
         matches!(timeout(wait_max, result).await, Ok(Ok(status)) if status.state == ArchiveState::Running)
@@ -236,12 +243,12 @@ impl Archiver {
     }
 
     fn pending_input(&self) -> std::sync::MutexGuard<'_, QueuedArchiverInput> {
-        self.0.pending_input.lock().unwrap_or_else(PoisonError::into_inner)
+        self.shared.pending_input.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Runs the archiving task until the node stops.
     pub async fn run(self) {
-        if self.0.status.borrow().state == ArchiveState::Disabled {
+        if self.shared.status.borrow().state == ArchiveState::Disabled {
             return std::future::pending().await;
         }
         let mut writer = None;
@@ -254,17 +261,17 @@ impl Archiver {
             }
             let state = self.publish_status(started_at, writer.as_ref(), result);
             tokio::select! {
-                () = sleep(if state == ArchiveState::Starting { START_RETRY_DELAY } else { self.0.interval }) => {}
-                () = self.0.wake.notified() => {}
+                () = sleep(if state == ArchiveState::Starting { START_RETRY_DELAY } else { self.shared.interval }) => {}
+                () = self.shared.wake.notified() => {}
                 () = self.wait_for_key_change(writer.as_ref()), if state == ArchiveState::Running => {}
-                () = self.0.snapshots.log_hold().snapshot_waiting() => {}
+                () = self.shared.snapshots.log_hold().snapshot_waiting() => {}
             }
         }
     }
 
     /// Completes soon after an erasure or a key rotation, because those must be archived without waiting for the interval.
     fn wait_for_key_change(&self, writer: Option<&ArchiveWriter>) -> impl Future<Output = ()> + use<> {
-        let state = Arc::clone(&self.0.input.state);
+        let state = Arc::clone(&self.shared.input.state);
         let known = writer.map(|writer| writer.key_changes);
         async move {
             sleep(START_RETRY_DELAY).await;
@@ -287,42 +294,42 @@ impl Archiver {
         let Some(writer) = writer else { return Ok(()) };
         if writer.series.periods().is_empty() {
             // The log must keep the entries that follow the first snapshot until they are archived.
-            self.0.snapshots.log_hold().keep_entries_after(0);
+            self.shared.snapshots.log_hold().keep_entries_after(0);
         }
-        if let Some(cluster) = rows::cluster(&*self.0.input.state).map_err(ArchiveWriteError::input)? {
-            writer.series.set_lineage(lineage::lineage_of(&cluster, self.0.identity.incarnation));
+        if let Some(cluster) = rows::cluster(&*self.shared.input.state).map_err(ArchiveWriteError::input)? {
+            writer.series.set_lineage(lineage::lineage_of(&cluster, self.shared.identity.incarnation));
         }
         writer
             .series
-            .set_image_count(rows::image_counters(&*self.0.input.state).map_err(ArchiveWriteError::input)?.images);
+            .set_image_count(rows::image_counters(&*self.shared.input.state).map_err(ArchiveWriteError::input)?.images);
         let pending_input = std::mem::take(&mut *self.pending_input());
         for name in &pending_input.damaged {
             writer.series.verify_reported_file(name).await?;
         }
-        writer.run(self.0.requests.clock().now().millis(), pending_input.complete_ms).await?;
+        writer.run(self.shared.requests.clock().now().millis(), pending_input.complete_ms).await?;
         self.save_mark(ArchiveMark { sequence: writer.series.head().sequence, ..self.mark() }).await;
         Ok(())
     }
 
     fn mark(&self) -> ArchiveMark {
-        self.0.status.borrow().mark
+        self.shared.status.borrow().mark
     }
 
     async fn save_mark(&self, mark: ArchiveMark) {
         if mark != self.mark() {
-            mark.write(&self.0.target.directory).await;
-            self.0.status.send_modify(|status| status.mark = mark);
+            mark.write(&self.shared.target.directory).await;
+            self.shared.status.send_modify(|status| status.mark = mark);
         }
     }
 
     async fn record_lost_files(&self) {
         warn!(code = "PLT-2330", "files of the archive were deleted; the archive goes on from what is left");
-        self.save_mark(ArchiveMark { lost_at_ms: self.0.requests.clock().now().millis(), ..self.mark() }).await;
+        self.save_mark(ArchiveMark { lost_at_ms: self.shared.requests.clock().now().millis(), ..self.mark() }).await;
     }
 
     /// Opens the archive for writing. Returns `None` until the node has the cluster's first rows and a grant.
     async fn open_writer(&self) -> Result<Option<ArchiveWriter>, ArchiveWriteError> {
-        let Inner { input, target, identity, peers, policy, .. } = &*self.0;
+        let ArchiverShared { input, target, identity, peers, policy, .. } = &*self.shared;
         // The order matters: if a rotation comes between the two reads, the first run notices it before it writes a head.
         let rotations = rows::cluster_signing_keys(&*input.state).map_err(ArchiveWriteError::input)?;
         let Some(recovery_slot) = rows::recovery_slot(&*input.state).map_err(ArchiveWriteError::input)? else {
@@ -345,7 +352,7 @@ impl Archiver {
         let is_current = |cluster_key: PublicKey| rotations.last().is_none_or(|last| last.after.0 == cluster_key.0);
         let Some(grant) = grant.filter(|grant| is_current(grant.cluster_key)) else { return Ok(None) };
         let mark = ArchiveMark::read(&target.directory).await;
-        self.0.status.send_modify(|status| status.mark = mark);
+        self.shared.status.send_modify(|status| status.mark = mark);
         let is_lost = mark.sequence > 0 && survey.catalogs.is_empty() && survey.damaged_heads.is_empty();
         if is_lost {
             self.record_lost_files().await;
@@ -382,17 +389,17 @@ impl Archiver {
         };
         let periods = series_folder.map(|series_folder| series_folder.periods().to_vec()).unwrap_or_default();
         match periods.last().filter(|_| state == ArchiveState::Running) {
-            Some(period) => self.0.snapshots.log_hold().keep_entries_after(period.last),
-            None => self.0.snapshots.log_hold().release_all_entries(),
+            Some(period) => self.shared.snapshots.log_hold().keep_entries_after(period.last),
+            None => self.shared.snapshots.log_hold().release_all_entries(),
         }
         let bytes = series_folder.map_or(0, |series_folder| series_folder.files().values().sum());
         metrics::record_archive_run(matches!(state, ArchiveState::Paused | ArchiveState::Failing), bytes);
         let head = series_folder.map(|series_folder| series_folder.head().clone());
-        let is_over_limit = bytes > self.0.policy.bytes_max;
+        let is_over_limit = bytes > self.shared.policy.bytes_max;
         let key_changes = writer.map_or(0, |writer| writer.key_changes);
         let started_at = Some(started_at);
         let mark = self.mark();
-        let previous = self.0.status.send_replace(ArchiveStatus {
+        let previous = self.shared.status.send_replace(ArchiveStatus {
             state,
             head,
             periods,

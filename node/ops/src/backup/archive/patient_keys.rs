@@ -53,9 +53,9 @@ pub(super) fn extract_keys_from_envelope(bytes: &[u8]) -> Result<(Vec<u8>, Vec<R
     }
     let mut taken = Vec::new();
     for (owner, key) in carried.into_iter().filter(|(owner, _)| owner.is_destroyable()) {
-        let row = (rows::data_key_row_key(owner), codec::encode_row(key));
-        *key = key_placeholder(key.clone(), &row.0, &row.1);
-        taken.push(row);
+        let (row_key, row) = (rows::data_key_row_key(owner), codec::encode_row(key));
+        *key = key_placeholder(key.clone(), &row_key, &row);
+        taken.push((row_key, row));
     }
     Ok((codec::encode_envelope(&envelope), taken))
 }

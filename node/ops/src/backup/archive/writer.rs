@@ -237,8 +237,9 @@ impl ArchiveWriter {
             let mut rows = rows.map_err(ArchiveWriteError::input)?;
             for row in &mut rows {
                 if let Some(key) = patient_keys::extract_key_from_row(row).map_err(ArchiveWriteError::input)? {
-                    digest::remove_row(&mut totals.content, &row.0, &key);
-                    digest::add_row(&mut totals.content, &row.0, &row.1);
+                    let (row_key, stripped) = &*row;
+                    digest::remove_row(&mut totals.content, row_key, &key);
+                    digest::add_row(&mut totals.content, row_key, stripped);
                 }
             }
             rows_left = rows_left.saturating_sub(rows.len() as u64);

@@ -39,7 +39,9 @@ const DRILL_TIME_MAX: Duration = Duration::from_millis(DRILL_MS_MAX as u64 * 3 /
 
 /// A handle to the drill task. Cheap to clone.
 #[derive(Clone)]
-pub struct Drills(Arc<Inner>);
+pub struct Drills {
+    shared: Arc<DrillsShared>,
+}
 
 /// The settings that drills need.
 #[derive(Clone, Debug)]
@@ -52,7 +54,7 @@ pub struct DrillOptions {
     pub free_bytes_min: u64,
 }
 
-struct Inner {
+struct DrillsShared {
     images: Images,
     sender: ArchiveSender,
     peers: ArchivePeers,
@@ -81,21 +83,23 @@ impl Drills {
         node: Actor,
     ) -> Self {
         let DrillOptions { settings, data_dir, free_bytes_min } = options.into();
-        Self(Arc::new(Inner {
-            images,
-            sender,
-            peers,
-            node,
-            settings,
-            data: DataDir::new(&data_dir),
-            free_bytes_min,
-            current: Mutex::default(),
-            wake: Notify::new(),
-        }))
+        Self {
+            shared: Arc::new(DrillsShared {
+                images,
+                sender,
+                peers,
+                node,
+                settings,
+                data: DataDir::new(&data_dir),
+                free_bytes_min,
+                current: Mutex::default(),
+                wake: Notify::new(),
+            }),
+        }
     }
 
     fn requests(&self) -> &Requests {
-        self.0.images.requests()
+        self.shared.images.requests()
     }
 
     /// Starts a drill and returns its number.
@@ -129,7 +133,7 @@ impl Drills {
         scenario: DrillScenario,
         backup: Option<BackupSource>,
     ) -> Result<u32, Error> {
-        let mut current = self.0.current.lock().await;
+        let mut current = self.shared.current.lock().await;
         let number = self
             .requests()
             .propose_once(actor, Command::BeginDrill(BeginDrill { scenario }))
@@ -139,7 +143,7 @@ impl Drills {
             file_stream.send_drill_number(number);
         }
         *current = Some(RunningDrill { number, scenario, backup });
-        self.0.wake.notify_one();
+        self.shared.wake.notify_one();
         Ok(number)
     }
 
@@ -147,7 +151,8 @@ impl Drills {
     async fn choose_reachable_copy(&self, requested_copy: Option<String>) -> Result<String, Error> {
         let copies = rows::archive_copies(self.requests().state())?.into_iter().map(|(_, row)| row);
         let attached = copies.max_by_key(|row| row.backed_up_at).map(|row| row.content.location);
-        let copy = requested_copy.or_else(|| self.0.settings.copy.clone()).or(attached).ok_or(Error::NoBackupCopy)?;
+        let copy =
+            requested_copy.or_else(|| self.shared.settings.copy.clone()).or(attached).ok_or(Error::NoBackupCopy)?;
         let name = copy.clone();
         let place = blocking(move || ArchiveLocation::open(&name))
             .await
@@ -166,7 +171,7 @@ impl Drills {
         self.remove_sandbox().await;
         loop {
             let (current, last) = {
-                let mut current = self.0.current.lock().await;
+                let mut current = self.shared.current.lock().await;
                 (current.take(), rows::drills(self.requests().state(), 1).unwrap_or_default().pop())
             };
             if let Some(current) = current {
@@ -178,16 +183,17 @@ impl Drills {
             }
             tokio::select! {
                 () = sleep(CHECK_INTERVAL) => {}
-                () = self.0.wake.notified() => {}
+                () = self.shared.wake.notified() => {}
             }
         }
     }
 
     async fn start_due_drill(&self) -> Option<()> {
-        let settings = &self.0.settings;
+        let settings = &self.shared.settings;
         let requests = self.requests();
-        let is_quiet_hour = self.0.images.peers().bandwidth().minute_of_day().minutes() / 60 == settings.hour;
-        if !settings.monthly || !is_quiet_hour || self.0.sender.archiver().status().state != ArchiveState::Running {
+        let is_quiet_hour = self.shared.images.peers().bandwidth().minute_of_day().minutes() / 60 == settings.hour;
+        if !settings.monthly || !is_quiet_hour || self.shared.sender.archiver().status().state != ArchiveState::Running
+        {
             return None;
         }
         // Catch up first, because another unit may just have run the due drill.
@@ -206,7 +212,7 @@ impl Drills {
             };
             if is_possible
                 && LatestDrillResults::from_drills(scenario, &drills).is_due(created_at, now)
-                && self.start_drill(self.0.node, scenario, None).await.is_ok()
+                && self.start_drill(self.shared.node, scenario, None).await.is_ok()
             {
                 return Some(());
             }
@@ -237,9 +243,9 @@ impl Drills {
     ) -> Result<Vec<DrillMeasurement>, DrillError> {
         let requests = self.requests().clone();
         let scenario = current.scenario;
-        let directory = self.0.data.drill_dir();
+        let directory = self.shared.data.drill_dir();
         let started_at = requests.consensus().cluster_time();
-        let images = self.0.images.clone();
+        let images = self.shared.images.clone();
         let stage = directory.join("stage");
         let preparing = blocking(move || {
             let requests = images.requests();
@@ -258,7 +264,7 @@ impl Drills {
         });
         let ((samples, chunks), stage) = preparing.await??;
 
-        let disaster = Disaster { sender: &self.0.sender, peers: &self.0.peers, stage };
+        let disaster = Disaster { sender: &self.shared.sender, peers: &self.shared.peers, stage };
         let started = Instant::now();
         let is_streamed = matches!(current.backup, Some(BackupSource::Streamed(_)));
         let (places, chunks_time) = disaster.stage_surviving_files(scenario, current.backup, &chunks).await?;
@@ -294,10 +300,10 @@ impl Drills {
     /// Completes when disk space or memory runs short, and returns the reason.
     async fn wait_for_resource_shortage(&self) -> Phrase {
         loop {
-            let directory = self.0.data.root().to_owned();
+            let directory = self.shared.data.root().to_owned();
             let (disk, memory) =
                 blocking(move || (free_bytes(&directory), memory::free_memory_percent())).await.unwrap_or_default();
-            if disk.is_some_and(|free| free < self.0.free_bytes_min) {
+            if disk.is_some_and(|free| free < self.shared.free_bytes_min) {
                 return Phrase("drill-needs-disk-space");
             }
             if memory.is_some_and(|percent| percent < MEMORY_PERCENT_MIN) {
@@ -308,7 +314,7 @@ impl Drills {
     }
 
     async fn remove_sandbox(&self) {
-        let directory = self.0.data.drill_dir();
+        let directory = self.shared.data.drill_dir();
         if let Ok(Err(error)) = blocking(move || std::fs::remove_dir_all(directory)).await
             && error.kind() != std::io::ErrorKind::NotFound
         {
@@ -318,7 +324,7 @@ impl Drills {
 
     /// Records the drill's result in the Raft log, and retries until the entry is committed.
     async fn record_result(&self, number: u32, measures: Result<Vec<DrillMeasurement>, DrillError>) {
-        let (rpo_goal_ms, rto_goal_ms) = (millis(self.0.settings.rpo_goal), millis(self.0.settings.rto_goal));
+        let (rpo_goal_ms, rto_goal_ms) = (millis(self.shared.settings.rpo_goal), millis(self.shared.settings.rto_goal));
         let meets_goals = |one: &DrillMeasurement| one.rpo_ms <= rpo_goal_ms && one.rto_ms <= rto_goal_ms;
         let (verdict, why, measures) = match measures {
             Ok(measures) if measures.iter().all(meets_goals) => (DrillVerdict::Passed, Text::default(), measures),
@@ -332,7 +338,7 @@ impl Drills {
         let result = DrillResult { verdict, finding, rpo_goal_ms, rto_goal_ms, measures, message };
         let propose = async || {
             let end = EndDrill::new(self.requests().state(), number, result.clone())?;
-            self.requests().propose_once(self.0.node, Command::EndDrill(end)).await
+            self.requests().propose_once(self.shared.node, Command::EndDrill(end)).await
         };
         while propose().await.is_err() {
             sleep(CHECK_INTERVAL).await;

@@ -114,11 +114,13 @@ struct FakeNode {
     incarnation: StoreIncarnation,
 }
 
-struct FakeChunkHolders(Mutex<BTreeMap<NodeId, FakeNode>>);
+struct FakeChunkHolders {
+    nodes: Mutex<BTreeMap<NodeId, FakeNode>>,
+}
 
 impl FakeChunkHolders {
     fn reachable_node(&self, node: NodeId) -> Result<FakeNode, PeerError> {
-        let change_node = self.0.lock().unwrap()[&node].clone();
+        let change_node = self.nodes.lock().unwrap()[&node].clone();
         if change_node.silent { Err(PeerError::Unreachable { node }) } else { Ok(change_node) }
     }
 }
@@ -220,13 +222,13 @@ impl ProofFixture {
             };
             (NodeId(node), change_node)
         });
-        let source = Arc::new(FakeChunkHolders(Mutex::new(change_node.into_iter().collect())));
+        let source = Arc::new(FakeChunkHolders { nodes: Mutex::new(change_node.into_iter().collect()) });
         let image_prover = ImageProver { state, holder_client: source.clone(), absent: Default::default() };
         Self { _home: home, image_prover, source, simulated: false, diverged: BTreeSet::new() }
     }
 
     fn change_node(&self, node: u64, change: impl FnOnce(&mut FakeNode)) {
-        change(self.source.0.lock().unwrap().get_mut(&NodeId(node)).unwrap());
+        change(self.source.nodes.lock().unwrap().get_mut(&NodeId(node)).unwrap());
     }
 
     async fn prove_images(&self) -> ProofReport {
@@ -236,7 +238,7 @@ impl ProofFixture {
             ..StateComparison::default()
         };
         for node in &members {
-            let change_node = self.source.0.lock().unwrap()[node].clone();
+            let change_node = self.source.nodes.lock().unwrap()[node].clone();
             let state = StateEvidence {
                 applied_index: 7,
                 content: [0; 32],

@@ -34,7 +34,7 @@ impl Claims {
         loop {
             // A read error can be ignored here, because unreadable rows stop the node.
             let holders = self.holders().unwrap_or_default();
-            let age_max = match self.0.files.last() {
+            let age_max = match self.shared.files.last() {
                 Some((_, last)) if last.holders != holders => Duration::ZERO,
                 Some((_, last)) if last.at_risk > 0 => rest,
                 _ => COUNT_EVERY,
@@ -45,8 +45,8 @@ impl Claims {
                 let count = move || Some(AtRiskCount { at_risk: at_risk(&*state, &holders).ok()?, holders });
                 blocking(count).await.ok()?
             };
-            let was_due = self.0.files.last().is_none_or(|(age, _)| age > age_max);
-            self.0.files.refresh(age_max, counting).await;
+            let was_due = self.shared.files.last().is_none_or(|(age, _)| age > age_max);
+            self.shared.files.refresh(age_max, counting).await;
             if was_due {
                 rest = started_at.elapsed() * PAUSE_FACTOR;
             }
@@ -58,7 +58,7 @@ impl Claims {
         let sites =
             BTreeSet::from_iter(ChunkHolders::read(self.requests().view())?.0.into_values().map(|one| one.site));
         let holders = self.holders()?;
-        Ok(match self.0.files.last().filter(|(_, count)| count.holders == holders) {
+        Ok(match self.shared.files.last().filter(|(_, count)| count.holders == holders) {
             _ if sites.len() < SITES_MIN as usize => Fails(causes::ONE_SITE.finding_with([])),
             Some((_, count)) if count.at_risk > 0 => Fails(causes::FILES_AT_RISK.finding_with([&count.at_risk])),
             Some((age, _)) => ClaimState::from_evidence(Claim::TwoSites, age),

@@ -72,7 +72,7 @@ pub struct ClaimEvidenceSources {
 /// For each claim that does not hold: its cause, and when this node first saw that cause.
 type FailureOnsets = BTreeMap<(Claim, u64, String), (&'static str, Instant)>;
 
-pub struct ClaimsInner {
+pub struct ClaimsShared {
     parts: ClaimEvidenceSources,
     onsets: Mutex<FailureOnsets>,
     files: Cached<files::AtRiskCount>,
@@ -82,16 +82,20 @@ pub struct ClaimsInner {
 
 /// Judges the cluster's claims. Cheap to clone.
 #[derive(Clone)]
-pub struct Claims(Arc<ClaimsInner>);
+pub struct Claims {
+    shared: Arc<ClaimsShared>,
+}
 
 impl Claims {
     pub fn new(parts: ClaimEvidenceSources) -> Self {
-        Self(Arc::new(ClaimsInner {
-            parts,
-            onsets: Mutex::default(),
-            files: Cached::default(),
-            failures: Mutex::default(),
-        }))
+        Self {
+            shared: Arc::new(ClaimsShared {
+                parts,
+                onsets: Mutex::default(),
+                files: Cached::default(),
+                failures: Mutex::default(),
+            }),
+        }
     }
 
     /// Collects evidence and judges the claims in the background. Never returns.
@@ -101,12 +105,12 @@ impl Claims {
     }
 
     pub(crate) fn mail_check(&self) -> &MailCheck {
-        &self.0.parts.mail_check
+        &self.shared.parts.mail_check
     }
 
     /// Keeps a node's report of why it cannot run, until that node is heard again.
     pub(crate) fn record_node_failure(&self, node: u64, why: Text) {
-        self.0.failures.lock().unwrap_or_else(PoisonError::into_inner).insert(node, (Instant::now(), why));
+        self.shared.failures.lock().unwrap_or_else(PoisonError::into_inner).insert(node, (Instant::now(), why));
     }
 
     /// Judges all claims, in the order in which reports show them.
@@ -114,7 +118,7 @@ impl Claims {
         let status = self.consensus().status();
         let mut judged = self.server_claims()?;
         judged.push(JudgedClaim::new(Claim::Spare, 0, "", self.judge_fault_tolerance(&status)?));
-        let units = self.0.parts.gateway.failover_readiness()?.into_iter();
+        let units = self.shared.parts.gateway.failover_readiness()?.into_iter();
         judged.extend(
             units.map(|unit| JudgedClaim::new(Claim::GoesOn, unit.node, &unit.name, computer::judge_failover(&unit))),
         );
@@ -146,7 +150,7 @@ impl Claims {
         let servers = self.server_evidence(&status, &links)?;
         let is_somebody_silent = servers.iter().any(|(_, computer)| computer.signs.is_none());
         let cluster = ClusterEvidence {
-            has_majority: self.0.parts.outages.availability().is_confirmed
+            has_majority: self.shared.parts.outages.availability().is_confirmed
                 || (status.leader.is_some() && !consensus.are_writes_stalled()),
             full_disks: self.full_disks_finding(&status),
             spare: if is_somebody_silent { self.topology(&status, &links)?.fault_tolerance().unwrap_or(0) } else { 0 },
@@ -243,7 +247,7 @@ impl Claims {
     }
 
     fn reported_failure(&self, node: u64, signs: Option<SelfCheckFlags>) -> Option<Text> {
-        let mut failures = self.0.failures.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut failures = self.shared.failures.lock().unwrap_or_else(PoisonError::into_inner);
         let (reported_at, why) = failures.get(&node)?.clone();
         if signs.is_some_and(|signs| signs.age + LAST_SIGNS_WITHIN < reported_at.elapsed()) {
             failures.remove(&node);
@@ -257,7 +261,7 @@ impl Claims {
         links: &[Link],
     ) -> Result<Vec<(&'a MemberStatus, ServerEvidence)>, Error> {
         let consensus = self.consensus();
-        let recent = RecentOutages::read(self.requests().view(), consensus.cluster_time(), self.0.parts.after)?;
+        let recent = RecentOutages::read(self.requests().view(), consensus.cluster_time(), self.shared.parts.after)?;
         let silent = BTreeSet::from_iter(
             links.iter().filter(|link| links::leads_to_down_node(consensus, link)).map(|link| link.to),
         );
@@ -282,7 +286,7 @@ impl Claims {
     /// Whether a notice has waited too long. A mail server may accept every check, and refuse every message.
     /// A message from a time without a majority is only late.
     fn has_stuck_mail(&self) -> Result<bool, Error> {
-        let condition = self.0.parts.outages.availability();
+        let condition = self.shared.parts.outages.availability();
         let due = subtract_duration(self.consensus().cluster_time(), mail_check::OUTAGE_TOLERANCE);
         let is_stuck =
             |notice: &Notice| notice.at < due && notice.former_mail.is_none() && notice.done_recipients.is_none();
@@ -295,7 +299,7 @@ impl Claims {
     fn add_own_details(&self, mut own: JudgedClaim) -> Result<JudgedClaim, Error> {
         if own.state.is_due_to(&[&causes::NO_MAJORITY, &causes::NOT_CURRENT]) {
             let outbox = OutboxRequests::new(self.requests()).outbox_report()?;
-            own.lasting = self.0.parts.outages.availability().lasting;
+            own.lasting = self.shared.parts.outages.availability().lasting;
             if outbox.state == Outbox::Accepting {
                 own.state = ClaimState::Fails(causes::PROVISIONAL.finding_with([]));
                 own.time_left = duration_from_ms(
@@ -388,7 +392,7 @@ impl Claims {
                 unlocked
             }));
         }
-        let is_in_memory = if unit.id == status.node { (self.0.parts.has_keys_in_memory)() } else { Some(true) };
+        let is_in_memory = if unit.id == status.node { (self.shared.parts.has_keys_in_memory)() } else { Some(true) };
         Ok(match (is_in_memory, self.signs(status, unit.id)) {
             (Some(false), _) => ClaimState::Fails(causes::KEYS_ON_DISK.finding_with([])),
             (Some(true), Some(signs)) => ClaimState::from_evidence(Claim::Locked, signs.age),
@@ -398,7 +402,7 @@ impl Claims {
 
     /// Adds how long each claim has failed. `judged` must have all subjects of the kinds of claims in it.
     fn add_failure_durations(&self, mut judged: Vec<JudgedClaim>) -> Vec<JudgedClaim> {
-        let mut onsets = self.0.onsets.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut onsets = self.shared.onsets.lock().unwrap_or_else(PoisonError::into_inner);
         let before = onsets.clone();
         onsets.retain(|(claim, ..), _| judged.iter().all(|one| one.claim != *claim));
         for one in &mut judged {
@@ -413,7 +417,7 @@ impl Claims {
     }
 
     fn requests(&self) -> &Requests {
-        &self.0.parts.requests
+        &self.shared.parts.requests
     }
 
     fn consensus(&self) -> &Consensus {

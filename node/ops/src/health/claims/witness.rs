@@ -53,8 +53,8 @@ impl Claims {
         let folders = FolderFaults::default();
         tokio::join!(
             self.announce_self_checks(&folders),
-            watch_log_folder(&self.0.parts.log, &folders.is_log_deleted),
-            watch_chunk_folder(&self.0.parts.chunks, &folders.are_chunks_unwritable)
+            watch_log_folder(&self.shared.parts.log, &folders.is_log_deleted),
+            watch_chunk_folder(&self.shared.parts.chunks, &folders.are_chunks_unwritable)
         );
     }
 
@@ -62,13 +62,13 @@ impl Claims {
         let mut progress = ReplicationProgress::default();
         loop {
             let signs = self
-                .0
+                .shared
                 .parts
                 .gateway
                 .own_gateway_self_checks()
                 .with(self.storage_self_checks(&mut progress, folders))
                 .with(self.web_apps());
-            let signs = match self.0.parts.mail_check.status(self.consensus().cluster_time().millis()) {
+            let signs = match self.shared.parts.mail_check.status(self.consensus().cluster_time().millis()) {
                 MailStatus::Accepted { at_ms } => signs.with_mail_accepted(at_ms),
                 other => signs.with([
                     (Sign::MailRetried, other == MailStatus::Retried),
@@ -84,7 +84,7 @@ impl Claims {
         let is_log_deleted = folders.is_log_deleted.load(Ordering::Relaxed);
         let consensus = self.consensus();
         let leader = self.consensus().status().leader;
-        if self.0.parts.outages.availability().is_confirmed {
+        if self.shared.parts.outages.availability().is_confirmed {
             progress.confirmed_at = Some(Instant::now());
         }
         let reached =
@@ -103,19 +103,19 @@ impl Claims {
                 is_fresh(progress.current_at) && !is_log_deleted && consensus.disk_fault(consensus.node()).is_none(),
             ),
             (Sign::LogDeleted, is_log_deleted),
-            (Sign::WouldNotStart, self.0.parts.start_check.has_failed()),
+            (Sign::WouldNotStart, self.shared.parts.start_check.has_failed()),
             (
                 Sign::RefusesImages,
-                folders.are_chunks_unwritable.load(Ordering::Relaxed) || self.0.parts.chunks.last_put_failed(),
+                folders.are_chunks_unwritable.load(Ordering::Relaxed) || self.shared.parts.chunks.last_put_failed(),
             ),
             (Sign::Confirmed, is_fresh(progress.confirmed_at)),
-            (Sign::HasRootKey, !self.0.parts.requests.keyring().is_sealed()),
+            (Sign::HasRootKey, !self.shared.parts.requests.keyring().is_sealed()),
         ]
     }
 
     fn web_apps(&self) -> [(Sign, bool); 5] {
         let web_apps = self.web_app_reachability();
-        let own = self.0.parts.web_apps.own_address(self.consensus().node());
+        let own = self.shared.parts.web_apps.own_address(self.consensus().node());
         let all =
             |is: fn(&Reachability) -> bool| web_apps.iter().all(|(_, web_app_reachability)| is(web_app_reachability));
         let is_lost = |(address, web_app_reachability): &(String, Reachability)| {
@@ -146,7 +146,7 @@ impl Claims {
     /// Lists this node's web apps by address. While its disk is bad, the node forwards their calls and does not count them.
     pub(crate) fn web_app_reachability(&self) -> Vec<(String, Reachability)> {
         let hears = self.consensus().disk_fault(self.consensus().node()).is_none();
-        self.0
+        self.shared
             .parts
             .web_apps
             .reachability()

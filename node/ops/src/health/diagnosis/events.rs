@@ -33,7 +33,7 @@ pub(super) struct StoredEvent {
     pub(super) event: Event,
 }
 
-pub(super) struct Ring {
+pub(super) struct EventRingShared {
     events: Mutex<VecDeque<StoredEvent>>,
     last: watch::Sender<u64>,
     started_ms: i64,
@@ -43,56 +43,60 @@ pub(super) struct Ring {
 
 /// The last events of this node. Cheap to clone.
 #[derive(Clone)]
-pub struct EventRing(Arc<Ring>);
+pub struct EventRing {
+    shared: Arc<EventRingShared>,
+}
 
 impl EventRing {
     /// Creates an empty ring for a node that started at `started_ms` on its clock.
     pub fn new(started_ms: i64) -> Self {
-        Self(Arc::new(Ring {
-            events: Mutex::default(),
-            last: watch::Sender::new(0),
-            started_ms,
-            seen: Mutex::default(),
-        }))
+        Self {
+            shared: Arc::new(EventRingShared {
+                events: Mutex::default(),
+                last: watch::Sender::new(0),
+                started_ms,
+                seen: Mutex::default(),
+            }),
+        }
     }
 
     fn seen(&self) -> MutexGuard<'_, Option<Observation>> {
-        self.0.seen.lock().unwrap_or_else(PoisonError::into_inner)
+        self.shared.seen.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns the node's start time. Sequence numbers restart with the node.
     pub(super) fn started_ms(&self) -> i64 {
-        self.0.started_ms
+        self.shared.started_ms
     }
 
     /// Adds an event, and drops the oldest if the ring is full.
     pub(super) fn push(&self, at_ms: i64, event: Event) {
-        let mut events = self.0.events.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut events = self.shared.events.lock().unwrap_or_else(PoisonError::into_inner);
         let sequence = events.back().map_or(0, |last| last.sequence) + 1;
         if events.len() >= EVENTS_MAX {
             events.pop_front();
         }
         events.push_back(StoredEvent { sequence, at_ms, event });
         drop(events);
-        self.0.last.send_replace(sequence);
+        self.shared.last.send_replace(sequence);
     }
 
     /// Returns up to `limit` events that follow the given sequence number, oldest first.
     pub(super) fn events_after(&self, sequence: u64, limit: usize) -> Vec<StoredEvent> {
-        let events = self.0.events.lock().unwrap_or_else(PoisonError::into_inner);
+        let events = self.shared.events.lock().unwrap_or_else(PoisonError::into_inner);
         let from = events.partition_point(|stored| stored.sequence <= sequence);
         events.range(from..).take(limit).cloned().collect()
     }
 
     /// Returns the sequence number of the oldest event in the ring, or 0 if the ring is empty.
     pub(super) fn oldest_sequence(&self) -> u64 {
-        let events = self.0.events.lock().unwrap_or_else(PoisonError::into_inner);
+        let events = self.shared.events.lock().unwrap_or_else(PoisonError::into_inner);
         events.front().map_or(0, |stored| stored.sequence)
     }
 
     /// Subscribes to the sequence number of the newest event.
     pub(super) fn last(&self) -> watch::Receiver<u64> {
-        self.0.last.subscribe()
+        self.shared.last.subscribe()
     }
 }
 

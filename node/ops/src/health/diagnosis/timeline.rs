@@ -10,12 +10,14 @@ const SAMPLES_MAX: usize = 3_600;
 
 /// When this node's log had reached which index. Cheap to clone.
 #[derive(Clone, Default)]
-pub struct LogAges(Arc<Mutex<VecDeque<(Instant, u64)>>>);
+pub struct LogAges {
+    moments: Arc<Mutex<VecDeque<(Instant, u64)>>>,
+}
 
 impl LogAges {
     /// Records that the log ends at `last_index` at the time `now`.
     pub fn record_last_index(&self, now: Instant, last_index: u64) {
-        let mut moments = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut moments = self.moments.lock().unwrap_or_else(PoisonError::into_inner);
         // An index that stays the same says nothing new, and an uncommitted tail may be taken back.
         while moments.back().is_some_and(|(_, index)| *index > last_index) {
             moments.pop_back();
@@ -31,7 +33,7 @@ impl LogAges {
 
     /// How long ago the first entry after `index` was seen in the log; zero when there is none, or none was seen yet.
     pub fn age_of_entry_after(&self, index: u64, now: Instant) -> Duration {
-        let moments = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let moments = self.moments.lock().unwrap_or_else(PoisonError::into_inner);
         let at = moments.partition_point(|(_, known)| *known <= index);
         moments.get(at).map_or(Duration::ZERO, |(seen, _)| now.saturating_duration_since(*seen))
     }

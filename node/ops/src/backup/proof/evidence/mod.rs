@@ -97,11 +97,13 @@ type StateDigests = ([u8; 32], [u8; 32], u64);
 
 /// The digests that each node reported, by log index.
 #[derive(Default)]
-struct DigestsByIndex(BTreeMap<u64, BTreeMap<NodeId, StateDigests>>);
+struct DigestsByIndex {
+    reported: BTreeMap<u64, BTreeMap<NodeId, StateDigests>>,
+}
 
 impl DigestsByIndex {
     fn record(&mut self, node: NodeId, evidence: &StateEvidence) {
-        self.0
+        self.reported
             .entry(evidence.applied_index)
             .or_default()
             .insert(node, (evidence.content, evidence.chain, evidence.rows));
@@ -109,7 +111,7 @@ impl DigestsByIndex {
 
     /// Whether two nodes reported the same digests; `None` if they never reported the same log index.
     fn nodes_agree(&self, a: NodeId, b: NodeId) -> Option<bool> {
-        let common = self.0.values().filter_map(|of| Some(of.get(&a)? == of.get(&b)?));
+        let common = self.reported.values().filter_map(|of| Some(of.get(&a)? == of.get(&b)?));
         // A difference at any common index counts as disagreement.
         common.reduce(|all, one| all && one)
     }
