@@ -9,7 +9,7 @@ use plantao_node_local::local_cluster::LocalCluster;
 use plantao_proto::admin::v1::OpenDoorRequest;
 use std::time::SystemTime;
 
-const NAME: &str = "localhost";
+const HOST_NAME: &str = "localhost";
 
 pub(super) struct Gateway {
     /// See [`BrowserCertificates::key_pin`].
@@ -24,7 +24,7 @@ pub(super) struct Gateway {
 pub(super) async fn open_gateway(cluster: &LocalCluster) -> anyhow::Result<Gateway> {
     let folder = cluster.directory().join("porta");
     let now = SystemTime::now();
-    let certificate = BrowserCertificates::open(&folder, &[SubjectName::Dns(NAME.to_owned())], now)?;
+    let certificate = BrowserCertificates::open(&folder, &[SubjectName::Dns(HOST_NAME.to_owned())], now)?;
     let operator = operator_client(cluster)?;
     let unit = operator.admin_nodes().first().context("the cluster has no admin endpoint")?;
     // A cluster kept from an earlier run still listens on that run's ports.
@@ -34,7 +34,7 @@ pub(super) async fn open_gateway(cluster: &LocalCluster) -> anyhow::Result<Gatew
     cluster.expose_port(gate, port)?;
     cluster.expose_port(gate, programs_port)?;
     let request = OpenDoorRequest {
-        name: NAME.to_owned(),
+        name: HOST_NAME.to_owned(),
         port: port.into(),
         programs_port: programs_port.into(),
         certificate_pem: certificate.certificate_pem(now).to_owned(),
@@ -42,8 +42,8 @@ pub(super) async fn open_gateway(cluster: &LocalCluster) -> anyhow::Result<Gatew
         ..Default::default()
     };
     unit.open_door(request).await?;
-    let (origin, root) = (format!("https://{NAME}:{port}"), std::path::absolute(folder.join("raiz.crt"))?);
-    Ok(Gateway { origin, root, key_pin: certificate.key_pin()?, programs: format!("{NAME}:{programs_port}") })
+    let (origin, root) = (format!("https://{HOST_NAME}:{port}"), std::path::absolute(folder.join("raiz.crt"))?);
+    Ok(Gateway { origin, root, key_pin: certificate.key_pin()?, programs: format!("{HOST_NAME}:{programs_port}") })
 }
 
 pub(super) fn operator_client(cluster: &LocalCluster) -> anyhow::Result<Cluster> {

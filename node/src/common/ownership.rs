@@ -141,7 +141,7 @@ pub(crate) fn check_user_may_run_node(config: &Config, file: &Path) -> Result<()
         let take = format!("chown -R root: {}", shell_quote(data.root()));
         return Err(OwnerError::Root { directory: data.root().to_owned(), owner, command, take });
     }
-    let mut foreign = Foreign::default();
+    let mut foreign = ForeignFiles::default();
     foreign.check_node_files(&data);
     if !chunks.starts_with(data.root()) {
         foreign.check_tree_access(&chunks, &chunks);
@@ -165,7 +165,7 @@ pub(crate) fn explain_permission_error(error: LoadError, file: &Path) -> anyhow:
     match owner {
         Some(owner) => {
             let command = format!("chown {{}} {}", shell_quote(file));
-            error.context(Foreign::default().error(file.to_owned(), &owner, &command))
+            error.context(ForeignFiles::default().error(file.to_owned(), &owner, &command))
         }
         None => error,
     }
@@ -196,12 +196,12 @@ fn metadata_if_denied(path: &Path, wanted: Access) -> Option<Metadata> {
 }
 
 #[derive(Default)]
-struct Foreign {
+struct ForeignFiles {
     seen: usize,
     found: Vec<(PathBuf, Metadata)>,
 }
 
-impl Foreign {
+impl ForeignFiles {
     /// Checks only the node's own files in its directory. A dedicated disk has other entries there, such as `lost+found`.
     fn check_node_files(&mut self, data: &DataDir) {
         self.check_path(data.root(), Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK);
@@ -329,7 +329,7 @@ mod tests {
         let data = DataDir::new(directory.path());
         data.create().unwrap();
         fs::write(data.identity_file(), "x").unwrap();
-        let mut foreign = Foreign::default();
+        let mut foreign = ForeignFiles::default();
         foreign.check_node_files(&data);
         assert!(foreign.found.is_empty(), "{:?}", foreign.found);
         assert_eq!(new_file_owner(data.root()).unwrap(), geteuid().as_raw());

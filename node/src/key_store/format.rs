@@ -25,7 +25,7 @@ use zeroize::Zeroizing;
 pub(super) const DAMAGED: Phrase = Phrase("server-server-key-store-damaged");
 const MAGIC: &[u8] = b"PLTBOX01";
 /// The frame is encrypted as if it were a row with this row key.
-const PLACE: &[u8] = b"box";
+const FRAME_ROW_KEY: &[u8] = b"box";
 
 /// The key store as it is stored on the disk.
 #[derive(Encode, Decode)]
@@ -137,13 +137,14 @@ impl EncryptedKeyStore {
     /// Decrypts the contents, or returns `None` if `unlock_secret` is wrong.
     pub(super) fn decrypt_contents(&self, unlock_secret: UnlockSecret<'_>) -> anyhow::Result<Option<KeyStoreContents>> {
         let Some(key) = self.unwrap_key(unlock_secret)? else { return Ok(None) };
-        let plain = Zeroizing::new(self.cipher_for(key).decrypt(PLACE, &self.frame).context(DAMAGED)?);
+        let plain = Zeroizing::new(self.cipher_for(key).decrypt(FRAME_ROW_KEY, &self.frame).context(DAMAGED)?);
         minicbor::decode(&plain).map(Some).context(DAMAGED)
     }
 
     pub(super) fn encrypt_contents(&mut self, contents: &KeyStoreContents) -> anyhow::Result<()> {
-        self.frame =
-            self.cipher_for(self.storage_key(contents)?).encrypt(PLACE, &Zeroizing::new(minicbor::to_vec(contents)?));
+        self.frame = self
+            .cipher_for(self.storage_key(contents)?)
+            .encrypt(FRAME_ROW_KEY, &Zeroizing::new(minicbor::to_vec(contents)?));
         Ok(())
     }
 

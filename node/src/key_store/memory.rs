@@ -11,7 +11,7 @@ use std::fs::{self, Permissions};
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::Path;
 
-const TRIALS: &str = "/dev/shm";
+const TRIAL_KEYS_ROOT: &str = "/dev/shm";
 /// From `linux/magic.h`.
 const RAMFS_MAGIC: u32 = 0x8584_58f6;
 
@@ -22,11 +22,13 @@ impl KeyStore {
     }
 
     pub(crate) fn new_trial_key_folder() -> KeyFolder {
-        KeyFolder(Path::new(TRIALS).join(format!("{FOLDER}-{:016x}", u64::from_be_bytes(random(&SystemEntropy)))))
+        KeyFolder(
+            Path::new(TRIAL_KEYS_ROOT).join(format!("{FOLDER}-{:016x}", u64::from_be_bytes(random(&SystemEntropy)))),
+        )
     }
 
     pub(crate) fn is_trial(&self) -> bool {
-        self.folder.0.starts_with(TRIALS)
+        self.folder.0.starts_with(TRIAL_KEYS_ROOT)
     }
 
     /// Creates the in-memory folder, unless it exists.

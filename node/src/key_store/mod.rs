@@ -28,7 +28,7 @@ use plantao_text::{Phrase, text};
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
-const COPIES: [&str; 2] = ["box", "box2"];
+const COPY_FILE_NAMES: [&str; 2] = ["box", "box2"];
 const FILE_BYTES_MAX: u64 = 16 << 20;
 const LOCKED: Phrase = Phrase("server-server-locked");
 
@@ -108,7 +108,7 @@ impl KeyStore {
     }
 
     pub(super) fn exists(&self) -> bool {
-        COPIES.iter().any(|copy| self.directory.join(copy).exists())
+        COPY_FILE_NAMES.iter().any(|copy| self.directory.join(copy).exists())
     }
 
     pub(super) fn is_unlocked(&self) -> bool {
@@ -119,7 +119,7 @@ impl KeyStore {
     pub(super) fn read_encrypted(&self) -> anyhow::Result<EncryptedKeyStore> {
         let sound =
             |copy: &&str| EncryptedKeyStore::decode(&read_bounded(&self.directory.join(copy), FILE_BYTES_MAX).ok()?);
-        COPIES.iter().find_map(sound).context(format::DAMAGED)
+        COPY_FILE_NAMES.iter().find_map(sound).context(format::DAMAGED)
     }
 
     /// Unlocks the key store and puts its files into memory, unless they are there. Returns `None` if `unlock_secret` is wrong. Writes
@@ -159,7 +159,7 @@ impl KeyStore {
 
     fn write(&self, sealed: &EncryptedKeyStore) -> anyhow::Result<()> {
         let bytes = sealed.encode();
-        Ok(COPIES.iter().try_for_each(|copy| write_durably(&self.directory.join(copy), &bytes))?)
+        Ok(COPY_FILE_NAMES.iter().try_for_each(|copy| write_durably(&self.directory.join(copy), &bytes))?)
     }
 
     fn lock_directory(&self) -> std::io::Result<File> {

@@ -50,11 +50,11 @@ const REPORT_BYTES_MAX: u64 = 1 << 20;
 #[derive(Debug, clap::Args)]
 pub struct QuorumArguments {
     #[command(subcommand)]
-    action: Action,
+    action: QuorumCommand,
 }
 
 #[derive(Debug, clap::Subcommand)]
-enum Action {
+enum QuorumCommand {
     #[command(after_help = super::common::examples::QUORUM_SHOW, about = "help-server-quorum-show")]
     Show(ShowArguments),
     #[command(after_help = super::common::examples::QUORUM_RECOVER, about = "help-server-quorum-recover")]
@@ -106,8 +106,8 @@ struct RecoveryReport {
 /// The directory is in use, does not belong to a node, or is refused. Nothing was changed in these cases.
 pub fn run(arguments: &QuorumArguments) -> anyhow::Result<ExitCode> {
     match &arguments.action {
-        Action::Show(arguments) => print_surviving_node_report(arguments),
-        Action::Recover(arguments) => recover(arguments),
+        QuorumCommand::Show(arguments) => print_surviving_node_report(arguments),
+        QuorumCommand::Recover(arguments) => recover(arguments),
     }
 }
 

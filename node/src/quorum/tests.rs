@@ -13,13 +13,13 @@ use plantao_node_store::storage::metadata::recovery_markers::MarkerError;
 use plantao_node_store::storage::wal::{EntryId, LogEntry, StoredVote, Wal, WalOptions, WalState};
 use tempfile::TempDir;
 
-const US: u64 = 3;
+const OWN_NODE: u64 = 3;
 
 fn identity() -> NodeIdentity {
     NodeIdentity {
         cluster: ClusterId::from_bytes([7; 16]),
         cluster_name: "rede-teste".to_string(),
-        node: NodeId(US),
+        node: NodeId(OWN_NODE),
         name: "cofre".to_string(),
         incarnation: 1,
         keyed: false,
@@ -56,7 +56,7 @@ impl TestDirectory {
     fn plan(&self) -> PendingRecovery {
         PendingRecovery {
             cluster: identity().cluster.to_string(),
-            node: US,
+            node: OWN_NODE,
             incarnation: 2,
             base: Some(id(4, 1, 9).into()),
             term: 5,
@@ -79,13 +79,13 @@ impl TestDirectory {
         recovery_markers::check_no_recovery_marker(&self.data).unwrap();
         assert_eq!(NodeIdentity::load(&self.data.identity_file()).unwrap().incarnation, 2);
         let wal = self.open();
-        let last = Some(id(5, US, 11));
-        let vote = Some(StoredVote { term: 5, node: US, committed: true });
+        let last = Some(id(5, OWN_NODE, 11));
+        let vote = Some(StoredVote { term: 5, node: OWN_NODE, committed: true });
         assert_eq!(wal.state(), WalState { vote, last, purged: None, committed: last });
         let tail = wal.read(9..99, None).await.unwrap();
         let tail: Vec<_> = tail.iter().map(|entry| (entry.id, entry.payload.to_vec())).collect();
         let [first, second] = self.plan().payloads.try_into().unwrap();
-        assert_eq!(tail, [(id(4, 1, 9), vec![1, 0]), (id(5, US, 10), first), (id(5, US, 11), second)]);
+        assert_eq!(tail, [(id(4, 1, 9), vec![1, 0]), (id(5, OWN_NODE, 10), first), (id(5, OWN_NODE, 11), second)]);
         wal.close().await.unwrap();
     }
 }
@@ -137,7 +137,7 @@ async fn recovery_resumes_after_one_of_its_entries_and_refuses_foreign_entries()
     let place = TestDirectory::new().await;
     place.execute(Some(RecoveryStep::Vote)).await.unwrap_err();
     let wal = place.open();
-    append(&wal, std::iter::once((id(5, US, 10), vec![1, 0]))).await;
+    append(&wal, std::iter::once((id(5, OWN_NODE, 10), vec![1, 0]))).await;
     drop(wal);
     place.execute(None).await.unwrap();
     place.assert_recovered().await;
@@ -171,7 +171,7 @@ fn survivor(voters: &[u64], untrusted: Option<&str>) -> Survivor {
         identity: identity(),
         seal: Arc::new(StorageCipher::new(key, identity().cluster, identity().node, &SystemEntropy)),
         membership: OfflineMembership {
-            members: vec![member(1, "centro"), member(2, "jardins"), member(US, "cofre")],
+            members: vec![member(1, "centro"), member(2, "jardins"), member(OWN_NODE, "cofre")],
             configurations: vec![voters.iter().copied().collect()],
         },
         log: WalState { vote: Some(StoredVote { term: 9, node: 1, committed: true }), ..WalState::default() },
@@ -193,27 +193,27 @@ fn recovery_is_refused_unless_the_keep_flag_names_this_node_and_no_majority() {
         }
         refused.err().map(|error| error.code())
     };
-    let three = survivor(&[1, 2, US], None);
+    let three = survivor(&[1, 2, OWN_NODE], None);
     assert_eq!(codes(&three, "cofre"), None);
     assert_eq!(codes(&three, "3"), None);
     assert_eq!(codes(&three, "cofre,3"), None, "named twice");
     assert_eq!(codes(&three, "cofre,centro"), Some(3204), "two of three lost nothing");
     assert_eq!(codes(&three, "centro"), Some(3205), "another directory");
     assert_eq!(codes(&three, "moema"), Some(3205), "unknown");
-    assert_eq!(codes(&survivor(&[US], None), "cofre"), Some(3204), "it is alone already");
+    assert_eq!(codes(&survivor(&[OWN_NODE], None), "cofre"), Some(3204), "it is alone already");
     assert_eq!(codes(&survivor(&[1, 2], None), "cofre"), None, "a learner, when no voter is left");
-    assert_eq!(codes(&survivor(&[1, 2, US], Some("rotten")), "cofre"), Some(3206));
+    assert_eq!(codes(&survivor(&[1, 2, OWN_NODE], Some("rotten")), "cofre"), Some(3206));
 }
 
 #[test]
 fn the_plan_uses_a_term_above_every_vote_and_names_the_dropped_nodes() {
-    let survivor = survivor(&[1, 2, US], None);
+    let survivor = survivor(&[1, 2, OWN_NODE], None);
     let early = ClusterTime::saturating_from_millis(10);
     let asked = |reason| RequestOrigin { operator: None, reason };
     let planned = plan_recovery(&survivor, &asked("fire"), early, &SystemEntropy).unwrap();
     assert_eq!((planned.term, planned.incarnation, planned.base), (10, 2, Some(id(7, 1, 918).into())));
     let alone = offline::membership_in_payload(&planned.payloads[0].clone().into()).unwrap().unwrap();
-    assert_eq!(alone.members, [member(US, "cofre")]);
+    assert_eq!(alone.members, [member(OWN_NODE, "cofre")]);
     let proposal = plantao_node_raft::consensus::log_store::proposal_in_payload(&planned.payloads[1].clone().into())
         .unwrap()
         .unwrap();
@@ -222,7 +222,7 @@ fn the_plan_uses_a_term_above_every_vote_and_names_the_dropped_nodes() {
     assert!(envelope.not_after > envelope.proposed_at);
     let Command::NoteRecovery(recovery) = envelope.command else { panic!("another command") };
     assert_eq!((recovery.last_term, recovery.last_index), (7, 918));
-    assert_eq!((recovery.kept, recovery.dropped_voters), (vec![NodeId(US)], vec![NodeId(1), NodeId(2)]));
+    assert_eq!((recovery.kept, recovery.dropped_voters), (vec![NodeId(OWN_NODE)], vec![NodeId(1), NodeId(2)]));
     assert!(plan_recovery(&survivor, &asked("  "), early, &SystemEntropy).is_err());
     assert!(plan_recovery(&survivor, &asked(&"x".repeat(401)), early, &SystemEntropy).is_err());
     // The actor has the node's role, which every program version knows, and the id of the operator who asked.
@@ -242,7 +242,7 @@ fn the_plan_uses_a_term_above_every_vote_and_names_the_dropped_nodes() {
 #[test]
 fn the_survivor_with_the_latest_entry_is_the_one_to_keep() {
     let survivor_json = |node: u64, last: Option<EntryId>, untrusted: Option<&str>| {
-        let survivor = Survivor { last, ..survivor(&[1, 2, US], untrusted) };
+        let survivor = Survivor { last, ..survivor(&[1, 2, OWN_NODE], untrusted) };
         SurvivorJson { node, ..survivor.to_json(false) }
     };
     // A later term beats a longer log, because the longer log's extra entries were never committed.
@@ -265,7 +265,7 @@ fn the_survivor_with_the_latest_entry_is_the_one_to_keep() {
 
 #[test]
 fn the_report_round_trips_and_states_the_bound_on_lost_writes() {
-    let survivor_json = survivor(&[1, 2, US], None).to_json(true);
+    let survivor_json = survivor(&[1, 2, OWN_NODE], None).to_json(true);
     let json = serde_json::to_string(&survivor_json).unwrap();
     assert_eq!(serde_json::from_str::<SurvivorJson>(&json).unwrap(), survivor_json);
     let mut text = Vec::new();

@@ -53,8 +53,8 @@ bugs! {
     OwnJumpIgnored "own-jump-ignored" "node/raft/src/consensus/time/clocks.rs" "a jump of the own clock is not noticed until others are heard again"
     // Members.
     ChainNotCompared "chain-not-compared" "node/raft/src/consensus/identity/local_digests.rs" "nodes with equal terms and indexes are taken to have the same data"
-    FilesNotAsked "files-not-asked" "node/ops/src/members/judge.rs" "a node is removed although files rely on it"
-    SitesNotAsked "sites-not-asked" "node/ops/src/members/judge.rs" "the leader leaves a majority of the votes in one site"
+    FilesNotAsked "files-not-asked" "node/ops/src/members/safety_checks.rs" "a node is removed although files rely on it"
+    SitesNotAsked "sites-not-asked" "node/ops/src/members/safety_checks.rs" "the leader leaves a majority of the votes in one site"
     // State.
     FollowerSkips "follower-skips" "node/raft/src/consensus/adapter/state_machine.rs" "followers leave out the rows of one entry in 64"
     ConfirmedNotWritten "confirmed-not-written" "node/raft/src/consensus/adapter/state_machine.rs" "one entry in 64 is confirmed and its rows are not written"

@@ -17,7 +17,7 @@ use serde_json::json;
 const HOURS: [i8; 9] = [8, 9, 10, 11, 13, 14, 15, 16, 17];
 const SERVICES: [(&str, i64); 5] =
     [("Laser", 60), ("Avaliação", 30), ("Toxina botulínica", 45), ("Retorno", 30), ("Peeling", 45)];
-pub(super) const WAITING: &str = "Débora Sant'Anna";
+pub(super) const WAITING_PATIENT: &str = "Débora Sant'Anna";
 
 /// Fills today's agenda. A second start on the same day changes nothing.
 pub(crate) async fn fill_todays_agenda(centro: &UnitSessions, jardins: &UnitSessions) -> anyhow::Result<()> {
@@ -88,7 +88,8 @@ async fn register_example_patients(unit: &UnitSessions) -> anyhow::Result<(Id, b
         phones: vec![phone.into()],
         ..Default::default()
     };
-    let debora = v1::Demographics { cpf: "111.444.777-35".into(), ..person(WAITING, "1985-03-14", "11 95100-0001") };
+    let debora =
+        v1::Demographics { cpf: "111.444.777-35".into(), ..person(WAITING_PATIENT, "1985-03-14", "11 95100-0001") };
     let social_name = Some("Bianca Tavares Nunes".to_owned());
     let bianca = v1::Demographics { social_name, ..person("Rogério Tavares Nunes", "1990-04-12", "11 95100-0003") };
     let second = person("Debora Santanna", "1985-03-14", "11 95100-0002");

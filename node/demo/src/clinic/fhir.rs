@@ -8,7 +8,7 @@ use plantao_messages::{Lang, say};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::manage_program_request::Step;
 
-const NAME: &str = "Agenda na Nuvem";
+const PROGRAM_NAME: &str = "Agenda na Nuvem";
 
 #[derive(Clone)]
 pub(crate) struct FhirSandbox {
@@ -19,10 +19,10 @@ pub(crate) struct FhirSandbox {
 impl FhirSandbox {
     /// Registers the program. If a cluster kept from an earlier run has it already, the program gets a new secret.
     pub(crate) async fn register(manager: &Cluster, officer: &Cluster, unit: Id) -> anyhow::Result<Self> {
-        let request = |step| v1::ManageProgramRequest { header: None, name: NAME.into(), step: Some(step) };
+        let request = |step| v1::ManageProgramRequest { header: None, name: PROGRAM_NAME.into(), step: Some(step) };
         let find = async || {
             let all = manager.list_programs(v1::ListProgramsRequest { read: Some(LINEARIZABLE) }).await?.programs;
-            anyhow::Ok(all.into_iter().find(|one| one.name == NAME && !one.ended))
+            anyhow::Ok(all.into_iter().find(|one| one.name == PROGRAM_NAME && !one.ended))
         };
         let secret = new_secret()?;
         let grant =
@@ -38,7 +38,7 @@ impl FhirSandbox {
     }
 
     pub(crate) fn instructions(&self, lang: Lang, gateway: &Gateway) -> String {
-        say!(lang, "demo-try-fhir", program = NAME, commands = self.example_commands(gateway))
+        say!(lang, "demo-try-fhir", program = PROGRAM_NAME, commands = self.example_commands(gateway))
     }
 
     /// Returns shell commands that try the FHIR API. They retry, because the web apps may still be starting.

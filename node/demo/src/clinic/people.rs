@@ -1,6 +1,6 @@
 //! The invented people of the demonstration, and what each of them can try.
 
-use super::agenda::WAITING;
+use super::agenda::WAITING_PATIENT;
 use super::fhir::FhirSandbox;
 use super::{UnitSessions, agenda};
 use crate::printer::Printer;
@@ -34,7 +34,7 @@ const OFFICE: [(&str, &str, Kind); 5] = [
     ("tiago", "Tiago Farias", Kind::Operator),
 ];
 /// This prefix plus a digit is a recovery code of each office user, so a visitor needs no authenticator app.
-pub(crate) const CODE: &str = "demo-codigo-";
+pub(crate) const RECOVERY_CODE_PREFIX: &str = "demo-codigo-";
 /// A fixed authenticator key, so that the demo can sign the office users in again in a cluster kept from an earlier run.
 const AUTHENTICATOR_KEY: &[u8; 20] = b"plantao demonstracao";
 
@@ -54,7 +54,7 @@ impl WelcomeInfo {
         let tasks = match &self.today {
             None => String::new(),
             Some(Err(error)) => say!(printer.lang, "demo-day-incomplete", why = printer.format_error(error)),
-            Some(Ok(_)) => say!(printer.lang, "demo-tasks", patient = WAITING, code = CODE),
+            Some(Ok(_)) => say!(printer.lang, "demo-tasks", patient = WAITING_PATIENT, code = RECOVERY_CODE_PREFIX),
         };
         say!(
             printer.lang,
@@ -122,7 +122,7 @@ fn enrol_request(token: String, role: Kind) -> v1::EnrolRequest {
     if !is_staff(role) {
         request.authenticator_key = AUTHENTICATOR_KEY.to_vec().into();
         request.code = login_factors::totp_code(&request.authenticator_key, unix_ms(SystemTime::now()));
-        request.recovery_codes = (0..8).map(|digit| format!("{CODE}{digit}")).collect();
+        request.recovery_codes = (0..8).map(|digit| format!("{RECOVERY_CODE_PREFIX}{digit}")).collect();
     }
     request
 }
@@ -137,7 +137,7 @@ async fn sign_in_with_code(web_app: &Cluster, login: &str) -> anyhow::Result<Clu
             ..Default::default()
         })
     };
-    let mut token = with(format!("{CODE}0")).await;
+    let mut token = with(format!("{RECOVERY_CODE_PREFIX}0")).await;
     for ahead_ms in [0, 30_000] {
         if token.is_err() {
             token = with(login_factors::totp_code(AUTHENTICATOR_KEY, unix_ms(SystemTime::now()) + ahead_ms)).await;

@@ -13,17 +13,17 @@ use std::time::SystemTime;
 const DAY_MS: i64 = 86_400_000;
 /// This many refused reads are just enough to raise an alert.
 const REFUSED_READS: usize = 22;
-const CARE: &str = "Tutela da saúde (LGPD, art. 11, II, f)";
-const DUTY: &str = "Obrigação legal (LGPD, art. 11, II, a)";
+const HEALTH_CARE_BASIS: &str = "Tutela da saúde (LGPD, art. 11, II, f)";
+const LEGAL_DUTY_BASIS: &str = "Obrigação legal (LGPD, art. 11, II, a)";
 const CLASSES: [(DataClass, &str, &str); 8] = [
-    (DataClass::Patients, "Identificar e contatar os pacientes", CARE),
-    (DataClass::Bookings, "Organizar os atendimentos", CARE),
-    (DataClass::Records, "Registrar o tratamento", CARE),
+    (DataClass::Patients, "Identificar e contatar os pacientes", HEALTH_CARE_BASIS),
+    (DataClass::Bookings, "Organizar os atendimentos", HEALTH_CARE_BASIS),
+    (DataClass::Records, "Registrar o tratamento", HEALTH_CARE_BASIS),
     (DataClass::Files, "Acompanhar os resultados", "Consentimento (LGPD, art. 11, I)"),
-    (DataClass::Consents, "Provar o que foi autorizado", DUTY),
+    (DataClass::Consents, "Provar o que foi autorizado", LEGAL_DUTY_BASIS),
     (DataClass::Staff, "Controlar o acesso", "Contrato (LGPD, art. 7º, V)"),
-    (DataClass::Trail, "Saber quem viu o quê", DUTY),
-    (DataClass::Backups, "Recuperar os dados", DUTY),
+    (DataClass::Trail, "Saber quem viu o quê", LEGAL_DUTY_BASIS),
+    (DataClass::Backups, "Recuperar os dados", LEGAL_DUTY_BASIS),
 ];
 
 /// Creates the officer's data, unless an earlier start did. `curious` lacks the officer's rights, and its refused reads raise an

@@ -1,7 +1,7 @@
 //! The state that the control room shows. The picture of the cluster comes from the nodes' own status, never from the buttons
 //! pressed.
 
-use super::super::clinic::people::{CODE, PASSWORD};
+use super::super::clinic::people::{PASSWORD, RECOVERY_CODE_PREFIX};
 use plantao_client::AdminNode;
 use plantao_json::{Object, object};
 use plantao_messages::Lang;
@@ -74,11 +74,11 @@ pub(super) struct Dashboard {
     pub(super) guide: VisitorGuide,
     pub(super) load: OnceLock<WriteLoad>,
     lang: Lang,
-    state: Mutex<State>,
+    state: Mutex<DashboardState>,
 }
 
 #[derive(Default)]
-struct State {
+struct DashboardState {
     nodes: Vec<ObservedNode>,
     looked_at: Option<Instant>,
     /// The order that is waiting or being carried out.
@@ -109,7 +109,7 @@ impl Dashboard {
             guide,
             lang,
             load: OnceLock::new(),
-            state: Mutex::new(State { nodes: nodes.collect(), ..State::default() }),
+            state: Mutex::new(DashboardState { nodes: nodes.collect(), ..DashboardState::default() }),
         }
     }
 
@@ -175,7 +175,7 @@ impl Dashboard {
             nodes: Vec<&Object> = self.state().nodes.iter().map(|seen| &seen.description).collect(),
             guide: &VisitorGuide = &self.guide,
             password: &str = PASSWORD,
-            code: &str = CODE,
+            code: &str = RECOVERY_CODE_PREFIX,
             has_browser: bool = super::find_chromium().is_some(),
         }
     }
@@ -200,12 +200,12 @@ impl Dashboard {
         }
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn state(&self) -> MutexGuard<'_, DashboardState> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl State {
+impl DashboardState {
     /// Returns the leader that a majority names, because a leader that is cut off may still claim to lead.
     fn leader(&self) -> Option<usize> {
         let followers = |id| {

@@ -18,7 +18,7 @@ const CONNECTIONS_MAX: usize = 64;
 const REQUEST_TIME_MAX: Duration = Duration::from_secs(10);
 /// A browser without a display ends within this time.
 const BROWSER_FAILS_WITHIN: Duration = Duration::from_secs(3);
-const POLICY: &str = "default-src 'self'; frame-ancestors 'none'; form-action 'none'; base-uri 'none'";
+const CONTENT_SECURITY_POLICY: &str = "default-src 'self'; frame-ancestors 'none'; form-action 'none'; base-uri 'none'";
 const FILES: [(&str, &str, &str); 6] = [
     ("/", "text/html", include_str!("room.html")),
     ("/room.css", "text/css", include_str!("room.css")),
@@ -72,7 +72,7 @@ async fn respond(board: Arc<Dashboard>, request: Request<Incoming>) -> hyper::ht
             "content-type",
             format!("{}; charset=utf-8", if media_type.is_empty() { "text/plain" } else { media_type }),
         )
-        .header("content-security-policy", POLICY)
+        .header("content-security-policy", CONTENT_SECURITY_POLICY)
         .header("x-content-type-options", "nosniff")
         .header("cache-control", "no-store")
         .body(body)

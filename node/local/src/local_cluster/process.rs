@@ -333,7 +333,7 @@ mod tests {
     async fn wrapper_command_execs_the_program() {
         let dir = tempfile::tempdir().unwrap();
         let script = format!(
-            "test \"$PLACE $1\" = 'there run' || exit 1; trap 'exit 0' TERM; {READY}; while :; do sleep 0.05; done"
+            "test \"$PLACE $1\" = 'there run' || exit 1; trap 'exit 0' TERM; {ECHO_READY_LINE}; while :; do sleep 0.05; done"
         );
         let (mut program, files) = fake_program(dir.path(), &script);
         program.wrapper = ["env", "PLACE=there", "sh"].map(ToOwned::to_owned).to_vec();
@@ -342,7 +342,7 @@ mod tests {
         running.stop().await.unwrap();
     }
 
-    const READY: &str = "echo ready node=1 public=a:1 admin=a:2 peer=a:3";
+    const ECHO_READY_LINE: &str = "echo ready node=1 public=a:1 admin=a:2 peer=a:3";
 
     #[tokio::test]
     async fn a_process_that_ends_before_it_is_ready_shows_the_end_of_its_log() {
@@ -361,7 +361,7 @@ mod tests {
     #[tokio::test]
     async fn a_stop_waits_for_a_clean_end_and_a_drop_leaves_no_process() {
         let dir = tempfile::tempdir().unwrap();
-        let script = format!("trap 'exit 0' TERM; {READY}; while :; do sleep 0.05; done");
+        let script = format!("trap 'exit 0' TERM; {ECHO_READY_LINE}; while :; do sleep 0.05; done");
         let (program, files) = fake_program(dir.path(), &script);
         let mut running = NodeProcess::spawn(&program, "centro", &files, &[]).unwrap();
         running.wait_until_ready(|| ()).await.unwrap();

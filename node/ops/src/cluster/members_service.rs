@@ -1,6 +1,6 @@
 //! The admin service that lists and changes members. `members` and the rules decide which changes are safe.
 
-use crate::health::about::NodeComponents;
+use crate::health::node_components::NodeComponents;
 use crate::members::{MembershipReconciler, convert};
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_clinic::grpc::convert::error_to_status as status_of;

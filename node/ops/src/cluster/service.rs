@@ -1,11 +1,11 @@
 //! The admin calls for status, state digests, leadership transfer and join tokens.
 
 use super::convert;
-use crate::health::about::NodeComponents;
 use crate::health::claims::JudgedClaim;
 use crate::health::diagnosis;
 use crate::health::diagnosis::LogAges;
 use crate::health::findings::Findings;
+use crate::health::node_components::NodeComponents;
 use crate::leadership::hand_over;
 use crate::leadership::service::{parse_handover, policy_to_wire, to_status};
 use crate::members::join::token::generate_join_token;

@@ -8,7 +8,7 @@
 //! or to another node, cancels this early switch.
 
 use super::Gateway;
-use crate::signals::self_checks::Sign;
+use crate::signals::self_checks::SelfCheck;
 use plantao_node_clinic::pipeline::{Error, propose_as_node};
 use plantao_node_clinic::privacy::dpo::USE_NOTED_EVERY;
 use plantao_node_rules::command::Tag;
@@ -140,11 +140,11 @@ impl Gateway {
             AdmissionRequestReason::AnswerLate { .. } => return Ok(BrowserAdmissionVerdict::NotNeeded),
         };
         let has = |sign| offers.is_some_and(|offers| offers.has(sign));
-        let is_down = !has(Sign::ServesOwnStaff) || has(Sign::WebAppLostAddress);
+        let is_down = !has(SelfCheck::ServesOwnStaff) || has(SelfCheck::WebAppLostAddress);
         let is_address_lost =
             self.observations().outages.ongoing_or_recent(browser.node, is_down).is_none_or(|outage| {
                 if is_down {
-                    outage.is_address_lost = has(Sign::ServesOwnStaff);
+                    outage.is_address_lost = has(SelfCheck::ServesOwnStaff);
                 }
                 outage.is_address_lost
             });

@@ -41,7 +41,7 @@ use plantao_node_clinic::people::gateway_secrets::GatewaySecrets;
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_raft::transport::{AdmissionLists, Tunnels};
 use plantao_node_rules::ops::gateway as rules;
-use plantao_node_rules::ops::gateway::GatewayConfig as Row;
+use plantao_node_rules::ops::gateway::GatewayConfig;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -89,7 +89,7 @@ pub struct GatewayShared {
 
 /// The row of an open gateway, with its decrypted secrets.
 pub(crate) struct OpenGateway {
-    pub(crate) row: Row,
+    pub(crate) row: GatewayConfig,
     /// `None` on a node without the root key, and until the first certificate has arrived.
     pub(crate) secrets: Option<(GatewaySecrets, GatewayCertificate)>,
 }
@@ -147,7 +147,7 @@ impl Gateway {
     }
 
     /// Reads the gateway's current row, whether the gateway is open or closed.
-    pub(crate) fn row(&self) -> Result<Option<Row>, Error> {
+    pub(crate) fn row(&self) -> Result<Option<GatewayConfig>, Error> {
         Ok(rules::rows::gateway_config(&**self.requests().state())?)
     }
 
@@ -165,7 +165,7 @@ impl Gateway {
         let Ok(row) = self.row() else { return };
         let known = self.open_state();
         let row = row.filter(|row| row.is_open);
-        let secrets = |row: &Row| {
+        let secrets = |row: &GatewayConfig| {
             let secrets = People::new(self.requests()).decrypt_gateway_secrets(&row.secrets).ok()?;
             let key = GatewayCertificate::from_pem(&row.name, &secrets.certificate_pem, &secrets.key_pem).ok()?;
             Some((secrets, key))

@@ -1,7 +1,7 @@
 //! Reads from each unit's signs what it can do for the gateway. This reacts faster than the claims do, because staff are waiting.
 
 use super::Gateway;
-use crate::signals::self_checks::{SelfCheckFlags, Sign};
+use crate::signals::self_checks::{SelfCheck, SelfCheckFlags};
 use plantao_node_raft::consensus::RaftStatus;
 use std::time::{Duration, Instant};
 
@@ -18,11 +18,11 @@ impl Gateway {
             && consensus.disk_fault(consensus.node()).is_none();
         let web_app = self.web_app().unwrap_or_default();
         let offers = [
-            (Sign::ServesOwnStaff, web_app.serves_staff),
-            (Sign::ServesVisitors, writes && web_app.visitor_port != 0),
-            (Sign::CanWrite, writes),
-            (Sign::ServesPrograms, writes && self.shared.parts.accepts_api_tunnels),
-            (Sign::ReachedGateway, self.observations().probe.reached_gateway),
+            (SelfCheck::ServesOwnStaff, web_app.serves_staff),
+            (SelfCheck::ServesVisitors, writes && web_app.visitor_port != 0),
+            (SelfCheck::CanWrite, writes),
+            (SelfCheck::ServesPrograms, writes && self.shared.parts.accepts_api_tunnels),
+            (SelfCheck::ReachedGateway, self.observations().probe.reached_gateway),
         ];
         SelfCheckFlags::default().with(offers)
     }
@@ -38,7 +38,7 @@ impl Gateway {
     }
 
     /// Lists the units that report `offer`. Voters come first, because they notice soonest that another unit has stopped.
-    pub(super) fn units_reporting_flag(&self, status: &RaftStatus, offer: Sign) -> Vec<u64> {
+    pub(super) fn units_reporting_flag(&self, status: &RaftStatus, offer: SelfCheck) -> Vec<u64> {
         let offers = |node: u64| self.self_checks_reported_by(status, node).is_some_and(|offers| offers.has(offer));
         let mut units = Vec::from_iter(status.members.iter().filter(|one| one.member.keyed && offers(one.id)));
         units.sort_by_key(|one| (!one.voter, one.id));

@@ -10,13 +10,13 @@
 use super::acme::{self, AcmeSession};
 use super::renewal::{certificate_validity, renewal_time};
 use super::{Gateway, caa};
-use crate::signals::self_checks::Sign;
+use crate::signals::self_checks::SelfCheck;
 use plantao_net::transport::{GatewayCertificate, Network, fetch_certificate};
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_clinic::people::People;
 use plantao_node_clinic::people::gateway_secrets::{AcmeAccount, GatewaySecrets};
 use plantao_node_clinic::pipeline::Error;
-use plantao_node_rules::ops::gateway::{GatewayConfig as Row, GatewayPorts};
+use plantao_node_rules::ops::gateway::{GatewayConfig, GatewayPorts};
 use plantao_node_rules::{Actor, Command, Sealed};
 use plantao_text::{Phrase, Text, error_text, text};
 use std::time::Duration;
@@ -71,7 +71,7 @@ pub(crate) enum OpenGatewayError {
 /// The gateway's row with its secrets decrypted.
 #[derive(Clone)]
 struct GatewayDraft {
-    row: Row,
+    row: GatewayConfig,
     secrets: GatewaySecrets,
 }
 
@@ -142,7 +142,7 @@ impl Gateway {
         let _turn = self.shared.operator_lock.lock().await;
         self.requests().catch_up_committed().await?;
         let Some(row) = self.row()?.filter(|row| row.is_open) else { return Ok(()) };
-        self.propose_config_row(operator, Row { is_open: false, ..row }).await
+        self.propose_config_row(operator, GatewayConfig { is_open: false, ..row }).await
     }
 
     /// Runs the checks that change nothing, and returns the current gateway. If none ever existed, it is closed and has no
@@ -160,7 +160,7 @@ impl Gateway {
             return Err(OpenGatewayError::Name(request.name.clone()));
         }
         let Some(row) = self.row()? else {
-            let row = Row {
+            let row = GatewayConfig {
                 is_open: false,
                 name: request.name.clone(),
                 ports: request.ports,
@@ -242,7 +242,10 @@ impl Gateway {
                 {
                     return Err(OpenGatewayError::Caa(record()));
                 }
-                return Ok(GatewayDraft { row: Row { is_open: true, name, ports, needs_caa, ..row }, secrets });
+                return Ok(GatewayDraft {
+                    row: GatewayConfig { is_open: true, name, ports, needs_caa, ..row },
+                    secrets,
+                });
             }
             CertificateSource::Supplied { certificate_pem, key_pem } => (certificate_pem, key_pem),
             CertificateSource::LastSupplied if row.account.is_empty() => {
@@ -266,7 +269,7 @@ impl Gateway {
         secrets = GatewaySecrets { certificate_pem, key_pem, account: None, ..secrets };
         (row.account, row.thumbprint, row.caa_record) = Default::default();
         (row.needs_caa, row.validity) = (false, Some((from, until)));
-        Ok(GatewayDraft { row: Row { is_open: true, name, ports, ..row }, secrets })
+        Ok(GatewayDraft { row: GatewayConfig { is_open: true, name, ports, ..row }, secrets })
     }
 
     /// Tests the ports from this unit, orders a certificate if one is needed, and probes the gateway as a browser would.
@@ -313,7 +316,7 @@ impl Gateway {
         self.store_draft(operator, gateway).await?;
         check_ports_reachable(&name, ports, |_| true).await?;
         // A cluster that serves only programs has no web app that could answer the probe.
-        if self.units_reporting_flag(&self.requests().consensus().status(), Sign::ServesOwnStaff).is_empty() {
+        if self.units_reporting_flag(&self.requests().consensus().status(), SelfCheck::ServesOwnStaff).is_empty() {
             return Ok(());
         }
         let probe = || async {
@@ -330,7 +333,7 @@ impl Gateway {
     async fn store_draft(&self, operator: Actor, gateway: &GatewayDraft) -> Result<(), Error> {
         self.propose_config_row(
             operator,
-            Row {
+            GatewayConfig {
                 secrets: People::new(self.requests()).encrypt_gateway_secrets(&gateway.secrets)?,
                 ..gateway.row.clone()
             },
@@ -338,7 +341,7 @@ impl Gateway {
         .await
     }
 
-    async fn propose_config_row(&self, operator: Actor, row: Row) -> Result<(), Error> {
+    async fn propose_config_row(&self, operator: Actor, row: GatewayConfig) -> Result<(), Error> {
         self.requests().propose_once(operator, Command::SetGateway(row)).await?.confirmed_version()?;
         self.requests().catch_up_committed().await?;
         self.refresh_cached_row();

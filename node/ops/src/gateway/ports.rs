@@ -8,7 +8,7 @@
 
 use super::origin::{VisitorOrigin, internet_link_address};
 use super::{Gateway, challenge};
-use crate::signals::self_checks::Sign;
+use crate::signals::self_checks::SelfCheck;
 use plantao_net::transport::{ConnectionLimiter, Listener, Network, Stream, TrackedConnection};
 use plantao_node_raft::transport::{TunnelPort, splice};
 use plantao_node_rules::ops::gateway::GatewayPorts;
@@ -45,8 +45,8 @@ impl Gateway {
             let serving = async {
                 if let Some(GatewayPorts { browsers: web_apps, challenge, programs }) = ports {
                     tokio::join!(
-                        self.forward_port(web_apps, TunnelPort::Page, Sign::ServesVisitors),
-                        self.forward_port(programs, TunnelPort::Public, Sign::ServesPrograms),
+                        self.forward_port(web_apps, TunnelPort::Page, SelfCheck::ServesVisitors),
+                        self.forward_port(programs, TunnelPort::Public, SelfCheck::ServesPrograms),
                         self.serve_acme_challenges(challenge)
                     );
                 }
@@ -59,7 +59,7 @@ impl Gateway {
         }
     }
 
-    async fn forward_port(&self, port: u16, to: TunnelPort, offer: Sign) {
+    async fn forward_port(&self, port: u16, to: TunnelPort, offer: SelfCheck) {
         let Some(listener) = self.bind_with_retry(port).await else { return };
         let serving_unit = watch::Sender::new(None);
         let (arrive, mut arrivals) = mpsc::channel(1);
@@ -82,13 +82,13 @@ impl Gateway {
     }
 
     /// Keeps the same serving unit until it is silent, or until it cannot work and another unit can.
-    async fn choose_serving_unit(&self, offer: Sign, serving_unit: &watch::Sender<Option<u64>>) {
+    async fn choose_serving_unit(&self, offer: SelfCheck, serving_unit: &watch::Sender<Option<u64>>) {
         loop {
             let status = self.requests().consensus().status();
             let mut fit = self.units_reporting_flag(&status, offer);
             let current = *serving_unit.borrow();
             // The staff of an overdue unit are about to arrive. Programs are connected all day, and a false alarm would cut them.
-            if offer == Sign::ServesVisitors && fit.iter().any(|node| !self.is_peer_overdue(*node)) {
+            if offer == SelfCheck::ServesVisitors && fit.iter().any(|node| !self.is_peer_overdue(*node)) {
                 fit.retain(|node| !self.is_peer_overdue(*node));
             }
             let stays = |node: &u64| {

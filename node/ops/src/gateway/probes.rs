@@ -1,7 +1,7 @@
 //! Each unit probes an open gateway every hour.
 
 use super::{Gateway, OpenGateway, caa};
-use crate::signals::self_checks::Sign;
+use crate::signals::self_checks::SelfCheck;
 use plantao_net::transport::{GatewayCertificate, fetch_certificate};
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
@@ -45,7 +45,7 @@ impl Gateway {
             let status = self.requests().consensus().status();
             // A silent off-site node and stopped web apps have their own warnings.
             let can_answer = self.reaches_off_site_node(&status)
-                && !self.units_reporting_flag(&status, Sign::ServesVisitors).is_empty();
+                && !self.units_reporting_flag(&status, SelfCheck::ServesVisitors).is_empty();
             let pause = match open.as_ref().and_then(|open| Some((open, &open.secrets.as_ref()?.1))) {
                 Some((open, key)) if can_answer => match probe_once(open, key).await.err() {
                     Some(ProbeFault::ForeignCertificate) if changed_at.elapsed() < SWITCH_TIME_MAX => POLL_INTERVAL,

@@ -5,7 +5,7 @@ use super::Gateway;
 use super::probes::ProbeFault;
 use crate::signals::finding::{Finding, kinds};
 use crate::signals::links;
-use crate::signals::self_checks::Sign;
+use crate::signals::self_checks::SelfCheck;
 use plantao_node_clinic::pipeline::Error;
 use plantao_node_raft::consensus::RaftStatus;
 use plantao_node_rules::ops::gateway::BrowserStatus;
@@ -106,8 +106,9 @@ impl Gateway {
         let view = self.requests().view();
         let now = self.requests().time_of_day()?;
         let mark = self.config_fingerprint();
-        let stores =
-            |node: &u64| self.self_checks_reported_by(&status, *node).is_some_and(|signs| signs.has(Sign::CanStore));
+        let stores = |node: &u64| {
+            self.self_checks_reported_by(&status, *node).is_some_and(|signs| signs.has(SelfCheck::CanStore))
+        };
         let unfit = status.members.iter().map(|one| one.id).filter(|node| !stores(node));
         let topology = open.as_ref().map(|_| {
             links::topology(consensus, &status, &links::known_links(consensus, &status)).with_storage_faults(unfit)
@@ -118,7 +119,7 @@ impl Gateway {
         };
         let every_node = plantao_node_rules::rows::every_node(view)?;
         let all: Vec<_> = devices(view)?.into_iter().filter(|_| open.is_some()).map(judge).collect::<Result<_, _>>()?;
-        let serving_units = self.units_reporting_flag(&status, Sign::ServesVisitors);
+        let serving_units = self.units_reporting_flag(&status, SelfCheck::ServesVisitors);
         let has_off_site_node = self.reaches_off_site_node(&status);
         let is_certified = open
             .as_ref()
@@ -148,8 +149,8 @@ impl Gateway {
                 (FailoverProblem::Majority, topology.as_ref().is_some_and(|topology| topology.survives_loss_of(node))),
                 (FailoverProblem::ServingUnit, serving_units.iter().any(|other| *other != node)),
                 (FailoverProblem::Certificate, is_certified),
-                (FailoverProblem::OwnWebApp, offers(Sign::ServesOwnStaff)),
-                (FailoverProblem::Probe, offers(Sign::ReachedGateway)),
+                (FailoverProblem::OwnWebApp, offers(SelfCheck::ServesOwnStaff)),
+                (FailoverProblem::Probe, offers(SelfCheck::ReachedGateway)),
                 (FailoverProblem::Browser, browsers > 0),
                 (FailoverProblem::Device, needed().all(|(_, is_ready)| *is_ready)),
                 (FailoverProblem::Evidence, proved_at.is_some()),

@@ -5,7 +5,7 @@
 
 use super::acme::AcmeSession;
 use super::{Gateway, OpenGateway};
-use crate::signals::self_checks::Sign;
+use crate::signals::self_checks::SelfCheck;
 use anyhow::Context as _;
 use plantao_net::transport::GatewayCertificate;
 use plantao_node_clinic::people::People;
@@ -71,7 +71,7 @@ impl Gateway {
                 advice = asked.map(|(from, _)| from).or(advice);
             }
             let status = consensus.status();
-            let units = self.units_reporting_flag(&status, Sign::CanWrite);
+            let units = self.units_reporting_flag(&status, SelfCheck::CanWrite);
             let is_due = renewal_time(validity, advice) <= consensus.corrected_clock_time()
                 && self.reaches_off_site_node(&status);
             let turns =

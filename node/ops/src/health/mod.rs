@@ -7,11 +7,11 @@
 //! ```
 //! `claims` reads no check, so it also notices a fault that nobody has foreseen. `todo::table` lists every kind of finding.
 
-pub mod about;
 pub mod claims;
 pub mod condition;
 pub mod deadlines;
 pub mod diagnosis;
 pub mod findings;
+pub mod node_components;
 pub mod protection;
 pub mod todo;

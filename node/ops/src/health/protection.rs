@@ -7,7 +7,7 @@ use crate::backup::plugged_disk::PluggedDisk;
 use crate::backup::proof;
 use crate::backup::proof::Prover;
 use crate::computers::status;
-use crate::health::about::NodeComponents;
+use crate::health::node_components::NodeComponents;
 use crate::signals::cached::Cached;
 use crate::signals::import_sources;
 use plantao_messages::protection::{
@@ -36,7 +36,7 @@ const FAILED_PROOF_AGE_MAX: Duration = Duration::from_secs(2);
 /// A reader that polls every few seconds, such as Prometheus, accepts a proof of this many times the usual age limit.
 const OLD_PROOF_FACTOR: u32 = 20;
 const PROOF_TIME_MAX: Duration = Duration::from_secs(20);
-const PROOF: proof::ProofOptions =
+const PROOF_OPTIONS: proof::ProofOptions =
     proof::ProofOptions { challenge_chunks: 8, check_age_max: Duration::from_secs(35 * 86_400) };
 
 #[derive(Clone)]
@@ -122,7 +122,8 @@ impl Protection {
         let prover = self.prover.clone().without_nodes(silent);
         let proving = async move {
             let report =
-                timeout(PROOF_TIME_MAX, prover.prove_copies(PROOF, random(&SystemEntropy), false, |_| {})).await;
+                timeout(PROOF_TIME_MAX, prover.prove_copies(PROOF_OPTIONS, random(&SystemEntropy), false, |_| {}))
+                    .await;
             Some(report.ok().and_then(Result::ok).map(Arc::new))
         };
         self.cached_proof.refresh(age_max * if accepts_old { OLD_PROOF_FACTOR } else { 1 }, proving).await;

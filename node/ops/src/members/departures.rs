@@ -4,7 +4,7 @@
 //! If only one site stays, no second copy could heal the first, so its node reads each such file again. A node that has
 //! not answered since it began to leave is removed without waiting, unless it has the only copy of a file.
 
-use super::judge::{Departure, FilesOnLeavingNodes, RemovalUrgency, responding_members};
+use super::safety_checks::{Departure, FilesOnLeavingNodes, RemovalUrgency, responding_members};
 use plantao_node_clinic::images::maintenance::ChunkMaintenance;
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_rules::layout::ReleaseMember;

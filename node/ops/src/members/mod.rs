@@ -13,16 +13,16 @@
 pub(crate) mod convert;
 mod departures;
 pub mod join;
-mod judge;
 mod lost_outboxes;
 mod plan;
 pub mod quorum;
 mod reconcile;
+mod safety_checks;
 mod settings;
 
-pub use judge::{MembershipRefusal, RemovalUrgency, WaitReason};
 pub use plan::{MembershipPlan, MembershipStep, PendingChange};
 pub use reconcile::{ChangeForecast, MembershipOrder, MembershipReconciler};
+pub use safety_checks::{MembershipRefusal, RemovalUrgency, WaitReason};
 pub use settings::MemberSettings;
 
 use plantao_node_raft::consensus::RaftStatus;

@@ -16,7 +16,7 @@
 //! unit, and an off-site node for an off-site node. A vote that leaves a site with a majority never goes to a learner
 //! that an operator has demoted.
 
-use super::judge::{
+use super::safety_checks::{
     Departure, DesiredMember, DesiredMembership, FilesOnLeavingNodes, MembershipRefusal, WaitReason,
     check_membership_change, has_responding_majority, is_responding, promotion_wait_reason,
 };

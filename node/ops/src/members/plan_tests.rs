@@ -3,7 +3,7 @@
 
 use super::*;
 use crate::members::RemovalUrgency;
-use crate::members::judge::check_node_may_go_offline;
+use crate::members::safety_checks::check_node_may_go_offline;
 use DesiredRole::{Learner as L, Removed as R, Voter as V};
 use plantao_client::topology::Topology;
 use plantao_node_clinic::images::maintenance::FilesAtRisk;

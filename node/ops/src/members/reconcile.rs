@@ -2,12 +2,12 @@
 //! leader continues where the old one stopped, because both read the same rows.
 
 use super::departures::Departures;
-use super::judge::{
+use super::lost_outboxes::LostOutboxWatcher;
+use super::plan::{MembershipPlan, MembershipStep, SilentVoterReplacement, plan_membership, read_desired_membership};
+use super::safety_checks::{
     DesiredMembership, FilesOnLeavingNodes, MembershipChangeEffect, MembershipRefusal, RemovalUrgency,
     check_membership_change, check_node_may_go_offline, is_responding, responding_members,
 };
-use super::lost_outboxes::LostOutboxWatcher;
-use super::plan::{MembershipPlan, MembershipStep, SilentVoterReplacement, plan_membership, read_desired_membership};
 use crate::signals::links;
 use plantao_net::identity::Identity;
 use plantao_node_clinic::images::maintenance::{ChunkMaintenance, FilesAtRisk};

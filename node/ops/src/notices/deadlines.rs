@@ -2,7 +2,7 @@
 //!
 //! A node sends only what is true now, so a unit whose link returns sends no warning about a deadline that no longer applies.
 
-use super::courier::MailSender;
+use super::mail_sender::MailSender;
 use super::{Notices, POLL_INTERVAL};
 use crate::health::deadlines::Deadline;
 use plantao_messages::Lang::PtBr;

@@ -1,13 +1,13 @@
 //! The time in trouble of one topic in the last ten minutes, which decides when an e-mail is due. The functions are pure.
 
-use crate::health::claims::steadiness::{WINDOW, capped_sum};
+use crate::health::claims::recent_outages::{WINDOW, capped_sum};
 use std::ops::Range;
 use std::time::Duration;
 use tokio::time::Instant;
 
 /// The result of one check of a topic.
 #[derive(Clone, Copy)]
-pub(super) enum Observation {
+pub(super) enum TopicHealth {
     /// The trouble is known to have lasted this long.
     Trouble(Duration),
     Healthy,
@@ -24,15 +24,15 @@ pub(super) struct Downtime {
 }
 
 impl Downtime {
-    pub(super) fn record(&mut self, seen: Observation, now: Instant) {
+    pub(super) fn record(&mut self, seen: TopicHealth, now: Instant) {
         if let Some(last) = self.spans.last_mut().filter(|_| self.is_down) {
             last.end = now;
-        } else if let Observation::Trouble(lasting) = seen {
+        } else if let TopicHealth::Trouble(lasting) = seen {
             let start = now.checked_sub(lasting).unwrap_or(now);
             self.spans.push(self.spans.last().map_or(start, |last| start.max(last.end))..now);
         }
-        self.is_down = matches!(seen, Observation::Trouble(_));
-        self.healthy_since = matches!(seen, Observation::Healthy).then(|| self.healthy_since.unwrap_or(now));
+        self.is_down = matches!(seen, TopicHealth::Trouble(_));
+        self.healthy_since = matches!(seen, TopicHealth::Healthy).then(|| self.healthy_since.unwrap_or(now));
         self.spans.retain(|span| now - span.end < WINDOW);
     }
 
@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     /// The seconds of an hour at which an incident begins or ends.
-    fn mail_times(seen: impl Fn(u64) -> Observation) -> Vec<u64> {
+    fn mail_times(seen: impl Fn(u64) -> TopicHealth) -> Vec<u64> {
         let (start, threshold, mut downtime, mut mails) =
             (Instant::now(), Duration::from_secs(45), Downtime::default(), Vec::new());
         for second in 0..3_600 {
@@ -91,8 +91,8 @@ mod tests {
         mails
     }
 
-    fn down(is_down: bool) -> Observation {
-        if is_down { Observation::Trouble(Duration::ZERO) } else { Observation::Healthy }
+    fn down(is_down: bool) -> TopicHealth {
+        if is_down { TopicHealth::Trouble(Duration::ZERO) } else { TopicHealth::Healthy }
     }
 
     #[test]
@@ -110,7 +110,7 @@ mod tests {
     #[test]
     fn muted_observation_does_not_end_an_incident() {
         assert_eq!(
-            mail_times(|second| if (100..1_000).contains(&second) { Observation::Muted } else { down(second < 100) }),
+            mail_times(|second| if (100..1_000).contains(&second) { TopicHealth::Muted } else { down(second < 100) }),
             [45, 1_045]
         );
     }

@@ -1,29 +1,29 @@
 //! E-mail about trouble, and the monthly report.
 //!
 //! ```text
-//! with a majority   troubles ─► downtime ─► Incident::next ─► outbox (rows) ─► the leader sends ─► NoteServed, NoteSent
+//! with a majority   problem_scan ─► downtime ─► Incident::next ─► outbox (rows) ─► the leader sends ─► NoteServed, NoteSent
 //! without           the off-site node sends by itself; what it could not send enters the outbox later
 //! ```
 //! A crash between sending and recording that repeats one message, with the same Message-ID.
 
+mod alarm_checks;
 mod attempts;
 mod convert;
-mod courier;
 mod deadlines;
 mod downtime;
+mod mail_sender;
 mod outbox;
-mod own_path;
+mod problem_scan;
 mod reminder;
 mod service;
 mod settings;
 pub(crate) mod smtp;
 mod stalled;
-mod troubles;
 mod unlock_server;
 mod without_majority;
 pub(crate) mod wording;
 
-pub(crate) use own_path::monitor_origin;
+pub(crate) use alarm_checks::monitor_origin;
 pub use settings::NoticeSettings;
 
 use crate::health::claims::Claims;
@@ -32,7 +32,7 @@ use crate::lock::ServerLocks;
 use crate::signals::links;
 use crate::signals::outages::OutageTracker;
 use crate::signals::web_apps::WebAppMonitor;
-use downtime::{Downtime, Observation};
+use downtime::{Downtime, TopicHealth};
 use plantao_messages::notices as say;
 use plantao_messages::notices::ProblemNotice;
 use plantao_net::identity::Identity;
@@ -43,13 +43,13 @@ use plantao_node_rules::ops::backup::active_mail_settings;
 use plantao_node_rules::ops::notices::{Notice, NoticeIncident, NoticeTopicHealth, QueueNotice};
 use plantao_node_rules::{ClusterTime, Command, Interval, rows};
 use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
+use problem_scan::ProblemScan;
 use stalled::OutboxStallDetector;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use tracing::debug;
-use troubles::ProblemScan;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const RETRY_EVERY_MAX: Duration = Duration::from_secs(30);
@@ -114,7 +114,7 @@ impl Notices {
         if !condition.is_confirmed {
             *delivery = OutboxStallDetector::default();
             seen.retain(|_, _| condition.lasting < self.after);
-            seen.values_mut().for_each(|downtime| downtime.record(Observation::Muted, Instant::now()));
+            seen.values_mut().for_each(|downtime| downtime.record(TopicHealth::Muted, Instant::now()));
             return Ok(());
         }
         let scan = ProblemScan::collect(self, delivery)?;
@@ -130,10 +130,10 @@ impl Notices {
             let problem = scan.troubles.get(topic);
             let last = rows::incident(view, topic)?;
             let now = Instant::now();
-            let quiet = if scan.muted.contains(topic) { Observation::Muted } else { Observation::Healthy };
+            let quiet = if scan.muted.contains(topic) { TopicHealth::Muted } else { TopicHealth::Healthy };
             // After a lost majority the others get their time to come back: that silence was another incident.
             downtime.record(
-                problem.map_or(quiet, |problem| Observation::Trouble(problem.lasting.min(condition.lasting))),
+                problem.map_or(quiet, |problem| TopicHealth::Trouble(problem.lasting.min(condition.lasting))),
                 now,
             );
             if let Some(ended) = last.as_ref().and_then(|last| last.ended) {

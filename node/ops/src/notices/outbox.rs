@@ -1,6 +1,6 @@
 //! Empties the outbox, and records in the rows who has received what.
 
-use super::courier::MailSender;
+use super::mail_sender::MailSender;
 use super::{Notices, POLL_INTERVAL};
 use crate::signals::mail_check::is_notice_overdue;
 use plantao_node_clinic::pipeline::{Error, propose_as_node};

@@ -1,6 +1,6 @@
 //! An unlock server sends its own e-mails about locked servers, because a thief may call while there is no majority.
 
-use super::courier::MailSender;
+use super::mail_sender::MailSender;
 use super::{Notices, POLL_INTERVAL};
 use plantao_node_rules::ops::backup::active_mail_settings;
 use tokio::time::Instant;

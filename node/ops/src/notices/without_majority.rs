@@ -6,9 +6,9 @@
 //! Nor does a unit wait for an off-site node that is known to be down or is under maintenance.
 
 use super::Notices;
-use super::courier::MailSender;
+use super::mail_sender::MailSender;
 use crate::health::claims::causes::CANNOT_RUN;
-use crate::health::claims::steadiness::RecentOutages;
+use crate::health::claims::recent_outages::RecentOutages;
 use plantao_messages::notices::ProblemNotice;
 use plantao_node_clinic::pipeline::Error;
 use plantao_node_clinic::pipeline::board::subtract_duration;

@@ -12,7 +12,7 @@ const MINUTES: i64 = 2_048;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u32)]
-pub(crate) enum Sign {
+pub(crate) enum SelfCheck {
     /// The node's web app serves its own staff, if only provisionally or to read.
     ServesOwnStaff = 1,
     /// The node's web app can save the work of the gateway's visitors.
@@ -71,18 +71,18 @@ impl SelfCheckFlags {
         consensus.reachability().set_offer_flags(self.bits, Instant::now());
     }
 
-    pub(crate) const fn has(self, sign: Sign) -> bool {
+    pub(crate) const fn has(self, sign: SelfCheck) -> bool {
         self.bits & sign as u32 != 0
     }
 
-    pub(crate) fn with(self, signs: impl IntoIterator<Item = (Sign, bool)>) -> Self {
+    pub(crate) fn with(self, signs: impl IntoIterator<Item = (SelfCheck, bool)>) -> Self {
         let set = signs.into_iter().filter(|(_, holds)| *holds);
         Self { bits: set.fold(self.bits, |bits, (sign, _)| bits | sign as u32), ..self }
     }
 
     pub(crate) fn with_mail_accepted(self, at_ms: i64) -> Self {
         let minute = u32::try_from((at_ms / 60_000).rem_euclid(MINUTES)).unwrap_or(0);
-        Self { bits: self.bits | Sign::MailAccepted as u32 | minute << MINUTE_SHIFT, ..self }
+        Self { bits: self.bits | SelfCheck::MailAccepted as u32 | minute << MINUTE_SHIFT, ..self }
     }
 
     /// Returns the time since the mail server accepted the node. It may be up to a minute too long.

@@ -351,7 +351,7 @@ fn is_address(text: &str) -> bool {
 mod tests {
     use super::*;
 
-    const LIMIT: Duration = Duration::from_secs(30);
+    const SILENCE_LIMIT: Duration = Duration::from_secs(30);
 
     /// The states after some seconds in which these web apps call.
     fn states_after(known: &mut KnownWebApps, seconds: u32, calling: &[(&str, &str)]) -> Vec<WebAppState> {
@@ -364,19 +364,19 @@ mod tests {
 
     #[test]
     fn only_a_web_app_that_once_called_is_reported_silent_even_after_restart() {
-        let mut known = KnownWebApps::parse("", LIMIT);
+        let mut known = KnownWebApps::parse("", SILENCE_LIMIT);
         assert_eq!(states_after(&mut known, 99, &[("", "web"), ("a\nb", "web")]), []);
         states_after(&mut known, 1, &[("a:7443", "web")]);
         assert_eq!(states_after(&mut known, 29, &[]), [WebAppState::Calling], "a restart of the page");
-        let mut known = KnownWebApps::parse(&known.to_file_text(), LIMIT);
+        let mut known = KnownWebApps::parse(&known.to_file_text(), SILENCE_LIMIT);
         assert_eq!(states_after(&mut known, 30, &[]), [WebAppState::Awaited]);
-        assert_eq!(states_after(&mut known, 1, &[]), [WebAppState::Silent(LIMIT + TICK)]);
+        assert_eq!(states_after(&mut known, 1, &[]), [WebAppState::Silent(SILENCE_LIMIT + TICK)]);
         assert_eq!(states_after(&mut known, 1, &[("a:7443", "another certificate")]), [WebAppState::Calling]);
     }
 
     #[test]
     fn own_address_is_the_newest_of_the_web_app_installed_with_the_node() {
-        let mut known = KnownWebApps::parse("localhost:7443 web/other\n", LIMIT);
+        let mut known = KnownWebApps::parse("localhost:7443 web/other\n", SILENCE_LIMIT);
         assert_eq!(known.own_address(1), None);
         states_after(
             &mut known,
@@ -388,7 +388,7 @@ mod tests {
 
     #[test]
     fn moved_web_app_replaces_its_address_but_a_second_web_app_does_not() {
-        let mut known = KnownWebApps::parse("old:7443 web\n", LIMIT);
+        let mut known = KnownWebApps::parse("old:7443 web\n", SILENCE_LIMIT);
         assert_eq!(states_after(&mut known, 99, &[("a:7443", "web"), ("b:7443", "web")]), [WebAppState::Calling; 2]);
         assert!(matches!(
             states_after(&mut known, 99, &[("b:7443", "web")])[..],

@@ -15,7 +15,7 @@ use plantao_node_rules::rows::{PAGE_ROWS_MAX, prefix};
 use plantao_node_rules::{ActorId, Sealed, rows};
 use plantao_text::text;
 
-const PEOPLE: &str = "people.ndjson";
+const PEOPLE_FILE: &str = "people.ndjson";
 
 impl Extractor<'_> {
     /// Writes the people and programs, and collects their names for use as authors.
@@ -51,7 +51,7 @@ impl Extractor<'_> {
     fn write_actor(&mut self, id: ActorId, name: String, mut line: Object) -> Result<()> {
         line.extend(object! { id: String = uuid(*id.as_bytes()), name: &str = &name });
         if self.authors.insert(id, name).is_none() {
-            self.out.append_line(PEOPLE, line)?;
+            self.out.append_line(PEOPLE_FILE, line)?;
         }
         Ok(())
     }

@@ -36,7 +36,7 @@ pub struct CopyCounts {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Disk {
+enum DiskIdentity {
     Detected(DiskId),
     Declared(NodeId),
 }
@@ -44,11 +44,11 @@ enum Disk {
 impl CopyCounts {
     /// Counts the copies at these places. If `declared` is set, simulated disks count as real, separate disks.
     pub fn of<'a>(locations: impl IntoIterator<Item = &'a CopyLocation>, declared: bool) -> Self {
-        let mut disks: BTreeMap<Disk, &CopyLocation> = BTreeMap::new();
+        let mut disks: BTreeMap<DiskIdentity, &CopyLocation> = BTreeMap::new();
         for place in locations {
             let disk = match place.simulated && declared {
-                true => Disk::Declared(place.node),
-                false => Disk::Detected(place.disk),
+                true => DiskIdentity::Declared(place.node),
+                false => DiskIdentity::Detected(place.disk),
             };
             let first = disks.entry(disk).or_insert(place);
             // If a unit and an off-site node report the same disk, the disk does not count as off-site.

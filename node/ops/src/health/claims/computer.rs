@@ -4,7 +4,7 @@ use super::causes;
 use super::state::ClaimState::{self, Fails, Unknown};
 use crate::gateway::{FailoverProblem, FailoverReadiness};
 use crate::signals::finding::Finding;
-use crate::signals::self_checks::{SelfCheckFlags, Sign};
+use crate::signals::self_checks::{SelfCheck, SelfCheckFlags};
 use crate::upgrade::level::LEVEL_NOT_SERVED;
 use plantao_messages::claims::Claim;
 use plantao_node_raft::consensus::DiskFault;
@@ -48,15 +48,15 @@ pub(super) struct ClusterEvidence {
 impl ServerEvidence {
     /// Whether the node counts towards the cluster's fault tolerance.
     pub(super) fn can_store(&self) -> bool {
-        self.has_self_check_flag(Sign::CanStore)
-            && !self.has_self_check_flag(Sign::WouldNotStart)
+        self.has_self_check_flag(SelfCheck::CanStore)
+            && !self.has_self_check_flag(SelfCheck::WouldNotStart)
             && !self.is_slow_voter
             && self.unsteady.is_none()
     }
 
     /// Whether the node can write patient data, which only a unit with the root key can.
     pub(super) fn can_serve_patients(&self) -> bool {
-        self.is_unit && self.can_store() && self.has_self_check_flag(Sign::HasRootKey)
+        self.is_unit && self.can_store() && self.has_self_check_flag(SelfCheck::HasRootKey)
     }
 
     pub(super) fn judge_can_save(&self, cluster: &ClusterEvidence) -> ClaimState {
@@ -65,18 +65,18 @@ impl ServerEvidence {
         if let Some(percent) = self.verified_percent.as_ref().filter(|_| self.disk.is_none()) {
             return Unknown(causes::MEMBER_VERIFIES.finding_with([name, percent]));
         }
-        let is_current = signs.has(Sign::CanStore) && (signs.has(Sign::Confirmed) || !self.is_unit);
+        let is_current = signs.has(SelfCheck::CanStore) && (signs.has(SelfCheck::Confirmed) || !self.is_unit);
         let faults = [
-            signs.has(Sign::Unserved).then(|| LEVEL_NOT_SERVED.finding_with([&cluster.level])),
+            signs.has(SelfCheck::Unserved).then(|| LEVEL_NOT_SERVED.finding_with([&cluster.level])),
             self.disk.map(|fault| causes::disk_finding(fault, name)),
-            signs.has(Sign::LogDeleted).then(|| causes::LOG_DELETED.finding_with([])),
+            signs.has(SelfCheck::LogDeleted).then(|| causes::LOG_DELETED.finding_with([])),
             cluster.full_disks.clone(),
             self.is_slow_voter.then(|| causes::SLOW_DISK.finding_with([])),
             (!is_current && !cluster.has_majority).then(|| causes::NO_MAJORITY.finding_with([])),
             (!is_current).then(|| causes::NOT_CURRENT.finding_with([])),
             self.is_sealed().then(|| causes::SEALED.finding_with([])),
-            signs.has(Sign::RefusesImages).then(|| causes::REFUSES_IMAGES.finding_with([])),
-            signs.has(Sign::WouldNotStart).then(|| causes::WOULD_NOT_START.finding_with([])),
+            signs.has(SelfCheck::RefusesImages).then(|| causes::REFUSES_IMAGES.finding_with([])),
+            signs.has(SelfCheck::WouldNotStart).then(|| causes::WOULD_NOT_START.finding_with([])),
             self.unsteady.clone(),
         ];
         faults.into_iter().flatten().next().map_or(ClaimState::from_evidence(Claim::Saves, signs.age), Fails)
@@ -84,7 +84,9 @@ impl ServerEvidence {
 
     /// Whether the node is a unit that reports that it lacks the root key.
     pub(super) fn is_sealed(&self) -> bool {
-        self.is_unit && self.has_self_check_flag(Sign::SelfChecked) && !self.has_self_check_flag(Sign::HasRootKey)
+        self.is_unit
+            && self.has_self_check_flag(SelfCheck::SelfChecked)
+            && !self.has_self_check_flag(SelfCheck::HasRootKey)
     }
 
     fn judge_silent_server(&self, cluster: &ClusterEvidence) -> ClaimState {
@@ -103,10 +105,10 @@ impl ServerEvidence {
 
     pub(super) fn judge_reachability(&self) -> ClaimState {
         match self.completed_self_checks() {
-            Some(signs) if !signs.has(Sign::ExpectsWebApp) => Fails(causes::NO_PAGE.finding_with([])),
-            Some(signs) if signs.has(Sign::WebAppFails) => Fails(causes::PAGE_FAULT.finding_with([])),
-            Some(signs) if signs.has(Sign::WebAppsReached) => ClaimState::from_evidence(Claim::Reached, signs.age),
-            Some(signs) if signs.has(Sign::WebAppUnchecked) => Unknown(causes::PAGE_UNCHECKED.finding_with([])),
+            Some(signs) if !signs.has(SelfCheck::ExpectsWebApp) => Fails(causes::NO_PAGE.finding_with([])),
+            Some(signs) if signs.has(SelfCheck::WebAppFails) => Fails(causes::PAGE_FAULT.finding_with([])),
+            Some(signs) if signs.has(SelfCheck::WebAppsReached) => ClaimState::from_evidence(Claim::Reached, signs.age),
+            Some(signs) if signs.has(SelfCheck::WebAppUnchecked) => Unknown(causes::PAGE_UNCHECKED.finding_with([])),
             _ => ClaimState::without_evidence(),
         }
     }
@@ -115,21 +117,21 @@ impl ServerEvidence {
         match self.completed_self_checks() {
             _ if !cluster.has_mail => Fails(causes::NO_MAIL.finding_with([])),
             _ if cluster.has_stuck_mail => Fails(causes::MAIL_FAILS.finding_with([])),
-            Some(signs) if signs.has(Sign::MailFails) => Fails(causes::MAIL_FAILS.finding_with([])),
-            Some(signs) if signs.has(Sign::MailRetried) => Unknown(causes::MAIL_RETRIED.finding_with([])),
-            Some(signs) if signs.has(Sign::MailAccepted) => {
+            Some(signs) if signs.has(SelfCheck::MailFails) => Fails(causes::MAIL_FAILS.finding_with([])),
+            Some(signs) if signs.has(SelfCheck::MailRetried) => Unknown(causes::MAIL_RETRIED.finding_with([])),
+            Some(signs) if signs.has(SelfCheck::MailAccepted) => {
                 ClaimState::from_evidence(Claim::Mail, signs.mail_accepted_age(cluster.now_ms))
             }
             _ => ClaimState::without_evidence(),
         }
     }
 
-    pub(super) fn has_self_check_flag(&self, sign: Sign) -> bool {
+    pub(super) fn has_self_check_flag(&self, sign: SelfCheck) -> bool {
         self.signs.is_some_and(|signs| signs.has(sign))
     }
 
     fn completed_self_checks(&self) -> Option<SelfCheckFlags> {
-        self.signs.filter(|signs| signs.has(Sign::SelfChecked))
+        self.signs.filter(|signs| signs.has(SelfCheck::SelfChecked))
     }
 }
 
@@ -161,7 +163,8 @@ mod tests {
     use std::time::Duration;
 
     const NOW_MS: i64 = 1_797_940_800_000;
-    const NEEDED: [Sign; 4] = [Sign::SelfChecked, Sign::CanStore, Sign::Confirmed, Sign::HasRootKey];
+    const REQUIRED_CHECKS: [SelfCheck; 4] =
+        [SelfCheck::SelfChecked, SelfCheck::CanStore, SelfCheck::Confirmed, SelfCheck::HasRootKey];
 
     fn claims_that_hold(signs: SelfCheckFlags) -> [bool; 3] {
         let cluster =
@@ -173,16 +176,20 @@ mod tests {
 
     #[test]
     fn claim_needs_positive_evidence_to_hold() {
-        for lacking in &NEEDED[1..] {
-            let signs = SelfCheckFlags::default().with(NEEDED.map(|sign| (sign, sign != *lacking)));
-            assert_eq!(claims_that_hold(signs.with([(Sign::ExpectsWebApp, true)])), [false; 3], "{lacking:?}");
+        for lacking in &REQUIRED_CHECKS[1..] {
+            let signs = SelfCheckFlags::default().with(REQUIRED_CHECKS.map(|sign| (sign, sign != *lacking)));
+            assert_eq!(claims_that_hold(signs.with([(SelfCheck::ExpectsWebApp, true)])), [false; 3], "{lacking:?}");
         }
     }
 
     #[test]
     fn claim_stops_holding_when_its_evidence_is_too_old() {
-        let signs = SelfCheckFlags::default()
-            .with(NEEDED.into_iter().chain([Sign::ExpectsWebApp, Sign::WebAppsReached]).map(|sign| (sign, true)));
+        let signs = SelfCheckFlags::default().with(
+            REQUIRED_CHECKS
+                .into_iter()
+                .chain([SelfCheck::ExpectsWebApp, SelfCheck::WebAppsReached])
+                .map(|sign| (sign, true)),
+        );
         let after = |seconds, hours: i64| {
             let mut signs = signs.with_mail_accepted(NOW_MS - hours * 3_600_000);
             signs.age = Duration::from_secs(seconds);

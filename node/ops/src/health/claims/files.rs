@@ -5,7 +5,7 @@
 
 use super::state::ClaimState::{self, Fails};
 use super::{Claims, causes};
-use crate::signals::self_checks::Sign;
+use crate::signals::self_checks::SelfCheck;
 use plantao_messages::claims::Claim;
 use plantao_node_base::work::blocking;
 use plantao_node_rules::clinic::images::{ChunkHolders, CopyCounts, ImageStatus, SITES_MIN};
@@ -70,7 +70,7 @@ impl Claims {
     /// A node whose image directory fails may not.
     fn holders(&self) -> Result<ChunkHolders, ViewFault> {
         let status = self.consensus().status();
-        let fails = |node: u64| self.signs(&status, node).is_some_and(|signs| signs.has(Sign::RefusesImages));
+        let fails = |node: u64| self.signs(&status, node).is_some_and(|signs| signs.has(SelfCheck::RefusesImages));
         Ok(ChunkHolders::read(self.requests().view())?.filtered(|node| !fails(node.0)))
     }
 }

@@ -1,7 +1,7 @@
 //! Judges the claims that `plantao_messages::claims` declares. Any node can do so at once, without a call and without a majority.
 //!
 //! ```text
-//! each node: witness ─► signs ═ Hello ═► this node: signs, links, steadiness ─► computer (pure) ─┐
+//! each node: own_evidence ─► signs ═ Hello ═► here: signs, links, outages ─────► computer (pure) ─┐
 //!                                         rows ─► copies, files, locks, the gateway's readiness ─┴► state ─► every report
 //! ```
 
@@ -10,18 +10,18 @@ mod computer;
 mod copies;
 mod files;
 mod gauges;
+mod own_evidence;
+pub(crate) mod recent_outages;
 mod state;
-pub(crate) mod steadiness;
-mod witness;
 
-pub(crate) use state::{ClaimState, JudgedClaim, Wire};
+pub(crate) use state::{ClaimState, JudgedClaim, WireClaim};
 
 use crate::gateway::Gateway;
 use crate::signals::cached::Cached;
 use crate::signals::finding::Finding;
 use crate::signals::mail_check::MailCheck;
 use crate::signals::outages::OutageTracker;
-use crate::signals::self_checks::{SelfCheckFlags, Sign};
+use crate::signals::self_checks::{SelfCheck, SelfCheckFlags};
 use crate::signals::web_apps::{Reachability, WebAppMonitor};
 use crate::signals::{links, mail_check};
 use computer::{ClusterEvidence, ServerEvidence};
@@ -39,12 +39,12 @@ use plantao_node_rules::ops::lock;
 use plantao_node_rules::ops::notices::Notice;
 use plantao_node_rules::{NodeId, rows};
 use plantao_text::Text;
+use recent_outages::RecentOutages;
 use state::duration_from_ms;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
-use steadiness::RecentOutages;
 use tokio::time::Instant;
 
 /// A node counts as silent after this time, which tolerates one late Hello.
@@ -133,7 +133,7 @@ impl Claims {
     }
 
     /// Returns the claims of [`Self::server_claims`] that are about this node.
-    pub(crate) fn own_claims(&self) -> Result<Vec<Wire>, Error> {
+    pub(crate) fn own_claims(&self) -> Result<Vec<WireClaim>, Error> {
         Ok(self
             .server_claims()?
             .iter()
@@ -176,17 +176,18 @@ impl Claims {
 
     /// Whether the last contact of `node` with the mail server failed.
     pub(crate) fn lacks_mail_server(&self, status: &RaftStatus, node: u64) -> bool {
-        self.signs(status, node).is_some_and(|signs| signs.has(Sign::MailRetried) || signs.has(Sign::MailFails))
+        self.signs(status, node)
+            .is_some_and(|signs| signs.has(SelfCheck::MailRetried) || signs.has(SelfCheck::MailFails))
     }
 
     /// Whether a majority has just confirmed a read of `node`.
     pub(crate) fn has_majority_confirmed_read(&self, node: u64) -> bool {
-        self.signs(&self.consensus().status(), node).is_some_and(|signs| signs.has(Sign::Confirmed))
+        self.signs(&self.consensus().status(), node).is_some_and(|signs| signs.has(SelfCheck::Confirmed))
     }
 
     /// Returns the first node that could send the queued notices.
     pub(crate) fn first_mail_sender(&self, status: &RaftStatus) -> Option<u64> {
-        let can_send = |signs: SelfCheckFlags| signs.has(Sign::MailAccepted) && signs.has(Sign::Confirmed);
+        let can_send = |signs: SelfCheckFlags| signs.has(SelfCheck::MailAccepted) && signs.has(SelfCheck::Confirmed);
         status.members.iter().map(|one| one.id).find(|node| self.signs(status, *node).is_some_and(can_send))
     }
 
@@ -205,7 +206,7 @@ impl Claims {
     /// Whether some unit answers, and has not reported that it cannot decrypt patient data.
     pub(crate) fn may_any_unit_decrypt(&self, status: &RaftStatus, links: &[Link]) -> Result<bool, Error> {
         let may_open = |unit: &ServerEvidence| {
-            unit.signs.is_some() && !unit.is_sealed() && !unit.has_self_check_flag(Sign::Unserved)
+            unit.signs.is_some() && !unit.is_sealed() && !unit.has_self_check_flag(SelfCheck::Unserved)
         };
         Ok(self.server_evidence(status, links)?.iter().any(|(_, computer)| computer.is_unit && may_open(computer)))
     }

@@ -1,28 +1,28 @@
-//! The three states of a claim. The fields of [`Evidence`] are private, so a claim holds only through [`ClaimState::from_evidence`].
+//! The three states of a claim. The fields of [`FreshEvidence`] are private, so a claim holds only through [`ClaimState::from_evidence`].
 
 use super::causes;
 use crate::signals::finding::{Finding, FindingKind, Severity};
 use plantao_messages::claims::Claim;
-pub(crate) use plantao_proto::public::v1::Claim as Wire;
+pub(crate) use plantao_proto::public::v1::Claim as WireClaim;
 use plantao_proto::public::v1::claim;
 use std::time::Duration;
 
 #[derive(Clone, Debug)]
 pub(crate) enum ClaimState {
-    Holds(Evidence),
+    Holds(FreshEvidence),
     Fails(Finding),
     Unknown(Finding),
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Evidence {
+pub(crate) struct FreshEvidence {
     age: Duration,
 }
 
 impl ClaimState {
     /// Builds the state of a claim whose subject was last seen to work `age` ago.
     pub(super) fn from_evidence(claim: Claim, age: Duration) -> Self {
-        if millis(age) <= claim.fresh_ms() { Self::Holds(Evidence { age }) } else { Self::without_evidence() }
+        if millis(age) <= claim.fresh_ms() { Self::Holds(FreshEvidence { age }) } else { Self::without_evidence() }
     }
 
     pub(super) fn without_evidence() -> Self {
@@ -77,7 +77,7 @@ impl JudgedClaim {
         Some(if is_of_cluster { cause } else { cause.about_subject(self.node, &self.subject) })
     }
 
-    pub(crate) fn to_wire(&self) -> Wire {
+    pub(crate) fn to_wire(&self) -> WireClaim {
         let (state, age) = match self.state {
             ClaimState::Holds(evidence) => (claim::State::Holds, evidence.age),
             ClaimState::Fails(_) => (claim::State::Fails, self.lasting),
@@ -91,7 +91,7 @@ impl JudgedClaim {
             _ => claim::Weight::Unspecified,
         };
         let sentences = cause.map(Finding::sentences);
-        Wire {
+        WireClaim {
             kind: self.claim.name().to_owned(),
             node_id: self.node,
             subject: self.subject.clone(),

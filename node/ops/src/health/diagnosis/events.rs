@@ -2,10 +2,10 @@
 //! node numbers them from 1 again, and clients see that from its start time.
 
 use super::LogAges;
-use super::observation::{Event, EventKind, Observation, ObservedMember, derive_events};
-use crate::health::about::NodeComponents;
+use super::observation::{ClusterObservation, Event, EventKind, ObservedMember, derive_events};
 use crate::health::claims::causes::MEMBER_SILENT;
 use crate::health::findings::{FindingParts, Findings};
+use crate::health::node_components::NodeComponents;
 use crate::signals::finding::{Finding, Scope};
 use plantao_node_clinic::people::People;
 use plantao_node_raft::consensus::Link;
@@ -38,7 +38,7 @@ pub(super) struct EventRingShared {
     last: watch::Sender<u64>,
     started_ms: i64,
     /// The last observation. It is kept here, so that a restarted task misses no change.
-    seen: Mutex<Option<Observation>>,
+    seen: Mutex<Option<ClusterObservation>>,
 }
 
 /// The last events of this node. Cheap to clone.
@@ -60,7 +60,7 @@ impl EventRing {
         }
     }
 
-    fn seen(&self) -> MutexGuard<'_, Option<Observation>> {
+    fn seen(&self) -> MutexGuard<'_, Option<ClusterObservation>> {
         self.shared.seen.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -137,7 +137,7 @@ fn own_id_and_name(components: &NodeComponents) -> (u64, String) {
     (components.node.node.0, components.node.name.clone())
 }
 
-fn observe_cluster(findings: &Findings, log_ages: &LogAges, leader_last: Option<u64>) -> Observation {
+fn observe_cluster(findings: &Findings, log_ages: &LogAges, leader_last: Option<u64>) -> ClusterObservation {
     let FindingParts { requests, components, chunk_maintenance, .. } = &*findings.parts;
     let status = requests.consensus().status();
     let now = Instant::now();
@@ -165,9 +165,9 @@ fn observe_cluster(findings: &Findings, log_ages: &LogAges, leader_last: Option<
     };
     let warning = |one: &Finding| {
         let [what, _] = one.sentences();
-        (Observation::warning_identity(one.kind.code, &what.english()), what)
+        (ClusterObservation::warning_identity(one.kind.code, &what.english()), what)
     };
-    Observation {
+    ClusterObservation {
         own_node: status.node,
         term: status.term,
         leader: status.leader,

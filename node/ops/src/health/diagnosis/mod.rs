@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! this node's findings ─► those against its claim to save (health), those with a check (doctor)
-//! every second: Observation ─► changes since the last one (pure) ─► ring of 1,000 ─► watching clients
+//! every second: ClusterObservation ─► changes since the last one (pure) ─► ring of 1,000 ─► watching clients
 //! ```
 
 mod convert;

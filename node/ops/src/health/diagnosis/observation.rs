@@ -55,7 +55,7 @@ pub(super) struct ObservedMember {
 
 /// This node's view of the cluster at one moment.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(super) struct Observation {
+pub(super) struct ClusterObservation {
     /// This node's id.
     pub(super) own_node: u64,
     pub(super) term: u64,
@@ -79,7 +79,7 @@ pub(super) struct Observation {
     pub(super) sensitive: BTreeMap<u64, (u32, Phrase)>,
 }
 
-impl Observation {
+impl ClusterObservation {
     fn id_and_name(&self, id: u64) -> (u64, String) {
         (id, self.members.get(&id).map_or_else(|| id.to_string(), |seen| seen.name.clone()))
     }
@@ -91,7 +91,7 @@ impl Observation {
 }
 
 /// Returns the events between two observations, in a fixed order.
-pub(super) fn derive_events(before: &Observation, now: &Observation) -> Vec<Event> {
+pub(super) fn derive_events(before: &ClusterObservation, now: &ClusterObservation) -> Vec<Event> {
     let mut events = Vec::new();
     let about = |kind, node| Event { kind, node, ..Event::default() };
     for (id, seen) in &now.members {
@@ -161,20 +161,20 @@ pub(super) fn derive_events(before: &Observation, now: &Observation) -> Vec<Even
 mod tests {
     use super::*;
 
-    fn observe() -> Observation {
+    fn observe() -> ClusterObservation {
         let seen = |name: &str| ObservedMember { name: name.to_owned(), voter: true };
-        Observation {
+        ClusterObservation {
             own_node: 1,
             term: 4,
             leader: Some(1),
             leader_last: Some(1),
             members: BTreeMap::from([(1, seen("centro")), (2, seen("jardins")), (3, seen("cofre"))]),
             sealed: Some(false),
-            ..Observation::default()
+            ..ClusterObservation::default()
         }
     }
 
-    fn events_between(before: &Observation, now: &Observation) -> Vec<(EventKind, String, String)> {
+    fn events_between(before: &ClusterObservation, now: &ClusterObservation) -> Vec<(EventKind, String, String)> {
         derive_events(before, now).into_iter().map(|event| (event.kind, event.node.1, event.other.1)).collect()
     }
 
@@ -200,33 +200,33 @@ mod tests {
         now.cut.insert((1, 2));
         assert_eq!(events_between(&observe(), &now), one(EventKind::LinkCut, "centro", "jardins"));
         assert_eq!(events_between(&now, &observe()), one(EventKind::LinkRestored, "centro", "jardins"));
-        let now = Observation { sealed: Some(true), ..observe() };
+        let now = ClusterObservation { sealed: Some(true), ..observe() };
         assert_eq!(events_between(&observe(), &now), one(EventKind::Sealed, "centro", ""));
         assert_eq!(events_between(&now, &observe()), one(EventKind::Unsealed, "centro", ""));
-        let now = Observation { certificate_reloads: 1, ..observe() };
+        let now = ClusterObservation { certificate_reloads: 1, ..observe() };
         assert_eq!(events_between(&observe(), &now), one(EventKind::CertificateReloaded, "centro", ""));
-        let now = Observation { bad_copies: 3, ..observe() };
+        let now = ClusterObservation { bad_copies: 3, ..observe() };
         assert_eq!(events_between(&observe(), &now), one(EventKind::CopiesBad, "centro", ""));
         assert_eq!(events_between(&now, &observe()), [], "a count that fell is a new process");
     }
 
     #[test]
     fn leader_change_event_names_the_lost_leader() {
-        let lost = Observation { leader: None, term: 5, ..observe() };
+        let lost = ClusterObservation { leader: None, term: 5, ..observe() };
         assert_eq!(events_between(&observe(), &lost), one(EventKind::LeaderLost, "", "centro"));
-        let next = Observation { leader: Some(2), leader_last: Some(2), term: 6, ..observe() };
+        let next = ClusterObservation { leader: Some(2), leader_last: Some(2), term: 6, ..observe() };
         assert_eq!(events_between(&lost, &next), one(EventKind::LeaderChanged, "jardins", "centro"));
         assert_eq!(events_between(&observe(), &next), one(EventKind::LeaderChanged, "jardins", "centro"));
         // The same one, elected again.
-        let again = Observation { term: 6, ..observe() };
+        let again = ClusterObservation { term: 6, ..observe() };
         assert_eq!(events_between(&observe(), &again), one(EventKind::LeaderChanged, "centro", "centro"));
     }
 
     #[test]
     fn changed_figures_in_a_warning_raise_no_new_event() {
         let with = |message: &str| {
-            let key = Observation::warning_identity(2304, message);
-            Observation { warnings: BTreeMap::from([(key, Text::Literal(message.to_owned()))]), ..observe() }
+            let key = ClusterObservation::warning_identity(2304, message);
+            ClusterObservation { warnings: BTreeMap::from([(key, Text::Literal(message.to_owned()))]), ..observe() }
         };
         let (first, later) = (with("cofre is 1200 entries behind"), with("cofre is 900 entries behind"));
         assert_eq!(events_between(&observe(), &first), one(EventKind::WarningRaised, "centro", ""));

@@ -10,12 +10,12 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// A node that joins or catches up must not report old changes as news.
-const RECENT: Duration = Duration::from_secs(3_600);
+const NEWS_AGE_MAX: Duration = Duration::from_secs(3_600);
 const READ_MAX: usize = 100;
 
 /// Code and sentence of each recent change, by its number.
 pub(super) fn recent_sensitive_changes(requests: &Requests) -> BTreeMap<u64, (u32, Phrase)> {
-    let since = subtract_duration(requests.consensus().cluster_time(), RECENT);
+    let since = subtract_duration(requests.consensus().cluster_time(), NEWS_AGE_MAX);
     let changes = rows::sensitive_changes(&**requests.state(), READ_MAX).unwrap_or_default();
     let code_and_sentence = |kind| match kind {
         SensitiveKind::ManagerEnded => (code::MANAGER_ENDED, Phrase("service-access-of-manager-ended")),

@@ -21,7 +21,7 @@ use tonic::{Request, Response, Status};
 /// The number of clients that may watch events at once.
 const WATCHERS_MAX: usize = 16;
 /// The number of events queued for a slow client.
-const PAGE: usize = 64;
+const QUEUED_EVENTS_MAX: usize = 64;
 /// An idle stream sends its client a message at this interval.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
 
@@ -79,7 +79,7 @@ impl HealthServices {
         loop {
             last.mark_unchanged();
             loop {
-                let page = ring.events_after(sent_until, PAGE);
+                let page = ring.events_after(sent_until, QUEUED_EVENTS_MAX);
                 let Some(newest) = page.last() else { break };
                 sent_until = newest.sequence;
                 for stored in &page {
@@ -155,7 +155,7 @@ impl rpc::admin::HealthService for HealthServices {
                 "too many clients are following this node's events; stop one, or ask another node",
             )
         })?;
-        let (sender, answers) = mpsc::channel(PAGE);
+        let (sender, answers) = mpsc::channel(QUEUED_EVENTS_MAX);
         work::spawn(self.clone().stream_events(request.into_inner(), sender, permit));
         Ok(Response::new(ReceiverStream::new(answers)))
     }

@@ -5,7 +5,7 @@ use super::survey::CheckedSettings;
 use crate::backup::archive;
 use crate::signals::finding::Finding;
 use crate::signals::links;
-use crate::signals::self_checks::Sign;
+use crate::signals::self_checks::SelfCheck;
 use crate::upgrade::level::unsupported_format_finding;
 use plantao_client::topology::CriticalRelay;
 use plantao_net::transport::dns;
@@ -246,7 +246,7 @@ impl ClusterFacts {
             let is_silent = consensus.reachability().silent_for(one.id).is_some();
             let answers = one.id == status.node
                 || links.iter().any(|link| (link.from, link.to, link.reachable) == (status.node, one.id, true));
-            let keeps_up = signs.is_none_or(|signs| signs.has(Sign::CanStore));
+            let keeps_up = signs.is_none_or(|signs| signs.has(SelfCheck::CanStore));
             Ok::<_, Error>(MemberFacts {
                 id: one.id,
                 name: one.member.name.clone(),

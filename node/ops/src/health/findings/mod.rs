@@ -24,8 +24,8 @@ pub use encryption::{unencrypted_swap, unencrypted_swap_at_boot};
 pub use host::disk_fault;
 pub use survey::{CheckedSettings, ServerSurvey};
 
-use crate::health::about::NodeComponents;
 use crate::health::claims::JudgedClaim;
+use crate::health::node_components::NodeComponents;
 use crate::signals::finding::{Finding, Scope, Severity, may_accept};
 use crate::signals::outages::OutageTracker;
 use plantao_node_clinic::images::maintenance::ChunkMaintenance;

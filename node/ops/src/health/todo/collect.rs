@@ -1,9 +1,9 @@
 //! Asks every member for its findings, and answers that question for this node.
 
-use crate::health::about::NodeComponents;
 use crate::health::claims::JudgedClaim;
 use crate::health::claims::causes::MEMBER_SILENT;
 use crate::health::findings::Findings;
+use crate::health::node_components::NodeComponents;
 use crate::processes::control::ProcessControl;
 use crate::signals::finding::{Finding, kinds};
 use crate::signals::links;

@@ -21,7 +21,7 @@ pub(crate) use duties::has_successful_drill_since;
 pub use table::all_finding_kinds;
 
 use crate::backup::proof;
-use crate::health::claims::{JudgedClaim, Wire};
+use crate::health::claims::{JudgedClaim, WireClaim};
 use crate::health::deadlines::Deadlines;
 use crate::health::findings::cluster::ELECTION_TIME_MAX;
 use crate::health::protection::Protection;
@@ -73,7 +73,7 @@ pub(crate) struct TodoReport {
     pub(crate) members_findings: Vec<MemberFindings>,
     pub(crate) proof: Option<Arc<proof::ProofReport>>,
     pub(crate) items: Vec<TodoEntry>,
-    pub(crate) claims: Vec<Wire>,
+    pub(crate) claims: Vec<WireClaim>,
 }
 
 impl TodoList {
@@ -148,10 +148,10 @@ impl TodoList {
         changes::add_move_tasks(findings, &self.requests)
     }
 
-    fn claims(&self, members_findings: &[MemberFindings]) -> Result<Vec<Wire>, Error> {
+    fn claims(&self, members_findings: &[MemberFindings]) -> Result<Vec<WireClaim>, Error> {
         let mut all = Vec::from_iter(self.collector.findings.recent_report()?.claims.iter().map(JudgedClaim::to_wire));
         for (node, findings) in members_findings.iter().filter_map(|one| Some((one.node, one.response()?))) {
-            Wire::merge_own_claims(&mut all, node, &findings.claims);
+            WireClaim::merge_own_claims(&mut all, node, &findings.claims);
         }
         Ok(all)
     }
@@ -191,7 +191,7 @@ impl TodoReport {
 
     /// Returns the report's line for a claim, which shows the subject in the worst state.
     fn claim_report_line(&self, claim: Claim) -> Option<ReportLine> {
-        let rank = |one: &&Wire| {
+        let rank = |one: &&WireClaim| {
             (["holds", "limit", "unknown", "fails"].iter().position(|state| *state == one.status()), one.age_ms)
         };
         let worst = self.claims.iter().filter(|one| one.kind == claim.name()).max_by_key(rank)?;

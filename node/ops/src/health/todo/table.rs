@@ -12,7 +12,7 @@ use crate::{gateway, lock};
 
 /// Returns every kind.
 pub fn all_finding_kinds() -> impl Iterator<Item = &'static FindingKind> {
-    const FILES: &[&[&FindingKind]] = &[
+    const KINDS_BY_MODULE: &[&[&FindingKind]] = &[
         claims::causes::KINDS,
         cluster::KINDS,
         node::KINDS,
@@ -30,7 +30,7 @@ pub fn all_finding_kinds() -> impl Iterator<Item = &'static FindingKind> {
         access::KINDS,
         changes::KINDS,
     ];
-    FILES.iter().copied().flatten().copied()
+    KINDS_BY_MODULE.iter().copied().flatten().copied()
 }
 
 /// Returns the kind of this name. A kind of another version counts as a fault without special rules.

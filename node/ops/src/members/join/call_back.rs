@@ -136,7 +136,7 @@ mod tests {
     use std::net::Ipv4Addr;
     use tokio::net::TcpListener;
 
-    const HERE: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
+    const LOOPBACK: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 
     async fn serve_nonce(nonce: &'static [u8]) -> String {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -148,14 +148,14 @@ mod tests {
     #[tokio::test]
     async fn call_back_succeeds_only_if_the_address_sends_the_nonce() {
         let nonce = &[7; NONCE_BYTES];
-        assert!(call_new_node(&serve_nonce(nonce).await, nonce, HERE).await.reached);
-        let other = call_new_node(&serve_nonce(b"SSH-2.0").await, nonce, HERE).await;
+        assert!(call_new_node(&serve_nonce(nonce).await, nonce, LOOPBACK).await.reached);
+        let other = call_new_node(&serve_nonce(b"SSH-2.0").await, nonce, LOOPBACK).await;
         assert!(!other.reached && other.reason.contains("something else"), "{other:?}");
         let closed = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap().to_string();
-        let nobody = call_new_node(&closed, nonce, HERE).await;
+        let nobody = call_new_node(&closed, nonce, LOOPBACK).await;
         assert!(!nobody.reached && nobody.reason.contains("refused"), "{nobody:?}");
         // No DNS label may be this long, so the lookup fails without asking a name server.
-        let nameless = call_new_node(&format!("{}:7402", "x".repeat(64)), nonce, HERE).await;
+        let nameless = call_new_node(&format!("{}:7402", "x".repeat(64)), nonce, LOOPBACK).await;
         assert!(!nameless.reached && nameless.unknown_name, "{nameless:?}");
         let elsewhere = IpAddr::from([10, 0, 0, 2]);
         let itself = call_new_node(&serve_nonce(nonce).await, nonce, elsewhere).await;

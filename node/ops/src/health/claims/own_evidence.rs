@@ -2,7 +2,7 @@
 
 use super::Claims;
 use crate::signals::mail_check::MailStatus;
-use crate::signals::self_checks::{SelfCheckFlags, Sign};
+use crate::signals::self_checks::{SelfCheck, SelfCheckFlags};
 use crate::signals::web_apps::Reachability;
 use crate::upgrade::level::unsupported_format_finding;
 use plantao_node_base::work::blocking;
@@ -43,7 +43,7 @@ impl Claims {
     pub(super) async fn announce_unsupported_format(&self) {
         while !self.consensus().levels().is_level_served() {
             if unsupported_format_finding(self.consensus()).is_some() {
-                SelfCheckFlags::default().with([(Sign::Unserved, true)]).announce(self.consensus());
+                SelfCheckFlags::default().with([(SelfCheck::Unserved, true)]).announce(self.consensus());
             }
             sleep(ANNOUNCE_EVERY).await;
         }
@@ -71,8 +71,8 @@ impl Claims {
             let signs = match self.shared.parts.mail_check.status(self.consensus().cluster_time().millis()) {
                 MailStatus::Accepted { at_ms } => signs.with_mail_accepted(at_ms),
                 other => signs.with([
-                    (Sign::MailRetried, other == MailStatus::Retried),
-                    (Sign::MailFails, other == MailStatus::Fails),
+                    (SelfCheck::MailRetried, other == MailStatus::Retried),
+                    (SelfCheck::MailFails, other == MailStatus::Fails),
                 ]),
             };
             signs.announce(self.consensus());
@@ -80,7 +80,11 @@ impl Claims {
         }
     }
 
-    fn storage_self_checks(&self, progress: &mut ReplicationProgress, folders: &FolderFaults) -> [(Sign, bool); 7] {
+    fn storage_self_checks(
+        &self,
+        progress: &mut ReplicationProgress,
+        folders: &FolderFaults,
+    ) -> [(SelfCheck, bool); 7] {
         let is_log_deleted = folders.is_log_deleted.load(Ordering::Relaxed);
         let consensus = self.consensus();
         let leader = self.consensus().status().leader;
@@ -97,23 +101,23 @@ impl Claims {
             at.is_some_and(|at| at.elapsed() <= UP_TO_DATE_FOR + consensus.round_trips().longest() * 2)
         };
         [
-            (Sign::SelfChecked, true),
+            (SelfCheck::SelfChecked, true),
             (
-                Sign::CanStore,
+                SelfCheck::CanStore,
                 is_fresh(progress.current_at) && !is_log_deleted && consensus.disk_fault(consensus.node()).is_none(),
             ),
-            (Sign::LogDeleted, is_log_deleted),
-            (Sign::WouldNotStart, self.shared.parts.start_check.has_failed()),
+            (SelfCheck::LogDeleted, is_log_deleted),
+            (SelfCheck::WouldNotStart, self.shared.parts.start_check.has_failed()),
             (
-                Sign::RefusesImages,
+                SelfCheck::RefusesImages,
                 folders.are_chunks_unwritable.load(Ordering::Relaxed) || self.shared.parts.chunks.last_put_failed(),
             ),
-            (Sign::Confirmed, is_fresh(progress.confirmed_at)),
-            (Sign::HasRootKey, !self.shared.parts.requests.keyring().is_sealed()),
+            (SelfCheck::Confirmed, is_fresh(progress.confirmed_at)),
+            (SelfCheck::HasRootKey, !self.shared.parts.requests.keyring().is_sealed()),
         ]
     }
 
-    fn web_apps(&self) -> [(Sign, bool); 5] {
+    fn web_apps(&self) -> [(SelfCheck, bool); 5] {
         let web_apps = self.web_app_reachability();
         let own = self.shared.parts.web_apps.own_address(self.consensus().node());
         let all =
@@ -122,24 +126,24 @@ impl Claims {
             Some(address) == own.as_ref() && matches!(web_app_reachability, Reachability::LostAddress(_))
         };
         [
-            (Sign::ExpectsWebApp, !web_apps.is_empty()),
+            (SelfCheck::ExpectsWebApp, !web_apps.is_empty()),
             (
-                Sign::WebAppsReached,
+                SelfCheck::WebAppsReached,
                 all(|web_app_reachability| matches!(web_app_reachability, Reachability::Confirmed(_))),
             ),
             (
-                Sign::WebAppUnchecked,
+                SelfCheck::WebAppUnchecked,
                 all(|web_app_reachability| {
                     matches!(web_app_reachability, Reachability::Confirmed(_) | Reachability::Unchecked)
                 }),
             ),
             (
-                Sign::WebAppFails,
+                SelfCheck::WebAppFails,
                 !all(|web_app_reachability| {
                     !matches!(web_app_reachability, Reachability::Silent(_) | Reachability::LostAddress(_))
                 }),
             ),
-            (Sign::WebAppLostAddress, web_apps.iter().any(is_lost)),
+            (SelfCheck::WebAppLostAddress, web_apps.iter().any(is_lost)),
         ]
     }
 

@@ -7,7 +7,7 @@ use crate::health::claims::causes::MAIL_FAILS;
 use crate::health::claims::{ClaimState, JudgedClaim};
 use crate::health::findings::node::UNDELIVERED_WORK;
 use crate::signals::finding::{Finding, MailRule};
-use crate::signals::self_checks::Sign;
+use crate::signals::self_checks::SelfCheck;
 use crate::signals::web_apps::{PAGE_SILENT, Reachability};
 use crate::signals::{links, mail_check};
 use plantao_messages::claims::Claim;
@@ -175,7 +175,7 @@ impl<'a> ProblemScan<'a> {
         let requests = &self.notices.requests;
         let joined_at = rows::node(requests.view(), NodeId(node))?.map(|row| row.joined_at);
         let offers = requests.consensus().reachability().offer_flags(node, std::time::Instant::now());
-        let has_stored = offers.is_some_and(|(signs, _)| signs & Sign::CanStore as u32 != 0);
+        let has_stored = offers.is_some_and(|(signs, _)| signs & SelfCheck::CanStore as u32 != 0);
         let has_never_run =
             |one: &MemberStatus| !has_stored && !one.voter && one.matched.is_none_or(|index| index == 0);
         Ok(joined_at > Some(subtract_duration(self.notices.now(), FIRST_START_WITHIN))
