@@ -79,14 +79,15 @@ pub async fn create_cluster(
 ) -> anyhow::Result<NodeIdentity> {
     ensure!(!recovery_file.starts_with(&config.node.data_dir), Phrase("server-recovery-key-must-not-lie"));
     let recovery_key = RecoveryKey::generate(&*platform.entropy);
-    create_cluster_with(config, cluster, (&recovery_key, Some(recovery_file)), platform).await
+    create_cluster_with(config, cluster, &recovery_key, Some(recovery_file), platform).await
 }
 
 /// Like [`create_cluster`], but the caller supplies the recovery key and, optionally, a file for it.
 pub(crate) async fn create_cluster_with(
     config: &Config,
     cluster: &str,
-    (recovery_key, file): (&RecoveryKey, Option<&Path>),
+    recovery_key: &RecoveryKey,
+    file: Option<&Path>,
     platform: &Platform,
 ) -> anyhow::Result<NodeIdentity> {
     let Platform { clock, entropy, .. } = platform;

@@ -369,7 +369,8 @@ fn plan_recovery(
 /// Prints the plan for an operator who has not confirmed it yet.
 #[expect(clippy::print_stderr, reason = "what is asked for is no result")]
 fn print_plan(survivor: &Survivor) -> anyhow::Result<()> {
-    let survivor_json = survivor.to_json(false);
+    let recovery_begun = false;
+    let survivor_json = survivor.to_json(recovery_begun);
     print_survivor(&mut std::io::stdout(), &survivor_json)?;
     let question = text!(
         "server-nothing-done",

@@ -80,7 +80,7 @@ pub fn run(arguments: &RestoreArguments, runtime: &Handle) -> anyhow::Result<()>
     let config = arguments.config.load()?;
     let archive = &arguments.archive;
     let choices = RestoreChoices { manager: arguments.manager.as_deref(), mailing, images };
-    restore_node(&config, (archive, &archive.recovery_key()?), choices, arguments.output, runtime)?;
+    restore_node(&config, archive, &archive.recovery_key()?, choices, arguments.output, runtime)?;
     if arguments.output == Output::Text {
         writeln!(std::io::stdout(), "{}", Phrase("server-next-plantaod-run-then-plantao"))?;
     }
@@ -90,7 +90,8 @@ pub fn run(arguments: &RestoreArguments, runtime: &Handle) -> anyhow::Result<()>
 /// Makes the node's directory, and reports what it holds.
 pub(super) fn restore_node(
     config: &Config,
-    (archive, recovery_key): (&ArchiveArguments, &RecoveryKey),
+    archive: &ArchiveArguments,
+    recovery_key: &RecoveryKey,
     choices: RestoreChoices<'_>,
     output: Output,
     runtime: &Handle,

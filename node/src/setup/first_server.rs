@@ -167,13 +167,15 @@ pub(crate) fn setup(arguments: &SetupArguments, console: Console, runtime: &Hand
                 restore::ImageRestoreTiming::Now
             };
             let choices = restore::RestoreChoices { manager: arguments.manager.as_deref(), mailing, images };
-            restore::restore_node(&config, (archive, &phrase), choices, Output::Text, runtime)?;
+            restore::restore_node(&config, archive, &phrase, choices, Output::Text, runtime)?;
         }
         None => {
+            let key_file = None;
             runtime.block_on(init::create_cluster_with(
                 &config,
                 cluster_slug.as_str(),
-                (&phrase, None),
+                &phrase,
+                key_file,
                 &Platform::default(),
             ))?;
             match &arguments.recovery_file {

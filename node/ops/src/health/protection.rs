@@ -121,9 +121,9 @@ impl Protection {
         let age_max = if holds { PROOF_AGE_MAX } else { FAILED_PROOF_AGE_MAX };
         let prover = self.prover.clone().without_nodes(silent);
         let proving = async move {
-            let report =
-                timeout(PROOF_TIME_MAX, prover.prove_copies(PROOF_OPTIONS, random(&SystemEntropy), false, |_| {}))
-                    .await;
+            let is_linearizable = false;
+            let proof = prover.prove_copies(PROOF_OPTIONS, random(&SystemEntropy), is_linearizable, |_| {});
+            let report = timeout(PROOF_TIME_MAX, proof).await;
             Some(report.ok().and_then(Result::ok).map(Arc::new))
         };
         self.cached_proof.refresh(age_max * if accepts_old { OLD_PROOF_FACTOR } else { 1 }, proving).await;

@@ -65,7 +65,8 @@ impl RemovalShutdown {
             return error!(what_now = "switch this computer off", "this removed computer may still be open");
         }
         for _ in 0..CONFIRMATIONS_MAX {
-            if self.members.is_empty() || self.ask_members_about_removal(true).await.contains(&true) {
+            let has_locked = true;
+            if self.members.is_empty() || self.ask_members_about_removal(has_locked).await.contains(&true) {
                 return;
             }
             sleep(POLL_INTERVAL).await;
@@ -152,7 +153,8 @@ impl ServerLocks {
             let has_left = is_removed(self.view(), own.0) && !may_vote;
             return Ok(has_left.then_some(RemovalShutdown { members: Vec::new(), ..farewell }));
         }
-        let answers = farewell.ask_members_about_removal(false).await;
+        let has_locked = false;
+        let answers = farewell.ask_members_about_removal(has_locked).await;
         // The node counts as removed only if no responding member disagrees.
         Ok((answers.contains(&true) && !answers.contains(&false)).then_some(farewell))
     }

@@ -201,9 +201,16 @@ impl Upgrades {
                     |one: &&NodeProgram| one.program.as_ref().is_some_and(|it| it.version == PROGRAM_VERSION);
                 let waits_for: Vec<_> = status.nodes.iter().filter(|one| !is_ready(one)).map(|one| &one.name).collect();
                 if waits_for.is_empty() && consensus.is_leader() {
+                    let is_dry_run = false;
                     // A failure leaves the level as it is, and the next round asks again.
                     let _ = self
-                        .raise_format_level(as_operator(node), status.level, LEVEL_SERVED, OWN_REASON.into(), false)
+                        .raise_format_level(
+                            as_operator(node),
+                            status.level,
+                            LEVEL_SERVED,
+                            OWN_REASON.into(),
+                            is_dry_run,
+                        )
                         .await;
                 } else if started_at.elapsed() > SILENT_WAIT_MAX {
                     let waits_for = format!("{waits_for:?}");

@@ -78,7 +78,8 @@ impl ArchivedKeys {
     pub(super) fn restore_keys(
         &self,
         view: &dyn View,
-        (cluster, root): (ClusterId, &RootKey),
+        cluster: ClusterId,
+        root: &RootKey,
         lists: &ErasureLists,
         now: ClusterTime,
     ) -> Result<KeyRestoringChanges, ReadError> {

@@ -271,7 +271,7 @@ impl Replay<'_> {
         let erased = &sources.erasures().verified;
         let at = ClusterTime::saturating_from_millis(meta.last_time);
         let restored_keys =
-            keys.restore_keys(&self.store, (sources.cluster(), sources.root_key()), sources.erasures(), at)?;
+            keys.restore_keys(&self.store, sources.cluster(), sources.root_key(), sources.erasures(), at)?;
         if restored_keys.lost_key_count > 0 {
             sources.record_loss(keys.unreadable);
             sources.record_loss([text!("request-keys-of-patients", lost = restored_keys.lost_key_count)]);

@@ -50,7 +50,9 @@ impl ArchiveSender {
         let paced = move |piece: Bytes| {
             let bandwidth = bandwidth.clone();
             async move {
-                let permit = bandwidth.acquire_to_serve(to.unwrap_or(ARCHIVE_LINK.0), piece.len() as u64, true).await;
+                let can_wait = true;
+                let permit =
+                    bandwidth.acquire_to_serve(to.unwrap_or(ARCHIVE_LINK.0), piece.len() as u64, can_wait).await;
                 permit.map(|_| piece).ok_or_else(|| {
                     localized_status(tonic::Code::Unavailable, Phrase("request-links-bulk-allows-no-transfer"))
                 })

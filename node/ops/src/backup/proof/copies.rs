@@ -255,7 +255,7 @@ fn judge_object_copies(
     let whole = |copy: &&ObjectCopy| copy.answer == HolderResponseKind::Answered && is_whole(copy);
     let places: Vec<&CopyLocation> = copies.iter().filter(whole).map(|copy| &copy.location).collect();
     let errors = u32::try_from(copies.len() - places.len()).unwrap_or(u32::MAX);
-    let safety = CopyCounts::of(places.iter().copied(), true);
-    let found = CopyCounts::of(places.iter().copied(), false);
+    let safety = CopyCounts::declared(places.iter().copied());
+    let found = CopyCounts::detected(places.iter().copied());
     ObjectCopies { image, bytes, safety, errors, verdict: ProofVerdict::of(found, safety, errors.into()), copies }
 }

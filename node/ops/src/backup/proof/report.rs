@@ -127,11 +127,11 @@ impl ObjectKindReport {
         if objects == 0 {
             return;
         }
-        let safety = CopyCounts::of(locations.clone(), true);
+        let safety = CopyCounts::declared(locations.clone());
         self.objects += objects;
         self.bytes += bytes;
         self.lowest_declared = self.lowest_declared.min_each(safety);
-        self.lowest_detected = self.lowest_detected.min_each(CopyCounts::of(locations, false));
+        self.lowest_detected = self.lowest_detected.min_each(CopyCounts::detected(locations));
         self.lacking_three_copies += if safety.has_three_copies() { 0 } else { objects };
         self.lacking_two_media += if safety.has_two_media() { 0 } else { objects };
         self.lacking_off_site += if safety.has_off_site_copy() { 0 } else { objects };

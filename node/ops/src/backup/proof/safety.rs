@@ -42,15 +42,26 @@ enum DiskIdentity {
 }
 
 impl CopyCounts {
-    /// Counts the copies at these places. If `declared` is set, simulated disks count as real, separate disks.
-    pub fn of<'a>(locations: impl IntoIterator<Item = &'a CopyLocation>, declared: bool) -> Self {
+    /// Counts the copies at these places by the disks that the nodes have detected.
+    pub fn detected<'a>(locations: impl IntoIterator<Item = &'a CopyLocation>) -> Self {
+        Self::count(locations, |place| DiskIdentity::Detected(place.disk))
+    }
+
+    /// Counts the copies at these places, with simulated disks as real, separate disks.
+    pub fn declared<'a>(locations: impl IntoIterator<Item = &'a CopyLocation>) -> Self {
+        Self::count(locations, |place| match place.simulated {
+            true => DiskIdentity::Declared(place.node),
+            false => DiskIdentity::Detected(place.disk),
+        })
+    }
+
+    fn count<'a>(
+        locations: impl IntoIterator<Item = &'a CopyLocation>,
+        disk_of: fn(&CopyLocation) -> DiskIdentity,
+    ) -> Self {
         let mut disks: BTreeMap<DiskIdentity, &CopyLocation> = BTreeMap::new();
         for place in locations {
-            let disk = match place.simulated && declared {
-                true => DiskIdentity::Declared(place.node),
-                false => DiskIdentity::Detected(place.disk),
-            };
-            let first = disks.entry(disk).or_insert(place);
+            let first = disks.entry(disk_of(place)).or_insert(place);
             // If a unit and an off-site node report the same disk, the disk does not count as off-site.
             if first.off_site && !place.off_site {
                 *first = place;
@@ -129,7 +140,7 @@ mod tests {
     }
 
     fn of(locations: &[CopyLocation]) -> (u32, u32, u32) {
-        let CopyCounts { copies, media, off_site } = CopyCounts::of(locations, true);
+        let CopyCounts { copies, media, off_site } = CopyCounts::declared(locations);
         (copies, media, off_site)
     }
 
@@ -152,7 +163,7 @@ mod tests {
         let mut locations =
             vec![location(1, 1, "ssd", false), location(2, 1, "ssd", false), location(3, 1, "hdd", true)];
         let verdict = |locations: &[CopyLocation], errors| {
-            ProofVerdict::of(CopyCounts::of(locations, false), CopyCounts::of(locations, true), errors)
+            ProofVerdict::of(CopyCounts::detected(locations), CopyCounts::declared(locations), errors)
         };
         assert_eq!(verdict(&locations, 0), ProofVerdict::DoesNotHold);
         locations.iter_mut().for_each(|place| place.simulated = true);
@@ -160,7 +171,7 @@ mod tests {
         assert_eq!(verdict(&locations, 1), ProofVerdict::DoesNotHold);
         // A node that does not declare a simulated disk still counts with the shared, detected disk.
         locations[1].simulated = false;
-        assert_eq!(CopyCounts::of(&locations, true).copies, 3, "a declared disk and the one found below it are two");
+        assert_eq!(CopyCounts::declared(&locations).copies, 3, "a declared disk and the one found below it are two");
         let real = [location(1, 1, "ssd", false), location(2, 2, "ssd", false), location(3, 3, "hdd", true)];
         assert_eq!(verdict(&real, 0), ProofVerdict::Holds);
         assert_eq!(verdict(&real[..2], 0), ProofVerdict::DoesNotHold);

@@ -133,7 +133,8 @@ impl rpc::admin::HealthService for HealthServices {
     async fn diagnose(&self, _: Request<v1::DiagnoseRequest>) -> Result<Response<v1::DiagnoseResponse>, Status> {
         let parts = &self.parts.findings.parts;
         let started_at = Instant::now();
-        parts.survey.refresh(false).await;
+        let accepts_old_trials = false;
+        parts.survey.refresh(accepts_old_trials).await;
         let report = self.parts.findings.report().map_err(|error| status_of(&error))?;
         let staff = parts.components.gateway.check_failover().map_err(|error| status_of(&error))?;
         Ok(Response::new(v1::DiagnoseResponse {
