@@ -89,17 +89,13 @@ fn examine_archive(data: &DataDir) -> anyhow::Result<String> {
     }
 }
 
-fn examine_directory(config: &ConfigArguments) -> anyhow::Result<InspectionReport> {
-    let config = config.load()?;
-    let data = DataDir::new(&config.node.data_dir);
-    let _owner = ChownOnDrop::of(&data);
-    let _lock = data.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
-    let identity = NodeIdentity::load(&data.identity_file()).context(Phrase("server-not-node-directory"))?;
-    let key = decrypt_storage_key(&config, &data, &identity)?;
-    let seal = Arc::new(StorageCipher::new(key, identity.cluster, identity.node, &SystemEntropy));
-    let mut checks = Vec::new();
-
-    let wal = Wal::open(&data, log_identity(&identity), seal.clone(), WalOptions::default())
+/// Returns the check of the log, its last index if it opens, and its entries if its files can be read.
+fn examine_log(
+    data: &DataDir,
+    identity: &NodeIdentity,
+    seal: &Arc<StorageCipher>,
+) -> (PartCheck, Option<u64>, Option<LogInventory>) {
+    let wal = Wal::open(data, log_identity(identity), seal.clone(), WalOptions::default())
         .map(|wal| {
             let state = wal.state();
             let index = |id: Option<plantao_node_store::storage::wal::EntryId>| id.map_or(0, |id| id.index);
@@ -108,21 +104,34 @@ fn examine_directory(config: &ConfigArguments) -> anyhow::Result<InspectionRepor
             (index(state.last), found)
         })
         .context(Phrase("server-log-cannot-trusted"));
-    let (line, last) = to_part_check("log", wal);
-    checks.push(line);
+    let (mut check, last) = to_part_check("log", wal);
     let mark = Watermark::open(&data.watermark_file()).ok().map(|watermark| watermark.position());
-    let survey = DamageReport::read(&data.log_dir(), mark, &*seal).ok();
+    let survey = DamageReport::read(&data.log_dir(), mark, &**seal).ok();
     let entries = survey.as_ref().map(LogInventory::of);
-    if let (Some(survey), Some(log)) = (&survey, checks.last_mut())
-        && log.ok
+    if let Some(survey) = &survey
+        && check.ok
         && !survey.lost_entries().ranges().is_empty()
     {
-        *log = PartCheck {
+        check = PartCheck {
             part: "log".to_owned(),
             ok: false,
             found: text!("server-entries-unreadable", lost = survey.lost_entries()).to_string(),
         };
     }
+    (check, last, entries)
+}
+
+fn examine_directory(config: &ConfigArguments) -> anyhow::Result<InspectionReport> {
+    let config = config.load()?;
+    let data = DataDir::new(&config.node.data_dir);
+    let _owner = ChownOnDrop::of(&data);
+    let _lock = data.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
+    let identity = NodeIdentity::load(&data.identity_file()).context(Phrase("server-not-node-directory"))?;
+    let key = decrypt_storage_key(&config, &data, &identity)?;
+    let seal = Arc::new(StorageCipher::new(key, identity.cluster, identity.node, &SystemEntropy));
+
+    let (log_check, last, entries) = examine_log(&data, &identity, &seal);
+    let mut checks = vec![log_check];
 
     let snapshots = SnapshotStore::open(&data.snapshots_dir(), seal.clone())
         .map(|snapshots| {

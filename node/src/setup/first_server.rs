@@ -85,20 +85,7 @@ pub(crate) fn setup(arguments: &SetupArguments, console: Console, runtime: &Hand
     let contexts = Contexts::default_path()?;
     match installation.unfinished.clone() {
         Some(UnfinishedCommand::Setup { ca }) => {
-            let config = installation.resume_unfinished_install()?;
-            let residence =
-                DataResidence::ask(&mut installation, config.node.country.parse()?, arguments.basis.clone(), console)?;
-            installation.check_country(&config)?;
-            let why = Phrase("server-ca-encrypted-and-needs-recovery").local();
-            let phrase = crate::bootstrap::unseal::obtain_recovery_key(
-                arguments.recovery_file.as_deref().filter(|file| file.exists()),
-                why,
-                console,
-            )?;
-            let medium = std::path::absolute(arguments.ca.as_ref().unwrap_or(&ca))?;
-            let ca = CertificateAuthority::open_with_passphrase(&medium, Some(Passphrase::new(&phrase.to_text())))?;
-            let starting = start_first_server(&installation, &config, &ca, &contexts, residence, console);
-            return runtime.block_on(starting).context(NOT_FINISHED);
+            return resume_setup(installation, arguments, ca, &contexts, console, runtime);
         }
         Some(UnfinishedCommand::Join) => bail!(Phrase("server-server-unfinished-installation")),
         None if installation.is_installed() => {
@@ -194,6 +181,31 @@ pub(crate) fn setup(arguments: &SetupArguments, console: Console, runtime: &Hand
     runtime
         .block_on(start_first_server(&installation, &config, &ca, &contexts, residence, console))
         .context(NOT_FINISHED)
+}
+
+/// Finishes a `setup` that stopped after it had installed the configuration.
+fn resume_setup(
+    mut installation: Installation<'_>,
+    arguments: &SetupArguments,
+    ca_drive: PathBuf,
+    contexts: &Path,
+    console: Console,
+    runtime: &Handle,
+) -> anyhow::Result<()> {
+    let config = installation.resume_unfinished_install()?;
+    let residence =
+        DataResidence::ask(&mut installation, config.node.country.parse()?, arguments.basis.clone(), console)?;
+    installation.check_country(&config)?;
+    let why = Phrase("server-ca-encrypted-and-needs-recovery").local();
+    let phrase = crate::bootstrap::unseal::obtain_recovery_key(
+        arguments.recovery_file.as_deref().filter(|file| file.exists()),
+        why,
+        console,
+    )?;
+    let medium = std::path::absolute(arguments.ca.clone().unwrap_or(ca_drive))?;
+    let ca = CertificateAuthority::open_with_passphrase(&medium, Some(Passphrase::new(&phrase.to_text())))?;
+    let starting = start_first_server(&installation, &config, &ca, contexts, residence, console);
+    runtime.block_on(starting).context(NOT_FINISHED)
 }
 
 /// Runs the steps that follow the installation of the configuration. Each step is idempotent.

@@ -61,8 +61,11 @@ pub(crate) async fn run_scenario(
     let client = cluster.connect(&patient)?;
 
     Box::pin(import_clinic(cluster, &client, &files, &mut figures, printer)).await?;
+    Box::pin(submit_conflicts(&client, &files, &mut figures, printer)).await?;
+    Box::pin(import_again_and_read_back(cluster, &client, &files, &mut figures, printer)).await?;
     Box::pin(images::run_scenario(cluster, &client, &files, &mut figures, printer)).await?;
     Box::pin(inject_faults(options, cluster, &client, &mut figures, printer)).await?;
+    Box::pin(check_digests_and_overlaps(cluster, &client, &mut figures, printer)).await?;
     Box::pin(super::cut_off::run_scenario(cluster, &client, &mut figures, printer)).await?;
     Box::pin(super::gateway::run_scenario(cluster, &mut figures, printer)).await?;
     proof::run_scenario(cluster, &mut figures, printer).await?;
@@ -134,28 +137,48 @@ async fn import_clinic(
     figures.record_goal("resident_bytes_with_images", most, RESIDENT_WITH_IMAGES_MAX, goal);
     figures.resident_bytes_after_import = records;
     figures.resident_bytes_after_images = with_images;
+    Ok(())
+}
 
+async fn submit_conflicts(
+    client: &Cluster,
+    files: &Path,
+    figures: &mut DemoFigures,
+    printer: &Printer,
+) -> anyhow::Result<()> {
+    let lang = printer.lang;
     let conflicting = files.join(CONFLICTING_FILE);
-    if tokio::fs::try_exists(&conflicting).await.unwrap_or(false) {
-        printer.print_step(&say!(lang, "demo-conflicts-step"));
-        let report = submit_conflicting_bookings(client, &conflicting)
-            .await
-            .context(Phrase("server-cannot-read-conflicting-bookings"))?;
-        let text = say!(
-            lang,
-            "demo-conflicts-refused",
-            refused = report.refused,
-            submitted = report.submitted,
-            professional = report.practitioner,
-            room = report.room,
-            patient = report.patient
-        );
-        printer.print_detail(&text);
-        print_issues(&report.issues, printer);
-        figures.record_claim("conflicts_refused", report.all_refused(), text);
-        figures.conflicts = Some(report);
+    if !tokio::fs::try_exists(&conflicting).await.unwrap_or(false) {
+        return Ok(());
     }
+    printer.print_step(&say!(lang, "demo-conflicts-step"));
+    let report = submit_conflicting_bookings(client, &conflicting)
+        .await
+        .context(Phrase("server-cannot-read-conflicting-bookings"))?;
+    let text = say!(
+        lang,
+        "demo-conflicts-refused",
+        refused = report.refused,
+        submitted = report.submitted,
+        professional = report.practitioner,
+        room = report.room,
+        patient = report.patient
+    );
+    printer.print_detail(&text);
+    print_issues(&report.issues, printer);
+    figures.record_claim("conflicts_refused", report.all_refused(), text);
+    figures.conflicts = Some(report);
+    Ok(())
+}
 
+async fn import_again_and_read_back(
+    cluster: &LocalCluster,
+    client: &Cluster,
+    files: &Path,
+    figures: &mut DemoFigures,
+    printer: &Printer,
+) -> anyhow::Result<()> {
+    let lang = printer.lang;
     printer.print_step(&say!(lang, "demo-second-import-step"));
     let on_progress = |progress| printer.print_progress(&say!(lang, "demo-import"), progress);
     let second = import_once(client, files, &on_progress, printer).await?;
@@ -295,6 +318,16 @@ async fn inject_faults(
         figures.record_claim("acknowledged_writes_there", report.passed(), text);
         figures.acknowledged.insert(node.name().to_owned(), report);
     }
+    Ok(())
+}
+
+async fn check_digests_and_overlaps(
+    cluster: &LocalCluster,
+    client: &Cluster,
+    figures: &mut DemoFigures,
+    printer: &Printer,
+) -> anyhow::Result<()> {
+    let lang = printer.lang;
     let digests = cluster.digests().await?;
     let first = digests.first().context("no node gave a digest")?;
     let equal = digests.len() == cluster.nodes().len()
