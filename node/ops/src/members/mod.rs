@@ -7,7 +7,7 @@
 //! ```
 //! If a leader fails during a change, the next leader finishes it. A step that is not safe yet waits, and `GetMembers`
 //! gives the reason. The leader moves a vote by itself when a voter is silent for too long, or when one site has a majority.
-//! `judge` decides whether a change or an absence is safe, whoever asks. `departures` counts the files that rely on a node that leaves.
+//! `safety_checks` decides whether a change or an absence is safe, whoever asks. `departures` counts the files that rely on a node that leaves.
 //! `lost_outboxes` tells people when a node leaves while it is silent.
 
 pub(crate) mod convert;
