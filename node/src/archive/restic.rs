@@ -53,7 +53,8 @@ pub(super) fn visit_backup_chunks(
 pub(crate) fn read_repository_file(
     plain: &RowDecryptor<'_>,
     computer: &ComputerRow,
-    (file, row): (FileName, &FileRow),
+    file: FileName,
+    row: &FileRow,
     fetch: &dyn Fn(ChunkId) -> Result<Option<Vec<u8>>>,
 ) -> Result<Option<Vec<u8>>> {
     let mut bytes = Vec::new();

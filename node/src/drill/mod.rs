@@ -168,7 +168,7 @@ fn verify_sampled_backups(
         };
         let row = computers::rows::file(view, computer.id, file)?.context(Phrase("server-file-of-backup-no-row"))?;
         let fetch = |chunk| Ok(sources.read_chunk(chunk)?.map(Vec::from));
-        let bytes = restic::read_repository_file(&plain, &computer, (file, &row), &fetch)?;
+        let bytes = restic::read_repository_file(&plain, &computer, file, &row, &fetch)?;
         bytes.with_context(|| {
             text!("server-missing-or-damaged-of-backups", file = restic::repository_path(file), name = computer.name)
         })?;

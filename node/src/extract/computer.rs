@@ -38,7 +38,7 @@ pub(super) fn write_restic_repository(
             let Some((last, _)) = page.last() else { break };
             after = Some(last.sha256);
             for (file, row) in page.iter().filter(|(_, row)| row.deleted_at.is_none() && row.number >= first_number) {
-                let Some(bytes) = restic::read_repository_file(plain, &computer, (*file, row), chunks)? else {
+                let Some(bytes) = restic::read_repository_file(plain, &computer, *file, row, chunks)? else {
                     incomplete.push(text!("server-of-backups", file = restic::repository_path(*file), name));
                     continue;
                 };

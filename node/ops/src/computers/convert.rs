@@ -115,7 +115,7 @@ pub(super) async fn list_computers(
     for (row, status_of_backup) in
         status::backup_statuses(requests, ComputerAccounts::new(requests).list_computers(&actor).await?)?
     {
-        let time_left_ms = status::copy_time_left_ms(view, (&row, status_of_backup.waiting_bytes), by_links_ms, now)?;
+        let time_left_ms = status::copy_time_left_ms(view, &row, status_of_backup.waiting_bytes, by_links_ms, now)?;
         let unit = units::unit_slug(view, row.unit)?;
         let needs_script = status::needs_new_script(view, &row, status_of_backup)?;
         list.computers.push(v1::Computer {

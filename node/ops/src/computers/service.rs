@@ -26,12 +26,13 @@ impl ComputerServices {
     async fn submit_draft<T: prost::Message>(
         &self,
         request: &Request<T>,
-        (method, header): (&'static str, &Option<v1::RequestHeader>),
+        method: &'static str,
+        header: Option<&v1::RequestHeader>,
         draft: Result<Draft, Error>,
     ) -> Result<WriteResult, Status> {
         let request_caller = caller_of(request)?;
         let canonical = request.get_ref().encode_to_vec();
-        let header = convert::parse_header(header.as_ref(), self.requests.clock().now()).map_err(to_status)?;
+        let header = convert::parse_header(header, self.requests.clock().now()).map_err(to_status)?;
         let written = match draft {
             Ok(draft) => Calls::new(&self.requests).write(&request_caller, header, method, &canonical, draft).await,
             Err(error) => Err(error),
@@ -47,7 +48,7 @@ macro_rules! service {
             $(async fn $method(&self, request: Request<v1::$request>) -> Result<Response<v1::$response>, Status> {
                 let $own = self;
 let $message = request.get_ref();
-                let written = $own.submit_draft(&request, ($label, &$message.header), $draft).await?;
+                let written = $own.submit_draft(&request, $label, $message.header.as_ref(), $draft).await?;
                 Ok(Response::new(v1::$response { outcome: convert::outcome_to_wire(written) }))
             })*
             $($rest)*
@@ -92,7 +93,7 @@ service! {
     ) -> Result<Response<v1::CollectSecretsResponse>, Status> {
         let message = request.get_ref();
         let draft = wire::collect_secrets_draft(message, self.skips_handover_approval());
-        let written = self.submit_draft(&request, ("CollectSecrets", &message.header), draft).await?;
+        let written = self.submit_draft(&request, "CollectSecrets", message.header.as_ref(), draft).await?;
         let secrets = wire::released_secrets(&self.requests, &message.name, &written).await.map_err(to_status)?;
         Ok(Response::new(v1::CollectSecretsResponse { outcome: convert::outcome_to_wire(written), secrets }))
     }

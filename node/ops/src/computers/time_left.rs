@@ -27,7 +27,8 @@ struct CopyRate {
 /// `by_links_ms` is this node's estimate from its links.
 pub(crate) fn copy_time_left_ms(
     view: &dyn View,
-    (computer, waiting_bytes): (&ComputerRow, u64),
+    computer: &ComputerRow,
+    waiting_bytes: u64,
     by_links_ms: Option<u64>,
     now: ClusterTime,
 ) -> Result<Option<u64>, ViewFault> {

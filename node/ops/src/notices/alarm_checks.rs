@@ -52,7 +52,7 @@ impl Notices {
         let cluster = self.identity.cluster();
         let mut attempts = Vec::new();
         for to in &mail.to {
-            attempts.push(smtp::send_notice(&mail, cluster.as_str(), (&notice, None), to).boxed());
+            attempts.push(smtp::send_notice(&mail, cluster.as_str(), &notice, None, to).boxed());
         }
         let sending = stream::iter(attempts).buffered(TESTS_AT_ONCE).collect::<Vec<_>>().boxed();
         let results = timeout(TEST_TIME_MAX, sending).await;

@@ -39,7 +39,7 @@ impl MailSender {
             let check = notice.former_mail.is_none().then(|| notices.claims.mail_check().clone());
             let began_ms = notices.now().millis();
             self.running.spawn(async move {
-                let sending = Box::pin(smtp::send_notice(&mail, &cluster, (&notice, list), &delivery.to));
+                let sending = Box::pin(smtp::send_notice(&mail, &cluster, &notice, list, &delivery.to));
                 // Without an answer the attempt would count as running for ever.
                 let sent = AssertUnwindSafe(sending).catch_unwind().await;
                 match (check, &sent) {

@@ -84,7 +84,8 @@ pub(crate) fn check_settings(mail: &MailSettings) -> anyhow::Result<()> {
 pub(super) async fn send_notice(
     mail: &MailSettings,
     cluster: &str,
-    (notice, list): (&Notice, Option<String>),
+    notice: &Notice,
+    list: Option<String>,
     to: &str,
 ) -> Result<(), SendError> {
     let letter = || {
@@ -240,7 +241,7 @@ mod tests {
             heard
         };
         let notice = Notice::default();
-        let (heard, sent) = tokio::join!(server, Box::pin(send_notice(&mail, "sul", (&notice, None), &mail.to[1])));
+        let (heard, sent) = tokio::join!(server, Box::pin(send_notice(&mail, "sul", &notice, None, &mail.to[1])));
         sent.unwrap();
         assert_eq!(
             [&*heard[0], &heard[2], &heard[3]],

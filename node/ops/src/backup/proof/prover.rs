@@ -164,7 +164,7 @@ impl Prover {
     ) -> Result<ProofReport, ProveError> {
         let members = self.evidence.members();
         let states = self.evidence.compare_states(&(&members - &self.image_prover.absent)).await;
-        self.image_prover.prove_images(options, seed, (members, states), linearizable, on_progress).await
+        self.image_prover.prove_images(options, seed, members, states, linearizable, on_progress).await
     }
 }
 
@@ -173,7 +173,8 @@ impl ImageProver {
         &self,
         options: ProofOptions,
         seed: [u8; 32],
-        (members, states): (BTreeSet<NodeId>, StateComparison),
+        members: BTreeSet<NodeId>,
+        states: StateComparison,
         linearizable: bool,
         on_progress: impl Fn(ProofProgress) + Clone + Send + Sync + 'static,
     ) -> Result<ProofReport, ProveError> {

@@ -252,7 +252,7 @@ impl ProofFixture {
             states.last.insert(*node, state);
         }
         let options = ProofOptions { challenge_chunks: 10, check_age_max: Duration::from_secs(3_600) };
-        self.image_prover.prove_images(options, NONCE, (members, states), true, |_| {}).await.unwrap()
+        self.image_prover.prove_images(options, NONCE, members, states, true, |_| {}).await.unwrap()
     }
 }
 
