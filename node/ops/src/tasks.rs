@@ -51,11 +51,11 @@ pub enum FailurePolicy {
 }
 
 macro_rules! tasks {
-    ($($task:ident = $name:literal, $policy:ident, $does:literal;)*) => {
+    ($($task:ident = $name:literal, $policy:ident, $description:literal;)*) => {
         /// A background task.
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
         pub enum Task {
-            $(#[doc = $does] $task,)*
+            $(#[doc = $description] $task,)*
         }
 
         impl Task {
@@ -72,8 +72,8 @@ macro_rules! tasks {
             }
 
             /// Describes the work that stops without this task.
-            pub const fn does(self) -> &'static str {
-                match self { $(Self::$task => $does),* }
+            pub const fn description(self) -> &'static str {
+                match self { $(Self::$task => $description),* }
             }
         }
     };
@@ -298,7 +298,7 @@ async fn supervise(
         let how = if ended.is_err() { "panicked" } else { "ended" };
         let panics::Panic { location: place, reason } = ended.err().unwrap_or_default();
         let name = task.name();
-        let description = task.does();
+        let description = task.description();
         let next = match (task.policy(), &mut make) {
             (FailurePolicy::Restart, Some(make)) => make,
             (FailurePolicy::RunWithout, _) => {

@@ -24,16 +24,16 @@ macro_rules! kinds {
             pub(crate) const $name: $crate::signals::finding::FindingKindWithArity<{ <[&str]>::len(&[$(stringify!($value)),*]) }> = {
                 #[allow(unused_imports, reason = "each kind uses a few of them")]
                 use $crate::signals::finding::vocabulary::*;
-                FindingKindWithArity(&FindingKind {
+                FindingKindWithArity { kind: &FindingKind {
                     name: stringify!($name),
                     values: &[$(stringify!($value)),*],
                     severity: $severity,
                     $($field: $setting,)*
                     ..FindingKind::PLAIN
-                })
+                } }
             };
         )*
-        pub(crate) const KINDS: &[&$crate::signals::finding::FindingKind] = &[$($name.0),*];
+        pub(crate) const KINDS: &[&$crate::signals::finding::FindingKind] = &[$($name.kind),*];
     };
 }
 pub(crate) use kinds;
@@ -167,11 +167,13 @@ impl FindingKind {
 }
 
 /// A kind whose sentences take `N` values.
-pub(crate) struct FindingKindWithArity<const N: usize>(pub(crate) &'static FindingKind);
+pub(crate) struct FindingKindWithArity<const N: usize> {
+    pub(crate) kind: &'static FindingKind,
+}
 
 impl<const N: usize> FindingKindWithArity<N> {
     pub(crate) fn finding_with(&self, values: [&dyn Display; N]) -> Finding {
-        Finding::new(self.0, &values)
+        Finding::new(self.kind, &values)
     }
 }
 
@@ -179,7 +181,7 @@ impl<const N: usize> Deref for FindingKindWithArity<N> {
     type Target = FindingKind;
 
     fn deref(&self) -> &FindingKind {
-        self.0
+        self.kind
     }
 }
 

@@ -1,4 +1,5 @@
-//! The three states of a claim. The fields of [`FreshEvidence`] are private, so a claim holds only through [`ClaimState::from_evidence`].
+//! The three states of a claim. The fields of [`FreshEvidence`] are private, so a claim holds only through
+//! [`ClaimState::from_evidence`].
 
 use super::causes;
 use crate::signals::finding::{Finding, FindingKind, Severity};
