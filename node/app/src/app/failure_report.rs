@@ -1,11 +1,10 @@
 //! Tells the other nodes why this one cannot run, so that `status` and the e-mail name the cause and not the link.
 
-use super::node_core::load_certificates;
+use super::node_core::{load_certificates, local_identity_of};
 use super::platform::Platform;
 use crate::config::Config;
 use futures_util::future::join_all;
 use plantao_node_ops::members::join::seeds;
-use plantao_node_raft::consensus::LocalIdentity;
 use plantao_node_raft::transport::{Lane, PeerChannels};
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
@@ -27,8 +26,7 @@ pub async fn report_start_failure(config: &Config, cause: &Text) {
     else {
         return;
     };
-    let local_identity =
-        LocalIdentity { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 };
+    let local_identity = local_identity_of(&identity);
     let channels = PeerChannels::new(tls.client());
     let send_report = async |(node, address): (u64, String)| {
         let header = Some(local_identity.header(node));

@@ -30,13 +30,13 @@ use plantao_net::transport::Network;
 use plantao_node_base::entropy::random;
 use plantao_node_clinic::images::maintenance::{ChunkMaintenance, MaintenanceOptions};
 use plantao_node_clinic::images::{
-    BandwidthLimiter, ChunkPeers, DirectoryRegistration, Images, ImagesDependencies as ImageParts, LocalChunks,
+    BandwidthLimiter, ChunkPeers, DirectoryRegistration, Images, ImagesDependencies, LocalChunks,
 };
 use plantao_node_clinic::journal::{Journal, JournalOptions};
 use plantao_node_clinic::outbox::OutboxRequests;
 use plantao_node_clinic::pipeline::provisional::Outbox;
-use plantao_node_clinic::pipeline::{Requests, RequestsDependencies as RequestParts, node_actor};
-use plantao_node_ops::backup::archive::{ArchivePeers, ArchiveSender, Archiver, ArchiverDependencies as ArchiveParts};
+use plantao_node_clinic::pipeline::{Requests, RequestsDependencies, node_actor};
+use plantao_node_ops::backup::archive::{ArchivePeers, ArchiveSender, Archiver, ArchiverDependencies};
 use plantao_node_ops::backup::drill::Drills;
 use plantao_node_ops::backup::proof::LocalStateEvidence;
 use plantao_node_ops::leadership::ForcedElectionAuthor;
@@ -150,48 +150,11 @@ impl App {
 
     async fn start_unboxed(config: &Config, platform: &Platform, report: TaskFailures) -> anyhow::Result<Self> {
         let started = std::time::Instant::now();
-        let clock = platform.clock.clone();
-        let network = &platform.network;
-        let tls = load_certificates(config, &clock)?;
-        let public = bind_port(network, Plane::Public, config.listen.public, &tls).await?;
-        let admin = bind_port(network, Plane::Admin, config.listen.admin, &tls).await?;
-        let mut peer = bind_port(network, Plane::Peer, config.listen.peer, &tls).await?;
-        let addresses =
-            ListenAddresses { public: public.local_addr(), admin: admin.local_addr(), peer: peer.local_addr() };
-        let request_counts: (Arc<RequestCounts>, Arc<RequestCounts>) = Default::default();
+        let tls = load_certificates(config, &platform.clock)?;
         let stopping = CancellationToken::new();
         let mut tasks = Supervisor::new(report.clone(), stopping.clone());
-
-        let invitations =
-            JoinInvitations::new(Arc::clone(&tls)).with_outgoing_calls(network.clone(), peer.connection_sender());
-        let tunnels =
-            Tunnels::new(tls.client().with_network(network.clone()), u64::from_be_bytes(random(&*platform.entropy)));
-        let (web_app, visitors) = ConnectionSender::new();
-        let tunnel_targets = tunnel_targets(&public, &admin, &peer, web_app);
-        let layer = PlaneLayer::new(Plane::Peer, tls.server(), clock.clone());
-        let intake =
-            IncomingGatewayConnections { connections: visitors, takes_programs: tunnel_targets.public.is_some() };
-        tasks.run_once(Task::Tunnels, tunnels.clone().serve(peer.tunnel_connections(), layer, tunnel_targets));
-
-        let listener = |acceptor, plane, counts| {
-            Listener::new(acceptor, PlaneLayer::new(plane, tls.server(), clock.clone()), counts)
-        };
-        let mut listeners = Listeners::new(
-            [
-                listener(public, Plane::Public, Arc::clone(&request_counts.0)),
-                listener(admin, Plane::Admin, Arc::clone(&request_counts.1)),
-                listener(peer, Plane::Peer, Arc::default()),
-            ],
-            report.clone(),
-            stopping.clone(),
-        );
-
-        let metrics = match config.listen.metrics {
-            Some(address) => Some(MetricsServer::bind(address).await?),
-            None => None,
-        };
-        let server = metrics.clone();
-        tasks.supervise(Task::Scrapes, move || MetricsServer::run(server.clone()));
+        let OpenPorts { addresses, request_counts, invitations, tunnels, intake, mut listeners, metrics } =
+            open_ports(config, platform, &tls, &mut tasks, report.clone(), stopping.clone()).await?;
 
         let health = HealthReporter::new();
         let (core, verification_phase) =
@@ -226,22 +189,7 @@ impl App {
             core.cluster_identity(),
             core.channels.clone(),
         );
-        let archive_peers = ArchivePeers::new(
-            requests.clone(),
-            core.identity.cluster_name.clone(),
-            core.cluster_identity(),
-            core.channels.clone(),
-        );
-        let archive = ArchiveParts {
-            requests: requests.clone(),
-            identity: Arc::clone(&core.identity),
-            log: core.log.clone(),
-            snapshots: Arc::clone(&core.snapshots),
-            signer: core.storage_cipher.archive_signer(),
-            peers: archive_peers.clone(),
-            entropy: core.entropy.clone(),
-        };
-        let archive_sender = ArchiveSender::new(Archiver::new(config, archive), images.clone());
+        let (archive_sender, archive_peers) = build_archive(config, &core, &requests, &images);
         let drills = Drills::new(
             config,
             images.clone(),
@@ -395,9 +343,94 @@ impl App {
     }
 }
 
+/// The node's bound ports, and the parts that carry connections to them.
+struct OpenPorts {
+    addresses: ListenAddresses,
+    request_counts: (Arc<RequestCounts>, Arc<RequestCounts>),
+    invitations: JoinInvitations,
+    tunnels: Tunnels,
+    intake: IncomingGatewayConnections,
+    listeners: Listeners,
+    metrics: Option<MetricsServer>,
+}
+
+/// Binds all ports, and starts the tasks that serve tunnels and metrics. The planes get their handlers later.
+async fn open_ports(
+    config: &Config,
+    platform: &Platform,
+    tls: &Arc<TlsReloader>,
+    tasks: &mut Supervisor,
+    report: TaskFailures,
+    stopping: CancellationToken,
+) -> anyhow::Result<OpenPorts> {
+    let clock = platform.clock.clone();
+    let network = &platform.network;
+    let public = bind_port(network, Plane::Public, config.listen.public, tls).await?;
+    let admin = bind_port(network, Plane::Admin, config.listen.admin, tls).await?;
+    let mut peer = bind_port(network, Plane::Peer, config.listen.peer, tls).await?;
+    let addresses = ListenAddresses { public: public.local_addr(), admin: admin.local_addr(), peer: peer.local_addr() };
+    let (public_counts, admin_counts): (Arc<RequestCounts>, Arc<RequestCounts>) = Default::default();
+
+    let invitations =
+        JoinInvitations::new(Arc::clone(tls)).with_outgoing_calls(network.clone(), peer.connection_sender());
+    let tunnels =
+        Tunnels::new(tls.client().with_network(network.clone()), u64::from_be_bytes(random(&*platform.entropy)));
+    let (web_app, visitors) = ConnectionSender::new();
+    let tunnel_targets = tunnel_targets(&public, &admin, &peer, web_app);
+    let layer = PlaneLayer::new(Plane::Peer, tls.server(), clock.clone());
+    let intake = IncomingGatewayConnections { connections: visitors, takes_programs: tunnel_targets.public.is_some() };
+    tasks.run_once(Task::Tunnels, tunnels.clone().serve(peer.tunnel_connections(), layer, tunnel_targets));
+
+    let listener =
+        |acceptor, plane, counts| Listener::new(acceptor, PlaneLayer::new(plane, tls.server(), clock.clone()), counts);
+    let listeners = Listeners::new(
+        [
+            listener(public, Plane::Public, Arc::clone(&public_counts)),
+            listener(admin, Plane::Admin, Arc::clone(&admin_counts)),
+            listener(peer, Plane::Peer, Arc::default()),
+        ],
+        report,
+        stopping,
+    );
+
+    let metrics = match config.listen.metrics {
+        Some(address) => Some(MetricsServer::bind(address).await?),
+        None => None,
+    };
+    let server = metrics.clone();
+    tasks.supervise(Task::Scrapes, move || MetricsServer::run(server.clone()));
+
+    let request_counts = (public_counts, admin_counts);
+    Ok(OpenPorts { addresses, request_counts, invitations, tunnels, intake, listeners, metrics })
+}
+
+fn build_archive(
+    config: &Config,
+    core: &NodeCore,
+    requests: &Requests,
+    images: &Images,
+) -> (ArchiveSender, ArchivePeers) {
+    let archive_peers = ArchivePeers::new(
+        requests.clone(),
+        core.identity.cluster_name.clone(),
+        core.cluster_identity(),
+        core.channels.clone(),
+    );
+    let archive = ArchiverDependencies {
+        requests: requests.clone(),
+        identity: Arc::clone(&core.identity),
+        log: core.log.clone(),
+        snapshots: Arc::clone(&core.snapshots),
+        signer: core.storage_cipher.archive_signer(),
+        peers: archive_peers.clone(),
+        entropy: core.entropy.clone(),
+    };
+    (ArchiveSender::new(Archiver::new(config, archive), images.clone()), archive_peers)
+}
+
 async fn open_request_layer(config: &Config, platform: &Platform, core: &NodeCore) -> anyhow::Result<Requests> {
     let journal = open_journal(config, core)?;
-    let requests = Requests::new(RequestParts {
+    let requests = Requests::new(RequestsDependencies {
         node: core.identity.node,
         consensus: core.consensus.clone(),
         forwarder: core.forwarder.clone(),
@@ -448,7 +481,7 @@ async fn open_images(
         observer: platform.storage.chunk_observer(),
     };
     registration.open_directory_at_start().await;
-    let images = Images::new(ImageParts {
+    let images = Images::new(ImagesDependencies {
         requests: requests.clone(),
         identity: core.tls.identity(),
         chunks: registration.chunks.clone(),

@@ -18,8 +18,8 @@ use plantao_node_raft::consensus::clocks::PeerClocks;
 use plantao_node_raft::consensus::log_store::LogStore;
 use plantao_node_raft::consensus::raft_config::ElectionPriority;
 use plantao_node_raft::consensus::{
-    Consensus, ConsensusParts as RaftParts, DigestComparer, DiskSpaceTable, FastFailover, Forwarder, HelloAnnouncer,
-    LocalIdentity, PeerNetwork, ReplicationPacer, ResumableState, RollbackDetector, TransferError, offline,
+    Consensus, ConsensusParts, DigestComparer, DiskSpaceTable, FastFailover, Forwarder, HelloAnnouncer, LocalIdentity,
+    PeerNetwork, ReplicationPacer, ResumableState, RollbackDetector, TransferError, offline,
 };
 use plantao_node_raft::transport::{PeerChannels, TlsReloader};
 use plantao_node_store::crypto::{
@@ -125,6 +125,28 @@ fn load_identity(data: &DataDir) -> anyhow::Result<NodeIdentity> {
     })
 }
 
+/// Locks the directory, and checks that it may run with this certificate.
+fn lock_own_directory(data: &DataDir, tls: &TlsReloader) -> anyhow::Result<(DirectoryLock, NodeIdentity)> {
+    if !data.identity_file().exists() {
+        // Fail before taking the lock, or a missing directory would be reported as a failure to lock.
+        load_identity(data)?;
+    }
+    let lock = data.lock().context(Phrase("startup-directory-in-use"))?;
+    let identity = load_identity(data)?;
+    recovery_markers::check_no_recovery_marker(data).map_err(marker_startup_error)?;
+    match tls.identity() {
+        Identity::Node { cluster, id } if cluster.as_str() == identity.cluster_name && id == identity.node.0 => {}
+        other => {
+            bail!(text!("startup-other-certificate", other, node = identity.node, cluster = identity.cluster_name))
+        }
+    }
+    Ok((lock, identity))
+}
+
+pub(super) fn local_identity_of(identity: &NodeIdentity) -> LocalIdentity {
+    LocalIdentity { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 }
+}
+
 /// Decrypts the storage key in a node's directory.
 ///
 /// # Errors
@@ -207,21 +229,9 @@ impl NodeCore {
         rows: RowVerification,
         start_state: Option<ResumableState>,
     ) -> anyhow::Result<Self> {
-        let Platform { clock, entropy, storage: parts, .. } = platform.clone();
+        let Platform { clock, entropy, storage: backend, .. } = platform.clone();
         let data = DataDir::new(&config.node.data_dir);
-        if !data.identity_file().exists() {
-            // Fail before taking the lock, or a missing directory would be reported as a failure to lock.
-            load_identity(&data)?;
-        }
-        let lock = data.lock().context(Phrase("startup-directory-in-use"))?;
-        let identity = load_identity(&data)?;
-        recovery_markers::check_no_recovery_marker(&data).map_err(marker_startup_error)?;
-        match tls.identity() {
-            Identity::Node { cluster, id } if cluster.as_str() == identity.cluster_name && id == identity.node.0 => {}
-            other => {
-                bail!(text!("startup-other-certificate", other, node = identity.node, cluster = identity.cluster_name))
-            }
-        }
+        let (lock, identity) = lock_own_directory(&data, &tls)?;
         let levels =
             Arc::new(FormatLevels::for_directory(config.upgrade.level_max, data.identity_file(), identity.clone()));
         levels.check_marked_level().map_err(format_level_startup_error)?;
@@ -230,18 +240,13 @@ impl NodeCore {
             StorageCipher::new(storage, identity.cluster, identity.node, &*entropy)
                 .with_format_levels(Arc::clone(&levels)),
         );
-        let location = StorageLocation {
-            backend: parts,
-            data: data.clone(),
-            identity: identity.clone(),
-            cipher: Arc::clone(&cipher),
-        };
+        let location =
+            StorageLocation { backend, data: data.clone(), identity: identity.clone(), cipher: Arc::clone(&cipher) };
         let OpenedStorage { snapshots, state, log, level, verification } =
             storage::open_storage(location, config.storage.engine, rows).await?;
         // Mark the directory with the rows' format level, in case a crash or a snapshot left the mark out.
         levels.mark_reached(level).map_err(format_level_startup_error)?;
-        let local_identity =
-            LocalIdentity { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 };
+        let local_identity = local_identity_of(&identity);
         let clocks = PeerClocks::new(clock.clone());
         let pacer = ReplicationPacer::with_round_trips(channels.tunnels().round_trips().clone());
         let rollback_detector = match start_state {
@@ -251,7 +256,7 @@ impl NodeCore {
         dns_cache::load_cache(&data.resolved_names_file());
         announce_start(&data, &state, &log, local_identity, levels.newest(), &rollback_detector, &channels).await?;
         let preferred = config.raft.prefer_leader && identity.keyed;
-        let consensus = Consensus::start_node(RaftParts {
+        let consensus = Consensus::start_node(ConsensusParts {
             state_machine: &ClinicRules,
             node: identity.node.0,
             cluster_name: identity.cluster_name.clone(),
@@ -311,11 +316,7 @@ impl NodeCore {
     }
 
     pub(super) fn cluster_identity(&self) -> LocalIdentity {
-        LocalIdentity {
-            cluster: self.identity.cluster,
-            incarnation: self.identity.incarnation,
-            node: self.identity.node.0,
-        }
+        local_identity_of(&self.identity)
     }
 
     /// Transfers leadership to another node, if one can take it.

@@ -494,7 +494,8 @@ impl App {
             .with(peer::archive(archive))
             .with(peer::keeper(locks).request_bytes_max(ServerLocks::REQUEST_BYTES_MAX))
             .with(peer::join(join));
-        let meter = RequestMeter::for_plane(Plane::Public).with_counts(Arc::clone(&self.request_counts.0));
+        let (public_counts, _) = &self.request_counts;
+        let meter = RequestMeter::for_plane(Plane::Public).with_counts(Arc::clone(public_counts));
         let forwarded = ForwardedRequests::new(
             authorizer,
             self.core.consensus.clone(),
