@@ -70,7 +70,7 @@ impl Listeners {
     /// Drops all handlers. Until new ones are set, each request is refused with the advice to try another node.
     pub(super) fn clear_handlers(&self) {
         for listener in [&self.public, &self.admin, &self.peer] {
-            *listener.handler.0.write().unwrap_or_else(PoisonError::into_inner) = None;
+            *listener.handler.current.write().unwrap_or_else(PoisonError::into_inner) = None;
         }
     }
 
@@ -99,7 +99,7 @@ impl Listener {
     }
 
     fn serve_with(&mut self, handler: Handler, servers: &mut Supervisor, stopping: &CancellationToken) {
-        *self.handler.0.write().unwrap_or_else(PoisonError::into_inner) = Some(handler);
+        *self.handler.current.write().unwrap_or_else(PoisonError::into_inner) = Some(handler);
         let Some(acceptor) = self.acceptor.take() else { return };
         let plane = self.layer.plane();
         let server = server_builder(&ServerLimits::for_plane(plane), self.layer.clone())
@@ -143,7 +143,9 @@ pub(super) fn router_handler(router: Router) -> Handler {
 
 /// The current handler of a listener, if it has one.
 #[derive(Clone, Default)]
-struct SwappableService(Arc<RwLock<Option<Handler>>>);
+struct SwappableService {
+    current: Arc<RwLock<Option<Handler>>>,
+}
 
 impl Service<Request<Body>> for SwappableService {
     type Response = Response<Body>;
@@ -155,7 +157,7 @@ impl Service<Request<Body>> for SwappableService {
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
-        let answer = self.0.read().unwrap_or_else(PoisonError::into_inner).as_ref().map(|answer| answer(request));
+        let answer = self.current.read().unwrap_or_else(PoisonError::into_inner).as_ref().map(|answer| answer(request));
         Box::pin(async move {
             Ok(match answer {
                 Some(answer) => answer.await,

@@ -295,7 +295,7 @@ impl App {
         .with(public::privacy(PrivacyServices { clinic: services.clone() }))
         .with(public::oversight(PrivacyOfficerServices::new(services.clone(), notices.zone.clone())))
         .with(public::computer(computers))
-        .with(public::repository(RepositoryServices(repositories)))
+        .with(public::repository(RepositoryServices { repositories }))
         .with(public::image(ImageServices::new(self.images.clone())).request_bytes_max(limit))
         .with(public::outbox(pending::service::OutboxServices::new(self.images.clone())).request_bytes_max(limit))
         .with(public::change(services));

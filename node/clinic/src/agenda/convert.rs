@@ -25,8 +25,8 @@ pub(crate) fn parse_agenda_cursor(token: &[u8]) -> ApiResult<Option<AgendaCursor
     Ok(parse_page_token(token)?.map(|(start, id)| AgendaCursor { start, appointment: AppointmentId::from_bytes(id) }))
 }
 
-pub(crate) fn agenda_page_token(item: &(AppointmentId, rows::AppointmentRow)) -> Bytes {
-    encode_page_token(item.1.slot.interval.start, item.0.as_bytes())
+pub(crate) fn agenda_page_token((id, row): &(AppointmentId, rows::AppointmentRow)) -> Bytes {
+    encode_page_token(row.slot.interval.start, id.as_bytes())
 }
 
 pub(crate) fn parse_slot(slot: Option<&v1::Slot>) -> ApiResult<Slot> {

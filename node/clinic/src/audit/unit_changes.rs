@@ -100,7 +100,8 @@ fn last_changes(view: &dyn View, unit: UnitId, since: ClusterTime) -> Result<Vec
                 let version_before = entry.version.saturating_sub(1);
                 // A merge must not hide that one of its registrations is new.
                 let is_merge = matches!(entry.action, Action::Merge | Action::Separate);
-                objects.entry((entry.module, entry.object, is_merge)).or_insert((entry, 0)).1 = version_before;
+                let (_, version) = objects.entry((entry.module, entry.object, is_merge)).or_insert((entry, 0));
+                *version = version_before;
             }
         }
         if objects.len() > OBJECTS_MAX {

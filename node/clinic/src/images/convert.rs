@@ -147,8 +147,8 @@ pub(crate) fn parse_cursor(token: &[u8]) -> ApiResult<Option<ImageCursor>> {
     Ok(parse_page_token(token)?.map(|(at, id)| ImageCursor { at, image: ImageId::from_bytes(id) }))
 }
 
-pub(super) fn image_page_token(item: &(ImageId, ImageRow)) -> Bytes {
-    encode_page_token(item.1.taken_at, item.0.as_bytes())
+pub(super) fn image_page_token((id, row): &(ImageId, ImageRow)) -> Bytes {
+    encode_page_token(row.taken_at, id.as_bytes())
 }
 
 pub(super) fn upload_to_wire(view: UploadProgress) -> v1::Upload {

@@ -51,12 +51,16 @@ pub struct ImportsPage {
 
 /// A caller as one actor for each of their roles.
 #[derive(Clone)]
-struct ActorPerRole(Vec<Actor>);
+struct ActorPerRole {
+    actors: Vec<Actor>,
+}
 
 impl ActorPerRole {
     /// Whether any of the roles has the permission. A `unit` of `None` means the caller's own unit.
     fn has_permission(&self, module: Module, action: Action, unit: Option<UnitId>) -> bool {
-        self.0.iter().any(|actor| check_access(actor, module, action, unit.or(actor.unit)) == AccessDecision::Allowed)
+        self.actors
+            .iter()
+            .any(|actor| check_access(actor, module, action, unit.or(actor.unit)) == AccessDecision::Allowed)
     }
 
     fn may_import(&self) -> bool {
@@ -92,7 +96,7 @@ impl Imports<'_> {
     }
 
     fn actors_by_role(&self, actor: &Actor) -> Result<ActorPerRole, Error> {
-        Ok(ActorPerRole([vec![*actor], self.actors_in_other_roles(actor)?].concat()))
+        Ok(ActorPerRole { actors: [vec![*actor], self.actors_in_other_roles(actor)?].concat() })
     }
 
     /// Checks that the caller may import, and audits a refusal.

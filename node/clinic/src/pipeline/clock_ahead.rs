@@ -172,7 +172,9 @@ pub(crate) fn was_decided_by_rules(refusal: u32) -> bool {
 
 /// Caches [`DecidedRequests`]. It is empty unless cluster time is ahead.
 #[derive(Default)]
-pub(crate) struct DecidedRequestsCache(Mutex<Option<DecidedRequests>>);
+pub(crate) struct DecidedRequestsCache {
+    cached: Mutex<Option<DecidedRequests>>,
+}
 
 impl DecidedRequestsCache {
     /// Whether the request was certainly not decided before. It rereads the audit trail at most once per `REREAD_INTERVAL`, and
@@ -185,7 +187,7 @@ impl DecidedRequestsCache {
         not_after: ClusterTime,
         now: Instant,
     ) -> Result<bool, ViewFault> {
-        let mut earlier = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut earlier = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
         let is_due = earlier.as_ref().is_none_or(|known| {
             !known.covers(times, not_after) && now.saturating_duration_since(known.read_at) > REREAD_INTERVAL
         });

@@ -99,7 +99,8 @@ pub struct SharedState {
     pub(crate) index: SearchIndex,
     pub(crate) decided_requests: clock_ahead::DecidedRequestsCache,
     pub(crate) sessions: SignInState,
-    pub(crate) affected: AffectedPatientsCache,
+    /// The rest of the list of affected patients that is being read page by page.
+    pub(crate) affected: Mutex<Option<UnreadAffectedPatients>>,
 }
 
 /// The sign-in state that one node keeps in memory.
@@ -114,10 +115,6 @@ impl Default for SignInState {
         Self { checks: Arc::new(Semaphore::new(CHECKS_AT_ONCE)), cut_off_tries: Mutex::default() }
     }
 }
-
-/// The rest of the list of affected patients that is being read page by page.
-#[derive(Default)]
-pub(crate) struct AffectedPatientsCache(pub(crate) Mutex<Option<UnreadAffectedPatients>>);
 
 pub(crate) struct UnreadAffectedPatients {
     pub(crate) scope: AffectedScope,
@@ -161,7 +158,7 @@ impl Requests {
             permits,
             index: SearchIndex::default(),
             sessions: SignInState::default(),
-            affected: AffectedPatientsCache::default(),
+            affected: Mutex::default(),
             decided_requests: clock_ahead::DecidedRequestsCache::default(),
         };
         Self { shared: Arc::new(inner), forecast_view: None }

@@ -159,7 +159,7 @@ impl Privacy<'_> {
     /// affect it. Blocks.
     fn next_affected_patients(&self, scope: AffectedScope, after: Option<PatientId>) -> Result<Vec<PatientId>, Error> {
         let view = self.view();
-        let open = || self.shared.affected.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let open = || self.shared.affected.lock().unwrap_or_else(PoisonError::into_inner);
         let seen = rows::audit_head(view)?.sequence;
         let kept = open().take_if(|rest| rest.after == after && rest.scope == scope);
         let mut patients = match kept {

@@ -72,7 +72,8 @@ pub struct PatientCopyCursor {
 
 impl PatientCopyCursor {
     pub fn page_token(self) -> Vec<u8> {
-        [&[self.section][..], &self.after.0, &self.after.1.to_be_bytes()].concat()
+        let (id, version) = self.after;
+        [&[self.section][..], &id, &version.to_be_bytes()].concat()
     }
 
     /// An empty token is the beginning.
@@ -198,7 +199,8 @@ impl Privacy<'_> {
     ) -> Result<(Vec<CopyItem>, Option<ItemPosition>), Error> {
         let section = SECTIONS[usize::from(from.section)];
         if section == PatientCopySection::Accesses {
-            let after_sequence = u64::try_from(u128::from_be_bytes(from.after.0)).unwrap_or(u64::MAX);
+            let (after_id, _) = from.after;
+            let after_sequence = u64::try_from(u128::from_be_bytes(after_id)).unwrap_or(u64::MAX);
             let patient = *people.first().ok_or(Error::Erased)?;
             let query = AccessQuery { patient, since: ClusterTime::MIN, after_sequence };
             let found =

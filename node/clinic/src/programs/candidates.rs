@@ -156,8 +156,9 @@ fn next_bookings(
             && query.practitioner.is_none_or(|id| id == row.slot.practitioner)
             && query.room.is_none_or(|id| id == row.slot.room)
     };
-    let candidate = |one: &(AppointmentId, AppointmentRow)| {
-        (place(one), if fits(&one.1) { Candidate::Object(Object::Appointment(one.0)) } else { Candidate::Skipped })
+    let candidate = |booking: &(AppointmentId, AppointmentRow)| {
+        let (id, row) = booking;
+        (place(booking), if fits(row) { Candidate::Object(Object::Appointment(*id)) } else { Candidate::Skipped })
     };
     let mut candidates = Vec::from_iter(found.iter().map(candidate));
     let end = found.get(BATCH_ROWS - 1).map(place);

@@ -41,8 +41,9 @@ pub(crate) struct Chart {
     pub gaps: Vec<Gap>,
     pub denial: Option<AllergyDenial>,
     pub duplicates: Vec<DuplicateAllergy>,
-    /// The first items that imports have held for review, and their total number.
-    pub held: (Vec<DecryptedHeldItem>, usize),
+    /// The first items that imports have held for review, out of `held_count`.
+    pub held: Vec<DecryptedHeldItem>,
+    pub held_count: usize,
 }
 
 /// The current version of a record, with the names of those who wrote it.
@@ -122,7 +123,8 @@ impl Records<'_> {
             gaps,
             denial,
             duplicates,
-            held: (held, all_held.len()),
+            held,
+            held_count: all_held.len(),
         })
     }
 

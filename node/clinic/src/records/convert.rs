@@ -34,8 +34,8 @@ pub(crate) fn parse_record_cursor(token: &[u8]) -> ApiResult<Option<RecordCursor
     Ok(parse_page_token(token)?.map(|(authored_at, id)| RecordCursor { authored_at, record: RecordId::from_bytes(id) }))
 }
 
-pub(crate) fn record_page_token(item: &(RecordId, rows::RecordRow)) -> Bytes {
-    encode_page_token(item.1.authored_at, item.0.as_bytes())
+pub(crate) fn record_page_token((id, row): &(RecordId, rows::RecordRow)) -> Bytes {
+    encode_page_token(row.authored_at, id.as_bytes())
 }
 
 pub(crate) fn record_draft(request: &v1::AddRecordRequest) -> ApiResult<Draft> {
@@ -95,8 +95,8 @@ pub(crate) fn chart_to_wire(requests: &Requests, chart: Chart, as_of: Option<v1:
                 .into_iter()
                 .map(|(id, has_allergy)| v1::ProbableDuplicate { patient_id: id_to_wire(id.as_bytes()), has_allergy }),
         ),
-        held: chart.held.0.into_iter().map(held_item_to_wire).collect(),
-        held_count: u32::try_from(chart.held.1).unwrap_or(u32::MAX),
+        held: chart.held.into_iter().map(held_item_to_wire).collect(),
+        held_count: u32::try_from(chart.held_count).unwrap_or(u32::MAX),
     }
 }
 

@@ -138,19 +138,21 @@ fn strong_components(edges: &[Vec<usize>], left: &BTreeMap<usize, UndoObstacle>)
 }
 
 /// The intervals in which moves want each resource.
-struct WantedIntervals(BTreeMap<Resource, Vec<(ClusterTime, ClusterTime, usize)>>);
+struct WantedIntervals {
+    by_resource: BTreeMap<Resource, Vec<(ClusterTime, ClusterTime, usize)>>,
+}
 
 impl WantedIntervals {
     fn from_moves(moves: &[BookingMove]) -> Self {
-        let mut days: BTreeMap<Resource, Vec<_>> = BTreeMap::new();
+        let mut by_resource: BTreeMap<Resource, Vec<_>> = BTreeMap::new();
         for (at, one) in moves.iter().enumerate() {
             for (resource, place) in exclusive_resources(one) {
                 let interval = place.slot.interval;
-                days.entry(resource).or_default().push((interval.start, interval.end, at));
+                by_resource.entry(resource).or_default().push((interval.start, interval.end, at));
             }
         }
-        days.values_mut().for_each(|of| of.sort_unstable());
-        Self(days)
+        by_resource.values_mut().for_each(|wanted| wanted.sort_unstable());
+        Self { by_resource }
     }
 
     /// Returns the moves that want a part of the same slot as move `at`, and cannot share it.
@@ -159,9 +161,9 @@ impl WantedIntervals {
             let interval = place.slot.interval;
             // No booking is longer than `LENGTH_MS_MAX`, so one that starts earlier cannot overlap.
             let earliest = interval.start.millis().saturating_sub(plantao_node_rules::clinic::agenda::LENGTH_MS_MAX);
-            let of = self.0.get(&resource).map_or(&[][..], Vec::as_slice);
-            let from = of.partition_point(|(start, ..)| start.millis() < earliest);
-            let near = of.iter().skip(from).take_while(move |(start, ..)| *start < interval.end);
+            let wanted = self.by_resource.get(&resource).map_or(&[][..], Vec::as_slice);
+            let from = wanted.partition_point(|(start, ..)| start.millis() < earliest);
+            let near = wanted.iter().skip(from).take_while(move |(start, ..)| *start < interval.end);
             near.filter(move |(_, end, other)| *end > interval.start && *other != at).map(|(.., other)| *other)
         })
     }

@@ -27,13 +27,15 @@ impl LimitedRequest {
 
 /// For each computer and kind of request, the time at which the allowance is full again.
 #[derive(Default)]
-pub(super) struct RateLimits(Mutex<BTreeMap<(ComputerId, LimitedRequest), Instant>>);
+pub(super) struct RateLimits {
+    full_at: Mutex<BTreeMap<(ComputerId, LimitedRequest), Instant>>,
+}
 
 impl RateLimits {
     /// Uses up one request of the allowance. Returns `false` if none is left.
     pub(super) fn try_take(&self, computer: ComputerId, kind: LimitedRequest, now: Instant) -> bool {
         let (burst, each) = kind.burst_and_refill();
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.full_at.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|_, full_at| *full_at > now);
         let full_at = all.entry((computer, kind)).or_insert(now);
         let is_left = *full_at - now + each <= each * burst;

@@ -19,7 +19,9 @@ const REPORT_TIME_MAX: Duration = Duration::from_secs(10 * 60);
 
 /// For each computer, the snapshot of its current run.
 #[derive(Default)]
-pub(super) struct RunningResticBackups(Mutex<BTreeMap<ComputerId, (FileName, Instant)>>);
+pub(super) struct RunningResticBackups {
+    runs: Mutex<BTreeMap<ComputerId, (FileName, Instant)>>,
+}
 
 impl RunningResticBackups {
     pub(super) fn set_snapshot(&self, computer: ComputerId, snapshot: FileName) {
@@ -35,7 +37,7 @@ impl RunningResticBackups {
     }
 
     fn lock_runs(&self) -> MutexGuard<'_, BTreeMap<ComputerId, (FileName, Instant)>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.runs.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

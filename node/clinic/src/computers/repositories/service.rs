@@ -14,7 +14,9 @@ use plantao_text::Phrase;
 use tonic::{Request, Response, Status, Streaming};
 
 #[derive(Clone)]
-pub struct RepositoryServices(pub Repositories);
+pub struct RepositoryServices {
+    pub repositories: Repositories,
+}
 
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 fn require_web_app<T>(request: Request<T>) -> Result<T, Status> {
@@ -27,7 +29,10 @@ impl rpc::public::RepositoryService for RepositoryServices {
         &self,
         request: Request<v1::OfferRepositoriesRequest>,
     ) -> Result<Response<v1::OfferRepositoriesResponse>, Status> {
-        self.0.register_server(parse_restic_server(require_web_app(request)?)).await.map_err(error_to_status)?;
+        self.repositories
+            .register_server(parse_restic_server(require_web_app(request)?))
+            .await
+            .map_err(error_to_status)?;
         Ok(Response::new(v1::OfferRepositoriesResponse {}))
     }
 
@@ -43,7 +48,8 @@ impl rpc::public::RepositoryService for RepositoryServices {
             })?),
         };
         let kind = parse_file_kind(message.kind()).map_err(to_status)?;
-        let page = self.0.list_files(&parse_access(message.access), kind, after).await.map_err(error_to_status)?;
+        let page =
+            self.repositories.list_files(&parse_access(message.access), kind, after).await.map_err(error_to_status)?;
         let listed = |(name, bytes): &([u8; 32], u64)| v1::ListedRepositoryFile {
             name: Bytes::copy_from_slice(name),
             bytes: *bytes,
@@ -62,7 +68,7 @@ impl rpc::public::RepositoryService for RepositoryServices {
         let file = parse_file_name(message.file).map_err(to_status)?;
         let range = (message.offset, message.length);
         let (bytes, data) =
-            self.0.read_file(&parse_access(message.access), file, range).await.map_err(error_to_status)?;
+            self.repositories.read_file(&parse_access(message.access), file, range).await.map_err(error_to_status)?;
         Ok(Response::new(v1::ReadRepositoryFileResponse { bytes, data }))
     }
 
@@ -71,7 +77,7 @@ impl rpc::public::RepositoryService for RepositoryServices {
         request: Request<v1::AdmitRepositoryFileRequest>,
     ) -> Result<Response<v1::AdmitRepositoryFileResponse>, Status> {
         let head = require_web_app(request)?;
-        self.0
+        self.repositories
             .admit_file(&parse_access(head.access), parse_file_name(head.file).map_err(to_status)?, head.bytes)
             .await
             .map_err(error_to_status)?;
@@ -86,13 +92,16 @@ impl rpc::public::RepositoryService for RepositoryServices {
         let first = messages.message().await?.unwrap_or_default();
         let head = first.head.unwrap_or_default();
         let file = parse_file_name(head.file).map_err(to_status)?;
-        let mut admitted =
-            self.0.begin_file(&parse_access(head.access), file, head.bytes).await.map_err(error_to_status)?;
+        let mut admitted = self
+            .repositories
+            .begin_file(&parse_access(head.access), file, head.bytes)
+            .await
+            .map_err(error_to_status)?;
         admitted.push_piece(first.data).map_err(error_to_status)?;
         while let Some(message) = messages.message().await? {
             admitted.push_piece(message.data).map_err(error_to_status)?;
         }
-        self.0.store_file(admitted).await.map_err(error_to_status)?;
+        self.repositories.store_file(admitted).await.map_err(error_to_status)?;
         Ok(Response::new(v1::PutRepositoryFileResponse {}))
     }
 
@@ -101,7 +110,7 @@ impl rpc::public::RepositoryService for RepositoryServices {
         request: Request<v1::DeleteRepositoryFileRequest>,
     ) -> Result<Response<v1::DeleteRepositoryFileResponse>, Status> {
         let message = require_web_app(request)?;
-        self.0
+        self.repositories
             .delete_file(&parse_access(message.access), parse_file_name(message.file).map_err(to_status)?)
             .await
             .map_err(error_to_status)?;
@@ -112,7 +121,10 @@ impl rpc::public::RepositoryService for RepositoryServices {
         &self,
         request: Request<v1::ReportFailedBackupRequest>,
     ) -> Result<Response<v1::ReportFailedBackupResponse>, Status> {
-        self.0.report_failure(&parse_access(require_web_app(request)?.access)).await.map_err(error_to_status)?;
+        self.repositories
+            .report_failure(&parse_access(require_web_app(request)?.access))
+            .await
+            .map_err(error_to_status)?;
         Ok(Response::new(v1::ReportFailedBackupResponse {}))
     }
 
@@ -120,7 +132,10 @@ impl rpc::public::RepositoryService for RepositoryServices {
         &self,
         request: Request<v1::ReportInstallationRequest>,
     ) -> Result<Response<v1::ReportInstallationResponse>, Status> {
-        self.0.report_installation(&parse_access(require_web_app(request)?.access)).await.map_err(error_to_status)?;
+        self.repositories
+            .report_installation(&parse_access(require_web_app(request)?.access))
+            .await
+            .map_err(error_to_status)?;
         Ok(Response::new(v1::ReportInstallationResponse {}))
     }
 
@@ -130,7 +145,10 @@ impl rpc::public::RepositoryService for RepositoryServices {
     ) -> Result<Response<v1::ReportCompleteBackupResponse>, Status> {
         let message = require_web_app(request)?;
         let snapshot = parse_snapshot_prefix(&message.snapshot).map_err(to_status)?;
-        self.0.report_complete_snapshot(&parse_access(message.access), snapshot).await.map_err(error_to_status)?;
+        self.repositories
+            .report_complete_snapshot(&parse_access(message.access), snapshot)
+            .await
+            .map_err(error_to_status)?;
         Ok(Response::new(v1::ReportCompleteBackupResponse {}))
     }
 }

@@ -67,15 +67,18 @@ struct LinkQueue {
     bucket: TokenBucket,
     in_flight: usize,
     busy_since: Instant,
-    /// Bytes transferred, and the busy time that they took.
-    throughput: (u64, Duration),
+    /// The bytes that were transferred during `busy_time`.
+    transferred_bytes: u64,
+    busy_time: Duration,
     arrivals: u64,
     waiting: BTreeSet<QueueRank>,
 }
 
 /// The links of this node. Cheap to clone; all clones share the budgets.
 #[derive(Clone)]
-pub struct BandwidthLimiter(Arc<Inner>);
+pub struct BandwidthLimiter {
+    shared: Arc<Inner>,
+}
 
 /// A permit to transfer one chunk over a link. Dropping it ends the transfer.
 pub struct TransferPermit {
@@ -100,22 +103,23 @@ impl BandwidthLimiter {
         clock: SharedClock,
         name_of: NameLookup,
     ) -> Self {
-        Self(Arc::new(Inner { caps, zone, clock, name_of, links: Mutex::default() }))
+        Self { shared: Arc::new(Inner { caps, zone, clock, name_of, links: Mutex::default() }) }
     }
 
     fn link(&self, node: NodeId) -> Arc<Link> {
-        let mut links = self.0.links.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut links = self.shared.links.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(link) = links.get(&node) {
             return Arc::clone(link);
         }
-        let name = if node == ARCHIVE_LINK { Some("archive".to_owned()) } else { (self.0.name_of)(node) };
-        let calendar = self.0.caps.calendar_for(name.as_deref().unwrap_or_default()).clone();
+        let name = if node == ARCHIVE_LINK { Some("archive".to_owned()) } else { (self.shared.name_of)(node) };
+        let calendar = self.shared.caps.calendar_for(name.as_deref().unwrap_or_default()).clone();
         let now = Instant::now();
         let queue = LinkQueue {
             bucket: TokenBucket::new(None, BURST_BYTES, now),
             in_flight: 0,
             busy_since: now,
-            throughput: (0, Duration::ZERO),
+            transferred_bytes: 0,
+            busy_time: Duration::ZERO,
             arrivals: 0,
             waiting: BTreeSet::new(),
         };
@@ -150,8 +154,7 @@ impl BandwidthLimiter {
         let waiter = QueueGuard { link: &link, rank };
         loop {
             let changed = link.changed.notified();
-            let minute = self.0.zone.minute_of_day(self.0.clock.now());
-            let cap = link.calendar.cap(minute);
+            let cap = link.calendar.cap(self.minute_of_day());
             let Some(wait) = link.queue().try_start_transfer(rank, bytes, cap, Instant::now()) else { break };
             tokio::select! {
                 () = changed => {}
@@ -187,12 +190,12 @@ impl BandwidthLimiter {
 
     /// Returns the current minute of the day, in the calendars' time zone.
     pub fn minute_of_day(&self) -> plantao_node_store::chunks::bandwidth::calendar::DayMinute {
-        self.0.zone.minute_of_day(self.0.clock.now())
+        self.shared.zone.minute_of_day(self.shared.clock.now())
     }
 
     /// Returns the link's recent throughput in bytes per second of busy time, or `None` before the first transfers.
     pub fn throughput(&self, node: NodeId) -> Option<u64> {
-        let (bytes, time) = self.link(node).queue().throughput;
+        let LinkQueue { transferred_bytes: bytes, busy_time: time, .. } = *self.link(node).queue();
         let millis = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
         (time >= RATE_TIME_MIN && bytes > 0).then(|| (bytes.saturating_mul(1000) / millis.max(1)).max(1))
     }
@@ -241,11 +244,12 @@ impl LinkQueue {
 
     fn end_transfer(&mut self, bytes: u64, now: Instant) {
         self.in_flight = self.in_flight.saturating_sub(1);
-        self.throughput.0 = self.throughput.0.saturating_add(bytes);
+        self.transferred_bytes = self.transferred_bytes.saturating_add(bytes);
         if self.in_flight == 0 {
-            self.throughput.1 += now.saturating_duration_since(self.busy_since);
-            if self.throughput.1 > RATE_WINDOW {
-                self.throughput = (self.throughput.0 / 2, self.throughput.1 / 2);
+            self.busy_time += now.saturating_duration_since(self.busy_since);
+            if self.busy_time > RATE_WINDOW {
+                self.transferred_bytes /= 2;
+                self.busy_time /= 2;
             }
         }
     }

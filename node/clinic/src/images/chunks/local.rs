@@ -34,35 +34,37 @@ pub struct Inner {
 
 /// A handle to this node's chunk directory. Cheap to clone.
 #[derive(Clone)]
-pub struct LocalChunks(Arc<Inner>);
+pub struct LocalChunks {
+    shared: Arc<Inner>,
+}
 
 impl LocalChunks {
     /// Creates the handle without a directory. Until the directory is open, the node serves everything except chunks.
     pub fn new(node: NodeId, state: Arc<dyn StateStore>) -> Self {
-        let (store, missing_path, notes, refused_at) = Default::default();
-        Self(Arc::new(Inner { node, store, missing_path, state, upload_notes: notes, refused_at }))
+        let (store, missing_path, upload_notes, refused_at) = Default::default();
+        Self { shared: Arc::new(Inner { node, store, missing_path, state, upload_notes, refused_at }) }
     }
 
     pub(crate) fn set_store(&self, store: ChunkStore) -> &ChunkStore {
-        self.0.store.get_or_init(|| store)
+        self.shared.store.get_or_init(|| store)
     }
 
     /// Returns the opened directory, even while it is missing from the disk.
     pub(crate) fn store_even_if_missing(&self) -> Option<&ChunkStore> {
-        self.0.store.get()
+        self.shared.store.get()
     }
 
     /// The path of the configured directory, while the node waits for its return.
     pub fn missing_path(&self) -> Option<PathBuf> {
-        self.0.missing_path.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.shared.missing_path.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     pub(super) fn set_missing_path(&self, path: Option<PathBuf>) {
-        *self.0.missing_path.lock().unwrap_or_else(PoisonError::into_inner) = path;
+        *self.shared.missing_path.lock().unwrap_or_else(PoisonError::into_inner) = path;
     }
 
     pub fn node(&self) -> NodeId {
-        self.0.node
+        self.shared.node
     }
 
     /// The directory, if there is one.
@@ -71,12 +73,12 @@ impl LocalChunks {
     }
 
     pub fn state(&self) -> &Arc<dyn StateStore> {
-        &self.0.state
+        &self.shared.state
     }
 
     /// Returns the notes on the chunks of open uploads.
     pub fn upload_notes(&self) -> &UploadNotes {
-        &self.0.upload_notes
+        &self.shared.upload_notes
     }
 
     /// Returns the directory's incarnation, if the state has it as this node's registered directory.
@@ -86,7 +88,7 @@ impl LocalChunks {
     pub fn registered_incarnation(&self) -> Result<Option<StoreIncarnation>, ViewFault> {
         let Some(store) = self.store() else { return Ok(None) };
         let here = store.directory().incarnation();
-        let row = rows::live_store(&*self.0.state, self.0.node)?;
+        let row = rows::live_store(&*self.shared.state, self.shared.node)?;
         Ok(row.filter(|row| row.incarnation == here).map(|_| here))
     }
 
@@ -106,7 +108,7 @@ impl LocalChunks {
     }
 
     fn refused_at(&self) -> MutexGuard<'_, Option<Instant>> {
-        self.0.refused_at.lock().unwrap_or_else(PoisonError::into_inner)
+        self.shared.refused_at.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Stores a chunk durably on this node. `upload_position` is the chunk's upload and its sequence number in that upload.
@@ -119,7 +121,7 @@ impl LocalChunks {
         sealed: Bytes,
         upload_position: Option<(UploadId, u32)>,
     ) -> Result<ChunkReceipt, StoreChunkError> {
-        let gc_epoch = images::gc_epoch(&*self.0.state).map_err(StoreChunkError::State)?;
+        let gc_epoch = images::gc_epoch(&*self.shared.state).map_err(StoreChunkError::State)?;
         let (Some(incarnation), Some(store)) =
             (self.registered_incarnation().map_err(StoreChunkError::State)?, self.store())
         else {
@@ -135,7 +137,7 @@ impl LocalChunks {
             return Err(StoreChunkError::NoStore);
         }
         if let Some((upload, sequence)) = upload_position {
-            self.0.upload_notes.note(upload, UploadChunkNote { sequence, chunk: id, stored_bytes: kept.bytes });
+            self.shared.upload_notes.note(upload, UploadChunkNote { sequence, chunk: id, stored_bytes: kept.bytes });
         }
         Ok(ChunkReceipt { incarnation, gc_epoch })
     }
@@ -145,7 +147,7 @@ impl LocalChunks {
     /// # Errors
     /// The node has no registered directory, or the state cannot be read.
     pub async fn verify_chunks(&self, ids: &[ChunkId]) -> Result<(Vec<bool>, ChunkReceipt), StoreChunkError> {
-        let gc_epoch = images::gc_epoch(&*self.0.state).map_err(StoreChunkError::State)?;
+        let gc_epoch = images::gc_epoch(&*self.shared.state).map_err(StoreChunkError::State)?;
         let (Some(incarnation), Some(store)) =
             (self.registered_incarnation().map_err(StoreChunkError::State)?, self.store())
         else {
@@ -167,7 +169,7 @@ impl LocalChunks {
     pub async fn inventory(&self, now: ClusterTime) -> Option<ChunkInventory> {
         let store = self.store()?.clone();
         // The index is read before the directory, so the report covers every chunk that had to be held at that index.
-        let applied_index = self.0.state.meta().applied.map_or(0, |entry| entry.index);
+        let applied_index = self.shared.state.meta().applied.map_or(0, |entry| entry.index);
         let look = move || {
             let directory = store.directory();
             let partitions = (0..=u8::MAX).map(|number| {

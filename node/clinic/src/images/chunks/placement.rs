@@ -59,8 +59,11 @@ pub(crate) fn choose_nodes_including(
     nodes.push(holder);
     // The holder replaces a unit, unless that would lose a site or the second medium.
     let is_spare = |unit: &NodeId| {
-        let left = count_sites_and_media(&holders, nodes.iter().filter(|node| *node != unit));
-        *unit != holder && holders.get(unit).is_some_and(|it| !it.off_site) && left.0 >= sites && left.1 >= media
+        let (sites_left, media_left) = count_sites_and_media(&holders, nodes.iter().filter(|node| *node != unit));
+        *unit != holder
+            && holders.get(unit).is_some_and(|it| !it.off_site)
+            && sites_left >= sites
+            && media_left >= media
     };
     let replaced =
         nodes.iter().copied().find(is_spare).filter(|_| !is_leaving && nodes.len() > PlacementRules::default().copies);
@@ -83,12 +86,13 @@ pub(crate) fn top_up_placement(
     let holders = ChunkHolders::read_non_leaving(view)?.0;
     let copies = further.len();
     let is_off_site = |node: &NodeId| holders.get(node).is_some_and(|it| it.off_site);
-    let sites = count_sites_and_media(&holders, further.iter()).0.min(SITES_MIN as usize);
+    let count_sites = |nodes: &[NodeId]| count_sites_and_media(&holders, nodes.iter()).0;
+    let sites = count_sites(&further).min(SITES_MIN as usize);
     let mut nodes = Vec::from_iter(placement.iter().copied().filter(|node| holders.contains_key(node)));
     if !nodes.iter().any(is_off_site) {
         nodes.extend(further.iter().copied().find(is_off_site));
     }
-    while nodes.len() < copies || count_sites_and_media(&holders, nodes.iter()).0 < sites {
+    while nodes.len() < copies || count_sites(&nodes) < sites {
         further.retain(|node| !nodes.contains(node));
         let Some(best) = further.iter().max_by_key(|node| count_sites_and_media(&holders, nodes.iter().chain([*node])))
         else {

@@ -28,11 +28,13 @@ pub struct Inner {
 
 /// The notes of one node: at most [`UPLOADS_MAX`] times [`NOTES_MAX`], about 20 MiB if all were of the largest size.
 #[derive(Default)]
-pub struct UploadNotes(Mutex<Inner>);
+pub struct UploadNotes {
+    notes: Mutex<Inner>,
+}
 
 impl UploadNotes {
     fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.notes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Records that this node has a chunk of an upload. A later note with the same sequence number replaces it.

@@ -51,17 +51,19 @@ const LEADER_CONTACT_MAX: Duration = Duration::from_secs(10);
 
 /// The last instant at which this node's state had each deletion epoch.
 #[derive(Default)]
-struct GcEpochLastSeen(VecDeque<(u64, Instant)>);
+struct GcEpochLastSeen {
+    epochs: VecDeque<(u64, Instant)>,
+}
 
 impl GcEpochLastSeen {
     /// Records that the state is at `epoch`. The caller must have read the epoch after `now`.
     fn record_epoch(&mut self, epoch: u64, now: Instant) {
-        match self.0.back_mut() {
+        match self.epochs.back_mut() {
             Some((latest, until)) if *latest == epoch => *until = now,
             _ => {
-                self.0.push_back((epoch, now));
-                if self.0.len() > EPOCHS_MAX {
-                    self.0.pop_front();
+                self.epochs.push_back((epoch, now));
+                if self.epochs.len() > EPOCHS_MAX {
+                    self.epochs.pop_front();
                 }
             }
         }
@@ -69,7 +71,7 @@ impl GcEpochLastSeen {
 
     /// The last instant at which the state was known to be before `epoch`.
     fn last_instant_before_epoch(&self, epoch: u64) -> Option<Instant> {
-        self.0.iter().rev().find(|(seen, _)| *seen < epoch).map(|(_, until)| *until)
+        self.epochs.iter().rev().find(|(seen, _)| *seen < epoch).map(|(_, until)| *until)
     }
 
     /// Returns how old a chunk's last put must be before a tombstone of `epoch` may unlink it. Every receipt for the chunk then

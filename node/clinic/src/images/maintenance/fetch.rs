@@ -40,16 +40,18 @@ pub(super) enum FetchError {
 /// The nodes that failed recently, so that fetches prefer other nodes for a while. All fetches share one entry per
 /// node.
 #[derive(Clone, Default)]
-pub(super) struct PeerBackoff(Arc<Mutex<BTreeMap<NodeId, (u32, Instant)>>>);
+pub(super) struct PeerBackoff {
+    by_peer: Arc<Mutex<BTreeMap<NodeId, (u32, Instant)>>>,
+}
 
 impl PeerBackoff {
     fn is_backing_off(&self, node: NodeId, now: Instant) -> bool {
-        let backoff_by_peer = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let backoff_by_peer = self.by_peer.lock().unwrap_or_else(PoisonError::into_inner);
         backoff_by_peer.get(&node).is_some_and(|(_, until)| now < *until)
     }
 
     fn record_result(&self, node: NodeId, failed: bool, now: Instant) {
-        let mut backoff_by_peer = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut backoff_by_peer = self.by_peer.lock().unwrap_or_else(PoisonError::into_inner);
         if failed {
             let (failures, until) = backoff_by_peer.entry(node).or_insert((0, now));
             // Concurrent fetches that fail together count as one failure.

@@ -44,12 +44,14 @@ pub enum OutboxUploadProgress {
 type Intake = Arc<tokio::sync::Mutex<Option<(Chunker, [u8; 32])>>>;
 
 #[derive(Default)]
-pub(in crate::images) struct OutboxUploadsInProgress(Mutex<BTreeMap<RequestId, Intake>>);
+pub(in crate::images) struct OutboxUploadsInProgress {
+    by_request: Mutex<BTreeMap<RequestId, Intake>>,
+}
 
 impl OutboxUploadsInProgress {
     /// Returns a file's intake. At the limit, an idle file is evicted, and its sender must start again.
     fn get_or_create(&self, request: RequestId) -> Result<Intake, Error> {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.by_request.lock().unwrap_or_else(PoisonError::into_inner);
         if all.len() >= INTAKES_MAX && !all.contains_key(&request) {
             let idle = all.iter().find(|(_, intake)| Arc::strong_count(intake) == 1).map(|(request, _)| *request);
             all.remove(&idle.ok_or(Error::Busy)?);
@@ -58,7 +60,7 @@ impl OutboxUploadsInProgress {
     }
 
     fn remove(&self, request: RequestId) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(&request);
+        self.by_request.lock().unwrap_or_else(PoisonError::into_inner).remove(&request);
     }
 }
 

@@ -94,14 +94,15 @@ impl UsageCounter {
             }
             _ => return Ok(actor.via_program.is_some()),
         };
-        let place = (series, at.millis().div_euclid(MINUTE_MS));
+        let minute_number = at.millis().div_euclid(MINUTE_MS);
+        let place = (series, minute_number);
         let minute = self.minutes.entry(place).or_default();
         (minute.events, minute.last, minute.seen) = (minute.events.saturating_add(1), minute.last.max(at), limits.now);
         if minute.patients.len() < PATIENTS_MAX {
             minute.patients.extend(entry.patient);
         }
         // A read that is reported late also counts for the later minutes that were already judged.
-        let hour = self.minutes.range(place..(series, place.1 + HOUR_MS / MINUTE_MS));
+        let hour = self.minutes.range(place..(series, minute_number + HOUR_MS / MINUTE_MS));
         self.changed.extend(hour.map(|(place, _)| *place));
         Ok(true)
     }
@@ -153,12 +154,13 @@ impl UsageCounter {
     /// Tracks a person's web app. Moving to another one is normal after a failure; returning to the first within minutes is not.
     fn detect_use_from_two_places(&mut self, person: ActorId, (program, at): ProgramUse) {
         let (current, before) = self.web_app_uses.entry(person).or_insert(((program, at), None));
-        if at < current.1 {
+        let (current_program, current_at) = *current;
+        if at < current_at {
             return;
         }
         let is_back =
             |(first, left): ProgramUse| first == program && at.millis() - left.millis() <= SHORT_MINUTES * MINUTE_MS;
-        let is_unusual = current.0 != program && before.replace(*current).is_some_and(is_back);
+        let is_unusual = current_program != program && before.replace(*current).is_some_and(is_back);
         *current = (program, at);
         if is_unusual {
             self.record_unusual_use(AlertKind::TwoPlaces, person, at);
