@@ -114,11 +114,11 @@ impl Drafts<'_> {
             }
             Draft::BookingText { id, seen_version, text, kind } => {
                 let amendment = |text| clinic::agenda::BookingAmendment::Text(text, kind);
-                self.amend_booking((id, seen_version), text.as_bytes(), amendment).await?
+                self.amend_booking(id, seen_version, text.as_bytes(), amendment).await?
             }
             Draft::BookingDocument { id, seen_version, document } => {
                 let search_tokens = SearchTokens::new(self).document_tokens(&document)?;
-                self.amend_booking((id, seen_version), &document, |it| {
+                self.amend_booking(id, seen_version, &document, |it| {
                     clinic::agenda::BookingAmendment::Document(it, search_tokens)
                 })
                 .await?
@@ -169,7 +169,8 @@ impl Drafts<'_> {
 
     async fn amend_booking(
         &self,
-        (id, seen_version): (AppointmentId, u32),
+        id: AppointmentId,
+        seen_version: u32,
         text: &[u8],
         amendment: impl FnOnce(Sealed) -> clinic::agenda::BookingAmendment,
     ) -> Result<Command, Error> {

@@ -263,7 +263,7 @@ impl ImportUndoer {
             UndoAction::WithdrawFile(id) => Draft::WithdrawFile(id, reason),
             UndoAction::ReturnBookings { unit, items } => Draft::Plain(
                 Undo::new(requests)
-                    .restore_bookings_command(self.restore_id(), (unit, REASON), self.begun_at, items)
+                    .restore_bookings_command(self.restore_id(), unit, REASON, self.begun_at, items)
                     .await?,
             ),
             UndoAction::Block(blocking) => Draft::Plain(Command::BlockTime(blocking)),

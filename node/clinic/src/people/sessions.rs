@@ -105,13 +105,8 @@ impl People<'_> {
             .map(|code| self.recovery_code_digest(code))
             .collect::<Result<_, _>>()?;
         let secrets = Profiles::new(self).encrypt_with_people_key(row.id, SECRETS, &secrets)?;
-        self.propose_auth_step(
-            call,
-            row.id,
-            AuthStep::Enrol { invitation: token.digest, secrets, recovery_codes, step },
-            false,
-        )
-        .await
+        let (enrol, is_outside) = (AuthStep::Enrol { invitation: token.digest, secrets, recovery_codes, step }, false);
+        self.propose_auth_step(call, row.id, enrol, is_outside).await
     }
 
     /// Signs a person in. Every attempt costs one password hash and one log entry, regardless of why it fails.
@@ -250,7 +245,8 @@ impl People<'_> {
             },
             None => AuthStep::Fail,
         };
-        match self.propose_auth_step(call, row.id, step, false).await {
+        let is_outside = false;
+        match self.propose_auth_step(call, row.id, step, is_outside).await {
             Err(Error::Rejected(rejection, index)) => Ok(WriteResult::new(Outcome::Rejected(rejection), index)),
             other => other,
         }
@@ -265,7 +261,8 @@ impl People<'_> {
     }
 
     pub async fn sign_out(&self, call: RetryableCall<'_>, token: SecretToken) -> Result<WriteResult, Error> {
-        self.propose_auth_step(call, token.person, AuthStep::SignOut(token.digest), false).await
+        let is_outside = false;
+        self.propose_auth_step(call, token.person, AuthStep::SignOut(token.digest), is_outside).await
     }
 
     fn unlock_session_locally(&self, row: &PersonRow, step: &AuthStep) -> WriteResult {

@@ -7,6 +7,7 @@ use crate::pipeline::profiles::Profiles;
 use crate::writes;
 use futures_util::{Stream, StreamExt, stream};
 use plantao_node_base::work;
+use plantao_node_rules::base::view::Order;
 use plantao_proto::public::v1;
 use std::pin::Pin;
 use tokio_stream::wrappers::ReceiverStream;
@@ -91,7 +92,7 @@ writes! {
         let patient = common::patient_id("patient_id", &request.get_ref().patient_id).map_err(to_status)?;
         let as_of = common::position_to_wire(&position, requests.node());
         // Read the first page before streaming, so that a denied permission fails the call itself and not the stream.
-        let order = common::list_order(false);
+        let order = Order::Ascending;
         let mut page = Records::new(&requests).list_records(&actor, patient, order, None, STREAM_PAGE).await.map_err(to_status)?;
         let (sender, answers) = tokio::sync::mpsc::channel(1);
         work::spawn(async move {

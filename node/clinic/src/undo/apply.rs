@@ -99,7 +99,8 @@ impl Undo<'_> {
     pub(crate) async fn restore_bookings_command(
         &self,
         restore: RestoreId,
-        (unit, reason): (UnitId, &str),
+        unit: UnitId,
+        reason: &str,
         at: ClusterTime,
         items: Vec<BookingToRestore>,
     ) -> Result<Command, Error> {
@@ -177,8 +178,7 @@ impl UndoWriter<'_> {
         let unit = items.iter().map(|item| item.unit).find(may).ok_or(Error::Denied)?;
         let UndoRequest { id, reason, at, .. } = self.restore;
         let booking_to_restore = items.iter().filter_map(|item| booking_to_restore(item)).collect();
-        let command =
-            Undo::new(requests).restore_bookings_command(*id, (unit, reason), *at, booking_to_restore).await?;
+        let command = Undo::new(requests).restore_bookings_command(*id, unit, reason, *at, booking_to_restore).await?;
         let (header, request_bytes) = self.derive_request_for_items(items);
         let tag = requests
             .with_keys(|| content_tag(requests.keyring(), &self.actor, "ReturnAppointments", &request_bytes))?;

@@ -25,17 +25,20 @@ pub(in crate::app) async fn find_target_while_disk_is_bad(
     channels: PeerChannels,
     target: watch::Sender<ForwardTarget>,
 ) {
-    let wait_for_disk = async |is_bad: bool| {
-        while consensus.disk_fault(local_identity.node).is_some() != is_bad {
-            sleep(POLL_INTERVAL).await;
-        }
-    };
+    let is_disk_bad = || consensus.disk_fault(local_identity.node).is_some();
     loop {
         target.send_replace(None);
-        wait_for_disk(true).await;
+        while !is_disk_bad() {
+            sleep(POLL_INTERVAL).await;
+        }
+        let disk_recovered = async {
+            while is_disk_bad() {
+                sleep(POLL_INTERVAL).await;
+            }
+        };
         tokio::select! {
             () = track_forward_target(consensus.clone(), local_identity, channels.clone(), target.clone()) => {}
-            () = wait_for_disk(false) => {}
+            () = disk_recovered => {}
         }
     }
 }

@@ -136,8 +136,7 @@ impl ChunkPeers {
     }
 
     /// Stores a chunk on another node; `upload_position` is the chunk's upload. At most [`IN_FLIGHT_MAX`] puts to one node run
-    /// at once, and
-    /// others wait. A cancelled call may still take effect on the node, which is harmless.
+    /// at once, and others wait. A cancelled call may still take effect on the node, which is harmless.
     ///
     /// # Errors
     /// See [`PeerError`].
@@ -148,14 +147,15 @@ impl ChunkPeers {
         sealed: Bytes,
         upload_position: Option<(UploadId, u32)>,
     ) -> Result<ChunkReceipt, PeerError> {
-        let _permit = self.acquire_permit(node, true).await;
+        let is_put = true;
+        let _permit = self.acquire_permit(node, is_put).await;
         let (mut client, header) = self.client_for(node)?;
         let request = convert::put_request(header, &id, sealed, upload_position);
         let answer =
             call_with_timeout(node, CHUNK_TIME_MAX, request, |request| async move { client.put_chunk(request).await });
-        let kept =
+        let receipt =
             convert::parse_put_chunk_response(answer.await?).map_err(|source| PeerError::Malformed { node, source })?;
-        kept.map_err(|refusal| PeerError::Refused { node, refusal })
+        receipt.map_err(|refusal| PeerError::Refused { node, refusal })
     }
 
     /// Fetches and verifies a chunk for a waiting client. Cancel safe.
@@ -163,8 +163,9 @@ impl ChunkPeers {
     /// # Errors
     /// See [`PeerError`].
     pub async fn get(&self, node: NodeId, id: ChunkId) -> Result<Bytes, PeerError> {
-        let _permit = self.acquire_permit(node, false).await;
-        self.fetch_chunk(node, id, false, CHUNK_TIME_MAX).await
+        let (is_put, can_wait) = (false, false);
+        let _permit = self.acquire_permit(node, is_put).await;
+        self.fetch_chunk(node, id, can_wait, CHUNK_TIME_MAX).await
     }
 
     /// Like [`Self::get`], for background work. The other node applies its bandwidth cap, which takes time. Call
@@ -173,7 +174,8 @@ impl ChunkPeers {
     /// # Errors
     /// See [`PeerError`].
     pub async fn get_in_background(&self, node: NodeId, id: ChunkId) -> Result<Bytes, PeerError> {
-        self.fetch_chunk(node, id, true, BACKGROUND_TIMEOUT).await
+        let can_wait = true;
+        self.fetch_chunk(node, id, can_wait, BACKGROUND_TIMEOUT).await
     }
 
     async fn fetch_chunk(
@@ -187,9 +189,9 @@ impl ChunkPeers {
         let request = convert::get_request(header, &id, can_wait);
         let answer =
             call_with_timeout(node, time_max, request, |request| async move { client.get_chunk(request).await });
-        let given =
+        let chunk =
             convert::parse_get_chunk_response(answer.await?).map_err(|source| PeerError::Malformed { node, source })?;
-        let sealed = given.map_err(|refusal| PeerError::Refused { node, refusal })?;
+        let sealed = chunk.map_err(|refusal| PeerError::Refused { node, refusal })?;
         if chunk_id(&sealed) == id { Ok(sealed) } else { Err(PeerError::DigestMismatch { node, id }) }
     }
 

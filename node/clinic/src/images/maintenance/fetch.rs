@@ -50,18 +50,18 @@ impl PeerBackoff {
         backoff_by_peer.get(&node).is_some_and(|(_, until)| now < *until)
     }
 
-    fn record_result(&self, node: NodeId, failed: bool, now: Instant) {
+    fn record_failure(&self, node: NodeId, now: Instant) {
         let mut backoff_by_peer = self.by_peer.lock().unwrap_or_else(PoisonError::into_inner);
-        if failed {
-            let (failures, until) = backoff_by_peer.entry(node).or_insert((0, now));
-            // Concurrent fetches that fail together count as one failure.
-            if now >= *until {
-                *until = now + backoff(*failures, PAUSE_MIN, PAUSE_MAX);
-                *failures = failures.saturating_add(1);
-            }
-        } else {
-            backoff_by_peer.remove(&node);
+        let (failures, until) = backoff_by_peer.entry(node).or_insert((0, now));
+        // Concurrent fetches that fail together count as one failure.
+        if now >= *until {
+            *until = now + backoff(*failures, PAUSE_MIN, PAUSE_MAX);
+            *failures = failures.saturating_add(1);
         }
+    }
+
+    fn record_success(&self, node: NodeId) {
+        self.by_peer.lock().unwrap_or_else(PoisonError::into_inner).remove(&node);
     }
 }
 
@@ -130,7 +130,7 @@ impl ChunkMaintenance {
             drop(pass);
             match fetched {
                 Ok(sealed) => {
-                    backoff_by_peer.record_result(node, false, Instant::now());
+                    backoff_by_peer.record_success(node);
                     let length = sealed.len() as u64;
                     let receipt = self.chunks.put(id, sealed, None).await.map_err(FetchError::Store)?;
                     self.counters.fetched.fetch_add(1, Ordering::Relaxed);
@@ -141,7 +141,7 @@ impl ChunkMaintenance {
                 Err(PeerError::Refused { refusal: ChunkRefusal::Missing, .. } | PeerError::DigestMismatch { .. }) => {
                     answered = true;
                 }
-                Err(_) => backoff_by_peer.record_result(node, true, Instant::now()),
+                Err(_) => backoff_by_peer.record_failure(node, Instant::now()),
             }
         }
         Err(if answered { FetchError::NoCopy } else { FetchError::NoAnswer })
@@ -159,15 +159,15 @@ mod tests {
         for (failures, seconds) in [(0, 1), (1, 2), (2, 4), (6, 60), (40, 60)] {
             assert_eq!(backoff(failures, PAUSE_MIN, PAUSE_MAX), Duration::from_secs(seconds));
         }
-        backoff_by_peer.record_result(node, true, start);
-        backoff_by_peer.record_result(node, true, start);
+        backoff_by_peer.record_failure(node, start);
+        backoff_by_peer.record_failure(node, start);
         assert!(!backoff_by_peer.is_backing_off(node, start + Duration::from_secs(1)), "two failures at once are one");
         let start = start + Duration::from_secs(1);
-        backoff_by_peer.record_result(node, true, start);
+        backoff_by_peer.record_failure(node, start);
         assert!(backoff_by_peer.is_backing_off(node, start + Duration::from_millis(1_900)));
         assert!(!backoff_by_peer.is_backing_off(node, start + Duration::from_secs(2)));
         assert!(!backoff_by_peer.is_backing_off(NodeId(3), start));
-        backoff_by_peer.record_result(node, false, start);
+        backoff_by_peer.record_success(node);
         assert!(!backoff_by_peer.is_backing_off(node, start));
     }
 }

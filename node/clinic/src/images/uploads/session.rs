@@ -260,7 +260,8 @@ impl UploadSession {
                 None => Ok(false),
             };
         }
-        let sealed = self.hash_and_encrypt(intake, sequence, data, true).await?.ok_or(Error::Busy)?;
+        let encrypts = true;
+        let sealed = self.hash_and_encrypt(intake, sequence, data, encrypts).await?.ok_or(Error::Busy)?;
         self.accept_chunk(intake, sequence, sealed);
         Ok(true)
     }
@@ -273,7 +274,8 @@ impl UploadSession {
         plaintext: Bytes,
     ) -> Result<(), Error> {
         let sequence = intake.next;
-        self.hash_and_encrypt(intake, sequence, plaintext, false).await?;
+        let encrypts = false;
+        self.hash_and_encrypt(intake, sequence, plaintext, encrypts).await?;
         self.accept_chunk(intake, sequence, sealed);
         Ok(())
     }

@@ -88,7 +88,8 @@ impl Images {
         let mut view = Overlay::new(&**self.requests().state());
         view.write(predicted.changes);
         let row = rows::upload(&view, upload).ok()??;
-        let session = self.new_session(upload, row, true).await.ok()?;
+        let is_fresh = true;
+        let session = self.new_session(upload, row, is_fresh).await.ok()?;
         let intake = Arc::clone(&session.intake).try_lock_owned().ok()?;
         self.start_senders(&session);
         Some(self.new_slot(session, intake, permit))

@@ -361,7 +361,8 @@ impl Images {
         if row.state != UploadState::Open {
             return Ok(progress_of_ended_upload(upload, &row));
         }
-        let session = self.get_or_create_session(upload, row, false).await?;
+        let is_fresh = false;
+        let session = self.get_or_create_session(upload, row, is_fresh).await?;
         let next = self.resume_and_lock_intake(&session, RemoteChunkSearchMode::Again).await?.next;
         Ok(progress_of(&session, next))
     }
@@ -377,7 +378,8 @@ impl Images {
         }
         let waiting = Arc::clone(self.upload_permits()).acquire_owned();
         let Ok(Ok(permit)) = timeout(PERMIT_TIMEOUT, waiting).await else { return Err(Error::Busy) };
-        let session = self.get_or_create_session(upload, row, false).await?;
+        let is_fresh = false;
+        let session = self.get_or_create_session(upload, row, is_fresh).await?;
         session.call_number.send_modify(|turn| *turn += 1);
         let turn = session.call_number.subscribe();
         let intake = self.resume_and_lock_intake(&session, RemoteChunkSearchMode::Once).await?;
@@ -420,7 +422,8 @@ impl Images {
             }
             UploadState::Open => {}
         }
-        let session = self.get_or_create_session(upload, row, false).await?;
+        let is_fresh = false;
+        let session = self.get_or_create_session(upload, row, is_fresh).await?;
         let mut intake = self.resume_and_lock_intake(&session, RemoteChunkSearchMode::Again).await?;
         self.start_thumbnail(&session, &mut intake);
         let Some(whole) = intake.whole else {
