@@ -3,7 +3,7 @@
 
 use super::Agenda;
 use crate::pipeline::Error;
-use crate::pipeline::read::{Booking, sees_agenda_texts};
+use crate::pipeline::read::{Booking, collect_pages, sees_agenda_texts};
 use plantao_node_rules::clinic::agenda;
 use plantao_node_rules::clinic::agenda::{LENGTH_MS_MAX, Overlap, Slot, SlotConflict};
 use plantao_node_rules::clinic::audit::{Module, Object};
@@ -132,14 +132,8 @@ fn bookings_under_blocks(view: &dyn View, unit: UnitId, now: ClusterTime) -> Res
 }
 
 fn slot_holding_bookings(view: &dyn View, owner: AgendaOwner, during: Interval) -> Result<Vec<Booking>, ViewFault> {
-    let mut all: Vec<Booking> = Vec::new();
-    loop {
-        let after = all.last().map(|(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id });
-        let page = rows::agenda_bookings(view, owner, during, AgendaFilter::Held, after, PAGE_ROWS_MAX)?;
-        let is_last = page.len() < PAGE_ROWS_MAX;
-        all.extend(page);
-        if is_last {
-            return Ok(all);
-        }
-    }
+    collect_pages(
+        |after| rows::agenda_bookings(view, owner, during, AgendaFilter::Held, after, PAGE_ROWS_MAX),
+        |(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id },
+    )
 }
