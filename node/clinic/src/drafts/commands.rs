@@ -77,7 +77,7 @@ impl Drafts<'_> {
             return Ok(Command::Rename(Rename { entry: id, content: entry.content }));
         }
         rename_keeping_history(&mut content.name, &mut content.former_names, name, self.consensus().cluster_time());
-        let key = self.existing_key(KeyOwner::Unit(entry.unit), ObjectKind::Unit).await?;
+        let key = self.existing_key(KeyOwner::Unit(entry.unit)).await?;
         let content = self.encrypt_directory(&key, entry.unit, id.as_bytes(), &content);
         Ok(Command::Rename(Rename { entry: id, content }))
     }

@@ -53,14 +53,14 @@ impl Drafts<'_> {
             Draft::AmendPerson(amend, name) => self.amend_person_command(amend, name).await?,
             Draft::Rename(entry, name) => self.rename_command(entry, name).await?,
             Draft::BreakGlass(patient, reason) => {
-                let key = self.existing_key(KeyOwner::Patient(patient), ObjectKind::Patient).await?;
+                let key = self.existing_key(KeyOwner::Patient(patient)).await?;
                 let binding = patient_binding(patient, patient.as_bytes(), EMERGENCY_VERSION, Kind::Reason);
                 Command::BreakGlass(BreakGlass(patient, self.encrypt_text(&key, binding, &reason)))
             }
             Draft::Hold(patient, reason) => self.legal_hold_command(patient, &reason).await?,
             Draft::Block(mut blocking, name) => {
                 let unit = self.existing_row(ObjectKind::Practitioner, |view| blocking.unit(view)).await?;
-                let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
+                let key = self.existing_key(KeyOwner::Unit(unit)).await?;
                 let content = DirectoryContent { name, ..DirectoryContent::default() };
                 blocking.block.reason = self.encrypt_directory(&key, unit, blocking.block.id.as_bytes(), &content);
                 Command::BlockTime(blocking)
@@ -73,12 +73,12 @@ impl Drafts<'_> {
                 Command::RegisterUnit(RegisterUnit { unit: id, slug, key: wrapped, content })
             }
             Draft::Practitioner { id, unit, content } => {
-                let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
+                let key = self.existing_key(KeyOwner::Unit(unit)).await?;
                 let content = self.encrypt_directory(&key, unit, id.as_bytes(), &content);
                 Command::RegisterPractitioner(RegisterPractitioner { practitioner: id, unit, content })
             }
             Draft::Room { id, unit, content } => {
-                let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
+                let key = self.existing_key(KeyOwner::Unit(unit)).await?;
                 let content = self.encrypt_directory(&key, unit, id.as_bytes(), &content);
                 Command::RegisterRoom(RegisterRoom { room: id, unit, content })
             }
@@ -87,7 +87,7 @@ impl Drafts<'_> {
                 self.amend_patient_command(id, seen_version, content, reason).await?
             }
             Draft::Book { id, patient, slot, encaixe_reason, document } => {
-                let key = self.existing_key(KeyOwner::Patient(patient), ObjectKind::Patient).await?;
+                let key = self.existing_key(KeyOwner::Patient(patient)).await?;
                 let binding = patient_binding(patient, id.as_bytes(), 1, Kind::Appointment);
                 let content =
                     if document.is_empty() { Sealed::default() } else { self.encrypt(&key, binding, &document) };
@@ -107,7 +107,7 @@ impl Drafts<'_> {
             }
             Draft::ChangeState { id, seen_version, state, reason } => {
                 let row = self.existing_row(ObjectKind::Appointment, |view| rows::appointment(view, id)).await?;
-                let key = self.existing_key(KeyOwner::Patient(row.patient), ObjectKind::Patient).await?;
+                let key = self.existing_key(KeyOwner::Patient(row.patient)).await?;
                 let binding = patient_binding(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Reason);
                 let reason = self.encrypt_text(&key, binding, &reason);
                 Command::ChangeAppointmentState(ChangeAppointmentState { appointment: id, seen_version, state, reason })
@@ -124,13 +124,13 @@ impl Drafts<'_> {
                 .await?
             }
             Draft::Record { id, patient, unit, kind, authored_at, document } => {
-                let key = self.existing_key(KeyOwner::Patient(patient), ObjectKind::Patient).await?;
+                let key = self.existing_key(KeyOwner::Patient(patient)).await?;
                 let content = self.encrypt(&key, patient_binding(patient, id.as_bytes(), 1, Kind::Record), &document);
                 Command::AddRecord(AddRecord { record: id, patient, unit, kind, authored_at, content })
             }
             Draft::AmendRecord { id, seen_version, reason, document, authored_at } => {
                 let row = self.existing_row(ObjectKind::Record, |view| rows::record(view, id)).await?;
-                let key = self.existing_key(KeyOwner::Patient(row.patient), ObjectKind::Patient).await?;
+                let key = self.existing_key(KeyOwner::Patient(row.patient)).await?;
                 let version = seen_version.saturating_add(1);
                 let binding = |kind| patient_binding(row.patient, id.as_bytes(), version, kind);
                 let reason = self.encrypt_text(&key, binding(Kind::Reason), &reason);
@@ -141,7 +141,7 @@ impl Drafts<'_> {
                 self.withdraw_record_command(id, seen_version, reason, undo, document_of).await?
             }
             Draft::Consent { id, patient, unit, purposes, valid_from, valid_until, document } => {
-                let key = self.existing_key(KeyOwner::Patient(patient), ObjectKind::Patient).await?;
+                let key = self.existing_key(KeyOwner::Patient(patient)).await?;
                 let content = self.encrypt(&key, patient_binding(patient, id.as_bytes(), 1, Kind::Consent), &document);
                 Command::GrantConsent(GrantConsent {
                     consent: id,
@@ -156,7 +156,7 @@ impl Drafts<'_> {
             Draft::WithdrawFile(image, reason) => self.withdraw_file_command(image, &reason).await?,
             Draft::RevokeConsent { id, seen_version, reason } => {
                 let row = self.existing_row(ObjectKind::Consent, |view| rows::consent(view, id)).await?;
-                let key = self.existing_key(KeyOwner::Patient(row.patient), ObjectKind::Patient).await?;
+                let key = self.existing_key(KeyOwner::Patient(row.patient)).await?;
                 let binding = patient_binding(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Reason);
                 Command::RevokeConsent(RevokeConsent {
                     consent: id,
@@ -175,7 +175,7 @@ impl Drafts<'_> {
         amendment: impl FnOnce(Sealed) -> clinic::agenda::BookingAmendment,
     ) -> Result<Command, Error> {
         let row = self.existing_row(ObjectKind::Appointment, |view| rows::appointment(view, id)).await?;
-        let key = self.existing_key(KeyOwner::Patient(row.patient), ObjectKind::Patient).await?;
+        let key = self.existing_key(KeyOwner::Patient(row.patient)).await?;
         let binding = patient_binding(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Appointment);
         let amendment = amendment(if text.is_empty() { Sealed::default() } else { self.encrypt(&key, binding, text) });
         Ok(Command::AmendAppointment(clinic::agenda::AmendAppointment { appointment: id, seen_version, amendment }))
@@ -209,7 +209,7 @@ impl Drafts<'_> {
         mut content: DemographicsContent,
         reason: String,
     ) -> Result<Command, Error> {
-        let key = self.existing_key(KeyOwner::Patient(id), ObjectKind::Patient).await?;
+        let key = self.existing_key(KeyOwner::Patient(id)).await?;
         if content.social_name.is_none() || content.death.is_none() {
             let seen = self.seen_version_row(seen_version, |view, version| rows::patient_version(view, id, version));
             if let Some(seen) = seen.await? {
@@ -235,7 +235,7 @@ impl Drafts<'_> {
         document_of: u32,
     ) -> Result<Command, Error> {
         let row = self.existing_row(ObjectKind::Record, |view| rows::record(view, id)).await?;
-        let key = self.existing_key(KeyOwner::Patient(row.patient), ObjectKind::Patient).await?;
+        let key = self.existing_key(KeyOwner::Patient(row.patient)).await?;
         let binding = |version, kind| patient_binding(row.patient, id.as_bytes(), version, kind);
         let seen = self.seen_version_row(document_of, |view, version| rows::record_version(view, id, version));
         let Some(seen) = seen.await? else {
@@ -281,7 +281,7 @@ impl Drafts<'_> {
         reason: Option<String>,
     ) -> Result<Overlap, Error> {
         let Some(reason) = reason else { return Ok(Overlap::Refuse) };
-        let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
+        let key = self.existing_key(KeyOwner::Unit(unit)).await?;
         let binding = FrameBinding {
             owner: FrameOwner::Unit(unit),
             object: appointment.as_bytes(),

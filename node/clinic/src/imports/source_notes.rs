@@ -67,7 +67,7 @@ impl Imports<'_> {
         if let Some(notes) = notes {
             // Any unit's key will do: no unit is ever removed, and every node with keys has them all.
             let (unit, _) = rows::units(self.view(), None, 1)?.pop().ok_or(Error::NotFound(ObjectKind::Unit))?;
-            let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
+            let key = self.existing_key(KeyOwner::Unit(unit)).await?;
             note.notes = Some(SourceNotes {
                 unit,
                 content: self.encrypt(&key, source_binding(unit, &source_object_id(&note.source)), &notes),

@@ -107,7 +107,7 @@ impl Imports<'_> {
         match draft {
             ImportDraft::Put { id, seen_version, booking, encaixe_reason, document } => {
                 let ImportedBooking { patient, slot, state, details } = booking;
-                let key = self.existing_key(KeyOwner::Patient(patient), ObjectKind::Patient).await?;
+                let key = self.existing_key(KeyOwner::Patient(patient)).await?;
                 let binding = |version| patient_binding(patient, id.as_bytes(), version, Kind::Appointment);
                 let is_new = seen_version == 0;
                 let kept = if is_new {

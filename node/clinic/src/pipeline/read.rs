@@ -296,8 +296,7 @@ impl Requests {
         if self.keyring().is_sealed() {
             return Err(Error::Sealed);
         }
-        let what = if matches!(owner, KeyOwner::Unit(_)) { ObjectKind::Unit } else { ObjectKind::Patient };
-        self.existing_key(owner, what).await
+        self.existing_key(owner).await
     }
 
     /// Waits until this node has applied every entry that was committed when the call began.
@@ -310,11 +309,12 @@ impl Requests {
 
     /// Returns the key of an existing owner. This node may lag behind the node that registered the owner, so absence is certain
     /// only at the read index.
-    pub(crate) async fn existing_key(&self, owner: KeyOwner, what: ObjectKind) -> Result<Arc<DataKey>, Error> {
+    pub(crate) async fn existing_key(&self, owner: KeyOwner) -> Result<Arc<DataKey>, Error> {
         if let Some(key) = self.data_key_of(owner)? {
             return Ok(key);
         }
         let index = self.catch_up().await?;
+        let what = if matches!(owner, KeyOwner::Unit(_)) { ObjectKind::Unit } else { ObjectKind::Patient };
         self.data_key_of(owner)?.ok_or(Error::Rejected(Rejection::Unknown { what }, index))
     }
 
@@ -367,7 +367,7 @@ impl Requests {
             Some(wrapped) if !wrapped.is_erased() && rows::is_patient_hidden(self.view(), patient)? => {
                 self.unwrap_key(owner, &wrapped)
             }
-            _ => self.existing_key(owner, ObjectKind::Patient).await,
+            _ => self.existing_key(owner).await,
         }
     }
 }

@@ -20,7 +20,6 @@ use plantao_node_rules::clinic::agenda::{BookingToRestore, ReturnAppointments};
 use plantao_node_rules::clinic::audit::{Action, Module};
 use plantao_node_rules::command::Envelope;
 use plantao_node_rules::engine::access::{AccessDecision, check_access};
-use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::KeyOwner;
 use plantao_node_rules::{
     Actor, ClusterTime, Command, Outcome, PatientId, RecordId, RequestId, RestoreId, UnitId, rows,
@@ -104,7 +103,7 @@ impl Undo<'_> {
         at: ClusterTime,
         items: Vec<BookingToRestore>,
     ) -> Result<Command, Error> {
-        let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
+        let key = self.existing_key(KeyOwner::Unit(unit)).await?;
         let reason = self.encrypt(&key, restore_reason_binding(&restore, unit), reason.as_bytes());
         Ok(Command::ReturnAppointments(ReturnAppointments { restore, unit, reason, at, items }))
     }
