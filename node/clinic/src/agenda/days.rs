@@ -124,7 +124,7 @@ impl Agenda<'_> {
 
     fn blocks(&self, actor: &Actor, unit: UnitId, days: Interval) -> Result<Vec<(Resource, Block, String)>, Error> {
         let view = self.view();
-        let mut found = Vec::new();
+        let mut blocks = Vec::new();
         let people = rows::practitioners(view, Some(unit), None, PAGE_ROWS_MAX)?
             .into_iter()
             .map(|(id, _)| Resource::Practitioner(id));
@@ -137,10 +137,10 @@ impl Agenda<'_> {
                 } else {
                     String::new()
                 };
-                found.push((resource, block, reason));
+                blocks.push((resource, block, reason));
             }
         }
-        Ok(found)
+        Ok(blocks)
     }
 
     /// Returns the open pages that the entries after `after` and up to `index` have made stale.
@@ -201,10 +201,10 @@ impl Agenda<'_> {
 
 /// Returns a unit's bookings in `days`, and the cluster time of the last audit trail entry.
 fn bookings(view: &dyn View, unit: UnitId, days: Interval) -> Result<(Vec<Booking>, ClusterTime), ViewFault> {
-    let mut all: Vec<Booking> = Vec::new();
+    let mut bookings: Vec<Booking> = Vec::new();
     for full_pages in 1..=BOOKINGS_MAX / PAGE_ROWS_MAX {
-        let after = all.last().map(|(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id });
-        all.extend(rows::agenda_bookings(
+        let after = bookings.last().map(|(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id });
+        bookings.extend(rows::agenda_bookings(
             view,
             AgendaOwner::Unit(unit),
             days,
@@ -212,9 +212,9 @@ fn bookings(view: &dyn View, unit: UnitId, days: Interval) -> Result<(Vec<Bookin
             after,
             PAGE_ROWS_MAX,
         )?);
-        if all.len() < full_pages * PAGE_ROWS_MAX {
+        if bookings.len() < full_pages * PAGE_ROWS_MAX {
             break;
         }
     }
-    Ok((all, rows::audit_head(view)?.last_time.unwrap_or_default()))
+    Ok((bookings, rows::audit_head(view)?.last_time.unwrap_or_default()))
 }

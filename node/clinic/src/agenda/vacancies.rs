@@ -96,15 +96,15 @@ impl Agenda<'_> {
         }
         self.authorize_read(actor, Module::Agenda, Some(unit), Object::Many, None).await?;
         let view = self.view();
-        let mut found = BTreeMap::new();
+        let mut blocked = BTreeMap::new();
         for (resource, during) in blocks {
-            found.extend(slot_holding_bookings(view, (*resource).into(), *during)?);
+            blocked.extend(slot_holding_bookings(view, (*resource).into(), *during)?);
             tokio::task::consume_budget().await;
         }
         if blocks.is_empty() {
-            found.extend(bookings_under_blocks(view, unit, self.time_of_day()?)?);
+            blocked.extend(bookings_under_blocks(view, unit, self.time_of_day()?)?);
         }
-        let (mut own, others): (Vec<_>, Vec<_>) = found.into_iter().partition(|(_, row)| row.slot.unit == unit);
+        let (mut own, others): (Vec<_>, Vec<_>) = blocked.into_iter().partition(|(_, row)| row.slot.unit == unit);
         own.sort_by_key(|(_, row)| row.slot.interval.start);
         Ok((own, others.len()))
     }
@@ -114,7 +114,7 @@ impl Agenda<'_> {
 fn bookings_under_blocks(view: &dyn View, unit: UnitId, now: ClusterTime) -> Result<Vec<Booking>, ViewFault> {
     let coming = Interval { start: now, end: ClusterTime::MAX };
     let mut blocks = BTreeMap::new();
-    let mut found = Vec::new();
+    let mut blocked = Vec::new();
     for (id, row) in slot_holding_bookings(view, AgendaOwner::Unit(unit), coming)? {
         let (Interval { start, end }, mut is_blocked) = (row.slot.interval, false);
         for resource in [Resource::Practitioner(row.slot.practitioner), Resource::Room(row.slot.room)] {
@@ -125,10 +125,10 @@ fn bookings_under_blocks(view: &dyn View, unit: UnitId, now: ClusterTime) -> Res
             is_blocked |= own.iter().any(|block| block.during.start < end && start < block.during.end);
         }
         if is_blocked && row.encaixe.is_none() && row.state != Closed && !is_erased_or_hidden(view, row.patient)? {
-            found.push((id, row));
+            blocked.push((id, row));
         }
     }
-    Ok(found)
+    Ok(blocked)
 }
 
 fn slot_holding_bookings(view: &dyn View, owner: AgendaOwner, during: Interval) -> Result<Vec<Booking>, ViewFault> {

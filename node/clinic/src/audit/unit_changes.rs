@@ -56,24 +56,24 @@ impl Audit<'_> {
             return Err(Error::Denied);
         }
         let requests = self.requests.clone();
-        let found = plantao_node_base::work::blocking(move || last_changes(&**requests.state(), unit, since));
-        let mut found = found.await.map_err(|_| Error::Damaged)??;
-        let count = found.len();
-        found.retain(|(entry, _)| {
+        let latest = plantao_node_base::work::blocking(move || last_changes(&**requests.state(), unit, since));
+        let mut latest = latest.await.map_err(|_| Error::Damaged)??;
+        let count = latest.len();
+        latest.retain(|(entry, _)| {
             check_access(actor, entry.module, Action::Read, Some(unit)) == AccessDecision::Allowed
         });
         // The mere fact that a chart has changed is sensitive.
         let is_professional = actor.via_program.is_some() && actor.role == Role::Clinician;
-        for patient in found.iter().filter_map(|(entry, _)| changed_chart(entry)).collect::<BTreeSet<_>>() {
+        for patient in latest.iter().filter_map(|(entry, _)| changed_chart(entry)).collect::<BTreeSet<_>>() {
             if is_professional && !self.has_chart_access(actor, patient)? {
-                found.retain(|(entry, _)| changed_chart(entry) != Some(patient));
+                latest.retain(|(entry, _)| changed_chart(entry) != Some(patient));
             } else {
                 self.audit_read(actor, Object::Many, Some(patient), Some(0)).await?;
             }
         }
-        let authors = Profiles::new(self).author_names(found.iter().map(|(entry, _)| entry.actor.id))?;
-        let hidden = u32::try_from(count - found.len()).unwrap_or(u32::MAX);
-        let changes = found.into_iter().map(|(entry, version_before)| UnitChange {
+        let authors = Profiles::new(self).author_names(latest.iter().map(|(entry, _)| entry.actor.id))?;
+        let hidden = u32::try_from(count - latest.len()).unwrap_or(u32::MAX);
+        let changes = latest.into_iter().map(|(entry, version_before)| UnitChange {
             author: authors.get(&entry.actor.id).cloned().unwrap_or_default(),
             entry,
             version_before,
@@ -108,14 +108,14 @@ fn last_changes(view: &dyn View, unit: UnitId, since: ClusterTime) -> Result<Vec
             break;
         }
         if is_last_page {
-            let mut found = Vec::new();
+            let mut changes = Vec::new();
             for (entry, version_before) in objects.into_values() {
                 if !entry.patient.map_or(Ok(false), |patient| is_erased_or_hidden(view, patient))? {
-                    found.push((entry, version_before));
+                    changes.push((entry, version_before));
                 }
             }
-            found.sort_by_key(|(entry, _)| entry.sequence);
-            return Ok(found);
+            changes.sort_by_key(|(entry, _)| entry.sequence);
+            return Ok(changes);
         }
     }
     Err(Error::Invalid { field: "since_ms", why: Phrase("request-too-many-changes-after") })

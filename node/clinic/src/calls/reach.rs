@@ -32,7 +32,7 @@ impl ObjectAccessFacts {
     /// shortly after the key.
     pub(crate) fn read(view: &dyn View, object: Object) -> Result<Option<Self>, ViewFault> {
         let facts = |module, patient, unit, is_gone| Self { module, patient, unit, is_gone, is_allergy: false };
-        let found = match object {
+        let object_facts = match object {
             Object::Patient(id) => {
                 rows::patient(view, id)?.map(|row| facts(Module::Patients, id, row.unit, row.withdrawn_at.is_some()))
             }
@@ -50,11 +50,11 @@ impl ObjectAccessFacts {
                 .and_then(|row| Some(facts(row.category().module(), row.patient?, row.unit, row.withdrawal.is_some()))),
             _ => None,
         };
-        Ok(match found {
+        Ok(match object_facts {
             Some(facts) if is_erased_or_hidden(view, facts.patient)? || rows::is_withdrawn(view, facts.patient)? => {
                 (facts.module == Module::Patients).then_some(Self { is_gone: true, ..facts })
             }
-            found => found,
+            object_facts => object_facts,
         })
     }
 

@@ -12,16 +12,16 @@ pub fn unit_slug(view: &dyn View, unit: UnitId) -> Result<String, ViewFault> {
 
 /// The short name of each unit with open pending items, and their number, which stops at [`PAGE_ROWS_MAX`].
 pub fn pending_counts_by_unit(view: &dyn View) -> Result<Vec<(String, usize)>, ViewFault> {
-    let mut found = Vec::new();
+    let mut counts = Vec::new();
     // This function runs every second, and nearly always no item is pending.
     if rows::pending_items(view, None, None, 1)?.is_empty() {
-        return Ok(found);
+        return Ok(counts);
     }
     for (unit, row) in rows::units(view, None, PAGE_ROWS_MAX)? {
         let count = rows::pending_items(view, Some(unit), None, PAGE_ROWS_MAX)?.len();
-        found.extend((count > 0).then_some((row.slug, count)));
+        counts.extend((count > 0).then_some((row.slug, count)));
     }
-    Ok(found)
+    Ok(counts)
 }
 
 /// The short names of the units in use whose work no other member would take.

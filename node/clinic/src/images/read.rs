@@ -299,22 +299,22 @@ impl Images {
         let deadline = Instant::now() + CHUNK_TIME_MAX;
         let others: Vec<NodeId> = holders.iter().copied().filter(|node| *node != self.node()).collect();
         let mut others = others.into_iter();
-        let mut asked = FuturesUnordered::new();
+        let mut fetches = FuturesUnordered::new();
         loop {
-            let is_first = asked.is_empty();
+            let is_first = fetches.is_empty();
             match others.next() {
                 Some(node) => {
                     if !is_first {
                         metrics::count_hedged_read();
                     }
-                    asked.push(async move { self.peers().get(node, id).await });
+                    fetches.push(async move { self.peers().get(node, id).await });
                 }
                 None if is_first => return Err(Error::NoCopy),
                 None => {}
             }
             let is_last = others.len() == 0;
             let timeout = if is_last { deadline } else { deadline.min(Instant::now() + HEDGE_AFTER) };
-            match timeout_at(timeout, asked.next()).await {
+            match timeout_at(timeout, fetches.next()).await {
                 Ok(Some(Ok(bytes))) => return Ok(bytes),
                 Ok(Some(Err(error))) => tracing::debug!(%error, "a copy was not to be had"),
                 Ok(None) => {}

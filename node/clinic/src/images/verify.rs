@@ -149,7 +149,7 @@ impl Images {
         ids: &[ChunkId],
         copies: &[CopyReport],
     ) -> Vec<Vec<PossessionAnswer>> {
-        let asked = copies.iter().map(|copy| async move {
+        let challenges = copies.iter().map(|copy| async move {
             let answers: Result<Vec<PossessionAnswer>, Option<peers::PeerError>> = if copy.node == self.node() {
                 match self.chunks().store() {
                     Some(store) => challenge::answer_challenge(store, *nonce, ids.to_vec()).await.map_err(|_| None),
@@ -160,7 +160,7 @@ impl Images {
             };
             answers.unwrap_or_else(|_| vec![PossessionAnswer::ReadFailed; ids.len()])
         });
-        futures_util::future::join_all(asked).await
+        futures_util::future::join_all(challenges).await
     }
 
     async fn decrypt_chunk(&self, authorized: &AuthorizedImage, frame: Bytes) -> Option<Bytes> {

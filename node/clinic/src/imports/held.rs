@@ -119,15 +119,15 @@ impl Imports<'_> {
         at: ClusterTime,
     ) -> Result<Vec<(RecordId, rows::RecordRow)>, Error> {
         let instant = Interval { start: at, end: ClusterTime::saturating_from_millis(at.millis().saturating_add(1)) };
-        let mut found = Vec::new();
+        let mut records = Vec::new();
         for (id, row) in
             rows::records_of_patient(self.view(), patient, Some(instant), Order::Ascending, None, ALIKE_MAX)?
         {
             let is_gone =
                 rows::import_mark(self.view(), ImportSubject::Record(id))?.is_some_and(|mark| mark.is_superseded);
-            found.extend((row.kind == kind && !is_gone).then_some((id, row)));
+            records.extend((row.kind == kind && !is_gone).then_some((id, row)));
         }
-        Ok(found)
+        Ok(records)
     }
 
     fn has_equivalent_record(&self, patient: PatientId, plain: &PlaintextRecord) -> Result<bool, Error> {

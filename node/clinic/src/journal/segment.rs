@@ -230,7 +230,7 @@ impl Segments {
             }
         };
         let lost = trim_preallocation(bytes.get(valid_bytes..).unwrap_or_default());
-        let kept = if lost.is_empty() { bytes.as_slice() } else { bytes.get(..valid_bytes).unwrap_or_default() };
+        let valid = if lost.is_empty() { bytes.as_slice() } else { bytes.get(..valid_bytes).unwrap_or_default() };
         if !lost.is_empty() {
             if !is_last {
                 return Err(JournalError::Damaged { sequence: first + notes.len() as u64 });
@@ -250,7 +250,7 @@ impl Segments {
         }
         if is_last {
             // Rewrite and sync the last segment with its preallocated space, because both may exist only in the page cache.
-            overwrite_in_place(&path, 0, kept).map_err(JournalError::File)?;
+            overwrite_in_place(&path, 0, valid).map_err(JournalError::File)?;
         }
         self.last_sequence += notes.len() as u64;
         self.segments.push_back(Segment {

@@ -55,7 +55,7 @@ impl OutboxRequests<'_> {
     /// Checks the pending items of all units, because an allergy that was corrected in one unit matters in every unit.
     pub(crate) fn pending_warnings(&self, patient: PatientId) -> Result<PendingItemChartGaps, Error> {
         let own = rows::merged_registrations(self.view(), patient)?;
-        let mut found = PendingItemChartGaps::default();
+        let mut warnings = PendingItemChartGaps::default();
         let mut after = None;
         loop {
             let items = rows::pending_items(self.view(), None, after, PAGE_ROWS_MAX)?;
@@ -64,14 +64,14 @@ impl OutboxRequests<'_> {
                 let named = || item.patient.into_iter().chain(other);
                 match item.topic {
                     _ if !named().any(|id| own.contains(&id)) => {}
-                    PendingItemTopic::Chart => found.has_clinical_write = true,
-                    _ if other.is_some() => found.same_cpf.extend(named().filter(|id| !own.contains(id))),
+                    PendingItemTopic::Chart => warnings.has_clinical_write = true,
+                    _ if other.is_some() => warnings.same_cpf.extend(named().filter(|id| !own.contains(id))),
                     _ => {}
                 }
             }
             after = items.last().filter(|_| items.len() == PAGE_ROWS_MAX).map(|item| item.id);
             if after.is_none() {
-                return Ok(found);
+                return Ok(warnings);
             }
         }
     }

@@ -50,18 +50,18 @@ impl OutboxRequests<'_> {
     pub async fn load_outbox(&self) -> Result<(), Error> {
         let accept_lock = self.outbox().accept_lock.lock().await;
         let requests = self.requests.clone();
-        let found =
+        let unqueued =
             self.outbox().with_files_blocking(move |files| OutboxRequests::new(&requests).read_files(files)).await??;
-        let is_news = !found.entries.is_empty();
+        let is_news = !unqueued.entries.is_empty();
         {
             let mut queue = self.outbox().queue();
-            found.entries.iter().for_each(|waiting| queue.insert(waiting));
-            queue.damaged.extend(found.damaged);
-            queue.last_position = queue.last_position.max(found.position);
+            unqueued.entries.iter().for_each(|waiting| queue.insert(waiting));
+            queue.damaged.extend(unqueued.damaged);
+            queue.last_position = queue.last_position.max(unqueued.position);
         }
         drop(accept_lock);
         if is_news {
-            info!(requests = found.entries.len(), "provisional work waits in the outbox");
+            info!(requests = unqueued.entries.len(), "provisional work waits in the outbox");
         }
         if is_news || !self.outbox().queue().is_loaded {
             self.rebuild_forecast().await?;
@@ -72,11 +72,11 @@ impl OutboxRequests<'_> {
 
     fn read_files(&self, files: &OutboxFiles) -> Result<UnqueuedFiles, Error> {
         let names = files.load_file_names().map_err(accept::disk_error)?;
-        let mut found = UnqueuedFiles { position: files.position(), ..UnqueuedFiles::default() };
+        let mut unqueued = UnqueuedFiles { position: files.position(), ..UnqueuedFiles::default() };
         let mut seen = BTreeSet::new();
         for name in &names {
             let OutboxFileName::Request { position, request } = *name else { continue };
-            found.position = found.position.max(position);
+            unqueued.position = unqueued.position.max(position);
             let known = self.outbox().queue().get(request);
             if known.as_ref().is_some_and(|known| known.position == position) {
                 seen.insert(request);
@@ -90,16 +90,16 @@ impl OutboxRequests<'_> {
                     let waiting = QueuedEntry::new(position, bytes, entry);
                     waiting
                         .set_held(waiting.entry.file().is_some() && matches!(fate, Some(DeliveryState::Held { .. })));
-                    found.entries.push(waiting);
+                    unqueued.entries.push(waiting);
                 }
-                None => found.damaged.push(*name),
+                None => unqueued.damaged.push(*name),
             }
         }
-        seen.extend(found.damaged.iter().map(|name| name.request()));
+        seen.extend(unqueued.damaged.iter().map(|name| name.request()));
         seen.extend(self.outbox().queue().arrivals.keys());
         // Remove the parts of unfinished files, whose sender never got a response.
         names.iter().filter(|name| !seen.contains(&name.request())).for_each(|name| files.remove(*name));
-        Ok(found)
+        Ok(unqueued)
     }
 
     /// Reads an entry. Returns `None` if no copy of its file can be decrypted.

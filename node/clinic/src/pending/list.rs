@@ -81,16 +81,17 @@ impl PendingItems<'_> {
             return Err(Error::Denied);
         }
         let limit = if query.with_content { query.limit.min(OPENED_MAX) } else { query.limit };
-        let found = match query.only {
+        let pending_rows = match query.only {
             Some(id) => {
                 Vec::from_iter(rows::pending_item(view, id)?.filter(|row| unit.is_none_or(|unit| unit == row.unit)))
             }
             None => rows::pending_items(view, unit, query.after, limit)?,
         };
-        let mut next = found.last().filter(|_| query.only.is_none() && found.len() == limit).map(|row| row.id);
+        let mut next =
+            pending_rows.last().filter(|_| query.only.is_none() && pending_rows.len() == limit).map(|row| row.id);
         let mut items = Vec::new();
         let mut bytes = 0;
-        for row in found {
+        for row in pending_rows {
             let (applier, discarder) =
                 (self.deciding_actor(actor, &row, false)?, self.deciding_actor(actor, &row, true)?);
             let (may_apply, may_discard) = (applier.is_some(), discarder.is_some());

@@ -35,15 +35,15 @@ handle! {
 impl People<'_> {
     pub async fn list_people(&self, actor: &Actor) -> Result<Vec<(PersonRow, Profile)>, Error> {
         self.authorize_read(actor, Module::People, None, Object::Many, None).await?;
-        let mut found = Vec::new();
+        let mut people = Vec::new();
         for row in rows::people(self.view())? {
             if oversees_units(self.view(), actor, &row.units)? {
                 let profile = Profiles::new(self).decrypt_profile(&row)?;
-                found.push((row, profile));
+                people.push((row, profile));
             }
         }
-        found.sort_by_cached_key(|(row, profile)| (row.ended_at.is_some(), fold_case_and_accents(&profile.name)));
-        Ok(found)
+        people.sort_by_cached_key(|(row, profile)| (row.ended_at.is_some(), fold_case_and_accents(&profile.name)));
+        Ok(people)
     }
 
     /// Lists emergency accesses. A reason may reveal health data, so only unreviewed ones are decrypted, each as an audited read.
@@ -52,7 +52,7 @@ impl People<'_> {
         if check_access(actor, Module::People, Action::Review, None) == AccessDecision::Denied {
             return Err(Error::Denied);
         }
-        let mut found = Vec::new();
+        let mut emergencies = Vec::new();
         for row in rows::emergency_accesses(self.view(), ClusterTime::default())? {
             if !oversees_units(self.view(), actor, row.actor.unit.as_slice())? {
                 continue;
@@ -68,13 +68,13 @@ impl People<'_> {
                     &row.reason,
                 ))?;
             }
-            found.push(EmergencyAccess {
+            emergencies.push(EmergencyAccess {
                 name: Profiles::new(self).name_of(row.actor.id)?,
                 reason: String::from_utf8_lossy(&reason).into_owned(),
                 row,
             });
         }
-        Ok(found)
+        Ok(emergencies)
     }
 
     /// Returns the declaration time of each unreviewed emergency. No two share a time.

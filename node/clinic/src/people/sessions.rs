@@ -266,15 +266,15 @@ impl People<'_> {
     }
 
     fn unlock_session_locally(&self, row: &PersonRow, step: &AuthStep) -> WriteResult {
-        let mut all = self.shared.sessions.cut_off_tries.lock().unwrap_or_else(PoisonError::into_inner);
-        all.retain(|_, (_, last)| last.elapsed() < CUT_OFF_LOCKOUT);
-        let tries = all.get(&row.id).map_or(0, |(tries, _)| *tries);
+        let mut tries_by_person = self.shared.sessions.cut_off_tries.lock().unwrap_or_else(PoisonError::into_inner);
+        tries_by_person.retain(|_, (_, last)| last.elapsed() < CUT_OFF_LOCKOUT);
+        let tries = tries_by_person.get(&row.id).map_or(0, |(tries, _)| *tries);
         if tries < CUT_OFF_TRIES_MAX && self.time_of_day().is_ok_and(|now| !row.is_locked(now)) {
             if *step != AuthStep::Fail {
-                all.remove(&row.id);
+                tries_by_person.remove(&row.id);
                 return WriteResult::new(Outcome::Confirmed { version: 1, changed: false, node: None }, 0);
             }
-            all.insert(row.id, (tries + 1, Instant::now()));
+            tries_by_person.insert(row.id, (tries + 1, Instant::now()));
         }
         WriteResult::new(Outcome::Rejected(Rejection::SignInRefused), 0)
     }

@@ -404,16 +404,16 @@ pub(crate) fn page_across_registrations<T, P: Ord>(
     list: impl Fn(PatientId) -> Result<Vec<T>, ViewFault>,
     sort_key: impl Fn(&T) -> P,
 ) -> Result<Vec<T>, ViewFault> {
-    let mut all = Vec::new();
+    let mut items = Vec::new();
     for id in readable_registrations(view, patient)? {
-        all.extend(list(id)?);
+        items.extend(list(id)?);
     }
-    all.sort_by_key(sort_key);
+    items.sort_by_key(sort_key);
     if order == Order::Descending {
-        all.reverse();
+        items.reverse();
     }
-    all.truncate(limit);
-    Ok(all)
+    items.truncate(limit);
+    Ok(items)
 }
 
 /// Collects all pages of one patient's rows of one kind.

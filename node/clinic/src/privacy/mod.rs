@@ -295,20 +295,20 @@ fn list_expired(
     mut after: Option<PatientId>,
     limit: usize,
 ) -> Result<(Vec<RetentionPeriod>, Option<PatientId>), ViewFault> {
-    let mut found = Vec::new();
+    let mut expired = Vec::new();
     for _ in 0..SCANNED_MAX / rows::PAGE_ROWS_MAX {
         let page = rows::all_patient_ids(view, after, rows::PAGE_ROWS_MAX)?;
         for term in privacy::expired_retentions(view, &page, now)? {
             let main = term.registrations.first().copied();
-            found.push(term);
-            if found.len() == limit {
-                return Ok((found, main));
+            expired.push(term);
+            if expired.len() == limit {
+                return Ok((expired, main));
             }
         }
         after = page.last().copied();
         if page.len() < rows::PAGE_ROWS_MAX {
-            return Ok((found, None));
+            return Ok((expired, None));
         }
     }
-    Ok((found, after))
+    Ok((expired, after))
 }

@@ -147,14 +147,14 @@ impl Privacy<'_> {
     /// See [`Error`].
     pub fn earlier_versions(&self, item: &CopyItem) -> Result<Vec<EarlierVersion>, Error> {
         let before = |version: u32| (1..version).rev().take(EARLIER_MAX);
-        let mut all = Vec::new();
+        let mut earlier = Vec::new();
         match item {
             CopyItem::Patient(open) => {
                 let row = rows::patient(self.view(), open.id)?.ok_or(Error::Erased)?;
                 for version in before(open.version) {
                     let Some(kept) = rows::patient_version(self.view(), open.id, version)? else { continue };
                     let content = self.decrypt_patient(open.id, &row, version)?.content;
-                    all.push(EarlierVersion::Registration(
+                    earlier.push(EarlierVersion::Registration(
                         kept.at,
                         DemographicsContent { document: Vec::new(), ..content },
                     ));
@@ -164,12 +164,12 @@ impl Privacy<'_> {
                 for version in before(row.version) {
                     let Some(kept) = rows::appointment_version(self.view(), *id, version)? else { continue };
                     let texts = self.booking_texts(*id, row, &kept.corrections)?;
-                    all.push(EarlierVersion::Booking(kept, texts));
+                    earlier.push(EarlierVersion::Booking(kept, texts));
                 }
             }
             _ => {}
         }
-        Ok(all)
+        Ok(earlier)
     }
 
     /// Returns the copy's gaps and the patient's denial of allergies. Call it only after [`Self::read_patient_copy`] succeeded.

@@ -68,17 +68,17 @@ pub(super) fn booking_candidates(
     query: &BookingQuery,
     after: Option<SelectionCursor>,
 ) -> Result<CandidateBatch, Error> {
-    let mut all = next_bookings(requests, query, after.filter(|_| query.order == Ascending))?;
-    while query.order != Ascending && !all.is_last {
-        if all.candidates.len() > REVERSED_MAX {
+    let mut batch = next_bookings(requests, query, after.filter(|_| query.order == Ascending))?;
+    while query.order != Ascending && !batch.is_last {
+        if batch.candidates.len() > REVERSED_MAX {
             return Err(Error::Invalid { field: "_sort", why: Phrase("request-reverses-at-most-10-000") });
         }
-        let last = all.candidates.iter().map(|(place, _)| *place).max();
+        let last = batch.candidates.iter().map(|(place, _)| *place).max();
         let CandidateBatch { candidates, is_last } = next_bookings(requests, query, last)?;
-        all.candidates.extend(candidates.into_iter().filter(|(place, _)| Some(*place) > last));
-        all.is_last = is_last;
+        batch.candidates.extend(candidates.into_iter().filter(|(place, _)| Some(*place) > last));
+        batch.is_last = is_last;
     }
-    Ok(all.sorted(query.order))
+    Ok(batch.sorted(query.order))
 }
 
 fn ids_with_identifiers(requests: &Requests, identifiers: &[SearchToken]) -> Result<BTreeSet<[u8; 16]>, Error> {
@@ -122,7 +122,7 @@ fn next_bookings(
     let place = |(id, row): &(AppointmentId, AppointmentRow)| {
         SelectionCursor::of(row.slot.interval.start.millis(), Object::Appointment(*id))
     };
-    let found = match (
+    let bookings = match (
         query.patient,
         query.practitioner.map(AgendaOwner::Practitioner).or(query.room.map(AgendaOwner::Room)),
     ) {
@@ -135,16 +135,17 @@ fn next_bookings(
         )?,
         (None, Some(of)) => list(of)?,
         (None, None) => {
-            let mut found = Vec::new();
+            let mut bookings = Vec::new();
             for id in ids_with_identifiers(requests, &query.identifiers)?.into_iter().map(AppointmentId::from_bytes) {
-                found.extend(rows::appointment(view, id)?.map(|row| (id, row)).filter(|one| Some(place(one)) > last));
+                bookings
+                    .extend(rows::appointment(view, id)?.map(|row| (id, row)).filter(|one| Some(place(one)) > last));
             }
             for unit in query.start_by_unit.keys().filter(|_| query.identifiers.is_empty()) {
-                found.extend(list(AgendaOwner::Unit(*unit))?);
+                bookings.extend(list(AgendaOwner::Unit(*unit))?);
             }
-            found.sort_by_key(place);
-            found.truncate(BATCH_ROWS);
-            found
+            bookings.sort_by_key(place);
+            bookings.truncate(BATCH_ROWS);
+            bookings
         }
     };
     let has_state = |state| query.states.is_empty() || query.states.contains(&state);
@@ -160,8 +161,8 @@ fn next_bookings(
         let (id, row) = booking;
         (place(booking), if fits(row) { Candidate::Object(Object::Appointment(*id)) } else { Candidate::Skipped })
     };
-    let mut candidates = Vec::from_iter(found.iter().map(candidate));
-    let end = found.get(BATCH_ROWS - 1).map(place);
+    let mut candidates = Vec::from_iter(bookings.iter().map(candidate));
+    let end = bookings.get(BATCH_ROWS - 1).map(place);
     // A holiday that began last week also covers today, so a block matches over its whole length.
     for resource in queried_resources(query).filter(|_| query.patient.is_none() && has_state(AppointmentState::Booked))
     {
@@ -187,10 +188,10 @@ pub(super) fn chart_objects(
     only: Option<ResourceType>,
 ) -> Result<Vec<DatedObject>, ViewFault> {
     let wants = |kind| only.is_none_or(|only| only == kind);
-    let mut found = Vec::new();
+    let mut objects = Vec::new();
     for id in readable_registrations(view, patient)? {
-        found.extend(wants(ResourceType::Patient).then_some((None, Object::Patient(id))));
-        let mut add = |at, unit, object| found.push((Some((at, unit)), object));
+        objects.extend(wants(ResourceType::Patient).then_some((None, Object::Patient(id))));
+        let mut add = |at, unit, object| objects.push((Some((at, unit)), object));
         if wants(ResourceType::Appointment) {
             for (id, row) in bookings_of(view, id)? {
                 add(row.slot.interval.start, row.slot.unit, Object::Appointment(id));
@@ -215,7 +216,7 @@ pub(super) fn chart_objects(
             }
         }
     }
-    Ok(found)
+    Ok(objects)
 }
 
 fn records_of(view: &dyn View, patient: PatientId) -> Result<Vec<(RecordId, RecordRow)>, ViewFault> {

@@ -55,17 +55,17 @@ impl Programs<'_> {
     pub(crate) async fn list_programs(&self, actor: &Actor) -> Result<Vec<ProgramDetails>, Error> {
         self.authorize_read(actor, Module::People, None, Object::Many, None).await?;
         let now = self.time_of_day()?;
-        let mut found = Vec::new();
+        let mut details = Vec::new();
         for row in programs(self.view())? {
             if oversees_units(self.view(), actor, row.grant.unit.as_slice())? {
                 let name = Profiles::new(self).profile_of(row.id)?.unwrap_or_default().login;
                 let proposer =
                     row.proposal.map(|one| Profiles::new(self).name_of(one.by.id)).transpose()?.unwrap_or_default();
-                found.push(ProgramDetails { has_access: row.has_access(now), row, name, proposer });
+                details.push(ProgramDetails { has_access: row.has_access(now), row, name, proposer });
             }
         }
-        found.sort_by_cached_key(|one| (one.row.is_ended, fold_case_and_accents(&one.name)));
-        Ok(found)
+        details.sort_by_cached_key(|one| (one.row.is_ended, fold_case_and_accents(&one.name)));
+        Ok(details)
     }
 
     /// Issues a token for a program's secret. Anybody on the internet can call this, so only a correct secret reaches the log.

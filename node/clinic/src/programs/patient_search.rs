@@ -21,12 +21,12 @@ impl Programs<'_> {
             let born = query.born.clone().map(|(first, last)| Criterion::BornBetween(first, last));
             Criterion::All([identifier, name, phone, born].into_iter().flatten().collect())
         };
-        let mut found = Vec::new();
+        let mut patients = Vec::new();
         // The index leaves out a value that is the patient's CPF, whatever its system.
         let cpf = query.identifier.as_ref().filter(|_| query.cpf.is_empty()).map_or(&query.cpf, |token| &token.value);
         let is_cpf = cpf.len() == 11 && cpf.bytes().all(|byte| byte.is_ascii_digit());
         for id in PatientRegistry::new(self).find_by_cpf(if is_cpf { cpf } else { "" })? {
-            found.extend(
+            patients.extend(
                 PatientRegistry::new(self)
                     .packed_search_fields_of(id)?
                     .filter(|traits| with(None).matches(traits))
@@ -35,8 +35,8 @@ impl Programs<'_> {
         }
         if query.cpf.is_empty() || query.identifier.is_some() {
             let identifier = query.identifier.as_ref().map(|token| Criterion::Identifier(token.value.clone()));
-            found.extend(PatientRegistry::new(self).find_matching(with(identifier), usize::MAX).await?);
+            patients.extend(PatientRegistry::new(self).find_matching(with(identifier), usize::MAX).await?);
         }
-        Ok(found)
+        Ok(patients)
     }
 }

@@ -60,25 +60,25 @@ impl SelectionScan {
             candidates.retain(|(place, _)| after < Some(*place));
             candidates.sort_by_key(|(place, _)| *place);
             for (place, candidate) in candidates {
-                let found = match self.evaluate_candidate(candidate) {
+                let selected = match self.evaluate_candidate(candidate) {
                     Err(Error::Erased) => None,
-                    found => found?,
+                    selected => selected?,
                 };
                 let is_full = size.is_some_and(|size| self.page.objects.len() >= size) || bytes >= PAGE_BYTES_MAX;
                 // Objects of two types may share an id and a date, and a page must not end between them.
-                if (looks == 0 || self.page.charts.len() > CHARTS_MAX || (is_full && found.is_some()))
+                if (looks == 0 || self.page.charts.len() > CHARTS_MAX || (is_full && selected.is_some()))
                     && after != Some(place)
                 {
                     return Ok(Page { next: after.filter(|_| size.is_some()), ..self.page });
                 }
-                (after, looks, count) = (Some(place), looks.saturating_sub(1), count + u32::from(found.is_some()));
-                match found {
-                    Some(found) if size.is_some() => {
-                        bytes += found.content.estimated_bytes();
-                        self.page.objects.push(found);
+                (after, looks, count) = (Some(place), looks.saturating_sub(1), count + u32::from(selected.is_some()));
+                match selected {
+                    Some(selected) if size.is_some() => {
+                        bytes += selected.content.estimated_bytes();
+                        self.page.objects.push(selected);
                     }
                     Some(_) if count > IDENTIFYING_COUNT_MAX => self.page.objects.clear(),
-                    Some(found) if found.kind == ResourceType::Patient => self.page.objects.push(found),
+                    Some(selected) if selected.kind == ResourceType::Patient => self.page.objects.push(selected),
                     _ => {}
                 }
             }
@@ -98,12 +98,12 @@ impl SelectionScan {
                 changes::next_changes(&self.requests, &self.actor, since.unwrap_or(ClusterTime::MIN), after)?
             }
             (Selection::ChartQuery(asked), _) => {
-                let all = match asked.patient {
+                let objects = match asked.patient {
                     Some(patient) => candidates::chart_objects(view, patient, asked.only)?,
                     None => candidates::files_with_identifiers(&self.requests, &asked.identifiers)?,
                 };
                 // A search by identifier reports no gap, which would reveal that another unit has such a file.
-                for (dated, object) in all.iter().filter(|_| asked.patient.is_some()) {
+                for (dated, object) in objects.iter().filter(|_| asked.patient.is_some()) {
                     let Some(unit) = self.actor.unit.filter(|own| dated.is_some_and(|(_, unit)| unit != *own)) else {
                         continue;
                     };
@@ -114,7 +114,7 @@ impl SelectionScan {
                         break;
                     }
                 }
-                let ranked = all.into_iter().filter_map(|(dated, object)| match (dated, asked.date) {
+                let ranked = objects.into_iter().filter_map(|(dated, object)| match (dated, asked.date) {
                     (None, _) => Some((i64::MIN, object)),
                     (Some((at, _)), Some(date)) if at >= date.end => None,
                     // A record that began earlier stays a candidate, because only its document says how long it lasts.

@@ -46,13 +46,13 @@ impl Records<'_> {
         patient: PatientId,
         duplicates: &[DuplicateAllergy],
     ) -> Result<Option<AllergyDenial>, Error> {
-        let all = self.allergy_records(patient)?;
+        let allergies = self.allergy_records(patient)?;
         let now = self.time_of_day()?.millis();
         let mut standing = Vec::new();
         let is_doubted = duplicates.len() >= DUPLICATES_MAX
             || duplicates.iter().any(|(_, has_allergy)| *has_allergy != Some(false))
             || self.has_allergy(patient)?;
-        for (open, _) in all.iter().filter(|(open, says)| *says == AllergyStatus::Denied && !open.is_withdrawn) {
+        for (open, _) in allergies.iter().filter(|(open, says)| *says == AllergyStatus::Denied && !open.is_withdrawn) {
             let first = self.decrypt_record(open.id, open.row.clone(), 1)?;
             let made_at = first.made_at.unwrap_or(first.written_at);
             // A date in the future must not keep a denial fresh.
@@ -66,7 +66,7 @@ impl Records<'_> {
                 AllergyStatus::Denied | AllergyStatus::Remark => false,
             };
             // After a wrong merge, the denial may be the other person's, and so may an allergy.
-            if !all.iter().any(ends_it) && !is_separated_since(self.view(), open.row.patient, made_at)? {
+            if !allergies.iter().any(ends_it) && !is_separated_since(self.view(), open.row.patient, made_at)? {
                 // A held record has no import mark once a person has approved it, but it keeps the date of its source.
                 let is_approved = made_at.millis() - authored_at.millis() > LATE_MS
                     && rows::person(self.view(), first.author)?.is_some();
@@ -97,12 +97,12 @@ impl Records<'_> {
     ) -> Result<Vec<DuplicateAllergy>, Error> {
         let alike = gaps.iter().flat_map(|gap| if let Gap::Duplicates(ids) = gap { &ids[..] } else { &[] });
         let others = undecided.same_cpf.iter().chain(alike.filter(|id| !undecided.same_cpf.contains(id)));
-        let mut found = Vec::new();
+        let mut allergies = Vec::new();
         for other in Vec::from_iter(others.copied().take(DUPLICATES_MAX)) {
             if let Some(reader) = reader {
                 let is_person = reader.via_program.is_some() && reader.role == Role::Clinician;
                 if !(if is_person { self.has_chart_access(reader, other)? } else { reader.unit.is_none() }) {
-                    found.push((other, None));
+                    allergies.push((other, None));
                     continue;
                 }
                 self.audit_read(reader, Object::Many, Some(other), Some(0)).await?;
@@ -111,9 +111,9 @@ impl Records<'_> {
                 .allergy_records(other)?
                 .iter()
                 .any(|(open, says)| *says == AllergyStatus::Present && !open.is_withdrawn);
-            found.push((other, Some(is_present || self.has_allergy(other)?)));
+            allergies.push((other, Some(is_present || self.has_allergy(other)?)));
         }
-        Ok(found)
+        Ok(allergies)
     }
 
     fn has_allergy(&self, patient: PatientId) -> Result<bool, Error> {
@@ -123,7 +123,7 @@ impl Records<'_> {
     /// Returns the patient's allergy records, including withdrawn ones, without their documents.
     fn allergy_records(&self, patient: PatientId) -> Result<Vec<(DecryptedRecord, AllergyStatus)>, Error> {
         let view = self.view();
-        let mut found = Vec::new();
+        let mut allergies = Vec::new();
         for registration in readable_registrations(view, patient)? {
             let page = |after| rows::records_of_patient(view, registration, None, Ascending, after, PAGE_ROWS_MAX);
             for (id, row) in collect_pages(page, record_cursor)?.into_iter().filter(|(_, row)| row.kind == ALLERGY) {
@@ -137,10 +137,10 @@ impl Records<'_> {
                 {
                     says = AllergyStatus::Ended;
                 }
-                found.push((open, says));
+                allergies.push((open, says));
             }
         }
-        Ok(found)
+        Ok(allergies)
     }
 }
 

@@ -67,18 +67,19 @@ impl Records<'_> {
         let is_overdue = Majority::new(self).expired_limit_restricts(actor);
         page.retain(|_| !is_overdue);
         let next = page.last().filter(|_| page.len() == PAGE_RECORDS).map(record_cursor);
-        let mut found = self.records_of_kinds(patient, pinned_kinds).await?;
-        found.retain(|(_, row)| !is_overdue || row.kind == ALLERGY);
+        let mut pinned_rows = self.records_of_kinds(patient, pinned_kinds).await?;
+        pinned_rows.retain(|(_, row)| !is_overdue || row.kind == ALLERGY);
         // A person sees the whole chart. A program of one unit is refused if the chart would silently lack another unit's record.
-        let elsewhere = page.iter().chain(&found).find(|(_, row)| actor.unit.is_some_and(|unit| unit != row.unit));
+        let elsewhere =
+            page.iter().chain(&pinned_rows).find(|(_, row)| actor.unit.is_some_and(|unit| unit != row.unit));
         if let Some((id, row)) = elsewhere {
             self.authorize_read(actor, Module::Records, Some(row.unit), Object::Record(*id), Some(row.patient)).await?;
         }
 
-        let count = found.len();
+        let count = pinned_rows.len();
         let mut bytes = 0;
         let mut pinned = Vec::new();
-        for (id, row) in found.into_iter().take(PINNED_MAX) {
+        for (id, row) in pinned_rows.into_iter().take(PINNED_MAX) {
             let open = self.decrypt_current(id, row)?;
             bytes += open.document.len() + open.reason.len();
             if bytes > PINNED_BYTES_MAX {
@@ -135,9 +136,9 @@ impl Records<'_> {
         kinds: &[String],
     ) -> Result<Vec<(RecordId, RecordRow)>, Error> {
         let view = self.view();
-        let mut found = Vec::new();
+        let mut records = Vec::new();
         if kinds.is_empty() {
-            return Ok(found);
+            return Ok(records);
         }
         let rank = |row: &RecordRow| kinds.iter().position(|kind| *kind == row.kind);
         for registration in readable_registrations(view, patient)? {
@@ -145,16 +146,16 @@ impl Records<'_> {
             loop {
                 let page = rows::records_of_patient(view, registration, None, Order::Ascending, after, PAGE_ROWS_MAX)?;
                 after = page.last().filter(|_| page.len() == PAGE_ROWS_MAX).map(record_cursor);
-                found.extend(page.into_iter().filter(|(_, row)| row.withdrawn_in.is_none() && rank(row).is_some()));
-                found.sort_by_key(|(id, row)| (rank(row), Reverse(row.authored_at), *id));
-                found.truncate(PINNED_MAX + 1);
+                records.extend(page.into_iter().filter(|(_, row)| row.withdrawn_in.is_none() && rank(row).is_some()));
+                records.sort_by_key(|(id, row)| (rank(row), Reverse(row.authored_at), *id));
+                records.truncate(PINNED_MAX + 1);
                 if after.is_none() {
                     break;
                 }
                 tokio::task::yield_now().await;
             }
         }
-        Ok(found)
+        Ok(records)
     }
 
     pub(super) fn decrypt_current(&self, id: RecordId, row: RecordRow) -> Result<DecryptedRecord, Error> {

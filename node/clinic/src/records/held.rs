@@ -38,16 +38,16 @@ impl Records<'_> {
     /// Returns all held items of a person's chart.
     pub(crate) fn held_items_of(&self, patient: PatientId) -> Result<Vec<(HeldItemKey, HeldItemRow)>, Error> {
         let view = self.view();
-        let mut all = Vec::new();
+        let mut items = Vec::new();
         for patient in readable_registrations(view, patient)? {
             let rows = collect_pages(
                 |after| rows::held_items_of_patient(view, patient, after, PAGE_ROWS_MAX),
                 |(item, _)| *item,
             )?;
             let waiting = rows.into_iter().filter(|(_, row)| !row.is_dismissed && row.reason != HeldReason::Number);
-            all.extend(waiting.map(|(item, row)| (HeldItemKey { patient, item }, row)));
+            items.extend(waiting.map(|(item, row)| (HeldItemKey { patient, item }, row)));
         }
-        Ok(all)
+        Ok(items)
     }
 
     /// Decrypts the first held items of a chart, those of the pinned kinds first. The caller must audit the reads.

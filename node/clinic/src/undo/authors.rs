@@ -48,7 +48,7 @@ impl Undo<'_> {
         }
         ids.extend(identity.as_ref().map(|one| ActorId::from_bytes(one.actor_id())));
 
-        let mut found = BTreeMap::new();
+        let mut units_by_author = BTreeMap::new();
         for id in ids {
             let units = match (rows::person(view, id)?, certificates.get(&id)) {
                 (Some(person), _) => Some(person.units),
@@ -62,9 +62,9 @@ impl Undo<'_> {
                     None => rows::program_asserted_name(view, id)?.map(|_| Vec::new()),
                 },
             };
-            found.extend(units.map(|units| (id, units)));
+            units_by_author.extend(units.map(|units| (id, units)));
         }
-        Ok(found)
+        Ok(units_by_author)
     }
 
     /// Returns the web app user with this login, and the people whom programs name by it.

@@ -32,14 +32,14 @@ pub(super) fn plan_booking(
         let kept = rows::appointment_version(view, id, version)?;
         Ok::<_, ViewFault>(kept.map(|row| VersionOrigin { at: row.at, by: row.by }))
     };
-    let found = match find_target(row.version, since, scope.changed_by, written)? {
+    let restore_target = match find_target(row.version, since, scope.changed_by, written)? {
         // The row itself says when it was booked, and by whom.
         UndoTarget::NotKept if is_created_in_scope(&row, since, scope) => {
             UndoTarget::Absent { later: is_changed_by_others(&row, scope) }
         }
-        found => found,
+        restore_target => restore_target,
     };
-    let (step, to, then) = match found {
+    let (step, to, then) = match restore_target {
         UndoTarget::Untouched => return Ok(None),
         UndoTarget::NotKept => (UndoStep::Leave(UndoObstacle::NotKept), None, None),
         UndoTarget::Absent { .. } if !now.holds_slot() => return Ok(None),

@@ -84,7 +84,7 @@ impl Undo<'_> {
         }
         let written =
             |version| Ok(rows::record_version(view, id, version)?.map(|row| VersionOrigin { at: row.at, by: row.by }));
-        let found = find_target::<ViewFault>(row.version, since, scope.changed_by, written)?;
+        let restore_target = find_target::<ViewFault>(row.version, since, scope.changed_by, written)?;
         let is_same = |to| {
             Ok::<_, Error>(
                 self.was_withdrawn(id, to)? == row.withdrawn_in.is_some()
@@ -92,7 +92,7 @@ impl Undo<'_> {
                         == self.decrypt_record_version(row.patient, id, row.version)?,
             )
         };
-        let Some((step, to)) = choose_undo_step(found, is_same)? else { return Ok(None) };
+        let Some((step, to)) = choose_undo_step(restore_target, is_same)? else { return Ok(None) };
         let Some(last) = written(row.version)? else { return Ok(None) };
         let subject = UndoSubject::Record { id, kind: row.kind, authored_at: row.authored_at };
         Ok(plan_item(subject, row.patient, row.unit, row.version, (to, step), last))

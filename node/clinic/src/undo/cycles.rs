@@ -95,7 +95,7 @@ fn strong_components(edges: &[Vec<usize>], left: &BTreeMap<usize, UndoObstacle>)
     let (mut number, mut low) = (vec![NEW; edges.len()], vec![0; edges.len()]);
     let mut is_open = vec![false; edges.len()];
     let mut open = Vec::new();
-    let mut found = Vec::new();
+    let mut components = Vec::new();
     let mut count = 0;
     for start in (0..edges.len()).filter(|at| !left.contains_key(at)) {
         if number[start] != NEW {
@@ -128,13 +128,13 @@ fn strong_components(edges: &[Vec<usize>], left: &BTreeMap<usize, UndoObstacle>)
                         let first = open.iter().rposition(|one| *one == at).unwrap_or(0);
                         let circle = open.split_off(first);
                         circle.iter().for_each(|one| is_open[*one] = false);
-                        found.push(circle);
+                        components.push(circle);
                     }
                 }
             }
         }
     }
-    found
+    components
 }
 
 /// The intervals in which moves want each resource.

@@ -127,17 +127,17 @@ impl LocalChunks {
         else {
             return Err(StoreChunkError::NoStore);
         };
-        let kept = store.put(id, sealed).await;
-        if !matches!(kept, Err(PutError::Size { .. } | PutError::DigestMismatch { .. })) {
-            *self.refused_at() = kept.is_err().then(Instant::now);
+        let stored = store.put(id, sealed).await;
+        if !matches!(stored, Err(PutError::Size { .. } | PutError::DigestMismatch { .. })) {
+            *self.refused_at() = stored.is_err().then(Instant::now);
         }
-        let kept = kept.map_err(StoreChunkError::Put)?;
-        if kept.incarnation != incarnation {
+        let stored = stored.map_err(StoreChunkError::Put)?;
+        if stored.incarnation != incarnation {
             // The directory was recreated meanwhile, and the new one is not registered yet.
             return Err(StoreChunkError::NoStore);
         }
         if let Some((upload, sequence)) = upload_position {
-            self.shared.upload_notes.note(upload, UploadChunkNote { sequence, chunk: id, stored_bytes: kept.bytes });
+            self.shared.upload_notes.note(upload, UploadChunkNote { sequence, chunk: id, stored_bytes: stored.bytes });
         }
         Ok(ChunkReceipt { incarnation, gc_epoch })
     }

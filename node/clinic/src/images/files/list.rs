@@ -90,8 +90,8 @@ impl Files<'_> {
         let actor = &self.actor_in_role(actor, fits)?;
         let sees_consent_forms_only = is_chart && images::is_limited_to_consent_forms(actor.role);
         self.authorize_and_audit_list(actor, query.owner, sees_consent_forms_only).await?;
-        let found = self.page_of_rows(query)?;
-        let last = found.last().filter(|_| found.len() == query.limit);
+        let rows_page = self.page_of_rows(query)?;
+        let last = rows_page.last().filter(|_| rows_page.len() == query.limit);
         let next = last.map(|(id, row)| ImageCursor { at: row.taken_at, image: *id });
 
         let now = self.consensus().cluster_time();
@@ -99,7 +99,7 @@ impl Files<'_> {
             row.withdrawal.is_some() == query.withdrawn && row.restorable_until().is_none_or(|until| now < until)
         };
         let mut files = Vec::new();
-        for (id, row) in found.into_iter().filter(|(_, row)| is_wanted(row)) {
+        for (id, row) in rows_page.into_iter().filter(|(_, row)| is_wanted(row)) {
             if !sees_consent_forms_only && is_outside_programs_unit(actor, &row) {
                 files.push(ListedFile::without_content(id, row));
             } else if !sees_consent_forms_only || images::may_read_consent_form(actor, &row) {

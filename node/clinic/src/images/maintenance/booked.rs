@@ -43,14 +43,14 @@ pub(super) fn uploads_of_booked_patients(
 }
 
 fn booked_patients(view: &dyn View, unit: UnitId, days: Interval) -> Result<Vec<PatientId>, ViewFault> {
-    let mut found = Vec::new();
+    let mut patients = Vec::new();
     let mut after = None;
-    while found.len() < BOOKINGS_MAX {
+    while patients.len() < BOOKINGS_MAX {
         let page =
             rows::agenda_bookings(view, AgendaOwner::Unit(unit), days, AgendaFilter::Held, after, PAGE_ROWS_MAX)?;
-        found.extend(page.iter().map(|(_, row)| row.patient));
+        patients.extend(page.iter().map(|(_, row)| row.patient));
         let Some((id, row)) = page.last().filter(|_| page.len() == PAGE_ROWS_MAX) else { break };
         after = Some(AgendaCursor { start: row.slot.interval.start, appointment: *id });
     }
-    Ok(found)
+    Ok(patients)
 }

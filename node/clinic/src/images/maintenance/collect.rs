@@ -133,21 +133,21 @@ fn due_tombstones(
     delete_after: Duration,
 ) -> Result<Vec<(ChunkId, TombstoneRow)>, ViewFault> {
     let delete_after_ms = i64::try_from(delete_after.as_millis()).unwrap_or(i64::MAX);
-    let mut found = Vec::new();
+    let mut due = Vec::new();
     let mut after = None;
     loop {
         let page = rows::tombstones(view, after, PAGE_ROWS_MAX)?;
-        let Some((last, _)) = page.last() else { return Ok(found) };
+        let Some((last, _)) = page.last() else { return Ok(due) };
         after = Some(*last);
         let is_last = page.len() < PAGE_ROWS_MAX;
         let is_due = |row: &TombstoneRow| {
             let is_over = row.at.millis().saturating_add(delete_after_ms) <= now.millis();
             row.waiting.contains(&own_store) && is_over
         };
-        found.extend(page.into_iter().filter(|(_, row)| is_due(row)));
-        if is_last || found.len() >= UNLINKS_MAX {
-            found.truncate(UNLINKS_MAX);
-            return Ok(found);
+        due.extend(page.into_iter().filter(|(_, row)| is_due(row)));
+        if is_last || due.len() >= UNLINKS_MAX {
+            due.truncate(UNLINKS_MAX);
+            return Ok(due);
         }
     }
 }
@@ -219,11 +219,11 @@ fn find_orphans(
     own_store: ChunkDirectoryRef,
     written_before: ClusterTime,
 ) -> Result<Vec<ChunkWithTombstoneEpoch>, ViewFault> {
-    let mut found = Vec::new();
+    let mut orphans = Vec::new();
     let mut after = None;
     loop {
         let page = store.directory().list(after.as_ref(), PAGE_ROWS_MAX);
-        let Some(last) = page.last() else { return Ok(found) };
+        let Some(last) = page.last() else { return Ok(orphans) };
         after = Some(last.id);
         for held in &page {
             if rows::is_chunk_referenced(view, held.id)? {
@@ -233,9 +233,9 @@ fn find_orphans(
             let waits = tombstone.as_ref().is_some_and(|row| row.waiting.contains(&own_store));
             let is_old = store.directory().file_modified_at(&held.id).is_some_and(|at| at < written_before);
             if !waits && is_old {
-                found.push(ChunkWithTombstoneEpoch { chunk: held.id, epoch: tombstone.map_or(0, |row| row.epoch) });
-                if found.len() >= ORPHANS_MAX {
-                    return Ok(found);
+                orphans.push(ChunkWithTombstoneEpoch { chunk: held.id, epoch: tombstone.map_or(0, |row| row.epoch) });
+                if orphans.len() >= ORPHANS_MAX {
+                    return Ok(orphans);
                 }
             }
         }

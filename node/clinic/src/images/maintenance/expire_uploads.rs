@@ -65,17 +65,17 @@ async fn propose_upload_expiry_if_due(maintenance: &ChunkMaintenance) -> Result<
 
 /// Returns the parts of closed uploads whose patient has no open upload. An open upload might refer to the same chunks.
 fn parts_to_drop(view: &dyn View) -> Result<Vec<(UploadId, u32)>, ViewFault> {
-    let mut found = Vec::new();
+    let mut parts = Vec::new();
     for (upload, row) in rows::closed_uploads(view, CLOSED_MAX)? {
         if rows::has_open_upload(view, row.patient)? {
             continue;
         }
         for (part, _) in rows::parts(view, upload, None, PAGE_ROWS_MAX)? {
-            found.push((upload, part));
-            if found.len() == DROPS_MAX {
-                return Ok(found);
+            parts.push((upload, part));
+            if parts.len() == DROPS_MAX {
+                return Ok(parts);
             }
         }
     }
-    Ok(found)
+    Ok(parts)
 }

@@ -55,9 +55,9 @@ async fn rebalance_once(
     }
     // The scan reads every image, so it must not run on a thread that serves requests.
     let walk = plantao_node_base::work::blocking(move || find_under_replicated(&*state, PLACED_MAX));
-    let found = walk.await.map_err(|_| Error::Unknown)??;
+    let under_replicated = walk.await.map_err(|_| Error::Unknown)??;
     let mut placed = 0;
-    for (upload, placement) in &found {
+    for (upload, placement) in &under_replicated {
         let command = Command::RePlace(RePlace { upload: *upload, placement: placement.clone() });
         match maintenance.propose_as_node(command).await? {
             Outcome::Rejected(rejection) => warn!(%rejection, "an image keeps too few places"),
@@ -67,7 +67,7 @@ async fn rebalance_once(
     if placed > 0 {
         info!(images = placed, "images were given places on further nodes");
     }
-    Ok((found.len() < PLACED_MAX).then_some(live))
+    Ok((under_replicated.len() < PLACED_MAX).then_some(live))
 }
 
 /// Returns up to `limit` images that are placed on fewer nodes than possible, each with its new placement.
@@ -77,11 +77,11 @@ fn find_under_replicated(view: &dyn View, limit: usize) -> Result<Vec<(UploadId,
     let has_off_site = holders.values().any(|holder| holder.off_site);
     let sites_of = |holders: &[&ChunkHolder]| BTreeSet::from_iter(holders.iter().map(|holder| &holder.site)).len();
     let sites = sites_of(&Vec::from_iter(holders.values())).min(SITES_MIN as usize);
-    let mut found = Vec::new();
+    let mut uploads = Vec::new();
     let mut after = None;
     loop {
         let page = rows::uploads(view, after, PAGE_ROWS_MAX)?;
-        let Some((last, _)) = page.last() else { return Ok(found) };
+        let Some((last, _)) = page.last() else { return Ok(uploads) };
         after = Some(*last);
         for (id, upload) in page.iter().filter(|(_, upload)| upload.is_committed()) {
             let kept: Vec<_> = upload.placement.iter().filter_map(|node| holders.get(node)).collect();
@@ -93,9 +93,9 @@ fn find_under_replicated(view: &dyn View, limit: usize) -> Result<Vec<(UploadId,
             }
             let placement = top_up_placement(view, upload.image, &upload.placement)?;
             if placement != upload.placement {
-                found.push((*id, placement));
-                if found.len() >= limit {
-                    return Ok(found);
+                uploads.push((*id, placement));
+                if uploads.len() >= limit {
+                    return Ok(uploads);
                 }
             }
         }

@@ -146,19 +146,19 @@ impl ChunkMaintenance {
 
     async fn query_directories(&self, nodes: Vec<NodeId>) -> BTreeMap<NodeId, ChunkDirectoryFigures> {
         let us = self.chunks.node();
-        let mut asked = JoinSet::new();
+        let mut queries = JoinSet::new();
         for node in nodes.into_iter().filter(|node| *node != us && self.peers.is_reachable(*node)) {
             let peers = self.peers.clone();
-            asked.spawn(async move { (node, timeout(ANSWER_TIME_MAX, peers.fetch_inventory(node)).await) });
+            queries.spawn(async move { (node, timeout(ANSWER_TIME_MAX, peers.fetch_inventory(node)).await) });
         }
-        let mut found: BTreeMap<NodeId, ChunkDirectoryFigures> =
+        let mut by_node: BTreeMap<NodeId, ChunkDirectoryFigures> =
             self.local_directory_state().map(|own| (us, own)).into_iter().collect();
-        while let Some(answer) = asked.join_next().await {
+        while let Some(answer) = queries.join_next().await {
             if let Ok((node, Ok(Ok(report)))) = answer {
-                found.insert(node, ChunkDirectoryFigures::from_report(&report));
+                by_node.insert(node, ChunkDirectoryFigures::from_report(&report));
             }
         }
-        found
+        by_node
     }
 }
 

@@ -90,7 +90,7 @@ pub(super) fn upload_parts_without_receipt(
     skip: &mut BTreeSet<PartId>,
     budget: &mut MissingPartsBudget,
 ) -> Result<Vec<MissingPart>, ViewFault> {
-    let mut found = Vec::new();
+    let mut missing = Vec::new();
     for upload in uploads.iter().copied().filter(|_| !planted(Bug::RepairForgets)) {
         let state = rows::upload(view, upload)?.map(|row| row.state);
         let Some(UploadState::Committed(committed_at)) = state else { continue };
@@ -100,14 +100,14 @@ pub(super) fn upload_parts_without_receipt(
                 rows::expected_part(view, node, committed_at, of)?.is_some_and(|it| it.received != Some(registered));
             if is_missing && committed_at < before && skip.insert(of) {
                 budget.images = budget.images.saturating_sub(row.chunks.len());
-                found.push(MissingPart { of, committed_at, row, is_backup: false, is_booked: true });
+                missing.push(MissingPart { of, committed_at, row, is_backup: false, is_booked: true });
             }
             if budget.images == 0 {
-                return Ok(found);
+                return Ok(missing);
             }
         }
     }
-    Ok(found)
+    Ok(missing)
 }
 
 /// Whether this node should hold a chunk, because a committed image that is placed here refers to it.

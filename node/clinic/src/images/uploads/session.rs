@@ -434,11 +434,11 @@ impl UploadSession {
 /// Makes a node verify the chunks that it claims to have, a few at a time.
 async fn verify_claimed_chunks(session: &Arc<UploadSession>, images: &Images, node: NodeId, is_local: bool) {
     loop {
-        let asked = session.with_copies(|copies| copies.chunks_to_verify(node, VERIFY_MAX));
-        if asked.is_empty() {
+        let claimed = session.with_copies(|copies| copies.chunks_to_verify(node, VERIFY_MAX));
+        if claimed.is_empty() {
             return;
         }
-        let ids: Vec<_> = asked.iter().map(|(_, id)| *id).collect();
+        let ids: Vec<_> = claimed.iter().map(|(_, id)| *id).collect();
         let answer = if is_local {
             images.chunks().verify_chunks(&ids).await.ok().map(|(good, receipt)| (good, Some(receipt)))
         } else {
@@ -446,7 +446,7 @@ async fn verify_claimed_chunks(session: &Arc<UploadSession>, images: &Images, no
         };
         let (good, receipt) = answer.unwrap_or_else(|| (vec![false; ids.len()], None));
         session.update_copies(|copies| {
-            for ((position, _), good) in asked.iter().zip(good) {
+            for ((position, _), good) in claimed.iter().zip(good) {
                 copies.record_verification(node, *position, receipt.filter(|_| good));
             }
         });
@@ -472,9 +472,9 @@ async fn send_chunk(
             }
         }
     };
-    let of = (position != THUMBNAIL).then_some((session.upload, position));
+    let upload_position = (position != THUMBNAIL).then_some((session.upload, position));
     if is_local {
-        return match images.chunks().put(id, bytes, of).await {
+        return match images.chunks().put(id, bytes, upload_position).await {
             Ok(receipt) => SendResult::Stored(position, receipt),
             Err(StoreChunkError::Put(PutError::Full { .. })) => SendResult::Failed(position, Some(LocalFault::Full)),
             Err(StoreChunkError::NoStore | StoreChunkError::Put(_)) => {
@@ -487,7 +487,7 @@ async fn send_chunk(
     let lane = if session.is_committed() { TransferPriority::Fresh } else { TransferPriority::Awaited };
     let _pass =
         images.peers().bandwidth().acquire(node, bytes.len() as u64, lane, images.requests().clock().now()).await;
-    match images.peers().put(node, id, bytes, of).await {
+    match images.peers().put(node, id, bytes, upload_position).await {
         Ok(receipt) => SendResult::Stored(position, receipt),
         Err(error) => {
             if let PeerError::Refused { .. } | PeerError::Malformed { .. } = &error {

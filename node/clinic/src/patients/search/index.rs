@@ -91,7 +91,7 @@ impl PatientRegistry<'_> {
         self.shared.index.load_started_at();
         let index = self.consensus().applied_progress().index;
         let mut read = read;
-        let found = loop {
+        let result = loop {
             let mut state = Arc::clone(&self.shared.index.state).lock_owned().await;
             let requests = self.without_forecast();
             let stepping = work::blocking(move || {
@@ -103,20 +103,20 @@ impl PatientRegistry<'_> {
             });
             match stepping.await.unwrap_or(Err(Error::Damaged)) {
                 Ok(Err(unused)) => read = unused,
-                Ok(Ok(found)) => break Ok(found),
+                Ok(Ok(result)) => break Ok(result),
                 Err(error) => break Err(error),
             }
         };
         self.shared.index.has_ended.store(true, Ordering::Relaxed);
-        found
+        result
     }
 
     /// Returns up to `limit` patients who match the criterion, as this handle sees them.
     pub(crate) async fn find_matching(&self, criterion: Criterion, limit: usize) -> Result<Vec<PatientId>, Error> {
         let provisional = self.provisional_patients();
-        let mut found = Vec::new();
+        let mut matching = Vec::new();
         for id in &provisional {
-            found.extend(self.packed_search_fields_of(*id)?.filter(|traits| criterion.matches(traits)).map(|_| *id));
+            matching.extend(self.packed_search_fields_of(*id)?.filter(|traits| criterion.matches(traits)).map(|_| *id));
             tokio::task::consume_budget().await;
         }
         self.with_ready_table(move |table| {
@@ -124,7 +124,7 @@ impl PatientRegistry<'_> {
             let decided = table
                 .patients_passing(&filter)
                 .filter(|(id, traits)| criterion.matches(traits) && !provisional.contains(id));
-            found.into_iter().chain(decided.map(|(id, _)| id)).take(limit).collect()
+            matching.into_iter().chain(decided.map(|(id, _)| id)).take(limit).collect()
         })
         .await
     }

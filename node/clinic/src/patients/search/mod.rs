@@ -73,7 +73,7 @@ impl PatientRegistry<'_> {
     ) -> Result<PatientMatches, Error> {
         self.authorize_read(actor, Module::Patients, None, Object::Many, None).await?;
         let mut is_approximate = false;
-        let mut found = match search {
+        let mut ids = match search {
             PatientSearch::Cpf(cpf) => self.find_by_cpf(cpf)?,
             PatientSearch::Phone(digits) => self.find_in_index(Criterion::Phone(digits.clone())).await?,
             PatientSearch::CpfOrPhone(digits) => {
@@ -86,12 +86,12 @@ impl PatientRegistry<'_> {
             PatientSearch::Email(address) => self.find_in_index(Criterion::Email(address.to_lowercase())).await?,
             PatientSearch::Name(words) => self.find_by_words(words, "", Spelling::Exact).await?,
             PatientSearch::Typed { words, birth_date } => {
-                let mut found = self.find_by_words(words, birth_date, Spelling::Exact).await?;
-                if found.is_empty() {
-                    found = self.find_by_words(words, birth_date, Spelling::OneTypo).await?;
-                    is_approximate = !found.is_empty();
+                let mut ids = self.find_by_words(words, birth_date, Spelling::Exact).await?;
+                if ids.is_empty() {
+                    ids = self.find_by_words(words, birth_date, Spelling::OneTypo).await?;
+                    is_approximate = !ids.is_empty();
                 }
-                found
+                ids
             }
             PatientSearch::ProbableDuplicate(who) => [
                 self.find_by_cpf(&who.cpf)?,
@@ -106,11 +106,11 @@ impl PatientRegistry<'_> {
             let withdrawn = plantao_node_base::work::blocking(move || {
                 PatientRegistry::new(&requests).find_withdrawn(&criterion, &cpf)
             });
-            found.extend(withdrawn.await.map_err(|_| Error::Busy)??);
+            ids.extend(withdrawn.await.map_err(|_| Error::Busy)??);
         }
         let view = self.view();
         let mut patients = Vec::<DecryptedPatient>::new();
-        for id in found.iter().take(count_max) {
+        for id in ids.iter().take(count_max) {
             let main = rows::merged_registrations(view, *id)?.first().copied().unwrap_or(*id);
             // A hidden patient still has tokens, and may be in the index.
             let is_wanted = !is_erased_or_hidden(view, main)? && patients.iter().all(|one| one.id != main);
@@ -124,23 +124,23 @@ impl PatientRegistry<'_> {
         patients.sort_by_cached_key(|one| {
             fold_case_and_accents(one.combined.as_ref().unwrap_or(&one.content).display_name())
         });
-        Ok(PatientMatches { patients, has_more: found.len() > count_max, is_approximate })
+        Ok(PatientMatches { patients, has_more: ids.len() > count_max, is_approximate })
     }
 
     /// Searches the patients of undone imports. They are in no index, but their data is stored, and the data protection officer
     /// is responsible for it. Blocks.
     fn find_withdrawn(&self, criterion: &Criterion, cpf: &str) -> Result<Vec<PatientId>, Error> {
         let view = self.view();
-        let mut found = Vec::new();
+        let mut withdrawn_ids = Vec::new();
         let mut after = None;
         loop {
             let page = rows::all_patient_ids(view, after, rows::PAGE_ROWS_MAX)?;
-            let Some(last) = page.last().filter(|_| found.len() <= FOUND_MAX) else { return Ok(found) };
+            let Some(last) = page.last().filter(|_| withdrawn_ids.len() <= FOUND_MAX) else { return Ok(withdrawn_ids) };
             after = Some(*last);
             for id in page {
                 let Some(row) = rows::patient(view, id)?.filter(|row| row.withdrawn_at.is_some()) else { continue };
                 let who = default_if_erased(self.decrypt_patient(id, &row, row.version).map(|open| open.content))?;
-                found.extend(
+                withdrawn_ids.extend(
                     (criterion.matches(&PackedSearchFields::from_demographics(&who))
                         || !cpf.is_empty() && who.cpf == cpf)
                         .then_some(id),
@@ -162,14 +162,14 @@ impl PatientRegistry<'_> {
             let born = (!born.is_empty()).then(|| birth_date_criterion(born));
             Criterion::All(born.into_iter().chain([name]).collect())
         };
-        let mut found = self.find_in_index(with_date(Criterion::Words(typed(), spelling))).await?;
-        if found.len() <= SUGGESTED_MAX {
-            return Ok(found);
+        let mut ids = self.find_in_index(with_date(Criterion::Words(typed(), spelling))).await?;
+        if ids.len() <= SUGGESTED_MAX {
+            return Ok(ids);
         }
         // Exact matches of the whole name come first, because an Ana Lima has no further surname to narrow the search with.
         let namesakes = self.find_in_index(with_date(Criterion::WholeName(typed()))).await?;
-        found.retain(|id| !namesakes.contains(id));
-        Ok([namesakes, found].concat())
+        ids.retain(|id| !namesakes.contains(id));
+        Ok([namesakes, ids].concat())
     }
 
     pub(crate) fn find_by_cpf(&self, digits: &str) -> Result<Vec<PatientId>, Error> {

@@ -108,21 +108,21 @@ pub(crate) enum Criterion {
 
 impl Criterion {
     pub(crate) fn matches(&self, traits: &PackedSearchFields) -> bool {
-        let one = traits.fields();
+        let fields = traits.fields();
         match self {
             Self::Words(typed, Spelling::Exact) => {
-                typed.words().all(|word| one.names().any(|name| name.contains(word)))
+                typed.words().all(|word| fields.names().any(|name| name.contains(word)))
             }
             Self::Words(typed, Spelling::OneTypo) => {
-                typed.words().all(|word| one.names().any(|name| name.contains_with_typo(word)))
+                typed.words().all(|word| fields.names().any(|name| name.contains_with_typo(word)))
             }
-            Self::WholeName(typed) => one.names().any(|name| name.is_same(typed)),
-            Self::Phone(digits) => one.has_phone(digits),
-            Self::BirthDate(date) => one.birth_date == date,
-            Self::BornBetween(first, last) => (first.as_str()..=last.as_str()).contains(&one.birth_date),
-            Self::Identifier(value) => one.identifiers.split_terminator('\t').any(|own| own == value),
-            Self::Email(address) => one.email == address,
-            Self::ProbableDuplicate(other) => one.is_probable_duplicate(&other.fields()),
+            Self::WholeName(typed) => fields.names().any(|name| name.is_same(typed)),
+            Self::Phone(digits) => fields.has_phone(digits),
+            Self::BirthDate(date) => fields.birth_date == date,
+            Self::BornBetween(first, last) => (first.as_str()..=last.as_str()).contains(&fields.birth_date),
+            Self::Identifier(value) => fields.identifiers.split_terminator('\t').any(|own| own == value),
+            Self::Email(address) => fields.email == address,
+            Self::ProbableDuplicate(other) => fields.is_probable_duplicate(&other.fields()),
             Self::All(all) => all.iter().all(|criterion| criterion.matches(traits)),
             Self::Any(all) => all.iter().any(|criterion| criterion.matches(traits)),
         }

@@ -114,7 +114,7 @@ impl Majority<'_> {
     pub(crate) fn is_booked_today(&self, actor: &Actor, patient: PatientId) -> Result<bool, Error> {
         let home = self.home_unit()?.filter(|home| actor.unit.is_none_or(|own| own == *home));
         for id in rows::merged_registrations(self.view(), patient)? {
-            let all = rows::agenda_bookings(
+            let bookings = rows::agenda_bookings(
                 self.view(),
                 AgendaOwner::Patient(id),
                 self.today_interval()?,
@@ -122,7 +122,7 @@ impl Majority<'_> {
                 None,
                 PAGE_ROWS_MAX,
             )?;
-            if all.iter().any(|(_, row)| Some(row.slot.unit) == home && row.state != AppointmentState::Cancelled) {
+            if bookings.iter().any(|(_, row)| Some(row.slot.unit) == home && row.state != AppointmentState::Cancelled) {
                 return Ok(true);
             }
         }

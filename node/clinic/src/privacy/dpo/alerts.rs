@@ -141,8 +141,8 @@ impl AuditMonitor {
         }
         progress.counted.retain(|(at, _)| now.millis() - at.millis() <= HOUR_MS);
         progress.counted.extend(first.map(|sequence| (now, sequence)));
-        let mut found = progress.tally.find_unusual_uses(&limits)?;
-        if found.iter().any(|one| one.kind == AlertKind::TwoPlaces) {
+        let mut unusual = progress.tally.find_unusual_uses(&limits)?;
+        if unusual.iter().any(|one| one.kind == AlertKind::TwoPlaces) {
             // Skip the alert near a use of the gateway. A short outage moves a browser to another unit and back, and sends its
             // own e-mail.
             let gateway_uses =
@@ -152,9 +152,9 @@ impl AuditMonitor {
                     .iter()
                     .any(|used| u128::from(used.millis().abs_diff(at.millis())) <= 2 * USE_NOTED_EVERY.as_millis())
             };
-            found.retain(|one| one.kind != AlertKind::TwoPlaces || !is_near(one.at));
+            unusual.retain(|one| one.kind != AlertKind::TwoPlaces || !is_near(one.at));
         }
-        Ok((progress, found))
+        Ok((progress, unusual))
     }
 
     fn new_alert(&self, found: UnusualUse) -> NewAlert {

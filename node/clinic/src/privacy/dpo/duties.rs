@@ -100,7 +100,7 @@ pub(crate) fn list_duties(
 ) -> Result<Vec<OfficerDuty>, ViewFault> {
     let Some(since) = level_reached_at(view, LEVEL_5)? else { return Ok(Vec::new()) };
     let deadlines = DeadlineCalculator::new(view, zone)?;
-    let mut found = Vec::new();
+    let mut duties = Vec::new();
     let duty = |kind, number, day: Option<Date>| {
         let deadline = day.map(|day| (day, (day - deadlines.local_date(now)).get_days()));
         OfficerDuty { kind, number, count: 0, deadline, is_due: true, is_practice: false }
@@ -113,16 +113,16 @@ pub(crate) fn list_duties(
             None if deadlines.notice_declaration_deadline(row).is_some() => continue,
             None => (DutyKind::IncidentClosing, None),
         };
-        found.push(OfficerDuty { is_practice: row.opening.is_practice, ..duty(kind, row.number, day) });
+        duties.push(OfficerDuty { is_practice: row.opening.is_practice, ..duty(kind, row.number, day) });
     }
     for (row, day) in incidents.iter().filter_map(|row| Some((row, deadlines.notice_declaration_deadline(row)?))) {
-        found.push(OfficerDuty {
+        duties.push(OfficerDuty {
             is_practice: row.opening.is_practice,
             ..duty(DutyKind::IncidentDeclaration, row.number, Some(day))
         });
     }
     for row in all_rows::<CopyRequestRow>(view)?.iter().filter(|row| row.ended.is_none()) {
-        found.push(duty(DutyKind::PatientCopy, row.number, Some(deadlines.copy_deadline(row))));
+        duties.push(duty(DutyKind::PatientCopy, row.number, Some(deadlines.copy_deadline(row))));
     }
     let reviewed = matters::<ReviewRow>(view, None, 1)?.first().map(|row| row.signed.at);
     let practised = incidents
@@ -134,7 +134,7 @@ pub(crate) fn list_duties(
         [(DutyKind::AccessReview, reviewed, REVIEW_DAYS), (DutyKind::Practice, practised, PRACTICE_DAYS)]
     {
         let day = deadlines.local_date(last.unwrap_or(since)).saturating_add(days.days());
-        found.push(OfficerDuty { is_due: day <= deadlines.local_date(now), ..duty(kind, 0, Some(day)) });
+        duties.push(OfficerDuty { is_due: day <= deadlines.local_date(now), ..duty(kind, 0, Some(day)) });
     }
     let unsettled = data_locations(view)?.iter().map(|place| u32::from(!place.is_compliant())).sum();
     for (kind, count) in [
@@ -142,10 +142,10 @@ pub(crate) fn list_duties(
         (DutyKind::Residency, unsettled),
         (DutyKind::Statement, dpo::inventory_statement(view)?.map_or(STATEMENT_FIELDS, |row| row.missing)),
     ] {
-        found.extend((count > 0).then(|| OfficerDuty { count, ..duty(kind, 0, None) }));
+        duties.extend((count > 0).then(|| OfficerDuty { count, ..duty(kind, 0, None) }));
     }
-    found.sort_by_key(|duty| (!duty.is_due, duty.deadline.map_or(i32::MAX, |(_, left)| left), duty.kind));
-    Ok(found)
+    duties.sort_by_key(|duty| (!duty.is_due, duty.deadline.map_or(i32::MAX, |(_, left)| left), duty.kind));
+    Ok(duties)
 }
 
 /// The statement has three fields about the clinic, and three for each of the eight data classes.

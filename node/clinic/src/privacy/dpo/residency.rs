@@ -33,14 +33,14 @@ impl DataLocation {
 }
 
 pub(crate) fn data_locations(view: &dyn View) -> Result<Vec<DataLocation>, ViewFault> {
-    let mut found = Vec::new();
+    let mut locations = Vec::new();
     for (node, row) in rows::every_node(view)? {
         if !layout::is_removed(view, node)? {
-            found.push((KeyHolder::Node(node), row.description.name, row.description.country));
+            locations.push((KeyHolder::Node(node), row.description.name, row.description.country));
         }
     }
     let copies = rows::archive_copies(view)?.into_iter();
-    found.extend(copies.map(|(id, row)| (KeyHolder::Copy(id), row.content.location, String::new())));
+    locations.extend(copies.map(|(id, row)| (KeyHolder::Copy(id), row.content.location, String::new())));
     let place = |(holder, name, configured): (KeyHolder, String, String)| {
         let confirmed = dpo::confirmed_holder_country(view, holder)?;
         let confirmed_at = confirmed.as_ref().map(|row| row.signed.at);
@@ -48,7 +48,7 @@ pub(crate) fn data_locations(view: &dyn View) -> Result<Vec<DataLocation>, ViewF
         let is_bucket = matches!(holder, KeyHolder::Copy(_)) && is_bucket_url(&name);
         Ok(DataLocation { holder, name, is_bucket, basis: dpo::transfer_basis(view, &country)?, country, confirmed_at })
     };
-    found.into_iter().map(place).collect()
+    locations.into_iter().map(place).collect()
 }
 
 pub(crate) fn is_country(code: &str) -> bool {

@@ -65,7 +65,7 @@ fn describe_actors(
     services: &PrivacyOfficerServices,
     grantees: Vec<(Grantee, bool)>,
 ) -> ApiResult<Vec<v1::KnownActor>> {
-    let mut all = Vec::new();
+    let mut known = Vec::new();
     for (grantee, has_access) in grantees {
         let ActorDescription { id, login, name, roles, units } =
             Privacy::new(services.requests()).describe_actor(&grantee, role_name)?;
@@ -79,7 +79,7 @@ fn describe_actors(
         let invited = has_access && matches!(grantee, Grantee::Person { is_invited: Some(true), .. });
         let id = id_to_wire(id.as_bytes());
         let roles = roles.into_iter().map(str::to_owned).collect();
-        all.push(v1::KnownActor {
+        known.push(v1::KnownActor {
             id,
             program,
             login,
@@ -93,8 +93,8 @@ fn describe_actors(
             country,
         });
     }
-    all.sort_by_cached_key(|one| (one.program, fold_case_and_accents(&one.name)));
-    Ok(all)
+    known.sort_by_cached_key(|one| (one.program, fold_case_and_accents(&one.name)));
+    Ok(known)
 }
 
 pub(super) fn actors_json(actors: &[v1::KnownActor]) -> Value {

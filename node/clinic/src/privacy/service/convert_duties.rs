@@ -76,16 +76,16 @@ pub(super) fn page_of_rows<T: Matter>(
         token.try_into().map(u32::from_be_bytes).or(invalid("page.token", Phrase("service-not-valid-token-of-list")))
     };
     let mut before = parse_optional(&token, number)?;
-    let mut found = Vec::new();
-    while found.len() < size {
+    let mut items = Vec::new();
+    while items.len() < size {
         let page = rules::matters::<T>(view, before, rows::PAGE_ROWS_MAX)?;
         let Some(last) = page.last() else { break };
         before = Some(last.number());
-        found.extend(page.into_iter().filter(&filter));
+        items.extend(page.into_iter().filter(&filter));
     }
-    found.truncate(size);
-    let next = convert::next_page_token_of(&found, size, |row| row.number().to_be_bytes().to_vec().into());
-    Ok((found, next))
+    items.truncate(size);
+    let next = convert::next_page_token_of(&items, size, |row| row.number().to_be_bytes().to_vec().into());
+    Ok((items, next))
 }
 
 pub(super) async fn get_overview(

@@ -107,25 +107,25 @@ pub(super) async fn get_inventory(
         &actors,
         services.run_exclusive_scan(|services| Ok(ItemCounts::count_all(services.requests().view())?)).await?,
     )?;
-    let given = |text: &str| json!(Some(text).filter(|text| !text.trim().is_empty()));
+    let or_null = |text: &str| json!(Some(text).filter(|text| !text.trim().is_empty()));
     let class = |(facts, stated): (&v1::ClassFacts, &v1::ClassStatement)| {
         json!({
             "class": json_enum_name(facts.class().as_str_name(), "DATA_CLASS_"), "count": facts.count, "retention": facts.retention,
-            "roles": facts.roles, "programs": facts.programs, "purpose": given(&stated.purpose),
-            "legal_basis": given(&stated.legal_basis), "owner": given(&stated.owner), "term_roles": facts.term_roles,
+            "roles": facts.roles, "programs": facts.programs, "purpose": or_null(&stated.purpose),
+            "legal_basis": or_null(&stated.legal_basis), "owner": or_null(&stated.owner), "term_roles": facts.term_roles,
         })
     };
     let place = |one: &v1::Residence| {
         json!({
-            "kind": json_enum_name(one.kind().as_str_name(), "PLACE_KIND_"), "name": one.name, "country": given(&one.country),
-            "confirmed_at": json_time(one.confirmed_ms), "basis": given(&one.basis),
+            "kind": json_enum_name(one.kind().as_str_name(), "PLACE_KIND_"), "name": one.name, "country": or_null(&one.country),
+            "confirmed_at": json_time(one.confirmed_ms), "basis": or_null(&one.basis),
         })
     };
     let computers = unit_computers(services.requests().view())?;
     let computer = |one: &v1::ComputerLock| json!({ "name": one.name, "lock": json_enum_name(one.state().as_str_name(), "LOCK_STATE_") });
     let report = json!({
-        "controller": given(&statement.controller), "officer": given(&statement.officer),
-        "processors": given(&statement.processors), "missing": missing, "partial": partial,
+        "controller": or_null(&statement.controller), "officer": or_null(&statement.officer),
+        "processors": or_null(&statement.processors), "missing": missing, "partial": partial,
         "limit": say!(plantao_messages::Lang::PtBr, "privacy-unused-certificates"),
         "classes": classes.iter().zip(&statement.classes).map(class).collect::<Value>(),
         "actors": actors_json(&actors), "places": places.iter().map(place).collect::<Value>(),

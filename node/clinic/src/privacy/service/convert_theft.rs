@@ -45,18 +45,18 @@ pub(super) fn theft_report(services: &PrivacyOfficerServices, incident: &v1::Inc
             && row.joined_at.millis() < scope.to_ms
             && mentions_node(&scope.lost_place, &row.description.name)
     });
-    let mut kept = gateway_uses(view)?;
+    let mut uses = gateway_uses(view)?;
     let gateway_uses_since_ms = since_ms - LOOK_BACK_MS;
-    let has_dropped = kept.len() >= GATEWAY_USES_MAX && kept[0].first_at.millis() + DAY_MS >= gateway_uses_since_ms;
+    let has_dropped = uses.len() >= GATEWAY_USES_MAX && uses[0].first_at.millis() + DAY_MS >= gateway_uses_since_ms;
     let unnoted_ms = i64::try_from(USE_NOTED_EVERY.as_millis()).unwrap_or(DAY_MS);
-    kept.retain(|one| one.last_at.millis() + unnoted_ms >= gateway_uses_since_ms);
-    kept.sort_by_key(|one| one.first_at);
+    uses.retain(|one| one.last_at.millis() + unnoted_ms >= gateway_uses_since_ms);
+    uses.sort_by_key(|one| one.first_at);
     Ok(Some(v1::Theft {
         since_ms,
         node_ids: lost.map(|(node, _)| node.0).collect(),
         visits_since_ms: gateway_uses_since_ms,
-        visits_incomplete: has_dropped || kept.len() > GATEWAY_USES_SHOWN_MAX,
-        visits: kept
+        visits_incomplete: has_dropped || uses.len() > GATEWAY_USES_SHOWN_MAX,
+        visits: uses
             .into_iter()
             .take(GATEWAY_USES_SHOWN_MAX)
             .map(|one| gateway_use_to_wire(services, one))
