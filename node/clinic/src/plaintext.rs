@@ -9,7 +9,7 @@ use crate::pipeline::booking_details::{corrected_texts, texts_in_document};
 use crate::pipeline::content::{DemographicsContent, DirectoryContent, ImageContent, ImageDigests};
 use crate::pipeline::frames::{CONTENT_VERSION, DIGESTS_VERSION, ENCAIXE_VERSION, FrameBinding, REASON_VERSION};
 use crate::pipeline::profiles;
-use crate::pipeline::profiles::{PROFILE, Profile};
+use crate::pipeline::profiles::{PROFILE_PART, Profile};
 use crate::pipeline::provisional::entry::{OutboxEntry, step_binding};
 use crate::pipeline::{content, keys};
 use bytes::Bytes;
@@ -69,7 +69,7 @@ impl<'a> RowDecryptor<'a> {
     /// Decrypts a profile from its frame. This also works for a person whom a program has named.
     pub fn decrypt_profile_frame(&self, person: ActorId, frame: &Sealed) -> Result<Profile, Error> {
         let key = profiles::people_key(self.keyring).map_err(|_| Error::Damaged)?;
-        let context = profiles::person_binding(&person, PROFILE).frame_context(self.keyring.cluster());
+        let context = profiles::person_binding(&person, PROFILE_PART).frame_context(self.keyring.cluster());
         decode_content(&self.keyring.decrypt(&key, &context, frame).map_err(|_| Error::Damaged)?)
     }
 

@@ -2,7 +2,7 @@
 
 use super::Agenda;
 use crate::outbox::OutboxRequests;
-use crate::outbox::gaps::Gap;
+use crate::outbox::gaps::ResponseGap;
 use crate::patients::PatientRegistry;
 use crate::pipeline::Error;
 use crate::pipeline::error::default_if_erased;
@@ -28,7 +28,7 @@ pub struct AgendaDays {
     pub patients: BTreeMap<PatientId, PatientContact>,
     pub blocks: Vec<(Resource, Block, String)>,
     pub has_more: bool,
-    pub gaps: Vec<Gap>,
+    pub gaps: Vec<ResponseGap>,
 }
 
 /// The open pages of the web app that must reload.

@@ -2,7 +2,7 @@
 
 use super::Audit;
 use crate::outbox::OutboxRequests;
-use crate::outbox::gaps::Gap;
+use crate::outbox::gaps::ResponseGap;
 use crate::pipeline::Error;
 use crate::pipeline::content::former_names::former_name_at;
 use crate::pipeline::profiles::{Profiles, certificates_by_actor, short_name};
@@ -59,11 +59,11 @@ impl Audit<'_> {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub(crate) fn gaps_in_access_list(&self, actor: &Actor, patient: PatientId) -> Result<Vec<Gap>, Error> {
+    pub(crate) fn gaps_in_access_list(&self, actor: &Actor, patient: PatientId) -> Result<Vec<ResponseGap>, Error> {
         let actor = self.actor_permitted_to(actor, Module::Audit, Action::Read)?;
         let mut gaps = OutboxRequests::new(self).gaps_of_cluster(None)?;
         if let Some(unit) = self.unit_filter(&actor, &rows::merged_registrations(self.view(), patient)?)? {
-            gaps.push(Gap::OwnUnit { unit, name: self.unit_name(unit)? });
+            gaps.push(ResponseGap::OwnUnit { unit, name: self.unit_name(unit)? });
         }
         Ok(gaps)
     }

@@ -6,7 +6,7 @@ use crate::pipeline::caller::{Caller, CallerCredential, SecretToken};
 use crate::pipeline::error::Error;
 use crate::pipeline::node_actor;
 use crate::pipeline::node_envelope;
-use crate::pipeline::profiles::{PROFILE, Profile, Profiles};
+use crate::pipeline::profiles::{PROFILE_PART, Profile, Profiles};
 use crate::pipeline::provisional::majority::Majority;
 use crate::pipeline::read::Consistency;
 use crate::pipeline::{Draft, ReadContext, RequestHeader, role_of};
@@ -53,7 +53,7 @@ impl Calls<'_> {
                 && (requests.skips_leader() || self.consensus().status().leader.is_some())
             {
                 let profile = Profile { login: id.clone(), name: name.clone(), former_names: None };
-                let encrypted = Profiles::new(self).encrypt_with_people_key(actor.id, PROFILE, &profile)?;
+                let encrypted = Profiles::new(self).encrypt_with_people_key(actor.id, PROFILE_PART, &profile)?;
                 Box::pin(self.record_asserted_name(caller, NoteName(actor.id, encrypted))).await?;
             }
             Ok(actor)

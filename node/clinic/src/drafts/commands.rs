@@ -5,7 +5,7 @@ use crate::pipeline::Error;
 use crate::pipeline::content::former_names::rename_keeping_history;
 use crate::pipeline::frames::image_binding;
 use crate::pipeline::frames::{REASON_VERSION, patient_binding};
-use crate::pipeline::profiles::{PROFILE, Profile, Profiles};
+use crate::pipeline::profiles::{PROFILE_PART, Profile, Profiles};
 use plantao_net::normalize::fold_case_and_accents;
 use plantao_node_rules::clinic::directory::{DirectoryEntryId, Rename};
 use plantao_node_rules::clinic::images::WithdrawFile;
@@ -37,7 +37,7 @@ impl Drafts<'_> {
         }
         Ok(Command::InvitePerson(InvitePerson {
             id,
-            profile: Profiles::new(self).encrypt_with_people_key(id, PROFILE, &profile)?,
+            profile: Profiles::new(self).encrypt_with_people_key(id, PROFILE_PART, &profile)?,
             ..invite
         }))
     }
@@ -55,7 +55,7 @@ impl Drafts<'_> {
         if let Some((profile, name)) = profile.zip(name).filter(|(profile, name)| profile.name != *name) {
             amend.profile = Some(Profiles::new(self).encrypt_with_people_key(
                 amend.id,
-                PROFILE,
+                PROFILE_PART,
                 &self.renamed_profile(profile, name),
             )?);
         }

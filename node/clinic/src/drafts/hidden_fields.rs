@@ -15,7 +15,7 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 
 /// FHIR libraries generate this member from all the others.
-const NARRATIVE: &str = "text";
+const NARRATIVE_MEMBER: &str = "text";
 
 handle! {
     /// Hides fields from a caller, and preserves them in that caller's writes.
@@ -242,7 +242,9 @@ fn parse_appointment(document: &[u8]) -> Option<Members> {
 fn split_clinical(document: &[u8]) -> (Members, Members) {
     let members = parse_appointment(document).unwrap_or_default();
     let has_chart = members.keys().any(|name| is_chart_field_of_booking(name));
-    members.into_iter().partition(|(name, _)| is_chart_field_of_booking(name) || (has_chart && name == NARRATIVE))
+    members
+        .into_iter()
+        .partition(|(name, _)| is_chart_field_of_booking(name) || (has_chart && name == NARRATIVE_MEMBER))
 }
 
 /// Adds the hidden members to `sent`. Returns `None` if `sent` would replace one, or is not an `Appointment` and so could not

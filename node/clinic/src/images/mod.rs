@@ -75,7 +75,7 @@ pub struct ImagesDependencies {
     pub thumbnailer: Thumbnailer,
 }
 
-pub(crate) struct Inner {
+pub(crate) struct ImagesState {
     pub(crate) parts: ImagesDependencies,
     sessions: Mutex<BTreeMap<UploadId, Arc<UploadSession>>>,
     upload_permits: Arc<Semaphore>,
@@ -86,21 +86,21 @@ pub(crate) struct Inner {
 /// The entry point for uploading and reading images on this node. Cheap to clone.
 #[derive(Clone)]
 pub struct Images {
-    pub(crate) shared: Arc<Inner>,
+    pub(crate) shared: Arc<ImagesState>,
     requests: Requests,
 }
 
 impl Images {
     pub fn new(parts: ImagesDependencies) -> Self {
         let requests = parts.requests.clone();
-        let inner = Inner {
+        let state = ImagesState {
             parts,
             sessions: Mutex::default(),
             upload_permits: Arc::new(Semaphore::new(INTAKES_MAX)),
             readers: Arc::new(Semaphore::new(READERS_MAX)),
             waiting: provisional::OutboxUploadsInProgress::default(),
         };
-        Self { shared: Arc::new(inner), requests }
+        Self { shared: Arc::new(state), requests }
     }
 
     /// Returns a handle for one call. If `requests` reads from a forecast, the handle also sees the files in the outbox.

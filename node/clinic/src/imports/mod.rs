@@ -21,7 +21,7 @@ pub use write::{ImportDraft, ImportedBooking};
 
 use super::pipeline::Error;
 use crate::pipeline::handle;
-use crate::pipeline::profiles::{Authors, Profiles};
+use crate::pipeline::profiles::{AuthorNames, Profiles};
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::rows::{ImportRow, RegularSource};
@@ -42,7 +42,7 @@ pub enum ItemKind {
 /// One page of imports.
 pub struct ImportsPage {
     pub imports: Vec<(ImportId, ImportRow)>,
-    pub authors: Authors,
+    pub authors: AuthorNames,
     /// Where the next page begins, if there may be one.
     pub next: Option<(ClusterTime, ImportId)>,
     /// The known sources; filled only on the first page.

@@ -36,7 +36,7 @@ use tokio::time::{Instant, sleep, timeout};
 use tracing::{info, warn};
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
-const RETRY: Duration = Duration::from_millis(500);
+const RETRY_PAUSE: Duration = Duration::from_millis(500);
 /// A persistent fault is logged at this interval.
 const WARN_INTERVAL: Duration = Duration::from_secs(60);
 /// While the rows change, the forecast is rebuilt after this time, or after ten times the duration of the last rebuild.
@@ -67,7 +67,7 @@ pub async fn deliver_requests(requests: Requests, identity: Identity) {
                     warn!(%error, code = error.code(), "provisional work is not delivered yet");
                     warned = Some(Instant::now());
                 }
-                sleep(RETRY).await;
+                sleep(RETRY_PAUSE).await;
             }
         }
     }

@@ -22,7 +22,7 @@ pub struct PendingItemChartGaps {
 
 /// One reason why a response may be incomplete. `common.proto` explains each variant.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Gap {
+pub enum ResponseGap {
     SilentUnit {
         unit: UnitId,
         name: String,
@@ -105,18 +105,18 @@ impl OutboxRequests<'_> {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn gaps_of_cluster(&self, of_unit: Option<UnitId>) -> Result<Vec<Gap>, Error> {
+    pub fn gaps_of_cluster(&self, of_unit: Option<UnitId>) -> Result<Vec<ResponseGap>, Error> {
         let now = self.consensus().cluster_time().millis();
         let ago = |ms: i64| ClusterTime::saturating_from_millis(now.saturating_sub(ms));
         if self.is_isolated_from_peers() {
-            return Ok(vec![Gap::CutOff { since: ago(Majority::new(self).data_age_ms()) }]);
+            return Ok(vec![ResponseGap::CutOff { since: ago(Majority::new(self).data_age_ms()) }]);
         }
         let silent = self.all_silent_units()?;
         let mut gaps = Vec::new();
         let is_asked = |unit: &UnitId| of_unit.is_none_or(|asked| asked == *unit);
         for (unit, lasting) in silent.iter().filter(|(unit, _)| is_asked(unit)) {
             let since = ago(i64::try_from(lasting.as_millis()).unwrap_or(i64::MAX));
-            gaps.push(Gap::SilentUnit { unit: *unit, name: self.unit_name(*unit)?, since });
+            gaps.push(ResponseGap::SilentUnit { unit: *unit, name: self.unit_name(*unit)?, since });
         }
         let mut nodes = self.consensus().reachability().nodes_with_undelivered_work();
         // This node's own outbox is not a gap if the read uses the forecast, which includes the outbox.
@@ -125,7 +125,7 @@ impl OutboxRequests<'_> {
             nodes.into_iter().filter_map(|node| rows::effective_served_unit(self.view(), NodeId(node)).transpose());
         for unit in units.collect::<Result<BTreeSet<_>, _>>()? {
             if is_asked(&unit) && !silent.contains_key(&unit) {
-                gaps.push(Gap::Undelivered { unit, name: self.unit_name(unit)? });
+                gaps.push(ResponseGap::Undelivered { unit, name: self.unit_name(unit)? });
             }
         }
         Ok(gaps)

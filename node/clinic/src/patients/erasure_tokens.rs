@@ -18,7 +18,7 @@ use plantao_node_store::crypto::{DataKey, KeyError, Keyring, Kind};
 
 /// Other clusters' keys are encrypted like people's data. They are bound to an id that no person has, and to a part number that
 /// no person's data uses.
-const NOBODY: ActorId = ActorId::from_bytes([0; 16]);
+const NO_PERSON: ActorId = ActorId::from_bytes([0; 16]);
 const FOREIGN_KEY: u32 = 0x36;
 
 impl PatientRegistry<'_> {
@@ -64,7 +64,7 @@ impl PatientRegistry<'_> {
     /// Returns the name and the encrypted form of another cluster's erasure key.
     pub(crate) fn encrypt_erasure_key(&self, key: Tag) -> Result<(Tag, Sealed), Error> {
         let name = self.with_keys(|| self.keyring().account_digest("foreign erasure key", &key.0))?;
-        Ok((name, Profiles::new(self).encrypt_with_people_key(NOBODY, FOREIGN_KEY, &key)?))
+        Ok((name, Profiles::new(self).encrypt_with_people_key(NO_PERSON, FOREIGN_KEY, &key)?))
     }
 }
 
@@ -105,7 +105,7 @@ pub(crate) fn erasure_keys(keyring: &Keyring, view: &dyn View) -> Result<Vec<Tag
     let mut keys = vec![own_erasure_key(keyring).map_err(|_| Error::Sealed)?];
     for sealed in foreign_erasure_keys(view)? {
         let key = people_key(keyring);
-        let context = person_binding(&NOBODY, FOREIGN_KEY).frame_context(keyring.cluster());
+        let context = person_binding(&NO_PERSON, FOREIGN_KEY).frame_context(keyring.cluster());
         let opened = key.ok().and_then(|key| keyring.decrypt(&key, &context, &sealed).ok());
         keys.push(opened.and_then(|plain| content::decode(&plain)).ok_or(Error::Damaged)?);
     }

@@ -10,7 +10,7 @@ use crate::images::convert::{image_to_wire, parse_new_upload};
 use crate::outbox::{OutboxRequests, RequestState};
 use crate::patients;
 use crate::pending::list::{PendingContent, PendingItem, PendingQuery, SlotHolder};
-use crate::pending::resolve::Resolution;
+use crate::pending::resolve::PendingResolution;
 use crate::pipeline::board::subtract_duration;
 use crate::pipeline::provisional::entry::{OutboxEntry, OutboxWork};
 use crate::pipeline::provisional::requested_booking::RequestedBooking;
@@ -144,12 +144,12 @@ pub(crate) fn parse_query(request: &v1::ListPendingRequest) -> ApiResult<Pending
     })
 }
 
-pub(crate) fn parse_resolution(request: &v1::ResolvePendingRequest) -> ApiResult<Resolution> {
+pub(crate) fn parse_resolution(request: &v1::ResolvePendingRequest) -> ApiResult<PendingResolution> {
     if request.discard && (request.slot.is_some() || !request.encaixe_reason.is_empty()) {
         return invalid("discard", Phrase("service-contradicts-slot-and-encaixe-reason"));
     }
     let id = request_id("pending_id", &request.pending_id)?;
-    Ok(Resolution {
+    Ok(PendingResolution {
         resolve: Resolve { id, seen_count: request.seen_count, discard: request.discard },
         slot: request.slot.as_ref().map(|slot| agenda::convert::parse_slot(Some(slot))).transpose()?,
         encaixe_reason: agenda::convert::parse_encaixe_reason(&request.encaixe_reason)?,

@@ -23,7 +23,7 @@ use plantao_node_rules::{Actor, Command, ConsentId, Outcome, RecordId, Rejection
 use plantao_text::Phrase;
 
 /// A person's decision about a pending item.
-pub(crate) struct Resolution {
+pub(crate) struct PendingResolution {
     pub resolve: Resolve,
     /// For a booking, a slot that replaces the one that the unit wanted.
     pub slot: Option<Slot>,
@@ -38,7 +38,7 @@ impl PendingItems<'_> {
         caller: &Caller,
         header: RequestHeader,
         request_bytes: &[u8],
-        resolution: Resolution,
+        resolution: PendingResolution,
     ) -> Result<WriteResult, Error> {
         let _permit = self.acquire_permit()?;
         OutboxRequests::new(self).require_majority(caller)?;
@@ -79,7 +79,7 @@ impl PendingItems<'_> {
         actor: Actor,
         header: RequestHeader,
         item: &PendingRow,
-        resolution: Resolution,
+        resolution: PendingResolution,
     ) -> Result<(), Error> {
         let steps = rows::pending_requests(self.view(), item.id)?;
         let steps: Vec<OutboxEntry> =
@@ -128,7 +128,7 @@ impl PendingItems<'_> {
         item: &PendingRow,
         steps: &[OutboxEntry],
         decider: Actor,
-        resolution: Resolution,
+        resolution: PendingResolution,
     ) -> Result<Vec<Draft>, Error> {
         let refused = |rejection| Error::Rejected(rejection, self.consensus().applied_progress().index);
         if item.topic != PendingItemTopic::Booking && (resolution.slot.is_some() || resolution.encaixe_reason.is_some())

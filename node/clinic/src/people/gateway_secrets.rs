@@ -7,7 +7,7 @@ use minicbor::{Decode, Encode};
 use plantao_node_rules::{ActorId, Sealed};
 
 /// The secrets are bound to an id that no person has, and to a part number that no person's data uses.
-const NOBODY: ActorId = ActorId::from_bytes([0; 16]);
+const NO_PERSON: ActorId = ActorId::from_bytes([0; 16]);
 const GATEWAY_PART: u32 = 0xd8;
 
 /// The gateway's secrets. The type has no `Debug`, so that they cannot reach a service log.
@@ -50,10 +50,10 @@ pub struct AcmeAccount {
 
 impl People<'_> {
     pub fn encrypt_gateway_secrets(&self, secrets: &GatewaySecrets) -> Result<Sealed, Error> {
-        Profiles::new(self).encrypt_with_people_key(NOBODY, GATEWAY_PART, secrets)
+        Profiles::new(self).encrypt_with_people_key(NO_PERSON, GATEWAY_PART, secrets)
     }
 
     pub fn decrypt_gateway_secrets(&self, sealed: &Sealed) -> Result<GatewaySecrets, Error> {
-        Profiles::new(self).decrypt_with_people_key(NOBODY, GATEWAY_PART, sealed)
+        Profiles::new(self).decrypt_with_people_key(NO_PERSON, GATEWAY_PART, sealed)
     }
 }

@@ -19,7 +19,7 @@ use plantao_node_rules::rows::{EmergencyAccessRow, PersonRow};
 use plantao_node_rules::{Actor, ActorId, ClusterTime, rows};
 use plantao_node_store::crypto::Kind;
 
-pub(super) const SECRETS: u32 = 2;
+pub(super) const SECRETS_PART: u32 = 2;
 
 pub struct EmergencyAccess {
     pub row: EmergencyAccessRow,

@@ -3,7 +3,7 @@
 use super::People;
 use crate::calls::Calls;
 use crate::outbox::{OutboxRequests, PreparedWrite};
-use crate::people::SECRETS;
+use crate::people::SECRETS_PART;
 use crate::pipeline::caller::SecretToken;
 use crate::pipeline::profiles::Profiles;
 use crate::pipeline::provisional::majority::Majority;
@@ -104,7 +104,7 @@ impl People<'_> {
             .filter(|_| !is_without)
             .map(|code| self.recovery_code_digest(code))
             .collect::<Result<_, _>>()?;
-        let secrets = Profiles::new(self).encrypt_with_people_key(row.id, SECRETS, &secrets)?;
+        let secrets = Profiles::new(self).encrypt_with_people_key(row.id, SECRETS_PART, &secrets)?;
         let (enrol, is_outside) = (AuthStep::Enrol { invitation: token.digest, secrets, recovery_codes, step }, false);
         self.propose_auth_step(call, row.id, enrol, is_outside).await
     }
@@ -209,7 +209,7 @@ impl People<'_> {
         let secrets: LoginSecrets = if sealed.0.is_empty() {
             LoginSecrets::default()
         } else {
-            Profiles::new(self).decrypt_with_people_key(id, SECRETS, &sealed)?
+            Profiles::new(self).decrypt_with_people_key(id, SECRETS_PART, &sealed)?
         };
         let password = password.clone();
         let (fits, secrets) = self.run_password_hash(move || (secrets.matches_password(&password), secrets)).await?;
@@ -234,13 +234,13 @@ impl People<'_> {
         let (row, _) = Calls::new(self).find_session(&token)?;
         self.check_new_password(&row, &new_password)?;
         let secrets: LoginSecrets =
-            Profiles::new(self).decrypt_with_people_key(row.id, SECRETS, &row.access.secrets)?;
+            Profiles::new(self).decrypt_with_people_key(row.id, SECRETS_PART, &row.access.secrets)?;
         let salt = random(self.entropy());
         let change = move || secrets.matches_password(&password).then(|| secrets.with_password(&new_password, salt));
         let step = match self.run_password_hash(change).await? {
             Some(secrets) => AuthStep::ChangePassword {
                 checked: Tag(digest::of_bytes(&row.access.secrets.0)),
-                secrets: Profiles::new(self).encrypt_with_people_key(row.id, SECRETS, &secrets)?,
+                secrets: Profiles::new(self).encrypt_with_people_key(row.id, SECRETS_PART, &secrets)?,
                 session: token.digest,
             },
             None => AuthStep::Fail,

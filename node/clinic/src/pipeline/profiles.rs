@@ -14,10 +14,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use zeroize::Zeroizing;
 
 /// A person has two encrypted parts. Each part's number serves as the version in its encryption binding.
-pub(crate) const PROFILE: u32 = 1;
+pub(crate) const PROFILE_PART: u32 = 1;
 
 /// Logins and names of certificates, by actor id. An author for whom the cluster has neither is missing.
-pub type Authors = BTreeMap<ActorId, String>;
+pub type AuthorNames = BTreeMap<ActorId, String>;
 
 handle! {
     /// Reads and encrypts the profiles of actors.
@@ -26,7 +26,7 @@ handle! {
 
 impl Profiles<'_> {
     pub fn decrypt_profile(&self, row: &PersonRow) -> Result<Profile, Error> {
-        self.decrypt_with_people_key(row.id, PROFILE, &row.profile)
+        self.decrypt_with_people_key(row.id, PROFILE_PART, &row.profile)
     }
 
     /// Returns a person's name, or an empty string if the actor is not a known person.
@@ -38,7 +38,7 @@ impl Profiles<'_> {
     pub(crate) fn profile_of(&self, id: ActorId) -> Result<Option<Profile>, Error> {
         let sealed =
             rows::person(self.view(), id)?.map(|row| row.profile).or(rows::program_asserted_name(self.view(), id)?);
-        sealed.map(|sealed| self.decrypt_with_people_key(id, PROFILE, &sealed)).transpose()
+        sealed.map(|sealed| self.decrypt_with_people_key(id, PROFILE_PART, &sealed)).transpose()
     }
 
     pub(crate) fn derive_person_id(&self, purpose: &str, text: &str) -> Result<ActorId, Error> {
@@ -72,9 +72,9 @@ impl Profiles<'_> {
     ///
     /// # Errors
     /// The rows cannot be read, or the node has no root key.
-    pub fn author_logins(&self, ids: impl Iterator<Item = ActorId>) -> Result<Authors, Error> {
+    pub fn author_logins(&self, ids: impl Iterator<Item = ActorId>) -> Result<AuthorNames, Error> {
         let certificates = certificates_by_actor(&**self.state())?;
-        let mut authors = Authors::new();
+        let mut authors = AuthorNames::new();
         for id in ids.collect::<BTreeSet<_>>() {
             let name = match certificates.get(&id) {
                 Some(identity) => Some(short_name(identity)),
@@ -89,8 +89,8 @@ impl Profiles<'_> {
     ///
     /// # Errors
     /// As [`Self::author_logins`].
-    pub fn author_names(&self, ids: impl Iterator<Item = ActorId>) -> Result<Authors, Error> {
-        let (mut names, mut programs) = (Authors::new(), Vec::new());
+    pub fn author_names(&self, ids: impl Iterator<Item = ActorId>) -> Result<AuthorNames, Error> {
+        let (mut names, mut programs) = (AuthorNames::new(), Vec::new());
         for id in ids.collect::<BTreeSet<_>>() {
             match self.profile_of(id)? {
                 Some(profile) => drop(names.insert(id, profile.name)),

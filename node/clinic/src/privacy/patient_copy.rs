@@ -14,7 +14,7 @@ use crate::audit::Audit;
 use crate::audit::accesses::{AccessEventWithNames, AccessQuery, PAGE_MAX};
 use crate::images::Files;
 use crate::outbox::OutboxRequests;
-use crate::outbox::gaps::Gap;
+use crate::outbox::gaps::ResponseGap;
 use crate::patients::PatientRegistry;
 use crate::pipeline::read::collect_pages;
 use crate::pipeline::{DecryptedPatient, DemographicsContent, Error, ImageContent};
@@ -179,7 +179,7 @@ impl Privacy<'_> {
     pub async fn patient_copy_warnings(
         &self,
         number: u32,
-    ) -> Result<(Vec<Gap>, Option<crate::records::allergies::AllergyDenial>), Error> {
+    ) -> Result<(Vec<ResponseGap>, Option<crate::records::allergies::AllergyDenial>), Error> {
         let Some(patient) = matter::<CopyRequestRow>(self.view(), number)?.map(|row| row.request.patient) else {
             return Ok(Default::default());
         };

@@ -1,8 +1,8 @@
 //! Converts a program's `Select` requests, and the pages of results.
 
 use super::{
-    BookingQuery, ChartQuery, Page, PageOrCount, PatientQuery, ResourceType, SearchToken, SelectedContent,
-    SelectedObject, Selection, SelectionCursor,
+    BookingQuery, ChartQuery, PageOrCount, PatientQuery, ResourceType, SearchToken, SelectedContent, SelectedObject,
+    Selection, SelectionCursor, SelectionPage,
 };
 use crate::agenda;
 use crate::grpc::convert;
@@ -111,7 +111,7 @@ fn parse_cursor(token: &[u8]) -> ApiResult<SelectionCursor> {
     parts.map_or_else(|| invalid("page.token", Phrase("service-not-value-cluster-returned")), Ok)
 }
 
-pub(super) fn page_to_wire(requests: &Requests, page: Page) -> ApiResult<v1::SelectResponse> {
+pub(super) fn page_to_wire(requests: &Requests, page: SelectionPage) -> ApiResult<v1::SelectResponse> {
     Ok(v1::SelectResponse {
         time_ms: page.time.millis(),
         objects: page.objects.into_iter().map(|one| object_to_wire(requests, one)).collect::<ApiResult<_>>()?,

@@ -16,13 +16,13 @@ mod service;
 mod walk;
 
 pub use selection::{
-    BookingQuery, ChartQuery, Page, PageOrCount, PatientQuery, ResourceType, SearchToken, SelectedContent,
-    SelectedObject, Selection, SelectionCursor,
+    BookingQuery, ChartQuery, PageOrCount, PatientQuery, ResourceType, SearchToken, SelectedContent, SelectedObject,
+    Selection, SelectionCursor, SelectionPage,
 };
 
 use crate::calls::Calls;
 use crate::pipeline::caller::SecretToken;
-use crate::pipeline::profiles::{PROFILE, Profile, Profiles};
+use crate::pipeline::profiles::{PROFILE_PART, Profile, Profiles};
 use crate::pipeline::{Caller, Error, handle};
 use plantao_net::normalize::fold_case_and_accents;
 use plantao_node_rules::clinic::audit::{Module, Object};
@@ -49,7 +49,7 @@ impl Programs<'_> {
         let id = Profiles::new(self).derive_person_id("program", &fold_case_and_accents(name))?;
         // The suffix keeps a program's notes from looking like a colleague's.
         let profile = Profile { login: name.to_owned(), name: format!("{name} (programa)"), former_names: None };
-        Ok((id, Profiles::new(self).encrypt_with_people_key(id, PROFILE, &profile)?))
+        Ok((id, Profiles::new(self).encrypt_with_people_key(id, PROFILE_PART, &profile)?))
     }
 
     pub(crate) async fn list_programs(&self, actor: &Actor) -> Result<Vec<ProgramDetails>, Error> {

@@ -2,7 +2,8 @@
 
 use super::document::type_of_record;
 use super::selection::{
-    ChartQuery, Page, PageOrCount, PatientQuery, ResourceType, SelectedContent, SelectedObject, Selection, id_of,
+    ChartQuery, PageOrCount, PatientQuery, ResourceType, SelectedContent, SelectedObject, Selection, SelectionPage,
+    id_of,
 };
 use super::walk::SelectionScan;
 use super::{Programs, candidates, changes};
@@ -11,7 +12,7 @@ use crate::calls::reach::{ObjectAccessFacts, reaches_patient};
 use crate::drafts::hidden_fields::HiddenFields;
 use crate::drafts::search_tokens::SearchTokens;
 use crate::outbox::OutboxRequests;
-use crate::outbox::gaps::Gap;
+use crate::outbox::gaps::ResponseGap;
 use crate::patients::PatientRegistry;
 use crate::pipeline::{Error, ImageContent};
 use crate::records::Records;
@@ -30,13 +31,14 @@ impl Programs<'_> {
         actor: Actor,
         selection: Selection,
         extent: PageOrCount,
-    ) -> BoxFuture<'_, Result<Page, Error>> {
+    ) -> BoxFuture<'_, Result<SelectionPage, Error>> {
         Box::pin(async move {
             let _permit = self.acquire_permit()?;
             let mut page = match selection {
-                Selection::One(kind, id) => {
-                    Page { objects: vec![self.select_one(&actor, kind, id).await?], ..Page::default() }
-                }
+                Selection::One(kind, id) => SelectionPage {
+                    objects: vec![self.select_one(&actor, kind, id).await?],
+                    ..SelectionPage::default()
+                },
                 _ => self.select_many(actor, selection, extent).await?,
             };
             let reads = page.objects.iter().filter_map(|one| one.read);
@@ -66,8 +68,16 @@ impl Programs<'_> {
         if found.kind == kind { Ok(found) } else { Err(Error::NotFound(what)) }
     }
 
-    async fn select_many(&self, actor: Actor, selection: Selection, extent: PageOrCount) -> Result<Page, Error> {
-        let mut page = Page { time: rows::audit_head(self.view())?.last_time.unwrap_or_default(), ..Page::default() };
+    async fn select_many(
+        &self,
+        actor: Actor,
+        selection: Selection,
+        extent: PageOrCount,
+    ) -> Result<SelectionPage, Error> {
+        let mut page = SelectionPage {
+            time: rows::audit_head(self.view())?.last_time.unwrap_or_default(),
+            ..SelectionPage::default()
+        };
         let mut indexed = None;
         match &selection {
             Selection::PatientQuery(asked) if *asked != PatientQuery::default() => {
@@ -99,7 +109,7 @@ impl Programs<'_> {
                 page.gaps = OutboxRequests::new(self).gaps_of_cluster(unit)?;
             }
             Selection::Changes { since: Some(since) } if changes::is_recovered_since(self.view(), *since)? => {
-                return Ok(Page { is_recovered_since: true, ..page });
+                return Ok(SelectionPage { is_recovered_since: true, ..page });
             }
             Selection::Changes { .. } => page.gaps = OutboxRequests::new(self).gaps_of_cluster(None)?,
             _ => {}
@@ -108,24 +118,27 @@ impl Programs<'_> {
         let mut page = blocking(move || walk.run(extent)).await.map_err(|_| Error::Damaged)??;
         for (patient, is_lacking) in page.charts.iter_mut().filter(|(_, is_lacking)| !**is_lacking) {
             let gaps = self.gaps_for_program(&actor, *patient).await?;
-            if gaps.contains(&Gap::Unindexed) {
-                page.gaps.push(Gap::Unindexed);
+            if gaps.contains(&ResponseGap::Unindexed) {
+                page.gaps.push(ResponseGap::Unindexed);
                 break;
             }
-            *is_lacking = gaps
-                .iter()
-                .any(|gap| !matches!(gap, Gap::SilentUnit { .. } | Gap::Undelivered { .. } | Gap::CutOff { .. }));
+            *is_lacking = gaps.iter().any(|gap| {
+                !matches!(
+                    gap,
+                    ResponseGap::SilentUnit { .. } | ResponseGap::Undelivered { .. } | ResponseGap::CutOff { .. }
+                )
+            });
         }
         Ok(page)
     }
 
     /// Returns a chart's gaps, without duplicates beyond the program's reach. A program could otherwise register a namesake to
     /// learn who is a patient elsewhere.
-    async fn gaps_for_program(&self, actor: &Actor, patient: PatientId) -> Result<Vec<Gap>, Error> {
+    async fn gaps_for_program(&self, actor: &Actor, patient: PatientId) -> Result<Vec<ResponseGap>, Error> {
         let mut gaps = Vec::new();
         for gap in Records::new(self).gaps_of_chart(patient).await? {
             let is_known = match &gap {
-                Gap::Duplicates(others) => others
+                ResponseGap::Duplicates(others) => others
                     .iter()
                     .map(|id| reaches_patient(self.view(), actor, *id))
                     .collect::<Result<Vec<_>, _>>()?

@@ -1,6 +1,6 @@
 //! The queries that a program can send, and their results. `programs.proto` explains the fields.
 
-use crate::outbox::gaps::Gap;
+use crate::outbox::gaps::ResponseGap;
 use crate::pipeline::{DecryptedPatient, DecryptedRecord, ImageContent};
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::agenda::{Block, BookingTexts};
@@ -129,12 +129,12 @@ pub enum PageOrCount {
 }
 
 #[derive(Default)]
-pub struct Page {
+pub struct SelectionPage {
     pub time: ClusterTime,
     pub objects: Vec<SelectedObject>,
     pub next: Option<SelectionCursor>,
     pub total: Option<u32>,
-    pub gaps: Vec<Gap>,
+    pub gaps: Vec<ResponseGap>,
     pub is_recovered_since: bool,
     pub has_other_forms: bool,
     /// For a page of changes, the patients whose charts they touch. The flag says whether the program lacks a part of the chart.

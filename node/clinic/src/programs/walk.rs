@@ -4,12 +4,12 @@ use super::candidates::{Candidate, CandidateBatch};
 use super::changes;
 use super::document::{matches_given_and_family_name, matches_queried_codes, record_lasts_until};
 use super::selection::{
-    Page, PageOrCount, ResourceType, SearchToken, SelectedContent, SelectedObject, Selection, SelectionCursor,
+    PageOrCount, ResourceType, SearchToken, SelectedContent, SelectedObject, Selection, SelectionCursor, SelectionPage,
 };
 use super::{Programs, candidates};
 use crate::calls::reach::{ObjectAccessFacts, program_may_hold_patient_copy, reaches_patient};
 use crate::drafts::search_tokens::SearchTokens;
-use crate::outbox::gaps::Gap;
+use crate::outbox::gaps::ResponseGap;
 use crate::pipeline::{Error, Requests};
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::{Actor, ClusterTime, ImageId, PatientId, Role};
@@ -35,7 +35,7 @@ pub(super) struct SelectionScan {
     indexed: Option<Vec<PatientId>>,
     reached: BTreeMap<PatientId, bool>,
     listed: BTreeSet<Object>,
-    page: Page,
+    page: SelectionPage,
 }
 
 impl SelectionScan {
@@ -44,12 +44,12 @@ impl SelectionScan {
         actor: Actor,
         selection: Selection,
         indexed: Option<Vec<PatientId>>,
-        page: Page,
+        page: SelectionPage,
     ) -> Self {
         Self { requests, actor, selection, indexed, reached: BTreeMap::new(), listed: BTreeSet::new(), page }
     }
 
-    pub(super) fn run(mut self, extent: PageOrCount) -> Result<Page, Error> {
+    pub(super) fn run(mut self, extent: PageOrCount) -> Result<SelectionPage, Error> {
         let (first, size, mut looks) = match extent {
             PageOrCount::Page { after, size } => (after, Some(size), CANDIDATES_MAX),
             PageOrCount::Count => (None, None, COUNTED_MAX),
@@ -69,7 +69,7 @@ impl SelectionScan {
                 if (looks == 0 || self.page.charts.len() > CHARTS_MAX || (is_full && selected.is_some()))
                     && after != Some(place)
                 {
-                    return Ok(Page { next: after.filter(|_| size.is_some()), ..self.page });
+                    return Ok(SelectionPage { next: after.filter(|_| size.is_some()), ..self.page });
                 }
                 (after, looks, count) = (Some(place), looks.saturating_sub(1), count + u32::from(selected.is_some()));
                 match selected {
@@ -83,7 +83,7 @@ impl SelectionScan {
                 }
             }
             if is_last {
-                return Ok(Page { total: first.is_none().then_some(count), ..self.page });
+                return Ok(SelectionPage { total: first.is_none().then_some(count), ..self.page });
             }
         }
     }
@@ -110,7 +110,7 @@ impl SelectionScan {
                     if let Some(head) = ObjectAccessFacts::read(view, *object)?
                         && !head.is_readable_by_role(view, &self.actor)?
                     {
-                        self.page.gaps.push(Gap::OwnUnit { unit, name: self.requests.unit_name(unit)? });
+                        self.page.gaps.push(ResponseGap::OwnUnit { unit, name: self.requests.unit_name(unit)? });
                         break;
                     }
                 }
@@ -183,7 +183,7 @@ impl SelectionScan {
         })
     }
 
-    /// Returns the patient's entry in [`Page::charts`], if the program follows that chart.
+    /// Returns the patient's entry in [`SelectionPage::charts`], if the program follows that chart.
     fn followed_chart_entry(&mut self, patient: PatientId) -> Result<Option<&mut bool>, Error> {
         let follows = matches!(self.selection, Selection::Changes { .. }) && self.actor.role == Role::Integration;
         Ok((follows && self.reaches_patient(patient)?).then(|| self.page.charts.entry(patient).or_default()))

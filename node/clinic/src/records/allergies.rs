@@ -7,7 +7,7 @@
 
 use super::Records;
 use crate::outbox::PendingItemChartGaps;
-use crate::outbox::gaps::Gap;
+use crate::outbox::gaps::ResponseGap;
 use crate::pipeline::profiles::Profiles;
 use crate::pipeline::read::{collect_pages, readable_registrations};
 use crate::pipeline::{DecryptedRecord, Error};
@@ -92,10 +92,10 @@ impl Records<'_> {
     pub(crate) async fn allergies_of_duplicates(
         &self,
         reader: Option<&Actor>,
-        gaps: &[Gap],
+        gaps: &[ResponseGap],
         undecided: &PendingItemChartGaps,
     ) -> Result<Vec<DuplicateAllergy>, Error> {
-        let alike = gaps.iter().flat_map(|gap| if let Gap::Duplicates(ids) = gap { &ids[..] } else { &[] });
+        let alike = gaps.iter().flat_map(|gap| if let ResponseGap::Duplicates(ids) = gap { &ids[..] } else { &[] });
         let others = undecided.same_cpf.iter().chain(alike.filter(|id| !undecided.same_cpf.contains(id)));
         let mut allergies = Vec::new();
         for other in Vec::from_iter(others.copied().take(DUPLICATES_MAX)) {

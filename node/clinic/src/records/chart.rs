@@ -5,7 +5,7 @@
 //! A page has 20 records, and the chart shows up to 300 allergies, alerts and medicines.
 
 use super::Records;
-use crate::outbox::gaps::Gap;
+use crate::outbox::gaps::ResponseGap;
 use crate::outbox::{OutboxRequests, PendingItemChartGaps};
 use crate::pipeline::profiles::Profiles;
 use crate::pipeline::provisional::majority::Majority;
@@ -38,7 +38,7 @@ pub(crate) struct Chart {
     pub pinned: Vec<ChartRecord>,
     pub has_more_pinned: bool,
     pub undecided: PendingItemChartGaps,
-    pub gaps: Vec<Gap>,
+    pub gaps: Vec<ResponseGap>,
     pub denial: Option<AllergyDenial>,
     pub duplicates: Vec<DuplicateAllergy>,
     /// The first items that imports have held for review, out of `held_count`.

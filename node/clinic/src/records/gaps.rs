@@ -2,7 +2,7 @@
 //! `outbox::gaps` finds.
 
 use super::Records;
-use crate::outbox::gaps::Gap;
+use crate::outbox::gaps::ResponseGap;
 use crate::outbox::{OutboxRequests, PendingItemChartGaps};
 use crate::patients::PatientRegistry;
 use crate::pipeline::Error;
@@ -19,7 +19,7 @@ impl Records<'_> {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub(crate) async fn gaps_of_chart(&self, patient: PatientId) -> Result<Vec<Gap>, Error> {
+    pub(crate) async fn gaps_of_chart(&self, patient: PatientId) -> Result<Vec<ResponseGap>, Error> {
         self.chart_gaps_from(
             patient,
             &self.held_items_of(patient)?,
@@ -33,25 +33,25 @@ impl Records<'_> {
         patient: PatientId,
         held: &[(HeldItemKey, HeldItemRow)],
         undecided: &PendingItemChartGaps,
-    ) -> Result<Vec<Gap>, Error> {
+    ) -> Result<Vec<ResponseGap>, Error> {
         let awaits_clinician = |(_, row): &(HeldItemKey, HeldItemRow)| row.reason == HeldReason::Clinician;
         let own = [
-            (held.iter().any(|item| !awaits_clinician(item)), Gap::HeldImport),
-            (held.iter().any(awaits_clinician), Gap::AwaitsClinician),
-            (undecided.has_clinical_write, Gap::Pending),
-            (!undecided.same_cpf.is_empty(), Gap::SameCpf),
+            (held.iter().any(|item| !awaits_clinician(item)), ResponseGap::HeldImport),
+            (held.iter().any(awaits_clinician), ResponseGap::AwaitsClinician),
+            (undecided.has_clinical_write, ResponseGap::Pending),
+            (!undecided.same_cpf.is_empty(), ResponseGap::SameCpf),
         ];
         let mut gaps = OutboxRequests::new(self).gaps_of_cluster(None)?;
         gaps.extend(own.into_iter().filter_map(|(is_so, gap)| is_so.then_some(gap)));
-        gaps.extend(wrong_merge_since(self.view(), patient)?.map(|since| Gap::Separated { since }));
+        gaps.extend(wrong_merge_since(self.view(), patient)?.map(|since| ResponseGap::Separated { since }));
         match tokio::time::timeout(INDEX_WAIT_MAX, Box::pin(PatientRegistry::new(self).duplicate_pairs_of(patient)))
             .await
         {
             Ok(Ok(pairs)) => {
                 let others = Vec::from_iter(pairs.iter().filter(|pair| !pair.is_told_apart).map(|pair| pair.ids[1]));
-                gaps.extend((!others.is_empty()).then_some(Gap::Duplicates(others)));
+                gaps.extend((!others.is_empty()).then_some(ResponseGap::Duplicates(others)));
             }
-            _ => gaps.push(Gap::Unindexed),
+            _ => gaps.push(ResponseGap::Unindexed),
         }
         Ok(gaps)
     }

@@ -7,7 +7,7 @@
 //! ```
 
 use super::{Undo, changed_objects};
-use crate::pipeline::profiles::{PROFILE, Profile, Profiles, certificates_by_actor};
+use crate::pipeline::profiles::{PROFILE_PART, Profile, Profiles, certificates_by_actor};
 use crate::pipeline::{Error, role_of};
 use crate::scan::scan_rows;
 use plantao_client::Id;
@@ -75,7 +75,7 @@ impl Undo<'_> {
         );
         for row in scan_rows::<Sealed>(view, prefix::ASSERTED_NAME).take(ASSERTED_MAX) {
             let (id, sealed) = row.map(|(id, sealed)| (ActorId::from_bytes(id), sealed))?;
-            if Profiles::new(self).decrypt_with_people_key::<Profile>(id, PROFILE, &sealed)?.login.to_lowercase()
+            if Profiles::new(self).decrypt_with_people_key::<Profile>(id, PROFILE_PART, &sealed)?.login.to_lowercase()
                 == login
             {
                 ids.push(id);

@@ -11,7 +11,7 @@ use crate::audit::unit_changes::UnitChanges;
 use crate::grpc::convert as common;
 use crate::grpc::convert::{ApiResult, id_to_wire, invalid, parse_optional};
 use crate::grpc::validate::{REASON_CHARS_MAX, check_single_line_text};
-use crate::pipeline::profiles::Authors;
+use crate::pipeline::profiles::AuthorNames;
 use plantao_node_rules::clinic::audit::Module;
 use plantao_node_rules::{ClusterTime, RestoreId};
 use plantao_proto::public::v1;
@@ -24,7 +24,7 @@ const AUTHOR_CHARS_MAX: usize = 300;
 /// The names of the patients and authors that appear in a restore plan.
 pub(super) struct PlanNames {
     pub(super) patients: PatientNames,
-    pub(super) authors: Authors,
+    pub(super) authors: AuthorNames,
 }
 
 /// Parses the scope of a restore and the time to restore to.
@@ -96,7 +96,7 @@ pub(super) fn parse_undo_request(request: &v1::ApplyRestoreRequest) -> ApiResult
 pub(super) fn history_to_wire(
     as_of: Option<v1::AsOf>,
     history: BookingHistory,
-    (authors, author_names): (&Authors, &Authors),
+    (authors, author_names): (&AuthorNames, &AuthorNames),
 ) -> v1::ListAppointmentVersionsResponse {
     let versions = history.versions.into_iter().map(|one| v1::AppointmentVersion {
         version: one.version,

@@ -48,7 +48,7 @@ type QueueRank = (TransferPriority, i64, u64);
 /// Looks up a node's name, because calendars refer to nodes by name.
 type NameLookup = Box<dyn Fn(NodeId) -> Option<String> + Send + Sync>;
 
-struct Inner {
+struct LimiterState {
     caps: LinkBandwidthCalendars,
     zone: CalendarZone,
     clock: SharedClock,
@@ -77,7 +77,7 @@ struct LinkQueue {
 /// The links of this node. Cheap to clone; all clones share the budgets.
 #[derive(Clone)]
 pub struct BandwidthLimiter {
-    shared: Arc<Inner>,
+    shared: Arc<LimiterState>,
 }
 
 /// A permit to transfer one chunk over a link. Dropping it ends the transfer.
@@ -103,7 +103,7 @@ impl BandwidthLimiter {
         clock: SharedClock,
         name_of: NameLookup,
     ) -> Self {
-        Self { shared: Arc::new(Inner { caps, zone, clock, name_of, links: Mutex::default() }) }
+        Self { shared: Arc::new(LimiterState { caps, zone, clock, name_of, links: Mutex::default() }) }
     }
 
     fn link(&self, node: NodeId) -> Arc<Link> {

@@ -13,7 +13,7 @@ use std::time::Duration;
 use tonic::transport::Channel;
 
 pub(super) use plantao_proto::peer::v1::PeerHeader;
-pub(super) type Client = plantao_proto::peer::v1::chunk_service_client::ChunkServiceClient<Channel>;
+pub(super) type ChunkClient = plantao_proto::peer::v1::chunk_service_client::ChunkServiceClient<Channel>;
 
 /// Limit on the chunk ids in one request.
 pub const HAVE_MAX: usize = 512;

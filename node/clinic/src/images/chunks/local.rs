@@ -22,7 +22,7 @@ use tokio::time::Instant;
 /// How long a refused put is reported. Repair retries sooner than this if the chunk is still wanted.
 const REFUSAL_TTL: Duration = Duration::from_secs(15 * 60);
 
-pub struct Inner {
+pub struct LocalChunksState {
     node: NodeId,
     store: OnceLock<ChunkStore>,
     /// The path of a configured directory that the node waits for.
@@ -35,14 +35,14 @@ pub struct Inner {
 /// A handle to this node's chunk directory. Cheap to clone.
 #[derive(Clone)]
 pub struct LocalChunks {
-    shared: Arc<Inner>,
+    shared: Arc<LocalChunksState>,
 }
 
 impl LocalChunks {
     /// Creates the handle without a directory. Until the directory is open, the node serves everything except chunks.
     pub fn new(node: NodeId, state: Arc<dyn StateStore>) -> Self {
         let (store, missing_path, upload_notes, refused_at) = Default::default();
-        Self { shared: Arc::new(Inner { node, store, missing_path, state, upload_notes, refused_at }) }
+        Self { shared: Arc::new(LocalChunksState { node, store, missing_path, state, upload_notes, refused_at }) }
     }
 
     pub(crate) fn set_store(&self, store: ChunkStore) -> &ChunkStore {

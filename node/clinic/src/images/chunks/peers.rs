@@ -124,12 +124,12 @@ impl ChunkPeers {
         semaphore.acquire_owned().await.ok()
     }
 
-    fn client_for(&self, node: NodeId) -> Result<(convert::Client, convert::PeerHeader), PeerError> {
+    fn client_for(&self, node: NodeId) -> Result<(convert::ChunkClient, convert::PeerHeader), PeerError> {
         let unreachable = PeerError::Unreachable { node };
         let member = self.consensus.member(node.0).ok_or_else(|| unreachable.clone())?;
         let lane = if self.bandwidth.is_capped(node) { Lane::Capped } else { Lane::Bulk };
         let channel = self.channels.channel(node.0, &member.peer_address, lane).map_err(|_| unreachable)?;
-        let client = convert::Client::new(channel)
+        let client = convert::ChunkClient::new(channel)
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
             .max_encoding_message_size(MESSAGE_BYTES_MAX);
         Ok((client, self.local_node.header(node.0)))

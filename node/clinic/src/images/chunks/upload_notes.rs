@@ -21,7 +21,7 @@ pub struct UploadChunkNote {
 }
 
 #[derive(Default)]
-pub struct Inner {
+pub struct NotesByUpload {
     uploads: BTreeMap<UploadId, BTreeMap<u32, (ChunkId, u32)>>,
     order: VecDeque<UploadId>,
 }
@@ -29,11 +29,11 @@ pub struct Inner {
 /// The notes of one node: at most [`UPLOADS_MAX`] times [`NOTES_MAX`], about 20 MiB if all were of the largest size.
 #[derive(Default)]
 pub struct UploadNotes {
-    notes: Mutex<Inner>,
+    notes: Mutex<NotesByUpload>,
 }
 
 impl UploadNotes {
-    fn lock(&self) -> MutexGuard<'_, Inner> {
+    fn lock(&self) -> MutexGuard<'_, NotesByUpload> {
         self.notes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

@@ -43,7 +43,7 @@ const ORPHANS_MAX: usize = 4 * PART_CHUNKS_MAX;
 /// Limit on the deletion epochs that `GcEpochLastSeen` remembers.
 const EPOCHS_MAX: usize = 4_096;
 /// Safety margin, because the times of puts are recorded in whole seconds.
-const ROUNDING: Duration = Duration::from_secs(2);
+const ROUNDING_MARGIN: Duration = Duration::from_secs(2);
 /// A receipt older than this is useless, because an upload lasts at most seven days.
 const UPLOAD_TIME_MAX: Duration = Duration::from_millis(UPLOAD_MS_MAX.unsigned_abs() + 24 * 60 * 60 * 1_000);
 /// A leader that was last heard longer ago than this may have been deposed.
@@ -77,7 +77,8 @@ impl GcEpochLastSeen {
     /// Returns how old a chunk's last put must be before a tombstone of `epoch` may unlink it. Every receipt for the chunk then
     /// has an earlier epoch, or is too old for any upload.
     fn put_age_min(&self, epoch: u64, now: Instant) -> Duration {
-        let since = self.last_instant_before_epoch(epoch).map(|until| now.saturating_duration_since(until) + ROUNDING);
+        let since =
+            self.last_instant_before_epoch(epoch).map(|until| now.saturating_duration_since(until) + ROUNDING_MARGIN);
         since.unwrap_or(UPLOAD_TIME_MAX).min(UPLOAD_TIME_MAX)
     }
 }

@@ -41,16 +41,16 @@ pub enum OutboxUploadProgress {
 }
 
 /// The running hash of one file, with the digest that its sender declared.
-type Intake = Arc<tokio::sync::Mutex<Option<(Chunker, [u8; 32])>>>;
+type RunningFileHash = Arc<tokio::sync::Mutex<Option<(Chunker, [u8; 32])>>>;
 
 #[derive(Default)]
 pub(in crate::images) struct OutboxUploadsInProgress {
-    by_request: Mutex<BTreeMap<RequestId, Intake>>,
+    by_request: Mutex<BTreeMap<RequestId, RunningFileHash>>,
 }
 
 impl OutboxUploadsInProgress {
     /// Returns a file's intake. At the limit, an idle file is evicted, and its sender must start again.
-    fn get_or_create(&self, request: RequestId) -> Result<Intake, Error> {
+    fn get_or_create(&self, request: RequestId) -> Result<RunningFileHash, Error> {
         let mut all = self.by_request.lock().unwrap_or_else(PoisonError::into_inner);
         if all.len() >= INTAKES_MAX && !all.contains_key(&request) {
             let idle = all.iter().find(|(_, intake)| Arc::strong_count(intake) == 1).map(|(request, _)| *request);

@@ -56,7 +56,7 @@ impl PackedSearchFields {
             terms.extend(IndexTerm::ngrams(name.letters()));
             terms.extend(IndexTerm::of_whole_text(&name.letters_without_particles()));
             for word in name.words() {
-                terms.extend(IndexTerm::ngrams(std::iter::once(EDGE).chain(word.chars()).chain([EDGE])));
+                terms.extend(IndexTerm::ngrams(std::iter::once(WORD_EDGE).chain(word.chars()).chain([WORD_EDGE])));
             }
         }
         terms
@@ -64,7 +64,7 @@ impl PackedSearchFields {
 }
 
 /// Marks the start and the end of a word.
-const EDGE: char = ' ';
+const WORD_EDGE: char = ' ';
 
 impl<'a> SearchFields<'a> {
     pub(crate) fn names(&self) -> impl Iterator<Item = FoldedName<'a>> + use<'a> {
@@ -169,8 +169,8 @@ fn word_filter(word: &str, spelling: Spelling) -> TermFilter {
         return exact;
     }
     let with_typo = |at: usize| {
-        let before = std::iter::once(EDGE).chain(letters.iter().copied().take(at));
-        let after = letters.iter().copied().skip(at + 2).chain([EDGE]);
+        let before = std::iter::once(WORD_EDGE).chain(letters.iter().copied().take(at));
+        let after = letters.iter().copied().skip(at + 2).chain([WORD_EDGE]);
         TermFilter::all_of(IndexTerm::ngrams(before).chain(IndexTerm::ngrams(after)))
     };
     TermFilter::Any((0..letters.len()).map(with_typo).chain([exact]).collect())

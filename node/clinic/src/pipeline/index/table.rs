@@ -6,7 +6,7 @@
 //! Lists of patients for each term would need more memory, and an erasure would have to search them.
 
 use super::criterion::PackedSearchFields;
-use super::terms::{BLOCK_WORDS, Bits, COLUMNS, IndexTerm, NOBODY, TermFilter};
+use super::terms::{BLOCK_WORDS, COLUMNS, IndexTerm, NO_PATIENTS, PatientBits, TermFilter};
 use plantao_node_rules::PatientId;
 use std::collections::BTreeMap;
 use zeroize::Zeroizing;
@@ -27,7 +27,7 @@ impl From<PackedSearchFields> for SearchFieldsWithTerms {
 }
 
 struct PatientBlock {
-    columns: Zeroizing<[Bits; COLUMNS]>,
+    columns: Zeroizing<[PatientBits; COLUMNS]>,
     patients: [Option<(PatientId, PackedSearchFields)>; BLOCK_PATIENTS],
 }
 
@@ -37,7 +37,7 @@ const fn word_and_bit(at: usize) -> (usize, u64) {
 }
 
 /// Returns the slots of a block whose bits are set.
-fn slots(bits: Bits) -> impl Iterator<Item = usize> {
+fn slots(bits: PatientBits) -> impl Iterator<Item = usize> {
     bits.into_iter().enumerate().flat_map(|(word, mut left)| {
         std::iter::from_fn(move || {
             let bit = (left != 0).then(|| left.trailing_zeros())?;
@@ -88,7 +88,7 @@ impl PatientSearchTable {
         let (number, at) = (place as usize / BLOCK_PATIENTS, place as usize % BLOCK_PATIENTS);
         if number == self.blocks.len() {
             let patients = [const { None }; BLOCK_PATIENTS];
-            self.blocks.push(Box::new(PatientBlock { columns: Zeroizing::new([NOBODY; COLUMNS]), patients }));
+            self.blocks.push(Box::new(PatientBlock { columns: Zeroizing::new([NO_PATIENTS; COLUMNS]), patients }));
         }
         (&mut self.blocks[number], at)
     }

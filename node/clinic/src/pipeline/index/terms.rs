@@ -7,8 +7,8 @@ pub(super) const COLUMNS: usize = 512;
 pub(super) const BLOCK_WORDS: usize = 16;
 
 /// One bit for each patient of a block.
-pub(super) type Bits = [u64; BLOCK_WORDS];
-pub(super) const NOBODY: Bits = [0; BLOCK_WORDS];
+pub(super) type PatientBits = [u64; BLOCK_WORDS];
+pub(super) const NO_PATIENTS: PatientBits = [0; BLOCK_WORDS];
 
 /// An index term, such as three letters of a name, represented by the column that it sets.
 #[derive(Clone, Copy)]
@@ -51,14 +51,14 @@ impl TermFilter {
     }
 
     /// Returns the subset of `patients` that passes the filter.
-    pub(super) fn apply(&self, columns: &[Bits; COLUMNS], patients: Bits) -> Bits {
+    pub(super) fn apply(&self, columns: &[PatientBits; COLUMNS], patients: PatientBits) -> PatientBits {
         match self {
             Self::Has(term) => array::from_fn(|word| patients[word] & columns[usize::from(term.0)][word]),
             Self::All(all) => all
                 .iter()
-                .try_fold(patients, |left, one| Some(one.apply(columns, left)).filter(|left| *left != NOBODY))
-                .unwrap_or(NOBODY),
-            Self::Any(all) => all.iter().fold(NOBODY, |kept, one| {
+                .try_fold(patients, |left, one| Some(one.apply(columns, left)).filter(|left| *left != NO_PATIENTS))
+                .unwrap_or(NO_PATIENTS),
+            Self::Any(all) => all.iter().fold(NO_PATIENTS, |kept, one| {
                 let more = one.apply(columns, patients);
                 array::from_fn(|word| kept[word] | more[word])
             }),

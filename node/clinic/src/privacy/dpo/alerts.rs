@@ -34,7 +34,7 @@ const PEAKS_EVERY: Duration = Duration::from_secs(600);
 const PEAKS_MAX: usize = 256;
 const REMIND_LOOK_EVERY: Duration = Duration::from_secs(10);
 /// The name of the row that holds the time of the last reminder.
-const REMINDER: &str = "desk";
+const REMINDER_ROW: &str = "desk";
 /// Reminders about a patient's copy begin this number of days before its deadline.
 const COPY_WARNING_DAYS: i32 = 5;
 
@@ -191,16 +191,18 @@ impl AuditMonitor {
             return Ok(());
         }
         let lines = Vec::from_iter(list_duties(view, &self.zone, now)?.iter().filter_map(reminder_for));
-        let (Some(days), seen) = (lines.iter().map(|(days, _)| *days).min(), rows::incident(view, REMINDER)?) else {
+        let (Some(days), seen) = (lines.iter().map(|(days, _)| *days).min(), rows::incident(view, REMINDER_ROW)?)
+        else {
             return Ok(());
         };
         if seen.as_ref().is_some_and(|last| (now.millis() - last.since.millis()).abs() < days * 24 * HOUR_MS) {
             return Ok(());
         }
         let (subject, body) = say::reminder_mail(lines.iter().map(|(_, line)| line.as_str()));
-        let notice = Notice { id: format!("{REMINDER}.{}", now.millis()), at: now, subject, body, ..Notice::default() };
+        let notice =
+            Notice { id: format!("{REMINDER_ROW}.{}", now.millis()), at: now, subject, body, ..Notice::default() };
         let incident = NoticeIncident {
-            topic: REMINDER.to_owned(),
+            topic: REMINDER_ROW.to_owned(),
             title: String::new(),
             since: now,
             ended: Some(now),

@@ -8,7 +8,8 @@ use jiff::civil::{Date, Weekday};
 use plantao_node_rules::security::dpo::Holiday;
 
 /// The month and day of each fixed national holiday (Leis 662/1949, 6.802/1980 and 14.759/2023).
-const NATIONAL: [(i8, i8); 9] = [(1, 1), (4, 21), (5, 1), (9, 7), (10, 12), (11, 2), (11, 15), (11, 20), (12, 25)];
+const NATIONAL_HOLIDAYS: [(i8, i8); 9] =
+    [(1, 1), (4, 21), (5, 1), (9, 7), (10, 12), (11, 2), (11, 15), (11, 20), (12, 25)];
 
 /// Returns the day that is `count` business days after `start`. `start` itself does not count.
 pub(crate) fn business_days_after(start: Date, count: usize, local: &[Holiday]) -> Date {
@@ -19,7 +20,7 @@ fn is_business_day(day: Date, local: &[Holiday]) -> bool {
     let date = (day.month(), day.day());
     let is_local = |one: &Holiday| (one.month, one.day) == date && one.year.is_none_or(|year| year == day.year());
     !(matches!(day.weekday(), Weekday::Saturday | Weekday::Sunday)
-        || NATIONAL.contains(&date)
+        || NATIONAL_HOLIDAYS.contains(&date)
         || Some(day) == good_friday(day.year())
         || local.iter().any(is_local))
 }

@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 
 const PATIENTS_MIN: u32 = 10;
 /// The age bands, each with its lowest age.
-const BANDS: [(i16, &str); 5] = [(60, "60+"), (45, "45-59"), (30, "30-44"), (18, "18-29"), (0, "0-17")];
+const AGE_BANDS: [(i16, &str); 5] = [(60, "60+"), (45, "45-59"), (30, "30-44"), (18, "18-29"), (0, "0-17")];
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct StatisticsCell {
@@ -48,7 +48,7 @@ pub(crate) fn yearly_statistics(
                 let Some((slug, zone)) = units.get(&unit) else { continue };
                 let day = zone.local_time(at).date();
                 if day.year() == year {
-                    let band = age_on(born, day).and_then(|age| BANDS.iter().find(|(first, _)| age >= *first));
+                    let band = age_on(born, day).and_then(|age| AGE_BANDS.iter().find(|(first, _)| age >= *first));
                     let band = band.map_or("", |(_, name)| name);
                     *own.entry(StatisticsCell { month: day.month(), unit: slug.clone(), band, what }).or_default() += 1;
                 }

@@ -26,9 +26,9 @@ use prost::Message as _;
 use serde_json::{Value, json};
 
 /// The object id to which the encrypted statement is bound.
-const STATEMENT: &[u8; 16] = b"desk's statement";
+const STATEMENT_ID: &[u8; 16] = b"desk's statement";
 /// Pairs each data class with the module whose read permission gives access to it.
-const CLASSES: [(DataClass, Module); 8] = [
+const CLASS_MODULES: [(DataClass, Module); 8] = [
     (DataClass::Patients, Module::Patients),
     (DataClass::Bookings, Module::Agenda),
     (DataClass::Records, Module::Records),
@@ -45,7 +45,7 @@ fn fill_missing_data_classes(statement: v1::Statement) -> v1::Statement {
         let given = statement.classes.iter().find(|one| one.class() == class).cloned();
         given.unwrap_or(v1::ClassStatement { class: class.into(), ..Default::default() })
     };
-    v1::Statement { classes: CLASSES.map(class).into(), ..statement }
+    v1::Statement { classes: CLASS_MODULES.map(class).into(), ..statement }
 }
 
 fn statement_fields(statement: &v1::Statement) -> impl Iterator<Item = &String> {
@@ -71,7 +71,7 @@ pub(crate) fn clinic_name(requests: &Requests) -> ApiResult<String> {
 
 fn read_statement(requests: &Requests) -> ApiResult<v1::Statement> {
     let sealed = rules::inventory_statement(requests.view())?.map(|row| row.content).unwrap_or_default();
-    let bytes = Privacy::new(requests).decrypt_dpo_text(STATEMENT, &sealed)?;
+    let bytes = Privacy::new(requests).decrypt_dpo_text(STATEMENT_ID, &sealed)?;
     v1::Statement::decode(bytes.as_slice()).map(fill_missing_data_classes).map_err(|_| Error::Damaged)
 }
 
@@ -85,7 +85,7 @@ pub(super) async fn processing_statement_draft(
     };
     statement_fields(&statement)
         .try_for_each(|text| check_single_line_text("statement", text, 0, REASON_CHARS_MAX).map(drop))?;
-    let content = Privacy::new(services.requests()).encrypt_dpo_text(STATEMENT, &statement.encode_to_vec())?;
+    let content = Privacy::new(services.requests()).encrypt_dpo_text(STATEMENT_ID, &statement.encode_to_vec())?;
     Ok(Draft::Plain(Command::SetStatement(SetStatement { content, missing: count_missing_fields(&statement) })))
 }
 
@@ -189,7 +189,7 @@ fn data_class_facts(
             programs,
         })
     };
-    CLASSES.into_iter().map(facts).collect()
+    CLASS_MODULES.into_iter().map(facts).collect()
 }
 
 pub(super) async fn get_statistics(
