@@ -7,7 +7,7 @@ use crate::pipeline::error::Error;
 use crate::pipeline::node_actor;
 use crate::pipeline::node_envelope;
 use crate::pipeline::profiles::{PROFILE_PART, Profile, Profiles};
-use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::read::Consistency;
 use crate::pipeline::{Draft, ReadContext, RequestHeader, role_of};
 use futures_util::future::BoxFuture;
@@ -124,7 +124,7 @@ impl Calls<'_> {
     }
 
     pub fn find_session(&self, token: &SecretToken) -> Result<(PersonRow, ExpiringSecret), Error> {
-        let is_recent_enough = Majority::new(self).data_age_ms() <= CUT_OFF_MS_MAX || self.skips_leader();
+        let is_recent_enough = MajorityStatus::new(self).data_age_ms() <= CUT_OFF_MS_MAX || self.skips_leader();
         let row = rows::person(self.view(), token.person)?.filter(|row| is_recent_enough && !row.awaits_readmission());
         let now = self.time_of_day()?;
         row.and_then(|row| row.session(&token.digest, now).map(|session| (row, session))).ok_or(Error::NoSession)

@@ -6,7 +6,7 @@ use crate::drafts::hidden_fields::HiddenFields;
 use crate::pipeline::provisional::draft_properties::patient_of;
 use crate::pipeline::provisional::entry::{OutboxEntry, OutboxWork, ProvisionalAnswer};
 use crate::pipeline::provisional::forecast::Forecast;
-use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::provisional::queue::QueuedEntry;
 use crate::pipeline::provisional::state::OutboxState;
 use crate::pipeline::write::{RequestHeader, WriteResult, new_envelope};
@@ -76,7 +76,7 @@ impl OutboxRequests<'_> {
 
     /// Fails at once instead of waiting for a leader, if the caller opts in and this node is cut off.
     pub fn require_majority(&self, caller: &Caller) -> Result<(), Error> {
-        if self.with_view_for(caller).skips_leader() && Majority::new(self).is_cut_off() {
+        if self.with_view_for(caller).skips_leader() && MajorityStatus::new(self).is_cut_off() {
             Err(Error::NeedsMajority)
         } else {
             Ok(())
@@ -122,7 +122,7 @@ impl OutboxRequests<'_> {
         }
         match answer {
             Some(written) => Ok(OutboxAcceptResult::Answered(written)),
-            None if Majority::new(self).is_cut_off() => Err(Error::NeedsMajority),
+            None if MajorityStatus::new(self).is_cut_off() => Err(Error::NeedsMajority),
             None => self.decline_to_queue(prepared),
         }
     }
@@ -150,7 +150,7 @@ impl OutboxRequests<'_> {
         if let Some(written) = self.translate_to_cluster_time(&mut request).await? {
             return Ok(Some(written));
         }
-        request.proposed_at = Majority::new(self).time_for_expiry_check(request.not_after);
+        request.proposed_at = MajorityStatus::new(self).time_for_expiry_check(request.not_after);
         match retry_or_admission_refusal(&**self.state(), &request)? {
             None => {}
             Some(Outcome::Rejected(rejection)) => return Err(Error::Rejected(rejection, 0)),
@@ -231,8 +231,10 @@ impl OutboxRequests<'_> {
     }
 
     fn rejected_result(&self, object: Object, rejection: Rejection, prepared: &PreparedWrite) -> WriteResult {
-        let times =
-            DeadlineAndNow { not_after: prepared.header.not_after, now: Majority::new(self).provisional_timestamp() };
+        let times = DeadlineAndNow {
+            not_after: prepared.header.not_after,
+            now: MajorityStatus::new(self).provisional_timestamp(),
+        };
         let times = (rejection == Rejection::LifetimeTooLong).then_some(times);
         let rejection = match rejection {
             Rejection::StaleVersion { current } => {

@@ -15,7 +15,7 @@ use super::decisions::{AuditOutcomeSearch, RuleDecision};
 use crate::pipeline::batch::EntryBudget;
 use crate::pipeline::clock_ahead::was_decided_by_rules;
 use crate::pipeline::provisional::entry::OutboxEntry;
-use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::provisional::queue::QueuedEntry;
 use crate::pipeline::{Draft, Error, Requests, node_envelope, propose_as_node};
 use plantao_net::identity::Identity;
@@ -95,7 +95,7 @@ impl OutboxDeliverer {
         }
         OutboxRequests::new(&requests).maintain_outbox_files().await?;
         self.refresh_forecast().await?;
-        if !Majority::new(&requests).has_majority() {
+        if !MajorityStatus::new(&requests).has_majority() {
             return Ok(DeliveryStep::Idle);
         }
         let next = requests.outbox().queue().requests.values().next().cloned();

@@ -3,7 +3,7 @@
 use super::OutboxRequests;
 use crate::pipeline::error::default_if_erased;
 use crate::pipeline::provisional::entry::OutboxEntry;
-use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::{Draft, Error};
 use plantao_node_rules::clinic::provisional::PendingItemTopic;
 use plantao_node_rules::rows::{PAGE_ROWS_MAX, PendingRow};
@@ -109,7 +109,7 @@ impl OutboxRequests<'_> {
         let now = self.consensus().cluster_time().millis();
         let ago = |ms: i64| ClusterTime::saturating_from_millis(now.saturating_sub(ms));
         if self.is_isolated_from_peers() {
-            return Ok(vec![ResponseGap::CutOff { since: ago(Majority::new(self).data_age_ms()) }]);
+            return Ok(vec![ResponseGap::CutOff { since: ago(MajorityStatus::new(self).data_age_ms()) }]);
         }
         let silent = self.all_silent_units()?;
         let mut gaps = Vec::new();

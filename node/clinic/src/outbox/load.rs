@@ -5,7 +5,7 @@ use super::{MirrorState, OutboxRequests, accept};
 use crate::pipeline::Error;
 use crate::pipeline::provisional::derived_request_id;
 use crate::pipeline::provisional::entry::{EntryDecryptError, OutboxEntry};
-use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::provisional::queue::QueuedEntry;
 use bytes::Bytes;
 use plantao_net::identity::Identity;
@@ -117,7 +117,7 @@ impl OutboxRequests<'_> {
 
     /// Whether this node's rows may still lag. A node that has just joined finds its predecessor's mirror before it has any row.
     fn may_local_rows_lag(&self) -> bool {
-        !Majority::new(self).has_majority() && !self.outbox_state().is_ok_and(|(_, unit)| unit.is_some())
+        !MajorityStatus::new(self).has_majority() && !self.outbox_state().is_ok_and(|(_, unit)| unit.is_some())
     }
 
     /// Loads the files that could not be loaded at the start, repairs the mirror, and drops abandoned files.

@@ -5,7 +5,7 @@ use super::OutboxRequests;
 use super::accept::{disk_error, exists_rejection, stored_answer};
 use crate::pipeline::frames::FrameBinding;
 use crate::pipeline::provisional::entry::{OutboxEntry, OutboxWork, ProvisionalAnswer, WaitingFile};
-use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::provisional::queue::{IncomingParts, QueuedEntry};
 use crate::pipeline::provisional::state::OutboxState;
 use crate::pipeline::{Error, WriteResult};
@@ -63,7 +63,7 @@ impl OutboxRequests<'_> {
             _ if !self.skips_leader() || !state.can_accept() => Ok(None),
             OutboxState::CutOffTooLong => Err(Error::CutOffTooLong),
             _ if is_own => Ok(Some(self.actor_permitted_to(actor, image.category().module(), Action::Create)?)),
-            _ if Majority::new(self).is_cut_off() => Err(Error::NeedsMajority),
+            _ if MajorityStatus::new(self).is_cut_off() => Err(Error::NeedsMajority),
             _ => Ok(None),
         }
     }
@@ -78,7 +78,7 @@ impl OutboxRequests<'_> {
     ) -> Result<Option<WriteResult>, Error> {
         let refused = |rejection| Ok(Some(WriteResult::provisional(Outcome::Rejected(rejection))));
         if let Some(rejection) =
-            image.upload_rejection(self.view(), Majority::new(self).provisional_timestamp(), actor)?
+            image.upload_rejection(self.view(), MajorityStatus::new(self).provisional_timestamp(), actor)?
         {
             return refused(rejection);
         }
@@ -204,7 +204,7 @@ impl OutboxRequests<'_> {
         let request_bytes = [file.image.image.as_bytes().as_slice(), &file.digests.sha256].concat();
         let tag =
             self.with_keys(|| crate::pipeline::write::content_tag(self.keyring(), &actor, "KeepFile", &request_bytes))?;
-        let made_at = Majority::new(self).provisional_timestamp();
+        let made_at = MajorityStatus::new(self).provisional_timestamp();
         let entry = OutboxEntry {
             origin: RequestOrigin { request, tag, unit: file.image.unit, made_at, certificate },
             actor,

@@ -4,7 +4,7 @@ use super::OutboxRequests;
 use crate::drafts::Drafts;
 use crate::pipeline::provisional::entry::{OutboxEntry, OutboxWork, WaitingFile};
 use crate::pipeline::provisional::forecast::Forecast;
-use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::provisional::queue::QueuedEntry;
 use crate::pipeline::provisional::state::OutboxState;
 use crate::pipeline::write::{RequestHeader, new_envelope};
@@ -17,7 +17,7 @@ impl OutboxRequests<'_> {
     pub(crate) fn is_queueing(&self, state: OutboxState) -> bool {
         let forecast = self.outbox().queue().forecast.clone();
         state.can_accept()
-            && (Majority::new(self).is_cut_off() || forecast.is_some_and(|forecast| forecast.has_requests()))
+            && (MajorityStatus::new(self).is_cut_off() || forecast.is_some_and(|forecast| forecast.has_requests()))
     }
 
     /// Builds a new forecast on the current rows. Requests are still accepted meanwhile, and are added at the end.

@@ -3,7 +3,7 @@
 use super::parts::{FILE_BYTES_MAX, FILES_MAX};
 use super::{MirrorState, OutboxRequests};
 use crate::pipeline::Error;
-use crate::pipeline::provisional::majority::{DeliveriesSinceReconnect, Majority};
+use crate::pipeline::provisional::majority::{DeliveriesSinceReconnect, MajorityStatus};
 use crate::pipeline::provisional::queue::{CHANGE_BYTES_MAX, OutboxQueue};
 use crate::pipeline::provisional::settings::OutboxSettings;
 use crate::pipeline::provisional::state::OutboxState;
@@ -89,15 +89,16 @@ impl OutboxRequests<'_> {
         let (state, unit) = self.outbox_state()?;
         let round = self.outbox().contact().round;
         let now_ms = self.consensus().cluster_time().millis();
-        let age_ms = Majority::new(self).data_age_ms();
-        let since_ms = Majority::new(self).is_cut_off().then_some(now_ms.saturating_sub(age_ms));
-        let start_ms =
-            since_ms.filter(|_| state.can_accept()).map(|_| now_ms.saturating_sub(Majority::new(self).cut_off_ms()));
+        let age_ms = MajorityStatus::new(self).data_age_ms();
+        let since_ms = MajorityStatus::new(self).is_cut_off().then_some(now_ms.saturating_sub(age_ms));
+        let start_ms = since_ms
+            .filter(|_| state.can_accept())
+            .map(|_| now_ms.saturating_sub(MajorityStatus::new(self).cut_off_ms()));
         let after =
             |limit_ms: Option<i64>| Some(ClusterTime::saturating_from_millis(start_ms?.saturating_add(limit_ms?)));
-        let limit_ms = Majority::new(self).limit_ms();
-        let is_extended = Majority::new(self).extended_time_limit_ms().is_some();
-        let next_ms = Majority::new(self).limit_if_extended_ms();
+        let limit_ms = MajorityStatus::new(self).limit_ms();
+        let is_extended = MajorityStatus::new(self).extended_time_limit_ms().is_some();
+        let next_ms = MajorityStatus::new(self).limit_if_extended_ms();
         let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
         let queue = self.outbox().queue();
         let first_change = queue.requests.values().find(|waiting| waiting.entry.is_change());

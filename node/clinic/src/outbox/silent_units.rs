@@ -3,7 +3,7 @@
 
 use super::OutboxRequests;
 use crate::pipeline::Error;
-use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::provisional::settings::PROVISIONAL_SPAN_MAX;
 use plantao_node_rules::clinic::agenda::Slot;
 use plantao_node_rules::rows::{AgendaFilter, AgendaOwner, PAGE_ROWS_MAX};
@@ -58,7 +58,7 @@ impl OutboxRequests<'_> {
 
     /// Whether this node itself is the one that is cut off.
     pub(crate) fn is_isolated_from_peers(&self) -> bool {
-        self.skips_leader() || (Majority::new(self).is_cut_off() && !Majority::new(self).has_majority())
+        self.skips_leader() || (MajorityStatus::new(self).is_cut_off() && !MajorityStatus::new(self).has_majority())
     }
 
     fn practitioner_works_in(&self, slot: &Slot, unit: UnitId) -> Result<bool, Error> {

@@ -6,7 +6,7 @@ use crate::outbox::{OutboxRequests, PreparedWrite};
 use crate::people::SECRETS_PART;
 use crate::pipeline::caller::SecretToken;
 use crate::pipeline::profiles::Profiles;
-use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::{Caller, Draft, Error, RequestHeader, WriteResult};
 use plantao_node_base::entropy::random;
 use plantao_node_rules::base::digest;
@@ -120,7 +120,7 @@ impl People<'_> {
         if attempt.is_outside && matches!(attempt.claim, SignInCredential::New { .. }) && with_view_for.skips_leader() {
             // With slow round trips, a node can count as cut off while its last confirmation is still valid.
             OutboxRequests::new(self).require_majority(call.caller)?;
-            if !Majority::new(self).has_majority() {
+            if !MajorityStatus::new(self).has_majority() {
                 return Err(Error::NeedsMajority);
             }
         }
@@ -169,7 +169,7 @@ impl People<'_> {
         let step = match (factor.filter(|_| fits && waiting.is_none()), &row) {
             (Some(factor), _) if !extends => AuthStep::SignIn { checked, factor, session },
             (Some(factor @ (SecondFactor::Code(_) | SecondFactor::Recovery(_))), Some(row)) => {
-                match Majority::new(self).extension_granted_by(row) {
+                match MajorityStatus::new(self).extension_granted_by(row) {
                     // A distinct error would confirm the password, even during a lockout.
                     Err(Error::Denied) => AuthStep::Fail,
                     term_ms => AuthStep::Extend { checked, factor, session, duration_ms: term_ms? },

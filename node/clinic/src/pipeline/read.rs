@@ -4,7 +4,7 @@
 use super::content::DemographicsContent;
 use crate::journal::ReadEvent;
 use crate::pipeline::deadline;
-use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::provisional::time_limit::OutageTimeLimitState;
 use crate::pipeline::{Error, REQUEST_TIME_MAX, Requests, WriteResult};
 use futures_util::future::BoxFuture;
@@ -215,11 +215,11 @@ impl Requests {
     pub(crate) fn has_chart_access(&self, actor: &Actor, patient: PatientId) -> Result<bool, Error> {
         let reach_ms = i64::try_from(self.shared.parts.treats_within.as_millis()).unwrap_or(0);
         let now = self.consensus().cluster_time();
-        if Majority::new(self).expired_limit_restricts(actor) {
-            return Majority::new(self).is_booked_today(actor, patient);
+        if MajorityStatus::new(self).expired_limit_restricts(actor) {
+            return MajorityStatus::new(self).is_booked_today(actor, patient);
         }
-        if Majority::new(self).outage_time_limit_state() == OutageTimeLimitState::Extended
-            && !Majority::new(self).is_patient_of_home_unit(actor, patient, reach_ms)?
+        if MajorityStatus::new(self).outage_time_limit_state() == OutageTimeLimitState::Extended
+            && !MajorityStatus::new(self).is_patient_of_home_unit(actor, patient, reach_ms)?
         {
             return Ok(plantao_node_rules::clinic::people::has_emergency_access(self.view(), actor, patient, now)?);
         }
@@ -240,8 +240,8 @@ impl Requests {
         }
         // All content passes here before it is shown.
         if shown.is_some()
-            && Majority::new(self).expired_limit_restricts(actor)
-            && !Majority::new(self).is_readable_past_time_limit(actor, object, patient)?
+            && MajorityStatus::new(self).expired_limit_restricts(actor)
+            && !MajorityStatus::new(self).is_readable_past_time_limit(actor, object, patient)?
         {
             return Err(Error::CutOffTooLong);
         }

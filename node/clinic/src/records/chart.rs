@@ -8,7 +8,7 @@ use super::Records;
 use crate::outbox::gaps::ResponseGap;
 use crate::outbox::{OutboxRequests, PendingItemChartGaps};
 use crate::pipeline::profiles::Profiles;
-use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::read::readable_registrations;
 use crate::pipeline::{DecryptedRecord, Error};
 use crate::records::allergies::{AllergyDenial, DuplicateAllergy, record_cursor};
@@ -64,7 +64,7 @@ impl Records<'_> {
         pinned_kinds: &[String],
     ) -> Result<Chart, Error> {
         let mut page = self.list_records(actor, patient, Order::Descending, after, PAGE_RECORDS).await?;
-        let is_overdue = Majority::new(self).expired_limit_restricts(actor);
+        let is_overdue = MajorityStatus::new(self).expired_limit_restricts(actor);
         page.retain(|_| !is_overdue);
         let next = page.last().filter(|_| page.len() == PAGE_RECORDS).map(record_cursor);
         let mut pinned_rows = self.records_of_kinds(patient, pinned_kinds).await?;

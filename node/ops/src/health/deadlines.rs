@@ -7,7 +7,7 @@ use plantao_messages::{Lang, say};
 use plantao_net::archive::DAY_MS;
 use plantao_node_clinic::outbox::OutboxRequests;
 use plantao_node_clinic::pipeline::board::ReplicatedFactTopic;
-use plantao_node_clinic::pipeline::provisional::majority::Majority;
+use plantao_node_clinic::pipeline::provisional::majority::MajorityStatus;
 use plantao_node_clinic::pipeline::provisional::state::OutboxState;
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_rules::clinic::people::programs::{IDLE_DAYS_MAX, programs};
@@ -81,7 +81,7 @@ impl Deadlines {
         let name = self.locks.name_of(node);
         let set_ms = ReplicatedFactTopic::OutboxTimeLimit(node).read(view)?.and_then(|(ms, _)| ms.parse().ok());
         let term_ms =
-            rows::effective_served_unit(view, node)?.and(Majority::new(&self.requests).time_limit_for(set_ms));
+            rows::effective_served_unit(view, node)?.and(MajorityStatus::new(&self.requests).time_limit_for(set_ms));
         let all = [
             ("unheard", term_ms, say!(lang, "deadline-silent-work", name)),
             ("opening", self.locks.open_within_ms(node)?, say!(lang, "deadline-opening", name)),

@@ -10,7 +10,7 @@ use plantao_messages::deadlines as say;
 use plantao_net::archive::DAY_MS;
 use plantao_node_clinic::outbox::OutboxRequests;
 use plantao_node_clinic::pipeline::Error;
-use plantao_node_clinic::pipeline::provisional::majority::Majority;
+use plantao_node_clinic::pipeline::provisional::majority::MajorityStatus;
 use plantao_node_rules::codec;
 use plantao_node_rules::ops::backup::active_mail_settings;
 use plantao_node_rules::ops::notices::Notice;
@@ -121,7 +121,9 @@ impl Notices {
             format!("\nPrazo: {title}.\n{rest}\n")
         };
         let has_term = all.iter().any(|one| one.id.starts_with("unheard"))
-            || Majority::new(&self.requests).time_limit_for(Majority::new(&self.requests).accept_for_ms()).is_some();
+            || MajorityStatus::new(&self.requests)
+                .time_limit_for(MajorityStatus::new(&self.requests).accept_for_ms())
+                .is_some();
         // The notice and its row share 16 KiB.
         Ok(all.iter().take(10).map(line).chain((!has_term).then(|| format!("\n{}", say::NO_DEADLINE))).collect())
     }

@@ -37,7 +37,7 @@ use plantao_messages::notices as say;
 use plantao_messages::notices::ProblemNotice;
 use plantao_net::identity::Identity;
 use plantao_node_clinic::pipeline::board::{ReplicatedFactTopic, subtract_duration};
-use plantao_node_clinic::pipeline::provisional::majority::Majority;
+use plantao_node_clinic::pipeline::provisional::majority::MajorityStatus;
 use plantao_node_clinic::pipeline::{Error, Requests, propose_as_node};
 use plantao_node_rules::ops::backup::active_mail_settings;
 use plantao_node_rules::ops::notices::{Notice, NoticeIncident, NoticeTopicHealth, QueueNotice};
@@ -171,7 +171,7 @@ impl Notices {
         if !self.outages.availability().is_confirmed {
             return Ok(());
         }
-        let term = Majority::new(requests).accept_for_ms().map(|ms| ms.to_string()).unwrap_or_default();
+        let term = MajorityStatus::new(requests).accept_for_ms().map(|ms| ms.to_string()).unwrap_or_default();
         ReplicatedFactTopic::OutboxTimeLimit(node).post(term, requests, &self.identity).await?;
         let (posted, _) = ReplicatedFactTopic::WebAppAddress(node).read(requests.view())?.unwrap_or_default();
         let former = posted.split(' ').next().unwrap_or_default();

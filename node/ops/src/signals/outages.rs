@@ -8,7 +8,7 @@
 use plantao_net::identity::Identity;
 use plantao_node_base::work::{TaskHandle, blocking};
 use plantao_node_clinic::pipeline::board::subtract_duration;
-use plantao_node_clinic::pipeline::provisional::majority::Majority;
+use plantao_node_clinic::pipeline::provisional::majority::MajorityStatus;
 use plantao_node_clinic::pipeline::{Requests, propose_as_node};
 use plantao_node_raft::consensus::DiskFault;
 use plantao_node_rules::ops::notices::Outage;
@@ -63,7 +63,8 @@ impl OutageTracker {
         if let Some(at) = confirmed_at {
             let waited_ms =
                 read_checked_number(&waited_time_path(&file)).map_or(0, |until| until.saturating_sub(at.millis()));
-            Majority::new(&requests).restore_contact(at, Duration::from_millis(waited_ms.try_into().unwrap_or(0)));
+            MajorityStatus::new(&requests)
+                .restore_contact(at, Duration::from_millis(waited_ms.try_into().unwrap_or(0)));
         }
         let state = OutageState { working_since: None, waiting_since: Some(Instant::now()), confirmed_at };
         Self { requests, identity, file, state: Arc::new(Mutex::new(state)), off_since: confirmed_at }
@@ -125,7 +126,7 @@ impl OutageTracker {
                 let confirmed_at = self.state().confirmed_at.filter(|_| saved.elapsed() >= READ_PROBE_INTERVAL);
                 if let Some(at) = confirmed_at {
                     let waited_ms =
-                        i64::try_from(Majority::new(&self.requests).uptime_since_confirmation().as_millis())
+                        i64::try_from(MajorityStatus::new(&self.requests).uptime_since_confirmation().as_millis())
                             .unwrap_or(i64::MAX);
                     let file = waited_time_path(&self.file);
                     files
@@ -139,7 +140,7 @@ impl OutageTracker {
             if let Some(outage) = self.end_outage(now) {
                 let _ = measured.try_send(outage);
             }
-            Majority::new(&self.requests).record_read_confirmed(now);
+            MajorityStatus::new(&self.requests).record_read_confirmed(now);
             let file = self.file.clone();
             let save = move || {
                 write_checked_number(&file, now.millis());
@@ -159,7 +160,7 @@ impl OutageTracker {
             };
             let since = Instant::now() - silence;
             self.state().waiting_since = Some(since);
-            Majority::new(&self.requests).mark_read_awaiting_majority(since);
+            MajorityStatus::new(&self.requests).mark_read_awaiting_majority(since);
         }
     }
 

@@ -6,7 +6,7 @@ use crate::pipeline::content::ImageContent;
 use crate::pipeline::frames::REASON_VERSION;
 use crate::pipeline::frames::image_binding;
 use crate::pipeline::profiles::Profiles;
-use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::read::page_across_registrations;
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
@@ -131,7 +131,7 @@ impl Files<'_> {
             }
         };
         let unit = rows::patient(self.view(), patient)?.map(|row| row.unit);
-        if Majority::new(self).expired_limit_restricts(actor) {
+        if MajorityStatus::new(self).expired_limit_restricts(actor) {
             return Err(Error::CutOffTooLong);
         }
         self.authorize_read(actor, module, unit, Object::Many, Some(patient)).await?;

@@ -9,7 +9,7 @@ use crate::pipeline;
 use crate::pipeline::node_envelope;
 use crate::pipeline::provisional::derived_id;
 use crate::pipeline::provisional::entry::{OutboxEntry, WaitingFile};
-use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::provisional::queue::QueuedEntry;
 use plantao_node_base::entropy::random;
 use plantao_node_rules::clinic::images::NewImage;
@@ -37,7 +37,7 @@ pub async fn deliver_files(images: Images) {
         for waiting in OutboxRequests::new(&requests).files_to_deliver() {
             failure = images.process_waiting_file(&waiting).await.err().or(failure);
         }
-        pause = match failure.filter(|_| Majority::new(&requests).has_majority()) {
+        pause = match failure.filter(|_| MajorityStatus::new(&requests).has_majority()) {
             Some(error) => {
                 warn!(%error, code = error.code(), "a file in the outbox is not delivered yet");
                 (pause * 2).min(PAUSE_MAX)
@@ -54,7 +54,7 @@ impl Images {
         let fate =
             || Ok::<_, Error>(rows::delivery_result(requests.view(), entry.origin.request)?.map(|row| row.state));
         if let (before @ (None | Some(DeliveryState::Resolved)), Some(file)) = (fate()?, entry.file())
-            && Majority::new(requests).has_majority()
+            && MajorityStatus::new(requests).has_majority()
         {
             let verdict = self.deliver_file(&entry, (FileParts::of_entry(&waiting.entry, file), file), before).await?;
             OutboxRequests::new(requests).record_verdict(self.identity(), &entry, verdict).await?;
@@ -134,7 +134,7 @@ impl Images {
         written.confirmed_version()?;
         let mut next = opened.map_or(0, |view| view.next);
         while next < file.chunk_count() {
-            if !Majority::new(requests).has_majority() {
+            if !MajorityStatus::new(requests).has_majority() {
                 return Err(pipeline::Error::Unavailable { why: Phrase("request-node-cut-off-again") }.into());
             }
             let mut taking = self.receive(&actor, upload).await?;

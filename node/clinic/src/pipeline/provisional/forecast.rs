@@ -7,7 +7,7 @@
 //! in the same slot.
 
 use super::entry::OutboxEntry;
-use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::{Caller, Error, Requests};
 use plantao_node_rules::base::view::{Order, Row, range_with_changes};
 use plantao_node_rules::clinic::audit::Object;
@@ -130,7 +130,7 @@ impl Requests {
         }
         let forecast = self.outbox().queue().forecast.clone();
         let has_work =
-            Majority::new(self).is_cut_off() || forecast.as_ref().is_some_and(|forecast| forecast.has_requests());
+            MajorityStatus::new(self).is_cut_off() || forecast.as_ref().is_some_and(|forecast| forecast.has_requests());
         let is_local = has_work && self.outbox_state().is_ok_and(|(state, _)| state.can_accept());
         let forecast = forecast.or_else(|| is_local.then(|| self.empty_forecast()));
         self.with_forecast_view(forecast.map(|forecast| ForecastView { forecast, skips_leader: is_local }))

@@ -52,10 +52,10 @@ pub struct DeliveriesSinceReconnect {
 
 handle! {
     /// Reports how long this node has lacked a majority, and what it may still do.
-    pub struct Majority;
+    pub struct MajorityStatus;
 }
 
-impl Majority<'_> {
+impl MajorityStatus<'_> {
     /// Restores the state of an earlier run of this node: its last confirmation, and how long it then ran without another.
     pub fn restore_contact(&self, confirmed_at: ClusterTime, waited: Duration) {
         let mut contact = self.outbox().contact();

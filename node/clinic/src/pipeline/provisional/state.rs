@@ -1,7 +1,7 @@
 //! Decides whether the outbox accepts work.
 
 use super::time_limit::OutageTimeLimitState;
-use crate::pipeline::provisional::majority::Majority;
+use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::{Error, Requests};
 use crate::state_machine::is_removed;
 use plantao_node_rules::{UnitId, rows};
@@ -48,7 +48,7 @@ impl Requests {
         let rollback_detector = self.consensus().rollback_detector();
         let is_refused = rollback_detector.suspension().is_some()
             && !(has_requests && rollback_detector.is_only_suspected_as_clone());
-        let state = if Majority::new(self).accept_for_ms() == Some(0) {
+        let state = if MajorityStatus::new(self).accept_for_ms() == Some(0) {
             OutboxState::TurnedOff
         } else if unit.is_none() {
             OutboxState::NoUnit
@@ -56,11 +56,11 @@ impl Requests {
             OutboxState::Sealed
         } else if is_refused || is_removed(view, self.node().0) {
             OutboxState::RolledBack
-        } else if Majority::new(self).outage_time_limit_state() == OutageTimeLimitState::Overdue {
+        } else if MajorityStatus::new(self).outage_time_limit_state() == OutageTimeLimitState::Overdue {
             OutboxState::CutOffTooLong
-        } else if is_full || (Majority::new(self).is_cut_off() && self.has_bad_disk()) {
+        } else if is_full || (MajorityStatus::new(self).is_cut_off() && self.has_bad_disk()) {
             OutboxState::Full
-        } else if Majority::new(self).is_cut_off() {
+        } else if MajorityStatus::new(self).is_cut_off() {
             OutboxState::Accepting
         } else {
             OutboxState::Ready

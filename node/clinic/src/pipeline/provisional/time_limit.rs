@@ -11,7 +11,7 @@
 
 use super::settings::EXTENDED_MAX;
 use crate::pipeline::Error;
-use crate::pipeline::provisional::majority::{Majority, millis};
+use crate::pipeline::provisional::majority::{MajorityStatus, millis};
 use plantao_net::archive::DAY_MS;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::people::may_open_chart;
@@ -32,7 +32,7 @@ pub(crate) enum OutageTimeLimitState {
     Overdue,
 }
 
-impl Majority<'_> {
+impl MajorityStatus<'_> {
     /// Returns this node's `outbox.accept_for` setting.
     pub fn accept_for_ms(&self) -> Option<i64> {
         self.outbox().settings.accept_for.map(millis)

@@ -9,7 +9,7 @@ use plantao_node_clinic::calls::Calls;
 use plantao_node_clinic::grpc::{caller_of, to_status};
 use plantao_node_clinic::outbox::OutboxRequests;
 use plantao_node_clinic::people::convert::may_see_security_status;
-use plantao_node_clinic::pipeline::provisional::majority::Majority;
+use plantao_node_clinic::pipeline::provisional::majority::MajorityStatus;
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_raft::consensus::DiskFault;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
@@ -84,7 +84,7 @@ impl rpc::public::ConditionService for ConditionServices {
             slow_voter: consensus.slow_voter_name().unwrap_or_default(),
             time_floor_ms: consensus.time_floor_ms().unwrap_or(0),
             removed,
-            date_unchecked: Majority::new(&self.requests).is_date_unchecked(),
+            date_unchecked: MajorityStatus::new(&self.requests).is_date_unchecked(),
             watches_pages: self.web_apps.is_some(),
             page_address: self
                 .web_apps
@@ -98,7 +98,7 @@ impl rpc::public::ConditionService for ConditionServices {
                 .map(|unit| unit.map(|id| id.as_bytes().to_vec()).unwrap_or_default().into())
                 .collect(),
             changed_charts: outdated.charts.into_iter().collect(),
-            data_age_ms: u64::try_from(Majority::new(&self.requests).data_age_ms()).unwrap_or(0),
+            data_age_ms: u64::try_from(MajorityStatus::new(&self.requests).data_age_ms()).unwrap_or(0),
             node_id: self.node.node.0,
             node_name: self.node.name.clone(),
             network: self.node.cluster_name.clone(),
