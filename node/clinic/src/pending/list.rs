@@ -92,8 +92,8 @@ impl PendingItems<'_> {
         let mut items = Vec::new();
         let mut bytes = 0;
         for row in pending_rows {
-            let (applier, discarder) =
-                (self.deciding_actor(actor, &row, false)?, self.deciding_actor(actor, &row, true)?);
+            let applier = self.deciding_actor(actor, &row, PendingRow::may_apply)?;
+            let discarder = self.deciding_actor(actor, &row, PendingRow::may_discard)?;
             let (may_apply, may_discard) = (applier.is_some(), discarder.is_some());
             let mut content = None;
             if let Some(reader) = applier.or(discarder).filter(|_| query.with_content) {
@@ -121,8 +121,8 @@ impl PendingItems<'_> {
         let mut count = 0;
         for item in rows::pending_items(&**self.state(), Some(unit), None, PAGE_ROWS_MAX)? {
             count += u32::from(
-                self.deciding_actor(&actor, &item, false)?.is_some()
-                    || self.deciding_actor(&actor, &item, true)?.is_some(),
+                self.deciding_actor(&actor, &item, PendingRow::may_apply)?.is_some()
+                    || self.deciding_actor(&actor, &item, PendingRow::may_discard)?.is_some(),
             );
         }
         Ok(count)
@@ -134,9 +134,9 @@ impl PendingItems<'_> {
         &self,
         actor: &Actor,
         item: &PendingRow,
-        discard: bool,
+        may_decide: fn(&PendingRow, Role) -> bool,
     ) -> Result<Option<Actor>, Error> {
-        let may = |role| if discard { item.may_discard(role) } else { item.may_apply(role) };
+        let may = |role| may_decide(item, role);
         let actor = self.actor_in_role(actor, may)?;
         let is_colleague = actor.via_program.is_some() && actor.role == Role::Clinician && actor.id != item.author.id;
         if let Some(patient) = item

@@ -51,7 +51,8 @@ impl PendingItems<'_> {
             let is_own = |actor: &Actor| {
                 check_access(actor, Module::Pending, Action::Confirm, Some(item.unit)) == AccessDecision::Allowed
             };
-            let Some(decider) = self.deciding_actor(&actor, &item, resolve.discard)?.filter(is_own) else {
+            let may_decide = if resolve.discard { PendingRow::may_discard } else { PendingRow::may_apply };
+            let Some(decider) = self.deciding_actor(&actor, &item, may_decide)?.filter(is_own) else {
                 self.audit_read(&actor, Object::Pending(item.id), item.patient, None).await?;
                 return Ok(WriteResult::new(
                     Outcome::Rejected(Rejection::Denied),

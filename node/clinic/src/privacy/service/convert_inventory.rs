@@ -112,13 +112,15 @@ pub(super) async fn get_inventory(
         json!({
             "class": json_enum_name(facts.class().as_str_name(), "DATA_CLASS_"), "count": facts.count, "retention": facts.retention,
             "roles": facts.roles, "programs": facts.programs, "purpose": or_null(&stated.purpose),
-            "legal_basis": or_null(&stated.legal_basis), "owner": or_null(&stated.owner), "term_roles": facts.term_roles,
+            "legal_basis": or_null(&stated.legal_basis), "owner": or_null(&stated.owner),
+            "term_roles": facts.term_roles,
         })
     };
     let place = |one: &v1::Residence| {
         json!({
-            "kind": json_enum_name(one.kind().as_str_name(), "PLACE_KIND_"), "name": one.name, "country": or_null(&one.country),
-            "confirmed_at": json_time(one.confirmed_ms), "basis": or_null(&one.basis),
+            "kind": json_enum_name(one.kind().as_str_name(), "PLACE_KIND_"), "name": one.name,
+            "country": or_null(&one.country), "confirmed_at": json_time(one.confirmed_ms),
+            "basis": or_null(&one.basis),
         })
     };
     let computers = unit_computers(services.requests().view())?;
