@@ -79,14 +79,14 @@ fn write_file(path: &Path, bytes: &[u8]) -> Result<(), Failure> {
 }
 
 async fn request_copy_proof(args: &CopyProofArgs, session: &Session) -> Result<Proof, Failure> {
-    let (cluster, _) = session.admin_cluster()?;
+    let cluster = session.admin_cluster()?;
     let request =
         ProveRequest { challenge_chunks: args.challenge, check_age_ms_max: args.check_age.saturating_mul(DAY_MS) };
     let bar = if session.out.quiet { ProgressBar::hidden() } else { ProgressBar::new(0) };
     let style = ProgressStyle::with_template("{msg} {bar:30} {pos}/{len}");
     bar.set_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()));
     let mut failure = None;
-    for node in Session::admin_nodes(&cluster) {
+    for node in cluster.admin_nodes() {
         match node.prove(request, |progress| show_progress(&bar, &progress, session.out.lang)).await {
             Ok(proof) => {
                 bar.finish_and_clear();

@@ -49,7 +49,7 @@ async fn patient_id(text: &str, session: &Session) -> Result<Id, Failure> {
 }
 
 pub(crate) async fn run(args: CopiesArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, _) = session.admin_cluster()?;
+    let cluster = session.admin_cluster()?;
     let of = match (&args.image, &args.patient, args.module) {
         (Some(image), ..) => Of::ImageId(image.to_wire()),
         (_, Some(patient), _) => Of::PatientId(patient_id(patient, session).await?.to_wire()),
@@ -65,7 +65,7 @@ pub(crate) async fn run(args: CopiesArgs, session: &Session) -> Result<Exit, Fai
         };
         let mut why = None;
         let mut page = None;
-        for node in Session::admin_nodes(&cluster) {
+        for node in cluster.admin_nodes() {
             match node.list_copies(request.clone()).await {
                 Ok(answer) => {
                     page = Some(answer);

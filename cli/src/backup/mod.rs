@@ -99,7 +99,7 @@ pub(crate) struct NodeArchives {
 impl NodeArchives {
     /// Asks all nodes concurrently.
     pub(crate) async fn fetch(session: &Session) -> Result<Self, Failure> {
-        let nodes = Session::admin_nodes(&session.admin_cluster()?.0);
+        let nodes = session.admin_cluster()?.admin_nodes().to_vec();
         let answers =
             futures_util::future::join_all(nodes.iter().map(|node| node.get_archive(GetArchiveRequest {}))).await;
         let mut archives = Self { nodes: Vec::new(), silent_addresses: Vec::new() };

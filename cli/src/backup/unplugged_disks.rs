@@ -66,7 +66,7 @@ pub(crate) async fn report_disk_changes(session: &Session) -> Option<()> {
     let mut disks = ObservedDisks::load(session)?;
     let moved = disks.seen.iter().filter(|(_, seen)| seen.is_here != BlockDevice::is_plugged_in(&seen.fingerprint));
     let moved = Some(Vec::from_iter(moved.map(|(id, _)| id.clone()))).filter(|moved| !moved.is_empty())?;
-    let nodes = Some(Session::admin_nodes(&session.admin_cluster().ok()?.0)).filter(|nodes| !nodes.is_empty())?;
+    let nodes = Some(session.admin_cluster().ok()?.admin_nodes().to_vec()).filter(|nodes| !nodes.is_empty())?;
     let requests = nodes.iter().map(|node| {
         Box::pin(async move {
             let archive = node.get_archive(GetArchiveRequest {}).await.ok();

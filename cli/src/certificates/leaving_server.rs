@@ -71,7 +71,7 @@ impl LeavingCertificates {
         if keys.nodes.is_empty() {
             return Ok(keys);
         }
-        let (client, _) = session.admin_cluster()?;
+        let client = session.admin_cluster()?;
         let (leader, _) = client.find_leader().await.ok_or(Failure::NoLeader)?;
         let status = leader.get_status().await?;
         let outboxes = futures_util::future::join_all(client.admin_nodes().iter().map(|node| node.outbox())).await;
@@ -188,7 +188,7 @@ impl LeavingCertificates {
 
     /// Waits briefly for the running nodes to confirm that they have closed, and returns the nodes that did.
     async fn wait_until_closed(&self, session: &Session) -> Result<Vec<u64>, Failure> {
-        let cluster = session.admin_cluster()?.0;
+        let cluster = session.admin_cluster()?;
         let until = Instant::now() + CLOSING_TIME_MAX;
         let mut closed = Vec::new();
         while !self.nodes.is_empty() {
@@ -230,7 +230,7 @@ pub(crate) fn warn_if_own_certificate(session: &Session, certificates: &[Certifi
 
 /// Revokes certificates in the cluster. The caller's own certificate comes last, because no request works after its revocation.
 pub(crate) async fn revoke(session: &Session, mut certificates: Vec<Certificate>) -> Result<(), Failure> {
-    let cluster = session.admin_cluster()?.0;
+    let cluster = session.admin_cluster()?;
     let own = find_own_certificate(session, &certificates).cloned();
     certificates.retain(|one| Some(one) != own.as_ref());
     cluster.revoke_certificates(certificates).await.map_err(Failure::from_admin_error)?;

@@ -39,7 +39,7 @@ struct FailoverResult {
 }
 
 pub(crate) async fn run(args: FailoverArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin_cluster()?;
+    let (cluster, label) = session.admin_cluster_and_label()?;
     let reason = args.reason.filter(|reason| !reason.trim().is_empty()).ok_or(Failure::NeedsReason)?;
     let probes = status::poll_status(&cluster).await;
     let status_before = Status::merge(&probes).ok_or_else(|| Failure::Connect {
@@ -101,7 +101,7 @@ pub(crate) async fn run(args: FailoverArgs, session: &Session) -> Result<Exit, F
 /// Finds the admin endpoint that answered with node id `id`.
 fn find_admin_endpoint(cluster: &Cluster, probes: &[StatusProbe], id: u64) -> Option<AdminNode> {
     let probe = probes.iter().find(|one| one.answer.as_ref().is_ok_and(|answer| answer.node_id == id))?;
-    Session::admin_nodes(cluster).into_iter().find(|node| node.address() == probe.address)
+    cluster.admin_nodes().iter().find(|node| node.address() == probe.address).cloned()
 }
 
 fn failover_report(lang: Lang, result: &FailoverResult) -> Report {

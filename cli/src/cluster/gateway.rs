@@ -61,7 +61,7 @@ pub(crate) struct OpenArgs {
 }
 
 pub(crate) async fn run(command: GatewayCommand, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, _) = session.admin_cluster()?;
+    let cluster = session.admin_cluster()?;
     let lang = session.out.lang;
     let mut remarks = Vec::new();
     let mut exit = Exit::Done;

@@ -98,7 +98,7 @@ pub(crate) enum MaintenanceCommand {
 
 /// Runs a command about one node.
 pub(crate) async fn node(command: NodeCommand, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin_cluster()?;
+    let (cluster, label) = session.admin_cluster_and_label()?;
     let status = fetch_status(&cluster).await?;
     let (change, message, consent) = match command {
         NodeCommand::Drain(args) => {
@@ -122,7 +122,7 @@ pub(crate) async fn node(command: NodeCommand, session: &Session) -> Result<Exit
 
 /// Pauses automatic changes of leader.
 pub(crate) async fn pause_automation(args: TimedChangeArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin_cluster()?;
+    let (cluster, label) = session.admin_cluster_and_label()?;
     let at = session.zone.parse_future(&args.until)?;
     let message = text!("lead-paused", until = session.zone.format_minute(at, session.out.lang));
     change_policy(
@@ -136,7 +136,7 @@ pub(crate) async fn pause_automation(args: TimedChangeArgs, session: &Session) -
 
 /// Ends a pause.
 pub(crate) async fn resume_automation(consent: ConfirmationArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin_cluster()?;
+    let (cluster, label) = session.admin_cluster_and_label()?;
     let wanted = PolicyChange { change: Change::Resume(Nothing {}), message: text!("lead-resumed"), consent };
     change_policy(&cluster, session, &label, wanted).await
 }
@@ -150,7 +150,7 @@ pub(crate) async fn run_maintenance_command(command: MaintenanceCommand, session
 }
 
 async fn start_maintenance(args: MaintenanceStartArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin_cluster()?;
+    let (cluster, label) = session.admin_cluster_and_label()?;
     let TimedChangeArgs { until, consent } = args.window;
     let until_ms = session.zone.parse_future(&until)?;
     let until = session.zone.format_minute(until_ms, session.out.lang);
@@ -178,7 +178,7 @@ async fn stop_maintenance(
     MaintenanceStopArgs { node, wait, consent }: MaintenanceStopArgs,
     session: &Session,
 ) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin_cluster()?;
+    let (cluster, label) = session.admin_cluster_and_label()?;
     let Some(node) = node else {
         let wanted = PolicyChange {
             change: Change::StopMaintenance(Nothing {}),
@@ -233,7 +233,7 @@ pub(crate) async fn schedule_switchover(
     yes: bool,
     session: &Session,
 ) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin_cluster()?;
+    let (cluster, label) = session.admin_cluster_and_label()?;
     let at_ms = session.zone.parse_future(at)?;
     let (to_node_id, to) = match to {
         Some(text) => find_member(&fetch_status(&cluster).await?, text)?,
@@ -252,7 +252,7 @@ pub(crate) async fn schedule_switchover(
 
 /// Cancels the scheduled switchover.
 pub(crate) async fn cancel_scheduled_switchover(consent: ConfirmationArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin_cluster()?;
+    let (cluster, label) = session.admin_cluster_and_label()?;
     let wanted =
         PolicyChange { change: Change::CancelSchedule(Nothing {}), message: text!("lead-schedule-cancelled"), consent };
     change_policy(&cluster, session, &label, wanted).await

@@ -78,7 +78,7 @@ struct RollingRestart<'a> {
 }
 
 pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin_cluster()?;
+    let (cluster, label) = session.admin_cluster_and_label()?;
     let lang = session.out.lang;
     let run = RollingRestart {
         args: &args,

@@ -71,7 +71,7 @@ pub(crate) async fn failback(args: FailbackArgs, session: &Session) -> Result<Ex
 }
 
 async fn transfer_leadership(args: SwitchoverArgs, failback: bool, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin_cluster()?;
+    let (cluster, label) = session.admin_cluster_and_label()?;
     let reason = args.reason.filter(|reason| !reason.trim().is_empty()).ok_or(Failure::NeedsReason)?;
     let status_before = print_status(&cluster, session, &label, &text!("cli-before")).await?;
     let leader = status_before.leader.clone().ok_or(Failure::NoLeader)?;

@@ -33,7 +33,7 @@ pub(crate) struct CreateArgs {
 
 pub(crate) async fn run(command: TokenCommand, session: &Session) -> Result<Exit, Failure> {
     let TokenCommand::Create(args) = command;
-    let (cluster, label) = session.admin_cluster()?;
+    let (cluster, label) = session.admin_cluster_and_label()?;
     session.confirm(args.yes, &text!("cli-ask", label))?;
     let (leader, _) = cluster.find_leader().await.ok_or(Failure::NoLeader)?;
     let request = CreateJoinTokenRequest {

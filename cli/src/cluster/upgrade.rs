@@ -38,7 +38,7 @@ pub(crate) struct FinalizeArgs {
 pub(crate) async fn run(command: UpgradeCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
         UpgradeCommand::Status => {
-            let (cluster, _) = session.admin_cluster()?;
+            let cluster = session.admin_cluster()?;
             let (upgrade, probes) = tokio::join!(fetch_upgrade_state(&cluster, session), status::poll_status(&cluster));
             let unserved =
                 probes.iter().find_map(|one| status::unserved_format_level_warning(one.answer.as_ref().ok()?));
@@ -61,7 +61,7 @@ async fn fetch_upgrade_state(cluster: &Cluster, session: &Session) -> Result<(Ad
     if !session.global.stale {
         return Err(Failure::NoLeader);
     }
-    let nodes = Session::admin_nodes(cluster);
+    let nodes = cluster.admin_nodes().to_vec();
     let mut first = None;
     let results = futures_util::future::join_all(nodes.iter().map(AdminNode::get_upgrade)).await;
     let mut answers = Vec::new();
@@ -181,7 +181,7 @@ fn report(
 }
 
 async fn finalize_upgrade(args: FinalizeArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin_cluster()?;
+    let (cluster, label) = session.admin_cluster_and_label()?;
     let (node, seen) = fetch_upgrade_state(&cluster, session).await?;
     // If some node does not support this level, the dry run below names that node.
     let to = args.to.unwrap_or_else(|| {

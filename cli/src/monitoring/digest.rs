@@ -138,12 +138,12 @@ impl DigestComparison {
 }
 
 pub(crate) async fn run(args: DigestArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, _) = session.admin_cluster()?;
+    let cluster = session.admin_cluster()?;
     let until = Instant::now() + Duration::from_secs(args.wait);
     let mut comparison = DigestComparison::default();
     loop {
         let mut requests = tokio::task::JoinSet::new();
-        for node in Session::admin_nodes(&cluster) {
+        for node in cluster.admin_nodes().iter().cloned() {
             requests.spawn(async move {
                 let answer = node.get_digest().await.map_err(|error| error_chain(&error));
                 (node.address().to_owned(), answer)

@@ -45,7 +45,7 @@ enum EndpointPlane {
 }
 
 pub(crate) async fn run(args: EndpointArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, _) = session.admin_cluster()?;
+    let cluster = session.admin_cluster()?;
     let probes = health::probe_all(&cluster).await;
     let answers: Vec<_> = probes.iter().filter_map(|probe| Some((probe.address(), probe.answer()?))).collect();
     if answers.is_empty() {

@@ -37,8 +37,8 @@ struct ReportedEvent {
 }
 
 pub(crate) async fn run(args: EventsArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, _) = session.admin_cluster()?;
-    let nodes = Session::admin_nodes(&cluster);
+    let cluster = session.admin_cluster()?;
+    let nodes = cluster.admin_nodes().to_vec();
     let mut left = args.count.unwrap_or(u64::MAX);
     if !args.follow {
         let mut reading = JoinSet::new();

@@ -20,7 +20,7 @@ pub(crate) struct HealthProbe {
 }
 
 pub(crate) async fn run(session: &Session) -> Result<Exit, Failure> {
-    let (cluster, _) = session.admin_cluster()?;
+    let cluster = session.admin_cluster()?;
     let probes = probe_all(&cluster).await;
     if probes.iter().all(|probe| probe.answer.is_err()) {
         let why = probes.iter().find_map(|probe| probe.answer.as_ref().err()).cloned().unwrap_or_default();
@@ -33,7 +33,7 @@ pub(crate) async fn run(session: &Session) -> Result<Exit, Failure> {
 /// Asks all admin endpoints concurrently.
 pub(crate) async fn probe_all(cluster: &Cluster) -> Vec<HealthProbe> {
     let mut requests = JoinSet::new();
-    for (position, node) in Session::admin_nodes(cluster).into_iter().enumerate() {
+    for (position, node) in cluster.admin_nodes().iter().cloned().enumerate() {
         requests.spawn(async move {
             let began = Instant::now();
             let answer = node.get_health().await.map_err(|error| error_chain(&error));

@@ -36,7 +36,7 @@ pub(crate) struct HistoryArgs {
 }
 
 pub(crate) async fn run(args: HistoryArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, _) = session.admin_cluster()?;
+    let cluster = session.admin_cluster()?;
     let since_ms = args.since.as_deref().map(|text| session.zone.parse_past(text)).transpose()?.unwrap_or(0);
     let (history, has_leader) =
         fetch_newest_history(&cluster, GetHistoryRequest { limit: args.limit, since_ms }).await?;
@@ -51,7 +51,7 @@ pub(crate) async fn fetch_newest_history(
     cluster: &Cluster,
     request: GetHistoryRequest,
 ) -> Result<(GetHistoryResponse, bool), Failure> {
-    let nodes = Session::admin_nodes(cluster);
+    let nodes = cluster.admin_nodes();
     let results = futures_util::future::join_all(nodes.iter().map(|node| node.get_history(request))).await;
     let mut why = String::new();
     let answers = results.into_iter().filter_map(|answer| answer.map_err(|error| why = error_chain(&error)).ok());

@@ -21,7 +21,7 @@ pub(crate) struct LogsArgs {
 }
 
 pub(crate) async fn run(args: LogsArgs, session: &Session) -> Result<Exit, Failure> {
-    let servers = Servers::fetch(&session.admin_cluster()?.0, session).await?;
+    let servers = Servers::fetch(&session.admin_cluster()?, session).await?;
     let lang = session.out.lang;
     let server = servers.find(&args.node)?;
     let mut processes = server.processes(args.lines, lang).await?;

@@ -65,7 +65,7 @@ pub(crate) struct SetArgs {
 }
 
 pub(crate) async fn run(command: NoticeCommand, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, _) = session.admin_cluster()?;
+    let cluster = session.admin_cluster()?;
     let lang = session.out.lang;
     let remark = match command {
         NoticeCommand::Show => None,

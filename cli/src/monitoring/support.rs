@@ -29,7 +29,7 @@ pub(crate) struct SupportArgs {
 }
 
 pub(crate) async fn run(args: SupportArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, _) = session.admin_cluster()?;
+    let cluster = session.admin_cluster()?;
     let now_ms = time::now_ms();
     let lang = session.out.lang;
     let time = time::rfc3339(now_ms).unwrap_or_default();

@@ -86,7 +86,7 @@ pub(crate) struct TodoClient {
 impl TodoClient {
     /// Chooses a node that serves. It prefers the newest program, whose list is the most complete, and then the leader.
     pub(crate) async fn find(session: &Session) -> Result<Self, Failure> {
-        let (cluster, _) = session.admin_cluster()?;
+        let cluster = session.admin_cluster()?;
         let probes = status::poll_status(&cluster).await;
         let answers =
             cluster.admin_nodes().iter().zip(&probes).filter_map(|(node, one)| Some((node, one.answer.as_ref().ok()?)));

@@ -7,7 +7,7 @@ use plantao_proto::admin::v1::{ListTodoRequest, ListTodoResponse};
 
 /// Returns `None` if there is no leader, or if the caller lacks the permission.
 pub(crate) async fn fetch_leader_todo(session: &Session) -> Option<(AdminNode, ListTodoResponse)> {
-    let (leader, _) = session.admin_cluster().ok()?.0.find_leader().await?;
+    let (leader, _) = session.admin_cluster().ok()?.find_leader().await?;
     let list = leader.list_todo(ListTodoRequest { portuguese: session.out.lang == Lang::PtBr }).await.ok()?;
     Some((leader, list))
 }

@@ -49,7 +49,7 @@ pub(crate) fn is_reachable(members: &GetMembersResponse, node: &NodeStanding) ->
 
 /// Returns the nodes with this name or id whose servers are gone: removed or unreachable.
 pub(crate) async fn find_gone_nodes(session: &Session, text: &str) -> Result<Vec<NodeStanding>, Failure> {
-    let (_, members) = leader_and_members(&session.admin_cluster()?.0).await?;
+    let (_, members) = leader_and_members(&session.admin_cluster()?).await?;
     let found = find_node(&members, text)
         .or_else(|failure| members.nodes.iter().find(|node| node.name == text).ok_or(failure))?;
     let is_match = |node: &&NodeStanding| match text.parse::<u64>() {

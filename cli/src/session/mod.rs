@@ -25,7 +25,7 @@ use crate::time::Zone;
 use crate::{input, time};
 use plantao_client::connect::OpenError;
 use plantao_client::retry::RetryPolicy;
-use plantao_client::{AdminNode, Cluster, ConnectOptions, WriteConfirmation};
+use plantao_client::{Cluster, ConnectOptions, WriteConfirmation};
 use plantao_json::{Object, object};
 use plantao_messages::say;
 use plantao_net::id::{Id, LabelKind, id_for_label};
@@ -117,8 +117,13 @@ impl Session {
         open_cluster(&settings, &ConnectOptions { connections, ..self.connect_options() })
     }
 
-    /// Opens the admin API of every node of the context. Also returns the context's label.
-    pub(crate) fn admin_cluster(&self) -> Result<(Cluster, String), Failure> {
+    /// Opens the admin API of every node of the context.
+    pub(crate) fn admin_cluster(&self) -> Result<Cluster, Failure> {
+        self.admin_cluster_and_label().map(|(cluster, _)| cluster)
+    }
+
+    /// As [`Self::admin_cluster`], and also returns the context's label.
+    pub(crate) fn admin_cluster_and_label(&self) -> Result<(Cluster, String), Failure> {
         let settings = context::resolve_context(&self.global)?;
         if settings.context.admin_endpoints.is_empty() {
             return Err(Failure::NoContext { missing: "admin_endpoints" });
@@ -129,11 +134,6 @@ impl Session {
             settings.context.label.clone()
         };
         Ok((open_cluster(&settings, &self.connect_options())?, label))
-    }
-
-    /// Returns the admin endpoints, for requests that must go to each node separately.
-    pub(crate) fn admin_nodes(cluster: &Cluster) -> Vec<AdminNode> {
-        cluster.admin_nodes().to_vec()
     }
 
     pub(crate) fn connect_options(&self) -> ConnectOptions {

@@ -109,7 +109,7 @@ async fn probe_before_command(needs: RequiredPorts, session: &Session) -> Result
         return Err(refusal);
     }
     let must_wait_for_leader = needs == RequiredPorts::Leader && !has_leader && !session.global.stale;
-    if must_wait_for_leader && let Ok((cluster, _)) = session.admin_cluster() {
+    if must_wait_for_leader && let Ok(cluster) = session.admin_cluster() {
         cluster.find_leader().await;
     }
     Ok(())

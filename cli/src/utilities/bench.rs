@@ -90,9 +90,9 @@ pub(crate) async fn run(args: BenchArgs, session: &Session) -> Result<Exit, Fail
 
 /// Asks every node, because a single node may have been configured as a trial by mistake.
 async fn check_cluster_is_trial(session: &Session) -> Result<(), Failure> {
-    let (cluster, _) = session.admin_cluster()?;
+    let cluster = session.admin_cluster()?;
     let mut requests = JoinSet::new();
-    for node in Session::admin_nodes(&cluster) {
+    for node in cluster.admin_nodes().iter().cloned() {
         requests.spawn(async move { tokio::try_join!(node.get_status(), node.diagnose()) });
     }
     let mut diagnoses = Vec::new();

@@ -211,7 +211,7 @@ async fn grant_operator_access(
         Ok(_) => {}
         Err(AccessError::NotAdmitted(error)) => {
             // Without a majority the node still answers, and the operator needs this access most.
-            session.admin_cluster()?.0.certificates().await.map_err(|_| error)?;
+            session.admin_cluster()?.certificates().await.map_err(|_| error)?;
             session.out.print_translated_note(&say!(lang, "install-access-for-a-month"));
         }
         Err(error) => return Err(Failure::CaError { why: error_chain(&error) }),

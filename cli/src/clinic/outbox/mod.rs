@@ -74,7 +74,7 @@ pub(super) struct NodeResponses {
 
 /// Asks all nodes concurrently. With `only`, returns as soon as that node has answered.
 pub(super) async fn fetch_outboxes(session: &Session, only: Option<&str>) -> Result<NodeResponses, Failure> {
-    let (cluster, _) = session.admin_cluster()?;
+    let cluster = session.admin_cluster()?;
     let mut requests: FuturesUnordered<_> =
         cluster.admin_nodes().iter().map(|node| async move { (node, node.outbox().await) }).collect();
     let (mut answers, mut errors) = (Vec::new(), Vec::new());

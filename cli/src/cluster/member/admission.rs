@@ -81,7 +81,7 @@ impl NodeAdmission<'_> {
         request: &mut AcceptApplicantRequest,
         host: Option<&AdminNode>,
     ) -> Result<v1::AcceptApplicantResponse, Failure> {
-        let (leader, members) = leader_and_members(&self.session.admin_cluster()?.0).await?;
+        let (leader, members) = leader_and_members(&self.session.admin_cluster()?).await?;
         let host = host.unwrap_or(&leader);
         let interrupted = match request.node_id {
             0 => self.find_node_of_interrupted_run(&members, &request.applicant.clone().unwrap_or_default()).await?,
@@ -147,7 +147,7 @@ impl NodeAdmission<'_> {
             return Ok(false);
         }
         // Another copy of the CA drive may have issued the certificate.
-        let known = self.session.admin_cluster()?.0.certificates().await?;
+        let known = self.session.admin_cluster()?.certificates().await?;
         Ok(known.into_iter().filter_map(|known| known.certificate).all(|known| known.identity != identity))
     }
 
@@ -216,7 +216,7 @@ impl NodeAdmission<'_> {
         id: u64,
         answer: &ApplyResponse,
     ) -> Result<bool, Failure> {
-        let (cluster, _) = self.session.admin_cluster()?;
+        let cluster = self.session.admin_cluster()?;
         let mut missing = Vec::new();
         for pem in [&answer.certificate_pem, &answer.page_certificate_pem] {
             if let Some(record) = self.ca.find_index_entry(pem.as_bytes())?

@@ -56,7 +56,7 @@ pub(super) async fn promote_needed_voters(
         return Ok((members, false));
     }
     let request = v1::ChangeMembersRequest { changes, reason: format!("member add {name}"), ..Default::default() };
-    super::change::send_to_leader(&session.admin_cluster()?.0, leader, request).await?;
+    super::change::send_to_leader(&session.admin_cluster()?, leader, request).await?;
     Ok((wait_until_caught_up(id, name, session).await?.1, true))
 }
 
@@ -96,7 +96,7 @@ async fn poll_until_caught_up(
     loop {
         sleep(POLL_INTERVAL).await;
         context::sync_context_with_members(&session.global).await;
-        let (leader, members) = match leader_and_members(&session.admin_cluster()?.0).await {
+        let (leader, members) = match leader_and_members(&session.admin_cluster()?).await {
             Ok(answer) => answer,
             Err(_) if heard_at.elapsed() < SILENCE_MAX => continue,
             Err(failure) => return Err(failure),
@@ -138,7 +138,7 @@ pub(super) async fn print_next_steps(
         session.out.print_translated_note(&say!(lang, "install-none-may-fail"));
     }
     let units = current_members(members).filter(|node| node.keyed).count();
-    let (cluster, _) = session.admin_cluster()?;
+    let cluster = session.admin_cluster()?;
     let is_gateway_closed =
         async || cluster.find_leader().await.is_some_and(|(_, own)| own.door.is_some_and(|gateway| !gateway.open));
     if units >= 2 && all > units && is_gateway_closed().await {
@@ -164,7 +164,7 @@ pub(super) fn report(id: u64, members: &GetMembersResponse) -> Report {
 pub(super) async fn wait_for_root_key(is_selected: impl Fn(&str) -> bool, session: &Session) -> Result<Exit, Failure> {
     let began = Instant::now();
     loop {
-        let sealed = Status::merge(&status::poll_status(&session.admin_cluster()?.0).await)
+        let sealed = Status::merge(&status::poll_status(&session.admin_cluster()?).await)
             .map(|status| status.sealed_unit_names());
         let sealed = Vec::from_iter(sealed.into_iter().flatten().filter(|name| is_selected(name)));
         if sealed.is_empty() {

@@ -44,7 +44,7 @@ pub(crate) struct RoleChangeArgs {
 
 /// Promotes nodes to voters, or demotes them to learners.
 pub(super) async fn change_role(args: RoleChangeArgs, to: Standing, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin_cluster()?;
+    let (cluster, label) = session.admin_cluster_and_label()?;
     let (_, members) = leader_and_members(&cluster).await?;
     let nodes = args.nodes.iter().map(|text| find_node(&members, text)).collect::<Result<Vec<_>, _>>()?;
     let request = ChangeMembersRequest {

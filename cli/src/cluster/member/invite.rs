@@ -59,7 +59,7 @@ pub(super) async fn run(
     lifetime: Duration,
 ) -> Result<Exit, Failure> {
     let NodeAdmission { session, name, join_kind: place, country, .. } = admission;
-    let (cluster, _) = session.admin_cluster()?;
+    let cluster = session.admin_cluster()?;
     let lang = session.out.lang;
     let (leader, members) = leader_and_members(&cluster).await?;
     let (host, host_id) = match call.address() {

@@ -101,7 +101,7 @@ pub(crate) struct ReinitArgs {
 /// Runs `member add`.
 pub(super) async fn add_member(args: AddArgs, session: &Session) -> Result<Exit, Failure> {
     if let Some(name) = args.name.clone() {
-        let (_, members) = leader_and_members(&session.admin_cluster()?.0).await?;
+        let (_, members) = leader_and_members(&session.admin_cluster()?).await?;
         let files = args.files.read()?;
         if let Some(node) = catch_up::find_member_by_name(&members, name.as_str()) {
             check_matches_request(node, &args)?;
@@ -126,7 +126,7 @@ pub(super) async fn add_member(args: AddArgs, session: &Session) -> Result<Exit,
         invite::run(&admission, &args.call, Duration::from_hours(args.hours)).await?;
         return wait_for_root_key(|unit| unit == admission.name.as_str(), session).await;
     }
-    let (cluster, label) = session.admin_cluster()?;
+    let (cluster, label) = session.admin_cluster_and_label()?;
     session.confirm(args.yes, &text!("cli-ask", label))?;
     let (leader, members) = leader_and_members(&cluster).await?;
     let request = CreateJoinTokenRequest {
@@ -162,7 +162,7 @@ fn country_prompt(session: &Session) -> CountryPrompt {
 
 /// Runs `member replace`: a learner, or a node that has yet to join, replaces another node.
 pub(super) async fn replace_member(args: ReplaceArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin_cluster()?;
+    let (cluster, label) = session.admin_cluster_and_label()?;
     let (_, members) = leader_and_members(&cluster).await?;
     if let Some(files) = args.files.read()? {
         return replace_by_request_file(args, files, &members, &label, session).await;
@@ -262,7 +262,7 @@ async fn replace_by_invitation(
         if old.keyed {
             session.out.print_translated_note(&say!(lang, "member-browsers-trust-anew", name = old.name));
         }
-        let (cluster, _) = session.admin_cluster()?;
+        let cluster = session.admin_cluster()?;
         let request = ChangeMembersRequest { reason: args.reason.clone(), ..removal };
         let decided = change::send_to_leader(&cluster, leader_and_members(&cluster).await?.0, request).await?;
         Ok::<_, Failure>((cluster, decided.layout_version))
@@ -406,13 +406,13 @@ impl ReplacedServerCertificates {
 
 /// Blocks automatic unlocking of the replaced server, if it is locked.
 async fn block_unlocking(session: &Session, old: &NodeStanding) -> Result<DepartingServers, Failure> {
-    let (_, status) = session.admin_cluster()?.0.find_leader().await.ok_or(Failure::NoLeader)?;
+    let (_, status) = session.admin_cluster()?.find_leader().await.ok_or(Failure::NoLeader)?;
     Ok(DepartingServers::block_unlocking(session, &status.members, &[old.node_id]).await)
 }
 
 /// Asks the node itself, because the leader may have heard from it just before it was switched off.
 async fn answers_status_request(session: &Session, node: u64) -> Result<bool, Failure> {
-    let (cluster, _) = session.admin_cluster()?;
+    let cluster = session.admin_cluster()?;
     let requests = cluster.admin_nodes().iter().map(|admin| tokio::time::timeout(MAJORITY_WAIT, admin.get_status()));
     let statuses = futures_util::future::join_all(requests).await;
     Ok(statuses.into_iter().flatten().flatten().any(|status| status.node_id == node))
@@ -420,7 +420,7 @@ async fn answers_status_request(session: &Session, node: u64) -> Result<bool, Fa
 
 /// Creates a token for a new node that replaces the named node once it has caught up.
 pub(super) async fn create_reinit_token(args: ReinitArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin_cluster()?;
+    let (cluster, label) = session.admin_cluster_and_label()?;
     let (leader, members) = leader_and_members(&cluster).await?;
     let node = find_node(&members, &args.node)?;
     session.out.print_note(&text!("member-plan-token", old = node.name));

@@ -71,12 +71,12 @@ pub(crate) struct ShowArgs {
 pub(crate) async fn run(command: MemberCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
         MemberCommand::List(args) => {
-            let (cluster, label) = session.admin_cluster()?;
+            let (cluster, label) = session.admin_cluster_and_label()?;
             let overview = fetch_membership(&cluster, session).await?;
             session.print_list(&overview.list_report(&member_formatter(session, &label), args.all))
         }
         MemberCommand::Show(args) => {
-            let (cluster, label) = session.admin_cluster()?;
+            let (cluster, label) = session.admin_cluster_and_label()?;
             let overview = fetch_membership(&cluster, session).await?;
             let node = find_node(&overview.members, &args.node)?.node_id;
             session.out.print_report(&overview.member_report(&member_formatter(session, &label), node))?;
@@ -84,7 +84,7 @@ pub(crate) async fn run(command: MemberCommand, session: &Session) -> Result<Exi
         }
         MemberCommand::Add(args) => join::add_member(args, session).await,
         MemberCommand::Diff => {
-            let (cluster, label) = session.admin_cluster()?;
+            let (cluster, label) = session.admin_cluster_and_label()?;
             session.out.print_report(
                 &fetch_membership(&cluster, session).await?.diff_report(&member_formatter(session, &label)),
             )?;

@@ -85,7 +85,7 @@ pub(super) async fn print_files_at_risk(
     node: &NodeStanding,
     is_immediate: bool,
 ) -> Result<u64, Failure> {
-    let (leader, _) = session.admin_cluster()?.0.find_leader().await.ok_or(Failure::NoLeader)?;
+    let (leader, _) = session.admin_cluster()?.find_leader().await.ok_or(Failure::NoLeader)?;
     let reliance = leader.count_files_relying_on(node.node_id).await?.filter(|_| node.standing() != Standing::Removed);
     let Some(Reliance { single_files, lost_files }) = reliance else { return Ok(0) };
     let lang = session.out.lang;
@@ -114,7 +114,7 @@ pub(super) async fn print_files_at_risk(
 
 /// Runs `member remove`.
 pub(super) async fn remove(args: RemoveArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin_cluster()?;
+    let (cluster, label) = session.admin_cluster_and_label()?;
     let (_, members) = leader_and_members(&cluster).await?;
     let node = find_node_to_remove(&members, &args.node)?;
     change::print_plan(session, node, Standing::Removed);
@@ -144,7 +144,7 @@ pub(super) async fn find_leaving_certificates(
 /// Refuses to remove a relay through which units reach each other, because no command would work afterwards.
 pub(super) async fn refuse_removing_relay(session: &Session, node: &NodeStanding) -> Result<(), Failure> {
     if node.standing() != Standing::Leaving
-        && current_status(&session.admin_cluster()?.0)
+        && current_status(&session.admin_cluster()?)
             .await
             .is_some_and(|now| now.critical_relays().iter().any(|relay| relay.name == node.name))
     {

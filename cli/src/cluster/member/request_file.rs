@@ -85,7 +85,7 @@ impl RequestFile {
     /// Returns the node id that an earlier run has given to this request.
     pub(super) async fn answered_node(&self, session: &Session) -> Result<Option<u64>, Failure> {
         let Some(ending) = serial_suffix_for_csr(&self.applicant.request_pem) else { return Ok(None) };
-        let known = session.admin_cluster()?.0.certificates().await?.into_iter().filter_map(|known| known.certificate);
+        let known = session.admin_cluster()?.certificates().await?.into_iter().filter_map(|known| known.certificate);
         Ok(known.filter(|known| known.serial.ends_with(&ending)).find_map(|known| match known.identity.parse() {
             Ok(Identity::Node { id, .. }) => Some(id),
             _ => None,
@@ -109,7 +109,7 @@ pub(super) async fn run(
 ) -> Result<(Report, bool), Failure> {
     let (NodeAdmission { session, ca, name, .. }, applicant) = (admission, &files.applicant);
     check_matches_request(admission, &files)?;
-    let (cluster, _) = session.admin_cluster()?;
+    let cluster = session.admin_cluster()?;
     let lang = session.out.lang;
     let (leader, members) = leader_and_members(&cluster).await?;
     check_node_trusts_ca(ca, &leader).await?;
@@ -213,8 +213,7 @@ fn find_issued_record(ca: &CertificateAuthority, pem: &str) -> Option<IssuedCert
 
 async fn refuse_revoked_node(NodeAdmission { session, ca, .. }: &NodeAdmission<'_>, node: u64) -> Result<(), Failure> {
     let identity = Identity::Node { cluster: ca.cluster().clone(), id: node }.to_string();
-    let revoked =
-        session.admin_cluster()?.0.certificates().await?.into_iter().filter(|known| known.revoked_ms.is_some());
+    let revoked = session.admin_cluster()?.certificates().await?.into_iter().filter(|known| known.revoked_ms.is_some());
     if revoked.filter_map(|known| known.certificate).any(|known| known.identity == identity)
         || ca.issued_certificates()?.iter().any(|record| record.identity == identity && record.revoked.is_some())
     {

@@ -165,7 +165,7 @@ pub(crate) async fn run(command: QuorumCommand, session: &Session) -> Result<Exi
     if let QuorumCommand::Recover(args) = command {
         return recover::run(args, session).await;
     }
-    let (cluster, _) = session.admin_cluster()?;
+    let cluster = session.admin_cluster()?;
     let probes = status::poll_status(&cluster).await;
     let overview = QuorumOverview::merge(&probes).ok_or_else(|| Failure::Connect {
         why: probes.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default(),

@@ -35,8 +35,8 @@ pub(crate) struct RecoverArgs {
 }
 
 pub(super) async fn run(args: RecoverArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin_cluster()?;
-    let (node, status_before) = find_survivor(Session::admin_nodes(&cluster), &args.keep).await?;
+    let (cluster, label) = session.admin_cluster_and_label()?;
+    let (node, status_before) = find_survivor(cluster.admin_nodes().to_vec(), &args.keep).await?;
     if !args.units_lost {
         refuse_if_relay_is_lost(&cluster, session).await?;
     }

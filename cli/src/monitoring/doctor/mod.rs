@@ -48,7 +48,7 @@ pub(crate) struct DoctorArgs {
 }
 
 pub(crate) async fn run(args: DoctorArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, _) = session.admin_cluster()?;
+    let cluster = session.admin_cluster()?;
     let context = context::resolve_context(&session.global)?.context;
     if session.out.style.framed && !session.out.format.is_json() {
         session.out.print_note(&text!("health-asking", nodes = context.admin_endpoints.len()));
@@ -82,7 +82,7 @@ pub(crate) async fn run(args: DoctorArgs, session: &Session) -> Result<Exit, Fai
 
 async fn gather_diagnostics(cluster: &Cluster, context: &Context) -> Diagnostics {
     let mut diagnoses = JoinSet::new();
-    for (position, node) in Session::admin_nodes(cluster).into_iter().enumerate() {
+    for (position, node) in cluster.admin_nodes().iter().cloned().enumerate() {
         diagnoses.spawn(async move { (position, diagnose_node(&node).await) });
     }
     let timeout = crate::session::reachability::hang_threshold(

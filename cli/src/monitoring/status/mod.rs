@@ -67,7 +67,7 @@ pub(crate) async fn run(
     todo_summary: impl Future<Output = Option<String>>,
 ) -> Result<Exit, Failure> {
     let mut todo_summary = std::pin::pin!(todo_summary);
-    let (cluster, label) = session.admin_cluster()?;
+    let (cluster, label) = session.admin_cluster_and_label()?;
     let known = crate::session::context::resolve_context(&session.global)?.context.nodes;
     let pause = args.interval.or(args.watch.then_some(WATCH_SECONDS)).map(Duration::from_secs);
     loop {

@@ -47,7 +47,7 @@ pub(crate) async fn run(session: &Session) -> Result<Exit, Failure> {
     if session.out.format.is_json() || !session.out.style.framed || !io::stdin().is_terminal() {
         return Err(Failure::NeedsTerminal);
     }
-    let (cluster, label) = session.admin_cluster()?;
+    let (cluster, label) = session.admin_cluster_and_label()?;
     let mut model = ScreenModel::new(session.out.lang);
     let (sender, mut keys) = mpsc::channel(KEYS_MAX);
     let mut terminate = signal(SignalKind::terminate()).map_err(|error| Failure::Other { why: error_chain(&error) })?;

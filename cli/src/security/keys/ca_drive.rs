@@ -145,8 +145,8 @@ fn holds_ca(directory: &Path) -> bool {
 async fn fetch_node_certificates(
     session: &Session,
 ) -> Result<(Cluster, Vec<(AdminNode, GetCertificateResponse)>), Failure> {
-    let (cluster, _) = session.admin_cluster()?;
-    let nodes = Session::admin_nodes(&cluster);
+    let cluster = session.admin_cluster()?;
+    let nodes = cluster.admin_nodes().to_vec();
     let results =
         futures_util::future::join_all(nodes.iter().map(|node| node.get_certificate(GetCertificateRequest {})));
     let answers = results.await;

@@ -84,7 +84,7 @@ impl<'a> UnitsWithRootKey<'a> {
 
     /// Chooses the most up-to-date unit with the root key. Retries, because a unit may briefly lack the key after a switch.
     async fn choose_unit(&self, until: Instant) -> Result<AdminNode, Failure> {
-        let nodes = Session::admin_nodes(&self.session.admin_cluster()?.0);
+        let nodes = self.session.admin_cluster()?.admin_nodes().to_vec();
         loop {
             let results = join_all(nodes.iter().map(AdminNode::get_status)).await;
             let answering = nodes.iter().zip(results).filter_map(|(node, status)| Some((node, status.ok()?)));

@@ -157,7 +157,8 @@ impl RotationRun<'_> {
                 session.print_hint(&format!("{}: {}", item.what, item.remedy));
             }
         }
-        session.confirm_yes_or_no(args.yes, &say!(lang, "keys-ask-begin", label = session.admin_cluster()?.1))?;
+        let (_, label) = session.admin_cluster_and_label()?;
+        session.confirm_yes_or_no(args.yes, &say!(lang, "keys-ask-begin", label))?;
         let units = UnitsWithRootKey::new(keys, session);
         if !args.recovery_key_lost && self.recovery_keys.former.is_none() {
             self.recovery_keys.former =

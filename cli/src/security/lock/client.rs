@@ -29,7 +29,7 @@ pub(super) struct LockClient(Vec<AdminNode>);
 
 impl LockClient {
     pub(super) async fn connect(session: &Session) -> Result<Self, Failure> {
-        let (cluster, _) = session.admin_cluster()?;
+        let cluster = session.admin_cluster()?;
         let probes = status::poll_status(&cluster).await;
         let why = probes.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default();
         let nodes = cluster.admin_nodes().iter().zip(probes);

@@ -72,7 +72,7 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failu
     let pem = args.request.as_ref().map(|path| input::read_file(path, REQUEST_BYTES_MAX)).transpose()?;
     let pem = pem.as_ref().map(|pem| String::from_utf8_lossy(pem));
     if let Some(issued) = ca.find_reusable_leaf(&request, pem.as_deref(), (&args.out, &file), now)?
-        && is_accepted_by_cluster(&issued.record, cluster.as_ref().map(|(cluster, _)| cluster)).await?
+        && is_accepted_by_cluster(&issued.record, cluster.as_ref()).await?
     {
         return session.report_change(issued_certificate_report(lang, &session.zone, &issued), false);
     }
@@ -83,7 +83,7 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failu
             ca.prepare_leaf(&request, &args.out, &file, now)?
         }
     };
-    if let Some((cluster, _)) = cluster {
+    if let Some(cluster) = cluster {
         start_certificate_lease(&cluster, leaf.record()).await?;
         session.out.print_translated_note(&say!(lang, "install-leased"));
     } else if ca.is_protected() && args.whom.name.is_some() {
@@ -104,7 +104,7 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failu
 
 /// Returns the leader of the CA's cluster, if the context leads to that cluster and it answers in time.
 async fn find_leader(ca: &CertificateAuthority, session: &Session) -> Option<AdminNode> {
-    let (cluster, _) = session.admin_cluster().ok()?;
+    let cluster = session.admin_cluster().ok()?;
     let (leader, status) = tokio::time::timeout(RECORD_TIME_MAX, cluster.find_leader()).await.ok()??;
     (status.cluster_name == ca.cluster().as_str()).then_some(leader)
 }
@@ -140,7 +140,7 @@ fn check_matches_existing_files(
 /// Records a certificate that needs no lease in the cluster, so that `pki list`, `pki revoke` and histories know its name. The
 /// certificate also works without this record.
 async fn record_in_cluster(issued: &IssuedCertificate, session: &Session) -> bool {
-    let Ok((cluster, _)) = session.admin_cluster() else { return false };
+    let Ok(cluster) = session.admin_cluster() else { return false };
     matches!(tokio::time::timeout(RECORD_TIME_MAX, cluster.admit_certificate(issued.into())).await, Ok(Ok(())))
 }
 

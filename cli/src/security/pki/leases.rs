@@ -28,7 +28,7 @@ pub(crate) struct AdmitArgs {
 }
 
 pub(super) async fn list_certificates(only_due: bool, session: &Session) -> Result<Exit, Failure> {
-    let mut all = session.admin_cluster()?.0.certificates().await?;
+    let mut all = session.admin_cluster()?.certificates().await?;
     if only_due {
         let soon_ms = time::now_ms() + i64::from(DUE_DAYS) * 86_400_000;
         all.retain(|known| known.revoked_ms.is_none());
@@ -42,7 +42,7 @@ pub(super) async fn list_certificates(only_due: bool, session: &Session) -> Resu
 }
 
 pub(super) async fn readmit_certificate(args: &AdmitArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, _) = session.admin_cluster()?;
+    let cluster = session.admin_cluster()?;
     let mut certificates = find_certificates(&cluster, &args.whom).await?;
     // Admits only the most recently used certificate, not every key that ever had this name.
     certificates.sort_by_key(|known| (known.revoked_ms.is_none(), to_certificate(known).leased, known.lease_days_left));
@@ -85,7 +85,7 @@ async fn print_certificates(session: &Session, all: Vec<KnownCertificate>) -> Re
         session.out.lang,
         &session.zone,
         all,
-        &server_names_by_identity(&session.admin_cluster()?.0).await,
+        &server_names_by_identity(&session.admin_cluster()?).await,
     ))
 }
 

@@ -46,7 +46,7 @@ impl NodeCertificates {
     /// # Errors
     /// Fails if no node answers, or if a node belongs to another cluster than the CA's.
     pub(super) async fn fetch(session: &Session, ca: &CertificateAuthority) -> Result<Self, Failure> {
-        let (cluster, label) = session.admin_cluster()?;
+        let (cluster, label) = session.admin_cluster_and_label()?;
         let requests = cluster.admin_nodes().iter().map(|admin| async move {
             let status = admin.get_status().await.map_err(|error| error_chain(&error))?;
             let certificate =

@@ -86,7 +86,7 @@ pub(crate) async fn run(args: RenewArgs, session: &Session) -> Result<Exit, Fail
     match ca.prepare_renewal(out, &parse("NAME", name)?, when, SystemTime::now())? {
         Renewal::Renewed(leaf) => {
             if leaf.record().marks().leased {
-                start_certificate_lease(&session.admin_cluster()?.0, leaf.record()).await?;
+                start_certificate_lease(&session.admin_cluster()?, leaf.record()).await?;
             }
             session.out.print_report(&issued_certificate_report(session.out.lang, &session.zone, &leaf.write()?))?;
         }
@@ -177,7 +177,7 @@ async fn renew_node_certificate(
             .extend(own.and_then(|member| NodePorts::from_peer_address(&member.peer_address)?.host.parse().ok()));
     }
     let signed = ca.sign_request(&signing_request.request_pem, &wanted, SystemTime::now())?;
-    start_certificate_lease(&session.admin_cluster()?.0, &signed.record).await?;
+    start_certificate_lease(&session.admin_cluster()?, &signed.record).await?;
     let request = InstallCertificateRequest { certificate_pem: signed.certificate_pem };
     let installed = node.admin.install_certificate(request).await?;
     if installed.serial != signed.record.serial {

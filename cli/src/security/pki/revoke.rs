@@ -80,7 +80,7 @@ pub(crate) async fn revoke(args: RevokeArgs, session: &Session) -> Result<Exit, 
         if nodes.responding.iter().any(|one| one.status.leader_id != 0) {
             // Also records the revocation in the cluster, for nodes that are down or join later. Only the list, which needs no
             // majority, must succeed.
-            let _ = session.admin_cluster()?.0.revoke_certificates(certificates.clone()).await;
+            let _ = session.admin_cluster()?.revoke_certificates(certificates.clone()).await;
             offer_to_cancel_operators_work(&args, &certificates, session).await?;
         }
         return print_install_results(session, "revocation", head, &results);
@@ -91,7 +91,7 @@ pub(crate) async fn revoke(args: RevokeArgs, session: &Session) -> Result<Exit, 
 }
 
 async fn revoke_in_cluster(args: &RevokeArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin_cluster()?;
+    let (cluster, label) = session.admin_cluster_and_label()?;
     let mut known_certificates = leases::find_certificates(&cluster, &args.whom).await?;
     let (certificates, servers): (Vec<Certificate>, _) = (
         known_certificates.iter().map(leases::to_certificate).collect(),
@@ -124,7 +124,7 @@ async fn offer_to_cancel_operators_work(
 }
 
 async fn revoke_server(args: &RevokeArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin_cluster()?;
+    let (cluster, label) = session.admin_cluster_and_label()?;
     let keys = LeavingCertificates::find(session, find_gone_nodes(session, &args.whom).await?, None).await?;
     let servers = leases::server_names_by_identity(&cluster).await;
     confirm_revocation(&keys.certificates, args.yes, label, session)?;

@@ -26,7 +26,7 @@ pub(super) async fn cancel_work_of_revoked_operators(
     let calls = session.cluster()?;
     session.out.print_stderr(&say!(lang, "change-steps-ended"));
     let is_theirs = |actor: &[u8]| operators.iter().any(|one| one.actor_id() == actor);
-    let mut known = session.admin_cluster()?.0.certificates().await?;
+    let mut known = session.admin_cluster()?.certificates().await?;
     // Nodes and web apps generate their own keys, so the operator cannot have kept a copy.
     let is_portable = |who: Identity| who.kind().is_some_and(|kind| kind != Kind::Web) && !operators.contains(&who);
     known.retain(|one| one.revoked_ms.is_none() && who(&leases::to_certificate(one)).is_some_and(is_portable));

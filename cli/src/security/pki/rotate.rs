@@ -248,7 +248,7 @@ async fn warn_of_lagging_web_apps(
 }
 
 async fn known_certificates(session: &Session) -> Result<Vec<KnownCertificate>, Failure> {
-    Ok(session.admin_cluster()?.0.certificates().await?)
+    Ok(session.admin_cluster()?.certificates().await?)
 }
 
 /// Returns the identities that would lose access with the old root, in the form that `pki revoke` accepts.
@@ -323,7 +323,7 @@ async fn revoke_old_root_certificates(session: &Session, ca: &CertificateAuthori
     }
     let open = known_certificates(session).await?.into_iter().filter(|known| known.revoked_ms.is_none());
     let old: Vec<Certificate> = open.filter_map(|known| known.certificate).filter(|one| is_old(&one.serial)).collect();
-    session.admin_cluster()?.0.revoke_certificates(old).await.map_err(Failure::from_admin_error)
+    session.admin_cluster()?.revoke_certificates(old).await.map_err(Failure::from_admin_error)
 }
 
 fn is_root_fingerprint(bytes: &[u8], root: &Fingerprint) -> bool {

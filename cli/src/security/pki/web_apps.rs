@@ -122,7 +122,7 @@ async fn sign_web_app_certificate(
     old: &IssuedCertificate,
 ) -> Result<String, Failure> {
     let signed = ca.sign_request(&web_app.request_pem, &LeafSpec::from_record(old)?, SystemTime::now())?;
-    start_certificate_lease(&session.admin_cluster()?.0, &signed.record).await?;
+    start_certificate_lease(&session.admin_cluster()?, &signed.record).await?;
     let answer =
         InstallPageCertificateRequest { fingerprint: web_app.fingerprint, certificate_pem: signed.certificate_pem };
     node.admin.install_page_certificate(answer).await?;

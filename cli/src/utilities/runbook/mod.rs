@@ -48,7 +48,7 @@ pub(crate) async fn run(args: RunbookArgs, session: &Session) -> Result<Exit, Fa
         let why = text!("cli-at-most-contacts-fit", contacts_max = CONTACTS_MAX).to_string();
         return Err(Failure::BadValue { field: "--contact", why });
     }
-    let (cluster, label) = session.admin_cluster()?;
+    let (cluster, label) = session.admin_cluster_and_label()?;
     let probes = status::poll_status(&cluster).await;
     let answers: Vec<GetStatusResponse> = probes.iter().filter_map(|one| one.answer.as_ref().ok()).cloned().collect();
     let Some(mut description) = describe_cluster(&answers) else {
