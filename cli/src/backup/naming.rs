@@ -27,8 +27,10 @@ pub(super) fn display_name(name: &str, id: &[u8]) -> String {
 
 /// Chooses a copy's name. `id` is `None` before the first backup. Folders and buckets need no name, because their paths differ.
 pub(super) fn choose_copy_name(
-    (id, target): (Option<Id>, &ArchiveCopy),
-    (wanted, stored): (Option<&str>, Option<String>),
+    id: Option<Id>,
+    target: &ArchiveCopy,
+    wanted: Option<&str>,
+    stored: Option<String>,
     known: &[ArchiveCopy],
 ) -> Result<Option<String>, Failure> {
     let (own_record, others): (Vec<_>, Vec<_>) =
@@ -66,9 +68,8 @@ mod tests {
             ..ArchiveCopy::default()
         };
         let (known, target) = ([disk(1, "Azul"), disk(2, "backup 1")], disk(0, ""));
-        let name = |id, wanted, stored: Option<&str>| {
-            choose_copy_name((id, &target), (wanted, stored.map(str::to_owned)), &known)
-        };
+        let name =
+            |id, wanted, stored: Option<&str>| choose_copy_name(id, &target, wanted, stored.map(str::to_owned), &known);
         assert_eq!(name(Some(id(1)), None, Some("Verde")).unwrap().unwrap(), "Azul");
         assert_eq!(
             name(Some(id(3)), None, Some("Verde")).unwrap().unwrap(),

@@ -39,7 +39,8 @@ pub(super) async fn record_passed_check(
     node: &AdminNode,
     copy: &ArchiveCopy,
     event: v1::CopyEvent,
-    (read_since_ms, repaired): (i64, bool),
+    read_since_ms: i64,
+    repaired_files: u64,
     session: &Session,
 ) {
     let oldest_read_age_ms = u64::try_from(time::now_ms() - read_since_ms).unwrap_or(0);
@@ -47,7 +48,7 @@ pub(super) async fn record_passed_check(
         copy_id: copy.id.clone(),
         event: event.into(),
         oldest_read_age_ms,
-        repaired,
+        repaired: repaired_files > 0,
         failure_code: 0,
     };
     if node.note_copy_event(request).await.is_err() && event != v1::CopyEvent::Read {
@@ -70,7 +71,8 @@ pub(super) async fn record_intact_copy(
             .await;
     let is_this = |copy: &&ArchiveCopy| matches!(identity, Ok(LocationIdentity::Same(id)) if id.to_wire() == copy.id);
     if let Some(copy) = archive.copies.iter().find(is_this).filter(|_| archive.has_leader) {
-        record_passed_check(&node, copy, event, (began_ms, false), session).await;
+        let repaired_files = 0;
+        record_passed_check(&node, copy, event, began_ms, repaired_files, session).await;
     }
 }
 

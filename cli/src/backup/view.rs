@@ -1,7 +1,7 @@
 //! Archives and copies as tables and as JSON.
 
 use super::naming;
-use crate::output::{Cell, Column, Formatter, Items, Report, Table, Tone};
+use crate::output::{Cell, Column, Formatter, Items, Report, StateLabels, Table, Tone};
 use crate::session::ids;
 use crate::time::{rfc3339, rfc3339_if_set};
 use plantao_json::{Object, object};
@@ -26,7 +26,7 @@ impl Formatter<'_> {
     pub(super) fn status_report(&self, nodes: &[&GetArchiveResponse], silent: &[String]) -> Report {
         let (mut rows, mut values, mut footer) = (Vec::new(), Vec::new(), Vec::new());
         for node in nodes {
-            let (key, word, tone) = state(node.state());
+            let StateLabels { json_key: key, phrase: word, tone } = archive_state_labels(node.state());
             let state = Cell { text: self.lang.word(word).to_owned(), tone };
             rows.push(self.row(
                 &node.node_name,
@@ -57,7 +57,7 @@ impl Formatter<'_> {
         let best = nodes.iter().max_by_key(|node| node.applied_index);
         let (copies, now_ms) = best.map_or((&[][..], 0), |node| (&node.copies, node.now_ms));
         for copy in copies {
-            let (_, word, tone) = copy_state(copy);
+            let StateLabels { phrase: word, tone, .. } = copy_state_labels(copy);
             let state = Cell { text: self.lang.word(word).to_owned(), tone };
             let id = ids::hex(&copy.id).chars().take(8).collect();
             let place =
@@ -217,18 +217,19 @@ impl Formatter<'_> {
     }
 }
 
-fn state(state: ArchiveState) -> (&'static str, Phrase, Tone) {
-    match state {
+fn archive_state_labels(state: ArchiveState) -> StateLabels {
+    let (json_key, phrase, tone) = match state {
         ArchiveState::Running => ("running", Phrase("state-active"), Tone::Plain),
         ArchiveState::Starting | ArchiveState::Unspecified => ("starting", Phrase("backup-starting"), Tone::Plain),
         ArchiveState::Paused => ("paused", Phrase("backup-paused"), Tone::Bad),
         ArchiveState::Failing => ("failing", Phrase("failing"), Tone::Bad),
         ArchiveState::Disabled => ("disabled", Phrase("backup-disabled"), Tone::Bad),
-    }
+    };
+    StateLabels { json_key, phrase, tone }
 }
 
-fn copy_state(copy: &ArchiveCopy) -> (&'static str, Phrase, Tone) {
-    match copy {
+fn copy_state_labels(copy: &ArchiveCopy) -> StateLabels {
+    let (json_key, phrase, tone) = match copy {
         ArchiveCopy { failure_code: 1.., .. } => ("failing", Phrase("backup-backup-failed"), Tone::Bad),
         _ if copy.overdue && copy.kind() == CopyKind::Bucket => ("overdue", Phrase("backup-bucket-overdue"), Tone::Bad),
         ArchiveCopy { overdue: true, .. } => ("overdue", Phrase("backup-overdue"), Tone::Bad),
@@ -238,7 +239,8 @@ fn copy_state(copy: &ArchiveCopy) -> (&'static str, Phrase, Tone) {
         ArchiveCopy { plugged_node_id: 1.., .. } => ("stored", Phrase("backup-plugged-in"), Tone::Bad),
         ArchiveCopy { offline: false, .. } => ("stored", Phrase("backup-not-seen-leaving"), Tone::Bad),
         _ => ("stored", Phrase("backup-stored"), Tone::Plain),
-    }
+    };
+    StateLabels { json_key, phrase, tone }
 }
 
 fn medium(copy: &ArchiveCopy) -> &'static str {
@@ -282,7 +284,7 @@ pub(crate) fn copy_json(copy: &ArchiveCopy) -> Object {
         medium: medium(copy),
         id: ids::hex(&copy.id),
         place: &copy.place,
-        state: copy_state(copy).0,
+        state: copy_state_labels(copy).json_key,
         periods: periods(copy.period.as_slice()),
         bytes: copy.bytes,
         seen_at: rfc3339(copy.seen_ms),

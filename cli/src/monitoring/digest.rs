@@ -143,7 +143,8 @@ pub(crate) async fn run(args: DigestArgs, session: &Session) -> Result<Exit, Fai
     let mut comparison = DigestComparison::default();
     loop {
         let mut requests = tokio::task::JoinSet::new();
-        for node in cluster.admin_nodes().iter().cloned() {
+        for node in cluster.admin_nodes() {
+            let node = node.clone();
             requests.spawn(async move {
                 let answer = node.get_digest().await.map_err(|error| error_chain(&error));
                 (node.address().to_owned(), answer)

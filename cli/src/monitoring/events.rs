@@ -96,12 +96,12 @@ type UnreachableNode = (String, String);
 async fn read_retained_events(mut follower: EventFollower) -> (Vec<ReportedEvent>, Option<UnreachableNode>) {
     let mut reported = Vec::new();
     let mut lost = None;
-    let mut reporter = (0, follower.address().to_owned());
+    let (mut reporter_id, mut reporter) = (0, follower.address().to_owned());
     while let Some(next) = follower.next().await {
         match next {
-            EventItem::Source(of) => reporter = (of.node_id, of.node_name),
+            EventItem::Source(source) => (reporter_id, reporter) = (source.node_id, source.node_name),
             EventItem::Event(event) => {
-                reported.push(ReportedEvent { reporter: reporter.1.clone(), reporter_id: reporter.0, event: *event })
+                reported.push(ReportedEvent { reporter: reporter.clone(), reporter_id, event: *event })
             }
             EventItem::Lost(error) => lost = Some((follower.address().to_owned(), error_chain(&error))),
         }
@@ -113,16 +113,14 @@ async fn forward_node_events(
     mut follower: EventFollower,
     sender: mpsc::Sender<Result<ReportedEvent, UnreachableNode>>,
 ) {
-    let mut reporter = (0, follower.address().to_owned());
+    let (mut reporter_id, mut reporter) = (0, follower.address().to_owned());
     while let Some(next) = follower.next().await {
         let reported = match next {
-            EventItem::Source(of) => {
-                reporter = (of.node_id, of.node_name);
+            EventItem::Source(source) => {
+                (reporter_id, reporter) = (source.node_id, source.node_name);
                 continue;
             }
-            EventItem::Event(event) => {
-                Ok(ReportedEvent { reporter: reporter.1.clone(), reporter_id: reporter.0, event: *event })
-            }
+            EventItem::Event(event) => Ok(ReportedEvent { reporter: reporter.clone(), reporter_id, event: *event }),
             EventItem::Lost(error) => Err((follower.address().to_owned(), error_chain(&error))),
         };
         if sender.send(reported).await.is_err() {

@@ -80,6 +80,19 @@ pub(crate) enum Items {
     Many(&'static str, Vec<Object>),
 }
 
+/// The two names of an enum's value: for programs and for people.
+pub(crate) struct ValueLabels {
+    pub(crate) json_key: &'static str,
+    pub(crate) phrase: Phrase,
+}
+
+/// The two names of a state, and the tone of its cell.
+pub(crate) struct StateLabels {
+    pub(crate) json_key: &'static str,
+    pub(crate) phrase: Phrase,
+    pub(crate) tone: Tone,
+}
+
 /// Whether the output is a terminal, and what may be sent to it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Style {

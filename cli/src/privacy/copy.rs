@@ -6,7 +6,7 @@ use crate::exit::Exit;
 use crate::failure::{Failure, error_chain};
 use crate::output::files::{PrivateOutputFile, write_failure};
 use crate::output::json::report_as_of_fields;
-use crate::output::{Cell, Column, Formatter, Items, Report, Table, Tone};
+use crate::output::{Cell, Column, Formatter, Items, Report, StateLabels, Table, Tone};
 use crate::session::calls::ClusterCalls;
 use crate::session::options::WriteOptions;
 use crate::session::{Session, ids};
@@ -135,21 +135,22 @@ async fn export_patient_copy(
     session.print_list(&self::export_report(lang, number, &file.persist()?, &summary))
 }
 
-fn stage_names(request: &CopyRequest) -> (&'static str, Phrase, Tone) {
-    match request.stage() {
+fn stage_labels(request: &CopyRequest) -> StateLabels {
+    let (json_key, phrase, tone) = match request.stage() {
         CopyRequestStage::AwaitsExport => ("awaits_export", Phrase("privacy-awaits-export"), Tone::Warn),
         CopyRequestStage::AwaitsDelivery => ("awaits_delivery", Phrase("privacy-awaits-delivery"), Tone::Warn),
         CopyRequestStage::Delivered => ("delivered", Phrase("privacy-delivered"), Tone::Plain),
         CopyRequestStage::Cancelled => ("cancelled", Phrase("cancelled"), Tone::Plain),
         CopyRequestStage::Unspecified => ("unknown", Phrase("unknown"), Tone::Plain),
-    }
+    };
+    StateLabels { json_key, phrase, tone }
 }
 
 pub(super) fn list_report(reader: &Formatter<'_>, as_of: Option<&AsOf>, requests: &[CopyRequest]) -> Report {
     let lang = reader.lang;
     let time = |ms| Cell::from(reader.zone.format_minute_if_set(ms, lang));
     let row = |request: &CopyRequest| {
-        let (_, state, tone) = stage_names(request);
+        let StateLabels { phrase: state, tone, .. } = stage_labels(request);
         vec![
             request.number.to_string().into(),
             ids::format_id(&request.patient_id).into(),
@@ -165,7 +166,7 @@ pub(super) fn list_report(reader: &Formatter<'_>, as_of: Option<&AsOf>, requests
         object! {
             number: u32 = request.number,
             patient_id: String = ids::format_id(&request.patient_id),
-            stage: &str = stage_names(request).0,
+            stage: &str = stage_labels(request).json_key,
             received_at: Option<String> = rfc3339_if_set(request.received_ms),
             due_day: &str = &request.due_day,
             opened_by: &str = &request.opened_by,

@@ -6,7 +6,7 @@ use super::{actors, residency};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::json::report_as_of_fields;
-use crate::output::{Cell, Items, Report, Table, Tone};
+use crate::output::{Cell, Items, Report, Table, Tone, ValueLabels};
 use crate::session::Session;
 use crate::session::calls::ClusterCalls;
 use crate::session::options::WriteOptions;
@@ -129,8 +129,8 @@ impl SetArgs {
     }
 }
 
-fn class(facts: &ClassFacts) -> (&'static str, Phrase) {
-    match facts.class() {
+fn class_labels(facts: &ClassFacts) -> ValueLabels {
+    let (json_key, phrase) = match facts.class() {
         DataClass::Patients => ("patients", Phrase("privacy-patients")),
         DataClass::Bookings => ("bookings", Phrase("privacy-bookings")),
         DataClass::Records => ("records", Phrase("privacy-records")),
@@ -140,7 +140,8 @@ fn class(facts: &ClassFacts) -> (&'static str, Phrase) {
         DataClass::Trail => ("trail", Phrase("privacy-trail")),
         DataClass::Backups => ("backups", Phrase("privacy-backups")),
         DataClass::Unspecified => ("unknown", Phrase("unknown")),
-    }
+    };
+    ValueLabels { json_key, phrase }
 }
 
 pub(super) const fn lock_word(state: LockState) -> &'static str {
@@ -171,7 +172,7 @@ pub(super) fn inventory_report(lang: Lang, inventory: &GetInventoryResponse, fil
         let is_english = lang == Lang::En && !facts.retention_english.is_empty();
         let retention = if is_english { &facts.retention_english } else { &facts.retention };
         rows.extend([
-            row("", class(facts).1, facts.count.to_string().into()),
+            row("", class_labels(facts).phrase, facts.count.to_string().into()),
             row("  ", Phrase("privacy-purpose"), stated(&class_statement.purpose)),
             row("  ", Phrase("privacy-legal-basis"), stated(&class_statement.legal_basis)),
             row("  ", Phrase("privacy-owner"), stated(&class_statement.owner)),
@@ -187,7 +188,7 @@ pub(super) fn inventory_report(lang: Lang, inventory: &GetInventoryResponse, fil
                 .then(|| row("  ", Phrase("privacy-programs"), facts.programs.join(", ").into())),
         );
         classes.push(object! {
-            class: &str = class(facts).0,
+            class: &str = class_labels(facts).json_key,
             count: u64 = facts.count,
             purpose: &str = &class_statement.purpose,
             legal_basis: &str = &class_statement.legal_basis,

@@ -118,7 +118,7 @@ fn state(lang: Lang, place: &Residence) -> Cell {
 
 pub(super) fn to_json(place: &Residence) -> Object {
     object! {
-        kind: &str = place_kind_labels(place.kind()).0,
+        kind: &str = place_kind_labels(place.kind()).json_key,
         id: String = id(place),
         name: &str = &place.name,
         country: Option<&str> = none_if_default(place.country.as_str()),
@@ -135,7 +135,7 @@ pub(super) fn inventory_row(lang: Lang, place: &Residence) -> Vec<Cell> {
         .filter_map(|part| none_if_default(part.as_str()))
         .collect();
     vec![
-        lang.word(place_kind_labels(place.kind()).1).into(),
+        lang.word(place_kind_labels(place.kind()).phrase).into(),
         cell_with_tone(format!("{}: {}", place.name, parts.join(", ")), state.tone),
     ]
 }
@@ -144,7 +144,13 @@ pub(super) fn residency_report(lang: Lang, residency: &GetResidencyResponse) -> 
     let GetResidencyResponse { as_of, places, bases } = residency;
     let row = |place: &Residence| {
         let [name, country] = [&place.name, &place.country].map(Cell::from);
-        vec![lang.word(place_kind_labels(place.kind()).1).into(), name, country, state(lang, place), id(place).into()]
+        vec![
+            lang.word(place_kind_labels(place.kind()).phrase).into(),
+            name,
+            country,
+            state(lang, place),
+            id(place).into(),
+        ]
     };
     let advice = |place: &Residence| match place.confirmed_ms {
         _ if lacks_legal_basis(place) => {

@@ -37,7 +37,7 @@ pub(crate) const ALL: [(&str, Sample); 17] = [
 ];
 
 fn files(name: &str) -> SignedFiles {
-    SignedFiles(Some(["", ".sig", ".pub"].map(|ending| format!("provas/{name}.json{ending}"))))
+    SignedFiles { paths: Some(["", ".sig", ".pub"].map(|ending| format!("provas/{name}.json{ending}"))) }
 }
 
 fn duty(kind: DutyKind, due_day: &str, days_left: i32) -> v1::Duty {
@@ -246,7 +246,7 @@ fn drafts(lang: Lang) -> Report {
         NoticeDraft { recipient: "authority", text: "À ANPD\n\nControlador: [PREENCHER: nome e CNPJ]\n", file: None },
         NoticeDraft { recipient: "patients", text: "Prezado(a) paciente,\u{1b}[2J\n", file: None },
     ];
-    incident::notice_drafts_report(lang, &both, &SignedFiles(None))
+    incident::notice_drafts_report(lang, &both, &SignedFiles { paths: None })
 }
 
 fn actors() -> Vec<v1::KnownActor> {
@@ -363,7 +363,7 @@ fn reviews() -> v1::GetAccessReviewResponse {
 }
 
 fn sample_review_report(lang: Lang) -> Report {
-    review::review_report(&Formatter { lang, zone: &zone() }, &reviews(), &SignedFiles(None))
+    review::review_report(&Formatter { lang, zone: &zone() }, &reviews(), &SignedFiles { paths: None })
 }
 
 fn signed_review(lang: Lang) -> Report {

@@ -26,24 +26,26 @@ pub(super) fn cell_with_tone(text: impl Into<String>, tone: Tone) -> Cell {
 }
 
 /// The paths of a report, its signature and the cluster's key, if `--out` asked for them.
-pub(super) struct SignedFiles(pub(super) Option<[String; 3]>);
+pub(super) struct SignedFiles {
+    pub(super) paths: Option<[String; 3]>,
+}
 
 impl SignedFiles {
     pub(super) fn write(out: Option<&Path>, name: &str, report: Option<&SignedReport>) -> Result<Self, Failure> {
-        let Some(directory) = out else { return Ok(Self(None)) };
+        let Some(directory) = out else { return Ok(Self { paths: None }) };
         let report =
             report.ok_or_else(|| Failure::BadResponse { why: Phrase("cli-object-missing-in-answer").to_string() })?;
         let contents = [report.json.as_bytes(), &report.signature, report.public_key_pem.as_bytes()];
-        Ok(Self(Some(files::write_signed_report(directory, name, contents)?)))
+        Ok(Self { paths: Some(files::write_signed_report(directory, name, contents)?) })
     }
 
     pub(super) fn to_json(&self) -> Option<Object> {
-        self.0.as_ref().map(signed_files_json)
+        self.paths.as_ref().map(signed_files_json)
     }
 
     /// Returns the command that verifies the signature.
     pub(super) fn verify_hint(&self, lang: Lang) -> Option<String> {
-        self.0.as_ref().map(|paths| verify_command_hint(lang, paths))
+        self.paths.as_ref().map(|paths| verify_command_hint(lang, paths))
     }
 }
 

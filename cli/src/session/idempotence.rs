@@ -10,7 +10,9 @@ use std::fmt::Display;
 
 /// The differences between an existing object and the command line.
 #[derive(Default)]
-pub(crate) struct Differences(Vec<String>);
+pub(crate) struct Differences {
+    descriptions: Vec<String>,
+}
 
 impl Differences {
     pub(crate) fn add_if_different(&mut self, flag: &str, existing: impl Display, requested: impl Display) {
@@ -21,20 +23,24 @@ impl Differences {
     }
 
     pub(crate) fn add(&mut self, difference: impl Display) {
-        self.0.push(difference.to_string());
+        self.descriptions.push(difference.to_string());
     }
 
     /// Fails if there is a difference, and blames the value of the flag `field`.
     pub(crate) fn ensure_none_for_flag(self, field: &'static str) -> Result<(), Failure> {
-        if self.0.is_empty() { Ok(()) } else { Err(Failure::BadValue { field, why: self.0.join("; ") }) }
+        if self.descriptions.is_empty() {
+            Ok(())
+        } else {
+            Err(Failure::BadValue { field, why: self.descriptions.join("; ") })
+        }
     }
 
     /// Fails if there is a difference. `remedy` says how to change the object.
     pub(crate) fn ensure_none(self, remedy: impl Display) -> Result<(), Failure> {
-        if self.0.is_empty() {
+        if self.descriptions.is_empty() {
             return Ok(());
         }
-        Err(Failure::ExistsWithOtherValues { why: self.0.join("; "), remedy: remedy.to_string() })
+        Err(Failure::ExistsWithOtherValues { why: self.descriptions.join("; "), remedy: remedy.to_string() })
     }
 }
 

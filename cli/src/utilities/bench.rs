@@ -92,7 +92,8 @@ pub(crate) async fn run(args: BenchArgs, session: &Session) -> Result<Exit, Fail
 async fn check_cluster_is_trial(session: &Session) -> Result<(), Failure> {
     let cluster = session.admin_cluster()?;
     let mut requests = JoinSet::new();
-    for node in cluster.admin_nodes().iter().cloned() {
+    for node in cluster.admin_nodes() {
+        let node = node.clone();
         requests.spawn(async move { tokio::try_join!(node.get_status(), node.diagnose()) });
     }
     let mut diagnoses = Vec::new();

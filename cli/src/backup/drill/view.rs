@@ -1,7 +1,7 @@
 //! Drills as tables and as JSON.
 
 use crate::output::json::signed_files_json;
-use crate::output::{Cell, Column, Formatter, Items, Report, Table, Tone};
+use crate::output::{Cell, Column, Formatter, Items, Report, StateLabels, Table, Tone};
 use crate::time::rfc3339;
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, format_span, say};
@@ -14,14 +14,15 @@ pub(crate) fn scenario_name(scenario: DrillScenario) -> String {
     scenario.as_str_name().trim_start_matches("DRILL_SCENARIO_").to_lowercase().replace('_', "-")
 }
 
-fn verdict_labels_and_tone(drill: &Drill) -> (&'static str, Phrase, Tone) {
-    match drill.verdict() {
+fn verdict_labels(drill: &Drill) -> StateLabels {
+    let (json_key, phrase, tone) = match drill.verdict() {
         DrillVerdict::Unspecified => ("running", Phrase("backup-running"), Tone::Plain),
         DrillVerdict::Passed => ("passed", Phrase("backup-passed"), Tone::Plain),
         DrillVerdict::GoalMissed => ("goal_missed", Phrase("backup-goal-missed"), Tone::Bad),
         DrillVerdict::Failed => ("failed", Phrase("backup-failed-word"), Tone::Bad),
         DrillVerdict::Stopped => ("stopped", Phrase("backup-stopped"), Tone::Plain),
-    }
+    };
+    StateLabels { json_key, phrase, tone }
 }
 
 fn finding_text(lang: Lang, drill: &Drill) -> Option<String> {
@@ -61,7 +62,7 @@ fn to_json(drill: &Drill) -> Object {
         source: &str = if drill.scenario() == DrillScenario::Ransomware { "backup" } else { "node_archive" },
         started_at: Option<String> = rfc3339(drill.started_ms),
         ended_at: Option<String> = (drill.ended_ms != 0).then(|| rfc3339(drill.ended_ms)).flatten(),
-        verdict: &str = verdict_labels_and_tone(drill).0,
+        verdict: &str = verdict_labels(drill).json_key,
         finding: &str = &drill.finding,
         rpo_goal_ms: u64 = drill.rpo_goal_ms,
         rto_goal_ms: u64 = drill.rto_goal_ms,
@@ -95,7 +96,7 @@ pub(super) fn drill_report(lang: Lang, drill: &Drill) -> Report {
             number,
             scenario,
             node = drill.node_name,
-            verdict = verdict_labels_and_tone(drill).1
+            verdict = verdict_labels(drill).phrase
         )),
         finding_text(lang, drill),
         (drill.scenario() != DrillScenario::Ransomware).then(|| say!(lang, "backup-own-archive")),
@@ -113,7 +114,7 @@ pub(super) fn drill_report(lang: Lang, drill: &Drill) -> Report {
 
 pub(super) fn list_report(reader: &Formatter<'_>, drills: &[Drill]) -> Report {
     let row = |drill: &Drill| {
-        let (_, word, tone) = verdict_labels_and_tone(drill);
+        let StateLabels { phrase: word, tone, .. } = verdict_labels(drill);
         let about = [
             drill.number.to_string(),
             reader.time(drill.started_ms),

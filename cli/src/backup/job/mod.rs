@@ -213,7 +213,8 @@ struct VerificationOutcome {
 async fn verify_and_prune(
     copy: &ArchiveCopy,
     backup_result: &mut BackupResult,
-    (known, nodes): (Option<&v1::ArchiveCopy>, &[(AdminNode, GetArchiveResponse)]),
+    known: Option<&v1::ArchiveCopy>,
+    nodes: &[(AdminNode, GetArchiveResponse)],
     progress_display: &ProgressDisplay<'_>,
     lang: Lang,
 ) -> Result<VerificationOutcome, Error> {
@@ -253,8 +254,10 @@ async fn write_backup(
     let known_id = if let LocationIdentity::Same(id) = identity { Some(id) } else { None };
     let known = job.cluster_archive.copies.iter().find(|copy| known_id.is_some_and(|id| copy.id == id.to_wire()));
     let name = naming::choose_copy_name(
-        (known_id, &job.target),
-        (job.name, previous_label.name.clone()),
+        known_id,
+        &job.target,
+        job.name,
+        previous_label.name.clone(),
         &job.cluster_archive.copies,
     )?;
     let admin_nodes = Vec::from_iter(nodes.iter().map(|(node, _)| node.clone()));
@@ -276,7 +279,7 @@ async fn write_backup(
     let outboxes = OutboxBackup::copy_outboxes(place, &admin_nodes, delivered, lang).await?;
     let warnings = place.renew_object_locks(time::now_ms().min(backup_result.catalog.head.until_ms)).await?;
     let verification_outcome =
-        verify_and_prune(&copy, &mut backup_result, (known, &nodes), &progress_display, lang).await?;
+        verify_and_prune(&copy, &mut backup_result, known, &nodes, &progress_display, lang).await?;
     let (mut holding, _) = restorable_timeline(place, copy.verify_copy().await?, &backup_result.catalog)?;
     drop(progress_display);
 
@@ -315,7 +318,8 @@ async fn write_backup(
                     &backup_result.node,
                     &copy_record,
                     event,
-                    (read_since_ms, progress.repaired_files > 0),
+                    read_since_ms,
+                    progress.repaired_files,
                     session,
                 )
                 .await;

@@ -3,7 +3,7 @@
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::json::text_or_null;
-use crate::output::{Cell, Column, Items, Report, Table, Tone};
+use crate::output::{Cell, Column, Items, Report, StateLabels, Table, Tone};
 use crate::session::{Session, ids};
 use crate::time;
 use crate::time::Zone;
@@ -33,8 +33,8 @@ fn exit_code(results: &[RequestResult]) -> Exit {
 }
 
 /// The key in JSON, and the word and tone for people.
-fn state_names(result: &RequestResult) -> (&'static str, Phrase, Tone) {
-    match result.state() {
+fn state_labels(result: &RequestResult) -> StateLabels {
+    let (json_key, phrase, tone) = match result.state() {
         ResultState::Unspecified => ("unknown", Phrase("unknown"), Tone::Warn),
         ResultState::Waiting => ("waiting", Phrase("outbox-waiting"), Tone::Warn),
         ResultState::Confirmed => ("confirmed", Phrase("confirmed"), Tone::Good),
@@ -42,7 +42,8 @@ fn state_names(result: &RequestResult) -> (&'static str, Phrase, Tone) {
         ResultState::Resolved => ("resolved", Phrase("outbox-resolved"), Tone::Good),
         ResultState::Discarded => ("discarded", Phrase("outbox-discarded"), Tone::Bad),
         ResultState::Refused => ("refused", Phrase("outbox-refused"), Tone::Bad),
-    }
+    };
+    StateLabels { json_key, phrase, tone }
 }
 
 pub(super) fn results_report(lang: Lang, zone: &Zone, results: &[RequestResult]) -> Report {
@@ -51,7 +52,7 @@ pub(super) fn results_report(lang: Lang, zone: &Zone, results: &[RequestResult])
     let item = |result: &RequestResult| {
         object! {
             request_id: String = ids::format_id(&result.request_id),
-            state: &str = state_names(result).0,
+            state: &str = state_labels(result).json_key,
             version: Option<u32> = version(result),
             code: Option<String> = code(result),
             pending_id: Option<String> = text_or_null(&ids::format_id(&result.pending_id)),
@@ -60,7 +61,7 @@ pub(super) fn results_report(lang: Lang, zone: &Zone, results: &[RequestResult])
         }
     };
     let row = |result: &RequestResult| {
-        let (_, word, tone) = state_names(result);
+        let StateLabels { phrase: word, tone, .. } = state_labels(result);
         vec![
             ids::format_id(&result.request_id).into(),
             Cell { text: lang.word(word).to_owned(), tone },

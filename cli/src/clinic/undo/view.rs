@@ -19,13 +19,15 @@ use std::collections::BTreeMap;
 
 /// The counts of the items that have been restored so far.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct UndoProgress(ItemCounts);
+pub(super) struct UndoProgress {
+    counts: ItemCounts,
+}
 
 impl UndoProgress {
     /// Counts a batch of restored items, and returns its size.
     pub(super) fn add(&mut self, restored: &Restored) -> u64 {
         let count = restored.ids.len() as u64;
-        add(&mut self.0, restored.module(), count);
+        add(&mut self.counts, restored.module(), count);
         count
     }
 }
@@ -110,10 +112,10 @@ impl UndoPlan {
     pub(super) fn done_report(&self, formatter: &BookingFormatter<'_>, done: UndoProgress) -> Report {
         let lang = formatter.lang;
         let mut footer = Vec::new();
-        if done.0 == ItemCounts::default() && self.plan.items.is_empty() && self.plan.summary.denied.is_empty() {
+        if done.counts == ItemCounts::default() && self.plan.items.is_empty() && self.plan.summary.denied.is_empty() {
             footer.push(say!(lang, "undo-nothing-to-do"));
         } else {
-            footer.push(say!(lang, "undo-returned", what = done.0.text()));
+            footer.push(say!(lang, "undo-returned", what = done.counts.text()));
             if self.plan.items.is_empty() && self.plan.summary.denied.is_empty() {
                 footer.push(say!(lang, "undo-nothing-left"));
             }
@@ -193,7 +195,7 @@ impl UndoPlan {
         footer: Vec<String>,
     ) -> Report {
         let summary = &self.plan.summary;
-        let restored = done.map(|UndoProgress(ItemCounts { appointments, patients, records })| {
+        let restored = done.map(|UndoProgress { counts: ItemCounts { appointments, patients, records } }| {
             object! { appointments: u64 = appointments, patients: u64 = patients, records: u64 = records }
         });
         let denied = summary.denied.iter().map(|denied| {
@@ -473,7 +475,7 @@ pub(crate) mod samples {
     }
 
     pub(crate) fn applied_report(lang: Lang) -> Report {
-        let done = UndoProgress(ItemCounts { appointments: 357, patients: 1, records: 50 });
+        let done = UndoProgress { counts: ItemCounts { appointments: 357, patients: 1, records: 50 } };
         let left = items().into_iter().filter(|item| item.action() == RestoreAction::Leave).collect();
         report(lang, |shown, formatter| shown.done_report(formatter, done), left)
     }

@@ -111,10 +111,10 @@ async fn fetch_membership(cluster: &Cluster, session: &Session) -> Result<Member
     let spare = |changes: &[MemberChange]| {
         Status::merge(&statuses).and_then(|status| status.with_member_changes(changes).failure_margin()).unwrap_or(0)
     };
-    let may_lose = (spare(&[]), spare(&steps));
+    let (may_lose, may_lose_after) = (spare(&[]), spare(&steps));
     let statuses = statuses.into_iter().filter_map(|probe| probe.answer.ok());
     let versions: BTreeMap<u64, String> = statuses.map(|status| (status.node_id, status.version)).collect();
-    Ok(MembershipOverview { members, versions, may_lose })
+    Ok(MembershipOverview { members, versions, may_lose, may_lose_after })
 }
 
 /// The members as the leader has them, or else the node with the latest term and layout.

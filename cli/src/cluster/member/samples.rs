@@ -54,7 +54,7 @@ fn members() -> GetMembersResponse {
 fn overview(members: GetMembersResponse) -> MembershipOverview {
     let versions = BTreeMap::from([(1, "0.1.0".to_owned()), (2, "0.1.0".to_owned()), (3, "0.1.0".to_owned())]);
     let spare = usize::from(members.steps.is_empty());
-    MembershipOverview { members, versions, may_lose: (spare, spare) }
+    MembershipOverview { members, versions, may_lose: spare, may_lose_after: spare }
 }
 
 fn members_during_change() -> GetMembersResponse {

@@ -34,8 +34,10 @@ pub(super) struct MemberFormatter<'a> {
 pub(super) struct MembershipOverview {
     pub(super) members: GetMembersResponse,
     pub(super) versions: BTreeMap<u64, String>,
-    /// How many nodes may fail as `status` counts them, now and once the steps are done.
-    pub(super) may_lose: (usize, usize),
+    /// How many nodes may fail as `status` counts them.
+    pub(super) may_lose: usize,
+    /// How many nodes may fail once the steps are done.
+    pub(super) may_lose_after: usize,
 }
 
 fn step_wait_reason(step: &MemberStep) -> Text {
@@ -167,28 +169,30 @@ impl MembershipOverview {
             } else {
                 (format!("→ {}", lang.word(then)), if then == Phrase("removed") { Tone::Bad } else { Tone::Warn })
             };
+            let (state, _) = self.state(node, lang);
             vec![
                 node.node_id.to_string().into(),
                 node.name.as_str().into(),
                 lang.word(now).into(),
                 Cell { text, tone },
-                self.state(node, lang).0.into(),
+                state.into(),
                 node.site.as_str().into(),
             ]
         };
-        let of = |standing: &dyn Fn(&NodeStanding) -> Standing| {
+        let count_voters_and_sites = |standing: &dyn Fn(&NodeStanding) -> Standing| {
             let voters: Vec<_> = nodes.iter().filter(|node| standing(node) == Standing::Voter).collect();
             let sites: BTreeSet<&str> = voters.iter().map(|node| node.site.as_str()).collect();
             (voters.len(), sites.len())
         };
-        let (now, then) = (of(&is), of(&after));
+        let (voters, sites) = count_voters_and_sites(&is);
+        let (voters_after, sites_after) = count_voters_and_sites(&after);
         let change = |now: usize, then: usize| format!("{now} → {then}");
         let mut footer = vec![say!(
             lang,
             "member-becomes",
-            voters = change(now.0, then.0),
-            may_lose = change(self.may_lose.0, self.may_lose.1),
-            sites = change(now.1, then.1)
+            voters = change(voters, voters_after),
+            may_lose = change(self.may_lose, self.may_lose_after),
+            sites = change(sites, sites_after)
         )];
         footer.extend(describe_steps(&self.members, lang));
         let columns = vec![
@@ -201,12 +205,12 @@ impl MembershipOverview {
         ];
         let rows = nodes.iter().map(row).collect();
         let table = Table { title: Some(self.title(formatter)), footer, ..Table::new(columns, rows) };
-        let figures = |(voters, sites): (usize, usize), may_lose: usize| {
+        let figures = |voters: usize, sites: usize, may_lose: usize| {
             object! { voters: usize = voters, may_lose: usize = may_lose, sites: usize = sites }
         };
         let head = object! {
-            now: Object = figures(now, self.may_lose.0),
-            after: Object = figures(then, self.may_lose.1),
+            now: Object = figures(voters, sites, self.may_lose),
+            after: Object = figures(voters_after, sites_after, self.may_lose_after),
             ..self.json_head(),
         };
         let items = nodes.iter().map(|node| {
@@ -238,7 +242,7 @@ impl MembershipOverview {
     fn footer(&self, lang: Lang) -> Vec<String> {
         let voters = self.voters();
         let version = self.members.layout_version;
-        let mut footer = vec![say!(lang, "member-voters", voters, may_lose = self.may_lose.0, version)];
+        let mut footer = vec![say!(lang, "member-voters", voters, may_lose = self.may_lose, version)];
         let after = self.members.replace_silent_after_ms;
         if after > 0 {
             let after = plantao_messages::format_span(after);
@@ -264,7 +268,7 @@ impl MembershipOverview {
             leader_id: Option<u64> = (self.members.leader_id != 0).then_some(self.members.leader_id),
             layout_version: u32 = self.members.layout_version,
             voters: usize = voters,
-            may_lose: usize = self.may_lose.0,
+            may_lose: usize = self.may_lose,
             steps: Vec<Object> = self.members.steps.iter().map(step).collect(),
             replace_silent_after_ms: u64 = self.members.replace_silent_after_ms,
         }

@@ -1,6 +1,6 @@
 //! The backups of the clinic's computers, as `status` and `computer` print them.
 
-use crate::output::{Cell, Formatter, Report, Tone};
+use crate::output::{Cell, Formatter, Report, StateLabels, Tone};
 use crate::session::ids;
 use crate::time::rfc3339_if_set;
 use plantao_json::{Object, object};
@@ -33,19 +33,20 @@ pub(crate) fn format_time(reader: &Formatter<'_>, ms: i64) -> String {
     }
 }
 
-fn state_names(computer: &Computer) -> (&'static str, Phrase, Tone) {
-    match computer.state() {
+fn state_labels(computer: &Computer) -> StateLabels {
+    let (json_key, phrase, tone) = match computer.state() {
         BackupState::Protected => ("protected", Phrase("computer-protected"), Tone::Good),
         BackupState::OnlyInUnit => ("only_in_unit", Phrase("computer-only-in-unit"), Tone::Warn),
         BackupState::NeedsRepair => ("needs_repair", Phrase("computer-needs-repair"), Tone::Bad),
         BackupState::Removed => ("removed", Phrase("computer-removed"), Tone::Plain),
         BackupState::NoBackup | BackupState::Unspecified => ("no_backup", Phrase("computer-no-backup"), Tone::Warn),
-    }
+    };
+    StateLabels { json_key, phrase, tone }
 }
 
 /// The state of the newest snapshot. A computer whose backups have stopped since then is not called protected.
 pub(crate) fn backup_state_cell(lang: Lang, computer: &Computer) -> Cell {
-    let (_, word, tone) = state_names(computer);
+    let StateLabels { phrase: word, tone, .. } = state_labels(computer);
     let mut text = lang.word(word).to_owned();
     if let Some(ms) = computer.time_left_ms.filter(|_| computer.state() == BackupState::OnlyInUnit) {
         text = format!("{text}, {}", say!(lang, "computer-time-left", span = format_span(ms)));
@@ -78,7 +79,7 @@ pub(crate) fn to_json(computer: &Computer) -> Object {
         id: String = ids::format_id(&computer.id),
         unit: &str = &computer.unit,
         unit_id: String = ids::format_id(&computer.unit_id),
-        state: &str = state_names(computer).0,
+        state: &str = state_labels(computer).json_key,
         added_at: Option<String> = rfc3339_if_set(computer.added_at_ms),
         last_backup_at: Option<String> = rfc3339_if_set(computer.last_backup_ms),
         last_protected_at: Option<String> = rfc3339_if_set(computer.last_protected_ms),

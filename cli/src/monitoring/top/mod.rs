@@ -159,7 +159,9 @@ fn restore_terminal() {
 }
 
 /// A guard that restores the terminal, however `top` ends.
-struct TerminalGuard(Terminal<CrosstermBackend<Stdout>>);
+struct TerminalGuard {
+    terminal: Terminal<CrosstermBackend<Stdout>>,
+}
 
 impl TerminalGuard {
     fn open() -> io::Result<Self> {
@@ -171,13 +173,13 @@ impl TerminalGuard {
         }));
         enable_raw_mode()?;
         TERMINAL_IS_RAW.store(true, Ordering::SeqCst);
-        let screen = Self(Terminal::new(CrosstermBackend::new(io::stdout()))?);
+        let screen = Self { terminal: Terminal::new(CrosstermBackend::new(io::stdout()))? };
         execute!(io::stdout(), EnterAlternateScreen)?;
         Ok(screen)
     }
 
     fn draw(&mut self, model: &ScreenModel) -> io::Result<()> {
-        self.0.draw(|frame| screen::draw(frame, model)).map(drop)
+        self.terminal.draw(|frame| screen::draw(frame, model)).map(drop)
     }
 }
 

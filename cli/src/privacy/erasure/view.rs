@@ -3,7 +3,7 @@
 use crate::backup::drill::view::verify_command_hint;
 use crate::output::json::report_as_of_fields;
 use crate::output::json::signed_files_json;
-use crate::output::{Cell, Column, Formatter, Items, Report, Table, Tone, format_wait};
+use crate::output::{Cell, Column, Formatter, Items, Report, StateLabels, Table, Tone, ValueLabels, format_wait};
 use crate::session::ids;
 use crate::time::rfc3339_if_set;
 use plantao_json::{Object, object};
@@ -14,25 +14,27 @@ use plantao_proto::public::v1::{
 };
 use plantao_text::Phrase;
 
-fn erasure_basis_labels(erasure: &Erasure) -> (&'static str, Phrase) {
-    match erasure.basis() {
+fn erasure_basis_labels(erasure: &Erasure) -> ValueLabels {
+    let (json_key, phrase) = match erasure.basis() {
         ErasureBasis::Expired => ("expired", Phrase("erasure-expired")),
         ErasureBasis::Request => ("request", Phrase("erasure-requested")),
         ErasureBasis::Listed => ("listed", Phrase("erasure-listed")),
         ErasureBasis::Doubted => ("doubted", Phrase("erasure-doubted-word")),
         ErasureBasis::Unspecified => ("unknown", Phrase("erasure-erasure")),
-    }
+    };
+    ValueLabels { json_key, phrase }
 }
 
-fn stage_names(erasure: &Erasure) -> (&'static str, Phrase) {
-    match erasure.stage() {
+fn stage_labels(erasure: &Erasure) -> ValueLabels {
+    let (json_key, phrase) = match erasure.stage() {
         ErasureStage::AwaitsOfficer => ("awaits_officer", Phrase("erasure-awaits-officer")),
         ErasureStage::AwaitsManager => ("awaits_manager", Phrase("erasure-awaits-manager")),
         ErasureStage::Waiting => ("waiting", Phrase("erasure-waiting")),
         ErasureStage::Erased => ("erased", Phrase("erasure-erased")),
         ErasureStage::Cancelled => ("cancelled", Phrase("erasure-cancelled")),
         ErasureStage::Unspecified => ("unknown", Phrase("erasure-waiting")),
-    }
+    };
+    ValueLabels { json_key, phrase }
 }
 
 fn stop_reason_labels(erasure: &Erasure) -> Option<(&'static str, Phrase)> {
@@ -47,21 +49,23 @@ fn stop_reason_labels(erasure: &Erasure) -> Option<(&'static str, Phrase)> {
 }
 
 /// The JSON value and the word for a kind of place.
-pub(crate) fn place_kind_labels(kind: PlaceKind) -> (&'static str, Phrase) {
-    match kind {
+pub(crate) fn place_kind_labels(kind: PlaceKind) -> ValueLabels {
+    let (json_key, phrase) = match kind {
         PlaceKind::Node => ("node", Phrase("node")),
         PlaceKind::Bucket => ("bucket", Phrase("erasure-bucket")),
         PlaceKind::Disk | PlaceKind::Unspecified => ("disk", Phrase("disk")),
-    }
+    };
+    ValueLabels { json_key, phrase }
 }
 
-fn place_state_labels(place: &ErasurePlace) -> (&'static str, Phrase, Tone) {
-    match place.state() {
+fn place_state_labels(place: &ErasurePlace) -> StateLabels {
+    let (json_key, phrase, tone) = match place.state() {
         PlaceState::Clean => ("clean", Phrase("erasure-clean"), Tone::Good),
         PlaceState::Destroyed => ("destroyed", Phrase("erasure-destroyed"), Tone::Plain),
         PlaceState::Stolen => ("stolen", Phrase("erasure-stolen"), Tone::Bad),
         PlaceState::Waiting | PlaceState::Unspecified => ("waiting", Phrase("erasure-waiting"), Tone::Warn),
-    }
+    };
+    StateLabels { json_key, phrase, tone }
 }
 
 /// Returns the id in the form that `erasure destroyed` accepts.
@@ -76,8 +80,8 @@ pub(crate) fn yes_or_no(lang: Lang, yes: bool) -> Cell {
 fn to_json(erasure: &Erasure) -> Object {
     object! {
         number: u32 = erasure.number,
-        basis: &str = erasure_basis_labels(erasure).0,
-        stage: &str = stage_names(erasure).0,
+        basis: &str = erasure_basis_labels(erasure).json_key,
+        stage: &str = stage_labels(erasure).json_key,
         patient_ids: Vec<String> = erasure.patients.iter().map(|one| ids::format_id(&one.patient_id)).collect(),
         opened_at: Option<String> = rfc3339_if_set(erasure.opened_ms),
         confirmed_at: Option<String> = rfc3339_if_set(erasure.confirmed_ms),
@@ -97,7 +101,7 @@ pub(super) fn list_report(
 ) -> Report {
     let lang = reader.lang;
     let row = |erasure: &Erasure| {
-        let state = match (lang.word(stage_names(erasure).1), stop_reason_labels(erasure)) {
+        let state = match (lang.word(stage_labels(erasure).phrase), stop_reason_labels(erasure)) {
             (state, Some((_, why))) => format!("{state}: {}", lang.word(why)),
             (state, None) if erasure.stage() == ErasureStage::Waiting && erasure.minutes_left > 0 => {
                 format!("{state}: {}", format_wait(erasure.minutes_left))
@@ -108,7 +112,7 @@ pub(super) fn list_report(
             [erasure.opened_ms, erasure.ended_ms].map(|ms| reader.zone.format_minute_if_set(ms, lang));
         let number = erasure.number.to_string();
         let count = erasure.patients.len().to_string();
-        [number, opened, lang.word(erasure_basis_labels(erasure).1).to_owned(), count, state, ended]
+        [number, opened, lang.word(erasure_basis_labels(erasure).phrase).to_owned(), count, state, ended]
             .map(Cell::from)
             .into()
     };
@@ -144,9 +148,9 @@ pub(super) fn erasure_report(
 ) -> Report {
     let lang = reader.lang;
     let row = |place: &ErasurePlace| {
-        let (_, state, tone) = place_state_labels(place);
+        let StateLabels { phrase: state, tone, .. } = place_state_labels(place);
         vec![
-            lang.word(place_kind_labels(place.kind()).1).into(),
+            lang.word(place_kind_labels(place.kind()).phrase).into(),
             place.label.as_str().into(),
             place_id(place).into(),
             yes_or_no(lang, place.in_use),
@@ -164,10 +168,10 @@ pub(super) fn erasure_report(
     ];
     let place = |place: &ErasurePlace| {
         object! {
-            kind: &str = place_kind_labels(place.kind()).0,
+            kind: &str = place_kind_labels(place.kind()).json_key,
             id: String = place_id(place),
             name: &str = &place.name,
-            state: &str = place_state_labels(place).0,
+            state: &str = place_state_labels(place).json_key,
             since: Option<String> = rfc3339_if_set(place.since_ms),
             in_use: bool = place.in_use,
             chunks_left: u64 = place.chunks_left,

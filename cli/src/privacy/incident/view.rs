@@ -2,7 +2,7 @@
 
 use super::theft_view;
 use crate::output::json::report_as_of_fields;
-use crate::output::{Cell, Column, Formatter, Items, Report, Table, Tone};
+use crate::output::{Cell, Column, Formatter, Items, Report, Table, Tone, ValueLabels};
 use crate::privacy::erasure::view::yes_or_no;
 use crate::privacy::view::{SignedFiles, cell_with_tone, format_day, none_if_default};
 use crate::session::ids;
@@ -16,8 +16,8 @@ use plantao_proto::public::v1::{
 };
 use plantao_text::Phrase;
 
-fn incident_phase_labels(wire: i32) -> (&'static str, Phrase) {
-    match IncidentPhase::try_from(wire).unwrap_or_default() {
+fn incident_phase_labels(wire: i32) -> ValueLabels {
+    let (json_key, phrase) = match IncidentPhase::try_from(wire).unwrap_or_default() {
         IncidentPhase::Identification => ("identification", Phrase("privacy-identification")),
         IncidentPhase::Assessment => ("assessment", Phrase("privacy-assessment")),
         IncidentPhase::Containment => ("containment", Phrase("privacy-containment")),
@@ -25,16 +25,17 @@ fn incident_phase_labels(wire: i32) -> (&'static str, Phrase) {
         IncidentPhase::Recovery => ("recovery", Phrase("recovery")),
         IncidentPhase::Communication => ("communication", Phrase("privacy-communication")),
         IncidentPhase::Unspecified => ("unknown", Phrase("unknown")),
-    }
+    };
+    ValueLabels { json_key, phrase }
 }
 
 /// A file without a note is still in its first phase.
-fn current_phase_labels(incident: &Incident) -> (&'static str, Phrase) {
+fn current_phase_labels(incident: &Incident) -> ValueLabels {
     incident_phase_labels(incident.phase.max(IncidentPhase::Identification.into()))
 }
 
-fn incident_decision_labels(wire: i32) -> (&'static str, Phrase) {
-    match IncidentDecision::try_from(wire).unwrap_or_default() {
+fn incident_decision_labels(wire: i32) -> ValueLabels {
+    let (json_key, phrase) = match IncidentDecision::try_from(wire).unwrap_or_default() {
         IncidentDecision::AuthorityTold => ("authority_told", Phrase("privacy-authority-told")),
         IncidentDecision::AuthorityToldInPart => ("authority_told_in_part", Phrase("privacy-authority-told-in-part")),
         IncidentDecision::SupplementSent => ("supplement_sent", Phrase("privacy-supplement-sent")),
@@ -43,13 +44,14 @@ fn incident_decision_labels(wire: i32) -> (&'static str, Phrase) {
         IncidentDecision::NoNotice => ("no_notice", Phrase("privacy-no-notice")),
         IncidentDecision::Closed => ("closed", Phrase("privacy-closed")),
         IncidentDecision::Unspecified => ("unknown", Phrase("unknown")),
-    }
+    };
+    ValueLabels { json_key, phrase }
 }
 
 fn state(lang: Lang, incident: &Incident) -> Cell {
     match incident.closed_ms {
         0 => cell_with_tone(
-            format!("{}: {}", lang.word(Phrase("privacy-open")), lang.word(current_phase_labels(incident).1)),
+            format!("{}: {}", lang.word(Phrase("privacy-open")), lang.word(current_phase_labels(incident).phrase)),
             Tone::Warn,
         ),
         _ => lang.word(Phrase("privacy-closed")).into(),
@@ -114,7 +116,7 @@ fn to_json(incident: &Incident) -> Object {
         practice: bool = incident.practice,
         known_at: Option<String> = rfc3339_if_set(incident.known_ms),
         due_day: &str = &incident.due_day,
-        phase: &str = current_phase_labels(incident).0,
+        phase: &str = current_phase_labels(incident).json_key,
         authority_told_at: Option<String> = rfc3339_if_set(incident.authority_told_ms),
         patients_told_at: Option<String> = rfc3339_if_set(incident.patients_told_ms),
         closed_at: Option<String> = rfc3339_if_set(incident.closed_ms),
@@ -134,11 +136,9 @@ pub(super) fn describe_missing_entries(lang: Lang, file: &GetIncidentResponse) -
     let Some(Incident { number, declaration_due_day, .. }) = &file.incident else { return Vec::new() };
     let declaration = none_if_default(declaration_due_day.as_str())
         .map(|due| say!(lang, "privacy-next-declaration", day = format_day(lang, due), number));
-    let notes = file
-        .missing
-        .iter()
-        .map(|wire| incident_phase_labels(*wire))
-        .map(|(key, word)| say!(lang, "privacy-record-lacks", what = lang.word(word), number, phase = key));
+    let notes = file.missing.iter().map(|wire| incident_phase_labels(*wire)).map(|phase| {
+        say!(lang, "privacy-record-lacks", what = lang.word(phase.phrase), number, phase = phase.json_key)
+    });
     declaration.into_iter().chain(notes).collect()
 }
 
@@ -197,9 +197,9 @@ pub(in crate::privacy) fn list_report(reader: &Formatter<'_>, as_of: Option<&AsO
 
 fn entry_json(entry: &IncidentEntry) -> Object {
     let step = entry.step.as_ref().map(|step| match step {
-        Step::Phase(wire) => object! { phase: &str = incident_phase_labels(*wire).0 },
+        Step::Phase(wire) => object! { phase: &str = incident_phase_labels(*wire).json_key },
         Step::Decision(wire) => {
-            object! { decision: &str = incident_decision_labels(*wire).0, done_at: Option<String> = rfc3339_if_set(entry.done_ms) }
+            object! { decision: &str = incident_decision_labels(*wire).json_key, done_at: Option<String> = rfc3339_if_set(entry.done_ms) }
         }
         Step::KnownMs(ms) => object! { known_at: Option<String> = rfc3339_if_set(*ms) },
         Step::Scope(scope) => {
@@ -213,15 +213,15 @@ fn entry_json(entry: &IncidentEntry) -> Object {
 fn entry_lines(reader: &Formatter<'_>, entry: &IncidentEntry, known: &[KnownActor]) -> Vec<String> {
     let lang = reader.lang;
     let step = match &entry.step {
-        Some(Step::Phase(wire)) => lang.word(incident_phase_labels(*wire).1).to_owned(),
+        Some(Step::Phase(wire)) => lang.word(incident_phase_labels(*wire).phrase).to_owned(),
         Some(Step::Decision(wire)) if entry.done_ms != 0 => {
             format!(
                 "{}: {}",
-                lang.word(incident_decision_labels(*wire).1),
+                lang.word(incident_decision_labels(*wire).phrase),
                 reader.zone.format_minute(entry.done_ms, lang)
             )
         }
-        Some(Step::Decision(wire)) => lang.word(incident_decision_labels(*wire).1).to_owned(),
+        Some(Step::Decision(wire)) => lang.word(incident_decision_labels(*wire).phrase).to_owned(),
         Some(Step::KnownMs(ms)) => {
             format!("{}: {}", lang.word(Phrase("privacy-known")), reader.zone.format_minute(*ms, lang))
         }
@@ -273,7 +273,7 @@ pub(in crate::privacy) fn file(
     let theft = file.theft.as_ref().map(|theft| theft_view::to_json(theft, lost));
     let parts = [findings, history, advice].into_iter().filter(|lines| !lines.is_empty());
     let footer = parts.flat_map(|lines| std::iter::once(String::new()).chain(lines)).collect();
-    let missing = Vec::from_iter(file.missing.iter().map(|wire| incident_phase_labels(*wire).0));
+    let missing = Vec::from_iter(file.missing.iter().map(|wire| incident_phase_labels(*wire).json_key));
     let entries: Vec<Object> = file.entries.iter().map(entry_json).collect();
     Report {
         kind: "incident",

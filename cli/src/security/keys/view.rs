@@ -1,7 +1,7 @@
 //! The state of the keys as a table and as JSON, with the remaining steps of a rotation.
 
 use super::ca_drive::CaDriveState;
-use crate::output::{Cell, Formatter, Items, Report, Table, format_wait};
+use crate::output::{Cell, Formatter, Items, Report, Table, ValueLabels, format_wait};
 use crate::session::ids;
 use crate::time::rfc3339_if_set;
 use plantao_json::{Object, object};
@@ -14,8 +14,8 @@ pub(super) fn short_id(rotation: &Rotation) -> String {
     ids::hex(&rotation.id).chars().take(8).collect()
 }
 
-pub(super) fn stage_names(rotation: &Rotation) -> (&'static str, Phrase) {
-    match rotation.stage() {
+pub(super) fn stage_labels(rotation: &Rotation) -> ValueLabels {
+    let (json_key, phrase) = match rotation.stage() {
         RotationStage::AwaitsPaper => ("awaits_paper", Phrase("erasure-awaits-paper")),
         RotationStage::AwaitsManager => ("awaits_manager", Phrase("erasure-awaits-manager")),
         RotationStage::Waiting => ("waiting", Phrase("erasure-waiting")),
@@ -23,16 +23,18 @@ pub(super) fn stage_names(rotation: &Rotation) -> (&'static str, Phrase) {
         RotationStage::Done => ("done", Phrase("erasure-done")),
         RotationStage::Cancelled => ("cancelled", Phrase("erasure-cancelled")),
         RotationStage::Unspecified => ("unknown", Phrase("erasure-waiting")),
-    }
+    };
+    ValueLabels { json_key, phrase }
 }
 
-fn rotation_cause_labels(rotation: &Rotation) -> (&'static str, Phrase) {
-    match rotation.cause() {
+fn rotation_cause_labels(rotation: &Rotation) -> ValueLabels {
+    let (json_key, phrase) = match rotation.cause() {
         RotationCause::Exposed | RotationCause::Unspecified => ("exposed", Phrase("erasure-exposed")),
         RotationCause::NotExposed => ("not_exposed", Phrase("erasure-not-exposed")),
         RotationCause::PaperLost => ("paper_lost", Phrase("erasure-paper-lost")),
         RotationCause::StickLost => ("stick_lost", Phrase("erasure-stick-lost")),
-    }
+    };
+    ValueLabels { json_key, phrase }
 }
 
 /// Whether a backup with the new keys has been restored, and nothing known still needs the former recovery key.
@@ -67,8 +69,8 @@ pub(super) fn status_report(
     if let Some(rotation) = &keys.rotation {
         fields.extend([
             (Phrase("erasure-rotation"), short_id(rotation).into()),
-            (Phrase("reason"), lang.word(rotation_cause_labels(rotation).1).into()),
-            (Phrase("state"), lang.word(stage_names(rotation).1).into()),
+            (Phrase("reason"), lang.word(rotation_cause_labels(rotation).phrase).into()),
+            (Phrase("state"), lang.word(stage_labels(rotation).phrase).into()),
             (Phrase("start"), reader.zone.format_minute(rotation.proposed_ms, lang).into()),
         ]);
         footer.extend(next_steps(reader, keys, rotation, ca_drive));
@@ -179,8 +181,8 @@ fn to_json(keys: &Keys, ca_drive: Option<&CaDriveState>) -> Object {
         object! {
             id: String = ids::hex(&rotation.id),
             epoch: u32 = rotation.epoch,
-            cause: &str = rotation_cause_labels(rotation).0,
-            stage: &str = stage_names(rotation).0,
+            cause: &str = rotation_cause_labels(rotation).json_key,
+            stage: &str = stage_labels(rotation).json_key,
             proposed_at: Option<String> = rfc3339_if_set(rotation.proposed_ms),
             minutes_left: u64 = rotation.minutes_left,
             ended_at: Option<String> = rfc3339_if_set(rotation.ended_ms),

@@ -25,7 +25,9 @@ pub(super) struct LockActionResult {
 }
 
 /// The nodes that answer the CLI, the most up-to-date first. There is at least one.
-pub(super) struct LockClient(Vec<AdminNode>);
+pub(super) struct LockClient {
+    nodes: Vec<AdminNode>,
+}
 
 impl LockClient {
     pub(super) async fn connect(session: &Session) -> Result<Self, Failure> {
@@ -39,12 +41,14 @@ impl LockClient {
         }
         // On a tie the off-site node comes first: it is an unlock server itself, and it is not the stolen unit.
         nodes.sort_by_key(|(_, own)| (Reverse(own.applied_index), own.unsealed));
-        Ok(Self(nodes.into_iter().map(|(node, _)| node).collect()))
+        Ok(Self { nodes: nodes.into_iter().map(|(node, _)| node).collect() })
     }
 
     /// Lists the servers as a single node knows them, which is enough to find a server by name.
     pub(super) async fn list_servers(&self) -> Result<Vec<ComputerLock>, Failure> {
-        Ok(self.ask_first_then_others(|node| node.list_locks(ListLocksRequest::default()), |_| true).await?.0.computers)
+        let (list, _) =
+            self.ask_first_then_others(|node| node.list_locks(ListLocksRequest::default()), |_| true).await?;
+        Ok(list.computers)
     }
 
     pub(super) async fn list_lock_states(&self, since_ms: Option<i64>) -> Result<Vec<ComputerLock>, Failure> {
@@ -76,8 +80,8 @@ impl LockClient {
         call: impl Fn(&'a AdminNode) -> BoxFuture<'a, Result<T, Error>>,
         suffices: impl Fn(&T) -> bool,
     ) -> Result<(T, Vec<T>), Failure> {
-        let first = call(&self.0[0]).await;
-        let others = if first.as_ref().is_ok_and(suffices) { &[] } else { &self.0[1..] };
+        let first = call(&self.nodes[0]).await;
+        let others = if first.as_ref().is_ok_and(suffices) { &[] } else { &self.nodes[1..] };
         let mut others = join_all(others.iter().map(call)).await.into_iter().flatten();
         let first = first.or_else(|error| others.next().ok_or(error)).map_err(Failure::from_admin_error)?;
         Ok((first, others.collect()))
