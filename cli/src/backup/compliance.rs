@@ -218,20 +218,19 @@ fn proof_report(proof: &Proof, backups: &[ArchiveCopy], reader: &Formatter<'_>) 
             text: format!("{}/{}", holder.proved, holder.challenged),
             tone: if holder.proved < holder.challenged { Tone::Bad } else { Tone::Plain },
         };
-        let state = if holder.state_agrees { Phrase("yes") } else { Phrase("no") };
         vec![
             holder.name.as_str().into(),
             holder.site.as_str().into(),
             holder.country.as_str().into(),
             holder.medium.as_str().into(),
-            lang.word(if holder.off_site { Phrase("yes") } else { Phrase("no") }).into(),
+            Cell::yes_or_no(lang, holder.off_site),
             answer_cell(holder.answer(), lang),
             holder.held_chunks.to_string().into(),
             format_size(lang, holder.held_bytes).into(),
             Cell { text: missing.to_string(), tone: if missing > 0 { Tone::Bad } else { Tone::Plain } },
             proved,
             format_age(holder.check_age_ms).into(),
-            lang.word(state).into(),
+            Cell::yes_or_no(lang, holder.state_agrees),
             ids::hex(&holder.disk_id).chars().take(12).collect::<String>().into(),
         ]
     });

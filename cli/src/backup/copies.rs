@@ -134,7 +134,7 @@ fn copies_report(response: &ListCopiesResponse, lang: Lang) -> Report {
                 copy.site.as_str().into(),
                 copy.country.as_str().into(),
                 copy.medium.as_str().into(),
-                lang.word(if copy.off_site { Phrase("yes") } else { Phrase("no") }).into(),
+                Cell::yes_or_no(lang, copy.off_site),
                 answer_cell(copy.answer(), lang),
                 held.into(),
                 format_age(copy.check_age_ms).into(),

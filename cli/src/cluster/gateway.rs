@@ -108,7 +108,7 @@ pub(crate) async fn run(command: GatewayCommand, session: &Session) -> Result<Ex
 /// Chooses a node with the root key, which alone can decrypt the gateway's secrets. Prefers the leader, which is most up to date.
 async fn choose_node_with_root_key(cluster: &Cluster) -> Result<(AdminNode, GetStatusResponse), Failure> {
     let probes = status::poll_status(cluster).await;
-    let why = probes.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default();
+    let why = status::first_error(&probes);
     let answers =
         cluster.admin_nodes().iter().zip(probes).filter_map(|(admin, probes)| Some((admin, probes.answer.ok()?)));
     let chosen = answers.max_by_key(|(_, own)| (own.leader_id != 0, own.unsealed, own.role() == NodeRole::Leader));

@@ -281,9 +281,7 @@ impl PolicyChange {
 
 async fn fetch_status(cluster: &Cluster) -> Result<Status, Failure> {
     let probes = status::poll_status(cluster).await;
-    Status::merge(&probes).ok_or_else(|| Failure::Connect {
-        why: probes.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default(),
-    })
+    Status::merge(&probes).ok_or_else(|| Failure::Connect { why: status::first_error(&probes) })
 }
 
 fn find_member(status: &Status, text: &str) -> Result<(u64, String), Failure> {

@@ -135,9 +135,7 @@ async fn estimate_interruption(cluster: &Cluster) -> Text {
 /// Prints the cluster's status on standard error, before or after the switchover.
 async fn print_status(cluster: &Cluster, session: &Session, label: &str, moment: &Text) -> Result<Status, Failure> {
     let probes = status::poll_status(cluster).await;
-    let status = Status::merge(&probes).ok_or_else(|| Failure::Connect {
-        why: probes.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default(),
-    })?;
+    let status = Status::merge(&probes).ok_or_else(|| Failure::Connect { why: status::first_error(&probes) })?;
     if !session.out.format.is_json() && !session.out.quiet {
         let now_ms = time::now_ms();
         let report = status.view(&StatusFormatter { lang: session.out.lang, zone: &session.zone, label, now_ms });

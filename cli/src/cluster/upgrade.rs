@@ -95,10 +95,6 @@ fn node_upgrade_state(node: &NodeProgram, target: u32) -> Text {
     }
 }
 
-fn translate(lang: Lang, say: Text) -> String {
-    lang.say(&say)
-}
-
 fn report(
     upgrade: &GetUpgradeResponse,
     unserved: Option<&Warning>,
@@ -121,14 +117,14 @@ fn report(
     } else {
         text!("upgrade-nothing")
     };
-    let mut footer = vec![translate(lang, text!("upgrade-level", level = upgrade.level, common))];
+    let mut footer = vec![lang.say(text!("upgrade-level", level = upgrade.level, common))];
     if upgrade.raised_ms != 0 {
         footer.push(format!("{}: {} · {}", lang.word(Phrase("at")), minute(upgrade.raised_ms), upgrade.reason));
     }
     // While a node does not serve, upgrading one node at a time would stop the clinic.
     footer.push(match unserved {
         Some(fault) => format!("■ {} → {}", lang.say(fault.problem()), lang.say(fault.fix())),
-        None => translate(lang, next),
+        None => lang.say(next),
     });
     let row = |node: &NodeProgram| {
         let state = node_upgrade_state(node, target);
@@ -141,7 +137,7 @@ fn report(
             lang.word(role).into(),
             known(node.version.clone()).into(),
             known(format!("{}–{}", node.level_min, node.level_max)).into(),
-            Cell { text: translate(lang, state), tone },
+            Cell { text: lang.say(state), tone },
         ]
     };
     let value = |node: &NodeProgram| {
@@ -237,7 +233,7 @@ fn finalize_report(lang: Lang, old_level: u32, level: u32, requested_level: Opti
         table: Table::pairs(
             lang,
             vec![
-                (Phrase("outcome"), translate(lang, say).into()),
+                (Phrase("outcome"), lang.say(say).into()),
                 (Phrase("levels"), format!("{old_level} → {level}").into()),
             ],
         ),

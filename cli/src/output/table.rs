@@ -42,6 +42,10 @@ impl Cell {
         Self { text: version.to_string(), tone: if is_provisional(version) { Tone::Provisional } else { Tone::Plain } }
     }
 
+    pub(crate) fn yes_or_no(lang: Lang, yes: bool) -> Self {
+        lang.word(if yes { Phrase("yes") } else { Phrase("no") }).into()
+    }
+
     fn display_text(&self, lang: Lang) -> String {
         let text = escape::sanitize(&self.text);
         if self.tone == Tone::Provisional {

@@ -1,7 +1,7 @@
 //! `plantao retention`: how long patients' data is kept, and the legal holds that keep it longer. Lifting a hold needs two
 //! people's sessions, so only the web app does that.
 
-use super::erasure::view::{change_report, yes_or_no};
+use super::erasure::view::change_report;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::input;
@@ -117,10 +117,10 @@ fn retention_cells(reader: &Formatter<'_>, retention: &Retention) -> [Cell; 7] {
     [
         retention.patient_ids.first().map(|id| ids::format_id(id)).unwrap_or_default().into(),
         retention.patient_ids.len().to_string().into(),
-        yes_or_no(lang, retention.has_chart),
+        Cell::yes_or_no(lang, retention.has_chart),
         reader.zone.format_minute(retention.last_entry_ms, lang).into(),
         reader.zone.format_minute(retention.until_ms, lang).into(),
-        yes_or_no(lang, retention.on_hold),
+        Cell::yes_or_no(lang, retention.on_hold),
         if retention.erasure == 0 { "–".into() } else { retention.erasure.to_string().into() },
     ]
 }

@@ -3,8 +3,7 @@
 use super::view::format_day;
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::output::{Items, Report, Table};
-use crate::privacy::erasure::view::yes_or_no;
+use crate::output::{Cell, Items, Report, Table};
 use crate::session::Session;
 use crate::session::options::WriteOptions;
 use crate::time;
@@ -97,7 +96,7 @@ pub(super) fn report(lang: Lang, settings: &DeskSettings) -> Report {
         (Phrase("privacy-night-hours-word"), night.into()),
         (Phrase("privacy-failed-sign-ins"), failed_sign_ins.to_string().into()),
         (Phrase("privacy-refused-reads"), refused_reads.to_string().into()),
-        (Phrase("privacy-small-business"), yes_or_no(lang, settings.small_business)),
+        (Phrase("privacy-small-business"), Cell::yes_or_no(lang, settings.small_business)),
         (Phrase("privacy-holidays"), settings.holidays.iter().map(holiday).collect::<Vec<_>>().join(", ").into()),
     ];
     let value = object! {

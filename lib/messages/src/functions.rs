@@ -66,6 +66,11 @@ pub(crate) fn count_with_noun(number: impl Into<u64>, one: &str, many: &str) -> 
     format!("{number} {}", if number == 1 { one } else { many })
 }
 
+pub(crate) fn capitalised(text: &str) -> String {
+    let mut chars = text.chars();
+    chars.next().into_iter().flat_map(char::to_uppercase).chain(chars).collect()
+}
+
 /// A number with the mark that a language puts before its fraction.
 pub fn format_decimal(lang: Lang, number: f64, digits: usize) -> String {
     let text = format!("{number:.digits$}");

@@ -1,5 +1,6 @@
 //! The sentence about a line, a value or a file: where it is, what is wrong, and what to do.
 
+use crate::functions::capitalised;
 use crate::{Lang, codes, say};
 use plantao_text::{Text, code};
 
@@ -154,11 +155,6 @@ impl ImportProblem<'_> {
             _ => text,
         }
     }
-}
-
-fn capitalised(text: &str) -> String {
-    let mut chars = text.chars();
-    chars.next().into_iter().flat_map(char::to_uppercase).chain(chars).collect()
 }
 
 #[cfg(test)]

@@ -66,10 +66,10 @@ fn history_report(formatter: &BookingFormatter<'_>, id: &str, response: &ListApp
             formatter.names.name_or_id(&slot.practitioner_id).into(),
             formatter.names.name_or_id(&slot.room_id).into(),
             formatter.state(&version_to_booking(one)),
-            formatter.yes_or_no(one.encaixe),
+            Cell::yes_or_no(formatter.lang, one.encaixe),
             reason.join(": ").into(),
             author_name(&one.author, &one.author_id).into(),
-            formatter.yes_or_no(one.confirmed),
+            Cell::yes_or_no(formatter.lang, one.confirmed),
             one.service.as_str().into(),
         ]
     };

@@ -349,10 +349,6 @@ impl BookingFormatter<'_> {
         };
         Cell { text: self.lang.word(word).to_owned(), tone }
     }
-
-    fn yes_or_no(&self, yes: bool) -> Cell {
-        self.lang.word(if yes { Phrase("yes") } else { Phrase("no") }).into()
-    }
 }
 
 /// Returns the login or certificate name that made a change, or its id if the cluster has no name for it.
@@ -409,7 +405,7 @@ fn list_view(formatter: &BookingFormatter<'_>, as_of: Option<&AsOf>, appointment
             formatter.names.name_or_id(&slot.room_id).into(),
             formatter.names.name_or_id(&booking.patient_id).into(),
             formatter.state(booking),
-            formatter.yes_or_no(booking.encaixe),
+            Cell::yes_or_no(formatter.lang, booking.encaixe),
             ids::format_id(&booking.id).into(),
             Cell::version(booking.version),
         ]
@@ -453,8 +449,8 @@ fn booking_view(
         (Phrase("start"), formatter.zone.unit_zone(&slot.unit_id).format_minute(slot.start_ms, formatter.lang).into()),
         (Phrase("end"), formatter.zone.unit_zone(&slot.unit_id).format_minute(slot.end_ms, formatter.lang).into()),
         (Phrase("state"), formatter.state(booking)),
-        (Phrase("encaixe"), formatter.yes_or_no(booking.encaixe)),
-        (Phrase("confirmed"), formatter.yes_or_no(booking.confirmed)),
+        (Phrase("encaixe"), Cell::yes_or_no(formatter.lang, booking.encaixe)),
+        (Phrase("confirmed"), Cell::yes_or_no(formatter.lang, booking.confirmed)),
         (Phrase("version"), Cell::version(booking.version)),
     ];
     if content {

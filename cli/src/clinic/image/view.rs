@@ -367,7 +367,6 @@ pub(super) fn get_report(lang: Lang, files: &[(Id, PathBuf, ImageHeader)]) -> Re
 }
 
 pub(super) fn verify_report(lang: Lang, now_ms: i64, answer: &VerifyImageResponse) -> Report {
-    let yes = |it: bool| lang.word(if it { Phrase("yes") } else { Phrase("no") }).to_owned();
     let count =
         |number: u32, tone: Tone| Cell { text: number.to_string(), tone: if number == 0 { Tone::Plain } else { tone } };
     let row = |copy: &ImageCopy| {
@@ -375,9 +374,9 @@ pub(super) fn verify_report(lang: Lang, now_ms: i64, answer: &VerifyImageRespons
             format!("{} ({})", copy.site, copy.node_id).into(),
             copy.country.as_str().into(),
             copy.medium.as_str().into(),
-            yes(copy.off_site).into(),
-            yes(copy.placed).into(),
-            yes(copy.receipt).into(),
+            Cell::yes_or_no(lang, copy.off_site),
+            Cell::yes_or_no(lang, copy.placed),
+            Cell::yes_or_no(lang, copy.receipt),
             copy.chunks.to_string().into(),
             copy.good.to_string().into(),
             count(copy.bad, Tone::Bad),

@@ -97,13 +97,12 @@ impl QuorumOverview {
         let cell = |tone, text: String| Cell { text, tone };
         let rows = self.nodes.iter().map(|(id, node)| {
             let role = if node.voter { Phrase("role-voter") } else { Phrase("role-learner") };
-            let answers = if node.last_log_index.is_some() { Phrase("yes") } else { Phrase("no") };
             let tone = if node.last_log_index.is_some() { Tone::Plain } else { Tone::Bad };
             let number = |value: Option<u64>| value.map_or_else(|| "–".to_owned(), |value| value.to_string());
             vec![
                 cell(tone, format!("{} ({id})", node.name)),
                 lang.word(role).into(),
-                lang.word(answers).into(),
+                Cell::yes_or_no(lang, node.last_log_index.is_some()),
                 number(node.last_log_index).into(),
                 number(node.lost).into(),
             ]
@@ -167,9 +166,8 @@ pub(crate) async fn run(command: QuorumCommand, session: &Session) -> Result<Exi
     }
     let cluster = session.admin_cluster()?;
     let probes = status::poll_status(&cluster).await;
-    let overview = QuorumOverview::merge(&probes).ok_or_else(|| Failure::Connect {
-        why: probes.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default(),
-    })?;
+    let overview =
+        QuorumOverview::merge(&probes).ok_or_else(|| Failure::Connect { why: status::first_error(&probes) })?;
     session.out.print_report(&overview.report(session.out.lang))?;
     session.out.print_note(&overview.summary());
     Ok(if overview.has_quorum() { Exit::Done } else { Exit::NoLeader })

@@ -22,7 +22,7 @@ mod view;
 
 pub(crate) use faults::describe_with_code;
 pub(crate) use pairs::NodePair;
-pub(crate) use poll::{StatusProbe, poll_status};
+pub(crate) use poll::{StatusProbe, first_error, poll_status};
 pub(crate) use readiness::unserved_format_level_warning;
 pub(crate) use view::StatusFormatter;
 
@@ -120,7 +120,7 @@ pub(crate) fn no_answer_failure(probes: &[StatusProbe], session: &Session) -> Fa
             .for_each(|line| session.out.print_stderr(line));
         session.out.print_stderr(&say!(session.out.lang, "relay-all-lost"));
     }
-    Failure::Connect { why: probes.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default() }
+    Failure::Connect { why: first_error(probes) }
 }
 
 fn has_temporary_relay(answer: &GetStatusResponse, member: &Member) -> bool {

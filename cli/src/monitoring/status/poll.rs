@@ -73,6 +73,11 @@ async fn poll_until_settled(cluster: &Cluster) -> Vec<StatusProbe> {
     }
 }
 
+/// Returns the error of the first node that did not answer, or the empty string.
+pub(crate) fn first_error(probes: &[StatusProbe]) -> String {
+    probes.iter().find_map(|probe| probe.answer.as_ref().err()).cloned().unwrap_or_default()
+}
+
 fn answers(probes: &[StatusProbe]) -> impl Iterator<Item = &GetStatusResponse> {
     probes.iter().filter_map(|one| one.answer.as_ref().ok())
 }

@@ -73,10 +73,6 @@ pub(super) fn place_id(place: &ErasurePlace) -> String {
     if place.kind() == PlaceKind::Node { place.node_id.to_string() } else { ids::format_id(&place.copy_id) }
 }
 
-pub(crate) fn yes_or_no(lang: Lang, yes: bool) -> Cell {
-    lang.word(if yes { Phrase("yes") } else { Phrase("no") }).into()
-}
-
 fn to_json(erasure: &Erasure) -> Object {
     object! {
         number: u32 = erasure.number,
@@ -153,7 +149,7 @@ pub(super) fn erasure_report(
             lang.word(place_kind_labels(place.kind()).phrase).into(),
             place.label.as_str().into(),
             place_id(place).into(),
-            yes_or_no(lang, place.in_use),
+            Cell::yes_or_no(lang, place.in_use),
             Cell { text: lang.word(state).to_owned(), tone },
             reader.zone.format_minute_if_set(place.since_ms, lang).into(),
         ]
@@ -251,7 +247,7 @@ pub(super) fn erasure_list_loaded_report(reader: &Formatter<'_>, loaded: &LoadEr
     let (lang, LoadErasureListResponse { verified, until_ms, erasures, patients, hidden }) = (reader.lang, loaded);
     let mut fields = vec![(Phrase("outcome"), lang.word(Phrase("confirmed")).into())];
     if *until_ms != 0 {
-        fields.push((Phrase("erasure-verified"), yes_or_no(lang, *verified)));
+        fields.push((Phrase("erasure-verified"), Cell::yes_or_no(lang, *verified)));
         fields.push((Phrase("until"), reader.time(*until_ms).into()));
     }
     fields.push((Phrase("registrations"), patients.to_string().into()));

@@ -3,7 +3,6 @@
 use super::theft_view;
 use crate::output::json::report_as_of_fields;
 use crate::output::{Cell, Column, Formatter, Items, Report, Table, Tone, ValueLabels};
-use crate::privacy::erasure::view::yes_or_no;
 use crate::privacy::view::{SignedFiles, cell_with_tone, format_day, none_if_default};
 use crate::session::ids;
 use crate::time::{format_birth_date, rfc3339_if_set};
@@ -171,7 +170,7 @@ pub(in crate::privacy) fn list_report(reader: &Formatter<'_>, as_of: Option<&AsO
         vec![
             incident.number.to_string().into(),
             incident.title.as_str().into(),
-            yes_or_no(lang, incident.practice),
+            Cell::yes_or_no(lang, incident.practice),
             reader.zone.format_minute_if_set(incident.known_ms, lang).into(),
             format_day(lang, &incident.due_day).into(),
             incident.affected.map(|count| count.patients.to_string()).unwrap_or_default().into(),
@@ -247,7 +246,7 @@ pub(in crate::privacy) fn file(
     let texts = [
         (Phrase("privacy-incident"), incident.number.to_string()),
         (Phrase("privacy-title"), incident.title.clone()),
-        (Phrase("privacy-practice"), yes_or_no(lang, incident.practice).text),
+        (Phrase("privacy-practice"), Cell::yes_or_no(lang, incident.practice).text),
         (Phrase("privacy-known"), time(incident.known_ms)),
         (Phrase("privacy-deadline"), format_day(lang, &incident.due_day)),
         (

@@ -33,7 +33,7 @@ impl LockClient {
     pub(super) async fn connect(session: &Session) -> Result<Self, Failure> {
         let cluster = session.admin_cluster()?;
         let probes = status::poll_status(&cluster).await;
-        let why = probes.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default();
+        let why = status::first_error(&probes);
         let nodes = cluster.admin_nodes().iter().zip(probes);
         let mut nodes: Vec<_> = nodes.filter_map(|(node, probes)| Some((node.clone(), probes.answer.ok()?))).collect();
         if nodes.is_empty() {

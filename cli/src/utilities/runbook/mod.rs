@@ -52,7 +52,7 @@ pub(crate) async fn run(args: RunbookArgs, session: &Session) -> Result<Exit, Fa
     let probes = status::poll_status(&cluster).await;
     let answers: Vec<GetStatusResponse> = probes.iter().filter_map(|one| one.answer.as_ref().ok()).cloned().collect();
     let Some(mut description) = describe_cluster(&answers) else {
-        let why = probes.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default();
+        let why = status::first_error(&probes);
         return Err(Failure::Connect { why });
     };
     let known = crate::session::context::resolve_context(&session.global)?.context.nodes;

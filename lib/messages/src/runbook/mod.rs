@@ -6,7 +6,7 @@ mod pair;
 mod relay;
 mod restore;
 
-use crate::functions::count_with_noun;
+use crate::functions::{capitalised, count_with_noun};
 
 /// The sections that every page about a fault has.
 const HEADINGS: &str = "quem age, como saber, o que fazer, como conferir e como voltar";
@@ -427,11 +427,6 @@ fn lost_node_page(cluster: &RunbookCluster, node: &RunbookNode) -> RunbookPage {
         number = node.number,
     );
     new_page(format!("queda-{}.md", node.name), format!("O nó {} parou", node.name), cluster, &body)
-}
-
-fn capitalised(text: &str) -> String {
-    let mut chars = text.chars();
-    chars.next().map(|first_page| first_page.to_uppercase().collect::<String>() + chars.as_str()).unwrap_or_default()
 }
 
 fn majority(cluster: &RunbookCluster) -> RunbookPage {
