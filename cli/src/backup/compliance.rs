@@ -210,30 +210,80 @@ fn group_findings(findings: &[ProofFinding]) -> Vec<(&ProofFinding, u64)> {
     alike
 }
 
+fn holder_row(holder: &ProofHolder, lang: Lang) -> Vec<Cell> {
+    let missing = holder.lost_chunks + holder.awaited_chunks;
+    let proved = Cell {
+        text: format!("{}/{}", holder.proved, holder.challenged),
+        tone: if holder.proved < holder.challenged { Tone::Bad } else { Tone::Plain },
+    };
+    vec![
+        holder.name.as_str().into(),
+        holder.site.as_str().into(),
+        holder.country.as_str().into(),
+        holder.medium.as_str().into(),
+        Cell::yes_or_no(lang, holder.off_site),
+        answer_cell(holder.answer(), lang),
+        holder.held_chunks.to_string().into(),
+        format_size(lang, holder.held_bytes).into(),
+        Cell { text: missing.to_string(), tone: if missing > 0 { Tone::Bad } else { Tone::Plain } },
+        proved,
+        format_age(holder.check_age_ms).into(),
+        Cell::yes_or_no(lang, holder.state_agrees),
+        ids::hex(&holder.disk_id).chars().take(12).collect::<String>().into(),
+    ]
+}
+
+/// Returns the lines that count the copies of each kind of object, and that say why the rule does not hold.
+fn describe_objects_and_findings(proof: &Proof, lang: Lang) -> Vec<String> {
+    let mut lines: Vec<String> = proof
+        .objects
+        .iter()
+        .map(|objects| {
+            if objects.kind == "images" && objects.objects == 0 {
+                return say!(lang, "cli-proof-without-images");
+            }
+            say!(
+                lang,
+                "cli-proof-objects",
+                kind = objects.kind,
+                objects = objects.objects,
+                copies = objects.copies_least,
+                media = objects.media_least,
+                off_site = objects.off_site_least,
+                short = objects.without_three.max(objects.without_two).max(objects.without_one)
+            )
+        })
+        .collect();
+    let node_name = |id: u64| {
+        let holder = proof.holders.iter().find(|holder| holder.node_id == id);
+        holder.map_or_else(|| id.to_string(), |holder| holder.name.clone())
+    };
+    let groups = group_findings(&proof.findings);
+    let shown_count: u64 = groups.iter().take(FINDINGS_SHOWN_MAX).map(|(_, count)| count).sum();
+    for (finding, count) in groups.into_iter().take(FINDINGS_SHOWN_MAX) {
+        let image = Some(ids::format_id(&finding.image_id)).filter(|id| !id.is_empty());
+        let kind = finding.kind().as_str_name().trim_start_matches("FINDING_KIND_").to_lowercase();
+        lines.push(say!(lang, "cli-proof-finding", kind, node = node_name(finding.node_id), image, count));
+    }
+    if proof.findings_total > shown_count {
+        lines.push(say!(lang, "cli-more-findings", count = proof.findings_total - shown_count));
+    }
+    if proof.verdict() == Verdict::DoesNotHold && proof.findings.is_empty() {
+        let has_nodes = proof.holders.len() >= 3 && proof.holders.iter().any(|holder| holder.off_site);
+        let medium = proof.holders.first().map_or("", |holder| &holder.medium);
+        lines.push(if !has_nodes {
+            say!(lang, "cli-too-few-nodes")
+        } else if proof.holders.iter().all(|holder| holder.medium == medium) {
+            format!("{} → {}", say!(lang, "finding-one-medium", medium), say!(lang, "finding-one-medium.fix"))
+        } else {
+            say!(lang, "cli-too-few-copies")
+        });
+    }
+    lines
+}
+
 fn proof_report(proof: &Proof, backups: &[ArchiveCopy], reader: &Formatter<'_>) -> Report {
     let lang = reader.lang;
-    let rows = proof.holders.iter().map(|holder| {
-        let missing = holder.lost_chunks + holder.awaited_chunks;
-        let proved = Cell {
-            text: format!("{}/{}", holder.proved, holder.challenged),
-            tone: if holder.proved < holder.challenged { Tone::Bad } else { Tone::Plain },
-        };
-        vec![
-            holder.name.as_str().into(),
-            holder.site.as_str().into(),
-            holder.country.as_str().into(),
-            holder.medium.as_str().into(),
-            Cell::yes_or_no(lang, holder.off_site),
-            answer_cell(holder.answer(), lang),
-            holder.held_chunks.to_string().into(),
-            format_size(lang, holder.held_bytes).into(),
-            Cell { text: missing.to_string(), tone: if missing > 0 { Tone::Bad } else { Tone::Plain } },
-            proved,
-            format_age(holder.check_age_ms).into(),
-            Cell::yes_or_no(lang, holder.state_agrees),
-            ids::hex(&holder.disk_id).chars().take(12).collect::<String>().into(),
-        ]
-    });
     let objects = proof.objects.iter().map(|of| {
         object! {
             kind: &str = &of.kind,
@@ -256,50 +306,7 @@ fn proof_report(proof: &Proof, backups: &[ArchiveCopy], reader: &Formatter<'_>) 
         }
     });
     let (word, _) = verdict_word(proof.verdict());
-    let mut footer: Vec<String> = proof
-        .objects
-        .iter()
-        .map(|of| {
-            if of.kind == "images" && of.objects == 0 {
-                return say!(lang, "cli-proof-without-images");
-            }
-            say!(
-                lang,
-                "cli-proof-objects",
-                kind = of.kind,
-                objects = of.objects,
-                copies = of.copies_least,
-                media = of.media_least,
-                off_site = of.off_site_least,
-                short = of.without_three.max(of.without_two).max(of.without_one)
-            )
-        })
-        .collect();
-    let named = |id: u64| {
-        let holder = proof.holders.iter().find(|holder| holder.node_id == id);
-        holder.map_or_else(|| id.to_string(), |holder| holder.name.clone())
-    };
-    let alike = group_findings(&proof.findings);
-    let shown_count: u64 = alike.iter().take(FINDINGS_SHOWN_MAX).map(|(_, count)| count).sum();
-    for (finding, count) in alike.into_iter().take(FINDINGS_SHOWN_MAX) {
-        let image = Some(ids::format_id(&finding.image_id)).filter(|id| !id.is_empty());
-        let kind = finding.kind().as_str_name().trim_start_matches("FINDING_KIND_").to_lowercase();
-        footer.push(say!(lang, "cli-proof-finding", kind, node = named(finding.node_id), image, count));
-    }
-    if proof.findings_total > shown_count {
-        footer.push(say!(lang, "cli-more-findings", count = proof.findings_total - shown_count));
-    }
-    if proof.verdict() == Verdict::DoesNotHold && proof.findings.is_empty() {
-        let has_nodes = proof.holders.len() >= 3 && proof.holders.iter().any(|holder| holder.off_site);
-        let medium = proof.holders.first().map_or("", |holder| &holder.medium);
-        footer.push(if !has_nodes {
-            say!(lang, "cli-too-few-nodes")
-        } else if proof.holders.iter().all(|holder| holder.medium == medium) {
-            format!("{} → {}", say!(lang, "finding-one-medium", medium), say!(lang, "finding-one-medium.fix"))
-        } else {
-            say!(lang, "cli-too-few-copies")
-        });
-    }
+    let mut footer = describe_objects_and_findings(proof, lang);
     let until_ms = |copy: &ArchiveCopy| copy.period.unwrap_or_default().to_ms;
     let offline = backups.iter().filter(|copy| copy.offline && copy.restorable).max_by_key(|copy| until_ms(copy));
     let loss_ms = |copy| u64::try_from(proof.made_ms - until_ms(copy)).unwrap_or(0);
@@ -351,7 +358,7 @@ fn proof_report(proof: &Proof, backups: &[ArchiveCopy], reader: &Formatter<'_>) 
                     Column::left(Phrase("same-state")),
                     Column::left(Phrase("disk")).wide(),
                 ],
-                rows.collect(),
+                proof.holders.iter().map(|holder| holder_row(holder, lang)).collect(),
             )
         },
     }

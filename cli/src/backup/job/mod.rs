@@ -241,6 +241,62 @@ async fn verify_and_prune(
     Ok(VerificationOutcome { damaged, read_since_ms, trial })
 }
 
+fn is_outage_failure(failure: &Failure) -> bool {
+    matches!(failure.exit(), Exit::NoLeader | Exit::Unknown)
+}
+
+/// Records the backup and its check in the cluster, and prints a failure to do so.
+/// A cluster without a majority needs its backup most, so an outage does not fail the run.
+async fn record_outcome(
+    backup_result: &BackupResult,
+    copy_record: &v1::ArchiveCopy,
+    verification: &VerificationOutcome,
+    session: &Session,
+) -> Result<(), Failure> {
+    let lang = session.out.lang;
+    let recorded = record::record_backup(&backup_result.node, copy_record).await;
+    match &recorded {
+        Ok(()) if verification.damaged > 0 => {
+            record::record_failure(
+                std::slice::from_ref(&backup_result.node),
+                copy_record,
+                &record::damage_failure(),
+                session,
+            )
+            .await
+        }
+        Ok(()) => {
+            let event = if matches!(verification.trial, TrialRestore::Passed) {
+                v1::CopyEvent::Tried
+            } else {
+                v1::CopyEvent::Read
+            };
+            if let Some(read_since_ms) = verification.read_since_ms {
+                record::record_passed_check(
+                    &backup_result.node,
+                    copy_record,
+                    event,
+                    read_since_ms,
+                    backup_result.progress.repaired_files,
+                    session,
+                )
+                .await;
+            }
+        }
+        Err(failure) if is_outage_failure(failure) => {
+            session.out.print_stderr(&say!(lang, "backup-not-noted-in-outage"))
+        }
+        Err(failure) => {
+            session.out.print_stderr(&say!(
+                lang,
+                "backup-not-noted",
+                why = format_failure(failure, lang, &RefusalSubject::default()).trim_end()
+            ));
+        }
+    }
+    recorded
+}
+
 async fn write_backup(
     job: &BackupJob<'_>,
     place: &ArchiveLocation,
@@ -294,46 +350,8 @@ async fn write_backup(
         paper: backup_result.catalog.head.recovery_key_number(),
         ..job.target.clone()
     };
-    // A cluster without a majority needs its backup most, so an outage does not fail the run.
-    let recorded = record::record_backup(&backup_result.node, &copy_record).await;
-    let is_outage = recorded.as_ref().is_err_and(|failure| matches!(failure.exit(), Exit::NoLeader | Exit::Unknown));
-    match &recorded {
-        Ok(()) if verification_outcome.damaged > 0 => {
-            record::record_failure(
-                std::slice::from_ref(&backup_result.node),
-                &copy_record,
-                &record::damage_failure(),
-                session,
-            )
-            .await
-        }
-        Ok(()) => {
-            let event = if matches!(verification_outcome.trial, TrialRestore::Passed) {
-                v1::CopyEvent::Tried
-            } else {
-                v1::CopyEvent::Read
-            };
-            if let Some(read_since_ms) = verification_outcome.read_since_ms {
-                record::record_passed_check(
-                    &backup_result.node,
-                    &copy_record,
-                    event,
-                    read_since_ms,
-                    progress.repaired_files,
-                    session,
-                )
-                .await;
-            }
-        }
-        Err(_) if is_outage => session.out.print_stderr(&say!(lang, "backup-not-noted-in-outage")),
-        Err(failure) => {
-            session.out.print_stderr(&say!(
-                lang,
-                "backup-not-noted",
-                why = format_failure(failure, lang, &RefusalSubject::default()).trim_end()
-            ));
-        }
-    }
+    let recorded = record_outcome(&backup_result, &copy_record, &verification_outcome, session).await;
+    let is_outage = recorded.as_ref().is_err_and(is_outage_failure);
     if recorded.is_ok() {
         copy_record = record::with_cluster_assessment(&backup_result.node, copy_record).await;
     }

@@ -217,18 +217,18 @@ impl Status {
                         && (link.reachable || link.relay_node_id != 0)
                 });
                 let is_temporary_relay = has_temporary_relay(source, member);
-                let has = match &own_status {
+                let log_index = match &own_status {
                     Some(own_status) => Some(own_status.applied_index),
                     None => (member.matched_index != 0).then_some(member.matched_index),
                 };
                 NodeStatus {
-                    lag: leading.and(has).map(|has| last_log_index.saturating_sub(has)),
+                    lag: leading.and(log_index).map(|index| last_log_index.saturating_sub(index)),
                     alive: own_status.is_some()
                         || (leading.is_some() && was_heard)
                         || (trusts_links && greeted && !is_temporary_relay),
                     silence_reason: None,
                     member: Member {
-                        behind_ms: lag::member_lag_ms(member, has.unwrap_or(0), last_log_index),
+                        behind_ms: lag::member_lag_ms(member, log_index.unwrap_or(0), last_log_index),
                         disk_fails: (answers.iter().flat_map(|one| &one.members))
                             .any(|seen| seen.node_id == member.node_id && seen.disk_fails),
                         lacks_evidence: (own_status
@@ -242,24 +242,7 @@ impl Status {
                 }
             })
             .collect();
-        // An unreachable address belongs to the node whose peer port matches it, or else to the only unmatched node.
-        let mut silent: Vec<(String, String)> =
-            probes.iter().filter_map(|one| Some((one.address.clone(), one.answer.as_ref().err()?.clone()))).collect();
-        let mut mute: Vec<&mut NodeStatus> = nodes.iter_mut().filter(|node| node.own_status.is_none()).collect();
-        mute.retain_mut(|node| {
-            let admin = NodePorts::from_peer_address(&node.member.peer_address).map(|ports| ports.admin());
-            let own_status = silent.iter().position(|(address, _)| Some(address) == admin.as_ref());
-            node.silence_reason =
-                own_status.map(|at| silent.remove(at)).map(|(address, why)| format!("{address}: {why}"));
-            node.silence_reason.is_none()
-        });
-        if let ([node], [(address, why)]) = (mute.as_mut_slice(), silent.as_slice()) {
-            node.silence_reason = Some(format!("{address}: {why}"));
-            silent.clear();
-        } else if mute.iter().any(|node| !node.alive) {
-            // The remaining addresses may belong to these nodes, which have their own lines.
-            silent.clear();
-        }
+        let unmatched_endpoints = assign_silence_reasons(&mut nodes, probes);
         let is_voter = |node: &&NodeStatus| is_voter_role(node.member.role());
         Some(Self {
             cluster_id: ids::hex(&source.cluster_id).chars().take(8).collect(),
@@ -284,7 +267,7 @@ impl Status {
             leadership: source.lead.clone().unwrap_or_default(),
             gateway: source.door.clone(),
             copies: copies(&answers),
-            unmatched_endpoints: silent,
+            unmatched_endpoints,
             source: ViewSource {
                 id: source.node_id,
                 name: source.node_name.clone(),
@@ -468,6 +451,28 @@ impl Status {
             Exit::Degraded
         }
     }
+}
+
+/// Gives each silent node the error of its address, and returns the other unreachable addresses with their errors.
+/// An address belongs to the node whose peer port matches it, or else to the only unmatched node.
+fn assign_silence_reasons(nodes: &mut [NodeStatus], probes: &[StatusProbe]) -> Vec<(String, String)> {
+    let mut silent: Vec<(String, String)> =
+        probes.iter().filter_map(|one| Some((one.address.clone(), one.answer.as_ref().err()?.clone()))).collect();
+    let mut unmatched_nodes: Vec<&mut NodeStatus> = nodes.iter_mut().filter(|node| node.own_status.is_none()).collect();
+    unmatched_nodes.retain_mut(|node| {
+        let admin = NodePorts::from_peer_address(&node.member.peer_address).map(|ports| ports.admin());
+        let position = silent.iter().position(|(address, _)| Some(address) == admin.as_ref());
+        node.silence_reason = position.map(|at| silent.remove(at)).map(|(address, why)| format!("{address}: {why}"));
+        node.silence_reason.is_none()
+    });
+    if let ([node], [(address, why)]) = (unmatched_nodes.as_mut_slice(), silent.as_slice()) {
+        node.silence_reason = Some(format!("{address}: {why}"));
+        silent.clear();
+    } else if unmatched_nodes.iter().any(|node| !node.alive) {
+        // The remaining addresses may belong to these nodes, which have their own lines.
+        silent.clear();
+    }
+    silent
 }
 
 /// Merges the links of all responses. A node knows its own calls best. A cut needs both ends, and any response may have them.
