@@ -6,13 +6,13 @@ use std::{env, fs, io};
 
 const DOCS: &str = "../../docs";
 /// A new page must enter one of these lists (`tests/tidy/manual.rs`). Watching all of `docs` would rebuild after each edit.
-const WATCHED: [&str; 6] =
+const WATCHED_PATHS: [&str; 6] =
     ["SUMARIO.md", "SUMMARY.md", "internals.md", "reference/alerts.md", "diagrams", "equipe/imagens"];
 /// An editor's temporary file must not enter the list, because the build would fail once it is gone.
-const ENDINGS: [&str; 7] = [".md", ".png", ".svg", ".json", ".py", ".sh", ".ts"];
+const EXTENSIONS: [&str; 7] = [".md", ".png", ".svg", ".json", ".py", ".sh", ".ts"];
 
 fn main() -> io::Result<()> {
-    for path in WATCHED {
+    for path in WATCHED_PATHS {
         println!("cargo::rerun-if-changed={DOCS}/{path}");
     }
     let entry = |path: &String| format!("({path:?}, include_bytes!(concat!($docs, \"/\", {path:?})).as_slice()),\n");
@@ -25,7 +25,7 @@ fn main() -> io::Result<()> {
 }
 
 fn list_files(folder: &str) -> io::Result<Vec<String>> {
-    let mut found = Vec::new();
+    let mut paths = Vec::new();
     for entry in fs::read_dir(Path::new(DOCS).join(folder))? {
         let entry = entry?;
         let name = entry.file_name().to_string_lossy().into_owned();
@@ -33,11 +33,11 @@ fn list_files(folder: &str) -> io::Result<Vec<String>> {
             continue;
         }
         if entry.file_type()?.is_dir() {
-            found.extend(list_files(&format!("{folder}{name}/"))?);
-        } else if ENDINGS.iter().any(|ending| name.ends_with(ending)) {
-            found.push(format!("{folder}{name}"));
+            paths.extend(list_files(&format!("{folder}{name}/"))?);
+        } else if EXTENSIONS.iter().any(|ending| name.ends_with(ending)) {
+            paths.push(format!("{folder}{name}"));
         }
     }
-    found.sort();
-    Ok(found)
+    paths.sort();
+    Ok(paths)
 }

@@ -61,11 +61,11 @@ impl OutboxBackup {
         let nodes_with_work = answers.iter().flat_map(|(_, outbox)| &outbox.waiting_elsewhere);
         let incomplete_nodes =
             nodes_with_work.filter(|name| answers.iter().all(|(_, outbox)| outbox.node_name != **name));
-        let mut all = Self { incomplete_nodes: incomplete_nodes.cloned().collect(), ..Self::default() };
+        let mut backup = Self { incomplete_nodes: incomplete_nodes.cloned().collect(), ..Self::default() };
         let silent =
             nodes.iter().map(AdminNode::address).filter(|it| answers.iter().all(|(node, _)| node.address() != *it));
-        all.incomplete_nodes.extend(silent.map(str::to_owned));
-        all.lines.extend(all.incomplete_nodes.iter().map(|name| say!(lang, "outbox-not-asked", node = name)));
+        backup.incomplete_nodes.extend(silent.map(str::to_owned));
+        backup.lines.extend(backup.incomplete_nodes.iter().map(|name| say!(lang, "outbox-not-asked", node = name)));
         for (node, GetOutboxResponse { node_name, requests, files, held_files, .. }) in answers {
             // Outbox files stay out of buckets, whose object locks would keep them after their delivery, and after an erasure.
             let count = requests + files + if place.is_bucket() { 0 } else { held_files };
@@ -73,17 +73,17 @@ impl OutboxBackup {
                 continue;
             }
             if !place.is_bucket() && copy_node_outbox(place, node).await? {
-                all.copied += count;
-                all.lines.push(say!(lang, "outbox-copied", count, node = node_name));
+                backup.copied += count;
+                backup.lines.push(say!(lang, "outbox-copied", count, node = node_name));
             } else {
-                all.lines.push(say!(lang, "outbox-not-copied", count, node = node_name));
-                all.is_partial |= all.incomplete_nodes.insert(node_name);
+                backup.lines.push(say!(lang, "outbox-not-copied", count, node = node_name));
+                backup.is_partial |= backup.incomplete_nodes.insert(node_name);
             }
         }
-        if all.copied == 0 && place.count_outbox_requests().await? > 0 {
-            all.lines.push(say!(lang, "outbox-still-on-copy", place));
+        if backup.copied == 0 && place.count_outbox_requests().await? > 0 {
+            backup.lines.push(say!(lang, "outbox-still-on-copy", place));
         }
-        Ok(all)
+        Ok(backup)
     }
 }
 

@@ -36,9 +36,9 @@ pub(crate) async fn run(args: WatchArgs, session: &Session) -> Result<Exit, Fail
         unit_id: unit.map(|unit| unit.to_wire()).unwrap_or_default(),
         modules: args.module.into_iter().map(|module| Module::from(module).into()).collect(),
     };
-    let mut left = args.count.unwrap_or(u64::MAX);
+    let mut events_left = args.count.unwrap_or(u64::MAX);
     let mut events = std::pin::pin!(calls.client().watch(request));
-    while left > 0 {
+    while events_left > 0 {
         let event = match events.next().await {
             Some(event) => event.map_err(watch_failure)?,
             None => break,
@@ -52,7 +52,7 @@ pub(crate) async fn run(args: WatchArgs, session: &Session) -> Result<Exit, Fail
                 session
                     .out
                     .write_raw(format_line(session.out.format, session.out.lang, &session.zone, &change).as_bytes())?;
-                left -= 1;
+                events_left -= 1;
             }
         }
     }

@@ -4,7 +4,7 @@
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::monitoring::status;
-use crate::monitoring::status::{Status, StatusProbe};
+use crate::monitoring::status::{ClusterStatus, StatusProbe};
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
 use clap::Args;
@@ -42,7 +42,8 @@ pub(crate) async fn run(args: FailoverArgs, session: &Session) -> Result<Exit, F
     let (cluster, label) = session.admin_cluster_and_label()?;
     let reason = args.reason.filter(|reason| !reason.trim().is_empty()).ok_or(Failure::NeedsReason)?;
     let probes = status::poll_status(&cluster).await;
-    let status_before = Status::merge(&probes).ok_or_else(|| Failure::Connect { why: status::first_error(&probes) })?;
+    let status_before =
+        ClusterStatus::merge(&probes).ok_or_else(|| Failure::Connect { why: status::first_error(&probes) })?;
     let member = status_before.find_member(&args.to);
     let member = member.ok_or_else(|| Failure::NotFound { what: Phrase("node"), text: args.to.clone() })?;
     let id = member.node_id;

@@ -4,7 +4,7 @@
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::monitoring::status;
-use crate::monitoring::status::Status;
+use crate::monitoring::status::ClusterStatus;
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
 use crate::time;
@@ -164,7 +164,7 @@ async fn start_maintenance(args: MaintenanceStartArgs, session: &Session) -> Res
     let wanted = PolicyChange { change, message: text!("lead-node-maintained", node, until), consent };
     wanted.confirm(session, &label)?;
     let (summary, changed) = wanted.send(&cluster).await?;
-    let has_moved = |now: &Status| now.leader.as_ref().is_some_and(|leader| leader.id != node_id);
+    let has_moved = |now: &ClusterStatus| now.leader.as_ref().is_some_and(|leader| leader.id != node_id);
     if !wait_for_status(&cluster, session.timeout(), has_moved).await {
         let why = text!("lead-not-moved", node).to_string();
         return Err(Failure::Refused { code: code::NO_CANDIDATE, why, help: None });
@@ -197,7 +197,7 @@ async fn stop_maintenance(
         PolicyChange { change: Change::UndrainNodeId(node_id), message: text!("lead-node-returns", node), consent };
     wanted.confirm(session, &label)?;
     // The window ends after the wait, so that a server that is still starting causes no e-mail.
-    let works = |now: &Status| now.counts_as_spare(node_id) && now.is_web_app_reachable(node_id);
+    let works = |now: &ClusterStatus| now.counts_as_spare(node_id) && now.is_web_app_reachable(node_id);
     let is_back = wait_for_status(&cluster, Duration::from_secs(wait), works).await;
     let (summary, changed) = wanted.send(&cluster).await?;
     if !is_back {
@@ -214,7 +214,7 @@ async fn stop_maintenance(
 }
 
 /// Whether the status meets `condition` within `limit`.
-async fn wait_for_status(cluster: &Cluster, limit: Duration, condition: impl Fn(&Status) -> bool) -> bool {
+async fn wait_for_status(cluster: &Cluster, limit: Duration, condition: impl Fn(&ClusterStatus) -> bool) -> bool {
     let until = Instant::now() + limit;
     while !fetch_status(cluster).await.is_ok_and(|now| condition(&now)) {
         if Instant::now() >= until {
@@ -279,12 +279,12 @@ impl PolicyChange {
     }
 }
 
-async fn fetch_status(cluster: &Cluster) -> Result<Status, Failure> {
+async fn fetch_status(cluster: &Cluster) -> Result<ClusterStatus, Failure> {
     let probes = status::poll_status(cluster).await;
-    Status::merge(&probes).ok_or_else(|| Failure::Connect { why: status::first_error(&probes) })
+    ClusterStatus::merge(&probes).ok_or_else(|| Failure::Connect { why: status::first_error(&probes) })
 }
 
-fn find_member(status: &Status, text: &str) -> Result<(u64, String), Failure> {
+fn find_member(status: &ClusterStatus, text: &str) -> Result<(u64, String), Failure> {
     let member = status.find_member(text);
     let member = member.ok_or_else(|| Failure::NotFound { what: Phrase("node"), text: text.to_owned() })?;
     Ok((member.node_id, member.name.clone()))

@@ -7,9 +7,9 @@
 
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::monitoring::servers::{Server, Servers};
+use crate::monitoring::servers::{PolledServers, Server};
 use crate::monitoring::status;
-use crate::monitoring::status::Status;
+use crate::monitoring::status::ClusterStatus;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
 use clap::Args;
@@ -88,7 +88,7 @@ pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit, Fa
     if args.outdated {
         sleep(WEB_APP_REPORT_DELAY_MAX).await;
     }
-    let servers = Servers::fetch(&cluster, session).await?;
+    let servers = PolledServers::fetch(&cluster, session).await?;
     let mut steps = run.plan_steps(&servers).await?;
     if !steps.is_empty() {
         print_plan(&steps, &servers, session);
@@ -112,7 +112,7 @@ pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit, Fa
     Ok(exit)
 }
 
-fn print_plan(steps: &[RestartStep<'_>], servers: &Servers, session: &Session) {
+fn print_plan(steps: &[RestartStep<'_>], servers: &PolledServers, session: &Session) {
     let lang = session.out.lang;
     session.print_hint(&say!(
         lang,
@@ -129,7 +129,11 @@ fn print_plan(steps: &[RestartStep<'_>], servers: &Servers, session: &Session) {
 
 /// Whether the others cannot carry on without `node`. The CLI applies the rule of a maintenance itself, because the leader still
 /// runs the former version during an upgrade.
-fn is_node_indispensable<'a>(node: u64, status: &Status, answers: impl Iterator<Item = &'a GetStatusResponse>) -> bool {
+fn is_node_indispensable<'a>(
+    node: u64,
+    status: &ClusterStatus,
+    answers: impl Iterator<Item = &'a GetStatusResponse>,
+) -> bool {
     let ids = |is_meant: &dyn Fn(&Member) -> bool| {
         BTreeSet::from_iter(status.members().filter(|it| is_meant(it)).map(|it| it.node_id))
     };
@@ -156,7 +160,7 @@ impl RestartStep<'_> {
 
 impl RollingRestart<'_> {
     /// Fails unless every chosen node is reachable, so that no restart begins that cannot finish.
-    async fn plan_steps<'a>(&self, servers: &'a Servers) -> Result<Vec<RestartStep<'a>>, Failure> {
+    async fn plan_steps<'a>(&self, servers: &'a PolledServers) -> Result<Vec<RestartStep<'a>>, Failure> {
         let mut chosen = match &self.args.node {
             Some(name) => vec![servers.find(name)?],
             None => Vec::from_iter(&servers.all),
@@ -231,7 +235,7 @@ impl RollingRestart<'_> {
         let (lang, own) = (self.lang, &step.server.member);
         if step.is_node() && !self.args.force {
             let probes = status::poll_status(self.cluster).await;
-            let now = Status::merge(&probes).ok_or_else(|| say!(lang, "process-silent", node = own.name))?;
+            let now = ClusterStatus::merge(&probes).ok_or_else(|| say!(lang, "process-silent", node = own.name))?;
             if now.is_paused() {
                 return Err(say!(lang, "process-in-pause"));
             }
@@ -279,7 +283,7 @@ impl RollingRestart<'_> {
     async fn is_working(&self, step: &RestartStep<'_>) -> bool {
         !step.is_node()
             || !step.was_working
-            || Status::merge(&status::poll_status(self.cluster).await)
+            || ClusterStatus::merge(&status::poll_status(self.cluster).await)
                 .is_some_and(|now| now.is_node_working(step.server.member.node_id))
     }
 

@@ -5,7 +5,7 @@ use crate::cluster::leadership;
 use crate::cluster::leadership::ConfirmationArgs;
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::monitoring::status::{Status, StatusFormatter};
+use crate::monitoring::status::{ClusterStatus, StatusFormatter};
 use crate::monitoring::{history, status};
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
@@ -102,7 +102,7 @@ async fn transfer_leadership(args: SwitchoverArgs, failback: bool, session: &Ses
         reason,
         failback,
     };
-    let done = cluster.transfer_leadership(request).await.map_err(|error| match error {
+    let transfer = cluster.transfer_leadership(request).await.map_err(|error| match error {
         TransferError::NoLeader => Failure::NoLeader,
         TransferError::Call(error) => Failure::from_leadership_error(error),
     })?;
@@ -111,9 +111,9 @@ async fn transfer_leadership(args: SwitchoverArgs, failback: bool, session: &Ses
         let known = status_before.find_member(&id.to_string());
         known.map_or_else(|| id.to_string(), |member| member.name.clone())
     };
-    let (from, to) = (name(done.from_node_id), name(done.to_node_id));
-    session.out.print_report(&switchover_report(session.out.lang, &done, &from, &to))?;
-    if done.from_node_id != done.to_node_id {
+    let (from, to) = (name(transfer.from_node_id), name(transfer.to_node_id));
+    session.out.print_report(&switchover_report(session.out.lang, &transfer, &from, &to))?;
+    if transfer.from_node_id != transfer.to_node_id {
         session.out.print_note(&text!("lead-undo"));
     }
     // The switchover is done even if the status after it is unavailable.
@@ -133,9 +133,14 @@ async fn estimate_interruption(cluster: &Cluster) -> Text {
 }
 
 /// Prints the cluster's status on standard error, before or after the switchover.
-async fn print_status(cluster: &Cluster, session: &Session, label: &str, moment: &Text) -> Result<Status, Failure> {
+async fn print_status(
+    cluster: &Cluster,
+    session: &Session,
+    label: &str,
+    moment: &Text,
+) -> Result<ClusterStatus, Failure> {
     let probes = status::poll_status(cluster).await;
-    let status = Status::merge(&probes).ok_or_else(|| Failure::Connect { why: status::first_error(&probes) })?;
+    let status = ClusterStatus::merge(&probes).ok_or_else(|| Failure::Connect { why: status::first_error(&probes) })?;
     if !session.out.format.is_json() && !session.out.quiet {
         let now_ms = time::now_ms();
         let report = status.view(&StatusFormatter { lang: session.out.lang, zone: &session.zone, label, now_ms });

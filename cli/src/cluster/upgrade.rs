@@ -252,7 +252,7 @@ pub(crate) mod samples {
         NodeProgram { node_id, name: name.into(), voter, answers, version: version.into(), level_min: 1, level_max }
     }
 
-    fn fetch_upgrade_state(nodes: Vec<NodeProgram>) -> GetUpgradeResponse {
+    fn upgrade_response(nodes: Vec<NodeProgram>) -> GetUpgradeResponse {
         let cluster_name = "estetica-sul".into();
         GetUpgradeResponse { cluster_name, node_id: 1, leader_id: 1, term: 18, level: 1, nodes, ..Default::default() }
     }
@@ -268,12 +268,12 @@ pub(crate) mod samples {
             node(3, "cofre", "0.2.0", 2),
             node(4, "moema", "", 0),
         ];
-        sample_report(lang, &fetch_upgrade_state(nodes))
+        sample_report(lang, &upgrade_response(nodes))
     }
 
     pub(crate) fn finalizable_report(lang: Lang) -> Report {
         let nodes = vec![node(1, "centro", "0.2.0", 2), node(2, "jardins", "0.2.0", 2), node(3, "cofre", "0.2.0", 2)];
-        sample_report(lang, &fetch_upgrade_state(nodes))
+        sample_report(lang, &upgrade_response(nodes))
     }
 
     pub(crate) fn upgrade_finished_report(lang: Lang) -> Report {
@@ -281,7 +281,7 @@ pub(crate) mod samples {
         let reason = "todos na 0.2.0".into();
         sample_report(
             lang,
-            &GetUpgradeResponse { level: 2, raised_ms: SAMPLE_TIME_MS, reason, ..fetch_upgrade_state(nodes) },
+            &GetUpgradeResponse { level: 2, raised_ms: SAMPLE_TIME_MS, reason, ..upgrade_response(nodes) },
         )
     }
 
@@ -291,7 +291,7 @@ pub(crate) mod samples {
 
     #[test]
     fn one_silent_or_outdated_node_blocks_the_next_format_level() {
-        let mut all = fetch_upgrade_state(vec![node(1, "centro", "0.2.0", 2), node(2, "jardins", "0.2.0", 3)]);
+        let mut all = upgrade_response(vec![node(1, "centro", "0.2.0", 2), node(2, "jardins", "0.2.0", 3)]);
         assert_eq!((newest_common_level(&all), target_level(&all)), (Some(2), 3));
         all.nodes.push(node(3, "cofre", "", 0));
         assert_eq!((newest_common_level(&all), node_upgrade_state(&all.nodes[2], 2)), (None, text!("upgrade-silent")));

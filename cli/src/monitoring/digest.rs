@@ -79,14 +79,14 @@ impl DigestComparison {
     }
 
     fn view(&self, verdict: &DigestVerdict) -> Report {
-        let shown: Vec<&GetDigestResponse> = match verdict {
+        let shown_digests: Vec<&GetDigestResponse> = match verdict {
             DigestVerdict::Differ(index) | DigestVerdict::Equal { index, .. } => {
                 self.digests.get(index).map(|nodes| nodes.values().collect()).unwrap_or_default()
             }
             DigestVerdict::Undecided => self.last.values().filter_map(|answer| answer.as_ref().ok()).collect(),
         };
         let tone = if matches!(verdict, DigestVerdict::Differ(_)) { Tone::Bad } else { Tone::Plain };
-        let rows = shown.iter().map(|one| {
+        let rows = shown_digests.iter().map(|one| {
             let name = self.names.get(&one.node_id).cloned();
             vec![
                 Cell { text: name.unwrap_or_else(|| one.node_id.to_string()), tone },
@@ -97,7 +97,7 @@ impl DigestComparison {
                 one.engine.as_str().into(),
             ]
         });
-        let values = shown.iter().map(|one| {
+        let values = shown_digests.iter().map(|one| {
             object! {
                 node_id: u64 = one.node_id,
                 name: Option<&String> = self.names.get(&one.node_id),

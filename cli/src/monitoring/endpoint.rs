@@ -61,14 +61,14 @@ pub(crate) async fn run(args: EndpointArgs, session: &Session) -> Result<Exit, F
             EndpointRole::Reader => Failure::Unavailable { why: Phrase("cli-no-node-answers-healthy").to_string() },
         });
     }
-    let found = match args.plane {
+    let leader_address = match args.plane {
         EndpointPlane::Admin => wanted
             .iter()
             .find_map(|id| answers.iter().find(|(_, answer)| answer.node_id == *id))
             .map(|(address, _)| (*address).to_owned()),
         EndpointPlane::Public => Some(find_public_address(&cluster, &wanted).await?),
     };
-    let address = found.ok_or(Failure::NoLeader)?;
+    let address = leader_address.ok_or(Failure::NoLeader)?;
     if session.out.format.is_json() {
         session.out.print_report(&Report {
             kind: "endpoint",

@@ -39,18 +39,18 @@ struct ReportedEvent {
 pub(crate) async fn run(args: EventsArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.admin_cluster()?;
     let nodes = cluster.admin_nodes().to_vec();
-    let mut left = args.count.unwrap_or(u64::MAX);
+    let mut events_left = args.count.unwrap_or(u64::MAX);
     if !args.follow {
         let mut reading = JoinSet::new();
         for node in nodes {
             reading.spawn(read_retained_events(node.stream_events(false)));
         }
-        let mut all = Vec::new();
+        let mut events = Vec::new();
         let mut silent = Vec::new();
         let mut has_answer = false;
         for (reported, lost) in reading.join_all().await {
             has_answer |= lost.is_none();
-            all.extend(reported);
+            events.extend(reported);
             silent.extend(lost);
         }
         if !has_answer {
@@ -59,8 +59,8 @@ pub(crate) async fn run(args: EventsArgs, session: &Session) -> Result<Exit, Fai
         for (address, why) in silent {
             session.out.print_note(&text!("health-lost", address, why));
         }
-        all.sort_by_key(sort_key);
-        for reported in all.iter().take(usize::try_from(left).unwrap_or(usize::MAX)) {
+        events.sort_by_key(sort_key);
+        for reported in events.iter().take(usize::try_from(events_left).unwrap_or(usize::MAX)) {
             print_event(session, reported)?;
         }
         return Ok(Exit::Done);
@@ -72,11 +72,11 @@ pub(crate) async fn run(args: EventsArgs, session: &Session) -> Result<Exit, Fai
         following.spawn(forward_node_events(node.stream_events(true), sender.clone()));
     }
     drop(sender);
-    while left > 0 {
+    while events_left > 0 {
         match receiver.recv().await {
             Some(Ok(reported)) => {
                 print_event(session, &reported)?;
-                left -= 1;
+                events_left -= 1;
             }
             Some(Err((address, why))) => session.out.print_note(&text!("health-lost", address, why)),
             None => break,

@@ -1,6 +1,6 @@
 //! `plantao logs`: the last lines of a node's or a web app's log.
 
-use super::servers::Servers;
+use super::servers::PolledServers;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Items, Report, Table, escape};
@@ -21,7 +21,7 @@ pub(crate) struct LogsArgs {
 }
 
 pub(crate) async fn run(args: LogsArgs, session: &Session) -> Result<Exit, Failure> {
-    let servers = Servers::fetch(&session.admin_cluster()?, session).await?;
+    let servers = PolledServers::fetch(&session.admin_cluster()?, session).await?;
     let lang = session.out.lang;
     let server = servers.find(&args.node)?;
     let mut processes = server.processes(args.lines, lang).await?;

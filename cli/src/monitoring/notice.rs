@@ -101,7 +101,7 @@ pub(crate) async fn run(command: NoticeCommand, session: &Session) -> Result<Exi
 async fn send_test_mail_from_all_nodes(cluster: &Cluster, session: &Session) -> Result<Exit, Failure> {
     let probes = status::poll_status(cluster).await;
     let lang = session.out.lang;
-    let status = status::Status::merge(&probes).ok_or_else(|| status::no_answer_failure(&probes, session))?;
+    let status = status::ClusterStatus::merge(&probes).ok_or_else(|| status::no_answer_failure(&probes, session))?;
     let mut tests = Vec::new();
     for member in status.members() {
         let at = probes.iter().position(|one| one.answer.as_ref().is_ok_and(|own| own.node_id == member.node_id));

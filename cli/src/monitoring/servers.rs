@@ -1,6 +1,6 @@
 //! Shared by `logs`, `support` and `restart`: the members with their admin ports, and the processes of each member.
 
-use super::status::{self, Status};
+use super::status::{self, ClusterStatus};
 use crate::failure::Failure;
 use crate::session::Session;
 use plantao_client::{AdminNode, Cluster, Error};
@@ -10,8 +10,8 @@ use plantao_proto::admin::v1::{GetStatusResponse, ListProcessesRequest, Member, 
 use plantao_text::Phrase;
 
 /// The cluster's servers at one moment.
-pub(crate) struct Servers {
-    pub(crate) status: Status,
+pub(crate) struct PolledServers {
+    pub(crate) status: ClusterStatus,
     pub(crate) all: Vec<Server>,
 }
 
@@ -21,10 +21,10 @@ pub(crate) struct Server {
     pub(crate) answer: Option<(AdminNode, GetStatusResponse)>,
 }
 
-impl Servers {
+impl PolledServers {
     pub(crate) async fn fetch(cluster: &Cluster, session: &Session) -> Result<Self, Failure> {
         let probes = status::poll_status(cluster).await;
-        let status = Status::merge(&probes).ok_or_else(|| status::no_answer_failure(&probes, session))?;
+        let status = ClusterStatus::merge(&probes).ok_or_else(|| status::no_answer_failure(&probes, session))?;
         let answers =
             cluster.admin_nodes().iter().zip(&probes).filter_map(|(node, one)| Some((node, one.answer.as_ref().ok()?)));
         let server = |member: &Member| {

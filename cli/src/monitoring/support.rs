@@ -1,7 +1,7 @@
 //! `plantao support`: one JSON file with the status, the to-do list, and each node's checks, events and logs.
 //! It uses only admin calls that decrypt no content, and leaves out the reasons that operators have typed.
 
-use super::servers::{Server, Servers};
+use super::servers::{PolledServers, Server};
 use super::status::StatusFormatter;
 use super::todo::{self, TodoClient};
 use crate::exit::Exit;
@@ -36,7 +36,7 @@ pub(crate) async fn run(args: SupportArgs, session: &Session) -> Result<Exit, Fa
     let file = PrivateOutputFile::create(
         &args.to.unwrap_or_else(|| format!("plantao-support-{:.15}.json", time.replace(['-', ':'], "")).into()),
     )?;
-    let servers = Servers::fetch(&cluster, session).await?;
+    let servers = PolledServers::fetch(&cluster, session).await?;
     let mut status = servers.status.view(&StatusFormatter { lang: Lang::En, zone: &session.zone, label: "", now_ms });
     status.head.remove("lead");
 

@@ -209,13 +209,13 @@ pub(crate) mod samples {
     }
 
     pub(crate) fn sample_retention_report(lang: Lang) -> Report {
-        let found = GetRetentionResponse {
+        let response = GetRetentionResponse {
             as_of: Some(sample_as_of()),
             retention: Some(retention()),
             holds: vec![hold()],
             erased_ms: 0,
         };
-        retention_report(&Formatter { lang, zone: &zone() }, 20, &found)
+        retention_report(&Formatter { lang, zone: &zone() }, 20, &response)
     }
 
     pub(crate) fn sample_holds_report(lang: Lang) -> Report {

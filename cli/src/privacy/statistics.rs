@@ -67,9 +67,9 @@ fn statistics_cell_label(lang: Lang, cell: &StatisticsCell) -> String {
 pub(super) fn report(lang: Lang, year: u32, counted: &GetStatisticsResponse) -> Report {
     let row = |cell: &StatisticsCell| {
         let month = format!("{year}-{:02}", cell.month);
-        let what = statistics_cell_label(lang, cell);
+        let label = statistics_cell_label(lang, cell);
         let [count, patients] = [cell.count, cell.patients].map(|count| count.to_string());
-        [month, cell.unit.clone(), cell.age_band.clone(), what, count, patients].map(Cell::from).into()
+        [month, cell.unit.clone(), cell.age_band.clone(), label, count, patients].map(Cell::from).into()
     };
     let value = |cell: &StatisticsCell| {
         object! {

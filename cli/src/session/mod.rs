@@ -167,16 +167,16 @@ impl Session {
     pub(crate) fn write_header(&self, write: &WriteOptions) -> Result<WriteHeader, Failure> {
         let now_ms = time::now_ms();
         let timeout = self.timeout();
-        let given = write.not_after.as_deref().map(|text| self.zone.parse(text)).transpose()?;
+        let given_deadline = write.not_after.as_deref().map(|text| self.zone.parse(text)).transpose()?;
         let header = match write.request_id {
             None => {
                 let wait_ms = i64::try_from(timeout.as_millis()).unwrap_or(REPEATABLE_REQUEST_TTL_MS);
                 let request_id = Id::random().map_err(|error| Failure::Other { why: error_chain(&error) })?;
-                WriteHeader { request_id, not_after_ms: given.unwrap_or(now_ms + wait_ms), timeout: None }
+                WriteHeader { request_id, not_after_ms: given_deadline.unwrap_or(now_ms + wait_ms), timeout: None }
             }
             Some(request_id) => WriteHeader {
                 request_id,
-                not_after_ms: given
+                not_after_ms: given_deadline
                     .unwrap_or(uuid_v7_time_ms(request_id).unwrap_or(now_ms) + REPEATABLE_REQUEST_TTL_MS),
                 timeout: Some(timeout),
             },

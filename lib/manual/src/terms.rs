@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
-static FILLERS: LazyLock<BTreeSet<&str>> = LazyLock::new(|| {
+static STOP_WORDS: LazyLock<BTreeSet<&str>> = LazyLock::new(|| {
     "a o as os um uma uns umas de da do das dos em na no nas nos num numa ao aos por pra pro para pela pelo com e ou que se \
      eu me meu minha meus minhas ele ela eles elas dele dela seu sua voce gente nosso nossa este esta estao estou ta isto isso esse essa \
      como qual quais onde porque foi ser sao era vai vou tem tenho ter ha ja so mas aqui la agora ainda muito coisa \
@@ -34,7 +34,7 @@ fn search_term(word: &str) -> Option<String> {
         return Some("nó".into());
     }
     let word = String::from_iter(word.chars().map(without_accent));
-    (!word.is_empty() && !FILLERS.contains(word.as_str())).then(|| stem(word))
+    (!word.is_empty() && !STOP_WORDS.contains(word.as_str())).then(|| stem(word))
 }
 
 fn without_accent(letter: char) -> char {

@@ -137,9 +137,9 @@ pub struct IncidentFacts {
     pub assessment: String,
 }
 
-const PROTECTION: &str =
+const SAFEGUARDS_TEXT: &str =
     "Nomes, contatos, prontuários e imagens são guardados cifrados, e toda consulta a eles fica registrada.";
-const PRACTICE: &str = "SIMULADO: NÃO ENVIAR\n\n";
+const PRACTICE_BANNER: &str = "SIMULADO: NÃO ENVIAR\n\n";
 
 fn or_placeholder(text: &str, what: &str) -> String {
     if text.is_empty() { format!("[PREENCHER: {what}]") } else { text.to_owned() }
@@ -162,7 +162,7 @@ impl IncidentFacts {
             ("Titulares afetados", or_placeholder(&affected.unwrap_or_default(), "defina quem foi afetado")),
             (
                 "Medidas de segurança antes e depois do incidente",
-                format!("{PROTECTION} {}", or_placeholder("", "outras medidas da clínica")),
+                format!("{SAFEGUARDS_TEXT} {}", or_placeholder("", "outras medidas da clínica")),
             ),
             (
                 "Riscos e possíveis impactos aos titulares",
@@ -205,7 +205,7 @@ impl IncidentFacts {
         let mut items = vec![
             ("O que aconteceu", or_placeholder("", "o ocorrido, em palavras simples")),
             ("Quais dados", self.affected_data_text()),
-            ("Como os dados são protegidos", PROTECTION.to_owned()),
+            ("Como os dados são protegidos", SAFEGUARDS_TEXT.to_owned()),
             ("Quais são os riscos", self.risks_text()),
             ("O que fizemos", or_placeholder("", "as medidas tomadas, em palavras simples")),
             ("Quando soubemos", format!("Em {}.", self.known_day)),
@@ -263,6 +263,6 @@ impl IncidentFacts {
 
     fn format_letter(&self, opening: &str, items: &[(&str, String)]) -> String {
         let items = (1..).zip(items).map(|(number, (title, text))| format!("\n{number}. {title}\n{text}\n"));
-        [if self.is_practice { PRACTICE } else { "" }, opening].concat() + &items.collect::<String>()
+        [if self.is_practice { PRACTICE_BANNER } else { "" }, opening].concat() + &items.collect::<String>()
     }
 }

@@ -23,10 +23,10 @@ pub fn show_times_in(zone: TimeZone) {
 }
 
 /// Formats one value of a message. `None` leaves the value as it is.
-type Function = fn(Lang, &str) -> Option<String>;
+type ValueFormatter = fn(Lang, &str) -> Option<String>;
 
 pub(crate) fn register_functions(bundle: &mut FluentBundle<FluentResource>, lang: Lang) {
-    let functions: [(&str, Function); 6] = [
+    let functions: [(&str, ValueFormatter); 6] = [
         ("HAS", |_, value| Some(if value.is_empty() { "no" } else { "yes" }.to_owned())),
         ("KEY", |_, value| Some(value.replace(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_', "-"))),
         ("SIZE", |lang, bytes| Some(format_size(lang, bytes.parse().ok()?))),

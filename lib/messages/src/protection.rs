@@ -11,7 +11,7 @@ const STOPPED_MS_MAX: i64 = 15 * 60_000;
 const COMPUTERS_NAMED_MAX: usize = 5;
 /// The answer of a line that is neither in order nor at fault, unless it has advice.
 pub const UNKNOWN: &str = "Sem informação";
-const RESTORED: &str = "A rede foi restaurada, e não conhece as paradas entre o backup e a restauração.";
+const RESTORED_NOTE: &str = "A rede foi restaurada, e não conhece as paradas entre o backup e a restauração.";
 
 #[derive(Clone, Debug, Default)]
 pub struct ProtectionFacts {
@@ -258,8 +258,8 @@ impl ProtectionFacts {
         let total_ms: i64 = self.stoppages_ms.iter().sum();
         let known = count_with_noun(self.stoppages_ms.len() as u64, "parada", "paradas");
         let (answer, detail) = match (self.is_restored, total_ms) {
-            (true, 0) => (UNKNOWN.into(), RESTORED.into()),
-            (true, _) => (format!("Pelo menos {}", duration(total_ms)), RESTORED.into()),
+            (true, 0) => (UNKNOWN.into(), RESTORED_NOTE.into()),
+            (true, _) => (format!("Pelo menos {}", duration(total_ms)), RESTORED_NOTE.into()),
             (false, 0) => ("Nenhum".into(), format!("{known} de toda a rede no período.")),
             (false, _) => (duration(total_ms), format!("{known} de toda a rede no período.")),
         };

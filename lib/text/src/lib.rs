@@ -1,7 +1,7 @@
 //! A message for people, as an id and named values. Every crate may make one, and none below the services knows a sentence.
 //!
 //! ```text
-//! text!("store-full", path) ─► an error, or any other Display ─► Text::of ─► gRPC ─► the reader's language
+//! text!("store-full", path) ─► an error, or any other Display ─► Text::from_display ─► gRPC ─► the reader's language
 //!                                        └─► to_string() ─► the language of this process, which is English in a node
 //! ```
 //! `plantao-messages` registers its [`Catalogue`] in every program that links it. Without it, a message shows its id and values.
@@ -12,7 +12,7 @@ mod values;
 
 pub use system::{error_chain_text, error_text};
 #[doc(hidden)]
-pub use values::{AnyValue, SpecialValue, Value};
+pub use values::{MacroValue, ViaDisplay, ViaToText};
 
 use std::borrow::Cow;
 use std::cell::RefCell;
@@ -24,8 +24,8 @@ macro_rules! text {
     (@value $name:ident) => { $crate::text!(@value $name $name) };
     (@value $name:ident $value:expr) => {{
         #[allow(unused_imports, reason = "the type of the value chooses one of them")]
-        use $crate::{AnyValue as _, SpecialValue as _};
-        (stringify!($name).into(), (&$crate::Value(&$value)).text())
+        use $crate::{ViaDisplay as _, ViaToText as _};
+        (stringify!($name).into(), (&$crate::MacroValue(&$value)).text())
     }};
     ($id:literal $(, $name:ident $(= $value:expr)?)* $(,)?) => {
         $crate::Text::Message { id: $id.into(), values: vec![$($crate::text!(@value $name $($value)?)),*] }
@@ -75,11 +75,11 @@ fn catalogue() -> Option<&'static Catalogue> {
     inventory::iter::<Catalogue>().next()
 }
 
-/// The place of a message in the output that [`Text::of`] reads. Unicode reserves it for such internal use.
+/// The place of a message in the output that [`Text::from_display`] reads. Unicode reserves it for such internal use.
 const PLACEHOLDER: char = '\u{fdd0}';
 
 thread_local! {
-    /// The messages that were displayed since [`Text::of`] began.
+    /// The messages that were displayed since [`Text::from_display`] began.
     static DISPLAYED: RefCell<Option<Vec<Text>>> = const { RefCell::new(None) };
 }
 
@@ -87,10 +87,10 @@ impl Text {
     /// The text that `value` displays, with each message still an id and values. `Display` is all that an error, its sources and
     /// `anyhow` have in common, so this is the one way to ask any of them.
     pub fn of(value: &(impl Display + ?Sized)) -> Self {
-        Self::of_arguments(format_args!("{value}"))
+        Self::from_arguments(format_args!("{value}"))
     }
 
-    fn of_arguments(arguments: fmt::Arguments<'_>) -> Self {
+    fn from_arguments(arguments: fmt::Arguments<'_>) -> Self {
         let outer = DISPLAYED.replace(Some(Vec::new()));
         let output = fmt::format(arguments);
         let messages = DISPLAYED.replace(outer).unwrap_or_default();

@@ -189,14 +189,15 @@ impl BackupService<'_> {
     async fn back_up_if_known(&self, disk: &mut PluggedDisk, cluster_archive: &GetArchiveResponse) -> DiskState {
         let out = &self.session.out;
         let device = disk.device.node().display().to_string();
-        let known: Vec<&ArchiveCopy> = cluster_archive.copies.iter().filter(|copy| disk.may_hold_copy(copy)).collect();
-        disk.is_known = !known.is_empty();
-        let (state, line) = if known.is_empty() {
+        let known_copies: Vec<&ArchiveCopy> =
+            cluster_archive.copies.iter().filter(|copy| disk.may_hold_copy(copy)).collect();
+        disk.is_known = !known_copies.is_empty();
+        let (state, line) = if known_copies.is_empty() {
             return DiskState::Unspecified;
         } else if disk.device.is_in_use() {
             // An operator is using the disk, and will unplug it right after unmounting it.
             (DiskState::Unspecified, say!(out.lang, "backup-mounted-already", device))
-        } else if !known.iter().any(|copy| copy.automatic) {
+        } else if !known_copies.iter().any(|copy| copy.automatic) {
             (DiskState::Unconfirmed, say!(out.lang, "backup-unconfirmed", device))
         } else {
             self.publish_state(DiskState::Copying);

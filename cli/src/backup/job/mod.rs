@@ -155,20 +155,20 @@ pub(super) async fn run_backup(
     nodes: Vec<(AdminNode, GetArchiveResponse)>,
     session: &Session,
 ) -> Result<BackupOutcome, Failure> {
-    let known = &job.cluster_archive.copies;
+    let known_copies = &job.cluster_archive.copies;
     let writers: Vec<_> = nodes.iter().filter(|(_, one)| one.has_leader).map(|(node, _)| node.clone()).collect();
     // An unreachable bucket cannot return its id, so buckets are matched by name.
     let has_this_name = |copy: &&v1::ArchiveCopy| copy.place.trim_end_matches('/') == job.place.trim_end_matches('/');
-    let buckets = known.iter().filter(|copy| copy.kind() == CopyKind::Bucket);
+    let buckets = known_copies.iter().filter(|copy| copy.kind() == CopyKind::Bucket);
     let mut tracked = Vec::from_iter(buckets.filter(has_this_name).max_by_key(|copy| copy.seen_ms));
     let update = async {
         let place = ArchiveLocation::open(job.place)?;
         if !place.is_bucket() {
-            tracked = identity::recorded_copies_of_medium(&place, &job.target, known).await;
+            tracked = identity::recorded_copies_of_medium(&place, &job.target, known_copies).await;
         }
-        let identity = identity::identify_location(&place, &job.target, known).await?;
+        let identity = identity::identify_location(&place, &job.target, known_copies).await?;
         if let LocationIdentity::Same(id) = identity {
-            tracked = Vec::from_iter(known.iter().find(|copy| copy.id == id.to_wire()));
+            tracked = Vec::from_iter(known_copies.iter().find(|copy| copy.id == id.to_wire()));
         } else {
             // Either this disk has lost the backup that was recorded for its file system, or that backup is on a clone.
             for lost in tracked.iter().filter(|copy| !copy.volume.is_empty()) {
@@ -308,7 +308,7 @@ async fn write_backup(
     let lang = session.out.lang;
     let previous_label = place.label().await?;
     let known_id = if let LocationIdentity::Same(id) = identity { Some(id) } else { None };
-    let known = job.cluster_archive.copies.iter().find(|copy| known_id.is_some_and(|id| copy.id == id.to_wire()));
+    let known_copy = job.cluster_archive.copies.iter().find(|copy| known_id.is_some_and(|id| copy.id == id.to_wire()));
     let name = naming::choose_copy_name(
         known_id,
         &job.target,
@@ -335,7 +335,7 @@ async fn write_backup(
     let outboxes = OutboxBackup::copy_outboxes(place, &admin_nodes, delivered, lang).await?;
     let warnings = place.renew_object_locks(time::now_ms().min(backup_result.catalog.head.until_ms)).await?;
     let verification_outcome =
-        verify_and_prune(&copy, &mut backup_result, known, &nodes, &progress_display, lang).await?;
+        verify_and_prune(&copy, &mut backup_result, known_copy, &nodes, &progress_display, lang).await?;
     let (mut holding, _) = restorable_timeline(place, copy.verify_copy().await?, &backup_result.catalog)?;
     drop(progress_display);
 

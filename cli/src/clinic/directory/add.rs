@@ -71,7 +71,7 @@ pub(super) async fn add_unit(args: UnitArgs, session: &Session) -> Result<Exit, 
     }
     let id = ids::parse_id(Phrase("unit"), LabelKind::Unit, args.slug.as_str())?;
     let header = session.write_header(&args.write)?;
-    let shown = format!("{} ({})", args.name, args.slug);
+    let display_name = format!("{} ({})", args.name, args.slug);
     let slug = args.slug.to_string();
     let name = args.name;
     let cluster = session.cluster()?;
@@ -86,7 +86,7 @@ pub(super) async fn add_unit(args: UnitArgs, session: &Session) -> Result<Exit, 
     }
     let is_new = written.as_ref().is_ok_and(|done| done.changed);
     let exit = session.print_directory_addition(
-        (Phrase("unit"), &shown),
+        (Phrase("unit"), &display_name),
         WriteTarget { action: "unit.add", object: id },
         &header,
         written,
@@ -102,7 +102,7 @@ pub(super) async fn add_practitioner(args: AddToUnitArgs, session: &Session) -> 
     let cluster = session.cluster()?;
     let id = ids::parse_id(Phrase("practitioner"), LabelKind::Practitioner, &label)?;
     let unit_id = ids::resolve_unit(&cluster, &unit).await?.to_wire();
-    let shown = format!("{name} ({label})");
+    let display_name = format!("{name} ({label})");
     let requested = v1::Practitioner { id: id.to_wire(), unit_id, name, label, ..Default::default() };
     let practitioner = Some(requested.clone());
     let header = session.write_header(&write)?;
@@ -123,7 +123,7 @@ pub(super) async fn add_practitioner(args: AddToUnitArgs, session: &Session) -> 
         .await?;
     }
     session.print_directory_addition(
-        (Phrase("practitioner"), &shown),
+        (Phrase("practitioner"), &display_name),
         WriteTarget { action: "practitioner.add", object: id },
         &header,
         written,
@@ -135,7 +135,7 @@ pub(super) async fn add_room(args: AddToUnitArgs, session: &Session) -> Result<E
     let cluster = session.cluster()?;
     let id = ids::parse_id(Phrase("room"), LabelKind::Room, &label)?;
     let unit_id = ids::resolve_unit(&cluster, &unit).await?.to_wire();
-    let shown = format!("{name} ({label})");
+    let display_name = format!("{name} ({label})");
     let requested = v1::Room { id: id.to_wire(), unit_id, name, label, ..Default::default() };
     let room = Some(requested.clone());
     let header = session.write_header(&write)?;
@@ -154,7 +154,7 @@ pub(super) async fn add_room(args: AddToUnitArgs, session: &Session) -> Result<E
         .await?;
     }
     session.print_directory_addition(
-        (Phrase("room"), &shown),
+        (Phrase("room"), &display_name),
         WriteTarget { action: "room.add", object: id },
         &header,
         written,

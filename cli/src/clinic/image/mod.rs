@@ -264,14 +264,14 @@ async fn upload_images(args: PutArgs, session: &Session) -> Result<Exit, Failure
     });
     // Collected first: a stream over a closure that borrows would not be `Send`.
     let uploads: Vec<_> = uploads.collect();
-    let mut done: Vec<_> =
+    let mut finished_uploads: Vec<_> =
         futures_util::stream::iter(uploads).buffer_unordered(usize::from(args.at_once)).collect().await;
     bar.clear();
-    done.sort_by_key(|(nth, _)| *nth);
+    finished_uploads.sort_by_key(|(nth, _)| *nth);
     let puts: Vec<UploadResult> = files
         .iter()
         .zip(&images)
-        .zip(done)
+        .zip(finished_uploads)
         .map(|((file, image), (_, result))| UploadResult {
             file: file.path.clone(),
             id: image.image_id,

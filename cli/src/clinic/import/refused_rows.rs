@@ -21,7 +21,7 @@ use std::path::{Path, PathBuf};
 const MANIFEST_FILE: &str = ".plantao-refused";
 /// An import skips a file of this name, as it skips `MANIFEST_FILE`.
 const LIST_STEM: &str = "LEIAME";
-const SUFFIX: &str = "-recusados";
+const FILE_SUFFIX: &str = "-recusados";
 const STEM_CHARS_MAX: usize = 60;
 const NUMBERS_MAX: u32 = 10_000;
 /// Staff read these files, whatever language the operator chose.
@@ -77,7 +77,7 @@ impl RefusedRowsFolder {
             }
             let rows: Vec<(u32, String)> =
                 rows.iter().map(|row| (row.position.line, reasons.reason_cell(row))).collect();
-            let stem = format!("{}{SUFFIX}", output_file_stem(&file.file).trim_end_matches(SUFFIX));
+            let stem = format!("{}{FILE_SUFFIX}", output_file_stem(&file.file).trim_end_matches(FILE_SUFFIX));
             let path = self.create_tracked_file(&stem, "csv", &|out| export.write_refused_rows(part, &rows, out))?;
             messages.push(say!(lang, "import-refused-written", path = path.display(), rows = rows.len()));
         }

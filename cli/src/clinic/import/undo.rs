@@ -60,9 +60,10 @@ pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failu
 
     let meter = ProgressMeter::for_undo(session);
     let all = planned.iter().map(|counted| counted.count).sum::<u64>();
-    let done = Box::pin(undo_import(calls.client(), id, UndoMode::Apply, &|done| meter.set(done, all.max(done)))).await;
+    let undone =
+        Box::pin(undo_import(calls.client(), id, UndoMode::Apply, &|done| meter.set(done, all.max(done)))).await;
     drop(meter);
-    let done = done.inspect_err(|_| {
+    let undone = undone.inspect_err(|_| {
         session.print_hint(&say!(
             lang,
             "import-undo-interrupted",
@@ -70,17 +71,18 @@ pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failu
         ));
     })?;
     // A person who has just seen the same table needs only the last line.
-    if args.yes || out.format.is_json() || done != planned {
-        out.print_report(&undo_report(lang, &session.zone, &import, &done, UndoMode::Apply))?;
+    if args.yes || out.format.is_json() || undone != planned {
+        out.print_report(&undo_report(lang, &session.zone, &import, &undone, UndoMode::Apply))?;
     }
-    session.print_hint(
-        &match (total_for_undo_steps(&done, &FAILED_STEPS), total_for_undo_steps(&done, &SKIPPED_STEPS)) {
-            (0, 0) => say!(lang, "import-undone"),
-            (0, staying) => say!(lang, "import-undone-but", count = staying),
-            (failing, _) => say!(lang, "import-undone-in-part", count = failing),
-        },
-    );
-    Ok(exit_code(&done))
+    session.print_hint(&match (
+        total_for_undo_steps(&undone, &FAILED_STEPS),
+        total_for_undo_steps(&undone, &SKIPPED_STEPS),
+    ) {
+        (0, 0) => say!(lang, "import-undone"),
+        (0, staying) => say!(lang, "import-undone-but", count = staying),
+        (failing, _) => say!(lang, "import-undone-in-part", count = failing),
+    });
+    Ok(exit_code(&undone))
 }
 
 /// Chooses the import to undo. The default is the newest import that changed something, even if it was undone. A repeated

@@ -110,15 +110,15 @@ async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
             shown.plan.summary.plan_digest.clone()
         },
     };
-    let mut done = view::UndoProgress::default();
+    let mut undo_progress = view::UndoProgress::default();
     let cluster = session.cluster_without_provisional()?;
     let on_done = |restored: &_| {
-        bar.inc(done.add(restored));
+        bar.inc(undo_progress.add(restored));
     };
     let left = Box::pin(cluster.apply_restore(request, on_done)).await;
     bar.finish_and_clear();
     let left = UndoPlan { plan: left?, ..shown };
-    session.out.print_report(&left.done_report(&formatter, done))?;
+    session.out.print_report(&left.done_report(&formatter, undo_progress))?;
     Ok(left.exit())
 }
 

@@ -3,7 +3,7 @@
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::monitoring::status;
-use crate::monitoring::status::Status;
+use crate::monitoring::status::ClusterStatus;
 use crate::output::{Items, Report, Table};
 use crate::session::members::{is_reachable, leader_and_members};
 use crate::session::{Session, context};
@@ -164,7 +164,7 @@ pub(super) fn report(id: u64, members: &GetMembersResponse) -> Report {
 pub(super) async fn wait_for_root_key(is_selected: impl Fn(&str) -> bool, session: &Session) -> Result<Exit, Failure> {
     let began = Instant::now();
     loop {
-        let sealed = Status::merge(&status::poll_status(&session.admin_cluster()?).await)
+        let sealed = ClusterStatus::merge(&status::poll_status(&session.admin_cluster()?).await)
             .map(|status| status.sealed_unit_names());
         let sealed = Vec::from_iter(sealed.into_iter().flatten().filter(|name| is_selected(name)));
         if sealed.is_empty() {

@@ -5,7 +5,7 @@ use crate::certificates::leaving_server::LeavingCertificates;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::monitoring::status;
-use crate::monitoring::status::Status;
+use crate::monitoring::status::ClusterStatus;
 use crate::output::{Items, Report, Table};
 use crate::security::lock::departing_servers::DepartingServers;
 use crate::session::Session;
@@ -89,8 +89,8 @@ pub(super) async fn preview_change(
     Ok(preview)
 }
 
-pub(super) async fn current_status(cluster: &Cluster) -> Option<Status> {
-    Status::merge(&status::poll_status(cluster).await)
+pub(super) async fn current_status(cluster: &Cluster) -> Option<ClusterStatus> {
+    ClusterStatus::merge(&status::poll_status(cluster).await)
 }
 
 /// Commits the change, and follows its steps until they are done or the timeout expires.

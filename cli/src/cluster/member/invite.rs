@@ -159,18 +159,18 @@ impl InvitationFlow<'_> {
     async fn confirm_applicant(&self) -> Result<InviteResponse, Failure> {
         let NodeAdmission { session, name, .. } = self.admission;
         let mut answers = self.answer.subscribe();
-        let seen = answers.wait_for(|answer| answer.applicant.is_some()).await.map(|answer| answer.clone());
-        let seen = seen.unwrap_or_default();
+        let first_answer = answers.wait_for(|answer| answer.applicant.is_some()).await.map(|answer| answer.clone());
+        let first_answer = first_answer.unwrap_or_default();
         let lang = session.out.lang;
         let Applicant { peer_address, hosts, request_pem, page_request_pem, .. } =
-            seen.applicant.clone().unwrap_or_default();
+            first_answer.applicant.clone().unwrap_or_default();
         let code = confirmation_code([&request_pem, &page_request_pem], &peer_address, &hosts);
         session.out.print_stderr(&say!(lang, "install-applicant", name, address = peer_address, code));
         let typed = tokio::task::spawn_blocking(move || input::prompt_line(&say!(lang, "install-ask-code")))
             .await
             .map_err(|_| Failure::Interrupted)??;
         if typed == code || (input::is_interactive() && input::is_yes(&typed)) {
-            return Ok(seen);
+            return Ok(first_answer);
         }
         if !input::is_interactive() {
             session.print_hint(&say!(lang, "install-script-sends-code"));

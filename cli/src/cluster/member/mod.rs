@@ -22,7 +22,7 @@ mod view;
 use crate::exit::Exit;
 use crate::failure::{Failure, error_chain};
 use crate::monitoring::status;
-use crate::monitoring::status::Status;
+use crate::monitoring::status::ClusterStatus;
 use crate::session::Session;
 use crate::session::members::{find_node, is_reachable, leader_and_members};
 use crate::time;
@@ -109,7 +109,9 @@ async fn fetch_membership(cluster: &Cluster, session: &Session) -> Result<Member
     let statuses = status::poll_status(cluster).await;
     let steps = Vec::from_iter(members.steps.iter().map(|step| MemberChange { node_id: step.node_id, to: step.to }));
     let spare = |changes: &[MemberChange]| {
-        Status::merge(&statuses).and_then(|status| status.with_member_changes(changes).failure_margin()).unwrap_or(0)
+        ClusterStatus::merge(&statuses)
+            .and_then(|status| status.with_member_changes(changes).failure_margin())
+            .unwrap_or(0)
     };
     let (may_lose, may_lose_after) = (spare(&[]), spare(&steps));
     let statuses = statuses.into_iter().filter_map(|probe| probe.answer.ok());

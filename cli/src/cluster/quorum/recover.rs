@@ -4,7 +4,7 @@
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::monitoring::status;
-use crate::monitoring::status::Status;
+use crate::monitoring::status::ClusterStatus;
 use crate::output::{Items, Report, Table};
 use crate::session::{ConfirmationSubject, Session};
 use crate::time;
@@ -60,15 +60,15 @@ pub(super) async fn run(args: RecoverArgs, session: &Session) -> Result<Exit, Fa
         return Ok(Exit::Done);
     }
     session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Cluster, &status_before.cluster_name, &label)?;
-    let done = match node.recover_quorum(RecoverQuorumRequest { dry_run: false, ..request }).await {
-        Ok(done) => done,
+    let recovery = match node.recover_quorum(RecoverQuorumRequest { dry_run: false, ..request }).await {
+        Ok(recovery) => recovery,
         // The node may have stopped before its response arrived. Its incarnation will show whether it recovered.
         Err(error) if error.code().is_none() => preview,
         Err(error) => return Err(Failure::from_admin_error(error)),
     };
     note(text!("quorum-accepted"));
-    wait_until_leader(&node, done.incarnation, session).await?;
-    session.out.print_report(&report(lang, &status_before, &done, true))?;
+    wait_until_leader(&node, recovery.incarnation, session).await?;
+    session.out.print_report(&report(lang, &status_before, &recovery, true))?;
     note(text!("quorum-next"));
     Ok(Exit::Done)
 }
@@ -77,7 +77,7 @@ pub(super) async fn run(args: RecoverArgs, session: &Session) -> Result<Exit, Fa
 async fn refuse_if_relay_is_lost(cluster: &Cluster, session: &Session) -> Result<(), Failure> {
     let known = crate::session::context::resolve_context(&session.global)?.context.nodes;
     let Some(relay) =
-        Status::merge(&status::poll_status(cluster).await).and_then(|status| status.find_lost_relay(&known))
+        ClusterStatus::merge(&status::poll_status(cluster).await).and_then(|status| status.find_lost_relay(&known))
     else {
         return Ok(());
     };

@@ -16,7 +16,7 @@ use super::status::gateway::unit_readiness_lines;
 use crate::certificates::operator_certificate;
 use crate::exit::Exit;
 use crate::failure::{Failure, error_chain};
-use crate::monitoring::status::{NodePair, Status, StatusProbe, describe_with_code};
+use crate::monitoring::status::{ClusterStatus, NodePair, StatusProbe, describe_with_code};
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::reachability::try_port;
 use crate::session::{Session, context};
@@ -214,28 +214,28 @@ impl Finding {
 
 fn all_findings(diagnostics: &Diagnostics) -> Vec<Finding> {
     let status = status(diagnostics);
-    let source = status.as_ref().map(Status::view_source_node_id);
-    let mut all = client_checks::client_findings(diagnostics);
+    let source = status.as_ref().map(ClusterStatus::view_source_node_id);
+    let mut findings = client_checks::client_findings(diagnostics);
     for answer in diagnostics.nodes.iter().filter_map(|node| node.answer.as_ref().ok()) {
         for check in &answer.checks {
             let new = Finding::from_check(&answer.node_name, check);
             let counts = match check.finding.as_ref().map(|finding| finding.scope()).unwrap_or_default() {
                 Scope::Unspecified => true,
-                Scope::Anyone => all.iter().all(|known| known.todo_id != new.todo_id),
+                Scope::Anyone => findings.iter().all(|known| known.todo_id != new.todo_id),
                 Scope::Leader => source.is_none_or(|source| source == answer.node_id),
             };
-            all.extend(counts.then_some(new));
+            findings.extend(counts.then_some(new));
         }
     }
     let mut others = Vec::from_iter(status.iter().flat_map(|status| &status.faults).map(Finding::from_fault));
-    others.retain(|other| all.iter().all(|known| known.todo_id != other.todo_id));
-    all.extend(others);
+    others.retain(|other| findings.iter().all(|known| known.todo_id != other.todo_id));
+    findings.extend(others);
     // Sorts by severity, the worst first, then by check, then by node.
-    all.sort_by(|one, other| {
+    findings.sort_by(|one, other| {
         let key = |finding: &Finding| (severity(finding.verdict), finding.id.clone(), finding.subject.clone());
         key(one).cmp(&key(other))
     });
-    all
+    findings
 }
 
 fn severity(verdict: CheckVerdict) -> u8 {
@@ -280,8 +280,10 @@ fn advice_lines(findings: &[Finding], lang: Lang) -> Vec<Text> {
 fn report(diagnostics: &Diagnostics, findings: &[Finding], all: bool, lang: Lang) -> Report {
     let mut report = findings_report(findings, all, lang);
     let status = status(diagnostics);
-    add_node_pairs(&mut report, &status.as_ref().map(Status::node_pairs).unwrap_or_default(), all, lang);
-    report.head.extend(object! { claims: Vec<Object> = status.as_ref().map(Status::claims_json).unwrap_or_default() });
+    add_node_pairs(&mut report, &status.as_ref().map(ClusterStatus::node_pairs).unwrap_or_default(), all, lang);
+    report
+        .head
+        .extend(object! { claims: Vec<Object> = status.as_ref().map(ClusterStatus::claims_json).unwrap_or_default() });
     if let Some(status) = status {
         report.table.footer.splice(0..0, status.claims_table(lang));
     }
@@ -291,12 +293,12 @@ fn report(diagnostics: &Diagnostics, findings: &[Finding], all: bool, lang: Lang
     report
 }
 
-fn status(diagnostics: &Diagnostics) -> Option<Status> {
+fn status(diagnostics: &Diagnostics) -> Option<ClusterStatus> {
     let probes = |node: &NodeDiagnosis| StatusProbe {
         address: node.address.clone(),
         answer: node.status.clone().ok_or_else(String::new),
     };
-    Status::merge(&diagnostics.nodes.iter().map(probes).collect::<Vec<_>>())
+    ClusterStatus::merge(&diagnostics.nodes.iter().map(probes).collect::<Vec<_>>())
 }
 
 /// Adds how each pair of nodes is connected. In a large cluster, the direct links are listed only with `all`.

@@ -1,6 +1,6 @@
 //! Shows the health claims that the nodes have evaluated, for `status` and `doctor`.
 
-use super::Status;
+use super::ClusterStatus;
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, claims as say, say};
 use plantao_proto::admin::v1::GetStatusResponse;
@@ -17,7 +17,7 @@ pub(super) fn merge_claims(source: &GetStatusResponse, answers: &[&GetStatusResp
     all
 }
 
-impl Status {
+impl ClusterStatus {
     /// Subjects with the same answer share a row, which shows the oldest evidence.
     pub(crate) fn claims_table(&self, lang: Lang) -> Vec<String> {
         let mut groups: Vec<Vec<&Claim>> = Vec::new();

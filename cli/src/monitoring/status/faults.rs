@@ -1,7 +1,7 @@
 //! The lines below the table of `status`. The nodes judge the faults. The CLI adds only what it sees itself: which nodes answer it,
 //! and whether any of them leads.
 
-use super::Status;
+use super::ClusterStatus;
 use plantao_proto::admin::v1::{GetStatusResponse, Warning};
 use plantao_text::{Text, text};
 
@@ -16,7 +16,7 @@ pub(crate) fn describe_with_code(fault: &Warning) -> Text {
     Text::Joined(vec![fault.problem(), Text::Literal(code)])
 }
 
-impl Status {
+impl ClusterStatus {
     /// Returns one line for each thing that is wrong, the worst first.
     pub(super) fn warnings(&self) -> Vec<Text> {
         let mut lines = Vec::from_iter(self.describe_missing_leader());

@@ -68,11 +68,11 @@ pub(crate) async fn run(
 ) -> Result<Exit, Failure> {
     let mut todo_summary = std::pin::pin!(todo_summary);
     let (cluster, label) = session.admin_cluster_and_label()?;
-    let known = crate::session::context::resolve_context(&session.global)?.context.nodes;
+    let known_nodes = crate::session::context::resolve_context(&session.global)?.context.nodes;
     let pause = args.interval.or(args.watch.then_some(WATCH_SECONDS)).map(Duration::from_secs);
     loop {
         let (probes, computers) = poll::poll_with_computers(&cluster, session).await;
-        let Some(mut status) = Status::merge(&probes) else {
+        let Some(mut status) = ClusterStatus::merge(&probes) else {
             let failure = no_answer_failure(&probes, session);
             // A repeating status keeps running through an outage. A single status fails.
             if pause.is_none() {
@@ -89,7 +89,7 @@ pub(crate) async fn run(
         let now_ms = time::now_ms();
         let mut report =
             status.view(&StatusFormatter { lang: session.out.lang, zone: &session.zone, label: &label, now_ms });
-        if let Some(relay) = status.find_lost_relay(&known).filter(|_| status.leader.is_none()) {
+        if let Some(relay) = status.find_lost_relay(&known_nodes).filter(|_| status.leader.is_none()) {
             report
                 .table
                 .footer
@@ -129,7 +129,7 @@ fn has_temporary_relay(answer: &GetStatusResponse, member: &Member) -> bool {
 
 /// The merged responses of all nodes.
 #[derive(Debug)]
-pub(crate) struct Status {
+pub(crate) struct ClusterStatus {
     cluster_id: String,
     cluster_name: String,
     pub(crate) leader: Option<Leader>,
@@ -185,7 +185,7 @@ struct NodeStatus {
     alive: bool,
 }
 
-impl Status {
+impl ClusterStatus {
     /// Merges the responses of all nodes. Returns `None` if no node answered.
     pub(crate) fn merge(probes: &[StatusProbe]) -> Option<Self> {
         let answers: Vec<_> = probes.iter().filter_map(|one| one.answer.as_ref().ok()).collect();
@@ -514,7 +514,7 @@ impl NodeStatus {
         if self.member.name.is_empty() { self.member.node_id.to_string() } else { self.member.name.clone() }
     }
 
-    fn role(&self, status: &Status) -> NodeRole {
+    fn role(&self, status: &ClusterStatus) -> NodeRole {
         match (&self.own_status, &status.leader) {
             (_, Some(leader)) if leader.id == self.member.node_id => NodeRole::Leader,
             // A deposed leader that does not know it yet is a voter.

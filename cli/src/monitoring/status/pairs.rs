@@ -1,6 +1,6 @@
 //! How each pair of nodes is connected, and which nodes the others depend on for that.
 
-use super::{NodeStatus, Status, is_voter_role};
+use super::{ClusterStatus, NodeStatus, is_voter_role};
 use plantao_client::topology::Topology;
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
@@ -83,7 +83,7 @@ impl NodePair {
     }
 }
 
-impl Status {
+impl ClusterStatus {
     /// Returns each pair of nodes in which at least one node reported on the other.
     pub(crate) fn node_pairs(&self) -> Vec<NodePair> {
         let ends: BTreeSet<(u64, u64)> = self.links.keys().map(|&(from, to)| (from.min(to), from.max(to))).collect();

@@ -1,6 +1,6 @@
 //! Decides from a status whether the clinic, or one node, can work.
 
-use super::Status;
+use super::ClusterStatus;
 use plantao_proto::admin::v1::{GetStatusResponse, Member, Urgency, Warning};
 use plantao_text::code;
 
@@ -12,7 +12,7 @@ pub(crate) fn unserved_format_level_warning(own: &GetStatusResponse) -> Option<&
     own.warnings.iter().find(|warning| warning.code == code::LEVEL_NOT_SERVED)
 }
 
-impl Status {
+impl ClusterStatus {
     pub(crate) fn members(&self) -> impl Iterator<Item = &Member> {
         self.nodes.iter().map(|node| &node.member)
     }

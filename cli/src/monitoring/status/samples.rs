@@ -98,7 +98,7 @@ fn probes(answers: Vec<Result<GetStatusResponse, &str>>) -> Vec<StatusProbe> {
 
 fn view(lang: Lang, asked: &[StatusProbe]) -> Report {
     let zone = zone();
-    Status::merge(asked).unwrap().view(&StatusFormatter {
+    ClusterStatus::merge(asked).unwrap().view(&StatusFormatter {
         lang,
         zone: &zone,
         label: "PRODUÇÃO",
@@ -168,8 +168,8 @@ fn degraded_probes() -> Vec<StatusProbe> {
 
 /// The units cannot reach each other, but the off-site node reaches both. Its report of the units' links is slightly older.
 fn cut_link_probes() -> Vec<StatusProbe> {
-    let mut asked = healthy_probes();
-    for one in &mut asked {
+    let mut node_probes = healthy_probes();
+    for one in &mut node_probes {
         let own = one.answer.as_mut().unwrap();
         let pairs = [(1, 2), (1, 3), (2, 1), (2, 3), (3, 1), (3, 2)];
         let link = |(from, to): (u64, u64)| Link {
@@ -185,9 +185,9 @@ fn cut_link_probes() -> Vec<StatusProbe> {
         let remedy = text!("finding-link-cut.fix", caller = "centro", command = "nc -vz 10.0.0.2 7001");
         own.warnings = vec![fault(2305, Scope::Anyone, 0, [what, remedy])];
     }
-    let leader = asked[0].answer.as_mut().unwrap();
+    let leader = node_probes[0].answer.as_mut().unwrap();
     leader.members[1].last_contact_ms = Some(42_000);
-    asked
+    node_probes
 }
 
 fn lost_quorum_probes() -> Vec<StatusProbe> {
@@ -213,21 +213,24 @@ pub(crate) fn no_quorum(lang: Lang) -> Report {
 
 #[test]
 fn check_exit_code_distinguishes_healthy_degraded_and_no_quorum() {
-    let exit = |asked: &[StatusProbe]| Status::merge(asked).unwrap().exit_code();
+    let exit = |asked: &[StatusProbe]| ClusterStatus::merge(asked).unwrap().exit_code();
     assert_eq!(exit(&healthy_probes()), Exit::Done);
     assert_eq!(exit(&degraded_probes()), Exit::Degraded);
     assert_eq!(exit(&lost_quorum_probes()), Exit::NoLeader);
     assert_eq!(exit(&cut_link_probes()), Exit::Degraded);
-    assert!(Status::merge(&probes(vec![Err("x")])).is_none());
-    assert_eq!(Status::merge(&healthy_probes()).unwrap().failure_margin(), Some(1));
-    assert_eq!(Status::merge(&degraded_probes()).unwrap().failure_margin(), Some(0));
-    assert_eq!(Status::merge(&lost_quorum_probes()).unwrap().failure_margin(), None);
+    assert!(ClusterStatus::merge(&probes(vec![Err("x")])).is_none());
+    assert_eq!(ClusterStatus::merge(&healthy_probes()).unwrap().failure_margin(), Some(1));
+    assert_eq!(ClusterStatus::merge(&degraded_probes()).unwrap().failure_margin(), Some(0));
+    assert_eq!(ClusterStatus::merge(&lost_quorum_probes()).unwrap().failure_margin(), None);
 }
 
 #[test]
 fn membership_plan_and_status_agree_on_failure_margin() {
     let spare = |asked: &[StatusProbe], node_id, to: Standing| {
-        Status::merge(asked).unwrap().with_member_changes(&[MemberChange { node_id, to: to.into() }]).failure_margin()
+        ClusterStatus::merge(asked)
+            .unwrap()
+            .with_member_changes(&[MemberChange { node_id, to: to.into() }])
+            .failure_margin()
     };
     let after = [Standing::Voter, Standing::Learner, Standing::Removed].map(|to| spare(&healthy_probes(), 3, to));
     assert_eq!(after, [Some(1), Some(0), Some(0)]);
@@ -240,10 +243,13 @@ fn membership_plan_and_status_agree_on_failure_margin() {
 
 #[test]
 fn node_that_the_leader_hears_is_not_reported_as_silent() {
-    let mut asked = healthy_probes();
-    asked[2].answer = Err("timed out".into());
-    let told = Status::merge(&asked).unwrap().warnings();
-    assert!(matches!(&told[..], [only] if only.english().contains("does not answer this computer")), "{told:?}");
+    let mut node_probes = healthy_probes();
+    node_probes[2].answer = Err("timed out".into());
+    let warnings = ClusterStatus::merge(&node_probes).unwrap().warnings();
+    assert!(
+        matches!(&warnings[..], [only] if only.english().contains("does not answer this computer")),
+        "{warnings:?}"
+    );
 }
 
 #[test]
@@ -253,15 +259,16 @@ fn silent_nodes_are_not_listed_again_by_their_addresses() {
         Ok(own(2, NodeRole::Candidate, 918_204)),
         Err(&connection_refused_cause()),
     ]);
-    let told = Status::merge(&asked).unwrap().warnings();
-    let silent = Vec::from_iter(told.iter().map(|line| line.english()).filter(|line| line.contains("does not answer")));
+    let warnings = ClusterStatus::merge(&asked).unwrap().warnings();
+    let silent =
+        Vec::from_iter(warnings.iter().map(|line| line.english()).filter(|line| line.contains("does not answer")));
     assert!(matches!(&silent[..], [one, other] if one.contains("centro") && other.contains("cofre")), "{silent:?}");
 }
 
 // `resume` and `switchover` need a leader, and no node is down, so the usual remedies do not apply.
 #[test]
 fn paused_leaderless_status_names_the_electable_node() {
-    let told = |change: &dyn Fn(&mut [GetStatusResponse; 2])| {
+    let report_after = |change: &dyn Fn(&mut [GetStatusResponse; 2])| {
         let mut own = [own(2, NodeRole::Candidate, 918_204), own(3, NodeRole::Candidate, 918_204)];
         for one in &mut own {
             (one.leader_id, one.leader_contact_ms) = (0, 41_000);
@@ -270,27 +277,29 @@ fn paused_leaderless_status_names_the_electable_node() {
         }
         change(&mut own);
         let [jardins, cofre] = own;
-        let status = Status::merge(&probes(vec![Err(&connection_refused_cause()), Ok(jardins), Ok(cofre)])).unwrap();
+        let status =
+            ClusterStatus::merge(&probes(vec![Err(&connection_refused_cause()), Ok(jardins), Ok(cofre)])).unwrap();
         Lang::En.say(&status.warnings()[0])
     };
-    assert!(told(&|_| {}).contains("plantao failover --to jardins"), "{}", told(&|_| {}));
-    let longer = told(&|own| own[1].last_log_index += 1);
+    assert!(report_after(&|_| {}).contains("plantao failover --to jardins"), "{}", report_after(&|_| {}));
+    let longer = report_after(&|own| own[1].last_log_index += 1);
     assert!(longer.contains("--to cofre"), "{longer}");
-    let stuck = told(&|own| own[0].members[2].matched_index = 918_204);
+    let stuck = report_after(&|own| own[0].members[2].matched_index = 918_204);
     assert!(stuck.contains("--to cofre"), "{stuck}");
-    let drained = told(&|own| own.iter_mut().for_each(|one| one.lead.as_mut().unwrap().drained_node_ids = vec![2]));
+    let drained =
+        report_after(&|own| own.iter_mut().for_each(|one| one.lead.as_mut().unwrap().drained_node_ids = vec![2]));
     assert!(drained.contains("--to cofre"), "{drained}");
-    let over = told(&|own| own.iter_mut().for_each(|one| one.lead = None));
+    let over = report_after(&|own| own.iter_mut().for_each(|one| one.lead = None));
     assert!(!over.contains("failover"), "{over}");
 }
 
 #[test]
 fn merged_status_ignores_a_deposed_leader() {
-    let mut asked = healthy_probes();
+    let mut node_probes = healthy_probes();
     let mut deposed = own(3, NodeRole::Leader, 918_000);
     deposed.term = 17;
-    asked[2].answer = Ok(deposed);
-    let status = Status::merge(&asked).unwrap();
+    node_probes[2].answer = Ok(deposed);
+    let status = ClusterStatus::merge(&node_probes).unwrap();
     assert_eq!(status.leader, Some(Leader { id: 1, name: "centro".into(), term: 18 }));
     assert_eq!(status.nodes[2].role(&status), NodeRole::Voter);
     assert_eq!(status.find_member("jardins").unwrap().node_id, 2);
@@ -300,7 +309,7 @@ fn merged_status_ignores_a_deposed_leader() {
 
 #[test]
 fn stale_status_names_its_source_node() {
-    let mut status = Status::merge(&healthy_probes()).unwrap();
+    let mut status = ClusterStatus::merge(&healthy_probes()).unwrap();
     assert_eq!(status.describe_view_source(), None);
     status.stale = true;
     assert!(status.describe_view_source().is_some());
@@ -308,7 +317,7 @@ fn stale_status_names_its_source_node() {
 
 #[test]
 fn voter_not_proven_to_store_entries_reduces_failure_margin() {
-    let mut asked = healthy_probes();
+    let mut node_probes = healthy_probes();
     let claim = |node_id, subject: &str| Claim {
         kind: "saves".into(),
         node_id,
@@ -318,11 +327,11 @@ fn voter_not_proven_to_store_entries_reduces_failure_margin() {
         ..Default::default()
     };
     let stuck = Claim { state: 2, weight: 1, what: Some((&text!("finding-not-current")).into()), ..claim(3, "cofre") };
-    for own in asked.iter_mut().flat_map(|one| &mut one.answer) {
+    for own in node_probes.iter_mut().flat_map(|one| &mut one.answer) {
         own.claims = vec![claim(1, "centro"), claim(2, "jardins"), stuck.clone()];
         own.members[2].lacks_evidence = true;
     }
-    let status = Status::merge(&asked).unwrap();
+    let status = ClusterStatus::merge(&node_probes).unwrap();
     assert_eq!((status.failure_margin(), status.exit_code()), (Some(0), Exit::Degraded));
     assert_eq!(
         status.claims_table(Lang::En)[2..4],
@@ -342,7 +351,7 @@ fn without_a_leader_only_a_slow_disk_reduces_the_failure_margin() {
             own.members.iter_mut().for_each(|member| member.lacks_evidence = true);
             Ok(GetStatusResponse { claims: vec![claim.clone()], ..own })
         };
-        Status::merge(&probes(Vec::from([1, 2, 3].map(answer)))).unwrap().failure_margin()
+        ClusterStatus::merge(&probes(Vec::from([1, 2, 3].map(answer)))).unwrap().failure_margin()
     };
     assert_eq!([spare("NO_MAJORITY"), spare("SLOW_DISK")], [Some(1), Some(0)]);
 }

@@ -1,6 +1,6 @@
 //! A status as a table and as JSON. The parent module decides the content.
 
-use super::{NodeStatus, Status, gateway, locks};
+use super::{ClusterStatus, NodeStatus, gateway, locks};
 use crate::exit::Exit;
 use crate::output::{Cell, Column, Items, Report, Table, Tone, context_title_suffix};
 use crate::time;
@@ -18,7 +18,7 @@ pub(crate) struct StatusFormatter<'a> {
     pub(crate) now_ms: i64,
 }
 
-impl Status {
+impl ClusterStatus {
     pub(crate) fn view(&self, view: &StatusFormatter<'_>) -> Report {
         let warnings = self.warnings();
         let word = match self.exit_code() {
@@ -213,7 +213,7 @@ impl Status {
 }
 
 impl NodeStatus {
-    fn state(&self, status: &Status) -> (Phrase, Tone) {
+    fn state(&self, status: &ClusterStatus) -> (Phrase, Tone) {
         match &self.own_status {
             None if !self.alive => (Phrase("state-silent"), Tone::Bad),
             _ if self.member.disk_fails => (Phrase("state-disk-fails"), Tone::Bad),
@@ -226,7 +226,7 @@ impl NodeStatus {
         }
     }
 
-    fn row(&self, status: &Status, view: &StatusFormatter<'_>) -> Vec<Cell> {
+    fn row(&self, status: &ClusterStatus, view: &StatusFormatter<'_>) -> Vec<Cell> {
         let (state, tone) = self.state(status);
         let mark = match tone {
             Tone::Good | Tone::Plain => '●',

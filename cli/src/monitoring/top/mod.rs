@@ -15,11 +15,11 @@ pub(crate) use screen::samples::screens;
 
 use crate::exit::Exit;
 use crate::failure::{Failure, error_chain};
-use crate::monitoring::status::{Status, StatusFormatter};
+use crate::monitoring::status::{ClusterStatus, StatusFormatter};
 use crate::monitoring::{health, status};
 use crate::session::Session;
 use crate::time;
-use model::{Key, PollData, ScreenModel};
+use model::{InputKey, PollData, ScreenModel};
 use plantao_client::Cluster;
 use plantao_messages::say;
 use ratatui::Terminal;
@@ -70,7 +70,7 @@ pub(crate) async fn run(session: &Session) -> Result<Exit, Failure> {
         tokio::select! {
             key = keys.recv() => match key {
                 // If the keyboard thread has ended, the terminal is gone.
-                None | Some(Key::Interrupt) => return Err(Failure::Interrupted),
+                None | Some(InputKey::Interrupt) => return Err(Failure::Interrupted),
                 Some(key) if model.handle_key(key) => {}
                 Some(_) => return Ok(Exit::Done),
             },
@@ -104,7 +104,7 @@ async fn poll_nodes(cluster: Cluster) -> PollRound {
 
 fn update_model(model: &mut ScreenModel, round: &PollRound, session: &Session, label: &str) {
     let lang = session.out.lang;
-    let Some(mut status) = Status::merge(&round.statuses) else {
+    let Some(mut status) = ClusterStatus::merge(&round.statuses) else {
         let lost = round.statuses.iter().filter_map(|one| {
             let why = one.answer.as_ref().err()?.clone();
             Some(say!(lang, "health-lost", address = one.address, why))
@@ -120,7 +120,7 @@ fn update_model(model: &mut ScreenModel, round: &PollRound, session: &Session, l
     model.update(&poll_data, round.at);
 }
 
-fn read_keys(keys: &mpsc::Sender<Key>) {
+fn read_keys(keys: &mpsc::Sender<InputKey>) {
     loop {
         let pressed = match event::poll(KEY_WAIT) {
             Ok(true) => event::read(),
@@ -130,14 +130,14 @@ fn read_keys(keys: &mpsc::Sender<Key>) {
         };
         let key = match pressed {
             Ok(Event::Key(key)) if key.kind != KeyEventKind::Release => match key.code {
-                KeyCode::Char('c') if key.modifiers.contains(KeyModifiers::CONTROL) => Key::Interrupt,
-                KeyCode::Char(c) => Key::Char(c),
-                KeyCode::Enter => Key::Enter,
-                KeyCode::Esc => Key::Escape,
-                KeyCode::Backspace => Key::Backspace,
+                KeyCode::Char('c') if key.modifiers.contains(KeyModifiers::CONTROL) => InputKey::Interrupt,
+                KeyCode::Char(c) => InputKey::Char(c),
+                KeyCode::Enter => InputKey::Enter,
+                KeyCode::Esc => InputKey::Escape,
+                KeyCode::Backspace => InputKey::Backspace,
                 _ => continue,
             },
-            Ok(Event::Resize(..)) => Key::Resized,
+            Ok(Event::Resize(..)) => InputKey::Resized,
             Ok(_) => continue,
             Err(_) => return,
         };

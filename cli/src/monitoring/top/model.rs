@@ -12,7 +12,7 @@ const TIME_SERIES_MAX: usize = 64;
 const FILTER_CHARACTERS_MAX: usize = 32;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Key {
+pub(super) enum InputKey {
     Char(char),
     Enter,
     Escape,
@@ -36,7 +36,7 @@ pub(super) struct PollData<'a> {
 
 /// A row of the table of nodes.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct Row {
+pub(super) struct NodeRow {
     pub(super) cells: Vec<String>,
     pub(super) tone: Tone,
 }
@@ -57,7 +57,7 @@ pub(crate) struct ScreenModel {
     pub(super) lang: Lang,
     pub(super) title: String,
     pub(super) heads: Vec<String>,
-    rows: Vec<Row>,
+    rows: Vec<NodeRow>,
     nodes: BTreeMap<String, NodeTimeSeries>,
     links: Vec<(String, String, bool)>,
     /// The status lines, with problems first.
@@ -89,7 +89,7 @@ impl ScreenModel {
         self.title = escape::sanitize(table.title.as_deref().unwrap_or_default());
         let shown_columns: Vec<usize> = (0..table.columns.len()).filter(|at| !table.columns[*at].wide).collect();
         self.heads = shown_columns.iter().map(|at| self.lang.word(table.columns[*at].head).to_uppercase()).collect();
-        let row = |cells: &Vec<Cell>| Row {
+        let row = |cells: &Vec<Cell>| NodeRow {
             cells: shown_columns
                 .iter()
                 .filter_map(|at| cells.get(*at))
@@ -126,24 +126,24 @@ impl ScreenModel {
     }
 
     /// Handles a key, and returns `false` if `top` should exit.
-    pub(super) fn handle_key(&mut self, key: Key) -> bool {
+    pub(super) fn handle_key(&mut self, key: InputKey) -> bool {
         match key {
-            Key::Interrupt => return false,
-            Key::Char(c) if self.typing => {
+            InputKey::Interrupt => return false,
+            InputKey::Char(c) if self.typing => {
                 if !c.is_control() && self.filter.chars().count() < FILTER_CHARACTERS_MAX {
                     self.filter.push(c);
                 }
             }
-            Key::Backspace if self.typing => drop(self.filter.pop()),
-            Key::Enter => (self.typing, self.help) = (false, false),
-            Key::Escape if self.typing || !self.filter.is_empty() || self.help => {
+            InputKey::Backspace if self.typing => drop(self.filter.pop()),
+            InputKey::Enter => (self.typing, self.help) = (false, false),
+            InputKey::Escape if self.typing || !self.filter.is_empty() || self.help => {
                 (self.typing, self.help) = (false, false);
                 self.filter.clear();
             }
-            Key::Escape | Key::Char('q') => return false,
-            Key::Char('?') => self.help = !self.help,
-            Key::Char('/') => self.typing = true,
-            Key::Char(_) | Key::Backspace | Key::Resized => {}
+            InputKey::Escape | InputKey::Char('q') => return false,
+            InputKey::Char('?') => self.help = !self.help,
+            InputKey::Char('/') => self.typing = true,
+            InputKey::Char(_) | InputKey::Backspace | InputKey::Resized => {}
         }
         true
     }
@@ -153,7 +153,7 @@ impl ScreenModel {
     }
 
     /// Returns the rows that match the filter.
-    pub(super) fn rows(&self) -> Vec<&Row> {
+    pub(super) fn rows(&self) -> Vec<&NodeRow> {
         self.rows.iter().filter(|row| row.cells.first().is_some_and(|name| self.matches_filter(name))).collect()
     }
 
@@ -261,24 +261,28 @@ pub(super) mod tests {
     fn keys_set_the_filter_toggle_help_and_quit() {
         let mut model = model(Lang::En);
         assert!(
-            model.handle_key(Key::Char('/'))
-                && model.handle_key(Key::Char('q'))
-                && model.handle_key(Key::Char('\u{7}'))
+            model.handle_key(InputKey::Char('/'))
+                && model.handle_key(InputKey::Char('q'))
+                && model.handle_key(InputKey::Char('\u{7}'))
         );
         assert_eq!((model.rows().len(), model.filter.as_str()), (0, "q"), "a letter of the filter ends nothing");
         assert!(
-            model.handle_key(Key::Backspace) && model.handle_key(Key::Char('C')) && model.handle_key(Key::Char('o'))
+            model.handle_key(InputKey::Backspace)
+                && model.handle_key(InputKey::Char('C'))
+                && model.handle_key(InputKey::Char('o'))
         );
-        assert!(model.handle_key(Key::Enter));
+        assert!(model.handle_key(InputKey::Enter));
         assert_eq!((model.rows().len(), model.links().len()), (1, 1));
-        assert!(model.handle_key(Key::Escape) && model.handle_key(Key::Resized));
+        assert!(model.handle_key(InputKey::Escape) && model.handle_key(InputKey::Resized));
         assert_eq!(model.rows().len(), 3);
         for shown in [true, false] {
-            assert!(model.handle_key(Key::Char('?')));
+            assert!(model.handle_key(InputKey::Char('?')));
             assert_eq!(model.help, shown);
         }
         assert!(
-            !model.handle_key(Key::Char('q')) && !model.handle_key(Key::Escape) && !model.handle_key(Key::Interrupt)
+            !model.handle_key(InputKey::Char('q'))
+                && !model.handle_key(InputKey::Escape)
+                && !model.handle_key(InputKey::Interrupt)
         );
     }
 

@@ -9,7 +9,7 @@
 //! ```
 //! If a list does not fit, its lower border says how many items are hidden.
 
-use super::model::{Row, ScreenModel};
+use super::model::{NodeRow, ScreenModel};
 use crate::output::Tone;
 use plantao_messages::say;
 use plantao_text::Phrase;
@@ -98,7 +98,7 @@ fn line_style(line: &str) -> Style {
     }
 }
 
-fn draw_nodes(frame: &mut Frame<'_>, model: &ScreenModel, rows: &[&Row], area: Rect) {
+fn draw_nodes(frame: &mut Frame<'_>, model: &ScreenModel, rows: &[&NodeRow], area: Rect) {
     let width = |at: usize| {
         let cells = rows.iter().filter_map(|row| row.cells.get(at));
         let longest = cells.chain(model.heads.get(at)).map(|text| text.chars().count()).max();
@@ -160,7 +160,7 @@ fn draw_help(frame: &mut Frame<'_>, model: &ScreenModel) {
 pub(crate) mod samples {
     //! A fixed screen for golden files.
     use super::*;
-    use crate::monitoring::top::model::Key;
+    use crate::monitoring::top::model::InputKey;
     use crate::monitoring::top::model::tests::model;
     use plantao_messages::Lang;
     use ratatui::Terminal;
@@ -180,13 +180,13 @@ pub(crate) mod samples {
         text += &format!("== en\n{}", render_to_string(&model(Lang::En), 118, 26));
         text += &format!("== en, a small terminal\n{}", render_to_string(&model(Lang::En), 80, 16));
         let mut filtered = model(Lang::En);
-        ['/', 'c', 'o', 'f'].into_iter().for_each(|c| assert!(filtered.handle_key(Key::Char(c))));
+        ['/', 'c', 'o', 'f'].into_iter().for_each(|c| assert!(filtered.handle_key(InputKey::Char(c))));
         text += &format!("== en, filtered\n{}", render_to_string(&filtered, 118, 20));
         let mut help = model(Lang::PtBr);
-        help.handle_key(Key::Char('?'));
+        help.handle_key(InputKey::Char('?'));
         text += &format!("== help, pt-br\n{}", render_to_string(&help, 80, 24));
         let mut help = model(Lang::En);
-        help.handle_key(Key::Char('?'));
+        help.handle_key(InputKey::Char('?'));
         text + &format!("== help, en\n{}", render_to_string(&help, 80, 24))
     }
 
@@ -196,7 +196,7 @@ pub(crate) mod samples {
         let mut model = model(Lang::PtBr);
         for (width, height) in [(1, 1), (2, 40), (10, 5), (300, 100), (40, 3)] {
             render_to_string(&model, width, height);
-            model.handle_key(Key::Char('?'));
+            model.handle_key(InputKey::Char('?'));
         }
         render_to_string(&ScreenModel::new(Lang::En), 80, 24);
     }

@@ -210,10 +210,16 @@ pub(super) async fn run(command: IncidentCommand, session: &Session) -> Result<E
         IncidentCommand::Open(args) => return open_incident(args, cluster, session).await,
         IncidentCommand::Show { number, out } => {
             let file = fetch_incident(number, cluster).await?;
-            let known = actors::list_actors(cluster).await?;
+            let known_actors = actors::list_actors(cluster).await?;
             let files = SignedFiles::write(out.as_deref(), &format!("incident-{number}"), file.report.as_ref())?;
             let lost = theft::fetch_lost_server_locks(cluster.client(), &file.theft.clone().unwrap_or_default()).await;
-            return session.print_list(&view::file(&session.formatter(), &file, lost.as_deref(), &known, &files));
+            return session.print_list(&view::file(
+                &session.formatter(),
+                &file,
+                lost.as_deref(),
+                &known_actors,
+                &files,
+            ));
         }
         IncidentCommand::Affected { number, to } => {
             return output_affected_patients(number, to.as_deref(), cluster, session).await;

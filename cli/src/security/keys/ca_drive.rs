@@ -60,8 +60,8 @@ pub(super) async fn update_ca_after_rotation(
 ) -> Result<CaDriveState, Failure> {
     let is_lost = matches!(cause, RotationCause::PaperLost | RotationCause::StickLost);
     let context = context::resolve_context(&session.global)?.context;
-    let known = given.map(Path::to_owned).or(context.ca_directory);
-    if let Some(directory) = known.as_deref().filter(|directory| holds_ca(directory)) {
+    let known_directory = given.map(Path::to_owned).or(context.ca_directory);
+    if let Some(directory) = known_directory.as_deref().filter(|directory| holds_ca(directory)) {
         let ca = CertificateAuthority::open(directory)?;
         if ca.cluster().as_str() != context.cluster {
             let why = text!("cli-cluster-not", cluster = ca.cluster(), cluster2 = context.cluster).to_string();
@@ -75,7 +75,11 @@ pub(super) async fn update_ca_after_rotation(
         }
     }
     if !is_lost {
-        return Ok(if known.is_some() { CaDriveState::NeedsFormerRecoveryKey } else { CaDriveState::Unknown });
+        return Ok(if known_directory.is_some() {
+            CaDriveState::NeedsFormerRecoveryKey
+        } else {
+            CaDriveState::Unknown
+        });
     }
     // Never uses the context's directory: without the CA drive, that path is on this computer's own disk.
     let empty = match given.filter(|directory| !holds_ca(directory)) {

@@ -28,17 +28,18 @@ pub(crate) struct AdmitArgs {
 }
 
 pub(super) async fn list_certificates(only_due: bool, session: &Session) -> Result<Exit, Failure> {
-    let mut all = session.admin_cluster()?.certificates().await?;
+    let mut certificates = session.admin_cluster()?.certificates().await?;
     if only_due {
         let soon_ms = time::now_ms() + i64::from(DUE_DAYS) * 86_400_000;
-        all.retain(|known| known.revoked_ms.is_none());
+        certificates.retain(|known| known.revoked_ms.is_none());
         let lasts = |known: &&KnownCertificate| {
             to_certificate(known).not_after_ms > soon_ms && known.lease_days_left.is_none_or(|days| days > DUE_DAYS)
         };
-        let served: Vec<String> = all.iter().filter(lasts).map(|known| to_certificate(known).identity).collect();
-        all.retain(|known| !served.contains(&to_certificate(known).identity));
+        let served: Vec<String> =
+            certificates.iter().filter(lasts).map(|known| to_certificate(known).identity).collect();
+        certificates.retain(|known| !served.contains(&to_certificate(known).identity));
     }
-    print_certificates(session, all).await
+    print_certificates(session, certificates).await
 }
 
 pub(super) async fn readmit_certificate(args: &AdmitArgs, session: &Session) -> Result<Exit, Failure> {

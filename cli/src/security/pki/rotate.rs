@@ -113,12 +113,12 @@ async fn switch_signing_root(args: &RotationStepArgs, session: &Session) -> Resu
     }
     let exit = print_install_results(session, "rotation", json_head("switch", &root), &results)?;
     renew_own_certificate(session, &ca).await?;
-    let left = identities_losing_access(session, &nodes, &ca, &root).await?;
-    print_who_loses_access(session, &left);
-    session.out.print_note(&text!("pki-switched", others = left.len()));
+    let losing_access = identities_losing_access(session, &nodes, &ca, &root).await?;
+    print_who_loses_access(session, &losing_access);
+    session.out.print_note(&text!("pki-switched", others = losing_access.len()));
     // Only a successor CA has records without a fingerprint, and `pki renew` needs the fingerprint to find a certificate.
     let is_adopted = |record: &IssuedCertificate| {
-        record.fingerprint.is_empty() && left.iter().any(|name| record.identity.ends_with(name))
+        record.fingerprint.is_empty() && losing_access.iter().any(|name| record.identity.ends_with(name))
     };
     if ca.issued_certificates()?.iter().any(is_adopted) {
         session.out.print_translated_note(&say!(session.out.lang, "keys-issue-anew"));
@@ -143,16 +143,16 @@ async fn finish_rotation(args: &FinishArgs, session: &Session) -> Result<Exit, F
     if !has_old_root && ca.issued_certificates()?.iter().all(|record| record.root == Some(root.to_string())) {
         return Err(Failure::RotationStepOutOfOrder { why: ROTATION_NOT_STARTED.to_string() });
     }
-    let left = identities_losing_access(session, &nodes, &ca, &root).await?;
-    let others = left.len();
+    let losing_access = identities_losing_access(session, &nodes, &ca, &root).await?;
+    let others = losing_access.len();
     if others > 0 && !args.leave_behind {
-        print_operator_access_hint(session, &left);
-        let names = left.join(", ");
+        print_operator_access_hint(session, &losing_access);
+        let names = losing_access.join(", ");
         let why = text!("cli-certificates-of-people-and-programs", others, names).to_string();
         return Err(Failure::RotationStepOutOfOrder { why });
     }
     check_root_is_trusted_locally(session, &root)?;
-    print_who_loses_access(session, &left);
+    print_who_loses_access(session, &losing_access);
     if has_old_root {
         session.out.print_note(&text!("pki-finishes", others));
     }

@@ -56,7 +56,7 @@ pub(crate) async fn run(args: RunbookArgs, session: &Session) -> Result<Exit, Fa
         return Err(Failure::Connect { why });
     };
     let known = crate::session::context::resolve_context(&session.global)?.context.nodes;
-    let seen = status::Status::merge(&probes);
+    let seen = status::ClusterStatus::merge(&probes);
     let relays = seen.iter().flat_map(|seen| seen.critical_relays()).filter(|relay| relay.dependent_nodes.is_none());
     let named = relays.filter_map(|relay| Some(seen.as_ref()?.find_member(&relay.name)?.node_id)).next();
     description.relay = named.or(seen.and_then(|seen| seen.find_lost_relay(&known)));

@@ -5,14 +5,14 @@ use clap::builder::PossibleValue;
 use plantao_messages::Lang;
 use std::ffi::OsString;
 
-const VARIABLE: &str = "PLANTAO_LANG";
+const LANG_VARIABLE: &str = "PLANTAO_LANG";
 /// The locale variables, in the order of precedence that POSIX defines.
 const LOCALE_VARIABLES: [&str; 3] = ["LC_ALL", "LC_MESSAGES", "LANG"];
 
 /// Makes the parser accept, check and describe `--lang`. Programs get its value from [`choose_language`].
 #[derive(Clone, Debug, clap::Args)]
 pub struct LangOption {
-    #[arg(long, global = true, env = VARIABLE, value_name = "LANGUAGE",
+    #[arg(long, global = true, env = LANG_VARIABLE, value_name = "LANGUAGE",
         value_parser = [PossibleValue::new("pt-br").alias("pt"), PossibleValue::new("en")], help = "help-language-lang-option-lang")]
     lang: Option<String>,
 }
@@ -21,7 +21,7 @@ pub struct LangOption {
 /// because help pages and usage errors follow it too.
 pub fn choose_language(arguments: &[OsString]) -> Lang {
     let variable = |name| std::env::var_os(name).filter(|value| !value.is_empty());
-    let named = language_from_flag(arguments).or_else(|| Lang::from_name(variable(VARIABLE)?.to_str()?));
+    let named = language_from_flag(arguments).or_else(|| Lang::from_name(variable(LANG_VARIABLE)?.to_str()?));
     named.unwrap_or_else(|| {
         let locale = LOCALE_VARIABLES.into_iter().find_map(variable).unwrap_or_default();
         // A locale is `language[_territory][.codeset][@modifier]`.

@@ -3,7 +3,7 @@
 use crate::{Lang, say};
 use plantao_text::Phrase;
 
-macro_rules! closures {
+macro_rules! lock_reasons {
     ($($name:ident = $word:literal, $remedy:expr;)*) => {
         /// Why a key store stays locked. If several unlock servers answer, the greatest reason counts.
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -42,7 +42,7 @@ macro_rules! closures {
     };
 }
 
-closures! {
+lock_reasons! {
     NoUnlockServer = "no-keeper", Phrase("lock-card");
     NoAnswer = "no-answer", Phrase("lock-wait");
     NoRouter = "no-router", Phrase("lock-wait");

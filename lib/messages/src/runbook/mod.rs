@@ -9,7 +9,7 @@ mod restore;
 use crate::functions::{capitalised, count_with_noun};
 
 /// The sections that every page about a fault has.
-const HEADINGS: &str = "quem age, como saber, o que fazer, como conferir e como voltar";
+const SECTION_NAMES: &str = "quem age, como saber, o que fazer, como conferir e como voltar";
 
 /// One runbook.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -180,7 +180,7 @@ fn first_page(cluster: &RunbookCluster) -> RunbookPage {
     let body = format!(
         "Imprima estes roteiros: quando você precisar deles, o computador pode estar parado. Gere-os de novo depois \
          de cada mudança de nós.\n\
-         Cada um diz {HEADINGS}.\n\n\
+         Cada um diz {SECTION_NAMES}.\n\n\
          ## Os nós deste cluster\n\n\
          | nó | número | papel | local | país | mídia | endereço entre os nós |\n\
          |---|---|---|---|---|---|---|\n\
