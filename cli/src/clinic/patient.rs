@@ -309,15 +309,12 @@ async fn merge_patients(args: MergeArgs, session: &Session) -> Result<Exit, Fail
         (ids::resolve_patient(&cluster, &args.duplicate).await?, ids::resolve_patient(&cluster, &args.into).await?);
     if !args.yes && !args.undo {
         let (patient, other) = (cluster.patient(duplicate, 0).await?.1, cluster.patient(main, 0).await?.1);
-        session.confirm_yes_or_no(
-            false,
-            &say!(
-                lang,
-                "cli-merge",
-                duplicate = describe_patient(&patient, lang),
-                main = describe_patient(&other, lang)
-            ),
-        )?;
+        session.ask_to_confirm(&say!(
+            lang,
+            "cli-merge",
+            duplicate = describe_patient(&patient, lang),
+            main = describe_patient(&other, lang)
+        ))?;
     }
     let header = session.write_header(&args.write)?;
     let request = MergePatientsRequest {

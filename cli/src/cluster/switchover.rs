@@ -146,7 +146,7 @@ async fn print_status(
         let report = status.view(&StatusFormatter { lang: session.out.lang, zone: &session.zone, label, now_ms });
         session.out.print_note(moment);
         let style = crate::output::Style { coloured: false, ..session.out.style };
-        session.out.print_stderr(report.table.text(session.out.lang, style, false).trim_end());
+        session.out.print_stderr(report.table.render_narrow(session.out.lang, style).trim_end());
     }
     Ok(status)
 }

@@ -142,8 +142,7 @@ impl Output {
             Format::Jsonl => json::render_item_lines(report),
             Format::Nothing => String::new(),
             Format::Tsv => report.table.render_tsv(self.lang),
-            Format::Table => report.table.text(self.lang, self.style, false),
-            Format::Wide => report.table.text(self.lang, self.style, true),
+            Format::Table | Format::Wide => report.table.text(self.lang, self.style, self.format == Format::Wide),
         }
     }
 

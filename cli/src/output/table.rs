@@ -123,6 +123,12 @@ impl Table {
         std::iter::once(heads).chain(rows).map(|row| row.join("\t") + "\n").collect()
     }
 
+    /// Renders the table for people, without the columns of the wide format.
+    pub(crate) fn render_narrow(&self, lang: Lang, style: Style) -> String {
+        let wide = false;
+        self.text(lang, style, wide)
+    }
+
     /// Renders the table for people.
     pub(crate) fn text(&self, lang: Lang, style: Style, wide: bool) -> String {
         let shown_columns: Vec<usize> = (0..self.columns.len()).filter(|&i| wide || !self.columns[i].wide).collect();

@@ -76,7 +76,9 @@ async fn sign_access_review(args: SignArgs, cluster: &ClusterCalls, session: &Se
         // Shows the current list first, so that a person signs what they have just seen.
         let today = fetch_access_review(0, cluster).await?.actors;
         if session.may_prompt() {
-            session.out.print_stderr(actors::actor_table(lang, &today).text(lang, session.out.style, false).trim_end());
+            session
+                .out
+                .print_stderr(actors::actor_table(lang, &today).render_narrow(lang, session.out.style).trim_end());
         }
         let programs = today.iter().filter(|actor| actor.program).count();
         session

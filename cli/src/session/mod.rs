@@ -302,9 +302,11 @@ impl Session {
     }
 
     pub(crate) fn confirm_yes_or_no(&self, yes: bool, question: &str) -> Result<(), Failure> {
-        if yes {
-            return Ok(());
-        }
+        if yes { Ok(()) } else { self.ask_to_confirm(question) }
+    }
+
+    /// Fails unless a person at a terminal answers yes.
+    pub(crate) fn ask_to_confirm(&self, question: &str) -> Result<(), Failure> {
         if !self.may_prompt() {
             return Err(Failure::NeedsConfirmation { flag: "--yes".into() });
         }

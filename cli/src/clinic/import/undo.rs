@@ -54,7 +54,7 @@ pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failu
         return Ok(exit_code(&planned));
     }
     if !args.yes {
-        session.print_hint(plan.table.text(lang, out.style, false).trim_end());
+        session.print_hint(plan.table.render_narrow(lang, out.style).trim_end());
     }
     session.confirm_yes_or_no(args.yes, &say!(lang, "import-ask-undo", count = changing))?;
 

@@ -65,7 +65,7 @@ impl ForcedRemovalArgs {
         let lost_files = print_files_at_risk(session, node, is_immediate).await?;
         let is_loss = is_immediate && lost_files > 0;
         if is_loss && !self.accept_loss && session.may_prompt() {
-            session.confirm_yes_or_no(false, &say!(session.out.lang, "member-ask-loss", lost = lost_files))?;
+            session.ask_to_confirm(&say!(session.out.lang, "member-ask-loss", lost = lost_files))?;
         } else if is_loss && !self.accept_loss {
             return Err(Failure::NeedsConfirmation { flag: "--accept-loss".into() });
         }

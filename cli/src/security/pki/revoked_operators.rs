@@ -64,7 +64,7 @@ pub(super) async fn cancel_work_of_revoked_operators(
     }
     session.out.print_stderr(&say!(lang, "change-left-by-operator"));
     lines.iter().for_each(|(what, command)| session.out.print_stderr(&format!("  {what} → plantao {command}")));
-    if !ends.unwrap_or_else(|| session.confirm_yes_or_no(false, &say!(lang, "change-end-them")).is_ok()) {
+    if !ends.unwrap_or_else(|| session.ask_to_confirm(&say!(lang, "change-end-them")).is_ok()) {
         session.out.print_stderr(&say!(lang, "change-legacy-stays"));
         return Ok(());
     }
