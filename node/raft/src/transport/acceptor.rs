@@ -111,15 +111,17 @@ struct Counters {
 
 /// Reads an acceptor's counts while it runs.
 #[derive(Clone)]
-pub struct AcceptorMeter(Arc<Counters>);
+pub struct AcceptorMeter {
+    counters: Arc<Counters>,
+}
 
 impl AcceptorMeter {
     pub fn counts(&self) -> AcceptorCounts {
         AcceptorCounts {
-            accepted: self.0.accepted.load(Ordering::Relaxed),
-            refused: self.0.refused.load(Ordering::Relaxed),
-            timed_out: self.0.timed_out.load(Ordering::Relaxed),
-            over_limit: self.0.over_limit.load(Ordering::Relaxed),
+            accepted: self.counters.accepted.load(Ordering::Relaxed),
+            refused: self.counters.refused.load(Ordering::Relaxed),
+            timed_out: self.counters.timed_out.load(Ordering::Relaxed),
+            over_limit: self.counters.over_limit.load(Ordering::Relaxed),
         }
     }
 }
@@ -146,18 +148,20 @@ pub struct Acceptor {
 /// Hands an acceptor connections that this node opened itself, for callers that cannot reach its port. These connections pass the
 /// same handshake and limits as the port's.
 #[derive(Clone, Debug)]
-pub struct ConnectionSender(mpsc::Sender<Stream>);
+pub struct ConnectionSender {
+    sender: mpsc::Sender<Stream>,
+}
 
 impl ConnectionSender {
     /// Creates a sender, and the queue in which its connections arrive.
     pub fn new() -> (Self, mpsc::Receiver<Stream>) {
         let (connection_sender, queue) = mpsc::channel(READY_MAX);
-        (Self(connection_sender), queue)
+        (Self { sender: connection_sender }, queue)
     }
 
     /// Waits for room in the acceptor's queue. The stream is closed if the acceptor has ended.
     pub async fn accept_connection(&self, stream: Stream) {
-        let _ = self.0.send(stream).await;
+        let _ = self.sender.send(stream).await;
     }
 }
 
@@ -178,7 +182,7 @@ impl Acceptor {
         let bind_error = |source| BindError { address: options.address, source };
         let listener = network.listen(options.address).await.map_err(bind_error)?;
         let local_addr = listener.local_addr().map_err(bind_error)?;
-        let meter = AcceptorMeter(Arc::default());
+        let meter = AcceptorMeter { counters: Arc::default() };
         let (connection_sender, injected) = ConnectionSender::new();
         Ok(Self { listener, local_addr, options, tls, meter, connection_sender, injected, tunnels: None })
     }
@@ -309,7 +313,7 @@ async fn accept_connection(acceptor: Acceptor, ready: mpsc::Sender<TlsConnection
         tls,
         timeout: options.handshake_timeout,
         lifetime: options.lifetime,
-        counters: meter.0,
+        counters: meter.counters,
         addresses: Quotas::new(options.handshakes_per_address_max),
         identities: Quotas::new(options.connections_per_identity_max),
         ready,
@@ -373,7 +377,8 @@ impl HandshakeContext {
             Ok(Ok(connection)) => connection,
         };
         let (stream, mut peer) = connection;
-        let wants_tunnel = stream.get_ref().1.alpn_protocol() == Some(ALPN_TUNNEL);
+        let (_, session) = stream.get_ref();
+        let wants_tunnel = session.alpn_protocol() == Some(ALPN_TUNNEL);
         let revocable = RevocableStream::new(stream, peer.presented_chain.chain.first(), self.tls.revocations());
         if wants_tunnel {
             // Tunnels have limits of their own, so that they leave room for this node's own callers.
@@ -403,7 +408,7 @@ impl HandshakeContext {
     async fn handshake(&self, tcp: Stream, remote_addr: SocketAddr) -> io::Result<(TlsStream<Stream>, PeerIdentity)> {
         let (configuration, generation) = self.tls.configuration();
         let stream = TlsAcceptor::from(configuration).accept(tcp).await?;
-        let session = stream.get_ref().1;
+        let (_, session) = stream.get_ref();
         let invalid = |error| io::Error::new(io::ErrorKind::InvalidData, error);
         if !matches!(session.alpn_protocol(), Some(ALPN_H2 | ALPN_TUNNEL)) {
             return Err(invalid("the caller does not speak HTTP/2".into()));

@@ -12,7 +12,9 @@ const USED_CERTIFICATES_MAX: usize = 4_096;
 
 /// The leases, invitations and pinned keys that the three ports of a node share.
 #[derive(Clone, Default, Debug)]
-pub struct AdmissionLists(Arc<Mutex<AdmissionState>>);
+pub struct AdmissionLists {
+    state: Arc<Mutex<AdmissionState>>,
+}
 
 #[derive(Default, Debug)]
 struct AdmissionState {
@@ -101,6 +103,6 @@ impl AdmissionLists {
     }
 
     fn state(&self) -> MutexGuard<'_, AdmissionState> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

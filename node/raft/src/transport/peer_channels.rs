@@ -95,11 +95,13 @@ impl CachedChannel {
     }
 }
 
-struct AbortOnDrop(AbortHandle);
+struct AbortOnDrop {
+    task: AbortHandle,
+}
 
 impl Drop for AbortOnDrop {
     fn drop(&mut self) {
-        self.0.abort();
+        self.task.abort();
     }
 }
 
@@ -291,7 +293,7 @@ impl PeerChannels {
                 *used_route.lock().unwrap_or_else(PoisonError::into_inner) = route;
                 Ok(connection)
             });
-            let guard = AbortOnDrop(dialling.abort_handle());
+            let guard = AbortOnDrop { task: dialling.abort_handle() };
             Box::pin(async move {
                 let _guard = guard;
                 dialling.await.map_err(|ended| ConnectError::Tcp(ended.into()))?

@@ -23,7 +23,9 @@ struct PeerRoundTrips {
 
 /// The latest measurements by peer. Cheap to clone.
 #[derive(Clone, Default, Debug)]
-pub struct RoundTrips(Arc<Mutex<BTreeMap<u64, (PeerRoundTrips, Instant)>>>);
+pub struct RoundTrips {
+    by_peer: Arc<Mutex<BTreeMap<u64, (PeerRoundTrips, Instant)>>>,
+}
 
 impl RoundTrips {
     /// Records the duration of a call to `peer`.
@@ -72,7 +74,7 @@ impl RoundTrips {
     }
 
     fn table(&self) -> MutexGuard<'_, BTreeMap<u64, (PeerRoundTrips, Instant)>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.by_peer.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

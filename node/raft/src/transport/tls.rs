@@ -59,7 +59,9 @@ pub(super) struct PreparedServerTls {
 
 /// The server's current TLS configuration, shared by the acceptors and the layers of all planes.
 #[derive(Clone)]
-pub struct ServerTls(Arc<ServerTlsState>);
+pub struct ServerTls {
+    shared: Arc<ServerTlsState>,
+}
 
 struct ServerTlsState {
     current: RwLock<PreparedServerTls>,
@@ -87,43 +89,44 @@ impl ServerTls {
     ) -> Result<Self, ServerTlsError> {
         let admissions = AdmissionLists::default();
         let current = RwLock::new(prepare_server_tls(credentials, versions, &revocations, &admissions, now)?);
-        Ok(Self(Arc::new(ServerTlsState {
+        let shared = Arc::new(ServerTlsState {
             current,
             generation: AtomicU64::new(0),
             revocations,
             admissions,
             open: Mutex::default(),
-        })))
+        });
+        Ok(Self { shared })
     }
 
     pub fn admissions(&self) -> &AdmissionLists {
-        &self.0.admissions
+        &self.shared.admissions
     }
 
     pub(super) fn revocations(&self) -> &Revocations {
-        &self.0.revocations
+        &self.shared.revocations
     }
 
     /// Returns how often the configuration has been swapped.
     pub fn generation(&self) -> u64 {
-        self.0.generation.load(Ordering::Acquire)
+        self.shared.generation.load(Ordering::Acquire)
     }
 
     pub(super) fn replace(&self, prepared: PreparedServerTls) {
-        *self.0.current.write().unwrap_or_else(PoisonError::into_inner) = prepared;
-        self.0.generation.fetch_add(1, Ordering::AcqRel);
+        *self.shared.current.write().unwrap_or_else(PoisonError::into_inner) = prepared;
+        self.shared.generation.fetch_add(1, Ordering::AcqRel);
     }
 
     /// Returns the configuration for the next handshake, and a generation that is never newer than that configuration.
     pub(super) fn configuration(&self) -> (Arc<ServerConfig>, u64) {
         // Read the generation first. A concurrent swap then only makes the connection look older, so that it is checked again.
         let generation = self.generation();
-        (Arc::clone(&self.0.current.read().unwrap_or_else(PoisonError::into_inner).configuration), generation)
+        (Arc::clone(&self.shared.current.read().unwrap_or_else(PoisonError::into_inner).configuration), generation)
     }
 
     /// Remembers a connection's certificate chain for as long as the connection is open.
     pub(super) fn track_open_connection(&self, presented: &Arc<PresentedChain>) {
-        let mut open = self.0.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut open = self.shared.open.lock().unwrap_or_else(PoisonError::into_inner);
         // Prune only when the vector is full and about to double. This bounds it by twice the connections of all planes.
         if open.len() == open.capacity() {
             open.retain(|presented| presented.strong_count() > 0);
@@ -134,10 +137,10 @@ impl ServerTls {
     /// Returns a connected node whose certificate is valid under the current configuration, but not under `prepared`.
     pub(super) fn first_node_rejected_by(&self, prepared: &PreparedServerTls, now: SystemTime) -> Option<u64> {
         let open: Vec<Arc<PresentedChain>> = {
-            let open = self.0.open.lock().unwrap_or_else(PoisonError::into_inner);
+            let open = self.shared.open.lock().unwrap_or_else(PoisonError::into_inner);
             open.iter().filter_map(Weak::upgrade).collect()
         };
-        let verifier = Arc::clone(&self.0.current.read().unwrap_or_else(PoisonError::into_inner).verifier);
+        let verifier = Arc::clone(&self.shared.current.read().unwrap_or_else(PoisonError::into_inner).verifier);
         open.iter().find_map(|presented| {
             let (leaf, intermediates) = presented.chain.split_first()?;
             let node = Leaf::from_der(leaf).ok()?.identity.node_id()?;
@@ -155,7 +158,7 @@ impl ServerTls {
         if peer.presented_chain.generation.load(Ordering::Acquire) == generation {
             return Ok(());
         }
-        let verifier = Arc::clone(&self.0.current.read().unwrap_or_else(PoisonError::into_inner).verifier);
+        let verifier = Arc::clone(&self.shared.current.read().unwrap_or_else(PoisonError::into_inner).verifier);
         let (leaf, intermediates) = peer.presented_chain.chain.split_first().ok_or(Error::NoCertificatesPresented)?;
         verifier.verify_client_cert(leaf, intermediates, unix_time(now))?;
         peer.presented_chain.generation.store(generation, Ordering::Release);

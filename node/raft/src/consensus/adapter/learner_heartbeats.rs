@@ -11,7 +11,9 @@ use tokio::time::Instant;
 
 /// Knows when each learner may get its next heartbeat. Cheap to clone.
 #[derive(Clone, Debug, Default)]
-pub(in crate::consensus) struct LearnerHeartbeats(Arc<Mutex<BTreeMap<u64, Instant>>>);
+pub(in crate::consensus) struct LearnerHeartbeats {
+    by_learner: Arc<Mutex<BTreeMap<u64, Instant>>>,
+}
 
 impl LearnerHeartbeats {
     /// Replaces the set of learners. A promoted learner misses some heartbeats until the next call of this method. That may delay
@@ -35,7 +37,7 @@ impl LearnerHeartbeats {
     }
 
     fn due_times(&self) -> MutexGuard<'_, BTreeMap<u64, Instant>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.by_learner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

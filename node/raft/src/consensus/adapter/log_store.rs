@@ -307,7 +307,9 @@ mod tests {
 
     /// A stub state machine for openraft's storage test suite. It only remembers what was applied.
     #[derive(Clone, Default)]
-    struct StubStateMachine(Arc<Mutex<StubState>>);
+    struct StubStateMachine {
+        state: Arc<Mutex<StubState>>,
+    }
 
     #[derive(Default)]
     struct StubState {
@@ -321,7 +323,7 @@ mod tests {
         type SnapshotBuilder = Self;
 
         async fn applied_state(&mut self) -> io::Result<(Option<LogId>, StoredMembership)> {
-            let state = self.0.lock().unwrap();
+            let state = self.state.lock().unwrap();
             Ok((state.applied, state.membership.clone()))
         }
 
@@ -330,7 +332,7 @@ mod tests {
             S: Stream<Item = io::Result<EntryResponder<TypeConfig>>> + Unpin + OptionalSend,
         {
             while let Some((entry, responder)) = entries.try_next().await? {
-                let mut state = self.0.lock().unwrap();
+                let mut state = self.state.lock().unwrap();
                 state.applied = Some(entry.log_id);
                 if let EntryPayload::Membership(membership) = entry.payload {
                     state.membership = StoredMembership::new(Some(entry.log_id), membership);
@@ -347,7 +349,7 @@ mod tests {
         }
 
         async fn install_snapshot(&mut self, meta: &SnapshotMeta, (): ()) -> io::Result<()> {
-            let mut state = self.0.lock().unwrap();
+            let mut state = self.state.lock().unwrap();
             state.applied = meta.last_log_id;
             state.membership = meta.last_membership.clone();
             state.snapshot = Some(meta.clone());
@@ -355,7 +357,7 @@ mod tests {
         }
 
         async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot<()>>> {
-            let meta = self.0.lock().unwrap().snapshot.clone();
+            let meta = self.state.lock().unwrap().snapshot.clone();
             Ok(meta.map(|meta| Snapshot { meta, snapshot: () }))
         }
     }
@@ -364,7 +366,7 @@ mod tests {
         type SnapshotData = ();
 
         async fn build_snapshot(&mut self) -> io::Result<Snapshot<()>> {
-            let mut state = self.0.lock().unwrap();
+            let mut state = self.state.lock().unwrap();
             let meta = SnapshotMeta { last_log_id: state.applied, last_membership: state.membership.clone() };
             state.snapshot = Some(meta.clone());
             Ok(Snapshot { meta, snapshot: () })

@@ -49,7 +49,9 @@ pub struct ReplicationPacer {
 }
 
 /// Asks openraft whether a majority has recently acknowledged this leader.
-struct MajorityAckCheck(Box<dyn Fn() -> bool + Send + Sync>);
+struct MajorityAckCheck {
+    is_acknowledged: Box<dyn Fn() -> bool + Send + Sync>,
+}
 
 impl std::fmt::Debug for MajorityAckCheck {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -68,12 +70,12 @@ impl ReplicationPacer {
         let age_max = timers.heartbeat() * 12 / 5;
         let is_acknowledged =
             move || metrics.borrow_watched().last_quorum_acked.is_some_and(|acked_at| acked_at.elapsed() <= age_max);
-        let _ = self.majority_check.set(MajorityAckCheck(Box::new(is_acknowledged)));
+        let _ = self.majority_check.set(MajorityAckCheck { is_acknowledged: Box::new(is_acknowledged) });
     }
 
     /// Whether this node leads, and a majority has answered one of its last two heartbeats.
     pub(in crate::consensus) fn has_recent_majority_ack(&self) -> bool {
-        self.majority_check.get().is_some_and(|MajorityAckCheck(is_acknowledged)| is_acknowledged())
+        self.majority_check.get().is_some_and(|check| (check.is_acknowledged)())
     }
 
     pub(in crate::consensus) fn pause_appends(&self, term: u64, until: Instant) {

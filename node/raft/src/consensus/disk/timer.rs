@@ -32,7 +32,9 @@ pub(crate) struct TimerState {
 
 /// Times the writes and probes of one disk. Cheap to clone.
 #[derive(Clone, Default, Debug)]
-pub struct DiskTimer(Arc<Mutex<TimerState>>);
+pub struct DiskTimer {
+    state: Arc<Mutex<TimerState>>,
+}
 
 /// A write that is under way until this is dropped.
 #[derive(Debug)]
@@ -81,7 +83,7 @@ impl DiskTimer {
     }
 
     fn state(&self) -> MutexGuard<'_, TimerState> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

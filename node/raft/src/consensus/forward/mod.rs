@@ -126,7 +126,9 @@ type GrpcClient = ForwardServiceClient<Channel>;
 
 /// The streaming call that carries batches of proposals.
 #[derive(Clone)]
-struct ProposalStream(GrpcClient);
+struct ProposalStream {
+    client: GrpcClient,
+}
 
 impl StreamingMethod for ProposalStream {
     type Request = wire::ProposeManyRequest;
@@ -137,13 +139,15 @@ impl StreamingMethod for ProposalStream {
         mut self,
         requests: ReceiverStream<wire::ProposeManyRequest>,
     ) -> Result<Response<Streaming<wire::ProposeManyResponse>>, Status> {
-        self.0.proposals(requests).await
+        self.client.proposals(requests).await
     }
 }
 
 /// The streaming call that carries ReadIndex requests.
 #[derive(Clone)]
-struct ReadIndexStream(GrpcClient);
+struct ReadIndexStream {
+    client: GrpcClient,
+}
 
 impl StreamingMethod for ReadIndexStream {
     type Request = wire::ReadIndexRequest;
@@ -154,7 +158,7 @@ impl StreamingMethod for ReadIndexStream {
         mut self,
         requests: ReceiverStream<wire::ReadIndexRequest>,
     ) -> Result<Response<Streaming<wire::ReadIndexResponse>>, Status> {
-        self.0.read_indexes(requests).await
+        self.client.read_indexes(requests).await
     }
 }
 
@@ -548,7 +552,7 @@ impl ForwardClient {
     async fn propose_many(&self, node: u64, envelopes: Vec<Bytes>) -> BatchResult {
         let (client, calls) = self.forward_client(node).ok_or(NoResponse { may_have_arrived: false })?;
         let request = wire::ProposeManyRequest { header: Some(self.identity.header(node)), envelopes };
-        match timeout(self.route_timeout(), calls.proposals.send_request(ProposalStream(client), request)).await {
+        match timeout(self.route_timeout(), calls.proposals.send_request(ProposalStream { client }, request)).await {
             Ok(Ok(response)) => Ok(response.answers.into_iter().map(convert::parse_propose_result).collect()),
             Ok(Err(status)) => Err(NoResponse { may_have_arrived: !was_never_proposed(&status) }),
             Err(_) => Err(NoResponse { may_have_arrived: true }),
@@ -558,7 +562,7 @@ impl ForwardClient {
     async fn read_index(&self, node: u64) -> Result<LeaderResponse, RouteError> {
         let (client, calls) = self.forward_client(node).ok_or(RouteError::Unanswered { may_have_arrived: false })?;
         let request = wire::ReadIndexRequest { header: Some(self.identity.header(node)), hops: NOT_FORWARDED };
-        let response = calls.reads.send_request(ReadIndexStream(client), request).await.map_err(route_error)?;
+        let response = calls.reads.send_request(ReadIndexStream { client }, request).await.map_err(route_error)?;
         convert::parse_read_index_result(response).map(LeaderResponse::Index).map_err(RouteError::Read)
     }
 

@@ -111,7 +111,8 @@ impl FitnessReport {
     }
 
     fn applies_too_late(&self) -> bool {
-        self.received_at >= self.catch_up_target.1 + LATE_AFTER
+        let (_, target_set_at) = self.catch_up_target;
+        self.received_at >= target_set_at + LATE_AFTER
     }
 
     fn should_delay_imports(&self) -> bool {
@@ -131,7 +132,9 @@ struct FitnessState {
 
 /// The reports of the peers, and what `stalled_leader` found out about this node.
 #[derive(Default)]
-pub(in crate::consensus) struct FitnessTracker(Mutex<FitnessState>);
+pub(in crate::consensus) struct FitnessTracker {
+    state: Mutex<FitnessState>,
+}
 
 impl FitnessTracker {
     pub(in crate::consensus) fn peer_report(&self, peer: u64) -> Option<FitnessReport> {
@@ -147,7 +150,7 @@ impl FitnessTracker {
     }
 
     fn state(&self) -> MutexGuard<'_, FitnessState> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -177,13 +177,15 @@ pub struct ConsensusState {
 
 /// The handle of this node's Raft instance. Cheap to clone.
 #[derive(Clone)]
-pub struct Consensus(pub(super) Arc<ConsensusState>);
+pub struct Consensus {
+    pub(super) shared: Arc<ConsensusState>,
+}
 
 impl std::ops::Deref for Consensus {
     type Target = ConsensusState;
 
     fn deref(&self) -> &ConsensusState {
-        &self.0
+        &self.shared
     }
 }
 
@@ -215,7 +217,7 @@ impl Consensus {
             .map_err(|error| StartError::Raft(Box::new(error)))?;
         parts.rollback_detector.observe_raft(&raft);
         parts.pacer.observe_raft(&raft, parts.timers);
-        let consensus = Self(Arc::new(ConsensusState {
+        let shared = Arc::new(ConsensusState {
             read_index_batcher: ReadIndexBatcher::start_on_leader(
                 raft.clone(),
                 parts.timers.election_max(),
@@ -246,7 +248,8 @@ impl Consensus {
             leader_preference: std::sync::RwLock::default(),
             elections_enabled: AtomicBool::new(true),
             levels: parts.levels,
-        }));
+        });
+        let consensus = Self { shared };
         if !consensus.are_rows_verified() {
             // A leader must read and apply entries, which this node cannot do until its rows are verified.
             consensus.set_elections_enabled(false);

@@ -20,7 +20,9 @@ struct QuorumEvidence {
 }
 
 #[derive(Default)]
-pub(crate) struct QuorumTracker(Mutex<QuorumEvidence>);
+pub(crate) struct QuorumTracker {
+    evidence: Mutex<QuorumEvidence>,
+}
 
 impl QuorumTracker {
     /// Returns the request's commit index, if the leader has a majority and the committed entry is from the leader's own term.
@@ -30,12 +32,12 @@ impl QuorumTracker {
     }
 
     pub(crate) fn record_confirmed_commit(&self, committed: u64) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).heartbeat = Some((Instant::now(), committed));
+        self.evidence.lock().unwrap_or_else(PoisonError::into_inner).heartbeat = Some((Instant::now(), committed));
     }
 
     pub(crate) fn record_hello_response(&self, peer: u64, answer: &wire::HelloResponse) {
         if answer.leader_id == peer {
-            self.0.lock().unwrap_or_else(PoisonError::into_inner).leader_hello = Some((peer, Instant::now()));
+            self.evidence.lock().unwrap_or_else(PoisonError::into_inner).leader_hello = Some((peer, Instant::now()));
         }
     }
 }
@@ -51,7 +53,7 @@ impl Consensus {
                 && self.applied_progress().index >= self.status().committed_index;
         }
         let QuorumEvidence { heartbeat, leader_hello } =
-            *self.quorum_tracker.0.lock().unwrap_or_else(PoisonError::into_inner);
+            *self.quorum_tracker.evidence.lock().unwrap_or_else(PoisonError::into_inner);
         let heard_within = self.timers().heartbeat() * 8 / 5;
         heartbeat.is_some_and(|(received_at, committed)| {
             received_at.elapsed() <= heard_within && self.applied_progress().index >= committed

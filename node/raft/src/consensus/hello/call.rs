@@ -44,7 +44,9 @@ impl HelloPayload {
 }
 
 /// The streaming call that carries repeated Hellos.
-struct HelloStream(ForwardServiceClient<Channel>);
+struct HelloStream {
+    client: ForwardServiceClient<Channel>,
+}
 
 impl StreamingMethod for HelloStream {
     type Request = HelloRequest;
@@ -63,7 +65,7 @@ impl StreamingMethod for HelloStream {
         mut self,
         requests: ReceiverStream<HelloRequest>,
     ) -> Result<Response<Streaming<HelloResponse>>, Status> {
-        self.0.hellos(requests).await
+        self.client.hellos(requests).await
     }
 }
 
@@ -123,9 +125,8 @@ pub(in crate::consensus) async fn send_hello_on_stream(
     let (channel, call) = channels.channel_with_state::<HelloCall>(id, address, Lane::Forward).ok()?;
     let answer = if call.is_node.swap(false, Ordering::Relaxed) {
         let request = hello_request(id, identity, newest_level, payload, channels);
-        timeout_at(deadline, call.calls.send_request(HelloStream(ForwardServiceClient::new(channel)), request))
-            .await
-            .ok()?
+        let stream = HelloStream { client: ForwardServiceClient::new(channel) };
+        timeout_at(deadline, call.calls.send_request(stream, request)).await.ok()?
     } else {
         send_hello((id, address), identity, newest_level, payload, channels, deadline).await?
     };

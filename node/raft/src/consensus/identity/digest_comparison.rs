@@ -127,7 +127,8 @@ impl DigestComparer {
 
     /// Returns how long ago the data of `peer` last matched this node's.
     pub fn time_since_digest_match(&self, peer: u64) -> Option<Duration> {
-        Some(self.peers().results.get(&peer)?.last_match?.1.elapsed())
+        let (_, matched_at) = self.peers().results.get(&peer)?.last_match?;
+        Some(matched_at.elapsed())
     }
 
     fn peers(&self) -> MutexGuard<'_, PeerComparisons> {

@@ -20,16 +20,18 @@ const INCARNATION_METADATA_KEY: &str = "plantao-incarnation";
 
 /// The newest incarnation that this node has heard of. Cheap to clone.
 #[derive(Clone, Debug)]
-pub struct NewestIncarnation(Arc<watch::Sender<u32>>);
+pub struct NewestIncarnation {
+    sender: Arc<watch::Sender<u32>>,
+}
 
 impl NewestIncarnation {
     pub fn new() -> Self {
-        Self(Arc::new(watch::Sender::new(0)))
+        Self { sender: Arc::new(watch::Sender::new(0)) }
     }
 
     /// Records a peer's incarnation. The peer's certificate and header must show that it belongs to this cluster.
     pub fn record_incarnation(&self, incarnation: u32) {
-        self.0.send_if_modified(|known| {
+        self.sender.send_if_modified(|known| {
             let is_newer = incarnation > *known;
             *known = incarnation.max(*known);
             is_newer
@@ -45,7 +47,7 @@ impl NewestIncarnation {
 
     /// Watches the newest incarnation. The value is 0 until a peer reports one.
     pub fn watch(&self) -> watch::Receiver<u32> {
-        self.0.subscribe()
+        self.sender.subscribe()
     }
 }
 

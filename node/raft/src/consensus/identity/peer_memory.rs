@@ -482,7 +482,7 @@ impl PeerMemory {
             peers.insert(peer.node, peer_state);
         }
         drop(peers);
-        Ok(PeersFile(Arc::new(tokio::sync::Mutex::new(OpenPeersFile { file, is_failing: false }))))
+        Ok(PeersFile { writer: Arc::new(tokio::sync::Mutex::new(OpenPeersFile { file, is_failing: false })) })
     }
 
     /// Keeps the file up to date for as long as the node runs.
@@ -501,7 +501,7 @@ impl PeerMemory {
 
     /// Brings the file up to date. Cancel safe.
     pub(in crate::consensus) async fn save(&self, file: &PeersFile) {
-        self.write_peers_file(Arc::clone(&file.0).lock_owned().await).await;
+        self.write_peers_file(Arc::clone(&file.writer).lock_owned().await).await;
     }
 
     /// Brings the file up to date, unless a write of the start of `node` has already succeeded or failed.
@@ -511,7 +511,7 @@ impl PeerMemory {
             peers.get(&node).is_some_and(|peer_state| peer_state.save_state == SaveState::Due)
         };
         if is_due() {
-            let open = Arc::clone(&file.0).lock_owned().await;
+            let open = Arc::clone(&file.writer).lock_owned().await;
             if is_due() {
                 self.write_peers_file(open).await;
             }
@@ -573,7 +573,9 @@ impl PeerMemory {
 
 /// The open file `peers`.
 #[derive(Clone, Debug)]
-pub struct PeersFile(Arc<tokio::sync::Mutex<OpenPeersFile>>);
+pub struct PeersFile {
+    writer: Arc<tokio::sync::Mutex<OpenPeersFile>>,
+}
 
 #[derive(Debug)]
 struct OpenPeersFile {

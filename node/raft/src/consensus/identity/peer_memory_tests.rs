@@ -325,7 +325,7 @@ async fn failed_save_of_a_peers_start_is_not_confirmed_but_blocks_no_message() {
     deliver_report(&memory, &disk().progress(), None, Instant::now()).unwrap();
     memory.save_peer_start(2, &file).await;
     assert_eq!(memory.saved_start_id(2), None);
-    let busy = file.0.lock().await;
+    let busy = file.writer.lock().await;
     assert!(
         futures_util::FutureExt::now_or_never(memory.save_peer_start(2, &file)).is_some(),
         "only one message tries"

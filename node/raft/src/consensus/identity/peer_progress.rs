@@ -119,11 +119,8 @@ impl LocalProgress {
 
     /// The last entry that is committed here, on disk or not.
     pub(in crate::consensus) fn committed(&self) -> Option<EntryId> {
-        self.raft
-            .get()
-            .and_then(|read_progress| read_progress().2)
-            .max(self.withheld())
-            .max(self.at_start.committed_entry)
+        let (_, _, committed) = self.raft.get().map_or((None, None, None), |read_progress| read_progress());
+        committed.max(self.withheld()).max(self.at_start.committed_entry)
     }
 
     pub(in crate::consensus) fn current_progress(&self) -> DiskProgress {

@@ -35,13 +35,15 @@ use plantao_node_store::storage::wal::{EntryId, StoredVote};
 
 /// What this node knows about its own progress and that of its peers. Cheap to clone.
 #[derive(Clone)]
-pub struct RollbackDetector(Arc<DetectorState>);
+pub struct RollbackDetector {
+    shared: Arc<DetectorState>,
+}
 
 impl std::ops::Deref for RollbackDetector {
     type Target = DetectorState;
 
     fn deref(&self) -> &DetectorState {
-        &self.0
+        &self.shared
     }
 }
 
@@ -148,7 +150,7 @@ impl RollbackDetector {
             log.clone(),
             DiskProgress::at_start(log, applied.map(|id| EntryId { term: id.term, node: id.node, index: id.index })),
         );
-        Self(Arc::new(DetectorState {
+        let shared = Arc::new(DetectorState {
             starts,
             address,
             progress,
@@ -158,12 +160,13 @@ impl RollbackDetector {
             acknowledged: Mutex::default(),
             forked_peers: Mutex::default(),
             peer_heard_leader_at: Mutex::default(),
-        }))
+        });
+        Self { shared }
     }
 
     /// Returns the state of this start, for [`Self::resume`]. The value keeps neither Raft nor the log alive.
     pub fn start_state(&self) -> ResumableState {
-        let DetectorState { starts, address, peers, file, suspensions, .. } = &*self.0;
+        let DetectorState { starts, address, peers, file, suspensions, .. } = &*self.shared;
         ResumableState {
             starts: starts.clone(),
             address: address.clone(),
@@ -176,7 +179,7 @@ impl RollbackDetector {
     /// Creates a detector that reports no progress to peers and saves nothing, for tests.
     #[cfg(test)]
     pub fn disabled(identity: LocalIdentity, log: impl Into<RaftLog>) -> Self {
-        Self(Arc::new(DetectorState {
+        let shared = Arc::new(DetectorState {
             starts: None,
             address: String::new(),
             progress: LocalProgress::new(log.into(), DiskProgress::default()),
@@ -186,7 +189,8 @@ impl RollbackDetector {
             acknowledged: Mutex::default(),
             forked_peers: Mutex::default(),
             peer_heard_leader_at: Mutex::default(),
-        }))
+        });
+        Self { shared }
     }
 
     /// Keeps saving the peers' progress to disk, for as long as the node runs.
@@ -579,8 +583,9 @@ impl RollbackDetector {
     pub(in crate::consensus) fn record_acknowledged_entry(&self, node: u64, vote: StoredVote, last: Option<EntryId>) {
         let Some(last) = last else { return };
         let mut acknowledged = self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
-        let entry = acknowledged.entry(node).or_insert((vote, last));
-        *entry = if entry.0 == vote { (vote, entry.1.max(last)) } else { (vote, last) };
+        let (known_vote, known_last) = acknowledged.entry(node).or_insert((vote, last));
+        *known_last = if *known_vote == vote { (*known_last).max(last) } else { last };
+        *known_vote = vote;
     }
 
     /// Checks a follower's claim that it lacks the entry `previous`. openraft panics if the follower had acknowledged it.

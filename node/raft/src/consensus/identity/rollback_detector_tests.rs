@@ -52,9 +52,9 @@ fn start(directory: &Path, node: u64, start_id: u8, log: &RaftLog, progress: Dis
     else {
         panic!()
     };
-    let mut inner = Arc::into_inner(rollback_detector.0).unwrap();
+    let mut inner = Arc::into_inner(rollback_detector.shared).unwrap();
     inner.progress = LocalProgress::new(log.clone(), progress);
-    RollbackDetector(Arc::new(inner))
+    RollbackDetector { shared: Arc::new(inner) }
 }
 
 fn connection() -> CallerConnection {

@@ -51,7 +51,9 @@ pub(in crate::consensus) struct PeerVerdict {
 
 /// The suspension state of this node. Cheap to clone.
 #[derive(Clone, Debug)]
-pub(in crate::consensus) struct SuspensionTracker(Arc<Mutex<SuspensionState>>);
+pub(in crate::consensus) struct SuspensionTracker {
+    state: Arc<Mutex<SuspensionState>>,
+}
 
 #[derive(Debug)]
 struct SuspensionState {
@@ -100,30 +102,32 @@ impl SuspensionTracker {
                 starts.rollback_evidence().map(Suspension::RolledBack)
             }
         });
-        Self(Arc::new(Mutex::new(SuspensionState { starts, permanent, disputes: BTreeMap::new(), leader: None })))
+        Self {
+            state: Arc::new(Mutex::new(SuspensionState { starts, permanent, disputes: BTreeMap::new(), leader: None })),
+        }
     }
 
     /// Returns the suspension that is in force at `now`, if any.
     pub(in crate::consensus) fn suspension_at(&self, now: Instant) -> Option<Suspension> {
-        let state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let dispute = || state.disputes.values().find(|dispute| dispute.is_active(now));
         state.permanent.clone().or_else(|| dispute().map(|dispute| dispute.suspension.clone()))
     }
 
     /// Whether this node is suspended only until the leader accepts its start.
     pub(in crate::consensus) fn is_suspended_pending_leader(&self, now: Instant) -> bool {
-        let state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         state.permanent.is_none() && state.disputes.values().any(|dispute| dispute.is_active(now))
     }
 
     /// Whether the suspension is permanent. Only permanent suspensions are recorded on disk.
     pub(in crate::consensus) fn is_permanent(&self) -> bool {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).is_permanent()
+        self.state.lock().unwrap_or_else(PoisonError::into_inner).is_permanent()
     }
 
     /// Records whether the leader with this vote accepts this start. If it does, the disputes that it overrules end.
     pub(in crate::consensus) fn record_leader_verdict(&self, vote: StoredVote, accepts_this_start: bool, now: Instant) {
-        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         state.leader = accepts_this_start.then_some((vote, now));
         if accepts_this_start {
             state.disputes.retain(|peer, dispute| !leader_overrules_peer(vote, *peer, dispute.vote));
@@ -136,7 +140,7 @@ impl SuspensionTracker {
     /// The mark cannot be written; the node is suspended all the same.
     pub(in crate::consensus) fn record_peer_verdict(&self, verdict: PeerVerdict, now: Instant) -> Result<(), FsError> {
         let PeerVerdict { peer: by, objection, vote, hears_leader } = verdict;
-        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let is_certain = objection.as_ref().is_some_and(Objection::proves_rollback);
         let suspension = match objection {
             Some(Objection::Twice { address }) => Suspension::Twice { address },
@@ -179,7 +183,7 @@ impl SuspensionTracker {
     /// # Errors
     /// The mark cannot be written; the node is suspended all the same.
     pub(in crate::consensus) fn suspend_as_outvoted(&self) -> Result<(), FsError> {
-        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         if state.is_permanent() {
             return Ok(());
         }

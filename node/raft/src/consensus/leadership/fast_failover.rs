@@ -104,13 +104,15 @@ pub struct FailoverState {
 
 /// Watches the leader's calls to this node, and starts a fast election when the leader is gone. Cheap to clone.
 #[derive(Clone)]
-pub struct FastFailover(Arc<FailoverState>);
+pub struct FastFailover {
+    shared: Arc<FailoverState>,
+}
 
 impl std::ops::Deref for FastFailover {
     type Target = FailoverState;
 
     fn deref(&self) -> &FailoverState {
-        &self.0
+        &self.shared
     }
 }
 
@@ -129,7 +131,7 @@ impl Drop for AppendCallGuard {
 impl FastFailover {
     /// The new value responds to other voters at once, but starts elections only while [`Self::watch_leader`] runs.
     pub fn new(consensus: Consensus, identity: LocalIdentity, channels: PeerChannels) -> Self {
-        Self(Arc::new(FailoverState {
+        let shared = Arc::new(FailoverState {
             consensus,
             identity,
             channels,
@@ -137,14 +139,15 @@ impl FastFailover {
             confirm_permits: Semaphore::new(CONFIRMATIONS_MAX),
             call_ended: Notify::new(),
             last_election_at: Mutex::default(),
-        }))
+        });
+        Self { shared }
     }
 
     /// Checks the leader whenever its last call ends or its heartbeat is late. Runs for as long as the node does.
     pub async fn watch_leader(self) {
         let consensus = &self.consensus;
         let timers = self.consensus.timers();
-        let followed_vote = || Some(self.followed_leader(consensus.leader()?)?.0);
+        let followed_vote = || self.followed_leader(consensus.leader()?).map(|(vote, _)| vote);
         let late_at = || {
             let heartbeat = self.heartbeat_deadline(&followed_vote()?)?;
             (heartbeat.heard_at.elapsed() < timers.leader_silence_max()).then_some(heartbeat.late_at)

@@ -29,14 +29,16 @@ pub(in crate::consensus) struct VoterLinkComparison {
 
 /// Remembers when each node's link to each running member was last cut or relayed.
 #[derive(Default)]
-pub(in crate::consensus) struct MissingLinkHistory(BTreeMap<(u64, u64), Instant>);
+pub(in crate::consensus) struct MissingLinkHistory {
+    last_missing_at: BTreeMap<(u64, u64), Instant>,
+}
 
 impl MissingLinkHistory {
     /// Records the missing links. Followers do this too, because a new leader must not hand the leadership straight back.
     pub(in crate::consensus) fn record_missing_links(&mut self, links: &[Link], now: Instant) {
         let is_missing = |link: &&Link| link.is_cut || (link.route.relay().is_some() && link.state_age >= CUT_AFTER);
-        self.0.extend(links.iter().filter(is_missing).map(|link| ((link.from, link.to), now)));
-        self.0.retain(|_, lacked| now.duration_since(*lacked) < LINKS_STABLE_FOR);
+        self.last_missing_at.extend(links.iter().filter(is_missing).map(|link| ((link.from, link.to), now)));
+        self.last_missing_at.retain(|_, lacked| now.duration_since(*lacked) < LINKS_STABLE_FOR);
     }
 
     /// Compares each other voter's links with the leader's. `status` must be the leader's status.
@@ -58,7 +60,7 @@ impl MissingLinkHistory {
             let reached = || links_from(voter.id).filter(|link| link.reachable);
             let regains = reached().any(|link| lost_members.contains(&link.to) && link.route.relay().is_none());
             let loses = links_from(voter.id).any(|link| !link.reachable && served_members.contains(&link.to));
-            let lacked = |from: u64, to: u64| self.0.contains_key(&(from, to));
+            let lacked = |from: u64, to: u64| self.last_missing_at.contains_key(&(from, to));
             let is_farther =
                 served_members.iter().any(|member| lacked(voter.id, *member) && !lacked(status.node, *member));
             if regains && reached().count() > served_members.len() {

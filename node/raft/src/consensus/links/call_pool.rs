@@ -71,11 +71,13 @@ fn call_ended_error() -> Status {
 
 /// A pool of open calls. It grows to the largest number of concurrent requests, and later requests reuse its calls. It
 /// is stored with the channel that the calls use.
-pub(in crate::consensus) struct CallPool<M: StreamingMethod>(Mutex<Vec<OpenCall<M>>>);
+pub(in crate::consensus) struct CallPool<M: StreamingMethod> {
+    idle_calls: Mutex<Vec<OpenCall<M>>>,
+}
 
 impl<M: StreamingMethod> Default for CallPool<M> {
     fn default() -> Self {
-        Self(Mutex::default())
+        Self { idle_calls: Mutex::default() }
     }
 }
 
@@ -87,7 +89,7 @@ impl<M: StreamingMethod> CallPool<M> {
         method: M,
         request: M::Request,
     ) -> Result<M::Response, Status> {
-        let free = self.0.lock().unwrap_or_else(PoisonError::into_inner).pop();
+        let free = self.idle_calls.lock().unwrap_or_else(PoisonError::into_inner).pop();
         let mut call = match free.and_then(OpenCall::if_still_open) {
             Some(mut call) => {
                 let request = M::abridge_request(&mut call.call_state, request);
@@ -98,7 +100,7 @@ impl<M: StreamingMethod> CallPool<M> {
         };
         let answer = call.responses.message().await?.ok_or_else(call_ended_error)?;
         let answer = M::restore_response(&mut call.call_state, answer)?;
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).push(call);
+        self.idle_calls.lock().unwrap_or_else(PoisonError::into_inner).push(call);
         Ok(answer)
     }
 }

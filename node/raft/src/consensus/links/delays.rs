@@ -43,7 +43,9 @@ impl RecentMaxDelay {
 
 /// How long each peer takes to answer this node's Hellos. A peer is listed from its first answer on, which also had to connect.
 #[derive(Default, Debug)]
-pub(crate) struct ResponseTimes(BTreeMap<u64, PeerResponseTime>);
+pub(crate) struct ResponseTimes {
+    by_peer: BTreeMap<u64, PeerResponseTime>,
+}
 
 #[derive(Debug)]
 struct PeerResponseTime {
@@ -54,25 +56,27 @@ struct PeerResponseTime {
 
 impl ResponseTimes {
     pub(crate) fn record_hello_sent(&mut self, peer: u64, now: Instant) {
-        if let Some(peer) = self.0.get_mut(&peer) {
+        if let Some(peer) = self.by_peer.get_mut(&peer) {
             peer.awaited_since.get_or_insert(now);
         }
     }
 
     pub(crate) fn record_hello_answered(&mut self, peer: u64, now: Instant) {
-        let peer =
-            self.0.entry(peer).or_insert(PeerResponseTime { usual: RecentMaxDelay::new(now), awaited_since: None });
+        let peer = self
+            .by_peer
+            .entry(peer)
+            .or_insert(PeerResponseTime { usual: RecentMaxDelay::new(now), awaited_since: None });
         let wait_time = peer.awaited_since.take().map(|since| now - since).filter(|wait_time| *wait_time < OUTAGE_MIN);
         peer.usual.record_delay(wait_time.unwrap_or_default(), now);
     }
 
     /// Returns since when this node has waited for `peer`, if the link does not explain that wait.
     pub(super) fn overdue_since(&self, peer: u64, now: Instant) -> Option<Instant> {
-        let peer = self.0.get(&peer)?;
+        let peer = self.by_peer.get(&peer)?;
         peer.awaited_since.filter(|since| now - *since > HELLO_TIME_MIN + peer.usual.get() * 2)
     }
 
     pub(crate) fn retain(&mut self, peers: &BTreeSet<u64>) {
-        self.0.retain(|peer, _| peers.contains(peer));
+        self.by_peer.retain(|peer, _| peers.contains(peer));
     }
 }

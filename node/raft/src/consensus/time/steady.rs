@@ -72,13 +72,15 @@ impl RequestDeadline {
 
 /// The steady time of one node. Cheap to clone; all clones share their state.
 #[derive(Clone, Default)]
-pub struct SteadyClock(Arc<Mutex<Option<SteadyReading>>>);
+pub struct SteadyClock {
+    reading: Arc<Mutex<Option<SteadyReading>>>,
+}
 
 impl SteadyClock {
     /// Returns the steady time, given the wall clocks' `clock_ms`. Returns `None` if, since its start, this node has neither led
     /// nor received a steady time.
     pub(crate) fn read(&self, now: Instant, clock_ms: i64) -> Option<i64> {
-        let mut reading = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut reading = self.reading.lock().unwrap_or_else(PoisonError::into_inner);
         let known = (*reading)?;
         let ms = known.read(now, clock_ms);
         if known.age_ms(now) >= READING_AGE_MS_MIN {
@@ -89,7 +91,7 @@ impl SteadyClock {
 
     /// The value that nodes send each other; 0 for `None`.
     pub(in crate::consensus) fn to_wire(&self, now: Instant) -> i64 {
-        let reading = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let reading = *self.reading.lock().unwrap_or_else(PoisonError::into_inner);
         reading.map_or(0, |reading| reading.ms.saturating_add(reading.age_ms(now)))
     }
 
@@ -102,14 +104,14 @@ impl SteadyClock {
 
     /// Adopts the steady time in a follower's response if this node has none, as when it leads right after its own start.
     pub(in crate::consensus) fn adopt_if_unset(&self, now: Instant, ms: i64) {
-        let mut reading = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut reading = self.reading.lock().unwrap_or_else(PoisonError::into_inner);
         if ms != 0 {
             reading.get_or_insert(SteadyReading { ms, read_at: now });
         }
     }
 
     pub(crate) fn set(&self, now: Instant, ms: i64) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(SteadyReading { ms, read_at: now });
+        *self.reading.lock().unwrap_or_else(PoisonError::into_inner) = Some(SteadyReading { ms, read_at: now });
     }
 
     /// Returns `clock_ms`, capped at the steady time plus `skew_max`.

@@ -19,7 +19,9 @@ const CONNECTIONS_PER_NODE_MAX: usize = 4;
 const QUEUED_MAX: usize = 256;
 
 /// The control connections that other nodes keep to this node, and the pending callbacks.
-pub(super) struct CallbackRegistry(Mutex<CallbackState>);
+pub(super) struct CallbackRegistry {
+    state: Mutex<CallbackState>,
+}
 
 struct CallbackState {
     /// The control connections of each node, oldest first.
@@ -43,11 +45,12 @@ pub(super) struct ControlRegistration {
 impl CallbackRegistry {
     /// Tickets begin at a random number, so that a callback meant for this node's previous process matches no ticket.
     pub(super) fn new(first_ticket: u64) -> Self {
-        Self(Mutex::new(CallbackState {
+        let state = Mutex::new(CallbackState {
             listeners: BTreeMap::new(),
             pending_callbacks: BTreeMap::new(),
             next_ticket: first_ticket,
-        }))
+        });
+        Self { state }
     }
 
     pub(super) fn register_control_connection(&self, node: u64, process_id: u64) -> ControlRegistration {
@@ -105,7 +108,7 @@ impl CallbackRegistry {
 
     /// Locks the state, and prunes closed connections and cancelled waits, which keeps both bounded.
     fn state(&self) -> MutexGuard<'_, CallbackState> {
-        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         state.pending_callbacks.retain(|_, (_, waiter)| !waiter.is_closed());
         state.listeners.retain(|_, listeners| {
             listeners.retain(|listener| !listener.requests.is_closed());

@@ -85,13 +85,15 @@ pub struct TunnelMap {
 
 /// Connects this node to its peers over the best working route. Cheap to clone.
 #[derive(Clone)]
-pub struct Tunnels(Arc<TunnelsState>);
+pub struct Tunnels {
+    shared: Arc<TunnelsState>,
+}
 
 impl std::ops::Deref for Tunnels {
     type Target = TunnelsState;
 
     fn deref(&self) -> &TunnelsState {
-        &self.0
+        &self.shared
     }
 }
 
@@ -118,14 +120,15 @@ impl Tunnels {
     pub fn new(tls: ClientTls, process_id: u64) -> Self {
         let map = watch::Sender::default();
         let callbacks = CallbackRegistry::new(process_id);
-        Self(Arc::new(TunnelsState {
+        let shared = Arc::new(TunnelsState {
             tls,
             process_id,
             map,
             callbacks,
             latest_routes: Mutex::default(),
             round_trips: RoundTrips::default(),
-        }))
+        });
+        Self { shared }
     }
 
     /// Replaces the map, and forgets the routes to nodes that are no longer members.
