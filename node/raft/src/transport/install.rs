@@ -10,7 +10,7 @@
 
 use super::pending_files::{finish_interrupted_replacement, pending_path, sync_directory};
 use super::reload::{ReloadError, ReloadPart, TlsReloader};
-use super::tls::prepare_server_tls;
+use super::tls::{PreparedServerTls, prepare_server_tls};
 use plantao_net::pki::KeyWithCsr;
 use plantao_net::system::key_store;
 use plantao_net::transport::{
@@ -22,6 +22,7 @@ use std::io::{self, Write};
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt, fchown};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::SystemTime;
 
 /// Why an installation failed. The credentials in use stay in use.
 #[derive(Debug, thiserror::Error)]
@@ -125,17 +126,16 @@ impl TlsReloader {
             if credentials.certified_key().cert.first().is_some_and(|leaf| self.revocations.is_revoked(leaf)) {
                 return Err(InstallError::Revoked);
             }
-            prepare_server_tls(
-                &credentials,
-                self.versions,
-                &Revocations::default(),
-                &super::AdmissionLists::default(),
-                now,
-            )
-            .map_err(|error| InstallError::Certificate(ReloadError::Server(error)))?;
+            self.try_server_tls(&credentials, now)?;
             replace_credentials(&self.paths, key, certificate)?;
             Ok(new)
         })
+    }
+
+    /// Builds a server configuration from `credentials`, without putting it to use.
+    fn try_server_tls(&self, credentials: &Credentials, now: SystemTime) -> Result<PreparedServerTls, InstallError> {
+        prepare_server_tls(credentials, self.versions, &Revocations::default(), &super::AdmissionLists::default(), now)
+            .map_err(|error| InstallError::Certificate(ReloadError::Server(error)))
     }
 
     /// Replaces the trusted root certificates.
@@ -148,14 +148,7 @@ impl TlsReloader {
             let certificate = read_file(&self.paths.certificate)?;
             let key = zeroize::Zeroizing::new(read_file(&self.paths.key)?);
             let credentials = Credentials::from_pem(&certificate, &key, roots, now).map_err(InstallError::Roots)?;
-            let prepared = prepare_server_tls(
-                &credentials,
-                self.versions,
-                &Revocations::default(),
-                &super::AdmissionLists::default(),
-                now,
-            )
-            .map_err(|error| InstallError::Certificate(ReloadError::Server(error)))?;
+            let prepared = self.try_server_tls(&credentials, now)?;
             if let Some(node) = self.server().first_node_rejected_by(&prepared, now) {
                 return Err(InstallError::WouldDisconnectNode { node });
             }

@@ -163,14 +163,14 @@ impl Reachability {
 
     /// Records the route over which `peer` responded to this node, or `None` if the call failed.
     pub(in crate::consensus) fn record_route(&self, peer: u64, route: Option<RouteKind>, now: Instant) {
-        let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut reports = self.lock_reports();
         let own_report = reports.entry(self.node).or_insert_with(|| StoredReport::new(now));
         let known = own_report.peers.get(&peer);
         if known.is_none_or(|known| known.route != route) && (known.is_some() || own_report.peers.len() < NODES_MAX) {
             own_report.peers.insert(peer, PeerReachability { route, since: now });
-            match route.map(RouteKind::relay) {
-                Some(Some(relay)) => drop(own_report.last_relays.insert(peer, relay)),
-                Some(None) => drop(own_report.last_relays.remove(&peer)),
+            match route {
+                Some(RouteKind::Relayed(relay)) => drop(own_report.last_relays.insert(peer, relay)),
+                Some(RouteKind::Direct | RouteKind::Reverse) => drop(own_report.last_relays.remove(&peer)),
                 None => {}
             }
         }
@@ -183,7 +183,7 @@ impl Reachability {
         moved_addresses: BTreeMap<u64, String>,
         now: Instant,
     ) {
-        let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut reports = self.lock_reports();
         let report = reports.entry(self.node).or_insert_with(|| StoredReport::new(now));
         report.address = Some(own_address.to_owned());
         report.moved_addresses = moved_addresses;
@@ -191,26 +191,25 @@ impl Reachability {
 
     /// Records whether this node's outbox holds work that has not been delivered to the cluster.
     pub fn set_has_undelivered_work(&self, has_undelivered: bool, now: Instant) {
-        let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
-        reports.entry(self.node).or_insert_with(|| StoredReport::new(now)).has_undelivered = has_undelivered;
+        self.lock_reports().entry(self.node).or_insert_with(|| StoredReport::new(now)).has_undelivered =
+            has_undelivered;
     }
 
     /// Returns the nodes whose latest report says that their outbox holds undelivered work.
     pub fn nodes_with_undelivered_work(&self) -> Vec<u64> {
-        let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
-        reports.iter().filter(|(_, report)| report.has_undelivered).map(|(node, _)| *node).collect()
+        self.lock_reports().iter().filter(|(_, report)| report.has_undelivered).map(|(node, _)| *node).collect()
     }
 
     /// Sets or renews the offer flags in this node's report.
     pub fn set_offer_flags(&self, offer_flags: u32, now: Instant) {
-        let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut reports = self.lock_reports();
         let own_report = reports.entry(self.node).or_insert_with(|| StoredReport::new(now));
         (own_report.offer_flags, own_report.offered_at) = (offer_flags, now);
     }
 
     /// Returns a node's latest offer flags and their age.
     pub fn offer_flags(&self, node: u64, now: Instant) -> Option<(u32, Duration)> {
-        let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        let reports = self.lock_reports();
         let age = |report: &StoredReport| {
             now.saturating_duration_since(if node == self.node { report.offered_at } else { report.made_at })
         };
@@ -224,7 +223,7 @@ impl Reachability {
     /// The peers that call this node's address, each with the IP address from which its calls arrive.
     pub fn caller_ips(&self) -> BTreeMap<u64, IpAddr> {
         let mut caller_ips = self.caller_ips.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        let reports = self.lock_reports();
         let route = |peer: &u64| reports.get(peer)?.peers.get(&self.node)?.route;
         caller_ips.retain(|peer, _| route(peer) == Some(RouteKind::Direct));
         caller_ips
@@ -232,7 +231,7 @@ impl Reachability {
 
     /// Returns the address that `node` advertises, unless its report has expired.
     pub(in crate::consensus) fn advertised_address(&self, node: u64, now: Instant) -> Option<String> {
-        let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        let reports = self.lock_reports();
         let is_fresh = |report: &&StoredReport| node == self.node || now <= report.made_at + REPORT_AGE_MAX;
         reports.get(&node).filter(is_fresh)?.address.clone()
     }
@@ -274,7 +273,7 @@ impl Reachability {
 
     /// Merges reports received from a peer. The newest report of each node wins, and this node's own report is never replaced.
     pub fn merge_reports(&self, link_report: Vec<LinkReport>, now: Instant) {
-        let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut reports = self.lock_reports();
         for LinkReport { node, age, address, peers, detours, moved_addresses, has_undelivered, offer_flags } in
             link_report.into_iter().take(NODES_MAX)
         {
@@ -364,7 +363,7 @@ impl Reachability {
     /// Forgets every node that is not in `members`.
     pub fn retain_members(&self, members: &BTreeSet<u64>) {
         self.caller_ips.lock().unwrap_or_else(PoisonError::into_inner).retain(|node, _| members.contains(node));
-        let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut reports = self.lock_reports();
         reports.retain(|node, _| members.contains(node));
         for report in reports.values_mut() {
             report.peers.retain(|peer, _| members.contains(peer));
@@ -376,9 +375,13 @@ impl Reachability {
     /// Removes the peers outside `targets` from this node's own report, because this node no longer calls them.
     pub(in crate::consensus) fn retain_called_peers(&self, targets: &BTreeSet<u64>) {
         self.response_times().retain(targets);
-        if let Some(own_report) = self.reports.lock().unwrap_or_else(PoisonError::into_inner).get_mut(&self.node) {
+        if let Some(own_report) = self.lock_reports().get_mut(&self.node) {
             own_report.peers.retain(|peer, _| targets.contains(peer));
         }
+    }
+
+    fn lock_reports(&self) -> MutexGuard<'_, BTreeMap<u64, StoredReport>> {
+        self.reports.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn response_times(&self) -> MutexGuard<'_, ResponseTimes> {
@@ -390,8 +393,7 @@ impl Reachability {
     #[must_use]
     pub fn is_hello_overdue(&self, peer: u64, now: Instant) -> bool {
         let Some(since) = self.response_times().overdue_since(peer, now.into()) else { return false };
-        let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
-        reports.get(&peer).is_none_or(|report| report.made_at <= since.into_std())
+        self.lock_reports().get(&peer).is_none_or(|report| report.made_at <= since.into_std())
     }
 
     /// Returns how long this node's own calls to `peer` have been failing.
@@ -456,7 +458,7 @@ impl Reachability {
 
     /// Returns the unexpired reports. This node's own report is dated `now`.
     fn fresh_reports(&self, now: Instant) -> BTreeMap<u64, StoredReport> {
-        let mut fresh_by_node = self.reports.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let mut fresh_by_node = self.lock_reports().clone();
         if let Some(own_report) = fresh_by_node.get_mut(&self.node) {
             own_report.made_at = now;
             if now > own_report.offered_at + REPORT_AGE_MAX {
