@@ -102,7 +102,7 @@ pub struct AcceptorCounts {
 }
 
 #[derive(Default)]
-struct Counters {
+struct ConnectionCounters {
     accepted: AtomicU64,
     refused: AtomicU64,
     timed_out: AtomicU64,
@@ -112,7 +112,7 @@ struct Counters {
 /// Reads an acceptor's counts while it runs.
 #[derive(Clone)]
 pub struct AcceptorMeter {
-    counters: Arc<Counters>,
+    counters: Arc<ConnectionCounters>,
 }
 
 impl AcceptorMeter {
@@ -299,7 +299,7 @@ struct HandshakeContext {
     tls: ServerTls,
     timeout: Duration,
     lifetime: Option<Duration>,
-    counters: Arc<Counters>,
+    counters: Arc<ConnectionCounters>,
     addresses: Arc<Quotas<IpAddr>>,
     identities: Arc<Quotas<[u8; 16]>>,
     ready: mpsc::Sender<TlsConnection>,

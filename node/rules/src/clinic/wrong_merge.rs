@@ -27,7 +27,7 @@ const CUT_OFF_MS_MAX: i64 = 72 * 3_600_000;
 const NOTE_SAVE_DELAY_MS_MAX: i64 = 60_000;
 
 /// The end of a merge of `pair`.
-struct Separation {
+struct MergeEnd {
     pair: [PatientId; 2],
     position: AuditPosition,
     at: ClusterTime,
@@ -52,7 +52,7 @@ pub fn wrong_merge_since(view: &dyn View, patient: PatientId) -> Result<Option<C
             if let (Action::Separate, Object::Patient(other)) = (entry.action, entry.object)
                 && !group.contains(&other)
             {
-                separations.push(Separation { pair: [id, other], position, at: entry.at });
+                separations.push(MergeEnd { pair: [id, other], position, at: entry.at });
             }
             review = review.or_else(|| is_chart_review(view, entry).then_some((position, entry.at)));
             review.is_none_or(|(_, reviewed_at)| is_within_cut_off_limit(reviewed_at, entry.at))
@@ -88,7 +88,7 @@ pub fn is_separated_since(view: &dyn View, patient: PatientId, since: ClusterTim
     Ok(is_separated || !is_complete)
 }
 
-impl Separation {
+impl MergeEnd {
     /// If somebody changed the chart of `patient` while it was joint, returns the time of the merge, and the place in the audit
     /// trail from which the warning applies.
     fn find_change_while_merged(

@@ -79,7 +79,7 @@ impl Batch {
     /// The size limit of a log entry usually ends a batch sooner.
     pub const PARTS_MAX: usize = 256;
     /// The CBOR index of [`Command::Batch`].
-    pub(super) const NUMBER: u32 = 160;
+    pub(super) const COMMAND_NUMBER: u32 = 160;
 
     fn commands(&self) -> impl Iterator<Item = &Command> {
         self.parts.iter().filter_map(|part| match part {
@@ -147,7 +147,7 @@ impl Command {
 fn decode_part<C>(decoder: &mut Decoder<'_>, context: &mut C) -> Result<Box<Command>, Error> {
     let mut lookahead = decoder.probe();
     lookahead.array()?;
-    if lookahead.u32()? == Batch::NUMBER {
+    if lookahead.u32()? == Batch::COMMAND_NUMBER {
         return Err(Error::message("a batch carries another"));
     }
     Command::decode(decoder, context).map(Box::new)

@@ -12,7 +12,7 @@ use minicbor::decode::Error;
 use minicbor::{Decode, Decoder, Encode};
 
 /// The CBOR indexes of [`Command::Deliver`], [`Command::Import`] and [`Command::Batch`].
-const WRAPPER_COMMANDS: [u32; 3] = [95, 100, Batch::NUMBER];
+const WRAPPER_COMMANDS: [u32; 3] = [95, 100, Batch::COMMAND_NUMBER];
 
 /// Delivers a command that a unit accepted while it was cut off.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]

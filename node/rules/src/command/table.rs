@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! Inline    [number, [field, …]]
-//! Wrapped   [number, [[field, …]]]
+//! Nested    [number, [[field, …]]]
 //! ```
 //! Both layouts exist in released logs, so a command never changes its layout.
 
@@ -16,7 +16,7 @@ pub(super) struct Inline<T>(#[n(0)] pub(super) T);
 
 /// The command's struct is the first element of an array.
 #[derive(Encode, Decode)]
-pub(super) struct Wrapped<T>(#[n(0)] pub(super) T);
+pub(super) struct Nested<T>(#[n(0)] pub(super) T);
 
 /// Finds a command's rule by a method call, which also looks through the `Box` of a large command.
 pub(super) trait AsRule: Rule + Sized {

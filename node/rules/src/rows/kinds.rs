@@ -68,10 +68,10 @@ macro_rules! kinds {
             name: stringify!($name),
             prefix: $byte,
             second: [$($second)?].first().copied(),
-            is_mark: <$value as Value>::IS_MARK,
+            is_mark: <$value as RowValue>::IS_MARK,
             level: $level,
             on_erasure: OnErasure::$on_erasure,
-            reencode: <$value as Value>::reencode,
+            reencode: <$value as RowValue>::reencode,
         },)+)*];
     };
 }
@@ -141,13 +141,13 @@ impl ReencodedValue {
 }
 
 /// A type that the table may name.
-trait Value {
+trait RowValue {
     const IS_MARK: bool;
 
     fn reencode(bytes: &[u8]) -> Result<ReencodedValue, DecodeError>;
 }
 
-impl<T: PartialEq + Encode<()> + for<'b> Decode<'b, ()>> Value for T {
+impl<T: PartialEq + Encode<()> + for<'b> Decode<'b, ()>> RowValue for T {
     const IS_MARK: bool = false;
 
     fn reencode(bytes: &[u8]) -> Result<ReencodedValue, DecodeError> {
@@ -156,9 +156,9 @@ impl<T: PartialEq + Encode<()> + for<'b> Decode<'b, ()>> Value for T {
 }
 
 /// The empty value of a marker row, whose key holds all the information.
-enum Mark {}
+enum Marker {}
 
-impl Value for Mark {
+impl RowValue for Marker {
     const IS_MARK: bool = true;
 
     fn reencode(bytes: &[u8]) -> Result<ReencodedValue, DecodeError> {

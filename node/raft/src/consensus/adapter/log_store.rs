@@ -24,7 +24,7 @@ use plantao_node_store::storage::wal::{EntryId, LogEntry, StoredVote, WalError};
 /// Limit on the payload bytes of one append request. A request may always carry one entry, however large.
 pub const APPEND_BYTES_MAX: usize = 1024 * 1024;
 
-const VERSION: u8 = 1;
+const PAYLOAD_VERSION: u8 = 1;
 const KIND_BLANK: u8 = 0;
 const KIND_NORMAL: u8 = 1;
 const KIND_MEMBERSHIP: u8 = 2;
@@ -79,7 +79,7 @@ pub enum DecodeEntryError {
 pub(in crate::consensus) fn encode_payload(payload: &EntryPayload) -> io::Result<Bytes> {
     let proposal_bytes = if let EntryPayload::Normal(proposal) = payload { proposal.payload.len() } else { 0 };
     let mut bytes = BytesMut::with_capacity(2 + proposal_bytes);
-    bytes.put_u8(VERSION);
+    bytes.put_u8(PAYLOAD_VERSION);
     match payload {
         EntryPayload::Blank => bytes.put_u8(KIND_BLANK),
         EntryPayload::Normal(proposal) => {
@@ -111,13 +111,13 @@ pub(in crate::consensus) fn decode_payload(bytes: &Bytes) -> Result<EntryPayload
         return Err(DecodeEntryError::Short);
     };
     match (version, kind) {
-        (VERSION, KIND_BLANK) if content.is_empty() => Ok(EntryPayload::Blank),
-        (VERSION, KIND_BLANK) => Err(DecodeEntryError::NotBlank),
-        (VERSION, KIND_NORMAL) => Ok(EntryPayload::Normal(Proposal { payload: bytes.slice(2..) })),
-        (VERSION, KIND_MEMBERSHIP) => serde_json::from_slice::<Membership>(content)
+        (PAYLOAD_VERSION, KIND_BLANK) if content.is_empty() => Ok(EntryPayload::Blank),
+        (PAYLOAD_VERSION, KIND_BLANK) => Err(DecodeEntryError::NotBlank),
+        (PAYLOAD_VERSION, KIND_NORMAL) => Ok(EntryPayload::Normal(Proposal { payload: bytes.slice(2..) })),
+        (PAYLOAD_VERSION, KIND_MEMBERSHIP) => serde_json::from_slice::<Membership>(content)
             .map(EntryPayload::Membership)
             .map_err(DecodeEntryError::Membership),
-        (VERSION, kind) => Err(DecodeEntryError::Kind { kind }),
+        (PAYLOAD_VERSION, kind) => Err(DecodeEntryError::Kind { kind }),
         (version, _) => Err(DecodeEntryError::Version { version }),
     }
 }

@@ -73,15 +73,15 @@ impl AppliedProgress {
     }
 }
 
-type Reply<T> = oneshot::Sender<Result<T, ApplyError>>;
+type ReplySender<T> = oneshot::Sender<Result<T, ApplyError>>;
 type EntryGroup = Vec<EntryResponder<TypeConfig>>;
 
 enum ApplierJob {
-    Apply(EntryGroup, Reply<()>),
-    Freeze(Reply<Box<dyn FrozenView>>),
+    Apply(EntryGroup, ReplySender<()>),
+    Freeze(ReplySender<Box<dyn FrozenView>>),
     /// Builds a snapshot while applies wait. This is the fallback for a state that changes too fast to be frozen.
-    Build(Reply<Arc<VerifiedSnapshot>>),
-    Install(Arc<VerifiedSnapshot>, Reply<()>),
+    Build(ReplySender<Arc<VerifiedSnapshot>>),
+    Install(Arc<VerifiedSnapshot>, ReplySender<()>),
 }
 
 /// openraft's handle of the applier thread. The thread ends when this handle and all its snapshot builders are dropped.
@@ -152,7 +152,7 @@ impl StateMachineAdapter {
 
 async fn run_job<T>(
     jobs: &mpsc::Sender<ApplierJob>,
-    job: impl FnOnce(Reply<T>) -> ApplierJob,
+    job: impl FnOnce(ReplySender<T>) -> ApplierJob,
 ) -> Result<T, ApplyError> {
     let (reply, answer) = oneshot::channel();
     jobs.send(job(reply)).await.map_err(|_| ApplyError::Stopped)?;

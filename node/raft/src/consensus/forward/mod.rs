@@ -402,7 +402,7 @@ impl LeaderRouter {
             biased;
             answer = self.send_to_remote_leader(leader, leader_request, deadline) => answer,
             // The old leader may have appended the entry, and the new leader may still commit it.
-            Some(_) = self.peer_client.consensus.wait_for_other_leader(Some(leader)) => {
+            Some(_) = self.peer_client.consensus.wait_for_leader_except(Some(leader)) => {
                 Err(RouteError::Unanswered { may_have_arrived: true })
             }
         }

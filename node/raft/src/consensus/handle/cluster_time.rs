@@ -42,7 +42,7 @@ const PEER_CLOCKS_POLL_INTERVAL: Duration = Duration::from_millis(10);
 const BEHIND_MIN: Duration = Duration::from_secs(3_600);
 
 /// The state from which one node computes cluster time.
-pub(in crate::consensus) struct Timekeeper {
+pub(in crate::consensus) struct ClusterTimeSource {
     clock: SharedClock,
     /// The last stamp that this node gave an entry.
     stamp_ms: AtomicI64,
@@ -51,7 +51,7 @@ pub(in crate::consensus) struct Timekeeper {
     floor: OnceLock<TimeFloor>,
 }
 
-impl Timekeeper {
+impl ClusterTimeSource {
     pub(in crate::consensus) fn new(clock: SharedClock) -> Self {
         Self {
             clock,
@@ -103,11 +103,11 @@ impl Consensus {
         let until = Instant::now() + PEER_CLOCKS_TIMEOUT;
         loop {
             let term = self.raft.metrics().borrow_watched().current_term;
-            if self.timekeeper.clocks_awaited_in_term.load(Ordering::Relaxed) == term {
+            if self.time_source.clocks_awaited_in_term.load(Ordering::Relaxed) == term {
                 return;
             }
             if self.knows_majority_of_clocks() || Instant::now() >= until {
-                self.timekeeper.clocks_awaited_in_term.store(term, Ordering::Relaxed);
+                self.time_source.clocks_awaited_in_term.store(term, Ordering::Relaxed);
                 return;
             }
             tokio::time::sleep(PEER_CLOCKS_POLL_INTERVAL).await;
@@ -127,10 +127,10 @@ impl Consensus {
     /// entries of an earlier leader may be later, so applying takes the maximum again.
     pub(in crate::consensus) fn next_timestamp(&self, deadline: RequestDeadline) -> ClusterTime {
         let clock_ms = self.corrected_clock_time().millis();
-        let last_ms = self.applied_progress().time.millis().max(self.timekeeper.stamp_ms.load(Ordering::Relaxed));
+        let last_ms = self.applied_progress().time.millis().max(self.time_source.stamp_ms.load(Ordering::Relaxed));
         let clocks = TimestampInputs { clock_ms, last_ms, skew_max: self.skew_max };
         let stamp_ms = self.clocks.steady_clock().next_timestamp(Instant::now(), clocks, deadline);
-        let previous_ms = self.timekeeper.stamp_ms.fetch_max(stamp_ms, Ordering::Relaxed);
+        let previous_ms = self.time_source.stamp_ms.fetch_max(stamp_ms, Ordering::Relaxed);
         ClusterTime::saturating_from_millis(previous_ms.max(stamp_ms))
     }
 
@@ -146,7 +146,7 @@ impl Consensus {
     /// jump. While no majority agrees on a time, a clock that was reset continues from the last agreed time.
     pub fn corrected_clock_time(&self) -> ClusterTime {
         let verdict = self.clock_verdict();
-        let now_ms = self.timekeeper.clock.now().millis().saturating_add(verdict.correction_ms());
+        let now_ms = self.time_source.clock.now().millis().saturating_add(verdict.correction_ms());
         let floor_ms = self.time_floor_if_far_ahead(now_ms).filter(|_| !self.majority_agrees_on_time(&verdict));
         ClusterTime::saturating_from_millis(floor_ms.unwrap_or(now_ms))
     }
@@ -163,17 +163,17 @@ impl Consensus {
 
     /// Sets the time floor, which holds the last time that a majority agreed on. Only the first call has an effect.
     pub fn set_time_floor(&self, floor: TimeFloor) {
-        let _ = self.timekeeper.floor.set(floor);
+        let _ = self.time_source.floor.set(floor);
     }
 
     /// The last time that a majority agreed on, plus the running time since.
     pub fn time_floor_ms(&self) -> Option<i64> {
-        self.timekeeper.floor.get()?.get().map(unix_ms)
+        self.time_source.floor.get()?.get().map(unix_ms)
     }
 
     /// Returns a lower bound on how far this server's clock is behind, if the clock is clearly wrong.
     pub fn local_clock_lag(&self) -> Option<Duration> {
-        let now_ms = self.timekeeper.clock.now().millis();
+        let now_ms = self.time_source.clock.now().millis();
         self.time_floor_if_far_ahead(now_ms).map(|floor_ms| Duration::from_millis(floor_ms.abs_diff(now_ms)))
     }
 

@@ -22,7 +22,7 @@ use super::rollback_detector::RollbackDetector;
 use super::space::DiskSpaceTable;
 use crate::consensus::identity::digest_comparison::DigestComparer;
 use crate::consensus::links::heartbeat_delays::HeartbeatDelays;
-use cluster_time::Timekeeper;
+use cluster_time::ClusterTimeSource;
 use fitness::FitnessTracker;
 use leader_transfer::TransferState;
 use plantao_node_store::storage::metadata::level::FormatLevels;
@@ -159,7 +159,7 @@ pub struct ConsensusState {
     state_machine: &'static dyn StateMachine,
     applier: Applier,
     read_index_batcher: ReadIndexBatcher,
-    pub(super) timekeeper: Timekeeper,
+    pub(super) time_source: ClusterTimeSource,
     pub(super) skew_max: Duration,
     /// Each proposal holds one of [`IN_FLIGHT_MAX`] permits until openraft has finished with it.
     pub(super) in_flight: Arc<Semaphore>,
@@ -238,7 +238,7 @@ impl Consensus {
             membership_lock: Mutex::default(),
             state_machine: parts.state_machine,
             applier,
-            timekeeper: Timekeeper::new(parts.clock),
+            time_source: ClusterTimeSource::new(parts.clock),
             skew_max: parts.skew_max,
             in_flight: Arc::new(Semaphore::new(IN_FLIGHT_MAX)),
             runtime: tokio::runtime::Handle::current(),
@@ -507,11 +507,11 @@ impl Consensus {
 
     /// Waits until this node knows a leader, itself included.
     pub async fn wait_for_leader(&self, deadline: Instant) -> Option<u64> {
-        timeout_at(deadline, self.wait_for_other_leader(None)).await.ok().flatten()
+        timeout_at(deadline, self.wait_for_leader_except(None)).await.ok().flatten()
     }
 
     /// Waits for a leader that is not `former`. `None` once Raft has stopped.
-    pub(super) async fn wait_for_other_leader(&self, former: Option<u64>) -> Option<u64> {
+    pub(super) async fn wait_for_leader_except(&self, former: Option<u64>) -> Option<u64> {
         let mut metrics = self.raft.server_metrics();
         loop {
             let leader = metrics.borrow_watched().current_leader;

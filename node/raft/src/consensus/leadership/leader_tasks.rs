@@ -28,9 +28,9 @@ use crate::consensus::status::RaftStatus;
 use crate::consensus::time::clock_skew::ClockVerdict;
 
 /// Interval between the leader's checks.
-const TICK: Duration = Duration::from_millis(500);
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// How long a reason for a transfer must persist before the leader acts on it.
-const HYSTERESIS: Duration = Duration::from_secs(2);
+const TRANSFER_DELAY: Duration = Duration::from_secs(2);
 /// How long the preferred node must stay reachable and caught up before it gets the leadership.
 const PREFERRED_STABLE_FOR: Duration = Duration::from_secs(10);
 /// A voter with a longer round trip than this would slow down every write if it led.
@@ -140,11 +140,11 @@ fn choose_successor(
 
 /// Returns how long a reason must persist before the leader acts. A node that has just returned may fail again, so the preferred
 /// node waits longer. A drain or a scheduled switchover does not wait.
-fn hysteresis(cause: LeaderChangeCause, leader_preference: &LeaderPreference) -> Duration {
+fn transfer_delay(cause: LeaderChangeCause, leader_preference: &LeaderPreference) -> Duration {
     match cause {
         LeaderChangeCause::Drain | LeaderChangeCause::Scheduled => Duration::ZERO,
         LeaderChangeCause::Preferred if leader_preference.preferred.is_some() => PREFERRED_STABLE_FOR,
-        _ => HYSTERESIS,
+        _ => TRANSFER_DELAY,
     }
 }
 
@@ -176,7 +176,7 @@ impl<S: HandoverDriver> LeaderTasks<S> {
         let mut not_before = Instant::now();
         let mut history = MissingLinkHistory::default();
         loop {
-            sleep(TICK).await;
+            sleep(CHECK_INTERVAL).await;
             let plan = self.driver.plan();
             let status = self.consensus.status();
             let voters: Vec<u64> =
@@ -217,7 +217,7 @@ impl<S: HandoverDriver> LeaderTasks<S> {
             let unchanged = pending_handover.filter(|pending| pending.to == to && pending.cause == cause);
             let since = unchanged.map_or(now, |pending| pending.since);
             pending_handover = Some(PendingHandover { to, cause, since });
-            if now < since + hysteresis(cause, &leader_preference) || now < not_before {
+            if now < since + transfer_delay(cause, &leader_preference) || now < not_before {
                 continue;
             }
             pending_handover = None;
@@ -382,8 +382,8 @@ mod tests {
         assert_eq!(preferred_node(&status, &leader_preference(Some(1), &[])), None, "it is there");
         assert_eq!(preferred_node(&status, &leader_preference(Some(4), &[])), None, "it cannot take over");
         assert_eq!(preferred_node(&status, &leader_preference(Some(3), &[3])), None, "it is drained");
-        assert!(hysteresis(LeaderChangeCause::Preferred, &leader_preference(Some(3), &[])) > HYSTERESIS);
-        assert_eq!(hysteresis(LeaderChangeCause::Preferred, &leader_preference(None, &[])), HYSTERESIS);
+        assert!(transfer_delay(LeaderChangeCause::Preferred, &leader_preference(Some(3), &[])) > TRANSFER_DELAY);
+        assert_eq!(transfer_delay(LeaderChangeCause::Preferred, &leader_preference(None, &[])), TRANSFER_DELAY);
     }
 
     #[test]
@@ -403,7 +403,7 @@ mod tests {
         assert_eq!(drained(&[1, 2]), Some((3, LeaderChangeCause::Drain)));
         assert_eq!(drained(&[1, 2, 3]), None, "somebody must lead");
         assert_eq!(drained(&[2]), None);
-        assert_eq!(hysteresis(LeaderChangeCause::Drain, &leader_preference(None, &[1])), Duration::ZERO);
+        assert_eq!(transfer_delay(LeaderChangeCause::Drain, &leader_preference(None, &[1])), Duration::ZERO);
     }
 
     #[test]

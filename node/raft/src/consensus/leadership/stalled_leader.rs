@@ -15,7 +15,7 @@ use crate::consensus::handle::Consensus;
 use crate::consensus::handle::membership::TransferError;
 use crate::consensus::status::RaftStatus;
 
-const TICK: Duration = Duration::from_millis(250);
+const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// How long entries may wait while none is applied.
 const STALLED_AFTER: Duration = Duration::from_secs(5);
 /// How long a new leader may take to apply its predecessors' entries. It serves no request until it has applied them.
@@ -52,7 +52,7 @@ pub async fn watch_for_stalled_leader(consensus: Consensus) {
     let mut previous = None;
     let mut not_before = Instant::now();
     loop {
-        sleep(TICK).await;
+        sleep(CHECK_INTERVAL).await;
         let status = consensus.status();
         let now = Instant::now();
         let applied = consensus.applied_progress().index;

@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 /// How long a member must be silent before this node searches addresses that the member did not advertise.
 const SEARCH_AFTER_SILENCE: Duration = Duration::from_secs(2);
 /// First pause between two attempts. The pause doubles after each round over all candidate addresses.
-const PAUSE: Duration = Duration::from_secs(1);
+const PAUSE_MIN: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(30);
 
 /// The address at which this node calls one peer, and the state of the search for another one.
@@ -120,7 +120,7 @@ impl AddressBook {
         let count = u32::try_from(candidates.len()).unwrap_or(u32::MAX);
         let candidate = candidates.into_iter().nth(usize::try_from(route.attempts.checked_rem(count)?).ok()?);
         let rounds = route.attempts / count;
-        route.not_before = Some(now + PAUSE.saturating_mul(1 << rounds.min(8)).min(PAUSE_MAX));
+        route.not_before = Some(now + PAUSE_MIN.saturating_mul(1 << rounds.min(8)).min(PAUSE_MAX));
         route.attempts = route.attempts.saturating_add(1);
         candidate
     }

@@ -15,7 +15,7 @@ const DELAY_MIN: Duration = Duration::from_millis(50);
 const HELLO_TIME_MIN: Duration = Duration::from_millis(400);
 /// A longer wait for an answer is an outage, and says nothing about the link while it works.
 const OUTAGE_MIN: Duration = Duration::from_secs(3);
-const PERIOD: Duration = Duration::from_secs(15 * 60);
+const DELAY_WINDOW: Duration = Duration::from_secs(15 * 60);
 
 #[derive(Clone, Copy, Debug)]
 pub(in crate::consensus) struct RecentMaxDelay {
@@ -30,7 +30,7 @@ impl RecentMaxDelay {
     }
 
     pub(in crate::consensus) fn record_delay(&mut self, delay: Duration, now: Instant) {
-        if now - self.period_began >= PERIOD {
+        if now - self.period_began >= DELAY_WINDOW {
             (self.period_began, self.longest) = (now, [Duration::ZERO, self.longest[0]]);
         }
         self.longest[0] = self.longest[0].max(delay);

@@ -52,7 +52,7 @@ async fn silent_leader_is_replaced_by_a_units_node_before_its_lease_ends() {
         wait_until_links_are_measured(&cluster).await;
         let (unit, cut_at) = (cluster.nodes[&2].consensus.clone(), Instant::now());
         links.iter().for_each(Proxy::cut);
-        let (next, took) = (unit.wait_for_other_leader(Some(1)).await, cut_at.elapsed());
+        let (next, took) = (unit.wait_for_leader_except(Some(1)).await, cut_at.elapsed());
         drop(unit);
         cluster.stop_all().await;
         if next == Some(2) && took < Timers::Wan.election_max() {

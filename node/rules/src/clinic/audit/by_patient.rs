@@ -23,7 +23,7 @@ use std::ops::ControlFlow;
 
 /// The longest period that one opened agenda covers: a week, plus an hour for daylight saving time.
 pub const OPENED_AGENDA_MS_MAX: i64 = (7 * 24 + 1) * 3_600_000;
-const END: AuditPosition = AuditPosition { index: u64::MAX, ordinal: u16::MAX };
+const LAST_POSITION: AuditPosition = AuditPosition { index: u64::MAX, ordinal: u16::MAX };
 /// Index rows read at a time from each range.
 const INDEX_ROWS_PER_SCAN: usize = 64;
 
@@ -39,7 +39,7 @@ pub fn visit_patient_audit(
 ) -> Result<(), ViewFault> {
     let slots = slot_history(view, registrations)?;
     let patient_ranges =
-        registrations.iter().map(|id| [first, END].map(|position| audit_by_patient_key(*id, position)));
+        registrations.iter().map(|id| [first, LAST_POSITION].map(|position| audit_by_patient_key(*id, position)));
     // Maps each pending position to the index ranges that continue after it.
     let mut next = BTreeMap::new();
     for [from, to] in patient_ranges.chain(opened_agenda_ranges(view, &slots, first)?) {
@@ -126,7 +126,7 @@ fn opened_agenda_ranges(
         while let Some((mark, _)) = view.range(&from, &to, Order::Ascending, 1)?.pop() {
             let day =
                 mark.split_last_chunk::<{ size_of::<u64>() + size_of::<u16>() }>().map_or(&[][..], |(day, _)| day);
-            let range = [first, END]
+            let range = [first, LAST_POSITION]
                 .map(|position| [day, &position.index.to_be_bytes(), &position.ordinal.to_be_bytes()].concat());
             from = next_key(&range[1]);
             ranges.insert(range);

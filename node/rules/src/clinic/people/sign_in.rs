@@ -44,10 +44,10 @@ impl Authenticate {
     fn swap_failures_if_outside(&self, mut row: PersonRow) -> PersonRow {
         if self.is_from_outside() {
             let access = &mut row.access;
-            let other = access.outside_failures.unwrap_or_default();
+            let swapped_in = access.outside_failures.unwrap_or_default();
             access.outside_failures =
                 Some((access.failures, access.locked_until)).filter(|counted| *counted != (0, None));
-            (access.failures, access.locked_until) = other;
+            (access.failures, access.locked_until) = swapped_in;
         }
         row
     }

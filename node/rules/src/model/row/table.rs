@@ -33,9 +33,9 @@ macro_rules! with_table {
             UNIT = 0x20: (rows::UnitRow, 1, Untouched);
             UNIT_SLUG = 0x21: (UnitId, 1, Untouched);
             PRACTITIONER = 0x22: (rows::PractitionerRow, 1, Untouched);
-            PRACTITIONER_BY_UNIT = 0x23: (Mark, 1, Untouched);
+            PRACTITIONER_BY_UNIT = 0x23: (Marker, 1, Untouched);
             ROOM = 0x24: (rows::RoomRow, 1, Untouched);
-            ROOM_BY_UNIT = 0x25: (Mark, 1, Untouched);
+            ROOM_BY_UNIT = 0x25: (Marker, 1, Untouched);
             UNIT_ZONE = 0x26: (String, 4, Untouched);
 
             // Patients
@@ -44,52 +44,52 @@ macro_rules! with_table {
             PATIENT_TOKEN = 0x32: (rows::PatientTokenRow, 1, Deleted);
             SAME_PERSON = 0x33: (Vec<PatientId>, 4, Deleted);
             TOLD_APART = 0x34: (Vec<PatientId>, 7, Deleted);
-            ERASURE_TOKEN = 0x35: (Mark, 7, Kept);
+            ERASURE_TOKEN = 0x35: (Marker, 7, Kept);
             ERASURE_KEY = 0x36: (Sealed, 8, Untouched);
 
             // Agenda
             APPOINTMENT = 0x40: (rows::AppointmentRow, 1, Deleted);
-            AGENDA = 0x41: (Mark, 1, Deleted);
+            AGENDA = 0x41: (Marker, 1, Deleted);
             LONG_BOOKINGS = 0x42: (u64, 1, Deleted);
             APPOINTMENT_VERSION = 0x43: (rows::AppointmentVersionRow, 3, Deleted);
             RESTORE = 0x44: (rows::RestoreRow, 3, Untouched);
             BLOCKS = 0x45: (Vec<agenda::Block>, 4, Untouched);
-            IDENTIFIER = 0x46: (Mark, 7, Deleted);
-            IDENTIFIER_BY_PATIENT = 0x47: (Mark, 7, Deleted);
+            IDENTIFIER = 0x46: (Marker, 7, Deleted);
+            IDENTIFIER_BY_PATIENT = 0x47: (Marker, 7, Deleted);
 
             // Records and consents
             RECORD = 0x50: (rows::RecordRow, 1, Deleted);
             RECORD_VERSION = 0x51: (rows::RecordVersionRow, 1, Deleted);
-            RECORD_BY_PATIENT = 0x52: (Mark, 1, Deleted);
+            RECORD_BY_PATIENT = 0x52: (Marker, 1, Deleted);
             CONSENT = 0x58: (rows::ConsentRow, 1, Deleted);
             CONSENT_VERSION = 0x59: (rows::ConsentVersionRow, 1, Deleted);
-            CONSENT_BY_PATIENT = 0x5a: (Mark, 1, Deleted);
+            CONSENT_BY_PATIENT = 0x5a: (Marker, 1, Deleted);
             OBJECTION = 0x5b: (rows::ObjectionRow, 5, Deleted);
-            CONSENT_UNDONE = 0x5c: (Mark, 5, Deleted);
+            CONSENT_UNDONE = 0x5c: (Marker, 5, Deleted);
 
             // Stored outcomes and the audit trail
             OUTCOME = 0x60: (rows::StoredOutcome, 1, DeletedLater);
-            OUTCOME_EXPIRY = 0x61: (Mark, 1, Updated);
+            OUTCOME_EXPIRY = 0x61: (Marker, 1, Updated);
             AUDIT = 0x70: (audit::AuditRun, 1, Kept);
-            AUDIT_BY_PATIENT = 0x71: (Mark, 1, Kept);
+            AUDIT_BY_PATIENT = 0x71: (Marker, 1, Kept);
             AUDIT_HEAD = 0x72: (rows::AuditHead, 1, Updated);
             JOURNAL = 0x73: (u64, 1, Untouched);
-            AUDIT_BY_DAY = 0x74: (Mark, 4, Untouched);
+            AUDIT_BY_DAY = 0x74: (Marker, 4, Untouched);
 
             // Images and their stores
             IMAGES_HEAD = 0x80: (rows::ImageCounters, 1, Updated);
             STORE = 0x81: (rows::StoreRow, 1, Updated);
             STORE_INCARNATION = 0x82: (NodeId, 1, Untouched);
             UPLOAD = 0x83: (rows::UploadRow, 1, DeletedLater);
-            UPLOAD_LEASE = 0x84: (Mark, 1, Deleted);
-            UPLOAD_BY_PATIENT = 0x85: (Mark, 1, Deleted);
-            UPLOAD_CLOSED = 0x86: (Mark, 1, DeletedLater);
+            UPLOAD_LEASE = 0x84: (Marker, 1, Deleted);
+            UPLOAD_BY_PATIENT = 0x85: (Marker, 1, Deleted);
+            UPLOAD_CLOSED = 0x86: (Marker, 1, DeletedLater);
             PART = 0x87: (rows::PartRow, 1, DeletedLater);
             RECEIPT = 0x88: (rows::ReceiptRow, 1, DeletedLater);
             IMAGE = 0x89: (rows::ImageRow, 1, Deleted);
             IMAGE_CLAIM = 0x8a: (UploadId, 1, Deleted);
-            IMAGE_BY_PATIENT = 0x8b: (Mark, 1, Deleted);
-            IMAGE_BY_UNIT = 0x8c: (Mark, 1, Deleted);
+            IMAGE_BY_PATIENT = 0x8b: (Marker, 1, Deleted);
+            IMAGE_BY_UNIT = 0x8c: (Marker, 1, Deleted);
             CHUNK = 0x8d: (rows::ChunkRow, 1, DeletedLater);
             TOMBSTONE = 0x8e: (rows::TombstoneRow, 1, DeletedLater);
             EXPECTED = 0x8f: (rows::ExpectedPartRow, 1, Deleted);
@@ -117,7 +117,7 @@ macro_rules! with_table {
                 3 (dpo::ReviewRow, 5, Untouched);
             INCIDENT_ENTRY = 0xa9: (dpo::IncidentEntryRow, 5, Untouched);
             REVIEWED = 0xaa: (dpo::Grantee, 5, Untouched);
-            ALERT_MARK = 0xab: (Mark, 5, Untouched);
+            ALERT_MARK = 0xab: (Marker, 5, Untouched);
             PROGRAM_PEAK = 0xac: (u32, 5, Untouched);
             DPO = 0xad:
                 0 (dpo::PrivacySettings, 5, Untouched),
@@ -127,10 +127,10 @@ macro_rules! with_table {
             TRANSFER_BASIS = 0xaf: (String, 5, Untouched);
 
             // Documents, and images after a restore
-            DOCUMENT_BY_PATIENT = 0xb0: (Mark, 5, Deleted);
-            DOCUMENT_BY_UNIT = 0xb1: (Mark, 5, Untouched);
-            IMAGE_WAIT = 0xb2: (Mark, 5, Untouched);
-            GIVEN_UP = 0xb3: (Mark, 6, Untouched);
+            DOCUMENT_BY_PATIENT = 0xb0: (Marker, 5, Deleted);
+            DOCUMENT_BY_UNIT = 0xb1: (Marker, 5, Untouched);
+            IMAGE_WAIT = 0xb2: (Marker, 5, Untouched);
+            GIVEN_UP = 0xb3: (Marker, 6, Untouched);
 
             // Backups of other computers
             COMPUTER = 0xb8: (computers::ComputerRow, 5, Untouched);
@@ -143,7 +143,7 @@ macro_rules! with_table {
 
             // Imports
             IMPORT = 0xc0: (rows::ImportRow, 5, Untouched);
-            IMPORT_BY_TIME = 0xc1: (Mark, 5, Untouched);
+            IMPORT_BY_TIME = 0xc1: (Marker, 5, Untouched);
             IMPORT_MARK = 0xc2: (rows::ImportMark, 5, PartlyDeleted);
             IMPORT_ITEM = 0xc3: (rows::ImportItem, 5, Deleted);
             IMPORT_SOURCE = 0xc4: (rows::StoredSource, 5, Untouched);
@@ -155,7 +155,7 @@ macro_rules! with_table {
             // Provisional work
             REQUEST_RESULT = 0xd0: (rows::DeliveryResultRow, 5, Kept);
             PENDING = 0xd1: (rows::PendingRow, 5, Kept);
-            PENDING_BY_UNIT = 0xd2: (Mark, 5, Kept);
+            PENDING_BY_UNIT = 0xd2: (Marker, 5, Kept);
             PENDING_STEP = 0xd3: (rows::PendingRequestRow, 5, KeptSealed);
             SERVED_UNIT = 0xd4: (UnitId, 5, Untouched);
 

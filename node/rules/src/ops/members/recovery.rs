@@ -23,7 +23,7 @@ pub const RECOVERIES_MAX: usize = 16;
 /// The incarnation of a cluster that was never recovered.
 pub const FIRST_INCARNATION: u32 = 1;
 /// The number of node rows in one read.
-const PAGE: usize = 64;
+const NODES_PER_PAGE: usize = 64;
 
 impl ClusterRow {
     /// Returns the cluster's incarnation, which starts at 1 and grows with each quorum recovery.
@@ -87,7 +87,7 @@ fn stores_of_dropped_nodes(view: &dyn View, kept: &[NodeId]) -> Result<Vec<(Node
     let mut stores = Vec::new();
     let mut after = None;
     loop {
-        let page = rows::nodes(view, after, PAGE)?;
+        let page = rows::nodes(view, after, NODES_PER_PAGE)?;
         let Some((last, _)) = page.last() else { return Ok(stores) };
         after = Some(*last);
         for (node, _) in page.into_iter().filter(|(node, _)| !kept.contains(node)) {

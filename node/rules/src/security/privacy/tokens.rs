@@ -32,7 +32,7 @@ use crate::model::values::{Sealed, Tag};
 use minicbor::{Decode, Encode};
 
 const FOREIGN_PATIENT: PatientId = PatientId::from_bytes([0; 16]);
-const RELEASED: Tag = Tag([0; 32]);
+const RELEASED_TOKEN: Tag = Tag([0; 32]);
 /// Each migration to a new cluster adds one key.
 const FOREIGN_KEYS_MAX: usize = 16;
 
@@ -162,7 +162,7 @@ pub fn matches_erased_patient(view: &dyn View, tokens: &[Tag], label: Option<Pat
 pub fn tokens_of_erased_patients(view: &dyn View) -> Result<Vec<Tag>, ViewFault> {
     let range = KeyRange::with_prefix(key(prefix::ERASURE_TOKEN, &[]));
     let mut tokens = Vec::new();
-    for_each_row(view, range.after_prefix(&key(prefix::ERASURE_TOKEN, &[&RELEASED.0])), &mut |key, _| {
+    for_each_row(view, range.after_prefix(&key(prefix::ERASURE_TOKEN, &[&RELEASED_TOKEN.0])), &mut |key, _| {
         if is_erased(view, PatientId::from_bytes(trailing_id(key)?))? {
             tokens.extend(key.get(1..).and_then(<[u8]>::first_chunk).copied().map(Tag));
         }
@@ -175,7 +175,7 @@ pub fn tokens_of_erased_patients(view: &dyn View) -> Result<Vec<Tag>, ViewFault>
 pub(super) fn allow_erased_label_reimport(edit: &mut Edit<'_>, label: PatientId) -> Result<(), ViewFault> {
     if level::level(edit)? >= LEVEL_8 {
         let mut changes = Changes::new();
-        put_marker(&mut changes, erasure_token_row_key(RELEASED, current_patient_id(edit, label)?));
+        put_marker(&mut changes, erasure_token_row_key(RELEASED_TOKEN, current_patient_id(edit, label)?));
         edit.write(changes);
     }
     Ok(())
@@ -183,7 +183,7 @@ pub(super) fn allow_erased_label_reimport(edit: &mut Edit<'_>, label: PatientId)
 
 /// Whether the officer has released `label`. At every level, a release gives the erased registration's own label a new id.
 fn is_label_released(view: &dyn View, erased: PatientId, label: PatientId) -> Result<bool, ViewFault> {
-    Ok(current_patient_id(view, erased)? == label || view.get(&erasure_token_row_key(RELEASED, label))?.is_some())
+    Ok(current_patient_id(view, erased)? == label || view.get(&erasure_token_row_key(RELEASED_TOKEN, label))?.is_some())
 }
 
 fn current_patient_id(view: &dyn View, label: PatientId) -> Result<PatientId, ViewFault> {
