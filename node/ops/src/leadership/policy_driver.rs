@@ -15,7 +15,7 @@
 use super::{Error, Handover, hand_over};
 use plantao_net::identity::Identity;
 use plantao_node_clinic::pipeline::{Requests, node_actor};
-use plantao_node_raft::consensus::{HandoverDriver, HandoverPlan, LeaderPreference, TransferError};
+use plantao_node_raft::consensus::{DueSwitchover, HandoverDriver, HandoverPlan, LeaderPreference, TransferError};
 use plantao_node_rules::ops::leadership::{LeaderChangeCause, LeadershipPolicy, PauseWindow};
 use plantao_node_rules::{ClusterTime, NodeId, rows};
 use std::time::Duration;
@@ -115,7 +115,7 @@ impl HandoverDriver for LeadershipPolicyDriver {
                 .schedule
                 .as_ref()
                 .filter(|schedule| schedule.is_due(now))
-                .map(|schedule| schedule.to.map(|node| node.0)),
+                .map(|schedule| DueSwitchover { to: schedule.to.map(|node| node.0) }),
             automatic_transfers_paused: paused || policy.is_in_maintenance(now),
         }
     }

@@ -55,7 +55,7 @@ pub(crate) use disk::timer::SLOW_PROBES_MIN;
 pub use forward::{ForwardError, Forwarder, LinearizeError};
 pub use identity::peer_memory::{CallerConnection, Objection};
 pub use identity::suspension::Suspension;
-pub use leadership::leader_tasks::{ClockWarning, HandoverDriver, HandoverPlan, LeaderTasks};
+pub use leadership::leader_tasks::{ClockWarning, DueSwitchover, HandoverDriver, HandoverPlan, LeaderTasks};
 pub use leadership::tenure::{Tenure, TenureWatcher};
 pub(crate) use links::abridge;
 pub use links::reachability::{Link, Reachability};

@@ -77,7 +77,8 @@ impl HelloAnnouncer<'_> {
         let mut settled_members = BTreeSet::from([self.identity.node]);
         self.digest_comparer.set_voters(voters.clone(), |_| true);
         for rounds in 1.. {
-            let round = self.send_hello_round(false, ROUND_TIME_MAX).await;
+            let hears_leader = false;
+            let round = self.send_hello_round(hears_leader, ROUND_TIME_MAX).await;
             if round.newer_incarnation.is_some() {
                 return round.newer_incarnation;
             }

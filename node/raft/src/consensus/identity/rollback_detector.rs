@@ -252,7 +252,8 @@ impl RollbackDetector {
 
     /// Returns the progress report that this node attaches to every Raft request and response.
     pub(in crate::consensus) fn position_report(&self) -> Option<wire::Standing> {
-        self.encode_progress(false, "")
+        let (hears_leader, address) = (false, "");
+        self.encode_progress(hears_leader, address)
     }
 
     /// Returns the progress report for a Hello, which adds this node's address and whether it hears a leader.

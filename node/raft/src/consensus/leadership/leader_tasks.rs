@@ -45,11 +45,17 @@ pub struct ClockWarning {
     pub offset_ms: i64,
 }
 
+/// A scheduled switchover whose time has come.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct DueSwitchover {
+    /// The target node, or `None` for any node.
+    pub to: Option<u64>,
+}
+
 /// What operators have asked the leader to do with its leadership. A [`HandoverDriver`] supplies it.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub struct HandoverPlan {
-    /// A scheduled switchover that is due. The inner value is the target node, or `None` for any node.
-    pub scheduled: Option<Option<u64>>,
+    pub scheduled: Option<DueSwitchover>,
     /// Turns automatic transfers off. Transfers that an operator requested still happen.
     pub automatic_transfers_paused: bool,
 }
@@ -104,7 +110,7 @@ fn choose_successor(
     {
         return Some((to, LeaderChangeCause::Drain));
     }
-    if let Some(wanted) = plan.scheduled {
+    if let Some(DueSwitchover { to: wanted }) = plan.scheduled {
         let to = undrained().find(|id| wanted.is_none_or(|wanted| wanted == *id));
         return to.filter(|_| wanted != Some(status.node)).map(|to| (to, LeaderChangeCause::Scheduled));
     }
@@ -414,15 +420,17 @@ mod tests {
             choose_successor(&keyless, &off, ALL_ELIGIBLE, &leader_preference(Some(2), &[]), plan)
         };
         assert_eq!(with(&HandoverPlan { scheduled: None, automatic_transfers_paused: true }), None);
-        for (scheduled, expected) in [
+        for (to, expected) in [
             (Some(3), Some((3, LeaderChangeCause::Scheduled))),
             (None, Some((2, LeaderChangeCause::Scheduled))),
             (Some(4), None),
             (Some(1), None),
         ] {
-            assert_eq!(with(&HandoverPlan { scheduled: Some(scheduled), automatic_transfers_paused: true }), expected);
+            let scheduled = Some(DueSwitchover { to });
+            assert_eq!(with(&HandoverPlan { scheduled, automatic_transfers_paused: true }), expected);
         }
-        let drained = HandoverPlan { scheduled: Some(Some(2)), automatic_transfers_paused: false };
+        let drained =
+            HandoverPlan { scheduled: Some(DueSwitchover { to: Some(2) }), automatic_transfers_paused: false };
         let gone =
             choose_successor(&keyless, &ClockVerdict::Agrees, ALL_ELIGIBLE, &leader_preference(None, &[2]), &drained);
         assert_eq!(gone, None, "drained since it was scheduled");

@@ -92,7 +92,8 @@ impl<M: Abridgeable> AbridgeState<M> {
     pub(crate) fn restore(&mut self, mut message: M) -> Result<M, Status> {
         let steps = take(message.abridged_steps());
         if steps.is_empty() {
-            return Ok(self.abridge_if(message, false));
+            let may_abridge = false;
+            return Ok(self.abridge_if(message, may_abridge));
         }
         let unknown = || Status::invalid_argument("an abridged message refers to none before it");
         let (clock_steps, reports) = steps.split_first_chunk::<2>().ok_or_else(unknown)?;
