@@ -266,7 +266,7 @@ impl Images {
             }
         }
         // A restore brings every chunk to one node, but the placement names the lost nodes until a second site joins.
-        if !nodes.iter().any(|node| *node == self.node() || holders.0.contains_key(node)) {
+        if !nodes.iter().any(|node| *node == self.node() || holders.by_node.contains_key(node)) {
             nodes.push(self.node());
         }
         Ok(self.sort_by_preference(nodes))
@@ -276,9 +276,9 @@ impl Images {
     /// last. The sort is stable.
     pub(crate) fn sort_by_preference(&self, mut nodes: Vec<NodeId>) -> Vec<NodeId> {
         let holders = ChunkHolders::read(&**self.requests().state()).unwrap_or_default();
-        let here = holders.0.get(&self.node()).map(|holder| holder.site.clone());
+        let here = holders.by_node.get(&self.node()).map(|holder| holder.site.clone());
         nodes.sort_by_key(|node| {
-            let holder = holders.0.get(node);
+            let holder = holders.by_node.get(node);
             let is_near = holder.is_some_and(|holder| Some(&holder.site) == here.as_ref());
             let is_off_site = holder.is_none_or(|holder| holder.off_site);
             (*node != self.node(), self.peers().is_silent(*node), !is_near, is_off_site)

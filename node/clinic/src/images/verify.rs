@@ -76,7 +76,8 @@ impl Images {
         let holders = ChunkHolders::read(view)?;
         let with_receipts = CopyCounts::read_for(view, &holders, row.upload)?.nodes;
         let placement: BTreeSet<NodeId> = self.upload_of(row)?.placement.into_iter().collect();
-        let copies = holders.0.into_iter().filter(|(node, _)| placement.contains(node) || with_receipts.contains(node));
+        let copies =
+            holders.by_node.into_iter().filter(|(node, _)| placement.contains(node) || with_receipts.contains(node));
         Ok(copies
             .map(|(node, holder)| CopyReport {
                 node,

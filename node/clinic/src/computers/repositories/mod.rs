@@ -254,8 +254,9 @@ impl Repositories {
     fn other_nodes_receipts_first(&self, upload: UploadId) -> Result<Vec<NodeId>, RepositoryError> {
         let holders = ChunkHolders::read(self.requests().view())?;
         let with_receipt = CopyCounts::read_for(self.requests().view(), &holders, upload)?.nodes;
-        let mut nodes =
-            self.images.sort_by_preference(holders.0.into_keys().filter(|node| *node != self.images.node()).collect());
+        let mut nodes = self
+            .images
+            .sort_by_preference(holders.by_node.into_keys().filter(|node| *node != self.images.node()).collect());
         nodes.sort_by_key(|node| !(with_receipt.contains(node) && self.images.peers().is_reachable(*node)));
         Ok(nodes)
     }

@@ -20,7 +20,7 @@ pub(crate) fn choose_nodes(
 ) -> Result<Vec<NodeId>, ViewFault> {
     let holders = ChunkHolders::read_non_leaving(view)?;
     let candidates: Vec<PlacementCandidate> = holders
-        .0
+        .by_node
         .into_iter()
         .take(CANDIDATES_MAX)
         .map(|(node, holder)| PlacementCandidate {
@@ -50,7 +50,7 @@ pub(crate) fn choose_nodes_including(
     is_unreachable: impl Fn(&NodeId) -> bool,
 ) -> Result<Vec<NodeId>, ViewFault> {
     let mut nodes = choose_nodes(view, file, is_unreachable)?;
-    let holders = ChunkHolders::read(view)?.0;
+    let holders = ChunkHolders::read(view)?.by_node;
     if nodes.contains(&holder) || !holders.contains_key(&holder) {
         return Ok(nodes);
     }
@@ -83,7 +83,7 @@ pub(crate) fn top_up_placement(
     placement: &[NodeId],
 ) -> Result<Vec<NodeId>, ViewFault> {
     let mut further = choose_nodes(view, image, |_| false)?;
-    let holders = ChunkHolders::read_non_leaving(view)?.0;
+    let holders = ChunkHolders::read_non_leaving(view)?.by_node;
     let copies = further.len();
     let is_off_site = |node: &NodeId| holders.get(node).is_some_and(|it| it.off_site);
     let count_sites = |nodes: &[NodeId]| count_sites_and_media(&holders, nodes.iter()).0;
@@ -104,7 +104,7 @@ pub(crate) fn top_up_placement(
     nodes.extend(
         ChunkHolders::read(view)?
             .filtered(|node| placement.contains(node) && !holders.contains_key(node))
-            .0
+            .by_node
             .into_keys(),
     );
     nodes.sort_unstable();

@@ -49,7 +49,7 @@ async fn rebalance_once(
     settled: Option<&BTreeSet<NodeId>>,
 ) -> Result<Option<BTreeSet<NodeId>>, Error> {
     let state = Arc::clone(maintenance.requests.state());
-    let live: BTreeSet<NodeId> = ChunkHolders::read_non_leaving(&*state)?.0.into_keys().collect();
+    let live: BTreeSet<NodeId> = ChunkHolders::read_non_leaving(&*state)?.by_node.into_keys().collect();
     if settled == Some(&live) {
         return Ok(Some(live));
     }
@@ -72,7 +72,7 @@ async fn rebalance_once(
 
 /// Returns up to `limit` images that are placed on fewer nodes than possible, each with its new placement.
 fn find_under_replicated(view: &dyn View, limit: usize) -> Result<Vec<(UploadId, Vec<NodeId>)>, ViewFault> {
-    let holders = ChunkHolders::read_non_leaving(view)?.0;
+    let holders = ChunkHolders::read_non_leaving(view)?.by_node;
     let most = usize::try_from(COPIES_WANTED).unwrap_or(usize::MAX).min(holders.len());
     let has_off_site = holders.values().any(|holder| holder.off_site);
     let sites_of = |holders: &[&ChunkHolder]| BTreeSet::from_iter(holders.iter().map(|holder| &holder.site)).len();

@@ -115,7 +115,7 @@ fn missing_files_by_node(
     holders: &ChunkHolders,
 ) -> Result<BTreeMap<NodeId, BTreeSet<UploadId>>, ViewFault> {
     let mut backlogs = BTreeMap::new();
-    for (node, holder) in &holders.0 {
+    for (node, holder) in &holders.by_node {
         let backlog: &mut BTreeSet<UploadId> = backlogs.entry(*node).or_default();
         let mut after = None;
         while rows::live_store(view, *node)?.is_some_and(|store| store.expected != store.received) {

@@ -125,7 +125,7 @@ async fn find_lost_files(maintenance: &ChunkMaintenance, files: &[FileArrival]) 
         }
     }
     let members = status.members.iter().map(|member| NodeId(member.id));
-    let mut nodes = Vec::from_iter(members.chain(holders.0.keys().copied()).collect::<BTreeSet<_>>());
+    let mut nodes = Vec::from_iter(members.chain(holders.by_node.keys().copied()).collect::<BTreeSet<_>>());
     nodes.sort_by_key(|node| !with_receipt.contains(node));
     let mut missing: BTreeSet<ChunkId> = chunks_of.values().flatten().copied().collect();
     for node in nodes {

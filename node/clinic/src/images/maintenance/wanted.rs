@@ -167,7 +167,7 @@ pub(super) fn candidate_holders(view: &dyn View, us: NodeId, chunk: ChunkId) -> 
     if parts.is_empty() || rows::tombstone(view, chunk)?.is_some() {
         return Ok(None);
     }
-    let stores = ChunkHolders::read(view)?.0;
+    let stores = ChunkHolders::read(view)?.by_node;
     let mut receipts = BTreeSet::new();
     for (of, _) in parts {
         for (node, receipt) in rows::receipts(view, of)? {

@@ -28,7 +28,7 @@ impl Images {
     pub(super) fn target_sites(&self, placement: &[NodeId]) -> Result<BTreeMap<NodeId, TargetSite>, Error> {
         let holders = ChunkHolders::read(&**self.requests().state())?;
         let site = |node: &NodeId| {
-            let holder = holders.0.get(node)?;
+            let holder = holders.by_node.get(node)?;
             let is_local = *node == self.node();
             let site = TargetSite {
                 name: holder.site.clone(),

@@ -56,7 +56,7 @@ impl Claims {
 
     pub(super) fn judge_files_at_two_sites(&self) -> Result<ClaimState, ViewFault> {
         let sites =
-            BTreeSet::from_iter(ChunkHolders::read(self.requests().view())?.0.into_values().map(|one| one.site));
+            BTreeSet::from_iter(ChunkHolders::read(self.requests().view())?.by_node.into_values().map(|one| one.site));
         let holders = self.holders()?;
         Ok(match self.shared.files.last().filter(|(_, count)| count.holders == holders) {
             _ if sites.len() < SITES_MIN as usize => Fails(causes::ONE_SITE.finding_with([])),

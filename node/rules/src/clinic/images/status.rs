@@ -41,7 +41,9 @@ impl ChunkHolder {
 
 /// All nodes with a live chunk store, read once to evaluate many images.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
-pub struct ChunkHolders(pub BTreeMap<NodeId, ChunkHolder>);
+pub struct ChunkHolders {
+    pub by_node: BTreeMap<NodeId, ChunkHolder>,
+}
 
 impl ChunkHolders {
     /// Reads the current holders, at most [`PAGE_ROWS_MAX`].
@@ -52,7 +54,7 @@ impl ChunkHolders {
                 holders.insert(node, holder);
             }
         }
-        Ok(Self(holders))
+        Ok(Self { by_node: holders })
     }
 
     /// The holders that may take further files, because they are not leaving the cluster.
@@ -64,7 +66,8 @@ impl ChunkHolders {
     /// The holders that `is_wanted` selects.
     #[must_use]
     pub fn filtered(&self, is_wanted: impl Fn(&NodeId) -> bool) -> Self {
-        Self(self.0.iter().filter(|(node, _)| is_wanted(node)).map(|(node, holder)| (*node, holder.clone())).collect())
+        let wanted = self.by_node.iter().filter(|(node, _)| is_wanted(node));
+        Self { by_node: wanted.map(|(node, holder)| (*node, holder.clone())).collect() }
     }
 }
 
@@ -90,12 +93,12 @@ pub(super) fn copies_of_part(view: &dyn View, part_id: PartId, part: &PartRow) -
             holders.insert(*node, holder);
         }
     }
-    Ok(count_copies(&ChunkHolders(holders), part, &receipts))
+    Ok(count_copies(&ChunkHolders { by_node: holders }, part, &receipts))
 }
 
 fn count_copies(holders: &ChunkHolders, part: &PartRow, receipts: &[(NodeId, ReceiptRow)]) -> CopyCounts {
     let counting = receipts.iter().filter_map(|(node, receipt)| {
-        let holder = holders.0.get(node)?;
+        let holder = holders.by_node.get(node)?;
         let counts = holder.incarnation == receipt.incarnation && receipt.gc_epoch >= part.epoch;
         counts.then_some((*node, holder))
     });
@@ -131,7 +134,7 @@ impl CopyCounts {
 
     /// Derives a committed image's status from these counts.
     pub fn status(&self, holders: &ChunkHolders) -> ImageStatus {
-        let all = u32::try_from(holders.0.len()).unwrap_or(u32::MAX);
+        let all = u32::try_from(holders.by_node.len()).unwrap_or(u32::MAX);
         if self.sites < SITES_MIN {
             ImageStatus::AtRisk
         } else if self.copies < COPIES_WANTED.min(all) {

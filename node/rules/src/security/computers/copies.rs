@@ -25,7 +25,7 @@ pub(super) fn copy_progress(
     computer: ComputerId,
 ) -> Result<CopyProgress, ViewFault> {
     let counts = |store: &ChunkDirectoryRef| {
-        holders.0.get(&store.node).is_some_and(|holder| holder.incarnation == store.incarnation)
+        holders.by_node.get(&store.node).is_some_and(|holder| holder.incarnation == store.incarnation)
     };
     let row = read::<CopyProgress>(view, &rows::copy_progress_row_key(computer))?;
     Ok(row.filter(|row| row.stores.iter().all(counts)).unwrap_or_default())
@@ -87,8 +87,10 @@ impl Rule for NoteBackupCopied {
         }
         let mut edit = Edit::new(context.view);
         if let Some(FileArrival { number, arrived_bytes, .. }) = last {
-            let stores =
-                holders.0.iter().map(|(&node, holder)| ChunkDirectoryRef { node, incarnation: holder.incarnation });
+            let stores = holders
+                .by_node
+                .iter()
+                .map(|(&node, holder)| ChunkDirectoryRef { node, incarnation: holder.incarnation });
             let row = CopyProgress { below: number.saturating_add(1), arrived_bytes, stores: stores.collect() };
             edit.put(rows::copy_progress_row_key(computer), &row);
         }

@@ -216,7 +216,7 @@ fn leaving_member_is_removed_only_after_an_up_to_date_count_of_its_files() {
     assert_eq!(world.send(change_members(&[role_change(4, DesiredRole::Leaving)], 0)), confirmed(1, true));
     assert!(rows::live_store(&world.rows, NodeId(4)).unwrap().is_some());
     assert_eq!(
-        Vec::from_iter(clinic::images::ChunkHolders::read_non_leaving(&world.rows).unwrap().0.into_keys()),
+        Vec::from_iter(clinic::images::ChunkHolders::read_non_leaving(&world.rows).unwrap().by_node.into_keys()),
         [1, 2, 3].map(NodeId)
     );
 
