@@ -21,6 +21,7 @@ mod error;
 mod index;
 mod invitation;
 mod join_file;
+mod leaf;
 mod passphrase;
 mod prepared_leaf;
 mod report_key;
@@ -36,6 +37,10 @@ pub use error::Error;
 pub use index::IssuedCertificate;
 pub use invitation::{NodeInvitation, confirmation_code, locked_server_tls};
 pub use join_file::{JoinFile, applicant_of};
+pub use leaf::{
+    CertificateTerms, IssuedLeaf, KeyUsage, LeafSigner, LeafSpec, RenewWhen, Renewal, SignedLeaf, SubjectName,
+    UncheckedLeaf,
+};
 pub use passphrase::Passphrase;
 pub use prepared_leaf::PreparedLeaf;
 pub use report_key::ReportKey;
@@ -48,7 +53,7 @@ pub use root::root_fingerprints;
 pub use root_follower::{TlsFileUpdateError, WebAppTlsUpdater};
 pub use succession::FormerCa;
 
-use crate::identity::{Identity, Kind, Scope, Slug};
+use crate::identity::Slug;
 use crate::system::files;
 use crate::system::files::FileReadPermission;
 use crate::transport::marks::{CertificateProperties, DESCRIPTION};
@@ -65,9 +70,7 @@ use rustls_pki_types::CertificateDer;
 use rustls_pki_types::pem::PemObject;
 use std::fmt;
 use std::fs::File;
-use std::net::IpAddr;
 use std::path::{Path, PathBuf};
-use std::str::FromStr;
 use std::time::{Duration, SystemTime};
 use time::OffsetDateTime;
 use zeroize::Zeroizing;
@@ -92,185 +95,6 @@ pub const NAMES_MAX: usize = 32;
 const BUNDLE: &str = "ca.crt";
 const LOCK: &str = "authority.lock";
 const BUNDLE_BYTES_MAX: u64 = 64 << 10;
-
-/// A subject alternative name of a server, besides its identity. Plantão ignores these names; other gRPC tools check them.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum SubjectName {
-    /// A host name: labels of `[a-z0-9-]`, 1 to 63 characters each, 253 in all.
-    Dns(String),
-    /// An IP address.
-    Ip(IpAddr),
-}
-
-impl FromStr for SubjectName {
-    type Err = Error;
-
-    fn from_str(text: &str) -> Result<Self, Error> {
-        if let Ok(address) = text.parse() {
-            return Ok(Self::Ip(address));
-        }
-        let label = |label: &str| {
-            (1..=63).contains(&label.len())
-                && !label.starts_with('-')
-                && !label.ends_with('-')
-                && label.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'))
-        };
-        if text.len() <= 253 && text.split('.').all(label) { Ok(Self::Dns(text.to_owned())) } else { Err(Error::Name) }
-    }
-}
-
-impl fmt::Display for SubjectName {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Dns(name) => f.write_str(name),
-            Self::Ip(address) => write!(f, "{address}"),
-        }
-    }
-}
-
-/// Describes a certificate to issue. The identity decides its role: a node is server and client, all others are only clients.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct LeafSpec {
-    /// The certificate's identity, which must belong to this CA's cluster.
-    pub identity: Identity,
-    /// The host names and addresses of a node's server. `localhost`, `127.0.0.1` and `::1` are included only on request.
-    pub names: Vec<SubjectName>,
-    /// The certificate's lifetime and marks.
-    pub terms: CertificateTerms,
-}
-
-/// The lifetime and the marks that the issuer gives a certificate.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct CertificateTerms {
-    /// The lifetime; `None` means [`NODE_LIFETIME`] or [`PROGRAM_LIFETIME`]. A leased certificate expires with its root instead.
-    pub lifetime: Option<Duration>,
-    /// The certificate's properties beyond its identity.
-    pub marks: CertificateProperties,
-}
-
-impl CertificateTerms {
-    /// Returns the terms of a leased certificate, which needs no renewal.
-    #[must_use]
-    pub fn leased() -> Self {
-        Self { lifetime: None, marks: CertificateProperties { leased: true, may_name: Vec::new() } }
-    }
-}
-
-impl LeafSpec {
-    /// Describes the certificate with which the web app beside this node calls the cluster.
-    #[must_use]
-    pub fn for_web_app(cluster: &Slug, node: u64) -> Self {
-        let name = format!("node-{node}").parse().expect("letters, a hyphen and digits are a slug");
-        let identity = Identity::Unit { cluster: cluster.clone(), unit: Scope::Cluster, kind: Kind::Web, name };
-        Self { identity, names: Vec::new(), terms: CertificateTerms::leased() }
-    }
-
-    /// Describes the certificate of an operator's computer. `plantaod setup` names it after the first node.
-    #[must_use]
-    pub fn for_operator(cluster: &Slug, name: &Slug) -> Self {
-        let identity =
-            Identity::Unit { cluster: cluster.clone(), unit: Scope::Cluster, kind: Kind::Operator, name: name.clone() };
-        Self { identity, names: Vec::new(), terms: CertificateTerms::leased() }
-    }
-
-    /// Describes a certificate with the same identity, names, lifetime and marks as `record`.
-    pub fn from_record(record: &IssuedCertificate) -> Result<Self, Error> {
-        let life = u64::try_from(record.not_after.saturating_sub(record.not_before)).unwrap_or(0);
-        let life = Duration::from_secs(life).saturating_sub(BACKDATED).clamp(Duration::from_secs(1), LIFETIME_MAX);
-        Ok(Self {
-            identity: record.identity.parse().map_err(|_| Error::Index)?,
-            names: record.names.iter().map(|name| name.parse()).collect::<Result<_, _>>()?,
-            terms: CertificateTerms { lifetime: Some(life), marks: record.marks() },
-        })
-    }
-}
-
-/// An issued certificate and the paths of its files.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct IssuedLeaf {
-    /// The certificate's entry in the index.
-    pub record: IssuedCertificate,
-    /// The path of the leaf certificate.
-    pub certificate: PathBuf,
-    /// The path of the private key, which has mode 0600.
-    pub key: PathBuf,
-    /// The path of the bundle of trusted roots.
-    pub roots: PathBuf,
-}
-
-/// The outcome of a renewal.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Renewal<T = IssuedLeaf> {
-    /// A new leaf with a new key.
-    Renewed(T),
-    /// Nothing was renewed, because the certificate is not due yet.
-    NotDue {
-        /// When renewal is due, in Unix seconds.
-        due_at: i64,
-    },
-}
-
-/// When to renew.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum RenewWhen {
-    /// Renew only if the certificate is due, normally after two thirds of its lifetime.
-    Due,
-    /// Renew unconditionally, for example after a root rotation or the loss of a key.
-    Now,
-}
-
-/// What a leaf may be used for.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum KeyUsage {
-    /// TLS server authentication.
-    Server,
-    /// TLS client authentication.
-    Client,
-}
-
-/// The key that signs a leaf certificate.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum LeafSigner {
-    /// The current root.
-    Root,
-    /// The leaf's own key, which makes the certificate self-signed.
-    Itself,
-}
-
-/// The description of a leaf to sign without the checks of [`CertificateAuthority::issue`].
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct UncheckedLeaf {
-    /// The URIs among the subject alternative names.
-    pub uris: Vec<String>,
-    /// The DNS names and IP addresses.
-    pub names: Vec<SubjectName>,
-    /// The start of the validity period, in Unix seconds.
-    pub not_before: i64,
-    /// The end of the validity period, in Unix seconds.
-    pub not_after: i64,
-    /// The extended key usages.
-    pub usages: Vec<KeyUsage>,
-    /// The key that signs the certificate.
-    pub signer: LeafSigner,
-}
-
-/// A signed leaf with its key, in memory. `Debug` shows the certificate's digest only.
-pub struct SignedLeaf {
-    /// The leaf, PEM.
-    pub certificate_pem: String,
-    /// The private key, PKCS #8 in PEM.
-    pub key_pem: Zeroizing<String>,
-    /// The serial number, in lowercase hexadecimal.
-    pub serial: String,
-    /// SHA-256 of the certificate.
-    pub fingerprint: Fingerprint,
-}
-
-impl fmt::Debug for SignedLeaf {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("SignedLeaf").field("fingerprint", &self.fingerprint).finish_non_exhaustive()
-    }
-}
 
 /// The CA of one cluster, opened on its directory.
 pub struct CertificateAuthority {
@@ -314,9 +138,7 @@ impl CertificateAuthority {
             return Err(Error::AlreadyExists { path: index });
         }
         let root = make_root(cluster, directory, passphrase.as_ref(), now)?;
-        let bundle = directory.join(BUNDLE);
-        files::write_atomically(&bundle, root.pem.as_bytes(), FileReadPermission::Everybody)
-            .map_err(Error::write(&bundle))?;
+        write_bundle(directory, root.pem.as_bytes())?;
         CertificateIndex::new(cluster, root.fingerprint).write(directory)?;
         Self::open_with_passphrase(directory, passphrase)
     }
@@ -329,8 +151,7 @@ impl CertificateAuthority {
     /// Like [`Self::open`]. A protected CA can list certificates without its passphrase, but needs the passphrase to sign.
     pub fn open_with_passphrase(directory: &Path, passphrase: Option<Passphrase>) -> Result<Self, Error> {
         let index = CertificateIndex::read(directory)?;
-        let bundle_path = directory.join(BUNDLE);
-        let bundle = files::read_limited(&bundle_path, BUNDLE_BYTES_MAX).map_err(Error::read(&bundle_path))?;
+        let bundle = read_bundle(directory)?;
         let current = parse_root_bundle(&bundle)?
             .into_iter()
             .find(|root| Fingerprint::of(root) == index.root)
@@ -342,7 +163,7 @@ impl CertificateAuthority {
             Ok(None) => {
                 return Err(Error::read(&root_key_path(directory, &index.root))(std::io::ErrorKind::NotFound.into()));
             }
-            found => found?,
+            loaded => loaded?,
         };
         let roots_pem = String::from_utf8(bundle).map_err(|_| Error::Bundle)?;
         Ok(Self {
@@ -415,6 +236,12 @@ impl CertificateAuthority {
         self.prepare_replacement_leaf(request, into, name, now)
     }
 
+    /// Prepares a new key and a leased certificate for an operator, to replace the files of that name in `directory`.
+    pub fn prepare_operator_leaf(&self, name: &Slug, directory: &Path, now: SystemTime) -> Result<PreparedLeaf, Error> {
+        check_file_name(name)?;
+        self.prepare_replacement_leaf(&LeafSpec::for_operator(self.cluster(), name), directory, name, now)
+    }
+
     /// Returns every issued certificate, oldest first, except those that expired long ago.
     pub fn issued_certificates(&self) -> Result<Vec<IssuedCertificate>, Error> {
         Ok(CertificateIndex::read(&self.directory)?.issued)
@@ -465,10 +292,9 @@ impl CertificateAuthority {
             return Ok(waiting);
         }
         let root = make_root(&self.cluster, &self.directory, self.passphrase.as_ref(), now)?;
-        let bundle = self.directory.join(BUNDLE);
-        let old = files::read_limited(&bundle, BUNDLE_BYTES_MAX).map_err(Error::read(&bundle))?;
+        let old = read_bundle(&self.directory)?;
         let pem = [old.as_slice(), root.pem.as_bytes()].concat();
-        files::write_atomically(&bundle, &pem, FileReadPermission::Everybody).map_err(Error::write(&bundle))?;
+        write_bundle(&self.directory, &pem)?;
         index.next_root = Some(root.fingerprint);
         index.write(&self.directory)?;
         *self = Self::open_with_passphrase(&self.directory, self.passphrase.clone())?;
@@ -483,8 +309,7 @@ impl CertificateAuthority {
         let Some(root) = index.next_root.take() else {
             return Ok(false);
         };
-        let bundle = self.directory.join(BUNDLE);
-        let old = files::read_limited(&bundle, BUNDLE_BYTES_MAX).map_err(Error::read(&bundle))?;
+        let old = read_bundle(&self.directory)?;
         let is_new =
             |block: &Vec<u8>| CertificateDer::from_pem_slice(block).is_ok_and(|der| Fingerprint::of(&der) == root);
         let (first, rest): (Vec<_>, Vec<_>) = pem_blocks(&old).partition(is_new);
@@ -492,7 +317,7 @@ impl CertificateAuthority {
             return Err(Error::RootMissing);
         }
         let pem = first.into_iter().chain(rest).collect::<Vec<_>>().concat();
-        files::write_atomically(&bundle, &pem, FileReadPermission::Everybody).map_err(Error::write(&bundle))?;
+        write_bundle(&self.directory, &pem)?;
         index.root = root;
         index.write(&self.directory)?;
         *self = Self::open_with_passphrase(&self.directory, self.passphrase.clone())?;
@@ -511,12 +336,11 @@ impl CertificateAuthority {
     pub fn retire_old_roots(&mut self) -> Result<(), Error> {
         let _lock = lock_ca_directory(&self.directory)?;
         let index = CertificateIndex::read(&self.directory)?;
-        let bundle = self.directory.join(BUNDLE);
-        let old = files::read_limited(&bundle, BUNDLE_BYTES_MAX).map_err(Error::read(&bundle))?;
+        let old = read_bundle(&self.directory)?;
         let current = pem_blocks(&old)
             .find(|block| CertificateDer::from_pem_slice(block).is_ok_and(|der| Fingerprint::of(&der) == index.root))
             .ok_or(Error::RootMissing)?;
-        files::write_atomically(&bundle, &current, FileReadPermission::Everybody).map_err(Error::write(&bundle))?;
+        write_bundle(&self.directory, &current)?;
         *self = Self::open_with_passphrase(&self.directory, self.passphrase.clone())?;
         Ok(())
     }
@@ -672,6 +496,16 @@ pub fn check_file_name(name: &Slug) -> Result<(), Error> {
     if name.as_str() == "ca" || name.as_str().starts_with("root-") { Err(Error::ReservedName) } else { Ok(()) }
 }
 
+fn read_bundle(directory: &Path) -> Result<Vec<u8>, Error> {
+    let path = directory.join(BUNDLE);
+    files::read_limited(&path, BUNDLE_BYTES_MAX).map_err(Error::read(&path))
+}
+
+fn write_bundle(directory: &Path, pem: &[u8]) -> Result<(), Error> {
+    let path = directory.join(BUNDLE);
+    files::write_atomically(&path, pem, FileReadPermission::Everybody).map_err(Error::write(&path))
+}
+
 fn lock_ca_directory(directory: &Path) -> Result<File, Error> {
     let path = directory.join(LOCK);
     let file = File::options().create(true).truncate(false).write(true).open(&path).map_err(Error::write(&path))?;
@@ -698,11 +532,3 @@ fn date(unix_seconds: i64) -> Result<OffsetDateTime, Error> {
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests;
-
-impl CertificateAuthority {
-    /// Prepares a new key and a leased certificate for an operator, to replace the files of that name in `directory`.
-    pub fn prepare_operator_leaf(&self, name: &Slug, directory: &Path, now: SystemTime) -> Result<PreparedLeaf, Error> {
-        check_file_name(name)?;
-        self.prepare_replacement_leaf(&LeafSpec::for_operator(self.cluster(), name), directory, name, now)
-    }
-}

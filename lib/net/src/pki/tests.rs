@@ -1,6 +1,7 @@
 //! Tests the CA with real files.
 
 use super::*;
+use crate::identity::Identity;
 use crate::transport::{Credentials, CredentialsPaths, LeafError, RevocationError, RevocationList};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
