@@ -10,7 +10,7 @@
 
 use super::platform::StorageBackend;
 use anyhow::Context;
-use plantao_node_base::work::TaskHandle;
+use plantao_node_base::work::{self, TaskHandle};
 use plantao_node_raft::consensus::offline;
 use plantao_node_rules::ops::upgrade;
 use plantao_node_rules::rows;
@@ -86,27 +86,25 @@ pub(super) async fn open_storage(
         schema: rows::SCHEMA,
     };
     let engines = backend.engine_opener();
-    let (can_wait, rebuild_reason) = match rows {
-        RowVerification::BeforeRaft => (false, None),
-        RowVerification::Concurrent => (true, None),
-        RowVerification::Rebuild(reason) => (false, Some(reason)),
-    };
+    let can_wait = matches!(rows, RowVerification::Concurrent);
     let opening = {
         let (options, engines) = (options.clone(), Arc::clone(&engines));
         move || {
             let log = backend.open_log(&data, &identity, &cipher)?;
             let snapshots = SnapshotStore::open_unverified(&data.snapshots_dir(), cipher)
                 .context(Phrase("server-snapshots-cannot-read"))?;
-            let unverified = match rebuild_reason {
-                Some(reason) => {
+            let unverified = match rows {
+                RowVerification::Rebuild(reason) => {
                     open_state::rebuild(&options, &snapshots, engines, reason).map(OpenOutcome::OpenedState)
                 }
-                None => open_state::open_unverified(&options, &snapshots, engines),
+                RowVerification::BeforeRaft | RowVerification::Concurrent => {
+                    open_state::open_unverified(&options, &snapshots, engines)
+                }
             };
             anyhow::Ok((log, Arc::new(snapshots), unverified.context(UNUSABLE)?))
         }
     };
-    let (log, snapshots, mut unverified) = plantao_node_base::work::blocking(opening).await.context(INTERRUPTED)??;
+    let (log, snapshots, mut unverified) = work::blocking(opening).await.context(INTERRUPTED)??;
     if let OpenOutcome::UnverifiedState(unverified) = &mut unverified
         && unverified.store.row_count() > FULL_CHECK_ROWS_MAX
     {
@@ -118,7 +116,7 @@ pub(super) async fn open_storage(
             let state = Arc::clone(&unverified.store);
             let level = unverified.read_format_level();
             let snapshot_store = Arc::clone(&snapshots);
-            let mut verification = plantao_node_base::work::blocking(move || unverified.verify(&snapshot_store));
+            let mut verification = work::blocking(move || unverified.verify(&snapshot_store));
             match (timeout(VERIFY_WAIT, &mut verification).await, level) {
                 (Err(_), Ok(level)) => {
                     return Ok(OpenedStorage { snapshots, state, log, level, verification: Some(verification) });
@@ -131,14 +129,22 @@ pub(super) async fn open_storage(
         }
         OpenOutcome::UnverifiedState(unverified) => {
             let snapshot_store = Arc::clone(&snapshots);
-            plantao_node_base::work::blocking(move || {
-                open_state::verify_or_rebuild(*unverified, &snapshot_store, engines)
-            })
-            .await
-            .context(INTERRUPTED)?
-            .context(UNUSABLE)?
+            work::blocking(move || open_state::verify_or_rebuild(*unverified, &snapshot_store, engines))
+                .await
+                .context(INTERRUPTED)?
+                .context(UNUSABLE)?
         }
     };
+    finish_opening(opened, log, snapshots, engine).await
+}
+
+/// Reports how the verified state was obtained, covers a gap in the log with a snapshot, and reads the format level.
+async fn finish_opening(
+    opened: OpenedState,
+    log: RaftLog,
+    snapshots: Arc<SnapshotStore>,
+    engine: EngineKind,
+) -> anyhow::Result<OpenedStorage> {
     match &opened.origin {
         StateOrigin::Created | StateOrigin::Verified => {}
         StateOrigin::Converted { from } => info!(?from, to = ?engine, "the state was moved into another engine"),
@@ -153,10 +159,8 @@ pub(super) async fn open_storage(
             upgrade::level(&*state)
         }
     };
-    let level = plantao_node_base::work::blocking(read_level)
-        .await
-        .context(INTERRUPTED)?
-        .context(Phrase("startup-database-unreadable"))?;
+    let level =
+        work::blocking(read_level).await.context(INTERRUPTED)?.context(Phrase("startup-database-unreadable"))?;
     Ok(OpenedStorage { snapshots, state: opened.store, log, level, verification: None })
 }
 
@@ -196,8 +200,7 @@ async fn finish_verification(
             // Dropping the store closes the engine before the rebuild.
             drop(store);
             let (options, snapshots) = (options.clone(), Arc::clone(snapshots));
-            let rebuilding =
-                plantao_node_base::work::blocking(move || open_state::rebuild(&options, &snapshots, engines, reason));
+            let rebuilding = work::blocking(move || open_state::rebuild(&options, &snapshots, engines, reason));
             rebuilding.await.context(INTERRUPTED)?.context(UNUSABLE)
         }
     }
@@ -206,7 +209,7 @@ async fn finish_verification(
 /// Checks the history and the snapshot, if the start deferred that. Returns only if they are damaged: the node then stops, and
 /// its next start rebuilds the rows.
 pub(super) async fn run_deferred_checks(snapshots: Arc<SnapshotStore>, state: Arc<dyn StateStore>) {
-    let checking = plantao_node_base::work::blocking(move || {
+    let checking = work::blocking(move || {
         state.check_history()?;
         snapshots.verify_newest_while_serving()?;
         anyhow::Ok(())
