@@ -409,11 +409,11 @@ impl ArchiveCopy {
     /// As [`Self::verify_copy`], or the disk has lost a written file.
     pub async fn finish(&self) -> Result<(CopyVerification, Option<i64>), Error> {
         self.location.backend.verify_written_files(&|_, _| ()).await?;
-        let found = self.verify_copy().await?;
-        let Some(reads) = self.reads.filter(|_| found.damaged.is_empty()) else { return Ok((found, None)) };
+        let verified = self.verify_copy().await?;
+        let Some(reads) = self.reads.filter(|_| verified.damaged.is_empty()) else { return Ok((verified, None)) };
         reads.save(&self.location).await?;
         self.location.backend.verify_written_files(&|_, _| ()).await?;
-        Ok((found, Some(reads.oldest_read_ms())))
+        Ok((verified, Some(reads.oldest_read_ms())))
     }
 
     /// Records since when each chunk on a disk has been absent from `named`, the cluster's chunks. Call after [`Self::commit`].

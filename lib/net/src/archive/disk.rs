@@ -85,25 +85,25 @@ impl Disk {
     }
 
     fn list_recursively(&self, folder: &Path) -> io::Result<BTreeMap<String, FileMetadata>> {
-        let mut found = BTreeMap::new();
+        let mut files = BTreeMap::new();
         let mut folders = vec![folder.to_owned()];
         while let Some(folder) = folders.pop() {
             for entry in none_if_unreadable(fs::read_dir(folder))?.into_iter().flatten() {
                 let Some(entry) = none_if_unreadable(entry)? else { break };
-                let (path, Some(about)) = (entry.path(), none_if_unreadable(entry.metadata())?) else { continue };
-                if about.is_dir() {
+                let (path, Some(metadata)) = (entry.path(), none_if_unreadable(entry.metadata())?) else { continue };
+                if metadata.is_dir() {
                     // Skips folders such as .Trashes, @eaDir and $RECYCLE.BIN, which only their own system may be able to read.
                     let is_foreign = entry.file_name().to_string_lossy().starts_with(['.', '@', '$']);
                     folders.extend((!is_foreign).then_some(path));
                 } else if let Some(path) = path.strip_prefix(&self.root).ok().and_then(Path::to_str) {
-                    found.insert(
+                    files.insert(
                         path.to_owned(),
-                        FileMetadata { bytes: about.len(), written_ms: unix_ms(about.modified()?) },
+                        FileMetadata { bytes: metadata.len(), written_ms: unix_ms(metadata.modified()?) },
                     );
                 }
             }
         }
-        Ok(found)
+        Ok(files)
     }
 }
 

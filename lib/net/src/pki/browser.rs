@@ -52,17 +52,17 @@ impl BrowserCertificates {
         {
             return Ok(stored);
         }
-        let made = Self::create(names, unix_seconds(now))?;
+        let created = Self::create(names, unix_seconds(now))?;
         files::create_directory(directory).map_err(Error::write(directory))?;
-        files::write_atomically(&root, made.root_pem.as_bytes(), FileReadPermission::Everybody)
+        files::write_atomically(&root, created.root_pem.as_bytes(), FileReadPermission::Everybody)
             .map_err(Error::write(&root))?;
         files::write_atomically(
             &file,
-            &serde_json::to_vec(&made).expect("it holds only texts and a number"),
+            &serde_json::to_vec(&created).expect("it holds only texts and a number"),
             FileReadPermission::Owner,
         )
         .map_err(Error::write(&file))?;
-        Ok(made)
+        Ok(created)
     }
 
     /// Fails if the certificates of a root that browsers trust are lost, so that [`Self::open`] would make another root.

@@ -39,10 +39,10 @@ impl ReportKey {
         let key = KeyPair::generate_for(&PKCS_ED25519).map_err(Error::Sign)?;
         let text = Zeroizing::new(key.serialize_pem());
         files::write_atomically(path, text.as_bytes(), FileReadPermission::Owner).map_err(Error::write(path))?;
-        let made = Self(key);
-        files::write_atomically(&public, made.public_pem().as_bytes(), FileReadPermission::Everybody)
+        let report_key = Self(key);
+        files::write_atomically(&public, report_key.public_pem().as_bytes(), FileReadPermission::Everybody)
             .map_err(Error::write(&public))?;
-        Ok((made, public))
+        Ok((report_key, public))
     }
 
     /// Reads a key; `openssl genpkey -algorithm ed25519` makes such files too.

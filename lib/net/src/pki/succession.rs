@@ -119,14 +119,14 @@ impl CertificateAuthority {
 }
 
 fn key_files(directory: &Path) -> Result<Vec<PathBuf>, Error> {
-    let mut found = Vec::new();
+    let mut paths = Vec::new();
     for entry in std::fs::read_dir(directory).map_err(Error::read(directory))? {
         let entry = entry.map_err(Error::read(directory))?;
         if entry.file_name().to_str().is_some_and(|name| name.starts_with("root-") && name.ends_with(".key")) {
-            found.push(entry.path());
+            paths.push(entry.path());
         }
     }
-    Ok(found)
+    Ok(paths)
 }
 
 #[cfg(test)]

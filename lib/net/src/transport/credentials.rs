@@ -345,15 +345,15 @@ fn parse_pem_blocks(
         }
     }
     let mut rest = bytes;
-    let mut found = Vec::new();
+    let mut blocks = Vec::new();
     while let Some((kind, der)) = pem::from_buf(&mut rest).map_err(|_| CredentialsError::Damaged(file))? {
-        found.push((kind, Zeroizing::new(der)));
+        blocks.push((kind, Zeroizing::new(der)));
     }
-    if found.is_empty() && labels == 0 {
+    if blocks.is_empty() && labels == 0 {
         return Err(CredentialsError::Empty(file));
     }
     // The counts differ if a block begins inside another block, because the PEM reader then swallows it.
-    if found.len() == labels { Ok(found) } else { Err(CredentialsError::Damaged(file)) }
+    if blocks.len() == labels { Ok(blocks) } else { Err(CredentialsError::Damaged(file)) }
 }
 
 fn parse_certificates(
@@ -361,18 +361,18 @@ fn parse_certificates(
     bytes: &[u8],
     count_max: usize,
 ) -> Result<Vec<CertificateDer<'static>>, CredentialsError> {
-    let found = parse_pem_blocks(file, bytes, |label| label == b"CERTIFICATE")?;
-    if found.len() > count_max {
+    let blocks = parse_pem_blocks(file, bytes, |label| label == b"CERTIFICATE")?;
+    if blocks.len() > count_max {
         return Err(CredentialsError::TooManyBlocks(file));
     }
-    Ok(found.into_iter().map(|(_, der)| CertificateDer::from(der.to_vec())).collect())
+    Ok(blocks.into_iter().map(|(_, der)| CertificateDer::from(der.to_vec())).collect())
 }
 
 fn parse_private_key(bytes: &[u8]) -> Result<PrivateKeyDer<'static>, CredentialsError> {
     let allowed = |label: &[u8]| matches!(label, b"PRIVATE KEY" | b"EC PRIVATE KEY" | b"RSA PRIVATE KEY");
-    let mut found = parse_pem_blocks(CredentialsFile::Key, bytes, allowed)?;
-    let (kind, der) = found.pop().ok_or(CredentialsError::Empty(CredentialsFile::Key))?;
-    if !found.is_empty() {
+    let mut blocks = parse_pem_blocks(CredentialsFile::Key, bytes, allowed)?;
+    let (kind, der) = blocks.pop().ok_or(CredentialsError::Empty(CredentialsFile::Key))?;
+    if !blocks.is_empty() {
         return Err(CredentialsError::TooManyBlocks(CredentialsFile::Key));
     }
     let der = der.to_vec();

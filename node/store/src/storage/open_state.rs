@@ -196,9 +196,9 @@ pub(crate) enum OpenPlan {
 }
 
 /// Decides whether to create, verify, rebuild or refuse the state. Does no I/O.
-pub(crate) fn plan_opening(found: &StateDirectoryContents, owner: &StateOwner) -> OpenPlan {
-    let record = match &found.checkpoint {
-        CheckpointStatus::Missing if found.generations.is_empty() && !found.has_snapshot => {
+pub(crate) fn plan_opening(contents: &StateDirectoryContents, owner: &StateOwner) -> OpenPlan {
+    let record = match &contents.checkpoint {
+        CheckpointStatus::Missing if contents.generations.is_empty() && !contents.has_snapshot => {
             return OpenPlan::Create;
         }
         CheckpointStatus::Missing => return OpenPlan::Rebuild(RebuildReason::CheckpointMissing),
@@ -211,14 +211,14 @@ pub(crate) fn plan_opening(found: &StateDirectoryContents, owner: &StateOwner) -
     if record.owner.incarnation > owner.incarnation {
         return OpenPlan::RefuseIncarnation { found: record.owner.incarnation };
     }
-    if found.has_distrust_marker {
+    if contents.has_distrust_marker {
         return OpenPlan::Rebuild(RebuildReason::DistrustMarker);
     }
-    if !found.generations.contains(&record.generation) {
+    if !contents.generations.contains(&record.generation) {
         return OpenPlan::Rebuild(RebuildReason::DirectoryMissing);
     }
-    if found.open_attempts >= OPEN_ATTEMPTS_MAX {
-        return OpenPlan::Rebuild(RebuildReason::NeverOpened { attempts: found.open_attempts });
+    if contents.open_attempts >= OPEN_ATTEMPTS_MAX {
+        return OpenPlan::Rebuild(RebuildReason::NeverOpened { attempts: contents.open_attempts });
     }
     OpenPlan::Verify(record.clone())
 }
@@ -237,11 +237,11 @@ fn check_meta_against_checkpoint(meta: &StateMeta, recorded: &StateMeta) -> Resu
 }
 
 /// Compares the row count and content digest of a scan with the meta row.
-fn check_scan_against_meta(found: &ScanResult, meta: &StateMeta) -> Result<(), RebuildReason> {
-    if found.rows != meta.rows {
-        return Err(RebuildReason::Count { expected: meta.rows, found: found.rows });
+fn check_scan_against_meta(scan: &ScanResult, meta: &StateMeta) -> Result<(), RebuildReason> {
+    if scan.rows != meta.rows {
+        return Err(RebuildReason::Count { expected: meta.rows, found: scan.rows });
     }
-    if found.content != meta.content {
+    if scan.content != meta.content {
         return Err(RebuildReason::Content);
     }
     Ok(())
@@ -332,9 +332,9 @@ impl UnverifiedState {
             *self.instance.checksum() = stored_checksum;
             return self.state.history_check().begin(&self.instance, cipher).map_err(failed);
         }
-        let found = scan_rows(engine, cipher, schema, meta, verification).map_err(failed)?;
-        *self.instance.checksum() = found.checksum;
-        check_scan_against_meta(&found, meta)
+        let scan = scan_rows(engine, cipher, schema, meta, verification).map_err(failed)?;
+        *self.instance.checksum() = scan.checksum;
+        check_scan_against_meta(&scan, meta)
     }
 
     fn remove_leftovers(&self, snapshots: &SnapshotStore) -> Result<(), FsError> {
@@ -361,20 +361,20 @@ pub fn open_with_engines(
 ) -> Result<OpenedState, OpenStateError> {
     match open_unverified(options, snapshots, Arc::clone(&engines))? {
         OpenOutcome::OpenedState(opened) => Ok(opened),
-        OpenOutcome::UnverifiedState(found) => verify_or_rebuild(*found, snapshots, engines),
+        OpenOutcome::UnverifiedState(unverified) => verify_or_rebuild(*unverified, snapshots, engines),
     }
 }
 
 /// Verifies the state, then converts or rebuilds it if necessary. The caller must hold no other reference to the store.
 pub fn verify_or_rebuild(
-    found: UnverifiedState,
+    unverified: UnverifiedState,
     snapshots: &SnapshotStore,
     engines: EngineOpener,
 ) -> Result<OpenedState, OpenStateError> {
-    let store = Arc::clone(&found.store);
-    let options = found.options.clone();
-    let from = found.needs_engine_conversion().then_some(found.record.engine);
-    match found.verify(snapshots) {
+    let store = Arc::clone(&unverified.store);
+    let options = unverified.options.clone();
+    let from = unverified.needs_engine_conversion().then_some(unverified.record.engine);
+    match unverified.verify(snapshots) {
         Ok(()) => {}
         Err(VerifyError::File(error)) => return Err(error.into()),
         Err(VerifyError::Untrusted(reason)) => {
@@ -399,14 +399,14 @@ pub fn rebuild(
     engines: EngineOpener,
     reason: RebuildReason,
 ) -> Result<OpenedState, OpenStateError> {
-    let (found, _) = inspect_directory(options, snapshots)?;
-    match plan_opening(&found, &options.owner) {
+    let (contents, _) = inspect_directory(options, snapshots)?;
+    match plan_opening(&contents, &options.owner) {
         OpenPlan::RefuseForeign { cluster, node } => Err(OpenStateError::Foreign { cluster, node }),
         OpenPlan::RefuseIncarnation { found } => {
             Err(OpenStateError::NewerIncarnation { found, ours: options.owner.incarnation })
         }
         OpenPlan::Create | OpenPlan::Verify(_) | OpenPlan::Rebuild(_) => {
-            StateOpener { options, snapshots, engines, found }.rebuild(reason)
+            StateOpener { options, snapshots, engines, contents }.rebuild(reason)
         }
     }
 }
@@ -425,14 +425,14 @@ fn inspect_directory(
             (Some(*file), CheckpointStatus::Valid(record))
         }
     };
-    let found = StateDirectoryContents {
+    let contents = StateDirectoryContents {
         checkpoint,
         generations: list_generations(&options.dir)?,
         has_distrust_marker: options.dir.join(DISTRUST_FILE).exists(),
         open_attempts: fs::metadata(options.dir.join(OPENING_FILE)).map_or(0, |file| file.len()),
         has_snapshot: snapshots.current().is_some(),
     };
-    Ok((found, file))
+    Ok((contents, file))
 }
 
 /// Opens the state without verifying its rows. A missing or untrusted state is created or rebuilt at once.
@@ -441,9 +441,9 @@ pub fn open_unverified(
     snapshots: &SnapshotStore,
     engines: EngineOpener,
 ) -> Result<OpenOutcome, OpenStateError> {
-    let (found, file) = inspect_directory(options, snapshots)?;
-    let open_plan = plan_opening(&found, &options.owner);
-    let mut opener = StateOpener { options, snapshots, engines, found };
+    let (contents, file) = inspect_directory(options, snapshots)?;
+    let open_plan = plan_opening(&contents, &options.owner);
+    let mut opener = StateOpener { options, snapshots, engines, contents };
     match (open_plan, file) {
         (OpenPlan::RefuseForeign { cluster, node }, _) => Err(OpenStateError::Foreign { cluster, node }),
         (OpenPlan::RefuseIncarnation { found }, _) => {
@@ -463,7 +463,7 @@ struct StateOpener<'a> {
     options: &'a StateOptions,
     snapshots: &'a SnapshotStore,
     engines: EngineOpener,
-    found: StateDirectoryContents,
+    contents: StateDirectoryContents,
 }
 
 impl StateOpener<'_> {
@@ -491,7 +491,7 @@ impl StateOpener<'_> {
         if record.owner != options.owner {
             file.write(CheckpointRecord { owner: options.owner, ..record.clone() })?;
         }
-        let mut stale_generations = self.found.generations.clone();
+        let mut stale_generations = self.contents.generations.clone();
         stale_generations.retain(|generation| *generation != record.generation);
         let instance = Arc::new(instance);
         let verification = RowsVerification::pending(meta.rows);
@@ -510,11 +510,11 @@ impl StateOpener<'_> {
     }
 
     fn rebuild(&mut self, reason: RebuildReason) -> Result<OpenedState, OpenStateError> {
-        for generation in self.found.generations.clone() {
+        for generation in self.contents.generations.clone() {
             // Keep one generation for diagnosis: the one that CHECKPOINT names, or else the newest.
-            let checkpointed_generation = match &self.found.checkpoint {
+            let checkpointed_generation = match &self.contents.checkpoint {
                 CheckpointStatus::Valid(record) => record.generation,
-                _ => self.found.generations.last().copied().unwrap_or_default(),
+                _ => self.contents.generations.last().copied().unwrap_or_default(),
             };
             let dir = generation_dir(&self.options.dir, generation);
             if generation == checkpointed_generation {
@@ -541,11 +541,11 @@ impl StateOpener<'_> {
         meta: &StateMeta,
         rows: &mut dyn RowSource,
     ) -> Result<EncryptedState, OpenStateError> {
-        let checkpointed_generation = match &self.found.checkpoint {
+        let checkpointed_generation = match &self.contents.checkpoint {
             CheckpointStatus::Valid(record) => record.generation,
             _ => 0,
         };
-        let highest = self.found.generations.last().copied().unwrap_or_default().max(checkpointed_generation);
+        let highest = self.contents.generations.last().copied().unwrap_or_default().max(checkpointed_generation);
         let generation = highest.saturating_add(1);
         let options = self.options;
         let dir = generation_dir(&options.dir, generation);

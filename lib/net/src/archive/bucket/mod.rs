@@ -134,11 +134,11 @@ impl ArchiveSource for Bucket {
 
     async fn read_verified(&self, path: &str, digest: &Digest) -> Result<Option<Bytes>, Error> {
         let is_good = |bytes: &Bytes| sha256(bytes) == *digest;
-        let mut found = self.get(path, None).await?;
-        if !self.is_claimed.load(Ordering::Relaxed) && !found.as_ref().is_some_and(is_good) {
-            found = self.read_genuine_version(path, found, &is_good).await?;
+        let mut content = self.get(path, None).await?;
+        if !self.is_claimed.load(Ordering::Relaxed) && !content.as_ref().is_some_and(is_good) {
+            content = self.read_genuine_version(path, content, &is_good).await?;
         }
-        Ok(found.filter(is_good))
+        Ok(content.filter(is_good))
     }
 }
 
@@ -154,24 +154,24 @@ impl Backend for Bucket {
 
     async fn list(&self, folder: &str) -> Result<BTreeMap<String, FileMetadata>, Error> {
         if !self.is_claimed.load(Ordering::Relaxed)
-            && let Some(found) = self.list_with_hidden(folder).await?
+            && let Some(files) = self.list_with_hidden(folder).await?
         {
-            return Ok(found);
+            return Ok(files);
         }
-        let mut found = BTreeMap::new();
+        let mut files = BTreeMap::new();
         let mut objects = self.store.list(Some(&self.key(folder)?));
         while let Some(object) = objects.try_next().await.map_err(|error| self.io_error(folder, error))? {
             if let Some(path) = object.location.as_ref().strip_prefix(&self.prefix) {
                 let written_ms = object.last_modified.timestamp_millis();
-                found.insert(path.to_owned(), FileMetadata { bytes: object.size, written_ms });
+                files.insert(path.to_owned(), FileMetadata { bytes: object.size, written_ms });
             }
         }
         // If old versions are unreadable, an empty listing does not prove "no archive": a thief may have deleted the files.
         let unread =
-            self.read_problems().unreadable_versions_warning().filter(|_| found.is_empty() && folder == "archive");
+            self.read_problems().unreadable_versions_warning().filter(|_| files.is_empty() && folder == "archive");
         match unread.filter(|_| !self.is_claimed.load(Ordering::Relaxed)) {
             Some(unread) => Err(self.io_error(folder, unread)),
-            None => Ok(found),
+            None => Ok(files),
         }
     }
 

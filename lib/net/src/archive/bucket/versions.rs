@@ -148,16 +148,16 @@ impl Bucket {
     /// All versions of the files whose paths begin with `start`.
     pub(super) async fn list_versions(&self, start: &str) -> Result<BTreeMap<String, ObjectVersions>, CallError> {
         let prefix = format!("{}{start}", self.prefix);
-        let mut found = BTreeMap::new();
+        let mut by_path = BTreeMap::new();
         let mut after = [String::new(), String::new()];
         for _ in 0..PAGES_MAX {
             let mut query = vec![("versions", ""), ("prefix", prefix.as_str())];
             let markers = [("key-marker", after[0].as_str()), ("version-id-marker", after[1].as_str())];
             query.extend(markers.into_iter().filter(|(_, marker)| !marker.is_empty()));
             let page = self.api.get("", &query).await?;
-            parse_versions_page(&page, &self.prefix, &mut found);
+            parse_versions_page(&page, &self.prefix, &mut by_path);
             if xml::text(&page, "IsTruncated").as_deref() != Some("true") {
-                return Ok(found);
+                return Ok(by_path);
             }
             let next = ["NextKeyMarker", "NextVersionIdMarker"].map(|name| xml::text(&page, name).unwrap_or_default());
             if next == after {
@@ -174,7 +174,7 @@ fn is_denied(error: &Error) -> bool {
     source.get_ref().and_then(|cause| cause.downcast_ref::<CallError>()).is_some_and(CallError::is_permanent)
 }
 
-fn parse_versions_page(page: &str, prefix: &str, found: &mut BTreeMap<String, ObjectVersions>) {
+fn parse_versions_page(page: &str, prefix: &str, by_path: &mut BTreeMap<String, ObjectVersions>) {
     let path_and_time = |element: &str| {
         let path = xml::text(element, "Key")?.strip_prefix(prefix)?.to_owned();
         Some((path, parse_rfc3339(&xml::text(element, "LastModified")?).ok()?))
@@ -189,11 +189,11 @@ fn parse_versions_page(page: &str, prefix: &str, found: &mut BTreeMap<String, Ob
             entry: FileMetadata { bytes, written_ms },
             is_cold: mentions_cold_storage_class(&element),
         };
-        found.entry(path).or_default().versions.push(version);
+        by_path.entry(path).or_default().versions.push(version);
     }
     for element in xml::elements(page, "DeleteMarker") {
         let Some((path, deleted_ms)) = path_and_time(&element) else { continue };
-        let object_versions = found.entry(path).or_default();
+        let object_versions = by_path.entry(path).or_default();
         object_versions.deleted_ms = Some(object_versions.deleted_ms.map_or(deleted_ms, |first| first.min(deleted_ms)));
         object_versions.is_hidden |= xml::text(&element, "IsLatest").as_deref() == Some("true");
     }

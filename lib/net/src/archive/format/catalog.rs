@@ -137,19 +137,19 @@ impl Catalog {
     /// # Errors
     /// [`Error::Damaged`] if neither the head nor its spare verifies.
     pub async fn load(from: &dyn ArchiveSource, series: &str, path: &str) -> Result<Self, Error> {
-        let mut found = None;
+        let mut signed_head = None;
         for folder in FOLDERS {
             let at = format!("{series}/{folder}{path}");
             if let (Some(text), Some(signature)) = (from.read(&at).await?, from.read(&signature_path(&at)).await?)
                 && let Some(head) = Head::parse(&text, &signature)
                 && (head.series() == series && head.path() == path)
             {
-                found = Some((head, text, signature));
+                signed_head = Some((head, text, signature));
                 break;
             }
         }
         let damaged = || Error::Damaged { path: format!("{series}/{path}") };
-        let (head, text, signature) = found.ok_or_else(damaged)?;
+        let (head, text, signature) = signed_head.ok_or_else(damaged)?;
         let mut catalog = Self {
             head,
             files: BTreeMap::new(),
