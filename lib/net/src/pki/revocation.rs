@@ -5,8 +5,8 @@
 use super::index::{CertificateIndex, IssuedCertificate};
 use super::revocation_reason::{RevocationDetails, RevocationReason};
 use super::{
-    BACKDATED, BUNDLE, BUNDLE_BYTES_MAX, CertificateAuthority, Error, date, files, load_signing_root,
-    lock_ca_directory, parse_root_bundle, seconds,
+    BACKDATED, CertificateAuthority, Error, date, load_signing_root, lock_ca_directory, parse_root_bundle, read_bundle,
+    seconds,
 };
 use crate::transport::{Fingerprint, unix_seconds};
 use data_encoding::HEXLOWER_PERMISSIVE;
@@ -92,8 +92,7 @@ impl CertificateAuthority {
         let _lock = lock_ca_directory(&self.directory)?;
         let mut index = CertificateIndex::read(&self.directory)?;
         let now = unix_seconds(now);
-        let bundle = self.directory.join(BUNDLE);
-        let bundle = files::read_limited(&bundle, BUNDLE_BYTES_MAX).map_err(Error::read(&bundle))?;
+        let bundle = read_bundle(&self.directory)?;
         let number = index.list_number.saturating_add(1);
         let next_update = now.saturating_add(seconds(lifetime));
         let mut revoked = Vec::new();

@@ -7,7 +7,7 @@
 use super::index::{CertificateIndex, IssuedCertificate};
 use super::passphrase::Passphrase;
 use super::root::{make_root, pem_blocks, root_fingerprints, root_key_path};
-use super::{BUNDLE, BUNDLE_BYTES_MAX, CertificateAuthority, Error, index, lock_ca_directory, passphrase};
+use super::{BUNDLE_BYTES_MAX, CertificateAuthority, Error, index, lock_ca_directory, passphrase, write_bundle};
 use crate::identity::Slug;
 use crate::system::files;
 use crate::system::files::FileReadPermission;
@@ -57,8 +57,7 @@ impl CertificateAuthority {
         }
         let root = make_root(&former.cluster, directory, Some(&passphrase), now)?;
         pem.extend(root.pem.as_bytes());
-        let bundle = directory.join(BUNDLE);
-        files::write_atomically(&bundle, &pem, FileReadPermission::Everybody).map_err(Error::write(&bundle))?;
+        write_bundle(directory, &pem)?;
         let mut index = CertificateIndex::new(&former.cluster, root.fingerprint);
         (index.next_root, index.list_number) = (Some(root.fingerprint), former.list_number);
         index.write(directory)?;
