@@ -25,12 +25,12 @@ macro_rules! bugs {
             }
 
             /// Returns the path of the file that contains the bug.
-            pub const fn place(self) -> &'static str {
+            pub const fn source_file(self) -> &'static str {
                 match self { $(Self::$bug => $place),* }
             }
 
             /// Describes what the bug breaks.
-            pub const fn what(self) -> &'static str {
+            pub const fn description(self) -> &'static str {
                 match self { $(Self::$bug => $what),* }
             }
         }

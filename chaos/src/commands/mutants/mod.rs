@@ -215,8 +215,8 @@ impl BugResult {
     fn for_bug(bug: Bug) -> Self {
         Self {
             bug: bug.name(),
-            place: bug.place(),
-            what: bug.what(),
+            place: bug.source_file(),
+            what: bug.description(),
             check: PlantedBugDetectionPlan::for_bug(bug).check,
             other_checks: BTreeSet::new(),
             seed: None,
