@@ -19,7 +19,7 @@ const NARROW_NEGATIONS: [&str; 8] =
 /// The text beside the code for no allergy has one of these words, unless a user has typed an allergy over that text.
 const NEGATIONS: [&str; 12] =
     ["ausencia", "desconhece", "nao", "nega", "negou", "nenhuma", "sem", "denies", "nka", "nkda", "no", "none"];
-const ENDED: [&str; 4] = ["inactive", "resolved", "refuted", "entered-in-error"];
+const ENDED_STATUSES: [&str; 4] = ["inactive", "resolved", "refuted", "entered-in-error"];
 
 /// The meaning of an `AllergyIntolerance` record.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -58,7 +58,7 @@ impl AllergyStatus {
             text.is_some_and(|text| !text.split(|c: char| !c.is_alphabetic()).any(|word| NEGATIONS.contains(&word)));
         let has = |list: &str| !resource[list][0].is_null();
         match () {
-            () if ENDED.contains(&clinical) || ENDED.contains(&verified) => Self::Ended,
+            () if ENDED_STATUSES.contains(&clinical) || ENDED_STATUSES.contains(&verified) => Self::Ended,
             () if known().next().is_none()
                 || !known().all(negates)
                 || has("reaction")

@@ -4,14 +4,14 @@ use serde_json::Value;
 use sha2::{Digest, Sha256};
 
 /// The ignored fields. They hold a source row's other cells, such as an age, and the row's reference to its patient.
-const INCIDENTAL: [&str; 3] = ["note", "subject", "patient"];
+const IGNORED_FIELDS: [&str; 3] = ["note", "subject", "patient"];
 
 /// Returns the SHA-256 of a FHIR document without its incidental parts. Any other document is hashed whole.
 pub fn fingerprint(document: &[u8]) -> [u8; 32] {
     let Ok(Value::Object(mut fields)) = serde_json::from_slice(document) else {
         return Sha256::digest(document).into();
     };
-    fields.retain(|name, _| !INCIDENTAL.contains(&name.as_str()));
+    fields.retain(|name, _| !IGNORED_FIELDS.contains(&name.as_str()));
     let mut rest = Value::Object(fields);
     rest.sort_all_objects();
     Sha256::digest(rest.to_string()).into()

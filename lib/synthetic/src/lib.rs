@@ -21,11 +21,11 @@ const PRACTITIONERS: [[&str; PRACTITIONERS_PER_UNIT as usize]; UNITS.len()] = [
     ["Marina Fontes", "André Peixoto", "Sofia Rezende", "Vítor Assis"],
 ];
 const ROOMS_PER_UNIT: u64 = 3;
-const GIVEN: [&str; 16] = [
+const GIVEN_NAMES: [&str; 16] = [
     "Ana", "Antônio", "Beatriz", "Caio", "Débora", "Eduardo", "Flávia", "Gabriel", "Helena", "João", "Letícia",
     "Mateus", "Natália", "Otávio", "Renata", "Sérgio",
 ];
-const FAMILY: [&str; 12] = [
+const FAMILY_NAMES: [&str; 12] = [
     "Almeida",
     "Araújo",
     "Cardoso",
@@ -186,7 +186,7 @@ pub fn write_clinic(directory: &Path, options: &SyntheticOptions) -> io::Result<
     let mut patient_ids = Vec::new();
     for nth in 0..options.patients {
         let id = rng.uuid();
-        let (given, family) = (*rng.pick(&GIVEN), *rng.pick(&FAMILY));
+        let (given, family) = (*rng.pick(&GIVEN_NAMES), *rng.pick(&FAMILY_NAMES));
         // The patient's index is part of the CPF, so that no two patients share a CPF.
         let nine = (rng.random_below(100_000) as u32) * 10_000 + nth % 10_000;
         let phone = format!("11 9{:04}-{:04}", 5_000 + nth / 10_000 % 5_000, nth % 10_000);

@@ -25,7 +25,7 @@ const CHECK_EVERY: Duration = Duration::from_secs(5);
 const STEP_TIME_MAX: Duration = Duration::from_secs(12);
 const REPORT_EVERY: Duration = Duration::from_secs(1);
 /// This file holds the web app's last address that belonged to this server.
-const FILE: &str = "own-address";
+const ADDRESS_FILE: &str = "own-address";
 /// An address for documentation (RFC 5737). It only selects the default route, and gets no packet.
 const UNROUTED_ADDRESS: &str = "192.0.2.1:9";
 
@@ -97,7 +97,7 @@ impl AddressChecker {
     }
 
     async fn check_periodically(&self, options: &Options) {
-        let file = options.dir.join(FILE);
+        let file = options.dir.join(ADDRESS_FILE);
         let mut last_own = std::fs::read_to_string(&file).ok().filter(|_| !options.networks.has_proxy());
         loop {
             let resolved = timeout(STEP_TIME_MAX, tokio::net::lookup_host(&self.address)).await;

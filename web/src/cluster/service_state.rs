@@ -35,7 +35,7 @@ impl ServiceState {
     }
 
     /// Returns the CSS class that sets the colour and the icon.
-    pub(crate) const fn tone(self) -> &'static str {
+    pub(crate) const fn css_class(self) -> &'static str {
         match self {
             Self::Works => "good",
             Self::Provisional | Self::DisksFull | Self::CutOff => "warn",
@@ -43,7 +43,7 @@ impl ServiceState {
         }
     }
 
-    pub(crate) const fn word(self) -> &'static str {
+    pub(crate) const fn headline(self) -> &'static str {
         match self {
             Self::Works => "Pode trabalhar",
             Self::Provisional => "Pode trabalhar, provisório",
@@ -52,7 +52,7 @@ impl ServiceState {
         }
     }
 
-    pub(crate) const fn meaning(self) -> &'static str {
+    pub(crate) const fn explanation(self) -> &'static str {
         match self {
             Self::Works => "Agenda e prontuários funcionam normalmente.",
             Self::Provisional => "O que você fizer fica salvo nesta unidade e segue sozinho quando a conexão voltar.",

@@ -137,14 +137,14 @@ impl ClusterView {
     }
 
     /// Returns the sentence that explains the current state, shown below the state's headline.
-    pub(crate) fn meaning(&self) -> String {
+    pub(crate) fn explanation(&self) -> String {
         let step =
             match (self.service_state, self.outbox.as_ref().filter(|_| self.serving_node == 0 && !self.writes_stall)) {
                 (ServiceState::Down, _) if self.has_bad_disk => {
                     return "O disco deste computador não está funcionando. Anote os atendimentos em papel.".to_owned();
                 }
                 (ServiceState::Works | ServiceState::DisksFull | ServiceState::Down, _) => {
-                    return self.service_state.meaning().to_owned();
+                    return self.service_state.explanation().to_owned();
                 }
                 _ if self.is_provisional_deadline_past() => {
                     "O prazo do modo provisório terminou. Consulte a agenda de hoje e anote as mudanças em papel."
@@ -155,7 +155,7 @@ impl ClusterView {
                 (ServiceState::CutOff, Some(outbox)) if outbox.signs_in => {
                     "Este computador não consegue guardar mais alterações. Anote as mudanças em papel e avise a TI."
                 }
-                _ => self.service_state.meaning(),
+                _ => self.service_state.explanation(),
             };
         format!("{}. {step}", self.outage_cause())
     }

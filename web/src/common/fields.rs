@@ -7,25 +7,25 @@ pub(crate) use plantao_fhir::readable::visible_char;
 use std::str::FromStr;
 
 /// The fields that a click on a free slot sets. They are carried along while the patient is found or registered.
-const SLOT: [&str; 5] = ["dia", "hora", "profissional", "sala", "vista"];
+const SLOT_FIELDS: [&str; 5] = ["dia", "hora", "profissional", "sala", "vista"];
 /// The query fields that a POST accepts besides the slot. A link may name a form's subject, but must not choose its action.
-const SUBJECTS: [&str; 5] = ["id", "paciente", "agendamento", "volta", "unidade"];
+const SUBJECT_FIELDS: [&str; 5] = ["id", "paciente", "agendamento", "volta", "unidade"];
 /// The one field that keeps its line breaks.
-const MULTILINE: &str = "texto";
+const MULTILINE_FIELD: &str = "texto";
 
 pub(crate) struct FormFields(Vec<(String, String)>);
 
 impl FormFields {
     /// Parses a body and a query. If both have a field of the same name, the body wins.
     pub(crate) fn parse(body: &[u8], query: &str) -> Self {
-        let counts = |name: &str| body.is_empty() || SLOT.contains(&name) || SUBJECTS.contains(&name);
+        let counts = |name: &str| body.is_empty() || SLOT_FIELDS.contains(&name) || SUBJECT_FIELDS.contains(&name);
         let pairs = form_urlencoded::parse(body)
             .chain(form_urlencoded::parse(query.as_bytes()).filter(|(name, _)| counts(name)));
         Self(
             pairs
                 .map(|(name, value)| {
                     let lines = value.lines().map(|line| line.chars().filter_map(visible_char).collect::<String>());
-                    let value = lines.collect::<Vec<_>>().join(if name == MULTILINE { "\n" } else { " " });
+                    let value = lines.collect::<Vec<_>>().join(if name == MULTILINE_FIELD { "\n" } else { " " });
                     (name.into_owned(), value.trim().to_owned())
                 })
                 .collect(),
@@ -86,12 +86,12 @@ impl FormFields {
         Ok(Id::from_bytes(bytes).to_wire())
     }
 
-    pub(crate) fn slot(&self) -> impl Iterator<Item = (&'static str, &str)> {
-        SLOT.into_iter().filter(|name| self.has(name)).map(|name| (name, self.get(name)))
+    pub(crate) fn slot_fields(&self) -> impl Iterator<Item = (&'static str, &str)> {
+        SLOT_FIELDS.into_iter().filter(|name| self.has(name)).map(|name| (name, self.get(name)))
     }
 
     pub(crate) fn slot_query_string(&self) -> String {
-        form_urlencoded::Serializer::new(String::new()).extend_pairs(self.slot()).finish()
+        form_urlencoded::Serializer::new(String::new()).extend_pairs(self.slot_fields()).finish()
     }
 }
 

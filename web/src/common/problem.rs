@@ -8,7 +8,7 @@ use plantao_messages::{Lang, codes};
 use plantao_text::code;
 
 /// The error codes for reading and for writing an erased patient's data.
-const ERASED: [u32; 2] = [code::CONTENT_ERASED, code::PATIENT_ERASED];
+const ERASED_CODES: [u32; 2] = [code::CONTENT_ERASED, code::PATIENT_ERASED];
 
 #[derive(Template, Clone)]
 #[template(path = "problem.html")]
@@ -79,7 +79,7 @@ impl From<Error> for Problem {
                 "A confirmação não chegou.",
                 "Pode ter sido gravado: confira antes de repetir.",
             ),
-            _ if error.code().is_some_and(|code| ERASED.contains(&code)) => Self::new(
+            _ if error.code().is_some_and(|code| ERASED_CODES.contains(&code)) => Self::new(
                 StatusCode::GONE,
                 "Os dados deste paciente foram eliminados, ou estão ocultos até uma decisão.",
                 "Nada foi alterado. Se a pessoa voltou à clínica, ou se você tem dúvida, fale com o encarregado de dados.",

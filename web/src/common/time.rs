@@ -60,7 +60,7 @@ impl Zone {
         self.day(now_ms())
     }
 
-    pub(crate) fn clock(&self, ms: i64) -> String {
+    pub(crate) fn clock_time(&self, ms: i64) -> String {
         self.civil_time(ms).strftime("%H:%M").to_string()
     }
 
@@ -68,7 +68,7 @@ impl Zone {
         self.civil_time(ms).strftime("%d/%m/%Y").to_string()
     }
 
-    pub(crate) fn moment(&self, ms: i64) -> String {
+    pub(crate) fn date_time(&self, ms: i64) -> String {
         plantao_fhir::readable::format_time(ms, self)
     }
 
@@ -87,7 +87,7 @@ impl Zone {
 
     /// "4 dez, 10:00"
     pub(crate) fn format_short_datetime(&self, ms: i64) -> String {
-        format!("{}, {}", self.format_short_day(ms), self.clock(ms))
+        format!("{}, {}", self.format_short_day(ms), self.clock_time(ms))
     }
 
     /// "sexta, 15 jan, 09:00"
@@ -98,11 +98,11 @@ impl Zone {
 
     /// "09:12", or "sexta, 15 jan, 19:00" for another day than today.
     pub(crate) fn format_time_or_datetime(&self, ms: i64) -> String {
-        if self.day(ms) == self.today() { self.clock(ms) } else { self.format_weekday_datetime(ms) }
+        if self.day(ms) == self.today() { self.clock_time(ms) } else { self.format_weekday_datetime(ms) }
     }
 
-    pub(crate) fn span(&self, start_ms: i64, end_ms: i64) -> String {
-        format!("{}–{}", self.clock(start_ms), self.clock(end_ms))
+    pub(crate) fn time_range(&self, start_ms: i64, end_ms: i64) -> String {
+        format!("{}–{}", self.clock_time(start_ms), self.clock_time(end_ms))
     }
 
     /// Returns the wall-clock minute of `ms` within `day`. Times on other days are clamped to the day's start or end.
@@ -120,8 +120,12 @@ impl Zone {
     }
 
     /// "terça, 22 de dezembro", with the year unless it is this one.
-    pub(crate) fn spoken(&self, day: Date) -> String {
-        if day.year() == self.today().year() { spoken(day) } else { format!("{} de {}", spoken(day), day.year()) }
+    pub(crate) fn long_date(&self, day: Date) -> String {
+        if day.year() == self.today().year() {
+            weekday_and_date(day)
+        } else {
+            format!("{} de {}", weekday_and_date(day), day.year())
+        }
     }
 
     pub(crate) fn parse_fields_ms(
@@ -158,7 +162,7 @@ pub(crate) fn clock(minute: i64) -> String {
 }
 
 /// "terça, 22 de dezembro"
-pub(crate) fn spoken(day: Date) -> String {
+pub(crate) fn weekday_and_date(day: Date) -> String {
     format!("{} de {}", format_weekday_and_day(day), MONTHS[usize::from(day.month().unsigned_abs()) - 1])
 }
 

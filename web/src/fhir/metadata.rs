@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 const OAUTH_ADDRESSES: &str = "http://fhir-registry.smarthealthit.org/StructureDefinition/oauth-uris";
 /// The date on which the capability statement last changed.
-const DATE: &str = "2027-01-02";
+const STATEMENT_DATE: &str = "2027-01-02";
 /// The unsupported parts of FHIR. The reference manual has the same list, and a test compares the two.
 const UNSUPPORTED: &str = include_str!("left_out.txt");
 
@@ -129,7 +129,7 @@ pub(super) fn capability_statement(base: &str) -> Value {
     json!({
         "resourceType": "CapabilityStatement",
         "status": "active",
-        "date": DATE,
+        "date": STATEMENT_DATE,
         "kind": "instance",
         "implementation": { "description": "Plantão", "url": base },
         "fhirVersion": "4.0.1",

@@ -31,7 +31,7 @@ use tokio::time::timeout;
 
 const REPORT_EVERY: Duration = Duration::from_secs(1);
 /// A rehearsal lasts long enough to make one booking through the gateway.
-const REHEARSAL: Duration = Duration::from_secs(120);
+const REHEARSAL_TIME: Duration = Duration::from_secs(120);
 
 #[derive(Default)]
 pub(crate) struct Gateway(Mutex<GatewayState>);
@@ -72,7 +72,7 @@ impl Gateway {
     }
 
     pub(crate) fn start_rehearsal(&self) {
-        self.state().rehearsal_ends = Some(Instant::now() + REHEARSAL);
+        self.state().rehearsal_ends = Some(Instant::now() + REHEARSAL_TIME);
     }
 
     pub(crate) fn is_rehearsing(&self) -> bool {

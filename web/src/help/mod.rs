@@ -35,7 +35,7 @@ static MANUAL: LazyLock<Manual> = LazyLock::new(|| {
     build_manual(files().iter().map(|&(path, bytes)| (path.to_owned(), Cow::Borrowed(bytes))).collect())
 });
 /// Readers need no password, so all of them share one thread, and never take a thread from the agenda.
-static PERMIT: Semaphore = Semaphore::const_new(1);
+static RENDER_PERMIT: Semaphore = Semaphore::const_new(1);
 
 #[derive(Template)]
 #[template(path = "help.html")]
@@ -63,7 +63,7 @@ async fn show(uri: Uri) -> PageResult {
     }
     let fields = FormFields::parse(b"", uri.query().unwrap_or_default());
     let query: String = fields.get("busca").chars().take(QUERY_CHARS_MAX).collect();
-    let Ok(Ok(permit)) = timeout(PERMIT_TIMEOUT, PERMIT.acquire()).await else { return Err(busy_problem()) };
+    let Ok(Ok(permit)) = timeout(PERMIT_TIMEOUT, RENDER_PERMIT.acquire()).await else { return Err(busy_problem()) };
     // The blocking task holds the permit, because the task continues if the browser disconnects.
     let screen = spawn_blocking(move || (HelpPage::of(&path, query), permit).0).await.map_err(|_| busy_problem())?;
     let status = if screen.page.is_none() && screen.query.is_empty() { StatusCode::NOT_FOUND } else { StatusCode::OK };
@@ -72,7 +72,7 @@ async fn show(uri: Uri) -> PageResult {
 
 impl HelpPage {
     /// Splits the search hits into those in the staff's pages and all others.
-    fn groups(&self) -> (&[SearchHit], &[SearchHit]) {
+    fn grouped_hits(&self) -> (&[SearchHit], &[SearchHit]) {
         self.hits.split_at(self.hits.partition_point(|hit| hit.is_for_staff))
     }
 

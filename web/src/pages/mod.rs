@@ -21,7 +21,7 @@ use axum::routing::MethodRouter;
 use shared::routing::{get, get_post, post};
 use std::sync::Arc;
 
-const SUPPORT: &str = concat!(include_str!("../../assets/needs.js"), include_str!("../../assets/support.js"));
+const SUPPORT_SCRIPT: &str = concat!(include_str!("../../assets/needs.js"), include_str!("../../assets/support.js"));
 
 /// Returns the routes without personal data, which are also served over plain HTTP.
 pub(crate) fn public_routes() -> Router<Arc<App>> {
@@ -32,7 +32,7 @@ pub(crate) fn public_routes() -> Router<Arc<App>> {
         .route("/style.css", asset("text/css; charset=utf-8", include_str!("../../assets/style.css")))
         .route("/agenda.css", asset("text/css; charset=utf-8", include_str!("../../assets/agenda.css")))
         .route("/live.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/live.js")))
-        .route("/support.js", asset("text/javascript; charset=utf-8", SUPPORT))
+        .route("/support.js", asset("text/javascript; charset=utf-8", SUPPORT_SCRIPT))
         .route("/banner.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/banner.js")))
         .route("/silence.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/silence.js")))
         .route("/patient.css", asset("text/css; charset=utf-8", include_str!("../../assets/patient.css")))

@@ -12,7 +12,7 @@ use plantao_proto::public::v1;
 
 const VERSION_1: &str = "application/vnd.x.restic.rest.v1";
 const VERSION_2: &str = "application/vnd.x.restic.rest.v2";
-const BINARY: &str = "application/octet-stream";
+const OCTET_STREAM: &str = "application/octet-stream";
 const CHUNK_BYTES: u64 = 1 << 20;
 /// The number of chunks that are prefetched for each file. restic reads several files at a time.
 const PREFETCHED_CHUNKS: usize = 2;
@@ -64,7 +64,7 @@ impl Repository {
 
     pub(super) async fn file_size_response(self, file: v1::RepositoryFile) -> Result<Response, ResticError> {
         let bytes = self.read_range(file, 0, 0).await?.bytes;
-        Ok([("content-type", BINARY.to_owned()), ("content-length", bytes.to_string())].into_response())
+        Ok([("content-type", OCTET_STREAM.to_owned()), ("content-length", bytes.to_string())].into_response())
     }
 
     pub(super) async fn download_file(
@@ -90,7 +90,7 @@ impl Repository {
             .buffered(PREFETCHED_CHUNKS)
             .map_ok(|read| read.data);
         let body = Body::from_stream(stream::iter([Ok(first.data)]).chain(further));
-        let head = [("content-type", BINARY.to_owned()), ("content-length", (end - start).to_string())];
+        let head = [("content-type", OCTET_STREAM.to_owned()), ("content-length", (end - start).to_string())];
         let range = [("content-range", format!("bytes {start}-{}/{}", end - 1, first.bytes))];
         Ok(match requested_range {
             Some(_) => (StatusCode::PARTIAL_CONTENT, head, range, body).into_response(),

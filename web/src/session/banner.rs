@@ -276,7 +276,7 @@ impl Notice {
         let total = confirmed.saturating_add(outbox.held);
         let title = match outbox.back_ms {
             0 => "A conexão voltou.".to_owned(),
-            back_ms => format!("A conexão voltou às {}.", zone.clock(back_ms)),
+            back_ms => format!("A conexão voltou às {}.", zone.clock_time(back_ms)),
         };
         if waiting > 0 {
             let left = if waiting == 1 { "Falta 1".to_owned() } else { format!("Faltam {waiting}") };
@@ -309,7 +309,7 @@ impl Notice {
             ServiceState::Provisional => {
                 "Sem contato com a rede, este computador só salva o trabalho da unidade em que ele fica.".to_owned()
             }
-            _ => cluster_view.meaning(),
+            _ => cluster_view.explanation(),
         };
         let title = format!(
             "Só consulta. Dados de {}, {}.",

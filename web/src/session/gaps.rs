@@ -8,7 +8,7 @@ use plantao_proto::public::v1::{Gap, GapKind};
 
 /// Words all gaps as the node reports them. Lists of accesses need all: a server with no changes may still hold unreported reads.
 pub(crate) fn describe_reported_gaps(req: &StaffRequest, gaps: &[Gap]) -> Vec<String> {
-    gap_sentences(Lang::PtBr, gaps, &|ms| req.zone.moment(ms))
+    gap_sentences(Lang::PtBr, gaps, &|ms| req.zone.date_time(ms))
 }
 
 /// Returns the warning for a count, list or report that other units could change. The banner covers this unit being cut off.

@@ -127,7 +127,7 @@ impl StaffRequest {
     }
 
     /// The pending items that wait for this person, in all of their units.
-    pub(crate) fn pending(&self) -> u32 {
+    pub(crate) fn pending_count(&self) -> u32 {
         self.units.iter().map(|unit| unit.pending).chain(u32::try_from(self.blocked_bookings)).sum()
     }
 

@@ -9,7 +9,7 @@
 //! A link or form that names a unit keeps it.
 
 /// The attributes that hold an address. `action` also matches `formaction`.
-const ATTRIBUTES: [&str; 3] = ["href=\"", "src=\"", "action=\""];
+const LINK_ATTRIBUTES: [&str; 3] = ["href=\"", "src=\"", "action=\""];
 /// The extensions of static files, which are the same in every unit.
 const FILE_ENDINGS: [&str; 4] = [".css", ".js", ".svg", ".crt"];
 
@@ -18,7 +18,7 @@ pub(crate) fn add_unit_to_page(page: String, slug: &str) -> String {
     if slug.is_empty() {
         return page;
     }
-    let page = ATTRIBUTES.iter().fold(page, |page, attribute| add_unit_to_attribute(&page, attribute, slug));
+    let page = LINK_ATTRIBUTES.iter().fold(page, |page, attribute| add_unit_to_attribute(&page, attribute, slug));
     add_unit_to_forms(&page, slug)
 }
 

@@ -37,7 +37,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 /// The header that marks a request from `upload.js`.
 const SCRIPT_HEADER: &str = "plantao-upload";
 /// Each upload reserves its size in slots, so the spools hold at most 5 GiB, of at most 40 uploads.
-const SLOTS: usize = 40;
+const SPOOL_SLOTS: usize = 40;
 const SLOT_BYTES: u64 = 128 << 20;
 /// Uploads leave this much disk space free, because the node usually shares the disk, and the agenda matters more.
 const FREE_BYTES_MIN: u64 = 1 << 30;
@@ -54,7 +54,7 @@ pub(crate) struct UploadLimits {
 
 impl Default for UploadLimits {
     fn default() -> Self {
-        Self { slots: Arc::new(Semaphore::new(SLOTS)), storing: Semaphore::new(STORING_AT_ONCE) }
+        Self { slots: Arc::new(Semaphore::new(SPOOL_SLOTS)), storing: Semaphore::new(STORING_AT_ONCE) }
     }
 }
 

@@ -20,7 +20,7 @@ use tonic::Status;
 
 /// A download fails after this long without progress.
 const STALL_TIME_MAX: Duration = Duration::from_secs(60);
-const PAUSE: Duration = Duration::from_millis(150);
+const RETRY_PAUSE: Duration = Duration::from_millis(150);
 
 /// Why an image was not read.
 #[derive(Debug, thiserror::Error)]
@@ -109,7 +109,7 @@ impl Cluster {
                 return Err(Error::from_stream_status(&status, self.endpoint(at).address()).into());
             }
             self.fail_over(at);
-            tokio::time::sleep(PAUSE).await;
+            tokio::time::sleep(RETRY_PAUSE).await;
         }
         let header = first.ok_or(Error::Protocol("an image without a header"))?;
         let original = request.variant() != v1::ImageVariant::Thumbnail;

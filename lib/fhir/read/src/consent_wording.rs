@@ -54,7 +54,7 @@ const OTHER_SENSES: &[&str] = &[
 ];
 /// Whole words that say no more than "this is a consent".
 #[rustfmt::skip]
-const GENERAL: &[&str] = &[
+const GENERIC_WORDS: &[&str] = &[
     "termo", "de", "do", "da", "e", "para", "consentimento", "informado", "livre", "esclarecido", "tcle", "autorizacao", "geral",
     "paciente", "privacidade", "lgpd", "dados", "pessoais", "saude", "consent", "informed", "patient", "privacy", "general", "form",
     "document", "aviso", "politica", "notice", "policy",
@@ -118,7 +118,7 @@ pub(super) fn purposes_from_text(text: &str) -> PurposeReading {
     } else if is_for_care && words.has_any_prefix(TREATMENT) {
         purposes.push(Purpose::Treatment);
     }
-    is_unclear |= purposes.is_empty() && !words.0.split_whitespace().all(|word| GENERAL.contains(&word));
+    is_unclear |= purposes.is_empty() && !words.0.split_whitespace().all(|word| GENERIC_WORDS.contains(&word));
     PurposeReading { is_in_words: !purposes.is_empty(), purposes, is_unclear, assumed_treatments: 0 }
 }
 

@@ -11,14 +11,15 @@ use zip::ZipArchive;
 
 /// 2026-12-04, 10:00 in São Paulo.
 const AT_MS: i64 = 1_796_389_200_000;
-const HOSTILE: &str = "<script>\"&";
+const HOSTILE_HTML: &str = "<script>\"&";
 
 fn wire_id(number: u128) -> Bytes {
     Id::from_bytes(number.to_be_bytes()).to_wire()
 }
 
 fn patient() -> Item {
-    let demographics = Some(v1::Demographics { name: HOSTILE.into(), email: HOSTILE.into(), ..Default::default() });
+    let demographics =
+        Some(v1::Demographics { name: HOSTILE_HTML.into(), email: HOSTILE_HTML.into(), ..Default::default() });
     Item::Patient(v1::Patient { id: wire_id(1), unit_id: wire_id(2), demographics, ..Default::default() })
 }
 
@@ -27,8 +28,8 @@ fn record(id: u128, version: u32, authored_ms: i64, document: &str) -> Item {
     Item::Record(v1::ChartRecord {
         head: Some(v1::RecordHead { id, patient_id, unit_id, kind, authored_ms, version, ..Default::default() }),
         document: document.to_owned().into(),
-        reason: if version > 1 { format!("engano {HOSTILE}") } else { String::new() },
-        author_name: HOSTILE.into(),
+        reason: if version > 1 { format!("engano {HOSTILE_HTML}") } else { String::new() },
+        author_name: HOSTILE_HTML.into(),
         ..Default::default()
     })
 }
@@ -45,7 +46,7 @@ fn capture_zip<T>(write: impl FnOnce(ZipStream) -> T) -> (Vec<u8>, T) {
 fn zip_entries_of(items: Vec<Item>) -> Result<BTreeMap<String, String>, ExportError> {
     let (bytes, size) = capture_zip(|mut archive| {
         let mut contents = CopyContents::new(7, AT_MS);
-        let unit = v1::NamedEntry { id: wire_id(2), name: HOSTILE.into(), time_zone: "America/Manaus".into() };
+        let unit = v1::NamedEntry { id: wire_id(2), name: HOSTILE_HTML.into(), time_zone: "America/Manaus".into() };
         let items = items.into_iter().map(|item| v1::CopyItem { item: Some(item), earlier: Vec::new() });
         contents.add(vec![unit], items.collect(), &mut archive)?;
         contents.finish(&mut archive)?;
@@ -71,7 +72,7 @@ fn copy_pages_are_chronological_escaped_and_have_no_broken_links() {
         start_ms: AT_MS,
         end_ms: AT_MS,
     };
-    let (id, patient_id, unit_id, text) = (wire_id(5), wire_id(1), wire_id(2), || HOSTILE.to_owned());
+    let (id, patient_id, unit_id, text) = (wire_id(5), wire_id(1), wire_id(2), || HOSTILE_HTML.to_owned());
     let entries = zip_entries_of(vec![
         patient(),
         Item::Access(v1::Access { name: text(), program: text(), ..Default::default() }),

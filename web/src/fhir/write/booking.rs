@@ -1,6 +1,6 @@
 //! Turns an `Appointment` into writes: book, move, change the service, confirm, change the state, and store the other members.
 
-use super::{PlanInputs, REASON, WritePlan, check_same_patient, patient_id};
+use super::{PlanInputs, UPDATE_REASON, WritePlan, check_same_patient, patient_id};
 use crate::fhir::issue::FhirError;
 use plantao_fhir::served;
 use plantao_fhir::served::ResourceMembers;
@@ -69,7 +69,7 @@ pub(super) async fn plan_booking_writes(planning: &PlanInputs<'_>, submitted: Bo
     }
     let is_over = |state| matches!(state, AppointmentState::Cancelled | AppointmentState::NoShow);
     if is_over(steps.booking.state()) && !is_over(state) {
-        steps.set_state(AppointmentState::Booked, REASON);
+        steps.set_state(AppointmentState::Booked, UPDATE_REASON);
     }
     steps.move_to(slot);
     if submitted.service != steps.booking.service {
@@ -82,9 +82,9 @@ pub(super) async fn plan_booking_writes(planning: &PlanInputs<'_>, submitted: Bo
         steps.amend(Amendment::Confirmed(is_confirmed));
     }
     if (steps.booking.state(), state) == (AppointmentState::Booked, AppointmentState::Closed) {
-        steps.set_state(AppointmentState::Arrived, REASON);
+        steps.set_state(AppointmentState::Arrived, UPDATE_REASON);
     }
-    steps.set_state(state, sent.get("cancelationReason")["text"].as_str().unwrap_or(REASON));
+    steps.set_state(state, sent.get("cancelationReason")["text"].as_str().unwrap_or(UPDATE_REASON));
     if let Some(previous) = planning.current {
         steps.plan_document_replacement(planning, &served::to_resource("Appointment", previous));
     }

@@ -1,6 +1,6 @@
 //! Turns a `Consent` into a grant or a revocation.
 
-use super::{PlanInputs, REASON, WritePlan, check_same_patient, file, patient_id, submitted};
+use super::{PlanInputs, UPDATE_REASON, WritePlan, check_same_patient, file, patient_id, submitted};
 use crate::common::time;
 use crate::fhir::issue::FhirError;
 use plantao_client::Id;
@@ -97,7 +97,7 @@ async fn check_source_file_patient(planning: &PlanInputs<'_>, patient: Id) -> Re
 fn plan_revocation(stored: &v1::Consent) -> WritePlan {
     let consent_id = stored.id.clone();
     let seen_version = stored.version;
-    let revoke = v1::RevokeConsentRequest { header: None, consent_id, seen_version, reason: REASON.into() };
+    let revoke = v1::RevokeConsentRequest { header: None, consent_id, seen_version, reason: UPDATE_REASON.into() };
     let after = Content::Consent(v1::Consent { revoked: true, revoked_ms: time::now_ms(), ..stored.clone() });
     WritePlan { writes: Vec::from_iter((!stored.revoked).then_some(Write::RevokeConsent(revoke))), after }
 }

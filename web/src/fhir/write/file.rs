@@ -4,7 +4,7 @@
 //! and the web app takes two, so no program can block the uploads of the others.
 
 use super::attachment::{decode_attachment, store, take_attachment_data};
-use super::{REASON, SubmittedResource, WriteTarget, check_same_patient, patient_id, record, submitted};
+use super::{SubmittedResource, UPDATE_REASON, WriteTarget, check_same_patient, patient_id, record, submitted};
 use crate::common::time;
 use crate::fhir::issue::FhirError;
 use crate::fhir::program::CallingProgram;
@@ -151,7 +151,8 @@ async fn withdraw_file(program: &CallingProgram, patient: Id, current: &Content)
     match current {
         Content::File(file) => {
             check_same_patient(&file.patient_id, patient)?;
-            let request = v1::WithdrawFileRequest { header: None, file_id: file.id.clone(), reason: REASON.into() };
+            let request =
+                v1::WithdrawFileRequest { header: None, file_id: file.id.clone(), reason: UPDATE_REASON.into() };
             program.client.withdraw_file(request).await?;
         }
         Content::Record(v1::ChartRecord { head: Some(head), .. }) => {

@@ -36,7 +36,7 @@ use plantao_proto::public::v1::selected::Content;
 use plantao_text::code;
 
 /// The reason that a chart's history shows for a FHIR update, which cannot carry a reason of its own.
-const REASON: &str = "Alterado pelo programa, via FHIR";
+const UPDATE_REASON: &str = "Alterado pelo programa, via FHIR";
 /// The error codes for an id or a CPF that is already taken.
 const ALREADY_EXISTS_CODES: [u32; 2] = [code::ALREADY_EXISTS, code::DUPLICATE_PATIENT];
 

@@ -1,6 +1,6 @@
 //! Turns a clinical resource into a record, a correction or a withdrawal.
 
-use super::{PlanInputs, REASON, WritePlan, check_same_patient, patient_id};
+use super::{PlanInputs, UPDATE_REASON, WritePlan, check_same_patient, patient_id};
 use crate::common::time;
 use crate::fhir::issue::FhirError;
 use plantao_fhir_read::read_resource;
@@ -27,7 +27,7 @@ pub(super) async fn plan_record_writes(planning: &PlanInputs<'_>, submitted: Rec
         header: None,
         record_id: head.id,
         seen_version: head.version,
-        reason: REASON.into(),
+        reason: UPDATE_REASON.into(),
         document,
         authored_ms,
     };
@@ -40,7 +40,7 @@ pub(super) fn withdrawal_write(head: &v1::RecordHead) -> Write {
     Write::WithdrawRecord(v1::WithdrawRecordRequest {
         record_id,
         seen_version,
-        reason: REASON.into(),
+        reason: UPDATE_REASON.into(),
         ..Default::default()
     })
 }

@@ -101,11 +101,11 @@ async fn read_change_list(req: &StaffRequest) -> Result<ChangeList, Problem> {
         if section == 1 && !row.details.is_empty() {
             row.href = format!("/agendamento?id={}", id_text(&last.object_id));
         }
-        row.signature = booking_history::join_parts(&[&req.zone.moment(last.at_ms), &change.author_name]);
+        row.signature = booking_history::join_parts(&[&req.zone.date_time(last.at_ms), &change.author_name]);
         sections[section].1.push(row);
     }
     let sections = sections.into_iter().filter(|(_, rows)| !rows.is_empty()).collect();
-    Ok(ChangeList { since: req.zone.moment(since_ms), sections, hidden: response.hidden })
+    Ok(ChangeList { since: req.zone.date_time(since_ms), sections, hidden: response.hidden })
 }
 
 /// Reads the histories of the changed bookings. Omits a booking that moved to a unit which this person cannot read.
@@ -142,7 +142,7 @@ fn registration_change_row(
     let details = patient.map(|patients::PatientView { who, name, .. }| {
         let civil_name = if who.name == *name { String::new() } else { format!("Nome civil: {}", who.name) };
         let cpf = if who.cpf.is_empty() { String::new() } else { format!("CPF {}", who.cpf) };
-        booking_history::join_parts(&[&civil_name, &words::about(who), &cpf, &who.email])
+        booking_history::join_parts(&[&civil_name, &words::identifying_details(who), &cpf, &who.email])
     });
     let href = format!("/paciente?id={}", id_text(&last.patient_id));
     let is_provisional = patient.is_some_and(patients::PatientView::is_provisional);

@@ -50,9 +50,9 @@ pub(super) async fn describe_conflict(
 /// The reason and the end of one of the blocks, or the patient, time and place of a booking that stands in the way.
 pub(super) async fn describe_slot_occupant(req: &StaffRequest, appointment_id: Bytes, blocks: &[v1::Block]) -> String {
     if let Some(block) = blocks.iter().find(|block| block.id == appointment_id) {
-        let end = match req.zone.clock(block.end_ms).as_str() {
+        let end = match req.zone.clock_time(block.end_ms).as_str() {
             "00:00" => format!("o fim de {}", req.zone.day(block.end_ms - 1).strftime("%d/%m/%Y")),
-            _ => req.zone.moment(block.end_ms),
+            _ => req.zone.date_time(block.end_ms),
         };
         return format!("bloqueio “{}” até {end}", block.reason);
     }

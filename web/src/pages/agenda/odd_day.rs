@@ -13,7 +13,7 @@ const YEAR_MIN: i16 = 1900;
 /// The form's addition for an odd day: the button that confirms the day, or the confirmation that was already given.
 pub(crate) struct UnusualDayConfirmation {
     pub(crate) value: String,
-    pub(crate) spoken: String,
+    pub(crate) long_date: String,
     pub(crate) is_confirmed: bool,
 }
 
@@ -22,11 +22,11 @@ pub(crate) fn check_day_confirmed(req: &StaffRequest, day: Date) -> Result<(), P
     if day.year() < YEAR_MIN {
         return Err(Problem::invalid(&format!("O ano {} não pode estar certo.", day.year())));
     }
-    let Some(UnusualDayConfirmation { spoken, is_confirmed: false, .. }) = detect(req, day) else { return Ok(()) };
+    let Some(UnusualDayConfirmation { long_date, is_confirmed: false, .. }) = detect(req, day) else { return Ok(()) };
     let why = if day < req.zone.today() { "já passou" } else { "é daqui a mais de um ano" };
     Err(Problem::new(
         StatusCode::CONFLICT,
-        &format!("A data {spoken} {why}: confira o ano"),
+        &format!("A data {long_date} {why}: confira o ano"),
         "Nada foi alterado. Corrija a data, ou confirme-a no fim do formulário.",
     ))
 }
@@ -36,7 +36,7 @@ pub(crate) fn detect(req: &StaffRequest, day: Date) -> Option<UnusualDayConfirma
     let is_usual = (today..=today.saturating_add(Span::new().years(1))).contains(&day);
     (!is_usual && day.year() >= YEAR_MIN).then(|| UnusualDayConfirmation {
         value: day.to_string(),
-        spoken: format!("{} de {}", time::spoken(day), day.year()),
+        long_date: format!("{} de {}", time::weekday_and_date(day), day.year()),
         is_confirmed: req.http.fields.parsed::<Date>("confirmado").is_ok_and(|confirmed| confirmed == day),
     })
 }

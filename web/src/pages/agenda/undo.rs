@@ -15,7 +15,7 @@ use plantao_proto::public::v1;
 use plantao_proto::public::v1::RestoreObstacle;
 use plantao_text::code;
 
-const REASON: &str = "Desfeito na página";
+const UNDO_REASON: &str = "Desfeito na página";
 
 pub(super) async fn undo_last_change(req: &StaffRequest) -> Result<String, Problem> {
     let receipt = agenda_view::requested_receipt(req);
@@ -108,7 +108,7 @@ async fn apply_step(req: &StaffRequest, step: &UndoStep) -> Result<v1::Appointme
     if step.target_version == UndoStep::BEFORE_CREATION {
         let state = v1::AppointmentState::Cancelled.into();
         let appointment_id = step.booking.clone();
-        let reason = REASON.to_owned();
+        let reason = UNDO_REASON.to_owned();
         let request = v1::ChangeAppointmentStateRequest {
             header: None,
             appointment_id,
@@ -141,7 +141,7 @@ async fn apply_step(req: &StaffRequest, step: &UndoStep) -> Result<v1::Appointme
     }
     let restore_id = Id::random().map_err(Error::Randomness)?.to_wire();
     let plan_digest = plan.summary.plan_digest;
-    let request = v1::ApplyRestoreRequest { scope, at_ms, reason: REASON.to_owned(), restore_id, plan_digest };
+    let request = v1::ApplyRestoreRequest { scope, at_ms, reason: UNDO_REASON.to_owned(), restore_id, plan_digest };
     let (_, left) = apply_restore(req, request).await?;
     check_plan_restores_all(req, &left, &slot).await?;
     Ok(v1::AppointmentVersion { version: step.seen_version + 1, ..then })
@@ -153,7 +153,7 @@ fn is_already_undone(req: &StaffRequest, current: &v1::AppointmentVersion, step:
     (current.version.checked_sub(1) == Some(step.seen_version) || is_provisional(current.version))
         && current.author_id == req.person.id
         && current.restored_version == step.target_version
-        && current.reason == REASON
+        && current.reason == UNDO_REASON
 }
 
 /// Applies a restore. Returns the number of restored bookings, and the remaining plan.

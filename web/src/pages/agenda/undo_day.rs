@@ -76,7 +76,7 @@ pub(crate) async fn plan(mut req: StaffRequest) -> PageResult {
     }
     if plan.is_some() {
         req.http.fields.set_if_empty("quando", req.zone.day(at_ms));
-        req.http.fields.set_if_empty("momento", req.zone.clock(at_ms));
+        req.http.fields.set_if_empty("momento", req.zone.clock_time(at_ms));
     }
     // Errors are ignored, because the person can still type a time, for example when there are too many changes to list.
     let latest = latest(&req, day).await.unwrap_or_default();
@@ -106,7 +106,7 @@ async fn apply_day_undo_plan(req: &StaffRequest) -> Result<String, Problem> {
     let subject = if count == 1 { "agendamento voltou" } else { "agendamentos voltaram" };
     let mut receipt = Receipt {
         action: "Desfeito",
-        detail: format!("{count} {subject} a {}", req.zone.moment(at_ms)),
+        detail: format!("{count} {subject} a {}", req.zone.date_time(at_ms)),
         undo: (count > 0).then_some(Undo::Day { at_ms: before_ms }),
         ..Receipt::default()
     };
@@ -226,17 +226,17 @@ impl PlanItem {
             now,
             outcome,
             stays: item.action() == RestoreAction::Leave,
-            changed: booking_history::join_parts(&[&req.zone.moment(item.changed_ms), &item.changed_by]),
+            changed: booking_history::join_parts(&[&req.zone.date_time(item.changed_ms), &item.changed_by]),
         }
     }
 }
 
 impl UndoDayPage<'_> {
     fn title(&self) -> String {
-        self.req.zone.spoken(self.day)
+        self.req.zone.long_date(self.day)
     }
 
-    fn moment(&self) -> String {
-        self.req.zone.moment(self.at_ms)
+    fn target_time(&self) -> String {
+        self.req.zone.date_time(self.at_ms)
     }
 }

@@ -23,7 +23,7 @@ const ROWS_MAX: usize = 200;
 /// The most days in the summary. Choosing a period shows earlier days.
 const DAYS_MAX: usize = 60;
 
-type Row = [String; COLUMNS.len()];
+type TrailRow = [String; COLUMNS.len()];
 
 #[derive(Template)]
 #[template(path = "trail.html")]
@@ -32,7 +32,7 @@ struct AuditTrailPage<'a> {
     name: String,
     is_detailed: bool,
     /// The single accesses, newest first. Empty unless the page is detailed.
-    rows: Vec<Row>,
+    rows: Vec<TrailRow>,
     /// The summary by day, newest first. Empty if the page is detailed.
     days: Vec<DaySummary>,
     /// Why the list may be incomplete.

@@ -55,8 +55,12 @@ pub(super) fn summarize_by_day(accesses: &[v1::Access], zone: &Zone) -> Vec<DayS
         let mut lines: Vec<ActorSummary> = lines.into_values().collect();
         lines.sort_by_key(|line| (line.weight, line.is_program, line.first_ms));
         for line in &mut lines {
-            let is_one_minute = zone.clock(line.first_ms) == zone.clock(line.last_ms);
-            line.time = if is_one_minute { zone.clock(line.first_ms) } else { zone.span(line.first_ms, line.last_ms) };
+            let is_one_minute = zone.clock_time(line.first_ms) == zone.clock_time(line.last_ms);
+            line.time = if is_one_minute {
+                zone.clock_time(line.first_ms)
+            } else {
+                zone.time_range(line.first_ms, line.last_ms)
+            };
         }
         DaySummary { date, lines }
     };
@@ -96,7 +100,7 @@ impl AccessCategory {
 
 impl DaySummary {
     pub(super) fn title(&self) -> String {
-        format!("{} de {}", time::spoken(self.date), self.date.year())
+        format!("{} de {}", time::weekday_and_date(self.date), self.date.year())
     }
 }
 
@@ -131,7 +135,7 @@ impl ActorSummary {
     }
 
     /// "recepção · centro · 08:02–17:40"
-    pub(super) fn about(&self) -> String {
+    pub(super) fn details_line(&self) -> String {
         let roles = words::roles(&Vec::from_iter(self.roles.clone()));
         let units = self.units.iter().filter(|unit| !unit.is_empty()).cloned();
         std::iter::once(roles).chain(units).chain([self.time.clone()]).collect::<Vec<_>>().join(" · ")

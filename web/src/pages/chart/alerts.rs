@@ -17,7 +17,7 @@ use plantao_proto::public::v1::{self, GapKind};
 use std::collections::BTreeSet;
 
 /// The record kinds that stay at the top whatever their age, with their labels. If a chart has too many, the last kinds are cut.
-pub(super) const PINNED: [(&str, &str); 4] =
+pub(super) const PINNED_KINDS: [(&str, &str); 4] =
     [(ALLERGY, "Alergia"), ("Flag", "Atenção"), MEDICINE_KINDS[0], MEDICINE_KINDS[1]];
 const HEADS_PER_PAGE: u32 = 500;
 
@@ -107,7 +107,7 @@ impl ChartAlerts {
     }
 
     fn add_pinned_record(&mut self, entry: RecordView) {
-        let Some((_, word)) = PINNED.into_iter().find(|(kind, _)| *kind == entry.head.kind) else { return };
+        let Some((_, word)) = PINNED_KINDS.into_iter().find(|(kind, _)| *kind == entry.head.kind) else { return };
         match entry.summary.allergy {
             Some(AllergyStatus::Denied) => {}
             Some(AllergyStatus::Remark) => self.remarks.push(entry),
@@ -140,7 +140,7 @@ impl ChartAlerts {
 /// The digest changes with the pinned records, and when records start or stop waiting outside the chart, but not on an outage.
 fn digest<'a>(heads: impl Iterator<Item = &'a v1::RecordHead>, gaps: &[v1::Gap]) -> String {
     use GapKind::{AwaitsClinician, HeldImport, Pending, SameCpf};
-    let pinned = heads.filter(|head| PINNED.iter().any(|(kind, _)| *kind == head.kind));
+    let pinned = heads.filter(|head| PINNED_KINDS.iter().any(|(kind, _)| *kind == head.kind));
     let versions =
         pinned.map(|it| format!("{} {};", id_text(&it.id), if it.number == 0 { it.version } else { it.number }));
     let waiting = gaps.iter().filter(|gap| matches!(gap.kind(), AwaitsClinician | HeldImport | Pending | SameCpf));

@@ -43,7 +43,7 @@ struct NewestFiles {
 impl<'a> ChartCards<'a> {
     pub(crate) async fn of(req: &'a StaffRequest, patient_view: &crate::pages::shared::patients::PatientView) -> Self {
         let patient = &patient_view.stored.id;
-        let duplicates = patient_view.duplicates();
+        let duplicates = patient_view.merged_ids();
         let consents =
             v1::ListConsentsRequest { read: Some(LOCAL), patient_id: patient.clone(), page: None, to_revoke: false };
         let (photographs, documents, consents) = tokio::join!(

@@ -1,7 +1,7 @@
 //! *Prontuário*: allergies and medicines from the whole chart, a new note, the records newest first, and emergency access.
 //! Each record shown is an audited read.
 
-use super::alerts::{ChartAlerts, PINNED};
+use super::alerts::{ChartAlerts, PINNED_KINDS};
 use super::cards::ChartCards;
 use super::finish_booking::finish_booking;
 use super::held_items::HeldItems;
@@ -83,7 +83,7 @@ async fn show_open_chart(req: &StaffRequest) -> PageResult {
         read: Some(LOCAL),
         patient_id: patient.stored.id.clone(),
         page_token: HEXLOWER.decode(fields.get("antes").as_bytes()).map_err(|_| Problem::not_found())?.into(),
-        pinned_kinds: PINNED.iter().map(|(kind, ..)| (*kind).to_owned()).collect(),
+        pinned_kinds: PINNED_KINDS.iter().map(|(kind, ..)| (*kind).to_owned()).collect(),
     };
     let mut chart = match req.client.open_chart(request).await.map_err(Problem::from) {
         Err(problem) if problem.status == StatusCode::FORBIDDEN && req.is_clinician() && !fields.has("texto") => {

@@ -51,8 +51,8 @@ impl RecordView {
         let (day, time) = match head.authored_ms {
             TIME_MS_MIN => ("sem data".to_owned(), "sem data".to_owned()),
             // An import gives midnight to records that have a date but no time.
-            ms if ms % 60_000 == 0 && zone.clock(ms) == "00:00" => (zone.date(ms), zone.date(ms)),
-            ms => (zone.date(ms), zone.moment(ms)),
+            ms if ms % 60_000 == 0 && zone.clock_time(ms) == "00:00" => (zone.date(ms), zone.date(ms)),
+            ms => (zone.date(ms), zone.date_time(ms)),
         };
         let summary = RecordSummary::from_document(&head.kind, &record.document, head.authored_ms, &zone);
         let writer = author_label(&record.first_author_name);
@@ -67,7 +67,7 @@ impl RecordView {
             ("", true) => format!("{time} · {writer} · {unit} · transcrito em {}", zone.date(written_ms)),
             (named, _) => format!("{time} · {named} · {unit} · trazido por {writer}"),
         };
-        let mut change = format!("{} por {}", zone.moment(written_ms), author_label(&record.author_name));
+        let mut change = format!("{} por {}", zone.date_time(written_ms), author_label(&record.author_name));
         if !record.reason.is_empty() {
             change += &format!(": {}", record.reason);
         }
@@ -89,11 +89,11 @@ impl RecordView {
     }
 
     /// Returns the caption of the link to the record's page.
-    pub(crate) fn action(&self) -> &'static str {
+    pub(crate) fn link_caption(&self) -> &'static str {
         if self.own_unit.is_some() && !self.head.withdrawn { "Corrigir" } else { "Ver" }
     }
 
-    fn text(&self) -> Option<String> {
+    fn editable_text(&self) -> Option<String> {
         notes::editable_text(&self.document)
     }
 
@@ -132,7 +132,7 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
         other => other?,
     };
     let fields = &mut req.http.fields;
-    fields.set_if_empty("texto", current.text().unwrap_or_default());
+    fields.set_if_empty("texto", current.editable_text().unwrap_or_default());
     fields.set_if_empty("situacao", if current.summary.has_ended { "encerrado" } else { "vale" });
     fields.set_if_empty("versao", current.head.version);
     let header = PatientHeader::new(&req, &patient, PatientTab::Chart);

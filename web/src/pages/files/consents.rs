@@ -37,7 +37,7 @@ const PURPOSES: [(Purpose, &str, &str); 7] = [
     (Purpose::Research, "pesquisa", "Pesquisa e ensino"),
     (Purpose::Marketing, "divulgacao", "Mensagens de divulgação"),
 ];
-const VALID: (&str, &str) = ("Válido", "good");
+const VALID_BADGE: (&str, &str) = ("Válido", "good");
 
 struct ConsentRow {
     id: String,
@@ -84,7 +84,7 @@ impl ConsentsPage<'_> {
     }
 
     /// Returns each purpose's form value, its caption, and whether it is ticked.
-    fn choices(&self) -> Vec<(&'static str, &'static str, bool)> {
+    fn purpose_options(&self) -> Vec<(&'static str, &'static str, bool)> {
         let ticked = ticked_purposes(self.fields);
         PURPOSES.iter().map(|(purpose, value, caption)| (*value, *caption, ticked.contains(purpose))).collect()
     }
@@ -96,7 +96,7 @@ fn state(consent: &v1::Consent) -> (&'static str, &'static str) {
         _ if consent.revoked => ("Revogado", "bad"),
         now if now < consent.valid_from_ms => ("Ainda não vale", "mute"),
         now if (1..=now).contains(&consent.valid_until_ms) => ("Vencido", "mute"),
-        _ => VALID,
+        _ => VALID_BADGE,
     }
 }
 
@@ -110,7 +110,7 @@ fn has_images_purpose(consent: &v1::Consent) -> bool {
 }
 
 pub(crate) fn is_valid_for_images(consent: &v1::Consent) -> bool {
-    state(consent) == VALID && has_images_purpose(consent)
+    state(consent) == VALID_BADGE && has_images_purpose(consent)
 }
 
 impl ConsentRow {
@@ -289,7 +289,7 @@ async fn render_page(req: &StaffRequest) -> PageResult {
         fields,
         header: PatientHeader::new(req, &patient, PatientTab::Consents).render()?,
         address: format!("/termos?paciente={}", patient.id),
-        duplicates: patient.duplicates(),
+        duplicates: patient.merged_ids(),
         rows: consents.into_iter().map(|consent| ConsentRow::of(req, consent, &documents)).collect(),
     };
     req.page("Pacientes", &page)

@@ -51,7 +51,7 @@ impl DocumentsPage<'_> {
     }
 
     /// Returns each kind's key, its caption, and whether it is selected. A unit's own documents cannot be consent forms.
-    fn kinds(&self) -> Vec<(&'static str, &'static str, bool)> {
+    fn kind_options(&self) -> Vec<(&'static str, &'static str, bool)> {
         let offered = KINDS.into_iter().filter(|(key, _)| *key != KIND_CONSENT_FORM || !self.header.is_empty());
         offered.map(|(key, caption)| (key, caption, key == self.fields.get("tipo"))).collect()
     }
@@ -68,7 +68,7 @@ async fn render_page(req: &StaffRequest) -> PageResult {
         let patient = patients::read_patient(req, fields.id("paciente")?).await?;
         let header = PatientHeader::new(req, &patient, PatientTab::Documents).render()?;
         let address = format!("/documentos?paciente={}", patient.id);
-        ("Pacientes", header, patient.duplicates(), address, Of::DocumentsOfPatientId(fields.id("paciente")?))
+        ("Pacientes", header, patient.merged_ids(), address, Of::DocumentsOfPatientId(fields.id("paciente")?))
     } else {
         let address = format!("/documentos?unidade={}", req.unit.slug);
         ("Unidade", String::new(), String::new(), address, Of::DocumentsOfUnitId(req.unit.id.clone()))
@@ -105,15 +105,15 @@ async fn store_documents(req: &StaffRequest, sent: &UploadedFiles) -> Result<Str
         return Err(Problem::invalid("Nenhum arquivo foi escolhido."));
     }
     let mut headers = Vec::new();
-    for recovery_key in &uploads {
-        headers.push(recovery_key.check_storable(req, false).await?);
+    for upload in &uploads {
+        headers.push(upload.check_storable(req, false).await?);
     }
     let of = patient_id.map_or(Of::DocumentsOfUnitId(req.unit.id.clone()), |id| Of::DocumentsOfPatientId(id.to_wire()));
     let request = ListFilesRequest { read: Some(LOCAL), of: Some(of), ..Default::default() };
     let stored: Vec<_> = req.client.files(request).try_collect().await?;
     let stored = Vec::from_iter(stored.into_iter().filter_map(|file| Some(file.stored?.id)));
-    for (saved, (recovery_key, header)) in uploads.iter().zip(headers).enumerate() {
-        let id_as = recovery_key.id_deriver(req).await?;
+    for (saved, (upload, header)) in uploads.iter().zip(headers).enumerate() {
+        let id_as = upload.id_deriver(req).await?;
         let id_as = |kind| id_as(&format!("{kind} {date_ms}"));
         // Skip a file that is stored under another kind. After a later file is refused, people change the kind and resend all.
         if KINDS.into_iter().any(|(other, _)| other != kind && stored.contains(&id_as(other).to_wire())) {
@@ -126,10 +126,10 @@ async fn store_documents(req: &StaffRequest, sent: &UploadedFiles) -> Result<Str
             consent_id: None,
             kind: kind.to_owned(),
             date_ms,
-            name: recovery_key.name.clone(),
+            name: upload.name.clone(),
             remarks: upload::upload_remarks(fields, header),
         };
-        recovery_key
+        upload
             .store_as_document(req, &document)
             .await
             .map_err(|problem| upload::mention_saved_files(saved, uploads.len(), problem))?;

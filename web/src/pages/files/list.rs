@@ -100,7 +100,7 @@ impl FileView {
 }
 
 fn describe_withdrawal(req: &StaffRequest, withdrawal: &v1::FileWithdrawal) -> String {
-    let mut line = format!("Em {}", req.zone.moment(withdrawal.at_ms));
+    let mut line = format!("Em {}", req.zone.date_time(withdrawal.at_ms));
     if !withdrawal.by_name.is_empty() {
         line += &format!(", por {}", withdrawal.by_name);
     }

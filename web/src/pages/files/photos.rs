@@ -62,14 +62,14 @@ impl PhotoDay<'_> {
 
 impl Gallery<'_> {
     /// Groups the photographs by day, newest first.
-    fn groups(&self) -> Vec<PhotoDay<'_>> {
+    fn photos_by_day(&self) -> Vec<PhotoDay<'_>> {
         let mut days = BTreeMap::<Date, Vec<&FileView>>::new();
         for file in self.list.files.iter().rev() {
             days.entry(self.req.zone.day(file.stored.taken_ms)).or_default().push(file);
         }
         let group = |(day, files): (Date, _)| {
             let services = self.services.iter().filter(|(of, _)| *of == day).map(|(_, service)| service.as_str());
-            let title = format!("{} de {}", time::spoken(day), day.year());
+            let title = format!("{} de {}", time::weekday_and_date(day), day.year());
             PhotoDay {
                 title,
                 services: booking_history::join_parts(&Vec::from_iter(BTreeSet::from_iter(services))),
@@ -119,7 +119,7 @@ async fn page(req: &StaffRequest) -> PageResult {
         req,
         fields,
         patient: &patient.id,
-        duplicates: patient.duplicates(),
+        duplicates: patient.merged_ids(),
         page: "/fotos",
         has_consent,
     };

@@ -53,7 +53,7 @@ impl<'a> ImportFindings<'a> {
         Self { report, job_id: job.id, is_clinician: req.is_clinician() }
     }
 
-    fn tallies(&self) -> Vec<(&'static str, [String; 4])> {
+    fn count_rows(&self) -> Vec<(&'static str, [String; 4])> {
         let it = self.report;
         let all = [
             ("Unidades", it.organizations),
@@ -66,7 +66,7 @@ impl<'a> ImportFindings<'a> {
             ("Documentos", it.documents),
         ];
         let cells =
-            |one: ItemCounts| [one.new, one.updated, one.unchanged, one.read - one.accepted()].map(words::number);
+            |one: ItemCounts| [one.new, one.updated, one.unchanged, one.read - one.accepted()].map(words::format_count);
         all.into_iter().filter(|(_, tally)| tally.read > 0).map(|(label, tally)| (label, cells(tally))).collect()
     }
 
@@ -89,11 +89,15 @@ impl<'a> ImportFindings<'a> {
                  informá-lo no cadastro da unidade antes da importação."
             )
         });
-        present.map(|(label, count)| format!("{label}: {}.", words::number(count))).chain(places).chain(zone).collect()
+        present
+            .map(|(label, count)| format!("{label}: {}.", words::format_count(count)))
+            .chain(places)
+            .chain(zone)
+            .collect()
     }
 
     /// Counts the items that this person may not import.
-    fn denied(&self) -> u64 {
+    fn denied_count(&self) -> u64 {
         let causes = self.report.causes.iter().filter(|cause| cause.code == Some(Fault::Denied.number()));
         causes.map(|cause| cause.count).sum::<u64>().saturating_sub(self.report.awaiting_clinician)
     }
@@ -112,12 +116,12 @@ impl<'a> ImportFindings<'a> {
     fn stored_in_doubt(&self) -> Vec<(String, String, Id)> {
         let why = |code| ImportProblem { code: Some(code), ..ImportProblem::default() }.cause(Lang::PtBr);
         let shown = self.report.stored_in_doubt.iter().take(DUPLICATES_MAX);
-        shown.map(|it| (words::place(&it.file, it.line), why(it.code), it.patient_id)).collect()
+        shown.map(|it| (words::file_location(&it.file, it.line), why(it.code), it.patient_id)).collect()
     }
 
     /// The title of each list with its groups, without the empty lists.
-    fn lists(&self) -> Vec<(&'static str, Vec<IssueGroup>)> {
-        let is_told = |cause: &&IssueCause| cause.code == Some(Fault::Denied.number()) && self.denied() == 0;
+    fn issue_lists(&self) -> Vec<(&'static str, Vec<IssueGroup>)> {
+        let is_told = |cause: &&IssueCause| cause.code == Some(Fault::Denied.number()) && self.denied_count() == 0;
         let (set_aside, refused): (Vec<&IssueCause>, Vec<&IssueCause>) = self
             .report
             .causes
@@ -145,7 +149,7 @@ impl<'a> ImportFindings<'a> {
         let downloads = counts.into_iter().filter_map(|(part, count)| {
             let file = self.report.files.get(part as usize).filter(|file| file.table.is_some())?;
             let rows = if count > DOWNLOADED_ROWS_MAX {
-                format!("as primeiras {} linhas recusadas", words::number(DOWNLOADED_ROWS_MAX as u64))
+                format!("as primeiras {} linhas recusadas", words::format_count(DOWNLOADED_ROWS_MAX as u64))
             } else {
                 "as linhas recusadas".to_owned()
             };
@@ -154,9 +158,9 @@ impl<'a> ImportFindings<'a> {
         downloads.collect()
     }
 
-    fn duplicates(&self) -> Vec<DuplicateRow> {
+    fn duplicate_rows(&self) -> Vec<DuplicateRow> {
         let shown = |one: &ProbableDuplicate| DuplicateRow {
-            place: words::place(&one.file, one.line),
+            place: words::file_location(&one.file, one.line),
             other: one
                 .other
                 .parse()

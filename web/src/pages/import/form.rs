@@ -28,12 +28,12 @@ const SOURCE_CHARS_MAX: usize = 32;
 const UNANSWERED: &str = "?";
 const IGNORED: &str = "ignorar";
 /// Each option's form value, caption and meaning. The next two tables have the same layout.
-pub(super) const MISSING: [(&str, &str, MissingBookingPolicy); 3] = [
+pub(super) const MISSING_BOOKING_OPTIONS: [(&str, &str, MissingBookingPolicy); 3] = [
     ("", "Listar", MissingBookingPolicy::Report),
     ("cancelar", "Cancelar: foram apagados no outro programa", MissingBookingPolicy::Cancel),
     ("manter", "Manter: o arquivo é só uma parte da agenda", MissingBookingPolicy::Keep),
 ];
-const MARKS: [(&str, &str, NoteOrStrikeAnswer); 2] =
+const MARK_OPTIONS: [(&str, &str, NoteOrStrikeAnswer); 2] =
     [("importar", "Importar", NoteOrStrikeAnswer::Import), (IGNORED, "Ignorar", NoteOrStrikeAnswer::Ignore)];
 const STATUSES: [(&str, &str, BookingStatus); 6] = [
     ("agendado", "Agendado", BookingStatus::Booked),
@@ -125,7 +125,7 @@ pub(super) fn parse_choices(
         is_update: fields.has("corrigir"),
         allows_encaixes: fields.has("encaixes"),
         trusts_export: fields.has("conferido"),
-        missing: parse_option(&MISSING, fields.find("sumidos")).unwrap_or_default(),
+        missing: parse_option(&MISSING_BOOKING_OPTIONS, fields.find("sumidos")).unwrap_or_default(),
         ..previous.clone()
     };
     if let Some(report) = report {
@@ -175,7 +175,8 @@ fn parse_table_choices(fields: &FormFields, part: &FileOrSheet<'_>, choices: &mu
     }
     for (field, answers) in [("anotacoes", &mut choices.notes), ("riscadas", &mut choices.struck)] {
         answers.extend(
-            parse_option(&MARKS, fields.find(&format!("{field}-{}", part.index))).map(|answer| (name.clone(), answer)),
+            parse_option(&MARK_OPTIONS, fields.find(&format!("{field}-{}", part.index)))
+                .map(|answer| (name.clone(), answer)),
         );
     }
 }
@@ -201,7 +202,7 @@ impl FileOrSheet<'_> {
             .filter(|_| self.file.is_read)
     }
 
-    pub(super) fn kinds(&self) -> Vec<SelectOption> {
+    pub(super) fn kind_options(&self) -> Vec<SelectOption> {
         let offer = |kind: TableKind| SelectOption {
             value: kind.name(),
             caption: words::table_kind_label(kind),
@@ -214,16 +215,19 @@ impl FileOrSheet<'_> {
     }
 
     /// Returns each of the source's status words, with the statuses that it can map to.
-    pub(super) fn statuses(&self) -> Vec<(String, Vec<SelectOption>)> {
+    pub(super) fn status_questions(&self) -> Vec<(String, Vec<SelectOption>)> {
         let all = self.layout.iter().flat_map(|layout| &layout.questions.statuses);
         all.map(|it| {
-            (format!("{} ({})", it.word, words::number(it.rows)), select_options(&STATUSES, it.status.as_ref()))
+            (format!("{} ({})", it.word, words::format_count(it.rows)), select_options(&STATUSES, it.status.as_ref()))
         })
         .collect()
     }
 
     /// Field, label and answers of the questions about notes on cells and struck-through rows.
-    pub(super) fn marks(&self, choices: &ImportChoices) -> Vec<(&'static str, &'static str, Vec<SelectOption>)> {
+    pub(super) fn mark_questions(
+        &self,
+        choices: &ImportChoices,
+    ) -> Vec<(&'static str, &'static str, Vec<SelectOption>)> {
         let Some(questions) = self.layout.map(|layout| &layout.questions) else { return Vec::new() };
         let is_unread = self.file.code == Some(plantao_import_read::Fault::MarksUnread.number());
         let all = [
@@ -232,12 +236,14 @@ impl FileOrSheet<'_> {
         ];
         let open_questions = all.into_iter().filter(|(is_there, ..)| *is_there || is_unread);
         open_questions
-            .map(|(_, field, label, answers)| (field, label, select_options(&MARKS, answers.get(&self.file.file))))
+            .map(|(_, field, label, answers)| {
+                (field, label, select_options(&MARK_OPTIONS, answers.get(&self.file.file)))
+            })
             .collect()
     }
 
     /// Returns each column's title, some of its values, and its possible meanings.
-    pub(super) fn columns(&self) -> Vec<(String, String, Vec<SelectOption>)> {
+    pub(super) fn column_questions(&self) -> Vec<(String, String, Vec<SelectOption>)> {
         let Some(layout) = self.layout else { return Vec::new() };
         let possible: &[ColumnMeaning] = layout.kind.map_or(&ColumnMeaning::ALL[..], ColumnMeaning::for_kind);
         let columns = layout.columns.iter().enumerate().map(|(at, column)| {
@@ -266,7 +272,7 @@ impl FileOrSheet<'_> {
     }
 
     /// Returns the label and CSS class of the part's state.
-    pub(super) const fn state(&self) -> (&'static str, &'static str) {
+    pub(super) const fn state_badge(&self) -> (&'static str, &'static str) {
         match (self.file.is_read, self.file.needs_attention) {
             (true, _) => ("Lido", "good"),
             (false, true) => ("Não lido", "bad"),
@@ -275,11 +281,11 @@ impl FileOrSheet<'_> {
     }
 
     /// Describes how much data the part has, or why it is not read.
-    pub(super) fn about(&self) -> String {
+    pub(super) fn description(&self) -> String {
         let why = Text::Literal(self.file.why.clone().unwrap_or_default());
         let problem = import::ImportProblem { code: self.file.code, why, ..Default::default() };
         match (self.file.is_read, self.file.needs_attention) {
-            (true, _) => words::items(self.file.entries),
+            (true, _) => words::item_count(self.file.entries),
             (false, true) => problem.reason(Frontend::WebApp),
             (false, false) => problem.what(Lang::PtBr),
         }
@@ -287,12 +293,12 @@ impl FileOrSheet<'_> {
 }
 
 impl PossibleMatch<'_> {
-    pub(super) fn place(&self) -> String {
+    pub(super) fn file_and_line(&self) -> String {
         words::format_file_and_line(&self.held.key)
     }
 
     /// Returns each field's label, its value in the file and its value in the cluster.
-    pub(super) fn rows(&self) -> Vec<(&'static str, String, String)> {
+    pub(super) fn compared_fields(&self) -> Vec<(&'static str, String, String)> {
         let values = |who: &PersonDetails| {
             let born = who.birth_date.rsplit('-').collect::<Vec<_>>().join("/");
             let numbers: Vec<_> = who.phones.iter().map(|one| one.replace(|c: char| !c.is_ascii_digit(), "")).collect();
@@ -303,7 +309,7 @@ impl PossibleMatch<'_> {
         labels.zip(sides).map(|(label, (in_source, in_cluster))| (label, in_source, in_cluster)).collect()
     }
 
-    pub(super) fn answers(&self) -> [SelectOption; 3] {
+    pub(super) fn answer_options(&self) -> [SelectOption; 3] {
         let offer = |value, caption: &str, decision| SelectOption {
             value,
             caption: caption.into(),

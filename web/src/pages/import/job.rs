@@ -206,7 +206,7 @@ impl<'a> PreviewPage<'a> {
     }
 
     /// Counts the changes that the button confirms; 0 if there is nothing to confirm.
-    fn changes(&self) -> u64 {
+    fn change_count(&self) -> u64 {
         self.findings.as_ref().map_or(0, |findings| findings.report.changes() + findings.report.awaiting_clinician)
     }
 
@@ -218,7 +218,7 @@ impl<'a> PreviewPage<'a> {
     }
 
     fn missing_booking_options(&self) -> [SelectOption; 3] {
-        form::MISSING.map(|(value, caption, missing)| SelectOption {
+        form::MISSING_BOOKING_OPTIONS.map(|(value, caption, missing)| SelectOption {
             value,
             caption: caption.into(),
             is_chosen: missing == self.choices.missing,
@@ -257,13 +257,13 @@ impl ProgressPage<'_> {
         }
     }
 
-    fn sentence(&self) -> String {
+    fn progress_text(&self) -> String {
         let (done, total, elapsed) = match self.advance {
             JobProgress::Waiting => return "Esperando outra importação terminar.".to_owned(),
             JobProgress::Reading => return "Lendo o arquivo.".to_owned(),
             JobProgress::Rows { done, total, since } => (done, total, since.elapsed()),
         };
-        let counted = format!("{} de {}.", words::number(done), words::items(total));
+        let counted = format!("{} de {}.", words::format_count(done), words::item_count(total));
         if done == 0 || elapsed < MEASURED_MIN {
             return counted;
         }

@@ -27,7 +27,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 const TITLE: &str = "Importar";
-const LISTED: u32 = 20;
+const LISTED_IMPORTS_MAX: u32 = 20;
 
 #[derive(Template)]
 #[template(path = "import.html")]
@@ -46,7 +46,7 @@ pub(super) async fn show(req: StaffRequest) -> PageResult {
     check_role(&req)?;
     let token = HEXLOWER.decode(req.http.fields.get("antes").as_bytes()).map_err(|_| Problem::not_found())?;
     let (imports, obstacle) = match req.require_majority() {
-        Ok(()) => (list_imports(&req, LISTED, token.into()).await?, None),
+        Ok(()) => (list_imports(&req, LISTED_IMPORTS_MAX, token.into()).await?, None),
         Err(obstacle) => (v1::ListImportsResponse::default(), Some(obstacle)),
     };
     let tasks = if obstacle.is_none() { Box::pin(tasks::ClinicianTasks::of(&req)).await? } else { Default::default() };
@@ -93,7 +93,7 @@ async fn list_imports(req: &StaffRequest, size: u32, token: Bytes) -> Result<v1:
 
 /// Returns the source names of recent imports. Errors are ignored, because the preview is useful without the names.
 async fn recent_sources(req: &StaffRequest) -> Vec<String> {
-    let imports = list_imports(req, LISTED, Bytes::new()).await.unwrap_or_default().imports;
+    let imports = list_imports(req, LISTED_IMPORTS_MAX, Bytes::new()).await.unwrap_or_default().imports;
     let names = imports.into_iter().filter(|import| import.undone_ms == 0).map(|import| import.source);
     names.filter(|name| !name.is_empty()).collect::<BTreeSet<_>>().into_iter().collect()
 }

@@ -1,5 +1,6 @@
 //! The wording of the import pages. Texts that the CLI also uses come from the catalogue.
 
+pub(super) use crate::pages::shared::words::format_count;
 use plantao_import::{Issue, RefusedRow};
 use plantao_import_read::{ColumnMeaning, TableKind, TableLayout};
 use plantao_messages::Lang::PtBr;
@@ -32,14 +33,14 @@ pub(super) fn describe_issue_and_location(issue: &Issue) -> String {
     }
 }
 
-pub(super) fn place(file: &str, line: u64) -> String {
+pub(super) fn file_location(file: &str, line: u64) -> String {
     ImportProblem { file, line, ..ImportProblem::default() }.location(Frontend::WebApp)
 }
 
 /// "pacientes.csv, linha 7" for `pacientes.csv:7`.
 pub(super) fn format_file_and_line(key: &str) -> String {
     let parts = key.rsplit_once(':').and_then(|(file, line)| Some((file, line.parse().ok()?)));
-    parts.map_or_else(|| key.to_owned(), |(file, line)| place(file, line))
+    parts.map_or_else(|| key.to_owned(), |(file, line)| file_location(file, line))
 }
 
 /// Returns a row's reason for the file of refused rows. A report lists only its first issues; other rows have only a code.
@@ -61,13 +62,13 @@ pub(super) fn undo_count(count: &v1::UndoCount) -> String {
     format!(
         "{}: {} · {}",
         say!(PtBr, "import-item-kind", key = kind),
-        number(count.count),
+        format_count(count.count),
         say!(PtBr, "import-undo-step", key = step)
     )
 }
 
 /// Returns the label and CSS class of the import's state.
-pub(super) const fn state(import: &v1::Import) -> (&'static str, &'static str) {
+pub(super) const fn state_badge(import: &v1::Import) -> (&'static str, &'static str) {
     match import {
         v1::Import { undone_ms: 1.., .. } => ("Desfeita", "mute"),
         v1::Import { is_finished: false, .. } => ("Não concluída", "warn"),
@@ -77,7 +78,7 @@ pub(super) const fn state(import: &v1::Import) -> (&'static str, &'static str) {
 }
 
 /// "Renata Lima · origem iclinic · 120 itens novos · 1 corrigido"
-pub(super) fn about(import: &v1::Import) -> String {
+pub(super) fn import_summary(import: &v1::Import) -> String {
     let mut parts = vec![plantao_fhir::readable::author_label(&import.author_name)];
     parts.extend((!import.source.is_empty()).then(|| format!("origem {}", import.source)));
     parts.push(pluralize(import.created, "item novo", "itens novos"));
@@ -85,18 +86,10 @@ pub(super) fn about(import: &v1::Import) -> String {
     parts.join(" · ")
 }
 
-pub(super) fn items(count: u64) -> String {
+pub(super) fn item_count(count: u64) -> String {
     pluralize(count, "item", "itens")
 }
 
 fn pluralize(count: u64, one: &str, several: &str) -> String {
-    format!("{} {}", number(count), if count == 1 { one } else { several })
-}
-
-/// "12.345"
-pub(super) fn number(count: u64) -> String {
-    match count {
-        ..1_000 => count.to_string(),
-        _ => format!("{}.{:03}", number(count / 1_000), count % 1_000),
-    }
+    format!("{} {}", format_count(count), if count == 1 { one } else { several })
 }

@@ -146,7 +146,7 @@ fn reads_charts_of_a_unit(grant: &v1::ProgramGrant) -> bool {
 }
 
 /// Returns the label and CSS class of the program's state.
-const fn state(program: &v1::RegisteredProgram) -> (&'static str, &'static str) {
+const fn state_badge(program: &v1::RegisteredProgram) -> (&'static str, &'static str) {
     match program {
         v1::RegisteredProgram { ended: true, .. } => ("Encerrado", "mute"),
         v1::RegisteredProgram { has_access: true, .. } => ("Ativo", "good"),

@@ -34,7 +34,7 @@ impl RegistrationComparison {
     }
 
     /// Returns each field's label and its value in each of the two registrations.
-    pub(crate) fn rows(&self) -> Vec<(&'static str, String, String)> {
+    pub(crate) fn compared_fields(&self) -> Vec<(&'static str, String, String)> {
         let (main, other) = (self.main.own_demographics(), self.other.own_demographics());
         let row = |label, value: fn(&v1::Demographics) -> String| (label, value(&main), value(&other));
         vec![

@@ -41,7 +41,7 @@ impl ActorList {
     pub(super) fn new(actors: &[v1::KnownActor], is_partial: bool) -> Self {
         let group = |belongs: fn(&v1::KnownActor) -> bool, one, many| {
             let lines: Vec<ActorRow> = actors.iter().filter(|actor| belongs(actor)).map(actor_row).collect();
-            (words::counted(lines.len(), one, many), lines)
+            (words::pluralize(lines.len(), one, many), lines)
         };
         let mut groups = vec![
             group(|one| !one.program && !one.invited, "pessoa com acesso", "pessoas com acesso"),
@@ -63,7 +63,7 @@ fn actor_row(actor: &v1::KnownActor) -> ActorRow {
         None => ("Nenhuma entrada registrada".to_owned(), "mute"),
         Some(0) => (format!("{last} há menos de 1 dia"), "booked"),
         Some(days) => (
-            format!("{last} há {}", words::counted(days as usize, "dia", "dias")),
+            format!("{last} há {}", words::pluralize(days as usize, "dia", "dias")),
             if days > IDLE_DAYS_MAX { "warn" } else { "booked" },
         ),
     };

@@ -15,7 +15,7 @@ use plantao_text::code;
 pub(super) const PATH: &str = "/privacidade/alertas";
 /// The path of the list that includes reviewed alerts.
 pub(super) const ALL_PATH: &str = "/privacidade/alertas/todos";
-const NAMELESS: &str = "alguém sem nome na rede";
+const UNNAMED_ACTOR: &str = "alguém sem nome na rede";
 const PAGE_SIZE: u32 = 20;
 /// The search for one alert reads at most this many pages of 100.
 const SEARCHED_PAGES: usize = 20;
@@ -87,7 +87,7 @@ pub(super) async fn find_alert(req: &StaffRequest, number: u32) -> Result<Option
 }
 
 pub(super) fn title(alert: &v1::Alert) -> String {
-    let who = if alert.actor.is_empty() { NAMELESS } else { &alert.actor };
+    let who = if alert.actor.is_empty() { UNNAMED_ACTOR } else { &alert.actor };
     let count = alert.count;
     match alert.kind() {
         AlertKind::ManyCharts => format!("Prontuários de {count} pacientes abertos em uma hora por {who}"),
@@ -102,7 +102,7 @@ pub(super) fn title(alert: &v1::Alert) -> String {
 
 /// Returns an incident's title for an alert. It omits the count, which may still grow, while a title cannot change.
 pub(super) fn incident_title(alert: &v1::Alert) -> String {
-    let who = if alert.actor.is_empty() { NAMELESS } else { &alert.actor };
+    let who = if alert.actor.is_empty() { UNNAMED_ACTOR } else { &alert.actor };
     match alert.kind() {
         AlertKind::ManyCharts => format!("Muitos prontuários abertos por {who}"),
         AlertKind::FailedSignIns => "Muitas tentativas erradas de entrar".to_owned(),
@@ -140,6 +140,6 @@ impl AlertsPage<'_> {
     }
 
     fn review_text(&self, alert: &v1::Alert) -> String {
-        format!("Revisado por {} em {}", alert.reviewed_by, self.req.zone.moment(alert.reviewed_ms))
+        format!("Revisado por {} em {}", alert.reviewed_by, self.req.zone.date_time(alert.reviewed_ms))
     }
 }

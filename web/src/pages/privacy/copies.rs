@@ -144,7 +144,10 @@ fn progress(zone: &Zone, request: &v1::CopyRequest, has_left: bool) -> String {
         }
         CopyRequestStage::AwaitsExport => format!("Falta {clinician} baixar a cópia, na página Cópias."),
         CopyRequestStage::AwaitsDelivery => {
-            format!("{clinician} baixou a cópia em {}. Falta entregá-la ao paciente.", zone.moment(request.exported_ms))
+            format!(
+                "{clinician} baixou a cópia em {}. Falta entregá-la ao paciente.",
+                zone.date_time(request.exported_ms)
+            )
         }
         CopyRequestStage::Delivered => {
             format!("Preparada por {clinician} e entregue em {}.", zone.date(request.ended_ms))

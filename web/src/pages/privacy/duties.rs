@@ -35,7 +35,7 @@ pub(super) fn describe_duty(zone: &Zone, duty: &v1::Duty) -> DutyText {
         }
         DutyKind::Alerts => (
             alerts::PATH.into(),
-            format!("Revisar {}", words::counted(count, "alerta", "alertas")),
+            format!("Revisar {}", words::pluralize(count, "alerta", "alertas")),
             "O Plantão notou um uso fora do comum",
         ),
         DutyKind::AccessReview => (
@@ -48,7 +48,10 @@ pub(super) fn describe_duty(zone: &Zone, duty: &v1::Duty) -> DutyText {
         }
         DutyKind::Residency => (
             countries::PATH.into(),
-            format!("Confirmar o país de {}", words::counted(count, "computador ou backup", "computadores ou backups")),
+            format!(
+                "Confirmar o país de {}",
+                words::pluralize(count, "computador ou backup", "computadores ou backups")
+            ),
             "Fora do Brasil, é preciso registrar uma base legal",
         ),
         DutyKind::Statement => {

@@ -99,7 +99,7 @@ pub(super) fn parties_to_notify(incident: &v1::Incident) -> &'static str {
 }
 
 /// Returns the label and CSS class of the incident's state.
-pub(super) fn state(zone: &Zone, incident: &v1::Incident) -> (String, &'static str) {
+pub(super) fn state_badge(zone: &Zone, incident: &v1::Incident) -> (String, &'static str) {
     let until = |verb: &str, day: &str| match words::deadline(zone, day) {
         (word, "bad") => (format!("{verb}: {}", word.to_lowercase()), "bad"),
         (_, tone) => (format!("{verb} até {}", words::day(zone, day)), tone),

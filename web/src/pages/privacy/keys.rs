@@ -61,7 +61,7 @@ async fn decide_rotation(req: &StaffRequest) -> Result<String, Problem> {
 }
 
 /// Returns the label and CSS class of the rotation's stage.
-pub(super) fn stage(rotation: &v1::Rotation) -> (String, &'static str) {
+pub(super) fn stage_badge(rotation: &v1::Rotation) -> (String, &'static str) {
     match rotation.stage() {
         RotationStage::AwaitsPaper => ("Aguarda a TI".into(), "booked"),
         RotationStage::AwaitsManager => ("Aguarda um gestor".into(), "warn"),
@@ -107,7 +107,7 @@ impl KeysPage<'_> {
             RotationCause::Unspecified => "Não informado",
         };
         let mut facts = vec![
-            ("Pedida por", format!("{proposer}, em {}", zone.moment(rotation.proposed_ms))),
+            ("Pedida por", format!("{proposer}, em {}", zone.date_time(rotation.proposed_ms))),
             ("Motivo", cause.to_owned()),
         ];
         if is_undecided(rotation) {
@@ -119,7 +119,7 @@ impl KeysPage<'_> {
         }
         if rotation.ended_ms != 0 {
             let what = if rotation.stage() == RotationStage::Cancelled { "Cancelada em" } else { "Chaves trocadas em" };
-            facts.push((what, zone.moment(rotation.ended_ms)));
+            facts.push((what, zone.date_time(rotation.ended_ms)));
         }
         if !rotation.unpurged_nodes.is_empty() {
             facts.push(("Computadores que ainda guardam as chaves antigas", rotation.unpurged_nodes.join(", ")));

@@ -50,7 +50,7 @@ const HOME: &str = "/privacidade";
 /// A tab's URL and caption.
 type Tab = (&'static str, &'static str);
 /// Each group's caption and tabs. A group opens at its first tab.
-const GROUPS: [(&str, &[Tab]); 5] = [
+const TAB_GROUPS: [(&str, &[Tab]); 5] = [
     ("Resumo", &[(HOME, "Resumo")]),
     ("Pedidos de pacientes", &[(retention::patient::PATH, "Um paciente"), (copies::PATH, "Pedidos de cópia")]),
     (
@@ -133,7 +133,7 @@ pub(super) fn routes() -> Router<Arc<App>> {
 
 fn render_page(req: &StaffRequest, tab: &'static str, content: &impl Template) -> PageResult {
     let (group, tabs) =
-        GROUPS.into_iter().find(|(_, tabs)| tabs.iter().any(|(path, _)| *path == tab)).unwrap_or(GROUPS[0]);
+        TAB_GROUPS.into_iter().find(|(_, tabs)| tabs.iter().any(|(path, _)| *path == tab)).unwrap_or(TAB_GROUPS[0]);
     req.page("Privacidade", &PrivacyPageLayout { req, tab, group, tabs, content: content.render()? })
 }
 

@@ -15,7 +15,7 @@ use std::ops::RangeInclusive;
 /// At most this many holds are searched for a half-confirmed lifting. *Bloqueios legais* lists all holds.
 const HOLDS_MAX: usize = 500;
 const CHART_YEARS: RangeInclusive<u32> = 20..=100;
-const DECIDE: &str = "Ver e decidir";
+const DECIDE_CAPTION: &str = "Ver e decidir";
 
 #[derive(Template)]
 #[template(path = "privacy/overview.html")]
@@ -59,10 +59,10 @@ pub(super) async fn show(mut req: StaffRequest) -> PageResult {
     items.extend(open.erasures.iter().rev().map(|one| OverviewItem {
         href: format!("/privacidade/eliminacao?id={}", one.number),
         title: format!("Eliminação nº {}", one.number),
-        detail: words::summary(&req.zone, one),
-        state: words::stage(one),
+        detail: words::erasure_summary(&req.zone, one),
+        state: words::stage_badge(one),
         is_task: erasure_awaits_person(&req, one),
-        action: DECIDE,
+        action: DECIDE_CAPTION,
     }));
     items.extend(half_lifted_hold_items(&req).await?);
     items.extend(of(|one| one.number == 0 && one.due));
@@ -113,10 +113,10 @@ fn rotation_item(req: &StaffRequest, open: &OpenPrivacyMatters) -> Option<Overvi
     Some(OverviewItem {
         href: keys::PATH.to_owned(),
         title: "Troca de chaves".to_owned(),
-        detail: format!("Pedida pela TI em {}", req.zone.moment(one.proposed_ms)),
-        state: keys::stage(one),
+        detail: format!("Pedida pela TI em {}", req.zone.date_time(one.proposed_ms)),
+        state: keys::stage_badge(one),
         is_task: open.rotation_awaits_person(req),
-        action: DECIDE,
+        action: DECIDE_CAPTION,
     })
 }
 
@@ -127,7 +127,7 @@ fn unchecked_erasure_list_item(req: &StaffRequest, open: &OpenPrivacyMatters) ->
         detail: "A rede foi restaurada, e pacientes eliminados podem ter voltado".to_owned(),
         state: ("Aguarda o encarregado".to_owned(), "warn"),
         is_task: open.erasure_list_awaits_person(req),
-        action: DECIDE,
+        action: DECIDE_CAPTION,
     })
 }
 
@@ -142,7 +142,7 @@ async fn half_lifted_hold_items(req: &StaffRequest) -> Result<Vec<OverviewItem>,
         detail: format!("Em vigor desde {}", req.zone.date(hold.set_ms)),
         state: (holds::AWAITS_SECOND.to_owned(), "warn"),
         is_task: hold.lifted_by != req.person.id,
-        action: DECIDE,
+        action: DECIDE_CAPTION,
     };
     Ok(holds.iter().map(item).collect())
 }

@@ -1,6 +1,7 @@
 //! The wording of retention periods, erasures and waiting times on the officer's pages.
 
 use crate::common::time::Zone;
+pub(super) use crate::pages::shared::words::format_count;
 use jiff::civil::Date;
 use plantao_proto::public::v1::{self, ErasureBasis, ErasureInterruption, ErasureStage};
 
@@ -8,7 +9,7 @@ const DAY_MINUTES: u64 = 24 * 60;
 const ADDED_MINUTES: u64 = 10;
 
 /// "1 cadastro", "3 cadastros"
-pub(super) fn counted(count: usize, one: &str, many: &str) -> String {
+pub(super) fn pluralize(count: usize, one: &str, many: &str) -> String {
     format!("{count} {}", if count == 1 { one } else { many })
 }
 
@@ -40,15 +41,7 @@ pub(super) fn deadline(zone: &Zone, day: &str) -> (String, &'static str) {
 
 /// Formats a date from the node as "sexta, 23 de abril".
 pub(super) fn day(zone: &Zone, day: &str) -> String {
-    day.parse().map_or_else(|_| day.to_owned(), |day| zone.spoken(day))
-}
-
-/// "1.234.567"
-pub(super) fn number(value: u64) -> String {
-    match value {
-        ..1_000 => value.to_string(),
-        _ => format!("{}.{:03}", number(value / 1_000), value % 1_000),
-    }
+    day.parse().map_or_else(|_| day.to_owned(), |day| zone.long_date(day))
 }
 
 /// "Com prontuário · último registro em 04/03/2005"
@@ -72,7 +65,7 @@ pub(super) const fn basis(basis: ErasureBasis) -> &'static str {
 }
 
 /// Returns the label and CSS class of the erasure's stage.
-pub(super) fn stage(erasure: &v1::Erasure) -> (String, &'static str) {
+pub(super) fn stage_badge(erasure: &v1::Erasure) -> (String, &'static str) {
     match erasure.stage() {
         ErasureStage::AwaitsOfficer if erasure.cancelled_by.is_empty() => {
             ("Em dúvida, aguarda o encarregado".into(), "warn")
@@ -93,8 +86,8 @@ pub(super) fn stage(erasure: &v1::Erasure) -> (String, &'static str) {
 }
 
 /// "3 cadastros · Fim do prazo de guarda · aberta em 22/12/2026"
-pub(super) fn summary(zone: &Zone, erasure: &v1::Erasure) -> String {
-    let patients = counted(erasure.patients.len(), "cadastro", "cadastros");
+pub(super) fn erasure_summary(zone: &Zone, erasure: &v1::Erasure) -> String {
+    let patients = pluralize(erasure.patients.len(), "cadastro", "cadastros");
     format!("{patients} · {} · aberta em {}", basis(erasure.basis()), zone.date(erasure.opened_ms))
 }
 
@@ -124,7 +117,7 @@ mod tests {
             told,
             ["Venceu há 3 dias bad", "Venceu ontem bad", "Vence hoje bad", "Vence amanhã warn", "Faltam 15 dias warn"]
         );
-        assert_eq!([999, 1_000, 20_003_040].map(super::number), ["999", "1.000", "20.003.040"]);
+        assert_eq!([999, 1_000, 20_003_040].map(super::format_count), ["999", "1.000", "20.003.040"]);
     }
 
     #[test]

@@ -8,7 +8,7 @@ use plantao_messages::protection::duration;
 use plantao_proto::public::v1;
 use std::ops::Range;
 
-const DAYS: i8 = 30;
+const DAYS_SHOWN: i8 = 30;
 /// Less downtime than this in one day is ignored as an election or a restart.
 const DOWNTIME_MS_MIN: i64 = 10_000;
 const LONG_MS: i64 = 3_600_000;
@@ -21,7 +21,7 @@ pub(super) struct AvailabilityBar {
 
 /// Returns the time range of each day, oldest first. Today's range ends at `now_ms`.
 fn day_ranges(zone: &Zone, now_ms: i64) -> impl Iterator<Item = Range<i64>> {
-    let days = (1 - DAYS..=0).filter_map(move |back| zone.days(time::add_days(zone.day(now_ms), back), 1).ok());
+    let days = (1 - DAYS_SHOWN..=0).filter_map(move |back| zone.days(time::add_days(zone.day(now_ms), back), 1).ok());
     days.map(move |day| day.start..day.end.min(now_ms))
 }
 

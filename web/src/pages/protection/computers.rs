@@ -85,7 +85,8 @@ fn facts(computer: &v1::Computer, zone: &Zone) -> Vec<String> {
         facts.push(format!("Falhou em {}.", zone.format_short_datetime(computer.failed_at_ms)));
     }
     if computer.pruning_until_ms != 0 {
-        facts.push(format!("A TI liberou a exclusão de backups até as {}.", zone.clock(computer.pruning_until_ms)));
+        facts
+            .push(format!("A TI liberou a exclusão de backups até as {}.", zone.clock_time(computer.pruning_until_ms)));
     }
     let [used, quota] = [computer.used_bytes, computer.quota_bytes].map(|bytes| format_size(Lang::PtBr, bytes));
     facts.push(format!("Usa {used} de {quota}."));

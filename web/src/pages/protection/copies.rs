@@ -5,13 +5,13 @@ use crate::common::time::Zone;
 use plantao_proto::public::v1::{self, protection_place::State};
 
 /// A table cell's CSS class and text.
-pub(super) type Cell = (&'static str, String);
+pub(super) type CopyCell = (&'static str, String);
 
 pub(super) struct CopyRow<'a> {
     pub(super) name: &'a str,
     pub(super) kind: &'static str,
     /// The records, the images, and the last check.
-    pub(super) cells: [Cell; 3],
+    pub(super) cells: [CopyCell; 3],
 }
 
 pub(super) fn rows<'a>(zone: &Zone, report: &'a v1::GetProtectionResponse) -> Vec<CopyRow<'a>> {
@@ -23,7 +23,7 @@ pub(super) fn lacks_backup_disk(report: &v1::GetProtectionResponse) -> bool {
     report.backups.iter().all(|backup| backup.folder)
 }
 
-pub(super) fn node_copy_cells(zone: &Zone, place: &v1::ProtectionPlace) -> [Cell; 2] {
+pub(super) fn node_copy_cells(zone: &Zone, place: &v1::ProtectionPlace) -> [CopyCell; 2] {
     let unknown = || ("mute", "não se sabe".to_owned());
     // Ignore a silent node's proof of its copy, because the proof may predate the silence.
     let copy = place.copy.filter(|_| !matches!(place.state(), State::Silent | State::Unspecified));

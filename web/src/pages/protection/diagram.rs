@@ -12,9 +12,9 @@ use plantao_proto::public::v1::{self, protection_place::State};
 const WIDTH: usize = 400;
 const BOX_WIDTH: usize = 168;
 const BOX_HEIGHT: usize = 76;
-/// The vertical distance from the top of the off-site node to the first row. `ROW` is the distance between rows.
+/// The vertical distance from the top of the off-site node to the first row. `ROW_HEIGHT` is the distance between rows.
 const FIRST_ROW: usize = 116;
-const ROW: usize = 88;
+const ROW_HEIGHT: usize = 88;
 /// A longer name would overflow its box.
 const NAME_CHARS_MAX: usize = 14;
 /// A cluster with more nodes shows only the links of its first node, and the links that are cut between running nodes.
@@ -38,7 +38,7 @@ struct NodeBox<'a> {
 }
 
 /// Returns the CSS class, the symbol and the label of a node's state.
-pub(super) fn state(place: &v1::ProtectionPlace) -> (&'static str, &'static str, &'static str) {
+pub(super) fn node_badge(place: &v1::ProtectionPlace) -> (&'static str, &'static str, &'static str) {
     match place.state() {
         State::Works => ("good", "✓", "Funcionando"),
         State::Silent => ("bad", "✕", "Não responde"),
@@ -49,12 +49,12 @@ pub(super) fn state(place: &v1::ProtectionPlace) -> (&'static str, &'static str,
 }
 
 impl<'a> ClusterDiagram<'a> {
-    pub(super) fn of(report: &'a v1::GetProtectionResponse) -> Self {
+    pub(super) fn new(report: &'a v1::GetProtectionResponse) -> Self {
         let top = report.places.iter().find(|place| place.off_site);
         let mut boxes =
             Vec::from_iter(top.map(|place| NodeBox { place, x: (WIDTH - BOX_WIDTH) / 2, y: 0, is_on_top: true }));
         for (nth, place) in report.places.iter().filter(|place| Some(*place) != top).enumerate() {
-            let y = top.map_or(0, |_| FIRST_ROW) + nth / 2 * ROW;
+            let y = top.map_or(0, |_| FIRST_ROW) + nth / 2 * ROW_HEIGHT;
             boxes.push(NodeBox { place, x: nth % 2 * (WIDTH - BOX_WIDTH), y, is_on_top: false });
         }
         let mut links = Vec::new();

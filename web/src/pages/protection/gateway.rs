@@ -50,7 +50,7 @@ impl<'a> GatewaySection<'a> {
         self.may_decide() && is_ready && http.gateway_client().is_none() && !http.app.gateway.is_rehearsing()
     }
 
-    fn suspended(&self) -> usize {
+    fn suspended_count(&self) -> usize {
         self.browsers.iter().filter(|browser| browser.suspended).count()
     }
 }

@@ -29,11 +29,11 @@ use std::time::Duration;
 /// The timeout is long, because the node asks every other node for its copies, and one may be silent.
 const PROOF_TIME_MAX: Duration = Duration::from_secs(40);
 /// The report line with this topic counts only the write outages that have ended.
-const STOPPAGES: &str = "Minutos sem gravar";
+const WRITE_OUTAGE_TOPIC: &str = "Minutos sem gravar";
 /// The lines of the monthly report that no other part of the page shows.
-const CHECKS: [&str; 6] = [
+const CHECK_TOPICS: [&str; 6] = [
     "Cópias (regra 3-2-1)",
-    STOPPAGES,
+    WRITE_OUTAGE_TOPIC,
     "Certificados",
     "Backup dos computadores",
     "Importação periódica",
@@ -97,8 +97,8 @@ impl ProtectionPage<'_> {
         self.report
             .lines
             .iter()
-            .filter(|line| CHECKS.contains(&line.topic.as_str()))
-            .filter(|line| !(self.report.stopped && line.topic == STOPPAGES))
+            .filter(|line| CHECK_TOPICS.contains(&line.topic.as_str()))
+            .filter(|line| !(self.report.stopped && line.topic == WRITE_OUTAGE_TOPIC))
             .collect()
     }
 
@@ -107,7 +107,7 @@ impl ProtectionPage<'_> {
     }
 
     /// The page on which this person can do a task.
-    fn button<'t>(&self, task: &'t tasks::ManagerTask) -> Option<&'t (String, String)> {
+    fn task_link<'t>(&self, task: &'t tasks::ManagerTask) -> Option<&'t (String, String)> {
         let may_act = |address: &str| {
             address.starts_with("/ajuda") || (self.req.has_role(Kind::Manager) && self.req.works_fully())
         };

@@ -45,7 +45,7 @@ impl StatusPage<'_> {
     }
 
     /// Describes the progress of the running backup.
-    fn progress(&self) -> Option<String> {
+    fn backup_progress(&self) -> Option<String> {
         let step = match self.cluster_view.progress.step() {
             Step::Unspecified => return None,
             Step::Rereading => "Conferindo o que o disco já tem",
@@ -57,7 +57,7 @@ impl StatusPage<'_> {
     }
 
     /// Returns the CSS class, the state and the advice for the backup disk.
-    fn disk(&self) -> Option<(&'static str, &'static str, &'static str)> {
+    fn backup_disk_status(&self) -> Option<(&'static str, &'static str, &'static str)> {
         Some(match self.cluster_view.disk {
             _ if self.http.gateway_client().is_some() => return None,
             BackupDisk::Unspecified => return None,
@@ -152,7 +152,7 @@ pub(crate) async fn answer_signed_in_heartbeat(http: BrowserRequest) -> PageResu
     if req.service_state() != ServiceState::Down {
         let banner = Banner::of(&req.http, Some(&req)).shown.iter().map(Template::render).collect::<Result<_, _>>()?;
         heartbeat_body["banner"] = unit_links::add_unit_to_page(banner, &req.unit.slug).into();
-        heartbeat_body["pending"] = req.pending().into();
+        heartbeat_body["pending"] = req.pending_count().into();
         heartbeat_body["privacy"] = req.privacy_tasks.into();
         heartbeat_body["protection"] = req.handover_tasks.into();
         heartbeat_body["copies"] = req.copy_tasks.into();
@@ -187,8 +187,8 @@ fn heartbeat_body(http: &BrowserRequest, version: &str, service_state: ServiceSt
     let gateway = http.app.gateway.is_enabled().filter(|_| !http.is_outside());
     let unlocked =
         http.gateway_client().is_some() && http.app.unlocked_sessions.get(http.cookie(Cookie::Ticket)).is_some();
-    let tone = service_state.tone();
-    let word = service_state.word();
+    let tone = service_state.css_class();
+    let word = service_state.headline();
     serde_json::json!({"version": version, "tone": tone, "word": word, "door": gateway, "unlocked": unlocked})
 }
 

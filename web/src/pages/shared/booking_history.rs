@@ -73,7 +73,7 @@ impl BookingHistory {
                 version: version.version,
                 author: author(version).to_owned(),
                 action: describe_change(version, self.earlier.get(at)),
-                moment: req.zone.moment(version.at_ms),
+                moment: req.zone.date_time(version.at_ms),
                 differs_from_now: summary != now,
                 is_provisional: is_provisional(version.version),
                 summary,
@@ -127,7 +127,7 @@ pub(crate) fn format_slot(req: &StaffRequest, directory: &Directory, slot: &v1::
 
 /// "terça, 22 de dezembro, 11:00–11:30"
 pub(crate) fn format_slot_time(req: &StaffRequest, slot: &v1::Slot) -> String {
-    format!("{}, {}", req.zone.spoken(req.zone.day(slot.start_ms)), req.zone.span(slot.start_ms, slot.end_ms))
+    format!("{}, {}", req.zone.long_date(req.zone.day(slot.start_ms)), req.zone.time_range(slot.start_ms, slot.end_ms))
 }
 
 /// Joins the non-empty parts.

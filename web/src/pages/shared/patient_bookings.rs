@@ -137,7 +137,7 @@ impl PatientBookings {
             }
             _ => row.state.to_lowercase(),
         };
-        let mut parts = vec![format!("hoje às {}", req.zone.clock(row.slot.start_ms)), row.service, state];
+        let mut parts = vec![format!("hoje às {}", req.zone.clock_time(row.slot.start_ms)), row.service, state];
         if is_provisional(row.booking.version) {
             parts.push("a confirmar".to_owned());
         }
@@ -162,16 +162,16 @@ impl BookingRow {
         let unit = req.units.iter().find(|unit| unit.id == slot.unit_id).unwrap_or(&req.unit);
         let zone = places.zone(&unit.id);
         let mut time = zone.format_weekday_datetime(slot.start_ms);
-        if zone.clock(slot.start_ms) != req.zone.clock(slot.start_ms) {
+        if zone.clock_time(slot.start_ms) != req.zone.clock_time(slot.start_ms) {
             time.push_str(" (hora local)");
         }
         let professional = professionals.iter().find(|one| one.id == slot.practitioner_id).map_or("", |one| &one.name);
-        let (state, tone) = words::state(booking.state());
+        let (state, tone) = words::state_badge(booking.state());
         let content = read_booking_content(&req.client_in_unit(unit)?, booking).await?;
         Ok(Self {
             address: format!("/agendamento?id={}&unidade={}", id_text(&booking.id), unit.slug),
             time,
-            full_time: zone.moment(slot.start_ms),
+            full_time: zone.date_time(slot.start_ms),
             service: content.service,
             kept: readable::extra_facts(&content.document),
             place: format!("{professional} · {}", unit.name),

@@ -42,7 +42,7 @@ impl PatientList {
 /// Returns a patient's name and details, or a placeholder: nobody can read the name of a patient whom a doubted erasure hides.
 pub(crate) fn name_and_birth(patients: &PatientList, id: &axum::body::Bytes) -> (String, String) {
     match patients.get(id) {
-        Some(patient) => (patient.name.clone(), crate::pages::shared::words::about(&patient.who)),
+        Some(patient) => (patient.name.clone(), crate::pages::shared::words::identifying_details(&patient.who)),
         None => ("Paciente oculto".to_owned(), format!("código {}", id_text(id))),
     }
 }

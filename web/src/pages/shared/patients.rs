@@ -53,7 +53,7 @@ impl SearchPage<'_> {
     fn chosen_time(&self) -> Option<String> {
         let zone = &self.req.zone;
         let ms = zone.parse_fields_ms(self.fields, "dia", "hora").ok()?;
-        Some(format!("{}, às {}", zone.spoken(zone.day(ms)), zone.clock(ms)))
+        Some(format!("{}, às {}", zone.long_date(zone.day(ms)), zone.clock_time(ms)))
     }
 }
 
@@ -131,7 +131,7 @@ pub(crate) fn href(fields: &FormFields, id: &str) -> String {
 
 impl PatientView {
     /// The ids of the registrations that are merged into this one, for forms and for `tab.js`.
-    pub(crate) fn duplicates(&self) -> String {
+    pub(crate) fn merged_ids(&self) -> String {
         Vec::from_iter(self.stored.duplicate_ids.iter().map(|id| id_text(id))).join(" ")
     }
 

@@ -21,7 +21,7 @@ pub(crate) fn roles_of(person: &Person) -> String {
 }
 
 /// Returns the label and CSS class of a booking's state.
-pub(crate) const fn state(state: AppointmentState) -> (&'static str, &'static str) {
+pub(crate) const fn state_badge(state: AppointmentState) -> (&'static str, &'static str) {
     match state {
         AppointmentState::Unspecified | AppointmentState::Booked => ("Agendado", "booked"),
         AppointmentState::Arrived => ("Chegou", "good"),
@@ -32,12 +32,20 @@ pub(crate) const fn state(state: AppointmentState) -> (&'static str, &'static st
 }
 
 pub(crate) const fn state_label(booking_state: AppointmentState) -> &'static str {
-    let (label, _class) = state(booking_state);
+    let (label, _class) = state_badge(booking_state);
     label
 }
 
 pub(crate) const fn encaixe(is_imported: bool) -> &'static str {
     if is_imported { "Encaixe (importado)" } else { "Encaixe" }
+}
+
+/// "1.234.567"
+pub(crate) fn format_count(count: u64) -> String {
+    match count {
+        ..1_000 => count.to_string(),
+        _ => format!("{}.{:03}", format_count(count / 1_000), count % 1_000),
+    }
 }
 
 pub(crate) fn phones(numbers: &[String]) -> String {
@@ -58,7 +66,7 @@ pub(crate) fn birth_date(who: &Demographics) -> String {
 }
 
 /// Returns the details that tell namesakes apart.
-pub(crate) fn about(who: &Demographics) -> String {
+pub(crate) fn identifying_details(who: &Demographics) -> String {
     let mut parts =
         vec![plantao_fhir::readable::describe_death(who).unwrap_or_default(), birth_date(who), phones(&who.phones)];
     parts.retain(|part| !part.is_empty());

@@ -257,14 +257,16 @@ fn describe_blocks(req: &StaffRequest, directory: &Directory, blocks: &[v1::Bloc
     let zone = &req.zone;
     let from = zone.day(first.start_ms);
     let to = zone.day(last.end_ms - 1);
-    let hours = zone.span(first.start_ms, first.end_ms);
+    let hours = zone.time_range(first.start_ms, first.end_ms);
     let dates = [from, to].map(|day| day.strftime("%d/%m/%Y").to_string());
-    let is_whole = [first.start_ms, last.end_ms].iter().all(|ms| zone.clock(*ms) == "00:00");
+    let is_whole = [first.start_ms, last.end_ms].iter().all(|ms| zone.clock_time(*ms) == "00:00");
     let time = match (count_days(blocks), is_whole, from == to) {
-        (1, true, true) => format!("{}, o dia inteiro", zone.spoken(from)),
+        (1, true, true) => format!("{}, o dia inteiro", zone.long_date(from)),
         (1, true, false) => format!("dias inteiros, de {} a {}", dates[0], dates[1]),
-        (1, false, true) => format!("{}, {hours}", zone.spoken(from)),
-        (1, false, false) => format!("sem parar, de {} a {}", zone.moment(first.start_ms), zone.moment(last.end_ms)),
+        (1, false, true) => format!("{}, {hours}", zone.long_date(from)),
+        (1, false, false) => {
+            format!("sem parar, de {} a {}", zone.date_time(first.start_ms), zone.date_time(last.end_ms))
+        }
         (days, ..) => format!("{hours} em {days} dias, de {} a {}", dates[0], dates[1]),
     };
     format!("{whose}, {time}")
@@ -286,7 +288,7 @@ impl BlockForm<'_> {
     }
 
     /// Returns each mode's form value, its caption, and whether it is selected.
-    fn modes(&self) -> [(&'static str, &'static str, bool); 3] {
+    fn mode_options(&self) -> [(&'static str, &'static str, bool); 3] {
         let modes = [
             ("horas", "Algumas horas, em cada dia"),
             ("inteiro", "O dia inteiro"),

@@ -66,11 +66,11 @@ impl BookingChoices {
             req.http.fields.replace("sala", "");
         }
         choices.free_of = booking_history::join_parts(&[
-            &format!("{}, {}", professional.name, req.zone.spoken(day)),
+            &format!("{}, {}", professional.name, req.zone.long_date(day)),
             room.filter(|_| !wanted.room_id.is_empty()).map_or("", |room| &room.name),
         ]);
         let starts_ms = vacancy.starts_ms(&wanted.room_id);
-        let clocks = |starts_ms: Vec<i64>| Vec::from_iter(starts_ms.into_iter().map(|ms| req.zone.clock(ms)));
+        let clocks = |starts_ms: Vec<i64>| Vec::from_iter(starts_ms.into_iter().map(|ms| req.zone.clock_time(ms)));
         if let Some(problem) = req.http.problem.as_mut().filter(|problem| problem.fix == occupancy::OTHER_TIME) {
             let others = vacancy.rooms.iter().filter(|room| is_taken && is_free(room));
             choices.other_rooms =

@@ -183,7 +183,7 @@ fn prefill_from_booking(history: &BookingHistory, req: &mut StaffRequest) {
     fields.set_if_empty("profissional", id_text(&slot.practitioner_id));
     fields.set_if_empty("sala", id_text(&slot.room_id));
     fields.set_if_empty("dia", req.zone.day(slot.start_ms));
-    fields.set_if_empty("hora", req.zone.clock(slot.start_ms));
+    fields.set_if_empty("hora", req.zone.clock_time(slot.start_ms));
     fields.set_if_empty("minutos", (slot.end_ms - slot.start_ms) / 60_000);
     texts.into_iter().for_each(|(name, text)| fields.set_if_empty(name, text));
 }
@@ -234,7 +234,7 @@ impl BookingView {
     }
 
     /// Returns the possible state changes, the usual one first. Cancelling has its own form, because it needs a reason.
-    fn steps(&self) -> Vec<(i32, &'static str)> {
+    fn next_states(&self) -> Vec<(i32, &'static str)> {
         match self.now.state() {
             Booked => vec![(Arrived.into(), "Chegou"), (NoShow.into(), "Faltou")],
             Arrived => vec![(Closed.into(), "Atendido")],

@@ -89,7 +89,7 @@ impl BookingSeries {
 
 impl SeriesSession {
     /// The name of the field in which the person chooses a substitute.
-    pub(super) fn field(&self) -> String {
+    pub(super) fn substitute_field(&self) -> String {
         format!("hora-{}", self.day)
     }
 
@@ -109,9 +109,9 @@ impl SeriesSession {
         if is_series && !is_free(best) {
             let during = self.slot.start_ms..self.slot.end_ms;
             self.conflict = occupancy::describe_conflict(req, best.busy(), best.holder_id.clone(), during).await;
-            self.substitutes = vacancy.starts_ms(&Bytes::new()).into_iter().map(|ms| req.zone.clock(ms)).collect();
+            self.substitutes = vacancy.starts_ms(&Bytes::new()).into_iter().map(|ms| req.zone.clock_time(ms)).collect();
             self.is_skipped = !self.is_encaixe;
-            if let Some(time) = fields.find(&self.field()).and_then(|time| time.parse().ok()) {
+            if let Some(time) = fields.find(&self.substitute_field()).and_then(|time| time.parse().ok()) {
                 let start_ms = req.zone.to_instant_ms(self.day, time)?;
                 (self.slot.start_ms, self.slot.end_ms) = (start_ms, start_ms + self.slot.end_ms - self.slot.start_ms);
                 (vacancy, self.is_skipped) = (DayVacancies::fetch(req, &self.slot, &subject).await?, false);

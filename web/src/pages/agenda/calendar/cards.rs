@@ -101,7 +101,7 @@ impl AgendaCard {
             Booked if booking.encaixe => (words::encaixe(item.is_imported_encaixe), "warn"),
             Booked if booking.confirmed => ("Confirmou", "confirmed"),
             Booked => ("", "booked"),
-            state => words::state(state),
+            state => words::state_badge(state),
         };
         let has_name = !item.patient_name.is_empty();
         let is_today = has_name && req.zone.day(slot.start_ms) == req.zone.today();
@@ -134,7 +134,7 @@ impl AgendaCard {
             room: slot.room_id,
             state,
             tone,
-            arrival: (item.arrived_ms > 0).then(|| req.zone.clock(item.arrived_ms)),
+            arrival: (item.arrived_ms > 0).then(|| req.zone.clock_time(item.arrived_ms)),
             is_cancelled: booking.state() == Cancelled,
             is_held: !matches!(booking.state(), Cancelled | NoShow),
             is_provisional: is_provisional(booking.version),
@@ -166,7 +166,7 @@ impl AgendaCard {
     fn with_time_range(id: String, during: Range<i64>, req: &StaffRequest) -> Self {
         let day = |ms| req.zone.day(ms).strftime("%d/%m").to_string();
         let time = match (during.end - during.start) / 60_000 {
-            ..time::DAY_MINUTES => req.zone.span(during.start, during.end),
+            ..time::DAY_MINUTES => req.zone.time_range(during.start, during.end),
             time::DAY_MINUTES if day(during.start) == day(during.end - 1) => "Dia inteiro".to_owned(),
             _ => format!("Até {}", day(during.end - 1)),
         };

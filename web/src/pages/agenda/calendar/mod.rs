@@ -158,7 +158,7 @@ fn grid_hours(columns: &[AgendaColumn<'_>]) -> Range<i64> {
 
 impl<'a> Agenda<'a> {
     fn title(&self) -> String {
-        let day = self.req.zone.spoken(self.view.first_day());
+        let day = self.req.zone.long_date(self.view.first_day());
         match day.split_once(", ") {
             Some((_, date)) if self.view.is_week => format!("Semana de {date}"),
             _ => day,
@@ -178,7 +178,7 @@ impl<'a> Agenda<'a> {
         self.chosen.map_or("", |entry| &entry.id)
     }
 
-    fn count(&self) -> usize {
+    fn booking_count(&self) -> usize {
         self.cards.iter().filter(|card| !card.is_block && !card.is_cancelled).count()
     }
 

@@ -39,7 +39,11 @@ pub(super) async fn booking_card(case: &PendingCase<'_>) -> Result<PendingCard, 
     sides.extend(content.current.as_ref().map(|current| current_booking_conflict_side(case, current, &names)));
     let mut card = PendingCard {
         title: title(case, holder, &slot, &names),
-        subtitle: format!("{}, {}", req.zone.spoken(req.zone.day(slot.start_ms)), req.zone.clock(slot.start_ms)),
+        subtitle: format!(
+            "{}, {}",
+            req.zone.long_date(req.zone.day(slot.start_ms)),
+            req.zone.clock_time(slot.start_ms)
+        ),
         sides,
         discard: Some(discard_option(content)),
         ..PendingCard::default()
@@ -171,7 +175,7 @@ fn occupant_conflict_side(case: &PendingCase<'_>, holder: &v1::SlotHolder) -> Co
     };
     let booked =
         if holder.booked_ms == 0 { String::new() } else { format!("marcado {}", case.format_time(holder.booked_ms)) };
-    let details = vec![booking_history::join_parts(&[&case.req.zone.span(slot.start_ms, slot.end_ms), &booked])];
+    let details = vec![booking_history::join_parts(&[&case.req.zone.time_range(slot.start_ms, slot.end_ms), &booked])];
     ConflictSide { is_confirmed: true, name, details, ..ConflictSide::default() }
 }
 

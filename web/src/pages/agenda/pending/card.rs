@@ -65,7 +65,7 @@ pub(super) struct PendingCase<'a> {
 
 impl PendingCard {
     /// The form that `ver` names, if this card leads to it.
-    pub(super) fn form(&self, name: &str) -> Option<&'static str> {
+    pub(super) fn offered_form(&self, name: &str) -> Option<&'static str> {
         let offered = [
             (OTHER_TIME, self.rebooking.as_ref().is_some_and(|rebooking| rebooking.offers_time)),
             (ENCAIXE, self.rebooking.as_ref().is_some_and(|rebooking| rebooking.offers_encaixe)),
@@ -86,7 +86,7 @@ impl PendingCase<'_> {
     pub(super) fn format_time(&self, ms: i64) -> String {
         let zone = &self.req.zone;
         if zone.day(ms) == zone.today() {
-            format!("às {}", zone.clock(ms))
+            format!("às {}", zone.clock_time(ms))
         } else {
             format!("em {}", zone.format_short_datetime(ms))
         }

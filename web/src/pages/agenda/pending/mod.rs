@@ -102,7 +102,7 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     };
     let content = item.content.as_ref().ok_or_else(Problem::denied)?;
     let card = PendingCard::of(&req, item).await?;
-    let form = card.form(req.http.fields.get("ver")).filter(|_| req.works_fully()).unwrap_or_default();
+    let form = card.offered_form(req.http.fields.get("ver")).filter(|_| req.works_fully()).unwrap_or_default();
     let (mut directory, mut choices) = (Directory::default(), BookingChoices::default());
     let (mut odd_day, mut silent) = (None, None);
     if form == card::OTHER_TIME {
@@ -124,7 +124,7 @@ pub(crate) async fn resolve_item(mut req: StaffRequest) -> PageResult {
     if let Ok(start_ms) = fields.parsed::<i64>("inicio") {
         fields.replace("ver", card::OTHER_TIME);
         fields.replace("dia", req.zone.day(start_ms));
-        fields.replace("hora", req.zone.clock(start_ms));
+        fields.replace("hora", req.zone.clock_time(start_ms));
     }
     let only_looks = fields.has("livre") || fields.has("consultar");
     if only_looks || (fields.get("ver") == card::OTHER_TIME && silent_units::must_show_warning(&req).await) {

@@ -226,7 +226,7 @@ impl PeoplePage<'_> {
 }
 
 /// Returns the label and CSS class of the person's state.
-fn state(person: &v1::Person) -> (&'static str, &'static str) {
+fn state_badge(person: &v1::Person) -> (&'static str, &'static str) {
     match person.state() {
         PersonState::Ended => ("Encerrado", "mute"),
         PersonState::Unconfirmed => ("Aguarda confirmação", "warn"),

@@ -2,7 +2,7 @@
 
 use super::column::{self, AgendaColumnChoices};
 use super::duties::{self, DutiesForm};
-use super::{InvitationLinkPage, list_people, may_end_access, may_manage, state};
+use super::{InvitationLinkPage, list_people, may_end_access, may_manage, state_badge};
 use crate::common::fields::id_text;
 use crate::common::problem::{PageResult, Problem};
 use crate::session::staff_request::StaffRequest;

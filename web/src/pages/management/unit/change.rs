@@ -142,7 +142,7 @@ async fn describe_future_bookings(req: &StaffRequest, kind: EntryKind, id: Bytes
     let bookings = req.client.list_appointments(request).await.ok()?.appointments;
     let open =
         bookings.iter().filter(|one| matches!(one.state(), AppointmentState::Booked | AppointmentState::Arrived));
-    let mut times: Vec<String> = open.filter_map(|one| Some(req.zone.moment(one.slot.as_ref()?.start_ms))).collect();
+    let mut times: Vec<String> = open.filter_map(|one| Some(req.zone.date_time(one.slot.as_ref()?.start_ms))).collect();
     if times.len() > BOOKINGS_SHOWN_MAX {
         times.truncate(BOOKINGS_SHOWN_MAX);
         times.push("e outros".to_owned());

@@ -4,7 +4,7 @@ mod words;
 mod write;
 
 use super::proof::SignedFiles;
-use super::words::number;
+use super::words::format_count;
 use super::{
     actors, acts_as_officer, alerts, change_as_officer, check_role, csv_response, export_permit, freshest_read_options,
     incidents, privacy_problem, render_page,
@@ -41,7 +41,7 @@ struct IncidentPage<'a> {
 }
 
 /// One option of a select or of a group of checkboxes.
-struct Choice {
+struct FormOption {
     value: String,
     caption: String,
     is_chosen: bool,
@@ -65,7 +65,7 @@ pub(super) async fn show(mut req: StaffRequest) -> PageResult {
     let mut findings = Vec::new();
     if let Some(theft) = &answer.theft {
         let lost = theft::fetch_lost_server_locks(&req.client, theft).await;
-        findings = theft::theft_findings(Lang::PtBr, theft, lost.as_deref(), &|ms| req.zone.moment(ms));
+        findings = theft::theft_findings(Lang::PtBr, theft, lost.as_deref(), &|ms| req.zone.date_time(ms));
     }
     let file =
         IncidentPage { req: &req, fields: &req.http.fields, incident, answer, actors, places, findings, is_officer };
@@ -142,7 +142,7 @@ impl IncidentPage<'_> {
     }
 
     /// Returns the parts that the incident's file still lacks, each with the phase whose note would supply it.
-    fn missing(&self) -> Vec<(&'static str, &'static str)> {
+    fn missing_parts(&self) -> Vec<(&'static str, &'static str)> {
         self.answer.missing().map(|phase| (words::missing_note_description(phase), words::phase(phase))).collect()
     }
 
@@ -175,17 +175,17 @@ impl IncidentPage<'_> {
         let describe_notice = |ms| match ms {
             0 if incident.no_notice => "Dispensada: sem risco relevante".to_owned(),
             0 => "Ainda não".to_owned(),
-            ms => zone.moment(ms),
+            ms => zone.date_time(ms),
         };
         let stated = |text: &str| if text.is_empty() { "Não informado no inventário" } else { text }.to_owned();
         let mut facts = vec![
             ("Controlador", stated(&self.answer.controller)),
             ("Encarregado de dados", stated(&self.answer.officer)),
-            ("A clínica soube em", zone.moment(incident.known_ms)),
+            ("A clínica soube em", zone.date_time(incident.known_ms)),
             ("Prazo para comunicar", format_date(&incident.due_day)),
             match incident.closed_ms {
                 0 => ("Fase", words::phase(incident.phase()).to_owned()),
-                ms => ("Encerrado em", zone.moment(ms)),
+                ms => ("Encerrado em", zone.date_time(ms)),
             },
             ("Comunicação à ANPD", describe_notice(incident.authority_told_ms)),
             ("Comunicação aos pacientes", describe_notice(incident.patients_told_ms)),
@@ -196,7 +196,7 @@ impl IncidentPage<'_> {
         if self.owes_declaration() {
             facts.push(("Prazo da declaração à ANPD", format_date(&incident.declaration_due_day)));
         } else if incident.declared_ms != 0 {
-            facts.push(("Declaração à ANPD", zone.moment(incident.declared_ms)));
+            facts.push(("Declaração à ANPD", zone.date_time(incident.declared_ms)));
         }
         if incident.alert != 0 {
             facts.push(("Origem", format!("Alerta nº {}", incident.alert)));
@@ -204,11 +204,11 @@ impl IncidentPage<'_> {
         facts
     }
 
-    fn scope(&self) -> Option<String> {
+    fn scope_text(&self) -> Option<String> {
         Some(words::scope(&self.req.zone, &self.actors, self.incident.scope.as_ref()?))
     }
 
-    fn counts(&self) -> [(&'static str, String); 4] {
+    fn affected_counts(&self) -> [(&'static str, String); 4] {
         let count = self.incident.affected.unwrap_or_default();
         [
             ("Pacientes", count.patients),
@@ -216,25 +216,25 @@ impl IncidentPage<'_> {
             ("Com 60 anos ou mais", count.elderly),
             ("Sem data de nascimento", count.without_age),
         ]
-        .map(|(caption, count)| (caption, number(count.into())))
+        .map(|(caption, count)| (caption, format_count(count.into())))
     }
 
     /// Returns the actors that the scope can name, with the ticked ones first.
-    fn actor_choices(&self) -> Vec<Choice> {
+    fn actor_choices(&self) -> Vec<FormOption> {
         let choice = |actor: &v1::KnownActor| {
             let value = id_text(&actor.id);
             let about = if actor.program { "programa" } else { &actor.login };
             let caption = format!("{} ({about}{})", actor.name, if actor.ended { ", encerrado" } else { "" });
-            Choice { is_chosen: self.fields.all("quem").any(|id| id == value), value, caption }
+            FormOption { is_chosen: self.fields.all("quem").any(|id| id == value), value, caption }
         };
-        let mut all: Vec<Choice> = self.actors.iter().map(choice).collect();
+        let mut all: Vec<FormOption> = self.actors.iter().map(choice).collect();
         all.sort_by_key(|one| !one.is_chosen);
         all
     }
 
-    fn phases(&self) -> Vec<Choice> {
+    fn phases(&self) -> Vec<FormOption> {
         let chosen = self.fields.get("fase").parse().unwrap_or(self.incident.phase);
-        let choice = |phase: v1::IncidentPhase| Choice {
+        let choice = |phase: v1::IncidentPhase| FormOption {
             value: i32::from(phase).to_string(),
             caption: format!("{}: {}", words::phase(phase), words::incident_stage_hint(phase)),
             is_chosen: chosen == i32::from(phase),
@@ -243,7 +243,7 @@ impl IncidentPage<'_> {
     }
 
     /// Returns the decisions that are possible in the incident's current state.
-    fn decisions(&self) -> Vec<Choice> {
+    fn decisions(&self) -> Vec<FormOption> {
         let incident = &self.incident;
         let (to_regulator, to_patients) = (incident.authority_told_ms == 0, incident.patients_told_ms == 0);
         let all = [
@@ -256,7 +256,7 @@ impl IncidentPage<'_> {
         ];
         let choice = |(decision, _): (IncidentDecision, bool)| {
             let value = i32::from(decision).to_string();
-            Choice {
+            FormOption {
                 is_chosen: self.fields.get("decisao") == value,
                 value,
                 caption: words::decision(decision).to_owned(),
@@ -281,11 +281,11 @@ impl IncidentPage<'_> {
             .collect()
     }
 
-    fn lines(&self) -> Vec<words::EntryRow<'_>> {
+    fn entry_rows(&self) -> Vec<words::EntryRow<'_>> {
         self.answer.entries.iter().map(|entry| words::entry_row(&self.req.zone, &self.actors, entry)).collect()
     }
 
-    fn proof(&self) -> Option<SignedFiles> {
+    fn signed_files(&self) -> Option<SignedFiles> {
         SignedFiles::of(self.req, format!("incidente-{}", self.incident.number), self.answer.report.as_ref())
     }
 }

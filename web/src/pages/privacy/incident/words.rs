@@ -2,7 +2,7 @@
 
 use crate::common::fields::id_text;
 use crate::common::time::Zone;
-use crate::pages::privacy::words::counted;
+use crate::pages::privacy::words::pluralize;
 use plantao_proto::public::v1::incident_entry::Step;
 use plantao_proto::public::v1::{self, IncidentDecision, IncidentPhase};
 
@@ -71,7 +71,7 @@ pub(super) const fn decision(decision: IncidentDecision) -> &'static str {
 }
 
 pub(super) fn scope(zone: &Zone, actors: &[v1::KnownActor], scope: &v1::IncidentScope) -> String {
-    let last = zone.moment(scope.to_ms - 1);
+    let last = zone.date_time(scope.to_ms - 1);
     if !scope.lost_place.is_empty() {
         let keys = if scope.keys_lost {
             "As chaves do computador ou a chave de recuperação podem ter ido junto"
@@ -87,22 +87,23 @@ pub(super) fn scope(zone: &Zone, actors: &[v1::KnownActor], scope: &v1::Incident
             .map_or_else(|| format!("código {}", id_text(id)), |actor| actor.name.clone())
     };
     let names: Vec<String> = scope.actor_ids.iter().map(name).collect();
-    format!("Os pacientes vistos ou alterados por {}, de {} a {last}.", names.join(", "), zone.moment(scope.from_ms))
+    format!("Os pacientes vistos ou alterados por {}, de {} a {last}.", names.join(", "), zone.date_time(scope.from_ms))
 }
 
 pub(super) fn entry_row<'a>(zone: &Zone, actors: &[v1::KnownActor], entry: &'a v1::IncidentEntry) -> EntryRow<'a> {
     let (title, value) = match &entry.step {
         Some(Step::Phase(number)) => (phase(IncidentPhase::try_from(*number).unwrap_or_default()), String::new()),
         Some(Step::Decision(number)) => {
-            let done = if entry.done_ms == 0 { String::new() } else { format!("Em {}.", zone.moment(entry.done_ms)) };
+            let done =
+                if entry.done_ms == 0 { String::new() } else { format!("Em {}.", zone.date_time(entry.done_ms)) };
             (decision(IncidentDecision::try_from(*number).unwrap_or_default()), done)
         }
         Some(Step::Scope(set)) => {
-            let patients = counted(entry.affected.unwrap_or_default().patients as usize, "paciente", "pacientes");
+            let patients = pluralize(entry.affected.unwrap_or_default().patients as usize, "paciente", "pacientes");
             ("Alcance definido", format!("{} Total: {patients}.", scope(zone, actors, set)))
         }
-        Some(Step::KnownMs(ms)) => ("Data corrigida", format!("A clínica soube em {}.", zone.moment(*ms))),
+        Some(Step::KnownMs(ms)) => ("Data corrigida", format!("A clínica soube em {}.", zone.date_time(*ms))),
         None => ("Anotação", String::new()),
     };
-    EntryRow { title, origin: format!("{} · {}", zone.moment(entry.at_ms), entry.by), value, text: &entry.text }
+    EntryRow { title, origin: format!("{} · {}", zone.date_time(entry.at_ms), entry.by), value, text: &entry.text }
 }

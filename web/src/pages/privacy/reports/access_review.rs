@@ -47,7 +47,7 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
             CurrentAccessPage { req: &req, fields: &req.http.fields, actors, unreviewed, reviews: answer.reviews };
         return render_page(&req, PATH, &today);
     };
-    let mut facts = vec![("Assinada por", review.signed_by), ("Assinada em", req.zone.moment(review.signed_ms))];
+    let mut facts = vec![("Assinada por", review.signed_by), ("Assinada em", req.zone.date_time(review.signed_ms))];
     facts.extend((!review.remarks.is_empty()).then_some(("Observações", review.remarks)));
     let proof = SignedFiles::of(&req, format!("revisao-{number}"), answer.report.as_ref());
     render_page(&req, PATH, &SignedReviewPage { number, facts, actors, proof })

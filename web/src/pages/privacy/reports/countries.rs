@@ -15,7 +15,7 @@ pub(crate) const PATH: &str = "/privacidade/paises";
 const HOME_COUNTRY: &str = "BR";
 const BASIS_BYTES_MAX: usize = 200;
 /// The start of the field `lugar` for a node. For a copy, the field is its id in hexadecimal.
-const NODE: &str = "no-";
+const NODE_PREFIX: &str = "no-";
 
 #[derive(Template)]
 #[template(path = "privacy/countries.html")]
@@ -83,7 +83,7 @@ async fn save_country_or_basis(req: &StaffRequest) -> Result<String, Problem> {
 }
 
 fn parse_node_or_copy_id(key: &str) -> Result<Place, Problem> {
-    match key.strip_prefix(NODE) {
+    match key.strip_prefix(NODE_PREFIX) {
         Some(id) => id.parse().ok().map(Place::NodeId),
         None => HEXLOWER.decode(key.as_bytes()).ok().map(|id| Place::CopyId(id.into())),
     }
@@ -99,7 +99,7 @@ fn country(typed: &str) -> Result<String, Problem> {
 
 pub(crate) fn country_row(zone: &Zone, place: &v1::Residence) -> CountryRow {
     let (kind, key) = match place.kind() {
-        PlaceKind::Node => ("computador da rede", format!("{NODE}{}", place.node_id)),
+        PlaceKind::Node => ("computador da rede", format!("{NODE_PREFIX}{}", place.node_id)),
         PlaceKind::Disk => ("disco de backup", HEXLOWER.encode(&place.copy_id)),
         PlaceKind::Bucket => ("backup na nuvem", HEXLOWER.encode(&place.copy_id)),
         PlaceKind::Unspecified => ("outra cópia", HEXLOWER.encode(&place.copy_id)),

@@ -43,7 +43,7 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
     let stated = answer.statement.unwrap_or_default();
     let inventory = InventoryPage {
         missing: answer.missing as usize,
-        issued: req.zone.moment(time::now_ms()),
+        issued: req.zone.date_time(time::now_ms()),
         classes: answer.classes.iter().map(|facts| data_class_row(&stated.classes, facts)).collect(),
         clinic: [
             ("Controlador", stated.controller),
@@ -76,7 +76,7 @@ fn data_class_row(statements: &[v1::ClassStatement], known: &v1::ClassFacts) -> 
     let (name, one, many) = data_class_names(known.class());
     DataClassRow {
         name,
-        count: format!("{} {}", words::number(known.count), if known.count == 1 { one } else { many }),
+        count: format!("{} {}", words::format_count(known.count), if known.count == 1 { one } else { many }),
         facts: vec![
             ("Finalidade", stated.purpose),
             ("Base legal", stated.legal_basis),

@@ -93,20 +93,22 @@ pub(crate) async fn find_erasure(req: &StaffRequest, number: u32) -> Result<v1::
 
 /// Returns the erasure's basis, and the person and time of each step.
 pub(crate) fn facts(req: &StaffRequest, staff: &StaffNames, erasure: &v1::Erasure) -> Vec<(&'static str, String)> {
-    let mut facts =
-        vec![("Motivo", words::basis(erasure.basis()).to_owned()), ("Aberta em", req.zone.moment(erasure.opened_ms))];
+    let mut facts = vec![
+        ("Motivo", words::basis(erasure.basis()).to_owned()),
+        ("Aberta em", req.zone.date_time(erasure.opened_ms)),
+    ];
     if !erasure.requested_by.is_empty() {
         facts.push(("Pedida por", staff.name(&erasure.requested_by)));
     }
     if !erasure.confirmed_by.is_empty() {
         facts.push((
             "Confirmada por",
-            format!("{}, em {}", staff.name(&erasure.confirmed_by), req.zone.moment(erasure.confirmed_ms)),
+            format!("{}, em {}", staff.name(&erasure.confirmed_by), req.zone.date_time(erasure.confirmed_ms)),
         ));
     }
     match erasure.stage() {
-        ErasureStage::Erased => facts.push(("Dados eliminados em", req.zone.moment(erasure.ended_ms))),
-        ErasureStage::Cancelled => facts.push(("Cancelada em", req.zone.moment(erasure.ended_ms))),
+        ErasureStage::Erased => facts.push(("Dados eliminados em", req.zone.date_time(erasure.ended_ms))),
+        ErasureStage::Cancelled => facts.push(("Cancelada em", req.zone.date_time(erasure.ended_ms))),
         _ => {}
     }
     facts
@@ -193,7 +195,7 @@ impl ErasurePage<'_> {
     }
 
     /// Explains the erasure's stage and its next step.
-    fn meaning(&self) -> String {
+    fn stage_explanation(&self) -> String {
         let erasure = self.erasure;
         match erasure.stage() {
             ErasureStage::AwaitsOfficer | ErasureStage::Unspecified => "Nada foi eliminado ainda.",

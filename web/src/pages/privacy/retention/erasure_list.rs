@@ -115,5 +115,5 @@ fn invalid_list_problem() -> Problem {
 }
 
 fn registrations(loaded: &v1::LoadErasureListResponse) -> String {
-    words::counted(loaded.patients as usize, "cadastro", "cadastros")
+    words::pluralize(loaded.patients as usize, "cadastro", "cadastros")
 }

@@ -33,12 +33,12 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
     let answer = &req.client.get_erasure_report(request).await.map_err(privacy_problem)?;
     let erasure = &answer.erasure.clone().unwrap_or_default();
     let mut facts = erasure::facts(&req, &StaffNames::read(&req).await?, erasure);
-    facts.push(("Relatório emitido em", req.zone.moment(time::now_ms())));
+    facts.push(("Relatório emitido em", req.zone.date_time(time::now_ms())));
     render_page(&req, erasure::LIST_PATH, &ErasureReportPage { req: &req, erasure, answer, facts })
 }
 
 impl ErasureReportPage<'_> {
-    fn proof(&self) -> SignedFiles {
+    fn signed_files(&self) -> SignedFiles {
         let v1::GetErasureReportResponse { report, signature, public_key_pem, .. } = self.answer;
         SignedFiles::new(format!("eliminacao-{}", self.erasure.number), report, signature, public_key_pem)
     }
@@ -52,7 +52,7 @@ impl ErasureReportPage<'_> {
             0 => "Dados eliminados, falta descartar pendências".to_owned(),
             waiting => format!(
                 "Dados eliminados, {}",
-                words::counted(waiting, "cópia aguarda limpeza", "cópias aguardam limpeza")
+                words::pluralize(waiting, "cópia aguarda limpeza", "cópias aguardam limpeza")
             ),
         }
     }
@@ -77,7 +77,7 @@ fn kind(place: &v1::ErasurePlace) -> &'static str {
 }
 
 /// Returns the label and CSS class of the location's state.
-fn state(place: &v1::ErasurePlace) -> (&'static str, &'static str) {
+fn state_badge(place: &v1::ErasurePlace) -> (&'static str, &'static str) {
     match place.state() {
         PlaceState::Clean => ("Limpo", "good"),
         PlaceState::Destroyed => ("Destruído", "good"),
@@ -89,7 +89,7 @@ fn state(place: &v1::ErasurePlace) -> (&'static str, &'static str) {
 
 /// Says since when the location has been clean, or else what to do.
 fn advice(req: &StaffRequest, place: &v1::ErasurePlace) -> String {
-    let since = req.zone.moment(place.since_ms);
+    let since = req.zone.date_time(place.since_ms);
     match (place.state(), place.kind()) {
         (PlaceState::Clean, _) if place.chunks_left > 0 => {
             return format!("Desde {since}. Restam partes de fotos ou documentos, que nenhuma chave abre e que o computador apaga sozinho.");
