@@ -174,20 +174,22 @@ async fn run_app(
 /// Runs all tasks that need the web app's private key. Never returns.
 async fn run_tasks(app: &Arc<App>, monitor: cluster::monitor::ClusterMonitor, lock: &Arc<lock::ServerLock>) {
     /// Discards all import jobs when dropped, so that no upload remains when the process ends.
-    struct DiscardImportsOnDrop<'a>(&'a import_jobs::ImportJobs);
+    struct DiscardImportsOnDrop<'a> {
+        jobs: &'a import_jobs::ImportJobs,
+    }
     impl Drop for DiscardImportsOnDrop<'_> {
         fn drop(&mut self) {
-            self.0.discard_all();
+            self.jobs.discard_all();
         }
     }
-    let imports = DiscardImportsOnDrop(&app.imports);
+    let imports = DiscardImportsOnDrop { jobs: &app.imports };
     let http_router = routes::http_routes(app, lock);
     let https_router = routes::https_routes(app, lock);
     tokio::join!(
         lock.install_routers(app.cluster_view.clone(), http_router, https_router),
         cluster::other_web_app::track_other_web_app(monitor.cluster_view(), &app.options),
         monitor.run(),
-        imports.0.drop_idle_jobs(),
+        imports.jobs.drop_idle_jobs(),
         restic::announce_address(app),
         routes::gateway_listener::run(app),
         app.address.check_and_report(app),

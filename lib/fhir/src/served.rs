@@ -34,17 +34,19 @@ pub const DOCUMENT_TYPES: [(&str, &str); 13] = [
 
 /// A resource whose members keep their exact text, because in FHIR 1.50 is more precise than 1.5.
 #[derive(Clone, Default)]
-pub struct ResourceMembers(BTreeMap<String, Box<RawValue>>);
+pub struct ResourceMembers {
+    by_name: BTreeMap<String, Box<RawValue>>,
+}
 
 impl ResourceMembers {
     /// Parses a JSON object. Any other input gives no members.
     pub fn parse(json: &[u8]) -> Self {
-        Self(serde_json::from_slice(json).unwrap_or_default())
+        Self { by_name: serde_json::from_slice(json).unwrap_or_default() }
     }
 
     /// Returns a member's JSON text.
     pub fn raw_json(&self, name: &str) -> Option<&str> {
-        self.0.get(name).map(|raw| raw.get())
+        self.by_name.get(name).map(|raw| raw.get())
     }
 
     /// Returns a member's value, or null if it is absent.
@@ -54,13 +56,13 @@ impl ResourceMembers {
 
     /// Sets a member. A null value removes it.
     pub fn set(&mut self, name: &str, value: &Value) {
-        self.0.remove(name);
-        self.0.extend(to_raw_value(value).ok().filter(|_| !value.is_null()).map(|raw| (name.to_owned(), raw)));
+        self.by_name.remove(name);
+        self.by_name.extend(to_raw_value(value).ok().filter(|_| !value.is_null()).map(|raw| (name.to_owned(), raw)));
     }
 
     /// Returns the members' names in alphabetical order.
     pub fn names(&self) -> impl Iterator<Item = &str> {
-        self.0.keys().map(String::as_str)
+        self.by_name.keys().map(String::as_str)
     }
 
     /// Sets `versionId` and `lastUpdated` in `meta`. A value of 0 is omitted.
@@ -74,22 +76,22 @@ impl ResourceMembers {
 
     /// Serialises the members as one JSON object.
     pub fn to_json(&self) -> String {
-        serde_json::to_string(&self.0).unwrap_or_default()
+        serde_json::to_string(&self.by_name).unwrap_or_default()
     }
 
     /// Removes the imported columns and the members that reception may not read.
     pub fn remove_clinical_members(&mut self) {
         let clinical_members = self.clinical_members();
-        self.0.retain(|name, _| !clinical_members.contains(&name.as_str()));
-        columns::hide_clinical_columns(&mut self.0);
+        self.by_name.retain(|name, _| !clinical_members.contains(&name.as_str()));
+        columns::hide_clinical_columns(&mut self.by_name);
     }
 
     /// Puts back what [`Self::remove_clinical_members`] removes from `stored`, so that an update does not delete it unseen.
     pub fn restore_hidden(&mut self, stored: &Self) {
-        for (name, raw) in stored.clinical_members().iter().filter_map(|name| stored.0.get_key_value(*name)) {
-            self.0.entry(name.clone()).or_insert_with(|| raw.clone());
+        for (name, raw) in stored.clinical_members().iter().filter_map(|name| stored.by_name.get_key_value(*name)) {
+            self.by_name.entry(name.clone()).or_insert_with(|| raw.clone());
         }
-        columns::restore_hidden(&mut self.0, &stored.0);
+        columns::restore_hidden(&mut self.by_name, &stored.by_name);
     }
 
     fn clinical_members(&self) -> &'static [&'static str] {
@@ -98,7 +100,7 @@ impl ResourceMembers {
 
     /// Returns the members of `resource`, keeping the text of `self` wherever the values are equal.
     fn merge_preserving_text(mut self, resource: &Value) -> Self {
-        self.0.retain(|name, _| resource.get(name).is_some());
+        self.by_name.retain(|name, _| resource.get(name).is_some());
         for (name, value) in resource.as_object().into_iter().flatten() {
             if self.get(name) != *value {
                 self.set(name, value);

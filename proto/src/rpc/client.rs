@@ -1,6 +1,6 @@
 //! One attempt at a unary gRPC call. Retries and deadlines belong to the caller.
 
-use super::{AnyCodec, Decoded, Outgoing, Reader, Unary, Wire as _};
+use super::{AnyCodec, Decoded, MessageDecoder, Outgoing, Unary, Wire as _};
 use std::sync::Arc;
 use tonic::client::Grpc;
 use tonic::codegen::BoxFuture;
@@ -12,14 +12,19 @@ use tonic::{Request, Response, Status};
 pub struct Call {
     path: &'static str,
     request: Outgoing,
-    reader: Reader,
+    reader: MessageDecoder,
     message_bytes_max: Option<usize>,
 }
 
 impl Call {
     /// Creates a call with tonic's size limits: none for the request, and 4 MiB for the response.
     pub fn new<R: Unary>(request: R) -> Self {
-        Self { path: R::PATH, request: Arc::new(request), reader: Reader(R::Response::read), message_bytes_max: None }
+        Self {
+            path: R::PATH,
+            request: Arc::new(request),
+            reader: MessageDecoder { read: R::Response::read },
+            message_bytes_max: None,
+        }
     }
 
     /// Limits the request and the response to this size.
@@ -36,7 +41,7 @@ impl Call {
         }
         let request = envelope.map(|()| Arc::clone(&self.request));
         let path = PathAndQuery::from_static(self.path);
-        let codec = AnyCodec(self.reader);
+        let codec = AnyCodec { decoder: self.reader };
         Box::pin(async move {
             grpc.ready().await.map_err(|error| Status::unknown(format!("Service was not ready: {error}")))?;
             grpc.unary(request, path, codec).await

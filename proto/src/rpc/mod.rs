@@ -75,20 +75,22 @@ impl Decoded {
 type Outgoing = Arc<dyn Wire>;
 
 /// A codec that encodes any message, and decodes with `D`.
-struct AnyCodec<D>(D);
+struct AnyCodec<D> {
+    decoder: D,
+}
 
 impl<D: Decoder<Error = Status, Item: Send> + Clone + Send + 'static> Codec for AnyCodec<D> {
     type Encode = Outgoing;
     type Decode = D::Item;
-    type Encoder = Writer;
+    type Encoder = MessageEncoder;
     type Decoder = D;
 
-    fn encoder(&mut self) -> Writer {
-        Writer
+    fn encoder(&mut self) -> MessageEncoder {
+        MessageEncoder
     }
 
     fn decoder(&mut self) -> D {
-        self.0.clone()
+        self.decoder.clone()
     }
 }
 
@@ -98,9 +100,9 @@ fn small_buffer() -> BufferSettings {
     BufferSettings::new(1 << 10, 32 << 10)
 }
 
-struct Writer;
+struct MessageEncoder;
 
-impl Encoder for Writer {
+impl Encoder for MessageEncoder {
     type Item = Outgoing;
     type Error = Status;
 
@@ -115,14 +117,16 @@ impl Encoder for Writer {
 
 /// A decoder that calls [`Wire::read`] of one message type.
 #[derive(Clone, Copy)]
-struct Reader(fn(Bytes) -> Result<Decoded, Status>);
+struct MessageDecoder {
+    read: fn(Bytes) -> Result<Decoded, Status>,
+}
 
-impl Decoder for Reader {
+impl Decoder for MessageDecoder {
     type Item = Decoded;
     type Error = Status;
 
     fn decode(&mut self, from: &mut DecodeBuf<'_>) -> Result<Option<Decoded>, Status> {
-        (self.0)(from.copy_to_bytes(from.remaining())).map(Some)
+        (self.read)(from.copy_to_bytes(from.remaining())).map(Some)
     }
 
     fn buffer_settings(&self) -> BufferSettings {

@@ -6,7 +6,7 @@
 //!
 //! Every response is sent as a stream, with a single message for a unary method. tonic does the same.
 
-use super::{AnyCodec, Decoded, Outgoing, Reader, Wire};
+use super::{AnyCodec, Decoded, MessageDecoder, Outgoing, Wire};
 use crate::strict::{Received, StrictDecoder};
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -36,7 +36,7 @@ impl Router {
     /// Serves one more service.
     #[must_use]
     pub fn with(mut self, service: Methods) -> Self {
-        Arc::make_mut(&mut self.methods).extend(service.0);
+        Arc::make_mut(&mut self.methods).extend(service.by_path);
         self
     }
 }
@@ -66,16 +66,18 @@ impl Service<http::Request<Body>> for Router {
 
 /// The methods of one service, by their paths.
 #[derive(Default)]
-pub struct Methods(Vec<(&'static str, Method)>);
+pub struct Methods {
+    by_path: Vec<(&'static str, Method)>,
+}
 
 #[derive(Clone)]
 struct Method {
-    serve: Arc<Serve>,
+    serve: Arc<ServeFn>,
     /// `None` leaves tonic's limit of 4 MiB.
     request_bytes_max: Option<usize>,
 }
 
-type Serve = dyn Fn(http::Request<Body>, Option<usize>) -> BoxFuture<http::Response<Body>, Infallible> + Send + Sync;
+type ServeFn = dyn Fn(http::Request<Body>, Option<usize>) -> BoxFuture<http::Response<Body>, Infallible> + Send + Sync;
 
 /// A method of a service's trait, as `async_trait` declares it.
 type TraitMethod<T, Q, A> =
@@ -85,7 +87,7 @@ impl Methods {
     /// Refuses each message of a request that is larger than this.
     #[must_use]
     pub fn request_bytes_max(mut self, bytes: usize) -> Self {
-        self.0.iter_mut().for_each(|(_, method)| method.request_bytes_max = Some(bytes));
+        self.by_path.iter_mut().for_each(|(_, method)| method.request_bytes_max = Some(bytes));
         self
     }
 
@@ -97,16 +99,20 @@ impl Methods {
         method: TraitMethod<T, Q, A>,
         answers: fn(A) -> BoxStream<Outgoing>,
     ) {
-        self.add_handler(path, Reader(Q::read), Handler::new(service, Decoded::into_message, method, answers));
+        self.add_handler(
+            path,
+            MessageDecoder { read: Q::read },
+            Handler::new(service, Decoded::into_message, method, answers),
+        );
     }
 
-    fn add_handler(&mut self, path: &'static str, reader: Reader, handler: Handler<Decoded>) {
-        let serve: Arc<Serve> = Arc::new(move |request, bytes_max| {
-            let mut grpc = Grpc::new(AnyCodec(reader)).apply_max_message_size_config(bytes_max, None);
+    fn add_handler(&mut self, path: &'static str, reader: MessageDecoder, handler: Handler<Decoded>) {
+        let serve: Arc<ServeFn> = Arc::new(move |request, bytes_max| {
+            let mut grpc = Grpc::new(AnyCodec { decoder: reader }).apply_max_message_size_config(bytes_max, None);
             let handler = handler.clone();
             Box::pin(async move { Ok(grpc.server_streaming(handler, request).await) })
         });
-        self.0.push((path, Method { serve, request_bytes_max: None }));
+        self.by_path.push((path, Method { serve, request_bytes_max: None }));
     }
 
     /// Adds a method that takes a stream. The trait names the stream's type, so the decoding is compiled for each such method.
@@ -118,13 +124,13 @@ impl Methods {
         answers: fn(A) -> BoxStream<Outgoing>,
     ) {
         let handler = Handler::new(service, |stream| stream, method, answers);
-        let serve: Arc<Serve> = Arc::new(move |request, bytes_max| {
-            let codec = AnyCodec(StrictDecoder::<Q>::default());
+        let serve: Arc<ServeFn> = Arc::new(move |request, bytes_max| {
+            let codec = AnyCodec { decoder: StrictDecoder::<Q>::default() };
             let mut grpc = Grpc::new(codec).apply_max_message_size_config(bytes_max, None);
             let handler = handler.clone();
             Box::pin(async move { Ok(grpc.streaming(handler, request).await) })
         });
-        self.0.push((path, Method { serve, request_bytes_max: None }));
+        self.by_path.push((path, Method { serve, request_bytes_max: None }));
     }
 }
 
@@ -137,7 +143,9 @@ pub(super) fn many<A: Wire>(answers: impl Stream<Item = Result<A, Status>> + Sen
 }
 
 /// A method of a trait, bound to its service, in the form that tonic calls.
-struct Handler<In>(Arc<dyn Fn(Request<In>) -> ResponseStreamFuture + Send + Sync>);
+struct Handler<In> {
+    handle: Arc<dyn Fn(Request<In>) -> ResponseStreamFuture + Send + Sync>,
+}
 
 type ResponseStreamFuture = BoxFuture<Response<BoxStream<Outgoing>>, Status>;
 
@@ -149,19 +157,21 @@ impl<In: Send + 'static> Handler<In> {
         answers: fn(A) -> BoxStream<Outgoing>,
     ) -> Self {
         let service = Arc::clone(service);
-        Self(Arc::new(move |request| {
-            let service = Arc::clone(&service);
-            Box::pin(async move {
-                let answering = method(&service, request.map(typed));
-                Ok(answering.await?.map(answers))
-            })
-        }))
+        Self {
+            handle: Arc::new(move |request| {
+                let service = Arc::clone(&service);
+                Box::pin(async move {
+                    let answering = method(&service, request.map(typed));
+                    Ok(answering.await?.map(answers))
+                })
+            }),
+        }
     }
 }
 
 impl<In> Clone for Handler<In> {
     fn clone(&self) -> Self {
-        Self(Arc::clone(&self.0))
+        Self { handle: Arc::clone(&self.handle) }
     }
 }
 
@@ -175,6 +185,6 @@ impl<In> Service<Request<In>> for Handler<In> {
     }
 
     fn call(&mut self, request: Request<In>) -> ResponseStreamFuture {
-        (self.0)(request)
+        (self.handle)(request)
     }
 }

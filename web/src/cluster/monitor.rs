@@ -234,9 +234,9 @@ impl ClusterMonitor {
         &mut self,
         answers: &'a [Option<GetConditionResponse>],
     ) -> Option<(usize, &'a GetConditionResponse)> {
-        let best = best_response(answers)?;
+        let best @ (best_index, _) = best_response(answers)?;
         let was_provisional = self.cluster_view.borrow().service_state == ServiceState::Provisional;
-        let own = answers[0].as_ref().filter(|own| own.unsealed && was_provisional && best.0 != 0);
+        let own = answers[0].as_ref().filter(|own| own.unsealed && was_provisional && best_index != 0);
         self.other_healthy_since = own.map(|_| self.other_healthy_since.unwrap_or_else(Instant::now));
         let is_patient = self.other_healthy_since.is_some_and(|since| since.elapsed() < REJOIN_TIME_MAX);
         Some(own.filter(|_| is_patient).map_or(best, |own| (0, own)))

@@ -13,7 +13,9 @@ const SUBJECT_FIELDS: [&str; 5] = ["id", "paciente", "agendamento", "volta", "un
 /// The one field that keeps its line breaks.
 const MULTILINE_FIELD: &str = "texto";
 
-pub(crate) struct FormFields(Vec<(String, String)>);
+pub(crate) struct FormFields {
+    pairs: Vec<(String, String)>,
+}
 
 impl FormFields {
     /// Parses a body and a query. If both have a field of the same name, the body wins.
@@ -21,19 +23,16 @@ impl FormFields {
         let counts = |name: &str| body.is_empty() || SLOT_FIELDS.contains(&name) || SUBJECT_FIELDS.contains(&name);
         let pairs = form_urlencoded::parse(body)
             .chain(form_urlencoded::parse(query.as_bytes()).filter(|(name, _)| counts(name)));
-        Self(
-            pairs
-                .map(|(name, value)| {
-                    let lines = value.lines().map(|line| line.chars().filter_map(visible_char).collect::<String>());
-                    let value = lines.collect::<Vec<_>>().join(if name == MULTILINE_FIELD { "\n" } else { " " });
-                    (name.into_owned(), value.trim().to_owned())
-                })
-                .collect(),
-        )
+        let pairs = pairs.map(|(name, value)| {
+            let lines = value.lines().map(|line| line.chars().filter_map(visible_char).collect::<String>());
+            let value = lines.collect::<Vec<_>>().join(if name == MULTILINE_FIELD { "\n" } else { " " });
+            (name.into_owned(), value.trim().to_owned())
+        });
+        Self { pairs: pairs.collect() }
     }
 
     pub(crate) fn all(&self, name: &'static str) -> impl Iterator<Item = &str> {
-        self.0.iter().filter(move |(key, _)| key == name).map(|(_, value)| value.as_str())
+        self.pairs.iter().filter(move |(key, _)| key == name).map(|(_, value)| value.as_str())
     }
 
     /// Returns the field's value, or an empty string if the field is missing.
@@ -43,7 +42,7 @@ impl FormFields {
 
     /// Looks up a field whose name is built at run time. Returns `None` if the field is missing.
     pub(crate) fn find(&self, name: &str) -> Option<&str> {
-        self.0.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
+        self.pairs.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
     }
 
     pub(crate) fn has(&self, name: &'static str) -> bool {
@@ -60,11 +59,11 @@ impl FormFields {
 
     /// Sets a field unless the person has already filled it in.
     pub(crate) fn set_if_empty(&mut self, name: &str, value: impl ToString) {
-        self.0.push((name.to_owned(), value.to_string()));
+        self.pairs.push((name.to_owned(), value.to_string()));
     }
 
     pub(crate) fn remove(&mut self, name: &str) {
-        self.0.retain(|(key, _)| key != name);
+        self.pairs.retain(|(key, _)| key != name);
     }
 
     /// Sets a field, overwriting the person's input.

@@ -18,7 +18,9 @@ const PAGE_DEFAULT: u32 = 100;
 /// `_totalMethod` is how fhirpy asks for a count.
 const PAGING: [&str; 5] = ["_count", "_page", "_summary", "_total", "_totalMethod"];
 
-pub(super) struct SearchQuery(Vec<(String, String)>);
+pub(super) struct SearchQuery {
+    pairs: Vec<(String, String)>,
+}
 
 fn invalid_parameter(name: &str, why: &str, fix: &str) -> FhirError {
     let name: String = name.chars().filter(char::is_ascii_graphic).take(40).collect();
@@ -44,15 +46,15 @@ impl SearchQuery {
                 _ => pairs.push((name, value)),
             }
         }
-        Ok(Self(pairs))
+        Ok(Self { pairs })
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.pairs.is_empty()
     }
 
     pub(super) fn check_allowed_parameters(&self, names: &[&str]) -> Result<(), FhirError> {
-        match self.0.iter().find(|(name, _)| !names.contains(&name.as_str())) {
+        match self.pairs.iter().find(|(name, _)| !names.contains(&name.as_str())) {
             Some((name, _)) if names.is_empty() => {
                 Err(invalid_parameter(name, "is not supported here", "leave it out"))
             }
@@ -68,7 +70,7 @@ impl SearchQuery {
     }
 
     pub(super) fn get(&self, name: &str) -> Option<&str> {
-        self.0.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
+        self.pairs.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
     }
 
     /// Returns the requested page. A size of 0 asks only for the total.
@@ -90,7 +92,7 @@ impl SearchQuery {
     /// Returns the URL of another page of this search.
     pub(super) fn page_url(&self, address: &str, page: &[u8]) -> String {
         let mut query = form_urlencoded::Serializer::new(String::new());
-        query.extend_pairs(self.0.iter().filter(|(name, _)| name != "_page"));
+        query.extend_pairs(self.pairs.iter().filter(|(name, _)| name != "_page"));
         query.extend_pairs((!page.is_empty()).then(|| ("_page", HEXLOWER.encode(page))));
         format!("{address}?{}", query.finish()).trim_end_matches('?').to_owned()
     }
@@ -167,7 +169,7 @@ impl SearchQuery {
             )
         };
         let mut range = None;
-        for (_, value) in self.0.iter().filter(|(known, _)| known == name) {
+        for (_, value) in self.pairs.iter().filter(|(known, _)| known == name) {
             let (prefix, date) = value.split_at(value.find(|c: char| c.is_ascii_digit()).unwrap_or(0));
             // An offset's + arrives as a space unless its sender has escaped it.
             let (start, end) = parse_search_date_range(&date.replace(' ', "+")).ok_or_else(no_date)?;

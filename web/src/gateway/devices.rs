@@ -31,8 +31,9 @@ pub(super) type Devices = HashMap<[u8; 32], TrackedBrowser>;
 
 pub(super) struct TrackedBrowser {
     seen_at: Instant,
-    /// The start and the length of the grace period in which the device has yet to show that it reaches the gateway.
-    grace_period: (Instant, Duration),
+    /// The start of the grace period in which the device has yet to show that it reaches the gateway.
+    grace_since: Instant,
+    grace: Duration,
     /// The last report to the node, and when to repeat it.
     last_report: Option<(NoteDeviceRequest, Instant)>,
     /// The device could not switch to the gateway, and no manager has excused it.
@@ -105,17 +106,18 @@ fn should_report(devices: &mut Devices, id: [u8; 32], note: &NoteDeviceRequest, 
     }
     let device = devices.entry(id).or_insert(TrackedBrowser {
         seen_at: now,
-        grace_period: (now, grace),
+        grace_since: now,
+        grace,
         last_report: None,
         is_unready: false,
     });
     if now - std::mem::replace(&mut device.seen_at, now) > PAUSE_MAX || is_ready {
-        device.grace_period.0 = now;
+        device.grace_since = now;
     }
-    device.grace_period.1 = device.grace_period.1.max(grace);
+    device.grace = device.grace.max(grace);
     let is_news =
         device.last_report.as_ref().is_none_or(|(last_report, again_at)| last_report != note || now >= *again_at);
-    let is_due = is_news && (is_ready || now - device.grace_period.0 >= device.grace_period.1);
+    let is_due = is_news && (is_ready || now - device.grace_since >= device.grace);
     if is_due {
         device.last_report = Some((note.clone(), now + REPORT_TIMEOUT));
     }

@@ -34,12 +34,15 @@ const REPORT_EVERY: Duration = Duration::from_secs(1);
 const REHEARSAL_TIME: Duration = Duration::from_secs(120);
 
 #[derive(Default)]
-pub(crate) struct Gateway(Mutex<GatewayState>);
+pub(crate) struct Gateway {
+    state: Mutex<GatewayState>,
+}
 
 #[derive(Default)]
 pub(crate) struct GatewayState {
-    /// `None` until the node has answered, and `Some(None)` while the gateway is disabled.
-    enabled: Option<Option<Arc<EnabledGateway>>>,
+    has_node_answered: bool,
+    /// `None` while the gateway is disabled, and until the node has answered.
+    enabled: Option<Arc<EnabledGateway>>,
     rehearsal_ends: Option<Instant>,
     /// The last cluster time that the node reported, and when the report arrived.
     time: Option<(i64, Instant)>,
@@ -68,7 +71,8 @@ pub(crate) enum Availability {
 impl Gateway {
     /// Whether the gateway is enabled, so that browsers need a service worker. `None` until the node has answered.
     pub(crate) fn is_enabled(&self) -> Option<bool> {
-        self.state().enabled.as_ref().map(Option::is_some)
+        let state = self.state();
+        state.has_node_answered.then_some(state.enabled.is_some())
     }
 
     pub(crate) fn start_rehearsal(&self) {
@@ -99,7 +103,7 @@ impl Gateway {
     }
 
     pub(crate) fn enabled(&self) -> Option<Arc<EnabledGateway>> {
-        self.state().enabled.clone().flatten()
+        self.state().enabled.clone()
     }
 
     /// Returns the cluster time, because two servers' clocks may differ by more than the lifetime of a gateway token.
@@ -109,7 +113,7 @@ impl Gateway {
     }
 
     fn state(&self) -> MutexGuard<'_, GatewayState> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -136,14 +140,15 @@ pub(crate) async fn report_to_node(app: &App, gateway: &watch::Sender<Option<Ope
             let mut state = app.gateway.state();
             state.time = Some((answer.now_ms, Instant::now()));
             state.configuration_id = answer.door_mark;
-            if answer.revision != revision || state.enabled.is_none() {
+            if answer.revision != revision || !state.has_node_answered {
                 let enabled = |gateway: &OpenDoor| {
                     Some(EnabledGateway {
                         origin: gateway.origin.clone(),
                         token_key: token::GatewayTokenKey::new(&gateway.pass_key)?,
                     })
                 };
-                state.enabled = Some(answer.door.as_ref().and_then(enabled).map(Arc::new));
+                state.enabled = answer.door.as_ref().and_then(enabled).map(Arc::new);
+                state.has_node_answered = true;
                 revision = answer.revision;
                 gateway.send_replace(answer.door);
             }

@@ -7,7 +7,10 @@ use plantao_text::code;
 use std::borrow::Cow;
 
 /// From 0.18.1 on, restic gives up at once on 401, 403, 404, 416 and 507, and retries after any other status.
-pub(super) struct ResticError(StatusCode, Cow<'static, str>);
+pub(super) struct ResticError {
+    status: StatusCode,
+    text: Cow<'static, str>,
+}
 
 impl ResticError {
     pub(super) const NO_SUCH_PATH: Self = Self::new(
@@ -37,11 +40,11 @@ impl ResticError {
         Self::new(StatusCode::TOO_MANY_REQUESTS, "too many wrong passwords came from this address; wait a minute");
 
     const fn new(status: StatusCode, text: &'static str) -> Self {
-        Self(status, Cow::Borrowed(text))
+        Self { status, text: Cow::Borrowed(text) }
     }
 
     pub(super) fn into_response(self) -> Response {
-        (self.0, format!("{}\n", self.1)).into_response()
+        (self.status, format!("{}\n", self.text)).into_response()
     }
 }
 
@@ -63,11 +66,11 @@ impl From<Error> for ResticError {
             Some(code::NO_SUCH_FILE) => StatusCode::NOT_FOUND,
             _ => StatusCode::SERVICE_UNAVAILABLE,
         };
-        let what = match &error {
+        let reason = match &error {
             Error::Invalid(answer) | Error::Denied(answer) | Error::NotFound(answer) => answer.message.clone(),
             _ => "the node of this unit cannot serve backups at the moment".to_owned(),
         };
         let code = error.code().map(|code| format!("PLT-{code}: ")).unwrap_or_default();
-        Self(status, format!("{code}{what}; {}", error.help()).into())
+        Self { status, text: format!("{code}{reason}; {}", error.help()).into() }
     }
 }

@@ -21,11 +21,13 @@ const SILENCE_MAX: Duration = Duration::from_secs(30);
 const DISCARD_TIME_MAX: Duration = Duration::from_secs(8);
 
 /// A permit for each byte of the uploads in flight. The budget fits one file of the largest size, or four usual packs.
-pub(crate) struct UploadMemory(Semaphore);
+pub(crate) struct UploadMemory {
+    free_bytes: Semaphore,
+}
 
 impl Default for UploadMemory {
     fn default() -> Self {
-        Self(Semaphore::new(REPOSITORY_FILE_BYTES_MAX as usize))
+        Self { free_bytes: Semaphore::new(REPOSITORY_FILE_BYTES_MAX as usize) }
     }
 }
 
@@ -47,7 +49,7 @@ impl Repository {
             Err(refusal) => return Err(drain_then_refuse(body, refusal).await),
         };
         let bytes = u32::try_from(head.bytes).map_err(|_| ResticError::BROKEN_BODY)?;
-        let Ok(Ok(_permit)) = timeout(PERMIT_TIMEOUT, memory.0.acquire_many(bytes)).await else {
+        let Ok(Ok(_permit)) = timeout(PERMIT_TIMEOUT, memory.free_bytes.acquire_many(bytes)).await else {
             return Err(ResticError::BUSY);
         };
         let pieces = timeout(BODY_TIME_MAX, read_body_pieces(body, bytes as usize)).await.ok().flatten();

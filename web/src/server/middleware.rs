@@ -117,7 +117,9 @@ fn outside_clinic_problem(peer: Peer) -> Problem {
 
 /// Rate-limits password attempts by address, because each attempt costs the cluster a hash and a log entry.
 #[derive(Default)]
-pub(crate) struct PasswordAttempts(Mutex<HashMap<AttemptSource, (Instant, u32)>>);
+pub(crate) struct PasswordAttempts {
+    by_source: Mutex<HashMap<AttemptSource, (Instant, u32)>>,
+}
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum AttemptSource {
@@ -141,7 +143,7 @@ impl PasswordAttempts {
 
     /// Counts `attempts`, and returns whether the client had an attempt left.
     fn consume_attempts(&self, attempts: u32, peer: Peer, headers: &HeaderMap, now: Instant) -> bool {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.by_source.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|_, (since, _)| now - *since < Duration::from_secs(60));
         let mut admits = |counted, most| {
             // A full table evicts its oldest entry. Refusing instead would let a client with many addresses lock everyone out.
@@ -206,6 +208,6 @@ mod tests {
             "",
             now
         )));
-        assert_eq!(attempts.0.lock().unwrap().len(), ADDRESSES_MAX);
+        assert_eq!(attempts.by_source.lock().unwrap().len(), ADDRESSES_MAX);
     }
 }

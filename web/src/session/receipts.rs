@@ -61,7 +61,9 @@ struct StoredReceipt {
 
 /// The stored receipts, oldest first.
 #[derive(Default)]
-pub(crate) struct Receipts(Mutex<VecDeque<StoredReceipt>>);
+pub(crate) struct Receipts {
+    queue: Mutex<VecDeque<StoredReceipt>>,
+}
 
 impl Receipts {
     pub(crate) fn add(&self, id: Id, person: Bytes, receipt: Receipt) {
@@ -81,7 +83,7 @@ impl Receipts {
     }
 
     fn all(&self) -> MutexGuard<'_, VecDeque<StoredReceipt>> {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.queue.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|kept| kept.since.elapsed() < LIFETIME);
         all
     }

@@ -61,7 +61,9 @@ impl Default for UploadLimits {
 /// A request of a person who is signed in, whose body is still unread.
 pub(crate) struct Upload(pub(crate) StaffRequest, pub(crate) UnreadBody);
 
-pub(crate) struct UnreadBody(Body);
+pub(crate) struct UnreadBody {
+    body: Body,
+}
 
 /// The files of one form. Dropping the value releases their reserved disk space.
 pub(crate) struct UploadedFiles {
@@ -74,7 +76,7 @@ impl FromRequest<Arc<App>> for Upload {
 
     async fn from_request(request: Request, app: &Arc<App>) -> Result<Self, Response> {
         let (head, body) = request.into_parts();
-        Ok(Self(StaffRequest::from_request(Request::from_parts(head, Body::empty()), app).await?, UnreadBody(body)))
+        Ok(Self(StaffRequest::from_request(Request::from_parts(head, Body::empty()), app).await?, UnreadBody { body }))
     }
 }
 
@@ -87,7 +89,7 @@ impl UnreadBody {
         let bytes = announced_bytes(req).unwrap_or(IMAGE_BYTES_MAX);
         let slots = reserve_spool_slots(&http.app.uploads, bytes)?;
         check_free_space(&http.app.options.dir, bytes).map_err(form::disk_full_problem)?;
-        let form = form::read_multipart(self.0, boundary, &http.app.options.dir).await?;
+        let form = form::read_multipart(self.body, boundary, &http.app.options.dir).await?;
         req.http.fields = FormFields::parse(form.texts.as_bytes(), req.http.head.uri.query().unwrap_or_default());
         Ok(UploadedFiles { all: form.files, slots })
     }

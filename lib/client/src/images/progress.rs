@@ -9,14 +9,16 @@ use std::future::poll_fn;
 use tokio::sync::mpsc;
 
 /// The sender through which an upload reports progress to the callback.
-pub(super) struct ProgressSender(mpsc::Sender<UploadProgress>);
+pub(super) struct ProgressSender {
+    sender: mpsc::Sender<UploadProgress>,
+}
 
 impl ProgressSender {
     /// Reports progress and waits until the callback has run, so the upload never gets ahead of its reports.
     pub(super) async fn on_progress(&self, progress: UploadProgress) {
         // Both calls fail only after `with_progress` was dropped, and the upload with it.
-        let _ = self.0.send(progress).await;
-        let _ = self.0.reserve().await;
+        let _ = self.sender.send(progress).await;
+        let _ = self.sender.reserve().await;
     }
 }
 
@@ -26,7 +28,7 @@ pub(super) async fn with_progress<'a, T>(
     start: impl FnOnce(ProgressSender) -> BoxFuture<'a, T>,
 ) -> T {
     let (sender, mut receiver) = mpsc::channel(1);
-    let mut upload = start(ProgressSender(sender));
+    let mut upload = start(ProgressSender { sender });
     poll_fn(|context| {
         let polled = upload.as_mut().poll(context);
         while let Ok(progress) = receiver.try_recv() {

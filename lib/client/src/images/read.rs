@@ -137,10 +137,10 @@ impl Cluster {
         mut on_progress: impl FnMut(u64),
     ) -> Result<(PathBuf, v1::ImageHeader), ReadError> {
         let id = Id::random().map_err(Error::Randomness)?;
-        let temporary = TemporaryFile(directory.join(format!(".plantao-{id}.part")));
+        let temporary = TemporaryFile { path: directory.join(format!(".plantao-{id}.part")) };
         let mut options = OpenOptions::new();
         options.write(true).create_new(true).mode(0o600);
-        let mut file = options.open(&temporary.0).map_err(ReadError::Sink)?;
+        let mut file = options.open(&temporary.path).map_err(ReadError::Sink)?;
         let mut bytes = 0;
         let header = self
             .read_image(request, |piece| {
@@ -171,24 +171,26 @@ fn persist_download(
 ) -> io::Result<()> {
     file.sync_all()?;
     match replace {
-        OverwritePolicy::Always => fs::rename(&temporary.0, path)?,
+        OverwritePolicy::Always => fs::rename(&temporary.path, path)?,
         // Unlike a rename, a hard link never replaces another file. Not every file system has hard links.
-        OverwritePolicy::Never => match fs::hard_link(&temporary.0, path) {
-            Ok(()) => fs::remove_file(&temporary.0)?,
+        OverwritePolicy::Never => match fs::hard_link(&temporary.path, path) {
+            Ok(()) => fs::remove_file(&temporary.path)?,
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => return Err(error),
             Err(_) if path.try_exists()? => return Err(io::ErrorKind::AlreadyExists.into()),
-            Err(_) => fs::rename(&temporary.0, path)?,
+            Err(_) => fs::rename(&temporary.path, path)?,
         },
     }
     File::open(directory)?.sync_all()
 }
 
 /// A temporary file that is deleted on drop unless it was renamed, so a cancelled download leaves nothing behind.
-struct TemporaryFile(PathBuf);
+struct TemporaryFile {
+    path: PathBuf,
+}
 
 impl Drop for TemporaryFile {
     fn drop(&mut self) {
         // An error is expected if the file was already renamed or deleted.
-        let _ = fs::remove_file(&self.0);
+        let _ = fs::remove_file(&self.path);
     }
 }

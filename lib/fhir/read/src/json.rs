@@ -62,7 +62,9 @@ impl<'a> Json<'a> {
 
 /// The members of an object, in their order.
 #[derive(Default)]
-pub struct Object<'a>(Vec<(Cow<'a, str>, Json<'a>)>);
+pub struct Object<'a> {
+    members: Vec<(Cow<'a, str>, Json<'a>)>,
+}
 
 impl<'a> Object<'a> {
     pub fn parse(text: &'a str) -> Result<Self, Fault> {
@@ -79,7 +81,7 @@ impl<'a> Object<'a> {
     }
 
     pub fn members(&self) -> impl DoubleEndedIterator<Item = (&str, Json<'a>)> {
-        self.0.iter().map(|(name, value)| (name.as_ref(), *value))
+        self.members.iter().map(|(name, value)| (name.as_ref(), *value))
     }
 }
 
@@ -117,6 +119,6 @@ impl<'de> Visitor<'de> for Members {
         while let Some((Text(name), value)) = map.next_entry::<Text<'de>, &RawValue>()? {
             members.push((name, Json(value.get())));
         }
-        Ok(Object(members))
+        Ok(Object { members })
     }
 }

@@ -384,7 +384,8 @@ fn parse_id(wire: &[u8]) -> Result<Id, Error> {
 fn write_document_files(summary: &readable::RecordSummary, name: &str, archive: &mut ZipStream) -> io::Result<Html> {
     let mut paths = Vec::new();
     for (file, number) in summary.files.iter().zip(1..) {
-        let path = format!("anexos/{name}-{number}.{}", file.media_type_and_extension().1);
+        let (_, extension) = file.media_type_and_extension();
+        let path = format!("anexos/{name}-{number}.{extension}");
         archive.add_compressed(&path, [&file.bytes[..]])?;
         paths.push(path);
     }
@@ -460,11 +461,13 @@ fn zone_by_name(name: &str) -> TimeZone {
 
 /// The files of the folder `fhir`. Maps each name to its buffered lines and the number of parts written.
 #[derive(Default)]
-struct NdjsonFiles(BTreeMap<&'static str, (String, u32)>);
+struct NdjsonFiles {
+    by_name: BTreeMap<&'static str, (String, u32)>,
+}
 
 impl NdjsonFiles {
     fn add(&mut self, name: &'static str, resource: impl Display, archive: &mut ZipStream) -> io::Result<()> {
-        let (lines, parts) = self.0.entry(name).or_default();
+        let (lines, parts) = self.by_name.entry(name).or_default();
         if lines.len() >= LIST_BYTES_MAX {
             *parts += 1;
             Self::write_part(name, *parts, &std::mem::take(lines), archive)?;
@@ -474,7 +477,9 @@ impl NdjsonFiles {
     }
 
     fn finish(self, archive: &mut ZipStream) -> io::Result<()> {
-        self.0.into_iter().try_for_each(|(name, (lines, parts))| Self::write_part(name, parts + 1, &lines, archive))
+        self.by_name
+            .into_iter()
+            .try_for_each(|(name, (lines, parts))| Self::write_part(name, parts + 1, &lines, archive))
     }
 
     fn write_part(name: &str, part: u32, lines: &str, archive: &mut ZipStream) -> io::Result<()> {

@@ -31,11 +31,13 @@ struct StreamState {
     is_abandoned: AtomicBool,
 }
 
-struct AbandonGuard(Arc<StreamState>);
+struct AbandonGuard {
+    state: Arc<StreamState>,
+}
 
 impl Drop for AbandonGuard {
     fn drop(&mut self) {
-        self.0.is_abandoned.store(true, Ordering::Relaxed);
+        self.state.is_abandoned.store(true, Ordering::Relaxed);
     }
 }
 
@@ -45,11 +47,11 @@ impl ZipStream {
         let pipe = ChannelWriter { sender, state: state.clone(), buffer: Vec::new(), is_midway: false };
         let options =
             SimpleFileOptions::default().last_modified_time(zip_time_now().unwrap_or_default()).unix_permissions(0o600);
-        Self { guard: AbandonGuard(state), zip: ZipWriter::new_stream(pipe), options, checksums: String::new() }
+        Self { guard: AbandonGuard { state }, zip: ZipWriter::new_stream(pipe), options, checksums: String::new() }
     }
 
     pub(super) fn bytes_written(&self) -> u64 {
-        self.guard.0.bytes_written.load(Ordering::Relaxed)
+        self.guard.state.bytes_written.load(Ordering::Relaxed)
     }
 
     /// Adds a compressed entry that consists of these parts.

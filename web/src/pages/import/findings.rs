@@ -54,16 +54,16 @@ impl<'a> ImportFindings<'a> {
     }
 
     fn count_rows(&self) -> Vec<(&'static str, [String; 4])> {
-        let it = self.report;
+        let report = self.report;
         let all = [
-            ("Unidades", it.organizations),
-            ("Profissionais", it.practitioners),
-            ("Salas", it.locations),
-            ("Pacientes", it.patients),
-            ("Agendamentos e bloqueios", it.appointments),
-            ("Registros e termos", it.records),
-            ("Fotos e exames", it.images),
-            ("Documentos", it.documents),
+            ("Unidades", report.organizations),
+            ("Profissionais", report.practitioners),
+            ("Salas", report.locations),
+            ("Pacientes", report.patients),
+            ("Agendamentos e bloqueios", report.appointments),
+            ("Registros e termos", report.records),
+            ("Fotos e exames", report.images),
+            ("Documentos", report.documents),
         ];
         let cells =
             |one: ItemCounts| [one.new, one.updated, one.unchanged, one.read - one.accepted()].map(words::format_count);

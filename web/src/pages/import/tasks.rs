@@ -23,8 +23,10 @@ pub(super) struct ClinicianTasks {
     /// How many records of each source wait for an approval.
     routine: BTreeMap<String, u64>,
     has_more: bool,
-    /// Id and name of the first patients whose chart has a question, and how many there are.
-    questions: (Vec<(String, String)>, usize),
+    /// Id and name of the first patients whose chart has a question.
+    questions: Vec<(String, String)>,
+    /// The number of all patients whose chart has a question.
+    question_count: usize,
     /// The number of patients whose consents or files need a clinician's own import.
     with_files: usize,
 }
@@ -44,12 +46,13 @@ impl ClinicianTasks {
                 _ => drop(asked.insert(item.patient_id)),
             }
         }
-        tasks.questions.1 = asked.len();
+        tasks.question_count = asked.len();
         for id in asked.into_iter().take(PATIENTS_SHOWN) {
-            tasks.questions.0.push((id_text(&id), patients::read_patient(req, id).await?.name));
+            tasks.questions.push((id_text(&id), patients::read_patient(req, id).await?.name));
         }
-        let markers = import_tasks::read_held_items(req, false, COUNTED_PAGES).await?.0.into_iter();
-        let own = markers.filter(|item| item.reason() == HeldReason::Clinician && item.unit_id == req.unit.id);
+        let (markers, _) = import_tasks::read_held_items(req, false, COUNTED_PAGES).await?;
+        let own =
+            markers.into_iter().filter(|item| item.reason() == HeldReason::Clinician && item.unit_id == req.unit.id);
         tasks.with_files = own.map(|item| item.patient_id).collect::<BTreeSet<_>>().len();
         Ok(tasks)
     }

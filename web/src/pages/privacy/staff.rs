@@ -6,15 +6,18 @@ use plantao_client::Error;
 use plantao_client::services::LOCAL;
 use plantao_proto::public::v1;
 
-pub(super) struct StaffNames(Vec<v1::Person>);
+pub(super) struct StaffNames {
+    people: Vec<v1::Person>,
+}
 
 impl StaffNames {
     pub(super) async fn read(req: &StaffRequest) -> Result<Self, Error> {
-        Ok(Self(req.client_for_all_units()?.list_people(v1::ListPeopleRequest { read: Some(LOCAL) }).await?.people))
+        let people = req.client_for_all_units()?.list_people(v1::ListPeopleRequest { read: Some(LOCAL) }).await?.people;
+        Ok(Self { people })
     }
 
     pub(super) fn find(&self, id: &[u8]) -> Option<&str> {
-        self.0.iter().find(|one| one.id == id).map(|one| one.name.as_str())
+        self.people.iter().find(|one| one.id == id).map(|one| one.name.as_str())
     }
 
     /// Returns an actor's name, or a fallback. The list lacks operators' certificates and, for a reader limited to one unit, the

@@ -11,7 +11,9 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Each audited read waits for a disk write, and concurrent reads share one write.
 pub(crate) const READS_AT_ONCE: usize = 32;
 
-pub(crate) struct PatientList(BTreeMap<Bytes, PatientView>);
+pub(crate) struct PatientList {
+    patients: BTreeMap<Bytes, PatientView>,
+}
 
 impl PatientList {
     /// An empty id stands for no patient.
@@ -27,11 +29,11 @@ impl PatientList {
                 }
             }
         }
-        Ok(Self(patients))
+        Ok(Self { patients })
     }
 
     pub(crate) fn get(&self, id: &Bytes) -> Option<&PatientView> {
-        self.0.get(id)
+        self.patients.get(id)
     }
 
     pub(crate) fn name(&self, id: &Bytes) -> String {

@@ -14,7 +14,9 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Caches each unit's last count, with the version that the unit's pages had at that time.
 #[derive(Default)]
-pub(crate) struct BlockedBookingCountCache(Mutex<HashMap<Bytes, (usize, String)>>);
+pub(crate) struct BlockedBookingCountCache {
+    counts: Mutex<HashMap<Bytes, (usize, String)>>,
+}
 
 pub(crate) async fn list_blocked_bookings(req: &StaffRequest) -> Result<Vec<v1::Appointment>, Error> {
     if !req.can_book() {
@@ -28,7 +30,7 @@ pub(crate) async fn list_blocked_bookings(req: &StaffRequest) -> Result<Vec<v1::
 /// Counts the blocked bookings. Only a new block can add any, so a count of 0 stays cached across new bookings.
 pub(crate) async fn count_blocked_bookings(req: &StaffRequest) -> usize {
     let (cluster_view, unit) = (&req.http.cluster_view, &req.unit.id);
-    let counts = || req.http.app.blocked.0.lock().unwrap_or_else(PoisonError::into_inner);
+    let counts = || req.http.app.blocked.counts.lock().unwrap_or_else(PoisonError::into_inner);
     let version = |count| match count {
         0 => cluster_view.version(Some(unit)),
         _ => {

@@ -9,7 +9,9 @@ const LIFETIME: Duration = Duration::from_secs(5);
 
 /// Cached values by the person's id.
 #[derive(Default)]
-pub(crate) struct PerPersonCache<T>(Mutex<HashMap<String, (Instant, T)>>);
+pub(crate) struct PerPersonCache<T> {
+    values: Mutex<HashMap<String, (Instant, T)>>,
+}
 
 impl<T: Copy> PerPersonCache<T> {
     pub(crate) fn get(&self, req: &StaffRequest) -> Option<T> {
@@ -27,7 +29,7 @@ impl<T: Copy> PerPersonCache<T> {
     }
 
     fn lock_unexpired(&self) -> MutexGuard<'_, HashMap<String, (Instant, T)>> {
-        let mut values = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut values = self.values.lock().unwrap_or_else(PoisonError::into_inner);
         values.retain(|_, (since, _)| since.elapsed() < LIFETIME);
         values
     }

@@ -27,7 +27,9 @@ pub(crate) struct OpenPrivacyMatters {
 }
 
 #[derive(Default)]
-pub(crate) struct PrivacyTaskCache(Mutex<Option<(Instant, Arc<OpenPrivacyMatters>)>>);
+pub(crate) struct PrivacyTaskCache {
+    cached: Mutex<Option<(Instant, Arc<OpenPrivacyMatters>)>>,
+}
 
 impl OpenPrivacyMatters {
     /// Reads the open matters from the node, and refreshes the cache.
@@ -85,7 +87,7 @@ impl PrivacyTaskCache {
     }
 
     fn slot(&self) -> MutexGuard<'_, Option<(Instant, Arc<OpenPrivacyMatters>)>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.cached.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -76,7 +76,8 @@ async fn show_review(req: StaffRequest, ids: &[Bytes]) -> PageResult {
 }
 
 async fn request_erasure(req: &StaffRequest, ids: &[Bytes]) -> Result<String, Problem> {
-    let request = v1::RequestErasureRequest { header: None, patient_ids: ids.to_vec(), basis: basis(req).1.into() };
+    let (_, basis) = basis(req);
+    let request = v1::RequestErasureRequest { header: None, patient_ids: ids.to_vec(), basis: basis.into() };
     let error = match req.client.request_erasure(request).await {
         Ok(written) => return Ok(erasure::href(written.version)),
         Err(error) => error,
