@@ -127,9 +127,9 @@ impl ConsentRow {
     }
 
     fn of(req: &StaffRequest, consent: v1::Consent, documents: &[v1::File]) -> Self {
-        let mut period = format!("Desde {}", list::day(req, consent.valid_from_ms));
+        let mut period = format!("Desde {}", req.zone.date(consent.valid_from_ms));
         if consent.valid_until_ms != 0 {
-            period += &format!(" até {}", list::day(req, consent.valid_until_ms - 1));
+            period += &format!(" até {}", req.zone.date(consent.valid_until_ms - 1));
         }
         let sent: serde_json::Value = serde_json::from_slice(&consent.document).unwrap_or_default();
         let source = [&sent["sourceAttachment"]["url"], &sent["sourceReference"]["reference"]]

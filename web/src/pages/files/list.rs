@@ -51,7 +51,7 @@ impl FileView {
         Self {
             id: id_text(&stored.id),
             kind: kind.next().into_iter().flat_map(char::to_uppercase).chain(kind).collect(),
-            date: day(req, stored.taken_ms),
+            date: req.zone.date(stored.taken_ms),
             sender: file.sender_name,
             size: plantao_messages::format_size(Lang::PtBr, stored.bytes),
             may_open: file.closed_code == 0,
@@ -108,13 +108,9 @@ fn describe_withdrawal(req: &StaffRequest, withdrawal: &v1::FileWithdrawal) -> S
         line += &format!(": {}", withdrawal.reason);
     }
     if withdrawal.restorable_until_ms != 0 {
-        line += &format!(" · Pode ser restaurado até {}", day(req, withdrawal.restorable_until_ms));
+        line += &format!(" · Pode ser restaurado até {}", req.zone.date(withdrawal.restorable_until_ms));
     }
     line
-}
-
-pub(crate) fn day(req: &StaffRequest, ms: i64) -> String {
-    req.zone.day(ms).strftime("%d/%m/%Y").to_string()
 }
 
 /// Returns the unit that will own the files that this person adds.
