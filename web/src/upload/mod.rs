@@ -61,6 +61,13 @@ impl Default for UploadLimits {
 /// A request of a person who is signed in, whose body is still unread.
 pub(crate) struct Upload(pub(crate) StaffRequest, pub(crate) UnreadBody);
 
+/// A document may have any format. An image must have a known one.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum StoreAs {
+    Image,
+    Document,
+}
+
 pub(crate) struct UnreadBody {
     body: Body,
 }
@@ -157,7 +164,11 @@ impl UploadedFile {
 
     /// Refuses a file that storing would refuse, and another patient's exam, so that a form can check all files before it saves
     /// any. Returns the name in a DICOM header if the header neither confirms nor contradicts the patient.
-    pub(crate) async fn check_storable(&self, req: &StaffRequest, is_image: bool) -> Result<Option<String>, Problem> {
+    pub(crate) async fn check_storable(
+        &self,
+        req: &StaffRequest,
+        store_as: StoreAs,
+    ) -> Result<Option<String>, Problem> {
         let _permit = acquire_permit(req).await?;
         let source = Arc::clone(&self.source);
         let read = move || -> Result<_, PutError> {
@@ -165,7 +176,7 @@ impl UploadedFile {
                 source.read(0, source.bytes().min(images::HEAD_BYTES as u64) as usize).map_err(SourceError::from)?;
             match images::detect(&head) {
                 _ if head.is_empty() => Err(PutError::Empty),
-                None if is_image => Err(PutError::UnknownType),
+                None if store_as == StoreAs::Image => Err(PutError::UnknownType),
                 _ if images::is_truncated(&*source).map_err(SourceError::from)? => Err(PutError::CutShort),
                 _ => Ok(dicom_header::read_header_patient(&*source)),
             }

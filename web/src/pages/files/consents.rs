@@ -9,7 +9,7 @@ use crate::common::time::{add_days, now_ms};
 use crate::pages::shared::patient_header::{PatientHeader, PatientTab};
 use crate::pages::shared::patients;
 use crate::session::staff_request::StaffRequest;
-use crate::upload::{self, Upload, UploadedFile, UploadedFiles};
+use crate::upload::{self, StoreAs, Upload, UploadedFile, UploadedFiles};
 use askama::Template;
 use axum::body::Bytes;
 use axum::http::StatusCode;
@@ -164,12 +164,20 @@ impl ConsentRow {
     }
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ListPurpose {
+    Read,
+    /// The brief list, for a person who may revoke consents but not read them.
+    Revoke,
+}
+
 async fn list_consents(
     req: &StaffRequest,
     patient_id: Bytes,
     read: v1::ReadOptions,
-    to_revoke: bool,
+    purpose: ListPurpose,
 ) -> Result<Vec<v1::Consent>, Problem> {
+    let to_revoke = purpose == ListPurpose::Revoke;
     let request = v1::ListConsentsRequest { read: Some(read), patient_id, page: None, to_revoke };
     let mut all: Vec<v1::Consent> = req.client.consents(request).try_collect().await?;
     all.sort_by_key(|consent| (consent.revoked, std::cmp::Reverse(consent.valid_from_ms)));
@@ -179,7 +187,7 @@ async fn list_consents(
 /// The consent that covers a new photograph, if there is one.
 pub(super) async fn find_image_consent(req: &StaffRequest, patient_id: Bytes) -> Result<Option<Id>, Problem> {
     let find = async |read| {
-        let all = list_consents(req, patient_id.clone(), read, false).await?;
+        let all = list_consents(req, patient_id.clone(), read, ListPurpose::Read).await?;
         Ok(all.into_iter().find(is_valid_for_images).and_then(|it| Id::from_wire(&it.id).ok()))
     };
     // A stale read is safe, because the rules refuse a consent that was revoked meanwhile. But it may miss a consent that the
@@ -202,7 +210,11 @@ pub(super) fn derive_consent_id(fields: &FormFields, revoked: usize) -> Result<I
 
 pub(super) async fn revoked_count(req: &StaffRequest) -> Result<usize, Problem> {
     let read = if req.can_write() { FRESHEST } else { LOCAL };
-    Ok(list_consents(req, req.http.fields.id("paciente")?, read, false).await?.iter().filter(|one| one.revoked).count())
+    Ok(list_consents(req, req.http.fields.id("paciente")?, read, ListPurpose::Read)
+        .await?
+        .iter()
+        .filter(|one| one.revoked)
+        .count())
 }
 
 /// Adds to a form's error that its consent was saved nevertheless, if it was.
@@ -280,8 +292,11 @@ async fn render_page(req: &StaffRequest) -> PageResult {
         false => Err(Problem::denied()),
     };
     let is_brief = whole.as_ref().is_err_and(|problem| problem.status == StatusCode::FORBIDDEN);
-    let (consents, documents) =
-        if is_brief { (list_consents(req, patient_id.clone(), LOCAL, true).await?, Vec::new()) } else { whole? };
+    let (consents, documents) = if is_brief {
+        (list_consents(req, patient_id.clone(), LOCAL, ListPurpose::Revoke).await?, Vec::new())
+    } else {
+        whole?
+    };
     let patient = patients::read_patient(req, patient_id).await?;
     let page = ConsentsPage {
         is_brief,
@@ -299,7 +314,7 @@ async fn read_consents_and_forms(
     req: &StaffRequest,
     patient_id: &Bytes,
 ) -> Result<(Vec<v1::Consent>, Vec<v1::File>), Problem> {
-    let mut consents = list_consents(req, patient_id.clone(), LOCAL, false).await?;
+    let mut consents = list_consents(req, patient_id.clone(), LOCAL, ListPurpose::Read).await?;
     for consent in &mut consents {
         match document(req, consent.id.clone()).await {
             // Another unit owns the consent, so its document is left out.
@@ -347,7 +362,7 @@ async fn store_consent(req: &StaffRequest, sent: &UploadedFiles) -> Result<Strin
     let consent = if is_new { derive_consent_id(fields, 0)? } else { fields.parsed("id")? };
     let saving = async {
         for consent_form in &consent_forms {
-            consent_form.check_storable(req, false).await?;
+            consent_form.check_storable(req, StoreAs::Document).await?;
         }
         let patient = fields.parsed::<Id>("paciente")?;
         let date_ms = fields.parsed("agora")?;

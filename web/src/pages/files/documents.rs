@@ -7,7 +7,7 @@ use crate::common::problem::{PageResult, Problem};
 use crate::pages::shared::patient_header::{PatientHeader, PatientTab};
 use crate::pages::shared::patients;
 use crate::session::staff_request::StaffRequest;
-use crate::upload::{self, Upload, UploadedFiles};
+use crate::upload::{self, StoreAs, Upload, UploadedFiles};
 use askama::Template;
 use futures_util::TryStreamExt as _;
 use plantao_client::Id;
@@ -106,7 +106,7 @@ async fn store_documents(req: &StaffRequest, sent: &UploadedFiles) -> Result<Str
     }
     let mut headers = Vec::new();
     for upload in &uploads {
-        headers.push(upload.check_storable(req, false).await?);
+        headers.push(upload.check_storable(req, StoreAs::Document).await?);
     }
     let of = patient_id.map_or(Of::DocumentsOfUnitId(req.unit.id.clone()), |id| Of::DocumentsOfPatientId(id.to_wire()));
     let request = ListFilesRequest { read: Some(LOCAL), of: Some(of), ..Default::default() };

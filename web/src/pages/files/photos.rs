@@ -8,7 +8,7 @@ use crate::common::time;
 use crate::pages::shared::patient_header::{PatientHeader, PatientTab};
 use crate::pages::shared::{booking_history, patient_bookings, patients};
 use crate::session::staff_request::StaffRequest;
-use crate::upload::{self, Upload, UploadedFiles};
+use crate::upload::{self, StoreAs, Upload, UploadedFiles};
 use askama::Template;
 use jiff::civil::{Date, Time};
 use plantao_client::Id;
@@ -151,10 +151,10 @@ async fn store_photos(req: &StaffRequest, sent: &UploadedFiles) -> Result<String
     }
     let mut headers = Vec::new();
     for photo in &photos {
-        headers.push(photo.check_storable(req, true).await?);
+        headers.push(photo.check_storable(req, StoreAs::Image).await?);
     }
     for term in sent.in_field("termo") {
-        term.check_storable(req, false).await?;
+        term.check_storable(req, StoreAs::Document).await?;
     }
     let (consent_id, is_new) = match consents::find_image_consent(req, patient_id.to_wire()).await? {
         Some(consent) => (consent, false),

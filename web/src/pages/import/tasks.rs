@@ -3,7 +3,7 @@
 use crate::common::fields::id_text;
 use crate::common::problem::{PageResult, Problem};
 use crate::pages::shared::patients;
-use crate::session::menu::import_tasks;
+use crate::session::menu::import_tasks::{self, HeldKind};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
@@ -36,7 +36,7 @@ impl ClinicianTasks {
         if !req.is_clinician() {
             return Ok(Self::default());
         }
-        let (records, has_more) = import_tasks::read_held_items(req, true, COUNTED_PAGES).await?;
+        let (records, has_more) = import_tasks::read_held_items(req, HeldKind::WithRecord, COUNTED_PAGES).await?;
         req.http.app.held_records.insert(req, records.len());
         let mut tasks = Self { has_more, ..Self::default() };
         let mut asked = BTreeSet::new();
@@ -50,7 +50,7 @@ impl ClinicianTasks {
         for id in asked.into_iter().take(PATIENTS_SHOWN) {
             tasks.questions.push((id_text(&id), patients::read_patient(req, id).await?.name));
         }
-        let (markers, _) = import_tasks::read_held_items(req, false, COUNTED_PAGES).await?;
+        let (markers, _) = import_tasks::read_held_items(req, HeldKind::WithoutRecord, COUNTED_PAGES).await?;
         let own =
             markers.into_iter().filter(|item| item.reason() == HeldReason::Clinician && item.unit_id == req.unit.id);
         tasks.with_files = own.map(|item| item.patient_id).collect::<BTreeSet<_>>().len();
@@ -68,7 +68,7 @@ pub(crate) async fn approve_held_records(req: StaffRequest) -> PageResult {
         let mut token = Bytes::new();
         loop {
             let v1::ListHeldResponse { mut items, next_page_token, .. } =
-                import_tasks::read_held_items_page(&req, true, &token).await?;
+                import_tasks::read_held_items_page(&req, HeldKind::WithRecord, &token).await?;
             items.retain(|item| item.reason() == HeldReason::Clinician && item.source == source);
             req.client.settle_held(v1::SettleHeldRequest { verdict: v1::HeldVerdict::Approved.into(), items }).await?;
             token = next_page_token;

@@ -64,8 +64,7 @@ pub(super) async fn handle_gateway_form(req: &StaffRequest) -> Option<Result<Str
     Some(match req.http.fields.get("acao") {
         "ensaiar" => start_rehearsal(req).await,
         "dispensar" | "contar" => excuse_device(req).await,
-        "manter" => readmit_or_end_browsers(req, true).await,
-        "encerrar" => readmit_or_end_browsers(req, false).await,
+        "manter" | "encerrar" => readmit_or_end_browsers(req).await,
         _ => return None,
     })
 }
@@ -91,12 +90,13 @@ async fn excuse_device(req: &StaffRequest) -> Result<String, Problem> {
     Ok("/protecao?salvo=1".to_owned())
 }
 
-async fn readmit_or_end_browsers(req: &StaffRequest, keep: bool) -> Result<String, Problem> {
+async fn readmit_or_end_browsers(req: &StaffRequest) -> Result<String, Problem> {
     let ids = req.http.fields.all("navegador").map(|id| HEXLOWER.decode(id.as_bytes()).ok().map(Into::into));
     let browsers: Vec<_> = ids.collect::<Option<_>>().ok_or_else(|| Problem::field("navegador"))?;
     if browsers.is_empty() {
         return Err(Problem::invalid("Marque pelo menos um navegador."));
     }
+    let keep = req.http.fields.get("acao") == "manter";
     req.client.judge_browsers(v1::JudgeBrowsersRequest { header: None, browsers, keep }).await?;
     Ok("/protecao?salvo=1".to_owned())
 }

@@ -12,26 +12,34 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 /// The menu's count reads this many pages of held items, because other units' items may come first.
 const COUNTED_PAGES: usize = 4;
 
-/// Returns one page of the items that imports have held back: those with a record, or those without.
+/// The two kinds of items that imports hold back.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum HeldKind {
+    WithRecord,
+    WithoutRecord,
+}
+
+/// Returns one page of the items that imports have held back.
 pub(crate) async fn read_held_items_page(
     req: &StaffRequest,
-    with_record: bool,
+    kind: HeldKind,
     token: &[u8],
 ) -> Result<v1::ListHeldResponse, Error> {
     let page = Some(v1::Page { size: PAGE_ITEMS, token: token.to_vec().into() });
+    let with_record = kind == HeldKind::WithRecord;
     req.client.list_held(v1::ListHeldRequest { read: Some(LOCAL), source: None, with_record, page }).await
 }
 
 /// Returns the held items on the first `pages` pages, and whether there are more.
 pub(crate) async fn read_held_items(
     req: &StaffRequest,
-    with_record: bool,
+    kind: HeldKind,
     pages: usize,
 ) -> Result<(Vec<v1::HeldItem>, bool), Error> {
     let mut items = Vec::new();
     let mut token = axum::body::Bytes::new();
     for _ in 0..pages {
-        let answer = read_held_items_page(req, with_record, &token).await?;
+        let answer = read_held_items_page(req, kind, &token).await?;
         items.extend(answer.items);
         token = answer.next_page_token;
         if token.is_empty() {
@@ -49,7 +57,7 @@ pub(crate) async fn count_held_records(req: &StaffRequest) -> usize {
         return count;
     }
     // A timeout is cached as 0, so that a slow node is not asked again for each page.
-    let read = tokio::time::timeout(TIMEOUT, Box::pin(read_held_items(req, true, COUNTED_PAGES))).await;
+    let read = tokio::time::timeout(TIMEOUT, Box::pin(read_held_items(req, HeldKind::WithRecord, COUNTED_PAGES))).await;
     req.http.app.held_records.insert(req, read.ok().and_then(Result::ok).map_or(0, |(items, _)| items.len()))
 }
 
