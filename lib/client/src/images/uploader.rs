@@ -446,7 +446,7 @@ impl<'a> Uploader<'a> {
         let mut call = pin!(async { call.await? });
         let first = self.next_chunk;
         let count = self.source.chunk_count();
-        let given = self.options.sha256;
+        let expected_sha256 = self.options.sha256;
         let (source, progress_sender) = (&mut self.source, self.progress_sender);
         let bytes = source.bytes();
         let feeding = async move {
@@ -465,7 +465,7 @@ impl<'a> Uploader<'a> {
             if let Some(end) = end {
                 let sha256 = source.digest().await?;
                 // On a digest mismatch the final message is left out, so nothing is committed and `finish_upload` abandons the upload.
-                if given.is_none_or(|given| given == sha256) {
+                if expected_sha256.is_none_or(|expected| expected == sha256) {
                     let _ = timeout_at(started_at + ANSWER_MAX, tx.send(end(sha256))).await;
                 }
             }

@@ -95,25 +95,25 @@ impl Participants {
             listed.filter_map(|it| Some((Reference::read(it.get("actor"))?, resource_type_from_role(it.get("type")))));
         // FHIR R5 names the patient in `subject`.
         let subject = Reference::read(resource.fields.get("subject")).map(|subject| (subject, Some("Patient")));
-        let mut found = Self::default();
+        let mut participants = Self::default();
         let mut patients = Vec::new();
         let mut unknown = Vec::new();
         for (actor, role) in subject.into_iter().chain(actors) {
-            let said = Some(actor.kind.as_str()).filter(|kind| !kind.is_empty());
-            match said
+            let stated_kind = Some(actor.kind.as_str()).filter(|kind| !kind.is_empty());
+            match stated_kind
                 .or_else(|| index.actor_resource_type(&actor, resource))
                 .or(role)
                 .or_else(|| resource_type_from_name(&actor))
             {
                 Some("Patient") => patients.push(actor),
-                Some("Practitioner") if found.practitioner.is_none() => {
-                    found.practitioner = index.resolve_directory_ref(&actor, "Practitioner", resource);
+                Some("Practitioner") if participants.practitioner.is_none() => {
+                    participants.practitioner = index.resolve_directory_ref(&actor, "Practitioner", resource);
                 }
-                Some("PractitionerRole") if found.practitioner.is_none() => {
-                    found.practitioner = index.practitioner_of_role(&actor, resource);
+                Some("PractitionerRole") if participants.practitioner.is_none() => {
+                    participants.practitioner = index.practitioner_of_role(&actor, resource);
                 }
-                Some("Location") if found.room.is_none() => {
-                    found.room = index.resolve_directory_ref(&actor, "Location", resource)
+                Some("Location") if participants.room.is_none() => {
+                    participants.room = index.resolve_directory_ref(&actor, "Location", resource)
                 }
                 Some(_) => {}
                 None => unknown.push(actor),
@@ -126,11 +126,11 @@ impl Participants {
             (None, []) => None,
             (None, _) => return Err(unclear),
         };
-        found.patient =
+        participants.patient =
             patient.map(|patient| index.resolve_patient(patient, resource)).transpose().map_err(|_| unclear)?;
-        found.has_more_patients =
-            patients.iter().any(|other| index.resolve_patient(other, resource).ok() != found.patient);
-        Ok(found)
+        participants.has_more_patients =
+            patients.iter().any(|other| index.resolve_patient(other, resource).ok() != participants.patient);
+        Ok(participants)
     }
 }
 

@@ -122,10 +122,10 @@ fn combine_purposes(fields: &Object<'_>, provision: &Object<'_>) -> PurposeReadi
     if read_purposes.purposes.is_empty() && is_only_treatment(&scope.purposes) {
         // Prose has many words that name no purpose, so it counts only if it mentions a purpose.
         let prose = narrative_and_title(fields);
-        let mut said = purposes_from_text(&prose);
-        if !said.purposes.is_empty() {
-            said.is_unclear |= prose.len() > SENTENCE_BYTES_MAX && !is_only_treatment(&said.purposes);
-            read_purposes = read_purposes.merge(said);
+        let mut reading = purposes_from_text(&prose);
+        if !reading.purposes.is_empty() {
+            reading.is_unclear |= prose.len() > SENTENCE_BYTES_MAX && !is_only_treatment(&reading.purposes);
+            read_purposes = read_purposes.merge(reading);
         }
     }
     // The wording says what the patient signed. The scope beside it is present only because FHIR requires one.

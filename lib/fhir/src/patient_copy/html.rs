@@ -99,7 +99,7 @@ impl Html {
 }
 
 /// One topic of the copy: its names, and the limit on its buffered bytes.
-pub(super) struct Topic {
+pub(super) struct CopyTopic {
     /// The file name, without the extension.
     pub(super) name: &'static str,
     pub(super) title: &'static str,
@@ -113,14 +113,14 @@ pub(super) struct Topic {
 /// The pages of one subject. Items are buffered until the end, to be sorted. When they exceed the limit, they become a page of
 /// their own, because the alternative is a temporary file with an unencrypted chart.
 pub(super) struct Section {
-    pub(super) topic: &'static Topic,
+    pub(super) topic: &'static CopyTopic,
     pub(super) paths: Vec<String>,
     buffered_items: Vec<(i64, Html)>,
     bytes: usize,
 }
 
 impl Section {
-    pub(super) const fn new(topic: &'static Topic) -> Self {
+    pub(super) const fn new(topic: &'static CopyTopic) -> Self {
         Self { topic, paths: Vec::new(), buffered_items: Vec::new(), bytes: 0 }
     }
 
@@ -142,7 +142,7 @@ impl Section {
 
     /// Writes the buffered items as the next page.
     pub(super) fn write_page(&mut self, subtitle: &str, archive: &mut ZipStream) -> io::Result<()> {
-        let Topic { name, title, explanation, columns, .. } = self.topic;
+        let CopyTopic { name, title, explanation, columns, .. } = self.topic;
         let (path, title) = match self.paths.len() + 1 {
             1 => (format!("{name}.html"), (*title).to_owned()),
             part => (format!("{name}-{part}.html"), format!("{title}, parte {part}")),

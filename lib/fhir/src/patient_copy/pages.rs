@@ -1,7 +1,7 @@
 //! Renders the pages that the patient reads: the subjects of the copy, and each item in Portuguese. The functions are pure.
 
 use super::CopySummary;
-use super::html::{Html, Section, Topic};
+use super::html::{CopyTopic, Html, Section};
 use super::zip_writer::CHECKSUMS;
 use crate::readable::{self, access, author_label, format_time, local_time};
 use jiff::civil::Time;
@@ -15,7 +15,7 @@ const PAGE_BYTES_MAX: usize = 4 << 20;
 /// Enough for 5,000 records of two printed pages each. With the other subjects, an export stays below 100 MiB.
 const CHART_BYTES_MAX: usize = 32 << 20;
 
-pub(super) const REGISTRATIONS: Topic = Topic {
+pub(super) const REGISTRATIONS: CopyTopic = CopyTopic {
     name: "cadastro",
     title: "Cadastro",
     explanation: "Seus dados pessoais. Se a clínica cadastrou você mais de uma vez, todos os cadastros aparecem, \
@@ -23,14 +23,14 @@ pub(super) const REGISTRATIONS: Topic = Topic {
     columns: &[],
     bytes_max: PAGE_BYTES_MAX,
 };
-pub(super) const BOOKINGS: Topic = Topic {
+pub(super) const BOOKINGS: CopyTopic = CopyTopic {
     name: "agendamentos",
     title: "Agendamentos",
     explanation: "Seus horários em todas as unidades, inclusive os cancelados, cada um com até 100 versões anteriores.",
     columns: &["Quando", "Unidade", "Profissional", "Sala", "Serviço", "Situação"],
     bytes_max: PAGE_BYTES_MAX,
 };
-pub(super) const CHART: Topic = Topic {
+pub(super) const CHART: CopyTopic = CopyTopic {
     name: "prontuario",
     title: "Prontuário",
     explanation: "O que os profissionais registraram, do mais antigo ao mais recente. \
@@ -38,14 +38,14 @@ pub(super) const CHART: Topic = Topic {
     columns: &[],
     bytes_max: CHART_BYTES_MAX,
 };
-pub(super) const CONSENTS: Topic = Topic {
+pub(super) const CONSENTS: CopyTopic = CopyTopic {
     name: "consentimentos",
     title: "Consentimentos",
     explanation: "O que você autorizou, inclusive as autorizações que revogou.",
     columns: &[],
     bytes_max: PAGE_BYTES_MAX,
 };
-pub(super) const FILES: Topic = Topic {
+pub(super) const FILES: CopyTopic = CopyTopic {
     name: "arquivos",
     title: "Fotos e documentos",
     explanation: "Os arquivos originais, como a clínica os recebeu. \
@@ -53,7 +53,7 @@ pub(super) const FILES: Topic = Topic {
     columns: &[],
     bytes_max: PAGE_BYTES_MAX,
 };
-pub(super) const ACCESSES: Topic = Topic {
+pub(super) const ACCESSES: CopyTopic = CopyTopic {
     name: "acessos",
     title: "Quem acessou seus dados",
     explanation: "Cada vez que uma pessoa ou um programa consultou ou alterou seus dados, no horário da unidade do seu cadastro.",

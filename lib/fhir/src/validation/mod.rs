@@ -9,7 +9,7 @@ use plantao_fhir_read::resource::{exclusive_end, is_fhir_id, period_start};
 use plantao_fhir_read::split::compact_json;
 use plantao_import_items::item::Moment;
 use plantao_text::Phrase;
-use shapes::Member;
+use shapes::MemberRule;
 
 /// Deep questionnaires in a Bundle reach about 20.
 const DEPTH_MAX: usize = 32;
@@ -64,7 +64,7 @@ impl ValidResource {
     }
 }
 
-fn members_of_resource(fields: &Object<'_>) -> Option<&'static [Member]> {
+fn members_of_resource(fields: &Object<'_>) -> Option<&'static [MemberRule]> {
     shapes::members_of_type(&fields.text("resourceType")).filter(|members| shapes::is_resource(members))
 }
 
@@ -89,7 +89,7 @@ fn check_size_limits(text: &str) -> Result<(), ValidationError> {
     if values > VALUES_MAX { malformed(format!("has more than {VALUES_MAX} values")) } else { Ok(()) }
 }
 
-fn check_object(fields: &Object<'_>, members: &[Member]) -> Result<(), ValidationError> {
+fn check_object(fields: &Object<'_>, members: &[MemberRule]) -> Result<(), ValidationError> {
     let mut seen = Vec::new();
     for (name, value) in fields.members() {
         // `_birthDate` holds the extensions of `birthDate`.
@@ -112,7 +112,7 @@ fn check_object(fields: &Object<'_>, members: &[Member]) -> Result<(), Validatio
     }
 }
 
-fn check_member(value: Json<'_>, member: &Member, type_name: &str) -> Result<(), ValidationError> {
+fn check_member(value: Json<'_>, member: &MemberRule, type_name: &str) -> Result<(), ValidationError> {
     if !member.is_list {
         return check_value(value, member, type_name);
     }
@@ -126,7 +126,7 @@ fn check_member(value: Json<'_>, member: &Member, type_name: &str) -> Result<(),
     })
 }
 
-fn check_value(value: Json<'_>, member: &Member, type_name: &str) -> Result<(), ValidationError> {
+fn check_value(value: Json<'_>, member: &MemberRule, type_name: &str) -> Result<(), ValidationError> {
     if let Some(codes) = type_name.strip_prefix('=') {
         let code = value.text();
         let mut known = codes.split('|');

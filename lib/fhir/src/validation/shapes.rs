@@ -3,13 +3,13 @@
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
-static SHAPES: LazyLock<HashMap<&str, Vec<Member>>> = LazyLock::new(|| {
+static SHAPES: LazyLock<HashMap<&str, Vec<MemberRule>>> = LazyLock::new(|| {
     let mut shapes = HashMap::<_, Vec<_>>::new();
     let mut current = "";
     for word in include_str!("shapes.txt").lines().filter(|line| !line.starts_with('#')).flat_map(str::split_whitespace)
     {
         match word.split_once(':') {
-            Some((marked, types)) => shapes.entry(current).or_default().push(Member::new(marked, types)),
+            Some((marked, types)) => shapes.entry(current).or_default().push(MemberRule::new(marked, types)),
             None => current = word,
         }
     }
@@ -24,14 +24,14 @@ static SHAPES: LazyLock<HashMap<&str, Vec<Member>>> = LazyLock::new(|| {
 });
 
 #[derive(Clone, Copy)]
-pub(super) struct Member {
+pub(super) struct MemberRule {
     pub(super) name: &'static str,
     pub(super) is_required: bool,
     pub(super) is_list: bool,
     types: &'static str,
 }
 
-impl Member {
+impl MemberRule {
     fn new(marked_name: &'static str, types: &'static str) -> Self {
         let name = marked_name.trim_end_matches(['!', '*', '+']);
         Self { name, is_required: marked_name.ends_with(['!', '+']), is_list: marked_name.ends_with(['*', '+']), types }
@@ -45,10 +45,10 @@ impl Member {
     }
 }
 
-pub(super) fn members_of_type(type_name: &str) -> Option<&'static [Member]> {
+pub(super) fn members_of_type(type_name: &str) -> Option<&'static [MemberRule]> {
     SHAPES.get(type_name).map(Vec::as_slice)
 }
 
-pub(super) fn is_resource(members: &[Member]) -> bool {
+pub(super) fn is_resource(members: &[MemberRule]) -> bool {
     members.iter().any(|member| member.name == "resourceType")
 }

@@ -312,8 +312,8 @@ impl Fixture {
         let slug = format!("carga-{}", &unit.to_string()[..8]);
         let registered = v1::Unit { id: unit.to_wire(), slug: slug.clone(), name: slug, ..v1::Unit::default() };
         cluster.register_unit(v1::RegisterUnitRequest { header: None, unit: Some(registered) }).await?;
-        let made = &fixture;
-        call_concurrently(&made.practitioners, |nth, id| async move {
+        let prepared = &fixture;
+        call_concurrently(&prepared.practitioners, |nth, id| async move {
             let practitioner = v1::Practitioner {
                 id: id.to_wire(),
                 unit_id: unit.to_wire(),
@@ -324,7 +324,7 @@ impl Fixture {
             cluster.register_practitioner(request).await.map(drop)
         })
         .await?;
-        call_concurrently(&made.rooms, |nth, id| async move {
+        call_concurrently(&prepared.rooms, |nth, id| async move {
             let room = v1::Room {
                 id: id.to_wire(),
                 unit_id: unit.to_wire(),
@@ -334,7 +334,7 @@ impl Fixture {
             cluster.register_room(v1::RegisterRoomRequest { header: None, room: Some(room) }).await.map(drop)
         })
         .await?;
-        call_concurrently(&made.patients, |nth, id| async move {
+        call_concurrently(&prepared.patients, |nth, id| async move {
             let demographics =
                 v1::Demographics { name: format!("Paciente de carga {nth}"), ..v1::Demographics::default() };
             let request = v1::RegisterPatientRequest {
@@ -346,8 +346,8 @@ impl Fixture {
             cluster.register_patient(request).await.map(drop)
         })
         .await?;
-        call_concurrently(&made.records, |nth, id| async move {
-            cluster.add_record(made.record_request(id, nth)).await.map(drop)
+        call_concurrently(&prepared.records, |nth, id| async move {
+            cluster.add_record(prepared.record_request(id, nth)).await.map(drop)
         })
         .await?;
         if options.kind.uses_images()

@@ -210,11 +210,8 @@ pub(super) fn derive_consent_id(fields: &FormFields, revoked: usize) -> Result<I
 
 pub(super) async fn revoked_count(req: &StaffRequest) -> Result<usize, Problem> {
     let read = if req.can_write() { FRESHEST } else { LOCAL };
-    Ok(list_consents(req, req.http.fields.id("paciente")?, read, ListPurpose::Read)
-        .await?
-        .iter()
-        .filter(|one| one.revoked)
-        .count())
+    let consents = list_consents(req, req.http.fields.id("paciente")?, read, ListPurpose::Read).await?;
+    Ok(consents.iter().filter(|consent| consent.revoked).count())
 }
 
 /// Adds to a form's error that its consent was saved nevertheless, if it was.

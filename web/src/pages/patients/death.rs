@@ -33,9 +33,9 @@ pub(super) async fn save_death_status(req: &StaffRequest) -> Result<String, Prob
         .await?;
     } else {
         for id in [&patient.stored.id].into_iter().chain(&patient.stored.duplicate_ids) {
-            let one = patients::read_registration(req, id.clone(), 0).await?;
-            if death_date(&one.own_demographics()).is_some() {
-                amend_demographics(req, &one, without_death(one.own_demographics())).await?;
+            let registration = patients::read_registration(req, id.clone(), 0).await?;
+            if death_date(&registration.own_demographics()).is_some() {
+                amend_demographics(req, &registration, without_death(registration.own_demographics())).await?;
             }
         }
     }

@@ -81,7 +81,7 @@ fn id(rotation: &v1::Rotation) -> String {
 }
 
 /// Returns the code that the manager compares with the operator's.
-fn code(rotation: &v1::Rotation) -> String {
+fn comparison_code(rotation: &v1::Rotation) -> String {
     id(rotation).chars().take(8).collect()
 }
 

@@ -109,12 +109,13 @@ fn duty_item(req: &StaffRequest, duty: &v1::Duty) -> OverviewItem {
 }
 
 fn rotation_item(req: &StaffRequest, open: &OpenPrivacyMatters) -> Option<OverviewItem> {
-    let one = open.rotation().filter(|one| !matches!(one.stage(), RotationStage::Done | RotationStage::Cancelled))?;
+    let rotation =
+        open.rotation().filter(|one| !matches!(one.stage(), RotationStage::Done | RotationStage::Cancelled))?;
     Some(OverviewItem {
         href: keys::PATH.to_owned(),
         title: "Troca de chaves".to_owned(),
-        detail: format!("Pedida pela TI em {}", req.zone.date_time(one.proposed_ms)),
-        state: keys::stage_badge(one),
+        detail: format!("Pedida pela TI em {}", req.zone.date_time(rotation.proposed_ms)),
+        state: keys::stage_badge(rotation),
         is_task: open.rotation_awaits_person(req),
         action: DECIDE_CAPTION,
     })
