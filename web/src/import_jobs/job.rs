@@ -97,7 +97,7 @@ impl ImportJob {
         let earlier = work::earlier_import_corrections(client, &choices).await?;
         let writing = tokio::task::spawn_blocking(move || {
             let _permit = permit;
-            work::refused_rows_csv(&file, (&choices, earlier), part, &rows)
+            work::refused_rows_csv(&file, &choices, earlier, part, &rows)
         });
         writing.await.map_err(|_| Problem::unavailable())?
     }

@@ -85,7 +85,8 @@ pub(super) async fn earlier_import_corrections(
 
 pub(super) fn refused_rows_csv(
     file: &UploadedFile,
-    (choices, earlier): (&ImportChoices, Corrections),
+    choices: &ImportChoices,
+    earlier: Corrections,
     part: u32,
     rows: &[(u32, String)],
 ) -> Result<Vec<u8>, Problem> {

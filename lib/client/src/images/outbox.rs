@@ -78,9 +78,8 @@ impl Cluster {
                     () = cut_off => {}
                 }
             }
-            if let Some(kept) = node
-                .send_to_outbox((request_id, &description), source.new_from_start(), options, progress_sender)
-                .await?
+            if let Some(kept) =
+                node.send_to_outbox(request_id, &description, source.new_from_start(), options, progress_sender).await?
             {
                 return Ok(kept);
             }
@@ -96,7 +95,8 @@ impl Cluster {
     /// Sends the file to the node's outbox. Returns `None` if the node stops accepting this file.
     async fn send_to_outbox(
         &self,
-        (request_id, file): (Id, &v1::BeginUploadRequest),
+        request_id: Id,
+        file: &v1::BeginUploadRequest,
         mut source: HashingReader,
         options: &PutOptions,
         progress_sender: &ProgressSender,

@@ -40,7 +40,7 @@ pub(super) async fn write_document_reference(
     }
     sent.members.set("content", &content);
     if let Some(current) = target.current() {
-        tokio::task::block_in_place(|| check_file_unchanged(program, &sent, (&submitted, data), current))?;
+        tokio::task::block_in_place(|| check_file_unchanged(program, &sent, &submitted, data, current))?;
         return Ok(target.reply(program, &sent, current.clone(), &[]));
     }
     if is_withdrawn || sent.members.get("status") != "current" {
@@ -79,7 +79,8 @@ pub(super) async fn write_document_reference(
 fn check_file_unchanged(
     program: &CallingProgram,
     sent: &SubmittedResource,
-    (submitted, data): (&Record, Option<String>),
+    submitted: &Record,
+    data: Option<String>,
     current: &Content,
 ) -> Result<(), FhirError> {
     let refusal = || {

@@ -59,7 +59,8 @@ impl ChartAlerts {
         req: &StaffRequest,
         chart: &v1::OpenChartResponse,
         pinned: Vec<RecordView>,
-        (held_items, columns): (&HeldItems, &ImportedColumns),
+        held_items: &HeldItems,
+        columns: &ImportedColumns,
     ) -> Self {
         // These kinds of gap get their own sentences, with links.
         let has_own_line =

@@ -112,7 +112,7 @@ async fn show_open_chart(req: &StaffRequest) -> PageResult {
         unfinished: today.as_ref().and_then(|today| today.unfinished.as_deref()),
         patient: &patient,
         warns_of_merge: separation::has_wrong_merge_warning(&chart.gaps),
-        top: ChartAlerts::of(req, &chart, pinned, (&held, &other_data)),
+        top: ChartAlerts::of(req, &chart, pinned, &held, &other_data),
         version: req.http.cluster_view.chart_version(id),
         new_denial: id_text(&fields.nth_new_id(u8::MAX)?),
         held,

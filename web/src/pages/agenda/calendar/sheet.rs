@@ -49,7 +49,7 @@ async fn allergy_lines(req: &StaffRequest, places: &UnitDirectory, card: &Agenda
     let columns = ImportedColumns::of(req, &patient, &PatientBookings::default()).await?;
     let pinned =
         std::mem::take(&mut chart.pinned).into_iter().map(|record| RecordView::of(req, places, record)).collect();
-    let top = ChartAlerts::of(req, &chart, pinned, (&held_items, &columns));
+    let top = ChartAlerts::of(req, &chart, pinned, &held_items, &columns);
     let named = |RecordView { summary, .. }: &RecordView| {
         let facts = summary.facts.iter().map(|fact| format!(" · {}{}", fact.label_prefix(), fact.value));
         format!("Alergia: {}{}", summary.title, String::from_iter(facts))
