@@ -50,26 +50,7 @@ pub(super) async fn booking_card(case: &PendingCase<'_>) -> Result<PendingCard, 
     };
     let first_name = case.patient_name().split(' ').next().unwrap_or_default();
     if holder.is_none() {
-        (card.advice, card.apply) = match &content.current {
-            Some(current) if !case.needs_approval() => {
-                let dropped_ms =
-                    dropped_booking_start_ms(&wanted, current).map(|start_ms| req.zone.format_short_datetime(start_ms));
-                let warning = dropped_ms
-                    .map(|time| format!("Se valer o que foi feito aqui, {first_name} perde o horário de {time}. "));
-                let advice = format!("{}Confira com {first_name} o que vale:", warning.unwrap_or_default());
-                (advice, Some((APPLY, "Vale o que foi feito aqui")))
-            }
-            Some(_) => (case.reason(), Some((APPLY, "Aprovar a mudança"))),
-            None if !needs_time => (
-                "Este agendamento já não ocupa o horário, e não há o que remarcar.".to_owned(),
-                Some((APPLY, "Fechar a pendência")),
-            ),
-            None if case.item.code == code::SLOT_TAKEN => (
-                "O horário estava ocupado, e agora está livre.".to_owned(),
-                Some((APPLY, "Registrar como foi feito aqui")),
-            ),
-            None => (case.reason(), Some((APPLY, "Registrar como foi feito aqui"))),
-        };
+        (card.advice, card.apply) = free_slot_advice(case, &wanted, first_name);
     } else if is_booked_twice {
         let then = if wanted.state() == Booked { "use aquele" } else { "marque a chegada naquele" };
         card.advice = format!(
@@ -110,6 +91,34 @@ pub(super) async fn booking_card(case: &PendingCase<'_>) -> Result<PendingCard, 
         });
     }
     Ok(card)
+}
+
+/// Returns the advice and the button for a provisional booking whose slot nobody holds.
+fn free_slot_advice(
+    case: &PendingCase<'_>,
+    wanted: &v1::Appointment,
+    first_name: &str,
+) -> (String, Option<(&'static str, &'static str)>) {
+    let PendingCase { req, content, .. } = *case;
+    match &content.current {
+        Some(current) if !case.needs_approval() => {
+            let dropped_ms =
+                dropped_booking_start_ms(wanted, current).map(|start_ms| req.zone.format_short_datetime(start_ms));
+            let warning = dropped_ms
+                .map(|time| format!("Se valer o que foi feito aqui, {first_name} perde o horário de {time}. "));
+            let advice = format!("{}Confira com {first_name} o que vale:", warning.unwrap_or_default());
+            (advice, Some((APPLY, "Vale o que foi feito aqui")))
+        }
+        Some(_) => (case.reason(), Some((APPLY, "Aprovar a mudança"))),
+        None if matches!(wanted.state(), Cancelled | NoShow) => (
+            "Este agendamento já não ocupa o horário, e não há o que remarcar.".to_owned(),
+            Some((APPLY, "Fechar a pendência")),
+        ),
+        None if case.item.code == code::SLOT_TAKEN => {
+            ("O horário estava ocupado, e agora está livre.".to_owned(), Some((APPLY, "Registrar como foi feito aqui")))
+        }
+        None => (case.reason(), Some((APPLY, "Registrar como foi feito aqui"))),
+    }
 }
 
 /// The start of the confirmed booking, if the patient no longer has it once the unit's side is applied.
