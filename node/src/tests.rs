@@ -126,7 +126,7 @@ async fn a_task_that_panics_is_reported_and_restarts_or_stops_the_node() {
         wait_until(task.name(), || switch.start_count(task) == 2).await;
     }
     assert!(timeout(Duration::from_millis(200), app.wait_for_fatal_error()).await.is_err(), "the node can go on");
-    let done = app.requests().catch_up_committed().await;
+    let done = app.requests().catch_up().await;
     assert!(done.is_ok(), "{done:?}");
 
     for task in tasks(FailurePolicy::StopNode) {

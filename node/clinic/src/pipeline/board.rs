@@ -61,7 +61,7 @@ impl ReplicatedFactTopic {
         propose_as_node(requests, identity, Command::QueueNotice(QueueNotice { seen: stored, incident, notice: None }))
             .await?
             .confirmed_version()?;
-        requests.catch_up_committed().await.map(drop)
+        requests.catch_up().await.map(drop)
     }
 }
 

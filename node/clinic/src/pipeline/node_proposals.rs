@@ -90,7 +90,7 @@ pub async fn submit_journal_entries(requests: Requests, identity: Identity, is_r
 /// Continues the journal's numbering after the last number in the audit trail, which drops repeated numbers. The node catches up
 /// first, because its own rows may lag after a start.
 async fn resume_journal_numbering(requests: &Requests) -> Result<(), Error> {
-    requests.catch_up_committed().await?;
+    requests.catch_up().await?;
     let last_sequence = rows::last_journal_sequence(&**requests.state(), requests.node(), requests.journal().id())?;
     run_blocking(requests.journal(), move |journal| journal.reconcile_with_audit_trail(last_sequence)).await
 }

@@ -92,6 +92,9 @@ const fn lag_error(_: plantao_node_raft::consensus::ApplyTimeout) -> Error {
 
 impl Requests {
     /// Waits until this node has applied every entry that was committed when the call began. A forecast does not wait.
+    ///
+    /// # Errors
+    /// No leader answers, or this node lags.
     pub async fn catch_up(&self) -> Result<u64, Error> {
         if self.skips_leader() {
             return Ok(self.consensus().applied_progress().index);
@@ -297,14 +300,6 @@ impl Requests {
             return Err(Error::Sealed);
         }
         self.existing_key(owner).await
-    }
-
-    /// Waits until this node has applied every entry that was committed when the call began.
-    ///
-    /// # Errors
-    /// No leader answers, or this node lags.
-    pub async fn catch_up_committed(&self) -> Result<u64, Error> {
-        self.catch_up().await
     }
 
     /// Returns the key of an existing owner. This node may lag behind the node that registered the owner, so absence is certain

@@ -66,7 +66,7 @@ impl KeyPurger {
         let view = &**self.requests.state();
         let done = purge::last_purge(view, self.requests.node())?.number;
         // Without a leader the node could not report, and would do the work again.
-        if purge::requested(view)?.requested <= done || self.requests.catch_up_committed().await.is_err() {
+        if purge::requested(view)?.requested <= done || self.requests.catch_up().await.is_err() {
             return Ok(());
         }
         Privacy::new(&self.requests).wipe_patients_from_memory().await?;

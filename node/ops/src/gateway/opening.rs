@@ -140,7 +140,7 @@ impl Gateway {
 
     pub(crate) async fn close_gateway(&self, operator: Actor) -> Result<(), Error> {
         let _turn = self.shared.operator_lock.lock().await;
-        self.requests().catch_up_committed().await?;
+        self.requests().catch_up().await?;
         let Some(row) = self.row()?.filter(|row| row.is_open) else { return Ok(()) };
         self.propose_config_row(operator, GatewayConfig { is_open: false, ..row }).await
     }
@@ -149,7 +149,7 @@ impl Gateway {
     /// secrets.
     async fn check_and_load_gateway(&self, request: &OpenGatewayRequest) -> Result<GatewayDraft, OpenGatewayError> {
         let requests = self.requests();
-        requests.catch_up_committed().await?;
+        requests.catch_up().await?;
         if !self.reaches_off_site_node(&requests.consensus().status()) {
             return Err(OpenGatewayError::NoOffSiteNode);
         }
@@ -343,7 +343,7 @@ impl Gateway {
 
     async fn propose_config_row(&self, operator: Actor, row: GatewayConfig) -> Result<(), Error> {
         self.requests().propose_once(operator, Command::SetGateway(row)).await?.confirmed_version()?;
-        self.requests().catch_up_committed().await?;
+        self.requests().catch_up().await?;
         self.refresh_cached_row();
         Ok(())
     }

@@ -122,7 +122,7 @@ impl Gateway {
         propose_as_node(self.requests(), &self.shared.parts.identity, Command::RenewGateway(renewal))
             .await?
             .confirmed_version()?;
-        self.requests().catch_up_committed().await?;
+        self.requests().catch_up().await?;
         self.refresh_cached_row();
         Ok(())
     }

@@ -31,7 +31,7 @@ pub async fn change_policy(
         .await?
         .outcome;
     // This read's heartbeats carry the commit to the voters, so the change holds even if the leader stops right after responding.
-    let _ = requests.catch_up_committed().await;
+    let _ = requests.catch_up().await;
     match outcome {
         Outcome::Rejected(rejection) => Err(Error::Rejected(rejection)),
         Outcome::Confirmed { changed, .. } => Ok(changed),

@@ -38,7 +38,7 @@ impl Notices {
         let status = self.requests.consensus().status();
         if self.outages.availability().is_confirmed {
             // The operator may have changed the settings at another node a moment ago.
-            let _ = self.requests.catch_up_committed().await;
+            let _ = self.requests.catch_up().await;
         }
         let (subject, body) = match is_report {
             true => self.monthly_report_text(Interval { start: self.month_start(now), end: now }).await?,

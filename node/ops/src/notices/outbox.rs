@@ -58,7 +58,7 @@ impl Notices {
             return Ok(());
         }
         // A deposed leader must not send what the new one sends.
-        self.requests.catch_up_committed().await?;
+        self.requests.catch_up().await?;
         let current = active_mail_settings(view)?;
         let own = self.notices_to_send_here(sender)?;
         sender.start_due_attempts(self, &own.iter().collect::<Vec<_>>(), &current);

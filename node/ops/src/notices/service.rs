@@ -18,7 +18,7 @@ impl rpc::admin::NoticeService for Notices {
             return Err(localized_status(tonic::Code::InvalidArgument, Phrase("service-monitor-needs-url-begins")));
         }
         // The request keeps some of the stored settings, so this node must have the latest ones.
-        self.requests.catch_up_committed().await.map_err(|error| error_to_status(&error))?;
+        self.requests.catch_up().await.map_err(|error| error_to_status(&error))?;
         let mail =
             convert::merged_mail_settings(&**self.requests.state(), wanted).map_err(|error| error_to_status(&error))?;
         if !mail.server.is_empty() {
@@ -37,7 +37,7 @@ impl rpc::admin::NoticeService for Notices {
         }
         propose_for_operator(&self.requests, &request, |_| Ok(convert::set_mail_command(mail))).await?;
         // Wait until this node has applied the change, because the caller sends a test message next.
-        let _ = self.requests.catch_up_committed().await;
+        let _ = self.requests.catch_up().await;
         Ok(Response::new(v1::SetMailResponse { unchanged: false }))
     }
 

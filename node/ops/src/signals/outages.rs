@@ -103,11 +103,7 @@ impl OutageTracker {
         // Only a read ends an outage.
         let is_confirmed = (self.availability().is_confirmed && consensus.could_serve_linearizable_read())
             || matches!(
-                timeout(
-                    READ_PROBE_TIMEOUT - OUTAGE_MIN + self.tolerated_read_wait(),
-                    self.requests.catch_up_committed()
-                )
-                .await,
+                timeout(READ_PROBE_TIMEOUT - OUTAGE_MIN + self.tolerated_read_wait(), self.requests.catch_up()).await,
                 Ok(Ok(_))
             );
         // A full disk still serves reads, and the web app names it as the reason.

@@ -188,13 +188,13 @@ impl Repositories {
     /// Without a leader, reads use the rows of this node.
     async fn catch_up_if_possible(&self) {
         if self.requests().consensus().status().leader.is_some() {
-            drop(self.requests().catch_up_committed().await);
+            drop(self.requests().catch_up().await);
         }
     }
 
     /// Authenticates the computer that requests a change.
     async fn authenticate_writer(&self, access: &ResticCredentialsAndOptions) -> Result<ComputerRow, RepositoryError> {
-        self.requests().catch_up_committed().await?;
+        self.requests().catch_up().await?;
         let computer = self.authenticate(access)?;
         if access.as_of.is_some() { Err(RepositoryError::ReadOnly) } else { Ok(computer) }
     }

@@ -98,7 +98,7 @@ impl DirectoryRegistration {
         if !self.run_blocking(|this| Ok(this.is_directory_present())).await? {
             if rows::store(view, node)?.is_none() {
                 // Rows that are being rebuilt may still lack the directory that this node had.
-                self.requests.catch_up_committed().await?;
+                self.requests.catch_up().await?;
             }
             if rows::store(view, node)?.is_some() {
                 self.chunks.set_missing_path(Some(self.options.path.clone()));

@@ -82,7 +82,7 @@ impl Images {
         let is_approved = before.is_some();
         let view = requests.view();
         let hold = |code| Ok(OutboxRequests::new(requests).hold_as_pending(entry, code, None)?);
-        requests.catch_up_committed().await?;
+        requests.catch_up().await?;
         let mut image = if is_approved {
             OutboxRequests::new(requests).with_valid_consent(&file.image)?
         } else {

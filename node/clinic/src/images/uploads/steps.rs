@@ -503,7 +503,7 @@ impl Images {
         if let Some(row) = rows::upload(&**self.requests().state(), upload)? {
             return Ok(row);
         }
-        self.requests().catch_up_committed().await?;
+        self.requests().catch_up().await?;
         rows::upload(&**self.requests().state(), upload)?.ok_or(pipeline::Error::NotFound(ObjectKind::Upload).into())
     }
 

@@ -40,7 +40,7 @@ pub(super) async fn open_request_draft(
         received_at: parse_time_or_now(services, "received_ms", request.received_ms)?,
     };
     // The clinician is checked here, because the rules cannot derive a certificate's actor id from its row.
-    services.requests().catch_up_committed().await?;
+    services.requests().catch_up().await?;
     let is_named = |one: &v1::KnownActor| {
         one.id == request.clinician_id && one.roles.iter().any(|own| own == role_name(Role::Clinician))
     };

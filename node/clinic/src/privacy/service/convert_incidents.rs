@@ -113,7 +113,7 @@ pub(super) async fn incident_entry_draft(
             let to_ms = asked.to_ms.min(services.requests().consensus().cluster_time().millis() + 1);
             let scope = parse_scope(&v1::IncidentScope { to_ms, ..asked.clone() })?;
             tokio::time::sleep(READS_REACH_AUDIT_TRAIL).await;
-            services.requests().catch_up_committed().await?;
+            services.requests().catch_up().await?;
             services
                 .run_exclusive_scan(move |services| {
                     count_affected(services, &scope).map(|counted| IncidentStep::Scope(scope, counted))

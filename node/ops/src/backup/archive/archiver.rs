@@ -218,7 +218,7 @@ impl Archiver {
     /// Archives every entry that the cluster has committed. Returns whether that succeeded within `wait_max`.
     pub async fn flush(&self, wait_max: Duration) -> bool {
         let requested_at_ms = self.shared.requests.consensus().cluster_time().millis();
-        if let Ok(Ok(_)) = timeout(LEADER_WAIT_MAX, self.shared.requests.catch_up_committed()).await {
+        if let Ok(Ok(_)) = timeout(LEADER_WAIT_MAX, self.shared.requests.catch_up()).await {
             self.pending_input().complete_ms = Some(requested_at_ms);
         }
         self.run_now(wait_max).await

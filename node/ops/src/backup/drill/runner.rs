@@ -197,7 +197,7 @@ impl Drills {
             return None;
         }
         // Catch up first, because another unit may just have run the due drill.
-        requests.catch_up_committed().await.ok()?;
+        requests.catch_up().await.ok()?;
         let drills = rows::drills(requests.state(), DRILLS_READ_MAX).ok()?;
         let now = requests.consensus().cluster_time();
         if drills.first().is_some_and(|last| last.verdict(now).is_none()) {
@@ -293,7 +293,7 @@ impl Drills {
             return Err(DrillError::Failed(Phrase("drill-damage-unnoticed").into()));
         }
         // Another node's archive may be ahead of this node.
-        requests.catch_up_committed().await.map_err(|_| DrillError::Stopped(Phrase("drill-no-leader")))?;
+        requests.catch_up().await.map_err(|_| DrillError::Stopped(Phrase("drill-no-leader")))?;
         blocking(move || measure::measure_restore_per_module(requests.state(), &restored, &watch)).await?
     }
 

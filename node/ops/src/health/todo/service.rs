@@ -42,7 +42,7 @@ impl rpc::admin::TodoService for TodoList {
         })
         .await?;
         // Wait until this node has applied the change, because the caller reads the list next.
-        let _ = self.requests.catch_up_committed().await;
+        let _ = self.requests.catch_up().await;
         if request.get_ref().id == plantao_messages::todo::RUNBOOKS {
             let printed =
                 changes::runbook_inventory_checksum(&self.requests).map_err(|error| error_to_status(&error))?;
