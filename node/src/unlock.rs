@@ -101,7 +101,7 @@ impl UnlockService {
             if logged.replace(lock_reason) != Some(lock_reason) {
                 match lock_reason {
                     Some(lock_reason) => warn!(
-                        why = lock_reason.why(Lang::En),
+                        why = lock_reason.explanation(Lang::En),
                         what_now = lock_reason.remedy(Lang::En),
                         "this computer is locked"
                     ),
@@ -159,7 +159,7 @@ impl UnlockService {
     fn answer_request(&self, request: UnlockRequest, user: u32) -> anyhow::Result<Value> {
         Ok(match request {
             UnlockRequest::Closure => {
-                serde_json::to_value((!self.key_store.is_unlocked()).then(|| self.lock_reason.borrow().word()))?
+                serde_json::to_value((!self.key_store.is_unlocked()).then(|| self.lock_reason.borrow().wire_name()))?
             }
             UnlockRequest::UnlockCode(typed) => {
                 serde_json::to_value(self.key_store.try_unlock_code(&Zeroizing::new(typed), now_ms(&self.config))?)?

@@ -89,7 +89,7 @@ impl ServerLock {
         while let Some(folder) = self.folder_missing_key() {
             self.phase.send_replace(match spawn_blocking(move || folder.lock_reason()).await {
                 Ok(Ok(None)) => ServerLockState::Unlocking,
-                Ok(Ok(Some(word))) => ServerLockState::Locked(Some(LockReason::named(&word))),
+                Ok(Ok(Some(word))) => ServerLockState::Locked(Some(LockReason::from_wire_name(&word))),
                 _ => ServerLockState::Locked(None),
             });
             sleep(POLL_INTERVAL).await;

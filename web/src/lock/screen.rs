@@ -159,7 +159,7 @@ impl LockScreen {
         match self.phase {
             ServerLockState::Unlocking => ["O Plantão está iniciando, e esta página segue sozinha.", "Se demorar mais de dois minutos, avise a TI."],
             _ if !self.is_inside => ["O código de desbloqueio só pode ser digitado dentro da clínica.", "Fale com alguém que esteja na unidade."],
-            ServerLockState::Locked(Some(closure)) => return [closure.why(Lang::PtBr).to_owned(), closure.remedy(Lang::PtBr).replace("na página dela", "abaixo")],
+            ServerLockState::Locked(Some(closure)) => return [closure.explanation(Lang::PtBr).to_owned(), closure.remedy(Lang::PtBr).replace("na página dela", "abaixo")],
             ServerLockState::Locked(None) => [
                 "O serviço de desbloqueio não está funcionando.",
                 "Espere um minuto. Se continuar assim, reinicie o computador, ou peça à TI: systemctl restart plantao-unlock",

@@ -6,7 +6,7 @@ use crate::Lang;
 /// A server asked to be unlocked, and the unlock server refused.
 #[must_use]
 pub fn unlock_refused_mail(unit: &str, at: &str, address: &str, reason: LockReason) -> (String, String) {
-    let why = reason.why(Lang::PtBr);
+    let why = reason.explanation(Lang::PtBr);
     let remedy = reason.remedy(Lang::PtBr);
     let advice = match reason {
         LockReason::Removed => {

@@ -14,13 +14,13 @@ macro_rules! lock_reasons {
         impl LockReason {
             /// Returns the reason's name on the wire.
             #[must_use]
-            pub const fn word(self) -> &'static str {
+            pub const fn wire_name(self) -> &'static str {
                 match self { $(Self::$name => $word,)* }
             }
 
             /// Parses a name. A name from a later version counts as no answer.
             #[must_use]
-            pub fn named(word: &str) -> Self {
+            pub fn from_wire_name(word: &str) -> Self {
                 match word {
                     $($word => Self::$name,)*
                     _ => Self::NoAnswer,
@@ -29,8 +29,8 @@ macro_rules! lock_reasons {
 
             /// Explains the reason in one sentence.
             #[must_use]
-            pub fn why(self, lang: Lang) -> String {
-                say!(lang, "lock-why-closed", key = self.word())
+            pub fn explanation(self, lang: Lang) -> String {
+                say!(lang, "lock-why-closed", key = self.wire_name())
             }
 
             /// What staff and operators can do about it.

@@ -50,7 +50,7 @@ impl ServerLocks {
             let refusal = self
                 .shared
                 .state_file
-                .with_state(|book| book.ledgers.get(&unit)?.refusal.as_deref().map(LockReason::named));
+                .with_state(|book| book.ledgers.get(&unit)?.refusal.as_deref().map(LockReason::from_wire_name));
             let is_refused = refusal.is_some_and(|why| {
                 why == LockReason::SilentTooLong || (why == LockReason::OtherRouter && orders.has_router_changed())
             });

@@ -108,7 +108,7 @@ impl rpc::peer::KeeperService for ServerLocks {
                 .map_err(internal_error)?
                 .map(Vec::from)
         };
-        let refusal = answer.as_ref().err().map(|closure| closure.word().to_owned()).unwrap_or_default();
+        let refusal = answer.as_ref().err().map(|closure| closure.wire_name().to_owned()).unwrap_or_default();
         Ok(Response::new(v1::UnlockResponse { secret: answer.unwrap_or_default().into(), refusal }))
     }
 

@@ -218,11 +218,11 @@ impl UnlockLedger {
                 let is_recent = |last: &UnlockEvent| {
                     now.now_ms - last.at_ms < if last.address == call.address { DAY_MS } else { HOUR_MS }
                 };
-                self.refusal.as_deref() != Some(closure.word()) || !self.events.last().is_some_and(is_recent)
+                self.refusal.as_deref() != Some(closure.wire_name()) || !self.events.last().is_some_and(is_recent)
             }
         };
         if is_new_event {
-            self.refusal = answer.err().map(|closure| closure.word().to_owned());
+            self.refusal = answer.err().map(|closure| closure.wire_name().to_owned());
             self.record_event(
                 if answer.is_ok() { UnlockEventKind::UnlockedByServer } else { UnlockEventKind::Refused },
                 &call.address,

@@ -62,6 +62,6 @@ impl UnlockClient {
         let Ok(Ok(answer)) = timeout(ANSWER_TIME_MAX, rpc::call(channel, tonic::Request::new(request))).await else {
             return Err(LockReason::NoAnswer);
         };
-        if answer.refusal.is_empty() { Ok(answer.secret) } else { Err(LockReason::named(&answer.refusal)) }
+        if answer.refusal.is_empty() { Ok(answer.secret) } else { Err(LockReason::from_wire_name(&answer.refusal)) }
     }
 }

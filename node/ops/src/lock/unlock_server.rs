@@ -175,7 +175,11 @@ impl ServerLocks {
         });
         let (answer, is_new_event) = deciding.await?;
         if is_new_event {
-            info!(unit = unit.0, refusal = answer.err().map(LockReason::word), "a locked server asked to be unlocked");
+            info!(
+                unit = unit.0,
+                refusal = answer.err().map(LockReason::wire_name),
+                "a locked server asked to be unlocked"
+            );
             self.exchange_orders(
                 &[unit],
                 unlock_servers.into_iter().filter(|unlock_server| answers.contains_key(unlock_server)).collect(),
