@@ -12,7 +12,7 @@ use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{ImageCursor, ImageRow, UploadRow};
 use plantao_node_rules::security::dpo::CopyRequestRow;
-use plantao_node_rules::security::dpo::matter;
+use plantao_node_rules::security::dpo::privacy_case;
 use plantao_node_rules::{rows, *};
 
 impl Files<'_> {
@@ -150,7 +150,7 @@ impl Files<'_> {
         number: u32,
     ) -> Result<(Actor, Vec<PatientId>), Error> {
         let actor = self.actor_in_role(actor, |role| role == Role::Clinician)?;
-        let row = matter::<CopyRequestRow>(self.view(), number)?;
+        let row = privacy_case::<CopyRequestRow>(self.view(), number)?;
         let Some(patient) = row
             .as_ref()
             .filter(|row| row.permits_export(&actor, self.consensus().cluster_time()))

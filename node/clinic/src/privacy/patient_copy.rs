@@ -28,7 +28,7 @@ use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::rows::{
     AgendaCursor, AgendaFilter, AgendaOwner, ImageCursor, ImageRow, PAGE_ROWS_MAX, RecordCursor,
 };
-use plantao_node_rules::security::dpo::{CopyRequestRow, matter};
+use plantao_node_rules::security::dpo::{CopyRequestRow, privacy_case};
 use plantao_node_rules::{rows, *};
 use plantao_node_store::crypto::Kind;
 
@@ -180,7 +180,7 @@ impl Privacy<'_> {
         &self,
         number: u32,
     ) -> Result<(Vec<ResponseGap>, Option<crate::records::allergies::AllergyDenial>), Error> {
-        let Some(patient) = matter::<CopyRequestRow>(self.view(), number)?.map(|row| row.request.patient) else {
+        let Some(patient) = privacy_case::<CopyRequestRow>(self.view(), number)?.map(|row| row.request.patient) else {
             return Ok(Default::default());
         };
         let gaps = Records::new(self).gaps_of_chart(patient).await?;

@@ -7,7 +7,7 @@ use jiff::civil::Date;
 use plantao_node_rules::ops::upgrade::{LEVEL_5, LEVEL_6, level_reached_at};
 use plantao_node_rules::security::dpo;
 use plantao_node_rules::security::dpo::{
-    CopyRequestRow, IncidentDutyStep, IncidentRow, Matter, PrivacySettings, ReviewRow, matters,
+    CopyRequestRow, IncidentDutyStep, IncidentRow, PrivacyCase, PrivacySettings, ReviewRow, privacy_cases,
 };
 use plantao_node_rules::{ClusterTime, View, ViewFault, rows};
 use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
@@ -124,7 +124,7 @@ pub(crate) fn list_duties(
     for row in all_rows::<CopyRequestRow>(view)?.iter().filter(|row| row.ended.is_none()) {
         duties.push(duty(DutyKind::PatientCopy, row.number, Some(deadlines.copy_deadline(row))));
     }
-    let reviewed = matters::<ReviewRow>(view, None, 1)?.first().map(|row| row.signed.at);
+    let reviewed = privacy_cases::<ReviewRow>(view, None, 1)?.first().map(|row| row.signed.at);
     let practised = incidents
         .iter()
         .filter(|row| row.opening.is_practice)
@@ -152,10 +152,10 @@ pub(crate) fn list_duties(
 pub(crate) const STATEMENT_FIELDS: u32 = 27;
 
 /// Reads all rows of one kind, newest first.
-pub(crate) fn all_rows<T: Matter>(view: &dyn View) -> Result<Vec<T>, ViewFault> {
+pub(crate) fn all_rows<T: PrivacyCase>(view: &dyn View) -> Result<Vec<T>, ViewFault> {
     let mut all: Vec<T> = Vec::new();
     loop {
-        let page = matters(view, all.last().map(Matter::number), rows::PAGE_ROWS_MAX)?;
+        let page = privacy_cases(view, all.last().map(PrivacyCase::number), rows::PAGE_ROWS_MAX)?;
         if page.is_empty() {
             return Ok(all);
         }

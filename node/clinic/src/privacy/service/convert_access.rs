@@ -120,12 +120,12 @@ pub(super) async fn get_access_review(
         let remarks = decrypt_text(services, row.review.id.as_bytes(), &row.review.remarks)?;
         Ok(v1::AccessReview { number: row.number, signed_ms: row.signed.at.millis(), signed_by, remarks })
     };
-    let reviews = rules::matters(view, None, REVIEWS_LISTED)?.iter().map(head).collect::<ApiResult<_>>()?;
+    let reviews = rules::privacy_cases(view, None, REVIEWS_LISTED)?.iter().map(head).collect::<ApiResult<_>>()?;
     if request.number == 0 {
         let (actors, partial) = filter_visible_actors(services, actor, actors_with_access(services)?)?;
         return Ok(v1::GetAccessReviewResponse { actors, partial, reviews, ..Default::default() });
     }
-    let review = head(&rules::matter(view, request.number)?.ok_or(Error::NotFound(ObjectKind::Matter))?)?;
+    let review = head(&rules::privacy_case(view, request.number)?.ok_or(Error::NotFound(ObjectKind::Matter))?)?;
     let actors = describe_actors(
         services,
         rules::reviewed_grantees(view, request.number)?.into_iter().map(|one| (one, true)).collect(),

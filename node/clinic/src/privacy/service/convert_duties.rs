@@ -13,7 +13,7 @@ use bytes::Bytes;
 use plantao_node_rules::clinic::audit::Action;
 use plantao_node_rules::ops::backup::active_mail_settings;
 use plantao_node_rules::security::dpo as rules;
-use plantao_node_rules::security::dpo::{AlertKind, AlertRow, Holiday, Matter, PrivacySettings};
+use plantao_node_rules::security::dpo::{AlertKind, AlertRow, Holiday, PrivacyCase, PrivacySettings};
 use plantao_node_rules::security::privacy::KeyHolder;
 use plantao_node_rules::{Actor, ActorId, ClusterTime, Command, NodeId, Sealed, View, rows};
 use plantao_proto::public::v1;
@@ -66,7 +66,7 @@ pub(crate) fn parse_country(code: &str) -> ApiResult<String> {
 }
 
 /// Returns one page of the rows that `filter` accepts, newest first, and the token of the next page.
-pub(super) fn page_of_rows<T: Matter>(
+pub(super) fn page_of_rows<T: PrivacyCase>(
     view: &dyn View,
     asked: Option<&v1::Page>,
     filter: impl Fn(&T) -> bool,
@@ -78,7 +78,7 @@ pub(super) fn page_of_rows<T: Matter>(
     let mut before = parse_optional(&token, number)?;
     let mut items = Vec::new();
     while items.len() < size {
-        let page = rules::matters::<T>(view, before, rows::PAGE_ROWS_MAX)?;
+        let page = rules::privacy_cases::<T>(view, before, rows::PAGE_ROWS_MAX)?;
         let Some(last) = page.last() else { break };
         before = Some(last.number());
         items.extend(page.into_iter().filter(&filter));

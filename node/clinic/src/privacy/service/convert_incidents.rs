@@ -189,7 +189,7 @@ pub(super) async fn list_incidents(
 }
 
 fn incident_row(services: &PrivacyOfficerServices, number: u32) -> ApiResult<IncidentRow> {
-    rules::matter(services.requests().view(), number)?.ok_or(Error::NotFound(ObjectKind::Matter))
+    rules::privacy_case(services.requests().view(), number)?.ok_or(Error::NotFound(ObjectKind::Matter))
 }
 
 pub(super) async fn get_incident(

@@ -1,8 +1,8 @@
 //! Alerts on unusual use. The leader finds such use in the audit trail. These rules ensure that each alert is raised only once,
 //! even if the next leader reads the same entries again.
 
-use super::matter::{
-    Attribution, Matter, check_matter_id, load_matter, matter_key, matters, right_on_matter, save_matter,
+use super::cases::{
+    Attribution, PrivacyCase, case_key, check_case_id, load_case, privacy_cases, right_on_case, save_case,
 };
 use crate::base::id::{ActorId, MatterId};
 use crate::base::time::ClusterTime;
@@ -99,12 +99,15 @@ pub fn alert_with_lower_count(view: &dyn View, usage: &UnusualUse) -> Result<Opt
         (usage.dedup_key(-usage.kind.dedup_window_ms())..usage.dedup_key(usage.kind.dedup_window_ms()))
             .contains(&row.usage.dedup_key(0))
     };
-    Ok(matters(view, None, UPDATED_ALERTS_MAX)?.into_iter().find(covers).filter(|row| row.usage.count < usage.count))
+    Ok(privacy_cases(view, None, UPDATED_ALERTS_MAX)?
+        .into_iter()
+        .find(covers)
+        .filter(|row| row.usage.count < usage.count))
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct AlertRow {
-    /// See [`Matter`].
+    /// See [`PrivacyCase`].
     #[n(0)]
     pub number: u32,
     /// The alert's id in the audit trail.
@@ -121,7 +124,7 @@ pub struct AlertRow {
     pub incident: Option<u32>,
 }
 
-impl Matter for AlertRow {
+impl PrivacyCase for AlertRow {
     const KIND: u8 = 1;
 
     fn number(&self) -> u32 {
@@ -220,7 +223,7 @@ impl Rule for NoteUse {
     fn check_limits(&self) -> Result<(), Rejection> {
         require(self.peaks.len() <= PEAKS_MAX, Field::Content)?;
         self.alert.as_ref().map_or(Ok(()), |NewAlert { id, mail, .. }| {
-            check_matter_id(*id).and(require(mail.0.len() + mail.1.len() <= MAIL_BYTES_MAX, Field::Content))
+            check_case_id(*id).and(require(mail.0.len() + mail.1.len() <= MAIL_BYTES_MAX, Field::Content))
         })
     }
 
@@ -236,8 +239,8 @@ impl Rule for NoteUse {
             && !is_alert_raised(context.view, &usage)?
         {
             let number =
-                matters::<AlertRow>(context.view, None, 1)?.first().map_or(1, |row| row.number.saturating_add(1));
-            edit.put(matter_key::<AlertRow>(number), &AlertRow { number, id, usage, reviewed: None, incident: None });
+                privacy_cases::<AlertRow>(context.view, None, 1)?.first().map_or(1, |row| row.number.saturating_add(1));
+            edit.put(case_key::<AlertRow>(number), &AlertRow { number, id, usage, reviewed: None, incident: None });
             edit.write(Changes::from([(usage.dedup_key(0), Some(Vec::new()))]));
             let notice =
                 Notice { id: format!("alert-{number}.{id}"), at: context.now, subject, body, ..Notice::default() };
@@ -254,7 +257,7 @@ impl Rule for NoteUse {
             && let Some(mut row) = alert_with_lower_count(context.view, usage)?
         {
             row.usage.count = usage.count;
-            edit.put(matter_key::<AlertRow>(row.number), &row);
+            edit.put(case_key::<AlertRow>(row.number), &row);
         }
         edit.put(alert_scan_row_key(), &state);
         let changes = edit.into_changes();
@@ -286,7 +289,7 @@ pub struct ReviewAlert(#[n(0)] pub u32, #[n(1)] pub Sealed);
 
 impl Rule for ReviewAlert {
     fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        right_on_matter::<AlertRow>(view, self.0, Action::Review)
+        right_on_case::<AlertRow>(view, self.0, Action::Review)
     }
 
     fn required_level(&self) -> u32 {
@@ -298,7 +301,7 @@ impl Rule for ReviewAlert {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let row = load_matter::<AlertRow>(context.view, self.0)?;
+        let row = load_case::<AlertRow>(context.view, self.0)?;
         match &row.reviewed {
             Some((signed, _)) if signed.by == context.actor.id => Ok(Effects::unchanged(self.0)),
             Some(_) => Err(Rejection::WrongStage.into()),
@@ -313,8 +316,7 @@ pub(super) fn review_alert(context: &RuleContext<'_>, row: AlertRow, explanation
         check_different_reviewer(context, reviewed, |_| true)?;
     }
     let state = alert_scan(context.view)?;
-    let mut effects =
-        save_matter(&AlertRow { reviewed: Some((Attribution::from_context(context), explanation)), ..row });
+    let mut effects = save_case(&AlertRow { reviewed: Some((Attribution::from_context(context), explanation)), ..row });
     crate::model::row::put(
         &mut effects.changes,
         alert_scan_row_key(),

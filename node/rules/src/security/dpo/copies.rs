@@ -1,8 +1,8 @@
 //! A patient asks for a copy of their data. The data protection officer cannot read charts, so the request names one clinician
 //! who may.
 
-use super::matter::{
-    Attribution, Matter, check_matter_id, load_matter, matter, next_matter_number, right_on_matter, save_matter,
+use super::cases::{
+    Attribution, PrivacyCase, check_case_id, load_case, next_case_number, privacy_case, right_on_case, save_case,
 };
 use crate::base::id::{ActorId, MatterId, PatientId};
 use crate::base::time::ClusterTime;
@@ -24,7 +24,7 @@ const EXPORT_PERMISSION_MS: i64 = 30 * 86_400_000;
 /// A patient's request for a copy of their data.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct CopyRequestRow {
-    /// See [`Matter`].
+    /// See [`PrivacyCase`].
     #[n(0)]
     pub number: u32,
     #[n(1)]
@@ -39,7 +39,7 @@ pub struct CopyRequestRow {
     pub ended: Option<(Attribution, bool)>,
 }
 
-impl Matter for CopyRequestRow {
+impl PrivacyCase for CopyRequestRow {
     const KIND: u8 = 0;
 
     fn number(&self) -> u32 {
@@ -94,11 +94,11 @@ impl Rule for OpenCopy {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_matter_id(self.id).and(check_time_range(&[self.received_at]))
+        check_case_id(self.id).and(check_time_range(&[self.received_at]))
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let number = match next_matter_number::<CopyRequestRow>(context.view, Object::CopyRequest(self.id))? {
+        let number = match next_case_number::<CopyRequestRow>(context.view, Object::CopyRequest(self.id))? {
             Ok(number) => number,
             Err(effects) => return Ok(effects),
         };
@@ -112,7 +112,7 @@ impl Rule for OpenCopy {
             return Err(Rejection::NoClinician.into());
         }
         let request = Self { received_at: self.received_at.min(context.now), ..*self };
-        Ok(save_matter(&CopyRequestRow {
+        Ok(save_case(&CopyRequestRow {
             number,
             request,
             opened: Attribution::from_context(context),
@@ -140,9 +140,9 @@ impl Rule for NoteExported {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let row = matter::<CopyRequestRow>(context.view, self.0)?
+        let row = privacy_case::<CopyRequestRow>(context.view, self.0)?
             .filter(|row| row.permits_export(&context.actor, context.now));
-        Ok(save_matter(&CopyRequestRow { exported_at: Some(context.now), ..row.ok_or(Rejection::Denied)? }))
+        Ok(save_case(&CopyRequestRow { exported_at: Some(context.now), ..row.ok_or(Rejection::Denied)? }))
     }
 }
 
@@ -170,10 +170,10 @@ impl Rule for EndCopy {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let row = load_matter::<CopyRequestRow>(context.view, self.number)?;
+        let row = load_case::<CopyRequestRow>(context.view, self.number)?;
         match row.ended {
             Some((_, is_delivered)) if is_delivered == self.is_delivered => Ok(Effects::unchanged(self.number)),
-            None if !self.is_delivered || row.exported_at.is_some() => Ok(save_matter(&CopyRequestRow {
+            None if !self.is_delivered || row.exported_at.is_some() => Ok(save_case(&CopyRequestRow {
                 ended: Some((Attribution::from_context(context), self.is_delivered)),
                 ..row
             })),
@@ -184,6 +184,6 @@ impl Rule for EndCopy {
 
 /// The right names the patient, so that the patient's own audit trail shows each step.
 fn right_on_copy_request(view: &dyn View, number: u32, action: Action) -> Result<Right, ViewFault> {
-    let patient = matter::<CopyRequestRow>(view, number)?.map(|row| row.request.patient);
-    Ok(Right { patient, ..right_on_matter::<CopyRequestRow>(view, number, action)? })
+    let patient = privacy_case::<CopyRequestRow>(view, number)?.map(|row| row.request.patient);
+    Ok(Right { patient, ..right_on_case::<CopyRequestRow>(view, number, action)? })
 }

@@ -6,9 +6,7 @@
 
 use super::affected::AffectedScope;
 use super::alerts::{self, AlertRow};
-use super::matter::{
-    Attribution, Matter, check_matter_id, load_matter, next_matter_number, right_on_matter, save_matter,
-};
+use super::cases::{Attribution, PrivacyCase, check_case_id, load_case, next_case_number, right_on_case, save_case};
 use super::settings::{PrivacySettings, privacy_settings};
 use crate::base::id::MatterId;
 use crate::base::time::ClusterTime;
@@ -32,7 +30,7 @@ const NOTES_MAX: u32 = 180;
 /// The head row of an incident's file.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct IncidentRow {
-    /// See [`Matter`].
+    /// See [`PrivacyCase`].
     #[n(0)]
     pub number: u32,
     /// The command that opened the file.
@@ -144,7 +142,7 @@ pub struct IncidentEntryRow {
     pub signed: Attribution,
 }
 
-impl Matter for IncidentRow {
+impl PrivacyCase for IncidentRow {
     const KIND: u8 = 2;
 
     fn number(&self) -> u32 {
@@ -311,18 +309,18 @@ impl Rule for OpenIncident {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_matter_id(self.id).and(check_time_range(&[self.known_at]))?;
+        check_case_id(self.id).and(check_time_range(&[self.known_at]))?;
         // An exercise must not make a real alert look settled.
         require(!(self.is_practice && self.alert.is_some()), Field::Kind)?;
         require((1..=SEALED_BYTES_MAX).contains(&self.title.0.len()), Field::Content)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let number = match next_matter_number::<IncidentRow>(context.view, Object::Incident(self.id))? {
+        let number = match next_case_number::<IncidentRow>(context.view, Object::Incident(self.id))? {
             Ok(number) => number,
             Err(effects) => return Ok(effects),
         };
-        let mut effects = save_matter(&IncidentRow {
+        let mut effects = save_case(&IncidentRow {
             number,
             opening: self.clone(),
             opened: Attribution::from_context(context),
@@ -334,7 +332,7 @@ impl Rule for OpenIncident {
             settings_at_close: None,
         });
         if let Some(alert) = self.alert {
-            let row = load_matter::<AlertRow>(context.view, alert)?;
+            let row = load_case::<AlertRow>(context.view, alert)?;
             if row.incident.is_some() {
                 return Err(Rejection::WrongStage.into());
             }
@@ -342,7 +340,7 @@ impl Rule for OpenIncident {
             // An officer may report an incident about her own login. The alert then still waits for somebody else.
             let is_waiting = row.reviewed.is_none() && row.usage.actor != Some(context.actor.id);
             let linked =
-                if is_waiting { alerts::review_alert(context, row, Sealed::default())? } else { save_matter(&row) };
+                if is_waiting { alerts::review_alert(context, row, Sealed::default())? } else { save_case(&row) };
             effects.changes.extend(linked.changes);
         }
         Ok(effects)
@@ -367,7 +365,7 @@ pub struct AddIncidentEntry {
 
 impl Rule for AddIncidentEntry {
     fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        right_on_matter::<IncidentRow>(view, self.number, Action::Amend)
+        right_on_case::<IncidentRow>(view, self.number, Action::Amend)
     }
 
     fn required_level(&self) -> u32 {
@@ -380,7 +378,7 @@ impl Rule for AddIncidentEntry {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_matter_id(self.id).and(require(self.text.0.len() <= SEALED_BYTES_MAX, Field::Content))?;
+        check_case_id(self.id).and(require(self.text.0.len() <= SEALED_BYTES_MAX, Field::Content))?;
         match &self.step {
             IncidentStep::Note(_)
             | IncidentStep::Known(_)
@@ -399,7 +397,7 @@ impl Rule for AddIncidentEntry {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let mut row = load_matter::<IncidentRow>(context.view, self.number)?;
+        let mut row = load_case::<IncidentRow>(context.view, self.number)?;
         if incident_entries(context.view, self.number)?.iter().any(|kept| kept.entry.id == self.id) {
             return Ok(Effects::unchanged(self.number));
         }
@@ -407,7 +405,7 @@ impl Rule for AddIncidentEntry {
         if self.step == IncidentStep::Decide(IncidentDutyStep::Closed) {
             row.settings_at_close = Some(privacy_settings(context.view)?);
         }
-        let mut effects = save_matter(&row);
+        let mut effects = save_case(&row);
         let entry = IncidentEntryRow { entry: self.clone(), signed: Attribution::from_context(context) };
         let entry_key = key(prefix::INCIDENT_ENTRY, &[&self.number.to_be_bytes(), &row.incident_entries.to_be_bytes()]);
         put(&mut effects.changes, entry_key, &entry);

@@ -19,9 +19,9 @@
 
 mod affected;
 mod alerts;
+pub mod cases;
 mod copies;
 mod incidents;
-pub mod matter;
 mod residency;
 mod reviews;
 pub mod settings;
@@ -31,12 +31,12 @@ pub use alerts::{
     AlertKind, AlertRow, AlertScanProgress, NewAlert, NoteUse, ProgramBusiestHour, ReviewAlert, UnusualUse, alert_scan,
     alert_with_lower_count, is_alert_raised, recent_hourly_charts_max,
 };
+pub use cases::{Attribution, PrivacyCase, privacy_case, privacy_cases};
 pub use copies::{CopyRequestRow, EndCopy, NoteExported, OpenCopy};
 pub use incidents::{
     AddIncidentEntry, AffectedCounts, IncidentDutyStep, IncidentEntryRow, IncidentRow, IncidentStep, OpenIncident,
     ResponsePhase, TEXT_BYTES_MAX, incident_entries,
 };
-pub use matter::{Attribution, Matter, matter, matters};
 pub use residency::{DeclareCountry, Residence, SetTransferBasis, confirmed_holder_country};
 pub use reviews::{Grantee, ReviewRow, SignReview, grantees, reviewed_grantees};
 pub use settings::{Holiday, PrivacySettings, SetPrivacySettings, SetStatement, inventory_statement, privacy_settings};

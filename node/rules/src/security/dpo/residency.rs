@@ -1,6 +1,6 @@
 //! People confirm where each node and copy is, and record why data may leave Brazil.
 
-use super::matter::Attribution;
+use super::cases::Attribution;
 use crate::base::view::{Changes, View, ViewFault};
 use crate::clinic::erasure_rows::KeyHolder;
 use crate::model::audit_entry::{Action, Module, Object};

@@ -1,6 +1,6 @@
 //! The quarterly review of access. The rule itself records who has access, so a review cannot leave anybody out.
 
-use super::matter::{Attribution, Matter, check_matter_id, next_matter_number, save_matter};
+use super::cases::{Attribution, PrivacyCase, check_case_id, next_case_number, save_case};
 use crate::base::id::{ActorId, MatterId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
@@ -25,7 +25,7 @@ const GRANTEES_MAX: usize = 30_000;
 /// One signed review.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ReviewRow {
-    /// See [`Matter`].
+    /// See [`PrivacyCase`].
     #[n(0)]
     pub number: u32,
     #[n(1)]
@@ -34,7 +34,7 @@ pub struct ReviewRow {
     pub signed: Attribution,
 }
 
-impl Matter for ReviewRow {
+impl PrivacyCase for ReviewRow {
     const KIND: u8 = 3;
 
     fn number(&self) -> u32 {
@@ -154,16 +154,16 @@ impl Rule for SignReview {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_matter_id(self.id).and(check_content_sizes(&[&self.remarks]))
+        check_case_id(self.id).and(check_content_sizes(&[&self.remarks]))
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let number = match next_matter_number::<ReviewRow>(context.view, Object::AccessReview(self.id))? {
+        let number = match next_case_number::<ReviewRow>(context.view, Object::AccessReview(self.id))? {
             Ok(number) => number,
             Err(effects) => return Ok(effects),
         };
         let mut effects =
-            save_matter(&ReviewRow { number, review: self.clone(), signed: Attribution::from_context(context) });
+            save_case(&ReviewRow { number, review: self.clone(), signed: Attribution::from_context(context) });
         let current = grantees(context.view, context.now)?.into_iter().filter(|(_, has_access)| *has_access);
         for (place, (grantee, _)) in (0_u32..).zip(current) {
             put(&mut effects.changes, key(prefix::REVIEWED, &[&number.to_be_bytes(), &place.to_be_bytes()]), &grantee);

@@ -199,7 +199,7 @@ fn wider_incident_scope_requires_a_new_notice_to_patients() {
         (11..).zip(steps).for_each(|(n, step)| send_all(&mut world, [entry(n, step)]));
         let closed = world.send(entry(20, IncidentStep::Decide(IncidentDutyStep::Closed)));
         assert_eq!(closed == rejected(Rejection::IncidentIncomplete), is_owed, "{next:?}");
-        let row: IncidentRow = matter(&world.rows, 1).unwrap().unwrap();
+        let row: IncidentRow = privacy_case(&world.rows, 1).unwrap().unwrap();
         let found = (row.owes_notices(), row.owes_supplement_since().is_some(), row.settings_at_close.is_none());
         assert_eq!(found, (is_owed, is_owed, is_owed), "{next:?}");
     }
@@ -214,7 +214,7 @@ fn alert_count_grows_while_the_use_continues() {
             noted.alert.as_mut().unwrap().usage.count = count;
             send_all(&mut world, [Command::NoteUse(noted)]);
         }
-        let all: Vec<AlertRow> = matters(&world.rows, None, 9).unwrap();
+        let all: Vec<AlertRow> = privacy_cases(&world.rows, None, 9).unwrap();
         assert_eq!(Vec::from_iter(all.iter().map(|row| row.usage.count)), [count]);
     }
 }
@@ -223,7 +223,7 @@ fn alert_count_grows_while_the_use_continues() {
 fn first_incident_scope_makes_notices_due_again_and_declaration_may_follow_closing() {
     use IncidentDutyStep::*;
     let (mut world, IncidentStep::Scope(scope, _)) = (clinic_at(6), lost_server_scope()) else { unreachable!() };
-    let row = |world: &World| matter::<IncidentRow>(&world.rows, 1).unwrap().unwrap();
+    let row = |world: &World| privacy_case::<IncidentRow>(&world.rows, 1).unwrap().unwrap();
     send_all(
         &mut world,
         [

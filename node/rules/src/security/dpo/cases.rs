@@ -14,7 +14,7 @@ use minicbor::{Decode, Encode};
 const REPEATS_SEARCHED: usize = 32;
 
 /// A numbered row of the data protection officer's work: a copy request, an alert, an incident or a review.
-pub trait Matter: Encode<()> + for<'b> Decode<'b, ()> {
+pub trait PrivacyCase: Encode<()> + for<'b> Decode<'b, ()> {
     /// The second byte of the row's key.
     const KIND: u8;
 
@@ -41,35 +41,35 @@ impl Attribution {
     }
 }
 
-pub(super) fn matter_key<T: Matter>(number: u32) -> Vec<u8> {
+pub(super) fn case_key<T: PrivacyCase>(number: u32) -> Vec<u8> {
     key(prefix::MATTER, &[&[T::KIND], &number.to_be_bytes()])
 }
 
-pub fn matter<T: Matter>(view: &dyn View, number: u32) -> Result<Option<T>, ViewFault> {
-    read(view, &matter_key::<T>(number))
+pub fn privacy_case<T: PrivacyCase>(view: &dyn View, number: u32) -> Result<Option<T>, ViewFault> {
+    read(view, &case_key::<T>(number))
 }
 
 /// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) rows with numbers below `before`, newest first.
-pub fn matters<T: Matter>(view: &dyn View, before: Option<u32>, limit: usize) -> Result<Vec<T>, ViewFault> {
+pub fn privacy_cases<T: PrivacyCase>(view: &dyn View, before: Option<u32>, limit: usize) -> Result<Vec<T>, ViewFault> {
     let range = KeyRange::with_prefix(key(prefix::MATTER, &[&[T::KIND]]));
     read_range(
         view,
-        range.before(matter_key::<T>(before.unwrap_or(u32::MAX))),
+        range.before(case_key::<T>(before.unwrap_or(u32::MAX))),
         Order::Descending,
         limit.min(PAGE_ROWS_MAX),
     )
 }
 
-pub(super) fn load_matter<T: Matter>(view: &dyn View, number: u32) -> Result<T, RuleError> {
-    Ok(matter(view, number)?.ok_or(Rejection::Unknown { what: ObjectKind::Matter })?)
+pub(super) fn load_case<T: PrivacyCase>(view: &dyn View, number: u32) -> Result<T, RuleError> {
+    Ok(privacy_case(view, number)?.ok_or(Rejection::Unknown { what: ObjectKind::Matter })?)
 }
 
 /// Returns the number for a new row, or `Err` with the outcome to return if `object` already has a row.
-pub(super) fn next_matter_number<T: Matter>(
+pub(super) fn next_case_number<T: PrivacyCase>(
     view: &dyn View,
     object: Object,
 ) -> Result<Result<u32, Effects>, ViewFault> {
-    let newest = matters::<T>(view, None, REPEATS_SEARCHED)?;
+    let newest = privacy_cases::<T>(view, None, REPEATS_SEARCHED)?;
     Ok(match newest.iter().find(|row| row.object() == object) {
         Some(row) => Err(Effects::unchanged(row.number())),
         None => Ok(newest.first().map_or(1, |row| row.number().saturating_add(1))),
@@ -77,14 +77,14 @@ pub(super) fn next_matter_number<T: Matter>(
 }
 
 /// Saves the row. The outcome's version is the row's number.
-pub(super) fn save_matter<T: Matter>(row: &T) -> Effects {
-    Effects { version: row.number(), ..Effects::row(matter_key::<T>(row.number()), row) }
+pub(super) fn save_case<T: PrivacyCase>(row: &T) -> Effects {
+    Effects { version: row.number(), ..Effects::row(case_key::<T>(row.number()), row) }
 }
 
-pub(super) fn right_on_matter<T: Matter>(view: &dyn View, number: u32, action: Action) -> Result<Right, ViewFault> {
-    Ok(Right::new(Module::Privacy, action, matter::<T>(view, number)?.map_or(Object::Many, |row| row.object())))
+pub(super) fn right_on_case<T: PrivacyCase>(view: &dyn View, number: u32, action: Action) -> Result<Right, ViewFault> {
+    Ok(Right::new(Module::Privacy, action, privacy_case::<T>(view, number)?.map_or(Object::Many, |row| row.object())))
 }
 
-pub(super) fn check_matter_id(id: MatterId) -> Result<(), Rejection> {
+pub(super) fn check_case_id(id: MatterId) -> Result<(), Rejection> {
     crate::model::limits::check_not_nil(&[id.is_nil()])
 }
