@@ -65,7 +65,7 @@ pub(super) async fn run(arguments: &UnlockArguments) -> anyhow::Result<()> {
     }
     let config = arguments.config.load()?;
     plantao_node_ops::telemetry::start_logs(&config.log.level, config.log.format)?;
-    let _only = DirectoryLock::acquire(&key_store.folder.0.join("service"))
+    let _only = DirectoryLock::acquire(&key_store.folder.path.join("service"))
         .ok()
         .context(Phrase("server-service-runs-already"))?;
     let socket = key_store.folder.socket();

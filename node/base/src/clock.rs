@@ -29,21 +29,23 @@ impl Clock for SystemClock {
 
 /// A clock that a test sets.
 #[derive(Debug, Default)]
-pub struct ScriptedClock(AtomicI64);
+pub struct ScriptedClock {
+    unix_ms: AtomicI64,
+}
 
 impl ScriptedClock {
     pub fn new(millis: i64) -> Self {
-        Self(AtomicI64::new(millis))
+        Self { unix_ms: AtomicI64::new(millis) }
     }
 
     /// Sets the time, which may jump forwards or backwards.
     pub fn set(&self, millis: i64) {
-        self.0.store(millis, Ordering::SeqCst);
+        self.unix_ms.store(millis, Ordering::SeqCst);
     }
 }
 
 impl Clock for ScriptedClock {
     fn now(&self) -> ClusterTime {
-        ClusterTime::saturating_from_millis(self.0.load(Ordering::SeqCst))
+        ClusterTime::saturating_from_millis(self.unix_ms.load(Ordering::SeqCst))
     }
 }

@@ -53,7 +53,8 @@ pub fn is_memory_low() -> bool {
     let mut latest = LATEST.lock().unwrap_or_else(PoisonError::into_inner);
     latest.take_if(|(at, _)| at.elapsed() >= POLL_INTERVAL);
     let measure = || (Instant::now(), read_memory_budget().is_some_and(|memory| memory.free_bytes < FREE_BYTES_MIN));
-    latest.get_or_insert_with(measure).1
+    let (_, is_low) = *latest.get_or_insert_with(measure);
+    is_low
 }
 
 type ReadFile<'a> = &'a dyn Fn(&str) -> Option<String>;

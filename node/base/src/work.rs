@@ -136,7 +136,9 @@ pub fn spawn_on_blocking_thread<T: Send + 'static>(future: impl Future<Output = 
 
 /// A thread that processes one queue until all its senders are gone. Cheap to clone.
 #[derive(Clone, Debug)]
-pub struct QueueWorker(Arc<Mutex<Option<ThreadHandle<()>>>>);
+pub struct QueueWorker {
+    thread: Arc<Mutex<Option<ThreadHandle<()>>>>,
+}
 
 impl QueueWorker {
     /// Starts the thread. `work` receives between one and `group_max` queued items at a time, and must empty the vector.
@@ -156,19 +158,19 @@ impl QueueWorker {
                     work(&mut group);
                 }
             });
-            return Ok(Self(Arc::default()));
+            return Ok(Self { thread: Arc::default() });
         }
         let thread = std::thread::Builder::new().name(name.to_owned()).spawn(move || {
             while queue.blocking_recv_many(&mut group, group_max) > 0 {
                 work(&mut group);
             }
         })?;
-        Ok(Self(Arc::new(Mutex::new(Some(thread)))))
+        Ok(Self { thread: Arc::new(Mutex::new(Some(thread))) })
     }
 
     /// Blocks until the thread has ended, which happens after all senders are dropped.
     pub fn join(&self) {
-        let thread = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let thread = self.thread.lock().unwrap_or_else(PoisonError::into_inner).take();
         if let Some(thread) = thread {
             // Callers that waited for an answer have already seen the panic as an error.
             let _ = thread.join();

@@ -63,13 +63,13 @@ impl FileOwnership {
 
 impl KeyStoreFile {
     fn memory_path(&self, folder: &KeyFolder) -> PathBuf {
-        folder.0.join(self.owner.user.to_string()).join(&self.name)
+        folder.path.join(self.owner.user.to_string()).join(&self.name)
     }
 
     /// Writes the file to the folder in memory. The file itself appears last, because programs wait for it.
     pub(super) fn write_to_memory(&self, folder: &KeyFolder) -> anyhow::Result<()> {
         let place = self.memory_path(folder);
-        let of_user = folder.0.join(self.owner.user.to_string());
+        let of_user = folder.path.join(self.owner.user.to_string());
         fs::create_dir_all(&of_user)?;
         fs::set_permissions(&of_user, Permissions::from_mode(0o711))?;
         lchown(&of_user, Some(self.owner.user), None)?;

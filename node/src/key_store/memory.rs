@@ -18,22 +18,22 @@ const RAMFS_MAGIC: u32 = 0x8584_58f6;
 impl KeyStore {
     /// Returns the folder that the package's systemd units may write to.
     pub(crate) fn system_key_folder() -> KeyFolder {
-        KeyFolder(Path::new("/run").join(FOLDER))
+        KeyFolder { path: Path::new("/run").join(FOLDER) }
     }
 
     pub(crate) fn new_trial_key_folder() -> KeyFolder {
-        KeyFolder(
-            Path::new(TRIAL_KEYS_ROOT).join(format!("{FOLDER}-{:016x}", u64::from_be_bytes(random(&SystemEntropy)))),
-        )
+        KeyFolder {
+            path: Path::new(TRIAL_KEYS_ROOT).join(format!("{FOLDER}-{:016x}", u64::from_be_bytes(random(&SystemEntropy)))),
+        }
     }
 
     pub(crate) fn is_trial(&self) -> bool {
-        self.folder.0.starts_with(TRIAL_KEYS_ROOT)
+        self.folder.path.starts_with(TRIAL_KEYS_ROOT)
     }
 
     /// Creates the in-memory folder, unless it exists.
     pub(crate) fn create_memory_folder(&self) -> anyhow::Result<()> {
-        let folder = &self.folder.0;
+        let folder = &self.folder.path;
         let prepare = || {
             fs::create_dir_all(folder)?;
             if !self.is_trial() && rustix::fs::statfs(folder)?.f_type as u32 != RAMFS_MAGIC {

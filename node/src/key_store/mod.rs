@@ -83,7 +83,7 @@ impl KeyStore {
     pub(super) fn find(config_file: &Path) -> anyhow::Result<Option<Self>> {
         let directory = Self::directory(config_file);
         match directory.join("memory").read_link() {
-            Ok(folder) => Ok(Some(Self { directory, folder: KeyFolder(folder) }).filter(Self::exists)),
+            Ok(folder) => Ok(Some(Self { directory, folder: KeyFolder { path: folder } }).filter(Self::exists)),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
             Err(error) => Err(error).context(Phrase("server-lock-needs-root")),
         }
@@ -101,7 +101,7 @@ impl KeyStore {
         place.create_memory_folder()?;
         // An earlier key store on this server may have left this file.
         let _ = fs::remove_file(place.marker_file());
-        files::replace_with_symlink(&place.directory.join("memory"), &place.folder.0)?;
+        files::replace_with_symlink(&place.directory.join("memory"), &place.folder.path)?;
         place.write(&EncryptedKeyStore::new(unlock_code, contents)?)?;
         place.unlock_with(UnlockSecret::UnlockCode(unlock_code))?.context(format::DAMAGED)?;
         Ok(place)
@@ -153,7 +153,7 @@ impl KeyStore {
     pub(super) fn remove(&self) -> std::io::Result<()> {
         fs::remove_dir_all(&self.directory)?;
         // If the folder is a mount point, it is emptied but cannot be removed.
-        let _ = fs::remove_dir_all(&self.folder.0);
+        let _ = fs::remove_dir_all(&self.folder.path);
         Ok(())
     }
 
@@ -168,7 +168,7 @@ impl KeyStore {
     }
 
     fn marker_file(&self) -> PathBuf {
-        self.folder.0.join("open")
+        self.folder.path.join("open")
     }
 }
 
@@ -180,7 +180,7 @@ impl UnlockedKeyStore<'_> {
         }
         fs::remove_file(self.place.marker_file())?;
         let users =
-            fs::read_dir(&self.place.folder.0)?.flatten().map(|entry| entry.path()).filter(|path| path.is_dir());
+            fs::read_dir(&self.place.folder.path)?.flatten().map(|entry| entry.path()).filter(|path| path.is_dir());
         Ok(users.into_iter().try_for_each(fs::remove_dir_all)?)
     }
 

@@ -274,7 +274,7 @@ impl Installation<'_> {
         self.written.add_paths(file.filter(|file| *file != "-").map(Path::to_owned))?;
         let unlock_code = unlock_code::issue_unlock_code(name.as_str(), file, self.console)?;
         let folder = if self.is_trial() { KeyStore::new_trial_key_folder() } else { KeyStore::system_key_folder() };
-        self.written.add_paths([KeyStore::directory(&self.file), folder.0.clone()])?;
+        self.written.add_paths([KeyStore::directory(&self.file), folder.path.clone()])?;
         self.key_store =
             Some(KeyStore::create(&self.file, folder, &unlock_code, &KeyStoreContents::new(LockingStage::Done))?);
         Ok(())

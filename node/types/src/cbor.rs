@@ -40,7 +40,9 @@ pub enum DecodeError {
 }
 
 /// A faster writer for vectors. Most CBOR writes are a single byte, and minicbor's own writer calls `memcpy` for each.
-struct VecWriter(Vec<u8>);
+struct VecWriter {
+    bytes: Vec<u8>,
+}
 
 impl minicbor::encode::Write for VecWriter {
     type Error = std::convert::Infallible;
@@ -48,8 +50,8 @@ impl minicbor::encode::Write for VecWriter {
     #[inline]
     fn write_all(&mut self, bytes: &[u8]) -> Result<(), Self::Error> {
         match bytes {
-            [byte] => self.0.push(*byte),
-            _ => self.0.extend_from_slice(bytes),
+            [byte] => self.bytes.push(*byte),
+            _ => self.bytes.extend_from_slice(bytes),
         }
         Ok(())
     }
@@ -57,9 +59,9 @@ impl minicbor::encode::Write for VecWriter {
 
 /// Appends the CBOR of `value` to `bytes`.
 pub fn append_cbor<T: Encode<()>>(bytes: Vec<u8>, value: &T) -> Vec<u8> {
-    let mut encoder = minicbor::Encoder::new(VecWriter(bytes));
+    let mut encoder = minicbor::Encoder::new(VecWriter { bytes });
     encoder.encode(value).expect("writing to a vector cannot fail");
-    encoder.into_writer().0
+    encoder.into_writer().bytes
 }
 
 /// Decodes exactly one CBOR value.

@@ -25,7 +25,7 @@ pub(crate) fn can_lock() -> bool {
 }
 
 fn key_folder(site: &SimulatedSite, unit: &str) -> KeyFolder {
-    KeyFolder(site.path(unit).join("lock/memory").read_link().unwrap())
+    KeyFolder { path: site.path(unit).join("lock/memory").read_link().unwrap() }
 }
 
 /// Waits until the key store is unlocked, or is locked for the reason `lock_reason`.

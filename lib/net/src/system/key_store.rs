@@ -24,7 +24,9 @@ const ANSWER_TIME_MAX: Duration = Duration::from_secs(30);
 
 /// The in-memory folder into which a key store is decrypted. All methods block.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct KeyFolder(pub PathBuf);
+pub struct KeyFolder {
+    pub path: PathBuf,
+}
 
 /// A request to the unlock service.
 #[derive(Serialize, Deserialize)]
@@ -65,12 +67,12 @@ impl KeyFolder {
     fn containing_file(file: &Path) -> Option<Self> {
         let folder = file.parent()?.parent()?;
         let is_in_memory = ["/run", "/dev/shm"].map(Path::new).contains(&folder.parent()?);
-        (is_in_memory && folder.file_name()?.to_str()?.starts_with(FOLDER)).then(|| Self(folder.to_owned()))
+        (is_in_memory && folder.file_name()?.to_str()?.starts_with(FOLDER)).then(|| Self { path: folder.to_owned() })
     }
 
     /// Returns the path of the unlock service's socket.
     pub fn socket(&self) -> PathBuf {
-        self.0.join("socket")
+        self.path.join("socket")
     }
 
     /// Returns why the key store is locked, as a word of `plantao_messages::lock::Closure`; `None` if it is unlocked.

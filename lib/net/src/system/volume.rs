@@ -79,7 +79,7 @@ impl Volume {
             .or_else(|| BlockDevice::from_device_file(Path::new(&mount.source)));
         let pool = mount.source.split('/').next().filter(|_| mount.kind == "zfs").map(|pool| format!("zfs {pool}"));
         let mut disks: BTreeSet<String> = number.into_iter().chain(pool).collect();
-        disks.extend(device.iter().flat_map(|device| physical_disks(&device.0)));
+        disks.extend(device.iter().flat_map(|device| physical_disks(&device.sysfs_path)));
         let is_memory = matches!(mount.kind.as_str(), "tmpfs" | "ramfs" | "devtmpfs");
         let kind = match mount.kind.as_str() {
             // The automounter found nothing to mount.
@@ -109,18 +109,26 @@ pub fn configured_mount_points() -> Vec<PathBuf> {
 
 /// A disk or a partition, by its folder in `/sys`.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct BlockDevice(PathBuf);
+pub struct BlockDevice {
+    sysfs_path: PathBuf,
+}
 
 impl BlockDevice {
     /// Lists all block devices that contain a medium.
     pub fn all() -> Vec<Self> {
         let entries = fs::read_dir("/sys/class/block").into_iter().flatten().flatten();
-        let devices = entries.filter_map(|entry| entry.path().canonicalize().ok()).map(Self);
+        let devices =
+            entries.filter_map(|entry| entry.path().canonicalize().ok()).map(|sysfs_path| Self { sysfs_path });
         devices.filter(|device| device.attribute("size").is_some_and(|sectors| sectors != "0")).collect()
     }
 
     fn from_device_number(number: &str) -> Option<Self> {
-        Path::new("/sys/dev/block").join(number).canonicalize().ok().filter(|_| !number.is_empty()).map(Self)
+        Path::new("/sys/dev/block")
+            .join(number)
+            .canonicalize()
+            .ok()
+            .filter(|_| !number.is_empty())
+            .map(|sysfs_path| Self { sysfs_path })
     }
 
     fn from_device_file(node: &Path) -> Option<Self> {
@@ -130,7 +138,7 @@ impl BlockDevice {
 
     /// Returns the device's file in `/dev`.
     pub fn node(&self) -> PathBuf {
-        Path::new("/dev").join(self.0.file_name().unwrap_or_default())
+        Path::new("/dev").join(self.sysfs_path.file_name().unwrap_or_default())
     }
 
     /// Returns an id that stays until the disk is unplugged or the computer restarts; 0 if Linux is older than 5.15.
@@ -145,8 +153,8 @@ impl BlockDevice {
     /// Returns the device's size and content UUID, by which [`Self::is_plugged_in`] recognises it even after a restart. An
     /// encrypted volume uses the values of its underlying partition.
     pub fn fingerprint(&self) -> String {
-        if let Some(part) = underlying_devices(&self.0).pop() {
-            return Self(part).fingerprint();
+        if let Some(part) = underlying_devices(&self.sysfs_path).pop() {
+            return Self { sysfs_path: part }.fingerprint();
         }
         format!("{}/{}", self.attribute("size").unwrap_or_default(), self.uuid().unwrap_or_default())
     }
@@ -170,7 +178,7 @@ impl BlockDevice {
 
     /// Returns the file system's UUID and type; `None` also for an encrypted or logical volume, which needs opening first.
     pub fn file_system(&self) -> Option<(String, String)> {
-        if !underlying_devices(&self.0).is_empty() {
+        if !underlying_devices(&self.sysfs_path).is_empty() {
             return None;
         }
         let text = self.probe()?;
@@ -195,7 +203,7 @@ impl BlockDevice {
     }
 
     fn attribute(&self, name: &str) -> Option<String> {
-        fs::read_to_string(self.0.join(name)).ok().map(|text| text.trim().to_owned())
+        fs::read_to_string(self.sysfs_path.join(name)).ok().map(|text| text.trim().to_owned())
     }
 }
 
@@ -223,7 +231,7 @@ fn physical_disks(device: &Path) -> Vec<String> {
 fn is_internal_disk(disk: &Path) -> bool {
     let is_pluggable =
         disk.iter().filter_map(|bus| bus.to_str()).any(|bus| bus.starts_with("usb") || bus == "mmc_host");
-    let is_fixed = BlockDevice(disk.to_owned()).attribute("removable").as_deref() == Some("0");
+    let is_fixed = BlockDevice { sysfs_path: disk.to_owned() }.attribute("removable").as_deref() == Some("0");
     is_fixed && disk.join("device").exists() && !is_pluggable
 }
 

@@ -255,7 +255,9 @@ fn is_trusted_issuer(roots: &[CertificateDer<'_>], issuer: &[u8; 32]) -> bool {
 
 /// The current revocation list, shared by all certificate checks. Clones are the same handle.
 #[derive(Clone)]
-pub struct Revocations(Arc<watch::Sender<RevokedSet>>);
+pub struct Revocations {
+    revoked: Arc<watch::Sender<RevokedSet>>,
+}
 
 #[derive(Default)]
 pub(super) struct RevokedSet {
@@ -272,7 +274,7 @@ impl RevokedSet {
 
 impl Default for Revocations {
     fn default() -> Self {
-        Self(Arc::new(watch::Sender::default()))
+        Self { revoked: Arc::new(watch::Sender::default()) }
     }
 }
 
@@ -285,30 +287,30 @@ impl fmt::Debug for Revocations {
 impl Revocations {
     /// Returns the current revocation list, which is empty if none was loaded.
     pub fn current(&self) -> Arc<RevocationList> {
-        Arc::clone(&self.0.borrow().list)
+        Arc::clone(&self.revoked.borrow().list)
     }
 
     /// Installs `list`. It applies to the next handshake, and at once to open connections.
     pub fn replace(&self, list: Arc<RevocationList>) {
-        self.0.send_modify(|refused| refused.list = list);
+        self.revoked.send_modify(|refused| refused.list = list);
     }
 
     /// Refuses these serial numbers too, whatever the list says.
     pub fn replace_revoked_serials(&self, revoked_serials: BTreeSet<String>) {
-        self.0.send_if_modified(|refused| {
+        self.revoked.send_if_modified(|refused| {
             std::mem::replace(&mut refused.revoked_serials, revoked_serials) != refused.revoked_serials
         });
     }
 
     /// Whether the certificate is revoked. A malformed certificate is not on any list, but chain verification refuses it.
     pub fn is_revoked(&self, certificate: &CertificateDer<'_>) -> bool {
-        CertificateId::of(certificate).is_some_and(|id| self.0.borrow().is_revoked(&id))
+        CertificateId::of(certificate).is_some_and(|id| self.revoked.borrow().is_revoked(&id))
     }
 
     /// Completes when the certificate is revoked, and otherwise waits for ever.
     pub async fn revoked(self, certificate: Option<CertificateId>) {
         let Some(certificate) = certificate else { return std::future::pending().await };
-        let mut lists = self.0.subscribe();
+        let mut lists = self.revoked.subscribe();
         if lists.wait_for(|list| list.is_revoked(&certificate)).await.is_err() {
             // The channel cannot close while `self` holds the sender.
             std::future::pending::<()>().await;

@@ -7,17 +7,19 @@ use std::time::{Instant, SystemTime, UNIX_EPOCH};
 /// The last time that a majority confirmed, plus the running time since. Certificates are judged by the later of this
 /// and the clock. Clones share their state.
 #[derive(Clone, Default, Debug)]
-pub struct TimeFloor(Arc<Mutex<Option<(SystemTime, Instant)>>>);
+pub struct TimeFloor {
+    last_set: Arc<Mutex<Option<(SystemTime, Instant)>>>,
+}
 
 impl TimeFloor {
     /// Sets the floor to `now`. The floor may go down, so that clocks that were once ahead do not expire certificates for good.
     pub fn set(&self, now: Option<SystemTime>) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = now.map(|now| (now, Instant::now()));
+        *self.last_set.lock().unwrap_or_else(PoisonError::into_inner) = now.map(|now| (now, Instant::now()));
     }
 
     /// Returns the current floor, or `None` if no time was confirmed.
     pub fn get(&self) -> Option<SystemTime> {
-        let (time, at) = (*self.0.lock().unwrap_or_else(PoisonError::into_inner))?;
+        let (time, at) = (*self.last_set.lock().unwrap_or_else(PoisonError::into_inner))?;
         time.checked_add(at.elapsed())
     }
 

@@ -19,17 +19,20 @@ pub const VERSION: u8 = 2;
 pub const OVERHEAD_BYTES: usize = 1 + UNIQ_BYTES + TAG_BYTES;
 const UNIQ_BYTES: usize = 16;
 
-pub(super) struct CompactRowCipher(Zeroizing<[u8; 32]>);
+pub(super) struct CompactRowCipher {
+    secret: Zeroizing<[u8; 32]>,
+}
 
 impl CompactRowCipher {
     pub(super) fn new(storage: &DataKey, cluster: ClusterId, node: NodeId) -> Self {
-        Self(
-            storage.derive_secret(&[b"plt1 light rows".as_slice(), cluster.as_bytes(), &node.0.to_be_bytes()].concat()),
-        )
+        Self {
+            secret: storage
+                .derive_secret(&[b"plt1 light rows".as_slice(), cluster.as_bytes(), &node.0.to_be_bytes()].concat()),
+        }
     }
 
     fn message_key(&self, uniq: &[u8]) -> Zeroizing<[u8; 32]> {
-        Zeroizing::new(blake3::keyed_hash(&self.0, uniq).into())
+        Zeroizing::new(blake3::keyed_hash(&self.secret, uniq).into())
     }
 
     /// `uniq` must depend on the row key and on the plaintext.

@@ -96,12 +96,14 @@ pub(super) fn hkdf_expand(schedule: &Hkdf<Sha256>, info: &[&[u8]], out: &mut [u8
 
 /// The secret of each epoch after the first.
 #[derive(Default)]
-pub(super) struct RotationSecrets(pub(super) BTreeMap<u32, DataKey>);
+pub(super) struct RotationSecrets {
+    pub(super) by_epoch: BTreeMap<u32, DataKey>,
+}
 
 impl RotationSecrets {
     /// Derives the newest version of a stored key. The result also decrypts the frames of every earlier version.
     pub(super) fn derive_newest_version(self: &Arc<Self>, stored: DataKey) -> DataKey {
-        let Some(version) = self.0.keys().next_back().copied() else { return stored };
+        let Some(version) = self.by_epoch.keys().next_back().copied() else { return stored };
         let versions = Arc::new(KeyVersions { stored, generations: Arc::clone(self) });
         versions.derive_version(version).expect("the generation is there")
     }
@@ -119,7 +121,7 @@ impl KeyVersions {
         let material = if version == self.stored.version() {
             Zeroizing::new(*self.stored.material())
         } else {
-            let secret = self.generations.0.get(&version)?.material();
+            let secret = self.generations.by_epoch.get(&version)?.material();
             self.stored.derive_secret(&Zeroizing::new([b"plt1 generation".as_slice(), secret].concat()))
         };
         Some(DataKey { versions: Some(Arc::clone(self)), ..DataKey::from_material(material, version) })

@@ -91,6 +91,6 @@ impl Year {
 
     fn lock_reason(&self, node: &str) -> Result<Option<String>, String> {
         let folder = self.site.path(&self.servers[node]).join("lock/memory").read_link().unwrap();
-        KeyFolder(folder).lock_reason().map_err(|error| error.to_string())
+        KeyFolder { path: folder }.lock_reason().map_err(|error| error.to_string())
     }
 }

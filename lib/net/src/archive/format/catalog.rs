@@ -46,23 +46,18 @@ pub fn restorable_periods<'a>(files: impl IntoIterator<Item = &'a FileName>, unt
     steps.sort_unstable();
     let mut periods: Vec<RestorablePeriod> = Vec::new();
     // The highest log index, with its time, that the files so far cover.
-    let mut reach = (0, i64::MIN);
+    let (mut last, mut to_ms) = (0, i64::MIN);
     for (begins_at, file) in steps {
-        reach = reach.max((file.last, file.time_ms));
+        (last, to_ms) = (last, to_ms).max((file.last, file.time_ms));
         match periods.last_mut() {
-            Some(period) if begins_at <= period.last => (period.last, period.to_ms) = reach,
+            Some(period) if begins_at <= period.last => (period.last, period.to_ms) = (last, to_ms),
             _ if file.kind == FileKind::Snapshot => {
-                periods.push(RestorablePeriod {
-                    from_ms: file.time_ms,
-                    to_ms: reach.1,
-                    first: file.last,
-                    last: reach.0,
-                });
+                periods.push(RestorablePeriod { from_ms: file.time_ms, to_ms, first: file.last, last });
             }
             _ => {}
         }
     }
-    if let Some(period) = periods.last_mut().filter(|period| period.last == reach.0) {
+    if let Some(period) = periods.last_mut().filter(|period| period.last == last) {
         period.to_ms = period.to_ms.max(until_ms);
     }
     periods

@@ -148,7 +148,9 @@ pub enum TimelineChoiceError {
 
 /// All timelines that were found on a set of disks and buckets.
 #[derive(Clone, Debug)]
-pub struct Timelines(Vec<Timeline>);
+pub struct Timelines {
+    all: Vec<Timeline>,
+}
 
 impl Timelines {
     /// Groups the catalogs of one cluster into timelines.
@@ -180,18 +182,19 @@ impl Timelines {
             timeline.catalogs.sort_by_key(|one| Reverse((one.head.until_ms, one.lost_lists.is_empty())));
         }
         all.sort_by_key(|timeline| Reverse((timeline.incarnation(), timeline.until_ms())));
-        Self(all)
+        Self { all }
     }
 
     /// Returns all timelines, highest incarnation first.
     pub fn all(&self) -> &[Timeline] {
-        &self.0
+        &self.all
     }
 
     /// Returns the timelines that a restore can choose from: those that are not set aside, and that no other timeline continues.
     pub fn restorable_branches(&self) -> Vec<&Timeline> {
-        let is_all_aside = self.0.iter().all(Timeline::is_set_aside);
-        let in_use: Vec<&Timeline> = self.0.iter().filter(|one| is_all_aside || !one.is_set_aside()).collect();
+        let is_all_aside = self.all.iter().all(Timeline::is_set_aside);
+        let in_use: Vec<&Timeline> =
+            self.all.iter().filter(|timeline| is_all_aside || !timeline.is_set_aside()).collect();
         in_use.iter().copied().filter(|one| !in_use.iter().any(|other| other.continues(one))).collect()
     }
 
@@ -204,7 +207,7 @@ impl Timelines {
             None => (self.restorable_branches(), TimelineChoiceError::Forked),
             Some(digits) => {
                 let matches = |one: &&Timeline| !digits.is_empty() && one.id.to_string().starts_with(&digits);
-                (self.0.iter().filter(matches).collect(), TimelineChoiceError::NoSuchId)
+                (self.all.iter().filter(matches).collect(), TimelineChoiceError::NoSuchId)
             }
         };
         if let [timeline] = found[..] { Ok(timeline) } else { Err(why) }
@@ -212,18 +215,18 @@ impl Timelines {
 
     /// The timeline that holds a series.
     pub(crate) fn of_series(&self, series: &str) -> Option<&Timeline> {
-        self.0.iter().find(|timeline| timeline.catalogs.iter().any(|catalog| catalog.head.series() == series))
+        self.all.iter().find(|timeline| timeline.catalogs.iter().any(|catalog| catalog.head.series() == series))
     }
 
     /// The timelines that `chosen` does not continue.
     pub fn not_continued_by(&self, chosen: &Timeline) -> Vec<&Timeline> {
-        self.0.iter().filter(|one| one.id != chosen.id && !chosen.continues(one)).collect()
+        self.all.iter().filter(|one| one.id != chosen.id && !chosen.continues(one)).collect()
     }
 
     /// Returns `chosen` and then its ancestors, each with its periods. An ancestor's periods end where its child began.
     pub fn ancestry<'a>(&'a self, chosen: &'a Timeline) -> Vec<(&'a Timeline, Vec<RestorablePeriod>)> {
         let mut ancestry = vec![(chosen, chosen.periods())];
-        for ancestor in &self.0 {
+        for ancestor in &self.all {
             let Some(ForkPoint { at_ms, .. }) = chosen.fork_point_from(ancestor) else { continue };
             let before = ancestor.periods().into_iter().filter(|period| period.from_ms <= at_ms);
             ancestry.push((
@@ -266,6 +269,9 @@ impl Timelines {
 
     /// Drops damaged files from the catalogs, so that the periods cover only restorable times.
     pub(crate) fn drop_damaged_files(&mut self, damaged: &[String]) {
-        self.0.iter_mut().flat_map(|timeline| &mut timeline.catalogs).for_each(|catalog| catalog.forget_files(damaged));
+        self.all
+            .iter_mut()
+            .flat_map(|timeline| &mut timeline.catalogs)
+            .for_each(|catalog| catalog.forget_files(damaged));
     }
 }

@@ -101,10 +101,11 @@ impl TransferQueue {
     /// Queues a chunk. A chunk that is already queued keeps the higher of its two priorities. If the queue overflows, the last
     /// chunk in order is dropped and returned, and that may be the new chunk.
     pub fn push(&mut self, chunk: QueuedChunk) -> Option<QueuedChunk> {
-        let rank = (chunk.lane, chunk.lane.rank_within_priority(chunk.taken_at), self.arrivals);
+        let age_rank = chunk.lane.rank_within_priority(chunk.taken_at);
+        let rank = (chunk.lane, age_rank, self.arrivals);
         self.arrivals += 1;
-        if let Some((_, previous_rank)) = self.waiting.get(&chunk.id) {
-            if (previous_rank.0, previous_rank.1) <= (rank.0, rank.1) {
+        if let Some(&(_, (queued_lane, queued_age_rank, _))) = self.waiting.get(&chunk.id) {
+            if (queued_lane, queued_age_rank) <= (chunk.lane, age_rank) {
                 return None;
             }
             self.remove(&chunk.id);

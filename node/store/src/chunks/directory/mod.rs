@@ -254,7 +254,8 @@ impl ChunkDirectory {
         self.index.clear();
         // An operator may have restored chunks without the incarnation file. Index them; repair fetches the rest.
         self.layout.fill_index(&self.index, UnixSeconds::from_cluster_time(self.clock.now()), &mut open_findings)?;
-        self.quarantined.store(self.layout.scan_quarantine().0, Ordering::Relaxed);
+        let (copies, _) = self.layout.scan_quarantine();
+        self.quarantined.store(copies, Ordering::Relaxed);
         Ok(incarnation)
     }
 
@@ -317,7 +318,7 @@ impl ChunkDirectory {
         let path = self.layout.incoming_path().join(self.next_incoming.fetch_add(1, Ordering::Relaxed).to_string());
         let mut file = self.disk.create(&path).map_err(|source| self.write_error("create", source))?;
         // From here on, the temporary file either becomes the chunk or is deleted.
-        let incoming = IncomingFile(&path);
+        let incoming = IncomingFile { path: &path };
         self.disk.write(&mut file, bytes).map_err(|source| self.write_error("write", source))?;
         if !planted(Bug::ReceiptBeforeSync) {
             self.disk.sync_file(&file, &path).map_err(|source| self.classify_sync_error_and_poison(source))?;
@@ -637,12 +638,14 @@ enum DirectorySyncError {
 }
 
 /// A temporary file that is deleted on drop, so that a failed put frees its disk space.
-struct IncomingFile<'a>(&'a Path);
+struct IncomingFile<'a> {
+    path: &'a Path,
+}
 
 impl Drop for IncomingFile<'_> {
     fn drop(&mut self) {
         // If the deletion fails, the next start deletes the file.
-        let _ = fs::remove_file(self.0);
+        let _ = fs::remove_file(self.path);
     }
 }
 

@@ -211,8 +211,9 @@ pub(super) mod faults {
         pub(in crate::chunks) fn injected_fault(&self, call: Syscall) -> io::Result<()> {
             let mut injected = self.0.lock().unwrap();
             let Some(at) = injected.iter().position(|(of, _, _)| *of == call) else { return Ok(()) };
-            if injected[at].1 > 0 {
-                injected[at].1 -= 1;
+            let (_, calls_to_pass, _) = &mut injected[at];
+            if *calls_to_pass > 0 {
+                *calls_to_pass -= 1;
                 return Ok(());
             }
             let (_, _, errno) = injected.remove(at);

@@ -37,7 +37,9 @@ pub struct Thumbnailer {
 }
 
 /// The right to make one thumbnail.
-pub struct ThumbnailPermit(OwnedSemaphorePermit);
+pub struct ThumbnailPermit {
+    permit: OwnedSemaphorePermit,
+}
 
 /// A running child process. Dropping this kills it.
 pub struct ThumbnailProcess {
@@ -72,7 +74,7 @@ impl Thumbnailer {
     /// Waits until no other thumbnail is being made. Cancel safe.
     pub async fn acquire_permit(&self) -> Result<ThumbnailPermit, ThumbnailError> {
         let permits = self.permits.clone().ok_or(ThumbnailError::Stopped)?;
-        permits.acquire_owned().await.map(ThumbnailPermit).map_err(to_stopped_error)
+        permits.acquire_owned().await.map(|permit| ThumbnailPermit { permit }).map_err(to_stopped_error)
     }
 }
 
@@ -85,7 +87,7 @@ impl ThumbnailPermit {
         // By default the allocator maps a gigabyte at start, before the child can set its memory limit.
         command.env_clear().env("MIMALLOC_ARENA_RESERVE", "32MiB");
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
-        Ok(ThumbnailProcess { child: command.spawn().map_err(to_stopped_error)?, _permit: self.0 })
+        Ok(ThumbnailProcess { child: command.spawn().map_err(to_stopped_error)?, _permit: self.permit })
     }
 }
 

@@ -87,7 +87,7 @@ impl Keyring {
         let mut generations = RotationSecrets::default();
         for (owner, key) in &wrapped {
             if let KeyOwner::Generation(epoch) = owner {
-                generations.0.insert(*epoch, self.unwrap_stored_key(*owner, key)?);
+                generations.by_epoch.insert(*epoch, self.unwrap_stored_key(*owner, key)?);
             }
         }
         let generations = Arc::new(generations);

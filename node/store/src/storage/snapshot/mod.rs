@@ -211,7 +211,7 @@ fn read_snapshot_id(file: &File) -> io::Result<Option<SnapshotId>> {
     if !try_read_exact_at(file, &mut head, 0)? {
         return Ok(None);
     }
-    let mut reader = FieldReader(&head);
+    let mut reader = FieldReader { rest: &head };
     Ok((reader.take_array::<8>() == Some(*MAGIC)).then(|| reader.take_array()).flatten())
 }
 

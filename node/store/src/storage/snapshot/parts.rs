@@ -110,11 +110,11 @@ pub(super) fn end_part(parts: u32, rows: u64, digest: &blake3::Hasher) -> Vec<u8
 }
 
 pub(super) fn decode_header(id: &SnapshotId, part: &[u8]) -> Option<StateMeta> {
-    let mut reader = FieldReader(part);
+    let mut reader = FieldReader { rest: part };
     if reader.take_array()? != [HEADER_PART, VERSION] || reader.take_array()? != *id {
         return None;
     }
-    let meta = meta::decode_meta(reader.take_slice(META_BYTES)?, reader.0)?;
+    let meta = meta::decode_meta(reader.take_slice(META_BYTES)?, reader.rest)?;
     (snapshot_id(&meta) == *id).then_some(meta)
 }
 
@@ -140,9 +140,9 @@ pub(super) fn encode_rows_part(rows: &[Row]) -> Vec<u8> {
 }
 
 pub(super) fn decode_rows(bytes: &[u8]) -> Option<Vec<Row>> {
-    let mut reader = FieldReader(bytes);
+    let mut reader = FieldReader { rest: bytes };
     let mut rows = Vec::new();
-    while !reader.0.is_empty() {
+    while !reader.rest.is_empty() {
         let key_length = usize::from(u16::from_be_bytes(reader.take_array()?));
         let value_length = u32::from_be_bytes(reader.take_array()?) as usize;
         rows.push((reader.take_slice(key_length)?.to_vec(), reader.take_slice(value_length)?.to_vec()));

@@ -147,7 +147,7 @@ fn decode_slot(slot: &[u8]) -> Option<(u64, CheckpointRecord)> {
     if *blake3::hash(body).as_bytes() != *digest || padding.iter().any(|byte| *byte != 0) {
         return None;
     }
-    let mut reader = FieldReader(body);
+    let mut reader = FieldReader { rest: body };
     if reader.take_array::<8>()? != *MAGIC {
         return None;
     }

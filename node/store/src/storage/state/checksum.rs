@@ -117,7 +117,7 @@ impl StoredRowsChecksum {
         let value = catch_panic("read", || raw.get(CHECKSUM_KEY))?
             .and_then(|ciphertext| cipher.decrypt(CHECKSUM_KEY, &ciphertext).ok());
         Ok(value.and_then(|value| {
-            let mut sums = FieldReader(value.strip_prefix(&meta.content)?);
+            let mut sums = FieldReader { rest: value.strip_prefix(&meta.content)? };
             let [sum, history_sum] = [sums.take_array()?, sums.take_array()?].map(u128::from_be_bytes);
             Some(Self { sum, history_sum, ..Self::new(cipher, schema) })
         }))

@@ -35,7 +35,7 @@ pub(crate) fn encode_meta(meta: &StateMeta) -> Vec<u8> {
 
 /// Decodes the output of [`encode_meta`], together with the separately stored membership. Returns `None` if either is damaged.
 pub(crate) fn decode_meta(bytes: &[u8], membership: &[u8]) -> Option<StateMeta> {
-    let mut reader = FieldReader(bytes);
+    let mut reader = FieldReader { rest: bytes };
     if reader.take_array::<1>()? != [VERSION] {
         return None;
     }
@@ -58,7 +58,7 @@ pub(crate) fn decode_meta(bytes: &[u8], membership: &[u8]) -> Option<StateMeta> 
     };
     let length = u32::from_be_bytes(reader.take_array()?) as usize;
     let digest: [u8; 32] = reader.take_array()?;
-    let is_valid = reader.0.is_empty()
+    let is_valid = reader.rest.is_empty()
         && length == membership.len()
         && length <= MEMBERSHIP_BYTES_MAX
         && digest == *blake3::hash(membership).as_bytes();
@@ -71,12 +71,14 @@ pub fn reencode_meta(bytes: &[u8], membership: &[u8]) -> Option<Vec<u8>> {
 }
 
 /// Reads fields from the front of a byte slice.
-pub(crate) struct FieldReader<'a>(pub(crate) &'a [u8]);
+pub(crate) struct FieldReader<'a> {
+    pub(crate) rest: &'a [u8],
+}
 
 impl<'a> FieldReader<'a> {
     pub(crate) fn take_array<const N: usize>(&mut self) -> Option<[u8; N]> {
-        let (field, rest) = self.0.split_first_chunk::<N>()?;
-        self.0 = rest;
+        let (field, rest) = self.rest.split_first_chunk::<N>()?;
+        self.rest = rest;
         Some(*field)
     }
 
@@ -85,8 +87,8 @@ impl<'a> FieldReader<'a> {
     }
 
     pub(crate) fn take_slice(&mut self, length: usize) -> Option<&'a [u8]> {
-        let (field, rest) = self.0.split_at_checked(length)?;
-        self.0 = rest;
+        let (field, rest) = self.rest.split_at_checked(length)?;
+        self.rest = rest;
         Some(field)
     }
 }

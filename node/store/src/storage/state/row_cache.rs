@@ -34,35 +34,39 @@ impl Weighter<Vec<u8>, CachedValue> for ByteWeighter {
     }
 }
 
-pub(super) struct RowCache(Cache<Vec<u8>, CachedValue, ByteWeighter, RandomState>);
+pub(super) struct RowCache {
+    rows: Cache<Vec<u8>, CachedValue, ByteWeighter, RandomState>,
+}
 
 impl RowCache {
     pub(crate) fn new() -> Self {
-        Self(Cache::with(
-            EXPECTED_ROWS,
-            memory::scale_to_memory_limit(CACHE_BYTES),
-            ByteWeighter,
-            RandomState::default(),
-            DefaultLifecycle::default(),
-        ))
+        Self {
+            rows: Cache::with(
+                EXPECTED_ROWS,
+                memory::scale_to_memory_limit(CACHE_BYTES),
+                ByteWeighter,
+                RandomState::default(),
+                DefaultLifecycle::default(),
+            ),
+        }
     }
 
     /// Returns `None` on a cache miss, and `Some(None)` if the row is known to be absent.
     pub(super) fn get(&self, key: &[u8]) -> Option<Option<Vec<u8>>> {
-        Some(self.0.get(key)?.as_deref().map(<[u8]>::to_vec))
+        Some(self.rows.get(key)?.as_deref().map(<[u8]>::to_vec))
     }
 
     /// Caches the result of a read from the engine.
     pub(super) fn insert(&self, key: &[u8], value: Option<&[u8]>) {
         if value.is_none_or(|value| value.len() <= ROW_BYTES_MAX) {
-            self.0.insert(key.to_vec(), value.map(Arc::from));
+            self.rows.insert(key.to_vec(), value.map(Arc::from));
         }
     }
 
     /// Updates the cached rows that a write to the engine changes. New rows are not cached, because most are never read.
     pub(super) fn apply_changes<'a>(&self, changes: impl IntoIterator<Item = (&'a Vec<u8>, &'a Option<Vec<u8>>)>) {
         for (key, value) in changes {
-            if let (Some((_, Some(_))), Some(value)) = (self.0.remove(key), value) {
+            if let (Some((_, Some(_))), Some(value)) = (self.rows.remove(key), value) {
                 self.insert(key, Some(value));
             }
         }
@@ -70,7 +74,7 @@ impl RowCache {
 
     /// Empties the cache after all rows were replaced.
     pub(super) fn clear(&self) {
-        self.0.clear();
+        self.rows.clear();
     }
 }
 
@@ -112,6 +116,6 @@ mod tests {
         for number in 0..100_000_u32 {
             cache.insert(&number.to_be_bytes(), Some(&[0; 1024]));
         }
-        assert!(cache.0.weight() <= CACHE_BYTES);
+        assert!(cache.rows.weight() <= CACHE_BYTES);
     }
 }

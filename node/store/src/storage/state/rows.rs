@@ -94,8 +94,8 @@ pub(crate) fn decrypt_row(
         Some(SPLIT) => {}
         _ => return Err(damaged_row_error(key)),
     }
-    let mut head = FieldReader(&plaintext);
-    let (Some(length), Some(digest), true) = (head.take_array(), head.take_array::<32>(), head.0.is_empty()) else {
+    let mut head = FieldReader { rest: &plaintext };
+    let (Some(length), Some(digest), true) = (head.take_array(), head.take_array::<32>(), head.rest.is_empty()) else {
         return Err(damaged_row_error(key));
     };
     let length = u32::from_be_bytes(length) as usize;

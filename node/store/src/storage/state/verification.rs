@@ -58,19 +58,17 @@ struct SharedVerification {
 
 /// The verification state of a store's rows. Cheap to clone.
 #[derive(Clone, Debug)]
-pub struct RowsVerification(Arc<SharedVerification>);
+pub struct RowsVerification {
+    shared: Arc<SharedVerification>,
+}
 
 impl RowsVerification {
     fn new(rows: u64, state: VerificationState) -> Self {
         let is_verified = AtomicBool::new(state == VerificationState::Verified);
         let state = watch::Sender::new(state);
-        Self(Arc::new(SharedVerification {
-            rows,
-            rows_read: AtomicU64::new(0),
-            started_at: Instant::now(),
-            is_verified,
-            state,
-        }))
+        let shared =
+            SharedVerification { rows, rows_read: AtomicU64::new(0), started_at: Instant::now(), is_verified, state };
+        Self { shared: Arc::new(shared) }
     }
 
     /// Returns the state for rows that were verified, or written by this process.
@@ -85,31 +83,31 @@ impl RowsVerification {
 
     /// Adds `rows` to the progress.
     pub(crate) fn add_rows_read(&self, rows: u64) {
-        self.0.rows_read.fetch_add(rows, Ordering::Relaxed);
+        self.shared.rows_read.fetch_add(rows, Ordering::Relaxed);
     }
 
     /// Resets the progress, because all rows are read a second time.
     pub(crate) fn reset_progress(&self) {
-        self.0.rows_read.store(0, Ordering::Relaxed);
+        self.shared.rows_read.store(0, Ordering::Relaxed);
     }
 
     /// Whether the rows may be read and written.
     pub fn is_verified(&self) -> bool {
-        self.0.is_verified.load(Ordering::Acquire)
+        self.shared.is_verified.load(Ordering::Acquire)
     }
 
     pub(crate) fn mark_verified(&self) {
-        self.0.is_verified.store(true, Ordering::Release);
-        self.0.state.send_replace(VerificationState::Verified);
+        self.shared.is_verified.store(true, Ordering::Release);
+        self.shared.state.send_replace(VerificationState::Verified);
     }
 
     pub(crate) fn mark_failed(&self) {
-        self.0.state.send_replace(VerificationState::Failed);
+        self.shared.state.send_replace(VerificationState::Failed);
     }
 
     /// Returns the progress of the verification, or `None` once it has ended.
     pub fn progress(&self) -> Option<VerificationProgress> {
-        let SharedVerification { rows, rows_read, started_at, state, .. } = &*self.0;
+        let SharedVerification { rows, rows_read, started_at, state, .. } = &*self.shared;
         (*state.borrow() == VerificationState::Pending).then(|| VerificationProgress {
             rows_read: rows_read.load(Ordering::Relaxed).min(*rows),
             rows: *rows,
@@ -122,7 +120,7 @@ impl RowsVerification {
     /// # Errors
     /// The verification failed.
     pub async fn wait_until_verified(&self) -> Result<(), NotVerified> {
-        let mut state = self.0.state.subscribe();
+        let mut state = self.shared.state.subscribe();
         match state.wait_for(|state| *state != VerificationState::Pending).await.map(|state| *state) {
             Ok(VerificationState::Verified) => Ok(()),
             Ok(VerificationState::Failed | VerificationState::Pending) | Err(_) => Err(NotVerified),

@@ -57,11 +57,13 @@ pub(super) struct LogEngine {
 type FlushFn = Box<dyn FnOnce(io::Result<()>) + Send>;
 
 /// A callback that the engine's thread calls once: with the result of a sync, or with an error if the engine stopped first.
-pub(super) struct FlushCallback(Option<FlushFn>);
+pub(super) struct FlushCallback {
+    callback: Option<FlushFn>,
+}
 
 impl FlushCallback {
     pub(super) fn new(outcome: impl FnOnce(io::Result<()>) + Send + 'static) -> Self {
-        Self(Some(Box::new(outcome)))
+        Self { callback: Some(Box::new(outcome)) }
     }
 
     /// Returns a callback, and a channel that receives its result.
@@ -73,7 +75,7 @@ impl FlushCallback {
 
 impl raft_log::Callback for FlushCallback {
     fn send(mut self, outcome: io::Result<()>) {
-        if let Some(call) = self.0.take() {
+        if let Some(call) = self.callback.take() {
             call(outcome);
         }
     }
@@ -81,7 +83,7 @@ impl raft_log::Callback for FlushCallback {
 
 impl Drop for FlushCallback {
     fn drop(&mut self) {
-        if let Some(call) = self.0.take() {
+        if let Some(call) = self.callback.take() {
             call(Err(io::Error::other("the log engine has stopped")));
         }
     }

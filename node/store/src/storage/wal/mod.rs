@@ -157,7 +157,9 @@ impl Default for WalOptions {
 
 /// A handle to the open log. Cheap to clone. Dropping the last handle closes the log and blocks until it is closed.
 #[derive(Clone)]
-pub struct Wal(Arc<WalInner>);
+pub struct Wal {
+    inner: Arc<WalInner>,
+}
 
 /// The field order matters on drop: the queue closes first, and then the writer thread is joined.
 pub struct WalInner {
@@ -168,11 +170,13 @@ pub struct WalInner {
     _writer: JoinOnDrop,
 }
 
-struct JoinOnDrop(Mutex<Option<JoinHandle<()>>>);
+struct JoinOnDrop {
+    thread: Mutex<Option<JoinHandle<()>>>,
+}
 
 impl Drop for JoinOnDrop {
     fn drop(&mut self) {
-        let thread = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let thread = self.thread.lock().unwrap_or_else(PoisonError::into_inner).take();
         if let Some(thread) = thread {
             // A callback may drop the last handle on one of the log's threads, where a join would deadlock.
             let is_own = writer::is_in_callback() || thread.thread().id() == std::thread::current().id();
@@ -256,13 +260,15 @@ impl Wal {
         let writer = LogWriter::spawn(shared.clone(), queue, options.watermark_interval)
             .map_err(|source| OpenWalError::Io { directory, source })?;
         let unsynced_bytes_max = options.unsynced_bytes_max.clamp(1, Semaphore::MAX_PERMITS >> 1);
-        Ok(Self(Arc::new(WalInner {
-            jobs,
-            unsynced: Arc::new(Semaphore::new(unsynced_bytes_max)),
-            unsynced_bytes_max,
-            shared,
-            _writer: JoinOnDrop(Mutex::new(Some(writer))),
-        })))
+        Ok(Self {
+            inner: Arc::new(WalInner {
+                jobs,
+                unsynced: Arc::new(Semaphore::new(unsynced_bytes_max)),
+                unsynced_bytes_max,
+                shared,
+                _writer: JoinOnDrop { thread: Mutex::new(Some(writer)) },
+            }),
+        })
     }
 
     /// Appends `entries`, which must follow the last entry, and makes them readable before it returns. A thread of the log calls
@@ -283,8 +289,8 @@ impl Wal {
             // An entry with an empty payload uses memory too.
             bytes += payload.len() + size_of::<LogEntry>();
         }
-        let permits = u32::try_from(bytes.min(self.0.unsynced_bytes_max)).unwrap_or(u32::MAX);
-        let permit = self.0.unsynced.clone().acquire_many_owned(permits).await.map_err(|_| WalError::Closed)?;
+        let permits = u32::try_from(bytes.min(self.inner.unsynced_bytes_max)).unwrap_or(u32::MAX);
+        let permit = self.inner.unsynced.clone().acquire_many_owned(permits).await.map_err(|_| WalError::Closed)?;
         self.enqueue_job(|memory_log| {
             memory_log.append(&entries)?;
             Ok(WalJob::Append { truncation_count: memory_log.truncation_count(), entries, permit, completion })
@@ -306,7 +312,7 @@ impl Wal {
     /// Records the commit index without waking the writer. It is written with the next sync, or with the watermark if no sync
     /// follows. After a crash, an older value only delays applying the entries.
     pub fn save_committed(&self, committed: Option<EntryId>) {
-        self.0.shared.memory_log().save_committed(committed);
+        self.inner.shared.memory_log().save_committed(committed);
     }
 
     /// Removes the entries after `keep`, or all entries for `None`. The truncation is queued in order with other writes.
@@ -337,14 +343,14 @@ impl Wal {
 
     /// Returns the vote and the bounds of the log, including queued writes.
     pub fn state(&self) -> WalState {
-        self.0.shared.memory_log().state()
+        self.inner.shared.memory_log().state()
     }
 
     /// Returns the entries of `range` that the log holds, in order and without a gap. With `bytes_max` it may return only a
     /// prefix, but at least one entry if there is any. Recent entries come from memory; others are read and decrypted on a
     /// blocking thread of the tokio runtime.
     pub async fn read(&self, range: Range<u64>, bytes_max: Option<usize>) -> Result<Vec<LogEntry>, WalError> {
-        let shared = &self.0.shared;
+        let shared = &self.inner.shared;
         let bytes_max = bytes_max.unwrap_or(usize::MAX);
         let mut attempts = 0;
         let mut entries: Vec<LogEntry> = Vec::new();
@@ -392,7 +398,7 @@ impl Wal {
 
     /// Reads one piece of the log from disk, and decrypts it.
     async fn read_from_disk(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<LogEntry>, WalError> {
-        let shared = self.0.shared.clone();
+        let shared = self.inner.shared.clone();
         let index = range.start;
         let read = move || {
             let records = {
@@ -418,13 +424,13 @@ impl Wal {
 
     /// Bytes of the log's files; 0 once closed. Takes the engine's lock for a moment: for metrics, not for hot paths.
     pub fn disk_bytes(&self) -> u64 {
-        let engine = self.0.shared.engine.read().unwrap_or_else(PoisonError::into_inner);
+        let engine = self.inner.shared.engine.read().unwrap_or_else(PoisonError::into_inner);
         engine.as_ref().map_or(0, LogEngine::disk_bytes)
     }
 
     /// Waits until the log fails, and returns the error. The node must then stop. Cancel safe.
     pub async fn wait_for_failure(&self) -> WalError {
-        let mut failure = self.0.shared.failure.subscribe();
+        let mut failure = self.inner.shared.failure.subscribe();
         match failure.wait_for(Option::is_some).await {
             Ok(error) => error.clone().unwrap_or(WalError::Closed),
             Err(_) => WalError::Closed,
@@ -434,7 +440,7 @@ impl Wal {
     /// Syncs the queued writes, writes the watermark, and releases the files. Every later call fails.
     pub async fn close(&self) -> Result<(), WalError> {
         let (completion, receiver) = Completion::with_receiver();
-        self.0.jobs.send(WalJob::Close { completion }).await.map_err(|_| self.stop_reason())?;
+        self.inner.jobs.send(WalJob::Close { completion }).await.map_err(|_| self.stop_reason())?;
         receiver.await.unwrap_or(Err(WalError::Closed))
     }
 
@@ -443,16 +449,16 @@ impl Wal {
         &self,
         prepare: impl FnOnce(&mut MemoryLog) -> Result<WalJob, WalError>,
     ) -> Result<(), WalError> {
-        let queue_slot = self.0.jobs.reserve().await.map_err(|_| self.stop_reason())?;
-        let mut memory_log = self.0.shared.memory_log();
-        self.0.shared.check_not_failed()?;
+        let queue_slot = self.inner.jobs.reserve().await.map_err(|_| self.stop_reason())?;
+        let mut memory_log = self.inner.shared.memory_log();
+        self.inner.shared.check_not_failed()?;
         let job = prepare(&mut memory_log)?;
-        self.0.shared.submit_job(memory_log, job, queue_slot);
+        self.inner.shared.submit_job(memory_log, job, queue_slot);
         Ok(())
     }
 
     fn stop_reason(&self) -> WalError {
-        self.0.shared.check_not_failed().err().unwrap_or(WalError::Closed)
+        self.inner.shared.check_not_failed().err().unwrap_or(WalError::Closed)
     }
 }
 

@@ -180,7 +180,7 @@ async fn commit_index_is_written_without_another_append() {
     let wal = create(directory.path());
     append(&wal, vec![entry(1, 0), entry(1, 1)]).await.unwrap();
     let deadline = Instant::now() + Duration::from_secs(30);
-    let written = || wal.0.shared.engine.read().unwrap().as_ref().unwrap().state().committed;
+    let written = || wal.inner.shared.engine.read().unwrap().as_ref().unwrap().state().committed;
     // The second commit arrives after the write that the append has triggered.
     for committed in [entry(1, 0).id, entry(1, 1).id] {
         wal.save_committed(Some(committed));

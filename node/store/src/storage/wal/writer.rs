@@ -192,11 +192,13 @@ impl WalShared {
 type Callback = Box<dyn FnOnce(Result<(), WalError>) + Send>;
 
 /// A callback that is called once with the result, or with [`WalError::Closed`] if it is dropped first.
-pub(super) struct Completion(Option<Callback>);
+pub(super) struct Completion {
+    callback: Option<Callback>,
+}
 
 impl Completion {
     pub(super) fn new(callback: impl FnOnce(Result<(), WalError>) + Send + 'static) -> Self {
-        Self(Some(Box::new(callback)))
+        Self { callback: Some(Box::new(callback)) }
     }
 
     pub(super) fn with_receiver() -> (Self, oneshot::Receiver<Result<(), WalError>>) {
@@ -205,7 +207,7 @@ impl Completion {
     }
 
     fn call(mut self, outcome: Result<(), WalError>) {
-        if let Some(callback) = self.0.take() {
+        if let Some(callback) = self.callback.take() {
             callback(outcome);
         }
     }
@@ -213,7 +215,7 @@ impl Completion {
 
 impl Drop for Completion {
     fn drop(&mut self) {
-        if let Some(callback) = self.0.take() {
+        if let Some(callback) = self.callback.take() {
             callback(Err(WalError::Closed));
         }
     }

@@ -45,21 +45,24 @@ pub(crate) struct FjallEngine {
 
 /// The trees in key order, each with the lowest first byte of its keys.
 #[derive(Clone)]
-struct KeyRangeTrees(Arc<[(u8, Keyspace)]>);
+struct KeyRangeTrees {
+    by_first_byte: Arc<[(u8, Keyspace)]>,
+}
 
 impl KeyRangeTrees {
     /// The tree of a key.
     fn tree_for(&self, key: &[u8]) -> &Keyspace {
         let first = key.first().copied().unwrap_or_default();
-        let end = self.0.partition_point(|(from, _)| *from <= first);
-        &self.0[end.saturating_sub(1)].1
+        let end = self.by_first_byte.partition_point(|(from, _)| *from <= first);
+        let (_, tree) = &self.by_first_byte[end.saturating_sub(1)];
+        tree
     }
 
     /// The trees that a range touches.
     fn trees_in_range(&self, from: &[u8], to: &[u8]) -> &[(u8, Keyspace)] {
-        let first = self.0.partition_point(|(start, _)| [*start].as_slice() <= from).saturating_sub(1);
-        let end = self.0.partition_point(|(start, _)| [*start].as_slice() < to).max(first);
-        &self.0[first..end]
+        let first = self.by_first_byte.partition_point(|(start, _)| [*start].as_slice() <= from).saturating_sub(1);
+        let end = self.by_first_byte.partition_point(|(start, _)| [*start].as_slice() < to).max(first);
+        &self.by_first_byte[first..end]
     }
 }
 
@@ -91,7 +94,7 @@ impl FjallEngine {
         let tree = |from: &u8| Ok((*from, database.keyspace(&format!("rows-{from:02x}"), options)?));
         let trees = TREE_RANGE_STARTS.iter().map(tree).collect::<fjall::Result<_>>().map_err(EngineError::fault)?;
         sync_tree_directories(dir)?;
-        Ok(Self { trees: KeyRangeTrees(trees), database })
+        Ok(Self { trees: KeyRangeTrees { by_first_byte: trees }, database })
     }
 
     /// The rows with `from <= key < to`.
@@ -115,7 +118,8 @@ impl FjallEngine {
         for tree_rows in
             rows.chunk_by(|(left, _), (right, _)| std::ptr::eq(self.trees.tree_for(left), self.trees.tree_for(right)))
         {
-            let mut table = self.trees.tree_for(&tree_rows[0].0).start_ingestion()?;
+            let (first_key, _) = &tree_rows[0];
+            let mut table = self.trees.tree_for(first_key).start_ingestion()?;
             for (key, value) in tree_rows {
                 if let Some(value) = value {
                     table.write(key, value)?;

@@ -68,10 +68,10 @@ pub(super) struct RowBundler {
 impl RowBundler {
     /// Adds a row. Rows must come in key order, except the parts of long rows, so each part gets its own bundle.
     pub(super) fn add_row(&mut self, key: &[u8], value: &[u8]) -> Result<(), EngineError> {
-        let mut new_bundle = (key.to_vec(), Vec::new());
         if key.first() == Some(&PART_PREFIX) {
-            append_row(&mut new_bundle.1, &(key, value));
-            self.full_bundles.push(new_bundle);
+            let mut bundle = Vec::new();
+            append_row(&mut bundle, &(key, value));
+            self.full_bundles.push((key.to_vec(), bundle));
             return Ok(());
         }
         if key <= self.last_key.as_slice() {
@@ -80,7 +80,8 @@ impl RowBundler {
         key.clone_into(&mut self.last_key);
         let bytes = HEAD_BYTES + key.len() + value.len();
         self.full_bundles.extend(self.open_bundle.take_if(|(_, bundle)| bundle.len() + bytes > BUNDLE_BYTES));
-        append_row(&mut self.open_bundle.get_or_insert(new_bundle).1, &(key, value));
+        let (_, bundle) = self.open_bundle.get_or_insert_with(|| (key.to_vec(), Vec::new()));
+        append_row(bundle, &(key, value));
         Ok(())
     }
 

@@ -13,49 +13,51 @@ const WORDS_MAX: usize = 2 << 20;
 /// With this many of a word's 64 bits set, about one absent key in fifty is a false positive.
 const BITS_SET_MAX: u64 = 24;
 
-pub(super) struct KeyBloomFilter(Vec<u64>);
+pub(super) struct KeyBloomFilter {
+    words: Vec<u64>,
+}
 
 impl KeyBloomFilter {
     /// Returns a filter of the maximum size, for an unknown number of keys. [`Self::shrink_to_fit`] frees the excess later.
     pub(super) fn with_max_size() -> Self {
-        Self(vec![0; WORDS_MAX])
+        Self { words: vec![0; WORDS_MAX] }
     }
 
     /// `None` if the file is missing or has the wrong length.
     pub(super) fn read(path: &Path) -> Option<Self> {
         let bytes = read_bounded(path, 8 * WORDS_MAX as u64).ok()?;
         let (words, []) = bytes.as_chunks() else { return None };
-        words.len().is_power_of_two().then(|| Self(words.iter().copied().map(u64::from_le_bytes).collect()))
+        words.len().is_power_of_two().then(|| Self { words: words.iter().copied().map(u64::from_le_bytes).collect() })
     }
 
     pub(super) fn write(&self, path: &Path) -> Result<(), FsError> {
-        write_durably(path, &Vec::from_iter(self.0.iter().flat_map(|word| word.to_le_bytes())))
+        write_durably(path, &Vec::from_iter(self.words.iter().flat_map(|word| word.to_le_bytes())))
     }
 
     fn word_index_and_bit_mask(&self, key: &[u8]) -> (usize, u64) {
         let hash = SipHasher13::new().hash(key);
         let bits = [40, 46, 52, 58].into_iter().fold(0, |bits, shift| bits | 1 << (hash >> shift & 63));
-        (hash as usize & (self.0.len() - 1), bits)
+        (hash as usize & (self.words.len() - 1), bits)
     }
 
     pub(super) fn insert(&mut self, key: &[u8]) {
         let (word, bits) = self.word_index_and_bit_mask(key);
-        self.0[word] |= bits;
+        self.words[word] |= bits;
     }
 
     pub(super) fn may_contain(&self, key: &[u8]) -> bool {
         let (word, bits) = self.word_index_and_bit_mask(key);
-        self.0[word] & bits == bits
+        self.words[word] & bits == bits
     }
 
     /// Shrinks the filter by folding its upper words onto the lower ones, as far as the result stays sparse.
     pub(super) fn shrink_to_fit(self) -> Self {
-        let bits_set: u64 = self.0.iter().map(|word| u64::from(word.count_ones())).sum();
+        let bits_set: u64 = self.words.iter().map(|word| u64::from(word.count_ones())).sum();
         let mut words = vec![0; (bits_set.div_ceil(BITS_SET_MAX) as usize).next_power_of_two().min(WORDS_MAX)];
-        for (index, word) in (0..words.len()).cycle().zip(self.0) {
+        for (index, word) in (0..words.len()).cycle().zip(self.words) {
             words[index] |= word;
         }
-        Self(words)
+        Self { words }
     }
 }
 
@@ -71,7 +73,7 @@ mod tests {
         filter.shrink_to_fit().write(&dir.path().join("filter")).unwrap();
         let filter = KeyBloomFilter::read(&dir.path().join("filter")).unwrap();
         let passing = |keys: std::ops::Range<u32>| keys.filter(|key| filter.may_contain(&key.to_be_bytes())).count();
-        assert_eq!((passing(0..10_000), filter.0.len()), (10_000, 2_048));
+        assert_eq!((passing(0..10_000), filter.words.len()), (10_000, 2_048));
         assert!(passing(10_000..20_000) < 300);
     }
 }

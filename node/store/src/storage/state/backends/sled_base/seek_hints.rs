@@ -19,7 +19,9 @@ const STEPS_NEAR: usize = 3;
 const STEPS_MAX: usize = 24;
 
 #[derive(Default)]
-pub(super) struct SeekHints(Mutex<BTreeSet<Box<[u8]>>>);
+pub(super) struct SeekHints {
+    keys: Mutex<BTreeSet<Box<[u8]>>>,
+}
 
 impl SeekHints {
     /// The last entry whose key is below `bound`. `walk(from, to)` gives the entries with `from <= key < to`, in order.
@@ -59,7 +61,8 @@ impl SeekHints {
             }
             // One step more in each round ends the search at the last key, which halving alone would only approach.
             let Some(next) = walk(&[key.as_ref(), &[0]].concat(), &to).next().transpose()? else { return Ok(best) };
-            from = midpoint_key(next.0.as_ref(), &to);
+            let (next_key, _) = &next;
+            from = midpoint_key(next_key.as_ref(), &to);
             best = Some(next);
         }
     }
@@ -78,7 +81,7 @@ impl SeekHints {
     }
 
     fn keys(&self) -> MutexGuard<'_, BTreeSet<Box<[u8]>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.keys.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
