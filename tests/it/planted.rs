@@ -1,12 +1,12 @@
 //! Planted bugs are only for `chaos`. No program that a clinic runs may contain them.
 
-use plantao_node_rules::base::planted::MARK;
+use plantao_node_rules::base::planted::BINARY_MARKER;
 use plantao_test_harness::programs;
 use plantao_tidy::texts;
 use std::path::Path;
 
 fn has_planted_bugs(program: &Path) -> bool {
-    String::from_utf8_lossy(&std::fs::read(program).unwrap()).contains(MARK)
+    String::from_utf8_lossy(&std::fs::read(program).unwrap()).contains(BINARY_MARKER)
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Implements the product's socket traits on the simulated network. TLS and all layers above it are the product's real code.
 
 use super::link::{Uplink, UplinkSender};
-use plantao_net::transport::{BoxedFuture, Network, Port, Socket, SocketProvider};
+use plantao_net::transport::{BoxedFuture, ListeningPort, Network, Socket, SocketProvider};
 use std::collections::BTreeSet;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -61,11 +61,11 @@ impl SocketProvider for SimSockets {
         })
     }
 
-    fn listen(&self, address: SocketAddr) -> BoxedFuture<'_, io::Result<Box<dyn Port>>> {
+    fn listen(&self, address: SocketAddr) -> BoxedFuture<'_, io::Result<Box<dyn ListeningPort>>> {
         Box::pin(async move {
             // A host has one address, and the simulator can bind only to the wildcard address.
             let listener = TcpListener::bind((Ipv4Addr::UNSPECIFIED, address.port())).await?;
-            Ok(Box::new(SimListener { listener, link: self.link.clone() }) as Box<dyn Port>)
+            Ok(Box::new(SimListener { listener, link: self.link.clone() }) as Box<dyn ListeningPort>)
         })
     }
 }
@@ -75,7 +75,7 @@ struct SimListener {
     link: Uplink,
 }
 
-impl Port for SimListener {
+impl ListeningPort for SimListener {
     fn local_addr(&self) -> io::Result<SocketAddr> {
         self.listener.local_addr()
     }

@@ -335,7 +335,7 @@ pub(crate) mod samples {
     use crate::golden::{SAMPLE_TIME_MS, zone};
     use plantao_messages::Lang;
     use plantao_net::archive::{
-        ArchiveWritePermit, Catalog, CopyVerification, DAY_MS, FileKind, FileName, Head, Signer, Timelines,
+        ArchiveSigner, ArchiveWritePermit, Catalog, CopyVerification, DAY_MS, FileKind, FileName, Head, Timelines,
     };
 
     fn days_ago(from: i64, to: i64) -> ArchivePeriod {
@@ -396,7 +396,7 @@ pub(crate) mod samples {
     }
 
     fn catalog() -> Catalog {
-        let signer = Signer::from_seed(&[1; 32]);
+        let signer = ArchiveSigner::from_seed(&[1; 32]);
         let cluster_id = plantao_client::Id::from_bytes([1; 16]);
         let key = signer.public();
         let grant = ArchiveWritePermit {

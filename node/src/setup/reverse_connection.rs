@@ -1,6 +1,6 @@
 //! Connections for a server that cannot connect to the inviting node, and waits for that node to connect instead.
 
-use plantao_net::transport::{BoxedFuture, Network, Port, Socket, SocketProvider};
+use plantao_net::transport::{BoxedFuture, ListeningPort, Network, Socket, SocketProvider};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ impl SocketProvider for AcceptOnConnectSockets {
         })
     }
 
-    fn listen(&self, _: SocketAddr) -> BoxedFuture<'_, io::Result<Box<dyn Port>>> {
+    fn listen(&self, _: SocketAddr) -> BoxedFuture<'_, io::Result<Box<dyn ListeningPort>>> {
         Box::pin(async { Err(io::ErrorKind::Unsupported.into()) })
     }
 }

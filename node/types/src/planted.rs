@@ -110,7 +110,7 @@ bugs! {
 }
 
 /// This string is in every binary that contains planted bugs, and in no other, so a search of the file identifies such a binary.
-pub const MARK: &str = "plantao: mistakes on purpose are built in";
+pub const BINARY_MARKER: &str = "plantao: mistakes on purpose are built in";
 
 impl std::str::FromStr for Bug {
     type Err = String;
@@ -123,20 +123,20 @@ impl std::str::FromStr for Bug {
 }
 
 #[cfg(feature = "planted")]
-static CHOSEN: std::sync::OnceLock<Bug> = std::sync::OnceLock::new();
+static ACTIVE_BUG: std::sync::OnceLock<Bug> = std::sync::OnceLock::new();
 
 /// Turns a bug on for the rest of the process. Later calls have no effect.
 #[cfg(feature = "planted")]
 pub fn enable_bug(bug: Bug) {
-    let _ = CHOSEN.set(bug);
+    let _ = ACTIVE_BUG.set(bug);
 }
 
 /// Whether this bug is on.
 #[cfg(feature = "planted")]
 pub fn planted(bug: Bug) -> bool {
     // Otherwise the optimiser drops the mark from the binary.
-    std::hint::black_box(MARK);
-    CHOSEN.get() == Some(&bug)
+    std::hint::black_box(BINARY_MARKER);
+    ACTIVE_BUG.get() == Some(&bug)
 }
 
 /// Always `false`, because this build has no planted bugs.

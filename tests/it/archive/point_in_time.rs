@@ -2,7 +2,9 @@
 
 use super::{BackupFixture, START};
 use crate::clinic::undo::{cancel, cluster_time_now, move_booking};
-use plantao_net::archive::{ArchiveLocation, ArchiveWritePermit, Catalog, FileKind, Head, SeriesListing, Signer};
+use plantao_net::archive::{
+    ArchiveLocation, ArchiveSigner, ArchiveWritePermit, Catalog, FileKind, Head, SeriesListing,
+};
 use plantao_net::time::parse_rfc3339;
 use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, LostFilePolicy, create_scratch_store, replay};
 use plantao_node_rules::{AppointmentId, rows};
@@ -90,7 +92,7 @@ pub(crate) async fn without_one_key_exactly_that_patient_is_unreadable(clinic: &
     let mut old = SeriesListing::read_from(&place).await.unwrap().catalogs.remove(0);
     let newest_keys = *old.files.keys().rfind(|name| name.kind == FileKind::Keys).unwrap();
     old.files.remove(&newest_keys);
-    let signer = Signer::from_seed(&[7; 32]);
+    let signer = ArchiveSigner::from_seed(&[7; 32]);
     let grant = ArchiveWritePermit { node_key: signer.public(), ..ArchiveWritePermit::clone(&old.head.grant) };
     let head = Head {
         grant: grant.sign(ArchiveKeys::derive_from_root(sources.root_key(), sources.cluster()).signer()),

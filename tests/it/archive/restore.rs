@@ -4,7 +4,7 @@ use super::{BackupFixture, ChildProcess, RECORD_TEXT, START};
 use crate::clinic::undo::{amend, cancel, cluster_time_now, list_bookings, read_record};
 use futures_util::TryStreamExt as _;
 use plantao_client::services::LINEARIZABLE;
-use plantao_net::archive::{ArchiveLocation, ArchiveWritePermit, Catalog, Head, SeriesListing, Signer};
+use plantao_net::archive::{ArchiveLocation, ArchiveSigner, ArchiveWritePermit, Catalog, Head, SeriesListing};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_local::local_cluster::NodeSpec;
 use plantao_node_store::crypto::RecoveryKey;
@@ -22,7 +22,7 @@ pub(crate) fn impossible_restore_is_refused_and_leaves_no_files(clinic: &BackupF
     // Anybody can encrypt to the cluster's public key and sign with keys of their own.
     let forge = async {
         let (place, forger) =
-            (ArchiveLocation::open_private(&clinic.path("forjado")).unwrap(), Signer::from_seed(&[6; 32]));
+            (ArchiveLocation::open_private(&clinic.path("forjado")).unwrap(), ArchiveSigner::from_seed(&[6; 32]));
         let real = SeriesListing::read_from(&place).await.unwrap().catalogs.remove(0);
         let grant = ArchiveWritePermit {
             cluster_key: forger.public(),

@@ -2,7 +2,7 @@
 
 use super::search::DecryptedArchive;
 use plantao_client::Id;
-use plantao_net::archive::{ErasedKey, ErasureList, Signer};
+use plantao_net::archive::{ArchiveSigner, ErasedKey, ErasureList};
 use plantao_net::time::unix_ms;
 use plantao_test_harness::browser::{BROWSER, play_scenario};
 use plantao_test_harness::site::{OFFICE, SimulatedSite, issue_program_command};
@@ -37,7 +37,7 @@ async fn two_people_decide_on_patients_hidden_by_an_unverified_erasure_list() {
 }
 
 fn signed_by_a_stranger(opened: &DecryptedArchive, patients: &[Id]) -> ErasureList {
-    let (signer, at_ms) = (Signer::from_seed(&[7; 32]), unix_ms(SystemTime::now()));
+    let (signer, at_ms) = (ArchiveSigner::from_seed(&[7; 32]), unix_ms(SystemTime::now()));
     let erased = |patient: &Id| ErasedKey { key: *opened.key_of(*patient).id().as_bytes(), at_ms };
     let mut list = ErasureList {
         cluster_id: Id::from_bytes(*opened.cluster.as_bytes()),

@@ -1,7 +1,7 @@
 //! The text files of an archive, which come from any disk that somebody plugs in.
 
 use plantao_client::Id;
-use plantao_net::archive::{ErasedKey, ErasureList, FileName, Fork, Head, Signer, parse_chunk_path};
+use plantao_net::archive::{ArchiveSigner, ErasedKey, ErasureList, FileName, Fork, Head, parse_chunk_path};
 
 /// Fuzzes file names in a series and lines of a head. Each must have exactly one meaning.
 pub(super) mod archive_text {
@@ -34,7 +34,7 @@ pub(super) mod erasure_list {
     use super::*;
 
     fn signed_erasure_list(count: u8) -> ErasureList {
-        let signer = Signer::from_seed(&[7; 32]);
+        let signer = ArchiveSigner::from_seed(&[7; 32]);
         let keys = (0..count).map(|n| ErasedKey { key: [n; 16], at_ms: 1_797_000_000_250 + i64::from(n) }).collect();
         let (cluster_id, cluster_key) = (Id::from_bytes([3; 16]), signer.public());
         let list = ErasureList { cluster_id, cluster_key, until_ms: 1_798_000_000_000, keys, signature: Vec::new() };

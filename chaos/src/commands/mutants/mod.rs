@@ -7,7 +7,7 @@ mod detection;
 use crate::run::simulated::{SEED_TIME_MAX, SeedReport, node_count_for_seed, run_seed_process};
 use anyhow::ensure;
 use detection::{FaultScenario, PlantedBugDetectionPlan};
-use plantao_node_rules::base::planted::{Bug, MARK};
+use plantao_node_rules::base::planted::{BINARY_MARKER, Bug};
 use plantao_test_harness::command::{CommonOptions, exit_code, find_program, print_line, run_until_signal};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -106,7 +106,7 @@ pub(crate) async fn run(arguments: &MutantsArgs) -> anyhow::Result<ExitCode> {
 async fn run_all_bugs(arguments: &MutantsArgs) -> anyhow::Result<ExitCode> {
     let hint = "cargo build --workspace --features plantao-chaos/planted --bin chaos-planted";
     let program = find_program(None, "chaos-planted", hint)?;
-    let is_planted = memchr::memmem::find(&std::fs::read(&program)?, MARK.as_bytes()).is_some();
+    let is_planted = memchr::memmem::find(&std::fs::read(&program)?, BINARY_MARKER.as_bytes()).is_some();
     ensure!(is_planted, "{} can make no mistake: {hint}", program.display());
     let permits = Arc::new(Semaphore::new(usize::try_from(arguments.jobs)?));
     let first_seeds = (arguments.seed..).take(usize::try_from(arguments.controls)?);

@@ -19,7 +19,7 @@ pub struct FileMetadata {
 
 /// A disk or a bucket. [`ArchiveLocation`](super::ArchiveLocation) documents the operations.
 #[tonic::async_trait]
-pub(super) trait Backend: ArchiveSource {
+pub(super) trait ArchiveBackend: ArchiveSource {
     async fn write(&self, path: &str, bytes: Bytes) -> Result<(), Error>;
     async fn remove(&self, path: &str) -> Result<(), Error>;
     async fn list(&self, folder: &str) -> Result<BTreeMap<String, FileMetadata>, Error>;

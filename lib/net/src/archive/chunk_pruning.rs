@@ -22,7 +22,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// A chunk stays for this many days after the cluster last referenced it.
 pub const UNREFERENCED_DAYS_MIN: u32 = 2 * KEPT_DAYS_MIN;
-const FILE: &str = "chunks/unnamed.json";
+const UNREFERENCED_FILE: &str = "chunks/unnamed.json";
 /// A marker file that exists while chunks are deleted. Writing it syncs the folder of lists, so no deleted list comes back.
 const DELETION_MARKER: &str = "chunks/lists/forgetting";
 /// The number of unreferenced chunks that fit into one file. Further chunks are recorded after these are deleted.
@@ -30,7 +30,7 @@ const UNREFERENCED_MAX: usize = 90_000;
 
 type ChunkId = [u8; 32];
 
-/// The content of [`FILE`], which stores it together with its SHA-256.
+/// The content of [`UNREFERENCED_FILE`], which stores it together with its SHA-256.
 #[derive(Default, PartialEq, Eq, Serialize, Deserialize)]
 struct UnreferencedChunks {
     /// The `until_ms` of the newest head when this record was written. Early releases wrote heads without updating the record.
@@ -46,7 +46,10 @@ impl UnreferencedChunks {
 
     /// Returns an empty record if the file is missing or damaged, so that every waiting period starts again.
     async fn read(location: &ArchiveLocation) -> Result<Self, Error> {
-        let file = location.read(FILE).await?.and_then(|bytes| serde_json::from_slice::<(Self, String)>(&bytes).ok());
+        let file = location
+            .read(UNREFERENCED_FILE)
+            .await?
+            .and_then(|bytes| serde_json::from_slice::<(Self, String)>(&bytes).ok());
         Ok(file
             .filter(|(unreferenced, digest)| unreferenced.digest() == *digest)
             .map(|(unreferenced, _)| unreferenced)
@@ -82,7 +85,9 @@ pub(super) async fn record_unreferenced_chunks(
     if unreferenced == previous || (unreferenced.since_ms.is_empty() && previous.since_ms.is_empty()) {
         return Ok(());
     }
-    location.write(FILE, format!("{}\n", serde_json::json!((&unreferenced, unreferenced.digest()))).into()).await
+    location
+        .write(UNREFERENCED_FILE, format!("{}\n", serde_json::json!((&unreferenced, unreferenced.digest()))).into())
+        .await
 }
 
 /// A number of chunks, and their size.

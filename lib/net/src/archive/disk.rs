@@ -1,6 +1,6 @@
 //! Stores an archive in a directory. The disk may be unplugged or lose acknowledged writes, so reads bypass the page cache.
 
-use super::backend::{Backend, ByteProgress, FileMetadata};
+use super::backend::{ArchiveBackend, ByteProgress, FileMetadata};
 use super::format::source::ArchiveSource;
 use super::{Error, FILE_BYTES_MAX, UnsuitableLocation};
 use crate::system::files::FileReadPermission;
@@ -20,7 +20,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 type WrittenFiles = BTreeMap<String, (blake3::Hash, u64)>;
 
 #[derive(Clone)]
-pub(super) struct Disk {
+pub(super) struct DiskBackend {
     root: PathBuf,
     /// The disk's device number. Unplugging leaves an empty mount point on another device, which must not get the other files.
     device: u64,
@@ -29,7 +29,7 @@ pub(super) struct Disk {
     written: Arc<Mutex<Option<WrittenFiles>>>,
 }
 
-impl Disk {
+impl DiskBackend {
     pub(super) fn open(path: &Path, readers: FileReadPermission) -> Result<Self, Error> {
         let open = || {
             let root = path.canonicalize()?;
@@ -127,7 +127,7 @@ fn none_if_unreadable<T>(result: io::Result<T>) -> io::Result<Option<T>> {
 }
 
 #[tonic::async_trait]
-impl ArchiveSource for Disk {
+impl ArchiveSource for DiskBackend {
     async fn read(&self, path: &str) -> Result<Option<Bytes>, Error> {
         self.run_on_path(path, |_, path| {
             // Opening a pipe would wait for ever.
@@ -147,7 +147,7 @@ impl ArchiveSource for Disk {
 }
 
 #[tonic::async_trait]
-impl Backend for Disk {
+impl ArchiveBackend for DiskBackend {
     async fn write(&self, path: &str, bytes: Bytes) -> Result<(), Error> {
         if let Some(written) = &mut *self.written() {
             written.insert(path.to_owned(), (blake3::hash(&bytes), bytes.len() as u64));

@@ -1,8 +1,8 @@
 //! A *location* is a directory or a bucket that stores archive files. Paths are relative, with `/` between their parts.
 
-use super::backend::{Backend, FileMetadata};
+use super::backend::{ArchiveBackend, FileMetadata};
 use super::bucket::Bucket;
-use super::disk::Disk;
+use super::disk::DiskBackend;
 use super::format::source::ArchiveSource;
 use super::format::sums::Digest;
 use super::{BucketWarning, Error};
@@ -32,7 +32,7 @@ pub fn enclosing_copy_folder(path: &Path) -> Option<PathBuf> {
 #[derive(Clone)]
 pub struct ArchiveLocation {
     name: String,
-    pub(super) backend: Arc<dyn Backend>,
+    pub(super) backend: Arc<dyn ArchiveBackend>,
 }
 
 impl ArchiveLocation {
@@ -57,7 +57,7 @@ impl ArchiveLocation {
     }
 
     fn directory(path: &Path, readers: FileReadPermission) -> Result<Self, Error> {
-        let disk = Disk::open(path, readers)?;
+        let disk = DiskBackend::open(path, readers)?;
         Ok(Self { name: disk.name(), backend: Arc::new(disk) })
     }
 

@@ -46,7 +46,7 @@ pub use format::erasures::{ErasedKey, ErasureList};
 pub use format::head::{ArchiveWritePermit, Head, SignedArchivePermit};
 pub use format::lineage::{Fork, TimelineId};
 pub use format::name::{COPY_ID_FILE, FileKind, FileName, chunk_path, parse_chunk_path};
-pub use format::signature::{PublicKey, Signer};
+pub use format::signature::{ArchiveSigner, PublicKey};
 pub use format::source::ArchiveSource;
 pub use format::sums::{Digest, sha256};
 pub use format::timeline::{RestoreGap, Timeline, TimelineChoiceError, Timelines};

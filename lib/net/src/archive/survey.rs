@@ -3,7 +3,7 @@
 
 use super::Error;
 use super::backend::FileMetadata;
-use super::format::catalog::{Catalog, SPARE, split_head_path, split_series_path};
+use super::format::catalog::{Catalog, SPARE_FOLDER, split_head_path, split_series_path};
 use super::format::head::Head;
 use super::format::name::{FileName, parse_chunk_path};
 use super::format::sums;
@@ -59,7 +59,7 @@ pub fn is_read_by_a_restore(path: &str) -> bool {
 /// Temporary files of interrupted writes count too, so that pruning deletes them.
 fn belongs_to_series(path: &str) -> bool {
     let path = path.strip_suffix(".new").unwrap_or(path);
-    let index = path.strip_prefix(SPARE).unwrap_or(path);
+    let index = path.strip_prefix(SPARE_FOLDER).unwrap_or(path);
     FileName::parse(path).is_some()
         || sums::is_checksum_list_path(index)
         || matches!(Head::head_file_extension(index), Some("sha256" | "sig" | "images" | "aside"))

@@ -1,6 +1,6 @@
 //! Tests backup copies in real directories: interrupted at every step, damaged in every file, and fed by a malicious node.
 
-use super::backend::Backend;
+use super::backend::ArchiveBackend;
 use super::*;
 use bytes::Bytes;
 use std::collections::BTreeMap;
@@ -25,7 +25,7 @@ fn name(kind: FileKind, first: u64, last: u64) -> FileName {
 
 /// Builds the archive of cluster `seed`, with a snapshot of the day `from`, and an entry and a chunk for each day up to `to`.
 fn archive(seed: u8, from: u64, to: u64) -> (Catalog, Node) {
-    let (cluster, signer) = (Signer::from_seed(&[seed; 32]), Signer::from_seed(&[!seed; 32]));
+    let (cluster, signer) = (ArchiveSigner::from_seed(&[seed; 32]), ArchiveSigner::from_seed(&[!seed; 32]));
     let grant = ArchiveWritePermit {
         cluster: "rede".to_owned(),
         cluster_id: crate::id::Id::from_bytes([seed; 16]),
@@ -105,7 +105,7 @@ impl ArchiveSource for FailingDisk {
 }
 
 #[tonic::async_trait]
-impl Backend for FailingDisk {
+impl ArchiveBackend for FailingDisk {
     async fn write(&self, path: &str, bytes: Bytes) -> Result<(), Error> {
         if self.1.fetch_sub(1, Ordering::Relaxed) <= 0 {
             return Err(Error::UnsuitableLocation { location: String::new(), why: UnsuitableLocation::Unplugged });
@@ -219,7 +219,7 @@ async fn damaged_or_missing_outbox_file_is_reported() {
 #[tokio::test]
 async fn a_short_file_is_noticed_by_its_length_and_copied_again() {
     let with_lengths = archive(1, 1, 2);
-    let signer = Signer::from_seed(&[!1; 32]);
+    let signer = ArchiveSigner::from_seed(&[!1; 32]);
     let of_an_older_node =
         (Catalog::sign(with_lengths.0.head.clone(), with_lengths.0.files.clone(), &signer), archive(1, 1, 2).1);
     for (archive, lengths) in [(with_lengths, [0, 1]), (of_an_older_node, [0, 0])] {

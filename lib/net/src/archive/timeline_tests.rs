@@ -11,7 +11,7 @@ fn series(
     at: RangeInclusive<u64>,
     from_ms: i64,
 ) -> Catalog {
-    let signer = Signer::from_seed(&[key; 32]);
+    let signer = ArchiveSigner::from_seed(&[key; 32]);
     let grant = ArchiveWritePermit {
         cluster: "rede".to_owned(),
         cluster_id: crate::id::Id::from_bytes([1; 16]),

@@ -18,7 +18,7 @@ use std::net::Ipv4Addr;
 use std::path::Path;
 use std::time::SystemTime;
 
-const YEARS: i64 = 30;
+const ROOT_YEARS: i64 = 30;
 const YEAR_SECONDS: i64 = 365 * 86_400;
 /// Extra validity before and after a certificate's year, for wrong clocks. Some browsers refuse more than 398 days in all.
 const MARGIN_SECONDS: i64 = 16 * 86_400;
@@ -95,7 +95,7 @@ impl BrowserCertificates {
         let root_pem = root.self_signed(&root_key).map_err(Error::Sign)?.pem();
         let issuer = Issuer::new(root, root_key);
         let key = KeyPair::generate().map_err(Error::Sign)?;
-        let years = (0..YEARS).map(|year| {
+        let years = (0..ROOT_YEARS).map(|year| {
             let not_before = now + year * YEAR_SECONDS - MARGIN_SECONDS;
             let not_after = now + (year + 1) * YEAR_SECONDS + MARGIN_SECONDS;
             let leaf = UncheckedLeaf {
@@ -129,7 +129,7 @@ fn root_params(names: &[SubjectName], now: i64) -> Result<CertificateParams, Err
     params.name_constraints =
         Some(NameConstraints { permitted_subtrees: permitted.collect(), excluded_subtrees: Vec::new() });
     (params.not_before, params.not_after) =
-        (date(now - MARGIN_SECONDS)?, date(now + YEARS * YEAR_SECONDS + MARGIN_SECONDS)?);
+        (date(now - MARGIN_SECONDS)?, date(now + ROOT_YEARS * YEAR_SECONDS + MARGIN_SECONDS)?);
     params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
     params.distinguished_name = DistinguishedName::new();

@@ -22,7 +22,7 @@ use std::{fmt, io};
 const PKCS8_HEAD: [u8; 16] = [0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20];
 
 /// The prefix of the address if the new server waits for the node to connect.
-const WAIT: &str = "wait=";
+const WAIT_PREFIX: &str = "wait=";
 
 /// The invitation that `plantao member add` prints and `plantaod join` reads.
 #[derive(Clone, PartialEq, Eq)]
@@ -74,7 +74,7 @@ impl NodeInvitation {
 
 impl fmt::Display for NodeInvitation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let wait = if self.waits_for_inviter { WAIT } else { "" };
+        let wait = if self.waits_for_inviter { WAIT_PREFIX } else { "" };
         write!(f, "{}@{wait}{}/{}", self.name, self.address, BASE32_NOPAD.encode(&self.bytes()))
     }
 }
@@ -92,8 +92,8 @@ impl FromStr for NodeInvitation {
             let (secret, rest) = bytes.split_first_chunk()?;
             let read = Self {
                 name: name.to_ascii_lowercase().parse().ok()?,
-                address: address.strip_prefix(WAIT).unwrap_or(address).to_owned(),
-                waits_for_inviter: address.starts_with(WAIT),
+                address: address.strip_prefix(WAIT_PREFIX).unwrap_or(address).to_owned(),
+                waits_for_inviter: address.starts_with(WAIT_PREFIX),
                 pin: *rest.first_chunk()?,
                 secret: *secret,
             };

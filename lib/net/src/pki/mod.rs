@@ -56,7 +56,7 @@ pub use succession::FormerCa;
 use crate::identity::Slug;
 use crate::system::files;
 use crate::system::files::FileReadPermission;
-use crate::transport::marks::{CertificateProperties, DESCRIPTION};
+use crate::transport::marks::{CertificateProperties, DESCRIPTION_OID};
 use crate::transport::{Fingerprint, Leaf, unix_seconds};
 use data_encoding::HEXLOWER;
 use index::CertificateIndex;
@@ -92,8 +92,8 @@ const BACKDATED: Duration = Duration::from_secs(60 * 60);
 /// The maximum number of DNS names and IP addresses in one certificate.
 pub const NAMES_MAX: usize = 32;
 
-const BUNDLE: &str = "ca.crt";
-const LOCK: &str = "authority.lock";
+const BUNDLE_FILE: &str = "ca.crt";
+const LOCK_FILE: &str = "authority.lock";
 const BUNDLE_BYTES_MAX: u64 = 64 << 10;
 
 /// The CA of one cluster, opened on its directory.
@@ -385,7 +385,7 @@ impl CertificateAuthority {
             record,
             certificate: into.join(format!("{name}.crt")),
             key: into.join(format!("{name}.key")),
-            roots: into.join(BUNDLE),
+            roots: into.join(BUNDLE_FILE),
         };
         let SignedLeaf { key_pem, certificate_pem, .. } = signed;
         Ok(PreparedLeaf { issued, roots_pem: self.roots_pem.clone(), key_pem: Some(key_pem), certificate_pem })
@@ -471,7 +471,7 @@ fn rcgen_params(
         params.distinguished_name.push(DnType::CommonName, last);
     }
     if *marks != CertificateProperties::default() {
-        params.distinguished_name.push(DnType::CustomDnType(DESCRIPTION.to_vec()), marks.to_string());
+        params.distinguished_name.push(DnType::CustomDnType(DESCRIPTION_OID.to_vec()), marks.to_string());
     }
     for usage in &leaf.usages {
         params.extended_key_usages.push(match usage {
@@ -497,17 +497,17 @@ pub fn check_file_name(name: &Slug) -> Result<(), Error> {
 }
 
 fn read_bundle(directory: &Path) -> Result<Vec<u8>, Error> {
-    let path = directory.join(BUNDLE);
+    let path = directory.join(BUNDLE_FILE);
     files::read_limited(&path, BUNDLE_BYTES_MAX).map_err(Error::read(&path))
 }
 
 fn write_bundle(directory: &Path, pem: &[u8]) -> Result<(), Error> {
-    let path = directory.join(BUNDLE);
+    let path = directory.join(BUNDLE_FILE);
     files::write_atomically(&path, pem, FileReadPermission::Everybody).map_err(Error::write(&path))
 }
 
 fn lock_ca_directory(directory: &Path) -> Result<File, Error> {
-    let path = directory.join(LOCK);
+    let path = directory.join(LOCK_FILE);
     let file = File::options().create(true).truncate(false).write(true).open(&path).map_err(Error::write(&path))?;
     file.lock().map_err(Error::write(&path))?;
     Ok(file)

@@ -41,7 +41,7 @@ pub(super) fn load_signing_root(
     Issuer::from_ca_cert_der(root, key).map(Some).map_err(Error::Sign)
 }
 
-pub(super) struct Root {
+pub(super) struct NewRoot {
     pub(super) pem: String,
     pub(super) fingerprint: Fingerprint,
 }
@@ -52,7 +52,7 @@ pub(super) fn make_root(
     directory: &Path,
     passphrase: Option<&Passphrase>,
     now: SystemTime,
-) -> Result<Root, Error> {
+) -> Result<NewRoot, Error> {
     let now = unix_seconds(now);
     let mut params = CertificateParams::default();
     let serial = serial()?;
@@ -75,7 +75,7 @@ pub(super) fn make_root(
     let sealed = passphrase.map(|passphrase| passphrase.encrypt(pem.as_bytes())).transpose()?;
     files::write_atomically(&path, sealed.as_deref().unwrap_or(pem.as_bytes()), FileReadPermission::Owner)
         .map_err(Error::write(&path))?;
-    Ok(Root { pem: certificate.pem(), fingerprint })
+    Ok(NewRoot { pem: certificate.pem(), fingerprint })
 }
 
 pub(super) fn root_key_path(directory: &Path, root: &Fingerprint) -> PathBuf {

@@ -15,7 +15,7 @@ use std::process::Command;
 const SYSTEM_PATHS: [&str; 9] =
     ["/", "/home", "/usr", "/var", "/var/lib/plantao", "/tmp", "/var/tmp", "/run", "/dev/shm"];
 /// Types of file systems that lie on another computer, besides those of FUSE without a block device.
-const SHARES: [&str; 9] = ["nfs", "nfs4", "cifs", "smb3", "9p", "virtiofs", "vboxsf", "ceph", "afs"];
+const NETWORK_FILE_SYSTEMS: [&str; 9] = ["nfs", "nfs4", "cifs", "smb3", "9p", "virtiofs", "vboxsf", "ceph", "afs"];
 
 /// The kind of storage behind a file system.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -85,7 +85,9 @@ impl Volume {
             // The automounter found nothing to mount.
             "autofs" => VolumeKind::System,
             _ if is_memory && is_system_folder(&mount.point) => VolumeKind::System,
-            kind if SHARES.contains(&kind) || (kind.starts_with("fuse") && device.is_none()) => VolumeKind::Share,
+            kind if NETWORK_FILE_SYSTEMS.contains(&kind) || (kind.starts_with("fuse") && device.is_none()) => {
+                VolumeKind::Share
+            }
             _ => VolumeKind::Disk,
         };
         let folder = mount.root.join(path.strip_prefix(&mount.point).unwrap_or(&path)).components().collect();

@@ -5,17 +5,17 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::task::JoinHandle;
 
 /// The flag is global, and not an argument of some fifty calls, because a process is either wholly a simulation or not at all.
-static INLINE: AtomicBool = AtomicBool::new(false);
+static IS_INLINE: AtomicBool = AtomicBool::new(false);
 
 /// Makes all blocking work, here and in the node, run as tasks of the calling runtime. A simulation calls this first, because it
 /// has one thread and its own clock, and the same seed must give the same run.
 pub fn enable_inline_blocking_work() {
-    INLINE.store(true, Ordering::Relaxed);
+    IS_INLINE.store(true, Ordering::Relaxed);
 }
 
 /// Whether [`enable_inline_blocking_work`] was called.
 pub fn is_blocking_work_inline() -> bool {
-    INLINE.load(Ordering::Relaxed)
+    IS_INLINE.load(Ordering::Relaxed)
 }
 
 /// Runs `work` where it may block. Needs a Tokio runtime. Dropping the handle does not end the work.

@@ -1,6 +1,6 @@
 //! Parses a leaf certificate's identity and validity. Parsing proves nothing, so callers must also verify the chain.
 
-use super::marks::{CertificateProperties, DESCRIPTION};
+use super::marks::{CertificateProperties, DESCRIPTION_OID};
 use crate::identity::{Identity, ParseIdentityError};
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use plantao_text::Phrase;
@@ -122,7 +122,7 @@ impl Leaf {
         let identity = uri.parse().map_err(LeafError::Identity)?;
         let validity = certificate.validity();
         let mut attributes = certificate.subject().iter_attributes();
-        let description = attributes.find(|it| it.attr_type().iter().is_some_and(|arcs| arcs.eq(DESCRIPTION)));
+        let description = attributes.find(|it| it.attr_type().iter().is_some_and(|arcs| arcs.eq(DESCRIPTION_OID)));
         Ok(Self {
             identity,
             not_before: validity.not_before.timestamp(),

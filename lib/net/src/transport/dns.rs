@@ -23,7 +23,7 @@ const LOOKUP_TIME_MAX: Duration = Duration::from_secs(30);
 const NAMES_MAX: usize = 256;
 const ADDRESSES_MAX: usize = 16;
 
-static NAMES: Mutex<BTreeMap<String, DnsEntry>> = Mutex::new(BTreeMap::new());
+static DNS_CACHE: Mutex<BTreeMap<String, DnsEntry>> = Mutex::new(BTreeMap::new());
 
 /// The result of the last DNS lookup of a name.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -47,7 +47,7 @@ struct DnsEntry {
     running_lookup: Option<(Instant, watch::Receiver<()>)>,
 }
 
-type Resolve = fn(&str) -> io::Result<Vec<SocketAddr>>;
+type ResolveFn = fn(&str) -> io::Result<Vec<SocketAddr>>;
 
 /// The addresses to try for `host:port`, the best first. Empty if none is known and the lookup fails.
 pub(super) async fn addresses(address: &str) -> Vec<SocketAddr> {
@@ -90,7 +90,7 @@ pub fn record_working_address(address: &str, last_working: SocketAddr) {
     }
 }
 
-async fn addresses_with_resolver(address: &str, resolve: Resolve) -> Vec<SocketAddr> {
+async fn addresses_with_resolver(address: &str, resolve: ResolveFn) -> Vec<SocketAddr> {
     let wait = if known_addresses(address).is_empty() { LOOKUP_TIME_MAX } else { KNOWN_WAIT };
     let _ = timeout(wait, start_lookup(address, resolve).changed()).await;
     known_addresses(address)
@@ -103,7 +103,7 @@ fn known_addresses(address: &str) -> Vec<SocketAddr> {
 }
 
 /// Starts a lookup unless one is running. It uses a plain thread, because a Tokio runtime would wait for it at shutdown.
-fn start_lookup(address: &str, resolve: Resolve) -> watch::Receiver<()> {
+fn start_lookup(address: &str, resolve: ResolveFn) -> watch::Receiver<()> {
     let mut table = names();
     let name = entry(&mut table, address);
     if let Some((_, ended)) = &name.running_lookup {
@@ -143,7 +143,7 @@ fn entry<'a>(names: &'a mut BTreeMap<String, DnsEntry>, address: &str) -> &'a mu
 }
 
 fn names() -> MutexGuard<'static, BTreeMap<String, DnsEntry>> {
-    NAMES.lock().unwrap_or_else(PoisonError::into_inner)
+    DNS_CACHE.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]
@@ -158,7 +158,7 @@ mod tests {
     #[tokio::test]
     async fn slow_lookup_serves_the_next_attempt_and_last_good_address_is_used_meanwhile() {
         static ANSWER: Barrier = Barrier::new(2);
-        let slow: Resolve = |_| {
+        let slow: ResolveFn = |_| {
             ANSWER.wait();
             Ok(vec![at(2)])
         };
@@ -173,7 +173,7 @@ mod tests {
 
     #[tokio::test]
     async fn failed_dns_lookup_keeps_the_known_addresses() {
-        let (name, failing): (_, Resolve) = ("failing.example:7402", |_| Err(io::ErrorKind::NotFound.into()));
+        let (name, failing): (_, ResolveFn) = ("failing.example:7402", |_| Err(io::ErrorKind::NotFound.into()));
         assert_eq!(addresses_with_resolver(name, failing).await, []);
         assert!(has_lookup_failed(name));
         assert_eq!(addresses_with_resolver(name, |_| Ok(vec![at(3)])).await, [at(3)]);

@@ -8,7 +8,7 @@ use crate::identity::Kind;
 use std::fmt;
 
 /// X.520 `description`.
-pub(crate) const DESCRIPTION: [u64; 4] = [2, 5, 4, 13];
+pub(crate) const DESCRIPTION_OID: [u64; 4] = [2, 5, 4, 13];
 
 /// Properties that the CA gave a certificate.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]

@@ -50,7 +50,7 @@ pub use race::race_staggered;
 pub use revocable::RevocableStream;
 pub use revocation::{CertificateId, REVOCATION_BYTES_MAX, RevocationError, RevocationList, Revocations};
 pub use send_buffer::PacedTcpStream;
-pub use socket::{BoxedFuture, Listener, Network, Port, Socket, SocketProvider, Stream};
+pub use socket::{BoxedFuture, Listener, ListeningPort, Network, Socket, SocketProvider, Stream};
 pub use time_floor::TimeFloor;
 pub use verify::{ExpectedServer, ServerRefused};
 

@@ -35,7 +35,7 @@ pub trait Socket: AsyncRead + AsyncWrite + Send + Unpin + 'static {
 }
 
 /// A listening port from another provider than the operating system.
-pub trait Port: Send + Sync + 'static {
+pub trait ListeningPort: Send + Sync + 'static {
     /// Returns the address on which the port listens.
     ///
     /// # Errors
@@ -52,7 +52,7 @@ pub trait SocketProvider: Send + Sync + 'static {
     fn connect<'a>(&'a self, address: &'a str) -> BoxedFuture<'a, io::Result<Box<dyn Socket>>>;
 
     /// Opens a port.
-    fn listen(&self, address: SocketAddr) -> BoxedFuture<'_, io::Result<Box<dyn Port>>>;
+    fn listen(&self, address: SocketAddr) -> BoxedFuture<'_, io::Result<Box<dyn ListeningPort>>>;
 }
 
 /// The provider of sockets.
@@ -136,7 +136,7 @@ pub enum Listener {
     /// A listener of the operating system.
     Tcp(TcpListener),
     /// A listener of another provider, such as a simulation.
-    Foreign(Box<dyn Port>),
+    Foreign(Box<dyn ListeningPort>),
 }
 
 impl fmt::Debug for Listener {

@@ -15,7 +15,7 @@ mod options;
 pub use load::{ConfigSources, LoadError, load_config};
 pub use plantao_node_base::config::{ConfigFault, LimitSettings, ListenSettings, NodeSettings, ValueOrigin, address};
 
-use plantao_node_base::config::{Presence, SettingKey, SettingValues};
+use plantao_node_base::config::{KeyPresence, SettingKey, SettingValues};
 use plantao_node_clinic::people::settings::PeopleSettings;
 use plantao_node_clinic::pipeline::provisional::settings::OutboxSettings;
 use plantao_node_ops::backup::archive::ArchiveSettings;
@@ -97,7 +97,7 @@ pub fn reference_config() -> String {
             section = here;
             text.push_str(&format!("\n[{section}]\n"));
         }
-        let mark = if key.presence == Presence::Optional { "# " } else { "" };
+        let mark = if key.presence == KeyPresence::Optional { "# " } else { "" };
         text.push_str(&format!("#{}\n{mark}{name} = {}\n", key.meaning, key.example));
     }
     text

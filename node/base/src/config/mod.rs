@@ -14,4 +14,4 @@ mod values;
 pub use node::{LimitSettings, ListenSettings, NodeSettings};
 pub use parsers::SettingValue;
 pub use setting::settings;
-pub use values::{ConfigFault, Presence, SettingKey, SettingValues, ValueOrigin};
+pub use values::{ConfigFault, KeyPresence, SettingKey, SettingValues, ValueOrigin};

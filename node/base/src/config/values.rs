@@ -8,7 +8,7 @@ use toml::de::{DeTable, DeValue};
 
 /// Whether a key is required, has a default or is optional.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Presence {
+pub enum KeyPresence {
     Required,
     /// The key's example is its default value.
     Default,
@@ -20,7 +20,7 @@ pub enum Presence {
 pub struct SettingKey {
     /// `section.key`.
     pub name: &'static str,
-    pub presence: Presence,
+    pub presence: KeyPresence,
     /// TOML text, for the reference configuration.
     pub example: &'static str,
     /// The key's description in the reference configuration.
@@ -30,17 +30,17 @@ pub struct SettingKey {
 impl SettingKey {
     /// Declares a required key.
     pub const fn given(name: &'static str, example: &'static str, meaning: &'static str) -> Self {
-        Self { name, presence: Presence::Required, example, meaning }
+        Self { name, presence: KeyPresence::Required, example, meaning }
     }
 
     /// Declares a key whose example is its default value.
     pub const fn default(name: &'static str, example: &'static str, meaning: &'static str) -> Self {
-        Self { name, presence: Presence::Default, example, meaning }
+        Self { name, presence: KeyPresence::Default, example, meaning }
     }
 
     /// Declares a key that may be absent.
     pub const fn optional(name: &'static str, example: &'static str, meaning: &'static str) -> Self {
-        Self { name, presence: Presence::Optional, example, meaning }
+        Self { name, presence: KeyPresence::Optional, example, meaning }
     }
 }
 
@@ -191,7 +191,7 @@ impl SettingValues {
     fn value(&self, name: &str) -> Option<(SettingValue, ValueOrigin)> {
         let key = self.find_key(name)?;
         let default = || {
-            let text = (key.presence == Presence::Default).then(|| key.example.trim_matches('"'))?;
+            let text = (key.presence == KeyPresence::Default).then(|| key.example.trim_matches('"'))?;
             Some((SettingValue::from_text(text), ValueOrigin::Absent))
         };
         self.given.get(name).cloned().or_else(default)

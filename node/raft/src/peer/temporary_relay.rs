@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use super::authorizer::CallerNode;
 use super::streaming::ResponseStream;
-use plantao_net::transport::{BoxedFuture, ClientTls, ExpectedServer, Network, Port, Socket, SocketProvider};
+use plantao_net::transport::{BoxedFuture, ClientTls, ExpectedServer, ListeningPort, Network, Socket, SocketProvider};
 use plantao_node_base::clock::SharedClock;
 use plantao_node_store::storage::metadata::level::{LEVEL_FIRST, PROGRAM_VERSION};
 use plantao_proto::peer::v1 as wire;
@@ -120,7 +120,7 @@ impl SocketProvider for TunnelNetwork {
         })
     }
 
-    fn listen(&self, _: SocketAddr) -> BoxedFuture<'_, io::Result<Box<dyn Port>>> {
+    fn listen(&self, _: SocketAddr) -> BoxedFuture<'_, io::Result<Box<dyn ListeningPort>>> {
         Box::pin(async { Err(io::ErrorKind::Unsupported.into()) })
     }
 }

@@ -32,7 +32,7 @@ const DECODED_BYTES_MAX: u64 = 150 << 20;
 const PIXELS_MAX: u64 = 100_000_000;
 /// Maximum number of scans in a progressive JPEG. Typical files have about ten, and each costs a pass over the image.
 const SCANS_MAX: usize = 40;
-const QUALITY: u8 = 80;
+const JPEG_QUALITY: u8 = 80;
 
 /// Why an image has no thumbnail. None of these is worth an alarm.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -75,7 +75,7 @@ fn thumbnail_of_upright_png(image: &[u8]) -> Result<Vec<u8>, ThumbnailError> {
 fn encode_jpeg(small: &RgbImage) -> Result<Vec<u8>, ThumbnailError> {
     let side = |pixels: u32| u16::try_from(pixels).map_err(|_| ThumbnailError::Encode);
     let mut out = Vec::new();
-    jpeg_encoder::Encoder::new(&mut out, QUALITY)
+    jpeg_encoder::Encoder::new(&mut out, JPEG_QUALITY)
         .encode(&small.rgb, side(small.width)?, side(small.height)?, jpeg_encoder::ColorType::Rgb)
         .map_err(|_| ThumbnailError::Encode)?;
     Ok(out)

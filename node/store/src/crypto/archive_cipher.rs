@@ -12,7 +12,7 @@ use super::data_key::DataKey;
 use super::frame::{FrameContext, FrameOwner, Kind, open, seal};
 use super::keys::{RootKey, StorageKey};
 use hkdf::Hkdf;
-use plantao_net::archive::Signer;
+use plantao_net::archive::ArchiveSigner;
 use plantao_node_base::entropy::{Entropy, random};
 use plantao_node_types::ClusterId;
 use sha2::Sha256;
@@ -26,7 +26,7 @@ pub struct ArchiveKeys {
     cluster: ClusterId,
     secret: Zeroizing<[u8; 32]>,
     recipient: [u8; 32],
-    signer: Signer,
+    signer: ArchiveSigner,
     /// The private and public X25519 key of each past epoch.
     past_epoch_keys: Vec<(Zeroizing<[u8; 32]>, [u8; 32])>,
 }
@@ -35,7 +35,7 @@ impl ArchiveKeys {
     /// Derives the archive keys from the root key, so every unit and any holder of the recovery key gets the same keys.
     pub fn derive_from_root(root: &RootKey, cluster: ClusterId) -> Self {
         let secret = root.data_key().derive_secret(b"plt1 archive recipient");
-        let signer = Signer::from_seed(&root.data_key().derive_secret(b"plt1 archive network key"));
+        let signer = ArchiveSigner::from_seed(&root.data_key().derive_secret(b"plt1 archive network key"));
         Self {
             cluster,
             recipient: x25519(*secret, X25519_BASEPOINT_BYTES),
@@ -61,7 +61,7 @@ impl ArchiveKeys {
     }
 
     /// Returns the cluster's key for signing grants and reports.
-    pub fn signer(&self) -> &Signer {
+    pub fn signer(&self) -> &ArchiveSigner {
         &self.signer
     }
 
@@ -86,8 +86,8 @@ pub fn encrypt_file(cluster: ClusterId, recipient: &[u8; 32], plaintext: &[u8], 
 }
 
 /// Derives the key with which a node signs its archive heads.
-pub(super) fn derive_node_signer(storage: &StorageKey) -> Signer {
-    Signer::from_seed(&storage.data_key().derive_secret(b"plt1 archive node key"))
+pub(super) fn derive_node_signer(storage: &StorageKey) -> ArchiveSigner {
+    ArchiveSigner::from_seed(&storage.data_key().derive_secret(b"plt1 archive node key"))
 }
 
 fn derive_file_key(shared: &[u8; 32], ephemeral: &[u8; 32], recipient: &[u8; 32]) -> DataKey {

@@ -12,7 +12,7 @@ use zeroize::{ZeroizeOnDrop, Zeroizing};
 
 /// OWASP's minimum for Argon2id. Two concurrent checks fit on a small server, and the hashes are also stored encrypted.
 const MEMORY_KIB: u32 = 19 << 10;
-const PASSES: u32 = 2;
+const ARGON2_PASSES: u32 = 2;
 /// Words that Brazilians put before a year or `123` in a password. The library's list covers only English.
 const COMMON_WORDS: &str = "senha minhasenha novasenha mudar trocar alterar acesso admin teste brasil clinica recepcao plantao saude \
     medico doutor doutora flamengo corinthians palmeiras saopaulo gremio cruzeiro vasco santos jesus jesuscristo deus deusefiel \
@@ -57,7 +57,7 @@ impl LoginSecrets {
 }
 
 fn hash(password: &str, salt: &[u8; 16]) -> [u8; 32] {
-    let parameters = Params::new(MEMORY_KIB, PASSES, 1, None).expect("the constants are valid");
+    let parameters = Params::new(MEMORY_KIB, ARGON2_PASSES, 1, None).expect("the constants are valid");
     let mut hash = [0; 32];
     Argon2::new(Algorithm::Argon2id, Version::V0x13, parameters)
         .hash_password_into(password.as_bytes(), salt, &mut hash)

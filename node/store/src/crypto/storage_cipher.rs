@@ -51,7 +51,7 @@ impl StorageCipher {
     }
 
     /// The key with which this node signs its archive.
-    pub fn archive_signer(&self) -> plantao_net::archive::Signer {
+    pub fn archive_signer(&self) -> plantao_net::archive::ArchiveSigner {
         super::archive_cipher::derive_node_signer(&self.key)
     }
 

@@ -21,7 +21,7 @@ const RENEW_EVERY_MS: i64 = 60 * DAY_MS;
 /// The default retention must be this long: restoring to 30 days ago needs a snapshot that may be four weeks older.
 const DEFAULT_RETENTION_DAYS_MIN: u32 = 60;
 /// Number of locks that are extended concurrently. A failed run leaves gaps only within one batch.
-const BATCH: usize = 16;
+const LOCKS_PER_BATCH: usize = 16;
 
 /// The bucket's default retention, which applies to each new version.
 pub(super) struct DefaultRetention {
@@ -87,8 +87,8 @@ impl Bucket {
             let middle = low.midpoint(high);
             if self.is_locked(&chunks[middle], goal_ms).await? { low = middle + 1 } else { high = middle }
         }
-        let rest = &chunks[low.saturating_sub(BATCH)..];
-        for batch in rest.chunks(BATCH) {
+        let rest = &chunks[low.saturating_sub(LOCKS_PER_BATCH)..];
+        for batch in rest.chunks(LOCKS_PER_BATCH) {
             try_join_all(batch.iter().map(|chunk| self.lock_until(chunk, lock, goal_ms))).await?;
         }
         // A provider may accept the call and do nothing.

@@ -14,7 +14,7 @@ mod lock;
 mod versions;
 mod xml;
 
-use super::backend::{Backend, FileMetadata};
+use super::backend::{ArchiveBackend, FileMetadata};
 use super::format::source::ArchiveSource;
 use super::format::sums::{Digest, sha256};
 use super::{BucketWarning, Error, FILE_BYTES_MAX, KEPT_DAYS_MIN, UnsuitableLocation};
@@ -143,7 +143,7 @@ impl ArchiveSource for Bucket {
 }
 
 #[tonic::async_trait]
-impl Backend for Bucket {
+impl ArchiveBackend for Bucket {
     async fn write(&self, path: &str, bytes: Bytes) -> Result<(), Error> {
         self.store.put(&self.key(path)?, bytes.into()).await.map(drop).map_err(|error| self.io_error(path, error))
     }

@@ -3,7 +3,7 @@
 use super::erasures::ErasedKey;
 use super::head::Head;
 use super::name::{FileKind, FileName};
-use super::signature::Signer;
+use super::signature::ArchiveSigner;
 use super::source::ArchiveSource;
 use super::sums::{self, Digest, from_hex, sha256};
 use crate::archive::{DAY_MS, Error};
@@ -16,8 +16,8 @@ const LIST_SPAN_MS: i64 = DAY_MS / 4;
 /// Keeps a list far below the size limit of a file.
 const LIST_FILES_MAX: usize = 10_000;
 /// The folder with a second copy of each head and each list of a series.
-pub(crate) const SPARE: &str = "spare/";
-const FOLDERS: [&str; 2] = ["", SPARE];
+pub(crate) const SPARE_FOLDER: &str = "spare/";
+const FOLDERS: [&str; 2] = ["", SPARE_FOLDER];
 
 /// A time range without gaps: a restore can go to any millisecond in it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -82,7 +82,7 @@ pub struct Catalog {
 
 impl Catalog {
     /// Makes the lists of `files` and signs their head.
-    pub fn sign(head: Head, files: BTreeMap<FileName, Digest>, signer: &Signer) -> Self {
+    pub fn sign(head: Head, files: BTreeMap<FileName, Digest>, signer: &ArchiveSigner) -> Self {
         Self::sign_with_lengths(head, files, BTreeMap::new(), signer)
     }
 
@@ -91,7 +91,7 @@ impl Catalog {
         head: Head,
         files: BTreeMap<FileName, Digest>,
         lengths: BTreeMap<FileName, u64>,
-        signer: &Signer,
+        signer: &ArchiveSigner,
     ) -> Self {
         let mut text = head.text();
         for pair in restorable_periods(files.keys(), head.until_ms).windows(2) {
@@ -256,6 +256,6 @@ pub(crate) fn split_series_path(path: &str) -> Option<(&str, &str)> {
 /// Splits the path of a head or of its spare into the series and the head's path.
 pub(crate) fn split_head_path(path: &str) -> Option<(&str, &str)> {
     let (series, path) = split_series_path(path)?;
-    let path = path.strip_prefix(SPARE).unwrap_or(path);
+    let path = path.strip_prefix(SPARE_FOLDER).unwrap_or(path);
     (Head::head_file_extension(path) == Some("sha256")).then_some((series, path))
 }

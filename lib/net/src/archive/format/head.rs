@@ -10,7 +10,7 @@
 use super::erasures::ErasedKey;
 use super::lineage::{Fork, TimelineId};
 use super::name::compact_time;
-use super::signature::{PublicKey, Signer};
+use super::signature::{ArchiveSigner, PublicKey};
 use super::sums::{from_hex, header_field};
 use crate::id::Id;
 use crate::time::{format_rfc3339, parse_rfc3339};
@@ -37,7 +37,7 @@ pub struct ArchiveWritePermit {
 
 impl ArchiveWritePermit {
     /// Signs the grant. `signer` must be the private half of the cluster key.
-    pub fn sign(self, signer: &Signer) -> SignedArchivePermit {
+    pub fn sign(self, signer: &ArchiveSigner) -> SignedArchivePermit {
         SignedArchivePermit { signature: signer.sign(self.text().as_bytes()), grant: self }
     }
 

@@ -8,9 +8,9 @@ use std::fmt;
 const SPKI_PREFIX: [u8; 12] = [0x30, 0x2a, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x03, 0x21, 0x00];
 
 /// A private key.
-pub struct Signer(Ed25519KeyPair);
+pub struct ArchiveSigner(Ed25519KeyPair);
 
-impl Signer {
+impl ArchiveSigner {
     /// Creates a key from a secret seed.
     pub fn from_seed(seed: &[u8; 32]) -> Self {
         Self(Ed25519KeyPair::from_seed_unchecked(seed).expect("any 32 bytes are a seed"))

@@ -4,7 +4,7 @@ use data_encoding::HEXLOWER;
 use sha2::{Digest as _, Sha256};
 
 /// Begins the comment that gives the length of the next file.
-const LENGTH: &str = "# bytes ";
+const LENGTH_PREFIX: &str = "# bytes ";
 
 /// A SHA-256.
 pub type Digest = [u8; 32];
@@ -20,7 +20,7 @@ pub(crate) fn checksum_line(digest: &Digest, path: &str) -> String {
 
 /// As [`checksum_line`], after a comment with the file's length if that is known.
 pub(crate) fn checksum_line_with_length(digest: &Digest, path: &str, bytes: Option<u64>) -> String {
-    bytes.map(|bytes| format!("{LENGTH}{bytes}\n")).unwrap_or_default() + &checksum_line(digest, path)
+    bytes.map(|bytes| format!("{LENGTH_PREFIX}{bytes}\n")).unwrap_or_default() + &checksum_line(digest, path)
 }
 
 /// One entry of a checksum list.
@@ -36,7 +36,7 @@ pub(crate) fn parse_checksum_list(list: &[u8]) -> Option<Vec<ChecksumEntry<'_>>>
     let mut bytes = None;
     for line in std::str::from_utf8(list).ok()?.lines() {
         if line.starts_with('#') {
-            bytes = line.strip_prefix(LENGTH).and_then(|digits| digits.parse().ok());
+            bytes = line.strip_prefix(LENGTH_PREFIX).and_then(|digits| digits.parse().ok());
         } else {
             let (digest, path) = line.split_once("  ")?;
             files.push(ChecksumEntry { digest: from_hex(digest)?, path, bytes: bytes.take() });

@@ -10,7 +10,7 @@ use super::series::{ArchiveSeries, SeriesWriteOptions};
 use super::settings::ArchiveSettings;
 use super::writer::{ArchiveWriter, ArchiveWriterSources};
 use plantao_net::archive::{
-    ArchiveLocation, ArchiveWritePermit, FileName, Head, PublicKey, RestorablePeriod, SeriesListing, Signer,
+    ArchiveLocation, ArchiveSigner, ArchiveWritePermit, FileName, Head, PublicKey, RestorablePeriod, SeriesListing,
 };
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_clinic::metrics;
@@ -88,7 +88,7 @@ pub struct ArchiverDependencies {
     /// This node's Raft snapshots. Log compaction waits for the archive.
     pub snapshots: Arc<SnapshotStore>,
     /// Signs the archive's heads.
-    pub signer: Signer,
+    pub signer: ArchiveSigner,
     /// Obtains the grant for this node's signing key.
     pub peers: ArchivePeers,
     pub entropy: SharedEntropy,
@@ -200,7 +200,7 @@ impl Archiver {
     }
 
     /// Each key rotation gives the node a new signing key, and with it a new series.
-    fn signer_after_rotations(&self, rotations: &[ClusterSigningKeys]) -> Arc<Signer> {
+    fn signer_after_rotations(&self, rotations: &[ClusterSigningKeys]) -> Arc<ArchiveSigner> {
         let first = &self.shared.target.signer;
         rotations.last().map_or_else(|| Arc::clone(first), |last| Arc::new(first.derive(&last.after.0)))
     }

@@ -10,8 +10,8 @@ use super::error::ArchiveWriteError;
 use super::retention::{self, FileSizes, RetentionPolicy};
 use minicbor::Encode;
 use plantao_net::archive::{
-    ArchiveLocation, ArchiveSource as _, Catalog, Digest, ErasedKey, FileKind, FileName, Fork, Head, KEPT_DAYS_MIN,
-    RestorablePeriod, SeriesListing, Signer, sha256,
+    ArchiveLocation, ArchiveSigner, ArchiveSource as _, Catalog, Digest, ErasedKey, FileKind, FileName, Fork, Head,
+    KEPT_DAYS_MIN, RestorablePeriod, SeriesListing, sha256,
 };
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_base::work::blocking;
@@ -32,7 +32,7 @@ pub(super) struct SeriesWriteOptions {
     pub(super) directory: PathBuf,
     /// No file is added that would leave less free space than this.
     pub(super) free_bytes_min: u64,
-    pub(super) signer: Arc<Signer>,
+    pub(super) signer: Arc<ArchiveSigner>,
     pub(super) entropy: SharedEntropy,
 }
 

@@ -105,7 +105,7 @@ pub struct DirectoryStats {
 }
 
 #[derive(Default)]
-struct Counters {
+struct ChunkCounters {
     written: AtomicU64,
     already_stored: AtomicU64,
     read: AtomicU64,
@@ -160,7 +160,7 @@ pub struct ChunkDirectory {
     next_incoming: AtomicU64,
     quarantined: AtomicU64,
     next_quarantine_number: AtomicU64,
-    counters: Counters,
+    counters: ChunkCounters,
 }
 
 impl ChunkDirectory {
@@ -204,7 +204,7 @@ impl ChunkDirectory {
             next_incoming: AtomicU64::new(0),
             quarantined: AtomicU64::new(quarantined),
             next_quarantine_number: AtomicU64::new(next_quarantine_number),
-            counters: Counters::default(),
+            counters: ChunkCounters::default(),
         })
     }
 

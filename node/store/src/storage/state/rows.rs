@@ -20,8 +20,8 @@ use plantao_node_types::view::{Order, Row};
 /// both engines were measured with.
 pub(crate) const PART_BYTES: usize = 3840;
 
-const WHOLE: u8 = 0;
-const SPLIT: u8 = 1;
+const WHOLE_ROW: u8 = 0;
+const SPLIT_ROW: u8 = 1;
 
 fn damaged_row_error(key: &[u8]) -> Error {
     Error::Damaged { prefix: key.first().copied().unwrap_or_default() }
@@ -56,7 +56,7 @@ pub(crate) fn put_row(
         Some(value) if parts == 0 => {
             let mut plaintext = Vec::with_capacity(value.len() + 1);
             plaintext.extend_from_slice(value);
-            plaintext.push(WHOLE);
+            plaintext.push(WHOLE_ROW);
             batch.push((key.to_vec(), Some(cipher.encrypt(key, &plaintext))));
         }
         Some(value) => {
@@ -64,7 +64,7 @@ pub(crate) fn put_row(
             let mut head = Vec::with_capacity(37);
             head.extend_from_slice(&length.to_be_bytes());
             head.extend_from_slice(blake3::hash(value).as_bytes());
-            head.push(SPLIT);
+            head.push(SPLIT_ROW);
             batch.push((key.to_vec(), Some(cipher.encrypt(key, &head))));
             for (number, bytes) in (0_u16..).zip(value.chunks(PART_BYTES)) {
                 let part = part_key(key, number);
@@ -90,8 +90,8 @@ pub(crate) fn decrypt_row(
     }
     let mut plaintext = cipher.decrypt(key, stored).map_err(|_| damaged_row_error(key))?;
     match plaintext.pop() {
-        Some(WHOLE) => return Ok(plaintext),
-        Some(SPLIT) => {}
+        Some(WHOLE_ROW) => return Ok(plaintext),
+        Some(SPLIT_ROW) => {}
         _ => return Err(damaged_row_error(key)),
     }
     let mut head = FieldReader { rest: &plaintext };

@@ -38,7 +38,7 @@ use engine::{FlushCallback, LogEngine};
 pub use error::{OpenWalError, WalError, WatermarkField};
 use memory_log::{MemoryLog, ReadPlan};
 pub use salvage::SalvagedLog;
-use writer::{Completion, LogWriter, WalJob, WalShared, WatermarkWriter};
+use writer::{JobCompletion, LogWriter, WalJob, WalShared, WatermarkWriter};
 
 mod damage_report;
 mod engine;
@@ -279,8 +279,8 @@ impl Wal {
         entries: Vec<LogEntry>,
         on_synced: impl FnOnce(Result<(), WalError>) + Send + 'static,
     ) -> Result<(), WalError> {
-        // `Completion` is created first, so that the callback runs on every return path.
-        let completion = Completion::new(on_synced);
+        // `JobCompletion` is created first, so that the callback runs on every return path.
+        let completion = JobCompletion::new(on_synced);
         let mut bytes = 0;
         for LogEntry { id, payload } in &entries {
             if payload.len() > PAYLOAD_BYTES_MAX {
@@ -300,7 +300,7 @@ impl Wal {
 
     /// Saves the vote; returns after the sync of the log and of the watermark.
     pub async fn save_vote(&self, vote: StoredVote) -> Result<(), WalError> {
-        let (completion, receiver) = Completion::with_receiver();
+        let (completion, receiver) = JobCompletion::with_receiver();
         self.enqueue_job(|memory_log| {
             memory_log.save_vote(vote)?;
             Ok(WalJob::Vote { vote, completion })
@@ -336,7 +336,7 @@ impl Wal {
 
     /// Starts a new log file, so that a purge up to any later entry deletes all current entries from the disk.
     pub async fn start_new_file(&self) -> Result<(), WalError> {
-        let (completion, receiver) = Completion::with_receiver();
+        let (completion, receiver) = JobCompletion::with_receiver();
         self.enqueue_job(|_| Ok(WalJob::CloseFile { completion })).await?;
         receiver.await.unwrap_or(Err(WalError::Closed))
     }
@@ -439,7 +439,7 @@ impl Wal {
 
     /// Syncs the queued writes, writes the watermark, and releases the files. Every later call fails.
     pub async fn close(&self) -> Result<(), WalError> {
-        let (completion, receiver) = Completion::with_receiver();
+        let (completion, receiver) = JobCompletion::with_receiver();
         self.inner.jobs.send(WalJob::Close { completion }).await.map_err(|_| self.stop_reason())?;
         receiver.await.unwrap_or(Err(WalError::Closed))
     }

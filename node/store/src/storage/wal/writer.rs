@@ -192,11 +192,11 @@ impl WalShared {
 type Callback = Box<dyn FnOnce(Result<(), WalError>) + Send>;
 
 /// A callback that is called once with the result, or with [`WalError::Closed`] if it is dropped first.
-pub(super) struct Completion {
+pub(super) struct JobCompletion {
     callback: Option<Callback>,
 }
 
-impl Completion {
+impl JobCompletion {
     pub(super) fn new(callback: impl FnOnce(Result<(), WalError>) + Send + 'static) -> Self {
         Self { callback: Some(Box::new(callback)) }
     }
@@ -213,7 +213,7 @@ impl Completion {
     }
 }
 
-impl Drop for Completion {
+impl Drop for JobCompletion {
     fn drop(&mut self) {
         if let Some(callback) = self.callback.take() {
             callback(Err(WalError::Closed));
@@ -223,12 +223,12 @@ impl Drop for Completion {
 
 /// A change that the memory log already has, and that the writer must make on disk.
 pub(super) enum WalJob {
-    Append { entries: Vec<LogEntry>, truncation_count: u64, permit: OwnedSemaphorePermit, completion: Completion },
-    Vote { vote: StoredVote, completion: Completion },
+    Append { entries: Vec<LogEntry>, truncation_count: u64, permit: OwnedSemaphorePermit, completion: JobCompletion },
+    Vote { vote: StoredVote, completion: JobCompletion },
     Truncate { last_kept: Option<EntryId> },
     Purge { upto: EntryId },
-    CloseFile { completion: Completion },
-    Close { completion: Completion },
+    CloseFile { completion: JobCompletion },
+    Close { completion: JobCompletion },
 }
 
 impl WalJob {
@@ -389,7 +389,7 @@ impl LogWriter {
     }
 
     /// Processes jobs until the log is closed. Returns the callback of the `Close` job, if there was one.
-    fn serve_jobs(&mut self) -> Option<Completion> {
+    fn serve_jobs(&mut self) -> Option<JobCompletion> {
         loop {
             let mut batch = vec![self.jobs.blocking_recv()?];
             while batch.len() < JOBS_PER_SYNC_MAX {
@@ -458,7 +458,7 @@ impl LogWriter {
 #[derive(Default)]
 struct SyncGroup {
     jobs: usize,
-    waiting: Vec<(Completion, Option<OwnedSemaphorePermit>)>,
+    waiting: Vec<(JobCompletion, Option<OwnedSemaphorePermit>)>,
     has_vote: bool,
     /// `None` if the group has no append, or if a truncation follows its last append.
     last_append: Option<AppendEndIndex>,
@@ -473,7 +473,7 @@ struct AppendEndIndex {
 
 impl SyncGroup {
     /// Adds a written job to the group. For a `Close` job, returns its callback instead.
-    fn add_job(&mut self, job: WalJob) -> Option<Completion> {
+    fn add_job(&mut self, job: WalJob) -> Option<JobCompletion> {
         // A `Close` job is not counted in `unfinished_jobs`, because no write waits for it.
         self.jobs += usize::from(!matches!(job, WalJob::Close { .. }));
         match job {

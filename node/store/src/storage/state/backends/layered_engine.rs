@@ -19,7 +19,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 const LAYER_DIRECTORY: &str = "layer";
-const PRESENT: u8 = 1;
+const PRESENT_TAG: u8 = 1;
 /// A rewrite is due when the layer reaches the size of the base divided by this number. Each row is then copied about five times.
 const REWRITE_RATIO: u64 = 4;
 /// A smaller layer is not worth a rewrite.
@@ -85,7 +85,7 @@ impl Engine for LayeredEngine {
     fn write(&self, mut batch: RawBatch) -> Result<(), EngineError> {
         for (key, value) in &mut batch {
             match value {
-                Some(value) => value.push(PRESENT),
+                Some(value) => value.push(PRESENT_TAG),
                 None if self.base.may_contain(key) => *value = Some(Vec::new()),
                 None => {}
             }
