@@ -10,17 +10,17 @@ settings! {
     /// This node's name, location and data directory.
     pub struct NodeSettings in "node" {
         /// Absolute path of the directory that holds this node's data.
-        data_dir: PathBuf = "data_dir", given("\"/var/lib/plantao\""), path();
+        data_dir: PathBuf = "data_dir", required("\"/var/lib/plantao\""), path();
         /// This node's name in the cluster: 1 to 32 lowercase letters, digits and hyphens.
-        name: String = "name", given("\"centro\""), slug();
+        name: String = "name", required("\"centro\""), slug();
         /// Name of the server's physical location. Copies on nodes of the same site count as one location.
-        site: String = "site", given("\"sp-centro\""), slug();
+        site: String = "site", required("\"sp-centro\""), slug();
         /// Country where the server is, as an ISO 3166-1 alpha-2 code.
         country: String = "country", default("\"BR\""), country();
         /// Kind of storage that holds this node's data, such as ssd or hdd.
-        medium: String = "medium", given("\"ssd\""), slug();
+        medium: String = "medium", required("\"ssd\""), slug();
         /// The host:port at which other nodes connect to this node.
-        peer_address: String = "peer_address", given("\"centro.example:7402\""), peer_address();
+        peer_address: String = "peer_address", required("\"centro.example:7402\""), peer_address();
         /// Extra host:port addresses, separated by commas, that this node tries when a member does not answer.
         search_addresses: Vec<String> = "search_addresses", default("\"\""), search_addresses();
     }

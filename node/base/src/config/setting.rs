@@ -7,7 +7,7 @@
 //!         /// Whether this node should lead when it can.      the comment in the reference configuration, too
 //!         prefer_leader: bool = "prefer_leader", default("true"), boolean();
 //!     }   │                      │                │              └ what values look like: see `parsers`
-//! }       │                      │                └ given(EXAMPLE): it must be there. default(VALUE).
+//! }       │                      │                └ required(EXAMPLE): it must be there. default(VALUE).
 //!         │                      │                  optional(EXAMPLE): may be absent, and the field is an `Option`
 //!         │                      └ in the file; in the environment it is PLANTAO_RAFT_PREFER_LEADER
 //!         └ in the code, with its unit last

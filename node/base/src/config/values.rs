@@ -29,7 +29,7 @@ pub struct SettingKey {
 
 impl SettingKey {
     /// Declares a required key.
-    pub const fn given(name: &'static str, example: &'static str, meaning: &'static str) -> Self {
+    pub const fn required(name: &'static str, example: &'static str, meaning: &'static str) -> Self {
         Self { name, presence: KeyPresence::Required, example, meaning }
     }
 
@@ -153,7 +153,7 @@ impl SettingValues {
     }
 
     /// Reads a required key, and records a fault if it is missing.
-    pub fn given<T: 'static>(&mut self, name: &str, parser: &SettingParser<T>) -> Option<T> {
+    pub fn required<T: 'static>(&mut self, name: &str, parser: &SettingParser<T>) -> Option<T> {
         let value = self.optional(name, parser)?;
         if value.is_none() {
             self.add_fault(name, ValueOrigin::Absent, &format!("it must be given: {}", parser.expected));

@@ -10,11 +10,11 @@ settings! {
     /// Certificates of this node, and whom it trusts.
     pub struct TlsSettings in "tls" {
         /// This node's certificate chain in PEM, with its own certificate first.
-        certificate: PathBuf = "certificate", given("\"/etc/plantao/tls/node.crt\""), path();
+        certificate: PathBuf = "certificate", required("\"/etc/plantao/tls/node.crt\""), path();
         /// This node's private key in PEM. Only the file's owner may have access to it.
-        key: PathBuf = "key", given("\"/etc/plantao/tls/node.key\""), path();
+        key: PathBuf = "key", required("\"/etc/plantao/tls/node.key\""), path();
         /// Trusted root certificates in PEM. The file holds several during a CA rotation.
-        roots: PathBuf = "roots", given("\"/etc/plantao/tls/ca.crt\""), path();
+        roots: PathBuf = "roots", required("\"/etc/plantao/tls/ca.crt\""), path();
         /// Certificate revocation lists in PEM. If unset, the node uses revoked.pem beside tls.roots, if it exists.
         revoked: Option<PathBuf> = "revoked", optional("\"/etc/plantao/tls/revoked.pem\""), path();
         /// How often the node checks its TLS files for changes; at most a minute.

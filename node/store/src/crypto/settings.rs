@@ -9,7 +9,7 @@ settings! {
     /// Where the secrets are that open this node's slots.
     pub struct SlotSettings in "slots" {
         /// Secret that decrypts this node's storage key: { key_file = … }, { passphrase_file = … } or { credential = … }.
-        storage: SlotSource = "storage", given("{ key_file = \"/media/chave/storage.key\" }"), slot_source_parser();
+        storage: SlotSource = "storage", required("{ key_file = \"/media/chave/storage.key\" }"), slot_source_parser();
         /// Secret that decrypts the root key, which protects patient data. Only units set it; an off-site node has no root key.
         root: Option<SlotSource> = "root", optional("{ key_file = \"/media/chave/root.key\" }"), slot_source_parser();
         /// Memory for deriving a key from a passphrase.
