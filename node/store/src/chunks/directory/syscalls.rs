@@ -195,21 +195,23 @@ pub(super) mod faults {
     use std::sync::Mutex;
 
     #[derive(Default)]
-    pub(in crate::chunks) struct Faults(Mutex<Vec<(Syscall, u32, Errno)>>);
+    pub(in crate::chunks) struct Faults {
+        injected: Mutex<Vec<(Syscall, u32, Errno)>>,
+    }
 
     impl Faults {
         /// Makes one call of this kind fail with `errno`, after `skip` such calls have passed.
         pub(in crate::chunks) fn inject(&self, call: Syscall, skip: u32, errno: Errno) {
-            self.0.lock().unwrap().push((call, skip, errno));
+            self.injected.lock().unwrap().push((call, skip, errno));
         }
 
         /// Whether every injected failure has fired.
         pub(in crate::chunks) fn all_injected_failures_fired(&self) -> bool {
-            self.0.lock().unwrap().is_empty()
+            self.injected.lock().unwrap().is_empty()
         }
 
         pub(in crate::chunks) fn injected_fault(&self, call: Syscall) -> io::Result<()> {
-            let mut injected = self.0.lock().unwrap();
+            let mut injected = self.injected.lock().unwrap();
             let Some(at) = injected.iter().position(|(of, _, _)| *of == call) else { return Ok(()) };
             let (_, calls_to_pass, _) = &mut injected[at];
             if *calls_to_pass > 0 {

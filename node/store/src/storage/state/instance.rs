@@ -221,7 +221,8 @@ fn fill_engine(
         return Err(Error::SnapshotMismatch);
     }
     let mut batch = RawBatch::new();
-    add_meta_rows(&mut batch, cipher, meta, &checksum, true);
+    let with_membership = true;
+    add_meta_rows(&mut batch, cipher, meta, &checksum, with_membership);
     *instance.checksum() = checksum;
     catch_panic("write", || engine.write(batch))?;
     catch_panic("sync", || engine.sync())?;

@@ -38,6 +38,15 @@ pub(super) struct RowCache {
     rows: Cache<Vec<u8>, CachedValue, ByteWeighter, RandomState>,
 }
 
+/// The result of looking for a row without reading the engine.
+#[derive(PartialEq, Eq, Debug)]
+pub(super) enum MemoryLookup {
+    /// The row's current value, or `None` if the row does not exist.
+    Hit(Option<Vec<u8>>),
+    /// Only the engine knows.
+    Miss,
+}
+
 impl RowCache {
     pub(crate) fn new() -> Self {
         Self {
@@ -51,9 +60,8 @@ impl RowCache {
         }
     }
 
-    /// Returns `None` on a cache miss, and `Some(None)` if the row is known to be absent.
-    pub(super) fn get(&self, key: &[u8]) -> Option<Option<Vec<u8>>> {
-        Some(self.rows.get(key)?.as_deref().map(<[u8]>::to_vec))
+    pub(super) fn get(&self, key: &[u8]) -> MemoryLookup {
+        self.rows.get(key).map_or(MemoryLookup::Miss, |value| MemoryLookup::Hit(value.as_deref().map(<[u8]>::to_vec)))
     }
 
     /// Caches the result of a read from the engine.
@@ -80,34 +88,35 @@ impl RowCache {
 
 #[cfg(test)]
 mod tests {
+    use super::MemoryLookup::{Hit, Miss};
     use super::*;
 
     #[test]
     fn writes_update_cached_rows_and_add_no_new_ones() {
         let cache = RowCache::new();
-        assert_eq!(cache.get(b"a"), None);
+        assert_eq!(cache.get(b"a"), Miss);
         cache.insert(b"a", Some(b"1"));
         cache.insert(b"b", None);
         cache.insert(b"long", Some(&[0; ROW_BYTES_MAX + 1]));
-        assert_eq!(cache.get(b"a"), Some(Some(b"1".to_vec())));
-        assert_eq!(cache.get(b"b"), Some(None));
-        assert_eq!(cache.get(b"long"), None);
+        assert_eq!(cache.get(b"a"), Hit(Some(b"1".to_vec())));
+        assert_eq!(cache.get(b"b"), Hit(None));
+        assert_eq!(cache.get(b"long"), Miss);
         let changes =
             [(b"a".to_vec(), None), (b"b".to_vec(), Some(b"2".to_vec())), (b"c".to_vec(), Some(b"3".to_vec()))];
         cache.apply_changes(changes.iter().map(|(key, value)| (key, value)));
-        assert_eq!([&b"a"[..], b"b"].map(|key| cache.get(key)), [None, None], "what was there, and what was not");
-        assert_eq!(cache.get(b"c"), None, "it was never read");
+        assert_eq!([&b"a"[..], b"b"].map(|key| cache.get(key)), [Miss, Miss], "what was there, and what was not");
+        assert_eq!(cache.get(b"c"), Miss, "it was never read");
         cache.insert(b"b", Some(b"2"));
         let changed = [(b"b".to_vec(), Some(b"3".to_vec()))];
         cache.apply_changes(changed.iter().map(|(key, value)| (key, value)));
-        assert_eq!(cache.get(b"b"), Some(Some(b"3".to_vec())));
+        assert_eq!(cache.get(b"b"), Hit(Some(b"3".to_vec())));
         let grown = [(b"b".to_vec(), Some(vec![0; ROW_BYTES_MAX + 1]))];
         cache.apply_changes(grown.iter().map(|(key, value)| (key, value)));
-        assert_eq!(cache.get(b"b"), None, "an older value must not stay");
+        assert_eq!(cache.get(b"b"), Miss, "an older value must not stay");
         cache.insert(b"a", None);
         cache.insert(b"b", Some(b"4"));
         cache.clear();
-        assert_eq!([&b"a"[..], b"b"].map(|key| cache.get(key)), [None, None]);
+        assert_eq!([&b"a"[..], b"b"].map(|key| cache.get(key)), [Miss, Miss]);
     }
 
     #[test]

@@ -12,6 +12,7 @@
 
 use super::checksum::StoredRowsChecksum;
 use super::engine::{RawBatch, RawRowView, catch_panic};
+use super::row_cache::MemoryLookup;
 use super::{Error, StateMeta, instance, rows};
 use crate::storage::state::row_cipher::RowCipher;
 use plantao_node_types::Changes;
@@ -62,12 +63,14 @@ impl Default for WriteBuffer {
 }
 
 impl WriteBuffer {
-    /// Returns `Some(None)` if the row is known to be absent, and `None` if the buffer does not know.
-    pub(super) fn get(&self, key: &[u8]) -> Option<Option<&[u8]>> {
+    pub(super) fn get(&self, key: &[u8]) -> MemoryLookup {
         let kind = &self.kinds[row_kind_of(key)];
         match find_change(&kind.rows, key).or_else(|| find_change(&kind.last_flushed, key)) {
-            Some(known) => Some(known.as_deref()),
-            None => (key > kind.highest_key_before_flush.as_deref()?).then_some(None),
+            Some(known) => MemoryLookup::Hit(known.as_deref().map(<[u8]>::to_vec)),
+            None if kind.highest_key_before_flush.as_deref().is_some_and(|highest| key > highest) => {
+                MemoryLookup::Hit(None)
+            }
+            None => MemoryLookup::Miss,
         }
     }
 
@@ -242,12 +245,12 @@ mod tests {
                     let key = key(&mut random);
                     let truth = model.get(&key).unwrap();
                     match waiting.get(&key) {
-                        Some(found) => {
-                            assert_eq!(found, truth.as_deref(), "seed {seed}, round {round}, {key:?}");
+                        MemoryLookup::Hit(found) => {
+                            assert_eq!(found, truth, "seed {seed}, round {round}, {key:?}");
                             known += 1;
                             absent += usize::from(found.is_none());
                         }
-                        None => {
+                        MemoryLookup::Miss => {
                             assert_eq!(
                                 rows::get_row(&raw, &*cipher, &key).unwrap(),
                                 truth,

@@ -24,7 +24,7 @@ use self::views::HistoryCheckedView;
 use super::engine::catch_panic;
 use super::history_check::HistoryCheck;
 use super::instance::{EngineInstance, EngineOpener};
-use super::row_cache::RowCache;
+use super::row_cache::{MemoryLookup, RowCache};
 use super::undo_buffer::{UNDO_BUFFER_BYTES_MAX, UndoBuffer};
 use super::window_cache::KeyWindowCache;
 use super::write_buffer::WriteBuffer;
@@ -135,14 +135,6 @@ struct PreparedBatch {
     changes: Vec<RowChange>,
     next: StateMeta,
     has_membership: bool,
-}
-
-/// The result of looking for a row without reading the engine.
-enum MemoryLookup {
-    /// The row's current value, or `None` if the row does not exist.
-    Hit(Option<Vec<u8>>),
-    /// Only the engine knows.
-    Miss,
 }
 
 /// An open engine, the meta that its rows must match, and the state of their verification.
@@ -305,8 +297,8 @@ impl EncryptedState {
     /// Looks up a row in the write buffer, which has the newest values, and then in the cache.
     fn look_up_in_memory(&self, live: &LiveState, key: &[u8]) -> MemoryLookup {
         match live.write_buffer.get(key) {
-            Some(value) => MemoryLookup::Hit(value.map(<[u8]>::to_vec)),
-            None => self.cache.get(key).map_or(MemoryLookup::Miss, MemoryLookup::Hit),
+            MemoryLookup::Miss => self.cache.get(key),
+            hit @ MemoryLookup::Hit(_) => hit,
         }
     }
 

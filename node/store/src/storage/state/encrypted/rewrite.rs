@@ -56,7 +56,8 @@ impl EncryptedState {
         self.copy_changed_rows(&instance)?;
         let meta = self.meta();
         let mut batch = RawBatch::new();
-        instance::add_meta_rows(&mut batch, &*self.cipher, &meta, &instance.checksum(), true);
+        let with_membership = true;
+        instance::add_meta_rows(&mut batch, &*self.cipher, &meta, &instance.checksum(), with_membership);
         catch_panic("write", || instance.engine().write(batch))?;
         catch_panic("sync", || instance.engine().sync())?;
         self.switch_generation(generation, instance, &meta)?;
