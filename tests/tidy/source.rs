@@ -58,7 +58,12 @@ const OWNERS: &[(&str, &[&str])] = &[
     ("object_store", &["lib/net/src/archive/bucket/"]),
     (
         "reqwest",
-        &["lib/net/src/archive/bucket/", "/transport/http.rs", "node/ops/src/gateway/acme.rs", "/notices/alarm_checks.rs"],
+        &[
+            "lib/net/src/archive/bucket/",
+            "/transport/http.rs",
+            "node/ops/src/gateway/acme.rs",
+            "/notices/alarm_checks.rs",
+        ],
     ),
     ("instant_acme", &["node/ops/src/gateway/acme.rs"]),
     ("hickory_resolver", &["node/ops/src/gateway/caa.rs"]),

@@ -20,7 +20,7 @@ use plantao_node_rules::command::Sealed;
 use plantao_node_rules::rows::{ImageRow, KeyOwner, PendingRow, PersonRow};
 use plantao_node_rules::security::computers::ComputerRow;
 use plantao_node_rules::{ActorId, AppointmentId, ImageId, PatientId, UnitId, View, ViewFault, rows};
-use plantao_node_store::crypto::{DataKey, Keyring, Kind, decrypt_chunk};
+use plantao_node_store::crypto::{DataKey, FrameKind, Keyring, decrypt_chunk};
 use std::sync::Arc;
 use zeroize::Zeroizing;
 
@@ -48,7 +48,7 @@ impl<'a> RowDecryptor<'a> {
         object: &[u8; 16],
         frame: &Sealed,
     ) -> Result<DirectoryContent, Error> {
-        decode_content(&self.decrypt(KeyOwner::Unit(unit), object, 1, Kind::Directory, frame)?)
+        decode_content(&self.decrypt(KeyOwner::Unit(unit), object, 1, FrameKind::Directory, frame)?)
     }
 
     /// Decrypts one version of a patient's demographics.
@@ -58,7 +58,13 @@ impl<'a> RowDecryptor<'a> {
         version: u32,
         frame: &Sealed,
     ) -> Result<DemographicsContent, Error> {
-        decode_content(&self.decrypt_for_patient(patient, patient.as_bytes(), version, Kind::Demographics, frame)?)
+        decode_content(&self.decrypt_for_patient(
+            patient,
+            patient.as_bytes(),
+            version,
+            FrameKind::Demographics,
+            frame,
+        )?)
     }
 
     /// Decrypts the login and the name of a web app user.
@@ -80,12 +86,12 @@ impl<'a> RowDecryptor<'a> {
 
     /// Decrypts the reason why a booking may overlap others.
     pub fn encaixe_reason(&self, unit: UnitId, id: AppointmentId, frame: &Sealed) -> Result<Zeroizing<Vec<u8>>, Error> {
-        self.decrypt(KeyOwner::Unit(unit), id.as_bytes(), ENCAIXE_VERSION, Kind::Reason, frame)
+        self.decrypt(KeyOwner::Unit(unit), id.as_bytes(), ENCAIXE_VERSION, FrameKind::Reason, frame)
     }
 
     /// Decrypts an image's metadata, with the SHA-256 of its bytes.
     pub fn decrypt_image_metadata(&self, id: ImageId, row: &ImageRow) -> Result<ImageContent, Error> {
-        let decrypt = |version, frame| self.decrypt(row.owner(), id.as_bytes(), version, Kind::Image, frame);
+        let decrypt = |version, frame| self.decrypt(row.owner(), id.as_bytes(), version, FrameKind::Image, frame);
         let mut image: ImageContent = decode_content(&decrypt(CONTENT_VERSION, &row.content)?)?;
         if let Some(found) = &row.extracted {
             image.sha256 = decode_content::<ImageDigests>(&decrypt(DIGESTS_VERSION, found)?)?.sha256;
@@ -96,7 +102,7 @@ impl<'a> RowDecryptor<'a> {
     /// Decrypts the reason why a file was withdrawn; empty if it was not withdrawn, or no reason was given.
     pub fn withdrawal_reason(&self, id: ImageId, row: &ImageRow) -> Result<Zeroizing<Vec<u8>>, Error> {
         match row.withdrawal.as_ref().and_then(|withdrawal| withdrawal.reason.as_ref()) {
-            Some(frame) => self.decrypt(row.owner(), id.as_bytes(), REASON_VERSION, Kind::Image, frame),
+            Some(frame) => self.decrypt(row.owner(), id.as_bytes(), REASON_VERSION, FrameKind::Image, frame),
             None => Ok(Zeroizing::default()),
         }
     }
@@ -118,7 +124,7 @@ impl<'a> RowDecryptor<'a> {
     /// Decrypts the notes that an importer keeps for the next import of a source.
     pub fn source_notes(&self, source: &str, notes: &rows::SourceNotes) -> Result<Zeroizing<Vec<u8>>, Error> {
         let object = crate::imports::source_notes::source_object_id(source);
-        self.decrypt(KeyOwner::Unit(notes.unit), &object, 1, Kind::Directory, &notes.content)
+        self.decrypt(KeyOwner::Unit(notes.unit), &object, 1, FrameKind::Directory, &notes.content)
     }
 
     /// Decrypts the texts of a booking. `corrections` are those of the wanted version.
@@ -129,7 +135,7 @@ impl<'a> RowDecryptor<'a> {
         corrections: &BookingTexts<Option<rows::Correction>>,
     ) -> Result<BookingTexts, Error> {
         let decrypt = |version, frame: &_| {
-            self.decrypt_for_patient(row.patient, id.as_bytes(), version, Kind::Appointment, frame)
+            self.decrypt_for_patient(row.patient, id.as_bytes(), version, FrameKind::Appointment, frame)
         };
         corrected_texts(
             corrections,
@@ -152,12 +158,18 @@ impl<'a> RowDecryptor<'a> {
     pub fn computer_secrets(&self, row: &ComputerRow) -> Result<ComputerSecrets, Error> {
         let owner = KeyOwner::Unit(row.unit);
         let account = &row.account;
-        decode_content(&self.decrypt(owner, row.id.as_bytes(), account.version, Kind::Computer, &account.secrets)?)
+        decode_content(&self.decrypt(
+            owner,
+            row.id.as_bytes(),
+            account.version,
+            FrameKind::Computer,
+            &account.secrets,
+        )?)
     }
 
     /// The config, a key or a lock of a computer's repository.
     pub fn decrypt_small_file(&self, row: &ComputerRow, frame: &Sealed) -> Result<Zeroizing<Vec<u8>>, Error> {
-        self.decrypt(KeyOwner::Unit(row.unit), row.id.as_bytes(), FILE_VERSION, Kind::Computer, frame)
+        self.decrypt(KeyOwner::Unit(row.unit), row.id.as_bytes(), FILE_VERSION, FrameKind::Computer, frame)
     }
 
     /// Decrypts a chunk of an image or a document.
@@ -172,7 +184,7 @@ impl<'a> RowDecryptor<'a> {
         patient: PatientId,
         object: &[u8; 16],
         version: u32,
-        kind: Kind,
+        kind: FrameKind,
         frame: &Sealed,
     ) -> Result<Zeroizing<Vec<u8>>, Error> {
         self.decrypt(KeyOwner::Patient(patient), object, version, kind, frame)
@@ -183,7 +195,7 @@ impl<'a> RowDecryptor<'a> {
         owner: KeyOwner,
         object: &[u8; 16],
         version: u32,
-        kind: Kind,
+        kind: FrameKind,
         frame: &Sealed,
     ) -> Result<Zeroizing<Vec<u8>>, Error> {
         if frame.0.is_empty() {

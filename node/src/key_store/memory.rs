@@ -23,7 +23,8 @@ impl KeyStore {
 
     pub(crate) fn new_trial_key_folder() -> KeyFolder {
         KeyFolder {
-            path: Path::new(TRIAL_KEYS_ROOT).join(format!("{FOLDER}-{:016x}", u64::from_be_bytes(random(&SystemEntropy)))),
+            path: Path::new(TRIAL_KEYS_ROOT)
+                .join(format!("{FOLDER}-{:016x}", u64::from_be_bytes(random(&SystemEntropy)))),
         }
     }
 

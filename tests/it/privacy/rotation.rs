@@ -16,7 +16,7 @@ use plantao_node_local::local_cluster::load::{LoadOptions, WriteLoad, WriteMix};
 use plantao_node_rules::rows::KeyOwner;
 use plantao_node_rules::{PatientId, RecordId, rows};
 use plantao_node_store::crypto::archive_cipher::ArchiveKeys;
-use plantao_node_store::crypto::{self, FrameContext, FrameOwner, Kind};
+use plantao_node_store::crypto::{self, FrameContext, FrameKind, FrameOwner};
 use plantao_proto::admin::v1::{CheckPaperRequest, ProposeRotationRequest, ProposeRotationResponse};
 use plantao_proto::public::v1::{self as wire, PlaceKind, PlaceState, RotationStage};
 use plantao_test_harness::benchmark::{assert_benchmark_time, workload_size};
@@ -192,7 +192,8 @@ impl RotationTrial {
             let record = RecordId::from_bytes(*visit.record.as_bytes());
             let frame = rows::record_version(&copy.state, record, 1).unwrap().unwrap().content.0;
             let (cluster, owner, object) = (copy.cluster, frame_owner(visit.patient), record.as_bytes());
-            let context = FrameContext { cluster, owner, object, object_version: 1, kind: Kind::Record, schema: 1 };
+            let context =
+                FrameContext { cluster, owner, object, object_version: 1, kind: FrameKind::Record, schema: 1 };
             let key = thief.key_of(visit.patient);
             let is_open = crypto::open(&key, &context, &frame).is_ok();
             // A key's id derives from its material, so the old key must open exactly the frames that carry its id. A new version

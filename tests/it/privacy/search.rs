@@ -11,7 +11,7 @@ use plantao_node_rules::{ClusterId, ClusterTime, KeyId, PatientId, rows};
 use plantao_node_store::crypto::archive_cipher::ArchiveKeys;
 use plantao_node_store::crypto::frame::{ALGORITHM, MAGIC, OVERHEAD_BYTES};
 use plantao_node_store::crypto::{
-    DataKey, EpochKey, KeySlotFile, Kind, RecoveryKey, RootKey, SlotSecret, StorageCipher, compact_row_cipher,
+    DataKey, EpochKey, FrameKind, KeySlotFile, RecoveryKey, RootKey, SlotSecret, StorageCipher, compact_row_cipher,
     frame_key_id,
 };
 use plantao_node_store::storage::fs::DataDir;
@@ -137,7 +137,7 @@ impl KeySearch {
             let Ok(bytes) = fs::read(&path) else { continue };
             let file = path.strip_prefix(directory).unwrap();
             for plaintext in self.decrypt_frames(file, &bytes, storage).iter().chain([&bytes]) {
-                for at in frame_offsets(plaintext, Kind::WrappedDataKey) {
+                for at in frame_offsets(plaintext, FrameKind::WrappedDataKey) {
                     let head = &plaintext[at.saturating_sub(KEY_HEAD_BYTES)..at];
                     let is_named = |key: &KeyId| head.windows(16).any(|bytes| bytes == key.as_bytes());
                     for (patient, _) in self.wanted.iter().filter(|(_, key)| is_named(key)) {
@@ -161,14 +161,14 @@ impl KeySearch {
         let length_at = |at: usize| u32::from_be_bytes(bytes[at..at + 4].try_into().unwrap()) as usize;
         let mut plaintexts = Vec::new();
         if bytes.starts_with(b"PLTSNAP1") {
-            for (at, part) in frame_offsets(bytes, Kind::StateRow).into_iter().zip(0..) {
+            for (at, part) in frame_offsets(bytes, FrameKind::StateRow).into_iter().zip(0..) {
                 let Some(frame) = bytes.get(at..at + length_at(at - 4)) else { break };
                 let context = snapshot_part_context(bytes[8..24].try_into().unwrap(), part);
                 plaintexts.push(RowCipher::decrypt(storage, &context, frame).expect("a part of a snapshot opens"));
             }
             return plaintexts;
         }
-        for at in frame_offsets(bytes, Kind::LogPayload) {
+        for at in frame_offsets(bytes, FrameKind::LogPayload) {
             // Before the frame: the index after its last entry (8 bytes), a tag, the count, the length and a check (4 each).
             let Some(frame) = bytes.get(at..at + length_at(at - 8)) else { break };
             let first = u64::from_be_bytes(bytes[at - 21..at - 13].try_into().unwrap()) - length_at(at - 12) as u64;
@@ -176,7 +176,7 @@ impl KeySearch {
         }
         let row_keys: Vec<_> =
             self.wanted.iter().map(|(patient, _)| rows::data_key_row_key(key_owner(*patient))).collect();
-        let full = frame_offsets(bytes, Kind::StateRow).into_iter().map(|at| (at, OVERHEAD_BYTES));
+        let full = frame_offsets(bytes, FrameKind::StateRow).into_iter().map(|at| (at, OVERHEAD_BYTES));
         let light = (0..bytes.len())
             .filter(|at| bytes[*at] == compact_row_cipher::VERSION)
             .map(|at| (at, compact_row_cipher::OVERHEAD_BYTES));
@@ -188,7 +188,7 @@ impl KeySearch {
 }
 
 /// Returns the offsets at which frames of one kind begin.
-fn frame_offsets(bytes: &[u8], kind: Kind) -> Vec<usize> {
+fn frame_offsets(bytes: &[u8], kind: FrameKind) -> Vec<usize> {
     const BLOCK_BYTES: usize = 4096;
     let start = [MAGIC.as_slice(), &[ALGORITHM, kind as u8]].concat();
     // Skip blocks of zeros, because an engine's journal starts as 64 MiB of them.

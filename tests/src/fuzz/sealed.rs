@@ -5,7 +5,7 @@ use super::input::{Input, assert_canonical};
 use plantao_node_rules::{ClusterId, NodeId, PatientId, UnitId};
 use plantao_node_store::crypto::DataKey;
 use plantao_node_store::crypto::frame::{
-    FrameContext, FrameOwner, Kind, OVERHEAD_BYTES, frame_bytes, frame_key_id, open, seal,
+    FrameContext, FrameKind, FrameOwner, OVERHEAD_BYTES, frame_bytes, frame_key_id, open, seal,
 };
 use std::sync::OnceLock;
 
@@ -20,7 +20,8 @@ fn key() -> &'static DataKey {
 pub(super) mod sealed_frame {
     use super::*;
 
-    const KINDS: [Kind; 5] = [Kind::Record, Kind::LogPayload, Kind::StateRow, Kind::WrappedDataKey, Kind::Reason];
+    const KINDS: [FrameKind; 5] =
+        [FrameKind::Record, FrameKind::LogPayload, FrameKind::StateRow, FrameKind::WrappedDataKey, FrameKind::Reason];
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         vec![
@@ -36,7 +37,7 @@ pub(super) mod sealed_frame {
         let kind = input.byte();
         if kind == 255 {
             // Bytes that were never encrypted must not decrypt.
-            let context = context(Kind::Record, FrameOwner::Cluster, &[], 0);
+            let context = context(FrameKind::Record, FrameOwner::Cluster, &[], 0);
             assert!(open(key(), &context, input.rest).is_err());
             assert!(frame_key_id(input.rest).is_err() || input.rest.len() >= OVERHEAD_BYTES);
             return;
@@ -68,7 +69,7 @@ pub(super) mod sealed_frame {
             context(kind, owner, object, version + 1),
             FrameContext { schema: 2, ..place },
             FrameContext { cluster: ClusterId::from_bytes([8; 16]), ..place },
-            FrameContext { kind: Kind::Chunk, ..place },
+            FrameContext { kind: FrameKind::Chunk, ..place },
         ] {
             assert!(open(key(), &other, &frame).is_err(), "it opens elsewhere: {other:?}");
         }
@@ -80,7 +81,7 @@ pub(super) mod sealed_frame {
         }
     }
 
-    fn context<'a>(kind: Kind, owner: FrameOwner, object: &'a [u8], object_version: u64) -> FrameContext<'a> {
+    fn context<'a>(kind: FrameKind, owner: FrameOwner, object: &'a [u8], object_version: u64) -> FrameContext<'a> {
         FrameContext { cluster: CLUSTER, owner, object, object_version, kind, schema: 1 }
     }
 }

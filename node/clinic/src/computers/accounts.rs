@@ -14,7 +14,7 @@ use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::KeyOwner;
 use plantao_node_rules::security::computers::{AddComputer, BackupAccount, ComputerRow, RenewAccount, rows};
 use plantao_node_rules::{Actor, Command, ComputerId, Rejection, Sealed, UnitId};
-use plantao_node_store::crypto::{DataKey, Kind};
+use plantao_node_store::crypto::{DataKey, FrameKind};
 use zeroize::{Zeroize, ZeroizeOnDrop, Zeroizing};
 
 /// The version number to which the encrypted frames of small files are bound. No account has this version.
@@ -40,7 +40,7 @@ pub struct NewComputer {
 }
 
 pub(crate) fn account_frame_binding(unit: UnitId, computer: &ComputerId, version: u32) -> FrameBinding<'_> {
-    FrameBinding { owner: KeyOwner::Unit(unit).into(), object: computer.as_bytes(), version, kind: Kind::Computer }
+    FrameBinding { owner: KeyOwner::Unit(unit).into(), object: computer.as_bytes(), version, kind: FrameKind::Computer }
 }
 
 fn password_digest(password: &str) -> Tag {

@@ -14,7 +14,7 @@ use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::KeyOwner;
 use plantao_node_rules::security::privacy::SetHold;
 use plantao_node_rules::{Command, ImageId, PatientId, Rejection, rows};
-use plantao_node_store::crypto::Kind;
+use plantao_node_store::crypto::FrameKind;
 
 /// No version of a patient has this number, so no other encrypted reason can be substituted for an emergency's.
 pub(crate) const EMERGENCY_VERSION: u32 = 0;
@@ -92,7 +92,7 @@ impl Drafts<'_> {
 
     pub(crate) async fn legal_hold_command(&self, patient: PatientId, reason: &str) -> Result<Command, Error> {
         let key = self.key_even_if_hidden(patient).await?;
-        let binding = patient_binding(patient, patient.as_bytes(), HOLD_VERSION, Kind::Reason);
+        let binding = patient_binding(patient, patient.as_bytes(), HOLD_VERSION, FrameKind::Reason);
         Ok(Command::SetHold(SetHold(patient, self.encrypt_text(&key, binding, reason))))
     }
 }

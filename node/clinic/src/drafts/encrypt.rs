@@ -18,7 +18,7 @@ use plantao_node_rules::model::limits::NO_TOKEN;
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{KeyOwner, WrappedKey};
 use plantao_node_rules::*;
-use plantao_node_store::crypto::{DataKey, FrameOwner, Kind, SearchTerm};
+use plantao_node_store::crypto::{DataKey, FrameKind, FrameOwner, SearchTerm};
 use zeroize::Zeroizing;
 
 impl Drafts<'_> {
@@ -54,7 +54,7 @@ impl Drafts<'_> {
             Draft::Rename(entry, name) => self.rename_command(entry, name).await?,
             Draft::BreakGlass(patient, reason) => {
                 let key = self.existing_key(KeyOwner::Patient(patient)).await?;
-                let binding = patient_binding(patient, patient.as_bytes(), EMERGENCY_VERSION, Kind::Reason);
+                let binding = patient_binding(patient, patient.as_bytes(), EMERGENCY_VERSION, FrameKind::Reason);
                 Command::BreakGlass(BreakGlass(patient, self.encrypt_text(&key, binding, &reason)))
             }
             Draft::Hold(patient, reason) => self.legal_hold_command(patient, &reason).await?,
@@ -88,7 +88,7 @@ impl Drafts<'_> {
             }
             Draft::Book { id, patient, slot, encaixe_reason, document } => {
                 let key = self.existing_key(KeyOwner::Patient(patient)).await?;
-                let binding = patient_binding(patient, id.as_bytes(), 1, Kind::Appointment);
+                let binding = patient_binding(patient, id.as_bytes(), 1, FrameKind::Appointment);
                 let content =
                     if document.is_empty() { Sealed::default() } else { self.encrypt(&key, binding, &document) };
                 let overlap = self.encrypt_overlap_reason(slot.unit, id, encaixe_reason).await?;
@@ -108,7 +108,8 @@ impl Drafts<'_> {
             Draft::ChangeState { id, seen_version, state, reason } => {
                 let row = self.existing_row(ObjectKind::Appointment, |view| rows::appointment(view, id)).await?;
                 let key = self.existing_key(KeyOwner::Patient(row.patient)).await?;
-                let binding = patient_binding(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Reason);
+                let binding =
+                    patient_binding(row.patient, id.as_bytes(), seen_version.saturating_add(1), FrameKind::Reason);
                 let reason = self.encrypt_text(&key, binding, &reason);
                 Command::ChangeAppointmentState(ChangeAppointmentState { appointment: id, seen_version, state, reason })
             }
@@ -125,7 +126,8 @@ impl Drafts<'_> {
             }
             Draft::Record { id, patient, unit, kind, authored_at, document } => {
                 let key = self.existing_key(KeyOwner::Patient(patient)).await?;
-                let content = self.encrypt(&key, patient_binding(patient, id.as_bytes(), 1, Kind::Record), &document);
+                let content =
+                    self.encrypt(&key, patient_binding(patient, id.as_bytes(), 1, FrameKind::Record), &document);
                 Command::AddRecord(AddRecord { record: id, patient, unit, kind, authored_at, content })
             }
             Draft::AmendRecord { id, seen_version, reason, document, authored_at } => {
@@ -133,8 +135,8 @@ impl Drafts<'_> {
                 let key = self.existing_key(KeyOwner::Patient(row.patient)).await?;
                 let version = seen_version.saturating_add(1);
                 let binding = |kind| patient_binding(row.patient, id.as_bytes(), version, kind);
-                let reason = self.encrypt_text(&key, binding(Kind::Reason), &reason);
-                let content = self.encrypt(&key, binding(Kind::Record), &document);
+                let reason = self.encrypt_text(&key, binding(FrameKind::Reason), &reason);
+                let content = self.encrypt(&key, binding(FrameKind::Record), &document);
                 Command::AmendRecord(AmendRecord { record: id, seen_version, reason, content, authored_at })
             }
             Draft::WithdrawRecord { id, seen_version, reason, undo, document_of } => {
@@ -142,7 +144,8 @@ impl Drafts<'_> {
             }
             Draft::Consent { id, patient, unit, purposes, valid_from, valid_until, document } => {
                 let key = self.existing_key(KeyOwner::Patient(patient)).await?;
-                let content = self.encrypt(&key, patient_binding(patient, id.as_bytes(), 1, Kind::Consent), &document);
+                let content =
+                    self.encrypt(&key, patient_binding(patient, id.as_bytes(), 1, FrameKind::Consent), &document);
                 Command::GrantConsent(GrantConsent {
                     consent: id,
                     patient,
@@ -157,7 +160,8 @@ impl Drafts<'_> {
             Draft::RevokeConsent { id, seen_version, reason } => {
                 let row = self.existing_row(ObjectKind::Consent, |view| rows::consent(view, id)).await?;
                 let key = self.existing_key(KeyOwner::Patient(row.patient)).await?;
-                let binding = patient_binding(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Reason);
+                let binding =
+                    patient_binding(row.patient, id.as_bytes(), seen_version.saturating_add(1), FrameKind::Reason);
                 Command::RevokeConsent(RevokeConsent {
                     consent: id,
                     seen_version,
@@ -176,7 +180,8 @@ impl Drafts<'_> {
     ) -> Result<Command, Error> {
         let row = self.existing_row(ObjectKind::Appointment, |view| rows::appointment(view, id)).await?;
         let key = self.existing_key(KeyOwner::Patient(row.patient)).await?;
-        let binding = patient_binding(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Appointment);
+        let binding =
+            patient_binding(row.patient, id.as_bytes(), seen_version.saturating_add(1), FrameKind::Appointment);
         let amendment = amendment(if text.is_empty() { Sealed::default() } else { self.encrypt(&key, binding, text) });
         Ok(Command::AmendAppointment(clinic::agenda::AmendAppointment { appointment: id, seen_version, amendment }))
     }
@@ -220,7 +225,7 @@ impl Drafts<'_> {
         let search_tokens = self.patient_search_tokens(&content)?;
         let version = seen_version.saturating_add(1);
         let content = self.encrypt_demographics(&key, id, version, &content);
-        let binding = patient_binding(id, id.as_bytes(), version, Kind::Reason);
+        let binding = patient_binding(id, id.as_bytes(), version, FrameKind::Reason);
         let reason = (!reason.is_empty()).then(|| self.encrypt_text(&key, binding, &reason));
         Ok(Command::AmendPatient(AmendPatient { patient: id, seen_version, tokens: search_tokens, content, reason }))
     }
@@ -242,10 +247,10 @@ impl Drafts<'_> {
             let stale = Rejection::StaleVersion { current: row.version };
             return Err(Error::Rejected(stale, self.consensus().applied_progress().index));
         };
-        let document = self.decrypt(&key, binding(document_of, Kind::Record), &seen.content)?;
+        let document = self.decrypt(&key, binding(document_of, FrameKind::Record), &seen.content)?;
         let version = seen_version.saturating_add(1);
-        let reason = self.encrypt_text(&key, binding(version, Kind::Reason), &reason);
-        let content = self.encrypt(&key, binding(version, Kind::Record), &document);
+        let reason = self.encrypt_text(&key, binding(version, FrameKind::Reason), &reason);
+        let content = self.encrypt(&key, binding(version, FrameKind::Record), &document);
         let authored_at = rows::former_date(self.view(), id, document_of)?;
         Ok(Command::WithdrawRecord(clinic::records::WithdrawRecord {
             record: id,
@@ -286,7 +291,7 @@ impl Drafts<'_> {
             owner: FrameOwner::Unit(unit),
             object: appointment.as_bytes(),
             version: ENCAIXE_VERSION,
-            kind: Kind::Reason,
+            kind: FrameKind::Reason,
         };
         Ok(Overlap::Encaixe { reason: self.encrypt_text(&key, binding, &reason) })
     }
@@ -298,7 +303,7 @@ impl Drafts<'_> {
         object: &[u8; 16],
         content: &DirectoryContent,
     ) -> Sealed {
-        let binding = FrameBinding { owner: FrameOwner::Unit(unit), object, version: 1, kind: Kind::Directory };
+        let binding = FrameBinding { owner: FrameOwner::Unit(unit), object, version: 1, kind: FrameKind::Directory };
         self.encrypt(key, binding, &Zeroizing::new(content::encode(content)))
     }
 
@@ -309,7 +314,7 @@ impl Drafts<'_> {
         version: u32,
         content: &DemographicsContent,
     ) -> Sealed {
-        let binding = patient_binding(id, id.as_bytes(), version, Kind::Demographics);
+        let binding = patient_binding(id, id.as_bytes(), version, FrameKind::Demographics);
         self.encrypt(key, binding, &Zeroizing::new(content::encode(content)))
     }
 }

@@ -5,7 +5,7 @@
 use super::Drafts;
 use crate::pipeline::{DirectoryContent, Draft, Error};
 use plantao_node_rules::rows;
-use plantao_node_store::crypto::Kind;
+use plantao_node_store::crypto::FrameKind;
 
 impl Drafts<'_> {
     /// Whether the first or the current version under the draft's id has the draft's content. Call it after the write of `draft`
@@ -64,20 +64,27 @@ impl Drafts<'_> {
                 let Some(row) = rows::record(view, *id)? else { return Ok(None) };
                 self.matches_current_or_first(row.version, |version| {
                     let Some(stored) = rows::record_version(view, *id, version)? else { return Ok(false) };
-                    let stored =
-                        self.decrypt_for_patient(row.patient, id.as_bytes(), version, Kind::Record, &stored.content)?;
+                    let stored = self.decrypt_for_patient(
+                        row.patient,
+                        id.as_bytes(),
+                        version,
+                        FrameKind::Record,
+                        &stored.content,
+                    )?;
                     Ok(stored == *document)
                 })?
             }
             Draft::Consent { id, patient, document, .. } => match rows::consent_version(view, *id, 1)? {
                 Some(row) => Some(
-                    self.decrypt_for_patient(*patient, id.as_bytes(), 1, Kind::Consent, &row.content)? == *document,
+                    self.decrypt_for_patient(*patient, id.as_bytes(), 1, FrameKind::Consent, &row.content)?
+                        == *document,
                 ),
                 None => None,
             },
             Draft::Book { id, patient, document, .. } => match rows::appointment(view, *id)? {
                 Some(row) => Some(
-                    self.decrypt_for_patient(*patient, id.as_bytes(), 1, Kind::Appointment, &row.content)? == *document,
+                    self.decrypt_for_patient(*patient, id.as_bytes(), 1, FrameKind::Appointment, &row.content)?
+                        == *document,
                 ),
                 None => None,
             },

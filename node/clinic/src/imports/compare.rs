@@ -327,7 +327,7 @@ impl ItemComparer {
         finding.is_withdrawn = row.withdrawn_in.is_some();
         finding.is_same = matches_imported_or_current(now, |version| {
             let Some(kept) = rows::record_version(self.view(), id, version)? else { return Ok(false) };
-            let kind = crypto::Kind::Record;
+            let kind = crypto::FrameKind::Record;
             Ok(has_digest(
                 &self.requests.decrypt_for_patient(row.patient, id.as_bytes(), version, kind, &kept.content)?,
                 query,
@@ -371,8 +371,13 @@ impl ItemComparer {
         let (row, first) = both.ok_or(Error::NotFound(ObjectKind::Consent))?;
         (finding.patient, finding.unit) = (Some(row.patient), Some(row.unit));
         finding.is_withdrawn = row.revoked_at.is_some();
-        let document =
-            self.requests.decrypt_for_patient(row.patient, id.as_bytes(), 1, crypto::Kind::Consent, &first.content);
+        let document = self.requests.decrypt_for_patient(
+            row.patient,
+            id.as_bytes(),
+            1,
+            crypto::FrameKind::Consent,
+            &first.content,
+        );
         finding.is_same = default_if_erased(document.map(|document| has_digest(&document, query)))?;
         Ok(())
     }

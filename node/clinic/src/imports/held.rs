@@ -19,7 +19,7 @@ use plantao_node_rules::rows::{HeldItemCategory, HeldItemKey, HeldItemRow, HeldR
 use plantao_node_rules::{
     Actor, ClusterTime, Command, ImportId, Interval, Outcome, PatientId, RecordId, Rejection, rows,
 };
-use plantao_node_store::crypto::Kind;
+use plantao_node_store::crypto::FrameKind;
 use sha2::{Digest, Sha256};
 
 /// Limit on the records with the same patient and time that are compared.
@@ -81,8 +81,11 @@ impl Imports<'_> {
         let seal = |PlaintextRecord { kind, authored_at, document }| {
             let secret =
                 self.data_key_of(KeyOwner::Patient(key.patient))?.ok_or(Error::NotFound(ObjectKind::Patient))?;
-            let content =
-                self.encrypt(&secret, patient_binding(key.patient, key.item.as_bytes(), 1, Kind::Record), &document);
+            let content = self.encrypt(
+                &secret,
+                patient_binding(key.patient, key.item.as_bytes(), 1, FrameKind::Record),
+                &document,
+            );
             Ok::<_, Error>(HeldRecord { kind, authored_at, content })
         };
         let record = record.map(seal).transpose()?;

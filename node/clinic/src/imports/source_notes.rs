@@ -9,7 +9,7 @@ use plantao_node_rules::clinic::imports::{ImportSubject, NoteSource};
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{ImportOmissionCounts, KeyOwner, SourceNotes};
 use plantao_node_rules::{Actor, Command, PatientId, UnitId, rows};
-use plantao_node_store::crypto::{FrameOwner, Kind};
+use plantao_node_store::crypto::{FrameKind, FrameOwner};
 
 /// How a caller names a source.
 pub enum SourceSelector {
@@ -87,5 +87,5 @@ pub(crate) fn source_object_id(source: &str) -> [u8; 16] {
 }
 
 fn source_binding(unit: UnitId, object: &[u8; 16]) -> FrameBinding<'_> {
-    FrameBinding { owner: FrameOwner::Unit(unit), object, version: 1, kind: Kind::Directory }
+    FrameBinding { owner: FrameOwner::Unit(unit), object, version: 1, kind: FrameKind::Directory }
 }

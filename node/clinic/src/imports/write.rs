@@ -17,7 +17,7 @@ use plantao_node_rules::rows::KeyOwner;
 use plantao_node_rules::{
     Actor, AppointmentId, Command, ConsentId, ImportId, Outcome, PatientId, RecordId, Rejection, rows,
 };
-use plantao_node_store::crypto::Kind;
+use plantao_node_store::crypto::FrameKind;
 use plantao_text::Phrase;
 
 /// A source's data about a booking, apart from its document.
@@ -108,7 +108,7 @@ impl Imports<'_> {
             ImportDraft::Put { id, seen_version, booking, encaixe_reason, document } => {
                 let ImportedBooking { patient, slot, state, details } = booking;
                 let key = self.existing_key(KeyOwner::Patient(patient)).await?;
-                let binding = |version| patient_binding(patient, id.as_bytes(), version, Kind::Appointment);
+                let binding = |version| patient_binding(patient, id.as_bytes(), version, FrameKind::Appointment);
                 let is_new = seen_version == 0;
                 let kept = if is_new {
                     Some(BookingDetails::of_new_booking(&document))

@@ -17,7 +17,7 @@ use plantao_node_rules::clinic::provisional::{RequestOrigin, VERSION_MIN};
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{KeyOwner, PAGE_ROWS_MAX, Purpose};
 use plantao_node_rules::{Actor, ImageId, Outcome, Rejection, RequestId, Sealed, UnitId, rows};
-use plantao_node_store::crypto::Kind;
+use plantao_node_store::crypto::FrameKind;
 use plantao_node_store::outbox::OutboxFileName;
 use plantao_text::Phrase;
 use std::sync::Arc;
@@ -49,7 +49,7 @@ impl FileParts {
     fn binding(&self, number: u32) -> FrameBinding<'_> {
         let owner = KeyOwner::Unit(self.unit).into();
         let object = self.request.as_bytes();
-        FrameBinding { owner, object, version: number, kind: Kind::OutboxPart }
+        FrameBinding { owner, object, version: number, kind: FrameKind::OutboxPart }
     }
 }
 

@@ -14,7 +14,7 @@ use plantao_node_rules::security::privacy::{
     NoteErasureTokens, foreign_erasure_keys, matches_erased_patient, patients_with_erasure_token,
 };
 use plantao_node_rules::{Actor, ActorId, PatientId, Rejection, Sealed, View, ViewFault, rows};
-use plantao_node_store::crypto::{DataKey, KeyError, Keyring, Kind};
+use plantao_node_store::crypto::{DataKey, FrameKind, KeyError, Keyring};
 
 /// Other clusters' keys are encrypted like people's data. They are bound to an id that no person has, and to a part number that
 /// no person's data uses.
@@ -81,8 +81,8 @@ pub fn missing_erasure_tokens(
     let mut tokens = Vec::new();
     let mut is_missing = false;
     for version in (1..=row.version).rev() {
-        let context =
-            patient_binding(patient, patient.as_bytes(), version, Kind::Demographics).frame_context(keyring.cluster());
+        let context = patient_binding(patient, patient.as_bytes(), version, FrameKind::Demographics)
+            .frame_context(keyring.cluster());
         let stored = rows::patient_version(view, patient, version)?;
         // A version that cannot be decrypted must not block the erasure.
         let Some(person) =

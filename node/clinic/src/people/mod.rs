@@ -17,7 +17,7 @@ use plantao_node_rules::clinic::people::oversees_units;
 use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::rows::{EmergencyAccessRow, PersonRow};
 use plantao_node_rules::{Actor, ActorId, ClusterTime, rows};
-use plantao_node_store::crypto::Kind;
+use plantao_node_store::crypto::FrameKind;
 
 pub(super) const SECRETS_PART: u32 = 2;
 
@@ -64,7 +64,7 @@ impl People<'_> {
                     row.patient,
                     row.patient.as_bytes(),
                     EMERGENCY_VERSION,
-                    Kind::Reason,
+                    FrameKind::Reason,
                     &row.reason,
                 ))?;
             }

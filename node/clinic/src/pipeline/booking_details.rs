@@ -8,7 +8,7 @@ use crate::pipeline::{Draft, Error, Requests};
 use plantao_node_rules::clinic::agenda::{AmendAppointment, BookingAmendment, BookingTexts, TextKind};
 use plantao_node_rules::rows::{AppointmentRow, AppointmentVersionRow, Correction};
 use plantao_node_rules::{AppointmentId, Command};
-use plantao_node_store::crypto::Kind;
+use plantao_node_store::crypto::FrameKind;
 
 /// A booking's card in the agenda has no room for a longer text.
 pub(crate) const TEXT_CHARS_MAX: usize = 80;
@@ -48,7 +48,7 @@ impl Requests {
     /// Decrypts a booking's current document. The caller has checked the permission and audited the read.
     pub(crate) fn booking_document(&self, id: AppointmentId, row: &AppointmentRow) -> Result<Vec<u8>, Error> {
         let (version, frame) = row.document_ciphertext(row.document.as_ref());
-        self.decrypt_for_patient(row.patient, id.as_bytes(), version, Kind::Appointment, frame)
+        self.decrypt_for_patient(row.patient, id.as_bytes(), version, FrameKind::Appointment, frame)
     }
 
     /// Decrypts a booking's texts. `corrections` are those of the wanted version. The caller has checked the permission and
@@ -60,7 +60,13 @@ impl Requests {
         corrections: &BookingTexts<Option<Correction>>,
     ) -> Result<BookingTexts, Error> {
         let open = |version, frame: &_| {
-            default_if_erased(self.decrypt_for_patient(row.patient, id.as_bytes(), version, Kind::Appointment, frame))
+            default_if_erased(self.decrypt_for_patient(
+                row.patient,
+                id.as_bytes(),
+                version,
+                FrameKind::Appointment,
+                frame,
+            ))
         };
         corrected_texts(
             corrections,

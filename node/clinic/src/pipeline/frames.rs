@@ -8,7 +8,7 @@ use plantao_node_rules::command::Sealed;
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{ImageRow, KeyOwner};
 use plantao_node_rules::*;
-use plantao_node_store::crypto::{DataKey, FrameContext, FrameOwner, Kind};
+use plantao_node_store::crypto::{DataKey, FrameContext, FrameKind, FrameOwner};
 use zeroize::Zeroizing;
 
 /// The reason of an encaixe is bound to this fixed version, so its frame stays valid in every version of the booking.
@@ -28,7 +28,7 @@ pub(crate) struct FrameBinding<'a> {
     pub(crate) owner: FrameOwner,
     pub(crate) object: &'a [u8; 16],
     pub(crate) version: u32,
-    pub(crate) kind: Kind,
+    pub(crate) kind: FrameKind,
 }
 
 impl<'a> FrameBinding<'a> {
@@ -66,7 +66,7 @@ impl Requests {
             owner: FrameOwner::Unit(unit),
             object: id.as_bytes(),
             version: ENCAIXE_VERSION,
-            kind: Kind::Reason,
+            kind: FrameKind::Reason,
         };
         self.decrypt(&key, binding, frame).is_ok_and(|text| *text == ENCAIXE_REASON.as_bytes())
     }
@@ -79,7 +79,7 @@ impl Requests {
         frame: &Sealed,
     ) -> Result<DirectoryContent, Error> {
         let key = self.data_key_of(KeyOwner::Unit(unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
-        let binding = FrameBinding { owner: FrameOwner::Unit(unit), object, version: 1, kind: Kind::Directory };
+        let binding = FrameBinding { owner: FrameOwner::Unit(unit), object, version: 1, kind: FrameKind::Directory };
         content::decode(&self.decrypt(&key, binding, frame)?).ok_or(Error::Damaged)
     }
 
@@ -104,7 +104,7 @@ impl Requests {
             owner: FrameOwner::Patient(patient),
             object: patient.as_bytes(),
             version,
-            kind: Kind::Demographics,
+            kind: FrameKind::Demographics,
         };
         content::decode(&self.decrypt(key, binding, frame)?).ok_or(Error::Damaged)
     }
@@ -114,7 +114,7 @@ impl Requests {
         patient: PatientId,
         object: &[u8; 16],
         version: u32,
-        kind: Kind,
+        kind: FrameKind,
         frame: &Sealed,
     ) -> Result<Vec<u8>, Error> {
         if frame.0.is_empty() {
@@ -171,10 +171,15 @@ impl Requests {
     }
 }
 
-pub(crate) fn patient_binding(patient: PatientId, object: &[u8; 16], version: u32, kind: Kind) -> FrameBinding<'_> {
+pub(crate) fn patient_binding(
+    patient: PatientId,
+    object: &[u8; 16],
+    version: u32,
+    kind: FrameKind,
+) -> FrameBinding<'_> {
     FrameBinding { owner: FrameOwner::Patient(patient), object, version, kind }
 }
 
 pub(crate) fn image_binding(owner: KeyOwner, image: &ImageId, version: u32) -> FrameBinding<'_> {
-    FrameBinding { owner: owner.into(), object: image.as_bytes(), version, kind: Kind::Image }
+    FrameBinding { owner: owner.into(), object: image.as_bytes(), version, kind: FrameKind::Image }
 }

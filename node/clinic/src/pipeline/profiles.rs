@@ -9,7 +9,7 @@ use minicbor::{Decode, Encode};
 use plantao_net::identity::Identity;
 use plantao_node_rules::rows::PersonRow;
 use plantao_node_rules::{ActorId, Sealed, View, rows};
-use plantao_node_store::crypto::{DataKey, FrameOwner, KeyError, Keyring, Kind};
+use plantao_node_store::crypto::{DataKey, FrameKind, FrameOwner, KeyError, Keyring};
 use std::collections::{BTreeMap, BTreeSet};
 use zeroize::Zeroizing;
 
@@ -111,7 +111,7 @@ pub(crate) fn people_key(keyring: &Keyring) -> Result<DataKey, KeyError> {
 }
 
 pub(crate) fn person_binding(id: &ActorId, version: u32) -> FrameBinding<'_> {
-    FrameBinding { owner: FrameOwner::Cluster, object: id.as_bytes(), version, kind: Kind::Person }
+    FrameBinding { owner: FrameOwner::Cluster, object: id.as_bytes(), version, kind: FrameKind::Person }
 }
 
 /// Returns the certificates that the cluster has recorded, by their actor id in the audit trail.

@@ -16,7 +16,7 @@ use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{KeyOwner, PAGE_ROWS_MAX};
 use plantao_node_rules::{UnitId, rows, *};
-use plantao_node_store::crypto::{DataKey, Kind};
+use plantao_node_store::crypto::{DataKey, FrameKind};
 use plantao_text::Phrase;
 use std::sync::Arc;
 
@@ -281,10 +281,11 @@ impl Requests {
         version: u32,
     ) -> Result<DecryptedRecord, Error> {
         let stored = rows::record_version(self.view(), id, version)?.ok_or(Error::NotFound(ObjectKind::Record))?;
-        let document = self.decrypt_for_patient(row.patient, id.as_bytes(), version, Kind::Record, &stored.content)?;
+        let document =
+            self.decrypt_for_patient(row.patient, id.as_bytes(), version, FrameKind::Record, &stored.content)?;
         let reason = match &stored.reason {
             Some(reason) => {
-                let text = self.decrypt_for_patient(row.patient, id.as_bytes(), version, Kind::Reason, reason)?;
+                let text = self.decrypt_for_patient(row.patient, id.as_bytes(), version, FrameKind::Reason, reason)?;
                 String::from_utf8(text).map_err(|_| Error::Damaged)?
             }
             None => String::new(),

@@ -27,7 +27,7 @@ use plantao_node_rules::security::privacy::{
     ErasureListEntry, HoldRow, LIST_ENTRIES_MAX, LoadErasureList, RetentionPeriod,
 };
 use plantao_node_rules::{Actor, ClusterTime, Command, KeyId, PatientId, View, ViewFault, rows};
-use plantao_node_store::crypto::Kind;
+use plantao_node_store::crypto::FrameKind;
 use plantao_node_store::crypto::archive_cipher::ArchiveKeys;
 use plantao_text::Phrase;
 use std::collections::BTreeMap;
@@ -132,7 +132,7 @@ impl Privacy<'_> {
 
     async fn decrypt_hold(&self, actor: &Actor, patient: PatientId, row: HoldRow) -> Result<LegalHold, Error> {
         self.audit_read(actor, Object::Patient(patient), Some(patient), Some(0)).await?;
-        let binding = patient_binding(patient, patient.as_bytes(), HOLD_VERSION, Kind::Reason);
+        let binding = patient_binding(patient, patient.as_bytes(), HOLD_VERSION, FrameKind::Reason);
         let reason = self
             .key_even_if_hidden(patient)
             .await

@@ -30,7 +30,7 @@ use plantao_node_rules::rows::{
 };
 use plantao_node_rules::security::dpo::{CopyRequestRow, privacy_case};
 use plantao_node_rules::{rows, *};
-use plantao_node_store::crypto::Kind;
+use plantao_node_store::crypto::FrameKind;
 
 const PAGE_ITEMS: usize = 500;
 /// With one more of the largest items, a response stays below the message limit of 4 MiB.
@@ -259,7 +259,7 @@ impl Privacy<'_> {
                 let (row, first) =
                     rows::consent(view, id)?.zip(rows::consent_version(view, id, 1)?).ok_or(Error::Erased)?;
                 let document =
-                    self.decrypt_for_patient(row.patient, id.as_bytes(), 1, Kind::Consent, &first.content)?;
+                    self.decrypt_for_patient(row.patient, id.as_bytes(), 1, FrameKind::Consent, &first.content)?;
                 let size = document.len();
                 (CopyItem::Consent(id, row, document), size)
             }

@@ -22,7 +22,7 @@ use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::clinic::images;
 use plantao_node_rules::model::outcome::{ObjectKind, Resource};
 use plantao_node_rules::{Actor, AppointmentId, ConsentId, ImageId, PatientId, RecordId, UnitId, rows};
-use plantao_node_store::crypto::Kind;
+use plantao_node_store::crypto::FrameKind;
 
 impl Programs<'_> {
     /// Returns one page of a selection. The caller must have made the node catch up.
@@ -221,7 +221,7 @@ impl Programs<'_> {
                 let row = rows::consent(view, id)?.ok_or(Error::Erased)?;
                 let at = rows::consent_version(view, id, row.version)?.ok_or(Error::Erased)?.at;
                 let frame = rows::consent_version(view, id, 1)?.ok_or(Error::Erased)?.content;
-                let document = self.decrypt_for_patient(row.patient, id.as_bytes(), 1, Kind::Consent, &frame)?;
+                let document = self.decrypt_for_patient(row.patient, id.as_bytes(), 1, FrameKind::Consent, &frame)?;
                 (ResourceType::Consent, row.version, at, SelectedContent::Consent(row, document))
             }
             Object::Image(id) | Object::Document(id) => {

@@ -5,7 +5,7 @@ use crate::pipeline::Error;
 use crate::pipeline::read::{collect_pages, readable_registrations};
 use plantao_node_rules::rows::{HeldItemKey, HeldItemRow, HeldReason, HeldRecord, PAGE_ROWS_MAX};
 use plantao_node_rules::{ClusterTime, PatientId, UnitId, rows};
-use plantao_node_store::crypto::Kind;
+use plantao_node_store::crypto::FrameKind;
 
 /// Items that a chart shows at once. With the largest documents, they are less than 1 MiB.
 pub(crate) const SHOWN_MAX: usize = 20;
@@ -71,7 +71,7 @@ impl Records<'_> {
 
     fn decrypt_held_record(&self, key: HeldItemKey, row: &HeldItemRow) -> Result<Option<PlaintextRecord>, Error> {
         let Some(HeldRecord { kind, authored_at, content }) = &row.record else { return Ok(None) };
-        let document = self.decrypt_for_patient(key.patient, key.item.as_bytes(), 1, Kind::Record, content)?;
+        let document = self.decrypt_for_patient(key.patient, key.item.as_bytes(), 1, FrameKind::Record, content)?;
         Ok(Some(PlaintextRecord { kind: kind.clone(), authored_at: *authored_at, document }))
     }
 

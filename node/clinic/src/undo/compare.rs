@@ -15,7 +15,7 @@ use plantao_node_rules::engine::access;
 use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::model::limits::NO_TOKEN;
 use plantao_node_rules::{Actor, ClusterTime, PatientId, RecordId, Role, UnitId, View, ViewFault, rows};
-use plantao_node_store::crypto::Kind;
+use plantao_node_store::crypto::FrameKind;
 
 /// The roles that work with patients' data, in the order in which a plan lists them.
 const ROLES: [Role; 4] = [Role::Reception, Role::Clinician, Role::Manager, Role::Integration];
@@ -128,7 +128,7 @@ impl Undo<'_> {
         version: u32,
     ) -> Result<Vec<u8>, Error> {
         let row = rows::record_version(&**self.state(), id, version)?.ok_or(Error::Damaged)?;
-        self.decrypt_for_patient(patient, id.as_bytes(), version, Kind::Record, &row.content)
+        self.decrypt_for_patient(patient, id.as_bytes(), version, FrameKind::Record, &row.content)
     }
 
     pub(super) fn was_withdrawn(&self, id: RecordId, version: u32) -> Result<bool, Error> {

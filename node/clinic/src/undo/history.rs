@@ -10,7 +10,7 @@ use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{AppointmentVersionRow, KeyOwner};
 use plantao_node_rules::{Actor, AppointmentId, PatientId, RestoreId, UnitId, rows};
-use plantao_node_store::crypto::{FrameOwner, Kind};
+use plantao_node_store::crypto::{FrameKind, FrameOwner};
 
 /// Limit on the versions in one response. A booking is usually moved only a few times.
 const VERSIONS_MAX: usize = 500;
@@ -38,7 +38,7 @@ pub struct BookingHistory {
 
 /// The reason of a restore is one text for all its bookings, in whichever units.
 pub(super) fn restore_reason_binding(restore: &RestoreId, unit: UnitId) -> FrameBinding<'_> {
-    FrameBinding { owner: FrameOwner::Unit(unit), object: restore.as_bytes(), version: 1, kind: Kind::Reason }
+    FrameBinding { owner: FrameOwner::Unit(unit), object: restore.as_bytes(), version: 1, kind: FrameKind::Reason }
 }
 
 impl Undo<'_> {
@@ -88,7 +88,7 @@ impl Undo<'_> {
         let text = match (row.restore, &row.reason) {
             (Some(restore), _) => self.reason_of_restore(restore)?,
             (None, Some(reason)) if row.reason_version == version => {
-                self.decrypt_for_patient(patient, id.as_bytes(), version, Kind::Reason, reason)?
+                self.decrypt_for_patient(patient, id.as_bytes(), version, FrameKind::Reason, reason)?
             }
             // The stored reason belongs to an earlier change, or it is unknown to which change it belongs.
             _ => return Ok(String::new()),

@@ -8,7 +8,7 @@ use plantao_import::{ExtractedHeldRecord, ExtractedStateLine};
 use plantao_json::object;
 use plantao_node_rules::rows::{HeldItemRow, HeldReason, PAGE_ROWS_MAX, prefix};
 use plantao_node_rules::{PatientId, RecordId, rows};
-use plantao_node_store::crypto::Kind;
+use plantao_node_store::crypto::FrameKind;
 use plantao_node_store::storage::fs::create_dir_durably;
 
 const FOLDER: &str = "held";
@@ -38,7 +38,7 @@ impl Extractor<'_> {
         let mut carried = None;
         if let Some(record) = &row.record {
             let document =
-                self.plain.decrypt_for_patient(patient, item.as_bytes(), 1, Kind::Record, &record.content)?;
+                self.plain.decrypt_for_patient(patient, item.as_bytes(), 1, FrameKind::Record, &record.content)?;
             let path = format!("{FOLDER}/{}", uuid(*item.as_bytes()));
             create_dir_durably(&self.out.path(FOLDER))?;
             std::fs::write(self.out.path(&path), &document)?;

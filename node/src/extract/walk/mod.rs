@@ -31,7 +31,7 @@ use plantao_node_rules::rows::{
     AppointmentRow, ConsentRow, PatientRow, PractitionerRow, RecordRow, RoomRow, UnitRow, prefix,
 };
 use plantao_node_rules::{rows, *};
-use plantao_node_store::crypto::Kind;
+use plantao_node_store::crypto::FrameKind;
 use plantao_text::{Phrase, text};
 use sha2::{Digest as _, Sha256};
 use std::collections::BTreeMap;
@@ -321,7 +321,7 @@ impl<'a> Extractor<'a> {
             rows::patient(view, patient)?.context(Phrase("server-patient-missing"))?.version,
         )?;
         let open = |walk: &Self, (version, frame): (u32, &Sealed)| {
-            walk.plain.decrypt_for_patient(patient, &id, version, Kind::Appointment, frame)
+            walk.plain.decrypt_for_patient(patient, &id, version, FrameKind::Appointment, frame)
         };
         let stored = open(self, row.document_ciphertext(row.document.as_ref()))?;
         let resource = |walk: &Self, then: &rows::AppointmentVersionRow| {
@@ -403,7 +403,7 @@ impl<'a> Extractor<'a> {
     fn write_consent(&mut self, id: [u8; 16], row: &ConsentRow) -> Result<()> {
         let stored = rows::consent_version(self.plain.view(), ConsentId::from_bytes(id), 1)?
             .context(Phrase("server-document-missing"))?;
-        let bytes = self.plain.decrypt_for_patient(row.patient, &id, 1, Kind::Consent, &stored.content)?;
+        let bytes = self.plain.decrypt_for_patient(row.patient, &id, 1, FrameKind::Consent, &stored.content)?;
         self.write_current_version(
             &DocumentVersion { folder: "consents", id, patient: row.patient, kind: "Consent", version: row.version },
             &bytes,
@@ -423,7 +423,10 @@ impl<'a> Extractor<'a> {
         let open = |plain: &RowDecryptor<'_>, version| {
             let stored = rows::record_version(plain.view(), RecordId::from_bytes(id), version)?
                 .context(Phrase("server-version-missing"))?;
-            anyhow::Ok((plain.decrypt_for_patient(row.patient, &id, version, Kind::Record, &stored.content)?, stored))
+            anyhow::Ok((
+                plain.decrypt_for_patient(row.patient, &id, version, FrameKind::Record, &stored.content)?,
+                stored,
+            ))
         };
         let document =
             DocumentVersion { folder: "records", id, patient: row.patient, kind: &row.kind, version: row.version };
@@ -450,7 +453,7 @@ impl<'a> Extractor<'a> {
             self.write_withdrawn_record(subject, row.patient, &imported_digests)?;
             // A withdrawn record stays in the extract, but an import must not put it back into the chart.
             let frame = open(&self.plain, version)?.1.reason.unwrap_or_default();
-            let reason = self.plain.decrypt_for_patient(row.patient, &id, version, Kind::Reason, &frame)?;
+            let reason = self.plain.decrypt_for_patient(row.patient, &id, version, FrameKind::Reason, &frame)?;
             line.extend(object! { withdrawn: &str = &String::from_utf8_lossy(&reason) });
         } else {
             let mut resource = convert::record_to_fhir(&uuid(id), row, &bytes);
@@ -509,7 +512,7 @@ impl<'a> Extractor<'a> {
         });
         if let Some((version, frame)) = change.reason {
             let reason =
-                self.plain.decrypt_for_patient(document.patient, &document.id, version, Kind::Reason, frame)?;
+                self.plain.decrypt_for_patient(document.patient, &document.id, version, FrameKind::Reason, frame)?;
             line.extend(object! { reason: &str = &String::from_utf8_lossy(&reason) });
         }
         Ok(self.out.append_line("versions.ndjson", line)?)

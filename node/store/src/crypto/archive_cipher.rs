@@ -9,7 +9,7 @@
 //! author; the archive's signed heads do.
 
 use super::data_key::DataKey;
-use super::frame::{FrameContext, FrameOwner, Kind, open, seal};
+use super::frame::{FrameContext, FrameKind, FrameOwner, open, seal};
 use super::keys::{RootKey, StorageKey};
 use hkdf::Hkdf;
 use plantao_net::archive::ArchiveSigner;
@@ -101,7 +101,7 @@ fn archive_file_context(cluster: ClusterId) -> FrameContext<'static> {
         owner: FrameOwner::Cluster,
         object: &[],
         object_version: 0,
-        kind: Kind::ArchiveFile,
+        kind: FrameKind::ArchiveFile,
         schema: 1,
     }
 }

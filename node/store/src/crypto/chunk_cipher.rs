@@ -14,7 +14,7 @@
 //! chosen another, and would gain nothing.
 
 use super::data_key::DataKey;
-use super::frame::{DecryptError, FrameContext, FrameOwner, Kind, OVERHEAD_BYTES, open_in_place, seal};
+use super::frame::{DecryptError, FrameContext, FrameKind, FrameOwner, OVERHEAD_BYTES, open_in_place, seal};
 use bytes::Bytes;
 use plantao_node_types::{ChunkId, ClusterId};
 
@@ -69,7 +69,7 @@ fn chunk_uniq(key: &DataKey, plaintext: &[u8]) -> [u8; 32] {
 }
 
 fn chunk_context(cluster: ClusterId, owner: FrameOwner) -> FrameContext<'static> {
-    FrameContext { cluster, owner, object: &[], object_version: 0, kind: Kind::Chunk, schema: SCHEMA }
+    FrameContext { cluster, owner, object: &[], object_version: 0, kind: FrameKind::Chunk, schema: SCHEMA }
 }
 
 #[cfg(test)]

@@ -42,11 +42,11 @@ macro_rules! kinds {
         /// The kind of content in a frame. The numbers are part of the stored format, and are never reused.
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
         #[repr(u8)]
-        pub enum Kind {
+        pub enum FrameKind {
             $($(#[$doc])* $name = $code,)*
         }
 
-        impl Kind {
+        impl FrameKind {
             /// All kinds, in the order of their numbers.
             pub const ALL: &'static [Self] = &[$(Self::$name,)*];
 
@@ -165,7 +165,7 @@ pub struct FrameContext<'a> {
     pub object: &'a [u8],
     /// The object's version, or 0 if the object has no versions.
     pub object_version: u64,
-    pub kind: Kind,
+    pub kind: FrameKind,
     /// The version of the plaintext's own format, from 1.
     pub schema: u16,
 }
@@ -186,7 +186,7 @@ pub enum DecryptError {
     UnknownKind(u8),
     /// The frame's kind differs from the context's.
     #[error("the frame is of kind {found:?}, not {expected:?}")]
-    KindMismatch { expected: Kind, found: Kind },
+    KindMismatch { expected: FrameKind, found: FrameKind },
     /// Another key, or another version of the key, encrypted the frame.
     #[error("the frame was encrypted under key {found} version {version}")]
     KeyMismatch {
@@ -302,7 +302,7 @@ pub fn frame_key_id(frame: &[u8]) -> Result<(KeyId, u32), DecryptError> {
 }
 
 /// Returns the size of a frame of `kind` that holds `plaintext_bytes`.
-pub const fn frame_bytes(kind: Kind, plaintext_bytes: usize) -> usize {
+pub const fn frame_bytes(kind: FrameKind, plaintext_bytes: usize) -> usize {
     OVERHEAD_BYTES + if kind.is_padded() { padded_bytes(plaintext_bytes) } else { plaintext_bytes }
 }
 
@@ -354,7 +354,7 @@ fn derive_message_secrets(key: &DataKey, associated_data: &AssociatedData) -> Me
 
 /// The fields of a frame, parsed but not verified.
 struct FrameFields<'a> {
-    kind: Kind,
+    kind: FrameKind,
     key_id: KeyId,
     key_version: u32,
     header: &'a [u8],
@@ -375,7 +375,7 @@ impl<'a> FrameFields<'a> {
         if header[4] != ALGORITHM {
             return Err(DecryptError::UnknownAlgorithm(header[4]));
         }
-        let kind = Kind::from_code(header[5]).ok_or(DecryptError::UnknownKind(header[5]))?;
+        let kind = FrameKind::from_code(header[5]).ok_or(DecryptError::UnknownKind(header[5]))?;
         let key_id: [u8; 16] = *header[6..].first_chunk().ok_or(truncated)?;
         let key_version: [u8; 4] = *header[22..].first_chunk().ok_or(truncated)?;
         Ok(Self {

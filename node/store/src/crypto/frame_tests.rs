@@ -11,7 +11,7 @@ fn key(byte: u8) -> DataKey {
     DataKey::from_material(Zeroizing::new([byte; 32]), 1)
 }
 
-fn context(kind: Kind) -> FrameContext<'static> {
+fn context(kind: FrameKind) -> FrameContext<'static> {
     FrameContext {
         cluster: ClusterId::from_bytes([0xc1; 16]),
         owner: FrameOwner::Patient(PatientId::from_bytes([0xa1; 16])),
@@ -75,7 +75,7 @@ fn frames_match_the_published_vectors() {
         assert_eq!(hex(key.id().as_bytes()), vector["key id"]);
         assert_eq!(hex(key.digest_key()), vector["key.id"]);
         let object = unhex(&vector["object id"]);
-        let kind = Kind::from_code(vector["kind"].parse().unwrap()).unwrap();
+        let kind = FrameKind::from_code(vector["kind"].parse().unwrap()).unwrap();
         let context = FrameContext {
             cluster: vector["cluster id"].parse().unwrap(),
             owner: owner_of(&vector["owner"]),
@@ -103,7 +103,7 @@ fn a_frame_follows_the_documented_construction() {
         parts.iter().for_each(|part| mac.update(part));
         mac.finalize().into_bytes().to_vec()
     };
-    let frame = seal(&key(7), &context(Kind::StateRow), b"value", &[9; 32]);
+    let frame = seal(&key(7), &context(FrameKind::StateRow), b"value", &[9; 32]);
     let enc = hmac(&[7; 32], &[b"plt1 enc", &[1]]);
     let key_id = hmac(&[7; 32], &[b"plt1 key id", &[1]]);
     let header = [b"PLT1".as_slice(), &[1, 33], &key_id[..16], &[0, 0, 0, 1], &[9; 32]].concat();
@@ -133,7 +133,7 @@ fn a_frame_follows_the_documented_construction() {
 
 #[test]
 fn every_prefix_and_every_extension_of_a_frame_is_refused() {
-    for kind in [Kind::Reason, Kind::StateRow] {
+    for kind in [FrameKind::Reason, FrameKind::StateRow] {
         let frame = seal(&key(1), &context(kind), b"content", &[2; 32]);
         for length in 0..frame.len() {
             assert!(open(&key(1), &context(kind), &frame[..length]).is_err(), "{length}");
@@ -145,7 +145,7 @@ fn every_prefix_and_every_extension_of_a_frame_is_refused() {
 
 #[test]
 fn every_flipped_bit_of_a_frame_is_refused() {
-    for kind in [Kind::Reason, Kind::StateRow] {
+    for kind in [FrameKind::Reason, FrameKind::StateRow] {
         let frame = seal(&key(1), &context(kind), b"content", &[2; 32]);
         for bit in 0..frame.len() * 8 {
             let mut flipped = frame.clone();
@@ -158,7 +158,7 @@ fn every_flipped_bit_of_a_frame_is_refused() {
 /// Every field of the context is authenticated, so a frame decrypts only in its own context.
 #[test]
 fn ciphertext_is_refused_in_another_context() {
-    let here = context(Kind::Record);
+    let here = context(FrameKind::Record);
     let frame = seal(&key(1), &here, b"content", &[2; 32]);
     let patient = PatientId::from_bytes([0xa1; 16]);
     let moved = [
@@ -173,11 +173,11 @@ fn ciphertext_is_refused_in_another_context() {
     for there in moved {
         assert_eq!(open(&key(1), &there, &frame).err(), Some(DecryptError::Commitment), "{there:?}");
     }
-    let other_kind = FrameContext { kind: Kind::Reason, ..here };
-    let expected = DecryptError::KindMismatch { expected: Kind::Reason, found: Kind::Record };
+    let other_kind = FrameContext { kind: FrameKind::Reason, ..here };
+    let expected = DecryptError::KindMismatch { expected: FrameKind::Reason, found: FrameKind::Record };
     assert_eq!(open(&key(1), &other_kind, &frame).err(), Some(expected));
     let mut relabelled = frame.clone();
-    relabelled[5] = Kind::Reason as u8;
+    relabelled[5] = FrameKind::Reason as u8;
     assert_eq!(open(&key(1), &other_kind, &relabelled).err(), Some(DecryptError::Commitment));
 }
 
@@ -187,7 +187,7 @@ fn different_contexts_have_different_encodings() {
     let forms: Vec<Vec<u8>> = [b"".as_slice(), &[0], &[0, 0], &[7; 300], &[7; 65_534], &[7; 65_535], &[7; 65_536]]
         .into_iter()
         .map(|object| {
-            AssociatedData::new(&[0; HEADER_BYTES], &FrameContext { object, ..context(Kind::StateRow) })
+            AssociatedData::new(&[0; HEADER_BYTES], &FrameContext { object, ..context(FrameKind::StateRow) })
                 .as_bytes()
                 .to_vec()
         })
@@ -201,28 +201,28 @@ fn different_contexts_have_different_encodings() {
 
 #[test]
 fn wrong_key_wrong_version_and_forged_commitment_give_distinct_errors() {
-    let frame = seal(&key(1), &context(Kind::Record), b"content", &[2; 32]);
+    let frame = seal(&key(1), &context(FrameKind::Record), b"content", &[2; 32]);
     let needed = DecryptError::KeyMismatch { found: key(1).id(), version: 1 };
-    assert_eq!(open(&key(2), &context(Kind::Record), &frame).err(), Some(needed));
+    assert_eq!(open(&key(2), &context(FrameKind::Record), &frame).err(), Some(needed));
     let replaced = DataKey::from_material(Zeroizing::new([1; 32]), 2);
-    assert_eq!(open(&replaced, &context(Kind::Record), &frame).err(), Some(needed));
+    assert_eq!(open(&replaced, &context(FrameKind::Record), &frame).err(), Some(needed));
     // This frame names the right key but was made with another. AES-GCM alone does not commit to its key.
-    let mut forged = seal(&key(2), &context(Kind::Record), b"content", &[2; 32]);
+    let mut forged = seal(&key(2), &context(FrameKind::Record), b"content", &[2; 32]);
     forged[6..22].copy_from_slice(key(1).id().as_bytes());
-    assert_eq!(open(&key(1), &context(Kind::Record), &forged).err(), Some(DecryptError::Commitment));
+    assert_eq!(open(&key(1), &context(FrameKind::Record), &forged).err(), Some(DecryptError::Commitment));
     let mut damaged = frame.clone();
     *damaged.last_mut().unwrap() ^= 1;
-    assert_eq!(open(&key(1), &context(Kind::Record), &damaged).err(), Some(DecryptError::Damaged));
+    assert_eq!(open(&key(1), &context(FrameKind::Record), &damaged).err(), Some(DecryptError::Damaged));
     assert_eq!(frame_key_id(&frame).unwrap(), (key(1).id(), 1));
 }
 
 #[test]
 fn frame_with_an_unknown_algorithm_or_kind_is_refused_as_unknown() {
-    let frame = seal(&key(1), &context(Kind::Record), b"content", &[2; 32]);
+    let frame = seal(&key(1), &context(FrameKind::Record), b"content", &[2; 32]);
     let altered = |at: usize, byte: u8| {
         let mut frame = frame.clone();
         frame[at] = byte;
-        open(&key(1), &context(Kind::Record), &frame).err()
+        open(&key(1), &context(FrameKind::Record), &frame).err()
     };
     assert_eq!(altered(3, b'2'), Some(DecryptError::NotAFrame));
     assert_eq!(altered(4, 2), Some(DecryptError::UnknownAlgorithm(2)));
@@ -231,7 +231,7 @@ fn frame_with_an_unknown_algorithm_or_kind_is_refused_as_unknown() {
 
 #[test]
 fn only_frames_with_personal_data_are_padded() {
-    for kind in Kind::ALL {
+    for kind in FrameKind::ALL {
         let describes_a_person = (*kind as u8) < 16;
         assert_eq!(kind.is_padded(), describes_a_person, "{kind:?}");
         for length in [0, 1, 251, 252, 253, 508, 509, 5_000] {
@@ -245,7 +245,7 @@ fn only_frames_with_personal_data_are_padded() {
             }
             assert_eq!(*open(&key(1), &context(*kind), &frame).unwrap(), plaintext);
         }
-        assert_eq!(Kind::from_code(*kind as u8), Some(*kind));
+        assert_eq!(FrameKind::from_code(*kind as u8), Some(*kind));
     }
 }
 
@@ -275,10 +275,10 @@ proptest! {
         plaintext in proptest::collection::vec(any::<u8>(), 0..3_000),
         object in proptest::collection::vec(any::<u8>(), 0..700),
         version: u64,
-        kind in 0..Kind::ALL.len(),
+        kind in 0..FrameKind::ALL.len(),
     ) {
         let key = DataKey::from_material(Zeroizing::new(material), 1);
-        let context = FrameContext { object: &object, object_version: version, ..context(Kind::ALL[kind]) };
+        let context = FrameContext { object: &object, object_version: version, ..context(FrameKind::ALL[kind]) };
         let frame = seal(&key, &context, &plaintext, &uniq);
         prop_assert_eq!(&*open(&key, &context, &frame).unwrap(), &plaintext);
     }
@@ -286,10 +286,10 @@ proptest! {
     #[test]
     fn opening_any_bytes_never_panics(mut bytes in proptest::collection::vec(any::<u8>(), 0..400)) {
         let _ = frame_key_id(&bytes);
-        prop_assert!(open(&key(1), &context(Kind::Record), &bytes).is_err());
+        prop_assert!(open(&key(1), &context(FrameKind::Record), &bytes).is_err());
         let magic = bytes.len().min(4);
         bytes[..magic].copy_from_slice(&MAGIC[..magic]);
-        prop_assert!(open(&key(1), &context(Kind::Record), &bytes).is_err());
+        prop_assert!(open(&key(1), &context(FrameKind::Record), &bytes).is_err());
     }
 }
 
@@ -309,7 +309,7 @@ fn seal_and_open_timings_are_printed() {
         };
         println!("{name}: {} ns", (0..BATCHES).map(|_| batch(work)).min().unwrap());
     };
-    for kind in [Kind::StateRow, Kind::Record] {
+    for kind in [FrameKind::StateRow, FrameKind::Record] {
         let context = context(kind);
         let frame = seal(&key, &context, &plaintext, &[2; 32]);
         time(&format!("seal 256 B as {kind:?}"), &mut || drop(seal(&key, &context, &plaintext, &[2; 32])));
@@ -334,15 +334,15 @@ fn frame_test_vectors_are_printed_for_the_docs() {
     let (a1, b1) = ([0xa1; 16], [0xb1; 16]);
     let patient = FrameOwner::Patient(PatientId::from_bytes(a1));
     let unit = FrameOwner::Unit(UnitId::from_bytes(a1));
-    type Case<'a> = (Kind, FrameOwner, &'a [u8], u64, &'a [u8]);
+    type Case<'a> = (FrameKind, FrameOwner, &'a [u8], u64, &'a [u8]);
     let cases: [Case<'_>; 7] = [
-        (Kind::Record, patient, &b1, 1, b"{\"resourceType\":\"Observation\"}"),
-        (Kind::Reason, patient, &b1, 2, b""),
-        (Kind::Directory, unit, &b1, 0, "Clínica Centro".as_bytes()),
-        (Kind::WrappedEpochKey, FrameOwner::Cluster, &[0, 0, 0, 1], 0, &[0x5e; 36]),
-        (Kind::WrappedDataKey, FrameOwner::Search, &b1, 1, &[0x5e; 36]),
-        (Kind::WrappedDataKey, FrameOwner::ContentTag, &b1, 1, &[0x5e; 36]),
-        (Kind::LogPayload, FrameOwner::Node(NodeId(3)), &[0, 0, 0, 0, 0, 0, 1, 0], 0, b"payload"),
+        (FrameKind::Record, patient, &b1, 1, b"{\"resourceType\":\"Observation\"}"),
+        (FrameKind::Reason, patient, &b1, 2, b""),
+        (FrameKind::Directory, unit, &b1, 0, "Clínica Centro".as_bytes()),
+        (FrameKind::WrappedEpochKey, FrameOwner::Cluster, &[0, 0, 0, 1], 0, &[0x5e; 36]),
+        (FrameKind::WrappedDataKey, FrameOwner::Search, &b1, 1, &[0x5e; 36]),
+        (FrameKind::WrappedDataKey, FrameOwner::ContentTag, &b1, 1, &[0x5e; 36]),
+        (FrameKind::LogPayload, FrameOwner::Node(NodeId(3)), &[0, 0, 0, 0, 0, 0, 1, 0], 0, b"payload"),
     ];
     for (i, (kind, owner, object, version, plaintext)) in cases.into_iter().enumerate() {
         let key = DataKey::from_material(Zeroizing::new(material), 1);

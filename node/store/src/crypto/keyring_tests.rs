@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::crypto::keys::{FIRST_EPOCH, NewClusterKeys};
-use crate::crypto::{FrameOwner, Kind};
+use crate::crypto::{FrameKind, FrameOwner};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_types::{PatientId, UnitId};
 
@@ -161,7 +161,7 @@ fn concurrent_readers_get_valid_keys_while_epochs_are_installed() {
         owner: FrameOwner::from(patient(1)),
         object: &[1; 16],
         object_version: 1,
-        kind: Kind::Record,
+        kind: FrameKind::Record,
         schema: 1,
     };
     std::thread::scope(|scope| {
@@ -193,7 +193,7 @@ fn keys_from_before_a_rotation_decrypt_only_old_content() {
         owner: owner.into(),
         object: b"x",
         object_version: 1,
-        kind: Kind::Record,
+        kind: FrameKind::Record,
         schema: 1,
     };
     let (key, wrapped) = unit.new_data_key(owner).unwrap();

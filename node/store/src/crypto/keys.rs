@@ -10,7 +10,7 @@
 //! Each key's id is derived from the key, so unwrapping also checks that the frame holds the key that its id announces.
 
 use super::data_key::DataKey;
-use super::frame::{DecryptError, FrameContext, FrameOwner, Kind, open, seal};
+use super::frame::{DecryptError, FrameContext, FrameKind, FrameOwner, open, seal};
 use plantao_node_base::entropy::{Entropy, random};
 use plantao_node_types::keys::{KeyOwner, Sealed, WrappedKey};
 use plantao_node_types::{ClusterId, KeyId};
@@ -203,7 +203,7 @@ fn epoch_context<'a>(cluster: ClusterId, number: &'a [u8; 4]) -> FrameContext<'a
         owner: FrameOwner::Cluster,
         object: number,
         object_version: 0,
-        kind: Kind::WrappedEpochKey,
+        kind: FrameKind::WrappedEpochKey,
         schema: SCHEMA,
     }
 }
@@ -214,7 +214,7 @@ fn data_key_context(cluster: ClusterId, owner: KeyOwner, key_id: &KeyId, epoch: 
         owner: owner.into(),
         object: key_id.as_bytes(),
         object_version: epoch.into(),
-        kind: Kind::WrappedDataKey,
+        kind: FrameKind::WrappedDataKey,
         schema: SCHEMA,
     }
 }

@@ -66,7 +66,7 @@ fn the_recovery_key_and_replicated_bytes_suffice_to_read_a_record() {
         owner: FrameOwner::from(patient(1)),
         object: record.as_bytes(),
         object_version: 1,
-        kind: Kind::Record,
+        kind: FrameKind::Record,
         schema: 1,
     };
     let (recovery_key, recovery_slot, epoch_key, search_key, tag_key, wrapped, frame, tag) = {

@@ -28,7 +28,7 @@ pub mod uniq;
 
 pub use chunk_cipher::{EncryptedChunk, chunk_id, decrypt_chunk, encrypt_chunk};
 pub use data_key::DataKey;
-pub use frame::{DecryptError, FrameContext, FrameOwner, Kind, frame_key_id, open, seal};
+pub use frame::{DecryptError, FrameContext, FrameKind, FrameOwner, frame_key_id, open, seal};
 pub use keyring::{KeyError, Keyring, SearchTerm};
 pub use keys::{EpochKey, NewClusterKeys, RootKey, StorageKey, UnwrapError};
 pub use recovery_key::{RecoveryKey, RecoveryKeyError};

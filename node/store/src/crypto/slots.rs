@@ -15,7 +15,7 @@
 //! writes the files, and `slot_source` fetches the secret.
 
 use super::data_key::DataKey;
-use super::frame::{DecryptError, FrameContext, FrameOwner, Kind, OVERHEAD_BYTES, open, seal};
+use super::frame::{DecryptError, FrameContext, FrameKind, FrameOwner, OVERHEAD_BYTES, open, seal};
 use super::keys::{KEY_BYTES, RootKey, StorageKey};
 use super::recovery_key::RecoveryKey;
 use super::slot_source::SlotSecret;
@@ -53,11 +53,11 @@ impl SlotPurpose {
         [Self::Root, Self::Storage, Self::Recovery].into_iter().find(|purpose| *purpose as u8 == code)
     }
 
-    fn kind(self) -> Kind {
+    fn kind(self) -> FrameKind {
         match self {
-            Self::Root => Kind::RootSlot,
-            Self::Storage => Kind::StorageSlot,
-            Self::Recovery => Kind::RecoverySlot,
+            Self::Root => FrameKind::RootSlot,
+            Self::Storage => FrameKind::StorageSlot,
+            Self::Recovery => FrameKind::RecoverySlot,
         }
     }
 }

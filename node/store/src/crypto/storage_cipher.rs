@@ -11,7 +11,7 @@
 
 use super::compact_row_cipher;
 use super::compact_row_cipher::CompactRowCipher;
-use super::frame::{DecryptError, FrameContext, FrameOwner, Kind, open, seal as seal_frame};
+use super::frame::{DecryptError, FrameContext, FrameKind, FrameOwner, open, seal as seal_frame};
 use super::keys::StorageKey;
 use super::uniq::UniqSource;
 use crate::storage::keyspaces::SNAPSHOT_PART_PREFIX;
@@ -55,14 +55,14 @@ impl StorageCipher {
         super::archive_cipher::derive_node_signer(&self.key)
     }
 
-    fn encrypt_object(&self, kind: Kind, object: &[u8], version: u64, plaintext: &[u8]) -> Vec<u8> {
+    fn encrypt_object(&self, kind: FrameKind, object: &[u8], version: u64, plaintext: &[u8]) -> Vec<u8> {
         let uniq = self.uniq.next_uniq(plaintext);
         seal_frame(self.key.data_key(), &self.frame_context(kind, object, version), plaintext, &uniq)
     }
 
     fn decrypt_object(
         &self,
-        kind: Kind,
+        kind: FrameKind,
         object: &[u8],
         version: u64,
         ciphertext: &[u8],
@@ -72,7 +72,7 @@ impl StorageCipher {
         Ok(std::mem::take(&mut *plaintext))
     }
 
-    fn frame_context<'a>(&self, kind: Kind, object: &'a [u8], object_version: u64) -> FrameContext<'a> {
+    fn frame_context<'a>(&self, kind: FrameKind, object: &'a [u8], object_version: u64) -> FrameContext<'a> {
         let owner = FrameOwner::Node(self.node);
         FrameContext { cluster: self.cluster, owner, object, object_version, kind, schema: SCHEMA }
     }
@@ -80,11 +80,11 @@ impl StorageCipher {
 
 impl PayloadCipher for StorageCipher {
     fn encrypt(&self, index: u64, plaintext: &[u8]) -> Vec<u8> {
-        self.encrypt_object(Kind::LogPayload, &index.to_be_bytes(), 0, plaintext)
+        self.encrypt_object(FrameKind::LogPayload, &index.to_be_bytes(), 0, plaintext)
     }
 
     fn decrypt(&self, index: u64, ciphertext: &[u8]) -> Result<Vec<u8>, payload_cipher::PayloadDecryptError> {
-        self.decrypt_object(Kind::LogPayload, &index.to_be_bytes(), 0, ciphertext)
+        self.decrypt_object(FrameKind::LogPayload, &index.to_be_bytes(), 0, ciphertext)
             .map_err(|_| payload_cipher::PayloadDecryptError::Rejected)
     }
 }
@@ -96,14 +96,14 @@ impl RowCipher for StorageCipher {
         if is_allowed && row_key.first() != Some(&SNAPSHOT_PART_PREFIX) {
             return self.compact.encrypt(row_key, plaintext, &self.uniq.next_uniq_for_row(row_key, plaintext));
         }
-        self.encrypt_object(Kind::StateRow, row_key, 0, plaintext)
+        self.encrypt_object(FrameKind::StateRow, row_key, 0, plaintext)
     }
 
     fn decrypt(&self, row_key: &[u8], ciphertext: &[u8]) -> Result<Vec<u8>, row_cipher::RowDecryptError> {
         if ciphertext.first() == Some(&compact_row_cipher::VERSION) {
             return self.compact.decrypt(row_key, ciphertext);
         }
-        self.decrypt_object(Kind::StateRow, row_key, 0, ciphertext).map_err(|_| row_cipher::RowDecryptError)
+        self.decrypt_object(FrameKind::StateRow, row_key, 0, ciphertext).map_err(|_| row_cipher::RowDecryptError)
     }
 
     fn checksum_key(&self) -> [u8; 16] {
@@ -125,12 +125,12 @@ impl JournalCipher {
 
     /// Encrypts the entry that will have number `sequence`.
     pub fn encrypt(&self, sequence: u64, plaintext: &[u8]) -> Vec<u8> {
-        self.storage.encrypt_object(Kind::JournalEntry, self.journal.as_bytes(), sequence, plaintext)
+        self.storage.encrypt_object(FrameKind::JournalEntry, self.journal.as_bytes(), sequence, plaintext)
     }
 
     /// Decrypts entry number `sequence`.
     pub fn decrypt(&self, sequence: u64, ciphertext: &[u8]) -> Result<Vec<u8>, DecryptError> {
-        self.storage.decrypt_object(Kind::JournalEntry, self.journal.as_bytes(), sequence, ciphertext)
+        self.storage.decrypt_object(FrameKind::JournalEntry, self.journal.as_bytes(), sequence, ciphertext)
     }
 }
 

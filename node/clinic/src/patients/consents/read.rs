@@ -7,7 +7,7 @@ use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::{rows, *};
-use plantao_node_store::crypto::Kind;
+use plantao_node_store::crypto::FrameKind;
 
 impl Consents<'_> {
     /// A consent with its document.
@@ -25,7 +25,7 @@ impl Consents<'_> {
         let row = row.ok_or(Error::NotFound(ObjectKind::Consent))?;
         self.audit_read(actor, Object::Consent(id), Some(row.patient), Some(row.version)).await?;
         let kept = rows::consent_version(self.view(), id, 1)?.ok_or(Error::NotFound(ObjectKind::Consent))?;
-        let document = self.decrypt_for_patient(row.patient, id.as_bytes(), 1, Kind::Consent, &kept.content)?;
+        let document = self.decrypt_for_patient(row.patient, id.as_bytes(), 1, FrameKind::Consent, &kept.content)?;
         Ok((row, document))
     }
 

@@ -17,7 +17,7 @@ use plantao_node_rules::clinic::provisional::RequestOrigin;
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::{KeyOwner, PendingRequestRow, WrappedKey};
 use plantao_node_rules::{Actor, ClusterTime, PatientId, RequestId, Sealed, UnitId};
-use plantao_node_store::crypto::Kind;
+use plantao_node_store::crypto::FrameKind;
 use zeroize::Zeroizing;
 
 const MAGIC: &[u8; 5] = b"PLTO\x01";
@@ -170,7 +170,7 @@ impl Requests {
 }
 
 pub(crate) fn step_binding(owner: KeyOwner, request: &RequestId) -> FrameBinding<'_> {
-    FrameBinding { owner: owner.into(), object: request.as_bytes(), version: 0, kind: Kind::Request }
+    FrameBinding { owner: owner.into(), object: request.as_bytes(), version: 0, kind: FrameKind::Request }
 }
 
 fn split_entry_file(bytes: &[u8]) -> Option<(UnitId, RequestId, &[u8])> {

@@ -12,7 +12,7 @@ use plantao_node_rules::rows::{AppointmentRow, ImageRow, RecordRow, prefix};
 use plantao_node_rules::security::computers;
 use plantao_node_rules::security::computers::{ComputerRow, FileArrival};
 use plantao_node_rules::{ChunkId, ClusterTime, ImageId, RecordId, View, ViewFault, rows};
-use plantao_node_store::crypto::Kind;
+use plantao_node_store::crypto::FrameKind;
 use serde::{Deserialize, Serialize};
 
 /// Samples per kind of item. Digests cover all rows; samples show that the keys decrypt them and that a client can read them.
@@ -57,13 +57,13 @@ impl DrillSamples {
         for (id, row) in reservoir_sample::<AppointmentRow>(view, prefix::APPOINTMENT, entropy)? {
             let (version, frame) = row.document_ciphertext(row.document.as_ref());
             let document =
-                none_if_erased(plain.decrypt_for_patient(row.patient, &id, version, Kind::Appointment, frame))?;
+                none_if_erased(plain.decrypt_for_patient(row.patient, &id, version, FrameKind::Appointment, frame))?;
             samples.bookings.extend(document.map(|document| SampledVersion { id, version, sha256: sha256(&document) }));
         }
         for (id, RecordRow { patient, version, .. }) in reservoir_sample(view, prefix::RECORD, entropy)? {
             let stored = rows::record_version(view, RecordId::from_bytes(id), version)?.ok_or(Error::Damaged)?;
             let document =
-                none_if_erased(plain.decrypt_for_patient(patient, &id, version, Kind::Record, &stored.content))?;
+                none_if_erased(plain.decrypt_for_patient(patient, &id, version, FrameKind::Record, &stored.content))?;
             samples.records.extend(document.map(|document| SampledVersion { id, version, sha256: sha256(&document) }));
         }
         for (id, row) in reservoir_sample::<ImageRow>(view, prefix::IMAGE, entropy)? {
