@@ -11,7 +11,7 @@ use anyhow::{Context as _, ensure};
 use futures_util::{StreamExt as _, stream};
 use plantao_messages::Lang;
 use plantao_messages::lock::LockReason;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_net::system::key_store::{MESSAGE_BYTES_MAX, UnlockRequest};
 use plantao_net::transport::{Leaf, TimeFloor};
 use plantao_node_app::config::Config;
@@ -222,7 +222,7 @@ fn check_no_key_on_disk(open: &UnlockedKeyStore<'_>) -> anyhow::Result<()> {
 /// The identity in the certificate beside this key, if it is an operator's.
 fn operator_identity_of(key: &Path) -> Option<String> {
     let identity = Leaf::read(&key.with_extension("crt")).ok()?.identity;
-    (identity.kind() == Some(Kind::Operator)).then(|| identity.to_string())
+    (identity.kind() == Some(ClientRole::Operator)).then(|| identity.to_string())
 }
 
 /// Builds the client that asks the unlock servers. It needs nothing from inside the key store.

@@ -13,7 +13,7 @@ use crate::faults::reinit_command::ReinitCommand;
 use crate::workload::WorkloadClinic;
 use anyhow::Context;
 use plantao_client::{Cluster, ConnectOptions};
-use plantao_net::identity::{Identity, Kind, Scope, Slug};
+use plantao_net::identity::{ClientRole, Identity, Scope, Slug};
 use plantao_net::pki::{CertificateAuthority, CertificateTerms, LeafSpec};
 use plantao_net::transport::{ClientTls, Credentials, CredentialsPaths, Network, TlsVersions};
 use plantao_node_app::app::{App, CallerSuppliedStorage, Platform, StorageBackend};
@@ -381,7 +381,7 @@ impl SimCluster {
             token: Rc::default(),
             sites: Rc::default(),
         };
-        for kind in [Kind::Integration, Kind::Operator, Kind::Auditor, Kind::Web] {
+        for kind in [ClientRole::Integration, ClientRole::Operator, ClientRole::Auditor, ClientRole::Web] {
             let file: Slug = kind.as_str().parse()?;
             let unit = Scope::Cluster;
             let name = file.clone();
@@ -572,7 +572,7 @@ impl SimCluster {
     }
 
     /// Creates a client for all nodes; `nth` selects the node that it tries first. Must be called on a simulated host.
-    pub(crate) fn connect_as(&self, kind: Kind, nth: u64) -> anyhow::Result<Cluster> {
+    pub(crate) fn connect_as(&self, kind: ClientRole, nth: u64) -> anyhow::Result<Cluster> {
         let directory = self.options.directory.join("identities");
         let paths = CredentialsPaths {
             certificate: directory.join(format!("{}.crt", kind.as_str())),

@@ -17,7 +17,7 @@ use crate::workload::{ImageClient, ImageLedger, ImageReadResult, WorkloadClinic,
 use anyhow::{Context as _, anyhow, ensure};
 use futures_util::future::LocalBoxFuture;
 use plantao_client::{AdminNode, Error};
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_node_rules::layout::DesiredRole;
 use plantao_node_rules::{layout, rows};
 use plantao_proto::admin::v1 as admin;
@@ -254,7 +254,7 @@ impl MembersScenario {
     fn write_once(&mut self) -> anyhow::Result<()> {
         let cluster = self.cluster.clone();
         self.run_as_operator(async move {
-            BookingClient::register(cluster.connect_as(Kind::Integration, 0)?).await.map(drop)
+            BookingClient::register(cluster.connect_as(ClientRole::Integration, 0)?).await.map(drop)
         })?
     }
 
@@ -305,7 +305,7 @@ impl MembersScenario {
         stored.retain(|_, stored| stored.acknowledged_ns.is_some());
         self.findings.images_kept = stored.len() as u64;
         let unread = self.run_as_operator(async move {
-            let programs = cluster.connect_as(Kind::Integration, 0)?;
+            let programs = cluster.connect_as(ClientRole::Integration, 0)?;
             let mut unread = Vec::new();
             for (image, stored) in stored {
                 let bytes = stored.bytes(cluster.options.seed);
@@ -389,7 +389,7 @@ impl MembersScenario {
     ) -> anyhow::Result<T> {
         let cluster = self.cluster.clone();
         self.run_as_operator(async move {
-            let operator = cluster.connect_as(Kind::Operator, 0)?;
+            let operator = cluster.connect_as(ClientRole::Operator, 0)?;
             loop {
                 if let Some((leader, _)) = operator.find_leader().await
                     && let Ok(answer) = call(&leader).await

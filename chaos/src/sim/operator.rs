@@ -7,7 +7,7 @@ use crate::faults::reinit_command::ReinitCommand;
 use anyhow::Context;
 use futures_util::future::join_all;
 use plantao_client::Cluster;
-use plantao_net::identity::{Identity, Kind, Slug};
+use plantao_net::identity::{ClientRole, Identity, Slug};
 use plantao_net::transport::CredentialsPaths;
 use plantao_node::bootstrap::init;
 use plantao_node::setup::join;
@@ -145,7 +145,7 @@ impl SimCluster {
             while self.joined_count.get() + 1 < id || !self.has_intended_role(id - 1) {
                 tokio::time::sleep(RETRY_PAUSE).await;
             }
-            let operator = self.connect_as(Kind::Operator, id)?;
+            let operator = self.connect_as(ClientRole::Operator, id)?;
             let admin = operator.admin_nodes().first().context("no node to ask")?.clone();
             let token = loop {
                 let request =
@@ -184,7 +184,7 @@ impl SimCluster {
     /// replaces its former membership.
     pub(super) async fn rejoin(&self, id: u64, config: &Config, platform: &Platform) -> anyhow::Result<()> {
         let node_id = self.servers[&id].node_id();
-        let operator = self.connect_as(Kind::Operator, id)?;
+        let operator = self.connect_as(ClientRole::Operator, id)?;
         let reason = self.rolled_back.borrow().get(&id).context("a directory is gone")?.reason.clone();
         let token = 'asked: loop {
             // Only the leader accepts a request to plan a replacement.

@@ -26,7 +26,7 @@ use crate::workload::{
 use anyhow::Context;
 use futures_util::future::{join_all, select};
 use plantao_client::Cluster;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_test_harness::command::nanos;
 use serde::Serialize;
 use std::cell::{Cell, RefCell};
@@ -137,7 +137,7 @@ impl WorkloadWorld for SimulatedWorld {
 
     fn cluster(&self, number: u32) -> Cluster {
         self.cluster
-            .connect_as(Kind::Integration, u64::from(number))
+            .connect_as(ClientRole::Integration, u64::from(number))
             .expect("the identity was issued when the hosts were made")
     }
 }
@@ -327,7 +327,7 @@ impl SimRun {
             Box::pin(ImageClient::grant_consents(&world, &clinic)).await?;
             let mut privacy = Box::pin(PrivacyWorkload::prepare(&world.cluster, clinic.units()[0], keys)).await?;
             ready.set(true);
-            let operator = world.cluster.connect_as(Kind::Operator, 0)?;
+            let operator = world.cluster.connect_as(ClientRole::Operator, 0)?;
             let tasks = async {
                 while !stop.load(Ordering::Relaxed) {
                     Box::pin(operator_queue.run_queued_tasks(&world.cluster, &operator, &final_findings)).await;
@@ -347,8 +347,10 @@ impl SimRun {
                 // Let all writes with unknown outcome expire, so that none is applied after the audit trail is read.
                 tokio::time::sleep(write_lifetime + Duration::from_secs(1)).await;
             }
-            let (auditor, programs) =
-                (world.cluster.connect_as(Kind::Auditor, 0)?, world.cluster.connect_as(Kind::Integration, 0)?);
+            let (auditor, programs) = (
+                world.cluster.connect_as(ClientRole::Auditor, 0)?,
+                world.cluster.connect_as(ClientRole::Integration, 0)?,
+            );
             let breaks = world.cluster.breaks.borrow().clone();
             let mut findings = Findings::default();
             let outboxes = OutboxCheck { operator: &operator, client: &programs, breaks: &breaks };
@@ -393,7 +395,7 @@ impl SimRun {
         let ready = Rc::clone(&self.ready);
         self.sim.client("screen", async move {
             wait_for_flag(&ready).await;
-            let cluster = world.cluster.connect_as(Kind::Integration, 1)?;
+            let cluster = world.cluster.connect_as(ClientRole::Integration, 1)?;
             tokio::select! {
                 () = watcher.watch_forever(&cluster) => {}
                 () = wait_for_flag(&is_over) => {}

@@ -6,7 +6,7 @@
 
 use super::cluster::{SimCluster, SimOptions, build_simulation};
 use anyhow::{Context as _, anyhow};
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_test_harness::clinic::booking_client::BookingClient;
 use plantao_test_harness::command::{median_and_worst, millis};
 use serde::Serialize;
@@ -63,7 +63,7 @@ async fn measure_uplink(cluster: &SimCluster, line_kbit: u64) -> anyhow::Result<
     timeout(JOINING_MAX * u32::try_from(nodes)?, joining).await.context("the network does not make itself")?;
     let leader = cluster.leader_with_majority().context("nobody leads")?;
     // Connect through another node, so that the leader sends nothing to the client.
-    let booking_client = BookingClient::register(cluster.connect_as(Kind::Integration, leader)?).await?;
+    let booking_client = BookingClient::register(cluster.connect_as(ClientRole::Integration, leader)?).await?;
     cluster.links.values().for_each(|link| link.limit_rate(line_kbit * 1_000));
     sleep(WARM_UP_TIME).await;
 

@@ -16,7 +16,7 @@ use plantao_fhir::patient_copy;
 use plantao_fhir::patient_copy::{CopyProgress, CopySummary, ExportError};
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, format_size, say};
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1::{AsOf, CopyRequest, CopyRequestStage, EndCopyRequestRequest, OpenCopyRequestRequest};
 use plantao_text::Phrase;
 use std::path::{Path, PathBuf};
@@ -90,7 +90,7 @@ async fn open_copy_request(args: RequestArgs, cluster: &ClusterCalls, session: &
     let known = actors::list_actors(cluster).await?;
     let clinician = actors::find_actor(&known, &args.clinician)?;
     let header = session.write_header(&args.write)?;
-    if clinician.ended || !clinician.roles.iter().any(|role| role == Kind::Clinician.as_str()) {
+    if clinician.ended || !clinician.roles.iter().any(|role| role == ClientRole::Clinician.as_str()) {
         return Err(Failure::NoClinician { login: clinician.login.clone() });
     }
     let id = header.request_id.to_wire();

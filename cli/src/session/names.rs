@@ -12,7 +12,7 @@ use crate::session::{Session, context, ids};
 use futures_util::StreamExt;
 use plantao_client::patients::{display_name, displayed_demographics};
 use plantao_net::id::Id;
-use plantao_net::identity::{Identity, Kind};
+use plantao_net::identity::{ClientRole, Identity};
 use plantao_net::transport::{Credentials, CredentialsPaths};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime};
@@ -123,11 +123,20 @@ fn shows_names(session: &Session) -> bool {
 /// Whether the role in the caller's certificate may read patients. The cluster enforces this; the check here only keeps pointless
 /// requests out of the audit trail.
 fn may_read_patients(session: &Session) -> bool {
-    matches!(own_role(session), Some(Kind::Reception | Kind::Clinician | Kind::Manager | Kind::Dpo | Kind::Integration))
+    matches!(
+        own_role(session),
+        Some(
+            ClientRole::Reception
+                | ClientRole::Clinician
+                | ClientRole::Manager
+                | ClientRole::Dpo
+                | ClientRole::Integration
+        )
+    )
 }
 
 /// The role in the caller's certificate.
-pub(crate) fn own_role(session: &Session) -> Option<Kind> {
+pub(crate) fn own_role(session: &Session) -> Option<ClientRole> {
     let context::ResolvedContext { context, .. } = context::resolve_context(&session.global).ok()?;
     let paths = CredentialsPaths { certificate: context.cert, key: context.key, roots: context.ca };
     let credentials = Credentials::load(&paths, SystemTime::now()).ok()?;

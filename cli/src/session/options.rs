@@ -6,17 +6,17 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgAction, Args};
 use plantao_messages_help::LangOption;
 use plantao_net::id::Id;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use std::path::PathBuf;
 
 /// Lists the roles in the help and in errors.
-pub(crate) fn role_parser() -> impl TypedValueParser<Value = Kind> {
-    PossibleValuesParser::new(Kind::ALL.map(Kind::as_str)).try_map(|name| name.parse::<Kind>())
+pub(crate) fn role_parser() -> impl TypedValueParser<Value = ClientRole> {
+    PossibleValuesParser::new(ClientRole::ALL.map(ClientRole::as_str)).try_map(|name| name.parse::<ClientRole>())
 }
 
-pub(crate) fn person_role_parser() -> impl TypedValueParser<Value = Kind> {
-    let roles = Kind::ALL.into_iter().filter(|role| !matches!(role, Kind::Integration | Kind::Web));
-    PossibleValuesParser::new(roles.map(Kind::as_str)).try_map(|name| name.parse::<Kind>())
+pub(crate) fn person_role_parser() -> impl TypedValueParser<Value = ClientRole> {
+    let roles = ClientRole::ALL.into_iter().filter(|role| !matches!(role, ClientRole::Integration | ClientRole::Web));
+    PossibleValuesParser::new(roles.map(ClientRole::as_str)).try_map(|name| name.parse::<ClientRole>())
 }
 
 /// Options of every command. Each has a twin in the environment; the flag wins, then the environment, then the context.

@@ -46,7 +46,7 @@ pub enum ParseIdentityError {
     /// The unit name is not a valid slug.
     #[error("{}", text!("client-parse-identity-unit", value = _0))]
     Unit(ParseSlugError),
-    /// The role is not one of [`Kind::ALL`].
+    /// The role is not one of [`ClientRole::ALL`].
     #[error("{}", Phrase("client-parse-identity-kind"))]
     Kind,
     /// The name at the end is not a valid slug.
@@ -110,7 +110,7 @@ impl fmt::Debug for Slug {
 
 /// The role of a person or a program, which determines its rights.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub enum Kind {
+pub enum ClientRole {
     /// Reception staff, who book appointments and register patients.
     Reception,
     /// A clinician, who reads and writes records.
@@ -131,7 +131,7 @@ pub enum Kind {
     Web,
 }
 
-impl Kind {
+impl ClientRole {
     /// Every kind, in the order of the roles.
     pub const ALL: [Self; 9] = [
         Self::Reception,
@@ -161,7 +161,7 @@ impl Kind {
     }
 }
 
-impl FromStr for Kind {
+impl FromStr for ClientRole {
     type Err = ParseIdentityError;
 
     fn from_str(text: &str) -> Result<Self, ParseIdentityError> {
@@ -169,7 +169,7 @@ impl FromStr for Kind {
     }
 }
 
-impl fmt::Display for Kind {
+impl fmt::Display for ClientRole {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.as_str())
     }
@@ -226,7 +226,7 @@ pub enum Identity {
         /// One unit or the whole cluster.
         unit: Scope,
         /// The role of the person or program.
-        kind: Kind,
+        kind: ClientRole,
         /// A name without personal data, such as `balcao-1`.
         name: Slug,
     },
@@ -254,7 +254,7 @@ impl Identity {
     }
 
     /// The role, for people and programs.
-    pub fn kind(&self) -> Option<Kind> {
+    pub fn kind(&self) -> Option<ClientRole> {
         match self {
             Self::Unit { kind, .. } => Some(*kind),
             Self::Node { .. } | Self::NewNode { .. } => None,
@@ -341,7 +341,7 @@ mod tests {
             "spiffe://clinica/unit/rede/operator/plantonista".to_owned(),
             format!("spiffe://{0}/unit/{0}/integration/{0}", "a".repeat(SLUG_CHARS_MAX)),
         ];
-        texts.extend(Kind::ALL.map(|kind| format!("spiffe://c-1/unit/centro/{kind}/balcao-1")));
+        texts.extend(ClientRole::ALL.map(|kind| format!("spiffe://c-1/unit/centro/{kind}/balcao-1")));
         for text in texts {
             assert_eq!(text.parse::<Identity>().unwrap().to_string(), text);
         }

@@ -3,7 +3,7 @@
 
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_net::config::Context;
-use plantao_net::identity::{Identity, Kind, Scope, Slug};
+use plantao_net::identity::{ClientRole, Identity, Scope, Slug};
 use plantao_net::pki::{CertificateAuthority, CertificateTerms, IssuedLeaf, LeafSpec};
 use plantao_node_app::config::{self, Config};
 use plantao_node_store::crypto::SlotSource;
@@ -43,7 +43,7 @@ impl DrillServer {
         let client = Identity::Unit {
             cluster: cluster.clone(),
             unit: Scope::Cluster,
-            kind: Kind::Integration,
+            kind: ClientRole::Integration,
             name: "drill".parse()?,
         };
         let client = issue(client, "client")?;

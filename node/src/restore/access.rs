@@ -6,7 +6,7 @@
 use crate::common::console::Console;
 use anyhow::Context as _;
 use plantao_messages::say;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_node_clinic::pipeline::role_of;
 use plantao_node_clinic::plaintext::RowDecryptor;
 use plantao_node_ops::backup::archive::ArchiveSources;
@@ -36,7 +36,8 @@ pub(super) fn people_with_access(sources: &ArchiveSources, view: &dyn View) -> a
         // A name that cannot be decrypted must not stop a restore.
         let (login, name) =
             plain.decrypt_profile(row).map_or((row.id.to_string(), String::new()), |one| (one.login, one.name));
-        let role = Kind::ALL.into_iter().find(|kind| role_of(*kind) == Some(row.role)).map_or("", Kind::as_str);
+        let role =
+            ClientRole::ALL.into_iter().find(|kind| role_of(*kind) == Some(row.role)).map_or("", ClientRole::as_str);
         people.push(Person { login, name, role, unconfirmed: row.first_approver.is_some(), id: row.id });
     }
     people.sort_by(|one, other| one.login.cmp(&other.login));
@@ -45,7 +46,7 @@ pub(super) fn people_with_access(sources: &ArchiveSources, view: &dyn View) -> a
 
 pub(super) fn find_manager(sources: &ArchiveSources, view: &dyn View, login: &str) -> anyhow::Result<ActorId> {
     let mut managers = people_with_access(sources, view)?;
-    managers.retain(|person| person.role == Kind::Manager.as_str());
+    managers.retain(|person| person.role == ClientRole::Manager.as_str());
     let logins = Vec::from_iter(managers.iter().map(|person| person.login.as_str())).join(", ");
     let found = managers.iter().find(|person| person.login.eq_ignore_ascii_case(login.trim()));
     Ok(found.with_context(|| text!("server-manager-names-no-manager", logins))?.id)

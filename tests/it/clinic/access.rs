@@ -2,7 +2,7 @@
 //! certificates that are not meant for it.
 
 use plantao_client::{Cluster, Error, Id};
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_net::pki::{CertificateAuthority, KeyUsage, LeafSigner, SignedLeaf, UncheckedLeaf};
 use plantao_node_rules::clinic::audit::{Action, Module};
 use plantao_node_rules::command::Role;
@@ -20,17 +20,17 @@ use std::path::Path;
 use std::time::{Duration, SystemTime};
 use tonic::Code;
 
-fn role_of(kind: Kind) -> Option<Role> {
+fn role_of(kind: ClientRole) -> Option<Role> {
     Some(match kind {
-        Kind::Web => return None,
-        Kind::Reception => Role::Reception,
-        Kind::Clinician => Role::Clinician,
-        Kind::Finance => Role::Finance,
-        Kind::Manager => Role::Manager,
-        Kind::Operator => Role::Operator,
-        Kind::Auditor => Role::Auditor,
-        Kind::Dpo => Role::Dpo,
-        Kind::Integration => Role::Integration,
+        ClientRole::Web => return None,
+        ClientRole::Reception => Role::Reception,
+        ClientRole::Clinician => Role::Clinician,
+        ClientRole::Finance => Role::Finance,
+        ClientRole::Manager => Role::Manager,
+        ClientRole::Operator => Role::Operator,
+        ClientRole::Auditor => Role::Auditor,
+        ClientRole::Dpo => Role::Dpo,
+        ClientRole::Integration => Role::Integration,
     })
 }
 
@@ -217,7 +217,7 @@ async fn attempt_on_computer(who: &Cluster, action: Action, unit: Id) -> Result<
 }
 
 /// Only the web app serves restic, so every role is denied even before the account is checked.
-async fn assert_repositories_are_denied(who: &Cluster, kind: Kind) {
+async fn assert_repositories_are_denied(who: &Cluster, kind: ClientRole) {
     let answers = [
         who.offer_repositories(wire::OfferRepositoriesRequest::default()).await.map(drop),
         who.list_repository(wire::ListRepositoryRequest::default()).await.map(drop),
@@ -277,7 +277,7 @@ pub(crate) async fn every_role_has_exactly_the_rights_of_the_access_table(world:
         things.push(UnitObjects { unit: place.unit, patient, record, consent, place });
     }
     let (mut wrong, mut n, mut denied) = (Vec::new(), 0, 0);
-    for (kind, role) in Kind::ALL.into_iter().filter_map(|kind| Some((kind, role_of(kind)?))) {
+    for (kind, role) in ClientRole::ALL.into_iter().filter_map(|kind| Some((kind, role_of(kind)?))) {
         // Connect through the other unit's node, because rights depend on the certificate and not on the node.
         let who = world.cluster.client(&format!("centro/{kind}/tabela"), &["jardins"]);
         assert_repositories_are_denied(&who, kind).await;

@@ -3,7 +3,7 @@
 use plantao_client::services::{ActingPerson, LOCAL};
 use plantao_client::{Cluster, ConnectOptions, Id};
 use plantao_net::config::Contexts;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
 use plantao_test_harness::clinic::world::{NOON, book_request};
 use plantao_test_harness::machine::clocks::FAKETIME;
@@ -45,12 +45,15 @@ async fn integration_may_assert_only_its_listed_roles_and_is_audited() {
     let slot =
         v1::Slot { unit_id: room.unit_id, practitioner_id, room_id: room.id, start_ms: NOON, end_ms: NOON + 60_000 };
     let encaixe = v1::BookRequest { encaixe_reason: "dor".into(), ..book_request(patient, slot) };
-    for refused in
-        [vendor.clone(), named(&vendor, Kind::Reception), named(&vendor, Kind::Manager), named(&plain, Kind::Clinician)]
-    {
+    for refused in [
+        vendor.clone(),
+        named(&vendor, ClientRole::Reception),
+        named(&vendor, ClientRole::Manager),
+        named(&plain, ClientRole::Clinician),
+    ] {
         assert_eq!(refused.book(encaixe.clone()).await.unwrap_err().code(), Some(1001));
     }
-    named(&vendor, Kind::Clinician).book(encaixe).await.unwrap();
+    named(&vendor, ClientRole::Clinician).book(encaixe).await.unwrap();
 
     let asked = v1::DescribeRestoreScopeRequest { scope: None, changed_by: "17".into() };
     let scope = v1::RestoreScope {
@@ -63,7 +66,7 @@ async fn integration_may_assert_only_its_listed_roles_and_is_audited() {
 
     site.run(OFFICE, "plantao unit add lapa --name Lapa");
     let visitor = vendor
-        .acting_for(&ActingPerson::Asserted { id: "18", role: Kind::Clinician, name: "Rui Dias", unit: "lapa" })
+        .acting_for(&ActingPerson::Asserted { id: "18", role: ClientRole::Clinician, name: "Rui Dias", unit: "lapa" })
         .unwrap();
     for count in ["1", "2"] {
         visitor

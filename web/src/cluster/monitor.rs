@@ -14,7 +14,7 @@ use futures_util::future::join_all;
 use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_net::config::NodePorts;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_net::pki::WebAppTlsUpdater;
 use plantao_net::transport::{
     CertificateFailure, ClientTls, Credentials, CredentialsError, CredentialsPaths, TlsVersions,
@@ -404,7 +404,7 @@ pub(crate) fn load_credentials(paths: &CredentialsPaths) -> anyhow::Result<Arc<C
             error => anyhow::Error::new(error).context(advice),
         })?;
     TIME_FLOOR.set(floor);
-    ensure!(credentials.leaf().identity.kind() == Some(Kind::Web), advice);
+    ensure!(credentials.leaf().identity.kind() == Some(ClientRole::Web), advice);
     Ok(Arc::new(credentials))
 }
 

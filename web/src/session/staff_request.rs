@@ -12,15 +12,15 @@ use crate::session::unit_links;
 use axum::response::{IntoResponse as _, Redirect};
 use plantao_client::services::{ActingPerson, roles_of};
 use plantao_client::{Cluster, Error, WriteConfirmation};
-use plantao_net::identity::Kind;
-use plantao_net::identity::Kind::{Auditor, Clinician, Dpo, Finance, Manager, Operator, Reception};
+use plantao_net::identity::ClientRole;
+use plantao_net::identity::ClientRole::{Auditor, Clinician, Dpo, Finance, Manager, Operator, Reception};
 use plantao_proto::public::v1::{Person, SessionUnit};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The query field that marks a background refresh, for a page that reloads itself without JavaScript.
 pub(super) const RELOAD_FIELD: &str = "recarga";
 
-const MENU: [(&str, &str, &[Kind]); 8] = [
+const MENU: [(&str, &str, &[ClientRole]); 8] = [
     ("/agenda", "Agenda", &[Reception, Clinician, Manager, Finance]),
     ("/pacientes", "Pacientes", &[Reception, Clinician, Manager, Dpo]),
     ("/protecao", "Proteção", &[Manager, Operator, Dpo, Auditor]),
@@ -201,11 +201,11 @@ impl StaffRequest {
         &self.token
     }
 
-    pub(crate) fn has_role(&self, role: Kind) -> bool {
+    pub(crate) fn has_role(&self, role: ClientRole) -> bool {
         self.has_any_role(&[role])
     }
 
-    pub(crate) fn has_any_role(&self, roles: &[Kind]) -> bool {
+    pub(crate) fn has_any_role(&self, roles: &[ClientRole]) -> bool {
         has_any_role(&self.person, roles)
     }
 
@@ -255,7 +255,7 @@ impl StaffRequest {
     }
 }
 
-fn has_any_role(person: &Person, roles: &[Kind]) -> bool {
+fn has_any_role(person: &Person, roles: &[ClientRole]) -> bool {
     roles_of(person).iter().any(|own| roles.iter().any(|role| role.as_str() == own))
 }
 

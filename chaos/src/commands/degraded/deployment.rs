@@ -125,7 +125,7 @@ impl Deployment {
         restart_with_dns_names(&mut testbed, settings).await?;
 
         testbed.cluster.write_node_list()?;
-        testbed.cluster.issue_certificate(WEB_APP_IDENTITY, Scope::Cluster, identity::Kind::Web)?;
+        testbed.cluster.issue_certificate(WEB_APP_IDENTITY, Scope::Cluster, identity::ClientRole::Web)?;
         let client = testbed.cluster.connect(&ConnectOptions::default())?;
         let policy = RetryPolicy {
             write_lifetime: RESPONSE_TIMEOUT,

@@ -21,7 +21,7 @@ use crate::checks::Findings;
 use erasures::ErasureWorkload;
 use people::PrivacyStaff;
 use plantao_client::{Cluster, Id};
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_test_harness::seed::SeededRng;
 use rotations::RotationWorkload;
 use std::cell::RefCell;
@@ -59,8 +59,9 @@ pub(super) struct PrivacyWorkload {
 impl PrivacyWorkload {
     /// Creates the officer's and the manager's accounts, before any fault. Patients will be registered in `unit`.
     pub(super) async fn prepare(cluster: &SimCluster, unit: Id, key_check: KeyRowCheck) -> anyhow::Result<Self> {
-        let (operator, software) = (cluster.connect_as(Kind::Operator, 1)?, cluster.connect_as(Kind::Integration, 2)?);
-        let people = PrivacyStaff::create_accounts(cluster.connect_as(Kind::Web, 0)?, &operator).await?;
+        let (operator, software) =
+            (cluster.connect_as(ClientRole::Operator, 1)?, cluster.connect_as(ClientRole::Integration, 2)?);
+        let people = PrivacyStaff::create_accounts(cluster.connect_as(ClientRole::Web, 0)?, &operator).await?;
         let clients = PrivacyClients { cluster: cluster.clone(), operator, software, people };
         let rng = |stream| SeededRng::new(cluster.options.seed, STREAMS + stream);
         let rotations = RotationWorkload::new(&clients, rng(0))?;

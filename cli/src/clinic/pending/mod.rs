@@ -18,7 +18,7 @@ use crate::session::{Session, WriteTarget, ids};
 use clap::{Args, Subcommand};
 use plantao_messages::say;
 use plantao_net::id::{Id, LabelKind};
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::admin::v1::{OutboxState, PendingSummary};
 use plantao_proto::public::v1::{Pending, ResolvePendingRequest, Slot, Unit};
 use plantao_text::Phrase;
@@ -96,7 +96,7 @@ pub(crate) async fn run(args: PendingArgs, session: &Session) -> Result<Exit, Fa
 }
 
 fn uses_admin_plane(session: &Session) -> bool {
-    matches!(own_role(session), Some(Kind::Operator | Kind::Auditor))
+    matches!(own_role(session), Some(ClientRole::Operator | ClientRole::Auditor))
 }
 
 async fn list(unit: Option<&str>, session: &Session) -> Result<Exit, Failure> {

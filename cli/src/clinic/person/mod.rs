@@ -12,7 +12,7 @@ use plantao_client::services::{AmendedPerson, InvitedPerson, roles_of};
 use plantao_client::{Id, WriteConfirmation};
 use plantao_json::object;
 use plantao_messages::say;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1::{
     AmendPersonRequest, Duties, InvitePersonRequest, ListPeopleRequest, ListProgramsRequest, ManagePersonRequest,
     Person, PersonChange, PersonState, SettleDutiesRequest,
@@ -36,7 +36,7 @@ pub(crate) enum PersonCommand {
         name: String,
         #[arg(long, required = true, value_name = "ROLE", value_delimiter = ',', help = "help-person-invite-role")]
         #[arg(value_parser = crate::session::options::person_role_parser())]
-        role: Vec<Kind>,
+        role: Vec<ClientRole>,
         #[arg(long, value_name = "UNIT", value_delimiter = ',', help = "help-person-invite-unit")]
         unit: Vec<String>,
     },
@@ -84,7 +84,7 @@ pub(crate) struct ChangeArgs {
     name: Option<String>,
     #[arg(long, group = "what", value_name = "ROLE", value_delimiter = ',', help = "help-person-change-role")]
     #[arg(value_parser = crate::session::options::person_role_parser())]
-    role: Vec<Kind>,
+    role: Vec<ClientRole>,
     #[arg(long, group = "what", value_name = "UNIT", value_delimiter = ',', help = "help-person-change-unit")]
     unit: Vec<String>,
     #[arg(long, group = "what", conflicts_with = "unit", help = "help-person-change-all-units")]
@@ -176,8 +176,8 @@ async fn list_people(calls: &ClusterCalls) -> Result<Vec<Person>, Failure> {
     Ok(calls.client().list_people(ListPeopleRequest { read: Some(calls.read_options()) }).await?.people)
 }
 
-async fn resolve_duties(calls: &ClusterCalls, roles: &[Kind], units: &[String]) -> Result<Duties, Failure> {
-    let mut duties = Duties { roles: roles.iter().map(Kind::to_string).collect(), unit_ids: Vec::new() };
+async fn resolve_duties(calls: &ClusterCalls, roles: &[ClientRole], units: &[String]) -> Result<Duties, Failure> {
+    let mut duties = Duties { roles: roles.iter().map(ClientRole::to_string).collect(), unit_ids: Vec::new() };
     for unit in units {
         duties.unit_ids.push(ids::resolve_unit(calls, unit).await?.to_wire());
     }

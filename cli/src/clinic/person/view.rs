@@ -9,7 +9,7 @@ use crate::time;
 use plantao_client::services::roles_of;
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1::{Person, PersonState, Unit};
 use plantao_text::Phrase;
 
@@ -96,7 +96,7 @@ impl PersonFormatter {
         lines.push(say!(lang, "cli-other-address"));
         lines.extend(web_apps.iter().skip(1).map(|web_app| format!("  {}: https://{}", web_app.node, web_app.address)));
         if person.state() == PersonState::Unconfirmed && person.wait_minutes == 0 {
-            let is_manager = person.role == Kind::Manager.as_str();
+            let is_manager = person.role == ClientRole::Manager.as_str();
             lines.push(if is_manager {
                 say!(lang, "cli-needs-manager", login = person.login)
             } else {

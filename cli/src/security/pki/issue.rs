@@ -10,7 +10,7 @@ use crate::session::options::role_parser;
 use clap::Args;
 use plantao_client::{AdminNode, Cluster};
 use plantao_messages::say;
-use plantao_net::identity::{Identity, Kind, Scope, Slug};
+use plantao_net::identity::{ClientRole, Identity, Scope, Slug};
 use plantao_net::pki::{CertificateAuthority, CertificateTerms, IssuedCertificate, LeafSpec};
 use plantao_net::transport::{CertificateProperties, CredentialsPaths};
 use plantao_text::text;
@@ -32,7 +32,7 @@ pub(crate) struct IssueArgs {
     #[command(flatten)]
     whom: SubjectArguments,
     #[arg(long, value_name = "ROLE", requires = "name", value_parser = role_parser(), help = "help-pki-issue-role")]
-    role: Option<Kind>,
+    role: Option<ClientRole>,
     #[arg(long, value_name = "UNIT", requires = "name", default_value = "rede", help = "help-pki-issue-unit")]
     unit: String,
     #[arg(long, value_name = "HOST", conflicts_with = "name", help = "help-pki-issue-host")]
@@ -44,7 +44,7 @@ pub(crate) struct IssueArgs {
     #[arg(long, value_name = "FILE", help = "help-pki-issue-request")]
     request: Option<PathBuf>,
     #[arg(long, value_name = "ROLE", requires = "name", value_delimiter = ',', value_parser = crate::session::options::person_role_parser(), help = "help-pki-issue-may-name")]
-    may_name: Vec<Kind>,
+    may_name: Vec<ClientRole>,
 }
 
 #[derive(Debug, Args)]

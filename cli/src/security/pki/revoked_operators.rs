@@ -6,7 +6,7 @@ use crate::certificates::leaving_server::short_identity;
 use crate::failure::Failure;
 use crate::session::Session;
 use plantao_messages::say;
-use plantao_net::identity::{Identity, Kind};
+use plantao_net::identity::{ClientRole, Identity};
 use plantao_proto::admin::v1::Certificate;
 use plantao_proto::public::v1::{self, RotationStage};
 
@@ -18,7 +18,8 @@ pub(super) async fn cancel_work_of_revoked_operators(
     session: &Session,
 ) -> Result<(), Failure> {
     let who = |one: &Certificate| one.identity.parse::<Identity>().ok();
-    let operators = Vec::from_iter(revoked.iter().filter_map(who).filter(|who| who.kind() == Some(Kind::Operator)));
+    let operators =
+        Vec::from_iter(revoked.iter().filter_map(who).filter(|who| who.kind() == Some(ClientRole::Operator)));
     if operators.is_empty() {
         return Ok(());
     }
@@ -28,7 +29,8 @@ pub(super) async fn cancel_work_of_revoked_operators(
     let is_theirs = |actor: &[u8]| operators.iter().any(|one| one.actor_id() == actor);
     let mut known = session.admin_cluster()?.certificates().await?;
     // Nodes and web apps generate their own keys, so the operator cannot have kept a copy.
-    let is_portable = |who: Identity| who.kind().is_some_and(|kind| kind != Kind::Web) && !operators.contains(&who);
+    let is_portable =
+        |who: Identity| who.kind().is_some_and(|kind| kind != ClientRole::Web) && !operators.contains(&who);
     known.retain(|one| one.revoked_ms.is_none() && who(&leases::to_certificate(one)).is_some_and(is_portable));
     let [keys, unknown] = [&is_theirs as &dyn Fn(&[u8]) -> bool, &<[u8]>::is_empty]
         .map(|fits| Vec::from_iter(known.iter().filter(|one| fits(&one.admitted_by)).map(leases::to_certificate)));

@@ -4,7 +4,7 @@
 //! plantao leased names=reception,clinician
 //! ```
 
-use crate::identity::Kind;
+use crate::identity::ClientRole;
 use std::fmt;
 
 /// X.520 `description`.
@@ -16,7 +16,7 @@ pub struct CertificateProperties {
     /// A leased certificate lasts as long as its root, and nodes accept it only while the replicated state admits it.
     pub leased: bool,
     /// The roles of the people in whose name this program may act.
-    pub may_name: Vec<Kind>,
+    pub may_name: Vec<ClientRole>,
 }
 
 impl CertificateProperties {

@@ -1,7 +1,7 @@
 //! The caller of a request, as its certificate and its metadata name it. `crate::calls` determines its actor.
 
 use crate::pipeline::Error;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_net::transport::Leaf;
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::{ActorId, ImportId};
@@ -28,7 +28,7 @@ pub enum CallerCredential {
     Program(SecretToken),
     Asserted {
         id: String,
-        kind: Kind,
+        kind: ClientRole,
         name: String,
     },
 }
@@ -41,7 +41,7 @@ impl Caller {
 
     /// Refuses every caller except the web app, because only the web app may handle passwords and sessions.
     pub fn check_is_web_app(&self) -> Result<(), Error> {
-        if self.leaf.identity.kind() == Some(Kind::Web) { Ok(()) } else { Err(Error::Denied) }
+        if self.leaf.identity.kind() == Some(ClientRole::Web) { Ok(()) } else { Err(Error::Denied) }
     }
 }
 

@@ -41,7 +41,7 @@ use crate::journal::Journal;
 use crate::pipeline::index::SearchIndex;
 use crate::pipeline::provisional::Outbox;
 use crate::pipeline::provisional::forecast::ForecastView;
-use plantao_net::identity::{Identity, Kind, Scope};
+use plantao_net::identity::{ClientRole, Identity, Scope};
 use plantao_node_base::clock::SharedClock;
 use plantao_node_base::entropy::{Entropy, SharedEntropy};
 use plantao_node_raft::consensus::{Consensus, Forwarder};
@@ -263,16 +263,16 @@ impl Requests {
     }
 }
 
-pub fn role_of(kind: Kind) -> Option<Role> {
+pub fn role_of(kind: ClientRole) -> Option<Role> {
     Some(match kind {
-        Kind::Web => return None,
-        Kind::Reception => Role::Reception,
-        Kind::Clinician => Role::Clinician,
-        Kind::Finance => Role::Finance,
-        Kind::Manager => Role::Manager,
-        Kind::Operator => Role::Operator,
-        Kind::Auditor => Role::Auditor,
-        Kind::Dpo => Role::Dpo,
-        Kind::Integration => Role::Integration,
+        ClientRole::Web => return None,
+        ClientRole::Reception => Role::Reception,
+        ClientRole::Clinician => Role::Clinician,
+        ClientRole::Finance => Role::Finance,
+        ClientRole::Manager => Role::Manager,
+        ClientRole::Operator => Role::Operator,
+        ClientRole::Auditor => Role::Auditor,
+        ClientRole::Dpo => Role::Dpo,
+        ClientRole::Integration => Role::Integration,
     })
 }

@@ -8,7 +8,7 @@ use anyhow::Context as _;
 use plantao_client::services::{ActingPerson, LINEARIZABLE};
 use plantao_client::{Cluster, ConnectOptions, Id};
 use plantao_messages::say;
-use plantao_net::identity::{Kind, Scope};
+use plantao_net::identity::{ClientRole, Scope};
 use plantao_net::time::unix_ms;
 use plantao_node_local::local_cluster::LocalCluster;
 use plantao_node_store::crypto::login_factors;
@@ -19,19 +19,19 @@ use std::time::SystemTime;
 pub(crate) const WEB_APP_IDENTITY: &str = "pagina";
 pub(crate) const PASSWORD: &str = "sexta de plantao";
 /// Login, name and role of those who sign in with the password alone.
-const STAFF: [(&str, &str, Kind); 3] = [
-    ("julia", "Júlia Prado", Kind::Reception),
-    ("eduardo", "Eduardo Rocha", Kind::Clinician),
-    ("helena", "Helena Almeida", Kind::Clinician),
+const STAFF: [(&str, &str, ClientRole); 3] = [
+    ("julia", "Júlia Prado", ClientRole::Reception),
+    ("eduardo", "Eduardo Rocha", ClientRole::Clinician),
+    ("helena", "Helena Almeida", ClientRole::Clinician),
 ];
 
 /// The other roles, in the invented clinic. The manager comes first, because she confirms the others.
-const OFFICE: [(&str, &str, Kind); 5] = [
-    ("sonia", "Sônia Campos", Kind::Manager),
-    ("marcos", "Marcos Teles", Kind::Finance),
-    ("denise", "Denise Alves", Kind::Dpo),
-    ("artur", "Artur Mendes", Kind::Auditor),
-    ("tiago", "Tiago Farias", Kind::Operator),
+const OFFICE: [(&str, &str, ClientRole); 5] = [
+    ("sonia", "Sônia Campos", ClientRole::Manager),
+    ("marcos", "Marcos Teles", ClientRole::Finance),
+    ("denise", "Denise Alves", ClientRole::Dpo),
+    ("artur", "Artur Mendes", ClientRole::Auditor),
+    ("tiago", "Tiago Farias", ClientRole::Operator),
 ];
 /// This prefix plus a digit is a recovery code of each office user, so a visitor needs no authenticator app.
 pub(crate) const RECOVERY_CODE_PREFIX: &str = "demo-codigo-";
@@ -68,12 +68,14 @@ impl WelcomeInfo {
 
 /// Invites the people, or resets them. In the invented clinic they also fill today.
 pub(crate) async fn invite_people(cluster: &LocalCluster, is_invented: bool) -> anyhow::Result<WelcomeInfo> {
-    let (web_app, manager) =
-        (connect_as(cluster, WEB_APP_IDENTITY, Kind::Web)?, connect_as(cluster, "gerencia", Kind::Manager)?);
+    let (web_app, manager) = (
+        connect_as(cluster, WEB_APP_IDENTITY, ClientRole::Web)?,
+        connect_as(cluster, "gerencia", ClientRole::Manager)?,
+    );
     let read = Some(LINEARIZABLE);
     let known = manager.list_people(v1::ListPeopleRequest { read }).await?.people;
     let units = manager.list_units(v1::ListUnitsRequest { read, page: None }).await?.units;
-    let invite = async |(login, name, role): (&str, &str, Kind), second_person: &Cluster| {
+    let invite = async |(login, name, role): (&str, &str, ClientRole), second_person: &Cluster| {
         let works_in = |unit: &&v1::Unit| match login {
             "helena" if is_invented => unit.slug == "jardins",
             // A cluster kept from an earlier run also has the units that the control room's load created.
@@ -97,27 +99,27 @@ pub(crate) async fn invite_people(cluster: &LocalCluster, is_invented: bool) -> 
         }
         anyhow::Ok(invited.token)
     };
-    let mut second_person = connect_as(cluster, "operador", Kind::Operator)?;
+    let mut second_person = connect_as(cluster, "operador", ClientRole::Operator)?;
     for person @ (login, _, role) in STAFF.into_iter().chain(OFFICE.into_iter().filter(|_| is_invented)) {
         // Nobody could confirm a reset of the manager.
         let is_active = |one: &v1::Person| one.login == login && one.state() == v1::PersonState::Active;
-        if role != Kind::Manager || !known.iter().any(is_active) {
+        if role != ClientRole::Manager || !known.iter().any(is_active) {
             web_app.enrol(enrol_request(invite(person, &second_person).await?, role)).await?;
         }
-        if role == Kind::Manager {
+        if role == ClientRole::Manager {
             second_person = sign_in_with_code(&web_app, login).await?;
         }
     }
-    let invitation = invite(("renata", "Renata Lima", Kind::Manager), &second_person).await?;
+    let invitation = invite(("renata", "Renata Lima", ClientRole::Manager), &second_person).await?;
     let today = if is_invented { Some(Box::pin(fill_clinic(&web_app, &second_person, &units)).await) } else { None };
     Ok(WelcomeInfo { invitation, today })
 }
 
-const fn is_staff(role: Kind) -> bool {
-    matches!(role, Kind::Reception | Kind::Clinician | Kind::Finance)
+const fn is_staff(role: ClientRole) -> bool {
+    matches!(role, ClientRole::Reception | ClientRole::Clinician | ClientRole::Finance)
 }
 
-fn enrol_request(token: String, role: Kind) -> v1::EnrolRequest {
+fn enrol_request(token: String, role: ClientRole) -> v1::EnrolRequest {
     let mut request = v1::EnrolRequest { token, password: PASSWORD.into(), ..Default::default() };
     if !is_staff(role) {
         request.authenticator_key = AUTHENTICATOR_KEY.to_vec().into();
@@ -174,7 +176,7 @@ async fn fill_clinic(web_app: &Cluster, manager: &Cluster, units: &[v1::Unit]) -
     FhirSandbox::register(manager, &officer, centro.id).await
 }
 
-fn connect_as(cluster: &LocalCluster, name: &str, kind: Kind) -> anyhow::Result<Cluster> {
+fn connect_as(cluster: &LocalCluster, name: &str, kind: ClientRole) -> anyhow::Result<Cluster> {
     if !cluster.context(name).cert.exists() {
         cluster.issue_certificate(name, Scope::Cluster, kind)?;
     }

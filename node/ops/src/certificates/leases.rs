@@ -4,7 +4,7 @@
 //! rows ──► valid and ended serial numbers ──► ports ──► certificates in use ──► NoteUse, once a day each ──► rows
 //! ```
 
-use plantao_net::identity::{Identity, Kind};
+use plantao_net::identity::{ClientRole, Identity};
 use plantao_net::transport::Leaf;
 use plantao_node_clinic::pipeline::{Error, Requests, propose_as_node};
 use plantao_node_raft::transport::{AdmissionLists, TlsReloader};
@@ -130,7 +130,7 @@ fn certificate_of_leaf(leaf: &Leaf) -> Certificate {
 pub(crate) fn lease_of(identity: &Identity) -> Lease {
     match identity.kind() {
         None => Lease::Node,
-        Some(Kind::Operator) => Lease::Operator,
+        Some(ClientRole::Operator) => Lease::Operator,
         Some(_) => Lease::Program,
     }
 }

@@ -5,7 +5,7 @@
 use super::{convert, web_app_service};
 use crate::certificates::leases::LOAD_INTERVAL;
 use crate::operator::propose_for_operator;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_net::pki::KeyWithCsr;
 use plantao_net::transport::CertificateId;
 use plantao_node_clinic::grpc::convert::error_to_status as status_of;
@@ -225,7 +225,7 @@ impl rpc::admin::CertificateService for CertificateServices {
 impl rpc::public::PageService for CertificateServices {
     async fn follow_root(&self, request: Request<FollowRootRequest>) -> Result<Response<FollowRootResponse>, Status> {
         let leaf = Arc::clone(&peer_identity(&request)?.leaf);
-        if leaf.identity.kind() != Some(Kind::Web) {
+        if leaf.identity.kind() != Some(ClientRole::Web) {
             return Err(status_of(&Error::Denied));
         }
         let credentials = self.tls.client().credentials();

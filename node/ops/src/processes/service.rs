@@ -1,7 +1,7 @@
 //! The services for process logs and restarts: the operator's calls, and the reports that web apps send.
 
 use crate::processes::control::ProcessControl;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_node_clinic::grpc::convert::error_to_status;
 use plantao_node_clinic::pipeline::Error;
 use plantao_node_raft::transport::peer_identity;
@@ -44,7 +44,7 @@ impl rpc::public::PageProcessService for ProcessControl {
         request: Request<ReportProcessRequest>,
     ) -> Result<Response<ReportProcessResponse>, Status> {
         let caller = peer_identity(&request)?.identity.clone();
-        if caller.kind() != Some(Kind::Web) {
+        if caller.kind() != Some(ClientRole::Web) {
             return Err(error_to_status(&Error::Denied));
         }
         let mut answer = self.record_report(request.into_inner());

@@ -6,7 +6,7 @@ use super::identity::PeerIdentity;
 use super::system_time;
 use super::tls::ServerTls;
 use futures_util::future::{Either, Ready, ready};
-use plantao_net::identity::{Identity, Kind};
+use plantao_net::identity::{ClientRole, Identity};
 use plantao_net::transport::unix_seconds;
 use plantao_node_base::clock::SharedClock;
 use plantao_proto::refusal::localized_status;
@@ -42,7 +42,10 @@ impl Plane {
         match self {
             Self::Public => identity.kind().is_some(),
             Self::Admin => {
-                matches!(identity.kind(), Some(Kind::Operator | Kind::Auditor | Kind::Dpo | Kind::Manager))
+                matches!(
+                    identity.kind(),
+                    Some(ClientRole::Operator | ClientRole::Auditor | ClientRole::Dpo | ClientRole::Manager)
+                )
             }
             Self::Peer => identity.is_node(),
         }

@@ -1,7 +1,7 @@
 //! Tests with real sockets and certificates which callers are admitted and, above all, which are refused.
 
 use super::*;
-use plantao_net::identity::{Identity, Kind};
+use plantao_net::identity::{ClientRole, Identity};
 use plantao_net::pki::{
     CertificateAuthority, CertificateTerms, KeyUsage, LeafSigner, LeafSpec, RenewWhen, SignedLeaf, UncheckedLeaf,
 };
@@ -371,7 +371,7 @@ async fn each_plane_admits_only_its_own_roles_and_explains_refusals() {
             }
         }
     }
-    for kind in Kind::ALL {
+    for kind in ClientRole::ALL {
         let identity: Identity = format!("spiffe://clinica/unit/centro/{kind}/x").parse().unwrap();
         assert!(Plane::Public.admits(&identity) && !Plane::Peer.admits(&identity));
     }

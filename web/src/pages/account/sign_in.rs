@@ -10,7 +10,7 @@ use askama::Template;
 use axum::http::StatusCode;
 use axum::response::{AppendHeaders, IntoResponse as _, Redirect};
 use plantao_client::services::new_secret;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
 use plantao_text::code;
 use std::collections::BTreeSet;
@@ -48,7 +48,7 @@ pub(crate) async fn sign_in(mut http: BrowserRequest) -> PageResult {
 }
 
 pub(crate) async fn redirect_home(req: StaffRequest) -> Redirect {
-    if req.http.cluster_view.staff_await_readmission && req.has_any_role(&[Kind::Manager]) {
+    if req.http.cluster_view.staff_await_readmission && req.has_any_role(&[ClientRole::Manager]) {
         return req.redirect("/pessoas");
     }
     // A data protection officer starts on the page of due duties.
@@ -128,7 +128,7 @@ async fn unlock_session(http: &BrowserRequest) -> PageResult {
 fn needs_authenticator_code(http: &BrowserRequest, person: &v1::Person) -> bool {
     http.is_outside()
         || http.away_browser().is_some()
-        || !matches!(person.role.parse(), Ok(Kind::Reception | Kind::Clinician | Kind::Finance))
+        || !matches!(person.role.parse(), Ok(ClientRole::Reception | ClientRole::Clinician | ClientRole::Finance))
 }
 
 /// Returns the cookie that lists the `brought` sessions before the browser's others. Only each person's first session is kept.

@@ -13,7 +13,7 @@ use axum::response::IntoResponse as _;
 use jiff::civil::{Date, Time};
 use plantao_client::services::LINEARIZABLE;
 use plantao_fhir::readable::access::{COLUMNS, access_cells, action_time_ms, actor_name, describe_action};
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_privacy::spreadsheets;
 use plantao_proto::public::v1;
 use summary::DaySummary;
@@ -51,7 +51,7 @@ pub(super) async fn show(req: StaffRequest) -> PageResult {
         gaps: Vec::new(),
     };
     // An auditor sees no names of patients, and types an id.
-    if !fields.has("paciente") && req.has_role(Kind::Auditor) {
+    if !fields.has("paciente") && req.has_role(ClientRole::Auditor) {
         return req.page("Acessos", &page);
     }
     let accesses;

@@ -21,7 +21,7 @@ use plantao_client::images::{KIND_CONSENT_FORM, NewDocument};
 use plantao_client::services::{FRESHEST, LOCAL};
 use plantao_fhir::readable::RecordSummary;
 use plantao_net::id::{LabelKind, id_for_label};
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1::{self, Purpose, list_files_request::Of};
 use plantao_text::code;
@@ -284,7 +284,7 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
 async fn render_page(req: &StaffRequest) -> PageResult {
     let fields = &req.http.fields;
     let patient_id = req.http.fields.id("paciente")?;
-    let whole = match req.has_any_role(&[Kind::Clinician, Kind::Dpo]) {
+    let whole = match req.has_any_role(&[ClientRole::Clinician, ClientRole::Dpo]) {
         true => Box::pin(read_consents_and_forms(req, &patient_id)).await,
         false => Err(Problem::denied()),
     };

@@ -13,7 +13,7 @@ use futures_util::TryStreamExt as _;
 use plantao_client::Id;
 use plantao_client::images::{KIND_CONSENT_FORM, NewDocument};
 use plantao_client::services::LOCAL;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1::ListFilesRequest;
 use plantao_proto::public::v1::list_files_request::Of;
 
@@ -40,8 +40,8 @@ struct DocumentsPage<'a> {
 
 fn may_add(req: &StaffRequest) -> bool {
     match req.http.fields.has("paciente") {
-        true => req.is_clinician() || req.has_role(Kind::Reception),
-        false => req.has_role(Kind::Manager),
+        true => req.is_clinician() || req.has_role(ClientRole::Reception),
+        false => req.has_role(ClientRole::Manager),
     }
 }
 

@@ -14,7 +14,7 @@ use plantao_client::images::document_extension;
 use plantao_client::services::LOCAL;
 use plantao_client::{Cluster, Id};
 use plantao_messages::Lang;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1::{self, MediaType, list_files_request::Of};
 use plantao_text::code;
 
@@ -43,7 +43,9 @@ impl FileView {
         let stored = file.stored.unwrap_or_default();
         let is_allowed = match (stored.patient_id.is_empty(), &file.withdrawal) {
             (true, _) => true,
-            (false, None) => req.is_clinician() || req.has_role(Kind::Reception) && stored.sender_id == req.person.id,
+            (false, None) => {
+                req.is_clinician() || req.has_role(ClientRole::Reception) && stored.sender_id == req.person.id
+            }
             (false, Some(_)) => req.is_clinician(),
         };
         let kind = words::translate_audit_key(&stored.kind);

@@ -12,7 +12,7 @@ use axum::response::IntoResponse as _;
 use plantao_client::Cluster;
 use plantao_import::{ImportReport, PatientDecision};
 use plantao_messages::protection::duration;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -181,7 +181,7 @@ fn preview_or_confirm(req: &StaffRequest, job: &Arc<ImportJob>, action: &str) ->
 
 /// "The same person" registers and then merges. A dry run does not try the merge, and without it a duplicate would stay.
 fn may_merge(req: &StaffRequest) -> bool {
-    req.has_role(Kind::Manager)
+    req.has_role(ClientRole::Manager)
 }
 
 fn import_client(req: &StaffRequest, choices: &ImportChoices) -> Result<Cluster, Problem> {

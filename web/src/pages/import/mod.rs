@@ -21,7 +21,7 @@ use axum::http::StatusCode;
 use axum::response::IntoResponse as _;
 use data_encoding::HEXLOWER;
 use plantao_client::services::LOCAL;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
 use std::collections::BTreeSet;
 use std::sync::Arc;

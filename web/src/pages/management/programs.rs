@@ -7,7 +7,7 @@ use askama::Template;
 use axum::body::Bytes;
 use axum::http::StatusCode;
 use plantao_client::services::{LINEARIZABLE, LOCAL, new_secret};
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::manage_program_request::Step;
 use plantao_text::code;
@@ -116,15 +116,15 @@ fn grant_from_form(fields: &FormFields) -> Result<v1::ProgramGrant, Problem> {
 
 impl ProgramsPage<'_> {
     fn may_manage(&self) -> bool {
-        self.req.has_role(Kind::Manager) && self.req.works_fully()
+        self.req.has_role(ClientRole::Manager) && self.req.works_fully()
     }
 
     fn may_confirm(&self) -> bool {
-        self.req.has_any_role(&[Kind::Manager, Kind::Dpo]) && self.req.works_fully()
+        self.req.has_any_role(&[ClientRole::Manager, ClientRole::Dpo]) && self.req.works_fully()
     }
 
     fn may_end(&self) -> bool {
-        self.req.has_any_role(&[Kind::Manager, Kind::Operator]) && self.req.works_fully()
+        self.req.has_any_role(&[ClientRole::Manager, ClientRole::Operator]) && self.req.works_fully()
     }
 
     fn in_words(&self, grant: &v1::ProgramGrant) -> String {

@@ -8,7 +8,7 @@ use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
 use plantao_client::services::LOCAL;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
 
 #[derive(Template)]

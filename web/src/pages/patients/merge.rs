@@ -8,7 +8,7 @@ use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::http::StatusCode;
 use plantao_fhir::readable;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::find_patients_request::By;
 use plantao_text::code;
@@ -60,7 +60,7 @@ impl RegistrationComparison {
 }
 
 pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
-    if !req.has_role(Kind::Manager) {
+    if !req.has_role(ClientRole::Manager) {
         return Err(Problem::denied());
     }
     if req.http.problem.is_none() {

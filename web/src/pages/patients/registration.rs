@@ -15,7 +15,7 @@ use axum::http::StatusCode;
 use jiff::civil::Date;
 use plantao_fhir::readable;
 use plantao_fhir::readable::Fact;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::find_patients_request::By;

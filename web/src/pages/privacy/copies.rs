@@ -15,7 +15,7 @@ use askama::Template;
 use data_encoding::HEXLOWER;
 use jiff::civil::{Date, time};
 use plantao_client::services::LOCAL;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1::{self, CopyRequestStage};
 
 pub(super) const PATH: &str = "/privacidade/copias";
@@ -76,7 +76,7 @@ async fn close_copy_request(req: &StaffRequest) -> Result<String, Problem> {
 
 /// Returns the id and name of each person whom a request can name. Only the CLI names certificates: they cannot use the web app.
 pub(super) async fn list_clinicians(req: &StaffRequest) -> Result<Vec<(String, String)>, Problem> {
-    let treats = |one: &v1::KnownActor| one.roles.iter().any(|role| role == Kind::Clinician.as_str());
+    let treats = |one: &v1::KnownActor| one.roles.iter().any(|role| role == ClientRole::Clinician.as_str());
     let all = actors::list_actors(req).await?.into_iter().filter(|one| !one.program && !one.ended && treats(one));
     Ok(all.map(|one| (id_text(&one.id), format!("{} ({})", one.name, one.login))).collect())
 }

@@ -12,7 +12,7 @@ use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use data_encoding::HEXLOWER;
 use plantao_client::services::LOCAL;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
 
 pub(super) const PATH: &str = "/privacidade/incidentes";
@@ -48,7 +48,7 @@ pub(super) async fn list(req: StaffRequest) -> PageResult {
 
 pub(super) async fn form(mut req: StaffRequest) -> PageResult {
     // A manager follows the same link from Resumo, and gets the list because only an officer opens incidents.
-    if !req.has_role(Kind::Dpo) {
+    if !req.has_role(ClientRole::Dpo) {
         return list(req).await;
     }
     if req.http.fields.has("id") {

@@ -8,7 +8,7 @@ use askama::Template;
 use axum::response::{IntoResponse as _, Redirect};
 use data_encoding::HEXLOWER;
 use plantao_client::services::LOCAL;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1::{self, RotationCause, RotationStage};
 use plantao_text::code;
 
@@ -91,7 +91,9 @@ fn is_undecided(rotation: &v1::Rotation) -> bool {
 
 impl KeysPage<'_> {
     fn may_confirm(&self, rotation: &v1::Rotation) -> bool {
-        self.req.works_fully() && self.req.has_role(Kind::Manager) && rotation.stage() == RotationStage::AwaitsManager
+        self.req.works_fully()
+            && self.req.has_role(ClientRole::Manager)
+            && rotation.stage() == RotationStage::AwaitsManager
     }
 
     fn facts(&self, rotation: &v1::Rotation) -> Vec<(&'static str, String)> {

@@ -38,7 +38,7 @@ use data_encoding::HEXLOWER;
 use jiff::civil::DateTime;
 use plantao_client::Error;
 use plantao_client::services::{LINEARIZABLE, LOCAL};
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
 use plantao_text::code;
 use std::ops::RangeInclusive;
@@ -143,7 +143,7 @@ fn check_role(req: &StaffRequest) -> Result<(), Problem> {
 
 /// Whether the page offers the changes that only an officer makes.
 fn acts_as_officer(req: &StaffRequest) -> bool {
-    req.has_role(Kind::Dpo) && req.works_fully()
+    req.has_role(ClientRole::Dpo) && req.works_fully()
 }
 
 /// Like [`StaffRequest::run_majority_change`], and also clears the menu's cached count.
@@ -157,7 +157,7 @@ async fn run_privacy_change(req: &StaffRequest, change: impl Future<Output = Res
 
 /// Like [`run_privacy_change`], for changes that only an officer may make.
 async fn change_as_officer(req: &StaffRequest, write: impl Future<Output = Result<String, Problem>>) -> PageResult {
-    if !req.has_role(Kind::Dpo) {
+    if !req.has_role(ClientRole::Dpo) {
         return Err(Problem::denied());
     }
     run_privacy_change(req, write).await

@@ -7,7 +7,7 @@ use askama::Template;
 use axum::http::StatusCode;
 use data_encoding::HEXLOWER;
 use plantao_messages::gateway::UNPROVED;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
 
 #[derive(Template)]
@@ -38,7 +38,7 @@ impl<'a> GatewaySection<'a> {
     }
 
     fn may_decide(&self) -> bool {
-        self.req.has_role(Kind::Manager)
+        self.req.has_role(ClientRole::Manager)
     }
 
     /// A rehearsal can be started only from the web app of the unit that rehearses.

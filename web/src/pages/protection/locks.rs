@@ -8,7 +8,7 @@ use askama::Template;
 use axum::http::StatusCode;
 use plantao_client::Error;
 use plantao_messages::{Lang, say};
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_privacy::theft::{lock_state_texts, unresponsive_unlock_servers, with_lock_timeouts};
 use plantao_proto::public::v1::{self, LockState};
 
@@ -90,7 +90,7 @@ impl LockTile {
         if has_lock {
             facts.extend(describe_lock_state(req, server));
         }
-        let decides = has_lock && req.has_role(Kind::Manager);
+        let decides = has_lock && req.has_role(ClientRole::Manager);
         let http = &req.http;
         let is_agreed = server.keepers.iter().all(|unlock_server| unlock_server.answers);
         Self {

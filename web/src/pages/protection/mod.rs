@@ -22,7 +22,7 @@ use computers::ComputerCard;
 use plantao_client::retry::RetryPolicy;
 use plantao_messages::claims::Claim;
 use plantao_messages::protection::duration;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
 use std::time::Duration;
 
@@ -109,14 +109,14 @@ impl ProtectionPage<'_> {
     /// The page on which this person can do a task.
     fn task_link<'t>(&self, task: &'t tasks::ManagerTask) -> Option<&'t (String, String)> {
         let may_act = |address: &str| {
-            address.starts_with("/ajuda") || (self.req.has_role(Kind::Manager) && self.req.works_fully())
+            address.starts_with("/ajuda") || (self.req.has_role(ClientRole::Manager) && self.req.works_fully())
         };
         task.button.as_ref().filter(|(_, address)| may_act(address))
     }
 }
 
 pub(super) async fn save(req: StaffRequest) -> PageResult {
-    if !req.has_role(Kind::Manager) {
+    if !req.has_role(ClientRole::Manager) {
         return Err(Problem::denied());
     }
     if let Some(order) = locks::UnlockPermissionOrder::of(&req.http.fields) {

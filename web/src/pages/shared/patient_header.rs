@@ -6,8 +6,8 @@ use super::words;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use jiff::civil::Date;
-use plantao_net::identity::Kind;
-use plantao_net::identity::Kind::{Clinician, Dpo, Manager, Reception};
+use plantao_net::identity::ClientRole;
+use plantao_net::identity::ClientRole::{Clinician, Dpo, Manager, Reception};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum PatientTab {
@@ -19,11 +19,16 @@ pub(crate) enum PatientTab {
 }
 
 /// Each tab with its URL up to the patient's id, its caption, and the roles that see it.
-const TABS: [(PatientTab, &str, &str, &[Kind]); 5] = [
+const TABS: [(PatientTab, &str, &str, &[ClientRole]); 5] = [
     (PatientTab::Chart, "/prontuario?paciente=", "Prontuário", &[Clinician]),
     (PatientTab::Photos, "/fotos?paciente=", "Fotos", &[Clinician]),
     (PatientTab::Documents, "/documentos?paciente=", "Documentos", &[Clinician, Reception, Dpo]),
-    (PatientTab::Consents, "/termos?paciente=", "Termos", &[Clinician, Dpo, Kind::Reception, Kind::Manager]),
+    (
+        PatientTab::Consents,
+        "/termos?paciente=",
+        "Termos",
+        &[Clinician, Dpo, ClientRole::Reception, ClientRole::Manager],
+    ),
     (PatientTab::Registration, "/paciente?id=", "Cadastro", &[Clinician, Reception, Manager, Dpo]),
 ];
 

@@ -6,7 +6,7 @@ use crate::pages::shared::{booking_history, words};
 use crate::session::staff_request::StaffRequest;
 use axum::body::Bytes;
 use plantao_client::services::LOCAL;
-use plantao_net::identity::Kind::{Clinician, Dpo, Manager, Operator, Reception};
+use plantao_net::identity::ClientRole::{Clinician, Dpo, Manager, Operator, Reception};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::AppointmentState::{Cancelled, NoShow};
 

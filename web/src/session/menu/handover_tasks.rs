@@ -3,7 +3,7 @@
 use crate::session::staff_request::StaffRequest;
 use plantao_client::Error;
 use plantao_client::services::LOCAL;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -29,7 +29,7 @@ pub(crate) async fn list_computers(req: &StaffRequest) -> Result<Vec<v1::Compute
 
 /// Whether this person can decide a handover now. Nobody can while the unit is cut off.
 pub(crate) fn can_decide_handover(req: &StaffRequest) -> bool {
-    req.has_role(Kind::Manager) && req.works_fully()
+    req.has_role(ClientRole::Manager) && req.works_fully()
 }
 
 /// Counts the handovers that wait for this person, and refreshes the cache.

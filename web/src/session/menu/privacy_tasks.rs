@@ -5,7 +5,7 @@
 use crate::session::staff_request::StaffRequest;
 use plantao_client::Error;
 use plantao_client::services::LOCAL;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1::{self, DutyKind, ErasureStage, RotationStage};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -53,11 +53,12 @@ impl OpenPrivacyMatters {
     }
 
     pub(crate) fn rotation_awaits_person(&self, req: &StaffRequest) -> bool {
-        req.has_role(Kind::Manager) && self.rotation().is_some_and(|one| one.stage() == RotationStage::AwaitsManager)
+        req.has_role(ClientRole::Manager)
+            && self.rotation().is_some_and(|one| one.stage() == RotationStage::AwaitsManager)
     }
 
     pub(crate) fn erasure_list_awaits_person(&self, req: &StaffRequest) -> bool {
-        req.has_role(Kind::Dpo) && self.privacy.list_unchecked
+        req.has_role(ClientRole::Dpo) && self.privacy.list_unchecked
     }
 
     pub(crate) fn count_for(&self, req: &StaffRequest) -> usize {
@@ -115,14 +116,14 @@ pub(crate) fn is_open(erasure: &v1::Erasure) -> bool {
 /// Whether this person can take the erasure's next step.
 pub(crate) fn erasure_awaits_person(req: &StaffRequest, erasure: &v1::Erasure) -> bool {
     match erasure.stage() {
-        ErasureStage::AwaitsOfficer if erasure.cancelled_by.is_empty() => req.has_role(Kind::Dpo),
+        ErasureStage::AwaitsOfficer if erasure.cancelled_by.is_empty() => req.has_role(ClientRole::Dpo),
         ErasureStage::AwaitsOfficer => erasure.cancelled_by != req.person.id,
-        ErasureStage::AwaitsManager => req.has_role(Kind::Manager) && erasure.requested_by != req.person.id,
+        ErasureStage::AwaitsManager => req.has_role(ClientRole::Manager) && erasure.requested_by != req.person.id,
         _ => false,
     }
 }
 
 /// Whether the duty is due, and this person can act on it.
 pub(crate) fn duty_awaits_person(req: &StaffRequest, duty: &v1::Duty) -> bool {
-    duty.due && (req.has_role(Kind::Dpo) || matches!(duty.kind(), DutyKind::Alerts | DutyKind::AccessReview))
+    duty.due && (req.has_role(ClientRole::Dpo) || matches!(duty.kind(), DutyKind::Alerts | DutyKind::AccessReview))
 }

@@ -3,7 +3,7 @@
 use crate::services::LINEARIZABLE;
 use crate::{Cluster, Error, Id};
 use futures_util::future::BoxFuture;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::person::{SESSION_KEY, UNIT_KEY, USER_ID_KEY, USER_NAME_KEY, USER_ROLE_KEY};
 use plantao_proto::public::v1;
 use plantao_proto::rpc::{Call, Decoded};
@@ -18,7 +18,7 @@ const ACCESS_PAGES_MAX: usize = 100;
 #[expect(missing_docs, reason = "the names say it")]
 pub enum ActingPerson<'a> {
     Session { token: &'a str, unit: &'a str },
-    Asserted { id: &'a str, role: Kind, name: &'a str, unit: &'a str },
+    Asserted { id: &'a str, role: ClientRole, name: &'a str, unit: &'a str },
 }
 
 impl ActingPerson<'_> {
@@ -63,7 +63,9 @@ pub fn roles_of(person: &v1::Person) -> &[String] {
 /// Whether these roles sign in inside the clinic with a password alone.
 #[must_use]
 pub fn are_password_only_roles(roles: &[String]) -> bool {
-    roles.iter().all(|role| matches!(role.parse(), Ok(Kind::Reception | Kind::Clinician | Kind::Finance)))
+    roles
+        .iter()
+        .all(|role| matches!(role.parse(), Ok(ClientRole::Reception | ClientRole::Clinician | ClientRole::Finance)))
 }
 
 /// Returns a new secret: 160 random bits as 32 characters of base 32.

@@ -13,7 +13,7 @@ use crate::privacy::dpo::statistics::yearly_statistics;
 use crate::privacy::dpo_data::StatisticsEventKind;
 use crate::scan::ItemCounts;
 use plantao_messages::{dpo as say, say};
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_node_rules::clinic::audit::{Action, Module};
 use plantao_node_rules::clinic::images::is_limited_to_consent_forms;
 use plantao_node_rules::engine::access::{RightScope, scope};
@@ -170,12 +170,14 @@ fn data_class_facts(
         };
         // Others can see that a computer's backups exist, but only a person who may get their passwords can read them.
         let action = if module == Module::Backups { Action::HandKey } else { Action::Read };
-        let readers =
-            Kind::ALL.into_iter().filter_map(role_of).filter(|one| scope(*one, module, action) != RightScope::Nowhere);
+        let readers = ClientRole::ALL
+            .into_iter()
+            .filter_map(role_of)
+            .filter(|one| scope(*one, module, action) != RightScope::Nowhere);
         let roles = Vec::from_iter(readers.map(|one| role_name(one).to_owned()));
         let programs = actors.iter().filter(|one| one.program && one.roles.iter().any(|own| roles.contains(own)));
         let programs = programs.map(|one| one.name.clone()).collect();
-        let of_consent_forms = Kind::ALL
+        let of_consent_forms = ClientRole::ALL
             .into_iter()
             .filter_map(role_of)
             .filter(|one| class == DataClass::Files && is_limited_to_consent_forms(*one));

@@ -2,7 +2,7 @@
 
 use super::duties::add_unticked_step;
 use crate::signals::finding::{Finding, kinds};
-use plantao_net::identity::{Identity, Kind};
+use plantao_net::identity::{ClientRole, Identity};
 use plantao_node_clinic::pipeline::board::ReplicatedFactTopic;
 use plantao_node_clinic::pipeline::profiles::Profiles;
 use plantao_node_clinic::pipeline::{Error, Requests};
@@ -60,7 +60,7 @@ fn add_orphaned_keys(findings: &mut Vec<Finding>, view: &dyn View) -> Result<(),
     gone.retain(|(node, _)| !staying.contains_key(node));
     let kind = |row: &CertificateRow| row.certificate.identity.parse::<Identity>().ok()?.kind();
     let short = |row: &CertificateRow| row.certificate.identity.splitn(5, '/').last().unwrap_or_default().to_owned();
-    for maker in ended.into_iter().filter(|row| kind(row) == Some(Kind::Operator)) {
+    for maker in ended.into_iter().filter(|row| kind(row) == Some(ClientRole::Operator)) {
         let name = maker.certificate.identity.rsplit('/').next();
         let actor = maker.actor();
         let is_of_server = gone.iter().any(|(_, node)| Some(node.description.name.as_str()) == name);
@@ -68,7 +68,7 @@ fn add_orphaned_keys(findings: &mut Vec<Finding>, view: &dyn View) -> Result<(),
             continue;
         }
         // Nodes, web apps and operators make their own keys.
-        let is_portable = |row| kind(row).is_some_and(|kind| !matches!(kind, Kind::Web | Kind::Operator));
+        let is_portable = |row| kind(row).is_some_and(|kind| !matches!(kind, ClientRole::Web | ClientRole::Operator));
         for key in valid.iter().filter(|row| row.admitted_by == Some(actor) && is_portable(row)) {
             let serial = &key.certificate.serial;
             findings.push(ORPHANED_KEY.finding_with([&short(key), &short(maker), serial, &format!("{serial:.8}")]));

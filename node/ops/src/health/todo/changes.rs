@@ -3,7 +3,7 @@
 use super::duties::add_unticked_step;
 use crate::backup::copies::BackupCopy;
 use crate::signals::finding::{Finding, kinds};
-use plantao_net::identity::{Identity, Kind};
+use plantao_net::identity::{ClientRole, Identity};
 use plantao_node_clinic::pipeline::board::ReplicatedFactTopic;
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_rules::clinic::people::programs::programs;
@@ -120,7 +120,7 @@ pub(crate) fn runbook_inventory(requests: &Requests) -> Result<Vec<String>, Erro
             .certificate
             .identity
             .parse()
-            .is_ok_and(|who: Identity| who.kind().is_some_and(|kind| kind != Kind::Web));
+            .is_ok_and(|who: Identity| who.kind().is_some_and(|kind| kind != ClientRole::Web));
         all.extend(
             row.certificate.identity.splitn(5, '/').last().filter(|_| is_held).map(|name| format!("Chave: {name}")),
         );

@@ -17,7 +17,7 @@ use super::super::quota::Quotas;
 use super::splice::splice;
 use super::targets::TunnelTargets;
 use super::{DETOUR_TIME_MIN, Tunnels, control};
-use plantao_net::identity::{Identity, Kind};
+use plantao_net::identity::{ClientRole, Identity};
 use plantao_net::transport::{Socket, Stream, tunnel};
 use plantao_proto::peer::v1::tunnel_request::{Open, Purpose};
 use plantao_proto::peer::v1::{Port, TunnelRequest, TunnelResponse};
@@ -153,7 +153,7 @@ fn authorize(
 ) -> Result<(), &'static str> {
     // Two units often have the same private address, so a node may call itself.
     let is_peer = caller.node_id().is_some_and(|node| is_member(node) && Some(node) != own_node);
-    let is_operator = caller.kind() == Some(Kind::Operator);
+    let is_operator = caller.kind() == Some(ClientRole::Operator);
     let is_permitted = match purpose {
         Purpose::Listen(_) | Purpose::Answer(_) => is_peer,
         Purpose::Open(_) if !is_peer && !is_operator => false,

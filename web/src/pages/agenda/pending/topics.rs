@@ -11,7 +11,7 @@ use plantao_client::services::LOCAL;
 use plantao_fhir::readable;
 use plantao_fhir::readable::RecordSummary;
 use plantao_messages::Lang;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1::{self, MediaType, PendingAction};
 use plantao_text::code;
 
@@ -59,7 +59,7 @@ pub(super) async fn patient_card(case: &PendingCase<'_>) -> PendingCard {
 /// The rules refuse this correction for as long as the other patient has the CPF, so the card does not offer to apply it.
 fn cpf_taken_card(case: &PendingCase<'_>, sides: Vec<ConflictSide>) -> PendingCard {
     let [own, other] = [&case.content.patient_id, &case.content.existing_patient_id].map(|id| id_text(id));
-    let may_merge = case.req.has_role(Kind::Manager);
+    let may_merge = case.req.has_role(ClientRole::Manager);
     PendingCard {
         title: format!("O CPF informado para {} já está em outro cadastro", case.patient_name()),
         sides,

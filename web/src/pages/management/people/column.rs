@@ -9,7 +9,7 @@ use askama::Template;
 use axum::body::Bytes;
 use plantao_client::services::roles_of;
 use plantao_client::{Error, Id};
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_net::normalize::fold_case_and_accents;
 use plantao_proto::public::v1;
 
@@ -43,7 +43,7 @@ impl AgendaColumnChoices {
 
 /// Gives an invited professional the column that the form chose. Other roles get none.
 pub(super) async fn link_invitee_to_agenda_column(req: &StaffRequest, person: &v1::Person) -> Result<(), Problem> {
-    let treats = roles_of(person).iter().any(|role| role == Kind::Clinician.as_str());
+    let treats = roles_of(person).iter().any(|role| role == ClientRole::Clinician.as_str());
     if !treats || !req.http.fields.has("coluna") {
         return Ok(());
     }

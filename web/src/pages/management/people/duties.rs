@@ -7,11 +7,18 @@ use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use plantao_client::Id;
 use plantao_client::services::roles_of;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
 
-const ROLES: [Kind; 7] =
-    [Kind::Reception, Kind::Clinician, Kind::Finance, Kind::Manager, Kind::Dpo, Kind::Auditor, Kind::Operator];
+const ROLES: [ClientRole; 7] = [
+    ClientRole::Reception,
+    ClientRole::Clinician,
+    ClientRole::Finance,
+    ClientRole::Manager,
+    ClientRole::Dpo,
+    ClientRole::Auditor,
+    ClientRole::Operator,
+];
 
 struct Checkbox {
     value: String,
@@ -28,7 +35,7 @@ pub(super) struct DutiesForm {
 
 impl DutiesForm {
     pub(super) fn new(req: &StaffRequest, ticked: &v1::Duties) -> Self {
-        let roles = ROLES.map(Kind::as_str).map(|role| Checkbox {
+        let roles = ROLES.map(ClientRole::as_str).map(|role| Checkbox {
             value: role.to_owned(),
             caption: words::translate_audit_key(role).to_owned(),
             is_ticked: ticked.roles.iter().any(|own| own == role),

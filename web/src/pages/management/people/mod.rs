@@ -15,7 +15,7 @@ use column::AgendaColumnChoices;
 use duties::DutiesForm;
 use plantao_client::services::{InvitedPerson, LOCAL};
 use plantao_client::{Error, WriteConfirmation};
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::{PersonChange, PersonState};
 use plantao_text::code;
@@ -106,12 +106,12 @@ async fn exposed(req: &StaffRequest) -> Vec<Bytes> {
 }
 
 fn may_manage(req: &StaffRequest) -> bool {
-    req.has_any_role(&[Kind::Manager, Kind::Operator]) && req.works_fully()
+    req.has_any_role(&[ClientRole::Manager, ClientRole::Operator]) && req.works_fully()
 }
 
 /// Whether this person can end somebody's access. A dismissal must not wait for the internet link.
 fn may_end_access(req: &StaffRequest) -> bool {
-    may_manage(req) || (req.has_role(Kind::Manager) && req.can_write())
+    may_manage(req) || (req.has_role(ClientRole::Manager) && req.can_write())
 }
 
 async fn invite(req: &StaffRequest) -> PageResult {
@@ -130,7 +130,7 @@ async fn invite(req: &StaffRequest) -> PageResult {
     }
     let v1::Duties { roles: mut other_roles, mut unit_ids } = duties::duties_from_form(fields)?;
     // The form comes with a unit ticked, and an officer of one unit would give patients partial answers.
-    if other_roles == [Kind::Dpo.as_str()] && fields.has("encarregado") && !fields.has("limitar") {
+    if other_roles == [ClientRole::Dpo.as_str()] && fields.has("encarregado") && !fields.has("limitar") {
         unit_ids.clear();
     }
     let role = other_roles.pop().unwrap_or_default();
@@ -202,7 +202,7 @@ impl<'a> InvitationLinkPage<'a> {
 
 impl PeoplePage<'_> {
     fn may_review(&self) -> bool {
-        self.req.has_any_role(&[Kind::Manager, Kind::Dpo])
+        self.req.has_any_role(&[ClientRole::Manager, ClientRole::Dpo])
     }
 
     fn is_exposed(&self, person: &v1::Person) -> bool {
@@ -210,7 +210,7 @@ impl PeoplePage<'_> {
     }
 
     fn may_readmit(&self) -> bool {
-        self.req.has_role(Kind::Manager)
+        self.req.has_role(ClientRole::Manager)
             && self.req.works_fully()
             && self.people.iter().any(|person| person.awaits_readmission)
     }

@@ -10,7 +10,7 @@ use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use futures_util::TryStreamExt as _;
 use plantao_client::services::LOCAL;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_net::normalize::fold_case_and_accents;
 use plantao_net::time::ZONE_DEFAULT;
 use plantao_proto::public::v1::{self, EntryKind};
@@ -50,7 +50,7 @@ struct UnitPage<'a> {
 }
 
 pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
-    if !req.has_any_role(&[Kind::Manager, Kind::Operator]) {
+    if !req.has_any_role(&[ClientRole::Manager, ClientRole::Operator]) {
         return Err(Problem::denied());
     }
     req.http.fields.suggest_new_id()?;

@@ -18,7 +18,7 @@ use data_encoding::BASE64;
 use plantao_client::services::LOCAL;
 use plantao_fhir::readable::format_date;
 use plantao_messages::Lang;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_privacy::{spreadsheets, theft};
 use plantao_proto::public::v1::{self, IncidentDecision};
 
@@ -101,7 +101,7 @@ pub(super) async fn download_affected_contacts(req: StaffRequest) -> PageResult 
 }
 
 fn may_list_patients(req: &StaffRequest) -> bool {
-    req.has_role(Kind::Dpo) && req.person.unit_ids.is_empty()
+    req.has_role(ClientRole::Dpo) && req.person.unit_ids.is_empty()
 }
 
 /// Prefills the forms with the incident's current scope, or else with the alert's.

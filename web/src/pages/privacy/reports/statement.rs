@@ -8,7 +8,7 @@ use crate::pages::privacy::{
 };
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
 
 pub(crate) const PATH: &str = "/privacidade/declaracao";
@@ -24,7 +24,7 @@ struct DataClassStatementForm<'a> {
 
 pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     // A manager follows the same link from Resumo, and gets the inventory because only an officer edits the statement.
-    if !req.has_role(Kind::Dpo) {
+    if !req.has_role(ClientRole::Dpo) {
         return inventory::show(req).await;
     }
     let stated = read_statement(&req).await?;

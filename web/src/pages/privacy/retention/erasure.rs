@@ -16,7 +16,7 @@ use askama::Template;
 use data_encoding::HEXLOWER;
 use futures_util::TryStreamExt as _;
 use plantao_client::services::LOCAL;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1::{self, ErasureBasis, ErasureStage};
 use plantao_text::code;
 
@@ -178,7 +178,9 @@ impl ErasurePage<'_> {
     }
 
     fn can_resume(&self) -> bool {
-        self.req.works_fully() && self.req.has_role(Kind::Dpo) && self.erasure.stage() == ErasureStage::AwaitsOfficer
+        self.req.works_fully()
+            && self.req.has_role(ClientRole::Dpo)
+            && self.erasure.stage() == ErasureStage::AwaitsOfficer
     }
 
     fn may_confirm(&self) -> bool {

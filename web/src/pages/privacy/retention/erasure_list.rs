@@ -11,7 +11,7 @@ use axum::body::Bytes;
 use axum::response::IntoResponse as _;
 use plantao_client::Error;
 use plantao_client::services::{LINEARIZABLE, LOCAL};
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
 
 pub(crate) const PATH: &str = "/privacidade/lista";
@@ -76,7 +76,7 @@ async fn load_uploaded_list(
     req: &mut StaffRequest,
     unread: UnreadBody,
 ) -> Result<v1::LoadErasureListResponse, Problem> {
-    if !req.has_role(Kind::Dpo) {
+    if !req.has_role(ClientRole::Dpo) {
         return Err(Problem::denied());
     }
     req.require_majority()?;

@@ -19,7 +19,7 @@ use axum::body::Bytes;
 use axum::response::IntoResponse as _;
 use plantao_client::Id;
 use plantao_client::services::LOCAL;
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
 use plantao_text::code;
 

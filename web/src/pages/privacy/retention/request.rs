@@ -11,7 +11,7 @@ use askama::Template;
 use axum::body::Bytes;
 use futures_util::future::try_join_all;
 use plantao_client::{Error, Id};
-use plantao_net::identity::Kind;
+use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1::{self, ErasureBasis};
 use plantao_text::code;
 use std::collections::BTreeSet;
@@ -27,7 +27,7 @@ struct ErasureReviewPage {
 
 pub(crate) async fn save(req: StaffRequest) -> PageResult {
     check_role(&req)?;
-    if !req.has_role(Kind::Dpo) {
+    if !req.has_role(ClientRole::Dpo) {
         return Err(Problem::denied());
     }
     let ids = match chosen_patient_ids(&req) {
