@@ -87,16 +87,16 @@ enum Command {
     /// Ten years of a large cluster: import, disk space, search, restart, restore, etcd, and fifty units
     Scale(scale::ScaleArgs),
     /// The off-site node behind a thin line, with images waiting for it: do bookings notice, and when do records get there?
-    ThinLineArgs(thin_line::ThinLineArgs),
+    ThinLine(thin_line::ThinLineArgs),
     /// Nodes that hold many chunks: how long do a status and a proof take, does the scrub keep to its budget?
-    ManyChunksArgs(many_chunks::ManyChunksArgs),
+    ManyChunks(many_chunks::ManyChunksArgs),
     /// Flip single bits of a node's files: it refuses or heals, and is never silently another
     Flips(bit_flips::BitFlipsArgs),
     /// Forward a port with a delay; started by `run`
     #[command(hide = true)]
     Relay(delay_proxy::ProxyArgs),
     /// One large image in and out: how much memory do nodes take?
-    LargeImageArgs(large_image::LargeImageArgs),
+    LargeImage(large_image::LargeImageArgs),
 }
 
 /// Parses the command line and runs the subcommand.
@@ -120,11 +120,11 @@ pub async fn main() -> ExitCode {
         Command::Growth(arguments) => growth::run(arguments),
         Command::Cost(arguments) => cost::run(arguments),
         Command::Scale(arguments) => scale::run(arguments),
-        Command::ThinLineArgs(arguments) => thin_line::run(arguments),
-        Command::ManyChunksArgs(arguments) => many_chunks::run(arguments),
+        Command::ThinLine(arguments) => thin_line::run(arguments),
+        Command::ManyChunks(arguments) => many_chunks::run(arguments),
         Command::Flips(arguments) => bit_flips::run(arguments),
         Command::Relay(arguments) => Box::pin(delay_proxy::serve(arguments)),
-        Command::LargeImageArgs(arguments) => large_image::run(arguments),
+        Command::LargeImage(arguments) => large_image::run(arguments),
     };
     running.await.unwrap_or_else(|error| report_error(&error))
 }
