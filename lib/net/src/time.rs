@@ -182,16 +182,16 @@ mod tests {
             std::fs::write(system.path().join(name), &file).unwrap();
         }
         std::fs::write(system.path().join("America/Belem"), &file[..30]).unwrap();
-        let found = |name| {
+        let zone_and_offset = |name| {
             let zone = find_zone_in(system.path(), name).ok()?;
             Some(format!("{} {}", zone.iana_name()?, zone.to_offset(Timestamp::UNIX_EPOCH)))
         };
-        assert_eq!(found("america/sao_paulo").unwrap(), "America/Sao_Paulo -01");
-        assert_eq!(found("America/Nova").unwrap(), "America/Nova -01");
-        assert_eq!(found("America/Manaus").unwrap(), "America/Manaus -04");
-        assert_eq!(found("America/Belem").unwrap(), "America/Belem -03");
+        assert_eq!(zone_and_offset("america/sao_paulo").unwrap(), "America/Sao_Paulo -01");
+        assert_eq!(zone_and_offset("America/Nova").unwrap(), "America/Nova -01");
+        assert_eq!(zone_and_offset("America/Manaus").unwrap(), "America/Manaus -04");
+        assert_eq!(zone_and_offset("America/Belem").unwrap(), "America/Belem -03");
         for bad in ["", "America", "localtime", "America/../America/Nova", "/America/Nova"] {
-            assert_eq!(found(bad), None, "{bad}");
+            assert_eq!(zone_and_offset(bad), None, "{bad}");
         }
     }
 

@@ -522,7 +522,7 @@ async fn find_damaged_files(
     on_bytes: ByteProgress<'_>,
 ) -> Result<BTreeSet<String>, Error> {
     let total = files.iter().map(|(_, _, bytes)| bytes).sum();
-    let mut done = 0;
+    let mut read_bytes = 0;
     let mut damaged = BTreeSet::new();
     let read = |(path, checksum, bytes): (String, Checksum, u64)| async move {
         let is_intact = location.read(&path).await?.is_some_and(|found| checksum.matches(&found));
@@ -531,8 +531,8 @@ async fn find_damaged_files(
     let mut reads = stream::iter(files).map(read).buffered(TRANSFERS_MAX);
     while let Some((path, bytes)) = reads.try_next().await? {
         damaged.extend(path);
-        done += bytes;
-        on_bytes(done, total);
+        read_bytes += bytes;
+        on_bytes(read_bytes, total);
     }
     Ok(damaged)
 }

@@ -190,13 +190,13 @@ impl ArchiveBackend for DiskBackend {
     async fn verify_written_files(&self, on_bytes: ByteProgress<'_>) -> Result<(), Error> {
         let written = self.written().as_mut().map(std::mem::take).unwrap_or_default();
         let total = written.values().map(|(_, bytes)| bytes).sum();
-        let mut done = 0;
+        let mut verified_bytes = 0;
         for (path, (digest, bytes)) in written {
             if self.read(&path).await?.is_none_or(|found| blake3::hash(&found) != digest) {
                 return Err(Error::NotKept { path: format!("{}/{path}", self.name()) });
             }
-            done += bytes;
-            on_bytes(done, total);
+            verified_bytes += bytes;
+            on_bytes(verified_bytes, total);
         }
         Ok(())
     }

@@ -113,14 +113,14 @@ fn start_lookup(address: &str, resolve: ResolveFn) -> watch::Receiver<()> {
     let began = Instant::now();
     let asked = address.to_owned();
     let lookup = move || {
-        let mut found = resolve(&asked).unwrap_or_default();
-        found.truncate(ADDRESSES_MAX);
+        let mut addresses = resolve(&asked).unwrap_or_default();
+        addresses.truncate(ADDRESSES_MAX);
         if let Some(name) = names().get_mut(&asked) {
             name.running_lookup = None;
             name.last =
-                Some(if found.is_empty() { LookupStatus::Failed } else { LookupStatus::Answered(began.elapsed()) });
-            if !found.is_empty() {
-                name.found = found;
+                Some(if addresses.is_empty() { LookupStatus::Failed } else { LookupStatus::Answered(began.elapsed()) });
+            if !addresses.is_empty() {
+                name.found = addresses;
             }
         }
         drop(running);

@@ -146,14 +146,14 @@ impl RevocationList {
             return Err(RevocationError::Damaged);
         }
         let issuer = list.issuer().as_raw();
-        let mut known = false;
+        let mut is_issuer_known = false;
         let mut signed = false;
         for root in roots {
             let Ok((_, root)) = x509_parser::parse_x509_certificate(root) else { continue };
             if root.subject().as_raw() != issuer {
                 continue;
             }
-            known = true;
+            is_issuer_known = true;
             let key = &root.public_key().subject_public_key.data;
             let algorithms = provider().signature_verification_algorithms.all;
             signed = signed
@@ -161,7 +161,7 @@ impl RevocationList {
                     algorithm.verify_signature(key, list.tbs_cert_list.as_ref(), &list.signature_value.data).is_ok()
                 });
         }
-        match (known, signed) {
+        match (is_issuer_known, signed) {
             (false, _) => return Ok(()),
             (true, false) => return Err(RevocationError::Signature),
             (true, true) => {}

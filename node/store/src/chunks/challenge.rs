@@ -166,14 +166,14 @@ mod tests {
             ids.for_each(|id| sample.offer_chunk(*id));
             sample.into_chunks()
         };
-        let mut found = 0;
+        let mut detections = 0;
         for seed in 0..100 {
             let forth = chosen(seed, &mut ids.iter());
             assert_eq!(forth.len(), SAMPLE_CHUNKS);
             assert_eq!(chosen(seed, &mut ids.iter().rev()), forth, "the order does not matter");
-            found += u32::from(!forth.is_disjoint(&lost));
+            detections += u32::from(!forth.is_disjoint(&lost));
         }
-        assert!(found >= 95, "found in {found} of 100");
+        assert!(detections >= 95, "found in {detections} of 100");
         assert_ne!(chosen(1, &mut ids.iter()), chosen(2, &mut ids.iter()));
         assert_eq!(chosen(0, &mut ids[..3].iter()), ids[..3].iter().copied().collect());
         assert!(chosen(0, &mut [].iter()).is_empty());

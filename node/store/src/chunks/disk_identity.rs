@@ -118,23 +118,23 @@ mod tests {
     fn partitions_of_one_disk_are_one_disk_and_two_disks_are_two() {
         let sys = FakeSysfs::new();
         let (first, second) = (sys.disk("sda", "SERIAL-1\n"), sys.disk("sdb", "SERIAL-2\n"));
-        let mut seen = Vec::new();
+        let mut identities = Vec::new();
         for partition in [first.join("sda1"), first.join("sda2"), second.join("sdb1")] {
             fs::create_dir_all(&partition).unwrap();
             fs::write(partition.join("partition"), "1").unwrap();
             sys.point_to(&partition);
-            seen.push(sys.identity());
+            identities.push(sys.identity());
         }
-        assert!(seen[0] == seen[1] && seen[0] != seen[2]);
+        assert!(identities[0] == identities[1] && identities[0] != identities[2]);
 
         // A volume over a partition of the first disk is on the first disk; one over both is on both.
         let volume = sys.home.path().join("sys/devices/dm-0");
         fs::create_dir_all(volume.join("slaves")).unwrap();
         symlink(first.join("sda1"), volume.join("slaves/sda1")).unwrap();
         sys.point_to(&volume);
-        assert!(sys.identity() == seen[0]);
+        assert!(sys.identity() == identities[0]);
         symlink(&second, volume.join("slaves/sdb")).unwrap();
-        assert!(sys.identity() != seen[0] && sys.identity() != seen[2]);
+        assert!(sys.identity() != identities[0] && sys.identity() != identities[2]);
     }
 
     #[test]

@@ -77,19 +77,19 @@ proptest! {
 #[test]
 fn upload_that_is_empty_or_differs_from_its_declared_length_is_refused() {
     let image = jpeg(MIB + 10);
-    let told = |bytes| DeclaredImage { bytes, ..declaration_of(&image) };
-    assert_eq!(split_into_chunks(told(0), &image, &[9_999]).unwrap_err(), IngestError::Empty);
+    let declaring = |bytes| DeclaredImage { bytes, ..declaration_of(&image) };
+    assert_eq!(split_into_chunks(declaring(0), &image, &[9_999]).unwrap_err(), IngestError::Empty);
     assert_eq!(
-        split_into_chunks(told(IMAGE_BYTES_MAX + 1), &image, &[9_999]).unwrap_err(),
+        split_into_chunks(declaring(IMAGE_BYTES_MAX + 1), &image, &[9_999]).unwrap_err(),
         IngestError::TooLarge { bytes: IMAGE_BYTES_MAX + 1 }
     );
     let declared = image.len() as u64;
     assert_eq!(
-        split_into_chunks(told(declared - 1), &image, &[9_999]).unwrap_err(),
+        split_into_chunks(declaring(declared - 1), &image, &[9_999]).unwrap_err(),
         IngestError::TooLong { declared: declared - 1 }
     );
     let short = IngestError::TooShort { bytes: declared, declared: declared + 1 };
-    assert_eq!(split_into_chunks(told(declared + 1), &image, &[9_999]).unwrap_err(), short);
+    assert_eq!(split_into_chunks(declaring(declared + 1), &image, &[9_999]).unwrap_err(), short);
 }
 
 #[test]

@@ -73,10 +73,10 @@ impl DecodedThumbnail {
 fn thumbnail_is_smaller_and_resembles_the_photograph() {
     for is_progressive in [false, true] {
         let image = jpeg(1_600, 900, None, is_progressive);
-        let seen = DecodedThumbnail::decode(&make_thumbnail(ContentType::Jpeg, &image).unwrap());
-        assert_eq!((seen.0, seen.1), (320, 180));
+        let decoded = DecodedThumbnail::decode(&make_thumbnail(ContentType::Jpeg, &image).unwrap());
+        assert_eq!((decoded.0, decoded.1), (320, 180));
         assert_eq!(
-            [seen.colour_at(1, 1), seen.colour_at(3, 7), seen.colour_at(8, 1), seen.colour_at(8, 8)],
+            [decoded.colour_at(1, 1), decoded.colour_at(3, 7), decoded.colour_at(8, 1), decoded.colour_at(8, 8)],
             ["white", "red", "blue", "blue"]
         );
     }
@@ -92,16 +92,16 @@ fn a_photograph_is_turned_upright() {
     // Where the white corner goes, for each orientation: (x, y) in tenths.
     let corners = [(1, 1), (8, 1), (8, 8), (1, 8), (1, 1), (8, 1), (8, 8), (1, 8)];
     for (orientation, (x, y)) in (1..=8).zip(corners) {
-        let seen = DecodedThumbnail::decode(
+        let decoded = DecodedThumbnail::decode(
             &make_thumbnail(ContentType::Jpeg, &jpeg(800, 400, Some(orientation), false)).unwrap(),
         );
         let size = if orientation < 5 { (320, 160) } else { (160, 320) };
-        assert_eq!((seen.0, seen.1), size, "{orientation}");
-        assert_eq!(seen.colour_at(x, y), "white", "{orientation}");
+        assert_eq!((decoded.0, decoded.1), size, "{orientation}");
+        assert_eq!(decoded.colour_at(x, y), "white", "{orientation}");
         let red = if orientation < 5 {
-            seen.colour_at(if x == 1 { 3 } else { 6 }, 5)
+            decoded.colour_at(if x == 1 { 3 } else { 6 }, 5)
         } else {
-            seen.colour_at(5, if y == 1 { 3 } else { 6 })
+            decoded.colour_at(5, if y == 1 { 3 } else { 6 })
         };
         assert_eq!(red, "red", "{orientation}");
     }
@@ -124,8 +124,12 @@ fn a_png_is_rotated_whether_exif_precedes_or_follows_the_pixels() {
             }
         }
         drop(writer);
-        let seen = DecodedThumbnail::decode(&make_thumbnail(ContentType::Png, &image).unwrap());
-        assert_eq!((seen.0, seen.1, seen.colour_at(8, 1)), (160, 320, "white"), "behind the pixels: {is_behind}");
+        let decoded = DecodedThumbnail::decode(&make_thumbnail(ContentType::Png, &image).unwrap());
+        assert_eq!(
+            (decoded.0, decoded.1, decoded.colour_at(8, 1)),
+            (160, 320, "white"),
+            "behind the pixels: {is_behind}"
+        );
         let of_heic = DecodedThumbnail::decode(&thumbnail_of_upright_png(&image).unwrap());
         assert_eq!((of_heic.0, of_heic.1, of_heic.colour_at(1, 1)), (320, 160, "white"), "a HEIC is not turned twice");
     }
@@ -144,10 +148,10 @@ fn png_of_every_colour_type_is_read_and_its_text_is_dropped() {
         let image = png(640, 400, colour, &pixels);
         let made = make_thumbnail(ContentType::Png, &image).unwrap();
         assert!(!made.windows(8).any(|window| window == b"somebody"));
-        let seen = DecodedThumbnail::decode(&made);
-        assert_eq!((seen.0, seen.1), (320, 200));
-        assert_eq!(seen.colour_at(1, 1), "white", "{colour:?}");
-        assert_eq!(seen.colour_at(3, 7), red, "{colour:?}");
+        let decoded = DecodedThumbnail::decode(&made);
+        assert_eq!((decoded.0, decoded.1), (320, 200));
+        assert_eq!(decoded.colour_at(1, 1), "white", "{colour:?}");
+        assert_eq!(decoded.colour_at(3, 7), red, "{colour:?}");
     }
     let invisible = png(4, 4, png::ColorType::GrayscaleAlpha, &[0; 32]);
     assert_eq!(

@@ -379,13 +379,13 @@ fn removal_asks_its_caller_again_under_the_chunk_lock_and_frees_the_space() {
     let home = tempfile::tempdir().unwrap();
     let directory = testing::open(home.path());
     let (id, other) = (put(&directory, 1), put(&directory, 2));
-    let mut seen = None;
+    let mut asked_about = None;
     let kept = directory.remove(id, |presence| {
-        seen = Some(*presence);
+        asked_about = Some(*presence);
         false
     });
     assert_eq!(kept.unwrap(), RemovalOutcome::Kept);
-    let presence = seen.unwrap();
+    let presence = asked_about.unwrap();
     assert!(presence.chunk.id == id && presence.time_since_receipt < Duration::from_secs(60));
     assert_eq!(directory.get(id).unwrap(), bytes(1));
     assert_eq!(directory.remove(id, |_| true).unwrap(), RemovalOutcome::Removed { bytes: 10_000 });

@@ -179,8 +179,8 @@ mod tests {
     #[test]
     fn a_directory_with_a_marker_is_refused_even_if_the_marker_is_damaged() {
         let dir = tempfile::tempdir().unwrap();
-        let data = DataDir::new(dir.path());
-        check_no_recovery_marker(&data).unwrap();
+        let data_dir = DataDir::new(dir.path());
+        check_no_recovery_marker(&data_dir).unwrap();
         let recovery = PendingRecovery {
             cluster: "x".to_owned(),
             node: 3,
@@ -189,10 +189,10 @@ mod tests {
             term: 4,
             payloads: vec![vec![1, 2], vec![0xff]],
         };
-        write_recovery_marker(&data, &recovery).unwrap();
-        assert_eq!(read_pending_recovery(&data).unwrap().unwrap(), recovery);
-        assert!(matches!(check_no_recovery_marker(&data), Err(MarkerError::Unfinished)));
-        let good = std::fs::read(data.recovery_marker()).unwrap();
+        write_recovery_marker(&data_dir, &recovery).unwrap();
+        assert_eq!(read_pending_recovery(&data_dir).unwrap().unwrap(), recovery);
+        assert!(matches!(check_no_recovery_marker(&data_dir), Err(MarkerError::Unfinished)));
+        let good = std::fs::read(data_dir.recovery_marker()).unwrap();
         for at in 0..good.len() * 8 {
             let mut bad = good.clone();
             bad[at / 8] ^= 1 << (at % 8);
@@ -201,11 +201,11 @@ mod tests {
         for end in 0..good.len() {
             assert!(decode_marker::<PendingRecovery>(&good[..end]).is_none(), "cut at {end}");
         }
-        std::fs::write(data.recovery_marker(), &good[..9]).unwrap();
-        assert!(matches!(check_no_recovery_marker(&data), Err(MarkerError::Damaged { file: "recovery" })));
-        remove_recovery_marker(&data).unwrap();
-        check_no_recovery_marker(&data).unwrap();
-        mark_superseded(&data, 2).unwrap();
-        assert!(matches!(check_no_recovery_marker(&data), Err(MarkerError::Superseded { incarnation: 2 })));
+        std::fs::write(data_dir.recovery_marker(), &good[..9]).unwrap();
+        assert!(matches!(check_no_recovery_marker(&data_dir), Err(MarkerError::Damaged { file: "recovery" })));
+        remove_recovery_marker(&data_dir).unwrap();
+        check_no_recovery_marker(&data_dir).unwrap();
+        mark_superseded(&data_dir, 2).unwrap();
+        assert!(matches!(check_no_recovery_marker(&data_dir), Err(MarkerError::Superseded { incarnation: 2 })));
     }
 }

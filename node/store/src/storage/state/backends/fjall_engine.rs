@@ -212,13 +212,13 @@ mod tests {
     use super::*;
 
     fn visited_keys(view: &dyn RawRowView, from: &[u8], to: &[u8], order: Order, limit: usize) -> Vec<Vec<u8>> {
-        let mut seen = Vec::new();
+        let mut keys = Vec::new();
         let mut visit = |key: &[u8], _: &[u8]| {
-            seen.push(key.to_vec());
-            seen.len() < limit
+            keys.push(key.to_vec());
+            keys.len() < limit
         };
         view.range(from, to, order, &mut visit).unwrap();
-        seen
+        keys
     }
 
     /// A range that spans several trees must behave as one range in both orders, wherever it begins, ends or is stopped.

@@ -159,13 +159,13 @@ mod tests {
         let mut expected =
             Vec::from_iter(rows.range(from.clone()..to.clone()).map(|(key, value)| (key.clone(), value.clone())));
         for order in [Order::Ascending, Order::Descending] {
-            let mut seen = Vec::new();
+            let mut visited = Vec::new();
             let mut visit = |key: &[u8], value: &[u8]| {
-                seen.push((key.to_vec(), value.to_vec()));
-                seen.len() < *limit
+                visited.push((key.to_vec(), value.to_vec()));
+                visited.len() < *limit
             };
             view.range(from, to, order, &mut visit).unwrap();
-            assert_eq!(seen, expected[..expected.len().min(*limit)], "{order:?}");
+            assert_eq!(visited, expected[..expected.len().min(*limit)], "{order:?}");
             expected.reverse();
         }
     }

@@ -197,8 +197,8 @@ fn reads_in_one_closure_see_one_log_index() {
                     store.apply(batch(n, changes(n))).unwrap();
                 }
             });
-            let mut seen = 0;
-            while !writer.is_finished() || seen == 0 {
+            let mut reads = 0;
+            while !writer.is_finished() || reads == 0 {
                 store.read(&mut |view, meta| {
                     let expected = meta.applied.unwrap().index.to_le_bytes();
                     for (_, value) in view.range(&[0x20], &[0x21], Order::Ascending, 9).unwrap() {
@@ -209,7 +209,7 @@ fn reads_in_one_closure_see_one_log_index() {
                 });
                 let rows = store.range(&[0x20], &[0x21], Order::Descending, 9).unwrap();
                 assert!(rows.iter().all(|(_, value)| value[..8] == rows[0].1[..8]));
-                seen += 1;
+                reads += 1;
             }
             writer.join().unwrap();
         });

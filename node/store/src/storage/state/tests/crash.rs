@@ -59,23 +59,23 @@ fn killed_process_leaves_a_prefix_of_batches_including_the_checkpoint() {
                 .unwrap();
             let lines = BufReader::new(process.stdout.take().unwrap()).lines();
             let until = 2 + random.below(12);
-            let mut seen = 0;
+            let mut durable_reports = 0;
             let mut started = false;
             for line in lines {
                 let line = line.unwrap();
                 started |= line == "start Created" || line == "start Verified";
                 if let Some(n) = line.strip_prefix("durable ") {
                     durable = durable.max(n.parse().unwrap());
-                    seen += 1;
+                    durable_reports += 1;
                 }
-                if seen == until {
+                if durable_reports == until {
                     // The child has already run past this line, and the pipe may hold more of its output.
                     let _ = process.kill();
                 }
             }
             process.kill().ok();
             process.wait().unwrap();
-            assert!(started && seen >= until, "{kind:?} round {round}: the child ended by itself");
+            assert!(started && durable_reports >= until, "{kind:?} round {round}: the child ended by itself");
 
             let storage = TestStorage::new(&root, kind);
             let (store, start) = storage.open();

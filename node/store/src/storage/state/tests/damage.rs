@@ -94,7 +94,7 @@ fn state_with_any_damaged_file_opens_with_exact_rows_or_is_rebuilt() {
         }
         let mut random = Random(11);
         let mut used = BTreeMap::new();
-        let mut told = BTreeMap::<String, [u32; 2]>::new();
+        let mut outcomes = BTreeMap::<String, [u32; 2]>::new();
         for (file_kind, files) in &classes {
             for round in 0..14 {
                 let copy = tempfile::tempdir().unwrap();
@@ -134,29 +134,35 @@ fn state_with_any_damaged_file_opens_with_exact_rows_or_is_rebuilt() {
                             (applied_index(&store.meta()), all_rows(&*store)) == (40, model_rows(&at_snapshot)),
                             "{file_kind} round {round}"
                         );
-                        told.entry(file_kind.clone()).or_default()[1] += 1;
+                        outcomes.entry(file_kind.clone()).or_default()[1] += 1;
                         continue;
                     }
                 }
                 let opened =
                     open_state::open_with_engines(&storage.options, &storage.snapshots(), small_engines()).unwrap();
-                let found = (applied_index(&opened.store.meta()), all_rows(&*opened.store));
-                let counts = told.entry(file_kind.clone()).or_default();
+                let index_and_rows = (applied_index(&opened.store.meta()), all_rows(&*opened.store));
+                let counts = outcomes.entry(file_kind.clone()).or_default();
                 match opened.origin {
                     StateOrigin::Verified => {
                         counts[0] += 1;
-                        assert!(found == (60, model_rows(&model)), "{kind:?} {file_kind} round {round}: not exact");
+                        assert!(
+                            index_and_rows == (60, model_rows(&model)),
+                            "{kind:?} {file_kind} round {round}: not exact"
+                        );
                     }
                     StateOrigin::Rebuilt { from: Some(from), .. } => {
                         counts[1] += 1;
                         assert_eq!(from.index, 40);
-                        assert!(found == (40, model_rows(&at_snapshot)), "{kind:?} {file_kind} round {round}: rebuilt");
+                        assert!(
+                            index_and_rows == (40, model_rows(&at_snapshot)),
+                            "{kind:?} {file_kind} round {round}: rebuilt"
+                        );
                     }
                     other => panic!("{kind:?} {file_kind} round {round}: {other:?}"),
                 }
             }
         }
-        println!("{kind:?}: file kind, [exact, rebuilt]: {told:#?}");
-        assert!(told.values().any(|counts| counts[1] > 0), "no damage was noticed at all");
+        println!("{kind:?}: file kind, [exact, rebuilt]: {outcomes:#?}");
+        assert!(outcomes.values().any(|counts| counts[1] > 0), "no damage was noticed at all");
     }
 }

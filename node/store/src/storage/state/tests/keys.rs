@@ -25,14 +25,14 @@ fn on_each_engine(rows: &Rows, test: impl Fn(&dyn Engine)) {
 fn check_range(engine: &dyn Engine, rows: &Rows, from: &[u8], to: &[u8]) {
     let mut expected: Vec<_> = rows.range(from.to_vec()..to.to_vec()).map(|(key, _)| key.clone()).collect();
     for order in [Order::Ascending, Order::Descending] {
-        let mut seen = Vec::new();
+        let mut visited = Vec::new();
         let mut visit = |key: &[u8], value: &[u8]| {
             assert_eq!(rows[key], value);
-            seen.push(key.to_vec());
+            visited.push(key.to_vec());
             true
         };
         engine.range(from, to, order, &mut visit).unwrap();
-        assert_eq!(seen, expected, "{from:x?}..{to:x?}, {order:?}");
+        assert_eq!(visited, expected, "{from:x?}..{to:x?}, {order:?}");
         expected.reverse();
     }
 }

@@ -268,19 +268,19 @@ fn snapshot_is_built_when_a_gap_separates_it_from_the_log() {
             WalState { vote: None, last: Some(id(last)), purged: purged.map(id), committed: None }
         };
         let snapshots = storage.snapshots();
-        let made = |log: &WalState| {
-            let made = snapshots.build_if_behind_log(log, &*store).unwrap()?;
-            assert_eq!(made.id(), snapshots.current().unwrap().id());
-            Some(made.meta().applied.unwrap().index)
+        let build_if_behind = |log: &WalState| {
+            let built = snapshots.build_if_behind_log(log, &*store).unwrap()?;
+            assert_eq!(built.id(), snapshots.current().unwrap().id());
+            Some(built.meta().applied.unwrap().index)
         };
         (1..=5).for_each(apply);
-        assert_eq!(made(&log(None, 5)), None, "the log has all");
-        assert_eq!(made(&log(None, 9)), None, "the log has more");
-        assert_eq!(made(&log(None, 4)), Some(5));
+        assert_eq!(build_if_behind(&log(None, 5)), None, "the log has all");
+        assert_eq!(build_if_behind(&log(None, 9)), None, "the log has more");
+        assert_eq!(build_if_behind(&log(None, 4)), Some(5));
         assert_eq!(store.last_checkpoint().unwrap().index, 5);
         (6..=9).for_each(apply);
-        assert_eq!(made(&log(Some(5), 9)), None, "the snapshot reaches to where the log begins");
-        assert_eq!(made(&log(Some(7), 9)), Some(9));
-        assert_eq!(made(&log(Some(7), 8)), None, "there is one as new as the state");
+        assert_eq!(build_if_behind(&log(Some(5), 9)), None, "the snapshot reaches to where the log begins");
+        assert_eq!(build_if_behind(&log(Some(7), 9)), Some(9));
+        assert_eq!(build_if_behind(&log(Some(7), 8)), None, "there is one as new as the state");
     }
 }

@@ -203,11 +203,11 @@ async fn acknowledged_log_writes_survive_kill_9() {
     // Maps the index of each acknowledged entry to its term, unless the entry was truncated since.
     let mut acknowledged = BTreeMap::new();
     let mut vote = 0;
-    let mut said = 0;
+    let mut total_reports = 0;
     for round in 0..15 {
         let mut child = child("child_process_that_writes_the_log_until_killed", directory.path(), None);
         let lines = BufReader::new(child.stdout.take().unwrap()).lines();
-        let mut heard = 0;
+        let mut reports = 0;
         let (mut cuts, mut kept) = (0_u64, u64::MAX);
         for line in lines {
             let line = line.unwrap();
@@ -226,15 +226,15 @@ async fn acknowledged_log_writes_survive_kill_9() {
                 }
                 _ => continue,
             }
-            heard += 1;
+            reports += 1;
             // Each round kills at a different moment. Lines that are still in the pipe count too.
-            if heard == 40 + round * 37 {
+            if reports == 40 + round * 37 {
                 child.kill().unwrap();
             }
         }
         child.wait().unwrap();
-        assert!(heard >= 40 + round * 37, "the child ended by itself in round {round}");
-        said += heard;
+        assert!(reports >= 40 + round * 37, "the child ended by itself in round {round}");
+        total_reports += reports;
 
         let wal = open(directory.path()).unwrap();
         let entries = wal.read(0..u64::MAX, None).await.unwrap();
@@ -249,7 +249,7 @@ async fn acknowledged_log_writes_survive_kill_9() {
         acknowledged = terms;
         wal.close().await.unwrap();
     }
-    println!("{said} acknowledgements over 15 kills");
+    println!("{total_reports} acknowledgements over 15 kills");
 }
 
 /// The child process of the next test. Does nothing when run alone.

@@ -16,8 +16,8 @@ fn every_flipped_bit_in_the_log_is_detected() {
     let (state, entries) = runtime.block_on(write_history(&wal, 75));
     copy_as_after_crash(alive.path(), directory.path());
 
-    let data = DataDir::new(directory.path());
-    assert!(Watermark::open(&data.watermark_file()).unwrap().position().last.unwrap().index < 15);
+    let data_dir = DataDir::new(directory.path());
+    assert!(Watermark::open(&data_dir.watermark_file()).unwrap().position().last.unwrap().index < 15);
     let [path] = chunk_files(directory.path()).try_into().unwrap();
     let whole = fs::read(&path).unwrap();
     let key = TestPayloadCipher([9; 32]);
@@ -31,7 +31,7 @@ fn every_flipped_bit_in_the_log_is_detected() {
             let mut flipped = whole.clone();
             flipped[position] ^= 1 << bit;
             fs::write(&path, &flipped).unwrap();
-            match open_and_verify(&data, identity(), &key, &WalOptions::default()) {
+            match open_and_verify(&data_dir, identity(), &key, &WalOptions::default()) {
                 Err(_) => refused += 1,
                 Ok((engine, _)) => {
                     same += 1;
@@ -51,8 +51,8 @@ fn every_flipped_bit_in_the_log_is_detected() {
 fn the_tail_rewrite_refuses_a_read_with_a_flipped_bit() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let directory = fast_directory();
-    let data = DataDir::new(directory.path());
-    let wal = Wal::create(&data, identity(), cipher(), WalOptions::default()).unwrap();
+    let data_dir = DataDir::new(directory.path());
+    let wal = Wal::create(&data_dir, identity(), cipher(), WalOptions::default()).unwrap();
     runtime.block_on(write_history(&wal, 75));
     runtime.block_on(wal.close()).unwrap();
     drop(wal);
@@ -62,11 +62,11 @@ fn the_tail_rewrite_refuses_a_read_with_a_flipped_bit() {
         let mut flipped = whole.clone();
         flipped[position] ^= 4;
         fs::write(&path, &flipped).unwrap();
-        let refused = tail::rewrite_tail(&data.log_dir(), None, cipher().as_ref()).unwrap_err();
+        let refused = tail::rewrite_tail(&data_dir.log_dir(), None, cipher().as_ref()).unwrap_err();
         assert!(matches!(refused, FsError::Io { operation: "read", .. }), "{refused}");
     }
     fs::write(&path, &whole).unwrap();
-    tail::rewrite_tail(&data.log_dir(), Some(entry(2, 40).id), cipher().as_ref()).unwrap();
+    tail::rewrite_tail(&data_dir.log_dir(), Some(entry(2, 40).id), cipher().as_ref()).unwrap();
     assert!(fs::read(&path).unwrap() == whole);
 }
 
@@ -78,8 +78,8 @@ fn every_flipped_bit_is_detected_in_a_log_of_several_files() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let directory = fast_directory();
     let options = WalOptions { chunk_bytes: 2048, ..small_options() };
-    let data = DataDir::new(directory.path());
-    let wal = Wal::create(&data, identity(), cipher(), options).unwrap();
+    let data_dir = DataDir::new(directory.path());
+    let wal = Wal::create(&data_dir, identity(), cipher(), options).unwrap();
     let (state, entries) = runtime.block_on(write_history(&wal, 100));
     runtime.block_on(wal.close()).unwrap();
     drop(wal);
@@ -101,7 +101,7 @@ fn every_flipped_bit_is_detected_in_a_log_of_several_files() {
             let mut flipped = whole.clone();
             flipped[position] ^= 1 << (random >> 61);
             fs::write(path, &flipped).unwrap();
-            if let Ok((engine, _)) = open_and_verify(&data, identity(), &key, &options) {
+            if let Ok((engine, _)) = open_and_verify(&data_dir, identity(), &key, &options) {
                 assert!(entries_of(&engine) == entries, "seed {seed} file {number} byte {position}");
                 assert_eq!(engine.state().vote, state.vote);
             }
@@ -113,7 +113,7 @@ fn every_flipped_bit_is_detected_in_a_log_of_several_files() {
 fn truncated_log_file_is_refused_unless_no_acknowledged_data_is_lost() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let directory = fast_directory();
-    let data = DataDir::new(directory.path());
+    let data_dir = DataDir::new(directory.path());
     let wal = create(directory.path());
     let (state, entries) = runtime.block_on(write_history(&wal, 60));
     runtime.block_on(wal.close()).unwrap();
@@ -128,7 +128,7 @@ fn truncated_log_file_is_refused_unless_no_acknowledged_data_is_lost() {
         fs::write(&path, &whole[..length]).unwrap();
         let deadline = Instant::now() + Duration::from_secs(30);
         let examined = loop {
-            match open_and_verify(&data, identity(), &TestPayloadCipher([9; 32]), &WalOptions::default()) {
+            match open_and_verify(&data_dir, identity(), &TestPayloadCipher([9; 32]), &WalOptions::default()) {
                 // A child that another test has just forked shares the lock until it calls `exec`.
                 Err(OpenWalError::InUse { .. }) if Instant::now() < deadline => std::thread::yield_now(),
                 examined => break examined,
@@ -175,28 +175,28 @@ async fn log_with_any_one_file_missing_refuses_to_open() {
 #[tokio::test]
 async fn node_with_a_wiped_log_directory_cannot_reopen_its_log() {
     let directory = tempfile::tempdir().unwrap();
-    let data = DataDir::new(directory.path());
+    let data_dir = DataDir::new(directory.path());
     assert!(matches!(open(directory.path()), Err(OpenWalError::NeverCreated { .. })));
     let wal = create(directory.path());
     append(&wal, vec![entry(1, 0)]).await.unwrap();
     wal.close().await.unwrap();
     drop(wal);
-    assert!(matches!(Wal::create(&data, identity(), cipher(), small_options()), Err(OpenWalError::Exists { .. })));
+    assert!(matches!(Wal::create(&data_dir, identity(), cipher(), small_options()), Err(OpenWalError::Exists { .. })));
 
     let other = LogIdentity { node: plantao_node_types::NodeId(3), ..identity() };
-    let refused = Wal::open(&data, other, cipher(), small_options());
+    let refused = Wal::open(&data_dir, other, cipher(), small_options());
     assert!(matches!(refused, Err(OpenWalError::WrongIdentity { .. })));
-    let refused = Wal::open(&data, identity(), Arc::new(TestPayloadCipher([8; 32])), small_options());
+    let refused = Wal::open(&data_dir, identity(), Arc::new(TestPayloadCipher([8; 32])), small_options());
     assert!(matches!(refused, Err(OpenWalError::Decrypt { index: 0, .. })));
 
     let moved = directory.path().join("moved");
-    fs::rename(data.watermark_file(), &moved).unwrap();
+    fs::rename(data_dir.watermark_file(), &moved).unwrap();
     assert!(matches!(open(directory.path()), Err(OpenWalError::NoWatermark { .. })));
     // `create` also refuses to replace a log that was used.
-    assert!(matches!(Wal::create(&data, identity(), cipher(), small_options()), Err(OpenWalError::Exists { .. })));
-    fs::write(data.watermark_file(), vec![1; 8192]).unwrap();
+    assert!(matches!(Wal::create(&data_dir, identity(), cipher(), small_options()), Err(OpenWalError::Exists { .. })));
+    fs::write(data_dir.watermark_file(), vec![1; 8192]).unwrap();
     assert!(matches!(open(directory.path()), Err(OpenWalError::NoWatermark { .. })));
-    fs::rename(&moved, data.watermark_file()).unwrap();
+    fs::rename(&moved, data_dir.watermark_file()).unwrap();
     drop(open(directory.path()).unwrap());
 
     for file in chunk_files(directory.path()) {
@@ -205,9 +205,9 @@ async fn node_with_a_wiped_log_directory_cannot_reopen_its_log() {
     let error = open(directory.path()).unwrap_err();
     assert!(matches!(error, OpenWalError::LogMissing { .. }));
     assert!(error.to_string().contains("must never vote again under this id"), "{error}");
-    fs::remove_dir_all(data.log_dir()).unwrap();
+    fs::remove_dir_all(data_dir.log_dir()).unwrap();
     assert!(matches!(open(directory.path()), Err(OpenWalError::LogMissing { .. })));
-    fs::remove_file(data.watermark_file()).unwrap();
+    fs::remove_file(data_dir.watermark_file()).unwrap();
     assert!(matches!(open(directory.path()), Err(OpenWalError::NeverCreated { .. })));
 }
 
