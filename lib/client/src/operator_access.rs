@@ -71,7 +71,7 @@ impl OperatorAccess<'_> {
         };
 
         let wanted = LeafSpec::for_operator(cluster, &self.name);
-        if let Some(issued) = ca.find_reusable_leaf(&wanted, None, (&directory, &self.name), SystemTime::now())?
+        if let Some(issued) = ca.find_reusable_leaf(&wanted, None, &directory, &self.name, SystemTime::now())?
             && let client = open(&contexts)?
             && client.accepts_certificate(&issued.record).await.unwrap_or(false)
         {

@@ -71,7 +71,7 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failu
     let cluster = request.terms.marks.leased.then(|| session.admin_cluster()).transpose()?;
     let pem = args.request.as_ref().map(|path| input::read_file(path, REQUEST_BYTES_MAX)).transpose()?;
     let pem = pem.as_ref().map(|pem| String::from_utf8_lossy(pem));
-    if let Some(issued) = ca.find_reusable_leaf(&request, pem.as_deref(), (&args.out, &file), now)?
+    if let Some(issued) = ca.find_reusable_leaf(&request, pem.as_deref(), &args.out, &file, now)?
         && is_accepted_by_cluster(&issued.record, cluster.as_ref()).await?
     {
         return session.report_change(issued_certificate_report(lang, &session.zone, &issued), false);

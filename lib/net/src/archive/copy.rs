@@ -106,7 +106,10 @@ impl ArchiveLocation {
     /// The disk or bucket fails.
     pub async fn oldest_key_file_ms(&self) -> Result<Option<i64>, Error> {
         let paths = self.list("archive").await?.into_keys();
-        let names = paths.filter_map(|path| FileName::parse(split_series_path(&path)?.1.trim_end_matches(".new")));
+        let names = paths.filter_map(|path| {
+            let (_, within) = split_series_path(&path)?;
+            FileName::parse(within.trim_end_matches(".new"))
+        });
         Ok(names.filter(|name| name.kind == FileKind::Keys).map(|name| name.time_ms).min())
     }
 }

@@ -149,17 +149,12 @@ mod tests {
         let (directory, now) = (tempfile::tempdir().unwrap(), SystemTime::now());
         let open = |name: &str| BrowserCertificates::open(directory.path(), &[name.parse().unwrap()], now).unwrap();
         let certificates = open("10.0.0.1");
-        let root = parse_x509_pem(certificates.root_pem.as_bytes()).unwrap().1;
+        let (_, root) = parse_x509_pem(certificates.root_pem.as_bytes()).unwrap();
         let root = root.parse_x509().unwrap();
         assert_eq!(root.name_constraints().unwrap().unwrap().value.permitted_subtrees.as_ref().unwrap().len(), 3);
         for later in (0..30 * 365).step_by(13).map(|days| now + Duration::from_secs(days * 86_400)) {
-            let validity = parse_x509_pem(certificates.certificate_pem(later).as_bytes())
-                .unwrap()
-                .1
-                .parse_x509()
-                .unwrap()
-                .validity()
-                .clone();
+            let (_, pem) = parse_x509_pem(certificates.certificate_pem(later).as_bytes()).unwrap();
+            let validity = pem.parse_x509().unwrap().validity().clone();
             assert!((validity.not_before.timestamp()..validity.not_after.timestamp()).contains(&unix_seconds(later)));
         }
         assert_eq!(open("10.0.0.1").root_pem, certificates.root_pem);

@@ -143,7 +143,8 @@ impl CertificateAuthority {
         &self,
         wanted: &LeafSpec,
         request_pem: Option<&str>,
-        (directory, name): (&Path, &Slug),
+        directory: &Path,
+        name: &Slug,
         now: SystemTime,
     ) -> Result<Option<IssuedLeaf>, Error> {
         let paths = CredentialsPaths::in_directory(directory, name.as_str());

@@ -11,7 +11,7 @@ pub const DISCARD_PORT: u16 = 9;
 /// Returns the default IPv4 routes that lead to a router, lowest metric first. A tunnel's route has no router.
 #[must_use]
 pub fn default_routes() -> Vec<RouteEntry> {
-    let mut routes = RouteEntries::from_file("/proc/net/route").map(|all| all.0).unwrap_or_default();
+    let mut routes = RouteEntries::from_file("/proc/net/route").map(|RouteEntries(routes)| routes).unwrap_or_default();
     routes.retain(|route| route.mask.is_unspecified() && !route.gateway.is_unspecified());
     routes
 }

@@ -144,7 +144,7 @@ impl ClientTls {
             Some(fault) => ConnectError::Clock(fault),
             None => ConnectError::Handshake(error),
         })?;
-        let session = stream.get_ref().1;
+        let (_, session) = stream.get_ref();
         if session.alpn_protocol() != Some(protocol) {
             return Err(ConnectError::NotHttp2);
         }
@@ -176,7 +176,8 @@ impl ClientTls {
     pub async fn node_id_at(&self, address: &str) -> Option<u64> {
         let target = ConnectTarget { address: address.to_owned(), expected: ExpectedServer::AnyNode };
         let connection = self.dial(&target, &ChannelOptions::default()).await.ok()?;
-        Leaf::from_der(connection.stream.get_ref().1.peer_certificates()?.first()?).ok()?.identity.node_id()
+        let (_, session) = connection.stream.get_ref();
+        Leaf::from_der(session.peer_certificates()?.first()?).ok()?.identity.node_id()
     }
 
     /// The configuration for one connection to `expected`.

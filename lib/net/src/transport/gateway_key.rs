@@ -78,7 +78,8 @@ pub async fn fetch_certificate(name: &str, port: u16) -> io::Result<Vec<u8>> {
     let stream = Network::System.connect(&format!("{name}:{port}"), None).await?;
     let name = ServerName::try_from(name.trim_matches(['[', ']']).to_owned()).map_err(io::Error::other)?;
     let connection = TlsConnector::from(Arc::new(config)).connect(name, stream).await?;
-    let shown = connection.get_ref().1.peer_certificates().and_then(<[_]>::first);
+    let (_, session) = connection.get_ref();
+    let shown = session.peer_certificates().and_then(<[_]>::first);
     Ok(shown.map(|leaf| leaf.to_vec()).unwrap_or_default())
 }
 

@@ -184,7 +184,7 @@ impl SettingValues {
 
     /// Reads a key without recording faults, for checks across components. The key's own component has already recorded them.
     pub fn read_without_faults<T: 'static>(&self, name: &str, parser: &SettingParser<T>) -> Option<T> {
-        parser.read(&self.value(name)?.0).ok()
+        self.value(name).and_then(|(value, _)| parser.read(&value).ok())
     }
 
     /// Returns the configured value of a key, or else its default.

@@ -4,6 +4,9 @@ use super::*;
 use proptest::prelude::*;
 use std::collections::BTreeMap;
 
+const OFF_SITE: bool = true;
+const ON_SITE: bool = false;
+
 fn candidate(node: u64, site: u8, country: u8, medium: u8, is_off_site: bool) -> PlacementCandidate {
     PlacementCandidate {
         node: NodeId(node),
@@ -128,8 +131,8 @@ proptest! {
 #[test]
 fn copies_are_balanced_and_only_a_leaving_nodes_copies_move() {
     let mut nodes: Vec<PlacementCandidate> =
-        (1..=10).map(|n| candidate(n, u8::try_from(n).unwrap(), 0, 0, false)).collect();
-    nodes.extend([candidate(11, 100, 0, 1, true), candidate(12, 101, 0, 1, true)]);
+        (1..=10).map(|n| candidate(n, u8::try_from(n).unwrap(), 0, 0, ON_SITE)).collect();
+    nodes.extend([candidate(11, 100, 0, 1, OFF_SITE), candidate(12, 101, 0, 1, OFF_SITE)]);
     let rules = PlacementRules::default();
     let images: Vec<[u8; 16]> = (0..3_000_u128).map(u128::to_be_bytes).collect();
     let mut counts: BTreeMap<NodeId, usize> = BTreeMap::new();
@@ -156,19 +159,20 @@ fn copies_are_balanced_and_only_a_leaving_nodes_copies_move() {
 fn placement_error_names_the_rule_that_cannot_be_met() {
     let refusal =
         |nodes: &[PlacementCandidate], rules: &PlacementRules| place_copies(b"key", nodes, rules).unwrap_err();
-    let one_site = [candidate(1, 1, 0, 0, false), candidate(2, 1, 0, 0, true)];
+    let one_site = [candidate(1, 1, 0, 0, ON_SITE), candidate(2, 1, 0, 0, OFF_SITE)];
     assert_eq!(refusal(&one_site, &PlacementRules::default()), PlacementError::TooFewSites { sites: 1 });
-    let no_cellar = [candidate(1, 1, 0, 0, false), candidate(2, 2, 0, 0, false)];
+    let no_cellar = [candidate(1, 1, 0, 0, ON_SITE), candidate(2, 2, 0, 0, ON_SITE)];
     assert_eq!(refusal(&no_cellar, &PlacementRules::default()), PlacementError::TooFewOffSite { needed: 1, nodes: 0 });
     assert_eq!(refusal(&[], &PlacementRules::default()), PlacementError::NoCountry);
-    let abroad = [candidate(1, 1, 1, 0, false), candidate(2, 2, 1, 0, true)];
+    let abroad = [candidate(1, 1, 1, 0, ON_SITE), candidate(2, 2, 1, 0, OFF_SITE)];
     let only_brazil = PlacementRules { countries: BTreeSet::from(["BR".to_owned()]), ..PlacementRules::default() };
     assert_eq!(refusal(&abroad, &only_brazil), PlacementError::NoCountry);
     assert_eq!(
         refusal(&no_cellar, &PlacementRules { copies: 1, ..PlacementRules::default() }),
         PlacementError::PlacementRules
     );
-    let off_site_together = [candidate(1, 1, 0, 0, true), candidate(2, 1, 0, 0, true), candidate(3, 2, 0, 0, false)];
+    let off_site_together =
+        [candidate(1, 1, 0, 0, OFF_SITE), candidate(2, 1, 0, 0, OFF_SITE), candidate(3, 2, 0, 0, ON_SITE)];
     let both_off_site = PlacementRules { copies: 2, off_site_min: 2, ..PlacementRules::default() };
     assert_eq!(refusal(&off_site_together, &both_off_site), PlacementError::TooFewSites { sites: 1 });
 }
@@ -176,7 +180,7 @@ fn placement_error_names_the_rule_that_cannot_be_met() {
 /// In the typical cluster of two units and an off-site node, every node holds every chunk.
 #[test]
 fn three_nodes_get_three_copies_and_two_nodes_get_two() {
-    let all = [candidate(1, 1, 0, 0, false), candidate(2, 2, 0, 0, false), candidate(3, 3, 0, 1, true)];
+    let all = [candidate(1, 1, 0, 0, ON_SITE), candidate(2, 2, 0, 0, ON_SITE), candidate(3, 3, 0, 1, OFF_SITE)];
     assert_eq!(set_of(&place_copies(b"key", &all, &PlacementRules::default()).unwrap()).len(), 3);
     let one_down = [all[0].clone(), all[2].clone()];
     assert_eq!(

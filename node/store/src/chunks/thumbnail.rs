@@ -69,7 +69,7 @@ pub fn make_thumbnail(kind: ContentType, image: &[u8]) -> Result<Vec<u8>, Thumbn
 
 /// Ignores the EXIF orientation, because the HEIC decoder rotates the pixels but still copies that tag into its PNG.
 fn thumbnail_of_upright_png(image: &[u8]) -> Result<Vec<u8>, ThumbnailError> {
-    encode_jpeg(&downscale_png(image)?.0)
+    downscale_png(image).and_then(|(small, _orientation)| encode_jpeg(&small))
 }
 
 fn encode_jpeg(small: &RgbImage) -> Result<Vec<u8>, ThumbnailError> {

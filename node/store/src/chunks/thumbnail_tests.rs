@@ -3,6 +3,9 @@
 use super::*;
 use proptest::prelude::*;
 
+const PROGRESSIVE: bool = true;
+const BASELINE: bool = false;
+
 /// Left half red, right half blue, the top left corner white.
 fn picture(width: u32, height: u32) -> Vec<u8> {
     let mut rgb = Vec::new();
@@ -19,7 +22,7 @@ fn picture(width: u32, height: u32) -> Vec<u8> {
     rgb
 }
 
-fn side(pixels: u32) -> u16 {
+fn to_u16(pixels: u32) -> u16 {
     u16::try_from(pixels).unwrap()
 }
 
@@ -32,7 +35,7 @@ fn jpeg(width: u32, height: u32, orientation: Option<u8>, is_progressive: bool) 
         exif.extend_from_slice(&[orientation, 0, 0, 0, 0, 0, 0]);
         encoder.add_app_segment(1, exif).unwrap();
     }
-    encoder.encode(&picture(width, height), side(width), side(height), jpeg_encoder::ColorType::Rgb).unwrap();
+    encoder.encode(&picture(width, height), to_u16(width), to_u16(height), jpeg_encoder::ColorType::Rgb).unwrap();
     out
 }
 
@@ -46,8 +49,12 @@ fn png(width: u32, height: u32, colour: png::ColorType, pixels: &[u8]) -> Vec<u8
     out
 }
 
-/// A decoded thumbnail: width, height and pixels. Tests address a pixel in tenths of the width and height.
-struct DecodedThumbnail(u32, u32, Vec<u8>);
+/// Tests address a pixel in tenths of the width and height.
+struct DecodedThumbnail {
+    width: u32,
+    height: u32,
+    pixels: Vec<u8>,
+}
 
 impl DecodedThumbnail {
     fn decode(thumbnail: &[u8]) -> Self {
@@ -55,12 +62,12 @@ impl DecodedThumbnail {
         let pixels = decoder.decode().unwrap();
         let info = decoder.info().unwrap();
         assert!(decoder.exif().is_none() && decoder.icc_profile().is_none());
-        Self(u32::from(info.width), u32::from(info.height), pixels)
+        Self { width: info.width.into(), height: info.height.into(), pixels }
     }
 
     fn colour_at(&self, x: u32, y: u32) -> &'static str {
-        let at = ((self.1 * y / 10) * self.0 + self.0 * x / 10) as usize * 3;
-        match self.2[at..at + 3] {
+        let at = ((self.height * y / 10) * self.width + self.width * x / 10) as usize * 3;
+        match self.pixels[at..at + 3] {
             [200..=255, 0..=60, 0..=60] => "red",
             [0..=60, 0..=60, 200..=255] => "blue",
             [200..=255, 200..=255, 200..=255] => "white",
@@ -74,16 +81,16 @@ fn thumbnail_is_smaller_and_resembles_the_photograph() {
     for is_progressive in [false, true] {
         let image = jpeg(1_600, 900, None, is_progressive);
         let decoded = DecodedThumbnail::decode(&make_thumbnail(ContentType::Jpeg, &image).unwrap());
-        assert_eq!((decoded.0, decoded.1), (320, 180));
+        assert_eq!((decoded.width, decoded.height), (320, 180));
         assert_eq!(
             [decoded.colour_at(1, 1), decoded.colour_at(3, 7), decoded.colour_at(8, 1), decoded.colour_at(8, 8)],
             ["white", "red", "blue", "blue"]
         );
     }
-    let small = DecodedThumbnail::decode(&make_thumbnail(ContentType::Jpeg, &jpeg(64, 48, None, false)).unwrap());
-    assert_eq!((small.0, small.1), (64, 48), "nothing is made larger");
-    let thin = DecodedThumbnail::decode(&make_thumbnail(ContentType::Jpeg, &jpeg(3_000, 8, None, false)).unwrap());
-    assert_eq!((thin.0, thin.1), (320, 1));
+    let small = DecodedThumbnail::decode(&make_thumbnail(ContentType::Jpeg, &jpeg(64, 48, None, BASELINE)).unwrap());
+    assert_eq!((small.width, small.height), (64, 48), "nothing is made larger");
+    let thin = DecodedThumbnail::decode(&make_thumbnail(ContentType::Jpeg, &jpeg(3_000, 8, None, BASELINE)).unwrap());
+    assert_eq!((thin.width, thin.height), (320, 1));
 }
 
 /// Phones store the sensor's pixels unrotated, and record the orientation in EXIF.
@@ -93,10 +100,10 @@ fn a_photograph_is_turned_upright() {
     let corners = [(1, 1), (8, 1), (8, 8), (1, 8), (1, 1), (8, 1), (8, 8), (1, 8)];
     for (orientation, (x, y)) in (1..=8).zip(corners) {
         let decoded = DecodedThumbnail::decode(
-            &make_thumbnail(ContentType::Jpeg, &jpeg(800, 400, Some(orientation), false)).unwrap(),
+            &make_thumbnail(ContentType::Jpeg, &jpeg(800, 400, Some(orientation), BASELINE)).unwrap(),
         );
         let size = if orientation < 5 { (320, 160) } else { (160, 320) };
-        assert_eq!((decoded.0, decoded.1), size, "{orientation}");
+        assert_eq!((decoded.width, decoded.height), size, "{orientation}");
         assert_eq!(decoded.colour_at(x, y), "white", "{orientation}");
         let red = if orientation < 5 {
             decoded.colour_at(if x == 1 { 3 } else { 6 }, 5)
@@ -126,12 +133,16 @@ fn a_png_is_rotated_whether_exif_precedes_or_follows_the_pixels() {
         drop(writer);
         let decoded = DecodedThumbnail::decode(&make_thumbnail(ContentType::Png, &image).unwrap());
         assert_eq!(
-            (decoded.0, decoded.1, decoded.colour_at(8, 1)),
+            (decoded.width, decoded.height, decoded.colour_at(8, 1)),
             (160, 320, "white"),
             "behind the pixels: {is_behind}"
         );
         let of_heic = DecodedThumbnail::decode(&thumbnail_of_upright_png(&image).unwrap());
-        assert_eq!((of_heic.0, of_heic.1, of_heic.colour_at(1, 1)), (320, 160, "white"), "a HEIC is not turned twice");
+        assert_eq!(
+            (of_heic.width, of_heic.height, of_heic.colour_at(1, 1)),
+            (320, 160, "white"),
+            "a HEIC is not turned twice"
+        );
     }
 }
 
@@ -149,7 +160,7 @@ fn png_of_every_colour_type_is_read_and_its_text_is_dropped() {
         let made = make_thumbnail(ContentType::Png, &image).unwrap();
         assert!(!made.windows(8).any(|window| window == b"somebody"));
         let decoded = DecodedThumbnail::decode(&made);
-        assert_eq!((decoded.0, decoded.1), (320, 200));
+        assert_eq!((decoded.width, decoded.height), (320, 200));
         assert_eq!(decoded.colour_at(1, 1), "white", "{colour:?}");
         assert_eq!(decoded.colour_at(3, 7), red, "{colour:?}");
     }
@@ -163,12 +174,12 @@ fn png_of_every_colour_type_is_read_and_its_text_is_dropped() {
 /// The header alone decides, so the large buffer is never allocated.
 #[test]
 fn an_image_too_large_for_memory_is_refused_before_decoding() {
-    let mut bomb = jpeg(64, 64, None, false);
+    let mut bomb = jpeg(64, 64, None, BASELINE);
     let frame = bomb.windows(2).position(|pair| pair == [0xff, 0xc0]).unwrap();
     bomb[frame + 5..frame + 9].copy_from_slice(&[0x30, 0, 0x30, 0]);
     assert_eq!(make_thumbnail(ContentType::Jpeg, &bomb), Err(ThumbnailError::TooLarge));
     // The pixels of 6,144 by 6,144 fit, but not together with the coefficients of a progressive file.
-    let mut bomb = jpeg(64, 64, None, true);
+    let mut bomb = jpeg(64, 64, None, PROGRESSIVE);
     let frame = bomb.windows(2).position(|pair| pair == [0xff, 0xc2]).unwrap();
     bomb[frame + 5..frame + 9].copy_from_slice(&[0x18, 0, 0x18, 0]);
     assert_eq!(make_thumbnail(ContentType::Jpeg, &bomb), Err(ThumbnailError::TooLarge));

@@ -208,7 +208,7 @@ pub enum DecryptError {
 impl DataKey {
     /// Derives the version of this key that encrypted `frame`, if that version differs from this one.
     pub fn version_for_frame(&self, frame: &[u8]) -> Option<Self> {
-        self.derive_other_version(frame_key_id(frame).ok()?.1)
+        frame_key_id(frame).ok().and_then(|(_, version)| self.derive_other_version(version))
     }
 }
 

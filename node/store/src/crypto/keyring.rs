@@ -229,7 +229,7 @@ impl Keyring {
             if hierarchy.root().is_none() {
                 return Err(KeyError::Sealed);
             }
-            *hierarchy.epoch_frames.last_key_value().ok_or(KeyError::UnknownEpoch(super::keys::FIRST_EPOCH))?.0
+            *hierarchy.epoch_frames.keys().next_back().ok_or(KeyError::UnknownEpoch(super::keys::FIRST_EPOCH))?
         };
         let epoch = self.epoch_key(newest)?;
         let stored = DataKey::generate(&*self.entropy);

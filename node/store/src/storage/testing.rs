@@ -116,6 +116,15 @@ impl TestStorage {
         (store, start)
     }
 
+    pub fn open_store(&self) -> Arc<dyn StateStore> {
+        self.try_open().unwrap().store
+    }
+
+    /// Opens the store and closes it again.
+    pub fn origin_on_open(&self) -> StateOrigin {
+        self.try_open().unwrap().origin
+    }
+
     pub fn open_with(&self, engines: EngineOpener) -> Arc<dyn StateStore> {
         open_state::open_with_engines(&self.options, &self.snapshots(), engines).unwrap().store
     }

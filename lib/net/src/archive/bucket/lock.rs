@@ -31,7 +31,11 @@ pub(super) struct DefaultRetention {
 }
 
 /// The object key of a chunk or of a chunk list, and one version of that object.
-type ChunkVersion = (String, ObjectVersion);
+#[derive(Clone)]
+struct ChunkVersion {
+    key: String,
+    version: ObjectVersion,
+}
 
 impl Bucket {
     pub(super) async fn default_retention(&self) -> Result<DefaultRetention, CallError> {
@@ -69,12 +73,13 @@ impl Bucket {
         for (path, mut object_versions) in self.list_versions("chunks/").await? {
             // The oldest version is ours, and the newest may be our repair. The versions between are not worth paying for.
             let ends = [object_versions.versions.pop(), object_versions.versions.into_iter().next()];
-            chunks.extend(ends.into_iter().flatten().map(|version| (format!("{}{path}", self.prefix), version)));
+            let key = format!("{}{path}", self.prefix);
+            chunks.extend(ends.into_iter().flatten().map(|version| ChunkVersion { key: key.clone(), version }));
         }
-        chunks.sort_by_key(|(_, version)| version.entry.written_ms);
+        chunks.sort_by_key(|chunk| chunk.version.entry.written_ms);
         let Some(oldest) = chunks.first().cloned() else { return Ok(None) };
         let default_ms = i64::from(lock.days) * DAY_MS;
-        let due = chunks.partition_point(|(_, version)| version.entry.written_ms + default_ms < goal_ms);
+        let due = chunks.partition_point(|chunk| chunk.version.entry.written_ms + default_ms < goal_ms);
         // Check before skipping the newer chunks: the default retention may have been shorter when they were uploaded.
         if let Some(first) = chunks.get(due)
             && self.is_locked(first, goal_ms).await?
@@ -105,8 +110,8 @@ impl Bucket {
     }
 
     /// Returns the mode and the expiry of a version's lock, or `None` if the version is not locked.
-    async fn retention(&self, (key, version): &ChunkVersion) -> Result<Option<(String, i64)>, CallError> {
-        let answer = match self.api.get(key, &[("retention", ""), ("versionId", &version.id)]).await {
+    async fn retention(&self, chunk: &ChunkVersion) -> Result<Option<(String, i64)>, CallError> {
+        let answer = match self.api.get(&chunk.key, &[("retention", ""), ("versionId", &chunk.version.id)]).await {
             Err(error) if error.code_contains("ObjectLock") => return Ok(None),
             answer => answer?,
         };
@@ -125,13 +130,13 @@ impl Bucket {
         }
     }
 
-    async fn put_retention(&self, (key, version): &ChunkVersion, mode: &str, until_ms: i64) -> Result<(), CallError> {
+    async fn put_retention(&self, chunk: &ChunkVersion, mode: &str, until_ms: i64) -> Result<(), CallError> {
         let until = format_rfc3339(until_ms).unwrap_or_default();
         let body = format!(
             "<Retention xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">\
              <Mode>{mode}</Mode><RetainUntilDate>{until}</RetainUntilDate></Retention>"
         );
-        self.api.put(key, &[("retention", ""), ("versionId", &version.id)], body).await
+        self.api.put(&chunk.key, &[("retention", ""), ("versionId", &chunk.version.id)], body).await
     }
 }
 

@@ -102,7 +102,8 @@ impl Catalog {
         let mut index = Vec::new();
         let sorted: Vec<_> = files.iter().collect();
         let span = |name: &FileName| (name.kind, name.time_ms / LIST_SPAN_MS);
-        let groups = sorted.chunk_by(|a, b| span(a.0) == span(b.0)).flat_map(|group| group.chunks(LIST_FILES_MAX));
+        let groups =
+            sorted.chunk_by(|(a, _), (b, _)| span(a) == span(b)).flat_map(|group| group.chunks(LIST_FILES_MAX));
         let of_files = groups.map(|group| {
             let lines = group.iter().map(|(name, digest)| {
                 sums::checksum_line_with_length(digest, &name.path(digest), lengths.get(*name).copied())

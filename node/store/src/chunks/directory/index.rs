@@ -109,8 +109,8 @@ impl ChunkIndex {
 
     /// Replaces a partition's entries when the directory is opened. All `entries` must belong to that partition.
     pub(super) fn fill_partition(&self, number: u8, mut entries: Vec<(ChunkId, u32, UnixSeconds)>) {
-        entries.sort_unstable_by(|a, b| a.0.as_bytes().cmp(b.0.as_bytes()));
-        entries.dedup_by(|a, b| a.0 == b.0);
+        entries.sort_unstable_by(|(a, ..), (b, ..)| a.as_bytes().cmp(b.as_bytes()));
+        entries.dedup_by(|(a, ..), (b, ..)| a == b);
         let mut partition = self.lock_partition(number);
         partition.digest = ChunkSetDigest::from_ids(entries.iter().map(|(id, _, _)| id));
         partition.bytes = entries.iter().map(|(_, bytes, _)| u64::from(*bytes)).sum();

@@ -89,7 +89,7 @@ impl DirectoryLayout {
         let Ok(entries) = fs::read_dir(self.quarantine_path()) else { return (0, 0) };
         entries.filter_map(Result::ok).fold((0, 0), |(count, next), entry| {
             let name = entry.file_name();
-            let number = name.to_str().and_then(|name| name.rsplit_once('-')?.1.parse::<u64>().ok());
+            let number = name.to_str().and_then(|name| name.rsplit_once('-')).and_then(|(_, n)| n.parse::<u64>().ok());
             (count + 1, number.map_or(next, |number| next.max(number.saturating_add(1))))
         })
     }

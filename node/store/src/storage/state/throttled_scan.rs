@@ -51,24 +51,28 @@ mod tests {
     use std::cell::Cell;
     use std::thread;
 
-    thread_local!(static RESTED: Cell<(u32, Duration)> = const { Cell::new((0, Duration::ZERO)) });
+    thread_local!(static RESTS: Cell<u32> = const { Cell::new(0) });
+    thread_local!(static RESTED: Cell<Duration> = const { Cell::new(Duration::ZERO) });
 
     /// A slow view that reports `is_undo_buffer_filling` from its third part on.
-    struct SlowView(Arc<StateMeta>, u32);
+    struct SlowView {
+        meta: Arc<StateMeta>,
+        parts: u32,
+    }
 
     impl FrozenView for SlowView {
         fn meta(&self) -> &Arc<StateMeta> {
-            &self.0
+            &self.meta
         }
 
         fn next_part(&mut self, _: usize) -> Result<Vec<Row>, Error> {
             thread::sleep(Duration::from_millis(5));
-            self.1 += 1;
+            self.parts += 1;
             Ok(Vec::new())
         }
 
         fn is_undo_buffer_filling(&self) -> bool {
-            self.1 >= 3
+            self.parts >= 3
         }
 
         fn report_digest_mismatch(&self) {}
@@ -76,12 +80,15 @@ mod tests {
 
     #[test]
     fn scan_sleeps_half_its_work_time_unless_the_undo_buffer_is_filling() {
-        let note = |rested| RESTED.set((RESTED.get().0 + 1, RESTED.get().1 + rested));
-        let mut view = ThrottledScan::new(Box::new(SlowView(Arc::default(), 0)), note);
+        let note = |rested| {
+            RESTS.set(RESTS.get() + 1);
+            RESTED.set(RESTED.get() + rested);
+        };
+        let mut view = ThrottledScan::new(Box::new(SlowView { meta: Arc::default(), parts: 0 }), note);
         for (parts, rests) in [(1, 0), (2, 1), (3, 2), (4, 2), (5, 2)] {
             view.next_part(1).unwrap();
-            assert_eq!(RESTED.get().0, rests, "after {parts} parts");
+            assert_eq!(RESTS.get(), rests, "after {parts} parts");
         }
-        assert!(RESTED.get().1 >= Duration::from_millis(5));
+        assert!(RESTED.get() >= Duration::from_millis(5));
     }
 }

@@ -1,27 +1,9 @@
 use super::*;
-use crate::storage::state::engine::{EngineError, RawBatch, RowVisitor};
+use crate::storage::state::engine::RawBatch;
 use crate::storage::state::tests::Random;
+use crate::storage::state::tests::memory_rows::MemoryRows;
 use crate::storage::testing::TestRowCipher;
 use std::collections::BTreeSet;
-
-/// An engine's raw rows, in memory.
-#[derive(Default)]
-struct MemoryRows(BTreeMap<Vec<u8>, Vec<u8>>);
-
-impl RawRowView for MemoryRows {
-    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
-        Ok(self.0.get(key).cloned())
-    }
-
-    fn range(&self, from: &[u8], to: &[u8], order: Order, visit: RowVisitor<'_>) -> Result<(), EngineError> {
-        let mut rows: Vec<_> = self.0.range(from.to_vec()..to.to_vec()).collect();
-        if order == Order::Descending {
-            rows.reverse();
-        }
-        let _ = rows.into_iter().all(|(key, value)| visit(key, value));
-        Ok(())
-    }
-}
 
 /// The same rows in plaintext and in their stored form.
 struct Table {
@@ -50,12 +32,7 @@ impl Table {
         }
         let mut batch = RawBatch::new();
         rows::put_row(&mut batch, &*self.cipher, key, value, old.map(Vec::len));
-        for (key, value) in batch {
-            match value {
-                Some(value) => drop(self.raw.0.insert(key, value)),
-                None => drop(self.raw.0.remove(&key)),
-            }
-        }
+        self.raw.write(batch);
         match value {
             Some(value) => drop(self.rows.insert(key.to_vec(), value.to_vec())),
             None => drop(self.rows.remove(key)),

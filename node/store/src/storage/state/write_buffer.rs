@@ -52,7 +52,8 @@ fn row_kind_of(key: &[u8]) -> usize {
 
 /// Looks up `key`. A new highest key is ruled out with one comparison, which is cheaper than a search of the map.
 fn find_change<'a>(rows: &'a Changes, key: &[u8]) -> Option<&'a Option<Vec<u8>>> {
-    if key > rows.last_key_value()?.0.as_slice() { None } else { rows.get(key) }
+    let (highest, _) = rows.last_key_value()?;
+    if key > highest.as_slice() { None } else { rows.get(key) }
 }
 
 impl Default for WriteBuffer {
@@ -175,31 +176,12 @@ impl WriteBuffer {
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
-    use super::super::engine::{EngineError, RowVisitor};
     use super::super::tests::Random;
+    use super::super::tests::memory_rows::MemoryRows;
     use super::*;
     use crate::storage::testing::{TEST_SCHEMA, TestRowCipher};
     use plantao_node_types::view::MemView;
     use plantao_node_types::{Changes, View};
-
-    /// An engine's rows, in memory.
-    #[derive(Default)]
-    struct MemoryRows(BTreeMap<Vec<u8>, Vec<u8>>);
-
-    impl RawRowView for MemoryRows {
-        fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
-            Ok(self.0.get(key).cloned())
-        }
-
-        fn range(&self, from: &[u8], to: &[u8], order: Order, visit: RowVisitor<'_>) -> Result<(), EngineError> {
-            let inside = self.0.range(from.to_vec()..to.to_vec());
-            let _ = match order {
-                Order::Ascending => inside.into_iter().all(|(key, value)| visit(key, value)),
-                Order::Descending => inside.rev().all(|(key, value)| visit(key, value)),
-            };
-            Ok(())
-        }
-    }
 
     /// The buffer's answers must be right, and the buffer and the engine together must hold every row. The test uses ascending
     /// and random keys, and an engine that already has rows.
@@ -223,18 +205,14 @@ mod tests {
                     let old = model.get(&key).unwrap();
                     model.write(&Changes::from([(key.clone(), value.clone())]));
                     waiting.buffer_change(key, value, old.map(|old| old.len()));
-                    waiting.mark_meta_changed(false);
+                    let has_membership = false;
+                    waiting.mark_meta_changed(has_membership);
                 }
                 // The first rounds give the engine existing rows, of which the buffer knows nothing.
                 if random.below(4) == 0 || round < 8 {
                     let writes = waiting.encrypt_batch(&raw, &*cipher, &StateMeta::default(), &mut checksum).unwrap();
                     waiting.load_highest_keys(&raw).unwrap();
-                    for (key, value) in writes {
-                        match value {
-                            Some(value) => drop(raw.0.insert(key, value)),
-                            None => drop(raw.0.remove(&key)),
-                        }
-                    }
+                    raw.write(writes);
                     waiting.mark_flushed();
                     assert!(!waiting.needs_flush() && waiting.bytes() == 0);
                     if round < 8 {
@@ -265,13 +243,9 @@ mod tests {
             for key in model.rows().keys() {
                 waiting.buffer_change(key.clone(), None, model.get(key).unwrap().map(|value| value.len()));
             }
-            for (key, value) in waiting.encrypt_batch(&raw, &*cipher, &StateMeta::default(), &mut checksum).unwrap() {
-                match value {
-                    Some(value) => drop(raw.0.insert(key, value)),
-                    None => drop(raw.0.remove(&key)),
-                }
-            }
-            let left: Vec<_> = raw.0.keys().filter(|key| key[0] != 0).collect();
+            let writes = waiting.encrypt_batch(&raw, &*cipher, &StateMeta::default(), &mut checksum).unwrap();
+            raw.write(writes);
+            let left: Vec<_> = raw.rows.keys().filter(|key| key[0] != 0).collect();
             assert!(left.is_empty(), "seed {seed}: {left:?}");
             assert!(
                 checksum == StoredRowsChecksum::new(&*cipher, TEST_SCHEMA),

@@ -178,7 +178,7 @@ impl fmt::Display for DamageReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let lost_entries = self.lost_entries();
         match self.known_entry_range() {
-            Some(known) if !lost_entries.0.is_empty() => {
+            Some(known) if !lost_entries.ranges().is_empty() => {
                 write!(f, ", entries {lost_entries} of {} to {} are unreadable", known.start(), known.end())
             }
             _ if self.unread_bytes > 0 => write!(f, ", {} bytes of it are no record", self.unread_bytes),

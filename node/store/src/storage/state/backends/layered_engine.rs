@@ -151,21 +151,21 @@ mod tests {
         panic!("the directory stays in use");
     }
 
-    fn assert_matches_model(view: &dyn RawRowView, rows: &Rows, (from, to, limit): &(Vec<u8>, Vec<u8>, usize)) {
+    fn assert_matches_model(view: &dyn RawRowView, rows: &Rows, from: &[u8], to: &[u8], limit: usize) {
         assert_eq!(view.get(to).unwrap().as_ref(), rows.get(to));
         if from >= to {
             return;
         }
         let mut expected =
-            Vec::from_iter(rows.range(from.clone()..to.clone()).map(|(key, value)| (key.clone(), value.clone())));
+            Vec::from_iter(rows.range(from.to_vec()..to.to_vec()).map(|(key, value)| (key.clone(), value.clone())));
         for order in [Order::Ascending, Order::Descending] {
             let mut visited = Vec::new();
             let mut visit = |key: &[u8], value: &[u8]| {
                 visited.push((key.to_vec(), value.to_vec()));
-                visited.len() < *limit
+                visited.len() < limit
             };
             view.range(from, to, order, &mut visit).unwrap();
-            assert_eq!(visited, expected[..expected.len().min(*limit)], "{order:?}");
+            assert_eq!(visited, expected[..expected.len().min(limit)], "{order:?}");
             expected.reverse();
         }
     }
@@ -192,7 +192,7 @@ mod tests {
             let loaded = Vec::from_iter(rows.clone().into_iter().map(|(key, value)| (key, Some(value))));
             engine.bulk_load(&mut loaded.chunks(50).map(<[_]>::to_vec)).unwrap();
             for batch in batches {
-                ranges.iter().for_each(|range| assert_matches_model(&engine, &rows, range));
+                ranges.iter().for_each(|(from, to, limit)| assert_matches_model(&engine, &rows, from, to, *limit));
                 for (key, value) in &batch {
                     match value {
                         Some(value) => drop(rows.insert(key.clone(), value.clone())),
@@ -204,8 +204,8 @@ mod tests {
             engine.sync().unwrap();
             drop(engine);
             engine = reopened(dir.path());
-            ranges.iter().for_each(|range| assert_matches_model(&engine, &rows, range));
-            assert_matches_model(&engine, &rows, &(vec![0], vec![0xF0], usize::MAX));
+            ranges.iter().for_each(|(from, to, limit)| assert_matches_model(&engine, &rows, from, to, *limit));
+            assert_matches_model(&engine, &rows, &[0], &[0xF0], usize::MAX);
             assert!(rows.iter().all(|(key, value)| engine.get(key).unwrap().as_ref() == Some(value)));
         }
     }

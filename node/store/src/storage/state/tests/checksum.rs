@@ -11,30 +11,33 @@ use std::sync::atomic::AtomicU64;
 /// The store's own rows: the meta, the membership and the checksum.
 const OWN_ROWS: u64 = 3;
 
-struct CountingCipher(Arc<dyn RowCipher>, AtomicU64);
+struct CountingCipher {
+    inner: Arc<dyn RowCipher>,
+    decryptions: AtomicU64,
+}
 
 impl RowCipher for CountingCipher {
     fn encrypt(&self, row_key: &[u8], plaintext: &[u8]) -> Vec<u8> {
-        self.0.encrypt(row_key, plaintext)
+        self.inner.encrypt(row_key, plaintext)
     }
 
     fn decrypt(&self, row_key: &[u8], ciphertext: &[u8]) -> Result<Vec<u8>, RowDecryptError> {
-        self.1.fetch_add(1, Ordering::Relaxed);
-        self.0.decrypt(row_key, ciphertext)
+        self.decryptions.fetch_add(1, Ordering::Relaxed);
+        self.inner.decrypt(row_key, ciphertext)
     }
 
     fn checksum_key(&self) -> [u8; 16] {
-        self.0.checksum_key()
+        self.inner.checksum_key()
     }
 }
 
 /// Opens the store, and returns it with the number of rows that the start decrypted.
 fn open_counting_decryptions(storage: &TestStorage) -> (Arc<dyn StateStore>, u64) {
-    let cipher = Arc::new(CountingCipher(Arc::clone(&storage.cipher), AtomicU64::new(0)));
+    let cipher = Arc::new(CountingCipher { inner: Arc::clone(&storage.cipher), decryptions: AtomicU64::new(0) });
     let options = open_state::StateOptions { cipher: cipher.clone(), ..storage.options.clone() };
     let opened = open_state::open(&options, &storage.snapshots()).unwrap();
     assert_eq!(opened.origin, StateOrigin::Verified);
-    (opened.store, cipher.1.load(Ordering::Relaxed))
+    (opened.store, cipher.decryptions.load(Ordering::Relaxed))
 }
 
 fn apply_random_batches(store: &dyn StateStore, random: &mut Random) {
@@ -60,7 +63,7 @@ fn opening_the_state_verifies_by_checksum_and_decrypts_no_domain_row() {
     for engine in ENGINES {
         let (root, mut random) = (tempfile::tempdir().unwrap(), Random(51));
         let storage = TestStorage::new(root.path(), engine);
-        let mut store = storage.open().0;
+        let mut store = storage.open_store();
         for (nth, step) in
             [apply_random_batches, install, apply_random_batches, rewrite, apply_random_batches].into_iter().enumerate()
         {
@@ -78,7 +81,7 @@ fn state_without_a_checksum_is_verified_by_decryption_and_then_gets_one() {
     for engine in ENGINES {
         let (root, mut random) = (tempfile::tempdir().unwrap(), Random(52));
         let storage = TestStorage::new(root.path(), engine);
-        apply_random_batches(&*storage.open().0, &mut random);
+        apply_random_batches(&*storage.open_store(), &mut random);
         let raw = super::super::instance::EngineInstance::open(
             &default_engine_opener(),
             engine,
@@ -103,7 +106,7 @@ fn a_digest_mismatch_found_by_a_snapshot_causes_a_rebuild() {
     let root = tempfile::tempdir().unwrap();
     let storage = TestStorage::new(root.path(), EngineKind::Fjall);
     let (store, key) = (
-        storage.open().0,
+        storage.open_store(),
         (0x10..0xF0).map(|kind| vec![kind, 1]).find(|key| (TEST_SCHEMA.is_never_overwritten)(key)).unwrap(),
     );
     // The store does not look up the old value of a put-once row, so the digest counts both writes.
@@ -112,5 +115,5 @@ fn a_digest_mismatch_found_by_a_snapshot_causes_a_rebuild() {
     }
     assert!(storage.snapshots().build(&mut *store.freeze().unwrap()).is_err());
     drop(store);
-    assert_eq!(storage.open().1, StateOrigin::Rebuilt { reason: RebuildReason::DistrustMarker, from: None });
+    assert_eq!(storage.origin_on_open(), StateOrigin::Rebuilt { reason: RebuildReason::DistrustMarker, from: None });
 }

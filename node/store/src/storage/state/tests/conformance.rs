@@ -65,7 +65,7 @@ fn both_engines_match_the_model_across_reopening_and_snapshots() {
         let mut random = Random(seed);
         let dirs = ENGINES.map(|_| tempfile::tempdir().unwrap());
         let places: Vec<_> = ENGINES.iter().zip(&dirs).map(|(kind, dir)| TestStorage::new(dir.path(), *kind)).collect();
-        let mut stores: Vec<_> = places.iter().map(|storage| storage.open().0).collect();
+        let mut stores: Vec<_> = places.iter().map(|storage| storage.open_store()).collect();
         let mut model = MemView::default();
         let (mut held, mut whole): (Option<OpenFrozenViews>, usize) = (None, 0);
         let mut log_index = 0;
@@ -182,7 +182,7 @@ fn an_invalid_batch_is_refused_and_changes_nothing() {
 fn reads_in_one_closure_see_one_log_index() {
     for kind in ENGINES {
         let dir = tempfile::tempdir().unwrap();
-        let store = TestStorage::new(dir.path(), kind).open().0;
+        let store = TestStorage::new(dir.path(), kind).open_store();
         let changes =
             |n: u64| (0..8_u8).map(|key| (vec![0x20, key], Some([n.to_le_bytes(); 700].concat()))).collect::<Changes>();
         store.apply(batch(1, changes(1))).unwrap();
@@ -221,7 +221,7 @@ fn reads_in_one_closure_see_one_log_index() {
 fn state_store_throughput_is_printed() {
     for kind in ENGINES {
         let dir = tempfile::tempdir().unwrap();
-        let store = TestStorage::new(dir.path(), kind).open().0;
+        let store = TestStorage::new(dir.path(), kind).open_store();
         let mut random = Random(7);
         let started = std::time::Instant::now();
         let (batches, per_batch) = (60_u64, 200_u64);

@@ -143,7 +143,7 @@ fn engine_panic_causes_a_rebuild_from_the_snapshot() {
         apply_batches(&*store, &mut MemView::default(), 9, 12);
         assert_matches_model(&*store, &model, 12);
         drop(store);
-        assert_eq!(storage.open().1, StateOrigin::Verified);
+        assert_eq!(storage.origin_on_open(), StateOrigin::Verified);
 
         faults.read_panics.store(true, Ordering::SeqCst);
         let opened = open_state::open_with_engines(&storage.options, &storage.snapshots(), open.clone()).unwrap();
@@ -165,7 +165,7 @@ fn an_installation_that_fails_at_any_write_leaves_the_old_rows() {
     for kind in ENGINES {
         let other = tempfile::tempdir().unwrap();
         let source = TestStorage::new(other.path(), kind);
-        let (from, mut newer) = (source.open().0, MemView::default());
+        let (from, mut newer) = (source.open_store(), MemView::default());
         for n in 1..=30 {
             let mut changes = Random(n).changes(400, 60);
             changes.insert(vec![0xE0, n as u8], Some(vec![n as u8; 100_000]));
@@ -239,7 +239,7 @@ fn rows_that_were_lost_moved_or_rolled_back_are_found_at_the_start() {
         for (what, edit) in edits {
             let dir = tempfile::tempdir().unwrap();
             let storage = TestStorage::new(dir.path(), kind);
-            let store = storage.open().0;
+            let store = storage.open_store();
             let mut model = MemView::default();
             let changes = (0..9).map(|n| (vec![0x20, n], Some(vec![n; 10 + usize::from(n) * 1000]))).collect();
             model.write(&changes);
@@ -277,19 +277,19 @@ fn an_engine_rolled_back_before_the_checkpoint_is_set_aside() {
         let dir = tempfile::tempdir().unwrap();
         let storage = TestStorage::new(dir.path(), kind);
         let mut model = MemView::default();
-        let store = storage.open().0;
+        let store = storage.open_store();
         apply_batches(&*store, &mut model, 1, 5);
         drop(store);
         let generation = storage.generation_dir();
         let old = dir.path().join("old");
         copy_tree(&generation, &old);
-        let store = storage.open().0;
+        let store = storage.open_store();
         apply_batches(&*store, &mut model, 6, 9);
         store.checkpoint().unwrap();
         drop(store);
         std::fs::remove_dir_all(&generation).unwrap();
         copy_tree(&old, &generation);
-        let start = storage.open().1;
+        let start = storage.origin_on_open();
         let reason = RebuildReason::BehindCheckpoint { checkpoint: Some(9), found: Some(5) };
         assert_eq!(start, StateOrigin::Rebuilt { reason, from: None });
     }
@@ -301,7 +301,7 @@ fn another_clusters_or_nodes_directory_is_refused_and_left_alone() {
         let dir = tempfile::tempdir().unwrap();
         let storage = TestStorage::new(dir.path(), kind);
         let mut model = MemView::default();
-        let store = storage.open().0;
+        let store = storage.open_store();
         apply_batches(&*store, &mut model, 1, 5);
         drop(store);
         let mut foreign = TestStorage::new(dir.path(), kind);
@@ -314,9 +314,9 @@ fn another_clusters_or_nodes_directory_is_refused_and_left_alone() {
         // identity.
         let mut recovered = TestStorage::new(dir.path(), kind);
         recovered.options.owner.incarnation = 2;
-        assert_eq!(recovered.open().1, StateOrigin::Verified);
+        assert_eq!(recovered.origin_on_open(), StateOrigin::Verified);
         assert!(matches!(storage.try_open().map(drop), Err(OpenStateError::NewerIncarnation { found: 2, ours: 1 })));
-        assert_matches_model(&*recovered.open().0, &model, 5);
+        assert_matches_model(&*recovered.open_store(), &model, 5);
     }
 }
 
@@ -326,7 +326,7 @@ fn unusable_directory_is_rebuilt_and_rows_of_another_engine_are_converted() {
         let dir = tempfile::tempdir().unwrap();
         let storage = TestStorage::new(dir.path(), kind);
         let mut model = MemView::default();
-        let store = storage.open().0;
+        let store = storage.open_store();
         apply_batches(&*store, &mut model, 1, 9);
         storage.snapshots().build(&mut *store.freeze().unwrap()).unwrap();
         drop(store);
@@ -340,7 +340,7 @@ fn unusable_directory_is_rebuilt_and_rows_of_another_engine_are_converted() {
         std::fs::write(storage.options.dir.join("OPENING"), b"...").unwrap();
         rebuilt(RebuildReason::NeverOpened { attempts: 3 });
         std::fs::write(storage.options.dir.join("OPENING"), b"..").unwrap();
-        assert_eq!(storage.open().1, StateOrigin::Verified);
+        assert_eq!(storage.origin_on_open(), StateOrigin::Verified);
         std::fs::remove_file(storage.options.dir.join("CHECKPOINT")).unwrap();
         rebuilt(RebuildReason::CheckpointMissing);
         std::fs::write(storage.options.dir.join("CHECKPOINT"), b"PLTCKPT1").unwrap();
@@ -358,7 +358,7 @@ fn unusable_directory_is_rebuilt_and_rows_of_another_engine_are_converted() {
         std::fs::remove_dir_all(dir.path().join("snapshots")).unwrap();
         std::fs::remove_dir_all(dir.path().join("state")).unwrap();
         drop(store);
-        assert_eq!(storage.open().1, StateOrigin::Created);
+        assert_eq!(storage.origin_on_open(), StateOrigin::Created);
     }
 }
 
@@ -368,7 +368,7 @@ fn a_directory_that_is_open_elsewhere_is_refused_and_left_alone() {
     for kind in ENGINES {
         let dir = tempfile::tempdir().unwrap();
         let storage = TestStorage::new(dir.path(), kind);
-        let (store, mut model) = (storage.open().0, MemView::default());
+        let (store, mut model) = (storage.open_store(), MemView::default());
         apply_batches(&*store, &mut model, 1, 4);
         assert!(matches!(storage.try_open().map(drop), Err(OpenStateError::Busy)));
         apply_batches(&*store, &mut model, 5, 8);

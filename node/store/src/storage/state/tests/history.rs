@@ -48,7 +48,7 @@ fn intact_history_passes_its_check_during_writes() {
     for engine in ENGINES {
         let root = tempfile::tempdir().unwrap();
         let storage = TestStorage::new(root.path(), engine);
-        add_records(&*storage.open().0, 100);
+        add_records(&*storage.open_store(), 100);
         for _ in 0..2 {
             let open_state::OpenedState { store, origin: start } = start_with_deferred_history(&storage);
             assert_eq!(start, StateOrigin::Verified);
@@ -73,7 +73,7 @@ fn every_call_that_depends_on_a_lost_history_row_fails() {
     for (nth, (succeeds, engine)) in uses.into_iter().zip(ENGINES.into_iter().cycle()).enumerate() {
         let root = tempfile::tempdir().unwrap();
         let storage = TestStorage::new(root.path(), engine);
-        add_records(&*storage.open().0, 3);
+        add_records(&*storage.open_store(), 3);
         delete_row_from_engine(&storage, key(VERSION, 150));
         let store = start_with_deferred_history(&storage).store;
         add_records(&*store, 3);
@@ -81,7 +81,10 @@ fn every_call_that_depends_on_a_lost_history_row_fails() {
         assert_eq!(store.range(&[HEAD], &[VERSION], Order::Ascending, 1_000).unwrap().len(), 600);
         assert!(!succeeds(&*store), "use {nth}");
         drop(store);
-        assert_eq!(storage.open().1, StateOrigin::Rebuilt { reason: RebuildReason::DistrustMarker, from: None });
+        assert_eq!(
+            storage.origin_on_open(),
+            StateOrigin::Rebuilt { reason: RebuildReason::DistrustMarker, from: None }
+        );
     }
 }
 
@@ -89,7 +92,7 @@ fn every_call_that_depends_on_a_lost_history_row_fails() {
 fn deferred_history_check_still_detects_other_lost_rows_at_startup() {
     let root = tempfile::tempdir().unwrap();
     let storage = TestStorage::new(root.path(), EngineKind::Fjall);
-    add_records(&*storage.open().0, 3);
+    add_records(&*storage.open_store(), 3);
     delete_row_from_engine(&storage, key(HEAD, 150));
     assert!(matches!(
         start_with_deferred_history(&storage).origin,

@@ -7,6 +7,7 @@ mod damage;
 mod faults;
 mod history;
 mod keys;
+pub(super) mod memory_rows;
 mod rewriting;
 mod transfer;
 

@@ -9,7 +9,7 @@ use plantao_node_types::view::Row;
 /// Builds a state and a snapshot of it that has several parts.
 fn state_with_snapshot(root: &Path) -> (TestStorage, Arc<dyn StateStore>, Arc<VerifiedSnapshot>) {
     let storage = TestStorage::new(root, EngineKind::Fjall);
-    let store = storage.open().0;
+    let store = storage.open_store();
     for n in 1..=40 {
         let mut changes = Random(n).changes(100, 20);
         changes.insert(vec![0xE0, n as u8], Some(vec![n as u8; 100_000]));
@@ -44,7 +44,7 @@ fn interrupted_snapshot_transfer_resumes_and_installs_under_the_receivers_key() 
     assert!(read_parts(&snapshot, 999).is_empty());
     for (kind, dir) in ENGINES.iter().zip(&dirs[1..]) {
         let storage = receiver_storage(dir.path(), *kind);
-        let store = storage.open().0;
+        let store = storage.open_store();
         let snapshots = storage.snapshots();
         let mut receiver = snapshots.start_receiving(*snapshot.id()).unwrap();
         for (number, part) in &all[..3] {
@@ -52,9 +52,10 @@ fn interrupted_snapshot_transfer_resumes_and_installs_under_the_receivers_key() 
             receiver.accept_part(*number, part).unwrap();
             receiver.accept_part(*number, part).unwrap();
         }
-        let early = receiver.accept_part(4, &all[4].1).unwrap_err();
+        let ((_, third), (_, fifth)) = (&all[2], &all[4]);
+        let early = receiver.accept_part(4, fifth).unwrap_err();
         assert!(matches!(early, Error::OutOfOrder { expected: 3, offered: 4 }));
-        assert!(matches!(receiver.accept_part(3, &all[2].1), Err(Error::Damaged { part: 3 })));
+        assert!(matches!(receiver.accept_part(3, third), Err(Error::Damaged { part: 3 })));
         drop(receiver);
         drop(snapshots);
         // The node restarts in the middle, with the tail of its file torn.
@@ -98,8 +99,9 @@ fn a_snapshot_with_a_part_altered_in_transit_is_never_adopted() {
     for round in 0..60 {
         let mut changed = all.clone();
         let part = round % all.len();
-        let at = random.below(changed[part].1.len());
-        changed[part].1[at] ^= 1 << random.below(8);
+        let (_, bytes) = &mut changed[part];
+        let at = random.below(bytes.len());
+        bytes[at] ^= 1 << random.below(8);
         let mut other = *snapshot.id();
         other[0] ^= round as u8 + 1;
         let mut receiver = snapshots.start_receiving(other).unwrap();
@@ -188,21 +190,24 @@ fn a_snapshot_damaged_at_runtime_stays_current_until_it_is_built_again() {
 }
 
 /// A frozen view whose rows do not match its meta.
-struct MismatchedView(Box<dyn FrozenView>, Arc<StateMeta>);
+struct MismatchedView {
+    rows: Box<dyn FrozenView>,
+    meta: Arc<StateMeta>,
+}
 
 impl FrozenView for MismatchedView {
     fn report_digest_mismatch(&self) {}
 
     fn meta(&self) -> &Arc<StateMeta> {
-        &self.1
+        &self.meta
     }
 
     fn next_part(&mut self, bytes_max: usize) -> Result<Vec<Row>, StateError> {
-        self.0.next_part(bytes_max)
+        self.rows.next_part(bytes_max)
     }
 
     fn is_undo_buffer_filling(&self) -> bool {
-        self.0.is_undo_buffer_filling()
+        self.rows.is_undo_buffer_filling()
     }
 }
 
@@ -217,7 +222,7 @@ fn rows_that_do_not_match_their_meta_never_become_a_snapshot() {
     content[9] ^= 1;
     for lie in [StateMeta { rows: meta.rows + 1, ..meta.clone() }, StateMeta { content, ..meta }] {
         let snapshots = storage.snapshots();
-        let built = snapshots.build(&mut MismatchedView(store.freeze().unwrap(), Arc::new(lie)));
+        let built = snapshots.build(&mut MismatchedView { rows: store.freeze().unwrap(), meta: Arc::new(lie) });
         assert!(matches!(built, Err(Error::Damaged { .. })));
         assert_eq!(snapshots.current().unwrap().id(), first.id());
         assert_eq!(files_under(&dir.path().join("snapshots")).len(), 1);
@@ -243,10 +248,10 @@ fn installing_a_snapshot_clears_the_row_cache() {
     let dirs = [(); 3].map(|()| tempfile::tempdir().unwrap());
     let (_, from, snapshot) = state_with_snapshot(dirs[0].path());
     let theirs = all_rows(&*from);
-    let (changed, new, gone) = (&theirs[0].0, &theirs[1].0, &vec![0x10; 20]);
+    let ((changed, _), (new, _), gone) = (&theirs[0], &theirs[1], &vec![0x10; 20]);
     assert_eq!(from.get(gone).unwrap(), None);
     for (kind, dir) in ENGINES.iter().zip(&dirs[1..]) {
-        let store = receiver_storage(dir.path(), *kind).open().0;
+        let store = receiver_storage(dir.path(), *kind).open_store();
         let ours = [changed, gone].map(|key| (key.clone(), Some(b"ours".to_vec())));
         store.apply(batch(1, ours.into())).unwrap();
         let read = || [changed, gone, new].map(|key| store.get(key).unwrap());
@@ -261,7 +266,7 @@ fn snapshot_is_built_when_a_gap_separates_it_from_the_log() {
     for engine in ENGINES {
         let root = tempfile::tempdir().unwrap();
         let storage = TestStorage::new(root.path(), engine);
-        let store = storage.open().0;
+        let store = storage.open_store();
         let apply = |n: u64| store.apply(batch(n, Random(n).changes(20, 5))).unwrap();
         let log = |purged: Option<u64>, last: u64| {
             let id = |index| EntryId { term: 1, node: 1, index };

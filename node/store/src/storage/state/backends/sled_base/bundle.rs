@@ -119,7 +119,7 @@ mod tests {
     #[test]
     fn short_rows_share_a_bundle_but_value_parts_and_long_rows_get_their_own() {
         let bundles = bundled(&[(16, 900), (PART_PREFIX, 9), (17, 900), (18, 900), (19, 4_000), (20, 0)]).unwrap();
-        let keys = |bundle: &[u8]| Vec::from_iter(rows_in_bundle(bundle).map(|row| row.unwrap().0[0]));
+        let keys = |bundle: &[u8]| Vec::from_iter(rows_in_bundle(bundle).map(Result::unwrap).map(|(key, _)| key[0]));
         let found = Vec::from_iter(bundles.iter().map(|(_, bundle)| keys(bundle)));
         assert_eq!(found, [vec![PART_PREFIX], vec![16, 17], vec![18], vec![19], vec![20]]);
         assert!(bundled(&[(17, 1), (16, 1)]).is_err());
@@ -127,7 +127,7 @@ mod tests {
 
     #[test]
     fn a_truncated_bundle_is_an_error_rather_than_fewer_rows() {
-        let held = bundled(&[(16, 3), (17, 3)]).unwrap().remove(0).1;
+        let (_, held) = bundled(&[(16, 3), (17, 3)]).unwrap().remove(0);
         for cut in (1..held.len()).filter(|cut| *cut != held.len() / 2) {
             assert!(rows_in_bundle(&held[..cut]).any(|row| row.is_err()), "cut at {cut}");
         }
