@@ -171,6 +171,13 @@ digest_id! {
 #[cbor(transparent)]
 pub struct NodeId(#[n(0)] pub u64);
 
+impl NodeId {
+    /// Returns the number.
+    pub const fn get(self) -> u64 {
+        self.0
+    }
+}
+
 impl fmt::Display for NodeId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)

@@ -13,6 +13,13 @@ pub struct Sealed(
     pub Vec<u8>,
 );
 
+impl Sealed {
+    /// Returns the whole frame.
+    pub fn as_bytes(&self) -> &[u8] {
+        &self.0
+    }
+}
+
 impl fmt::Debug for Sealed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Sealed({} bytes)", self.0.len())

@@ -175,7 +175,7 @@ fn rendezvous_score(key: &[u8], node: NodeId) -> u64 {
     let mut hasher = blake3::Hasher::new();
     hasher.update(b"plantao place 1");
     hasher.update(key);
-    hasher.update(&node.0.to_be_bytes());
+    hasher.update(&node.get().to_be_bytes());
     let digest = hasher.finalize();
     u64::from_be_bytes(*digest.as_bytes().first_chunk().expect("32 bytes hold 8"))
 }

@@ -26,8 +26,9 @@ pub(super) struct CompactRowCipher {
 impl CompactRowCipher {
     pub(super) fn new(storage: &DataKey, cluster: ClusterId, node: NodeId) -> Self {
         Self {
-            secret: storage
-                .derive_secret(&[b"plt1 light rows".as_slice(), cluster.as_bytes(), &node.0.to_be_bytes()].concat()),
+            secret: storage.derive_secret(
+                &[b"plt1 light rows".as_slice(), cluster.as_bytes(), &node.get().to_be_bytes()].concat(),
+            ),
         }
     }
 

@@ -465,7 +465,7 @@ fn encode_owner(owner: FrameOwner, into: &mut [u8; 17]) -> &[u8] {
         FrameOwner::Search => (3, &[]),
         FrameOwner::ContentTag => (4, &[]),
         FrameOwner::Cluster => (5, &[]),
-        FrameOwner::Node(id) => (6, &id.0.to_be_bytes()),
+        FrameOwner::Node(id) => (6, &id.get().to_be_bytes()),
         FrameOwner::Generation(epoch) => (7, &epoch.to_be_bytes()),
         FrameOwner::Archive(epoch) => (8, &epoch.to_be_bytes()),
         FrameOwner::FormerEpoch => (9, &[]),

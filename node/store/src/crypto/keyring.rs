@@ -267,7 +267,7 @@ impl Keyring {
         context: &FrameContext<'_>,
         frame: &Sealed,
     ) -> Result<Zeroizing<Vec<u8>>, DecryptError> {
-        open(key, context, &frame.0)
+        open(key, context, frame.as_bytes())
     }
 
     /// HMAC-SHA-256 of a request's canonical bytes under the cluster's tag key.
@@ -366,7 +366,7 @@ impl Keyring {
 
 impl KeyHierarchy {
     fn root(&self) -> Option<&RootKey> {
-        match self.epoch_frames.last_key_value().map(|(_, frame)| frame_key_id(&frame.0)) {
+        match self.epoch_frames.last_key_value().map(|(_, frame)| frame_key_id(frame.as_bytes())) {
             Some(Ok((id, _))) => self.roots.iter().find(|root| root.id() == id),
             _ => self.roots.first(),
         }

@@ -239,7 +239,7 @@ fn wrap_key(wrapping_key: &DataKey, context: &FrameContext<'_>, key: &DataKey, e
 }
 
 fn unwrap_key(wrapping_key: &DataKey, context: &FrameContext<'_>, frame: &Sealed) -> Result<DataKey, UnwrapError> {
-    let plaintext = open(wrapping_key, context, &frame.0).map_err(UnwrapError::Decrypt)?;
+    let plaintext = open(wrapping_key, context, frame.as_bytes()).map_err(UnwrapError::Decrypt)?;
     match <&[u8; KEY_BYTES]>::try_from(plaintext.as_slice()) {
         Ok(bytes) => Ok(key_from_bytes(bytes)),
         Err(_) => Err(UnwrapError::Length { bytes: plaintext.len() }),

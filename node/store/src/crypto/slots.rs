@@ -434,7 +434,7 @@ impl SlotHeader {
         push(&self.cost.lanes.to_be_bytes());
         push(&self.salt);
         push(self.cluster.as_bytes());
-        push(&self.node.0.to_be_bytes());
+        push(&self.node.get().to_be_bytes());
         push(&self.serial.to_be_bytes());
         push(&(FRAME_BYTES as u32).to_be_bytes());
         bytes

@@ -27,9 +27,9 @@ pub(crate) fn encode_check_times(partition: u8, entries: &[(ChunkId, UnixSeconds
     bytes.extend_from_slice(&MAGIC);
     bytes.push(partition);
     bytes.extend_from_slice(&u32::try_from(entries.len()).unwrap_or(u32::MAX).to_be_bytes());
-    for (id, checked_at) in entries {
+    for (id, UnixSeconds(checked_at)) in entries {
         bytes.extend_from_slice(id.as_bytes());
-        bytes.extend_from_slice(&checked_at.0.to_be_bytes());
+        bytes.extend_from_slice(&checked_at.to_be_bytes());
     }
     let digest = blake3::hash(&bytes);
     bytes.extend_from_slice(digest.as_bytes());

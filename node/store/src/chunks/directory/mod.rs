@@ -552,7 +552,8 @@ impl ChunkDirectory {
     /// Returns the partition with the oldest check, and its copies last checked at least `age` ago. `None` if no copy is due.
     pub(super) fn most_overdue_chunks(&self, age: Duration) -> Option<(u8, Vec<ChunkId>)> {
         let age = u32::try_from(age.as_secs()).unwrap_or(u32::MAX);
-        let due = UnixSeconds(self.now().0.checked_sub(age)?);
+        let UnixSeconds(now) = self.now();
+        let due = UnixSeconds(now.checked_sub(age)?);
         let partition = self.index.most_overdue_partition(due)?;
         Some((partition, self.index.overdue_chunks(partition, due)))
     }

@@ -152,7 +152,7 @@ impl NodeIdentity {
             format: if self.level_mark.is_some() { FORMAT } else { FORMAT_FIRST },
             cluster: self.cluster.to_string(),
             cluster_name: self.cluster_name.clone(),
-            node: self.node.0,
+            node: self.node.get(),
             name: self.name.clone(),
             incarnation: self.incarnation,
             keyed: self.keyed,

@@ -102,12 +102,12 @@ impl StartsFile {
         let cluster = identity.cluster.to_string();
         let previous = file.content().filter(|previous| {
             previous.cluster == cluster
-                && previous.node == identity.node.0
+                && previous.node == identity.node.get()
                 && previous.incarnation == identity.incarnation
         });
         let mut record = previous.cloned().unwrap_or_else(|| StartsRecord {
             cluster,
-            node: identity.node.0,
+            node: identity.node.get(),
             incarnation: identity.incarnation,
             count: 0,
             ids: Vec::new(),

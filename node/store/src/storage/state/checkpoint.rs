@@ -122,7 +122,7 @@ fn encode_slot(sequence: u64, record: &CheckpointRecord) -> Vec<u8> {
     bytes.extend_from_slice(&sequence.to_be_bytes());
     bytes.extend_from_slice(record.owner.cluster.as_bytes());
     bytes.extend_from_slice(&record.owner.incarnation.to_be_bytes());
-    bytes.extend_from_slice(&record.owner.node.0.to_be_bytes());
+    bytes.extend_from_slice(&record.owner.node.get().to_be_bytes());
     bytes.push(match record.engine {
         EngineKind::Fjall => 1,
         EngineKind::Sled => 2,

@@ -490,7 +490,7 @@ fn open_and_verify(
         return Err(OpenWalError::WrongIdentity { directory, expected: identity, found });
     }
     if !has_log {
-        return Err(OpenWalError::LogMissing { directory, node: identity.node.0 });
+        return Err(OpenWalError::LogMissing { directory, node: identity.node.get() });
     }
     let engine = open_engine(&directory, options)?;
     if !engine.has_no_gap() {
@@ -549,7 +549,7 @@ fn check_watermark(
     }
     let behind = |what, mark, log| OpenWalError::BehindWatermark {
         directory: directory.to_owned(),
-        node: identity.node.0,
+        node: identity.node.get(),
         what,
         mark,
         log,

@@ -168,7 +168,7 @@ fn encode_slot(identity: LogIdentity, sequence: u64, position: &SyncedPosition) 
     let mut bytes = Vec::with_capacity(SLOT_BYTES);
     bytes.extend_from_slice(&MAGIC);
     bytes.extend_from_slice(identity.cluster.as_bytes());
-    bytes.extend_from_slice(&identity.node.0.to_be_bytes());
+    bytes.extend_from_slice(&identity.node.get().to_be_bytes());
     bytes.extend_from_slice(&sequence.to_be_bytes());
     let committed = position.vote.is_some_and(|vote| vote.committed);
     bytes.push(
