@@ -299,7 +299,7 @@ impl FromStr for Identity {
     }
 }
 
-/// `take_u64::from_str` also takes `+1` and `01`, which would give one node several spellings.
+/// `u64::from_str` also takes `+1` and `01`, which would give one node several spellings.
 fn node_number(text: &str) -> Result<u64, ParseIdentityError> {
     match text.as_bytes() {
         [b'1'..=b'9', rest @ ..] if rest.iter().all(u8::is_ascii_digit) => {

@@ -135,7 +135,7 @@ pub fn millis(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// Saturates at `take_u64::MAX`, which is more than five centuries.
+/// Saturates at `u64::MAX`, which is more than five centuries.
 pub fn nanos(duration: Duration) -> u64 {
     u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
 }

@@ -188,7 +188,7 @@ impl CertificateAuthority {
         parse_csr(request_pem, wanted).and_then(|_| self.describe_leaf(wanted, now)).map(drop)
     }
 
-    /// As [`Self::prepare`], for a key that stays with its owner.
+    /// As [`Self::prepare_leaf`], for a key that stays with its owner.
     pub fn prepare_leaf_for_csr(
         &self,
         request_pem: &str,

@@ -44,7 +44,7 @@ impl ChunkSetDigest {
         }
     }
 
-    /// Encodes the four `take_u64` words in order, little-endian.
+    /// Encodes the four `u64` words in order, little-endian.
     pub fn to_bytes(self) -> [u8; 32] {
         let mut bytes = [0; 32];
         for (place, lane) in bytes.as_chunks_mut().0.iter_mut().zip(self.0) {
