@@ -3,7 +3,7 @@
 
 use super::KeyStore;
 use anyhow::{Context as _, ensure};
-use plantao_net::system::key_store::{FOLDER, KeyFolder};
+use plantao_net::system::key_store::{KEY_FOLDER_PREFIX, KeyFolder};
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_text::{Phrase, text};
 use rustix::mount::{MountFlags, mount};
@@ -18,13 +18,13 @@ const RAMFS_MAGIC: u32 = 0x8584_58f6;
 impl KeyStore {
     /// Returns the folder that the package's systemd units may write to.
     pub(crate) fn system_key_folder() -> KeyFolder {
-        KeyFolder { path: Path::new("/run").join(FOLDER) }
+        KeyFolder { path: Path::new("/run").join(KEY_FOLDER_PREFIX) }
     }
 
     pub(crate) fn new_trial_key_folder() -> KeyFolder {
         KeyFolder {
             path: Path::new(TRIAL_KEYS_ROOT)
-                .join(format!("{FOLDER}-{:016x}", u64::from_be_bytes(random(&SystemEntropy)))),
+                .join(format!("{KEY_FOLDER_PREFIX}-{:016x}", u64::from_be_bytes(random(&SystemEntropy)))),
         }
     }
 
@@ -38,7 +38,13 @@ impl KeyStore {
         let prepare = || {
             fs::create_dir_all(folder)?;
             if !self.is_trial() && rustix::fs::statfs(folder)?.f_type as u32 != RAMFS_MAGIC {
-                mount(FOLDER, folder, "ramfs", MountFlags::NODEV | MountFlags::NOEXEC | MountFlags::NOSUID, None)?;
+                mount(
+                    KEY_FOLDER_PREFIX,
+                    folder,
+                    "ramfs",
+                    MountFlags::NODEV | MountFlags::NOEXEC | MountFlags::NOSUID,
+                    None,
+                )?;
             }
             let is_ours = folder.symlink_metadata()?.uid() == self.directory.metadata()?.uid();
             ensure!(is_ours, Phrase("server-belongs-to-another-user"));

@@ -17,7 +17,7 @@ use super::location::ArchiveLocation;
 use std::collections::BTreeMap;
 
 /// The folder of the lists.
-pub(super) const FOLDER: &str = "chunks/lists";
+pub(super) const LISTS_FOLDER: &str = "chunks/lists";
 
 /// The expected and the actual length of a listed chunk.
 #[derive(Clone, Copy, Default, Debug)]
@@ -63,7 +63,7 @@ impl ArchiveLocation {
     /// # Errors
     /// The disk or bucket fails.
     pub async fn chunk_lists(&self) -> Result<Vec<String>, Error> {
-        Ok(self.list(FOLDER).await?.into_keys().filter(|path| super::is_read_by_a_restore(path)).collect())
+        Ok(self.list(LISTS_FOLDER).await?.into_keys().filter(|path| super::is_read_by_a_restore(path)).collect())
     }
 
     /// Returns the ids of all chunks in this copy's chunk lists.

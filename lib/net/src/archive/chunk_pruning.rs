@@ -183,7 +183,7 @@ impl ChunkPruning {
                 location.write(path, ChunkCount { listed, ..count }.encode()).await?;
             }
         }
-        for path in location.list(chunk_lists::FOLDER).await?.into_keys() {
+        for path in location.list(chunk_lists::LISTS_FOLDER).await?.into_keys() {
             let list = location.read(&path).await?.filter(|list| chunk_lists::list_path(list) == path);
             let Some(lines) = list.as_deref().and_then(sums::parse_checksum_list) else { continue };
             let is_dead =

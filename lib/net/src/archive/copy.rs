@@ -250,7 +250,7 @@ impl ArchiveCopy {
             return Err(Error::Damaged { path: path.clone() });
         }
         if self.reads.is_some() {
-            self.location.remove_with_checksum(reread_schedule::FILE).await?;
+            self.location.remove_with_checksum(reread_schedule::SCHEDULE_FILE).await?;
         }
         let ours: BTreeMap<String, Digest> = self.survey.catalogs.iter().flat_map(Catalog::content_files).collect();
         (self.progress.held_bytes, self.progress.missing_chunks) = (0, 0);

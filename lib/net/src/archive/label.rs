@@ -7,7 +7,7 @@ use super::location::ArchiveLocation;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-pub(super) const FILE: &str = "label.json";
+pub(super) const LABEL_FILE: &str = "label.json";
 const FILE_BYTES_MAX: usize = 16 << 10;
 /// The cluster has the same limit for the name of a copy.
 const NAME_BYTES_MAX: usize = 64;
@@ -35,7 +35,7 @@ impl ArchiveLocation {
     /// # Errors
     /// The disk or bucket fails.
     pub async fn label(&self) -> Result<BackupCopyLabel, Error> {
-        let file = self.read(FILE).await?.filter(|bytes| bytes.len() <= FILE_BYTES_MAX);
+        let file = self.read(LABEL_FILE).await?.filter(|bytes| bytes.len() <= FILE_BYTES_MAX);
         let label: BackupCopyLabel = file.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
         Ok(BackupCopyLabel { name: label.name.filter(|name| BackupCopyLabel::is_valid_name(name)), ..label })
     }
@@ -45,6 +45,6 @@ impl ArchiveLocation {
     /// # Errors
     /// The disk or bucket fails.
     pub async fn put_label(&self, label: &BackupCopyLabel) -> Result<(), Error> {
-        self.write_with_checksum(FILE, format!("{:#}\n", serde_json::json!(label)).into()).await.map(drop)
+        self.write_with_checksum(LABEL_FILE, format!("{:#}\n", serde_json::json!(label)).into()).await.map(drop)
     }
 }

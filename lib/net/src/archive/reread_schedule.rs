@@ -7,7 +7,7 @@ use super::Error;
 use super::location::ArchiveLocation;
 use serde::{Deserialize, Serialize};
 
-pub(super) const FILE: &str = "reads.json";
+pub(super) const SCHEDULE_FILE: &str = "reads.json";
 const QUARTERS: u8 = 4;
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -27,11 +27,11 @@ impl RereadSchedule {
     }
 
     pub(super) async fn read_from(location: &ArchiveLocation) -> Result<Option<Self>, Error> {
-        Ok(location.read_with_checksum(FILE).await?.and_then(|bytes| serde_json::from_slice(&bytes).ok()))
+        Ok(location.read_with_checksum(SCHEDULE_FILE).await?.and_then(|bytes| serde_json::from_slice(&bytes).ok()))
     }
 
     pub(super) async fn save(self, location: &ArchiveLocation) -> Result<(), Error> {
-        location.write_with_checksum(FILE, format!("{}\n", serde_json::json!(self)).into()).await.map(drop)
+        location.write_with_checksum(SCHEDULE_FILE, format!("{}\n", serde_json::json!(self)).into()).await.map(drop)
     }
 
     /// The last byte of a chunk's id selects its quarter, so that each quarter has a part of every folder.

@@ -22,7 +22,7 @@ fn checksum_file(path: &str, bytes: &[u8]) -> Bytes {
 fn is_known_file_name(path: &str) -> bool {
     let stem =
         path.strip_prefix("outbox/").and_then(|name| name.strip_suffix(".request").or(name.strip_suffix(".part")));
-    [COPY_ID_FILE, label::FILE, reread_schedule::FILE].contains(&path)
+    [COPY_ID_FILE, label::LABEL_FILE, reread_schedule::SCHEDULE_FILE].contains(&path)
         || stem.is_some_and(|stem| stem.chars().all(|c| c.is_ascii_hexdigit() || c == '-'))
 }
 

@@ -81,7 +81,7 @@ pub(super) async fn verify_files(
         }
     }
     let has_lost_lists = damaged_lists.is_empty() && (chunks.len() as u64) < chunks_min;
-    damaged.extend(damaged_lists.into_iter().chain(has_lost_lists.then(|| chunk_lists::FOLDER.to_owned())));
+    damaged.extend(damaged_lists.into_iter().chain(has_lost_lists.then(|| chunk_lists::LISTS_FOLDER.to_owned())));
 
     let unlisted = Vec::from_iter(location.paths_with_checksum().await?.into_iter().filter(|path| must_read(path)));
     let total = (listed.len() + chunks.len() + unlisted.len()) as u64;

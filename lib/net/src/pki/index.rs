@@ -11,7 +11,7 @@ use crate::transport::{CertificateProperties, renewal_due};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 
-pub(super) const FILE: &str = "authority.json";
+pub(super) const INDEX_FILE: &str = "authority.json";
 
 const VERSION: u32 = 1;
 
@@ -103,7 +103,7 @@ impl CertificateIndex {
     }
 
     pub(super) fn read(directory: &Path) -> Result<Self, Error> {
-        let path = directory.join(FILE);
+        let path = directory.join(INDEX_FILE);
         let bytes = files::read_limited(&path, BYTES_MAX).map_err(Error::read(&path))?;
         let document: IndexFile = serde_json::from_slice(&bytes).map_err(|_| Error::Index)?;
         if document.version != VERSION {
@@ -138,7 +138,7 @@ impl CertificateIndex {
             issued: self.issued,
         };
         let bytes = serde_json::to_vec_pretty(&document).map_err(|_| Error::Index)?;
-        let path = directory.join(FILE);
+        let path = directory.join(INDEX_FILE);
         files::write_atomically(&path, &bytes, FileReadPermission::Owner).map_err(Error::write(&path))
     }
 }

@@ -133,7 +133,7 @@ impl CertificateAuthority {
     ) -> Result<Self, Error> {
         files::create_directory(directory).map_err(Error::write(directory))?;
         let _lock = lock_ca_directory(directory)?;
-        let index = directory.join(index::FILE);
+        let index = directory.join(index::INDEX_FILE);
         if index.try_exists().map_err(Error::read(&index))? {
             return Err(Error::AlreadyExists { path: index });
         }

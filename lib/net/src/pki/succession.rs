@@ -51,7 +51,7 @@ impl CertificateAuthority {
         }
         files::create_directory(directory).map_err(Error::write(directory))?;
         let _lock = lock_ca_directory(directory)?;
-        let path = directory.join(index::FILE);
+        let path = directory.join(index::INDEX_FILE);
         if path.try_exists().map_err(Error::read(&path))? {
             return Err(Error::AlreadyExists { path });
         }

@@ -151,12 +151,12 @@ fn damaged_ca_directory_is_refused() {
     assert!(matches!(damage(&key, b"lixo"), Error::RootKey));
     assert!(matches!(damage(&pki.join("ca.crt"), &old_bundle), Error::RootMissing));
     assert!(matches!(damage(&pki.join("ca.crt"), b"lixo"), Error::RootMissing));
-    let index = fs::read(pki.join(index::FILE)).unwrap();
+    let index = fs::read(pki.join(index::INDEX_FILE)).unwrap();
     for length in 0..index.len() {
-        assert!(matches!(damage(&pki.join(index::FILE), &index[..length]), Error::Index), "{length}");
+        assert!(matches!(damage(&pki.join(index::INDEX_FILE), &index[..length]), Error::Index), "{length}");
     }
     let newer = String::from_utf8(index).unwrap().replace("\"version\": 1", "\"version\": 2");
-    assert!(matches!(damage(&pki.join(index::FILE), newer.as_bytes()), Error::Index));
+    assert!(matches!(damage(&pki.join(index::INDEX_FILE), newer.as_bytes()), Error::Index));
 }
 
 /// Two terminals issue at the same time: neither may erase the other's entry.

@@ -16,7 +16,7 @@ use std::time::Duration;
 use zeroize::Zeroizing;
 
 /// The name prefix of the in-memory key folder.
-pub const FOLDER: &str = "plantao-keys";
+pub const KEY_FOLDER_PREFIX: &str = "plantao-keys";
 /// The size limit of a request or a response.
 pub const MESSAGE_BYTES_MAX: u64 = 64 << 10;
 /// The service may have to derive a key from an unlock code, and sync a slow disk.
@@ -67,7 +67,8 @@ impl KeyFolder {
     fn containing_file(file: &Path) -> Option<Self> {
         let folder = file.parent()?.parent()?;
         let is_in_memory = ["/run", "/dev/shm"].map(Path::new).contains(&folder.parent()?);
-        (is_in_memory && folder.file_name()?.to_str()?.starts_with(FOLDER)).then(|| Self { path: folder.to_owned() })
+        (is_in_memory && folder.file_name()?.to_str()?.starts_with(KEY_FOLDER_PREFIX))
+            .then(|| Self { path: folder.to_owned() })
     }
 
     /// Returns the path of the unlock service's socket.

@@ -23,7 +23,7 @@ const DIGEST_BYTES: usize = 64;
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Slot<T> {
+struct SlotRecord<T> {
     format: u32,
     sequence: u64,
     content: T,
@@ -77,7 +77,7 @@ impl<T: Serialize + DeserializeOwned> TwoSlotFile<T> {
     /// Fails on a disk error, or if the record is larger than a slot.
     pub fn write(&mut self, content: T) -> Result<(), FsError> {
         let sequence = self.sequence.map_or(0, |sequence| sequence.wrapping_add(1));
-        let slot = Slot { format: FORMAT, sequence, content };
+        let slot = SlotRecord { format: FORMAT, sequence, content };
         let mut bytes = encode_slot(&slot);
         if bytes.len() > SLOT_STRIDE {
             return Err(FsError::TooLarge { path: self.path.clone(), bytes_max: SLOT_STRIDE as u64 });
@@ -109,12 +109,12 @@ fn slot_offset(sequence: u64) -> usize {
     if sequence.is_multiple_of(2) { 0 } else { SLOT_STRIDE }
 }
 
-fn encode_slot<T: Serialize>(slot: &Slot<T>) -> Vec<u8> {
+fn encode_slot<T: Serialize>(slot: &SlotRecord<T>) -> Vec<u8> {
     let json = serde_json::to_string(slot).expect("numbers, texts and lists are JSON");
     format!("{json}\n{}\n", blake3::hash(json.as_bytes()).to_hex()).into_bytes()
 }
 
-fn decode_slot<T: DeserializeOwned>(file: &[u8], slot: usize) -> Option<Slot<T>> {
+fn decode_slot<T: DeserializeOwned>(file: &[u8], slot: usize) -> Option<SlotRecord<T>> {
     let bytes = file.get(slot * SLOT_STRIDE..)?;
     let bytes = bytes.get(..SLOT_STRIDE).unwrap_or(bytes);
     let end = bytes.iter().position(|byte| *byte == b'\n')?;
@@ -123,7 +123,7 @@ fn decode_slot<T: DeserializeOwned>(file: &[u8], slot: usize) -> Option<Slot<T>>
     if digest != format!("{}\n", blake3::hash(json).to_hex()).as_bytes() {
         return None;
     }
-    let read: Slot<T> = serde_json::from_slice(json).ok()?;
+    let read: SlotRecord<T> = serde_json::from_slice(json).ok()?;
     (read.format == FORMAT && slot_offset(read.sequence) == slot * SLOT_STRIDE).then_some(read)
 }
 

@@ -55,7 +55,7 @@ impl From<StoredEntryId> for EntryId {
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Superseded {
+struct SupersededMarker {
     incarnation: u32,
 }
 
@@ -106,8 +106,8 @@ pub fn check_no_recovery_marker(data: &DataDir) -> Result<(), MarkerError> {
 
 /// Fails if a quorum recovery has left this node out of the cluster.
 pub fn check_not_superseded(data: &DataDir) -> Result<(), MarkerError> {
-    match read_marker::<Superseded>(&data.superseded_marker(), "superseded")? {
-        Some(Superseded { incarnation }) => Err(MarkerError::Superseded { incarnation }),
+    match read_marker::<SupersededMarker>(&data.superseded_marker(), "superseded")? {
+        Some(SupersededMarker { incarnation }) => Err(MarkerError::Superseded { incarnation }),
         None => Ok(()),
     }
 }
@@ -117,7 +117,7 @@ pub fn check_not_superseded(data: &DataDir) -> Result<(), MarkerError> {
 /// # Errors
 /// The marker file cannot be written.
 pub fn mark_superseded(data: &DataDir, incarnation: u32) -> Result<(), MarkerError> {
-    write_marker(&data.superseded_marker(), &Superseded { incarnation })
+    write_marker(&data.superseded_marker(), &SupersededMarker { incarnation })
 }
 
 /// Returns the unfinished quorum recovery, if there is one.
@@ -153,7 +153,7 @@ fn encode_marker<T: Serialize>(content: &T) -> String {
 /// Decodes `bytes` as either marker and encodes it again, for `plantao_node::fuzzing`.
 pub fn reencode_marker(bytes: &[u8]) -> Option<Vec<u8>> {
     let recovery = || Some(encode_marker(&decode_marker::<PendingRecovery>(bytes)?).into_bytes());
-    recovery().or_else(|| Some(encode_marker(&decode_marker::<Superseded>(bytes)?).into_bytes()))
+    recovery().or_else(|| Some(encode_marker(&decode_marker::<SupersededMarker>(bytes)?).into_bytes()))
 }
 
 fn read_marker<T: DeserializeOwned>(path: &Path, file: &'static str) -> Result<Option<T>, MarkerError> {
