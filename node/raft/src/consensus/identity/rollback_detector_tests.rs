@@ -279,8 +279,8 @@ async fn leader_keeps_a_clone_heard_first_without_marking_the_original_rolled_ba
         cofre.check_request_report(2, jardins.position_report()).is_err()
             && cofre.check_request_report(2, clone.position_report()).is_ok()
     );
-    let log = jardins.0.progress.log().clone();
-    let restarted = start(directory.path(), 2, 4, &log, jardins.0.progress.current_progress());
+    let log = jardins.shared.progress.log().clone();
+    let restarted = start(directory.path(), 2, 4, &log, jardins.shared.progress.current_progress());
     assert_eq!(restarted.suspension(), None, "it has all that was acknowledged");
 }
 
@@ -298,8 +298,8 @@ async fn original_is_not_marked_rolled_back_because_a_clone_was_heard_first() {
         Some(Suspension::RolledBack(lacks)),
         "it may lack something that nobody here knows of"
     );
-    let log = jardins.0.progress.log().clone();
-    let restarted = start(directory.path(), 2, 4, &log, jardins.0.progress.current_progress());
+    let log = jardins.shared.progress.log().clone();
+    let restarted = start(directory.path(), 2, 4, &log, jardins.shared.progress.current_progress());
     assert_eq!(restarted.suspension(), None, "nothing was written down");
 
     let open = open_connection();
@@ -318,7 +318,7 @@ async fn node_refused_as_a_clone_still_detects_that_the_majority_lost_its_entrie
     let jardins = start(directory.path(), 2, 2, &theirs, there);
     let twice = Some(Objection::Twice { address: "b:7402".to_owned() });
     centro
-        .0
+        .shared
         .suspensions
         .record_peer_verdict(PeerVerdict { peer: 3, objection: twice, vote: None, hears_leader: true }, Instant::now())
         .unwrap();
