@@ -50,8 +50,10 @@ impl PeerAuthorizer {
     // A status is large, and tonic's handlers return it by value everywhere.
     #[allow(clippy::result_large_err)]
     pub fn authorize_call(&self, caller: CallerNode, header: Option<&PeerHeader>) -> Result<u64, Status> {
-        let from =
-            self.identity.check_header(header, Some(caller.0)).map_err(|error| self.refuse_header(caller, error))?;
+        let from = self
+            .identity
+            .check_header(header, Some(caller.node()))
+            .map_err(|error| self.refuse_header(caller, error))?;
         let member = self.consensus.member(from).is_some();
         let mut seen_members = self.seen_members.lock().unwrap_or_else(PoisonError::into_inner);
         if member {
@@ -75,9 +77,9 @@ impl PeerAuthorizer {
                 self.consensus.incarnations().record_incarnation(theirs);
             } else {
                 let mut logged_old_nodes = self.logged_old_nodes.lock().unwrap_or_else(PoisonError::into_inner);
-                if logged_old_nodes.len() < REMEMBERED_NODES_MAX && logged_old_nodes.insert(caller.0) {
+                if logged_old_nodes.len() < REMEMBERED_NODES_MAX && logged_old_nodes.insert(caller.node()) {
                     tracing::warn!(
-                        node = caller.0,
+                        node = caller.node(),
                         incarnation = theirs,
                         code = "PLT-3201",
                         "a node of an older incarnation calls, and is refused: its directory is to be set aside"

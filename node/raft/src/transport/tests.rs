@@ -98,7 +98,7 @@ struct TestServer {
 
 impl TestServer {
     fn fingerprint(&self) -> Fingerprint {
-        self.seen.lock().unwrap().last().unwrap().1
+        self.seen.lock().unwrap().last().map(|(_, fingerprint)| *fingerprint).unwrap()
     }
 
     async fn wait_for(&self, what: impl Fn(AcceptorCounts) -> bool) {
@@ -523,7 +523,10 @@ async fn renewed_certificate_is_reloaded_automatically_and_new_channels_present_
     let call = |lane| check(peers.channel(2, &address, lane).unwrap());
     call(Lane::Heartbeat).await.unwrap();
     let before = served.fingerprint();
-    let kept = |lane| Arc::downgrade(&peers.channel_with_state::<AtomicBool>(2, &address, lane).unwrap().1);
+    let kept = |lane| {
+        let (_, state) = peers.channel_with_state::<AtomicBool>(2, &address, lane).unwrap();
+        Arc::downgrade(&state)
+    };
     let (asked, idle) = (kept(Lane::Heartbeat), kept(Lane::Forward));
     assert!(asked.ptr_eq(&kept(Lane::Heartbeat)) && !asked.ptr_eq(&idle));
 

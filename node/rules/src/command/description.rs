@@ -10,9 +10,9 @@ use crate::clinic::agenda::{
 };
 use crate::clinic::consents::{GrantConsent, RevokeConsent};
 use crate::clinic::images::OpenUpload;
-use crate::clinic::imports::{ImportAction, ImportSubject, ImportTarget, UnversionedMarkDetail};
+use crate::clinic::imports::{ImportAction, ImportSubject, ImportTarget, UnversionedMarkDetail, WithdrawPatient};
 use crate::clinic::patients::{AmendPatient, RegisterPatient};
-use crate::clinic::people::{AccessChange, AuthStep, Authenticate, ManagePerson};
+use crate::clinic::people::{AccessChange, AuthStep, Authenticate, BreakGlass, ManagePerson, NoteName};
 use crate::clinic::provisional::OutboxAction;
 use crate::clinic::records::{AddRecord, AmendRecord};
 use crate::model::audit_entry::Object;
@@ -80,7 +80,8 @@ impl CommandDescription {
 impl Command {
     /// Describes this command itself, not a command that it wraps.
     pub fn description(&self) -> CommandDescription {
-        self.describe_with_targets().0
+        let (description, _) = self.describe_with_targets();
+        description
     }
 
     /// Returns the description, and the objects that an import marks when it wraps the command.
@@ -119,9 +120,9 @@ impl Command {
                     )
                 }
             }
-            Self::WithdrawPatient(withdraw) => (
-                CommandDescription::for_object(Object::Patient(withdraw.0)).with_import_actions(&[Undo]),
-                partly(ImportSubject::Patient(withdraw.0)),
+            Self::WithdrawPatient(WithdrawPatient(patient)) => (
+                CommandDescription::for_object(Object::Patient(*patient)).with_import_actions(&[Undo]),
+                partly(ImportSubject::Patient(*patient)),
             ),
 
             Self::Book(Book { appointment, patient, .. }) => unmarked(CommandDescription::for_creation(
@@ -248,11 +249,11 @@ impl Command {
                 unmarked(CommandDescription { fits_a_batch: true, ..CommandDescription::STANDALONE })
             }
 
-            Self::BreakGlass(glass) => {
-                unmarked(CommandDescription::for_outbox_write(OutboxAction::Emergency, Object::Patient(glass.0)))
+            Self::BreakGlass(BreakGlass(patient, _)) => {
+                unmarked(CommandDescription::for_outbox_write(OutboxAction::Emergency, Object::Patient(*patient)))
             }
-            Self::NoteName(name) => {
-                unmarked(CommandDescription::for_outbox_write(OutboxAction::NoteName, Object::Person(name.0)))
+            Self::NoteName(NoteName(person, _)) => {
+                unmarked(CommandDescription::for_outbox_write(OutboxAction::NoteName, Object::Person(*person)))
             }
             Self::ManagePerson(ManagePerson(person, change)) => unmarked(match change {
                 AccessChange::End => {

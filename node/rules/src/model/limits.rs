@@ -56,6 +56,11 @@ pub(crate) fn check_required_reason(text: &str) -> Result<(), Rejection> {
     if text.trim().is_empty() { Err(Rejection::ReasonMissing) } else { check_reason(text) }
 }
 
+/// Rejects an encrypted reason that is empty or too long.
+pub(crate) fn check_encrypted_reason(reason: &Sealed) -> Result<(), Rejection> {
+    if reason.0.is_empty() { Err(Rejection::ReasonMissing) } else { check_content_sizes(&[reason]) }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

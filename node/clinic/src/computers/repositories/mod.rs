@@ -110,7 +110,7 @@ impl Repositories {
             ComputerAccounts::new(self.requests()).audit_repository_open(&computer).await?;
             first_number = computers::first_visible_restic_key(self.requests().view(), &computer)?;
         }
-        let page = computers::rows::files(self.requests().view(), (computer.id, kind), after, PAGE_ROWS_MAX)?;
+        let page = computers::rows::files(self.requests().view(), computer.id, kind, after, PAGE_ROWS_MAX)?;
         let next = page.last().filter(|_| page.len() == PAGE_ROWS_MAX).map(|(file, _)| file.sha256);
         let in_use = page.into_iter().filter(|(_, row)| row.is_visible(access.as_of) && row.number >= first_number);
         Ok(FileListing { files: in_use.map(|(file, row)| (file.sha256, row.bytes)).collect(), next })

@@ -252,7 +252,11 @@ mod tests {
         let suspended = Some(Standing { suspended: true, ..Standing::default() });
         for standing in [suspended, None] {
             assert!(
-                unconfirmed_voters(&[&[(3, HelloResponse { standing, ..writes(3).1 })]]).is_empty(),
+                unconfirmed_voters(&[&[(
+                    3,
+                    HelloResponse { standing, start_unsaved: true, ..hello_response(3, &[]) }
+                )]])
+                .is_empty(),
                 "it is no witness"
             );
         }
@@ -271,7 +275,7 @@ mod tests {
             [4],
             "node 3 has saved it already"
         );
-        let leaderless = HelloResponse { standing: Some(Standing::default()), ..leader().1 };
+        let leaderless = HelloResponse { standing: Some(Standing::default()), ..hello_response(1, &[2, 3, 4, 6]) };
         assert!(unconfirmed_voters(&[&[(1, leaderless)]]).is_empty(), "the network needs this node");
         assert!(unconfirmed_voters(&[&[]]).is_empty());
     }

@@ -92,7 +92,8 @@ fn hello_request(
 /// Sends one Hello to a node, whose certificate must carry the node's id. Returns `None` if no channel could be made, or if the
 /// node did not respond before the deadline.
 pub(in crate::consensus) async fn send_hello(
-    (id, address): (u64, &str),
+    id: u64,
+    address: &str,
     identity: LocalIdentity,
     newest_level: u32,
     payload: HelloPayload,
@@ -115,7 +116,8 @@ struct HelloCall {
 
 /// As [`send_hello`], but reuses a streaming call, for a node that gets a Hello every second.
 pub(in crate::consensus) async fn send_hello_on_stream(
-    (id, address): (u64, &str),
+    id: u64,
+    address: &str,
     identity: LocalIdentity,
     newest_level: u32,
     payload: HelloPayload,
@@ -128,13 +130,13 @@ pub(in crate::consensus) async fn send_hello_on_stream(
         let stream = HelloStream { client: ForwardServiceClient::new(channel) };
         timeout_at(deadline, call.calls.send_request(stream, request)).await.ok()?
     } else {
-        send_hello((id, address), identity, newest_level, payload, channels, deadline).await?
+        send_hello(id, address, identity, newest_level, payload, channels, deadline).await?
     };
     call.is_node.store(answer.as_ref().is_ok_and(|answer| !answer.only_relays), Ordering::Relaxed);
     Some(answer)
 }
 
-/// Sends a Hello to all `nodes` except this node, concurrently, and returns the responses that arrive within `seed_timeout`.
+/// Sends a Hello to all `nodes` except this node, concurrently, and returns the responses that arrive within `time_max`.
 pub(in crate::consensus) async fn send_hello_to_all(
     nodes: Vec<(u64, String)>,
     identity: LocalIdentity,
@@ -149,7 +151,7 @@ pub(in crate::consensus) async fn send_hello_to_all(
         let channels = channels.clone();
         let payload = payload_for(id);
         calls.spawn(async move {
-            let answer = send_hello((id, &address), identity, newest_level, payload, &channels, deadline).await?;
+            let answer = send_hello(id, &address, identity, newest_level, payload, &channels, deadline).await?;
             Some((id, answer))
         });
     }

@@ -143,7 +143,8 @@ async fn keep_sending_hellos(
                     consensus.clone(),
                     identity,
                     channels.clone(),
-                    (peer, current_address),
+                    peer,
+                    current_address,
                     alternative_address,
                 ));
             }
@@ -160,12 +161,13 @@ struct HelloOutcome {
     new_address: Option<String>,
 }
 
-/// Sends a Hello to a peer's current address and, concurrently, to the `other` address where the peer may be.
+/// Sends a Hello to a peer's current address and, concurrently, to the `alternative_address` where the peer may be.
 async fn probe_peer(
     consensus: Consensus,
     identity: LocalIdentity,
     channels: PeerChannels,
-    (peer, current_address): (u64, String),
+    peer: u64,
+    current_address: String,
     alternative_address: Option<String>,
 ) -> HelloOutcome {
     let links = consensus.reachability();
@@ -183,7 +185,7 @@ async fn probe_peer(
     let alternative_hello = async {
         let alternative_address = alternative_address?;
         let answer =
-            call::send_hello((peer, &alternative_address), identity, newest, payload(), &direct_channels, deadline)
+            call::send_hello(peer, &alternative_address, identity, newest, payload(), &direct_channels, deadline)
                 .await?
                 .ok()?;
         Some((alternative_address, answer))
@@ -191,8 +193,7 @@ async fn probe_peer(
     let current_hello = async {
         links.response_times().record_hello_sent(peer, sent_at.into());
         let answer =
-            call::send_hello_on_stream((peer, &current_address), identity, newest, payload(), &channels, deadline)
-                .await;
+            call::send_hello_on_stream(peer, &current_address, identity, newest, payload(), &channels, deadline).await;
         if let Some(Ok(answer)) = &answer {
             links.response_times().record_hello_answered(peer, Instant::now().into());
             consensus.round_trips().record_round_trip(peer, sent_at.elapsed());
@@ -278,15 +279,12 @@ mod tests {
         let members = |all: &[&str]| (1..).zip(all.iter().map(ToString::to_string)).collect::<BTreeMap<u64, _>>();
         let addresses =
             ConfiguredAddresses { seeds: members(&["unit:1", "relay:1"]), ..ConfiguredAddresses::default() };
-        assert_eq!(addresses.peers_and_search_addresses(3, members(&[])).0, addresses.seeds);
-        assert_eq!(
-            addresses.peers_and_search_addresses(3, members(&["unit:1"])).0,
-            addresses.seeds,
-            "the founder was alone"
-        );
-        assert!(
-            addresses.peers_and_search_addresses(3, members(&["unit:1", "former:1"])).1.contains(&"relay:1".to_owned())
-        );
+        let (peers, _) = addresses.peers_and_search_addresses(3, members(&[]));
+        assert_eq!(peers, addresses.seeds);
+        let (peers, _) = addresses.peers_and_search_addresses(3, members(&["unit:1"]));
+        assert_eq!(peers, addresses.seeds, "the founder was alone");
+        let (_, search_addresses) = addresses.peers_and_search_addresses(3, members(&["unit:1", "former:1"]));
+        assert!(search_addresses.contains(&"relay:1".to_owned()));
         let joined = members(&["unit:1", "later:1", "own:1"]);
         assert_eq!(addresses.peers_and_search_addresses(3, joined.clone()), (joined, Vec::new()));
     }

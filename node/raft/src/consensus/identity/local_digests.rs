@@ -52,7 +52,11 @@ impl LocalDigests {
             let permit = Arc::clone(&self.read_permit).acquire_owned().await.ok()?;
             let rows = self.rows.upgrade().filter(|rows| rows.verification().is_verified())?;
             let machine = self.machine;
-            blocking(move || (machine.digest_at(&*rows, index), permit).0).await.ok()?
+            let read_with_permit = move || {
+                let _permit = permit;
+                machine.digest_at(&*rows, index)
+            };
+            blocking(read_with_permit).await.ok()?
         };
         let cached = digests().get(&index).copied();
         if cached.is_some() {

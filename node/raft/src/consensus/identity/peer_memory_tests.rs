@@ -374,7 +374,8 @@ fn peer_that_is_still_heard_stays_accepted_after_its_hello_connection_closes() {
         }
         let mut later = original.clone();
         later.start(12);
-        let verdict = deliver_report(&memory, &later.progress(), Some(&connection("c").0), after_millis(begin, 550));
+        let (later_connection, _) = connection("c");
+        let verdict = deliver_report(&memory, &later.progress(), Some(&later_connection), after_millis(begin, 550));
         assert_eq!(matches!(verdict, Err(Objection::Twice { .. })), is_still_heard, "{verdict:?}");
         assert_eq!(
             deliver_report(&memory, &later.progress(), None, after_millis(begin, 2_100)),

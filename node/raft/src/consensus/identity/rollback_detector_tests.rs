@@ -210,22 +210,19 @@ async fn three_nodes_and_a_clone(directory: &Path) -> ([RollbackDetector; 3], Ro
 async fn node_that_heard_a_clone_first_accepts_the_original_once_the_leader_does() {
     let directory = tempfile::tempdir().unwrap();
     let ([centro, jardins, cofre], clone) = three_nodes_and_a_clone(directory.path()).await;
-    let (centro, jardins, cofre) = ((&centro, 1, true), (&jardins, 2, true), (&cofre, 3, true));
+    let (node_1, node_2, node_3) = ((&centro, 1, true), (&jardins, 2, true), (&cofre, 3, true));
     let open = open_connection();
-    hello_over(&open, jardins, centro).await;
-    hello_over(&open, (&clone, 2, false), cofre).await;
-    assert!(
-        cofre.0.check_request_report(2, jardins.0.position_report()).is_err(),
-        "the clone is the connected one here"
-    );
-    hello_over(&open, jardins, cofre).await;
-    assert_eq!(jardins.0.suspension(), None, "the leader works with it, whatever a follower heard first");
+    hello_over(&open, node_2, node_1).await;
+    hello_over(&open, (&clone, 2, false), node_3).await;
+    assert!(cofre.check_request_report(2, jardins.position_report()).is_err(), "the clone is the connected one here");
+    hello_over(&open, node_2, node_3).await;
+    assert_eq!(jardins.suspension(), None, "the leader works with it, whatever a follower heard first");
 
-    hello_over(&open, cofre, centro).await;
-    assert_eq!(cofre.0.check_request_report(2, jardins.0.position_report()), Ok(()));
-    assert!(matches!(cofre.0.check_request_report(2, clone.position_report()), Err(Objection::Twice { .. })));
-    hello_over(&open, (&clone, 2, false), cofre).await;
-    assert_eq!((jardins.0.check_not_suspended(), clone.check_not_suspended()), (Ok(()), Err(NodeSuspended)));
+    hello_over(&open, node_3, node_1).await;
+    assert_eq!(cofre.check_request_report(2, jardins.position_report()), Ok(()));
+    assert!(matches!(cofre.check_request_report(2, clone.position_report()), Err(Objection::Twice { .. })));
+    hello_over(&open, (&clone, 2, false), node_3).await;
+    assert_eq!((jardins.check_not_suspended(), clone.check_not_suspended()), (Ok(()), Err(NodeSuspended)));
 }
 
 /// `cofre` reaches `jardins`, but not the leader. The clone reaches only `cofre`, and those two would be a majority.

@@ -132,10 +132,13 @@ mod tests {
     fn links(text: &str) -> Vec<Link> {
         let link = |word: &str| {
             let [from, how, to] = word.as_bytes() else { panic!("{word}") };
-            let way =
-                [(b'<', RouteKind::Reverse), (b'~', RouteKind::Relayed(3))].into_iter().find(|(sign, _)| sign == how);
-            let (from, to, way) = ((from - b'0').into(), (to - b'0').into(), way.unwrap_or_default().1);
-            Link { from, to, reachable: *how != b'x', route: way, state_age: Duration::ZERO, is_cut: false }
+            let route = match how {
+                b'<' => RouteKind::Reverse,
+                b'~' => RouteKind::Relayed(3),
+                _ => RouteKind::Direct,
+            };
+            let (from, to) = ((from - b'0').into(), (to - b'0').into());
+            Link { from, to, reachable: *how != b'x', route, state_age: Duration::ZERO, is_cut: false }
         };
         text.split(' ').map(link).collect()
     }

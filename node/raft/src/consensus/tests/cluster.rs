@@ -88,7 +88,8 @@ pub(super) struct TestCluster {
 impl TestCluster {
     /// Starts nodes 1, 2, … with these engines; a sled node is the keyless one off-site.
     pub(super) async fn start(engines: &[EngineKind]) -> Self {
-        Self::start_with_proxies(engines, []).await.0
+        let (cluster, []) = Self::start_with_proxies(engines, []).await;
+        cluster
     }
 
     /// Starts nodes as `start` does, with a proxy on each of the given directed links.

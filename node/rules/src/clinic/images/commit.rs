@@ -93,7 +93,7 @@ fn commit_open_upload(
         return Err(Rejection::LeaseOver.into());
     }
     check_patient_active_if_any(view, row.patient)?;
-    check_consent(view, context.now, row.category(), (row.patient, row.consent))?;
+    check_consent(view, context.now, row.category(), row.patient, row.consent)?;
 
     let mut changes = Changes::new();
     let mut accounting = StoreAccounting::new(view);

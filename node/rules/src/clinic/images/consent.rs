@@ -29,7 +29,8 @@ pub(super) fn check_consent(
     view: &dyn View,
     at: ClusterTime,
     category: FileCategory,
-    (patient, consent_id): (Option<PatientId>, Option<ConsentId>),
+    patient: Option<PatientId>,
+    consent_id: Option<ConsentId>,
 ) -> Result<(), RuleError> {
     let Some(patient) = patient else { return Ok(()) };
     let Some(id) = consent_id else {

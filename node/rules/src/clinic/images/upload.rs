@@ -355,7 +355,7 @@ pub(super) fn check_new_file(view: &dyn View, at: ClusterTime, new: &NewImage) -
             return Err(Rejection::Invalid { field: Field::Visit }.into());
         }
     }
-    check_consent(view, at, new.category(), (new.patient, new.consent))
+    check_consent(view, at, new.category(), new.patient, new.consent)
 }
 
 pub(super) fn check_patient_active_if_any(view: &dyn View, patient: Option<PatientId>) -> Result<(), RuleError> {

@@ -13,7 +13,7 @@ use crate::clinic::patients::rows as patients;
 use crate::clinic::records::rows as records;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_4, LEVEL_5, level};
-use crate::model::limits::check_content_sizes;
+use crate::model::limits::check_encrypted_reason;
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{PAGE_ROWS_MAX, read};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
@@ -150,7 +150,7 @@ impl Rule for BreakGlass {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        if self.1.0.is_empty() { Err(Rejection::ReasonMissing) } else { check_content_sizes(&[&self.1]) }
+        check_encrypted_reason(&self.1)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {

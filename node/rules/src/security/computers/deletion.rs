@@ -96,7 +96,7 @@ pub(crate) fn cancel_pruning_by(
 /// Clears the damage once restic has deleted every index file that may reference a lost pack.
 fn clear_damage_if_repaired(view: &dyn View, row: &mut ComputerRow) -> Result<(), ViewFault> {
     if let Some(below) = row.damage.and_then(|damage| damage.replace_below)
-        && rows::undeleted_file_times(view, (row.id, FileKind::Index), 0..below, 1)?.is_empty()
+        && rows::undeleted_file_times(view, row.id, FileKind::Index, 0..below, 1)?.is_empty()
     {
         (row.damage, row.intact_index_from, row.repaired_from) = (None, below, row.next_number);
     }
@@ -181,12 +181,9 @@ fn continue_prune_undo(mut edit: Edit<'_>, mut computer: ComputerRow) -> RuleRes
 /// Undeletes files newest first. restic deletes snapshots, then the index, then packs, so no snapshot returns before its data.
 fn undelete_files_since(edit: &mut Edit<'_>, computer: &mut ComputerRow, since: ClusterTime) -> Result<u32, ViewFault> {
     let mut restored = 0;
-    for file in rows::deleted_files_during(
-        edit,
-        computer.id,
-        (since..ClusterTime::MAX, Order::Descending),
-        UNDELETED_FILES_MAX,
-    )? {
+    for file in
+        rows::deleted_files_during(edit, computer.id, since..ClusterTime::MAX, Order::Descending, UNDELETED_FILES_MAX)?
+    {
         let row = rows::file(edit, computer.id, file)?;
         undelete_file(edit, computer, file, row.ok_or(ViewFault::Row { prefix: prefix::REPOSITORY_DELETED.byte() })?);
         restored += 1;
@@ -199,10 +196,10 @@ pub(super) fn may_have_pruned_needed_data(view: &dyn View, row: &ComputerRow) ->
     let is_unguarded = row.pruning_since.is_none() && row.deleted_files > 0;
     let Some(last) = last_complete_snapshot(view, row, 0..u64::MAX)?.filter(|_| is_unguarded) else { return Ok(false) };
     let later =
-        rows::undeleted_file_times(view, (row.id, FileKind::Snapshot), last.number + 1..u64::MAX, UNDELETED_FILES_MAX)?;
+        rows::undeleted_file_times(view, row.id, FileKind::Snapshot, last.number + 1..u64::MAX, UNDELETED_FILES_MAX)?;
     let Some(since) = later.last() else { return Ok(false) };
     let deleted =
-        rows::deleted_files_during(view, row.id, (*since..ClusterTime::MAX, Order::Descending), UNDELETED_FILES_MAX)?;
+        rows::deleted_files_during(view, row.id, *since..ClusterTime::MAX, Order::Descending, UNDELETED_FILES_MAX)?;
     Ok(deleted.iter().any(|file| matches!(file.kind, FileKind::Index | FileKind::Pack)))
 }
 
@@ -218,8 +215,7 @@ fn track_pruned_file(
         // A pack that arrived after the last index file is not in any index.
         FileKind::Pack
             if computer.deletions != Some(PruneDeletions::Index)
-                && !rows::undeleted_file_times(view, (computer.id, FileKind::Index), number..u64::MAX, 1)?
-                    .is_empty() =>
+                && !rows::undeleted_file_times(view, computer.id, FileKind::Index, number..u64::MAX, 1)?.is_empty() =>
         {
             computer.deletions = Some(PruneDeletions::OnlyPacks(computer.missing_pack_count().saturating_add(1)));
         }
@@ -314,14 +310,15 @@ fn expired_files(
         return rows::deleted_files_during(
             view,
             computer.id,
-            (ClusterTime::MIN..restore_window_start(at), Order::Ascending),
+            ClusterTime::MIN..restore_window_start(at),
+            Order::Ascending,
             limit,
         );
     }
     let mut files = Vec::new();
     for kind in FileKind::ALL {
         if files.len() < limit {
-            let page = rows::files(view, (computer.id, kind), None, limit - files.len())?;
+            let page = rows::files(view, computer.id, kind, None, limit - files.len())?;
             files.extend(page.into_iter().map(|(file, _)| file));
         }
     }

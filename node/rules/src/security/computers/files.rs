@@ -64,7 +64,7 @@ pub fn check_file_admission(
         _ => None,
     };
     if let Some(count_max) = count_max
-        && rows::undeleted_file_times(view, (computer.id, file.kind), 0..u64::MAX, count_max)?.len() >= count_max
+        && rows::undeleted_file_times(view, computer.id, file.kind, 0..u64::MAX, count_max)?.len() >= count_max
     {
         return Ok(Err(Rejection::TooManyKeysOrLocks));
     }
@@ -171,7 +171,7 @@ impl Rule for StoreBackupFile {
 /// snapshot. `restic init` stores its key before the config, and any later key needs a pruning window.
 fn accepts_key_files(context: &RuleContext<'_>, computer: &ComputerRow) -> Result<bool, ViewFault> {
     Ok(computer.may_prune(context.now)
-        || rows::undeleted_file_times(context.view, (computer.id, FileKind::Config), 0..u64::MAX, 1)?.is_empty())
+        || rows::undeleted_file_times(context.view, computer.id, FileKind::Config, 0..u64::MAX, 1)?.is_empty())
 }
 
 /// Returns the lowest file number of a key that restic may see. An older key is left from a `restic init` that was interrupted
@@ -182,7 +182,7 @@ fn accepts_key_files(context: &RuleContext<'_>, computer: &ComputerRow) -> Resul
 pub fn first_visible_restic_key(view: &dyn View, computer: &ComputerRow) -> Result<u64, ViewFault> {
     let config = FileName { kind: FileKind::Config, sha256: [0; 32] };
     let Some(config) = rows::file(view, computer.id, config)? else { return Ok(u64::MAX) };
-    let keys = rows::files(view, (computer.id, FileKind::Key), None, PAGE_ROWS_MAX)?;
+    let keys = rows::files(view, computer.id, FileKind::Key, None, PAGE_ROWS_MAX)?;
     Ok(keys.iter().map(|(_, key)| key.number).filter(|number| *number < config.number).max().unwrap_or(0))
 }
 

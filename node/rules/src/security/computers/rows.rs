@@ -349,7 +349,8 @@ pub fn file(view: &dyn View, computer: ComputerId, file: FileName) -> Result<Opt
 /// Files of one kind by name, deleted ones too, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
 pub fn files(
     view: &dyn View,
-    (computer, kind): (ComputerId, FileKind),
+    computer: ComputerId,
+    kind: FileKind,
     after: Option<[u8; 32]>,
     limit: usize,
 ) -> Result<Vec<(FileName, FileRow)>, ViewFault> {
@@ -388,7 +389,8 @@ pub(super) fn deleted_index_key(computer: ComputerId, at: ClusterTime, number: u
 pub(super) fn deleted_files_during(
     view: &dyn View,
     computer: ComputerId,
-    (during, order): (Range<ClusterTime>, Order),
+    during: Range<ClusterTime>,
+    order: Order,
     limit: usize,
 ) -> Result<Vec<FileName>, ViewFault> {
     let range =
@@ -403,7 +405,8 @@ pub(super) fn in_use_index_key(computer: ComputerId, kind: FileKind, number: u64
 /// Returns the arrival times of the undeleted files of one kind within `numbers`, newest first. Packs are not in this index.
 pub(super) fn undeleted_file_times(
     view: &dyn View,
-    (computer, kind): (ComputerId, FileKind),
+    computer: ComputerId,
+    kind: FileKind,
     numbers: Range<u64>,
     limit: usize,
 ) -> Result<Vec<ClusterTime>, ViewFault> {
@@ -417,7 +420,8 @@ pub(super) fn undeleted_file_times(
 /// Like [`undeleted_file_times`], but returns each file's `FileArrival` instead of its time. Works only for chunked kinds.
 pub(super) fn undeleted_file_arrivals(
     view: &dyn View,
-    (computer, kind): (ComputerId, FileKind),
+    computer: ComputerId,
+    kind: FileKind,
     numbers: Range<u64>,
     limit: usize,
 ) -> Result<Vec<FileArrival>, ViewFault> {

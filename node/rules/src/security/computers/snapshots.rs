@@ -46,7 +46,7 @@ impl ResticSnapshot {
         };
         let has_failed = computer.failed_at.is_some_and(is_soon_after)
             && level_reached_at(view, LEVEL_6)?.is_none_or(|since| row.stored_at < since)
-            && rows::undeleted_file_times(view, (computer.id, FileKind::Snapshot), row.number + 1..u64::MAX, 1)?
+            && rows::undeleted_file_times(view, computer.id, FileKind::Snapshot, row.number + 1..u64::MAX, 1)?
                 .is_empty();
         Ok(Self { id, number: row.number, stored_at: row.stored_at, is_complete: row.flaw.is_none() && !has_failed })
     }
@@ -63,8 +63,7 @@ pub fn snapshots(
 ) -> Result<Vec<ResticSnapshot>, ViewFault> {
     let mut all = Vec::new();
     let mut after = None;
-    while let page @ [.., (last, _)] = &rows::files(view, (computer.id, FileKind::Snapshot), after, PAGE_ROWS_MAX)?[..]
-    {
+    while let page @ [.., (last, _)] = &rows::files(view, computer.id, FileKind::Snapshot, after, PAGE_ROWS_MAX)?[..] {
         for (file, row) in page.iter().filter(|(_, row)| row.is_visible(as_of)) {
             all.push(ResticSnapshot::from_file(view, computer, file.sha256, row)?);
         }
@@ -80,9 +79,8 @@ pub(super) fn last_complete_snapshot(
     computer: &ComputerRow,
     mut numbers: Range<u64>,
 ) -> Result<Option<ResticSnapshot>, ViewFault> {
-    let of_computer = (computer.id, FileKind::Snapshot);
     while let page @ [.., oldest] =
-        &rows::undeleted_file_arrivals(view, of_computer, numbers.clone(), SNAPSHOTS_PER_SCAN)?[..]
+        &rows::undeleted_file_arrivals(view, computer.id, FileKind::Snapshot, numbers.clone(), SNAPSHOTS_PER_SCAN)?[..]
     {
         for arrival in page {
             let Some(row) = rows::file(view, computer.id, arrival.file)? else { continue };

@@ -71,7 +71,7 @@ impl BackupStatus {
         let waiting_bytes = row.arrived_bytes.saturating_sub(copied.arrived_bytes).min(row.used_bytes);
         Ok(Self {
             state,
-            last_backup: rows::undeleted_file_times(view, (row.id, FileKind::Snapshot), 0..u64::MAX, 1)?.pop(),
+            last_backup: rows::undeleted_file_times(view, row.id, FileKind::Snapshot, 0..u64::MAX, 1)?.pop(),
             last_protected,
             is_late: is_watched && age_ms.is_ok_and(|age_ms| age_ms > row.interval_ms + row.interval_ms / 2),
             is_expired: !is_account_current(view, &row.account)?,

@@ -10,7 +10,7 @@ use crate::base::view::{Changes, Order, View, ViewFault};
 use crate::clinic::people::check_different_reviewer;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_6, level};
-use crate::model::limits::{check_content_sizes, require};
+use crate::model::limits::{check_encrypted_reason, require};
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::{Edit, KeyRange, key, prefix, read, read_range};
 use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleResult};
@@ -222,8 +222,8 @@ impl Rule for NoteUse {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require(self.peaks.len() <= PEAKS_MAX, Field::Content)?;
-        self.alert.as_ref().map_or(Ok(()), |NewAlert { id, mail, .. }| {
-            check_case_id(*id).and(require(mail.0.len() + mail.1.len() <= MAIL_BYTES_MAX, Field::Content))
+        self.alert.as_ref().map_or(Ok(()), |NewAlert { id, mail: (subject, body), .. }| {
+            check_case_id(*id).and(require(subject.len() + body.len() <= MAIL_BYTES_MAX, Field::Content))
         })
     }
 
@@ -297,7 +297,7 @@ impl Rule for ReviewAlert {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        if self.1.0.is_empty() { Err(Rejection::ReasonMissing) } else { check_content_sizes(&[&self.1]) }
+        check_encrypted_reason(&self.1)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {

@@ -95,8 +95,8 @@ pub fn grantees(view: &dyn View, now: ClusterTime) -> Result<Vec<(Grantee, bool)
     {
         let is_valid = row.validity(&clock) == CertificateValidity::Valid && now < row.certificate.not_after;
         let used_day = (row.certificate.lease == Lease::Program).then_some(row.used_day);
-        let known = programs.entry(row.certificate.identity).or_default();
-        *known = (known.0 || is_valid, known.1.max(used_day));
+        let (is_any_valid, last_used_day) = programs.entry(row.certificate.identity).or_default();
+        (*is_any_valid, *last_used_day) = (*is_any_valid || is_valid, used_day.max(*last_used_day));
     }
     let is_detailed = level(view)? >= LEVEL_6;
     let restored_at = last_restored_at(view)?.filter(|_| is_detailed);

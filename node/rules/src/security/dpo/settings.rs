@@ -97,10 +97,11 @@ impl Rule for SetPrivacySettings {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        let PrivacySettings { charts_per_hour, night, failed_sign_ins, refused_reads, holidays, .. } = &self.0;
+        let PrivacySettings { charts_per_hour, night: (start, end), failed_sign_ins, refused_reads, holidays, .. } =
+            &self.0;
         let are_limits =
             [charts_per_hour, failed_sign_ins, refused_reads].iter().all(|limit| THRESHOLD_RANGE.contains(limit));
-        require(are_limits && night.0 < 24 && night.1 < 24 && holidays.len() <= HOLIDAYS_MAX, Field::Content)
+        require(are_limits && *start < 24 && *end < 24 && holidays.len() <= HOLIDAYS_MAX, Field::Content)
     }
 
     fn decide(&self, _: &RuleContext<'_>) -> RuleResult {

@@ -9,7 +9,7 @@ use crate::clinic::people;
 use crate::clinic::people::{PartyBarredFromApproving, SUPERVISORS};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_6, level};
-use crate::model::limits::check_content_sizes;
+use crate::model::limits::check_encrypted_reason;
 use crate::model::outcome::{ObjectKind, Rejection};
 use crate::model::row::{Edit, KeyRange, decode, for_each_row, prefix};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
@@ -31,7 +31,7 @@ impl Rule for SetHold {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        if self.1.0.is_empty() { Err(Rejection::ReasonMissing) } else { check_content_sizes(&[&self.1]) }
+        check_encrypted_reason(&self.1)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {

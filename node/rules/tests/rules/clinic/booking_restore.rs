@@ -93,7 +93,9 @@ impl EarlierBooking {
 
 /// The model: the patient and all versions of each booking.
 #[derive(Clone, Default)]
-struct VersionModel(BTreeMap<AppointmentId, (PatientId, Vec<EarlierBooking>)>);
+struct VersionModel {
+    bookings: BTreeMap<AppointmentId, (PatientId, Vec<EarlierBooking>)>,
+}
 
 impl VersionModel {
     /// Updates the model with a command that succeeded.
@@ -101,7 +103,7 @@ impl VersionModel {
         match command {
             Command::Book(Book { appointment, patient, slot, overlap, .. }) => {
                 let then = EarlierBooking { slot: *slot, encaixe: *overlap != Overlap::Refuse, state: State::Booked };
-                self.0.insert(*appointment, (*patient, vec![then]));
+                self.bookings.insert(*appointment, (*patient, vec![then]));
             }
             Command::MoveAppointment(MoveAppointment { appointment, slot, overlap, .. }) => {
                 self.change(*appointment, |then| {
@@ -114,8 +116,9 @@ impl VersionModel {
             Command::ReturnAppointments(ReturnAppointments { items, .. }) => {
                 for BookingToRestore { appointment, to, .. } in items {
                     let RestoreTarget::Version(version) = to else { panic!() };
-                    let then = self.0[appointment].1[*version as usize - 1];
-                    if then != *self.0[appointment].1.last().unwrap() {
+                    let (_, versions) = &self.bookings[appointment];
+                    let then = versions[*version as usize - 1];
+                    if then != *versions.last().unwrap() {
                         self.change(*appointment, |now| *now = then);
                     }
                 }
@@ -125,7 +128,7 @@ impl VersionModel {
     }
 
     fn change(&mut self, id: AppointmentId, change: impl FnOnce(&mut EarlierBooking)) {
-        let versions = &mut self.0.get_mut(&id).unwrap().1;
+        let (_, versions) = self.bookings.get_mut(&id).unwrap();
         let mut next = *versions.last().unwrap();
         change(&mut next);
         versions.push(next);
@@ -133,7 +136,8 @@ impl VersionModel {
 
     /// Checks promise 2 of the design pair by pair.
     fn has_no_double_booking(&self) -> bool {
-        let now: Vec<_> = self.0.values().map(|(patient, versions)| (*patient, *versions.last().unwrap())).collect();
+        let now: Vec<_> =
+            self.bookings.values().map(|(patient, versions)| (*patient, *versions.last().unwrap())).collect();
         now.iter().enumerate().all(|(n, (patient, a))| {
             now[..n].iter().all(|(other, b)| {
                 let meet = a.holds_slot() && b.holds_slot() && a.slot.interval.overlaps(&b.slot.interval);
@@ -146,7 +150,7 @@ impl VersionModel {
     /// Returns the expected marker rows and counters of all agendas.
     fn expected_agenda_rows(&self) -> (BTreeSet<Vec<u8>>, BTreeMap<Vec<u8>, u64>) {
         let (mut marks, mut counts) = (BTreeSet::new(), BTreeMap::new());
-        for (id, (patient, versions)) in &self.0 {
+        for (id, (patient, versions)) in &self.bookings {
             let now = versions.last().unwrap();
             let Slot { unit, practitioner, room, interval } = now.slot;
             let (occupancy, class) = (Occupancy::of(now.state), LengthClass::of(interval));
@@ -166,7 +170,7 @@ impl VersionModel {
     }
 
     fn random_restore(&self, raw: [u8; 8]) -> Command {
-        let known: Vec<_> = self.0.iter().collect();
+        let known: Vec<_> = self.bookings.iter().collect();
         let mut items = BTreeMap::new();
         for pick in raw[1..].chunks(2).filter(|_| !known.is_empty()) {
             let (id, (_, versions)) = known[usize::from(pick[0]) % known.len()];

@@ -75,10 +75,6 @@ fn enrol(n: u8, invitation: u8, code_step: u64) -> Command {
     )
 }
 
-fn secrets_digest(secrets: &str) -> Tag {
-    Tag(base::digest::of_bytes(&sealed(secrets).0))
-}
-
 fn sign_in(n: u8, factor: SecondFactor, session: u8) -> Command {
     step(n, AuthStep::SignIn { checked: secrets_digest("hash"), factor, session: tag(session) })
 }

@@ -209,8 +209,8 @@ impl ClusterModel {
                         assert!(sites.len() >= 2, "an image became visible on {sites:?}");
                     }
                 }
-                for (n, receipt) in rows::receipts(&view, PartId { upload: row.upload, part }).unwrap() {
-                    let node = &self.nodes[usize::try_from(n.0).unwrap() - 1];
+                for (NodeId(n), receipt) in rows::receipts(&view, PartId { upload: row.upload, part }).unwrap() {
+                    let node = &self.nodes[usize::try_from(n).unwrap() - 1];
                     if incarnation(node.directory) == receipt.incarnation {
                         assert!(chunks.is_subset(&node.disk), "a receipt of node {n} stands for nothing");
                     }

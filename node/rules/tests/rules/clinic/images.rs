@@ -216,7 +216,7 @@ fn a_chunk_that_two_images_share_is_expected_wherever_either_is_placed() {
     for rows_max in 1..5 {
         assert_eq!(placed(&world, rows_max), whole);
     }
-    let nodes: Vec<Vec<u64>> = whole.iter().map(|chunk| chunk.nodes.iter().map(|node| node.0).collect()).collect();
+    let nodes: Vec<Vec<u64>> = whole.iter().map(|chunk| chunk.nodes.iter().map(|NodeId(n)| *n).collect()).collect();
     assert_eq!(nodes.len(), 3, "the shared chunk once");
     assert_eq!(nodes.iter().filter(|nodes| **nodes == [1, 2, 3]).count(), 2);
     assert_eq!(nodes.iter().filter(|nodes| **nodes == [1, 3]).count(), 1);
@@ -358,8 +358,9 @@ fn expected_copies_follow_a_change_of_placement() {
     send_all(&mut world, place(&[4, 3]));
     assert_eq!(backlog(&world), [(0, 0), (0, 0), (2, 0), (2, 2)]);
     let listed = rows::expected_parts(&world.rows, NodeId(4), Order::Descending, None, 9).unwrap();
-    assert_eq!((listed.len(), listed[0].0.part_id, listed[0].1.received), (1, FIRST, Some(incarnation(4))));
-    let after = Some(listed[0].0);
+    let [(cursor, expected)] = &listed[..] else { panic!("{} parts instead of one", listed.len()) };
+    assert_eq!((cursor.part_id, expected.received), (FIRST, Some(incarnation(4))));
+    let after = Some(*cursor);
     assert!(rows::expected_parts(&world.rows, NodeId(4), Order::Ascending, after, 9).unwrap().is_empty());
     assert!(rows::expected_parts(&world.rows, NodeId(4), Order::Descending, after, 9).unwrap().is_empty());
     // Moving an open upload leaves no trace.

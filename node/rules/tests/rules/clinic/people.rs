@@ -3,7 +3,7 @@
 use crate::world::*;
 use plantao_node_rules::clinic::agenda::{MoveAppointment, Overlap};
 use plantao_node_rules::clinic::people::*;
-use plantao_node_rules::command::{AppointmentState, Tag, ViaProgram};
+use plantao_node_rules::command::{AppointmentState, ViaProgram};
 use plantao_node_rules::model::outcome::Resource;
 use plantao_node_rules::*;
 
@@ -34,7 +34,7 @@ pub(crate) fn enrol(n: u8) -> Command {
 }
 
 pub(crate) fn sign_in(n: u8, factor: SecondFactor) -> Command {
-    auth_step(n, AuthStep::SignIn { checked: Tag(base::digest::of_bytes(&sealed("hash").0)), factor, session: tag(60) })
+    auth_step(n, AuthStep::SignIn { checked: secrets_digest("hash"), factor, session: tag(60) })
 }
 
 fn block(remove: bool) -> Command {

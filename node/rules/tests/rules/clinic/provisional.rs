@@ -11,7 +11,7 @@ use plantao_node_rules::clinic::provisional::{
     ServeUnit,
 };
 use plantao_node_rules::clinic::records::AmendRecord;
-use plantao_node_rules::command::{AppointmentState, Deliver, Tag};
+use plantao_node_rules::command::{AppointmentState, Deliver};
 use plantao_node_rules::rows::{DeliveryState, KeyOwner};
 use plantao_node_rules::*;
 
@@ -216,7 +216,7 @@ fn delivered_emergency_access_and_failed_sign_in_keep_their_original_time() {
 fn delivered_provisional_sign_in_never_counts_as_a_failed_sign_in() {
     let mut world = World::at_level(5);
     let step = |step| Command::Authenticate(Authenticate(person(9), step, None));
-    let checked = Tag(base::digest::of_bytes(&sealed("hash").0));
+    let checked = secrets_digest("hash");
     let sign_in = |error_code, session| {
         step(AuthStep::SignIn { checked, factor: SecondFactor::Code(error_code), session: tag(session) })
     };

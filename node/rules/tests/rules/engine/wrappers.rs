@@ -37,7 +37,7 @@ fn with_opposite_flag(mut command: Command) -> Option<Command> {
         Command::MergePatients(merge) => merge.undo ^= true,
         Command::WithdrawRecord(withdraw) => withdraw.undo ^= true,
         Command::BlockTime(blocking) => blocking.remove ^= true,
-        Command::ManagePerson(manage) => manage.1 = clinic::people::AccessChange::End,
+        Command::ManagePerson(clinic::people::ManagePerson(_, change)) => *change = clinic::people::AccessChange::End,
         _ => return None,
     }
     Some(command)

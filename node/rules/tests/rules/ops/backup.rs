@@ -174,7 +174,8 @@ fn trial_restore_counts_from_level_8_until_the_recovery_key_changes() {
         world.now += HOUR;
         world.send(report(1, event, is_unattended));
         let hours_ago = |at: ClusterTime| (world.now - at.millis()) / HOUR;
-        let checks = rows::archive_copies(&world.rows).unwrap().pop().unwrap().1.checks?;
+        let (_, copy) = rows::archive_copies(&world.rows).unwrap().pop().unwrap();
+        let checks = copy.checks?;
         Some((
             hours_ago(checks.read_since),
             checks.trial_restore_at.map(hours_ago),

@@ -55,7 +55,7 @@ fn join_token_admits_one_node_with_no_more_rights_than_it_grants() {
     assert_eq!(world.send(redeem(1)), refused, "spent");
     assert_eq!(world.send(redeem(2)), joined_outcome(3));
     let nodes = rows::nodes(&world.rows, Some(NodeId(1)), 9).unwrap();
-    let rights: Vec<_> = nodes.iter().map(|(id, n)| (id.0, n.description.keyed, n.description.voter)).collect();
+    let rights: Vec<_> = nodes.iter().map(|(NodeId(id), n)| (*id, n.description.keyed, n.description.voter)).collect();
     assert_eq!(rights, [(2, true, false), (3, false, true)]);
     assert_eq!(world.send(token(3, 1, true, true)), confirmed(0, true));
     world.now += 2 * HOUR;

@@ -28,7 +28,7 @@ pub(crate) fn set_gateway(is_open: bool) -> Command {
 }
 
 fn renew(seen: &str, next: &str) -> Command {
-    let (seen, validity) = (Tag(base::digest::of_bytes(&sealed(seen).0)), (time(START), time(START + 150 * DAY_MS)));
+    let (seen, validity) = (secrets_digest(seen), (time(START), time(START + 150 * DAY_MS)));
     Command::RenewGateway(RenewGateway { seen, validity, secrets: sealed(next), thumbprint: None })
 }
 

@@ -6,7 +6,6 @@ use crate::security::erasure::{
 use crate::world::*;
 use plantao_node_rules::clinic::patients::RegisterPatient;
 use plantao_node_rules::clinic::people::{AuthStep, Authenticate, SecondFactor};
-use plantao_node_rules::command::Tag;
 use plantao_node_rules::model::outcome::Field;
 use plantao_node_rules::model::wait_clock::{DAY_MINUTES, STEP_MINUTES};
 use plantao_node_rules::ops::members::{CreateJoinToken, RedeemJoinToken};
@@ -198,7 +197,7 @@ fn rotation_after_a_key_loss_waits_three_days_and_can_be_cancelled() {
 fn a_rotation_ends_join_tokens_sessions_invitations_and_the_trust_in_authenticators() {
     let mut world = clinic();
     let step = |step| Command::Authenticate(Authenticate(person(1), step, None));
-    let checked = Tag(base::digest::of_bytes(&sealed("hash").0));
+    let checked = secrets_digest("hash");
     let sign_in =
         |error_code| step(AuthStep::SignIn { checked, factor: SecondFactor::Code(error_code), session: tag(60) });
     let enrol = step(AuthStep::Enrol { invitation: tag(1), secrets: sealed("hash"), recovery_codes: vec![], step: 5 });

@@ -75,6 +75,11 @@ pub(crate) fn sealed(text: &str) -> Sealed {
     Sealed(text.as_bytes().to_vec())
 }
 
+/// Returns the digest of `sealed(secrets)`.
+pub(crate) fn secrets_digest(secrets: &str) -> Tag {
+    Tag(base::digest::of_bytes(secrets.as_bytes()))
+}
+
 pub(crate) fn encaixe() -> Overlap {
     Overlap::Encaixe { reason: sealed("why") }
 }

@@ -346,8 +346,8 @@ pub fn for_each_patient_booking(
     patients: &RangeInclusive<PatientId>,
     visit: &mut dyn FnMut(PatientId, AgendaEntry),
 ) -> Result<(), ViewFault> {
-    let start = [prefix::AGENDA.byte(), AgendaOwner::Patient(*patients.start()).key_parts().0];
-    for_each_patient_key(view, &start, patients, |patient, key| {
+    let (kind, _) = AgendaOwner::Patient(*patients.start()).key_parts();
+    for_each_patient_key(view, &[prefix::AGENDA.byte(), kind], patients, |patient, key| {
         AgendaEntry::from_key(key).map(|entry| visit(patient, entry))
     })
 }

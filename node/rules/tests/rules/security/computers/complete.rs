@@ -8,7 +8,7 @@ use plantao_node_rules::ops::backup::{
 use plantao_node_rules::security::privacy::{DeclareStolen, KeyHolder};
 
 fn unreported_snapshot(serial: u16) -> Command {
-    let file = StoreBackupFile { flaw: Some(SnapshotFlaw::Unreported), ..store_at(Snapshot, serial, 100, (1, 1)) };
+    let file = StoreBackupFile { flaw: Some(SnapshotFlaw::Unreported), ..store_at(Snapshot, serial, 100, 1, 1) };
     Command::StoreBackupFile(Box::new(file))
 }
 

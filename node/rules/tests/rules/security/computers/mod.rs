@@ -57,14 +57,14 @@ fn chunks_of(serial: u16, bytes: u32) -> Vec<ChunkEntry> {
     vec![ChunkEntry { chunk: ChunkId::from_bytes(bytes_of(serial)), stored_bytes: bytes + FRAME_BYTES }]
 }
 
-fn receipt_of(serial: u16, bytes: u32, (node, directory): (u8, u8)) -> Receipt {
+fn receipt_of(serial: u16, bytes: u32, node: u8, directory: u8) -> Receipt {
     let (upload, node) = (upload_of(serial), NodeId(node.into()));
     let digest = part_digest(upload, 0, &chunks_of(serial, bytes));
     Receipt { upload, part: 0, node, incarnation: incarnation(directory), digest, gc_epoch: 0 }
 }
 
-/// `store` is the node that received the file, and that node's chunk directory.
-fn store_at(kind: FileKind, serial: u16, bytes: u32, store: (u8, u8)) -> StoreBackupFile {
+/// `node` received the file into its chunk directory `directory`.
+fn store_at(kind: FileKind, serial: u16, bytes: u32, node: u8, directory: u8) -> StoreBackupFile {
     let content = if kind.is_small() {
         NewFileContent::Small(sealed("small"))
     } else {
@@ -72,7 +72,7 @@ fn store_at(kind: FileKind, serial: u16, bytes: u32, store: (u8, u8)) -> StoreBa
             upload: upload_of(serial),
             chunks: chunks_of(serial, bytes),
             placement: PLACEMENT.map(|node| NodeId(node.into())).into(),
-            receipt: receipt_of(serial, bytes, store),
+            receipt: receipt_of(serial, bytes, node, directory),
         })
     };
     StoreBackupFile { computer: NAME.into(), file: name(kind, serial), bytes: bytes.into(), content, flaw: None }
@@ -80,12 +80,12 @@ fn store_at(kind: FileKind, serial: u16, bytes: u32, store: (u8, u8)) -> StoreBa
 
 /// Node 1 receives a file of 100 bytes.
 fn store(kind: FileKind, serial: u16) -> Command {
-    Command::StoreBackupFile(Box::new(store_at(kind, serial, 100, (1, 1))))
+    Command::StoreBackupFile(Box::new(store_at(kind, serial, 100, 1, 1)))
 }
 
 /// The other unit's node reports that it has fetched the file with this serial.
 fn second_site_receipt(serial: u16) -> Command {
-    put_receipts(&[receipt_of(serial, 100, (2, 2))])
+    put_receipts(&[receipt_of(serial, 100, 2, 2)])
 }
 
 fn delete(kind: FileKind, serial: u16) -> Command {
@@ -184,7 +184,7 @@ fn a_snapshot_is_protected_once_every_earlier_file_is_on_a_second_site() {
     send_all(&mut world, [store(Pack, 1), store(Snapshot, 2)]);
     let arrived = Some(time(world.now));
     // Node 4 shares the site of node 1.
-    send_all(&mut world, [second_site_receipt(2), put_receipts(&[receipt_of(1, 100, (4, 4))])]);
+    send_all(&mut world, [second_site_receipt(2), put_receipts(&[receipt_of(1, 100, 4, 4)])]);
     assert_eq!(world.send(note_copied()), confirmed(0, false));
     let BackupStatus { state, last_backup, last_protected, waiting_bytes, .. } = backup_status(&world);
     assert_eq!(
@@ -397,7 +397,7 @@ fn each_computer_backup_limit_is_enforced() {
     use Rejection::*;
     let invalid = |field| Invalid { field };
     let with = |kind, change: fn(&mut StoreBackupFile)| {
-        let mut file = store_at(kind, 1, 100, (1, 1));
+        let mut file = store_at(kind, 1, 100, 1, 1);
         change(&mut file);
         Command::StoreBackupFile(Box::new(file))
     };
@@ -441,7 +441,7 @@ fn each_computer_backup_limit_is_enforced() {
 
 /// Returns one sample of every command, in an order in which each succeeds after [`clinic`]. They leave a row of each kind.
 pub(crate) fn samples() -> Vec<Command> {
-    let again = StoreBackupFile { content: NewFileContent::Known, ..store_at(Pack, 2, 100, (1, 1)) };
+    let again = StoreBackupFile { content: NewFileContent::Known, ..store_at(Pack, 2, 100, 1, 1) };
     vec![
         add_computer(NAME, id(18, 1)),
         Command::ChangeComputer(ChangeComputer {

@@ -191,7 +191,7 @@ impl Model {
         self.in_use(Config).next().is_some() && self.next_time() >= self.pruning_until
     }
 
-    fn store(&mut self, kind: FileKind, (node, bytes): (u8, u32), packs: BTreeSet<u16>) -> Option<u16> {
+    fn store(&mut self, kind: FileKind, node: u8, bytes: u32, packs: BTreeSet<u16>) -> Option<u16> {
         let (serial, stored_at) = (self.next_serial, self.next_time());
         let file = File { kind, bytes, stored_at, deleted_at: None, nodes: [node].into(), packs };
         let used_bytes: u64 = self.files.values().map(File::charge).sum();
@@ -201,7 +201,7 @@ impl Model {
             Key if self.refuses_keys() => Some(Rejection::AppendOnly),
             _ => None,
         });
-        let command = store_at(kind, serial, bytes, (node, self.directories[&node]));
+        let command = store_at(kind, serial, bytes, node, self.directories[&node]);
         self.send(Command::StoreBackupFile(Box::new(command)), refusal).then(|| {
             self.files.insert(serial, file);
             self.next_serial += 1;
@@ -212,7 +212,7 @@ impl Model {
     fn store_again(&mut self, serial: u16, file: File) {
         let is_refused = file.kind == Config || file.kind == Key && file.deleted_at.is_some() && self.refuses_keys();
         let refusal = self.account_rejection().or(is_refused.then_some(Rejection::AppendOnly));
-        let command = store_at(file.kind, serial, file.bytes, (1, self.directories[&1]));
+        let command = store_at(file.kind, serial, file.bytes, 1, self.directories[&1]);
         if self.send(Command::StoreBackupFile(Box::new(command)), refusal) {
             self.files.insert(serial, File { deleted_at: None, ..file });
         }
@@ -262,7 +262,7 @@ impl Model {
         let file = self.files.get_mut(&serial).unwrap();
         if !file.kind.is_small() && !file.nodes.is_empty() {
             file.nodes.insert(node);
-            let receipt = receipt_of(serial, file.bytes, (node, self.directories[&node]));
+            let receipt = receipt_of(serial, file.bytes, node, self.directories[&node]);
             self.send(put_receipts(&[receipt]), None);
         }
     }
@@ -282,24 +282,24 @@ impl Model {
         match step {
             ModelStep::BeginBackup { node, bytes } => {
                 let known: BTreeSet<u16> = self.in_use(Index).flat_map(|(_, index)| index.packs.clone()).collect();
-                let pack = self.store(Pack, (node, bytes), BTreeSet::new());
+                let pack = self.store(Pack, node, bytes, BTreeSet::new());
                 self.running = pack.map(|pack| (pack, &known | &[pack].into()));
             }
             ModelStep::FinishBackup => {
                 if let Some((pack, needed)) = self.running.take()
-                    && self.store(Index, (1, 100), [pack].into()).is_some()
+                    && self.store(Index, 1, 100, [pack].into()).is_some()
                 {
-                    self.store(Snapshot, (1, 100), needed);
+                    self.store(Snapshot, 1, 100, needed);
                 }
             }
-            ModelStep::StoreSmall(kind) => drop(self.store(kind, (1, 100), BTreeSet::new())),
+            ModelStep::StoreSmall(kind) => drop(self.store(kind, 1, 100, BTreeSet::new())),
             ModelStep::Repeat(choice) => {
                 self.pick(choice).into_iter().for_each(|(serial, file)| self.store_again(serial, file))
             }
             ModelStep::Delete(choice) => self.pick(choice).into_iter().for_each(|(serial, _)| self.delete(serial)),
             ModelStep::RebuildIndex(most) => {
                 let old: Vec<u16> = self.in_use(Index).map(|(serial, _)| serial).take(most).collect();
-                if self.store(Index, (1, 100), self.in_use(Pack).map(|(serial, _)| serial).collect()).is_some() {
+                if self.store(Index, 1, 100, self.in_use(Pack).map(|(serial, _)| serial).collect()).is_some() {
                     old.into_iter().for_each(|serial| self.delete(serial));
                 }
             }
@@ -320,7 +320,7 @@ impl Model {
             ModelStep::StaleReceipt { file, node } => {
                 if let Some((serial, file)) = self.pick(file).filter(|(_, file)| !file.kind.is_small()) {
                     let former = if self.directories[&node] == node { 255 } else { node };
-                    let receipt = receipt_of(serial, file.bytes, (node, former));
+                    let receipt = receipt_of(serial, file.bytes, node, former);
                     self.send(put_receipts(&[receipt]), Some(Rejection::StoreRefused));
                 }
             }
@@ -389,7 +389,7 @@ impl Model {
     fn assert_listings_and_sums(&self) {
         let (view, row) = (&self.world.rows, row(&self.world));
         for kind in FileKind::ALL {
-            let listed = repositories::files(view, (row.id, kind), None, PAGE_ROWS_MAX).unwrap().into_iter();
+            let listed = repositories::files(view, row.id, kind, None, PAGE_ROWS_MAX).unwrap().into_iter();
             let listed = listed.map(|(name, row)| (name, row.number, row.bytes, row.deleted_at));
             let files = self.files.iter().filter(|(_, file)| file.kind == kind).map(|(&serial, file)| {
                 (name(kind, serial), u64::from(serial), u64::from(file.bytes), file.deleted_at.map(time))

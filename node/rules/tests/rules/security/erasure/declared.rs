@@ -81,7 +81,7 @@ fn observe_erasure(mut world: World, observed: &mut BTreeMap<String, ErasureEffe
 
     for (key, value) in before.iter().chain(swept.iter().filter(|(key, value)| before.get(*key) != Some(value))) {
         let seen = observed.entry(RowKind::of(key).unwrap().to_string()).or_default();
-        if !theirs.iter().any(|id| row_mentions_id((key, value), id)) {
+        if !theirs.iter().any(|id| row_mentions_id(key, value, id)) {
             seen.other_changed |= before.get(key) != swept.get(key);
             continue;
         }
@@ -116,8 +116,8 @@ fn objects_of_patients(world: &World) -> Vec<[u8; 16]> {
     objects
 }
 
-pub(super) fn row_mentions_id(row: (&Vec<u8>, &Vec<u8>), id: &[u8; 16]) -> bool {
-    [row.0, row.1].iter().any(|bytes| bytes.windows(16).any(|window| window == id))
+pub(super) fn row_mentions_id(key: &[u8], value: &[u8], id: &[u8; 16]) -> bool {
+    [key, value].iter().any(|bytes| bytes.windows(16).any(|window| window == id))
 }
 
 /// In the samples, encrypted contents are byte strings of plain words, while ids and digests contain control characters.

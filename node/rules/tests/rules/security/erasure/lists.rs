@@ -105,7 +105,8 @@ fn restore_records_the_servers_and_copies_that_it_leaves_behind() {
 fn restore_separates_an_erased_registration_from_its_merged_ones() {
     let mut world = World::at_level_4();
     send_all(&mut world, [register_patient(5, 1, vec![]), merge(5, 4, false), add_record(1, 5, 1)]);
-    world.rows.write(&erase_listed_patients(&world.rows, &list(&[4])).unwrap().0);
+    let (changes, ..) = erase_listed_patients(&world.rows, &list(&[4])).unwrap();
+    world.rows.write(&changes);
     assert_eq!(rows::merged_registrations(&world.rows, patient(5)).unwrap(), [patient(5)]);
     assert!(has_key(&world.rows, 5) && rows::record(&world.rows, record(1)).unwrap().is_some());
     assert_eq!(ops::upgrade::level(&world.rows).unwrap(), 5, "an older program could not read the stub");

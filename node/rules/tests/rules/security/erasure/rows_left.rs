@@ -119,7 +119,7 @@ proptest! {
 
         let objects_of = |n: u8| (0..4).map(move |k| n * 16 + k).chain([n]).flat_map(|k| [5, 6, 7, 13, 14].map(|kind| id(kind, k)));
         let gone: Vec<[u8; 16]> = LEAVING.into_iter().flat_map(|n| objects_of(n).chain([id(4, n)])).collect();
-        let is_theirs = |row: (&Vec<u8>, &Vec<u8>)| gone.iter().any(|id| row_mentions_id(row, id));
+        let is_theirs = |(key, value): (&Vec<u8>, &Vec<u8>)| gone.iter().any(|id| row_mentions_id(key, value, id));
         for row in world.rows.rows().iter().filter(|row| is_theirs(*row)) {
             let kind = RowKind::of(row.0).unwrap();
             let may_stay = matches!(kind.on_erasure, OnErasure::PartlyDeleted | OnErasure::Stub | OnErasure::Kept);
