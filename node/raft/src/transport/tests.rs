@@ -92,13 +92,13 @@ fn leaf() -> UncheckedLeaf {
 struct TestServer {
     address: SocketAddr,
     meter: AcceptorMeter,
-    seen: Arc<Mutex<Vec<(Identity, Fingerprint)>>>,
+    callers: Arc<Mutex<Vec<(Identity, Fingerprint)>>>,
     _task: JoinSet<()>,
 }
 
 impl TestServer {
     fn fingerprint(&self) -> Fingerprint {
-        self.seen.lock().unwrap().last().map(|(_, fingerprint)| *fingerprint).unwrap()
+        self.callers.lock().unwrap().last().map(|(_, fingerprint)| *fingerprint).unwrap()
     }
 
     async fn wait_for(&self, what: impl Fn(AcceptorCounts) -> bool) {
@@ -123,8 +123,8 @@ async fn serve_with(tls: ServerTls, plane: Plane, options: AcceptorOptions, cloc
     let acceptor = Acceptor::bind(options, tls.clone()).await.unwrap();
     let (address, meter) = (acceptor.local_addr(), acceptor.meter());
     assert_ne!(address.port(), 0);
-    let seen = Arc::new(Mutex::new(Vec::new()));
-    let record = Arc::clone(&seen);
+    let callers = Arc::new(Mutex::new(Vec::new()));
+    let record = Arc::clone(&callers);
     let (_, health) = tonic_health::server::health_reporter();
     let health = InterceptedService::new(health, move |request: Request<()>| {
         let peer = peer_identity(&request)?;
@@ -142,7 +142,7 @@ async fn serve_with(tls: ServerTls, plane: Plane, options: AcceptorOptions, cloc
         .await
         .unwrap();
     });
-    TestServer { address, meter, seen, _task: task }
+    TestServer { address, meter, callers, _task: task }
 }
 
 fn dial(tls: &ClientTls, address: SocketAddr, expected: ExpectedServer) -> Channel {
@@ -203,7 +203,7 @@ async fn a_good_certificate_reaches_the_service_under_its_identity() {
     let client = pki.client("unit/centro/reception/balcao-1");
     check(dial(&client, served.address, ExpectedServer::AnyNode)).await.unwrap();
     check(dial(&client, served.address, ExpectedServer::Node(1))).await.unwrap();
-    let (identity, fingerprint) = served.seen.lock().unwrap().last().unwrap().clone();
+    let (identity, fingerprint) = served.callers.lock().unwrap().last().unwrap().clone();
     assert_eq!(identity.to_string(), "spiffe://clinica/unit/centro/reception/balcao-1");
     assert_eq!(fingerprint, client.credentials().leaf().fingerprint);
     assert_eq!(served.meter.counts(), AcceptorCounts { accepted: 2, ..AcceptorCounts::default() });
@@ -367,7 +367,7 @@ async fn each_plane_admits_only_its_own_roles_and_explains_refusals() {
                 let status = result.unwrap_err();
                 assert_eq!(status.code(), Code::PermissionDenied, "{plane} {path}");
                 assert!(status.message().contains(words), "{plane} {path}: {}", status.message());
-                assert!(served.seen.lock().unwrap().is_empty(), "a refused request reached the service");
+                assert!(served.callers.lock().unwrap().is_empty(), "a refused request reached the service");
             }
         }
     }
@@ -470,7 +470,7 @@ async fn failed_reload_keeps_the_old_credentials_and_is_reported_until_fixed() {
     let status = reloader.status();
     let served = serve(reloader.server(), Plane::Public).await;
     let client = pki.client("unit/centro/reception/b");
-    let other = pki.issue("node/2");
+    let node_2_paths = pki.issue("node/2");
     let good = [&paths.certificate, &paths.key, &paths.roots].map(|path| fs::read(path).unwrap());
     let restore = || {
         for (path, bytes) in [&paths.certificate, &paths.key, &paths.roots].into_iter().zip(&good) {
@@ -482,7 +482,7 @@ async fn failed_reload_keeps_the_old_credentials_and_is_reported_until_fixed() {
     let cases: Vec<(&str, CorruptFiles<'_>)> = vec![
         ("Damaged", Box::new(|| fs::write(&paths.certificate, &good[0][..good[0].len() / 2]).unwrap())),
         ("Empty", Box::new(|| fs::write(&paths.roots, "lixo").unwrap())),
-        ("KeyOfAnotherCertificate", Box::new(|| assert_ne!(fs::copy(&other.key, &paths.key).unwrap(), 0))),
+        ("KeyOfAnotherCertificate", Box::new(|| assert_ne!(fs::copy(&node_2_paths.key, &paths.key).unwrap(), 0))),
         ("Read", Box::new(|| fs::remove_file(&paths.roots).unwrap())),
         (
             "KeyReadableByOthers",
@@ -491,8 +491,8 @@ async fn failed_reload_keeps_the_old_credentials_and_is_reported_until_fixed() {
         (
             "IdentityChanged",
             Box::new(|| {
-                fs::copy(&other.key, &paths.key).unwrap();
-                fs::copy(&other.certificate, &paths.certificate).unwrap();
+                fs::copy(&node_2_paths.key, &paths.key).unwrap();
+                fs::copy(&node_2_paths.certificate, &paths.certificate).unwrap();
             }),
         ),
     ];

@@ -168,14 +168,14 @@ async fn outvoted_node_is_suspended_and_does_not_block_the_majority() {
     let theirs = tempfile::tempdir().unwrap();
     let theirs = log_of(theirs.path(), (0..14).map(|index| id(5, 2, index))).await;
     let log = log(directory.path()).await;
-    let here = DiskProgress { last: Some(id(2, 2, 14)), committed_entry: Some(id(2, 2, 12)), vote: None };
-    let there = DiskProgress { last: Some(id(5, 2, 13)), committed_entry: Some(id(5, 2, 13)), vote: None };
+    let our_progress = DiskProgress { last: Some(id(2, 2, 14)), committed_entry: Some(id(2, 2, 12)), vote: None };
+    let their_progress = DiskProgress { last: Some(id(5, 2, 13)), committed_entry: Some(id(5, 2, 13)), vote: None };
 
-    let centro = start(directory.path(), 1, 1, &log, here);
-    let jardins = start(directory.path(), 2, 2, &log, here);
+    let centro = start(directory.path(), 1, 1, &log, our_progress);
+    let jardins = start(directory.path(), 2, 2, &log, our_progress);
     assert_eq!(centro.check_request_report(2, jardins.position_report()), Ok(()));
     std::fs::remove_file(directory.path().join("node-2/starts")).unwrap();
-    let old = start(directory.path(), 2, 3, &theirs, there);
+    let old = start(directory.path(), 2, 3, &theirs, their_progress);
     // For a moment the other side has no leader.
     hello((&centro, 1, false), (&old, 2, false)).await;
     hello((&old, 2, false), (&centro, 1, false)).await;
@@ -184,7 +184,7 @@ async fn outvoted_node_is_suspended_and_does_not_block_the_majority() {
     assert_eq!((centro.suspension(), old.suspension()), (Some(Suspension::Outvoted), None));
 
     // After its restart, the other nodes may mistake `centro` for a rolled-back node.
-    let restarted = start(directory.path(), 1, 4, &log, here);
+    let restarted = start(directory.path(), 1, 4, &log, our_progress);
     let start_id = restarted.hello_progress_report(false).unwrap().start_ids[0];
     let objection = convert::wire_identity_refusal(start_id, Objection::RolledBack(LostData::Vote));
     assert_eq!(
@@ -309,10 +309,10 @@ async fn node_refused_as_a_clone_still_detects_that_the_majority_lost_its_entrie
     let (directory, theirs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let theirs = log_of(theirs.path(), (0..14).map(|index| id(5, 2, index))).await;
     let log = log(directory.path()).await;
-    let here = DiskProgress { last: Some(id(2, 2, 14)), committed_entry: Some(id(2, 2, 12)), vote: None };
-    let there = DiskProgress { last: Some(id(5, 2, 13)), committed_entry: Some(id(5, 2, 13)), vote: None };
-    let centro = start(directory.path(), 1, 1, &log, here);
-    let jardins = start(directory.path(), 2, 2, &theirs, there);
+    let our_progress = DiskProgress { last: Some(id(2, 2, 14)), committed_entry: Some(id(2, 2, 12)), vote: None };
+    let their_progress = DiskProgress { last: Some(id(5, 2, 13)), committed_entry: Some(id(5, 2, 13)), vote: None };
+    let centro = start(directory.path(), 1, 1, &log, our_progress);
+    let jardins = start(directory.path(), 2, 2, &theirs, their_progress);
     let twice = Some(Objection::Twice { address: "b:7402".to_owned() });
     centro
         .shared
@@ -329,12 +329,12 @@ async fn node_refused_as_a_clone_still_detects_that_the_majority_lost_its_entrie
 async fn returning_node_accepts_a_rolled_back_peer_that_has_caught_up() {
     let directory = tempfile::tempdir().unwrap();
     let log = log(directory.path()).await;
-    let here = DiskProgress { last: Some(id(2, 2, 14)), committed_entry: Some(id(2, 2, 12)), vote: None };
-    let centro = start(directory.path(), 1, 1, &log, here);
-    let jardins = start(directory.path(), 2, 2, &log, here);
+    let our_progress = DiskProgress { last: Some(id(2, 2, 14)), committed_entry: Some(id(2, 2, 12)), vote: None };
+    let centro = start(directory.path(), 1, 1, &log, our_progress);
+    let jardins = start(directory.path(), 2, 2, &log, our_progress);
     assert_eq!(centro.check_request_report(2, jardins.position_report()), Ok(()));
     std::fs::remove_file(directory.path().join("node-2/starts")).unwrap();
-    let copy = start(directory.path(), 2, 3, &log, here);
+    let copy = start(directory.path(), 2, 3, &log, our_progress);
     assert!(centro.check_request_report(2, copy.position_report()).is_err());
     hello((&centro, 1, false), (&copy, 2, true)).await;
     assert_eq!((centro.suspension(), copy.suspension()), (None, None));

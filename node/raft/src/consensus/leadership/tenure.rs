@@ -230,13 +230,13 @@ mod tests {
     #[test]
     fn detection_time_ends_when_the_leaders_exit_is_found() {
         let start = Instant::now();
-        let found = |term| LeadershipEndEvents {
+        let exit_detected_in = |term| LeadershipEndEvents {
             leader_loss_detected: Some(InstantInTerm { term, at: after(start, 30) }),
             ..NO_EVENTS
         };
         let mut tracker = TenureTracker::default();
         tracker.observe(1, FOLLOWER, start, Some(start), NO_EVENTS);
-        let tenure = tracker.observe(1, LEADER, after(start, 70), Some(start), found(4)).unwrap();
+        let tenure = tracker.observe(1, LEADER, after(start, 70), Some(start), exit_detected_in(4)).unwrap();
         assert_eq!(
             (tenure.detection_time, tenure.write_gap),
             (Some(after(start, 30) - start), Some(after(start, 70) - start))
@@ -245,9 +245,9 @@ mod tests {
 
         // The exit that was found belongs to a leader of an older term.
         let mut tracker = TenureTracker::default();
-        tracker.observe(1, FOLLOWER, start, Some(start), found(3));
-        tracker.observe(1, CANDIDATE, after(start, 1_600), Some(start), found(3));
-        let tenure = tracker.observe(1, LEADER, after(start, 1_700), Some(start), found(3)).unwrap();
+        tracker.observe(1, FOLLOWER, start, Some(start), exit_detected_in(3));
+        tracker.observe(1, CANDIDATE, after(start, 1_600), Some(start), exit_detected_in(3));
+        let tenure = tracker.observe(1, LEADER, after(start, 1_700), Some(start), exit_detected_in(3)).unwrap();
         assert_eq!(tenure.detection_time, Some(Duration::from_millis(1_600)));
     }
 

@@ -237,12 +237,13 @@ mod tests {
 
     #[test]
     fn stored_address_changes_only_if_no_peer_would_lose_the_node() {
-        let seen = |reachable, state_age, moved_addresses| AddressObservation {
+        let observation = |reachable, state_age, moved_addresses| AddressObservation {
             reachable,
             state_age: seconds(state_age),
             moved_addresses,
         };
-        let (here, is_reached_there, gone) = (seen(true, 9, None), seen(true, 1, Some("x:1")), seen(false, 3, None));
+        let (here, is_reached_there, gone) =
+            (observation(true, 9, None), observation(true, 1, Some("x:1")), observation(false, 3, None));
         for (reports, expected) in [
             (vec![], false),
             (vec![gone.clone()], false),
@@ -250,12 +251,12 @@ mod tests {
             (vec![is_reached_there.clone(), gone.clone()], true),
             (vec![is_reached_there.clone(), here.clone()], false),
             (vec![here], false),
-            (vec![is_reached_there.clone(), seen(true, 9, Some("y:1"))], false),
+            (vec![is_reached_there.clone(), observation(true, 9, Some("y:1"))], false),
         ] {
             assert_eq!(should_store_new_address("x:1", false, &reports), expected, "{reports:?}");
             assert_eq!(should_store_new_address("x:1", true, &reports), expected, "{reports:?}");
         }
-        let lost = seen(false, 10, None);
+        let lost = observation(false, 10, None);
         assert!(should_store_new_address("x:1", true, &[lost.clone(), lost.clone()]), "a leader that nobody can call");
         assert!(!should_store_new_address("x:1", true, &[lost.clone(), gone]));
         assert!(!should_store_new_address("x:1", false, &[lost]), "another node may be down");

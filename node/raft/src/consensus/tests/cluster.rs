@@ -107,15 +107,15 @@ impl TestCluster {
         let mut persistent_nodes = BTreeMap::new();
         let mut acceptors = BTreeMap::new();
         for (node, engine) in (1..).zip(engines) {
-            let data = DataDir::new(directory.path().join(format!("node-{node}")));
-            data.create().unwrap();
+            let data_dir = DataDir::new(directory.path().join(format!("node-{node}")));
+            data_dir.create().unwrap();
             let key = StorageKey::generate(&SystemEntropy);
             let cipher = StorageCipher::new(key, CLUSTER, NodeId(node), &SystemEntropy);
             let tls = credentials(&directory, &ca, node);
             let options = AcceptorOptions::for_plane(Plane::Peer, SocketAddr::from((address, 0)));
             let acceptor = Acceptor::bind(options, tls.server()).await.unwrap();
             let site = PersistentNode {
-                data,
+                data: data_dir,
                 engine: *engine,
                 keyed: *engine == EngineKind::Fjall,
                 cipher: Arc::new(cipher),

@@ -110,15 +110,15 @@ async fn acknowledged_writes_survive_leader_failure_and_replicas_match_on_both_e
 async fn raft_panic_is_a_fatal_error_and_an_orderly_stop_is_not() {
     let cluster = TestCluster::start(&MIXED_ENGINES).await;
     let leader = cluster.leader().await;
-    let other = leader % 3 + 1;
-    let [panicked, stopped] = [leader, other].map(|node| cluster.nodes[&node].consensus.wait_for_fatal_error());
+    let follower = leader % 3 + 1;
+    let [panicked, stopped] = [leader, follower].map(|node| cluster.nodes[&node].consensus.wait_for_fatal_error());
     let asked = cluster.nodes[&leader].consensus.raft.external_request(|_| panic!("on purpose")).await;
     asked.unwrap();
     let told = tokio::time::timeout_at(deadline(), panicked).await.expect("it would live on without raft");
     assert!(told.to_string().contains("panicked"), "{told}");
 
     let stopped = tokio::spawn(stopped);
-    cluster.nodes[&other].consensus.shutdown().await;
+    cluster.nodes[&follower].consensus.shutdown().await;
     // Wait until the sender of the stopped node's metrics has been dropped too.
     tokio::time::sleep(std::time::Duration::from_millis(300)).await;
     assert!(!stopped.is_finished());

@@ -141,13 +141,13 @@ fn invalid_revocation_list_is_reported_and_the_current_one_stays() {
     reloader.install_revocations(current.as_bytes()).unwrap();
     let status = reloader.status();
     let half = current.len() / 2;
-    let other = foreign.lists();
+    let foreign_lists = foreign.lists();
     let cases: [(&str, &[u8]); 6] = [
         ("Damaged", &current.as_bytes()[..half]),
         ("Damaged", b"lixo"),
         ("Damaged", b""),
         ("Damaged", pki.ca.roots_pem().as_bytes()),
-        ("Foreign", other.as_bytes()),
+        ("Foreign", foreign_lists.as_bytes()),
         ("NotNewer", older.as_bytes()),
     ];
     for (why, bytes) in cases {

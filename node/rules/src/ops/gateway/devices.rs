@@ -144,8 +144,8 @@ impl Rule for NoteDevice {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let now = time_of_day(context.view, context.now)?;
         let mut changes = Changes::new();
-        let known = device(context.view, &self.id)?;
-        if known.is_none() {
+        let stored_device = device(context.view, &self.id)?;
+        if stored_device.is_none() {
             let (old, kept): (Vec<_>, Vec<_>) =
                 devices(context.view)?.into_iter().partition(|other| other.idle_ms(now) > IDLE_RETENTION_MS);
             // After the web app's address changes, the same browser gets a new cookie, so its old row is deleted.
@@ -159,7 +159,7 @@ impl Rule for NoteDevice {
                 delete(&mut changes, device_row_key(&stale_device.last_use.id));
             }
         }
-        let (days, is_excused) = known.map_or((0, false), |known| (known.usage_day_bits(now), known.is_excused));
+        let (days, is_excused) = stored_device.map_or((0, false), |row| (row.usage_day_bits(now), row.is_excused));
         let row = ClinicDevice { last_use: self.clone(), node: context.via, used_at: now, days: days | 1, is_excused };
         put(&mut changes, device_row_key(&self.id), &row);
         Ok(Effects::unaudited(changes))

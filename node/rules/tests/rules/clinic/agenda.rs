@@ -152,16 +152,16 @@ impl AgendaModel {
     }
 
     fn expected_listing(&self, of: AgendaOwner, interval: Interval, show: AgendaFilter) -> Vec<AppointmentId> {
-        let mut found: Vec<_> = self.0.iter().filter(|b| b.slot.interval.overlaps(&interval)).collect();
-        found.retain(|b| show == AgendaFilter::All || b.holds_slot());
-        found.retain(|b| match of {
+        let mut listed: Vec<_> = self.0.iter().filter(|b| b.slot.interval.overlaps(&interval)).collect();
+        listed.retain(|b| show == AgendaFilter::All || b.holds_slot());
+        listed.retain(|b| match of {
             AgendaOwner::Unit(id) => b.slot.unit == id,
             AgendaOwner::Practitioner(id) => b.slot.practitioner == id,
             AgendaOwner::Room(id) => b.slot.room == id,
             AgendaOwner::Patient(id) => b.patient == id,
         });
-        found.sort_by_key(|b| (b.slot.interval.start, b.id));
-        found.iter().map(|b| b.id).collect()
+        listed.sort_by_key(|b| (b.slot.interval.start, b.id));
+        listed.iter().map(|b| b.id).collect()
     }
 }
 

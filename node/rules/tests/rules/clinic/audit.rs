@@ -23,16 +23,16 @@ proptest! {
     #[test]
     fn all_ways_to_read_the_audit_trail_agree(raws in prop::collection::vec(any::<[u8; 8]>(), 1..60)) {
         let mut world = image_world();
-        let mut told = Vec::new();
+        let mut reported = Vec::new();
         for raw in raws {
             world.now += 1000;
             let envelope = world.envelope(random_mixed_command(raw));
             // Leave gaps in the log index, as blank entries do.
             world.index += u64::from(raw[6] % 3);
-            told.extend(world.apply(&envelope).audit);
+            reported.extend(world.apply(&envelope).audit);
         }
         let entries = all_audit_entries(&world);
-        prop_assert_eq!(&entries[entries.len() - told.len()..], &told[..]);
+        prop_assert_eq!(&entries[entries.len() - reported.len()..], &reported[..]);
         let head = rows::audit_head(&world.rows).unwrap();
         prop_assert_eq!(verify_chain(&entries, 0, [0; 32]), Ok((head.sequence, head.digest)));
 
@@ -61,7 +61,7 @@ fn audit_entries_read_the_same_whether_or_not_they_share_a_row() {
             allowed: !n.is_multiple_of(5),
             ..note(n)
         };
-        let mut told = Vec::new();
+        let mut reported = Vec::new();
         for sequences in [1..71, 71..72, 72..104] {
             let command = Command::NoteReads(NoteReads {
                 node: NodeId(1),
@@ -69,7 +69,7 @@ fn audit_entries_read_the_same_whether_or_not_they_share_a_row() {
                 reads: sequences.map(read).collect(),
             });
             let envelope = world.envelope(command);
-            told.extend(world.apply(&envelope).audit);
+            reported.extend(world.apply(&envelope).audit);
         }
         let stored =
             world.rows.rows().range(rows::audit_row_key(rows::AuditPosition { index: first, ordinal: 0 })..vec![0x71]);
@@ -77,7 +77,7 @@ fn audit_entries_read_the_same_whether_or_not_they_share_a_row() {
         let (entries, head) = (all_audit_entries(&world), rows::audit_head(&world.rows).unwrap());
         assert_eq!(
             (&entries[before as usize..], verify_chain(&entries, 0, [0; 32])),
-            (&told[..], Ok((head.sequence, head.digest)))
+            (&reported[..], Ok((head.sequence, head.digest)))
         );
         let placed = rows::audit_entries(&world.rows, AuditStart::Index(0), u64::MAX, 1_000).unwrap();
         for (at, (place, entry)) in placed.iter().enumerate() {

@@ -327,7 +327,7 @@ fn restoring_a_booking_needs_the_right_in_its_current_and_earlier_unit() {
     world.send(book(1, 1, slot_at_hour(9), Overlap::Refuse));
     world.send(move_to(1, 1, slot(2, 1, 3, hours(9, 10))));
     world.send(move_to(1, 2, slot_at_hour(9)));
-    let of = |n, seen, version, at| {
+    let restore_through_unit = |n, seen, version, at| {
         let mut command = restore_bookings(n, vec![restore_to_version(1, seen, version)]);
         if let Command::ReturnAppointments(ReturnAppointments { unit: through, .. }) = &mut command {
             *through = unit(at);
@@ -336,12 +336,19 @@ fn restoring_a_booking_needs_the_right_in_its_current_and_earlier_unit() {
     };
     for at in [1, 2] {
         let manager = actor_with_role(Role::Manager, Some(at));
-        assert_eq!(world.send_as(manager, of(1, 3, 2, at)), rejected(Rejection::Denied), "unit {at} alone");
+        assert_eq!(
+            world.send_as(manager, restore_through_unit(1, 3, 2, at)),
+            rejected(Rejection::Denied),
+            "unit {at} alone"
+        );
     }
     for role in [Role::Finance, Role::Operator, Role::Dpo, Role::Node] {
-        assert_eq!(world.send_as(actor_with_role(role, None), of(1, 3, 2, 1)), rejected(Rejection::Denied));
+        assert_eq!(
+            world.send_as(actor_with_role(role, None), restore_through_unit(1, 3, 2, 1)),
+            rejected(Rejection::Denied)
+        );
     }
-    let envelope = world.envelope(of(1, 3, 2, 1));
+    let envelope = world.envelope(restore_through_unit(1, 3, 2, 1));
     let applied = world.apply(&envelope);
     assert_eq!(applied.outcome, confirmed(0, true));
     let units: Vec<_> = applied.audit.iter().map(|entry| entry.unit).collect();
@@ -472,7 +479,7 @@ fn a_patient_is_amended_with_a_reason_from_level_3_on() {
 
 /// Returns one sample of each command of level 3, and their prerequisites, for a cluster that starts at that level.
 pub(crate) fn samples() -> Vec<Command> {
-    let given = ArchivedBookingVersion {
+    let archived_version = ArchivedBookingVersion {
         version: 1,
         slot: slot_at_hour(30),
         state: State::Arrived,
@@ -490,7 +497,7 @@ pub(crate) fn samples() -> Vec<Command> {
             1,
             vec![
                 restore_to_version(1, 2, 1),
-                restore_item(2, 1, RestoreTarget::Archived(Box::new(given))),
+                restore_item(2, 1, RestoreTarget::Archived(Box::new(archived_version))),
                 restore_item(3, 1, RestoreTarget::Cancelled),
             ],
         ),

@@ -180,14 +180,14 @@ fn manager_renames_and_retires_only_in_their_own_unit() {
 
 #[test]
 fn retired_entry_keeps_its_history_and_accepts_no_future_booking() {
-    let here = |n, hour| book(n, 1, slot(1, 1, 1, hours(hour, hour + 1)), Overlap::Refuse);
+    let book_at = |n, hour| book(n, 1, slot(1, 1, 1, hours(hour, hour + 1)), Overlap::Refuse);
     for entry in [
         DirectoryEntryId::Unit(unit(1)),
         DirectoryEntryId::Practitioner(practitioner(1)),
         DirectoryEntryId::Room(room(1)),
     ] {
         let mut world = World::at_level(5);
-        for command in [here(1, -9), here(2, 9_000), here(3, 5), state(3, 1, AppointmentState::NoShow)] {
+        for command in [book_at(1, -9), book_at(2, 9_000), book_at(3, 5), state(3, 1, AppointmentState::NoShow)] {
             assert_eq!(error_code(world.send(command)), 0);
         }
         assert_eq!(world.send(retire(entry)), rejected(Rejection::StillBooked { first: appointment(2) }));
@@ -201,11 +201,11 @@ fn retired_entry_keeps_its_history_and_accepts_no_future_booking() {
         let table = [
             (state(2, 1, AppointmentState::Cancelled), 0),
             (retire(entry), 0),
-            (here(4, 7), 1230),
+            (book_at(4, 7), 1230),
             (state(3, 2, AppointmentState::Booked), 1230),
             (elsewhere, 0),
             (moved_here.clone(), 1230),
-            (here(5, -5), 0),
+            (book_at(5, -5), 0),
             (state(1, 1, AppointmentState::Arrived), 0),
             (undo_retirement(entry), 0),
             (moved_here, 0),

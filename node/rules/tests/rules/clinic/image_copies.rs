@@ -111,20 +111,20 @@ impl ClusterModel {
 
     /// Takes the next step of a node that receives an upload, using the oldest receipt that it finds.
     fn advance_upload(&mut self, node: usize, n: u8) {
-        let of = PartId { upload: upload(n), part: 0 };
+        let part_id = PartId { upload: upload(n), part: 0 };
         let id = NodeId(NODES[node].into());
-        if rows::part(&self.world.rows, of).unwrap().is_none() {
+        if rows::part(&self.world.rows, part_id).unwrap().is_none() {
             self.send(put_part(n, chunks_of(n)));
-        } else if rows::receipt(&self.world.rows, of, id).unwrap().is_some() {
+        } else if rows::receipt(&self.world.rows, part_id, id).unwrap().is_some() {
             self.send(commit_upload(n));
         } else if self.receipts.len() % 4 == 3 {
             // Commit in one entry, with the receipts in flight, which may be too old.
-            let mut all: Vec<_> = self.receipts.iter().filter(|r| r.upload == of.upload).copied().collect();
+            let mut all: Vec<_> = self.receipts.iter().filter(|r| r.upload == part_id.upload).copied().collect();
             self.store_and_issue_receipt(node, n);
             all.extend(self.receipts.last());
             self.send(commit_with_parts(n, chunks_of(n), all));
         } else {
-            let mine = |receipt: &&Receipt| receipt.upload == of.upload && receipt.node == id;
+            let mine = |receipt: &&Receipt| receipt.upload == part_id.upload && receipt.node == id;
             if let Some(receipt) = self.receipts.iter().find(mine).copied()
                 && matches!(self.send(put_receipts(&[receipt])), Outcome::Confirmed { .. })
             {
@@ -284,8 +284,8 @@ fn check_counters(view: &MemView) {
         let copies = CopyCounts::read_for(view, &holders, *id).unwrap();
         let parts = rows::parts(view, *id, None, 9).unwrap();
         let counting = |part: u32, held: &PartRow| {
-            let of = PartId { upload: *id, part };
-            let mut found = rows::receipts(view, of).unwrap();
+            let part_id = PartId { upload: *id, part };
+            let mut found = rows::receipts(view, part_id).unwrap();
             found.retain(|(node, receipt)| {
                 let store = rows::live_store(view, *node).unwrap();
                 store.is_some_and(|store| store.incarnation == receipt.incarnation) && receipt.gc_epoch >= held.epoch

@@ -36,7 +36,7 @@ fn upload_image(world: &mut World, n: u8, patient_number: u8, nodes: &[u8]) {
 fn image_commits_only_once_it_is_on_a_second_site() {
     let mut world = image_world();
     let chunks = two_chunks(1, 2);
-    let there = |world: &World| rows::image(&world.rows, image(1)).unwrap().is_some();
+    let image_exists = |world: &World| rows::image(&world.rows, image(1)).unwrap().is_some();
     let few = |sites| rejected(Rejection::TooFewSites { part: 0, sites });
     send_all(&mut world, open_upload(1, 1, 1));
     assert_eq!(world.send(open_upload(1, 1, 1)), confirmed(0, false));
@@ -48,13 +48,13 @@ fn image_commits_only_once_it_is_on_a_second_site() {
     send_all(&mut world, put_receipts(&[receipt(1, &chunks, 1, 1, 0), receipt(1, &chunks, 4, 4, 0)]));
     assert_eq!(world.send(commit_upload(1)), few(1));
     assert!(
-        !there(&world)
+        !image_exists(&world)
             && rows::images_of_patient(&world.rows, patient(1), None, Order::Ascending, None, 9).unwrap().is_empty()
     );
     send_all(&mut world, put_receipts(&[receipt(1, &chunks, 2, 2, 0)]));
     assert_eq!(world.send(put_receipts(&[receipt(1, &chunks, 2, 2, 0)])), confirmed(0, false));
     assert_eq!(world.send(commit_upload(1)), confirmed(1, true));
-    assert!(there(&world));
+    assert!(image_exists(&world));
     assert_eq!(world.send(commit_upload(1)), confirmed(1, false));
     assert_eq!(world.send(open_upload(1, 1, 1)), confirmed(0, false));
     let head = rows::image_counters(&world.rows).unwrap();
@@ -150,7 +150,7 @@ fn image_status_follows_its_least_copied_part() {
         clinic::images::ChunkEntry { chunk: ChunkId::from_bytes(id), stored_bytes: 1024 * 1024 + 106 }
     };
     let parts: Vec<Vec<_>> = vec![(0..512).map(entry).collect(), vec![entry(512)]];
-    let of = |part: u32, node| {
+    let part_receipt = |part: u32, node| {
         let chunks = &parts[part as usize];
         clinic::images::Receipt {
             part,
@@ -165,9 +165,12 @@ fn image_status_follows_its_least_copied_part() {
         assert!(bytes < codec::ENTRY_BYTES_MAX / 2, "{bytes} bytes in an entry");
         send_all(&mut world, command);
     }
-    send_all(&mut world, put_receipts(&[of(0, 1), of(0, 2), of(0, 3), of(1, 1)]));
+    send_all(
+        &mut world,
+        put_receipts(&[part_receipt(0, 1), part_receipt(0, 2), part_receipt(0, 3), part_receipt(1, 1)]),
+    );
     assert_eq!(world.send(commit_upload(1)), rejected(Rejection::TooFewSites { part: 1, sites: 1 }));
-    send_all(&mut world, put_receipts(&[of(1, 3)]));
+    send_all(&mut world, put_receipts(&[part_receipt(1, 3)]));
     send_all(&mut world, commit_upload(1));
     let holders = ChunkHolders::read(&world.rows).unwrap();
     let copies = CopyCounts::read_for(&world.rows, &holders, upload(1)).unwrap();
@@ -282,15 +285,19 @@ fn new_reference_removes_the_tombstone_of_an_unreferenced_chunk() {
     assert_eq!(rows::tombstone(&world.rows, chunk(1)).unwrap(), None, "an image names it");
     let tombstone = rows::tombstone(&world.rows, chunk(50)).unwrap().unwrap();
     assert_eq!((tombstone.epoch, tombstone.patient, tombstone.waiting.len()), (1, Some(patient(1)), 4));
-    let of = |n, epoch| ChunkWithTombstoneEpoch { chunk: chunk(n), epoch };
-    let may = |world: &World, what| may_unlink_chunk(&world.rows, what).unwrap();
-    assert!(may(&world, of(50, 1)) && !may(&world, of(50, 2)) && !may(&world, of(1, 1)));
+    let chunk_at_epoch = |n, epoch| ChunkWithTombstoneEpoch { chunk: chunk(n), epoch };
+    let may_unlink = |world: &World, what| may_unlink_chunk(&world.rows, what).unwrap();
+    assert!(
+        may_unlink(&world, chunk_at_epoch(50, 1))
+            && !may_unlink(&world, chunk_at_epoch(50, 2))
+            && !may_unlink(&world, chunk_at_epoch(1, 1))
+    );
     send_all(&mut world, open_upload(3, 3, 1));
-    assert!(!may(&world, of(50, 1)), "its patient has an open upload");
+    assert!(!may_unlink(&world, chunk_at_epoch(50, 1)), "its patient has an open upload");
 
     // A part names the chunk again: the tombstone ends, and an earlier receipt does not count.
     send_all(&mut world, put_part(3, two_chunks(1, 50)));
-    assert!(!may(&world, of(50, 1)));
+    assert!(!may_unlink(&world, chunk_at_epoch(50, 1)));
     let old = receipt(3, &two_chunks(1, 50), 1, 1, 0);
     assert_eq!(world.send(put_receipts(&[old])), rejected(Rejection::ReceiptRefused));
     send_all(&mut world, put_receipts(&[clinic::images::Receipt { gc_epoch: 1, ..old }]));
@@ -304,19 +311,19 @@ fn new_reference_removes_the_tombstone_of_an_unreferenced_chunk() {
     let finish = |node, chunks: &[ChunkWithTombstoneEpoch]| {
         Command::FinishGc(FinishGc { node: NodeId(node), chunks: chunks.to_vec() })
     };
-    assert_eq!(world.send(orphans(1, &[of(1, 0), of(50, 0)])), confirmed(0, false), "named");
-    send_all(&mut world, orphans(1, &[of(1, 0), of(60, 0), of(61, 0)]));
-    assert_eq!(world.send(orphans(2, &[of(60, 0)])), confirmed(0, false), "it has one already");
-    send_all(&mut world, orphans(2, &[of(60, 2)]));
-    assert_eq!(world.send(finish(1, &[of(60, 2)])), confirmed(0, false), "of an earlier tombstone");
+    assert_eq!(world.send(orphans(1, &[chunk_at_epoch(1, 0), chunk_at_epoch(50, 0)])), confirmed(0, false), "named");
+    send_all(&mut world, orphans(1, &[chunk_at_epoch(1, 0), chunk_at_epoch(60, 0), chunk_at_epoch(61, 0)]));
+    assert_eq!(world.send(orphans(2, &[chunk_at_epoch(60, 0)])), confirmed(0, false), "it has one already");
+    send_all(&mut world, orphans(2, &[chunk_at_epoch(60, 2)]));
+    assert_eq!(world.send(finish(1, &[chunk_at_epoch(60, 2)])), confirmed(0, false), "of an earlier tombstone");
     for node in [1, 2] {
-        send_all(&mut world, finish(node, &[of(60, 3), of(60, 2), of(99, 0)]));
-        assert_eq!(world.send(finish(node, &[of(60, 3)])), confirmed(0, false));
+        send_all(&mut world, finish(node, &[chunk_at_epoch(60, 3), chunk_at_epoch(60, 2), chunk_at_epoch(99, 0)]));
+        assert_eq!(world.send(finish(node, &[chunk_at_epoch(60, 3)])), confirmed(0, false));
     }
     // Garbage collection does not wait for a lost or retired directory.
     send_all(&mut world, register_store(3, 33));
     send_all(&mut world, Command::RetireStore(RetireStore { node: NodeId(4), incarnation: incarnation(4) }));
-    send_all(&mut world, finish(2, &[of(60, 3)]));
+    send_all(&mut world, finish(2, &[chunk_at_epoch(60, 3)]));
     assert_eq!(rows::tombstone(&world.rows, chunk(60)).unwrap(), None);
     let head = rows::image_counters(&world.rows).unwrap();
     assert_eq!((head.epoch, head.epoch_floor, head.tombstones), (3, 3, 1));
@@ -333,13 +340,13 @@ fn chunk_tombstone_keeps_its_patient_when_its_wait_restarts() {
     send_all(&mut world, put_part(1, two_chunks(1, 50)));
     send_all(&mut world, Command::AbandonUpload(AbandonUpload { upload: upload(1) }));
     send_all(&mut world, Command::DropPart(DropPart { upload: upload(1), part: 0 }));
-    let of = |epoch| ChunkWithTombstoneEpoch { chunk: chunk(50), epoch };
-    send_all(&mut world, Command::PutTombstones(PutTombstones { node: NodeId(1), chunks: vec![of(1)] }));
+    let chunk_at_epoch = |epoch| ChunkWithTombstoneEpoch { chunk: chunk(50), epoch };
+    send_all(&mut world, Command::PutTombstones(PutTombstones { node: NodeId(1), chunks: vec![chunk_at_epoch(1)] }));
     let tombstone = rows::tombstone(&world.rows, chunk(50)).unwrap().unwrap();
     assert_eq!((tombstone.epoch, tombstone.patient), (2, Some(patient(1))));
-    assert!(may_unlink_chunk(&world.rows, of(2)).unwrap());
+    assert!(may_unlink_chunk(&world.rows, chunk_at_epoch(2)).unwrap());
     send_all(&mut world, open_upload(2, 2, 1));
-    assert!(!may_unlink_chunk(&world.rows, of(2)).unwrap(), "its patient has an open upload");
+    assert!(!may_unlink_chunk(&world.rows, chunk_at_epoch(2)).unwrap(), "its patient has an open upload");
 }
 
 #[test]
@@ -399,24 +406,25 @@ fn revoked_consent_blocks_reading_an_image_until_a_new_consent_is_granted() {
     let mut world = image_world();
     upload_image(&mut world, 1, 1, &[1, 2]);
     let row = rows::image(&world.rows, image(1)).unwrap().unwrap();
-    let block = |world: &World, hour| file_read_rejection(&world.rows, &row, time(START + hour * HOUR)).unwrap();
-    assert_eq!(block(&world, 1), None);
-    assert_eq!(block(&world, 2000), None, "it ran out, which takes nothing back");
+    let read_rejection =
+        |world: &World, hour| file_read_rejection(&world.rows, &row, time(START + hour * HOUR)).unwrap();
+    assert_eq!(read_rejection(&world, 1), None);
+    assert_eq!(read_rejection(&world, 2000), None, "it ran out, which takes nothing back");
     world.now = START + 10 * HOUR;
     send_all(
         &mut world,
         Command::RevokeConsent(RevokeConsent { consent: consent(1), seen_version: 1, reason: sealed("") }),
     );
-    assert_eq!((block(&world, 9), block(&world, 11)), (None, Some(Rejection::Revoked)));
+    assert_eq!((read_rejection(&world, 9), read_rejection(&world, 11)), (None, Some(Rejection::Revoked)));
     let mut other = grant(8, 1, 2);
     if let Command::GrantConsent(GrantConsent { purposes, .. }) = &mut other {
         *purposes = vec![Purpose::Treatment];
     }
     send_all(&mut world, other);
-    assert_eq!(block(&world, 11), Some(Rejection::Revoked), "another purpose");
+    assert_eq!(read_rejection(&world, 11), Some(Rejection::Revoked), "another purpose");
     send_all(&mut world, grant(9, 1, 2));
-    assert_eq!(block(&world, 11), None);
-    assert_eq!(block(&world, 2000), Some(Rejection::Revoked), "the later one ran out");
+    assert_eq!(read_rejection(&world, 11), None);
+    assert_eq!(read_rejection(&world, 2000), Some(Rejection::Revoked), "the later one ran out");
 }
 
 #[test]

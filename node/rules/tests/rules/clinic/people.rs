@@ -166,7 +166,7 @@ fn clinicians_own_actions_grant_no_chart_access_except_emergency_access() {
     let (mut world, reader, reception) =
         (World::at_level_4(), signed_in(9, Role::Clinician), actor_with_role(Role::Reception, None));
     let opens = |world: &World| may_open_chart(&world.rows, &reader, patient(1), time(world.now), 720 * HOUR).unwrap();
-    let here = |n, hour| book(n, 1, slot(1, 1, 1, hours(hour, hour + 1)), Overlap::Refuse);
+    let book_at = |n, hour| book(n, 1, slot(1, 1, 1, hours(hour, hour + 1)), Overlap::Refuse);
     let moved = |n, seen_version, hour| {
         Command::MoveAppointment(MoveAppointment {
             appointment: appointment(n),
@@ -176,16 +176,16 @@ fn clinicians_own_actions_grant_no_chart_access_except_emergency_access() {
         })
     };
     let table = [
-        (reader, here(1, 1), false),
+        (reader, book_at(1, 1), false),
         (reception, state(1, 1, AppointmentState::Arrived), false),
         (reader, add_record(1, 1, 1), false),
-        (reception, here(2, 2_000), false),
+        (reception, book_at(2, 2_000), false),
         (reader, moved(2, 1, 3), false),
-        (reception, here(5, 9), true),
+        (reception, book_at(5, 9), true),
         (reception, moved(5, 1, 3_000), false),
         (reader, moved(5, 2, 9), false),
         (reception, book(3, 1, slot(2, 3, 3, hours(5, 6)), Overlap::Refuse), false),
-        (reception, here(4, 7), true),
+        (reception, book_at(4, 7), true),
         (reception, state(4, 1, AppointmentState::Cancelled), false),
         (reader, Command::BreakGlass(BreakGlass(patient(1), sealed("motivo"))), true),
     ];

@@ -217,9 +217,8 @@ fn delivered_provisional_sign_in_never_counts_as_a_failed_sign_in() {
     let mut world = World::at_level(5);
     let step = |step| Command::Authenticate(Authenticate(person(9), step, None));
     let checked = secrets_digest("hash");
-    let sign_in = |error_code, session| {
-        step(AuthStep::SignIn { checked, factor: SecondFactor::Code(error_code), session: tag(session) })
-    };
+    let sign_in =
+        |code, session| step(AuthStep::SignIn { checked, factor: SecondFactor::Code(code), session: tag(session) });
     let access = |world: &World| rows::person(&world.rows, person(9)).unwrap().unwrap().access;
     world.send(invite_clinician());
     world.send(step(AuthStep::Enrol { invitation: tag(9), secrets: sealed("hash"), recovery_codes: vec![], step: 5 }));

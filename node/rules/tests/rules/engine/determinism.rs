@@ -54,7 +54,7 @@ impl SeededRng {
 /// Generates a command of an operator or a node about the cluster itself or the directory.
 fn cluster_command(rng: &mut SeededRng, now: i64) -> Command {
     let node = NodeId(1 + rng.below(7));
-    let other = NodeId(1 + rng.below(7));
+    let other_node = NodeId(1 + rng.below(7));
     let content = sealed("content");
     let reason = rng.pick(&["troca", "", " ", "a\u{7}"]).to_owned();
     let at = time(now + rng.pick(&[-1, 1000, HOUR, 30 * HOUR, 800 * HOUR]));
@@ -69,10 +69,10 @@ fn cluster_command(rng: &mut SeededRng, now: i64) -> Command {
         }
         2 | 3 => Command::StageLayout(StageLayout { seen_version: number as u32, changes }),
         4 => Command::PlanReplacement(PlanReplacement { token: tag(n), not_after: at, node, reason }),
-        5 => Command::SucceedMember(SucceedMember { old: node, new: other, keep_old: rng.is_one_in(2) }),
+        5 => Command::SucceedMember(SucceedMember { old: node, new: other_node, keep_old: rng.is_one_in(2) }),
         6 | 7 => Command::NoteLeadership(LeaderChangeReport {
             term: rng.below(40),
-            from: Some(other),
+            from: Some(other_node),
             to: node,
             kind: rng.pick(&[
                 LeaderChangeKind::Planned,
@@ -125,7 +125,7 @@ fn cluster_command(rng: &mut SeededRng, now: i64) -> Command {
             kept: vec![NodeId(1), NodeId(2), node],
             last_term: 7,
             last_index: 918_204,
-            dropped_voters: vec![other],
+            dropped_voters: vec![other_node],
             reason: Tag([9; 32]),
         }),
         _ if rng.is_one_in(2) => create_cluster(),

@@ -366,7 +366,7 @@ fn image_rejection_cases() -> Vec<(World, Command, Rejection)> {
         }
         command
     };
-    let of = |receipt: Receipt, change: &dyn Fn(&mut Receipt)| {
+    let put_changed_receipt = |receipt: Receipt, change: &dyn Fn(&mut Receipt)| {
         let mut receipt = receipt;
         change(&mut receipt);
         put_receipts(&[receipt])
@@ -441,12 +441,12 @@ fn image_rejection_cases() -> Vec<(World, Command, Rejection)> {
         ),
         (whole.clone(), put_part(1, two_chunks(1, 3)), Exists { what: ObjectKind::Part }),
         (whole.clone(), put_receipts(&[]), invalid(Field::Receipts)),
-        (whole.clone(), of(good, &|receipt| receipt.upload = upload(9)), unknown(ObjectKind::Upload)),
-        (whole.clone(), of(good, &|receipt| receipt.part = 1), unknown(ObjectKind::Part)),
-        (whole.clone(), of(good, &|receipt| receipt.node = NodeId(9)), StoreRefused),
-        (whole.clone(), of(good, &|receipt| receipt.incarnation = incarnation(9)), StoreRefused),
-        (whole.clone(), of(good, &|receipt| receipt.digest = PartDigest::default()), ReceiptRefused),
-        (whole.clone(), of(good, &|receipt| receipt.gc_epoch = 1), ReceiptRefused),
+        (whole.clone(), put_changed_receipt(good, &|receipt| receipt.upload = upload(9)), unknown(ObjectKind::Upload)),
+        (whole.clone(), put_changed_receipt(good, &|receipt| receipt.part = 1), unknown(ObjectKind::Part)),
+        (whole.clone(), put_changed_receipt(good, &|receipt| receipt.node = NodeId(9)), StoreRefused),
+        (whole.clone(), put_changed_receipt(good, &|receipt| receipt.incarnation = incarnation(9)), StoreRefused),
+        (whole.clone(), put_changed_receipt(good, &|receipt| receipt.digest = PartDigest::default()), ReceiptRefused),
+        (whole.clone(), put_changed_receipt(good, &|receipt| receipt.gc_epoch = 1), ReceiptRefused),
         (closed.clone(), put_receipts(&[good]), UploadClosed),
         (base.clone(), commit_upload(1), unknown(ObjectKind::Upload)),
         (opened, commit_upload(1), ManifestIncomplete { part: 0 }),

@@ -13,7 +13,7 @@ const IMPORT_ACTIONS: [ImportAction; 3] = [ImportAction::Write, ImportAction::Re
 
 /// Calls `check` for each sample, with the cluster just before it, raised to the newest level.
 fn for_each_sample(mut check: impl FnMut(&World, &Command)) {
-    let mut seen = BTreeSet::new();
+    let mut seen_variants = BTreeSet::new();
     let level = LevelRow { level: LEVEL_NEWEST, raised_at: time(START), by: actor(1), reason: String::new() };
     for (world, commands) in scenarios() {
         let mut world = if world.index == 0 { World::new() } else { world };
@@ -24,11 +24,11 @@ fn for_each_sample(mut check: impl FnMut(&World, &Command)) {
             if let Some(opposite) = with_opposite_flag(command.clone()) {
                 check(&raised, &opposite);
             }
-            seen.insert(variant_number(&cbor(&command)));
+            seen_variants.insert(variant_number(&cbor(&command)));
             world.send(command);
         }
     }
-    assert_eq!(seen, variant_numbers::<Command>(), "each command needs a sample in `stories`");
+    assert_eq!(seen_variants, variant_numbers::<Command>(), "each command needs a sample in `scenarios`");
 }
 
 /// The other form of a command whose paths depend on a field.

@@ -151,16 +151,16 @@ fn rows_decode_strictly() {
         keyed: true,
         voter: true,
     }));
-    let mut seen = std::collections::BTreeSet::new();
+    let mut seen_prefixes = std::collections::BTreeSet::new();
     let images = world_after(image_world(), image_samples());
     let lead = world_after(two_nodes(), leadership_samples());
     let of_images = images.rows.rows().iter().filter(|(key, _)| key[0] >= 0x80);
     let of_lead = lead.rows.rows().iter().filter(|(key, _)| is_leadership_row(key[0]));
     for (key, value) in world.rows.rows().iter().chain(of_images).chain(of_lead) {
-        seen.insert(key[0]);
+        seen_prefixes.insert(key[0]);
         check_row(key[0], value);
     }
-    assert_eq!(seen.len(), 49, "every kind was tried");
+    assert_eq!(seen_prefixes.len(), 49, "every kind was tried");
 }
 
 #[test]

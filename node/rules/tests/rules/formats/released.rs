@@ -199,7 +199,8 @@ fn every_kind_of_row_with_a_value_has_a_golden_line() {
 fn more_outcomes() -> Vec<Outcome> {
     use AppointmentState::{Arrived, Booked, Cancelled, Closed, NoShow};
     use ObjectKind::*;
-    let what = [Unit, Practitioner, Room, Patient, Appointment, Record, Consent, Node, Image, Upload, Part, Store];
+    let object_kinds =
+        [Unit, Practitioner, Room, Patient, Appointment, Record, Consent, Node, Image, Upload, Part, Store];
     let fields = [
         Field::Slug,
         Field::Kind,
@@ -235,7 +236,7 @@ fn more_outcomes() -> Vec<Outcome> {
     refusals.extend(crate::security::dpo::REFUSALS);
     refusals.push(Rejection::OtherMaintenance { node: NodeId(2) });
     refusals.extend([Rejection::NotOnePerson, Rejection::SignInRefused, Rejection::NeedsSecondPerson]);
-    refusals.extend(what.map(|what| Rejection::Unknown { what }));
+    refusals.extend(object_kinds.map(|what| Rejection::Unknown { what }));
     refusals.extend(fields.map(|field| Rejection::Invalid { field }));
     refusals.extend(held.map(|resource| Rejection::SlotTaken { resource, holder: appointment(1) }));
     refusals.extend(

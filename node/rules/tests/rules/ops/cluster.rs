@@ -72,21 +72,21 @@ fn join_token_admits_one_node_with_no_more_rights_than_it_grants() {
 #[test]
 fn root_key_is_sent_once_and_never_to_an_off_site_node() {
     let mut world = World::new();
-    let hand = |n| Command::NoteRootHanded(NoteRootHanded { node: NodeId(n) });
+    let note_root_handed = |n| Command::NoteRootHanded(NoteRootHanded { node: NodeId(n) });
     world.send(token(1, 1, true, true));
     world.send(token(2, 1, false, true));
     world.send(redeem(1));
     world.send(redeem(2));
-    assert_eq!(world.send(hand(2)), confirmed(0, true));
-    assert_eq!(world.send(hand(2)), confirmed(0, false));
-    assert_eq!(world.send(hand(3)), rejected(Rejection::Invalid { field: Field::Node }));
-    assert_eq!(world.send(hand(4)), rejected(Rejection::Unknown { what: ObjectKind::Node }));
+    assert_eq!(world.send(note_root_handed(2)), confirmed(0, true));
+    assert_eq!(world.send(note_root_handed(2)), confirmed(0, false));
+    assert_eq!(world.send(note_root_handed(3)), rejected(Rejection::Invalid { field: Field::Node }));
+    assert_eq!(world.send(note_root_handed(4)), rejected(Rejection::Unknown { what: ObjectKind::Node }));
 }
 
 #[test]
 fn repeated_directory_registration_changes_nothing() {
     let mut world = World::new();
-    let register = |n, slug: &str| {
+    let register_unit = |n, slug: &str| {
         Command::RegisterUnit(RegisterUnit {
             unit: unit(n),
             slug: slug.into(),
@@ -95,24 +95,24 @@ fn repeated_directory_registration_changes_nothing() {
         })
     };
     let content = sealed("sealed anew");
-    let person = |n, at| {
+    let register_practitioner = |n, at| {
         Command::RegisterPractitioner(RegisterPractitioner {
             practitioner: practitioner(n),
             unit: unit(at),
             content: content.clone(),
         })
     };
-    let chamber =
+    let register_room =
         |n, at| Command::RegisterRoom(RegisterRoom { room: room(n), unit: unit(at), content: content.clone() });
     let exists = |what| rejected(Rejection::Exists { what });
-    assert_eq!(world.send(register(1, "centro")), confirmed(1, false));
-    assert_eq!(world.send(register(1, "outro")), exists(ObjectKind::Unit));
-    assert_eq!(world.send(register(3, "centro")), exists(ObjectKind::Unit));
-    assert_eq!(world.send(person(1, 1)), confirmed(1, false));
-    assert_eq!(world.send(person(1, 2)), exists(ObjectKind::Practitioner));
-    assert_eq!(world.send(person(9, 9)), rejected(Rejection::Unknown { what: ObjectKind::Unit }));
-    assert_eq!(world.send(chamber(1, 1)), confirmed(1, false));
-    assert_eq!(world.send(chamber(1, 2)), exists(ObjectKind::Room));
+    assert_eq!(world.send(register_unit(1, "centro")), confirmed(1, false));
+    assert_eq!(world.send(register_unit(1, "outro")), exists(ObjectKind::Unit));
+    assert_eq!(world.send(register_unit(3, "centro")), exists(ObjectKind::Unit));
+    assert_eq!(world.send(register_practitioner(1, 1)), confirmed(1, false));
+    assert_eq!(world.send(register_practitioner(1, 2)), exists(ObjectKind::Practitioner));
+    assert_eq!(world.send(register_practitioner(9, 9)), rejected(Rejection::Unknown { what: ObjectKind::Unit }));
+    assert_eq!(world.send(register_room(1, 1)), confirmed(1, false));
+    assert_eq!(world.send(register_room(1, 2)), exists(ObjectKind::Room));
     let view = &world.rows;
     assert_eq!(rows::unit_by_slug(view, "centro").unwrap(), Some(unit(1)));
     assert_eq!(rows::units(view, None, 9).unwrap().len(), 2);

@@ -250,18 +250,18 @@ fn from_level_6_lifting_a_hold_ignores_approvers_who_lost_their_role() {
         (vec![end.clone()], vec![], false),
         (vec![end], vec![invite(2, &[Dpo], &[])], false),
     ] {
-        let shown = |world: &World| {
+        let first_approver = |world: &World| {
             privacy::first_lift_approver(&world.rows, &rows::legal_hold(&world.rows, patient(1)).unwrap().unwrap())
                 .unwrap()
         };
         let (mut world, case) = (clinic(5), format!("{before:?}, then {after:?}"));
         send_all(&mut world, [lift_hold()].into_iter().chain(before));
-        assert_eq!(shown(&world), Some(officer()), "{case}");
+        assert_eq!(first_approver(&world), Some(officer()), "{case}");
         finalize(&mut world, 6);
         for (by, command) in [1, 3].into_iter().zip(after) {
             assert_eq!(world.send_as(signed_in(by, Manager), command), confirmed(1, true), "{case}");
         }
-        assert_eq!(shown(&world), counts.then(officer), "{case}");
+        assert_eq!(first_approver(&world), counts.then(officer), "{case}");
         if !counts {
             assert_eq!(world.send_as(signed_in(3, Dpo), lift_hold()), confirmed(1, true), "{case}");
         }

@@ -198,8 +198,7 @@ fn a_rotation_ends_join_tokens_sessions_invitations_and_the_trust_in_authenticat
     let mut world = clinic();
     let step = |step| Command::Authenticate(Authenticate(person(1), step, None));
     let checked = secrets_digest("hash");
-    let sign_in =
-        |error_code| step(AuthStep::SignIn { checked, factor: SecondFactor::Code(error_code), session: tag(60) });
+    let sign_in = |code| step(AuthStep::SignIn { checked, factor: SecondFactor::Code(code), session: tag(60) });
     let enrol = step(AuthStep::Enrol { invitation: tag(1), secrets: sealed("hash"), recovery_codes: vec![], step: 5 });
     let token = Command::CreateJoinToken(CreateJoinToken {
         token: tag(9),

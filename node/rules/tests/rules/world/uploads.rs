@@ -102,7 +102,8 @@ pub(crate) fn random_mixed_command(raw: [u8; 8]) -> Command {
     let n = 1 + a % 6;
     let chunks = two_chunks(1 + n % 2, 11);
     let node = 1 + b % 4;
-    let of = ChunkWithTombstoneEpoch { chunk: chunk([1, 2, 11, 40][usize::from(c % 4)]), epoch: u64::from(d % 3) };
+    let chunk_at_epoch =
+        ChunkWithTombstoneEpoch { chunk: chunk([1, 2, 11, 40][usize::from(c % 4)]), epoch: u64::from(d % 3) };
     match kind % 24 {
         0..=7 => random_command([a, b, c, d, raw[4], raw[5], raw[6], raw[7]]),
         8 | 9 => open_upload(n, 1 + a % 5, 1 + b % 3),
@@ -118,8 +119,10 @@ pub(crate) fn random_mixed_command(raw: [u8; 8]) -> Command {
         21 => Command::DropPart(DropPart { upload: upload(n), part: 0 }),
         22 if c % 2 == 0 => register_store(node, 1 + d % 12),
         22 => Command::RePlace(RePlace { upload: upload(n), placement: vec![NodeId(1), NodeId(node.into())] }),
-        23 if c % 2 == 0 => Command::PutTombstones(PutTombstones { node: NodeId(node.into()), chunks: vec![of] }),
-        _ => Command::FinishGc(FinishGc { node: NodeId(node.into()), chunks: vec![of] }),
+        23 if c % 2 == 0 => {
+            Command::PutTombstones(PutTombstones { node: NodeId(node.into()), chunks: vec![chunk_at_epoch] })
+        }
+        _ => Command::FinishGc(FinishGc { node: NodeId(node.into()), chunks: vec![chunk_at_epoch] }),
     }
 }
 

@@ -28,7 +28,7 @@ fn back_up(name: Option<&str>) -> Command {
     let period = Interval { start: time(START), end: time(START + 1) };
     let content = CopyContent { location: "/media/backup".into(), period, bytes: 1, missing_chunks: 0 };
     let (mount_point, volume, folder) = Default::default();
-    let (name, recovery_key) = (name.map(str::to_owned), name.map(|_| 1));
+    let (name, recovery_key_number) = (name.map(str::to_owned), name.map(|_| 1));
     let medium = CopyMedium {
         kind: CopyKind::Disk,
         mount_point,
@@ -37,7 +37,7 @@ fn back_up(name: Option<&str>) -> Command {
         connection: 0,
         oldest_keys_at: None,
         name,
-        recovery_key_number: recovery_key,
+        recovery_key_number,
     };
     Command::ReportCopy(ReportCopy { copy: disk(), event: CopyEvent::BackedUp(content, medium), is_unattended: false })
 }

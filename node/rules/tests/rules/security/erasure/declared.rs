@@ -80,17 +80,17 @@ fn observe_erasure(mut world: World, observed: &mut BTreeMap<String, ErasureEffe
     let last = world.rows.rows();
 
     for (key, value) in before.iter().chain(swept.iter().filter(|(key, value)| before.get(*key) != Some(value))) {
-        let seen = observed.entry(RowKind::of(key).unwrap().to_string()).or_default();
+        let effects = observed.entry(RowKind::of(key).unwrap().to_string()).or_default();
         if !theirs.iter().any(|id| row_mentions_id(key, value, id)) {
-            seen.other_changed |= before.get(key) != swept.get(key);
+            effects.other_changed |= before.get(key) != swept.get(key);
             continue;
         }
         match last.get(key) {
-            None if swept.contains_key(key) => seen.deleted_later = true,
-            None => seen.deleted = true,
-            Some(left) if has_sealed_content(left) => seen.sealed_content_left = true,
-            Some(left) if before.get(key).is_some_and(|old| old != left) => seen.rewritten = true,
-            Some(_) => seen.kept = true,
+            None if swept.contains_key(key) => effects.deleted_later = true,
+            None => effects.deleted = true,
+            Some(left) if has_sealed_content(left) => effects.sealed_content_left = true,
+            Some(left) if before.get(key).is_some_and(|old| old != left) => effects.rewritten = true,
+            Some(_) => effects.kept = true,
         }
     }
 }
@@ -124,16 +124,16 @@ pub(super) fn row_mentions_id(key: &[u8], value: &[u8], id: &[u8; 16]) -> bool {
 fn has_sealed_content(value: &[u8]) -> bool {
     let is_words = |text: &str| !["", "erased"].contains(&text) && !text.contains(char::is_control);
     let mut decoder = minicbor::Decoder::new(value.get(1..).unwrap_or_default());
-    let mut found = false;
+    let mut has_words = false;
     while let Ok(next) = decoder.datatype() {
         match next {
-            Type::Bytes => found |= str::from_utf8(decoder.bytes().unwrap()).is_ok_and(is_words),
+            Type::Bytes => has_words |= str::from_utf8(decoder.bytes().unwrap()).is_ok_and(is_words),
             Type::Array => _ = decoder.array().unwrap(),
             Type::Map => _ = decoder.map().unwrap(),
             _ => decoder.skip().unwrap(),
         }
     }
-    found
+    has_words
 }
 
 /// Does what nodes do after a sweep: deletes the chunks of erased patients, and lets stored outcomes expire.
