@@ -106,6 +106,9 @@ impl DiskSpaceTable {
 mod tests {
     use super::*;
 
+    const LOW_SPACE: bool = true;
+    const ENOUGH_SPACE: bool = false;
+
     #[test]
     fn low_and_full_disk_states_clear_only_ten_percent_above_their_limits() {
         let classify = |free, previous| DiskSpace::classify(free, 1_000, previous);
@@ -124,15 +127,15 @@ mod tests {
     #[test]
     fn peer_without_a_recent_report_does_not_count_as_low() {
         let (table, now) = (DiskSpaceTable::default(), Instant::now());
-        table.record_peer_space(2, true, now);
-        table.record_peer_space(3, false, now);
+        table.record_peer_space(2, LOW_SPACE, now);
+        table.record_peer_space(3, ENOUGH_SPACE, now);
         assert_eq!(table.nodes_low_on_space(1, [1, 2, 3, 4].into_iter(), now), [2]);
         table.set_local_space(DiskSpace::Full);
         assert_eq!(table.local_space(), DiskSpace::Full);
         assert_eq!(table.nodes_low_on_space(1, [1, 2, 3, 4].into_iter(), now + REPORT_TTL), [1, 2]);
         assert_eq!(table.nodes_low_on_space(1, [1, 2].into_iter(), now + REPORT_TTL * 2), [1]);
         for node in 0..2 * MEMBERS_MAX as u64 {
-            table.record_peer_space(node, true, now);
+            table.record_peer_space(node, LOW_SPACE, now);
         }
         assert_eq!(table.peers.lock().unwrap().len(), MEMBERS_MAX);
     }

@@ -214,6 +214,9 @@ mod tests {
     use super::*;
     use plantao_proto::peer::v1::{LinkReport, Objection, Standing, link_report};
 
+    const CALLER_SUSPENDED: bool = true;
+    const CALLER_ACTIVE: bool = false;
+
     /// Builds the response of a member that has saved the start, hears a leader, and reaches these nodes.
     fn hello_response(responder: u64, reaches: &[u64]) -> HelloResponse {
         let peer = |node_id| link_report::Peer { node_id, reachable: reaches.contains(&node_id), ..Default::default() };
@@ -228,7 +231,7 @@ mod tests {
         for answers in rounds {
             let mut round = HelloRound::default();
             for (responder, hello_response) in *answers {
-                round.record_response(*responder, false, hello_response);
+                round.record_response(*responder, CALLER_ACTIVE, hello_response);
             }
             awaited_voters = round.unconfirmed_voters(&(1..=5).collect(), &mut settled_members);
         }
@@ -262,7 +265,7 @@ mod tests {
         }
         // A member saves nothing from a suspended caller.
         let mut round = HelloRound::default();
-        round.record_response(3, true, &hello_response(3, &[]));
+        round.record_response(3, CALLER_SUSPENDED, &hello_response(3, &[]));
         assert_eq!(round.unconfirmed_voters(&BTreeSet::from([3]), &mut BTreeSet::new()), [3]);
     }
 

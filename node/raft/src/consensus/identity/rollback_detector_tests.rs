@@ -5,6 +5,9 @@ use plantao_node_store::storage::wal::{LogEntry, testing};
 use plantao_node_types::{ClusterId, NodeId};
 use std::path::Path;
 
+const HEARS_LEADER: bool = true;
+const NO_LEADER: bool = false;
+
 fn local_identity(node: u64) -> LocalIdentity {
     LocalIdentity { cluster: ClusterId::from_bytes([5; 16]), incarnation: 1, node }
 }
@@ -132,30 +135,33 @@ async fn rolled_back_node_is_suspended_and_stays_so_after_a_restart() {
     let now = DiskProgress { last: Some(id(2, 2, 14)), committed_entry: Some(id(2, 2, 12)), vote: None };
     let centro = start(directory.path(), 1, 1, &log, now);
     let jardins = start(directory.path(), 2, 2, &log, now);
-    hello((&jardins, 2, false), (&centro, 1, true)).await;
+    hello((&jardins, 2, NO_LEADER), (&centro, 1, HEARS_LEADER)).await;
     assert_eq!((jardins.suspension(), centro.refused_servers()), (None, Vec::new()));
 
     std::fs::remove_file(directory.path().join("node-2/starts")).unwrap();
     let old = tempfile::tempdir().unwrap();
     let log = log_of(old.path(), (0..10).map(|index| id(1, 1, index))).await;
     let copy = start(directory.path(), 2, 3, &log, before);
-    let objection = centro.on_hello(2, copy.hello_progress_report(false), None, &connection(), true).await;
+    let objection = centro.on_hello(2, copy.hello_progress_report(NO_LEADER), None, &connection(), HEARS_LEADER).await;
     assert!(objection.is_some());
     assert!(centro.check_request_report(2, copy.position_report()).is_err());
     let out_of_date = objection.map(|objection| wire::Objection { start_id: 99, ..objection });
-    assert_eq!(copy.on_hello(1, centro.hello_progress_report(true), out_of_date, &connection(), false).await, None);
+    assert_eq!(
+        copy.on_hello(1, centro.hello_progress_report(HEARS_LEADER), out_of_date, &connection(), NO_LEADER).await,
+        None
+    );
     assert_eq!(copy.check_not_suspended(), Ok(()), "told to the start before this one");
-    hello((&copy, 2, false), (&centro, 1, true)).await;
+    hello((&copy, 2, NO_LEADER), (&centro, 1, HEARS_LEADER)).await;
     assert_eq!(copy.check_not_suspended(), Err(NodeSuspended));
 
     // The first response shows what the copy lacks, and the second Hello carries the objection.
-    hello((&centro, 1, true), (&copy, 2, false)).await;
-    hello((&centro, 1, true), (&copy, 2, false)).await;
+    hello((&centro, 1, HEARS_LEADER), (&copy, 2, NO_LEADER)).await;
+    hello((&centro, 1, HEARS_LEADER), (&copy, 2, NO_LEADER)).await;
     let restarted = start(directory.path(), 2, 4, &log, before);
     let lacks = LostData::Entries { had: 12, has: 9 };
     assert_eq!(restarted.suspension(), Some(Suspension::RolledBack(RollbackEvidence { lacks, told_by: 1 })));
     assert_eq!(
-        restarted.on_hello(1, centro.hello_progress_report(true), None, &connection(), true).await,
+        restarted.on_hello(1, centro.hello_progress_report(HEARS_LEADER), None, &connection(), HEARS_LEADER).await,
         None,
         "it has no say"
     );
@@ -177,18 +183,18 @@ async fn outvoted_node_is_suspended_and_does_not_block_the_majority() {
     std::fs::remove_file(directory.path().join("node-2/starts")).unwrap();
     let old = start(directory.path(), 2, 3, &theirs, their_progress);
     // For a moment the other side has no leader.
-    hello((&centro, 1, false), (&old, 2, false)).await;
-    hello((&old, 2, false), (&centro, 1, false)).await;
+    hello((&centro, 1, NO_LEADER), (&old, 2, NO_LEADER)).await;
+    hello((&old, 2, NO_LEADER), (&centro, 1, NO_LEADER)).await;
     assert_eq!((centro.suspension(), old.suspension()), (None, None));
-    hello((&centro, 1, false), (&old, 2, true)).await;
+    hello((&centro, 1, NO_LEADER), (&old, 2, HEARS_LEADER)).await;
     assert_eq!((centro.suspension(), old.suspension()), (Some(Suspension::Outvoted), None));
 
     // After its restart, the other nodes may mistake `centro` for a rolled-back node.
     let restarted = start(directory.path(), 1, 4, &log, our_progress);
-    let start_id = restarted.hello_progress_report(false).unwrap().start_ids[0];
+    let start_id = restarted.hello_progress_report(NO_LEADER).unwrap().start_ids[0];
     let objection = convert::wire_identity_refusal(start_id, Objection::RolledBack(LostData::Vote));
     assert_eq!(
-        restarted.on_hello(2, old.hello_progress_report(true), Some(objection), &connection(), false).await,
+        restarted.on_hello(2, old.hello_progress_report(HEARS_LEADER), Some(objection), &connection(), NO_LEADER).await,
         None
     );
     assert_eq!(restarted.suspension(), Some(Suspension::Outvoted), "the disk is still to be kept");
@@ -210,10 +216,10 @@ async fn three_nodes_and_a_clone(directory: &Path) -> ([RollbackDetector; 3], Ro
 async fn node_that_heard_a_clone_first_accepts_the_original_once_the_leader_does() {
     let directory = tempfile::tempdir().unwrap();
     let ([centro, jardins, cofre], clone) = three_nodes_and_a_clone(directory.path()).await;
-    let (node_1, node_2, node_3) = ((&centro, 1, true), (&jardins, 2, true), (&cofre, 3, true));
+    let (node_1, node_2, node_3) = ((&centro, 1, HEARS_LEADER), (&jardins, 2, HEARS_LEADER), (&cofre, 3, HEARS_LEADER));
     let open = open_connection();
     hello_over(&open, node_2, node_1).await;
-    hello_over(&open, (&clone, 2, false), node_3).await;
+    hello_over(&open, (&clone, 2, NO_LEADER), node_3).await;
     assert!(cofre.check_request_report(2, jardins.position_report()).is_err(), "the clone is the connected one here");
     hello_over(&open, node_2, node_3).await;
     assert_eq!(jardins.suspension(), None, "the leader works with it, whatever a follower heard first");
@@ -221,7 +227,7 @@ async fn node_that_heard_a_clone_first_accepts_the_original_once_the_leader_does
     hello_over(&open, node_3, node_1).await;
     assert_eq!(cofre.check_request_report(2, jardins.position_report()), Ok(()));
     assert!(matches!(cofre.check_request_report(2, clone.position_report()), Err(Objection::Twice { .. })));
-    hello_over(&open, (&clone, 2, false), node_3).await;
+    hello_over(&open, (&clone, 2, NO_LEADER), node_3).await;
     assert_eq!((jardins.check_not_suspended(), clone.check_not_suspended()), (Ok(()), Err(NodeSuspended)));
 }
 
@@ -231,9 +237,9 @@ async fn node_without_a_leader_accepts_the_server_that_hears_a_leader() {
     let directory = tempfile::tempdir().unwrap();
     let ([_, jardins, cofre], clone) = three_nodes_and_a_clone(directory.path()).await;
     let open = open_connection();
-    hello_over(&open, (&clone, 2, false), (&cofre, 3, false)).await;
+    hello_over(&open, (&clone, 2, NO_LEADER), (&cofre, 3, NO_LEADER)).await;
     assert_eq!(cofre.check_request_report(2, clone.position_report()), Ok(()), "nothing speaks against it yet");
-    hello_over(&open, (&cofre, 3, false), (&jardins, 2, true)).await;
+    hello_over(&open, (&cofre, 3, NO_LEADER), (&jardins, 2, HEARS_LEADER)).await;
     assert_eq!(cofre.check_request_report(2, jardins.position_report()), Ok(()));
     assert!(matches!(cofre.check_request_report(2, clone.position_report()), Err(Objection::Twice { .. })));
 }
@@ -244,19 +250,19 @@ async fn original_and_clone_are_both_suspended_until_the_leader_accepts_one() {
     let directory = tempfile::tempdir().unwrap();
     let ([centro, jardins, cofre], clone) = three_nodes_and_a_clone(directory.path()).await;
     let open = open_connection();
-    let (original, twin) = ((&jardins, 2, false), (&clone, 2, false));
-    hello_over(&open, original, (&centro, 1, false)).await;
-    hello_over(&open, twin, (&cofre, 3, false)).await;
-    hello_over(&open, original, (&cofre, 3, false)).await;
-    hello_over(&open, twin, (&centro, 1, false)).await;
+    let (original, twin) = ((&jardins, 2, NO_LEADER), (&clone, 2, NO_LEADER));
+    hello_over(&open, original, (&centro, 1, NO_LEADER)).await;
+    hello_over(&open, twin, (&cofre, 3, NO_LEADER)).await;
+    hello_over(&open, original, (&cofre, 3, NO_LEADER)).await;
+    hello_over(&open, twin, (&centro, 1, NO_LEADER)).await;
     assert_eq!((jardins.check_not_suspended(), clone.check_not_suspended()), (Err(NodeSuspended), Err(NodeSuspended)));
 
     // The other two elect `centro`.
-    for server in [original, twin, (&cofre, 3, true)] {
-        hello_over(&open, server, (&centro, 1, true)).await;
+    for server in [original, twin, (&cofre, 3, HEARS_LEADER)] {
+        hello_over(&open, server, (&centro, 1, HEARS_LEADER)).await;
     }
     for server in [original, twin] {
-        hello_over(&open, server, (&cofre, 3, true)).await;
+        hello_over(&open, server, (&cofre, 3, HEARS_LEADER)).await;
     }
     assert_eq!((jardins.check_not_suspended(), clone.check_not_suspended()), (Ok(()), Err(NodeSuspended)));
 }
@@ -266,11 +272,11 @@ async fn leader_keeps_a_clone_heard_first_without_marking_the_original_rolled_ba
     let directory = tempfile::tempdir().unwrap();
     let ([centro, jardins, cofre], clone) = three_nodes_and_a_clone(directory.path()).await;
     let open = open_connection();
-    hello_over(&open, (&jardins, 2, false), (&cofre, 3, true)).await;
-    hello_over(&open, (&clone, 2, false), (&centro, 1, true)).await;
-    hello_over(&open, (&jardins, 2, false), (&centro, 1, true)).await;
-    hello_over(&open, (&cofre, 3, true), (&centro, 1, true)).await;
-    hello_over(&open, (&clone, 2, true), (&cofre, 3, true)).await;
+    hello_over(&open, (&jardins, 2, NO_LEADER), (&cofre, 3, HEARS_LEADER)).await;
+    hello_over(&open, (&clone, 2, NO_LEADER), (&centro, 1, HEARS_LEADER)).await;
+    hello_over(&open, (&jardins, 2, NO_LEADER), (&centro, 1, HEARS_LEADER)).await;
+    hello_over(&open, (&cofre, 3, HEARS_LEADER), (&centro, 1, HEARS_LEADER)).await;
+    hello_over(&open, (&clone, 2, HEARS_LEADER), (&cofre, 3, HEARS_LEADER)).await;
     assert_eq!((jardins.check_not_suspended(), clone.check_not_suspended()), (Err(NodeSuspended), Ok(())));
     assert!(
         cofre.check_request_report(2, jardins.position_report()).is_err()
@@ -286,9 +292,9 @@ async fn leader_keeps_a_clone_heard_first_without_marking_the_original_rolled_ba
 async fn original_is_not_marked_rolled_back_because_a_clone_was_heard_first() {
     let directory = tempfile::tempdir().unwrap();
     let ([centro, jardins, cofre], clone) = three_nodes_and_a_clone(directory.path()).await;
-    hello((&clone, 2, false), (&cofre, 3, false)).await;
-    hello((&jardins, 2, false), (&cofre, 3, false)).await;
-    hello((&cofre, 3, false), (&jardins, 2, false)).await;
+    hello((&clone, 2, NO_LEADER), (&cofre, 3, NO_LEADER)).await;
+    hello((&jardins, 2, NO_LEADER), (&cofre, 3, NO_LEADER)).await;
+    hello((&cofre, 3, NO_LEADER), (&jardins, 2, NO_LEADER)).await;
     let lacks = RollbackEvidence { lacks: LostData::Start, told_by: 3 };
     assert_eq!(
         jardins.suspension(),
@@ -300,7 +306,7 @@ async fn original_is_not_marked_rolled_back_because_a_clone_was_heard_first() {
     assert_eq!(restarted.suspension(), None, "nothing was written down");
 
     let open = open_connection();
-    hello_over(&open, (&jardins, 2, false), (&centro, 1, true)).await;
+    hello_over(&open, (&jardins, 2, NO_LEADER), (&centro, 1, HEARS_LEADER)).await;
     assert_eq!(jardins.suspension(), None, "the leader knows that it lacks nothing");
 }
 
@@ -320,7 +326,7 @@ async fn node_refused_as_a_clone_still_detects_that_the_majority_lost_its_entrie
         .record_peer_verdict(PeerVerdict { peer: 3, objection: twice, vote: None, hears_leader: true }, Instant::now())
         .unwrap();
     assert_eq!(centro.check_not_suspended(), Err(NodeSuspended));
-    hello((&centro, 1, false), (&jardins, 2, true)).await;
+    hello((&centro, 1, NO_LEADER), (&jardins, 2, HEARS_LEADER)).await;
     assert_eq!(centro.suspension(), Some(Suspension::Outvoted));
 }
 
@@ -336,7 +342,7 @@ async fn returning_node_accepts_a_rolled_back_peer_that_has_caught_up() {
     std::fs::remove_file(directory.path().join("node-2/starts")).unwrap();
     let copy = start(directory.path(), 2, 3, &log, our_progress);
     assert!(centro.check_request_report(2, copy.position_report()).is_err());
-    hello((&centro, 1, false), (&copy, 2, true)).await;
+    hello((&centro, 1, NO_LEADER), (&copy, 2, HEARS_LEADER)).await;
     assert_eq!((centro.suspension(), copy.suspension()), (None, None));
     assert_eq!(centro.check_request_report(2, copy.position_report()), Ok(()));
 }
@@ -352,15 +358,15 @@ async fn peer_killed_after_confirming_a_start_still_detects_a_later_rollback() {
     let cofre = start(directory.path(), 3, 3, &log, progress);
     let first = start(directory.path(), 2, 1, &log, progress);
     // Only `cofre` has sent a Hello, so it has no incoming connection whose closing would show that this start ended.
-    hello((&cofre, 3, true), (&first, 2, true)).await;
+    hello((&cofre, 3, HEARS_LEADER), (&first, 2, HEARS_LEADER)).await;
     let starts = directory.path().join("node-2/starts");
     let copy = std::fs::read(&starts).unwrap();
 
     let second = start(directory.path(), 2, 2, &log, progress);
-    hello((&second, 2, false), (&cofre, 3, true)).await;
+    hello((&second, 2, NO_LEADER), (&cofre, 3, HEARS_LEADER)).await;
     assert!(!cofre.confirm_start_saved(2, start_id(&second)).await, "it takes the restart for another machine");
     tokio::time::advance(Duration::from_millis(3_100)).await;
-    hello((&second, 2, false), (&cofre, 3, true)).await;
+    hello((&second, 2, NO_LEADER), (&cofre, 3, HEARS_LEADER)).await;
     assert!(cofre.confirm_start_saved(2, start_id(&second)).await);
 
     let cofre = start(directory.path(), 3, 4, &log, progress);
@@ -376,7 +382,7 @@ async fn reopening_the_log_does_not_count_as_a_new_start() {
     let progress = DiskProgress { last: Some(id(2, 2, 14)), committed_entry: Some(id(2, 2, 12)), vote: None };
     let centro = start(directory.path(), 1, 1, &log, progress);
     let jardins = start(directory.path(), 2, 2, &log, progress);
-    hello((&jardins, 2, false), (&centro, 1, true)).await;
+    hello((&jardins, 2, NO_LEADER), (&centro, 1, HEARS_LEADER)).await;
     let again = RollbackDetector::resume(jardins.start_state(), &log, None);
     let start = |of: &RollbackDetector| of.position_report().map(|told| (told.starts, told.start_ids));
     assert_eq!(start(&again), start(&jardins));

@@ -227,6 +227,9 @@ mod tests {
     use super::*;
     use plantao_node_store::storage::metadata::starts::LostData;
 
+    const ACCEPTS_START: bool = true;
+    const REFUSES_START: bool = false;
+
     fn clone_objection() -> Objection {
         Objection::Twice { address: "b:7402".to_owned() }
     }
@@ -277,7 +280,7 @@ mod tests {
         let evidence = || Some(Objection::RolledBack(LostData::Start));
         node.record_peer_verdict(verdict_from(2, evidence()), at(0)).unwrap();
         assert!(node.suspension_at(at(60_000)).is_some(), "who knows a later start is believed also when it is gone");
-        node.record_leader_verdict(vote(4, 1), true, at(60_000));
+        node.record_leader_verdict(vote(4, 1), ACCEPTS_START, at(60_000));
         assert_eq!(node.suspension_at(at(60_000)), None);
         for objection in [evidence(), Some(clone_objection())] {
             node.record_peer_verdict(verdict_from(2, objection), at(60_100)).unwrap();
@@ -289,13 +292,13 @@ mod tests {
         node.record_peer_verdict(verdict_from(3, None), at(60_300)).unwrap();
         node.record_peer_verdict(verdict_from(1, Some(clone_objection())), at(60_400)).unwrap();
         assert!(node.suspension_at(at(60_400)).is_some(), "the leader itself says so");
-        node.record_leader_verdict(vote(4, 1), false, at(60_500));
+        node.record_leader_verdict(vote(4, 1), REFUSES_START, at(60_500));
         node.record_peer_verdict(verdict_from(1, None), at(60_500)).unwrap();
         node.record_peer_verdict(verdict_from(2, Some(clone_objection())), at(60_500)).unwrap();
         assert!(node.suspension_at(at(60_500)).is_some(), "the leader no longer works with it");
-        node.record_leader_verdict(vote(4, 1), true, at(61_000));
+        node.record_leader_verdict(vote(4, 1), ACCEPTS_START, at(61_000));
         node.record_peer_verdict(verdict_from(2, Some(Objection::RolledBack(LostData::Vote))), at(61_000)).unwrap();
-        node.record_leader_verdict(vote(4, 1), true, at(62_000));
+        node.record_leader_verdict(vote(4, 1), ACCEPTS_START, at(62_000));
         assert!(
             matches!(node.suspension_at(at(62_000)), Some(Suspension::RolledBack(_))),
             "no leader gives back a vote"

@@ -176,6 +176,12 @@ pub(in crate::consensus) fn should_store_new_address(
 mod tests {
     use super::*;
 
+    const CALLS_SUCCEED: bool = true;
+    const CALLS_FAIL: bool = false;
+
+    const ANSWERED: bool = true;
+    const SILENT: bool = false;
+
     fn members(addresses: [&str; 3]) -> BTreeMap<u64, String> {
         (1..).zip(addresses.map(str::to_owned)).collect()
     }
@@ -220,15 +226,15 @@ mod tests {
     fn silent_node_is_searched_for_at_every_known_address() {
         let (mut routes, start) = (AddressBook::default(), Instant::now());
         routes.set_members(&members(["a:1", "b:1", "c:1"]));
-        routes.record_response(2, false, start);
+        routes.record_response(2, SILENT, start);
         assert_eq!(routes.next_address_to_try(2, None, start + seconds(1)), None, "it may only be restarting");
         let candidates: Vec<_> =
             (2..5).filter_map(|second| routes.next_address_to_try(2, None, start + seconds(second))).collect();
         assert_eq!(candidates, ["a:1", "c:1", "a:1"]);
-        routes.record_response(2, true, start + seconds(5));
+        routes.record_response(2, ANSWERED, start + seconds(5));
         assert_eq!(routes.next_address_to_try(2, None, start + seconds(90)), None, "it answers");
         routes.record_found_address(2, "c:1".to_owned());
-        routes.record_response(2, false, start + seconds(90));
+        routes.record_response(2, SILENT, start + seconds(90));
         let candidates: Vec<_> =
             (92..95).filter_map(|second| routes.next_address_to_try(2, None, start + seconds(second))).collect();
         assert_eq!(candidates, ["b:1", "a:1", "b:1"], "where it was comes first");
@@ -253,12 +259,15 @@ mod tests {
             (vec![here], false),
             (vec![is_reached_there.clone(), observation(true, 9, Some("y:1"))], false),
         ] {
-            assert_eq!(should_store_new_address("x:1", false, &reports), expected, "{reports:?}");
-            assert_eq!(should_store_new_address("x:1", true, &reports), expected, "{reports:?}");
+            assert_eq!(should_store_new_address("x:1", CALLS_FAIL, &reports), expected, "{reports:?}");
+            assert_eq!(should_store_new_address("x:1", CALLS_SUCCEED, &reports), expected, "{reports:?}");
         }
         let lost = observation(false, 10, None);
-        assert!(should_store_new_address("x:1", true, &[lost.clone(), lost.clone()]), "a leader that nobody can call");
-        assert!(!should_store_new_address("x:1", true, &[lost.clone(), gone]));
-        assert!(!should_store_new_address("x:1", false, &[lost]), "another node may be down");
+        assert!(
+            should_store_new_address("x:1", CALLS_SUCCEED, &[lost.clone(), lost.clone()]),
+            "a leader that nobody can call"
+        );
+        assert!(!should_store_new_address("x:1", CALLS_SUCCEED, &[lost.clone(), gone]));
+        assert!(!should_store_new_address("x:1", CALLS_FAIL, &[lost]), "another node may be down");
     }
 }

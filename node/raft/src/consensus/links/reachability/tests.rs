@@ -2,6 +2,9 @@
 
 use super::*;
 
+const REACHED: bool = true;
+const UNREACHED: bool = false;
+
 const VOTERS: [u64; 3] = [1, 2, 3];
 
 /// Returns an instant far enough ahead that tests can subtract durations from it.
@@ -145,7 +148,7 @@ fn node_that_is_down_never_counts_as_a_cut_link() {
 #[test]
 fn a_node_that_has_just_come_back_has_no_cut_link_yet() {
     let (links, failed) = (Reachability::new(1), start());
-    links.record_direct_call(2, false, failed);
+    links.record_direct_call(2, UNREACHED, failed);
     for (running, expected) in [(0, None), (4, None), (5, Some(5))] {
         let now = failed + seconds(80 + running);
         links.merge_reports(vec![link_report(2, seconds(0), vec![(3, true, seconds(running))])], now);
@@ -161,8 +164,8 @@ fn isolated_node_reports_no_cut_link() {
     exchange_hellos(&nodes, start, 0, 10, &|_, _| false);
     for second in 10..60 {
         let now = start + seconds(second);
-        nodes[2].record_direct_call(1, false, now);
-        nodes[2].record_direct_call(2, false, now);
+        nodes[2].record_direct_call(1, UNREACHED, now);
+        nodes[2].record_direct_call(2, UNREACHED, now);
         assert_eq!(cut_links(&nodes[2], now), [], "at {second}");
     }
 }
@@ -171,7 +174,7 @@ fn isolated_node_reports_no_cut_link() {
 fn link_counts_as_cut_only_with_a_majority_and_a_later_report_from_the_peer() {
     let (links, failed) = (Reachability::new(1), start());
     let now = failed + seconds(6);
-    links.record_direct_call(2, false, failed);
+    links.record_direct_call(2, UNREACHED, failed);
     let report = |age| vec![link_report(2, seconds(age), vec![(3, true, seconds(60))])];
     // The report's age may be too low by the duration of a call, so the report may predate the failure.
     links.merge_reports(report(5), now);
@@ -210,7 +213,7 @@ fn moved_node_is_reported_with_the_address_where_peers_reach_it() {
         ..link_report(2, seconds(0), vec![(1, reachable, seconds(0))])
     };
     links.record_addresses("a:1", BTreeMap::new(), start);
-    links.record_direct_call(2, true, start);
+    links.record_direct_call(2, REACHED, start);
     links.merge_reports(vec![of_two(true, &[])], start);
     assert!(moved_members(start).is_empty(), "it is reached where the membership says");
     links.record_addresses("y:1", BTreeMap::from([(2, "x:1".to_owned())]), start);
@@ -256,7 +259,7 @@ fn forged_reports_cannot_exhaust_memory() {
         links.merge_reports(link_report.collect(), now);
     }
     for peer in 0..200 {
-        links.record_direct_call(peer, true, now);
+        links.record_direct_call(peer, REACHED, now);
     }
     let link_report = links.all_reports(now);
     assert!(link_report.len() <= NODES_MAX + 1, "{} reports", link_report.len());
