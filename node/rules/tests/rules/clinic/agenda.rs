@@ -78,14 +78,14 @@ impl AgendaModel {
                 if let Some(b) = self.0.iter().find(|b| b.id == *appointment) {
                     let same = b.patient == *patient && b.slot == *slot && b.encaixe == encaixe && b.holds_slot();
                     let exists = rejected(Rejection::Exists { what: ObjectKind::Appointment });
-                    return if same { confirmed(b.version, false) } else { exists };
+                    return if same { unchanged(b.version) } else { exists };
                 }
                 if let Some(no) = self.first_conflict(*appointment, *patient, slot, encaixe) {
                     return rejected(no);
                 }
                 let (id, patient, slot) = (*appointment, *patient, *slot);
                 self.0.push(Booking { id, patient, slot, encaixe, state: State::Booked, version: 1 });
-                confirmed(1, true)
+                confirmed(1)
             }
             Command::MoveAppointment(MoveAppointment { appointment, seen_version, slot, overlap }) => {
                 let encaixe = *overlap != Overlap::Refuse;
@@ -103,13 +103,13 @@ impl AgendaModel {
                     return rejected(Rejection::InvalidTransition { from: b.state, to: State::Booked });
                 }
                 if b.slot == *slot && b.encaixe == encaixe {
-                    return confirmed(b.version, false);
+                    return unchanged(b.version);
                 }
                 if let Some(no) = self.first_conflict(b.id, b.patient, slot, encaixe) {
                     return rejected(no);
                 }
                 self.0[place] = Booking { slot: *slot, encaixe, version: b.version + 1, ..b };
-                confirmed(self.0[place].version, true)
+                confirmed(self.0[place].version)
             }
             Command::ChangeAppointmentState(ChangeAppointmentState { appointment, seen_version, state, .. }) => {
                 let Some(b) = self.0.iter_mut().find(|b| b.id == *appointment) else {
@@ -124,14 +124,14 @@ impl AgendaModel {
                     _ => &[],
                 };
                 if b.state == *state {
-                    return confirmed(b.version, false);
+                    return unchanged(b.version);
                 }
                 if !next.contains(state) {
                     return rejected(Rejection::InvalidTransition { from: b.state, to: *state });
                 }
                 b.state = *state;
                 b.version += 1;
-                confirmed(b.version, true)
+                confirmed(b.version)
             }
             _ => unreachable!("only commands of the agenda"),
         }
@@ -220,9 +220,9 @@ proptest! {
 #[test]
 fn back_to_back_bookings_do_not_overlap() {
     let mut world = World::new();
-    assert_eq!(world.send(book(1, 1, slot(1, 1, 1, hours(9, 10)), Overlap::Refuse)), confirmed(1, true));
-    assert_eq!(world.send(book(2, 1, slot(1, 1, 1, hours(10, 11)), Overlap::Refuse)), confirmed(1, true));
-    assert_eq!(world.send(book(3, 1, slot(1, 1, 1, hours(8, 9)), Overlap::Refuse)), confirmed(1, true));
+    assert_eq!(world.send(book(1, 1, slot(1, 1, 1, hours(9, 10)), Overlap::Refuse)), confirmed(1));
+    assert_eq!(world.send(book(2, 1, slot(1, 1, 1, hours(10, 11)), Overlap::Refuse)), confirmed(1));
+    assert_eq!(world.send(book(3, 1, slot(1, 1, 1, hours(8, 9)), Overlap::Refuse)), confirmed(1));
 }
 
 #[test]
@@ -241,7 +241,7 @@ fn rejection_names_the_taken_resource_and_its_holder_across_units() {
     for (command, resource) in answers {
         assert_eq!(world.send(command), taken(resource));
     }
-    assert_eq!(world.send(book(2, 2, slot(1, 1, 1, at_both), encaixe())), confirmed(1, true));
+    assert_eq!(world.send(book(2, 2, slot(1, 1, 1, at_both), encaixe())), confirmed(1));
     // A booking that overlaps an overbooking (encaixe) must be an overbooking too.
     let after = book(3, 3, slot(1, 1, 2, hours(10, 11)), Overlap::Refuse);
     let resource = Resource::Practitioner(practitioner(1));
@@ -258,11 +258,11 @@ fn overlap_is_found_behind_a_day_long_booking_or_a_full_scan_page() {
     let resource = Resource::Practitioner(practitioner(1));
     let taken = |holder| rejected(Rejection::SlotTaken { resource, holder: appointment(holder) });
     assert_eq!(world.send(book(2, 2, slot(1, 1, 2, last), Overlap::Refuse)), taken(1));
-    assert_eq!(world.send(state(1, 1, State::Cancelled)), confirmed(2, true));
+    assert_eq!(world.send(state(1, 1, State::Cancelled)), confirmed(2));
     for n in 10..210_u8 {
         let start = START + i64::from(n) * 60_000;
         let interval = Interval { start: time(start), end: time(start + 60_000) };
-        assert_eq!(world.send(book(n, 1, slot(1, 1, 1, interval), Overlap::Refuse)), confirmed(1, true));
+        assert_eq!(world.send(book(n, 1, slot(1, 1, 1, interval), Overlap::Refuse)), confirmed(1));
     }
     let minute = START + 209 * 60_000;
     let interval = Interval { start: time(minute), end: time(minute + HOUR) };
@@ -274,9 +274,9 @@ fn overlap_is_found_behind_a_day_long_booking_or_a_full_scan_page() {
 fn repeated_booking_is_confirmed_only_while_it_holds_its_slot() {
     let mut world = World::new();
     let same = || book(1, 1, slot(1, 1, 1, hours(9, 10)), Overlap::Refuse);
-    assert_eq!(world.send(same()), confirmed(1, true));
-    assert_eq!(world.send(same()), confirmed(1, false));
-    assert_eq!(world.send(state(1, 1, State::NoShow)), confirmed(2, true));
+    assert_eq!(world.send(same()), confirmed(1));
+    assert_eq!(world.send(same()), unchanged(1));
+    assert_eq!(world.send(state(1, 1, State::NoShow)), confirmed(2));
     assert_eq!(world.send(same()), rejected(Rejection::Exists { what: ObjectKind::Appointment }));
 }
 

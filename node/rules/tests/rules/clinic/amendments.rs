@@ -145,7 +145,7 @@ fn corrected_booking_document_is_searchable_and_revertible_from_level_7() {
     );
     let mut world = crate::security::erasure::clinic_at(7);
     for (version, command) in (1..).zip([booking(1, 9), amend_document(1, "new"), move_to(2, 1, 11)]) {
-        assert_eq!(world.send(command), confirmed(version, true));
+        assert_eq!(world.send(command), confirmed(version));
     }
     let corrected = |world: &World| rows::appointment(&world.rows, appointment(1)).unwrap().unwrap().document;
     assert_eq!(corrected(&world), Some(rows::Correction { version: 2, text: sealed("new") }));

@@ -157,11 +157,11 @@ fn reads_are_audited_once_in_order_and_without_gaps() {
         let last = rows::last_journal_sequence(&world.rows, NodeId(1), journal(1)).unwrap();
         (applied.outcome, applied.audit.len(), last)
     };
-    assert_eq!(send(&[2, 3]), (confirmed(0, false), 0, 0), "a gap at the start");
-    assert_eq!(send(&[1, 2, 3]), (confirmed(0, true), 3, 3));
-    assert_eq!(send(&[2, 3, 4]), (confirmed(0, true), 1, 4), "what was sent before is skipped");
-    assert_eq!(send(&[5, 7, 8]), (confirmed(0, true), 1, 5), "up to the gap");
-    assert_eq!(send(&[]), (confirmed(0, false), 0, 5));
+    assert_eq!(send(&[2, 3]), (unchanged(0), 0, 0), "a gap at the start");
+    assert_eq!(send(&[1, 2, 3]), (confirmed(0), 3, 3));
+    assert_eq!(send(&[2, 3, 4]), (confirmed(0), 1, 4), "what was sent before is skipped");
+    assert_eq!(send(&[5, 7, 8]), (confirmed(0), 1, 5), "up to the gap");
+    assert_eq!(send(&[]), (unchanged(0), 0, 5));
     let other = Envelope { via: NodeId(2), ..world.envelope(report(&[6])) };
     let no = Rejection::Invalid { field: model::outcome::Field::Node };
     assert_eq!(world.apply(&other).outcome, rejected(no), "a node reports its own reads");

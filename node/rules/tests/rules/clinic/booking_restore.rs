@@ -65,12 +65,12 @@ fn slot_at_hour(at: i64) -> Slot {
 fn world_with_rotated_slots() -> World {
     let mut world = World::with_booking_versions();
     for n in 1..=3 {
-        assert_eq!(world.send(book(n, n, slot_at_hour(8 + i64::from(n)), Overlap::Refuse)), confirmed(1, true));
+        assert_eq!(world.send(book(n, n, slot_at_hour(8 + i64::from(n)), Overlap::Refuse)), confirmed(1));
     }
-    assert_eq!(world.send(move_to(1, 1, slot_at_hour(15))), confirmed(2, true));
-    assert_eq!(world.send(move_to(2, 1, slot_at_hour(9))), confirmed(2, true));
-    assert_eq!(world.send(move_to(3, 1, slot_at_hour(10))), confirmed(2, true));
-    assert_eq!(world.send(move_to(1, 2, slot_at_hour(11))), confirmed(3, true));
+    assert_eq!(world.send(move_to(1, 1, slot_at_hour(15))), confirmed(2));
+    assert_eq!(world.send(move_to(2, 1, slot_at_hour(9))), confirmed(2));
+    assert_eq!(world.send(move_to(3, 1, slot_at_hour(10))), confirmed(2));
+    assert_eq!(world.send(move_to(1, 2, slot_at_hour(11))), confirmed(3));
     world
 }
 
@@ -240,7 +240,7 @@ fn bookings_with_swapped_slots_are_restored_in_one_entry() {
     let alone = restore_bookings(1, vec![restore_to_version(1, 3, 1)]);
     let taken = Rejection::SlotTaken { resource: Resource::Practitioner(practitioner(1)), holder: appointment(2) };
     assert_eq!(world.send(alone), rejected(taken));
-    assert_eq!(world.send(restore_bookings(1, restore_items())), confirmed(0, true));
+    assert_eq!(world.send(restore_bookings(1, restore_items())), confirmed(0));
     for n in 1..=3 {
         let row = rows::appointment(&world.rows, appointment(n)).unwrap().unwrap();
         assert_eq!(row.slot, slot_at_hour(8 + i64::from(n)));
@@ -267,11 +267,11 @@ fn one_conflicting_booking_blocks_the_whole_restore() {
 #[test]
 fn booking_is_not_restored_twice_or_over_an_unseen_change() {
     let mut world = world_with_rotated_slots();
-    assert_eq!(world.send(restore_bookings(1, restore_items())), confirmed(0, true));
+    assert_eq!(world.send(restore_bookings(1, restore_items())), confirmed(0));
     assert_eq!(world.send(restore_bookings(2, restore_items())), rejected(Rejection::StaleVersion { current: 4 }));
     let again = vec![restore_to_version(1, 4, 1), restore_to_version(2, 3, 1), restore_to_version(3, 3, 1)];
     let before = world.object_rows();
-    assert_eq!(world.send(restore_bookings(3, again)), confirmed(0, false));
+    assert_eq!(world.send(restore_bookings(3, again)), unchanged(0));
     assert_eq!(world.object_rows(), before, "what is as it was gets no version, and the restore no row");
 }
 
@@ -291,12 +291,12 @@ fn restoring_a_finished_booking_restores_its_earlier_reason() {
     world.send(move_to(1, 2, slot_at_hour(10)));
     world.send(arrive(3, State::Cancelled, "by mistake"));
     assert_eq!(version_of(&world, 1, 4).unwrap().reason_version, 4);
-    assert_eq!(world.send(restore_bookings(1, vec![restore_to_version(1, 4, 3)])), confirmed(0, true));
+    assert_eq!(world.send(restore_bookings(1, vec![restore_to_version(1, 4, 3)])), confirmed(0));
     let row = rows::appointment(&world.rows, appointment(1)).unwrap().unwrap();
     assert_eq!((row.state, row.slot, row.state_reason), (State::Arrived, slot_at_hour(10), Some(sealed("early"))));
     let version = version_of(&world, 1, 5).unwrap();
     assert_eq!(version.reason_version, 2, "its frame opens as that of the version that wrote it");
-    assert_eq!(world.send(state(1, 5, State::Closed)), confirmed(6, true), "and life goes on");
+    assert_eq!(world.send(state(1, 5, State::Closed)), confirmed(6), "and life goes on");
     assert_eq!(version_of(&world, 1, 6).unwrap().reason_version, 0);
 }
 
@@ -314,7 +314,7 @@ fn overbooking_is_restored_without_the_right_to_create_one() {
     for (world, first, second) in [(&mut world, 1, 2), (&mut other, 2, 1)] {
         for n in [first, second] {
             let restore_items = restore_bookings(n, vec![restore_to_version(n, 2, 1)]);
-            assert_eq!(world.send_as(reception, restore_items), confirmed(0, true));
+            assert_eq!(world.send_as(reception, restore_items), confirmed(0));
         }
         let row = rows::appointment(&world.rows, appointment(2)).unwrap().unwrap();
         assert_eq!((row.slot, row.encaixe), (slot_at_hour(9), Some(sealed("why"))));
@@ -350,7 +350,7 @@ fn restoring_a_booking_needs_the_right_in_its_current_and_earlier_unit() {
     }
     let envelope = world.envelope(restore_through_unit(1, 3, 2, 1));
     let applied = world.apply(&envelope);
-    assert_eq!(applied.outcome, confirmed(0, true));
+    assert_eq!(applied.outcome, confirmed(0));
     let units: Vec<_> = applied.audit.iter().map(|entry| entry.unit).collect();
     assert_eq!(units, [Some(unit(1)), Some(unit(2))], "both units learn of it");
 }
@@ -377,13 +377,13 @@ fn first_change_after_a_level_raise_stores_the_previous_version() {
     assert!(!has_rows_with_prefix(&world, prefix::APPOINTMENT_VERSION), "older programs write none");
     let early = Rejection::LevelTooLow { needs: 3, level: 1 };
     assert_eq!(world.send(restore_bookings(1, vec![restore_to_version(1, 3, 3)])), rejected(early));
-    assert_eq!(world.send(raise_to_3()), confirmed(3, true));
+    assert_eq!(world.send(raise_to_3()), confirmed(3));
     let now = version_of(&world, 1, 3).unwrap();
     assert_eq!((now.slot, now.state), (slot_at_hour(10), State::Arrived), "the current version needs no row");
     world.send(state(1, 3, State::NoShow));
     assert_eq!(version_of(&world, 1, 3).as_ref(), Some(&now));
     assert_eq!(version_of(&world, 1, 2), None, "it is in archives only");
-    assert_eq!(world.send(restore_bookings(1, vec![restore_to_version(1, 4, 3)])), confirmed(0, true));
+    assert_eq!(world.send(restore_bookings(1, vec![restore_to_version(1, 4, 3)])), confirmed(0));
     assert_eq!(
         world.send(restore_bookings(2, vec![restore_to_version(1, 5, 2)])),
         rejected(Rejection::Unknown { what: ObjectKind::Appointment })
@@ -411,7 +411,7 @@ fn restore_accepts_an_archived_version_and_cancels_a_booking_made_later() {
     let elsewhere = restore_bookings(1, vec![restore_item(1, 1, given(slot(2, 1, 1, hours(9, 10))))]);
     assert_eq!(world.send(elsewhere), rejected(Rejection::WrongUnit));
     let items = vec![restore_item(1, 1, given(slot_at_hour(10))), restore_item(2, 2, RestoreTarget::Cancelled)];
-    assert_eq!(world.send(restore_bookings(1, items)), confirmed(0, true));
+    assert_eq!(world.send(restore_bookings(1, items)), confirmed(0));
     let (first, second) = (version_of(&world, 1, 2).unwrap(), version_of(&world, 2, 3).unwrap());
     assert_eq!((first.slot, first.state, first.from_version), (slot_at_hour(10), State::Closed, Some(7)));
     assert_eq!((first.reason, first.reason_version), (Some(sealed("ill")), 7));
@@ -423,11 +423,11 @@ fn restore_by_another_caller_or_with_too_many_bookings_is_refused() {
     let mut world = world_with_rotated_slots();
     let first = restore_bookings(1, vec![restore_to_version(3, 2, 1)]);
     world.send(state(1, 3, State::Cancelled));
-    assert_eq!(world.send(first), confirmed(0, true));
+    assert_eq!(world.send(first), confirmed(0));
     let next = || restore_bookings(1, vec![restore_to_version(2, 2, 1)]);
     let other = Actor { id: actor(2), ..actor_with_role(Role::Clinician, None) };
     assert_eq!(world.send_as(other, next()), rejected(Rejection::Invalid { field: Field::Id }));
-    assert_eq!(world.send(next()), confirmed(0, true));
+    assert_eq!(world.send(next()), confirmed(0));
 
     let twice = vec![restore_to_version(1, 4, 1), restore_to_version(1, 4, 2)];
     assert_eq!(world.send(restore_bookings(2, twice)), rejected(Rejection::Invalid { field: Field::Id }));
@@ -472,7 +472,7 @@ fn a_patient_is_amended_with_a_reason_from_level_3_on() {
     let early = Rejection::LevelTooLow { needs: 3, level: 1 };
     assert_eq!(World::new().send(amend_patient_because("undone")), rejected(early));
     let mut world = World::with_booking_versions();
-    assert_eq!(world.send(amend_patient_because("undone")), confirmed(2, true));
+    assert_eq!(world.send(amend_patient_because("undone")), confirmed(2));
     let row = rows::patient_version(&world.rows, patient(1), 2).unwrap().unwrap();
     assert_eq!(row.reason, Some(sealed("undone")));
 }

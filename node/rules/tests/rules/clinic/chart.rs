@@ -7,20 +7,20 @@ use plantao_node_rules::clinic::records::AmendRecord;
 use plantao_node_rules::model::limits::NO_TOKEN;
 use plantao_node_rules::*;
 
-fn withdraw_record(seen_version: u32, reason: &str, undo: bool) -> Command {
+fn withdraw_record(seen_version: u32, reason: &str) -> Command {
     let (reason, content) = (sealed(reason), sealed("document"));
     Command::WithdrawRecord(clinic::records::WithdrawRecord {
         record: record(1),
         seen_version,
         reason,
         content,
-        undo,
+        undo: false,
         authored_at: None,
     })
 }
 
 pub(crate) fn samples() -> Vec<Command> {
-    vec![add_record(1, 1, 1), withdraw_record(1, "wrong patient", false)]
+    vec![add_record(1, 1, 1), withdraw_record(1, "wrong patient")]
 }
 
 fn error_code(outcome: Outcome) -> u32 {
@@ -37,12 +37,12 @@ fn a_withdrawn_record_is_kept_and_returns_only_on_request() {
         actor_with_role(Role::Manager, None),
         actor_with_role(Role::Clinician, Some(2)),
     ] {
-        assert_eq!(world.send_as(stranger, withdraw_record(1, "why", false)), rejected(Rejection::Denied));
+        assert_eq!(world.send_as(stranger, withdraw_record(1, "why")), rejected(Rejection::Denied));
     }
-    assert_eq!(world.send(withdraw_record(1, "", false)), rejected(Rejection::ReasonMissing));
-    assert_eq!(world.send(withdraw_record(1, "why", true)), confirmed(1, false));
-    assert_eq!(world.send(withdraw_record(1, "why", false)), confirmed(2, true));
-    assert_eq!(world.send(withdraw_record(1, "why", true)), rejected(Rejection::StaleVersion { current: 2 }));
+    assert_eq!(world.send(withdraw_record(1, "")), rejected(Rejection::ReasonMissing));
+    assert_eq!(world.send(undo_of(withdraw_record(1, "why"))), unchanged(1));
+    assert_eq!(world.send(withdraw_record(1, "why")), confirmed(2));
+    assert_eq!(world.send(undo_of(withdraw_record(1, "why"))), rejected(Rejection::StaleVersion { current: 2 }));
     let (reason, content) = (sealed("typo"), sealed("corrected"));
     world.send(Command::AmendRecord(AmendRecord {
         record: record(1),
@@ -52,25 +52,18 @@ fn a_withdrawn_record_is_kept_and_returns_only_on_request() {
         authored_at: None,
     }));
     assert_eq!(withdrawn_in(&world), Some(2), "a correction does not bring it back");
-    assert_eq!(world.send(withdraw_record(3, "right patient", true)), confirmed(4, true));
+    assert_eq!(world.send(undo_of(withdraw_record(3, "right patient"))), confirmed(4));
     assert_eq!(withdrawn_in(&world), None);
     let versions = [1, 2, 3, 4].map(|n| rows::record_version(&world.rows, record(1), n).unwrap().unwrap().withdrawn_in);
     assert_eq!(versions, [None, Some(2), Some(2), None]);
 
     let mut older = World::at_level(4);
     older.send(add_record(1, 1, 1));
-    assert_eq!(older.send(withdraw_record(1, "why", false)), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
+    assert_eq!(older.send(withdraw_record(1, "why")), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
 }
 
 #[test]
 fn only_merged_registrations_may_share_a_cpf() {
-    let merge = |duplicate, undo| {
-        Command::MergePatients(clinic::patients::MergePatients {
-            duplicate: patient(duplicate),
-            main: patient(7),
-            undo,
-        })
-    };
     let amend = |n, seen_version, cpf| {
         Command::AmendPatient(AmendPatient {
             patient: patient(n),
@@ -85,7 +78,7 @@ fn only_merged_registrations_may_share_a_cpf() {
         for (n, cpf) in [(7, NO_TOKEN), (8, tag(88)), (9, NO_TOKEN)] {
             world.send(register_patient(n, 1, vec![cpf]));
         }
-        world.send(merge(8, false));
+        world.send(merge_patients(8, 7));
         world
     };
     assert_eq!(error_code(merged_at(4).send(amend(7, 1, tag(88)))), 1211);
@@ -93,10 +86,10 @@ fn only_merged_registrations_may_share_a_cpf() {
     for (command, expected) in [
         (amend(7, 1, tag(88)), 0),
         (amend(9, 1, tag(88)), 1211),
-        (merge(9, false), 0),
-        (merge(8, true), 1211),
+        (merge_patients(9, 7), 0),
+        (undo_of(merge_patients(8, 7)), 1211),
         (amend(7, 2, NO_TOKEN), 0),
-        (merge(8, true), 0),
+        (undo_of(merge_patients(8, 7)), 0),
     ] {
         assert_eq!(error_code(world.send(command.clone())), expected, "{command:?}");
     }
@@ -105,20 +98,19 @@ fn only_merged_registrations_may_share_a_cpf() {
 #[test]
 fn both_charts_warn_of_a_wrong_merge_until_a_professional_reviews_them() {
     let doctor = signed_in(9, Role::Clinician);
-    let merge = |undo| {
-        Command::MergePatients(clinic::patients::MergePatients { duplicate: patient(8), main: patient(7), undo })
-    };
     let offline =
         |n: u8, patient_number| (Some(doctor), from_outbox(900 + u64::from(n), add_record(n, patient_number, 1)));
-    let (note, separate) =
-        (|n, patient_number| (Some(doctor), add_record(n, patient_number, 1)), || (None, merge(true)));
+    let (note, separate) = (
+        |n, patient_number| (Some(doctor), add_record(n, patient_number, 1)),
+        || (None, undo_of(merge_patients(8, 7))),
+    );
     let warns_after = |steps: &[(Option<Actor>, Command)]| {
         let mut world = World::at_level(5);
         for command in [register_patient(7, 1, vec![]), register_patient(8, 1, vec![]), add_record(1, 7, 1)] {
             world.send(command);
         }
         world.send(crate::clinic::directory_and_duties::invite(9, &[Role::Clinician], &[1]));
-        world.send(merge(false));
+        world.send(merge_patients(8, 7));
         let merged_at = time(world.now);
         for (actor, command) in steps {
             let actor = actor.unwrap_or_else(|| entitled_actor(command));
@@ -132,9 +124,9 @@ fn both_charts_warn_of_a_wrong_merge_until_a_professional_reviews_them() {
     assert_eq!(warns_after(&[note(2, 7)]), [false, false]);
     assert_eq!(warns_after(&[note(2, 7), separate()]), [true, true]);
     assert_eq!(warns_after(&[(None, add_record(2, 7, 1)), separate()]), [true, true], "a program wrote");
-    assert_eq!(warns_after(&[(Some(doctor), withdraw_record(1, "denies it", false)), separate()]), [true, true]);
+    assert_eq!(warns_after(&[(Some(doctor), withdraw_record(1, "denies it")), separate()]), [true, true]);
     assert_eq!(warns_after(&[note(2, 7), separate(), note(3, 7)]), [false, true]);
-    assert_eq!(warns_after(&[note(2, 7), separate(), (None, merge(false))]), [false, false]);
+    assert_eq!(warns_after(&[note(2, 7), separate(), (None, merge_patients(8, 7))]), [false, false]);
     let named = Actor { via_program: Some(command::ViaProgram { program: person(0), is_asserted: true }), ..doctor };
     let elsewhere = (Some(named), add_record(3, 7, 1));
     assert_eq!(warns_after(&[note(2, 7), separate(), elsewhere]), [true, true], "another program asks for no check");
@@ -146,16 +138,15 @@ fn both_charts_warn_of_a_wrong_merge_until_a_professional_reviews_them() {
 #[test]
 fn long_audit_trail_keeps_the_wrong_merge_warning() {
     let doctor = signed_in(9, Role::Clinician);
-    let merge = |undo| {
-        Command::MergePatients(clinic::patients::MergePatients { duplicate: patient(8), main: patient(7), undo })
-    };
     let mut world = World::at_level(5);
-    for command in [register_patient(7, 1, vec![]), register_patient(8, 1, vec![]), add_record(1, 7, 1), merge(false)] {
+    for command in
+        [register_patient(7, 1, vec![]), register_patient(8, 1, vec![]), add_record(1, 7, 1), merge_patients(8, 7)]
+    {
         world.send(command);
     }
     world.send(crate::clinic::directory_and_duties::invite(9, &[Role::Clinician], &[1]));
     world.send_as(doctor, add_record(2, 7, 1));
-    world.send(merge(true));
+    world.send(undo_of(merge_patients(8, 7)));
     for sequence in 1..=1_100 {
         let reads = vec![ReadNote { patient: Some(patient(7)), ..note(sequence) }];
         assert_eq!(
@@ -173,21 +164,21 @@ fn long_audit_trail_keeps_the_wrong_merge_warning() {
     assert_eq!(warns(&world), [false, true]);
 }
 
-pub(crate) fn tell_apart(undo: bool) -> Command {
-    Command::TellApart(clinic::patients::TellApart { pair: [patient(1), patient(2)], undo })
+pub(crate) fn tell_apart() -> Command {
+    Command::TellApart(clinic::patients::TellApart { pair: [patient(1), patient(2)], undo: false })
 }
 
 #[test]
 fn registrations_stay_marked_as_distinct_until_an_undo_or_an_erasure() {
     use crate::security::erasure::{clinic_at, erase_up_to_key_destruction, send_all, sweep};
-    assert_eq!(clinic_at(6).send(tell_apart(false)), rejected(Rejection::LevelTooLow { needs: 7, level: 6 }));
+    assert_eq!(clinic_at(6).send(tell_apart()), rejected(Rejection::LevelTooLow { needs: 7, level: 6 }));
     let others = |world: &World| {
         [1, 2].map(|n| clinic::patients::distinct_registrations(&world.rows, patient(n)).unwrap()).concat()
     };
     let mut world = clinic_at(7);
-    send_all(&mut world, [tell_apart(false), tell_apart(true)]);
+    send_all(&mut world, [tell_apart(), undo_of(tell_apart())]);
     assert_eq!(others(&world), []);
-    send_all(&mut world, [tell_apart(false)]);
+    send_all(&mut world, [tell_apart()]);
     assert_eq!(others(&world), [patient(2), patient(1)]);
     let number = erase_up_to_key_destruction(&mut world, &[1]);
     sweep(&mut world, number);

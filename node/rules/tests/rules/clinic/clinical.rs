@@ -26,14 +26,14 @@ fn amend_patient(n: u8, seen_version: u32, tokens: Vec<command::Tag>) -> Command
 fn demographics_have_versions_and_a_repeated_registration_changes_nothing() {
     let mut world = World::new();
     let tokens = vec![tag(50), tag(51)];
-    assert_eq!(world.send(register_patient(9, 1, tokens.clone())), confirmed(1, true));
-    assert_eq!(world.send(register_patient(9, 1, tokens.clone())), confirmed(1, false));
+    assert_eq!(world.send(register_patient(9, 1, tokens.clone())), confirmed(1));
+    assert_eq!(world.send(register_patient(9, 1, tokens.clone())), unchanged(1));
     let exists = rejected(Rejection::Exists { what: ObjectKind::Patient });
     assert_eq!(world.send(register_patient(9, 2, tokens.clone())), exists);
     assert_eq!(world.send(register_patient(9, 1, vec![tag(52)])), exists);
     assert_eq!(world.send(amend_patient(9, 2, vec![])), rejected(Rejection::StaleVersion { current: 1 }));
-    assert_eq!(world.send(amend_patient(9, 1, vec![tag(50), tag(53)])), confirmed(2, true));
-    assert_eq!(world.send(register_patient(9, 1, tokens.clone())), confirmed(2, false), "an import again");
+    assert_eq!(world.send(amend_patient(9, 1, vec![tag(50), tag(53)])), confirmed(2));
+    assert_eq!(world.send(register_patient(9, 1, tokens.clone())), unchanged(2), "an import again");
     let view = &world.rows;
     assert_eq!(rows::patient_version(view, patient(9), 1).unwrap().unwrap().tokens, tokens);
     assert_eq!(rows::patient_version(view, patient(9), 2).unwrap().unwrap().content, sealed("new"));
@@ -45,21 +45,21 @@ fn demographics_have_versions_and_a_repeated_registration_changes_nothing() {
 #[test]
 fn cpf_is_unique_but_a_telephone_may_be_shared() {
     let mut world = World::new();
-    assert_eq!(world.send(register_patient(10, 1, vec![tag(60), tag(61)])), confirmed(1, true));
+    assert_eq!(world.send(register_patient(10, 1, vec![tag(60), tag(61)])), confirmed(1));
     let duplicate = rejected(Rejection::Duplicate { patient: patient(10), token: tag(60) });
     assert_eq!(world.send(register_patient(11, 2, vec![tag(60)])), duplicate);
-    assert_eq!(world.send(register_patient(11, 2, vec![tag(62), tag(61), tag(60)])), confirmed(1, true));
+    assert_eq!(world.send(register_patient(11, 2, vec![tag(62), tag(61), tag(60)])), confirmed(1));
     assert_eq!(world.send(amend_patient(11, 1, vec![tag(60)])), duplicate);
-    assert_eq!(world.send(amend_patient(10, 1, vec![tag(60), tag(60)])), confirmed(2, true), "one's own");
+    assert_eq!(world.send(amend_patient(10, 1, vec![tag(60), tag(60)])), confirmed(2), "one's own");
     for n in 12..14 {
-        assert_eq!(world.send(register_patient(n, 1, vec![NO_TOKEN, tag(61)])), confirmed(1, true));
+        assert_eq!(world.send(register_patient(n, 1, vec![NO_TOKEN, tag(61)])), confirmed(1));
     }
     let found = rows::patients_by_token(&world.rows, &tag(61), None, 9).unwrap();
     assert_eq!(found.iter().map(|(id, _)| *id).collect::<Vec<_>>(), [patient(11), patient(12), patient(13)]);
     assert!(rows::patients_by_token(&world.rows, &NO_TOKEN, None, 9).unwrap().is_empty());
     // Once a patient gives up a CPF, another patient can take it.
-    assert_eq!(world.send(amend_patient(10, 2, vec![])), confirmed(3, true));
-    assert_eq!(world.send(amend_patient(11, 1, vec![tag(60)])), confirmed(2, true));
+    assert_eq!(world.send(amend_patient(10, 2, vec![])), confirmed(3));
+    assert_eq!(world.send(amend_patient(11, 1, vec![tag(60)])), confirmed(2));
 }
 
 /// A search reads rows page by page. The patient who has a number as their CPF may come after many who share it as a telephone.
@@ -67,9 +67,9 @@ fn cpf_is_unique_but_a_telephone_may_be_shared() {
 fn duplicate_cpf_is_found_among_many_equal_phone_tokens() {
     let mut world = World::new();
     for n in 20..100 {
-        assert_eq!(world.send(register_patient(n, 1, vec![NO_TOKEN, tag(61)])), confirmed(1, true));
+        assert_eq!(world.send(register_patient(n, 1, vec![NO_TOKEN, tag(61)])), confirmed(1));
     }
-    assert_eq!(world.send(register_patient(100, 1, vec![tag(61)])), confirmed(1, true));
+    assert_eq!(world.send(register_patient(100, 1, vec![tag(61)])), confirmed(1));
     let duplicate = rejected(Rejection::Duplicate { patient: patient(100), token: tag(61) });
     assert_eq!(world.send(register_patient(101, 1, vec![tag(61)])), duplicate);
 }
@@ -77,7 +77,7 @@ fn duplicate_cpf_is_found_among_many_equal_phone_tokens() {
 #[test]
 fn consent_covers_its_purposes_over_a_half_open_interval() {
     let mut world = World::new();
-    assert_eq!(world.send(grant(7, 1, 1)), confirmed(1, true));
+    assert_eq!(world.send(grant(7, 1, 1)), confirmed(1));
     let row = rows::consent(&world.rows, consent(7)).unwrap().unwrap();
     let end = START + 1000 * HOUR;
     let covers =
@@ -100,11 +100,11 @@ fn amended_record_keeps_its_earlier_versions() {
             authored_at: None,
         })
     };
-    assert_eq!(world.send(add_record(1, 1, 1)), confirmed(1, true));
-    assert_eq!(world.send(add_record(1, 1, 1)), confirmed(1, false));
+    assert_eq!(world.send(add_record(1, 1, 1)), confirmed(1));
+    assert_eq!(world.send(add_record(1, 1, 1)), unchanged(1));
     assert_eq!(world.send(add_record(1, 2, 1)), rejected(Rejection::Exists { what: ObjectKind::Record }));
     assert_eq!(world.send(amend(1, "")), rejected(Rejection::ReasonMissing));
-    assert_eq!(world.send(amend(1, "typo")), confirmed(2, true));
+    assert_eq!(world.send(amend(1, "typo")), confirmed(2));
     assert_eq!(world.send(amend(1, "typo")), rejected(Rejection::StaleVersion { current: 2 }));
     let first = rows::record_version(&world.rows, record(1), 1).unwrap().unwrap();
     let second = rows::record_version(&world.rows, record(1), 2).unwrap().unwrap();
@@ -148,8 +148,8 @@ proptest! {
             let known = naive.get(&n).copied();
             let (command, expected) = if grants {
                 let expected = match known {
-                    None => confirmed(1, true),
-                    Some((holder, false, version)) if holder == patient_number => confirmed(version, false),
+                    None => confirmed(1),
+                    Some((holder, false, version)) if holder == patient_number => unchanged(version),
                     Some((holder, true, _)) if holder == patient_number => rejected(Rejection::Revoked),
                     Some(_) => rejected(Rejection::Exists { what: ObjectKind::Consent }),
                 };
@@ -164,7 +164,7 @@ proptest! {
                     }
                     Some((holder, false, _)) => {
                         naive.insert(n, (holder, true, 2));
-                        confirmed(2, true)
+                        confirmed(2)
                     }
                 };
                 (Command::RevokeConsent(RevokeConsent { consent: consent(n), seen_version, reason: sealed("") }), expected)

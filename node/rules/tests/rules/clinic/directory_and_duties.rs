@@ -50,8 +50,12 @@ pub(crate) fn assign_duties(n: u8, roles: &[Role], units: &[u8]) -> Command {
     Command::AmendPerson(AmendPerson { duties: Some(duties(roles, units)), ..amend(n) })
 }
 
-pub(crate) fn settle_duties(n: u8, roles: &[Role], units: &[u8], decline: bool) -> Command {
-    Command::SettleDuties(SettleDuties { id: person(n), duties: duties(roles, units), decline })
+fn decline_duties(n: u8, roles: &[Role], units: &[u8]) -> Command {
+    Command::SettleDuties(SettleDuties { id: person(n), duties: duties(roles, units), decline: true })
+}
+
+pub(crate) fn confirm_duties(n: u8, roles: &[Role], units: &[u8]) -> Command {
+    Command::SettleDuties(SettleDuties { id: person(n), duties: duties(roles, units), decline: false })
 }
 
 pub(crate) fn manage_person(n: u8, change: AccessChange) -> Command {
@@ -124,7 +128,7 @@ pub(crate) fn samples() -> Vec<Command> {
         change_password(1, "hash", 60),
         Command::AmendPerson(AmendPerson { profile: Some(sealed("outro")), column, ..amend(1) }),
         assign_duties(1, &[Manager], &[1, 2]),
-        settle_duties(1, &[Manager], &[1, 2], true),
+        decline_duties(1, &[Manager], &[1, 2]),
     ]
 }
 
@@ -172,10 +176,7 @@ fn manager_renames_and_retires_only_in_their_own_unit() {
         ],
     );
     assert_eq!(rows::room(&world.rows, room(1)).unwrap().unwrap().content, sealed("Laser"));
-    assert_eq!(
-        [rename(own, "Laser"), retire(other)].map(|command| world.send(command)),
-        [confirmed(1, false), confirmed(1, false)]
-    );
+    assert_eq!([rename(own, "Laser"), retire(other)].map(|command| world.send(command)), [unchanged(1), unchanged(1)]);
 }
 
 #[test]
@@ -240,7 +241,7 @@ fn manager_changes_staff_alone_and_only_within_their_own_units() {
         ],
     );
     assert_eq!((row(&world, 2).duties(), row(&world, 2).proposal), (duties(&[Reception, Finance], &[1, 2]), None));
-    assert_eq!(world.send_as(owner, assign_duties(2, &[Reception, Finance], &[2, 1])), confirmed(1, false));
+    assert_eq!(world.send_as(owner, assign_duties(2, &[Reception, Finance], &[2, 1])), unchanged(1));
     assert_eq!(announced_changes(&world), []);
 }
 
@@ -250,17 +251,17 @@ fn changing_ones_own_duties_needs_a_second_person_and_is_announced() {
     let both = [Clinician, Manager];
     assert_error_codes(
         &mut world,
-        [(owner, assign_duties(1, &both, &[]), 0), (owner, settle_duties(1, &both, &[], false), 1802)],
+        [(owner, assign_duties(1, &both, &[]), 0), (owner, confirm_duties(1, &both, &[]), 1802)],
     );
     assert_eq!((row(&world, 1).duties(), announced_changes(&world)), (duties(&[Manager], &[]), vec![]));
     assert_error_codes(
         &mut world,
         [
-            (operator, settle_duties(1, &[Manager, Reception], &[], false), 1810),
-            (owner, settle_duties(1, &both, &[], true), 0),
-            (operator, settle_duties(1, &both, &[], false), 1810),
+            (operator, confirm_duties(1, &[Manager, Reception], &[]), 1810),
+            (owner, decline_duties(1, &both, &[]), 0),
+            (operator, confirm_duties(1, &both, &[]), 1810),
             (owner, assign_duties(1, &both, &[]), 0),
-            (operator, settle_duties(1, &both, &[], false), 0),
+            (operator, confirm_duties(1, &both, &[]), 0),
         ],
     );
     let after = row(&world, 1);
@@ -281,15 +282,15 @@ fn two_operators_count_as_one_person_and_nobody_confirms_their_own_promotion() {
         &mut world,
         [
             (operator, assign_duties(2, &[Clinician], &[1]), 0),
-            (actor_with_role(Manager, None), settle_duties(2, &[Clinician], &[1], false), 1802),
-            (owner, settle_duties(2, &[Clinician], &[1], false), 0),
+            (actor_with_role(Manager, None), confirm_duties(2, &[Clinician], &[1]), 1802),
+            (owner, confirm_duties(2, &[Clinician], &[1]), 0),
             (owner, invite(3, &[Dpo], &[]), 0),
             (owner, assign_duties(3, &[Dpo, Clinician], &[]), 0),
-            (signed_in(3, Dpo), settle_duties(3, &[Dpo, Clinician], &[], false), 1802),
+            (signed_in(3, Dpo), confirm_duties(3, &[Dpo, Clinician], &[]), 1802),
             (owner, manage_person(3, AccessChange::End), 0),
-            (operator, settle_duties(3, &[Dpo, Clinician], &[], false), 1201),
+            (operator, confirm_duties(3, &[Dpo, Clinician], &[]), 1201),
             (operator, assign_duties(1, &[Manager, Finance], &[]), 0),
-            (owner, settle_duties(1, &[Manager, Finance], &[], false), 0),
+            (owner, confirm_duties(1, &[Manager, Finance], &[]), 0),
         ],
     );
 }
@@ -299,7 +300,7 @@ fn promoted_person_needs_a_second_factor() {
     let (owner, operator, node) =
         (signed_in(1, Manager), actor_with_role(Operator, None), actor_with_role(Role::Node, None));
     let promote =
-        |n| [(owner, assign_duties(n, &[Manager], &[1]), 0), (operator, settle_duties(n, &[Manager], &[1], false), 0)];
+        |n| [(owner, assign_duties(n, &[Manager], &[1]), 0), (operator, confirm_duties(n, &[Manager], &[1]), 0)];
 
     let mut world = clinic();
     assert_error_codes(
@@ -428,6 +429,6 @@ fn proposals_are_dropped_when_their_author_leaves() {
     let (mut world, operator) = (clinic(), actor_with_role(Operator, None));
     assert_error_codes(&mut world, [(signed_in(1, Manager), assign_duties(2, &[Manager], &[1]), 0)]);
     assert!(row(&world, 2).proposal.is_some());
-    let confirm = (operator, settle_duties(2, &[Manager], &[1], false), Rejection::OtherProposal.code());
+    let confirm = (operator, confirm_duties(2, &[Manager], &[1]), Rejection::OtherProposal.code());
     assert_error_codes(&mut world, [(operator, manage_person(1, AccessChange::End), 0), confirm]);
 }

@@ -41,8 +41,8 @@ fn commit(n: u8) -> Command {
 }
 
 fn store_document(world: &mut World, sender: Actor, n: u8, opening: Command) {
-    assert_eq!(world.send_as(sender, opening), confirmed(0, true));
-    assert_eq!(world.send_as(sender, commit(n)), confirmed(1, true));
+    assert_eq!(world.send_as(sender, opening), confirmed(0));
+    assert_eq!(world.send_as(sender, commit(n)), confirmed(1));
 }
 
 fn withdraw(n: u8, reason: Option<&str>) -> Command {
@@ -98,7 +98,7 @@ fn images_and_documents_appear_only_in_their_own_lists() {
 #[test]
 fn a_document_needs_two_sites_and_level_five() {
     let mut world = world_with_stores();
-    assert_eq!(world.send(open_document(1, |_| ())), confirmed(0, true));
+    assert_eq!(world.send(open_document(1, |_| ())), confirmed(0));
     let chunks = two_chunks(1, 101);
     let one_site =
         commit_with_parts(1, chunks.clone(), vec![receipt(1, &chunks, 1, 1, 0), receipt(1, &chunks, 4, 4, 0)]);
@@ -137,7 +137,7 @@ fn reception_reads_only_consent_forms_and_withdraws_only_its_own_uploads() {
     {
         assert_eq!(world.send_as(reception, command), rejected(Rejection::Denied));
     }
-    assert_eq!(world.send_as(reception, withdraw(2, Some("another patient"))), confirmed(1, true));
+    assert_eq!(world.send_as(reception, withdraw(2, Some("another patient"))), confirmed(1));
 }
 
 #[test]
@@ -147,13 +147,13 @@ fn a_patients_file_is_never_removed_but_withdrawn_with_a_reason() {
         store_document(&mut world, actor_with_role(Role::Clinician, Some(1)), 1, opening.clone());
         assert_eq!(world.send(withdraw(1, None)), rejected(Rejection::PartOfChart));
         assert_eq!(world.send(withdraw(1, Some(""))), rejected(Rejection::ReasonMissing));
-        assert_eq!(world.send(withdraw(1, Some("another patient"))), confirmed(1, true));
-        assert_eq!(world.send(withdraw(1, Some("again"))), confirmed(1, false));
+        assert_eq!(world.send(withdraw(1, Some("another patient"))), confirmed(1));
+        assert_eq!(world.send(withdraw(1, Some("again"))), unchanged(1));
         assert_eq!(row(&world, 1).withdrawal.unwrap().reason, Some(sealed("another patient")));
         assert_eq!(refusal_to_read(&world, 1), Some(Rejection::FileWithdrawn));
         assert_eq!(world.send(opening), rejected(Rejection::FileWithdrawn));
         world.now += 2 * RESTORABLE_MS;
-        assert_eq!(world.send(reinstate(1)), confirmed(1, true));
+        assert_eq!(world.send(reinstate(1)), confirmed(1));
         assert_eq!(refusal_to_read(&world, 1), None);
     }
 }
@@ -168,9 +168,9 @@ fn a_units_document_can_be_restored_for_thirty_days_after_each_removal() {
     );
     // Sending a command takes a second.
     for (wait_ms, outcome) in
-        [(RESTORABLE_MS - 1_001, confirmed(1, true)), (RESTORABLE_MS - 1_000, rejected(Rejection::RemovedForGood))]
+        [(RESTORABLE_MS - 1_001, confirmed(1)), (RESTORABLE_MS - 1_000, rejected(Rejection::RemovedForGood))]
     {
-        assert_eq!(world.send_as(manager, withdraw(1, None)), confirmed(1, true));
+        assert_eq!(world.send_as(manager, withdraw(1, None)), confirmed(1));
         world.now += wait_ms;
         assert_eq!(world.send_as(manager, reinstate(1)), outcome);
     }

@@ -94,7 +94,7 @@ fn only_a_clinician_decides_a_held_item_and_no_later_import_asks_again() {
     let mut world = world_with_import();
     let holds = [2, 3].map(|item| hold_item(key(item, 1), HeldReason::Clinician, Some("iodo")));
     for command in holds.clone() {
-        assert_eq!(world.send_as(actor_with_role(Role::Manager, None), command), confirmed(0, true));
+        assert_eq!(world.send_as(actor_with_role(Role::Manager, None), command), confirmed(0));
     }
     assert_eq!(undecided_items(&world), [vec![], vec![key(2, 1), key(3, 1)]]);
     let verdicts = [settle_item(key(2, 1), HeldVerdict::Dismissed), settle_item(key(3, 1), HeldVerdict::Approved)];
@@ -112,7 +112,7 @@ fn only_a_clinician_decides_a_held_item_and_no_later_import_asks_again() {
     assert_eq!([2, 3].map(is_record), [false, true]);
     assert_eq!(rows::held_item(&world.rows, key(2, 1)).unwrap().unwrap().record, None, "what was dismissed is gone");
     for command in holds.into_iter().chain([settle_item(key(2, 1), HeldVerdict::Cleared)]) {
-        assert_eq!(world.send(command), confirmed(0, false));
+        assert_eq!(world.send(command), unchanged(0));
     }
     assert_eq!(undecided_items(&world), [vec![], vec![]]);
 }
@@ -163,7 +163,7 @@ fn source_state_update_keeps_unset_fields_and_enforces_limits() {
 
 #[test]
 fn from_level_6_on_a_person_of_any_unit_revokes_a_consent() {
-    for (level, expected) in [(5, rejected(Rejection::Denied)), (6, confirmed(2, true))] {
+    for (level, expected) in [(5, rejected(Rejection::Denied)), (6, confirmed(2))] {
         let mut world = clinic_at(level);
         send_all(&mut world, [grant_for(Purpose::Marketing)]);
         let revoke = Command::RevokeConsent(RevokeConsent { consent: consent(9), seen_version: 1, reason: sealed("") });

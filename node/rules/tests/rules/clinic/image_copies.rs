@@ -345,7 +345,7 @@ fn a_receipt_from_before_an_unlink_does_not_count() {
         // Once the node has applied the tombstone and written the chunks again, its receipt counts.
         cluster.store_and_issue_receipt(0, 3);
         let later = cluster.receipts.pop().unwrap();
-        assert_eq!(cluster.send(put_receipts(&[later])), confirmed(0, true));
+        assert_eq!(cluster.send(put_receipts(&[later])), confirmed(0));
         cluster.unlink_allowed_chunks(0);
         cluster.check_invariants();
     }

@@ -39,10 +39,10 @@ fn image_commits_only_once_it_is_on_a_second_site() {
     let image_exists = |world: &World| rows::image(&world.rows, image(1)).unwrap().is_some();
     let few = |sites| rejected(Rejection::TooFewSites { part: 0, sites });
     send_all(&mut world, open_upload(1, 1, 1));
-    assert_eq!(world.send(open_upload(1, 1, 1)), confirmed(0, false));
+    assert_eq!(world.send(open_upload(1, 1, 1)), unchanged(0));
     assert_eq!(world.send(commit_upload(1)), rejected(Rejection::ManifestIncomplete { part: 0 }));
     send_all(&mut world, put_part(1, chunks.clone()));
-    assert_eq!(world.send(put_part(1, chunks.clone())), confirmed(0, false));
+    assert_eq!(world.send(put_part(1, chunks.clone())), unchanged(0));
     assert_eq!(world.send(commit_upload(1)), few(0));
     // Node 4 shares the site of node 1.
     send_all(&mut world, put_receipts(&[receipt(1, &chunks, 1, 1, 0), receipt(1, &chunks, 4, 4, 0)]));
@@ -52,11 +52,11 @@ fn image_commits_only_once_it_is_on_a_second_site() {
             && rows::images_of_patient(&world.rows, patient(1), None, Order::Ascending, None, 9).unwrap().is_empty()
     );
     send_all(&mut world, put_receipts(&[receipt(1, &chunks, 2, 2, 0)]));
-    assert_eq!(world.send(put_receipts(&[receipt(1, &chunks, 2, 2, 0)])), confirmed(0, false));
-    assert_eq!(world.send(commit_upload(1)), confirmed(1, true));
+    assert_eq!(world.send(put_receipts(&[receipt(1, &chunks, 2, 2, 0)])), unchanged(0));
+    assert_eq!(world.send(commit_upload(1)), confirmed(1));
     assert!(image_exists(&world));
-    assert_eq!(world.send(commit_upload(1)), confirmed(1, false));
-    assert_eq!(world.send(open_upload(1, 1, 1)), confirmed(0, false));
+    assert_eq!(world.send(commit_upload(1)), unchanged(1));
+    assert_eq!(world.send(open_upload(1, 1, 1)), unchanged(0));
     let head = rows::image_counters(&world.rows).unwrap();
     assert_eq!((head.images, head.image_bytes, head.open_uploads), (1, 1_048_577, 0));
     let row = rows::upload(&world.rows, upload(1)).unwrap().unwrap();
@@ -74,7 +74,7 @@ fn small_image_needs_only_two_log_entries() {
         world.now += 5000;
     }
     send_all(&mut short, commit_with_parts(1, chunks.clone(), receipts.clone()));
-    assert_eq!(short.send(commit_with_parts(1, chunks.clone(), receipts.clone())), confirmed(1, false));
+    assert_eq!(short.send(commit_with_parts(1, chunks.clone(), receipts.clone())), unchanged(1));
     long.now -= 2000;
     for command in [put_part(1, chunks), put_receipts(&receipts), commit_upload(1)] {
         send_all(&mut long, command);
@@ -127,12 +127,12 @@ fn losing_a_chunk_directory_invalidates_its_receipts() {
     assert_eq!((copies.copies, copies.sites, copies.off_site), (3, 3, true));
     let retire = Command::RetireStore(RetireStore { node: NodeId(3), incarnation: incarnation(3) });
     send_all(&mut world, retire.clone());
-    assert_eq!(world.send(retire), confirmed(0, false));
+    assert_eq!(world.send(retire), unchanged(0));
     assert_eq!(status(&world), ImageStatus::Committed, "three holders are left, two have it");
     send_all(&mut world, Command::RetireStore(RetireStore { node: NodeId(4), incarnation: incarnation(4) }));
     assert_eq!(status(&world), ImageStatus::Replicated, "as many as there are, none off-site");
     send_all(&mut world, register_store(3, 33));
-    assert_eq!(world.send(register_store(3, 33)), confirmed(0, false));
+    assert_eq!(world.send(register_store(3, 33)), unchanged(0));
 }
 
 #[test]
@@ -234,12 +234,12 @@ fn abandoned_upload_ends_when_its_lease_expires() {
     send_all(&mut world, put_part(1, two_chunks(1, 2)));
     let renew = |n, lease_ms| Command::RenewIntent(RenewIntent { upload: upload(n), lease_ms });
     send_all(&mut world, renew(3, 3_000_000));
-    assert_eq!(world.send(renew(3, 10_000)), confirmed(0, false), "never earlier");
-    assert_eq!(world.send(Command::ExpireIntents(ExpireIntents)), confirmed(0, false));
+    assert_eq!(world.send(renew(3, 10_000)), unchanged(0), "never earlier");
+    assert_eq!(world.send(Command::ExpireIntents(ExpireIntents)), unchanged(0));
     // One millisecond before the end of the first lease, and at its end.
     let until = rows::upload(&world.rows, upload(1)).unwrap().unwrap().lease_until.millis();
     world.now = until - 1001;
-    assert_eq!(world.send(Command::ExpireIntents(ExpireIntents)), confirmed(0, false));
+    assert_eq!(world.send(Command::ExpireIntents(ExpireIntents)), unchanged(0));
     world.now = until - 1000;
     assert_eq!(world.send(commit_upload(1)), rejected(Rejection::LeaseOver));
     world.now += 1000;
@@ -279,7 +279,7 @@ fn new_reference_removes_the_tombstone_of_an_unreferenced_chunk() {
     send_all(&mut world, put_part(2, two_chunks(1, 50)));
     send_all(&mut world, put_receipts(&[receipt(2, &two_chunks(1, 50), 2, 2, 0)]));
     send_all(&mut world, Command::AbandonUpload(AbandonUpload { upload: upload(2) }));
-    assert_eq!(world.send(Command::AbandonUpload(AbandonUpload { upload: upload(2) })), confirmed(0, false));
+    assert_eq!(world.send(Command::AbandonUpload(AbandonUpload { upload: upload(2) })), unchanged(0));
     send_all(&mut world, Command::DropPart(DropPart { upload: upload(2), part: 0 }));
     assert_eq!(rows::upload(&world.rows, upload(2)).unwrap(), None);
     assert_eq!(rows::tombstone(&world.rows, chunk(1)).unwrap(), None, "an image names it");
@@ -311,14 +311,14 @@ fn new_reference_removes_the_tombstone_of_an_unreferenced_chunk() {
     let finish = |node, chunks: &[ChunkWithTombstoneEpoch]| {
         Command::FinishGc(FinishGc { node: NodeId(node), chunks: chunks.to_vec() })
     };
-    assert_eq!(world.send(orphans(1, &[chunk_at_epoch(1, 0), chunk_at_epoch(50, 0)])), confirmed(0, false), "named");
+    assert_eq!(world.send(orphans(1, &[chunk_at_epoch(1, 0), chunk_at_epoch(50, 0)])), unchanged(0), "named");
     send_all(&mut world, orphans(1, &[chunk_at_epoch(1, 0), chunk_at_epoch(60, 0), chunk_at_epoch(61, 0)]));
-    assert_eq!(world.send(orphans(2, &[chunk_at_epoch(60, 0)])), confirmed(0, false), "it has one already");
+    assert_eq!(world.send(orphans(2, &[chunk_at_epoch(60, 0)])), unchanged(0), "it has one already");
     send_all(&mut world, orphans(2, &[chunk_at_epoch(60, 2)]));
-    assert_eq!(world.send(finish(1, &[chunk_at_epoch(60, 2)])), confirmed(0, false), "of an earlier tombstone");
+    assert_eq!(world.send(finish(1, &[chunk_at_epoch(60, 2)])), unchanged(0), "of an earlier tombstone");
     for node in [1, 2] {
         send_all(&mut world, finish(node, &[chunk_at_epoch(60, 3), chunk_at_epoch(60, 2), chunk_at_epoch(99, 0)]));
-        assert_eq!(world.send(finish(node, &[chunk_at_epoch(60, 3)])), confirmed(0, false));
+        assert_eq!(world.send(finish(node, &[chunk_at_epoch(60, 3)])), unchanged(0));
     }
     // Garbage collection does not wait for a lost or retired directory.
     send_all(&mut world, register_store(3, 33));
@@ -361,7 +361,7 @@ fn expected_copies_follow_a_change_of_placement() {
         stores.iter().map(|(_, row)| (row.expected.chunks, row.received.chunks)).collect()
     };
     assert_eq!(backlog(&world), [(2, 2), (2, 2), (2, 0), (0, 0)]);
-    assert_eq!(world.send(place(&[3, 2, 1, 1])), confirmed(0, false));
+    assert_eq!(world.send(place(&[3, 2, 1, 1])), unchanged(0));
     send_all(&mut world, place(&[4, 3]));
     assert_eq!(backlog(&world), [(0, 0), (0, 0), (2, 0), (2, 2)]);
     let listed = rows::expected_parts(&world.rows, NodeId(4), Order::Descending, None, 9).unwrap();
@@ -443,7 +443,7 @@ fn clients_may_send_no_image_command_but_opening_and_committing() {
         denied,
         "no image without a sender"
     );
-    assert_eq!(world.send_as(program, open_upload(1, 1, 1)), confirmed(0, true));
+    assert_eq!(world.send_as(program, open_upload(1, 1, 1)), confirmed(0));
     assert_eq!(world.send_as(clinician, put_part(1, two_chunks(1, 2))), denied);
     send_all(&mut world, put_part(1, two_chunks(1, 2)));
     let receipts = put_receipts(&[receipt(1, &two_chunks(1, 2), 1, 1, 0), receipt(1, &two_chunks(1, 2), 2, 2, 0)]);
@@ -454,7 +454,7 @@ fn clients_may_send_no_image_command_but_opening_and_committing() {
     for command in [Command::ExpireIntents(ExpireIntents), Command::DropPart(DropPart { upload: upload(1), part: 0 })] {
         assert_eq!(world.send_as(clinician, command), denied);
     }
-    assert_eq!(world.send_as(actor_with_role(Role::Node, None), commit_upload(1)), confirmed(1, true));
+    assert_eq!(world.send_as(actor_with_role(Role::Node, None), commit_upload(1)), confirmed(1));
     // No node may register another node's directory, or report that another node lacks a chunk.
     for command in [
         register_store(2, 9),

@@ -152,6 +152,6 @@ fn tiff_and_bmp_need_level_5() {
             image.media_type = media_type;
         }
         assert!(matches!(with_stores(World::at_level(4)).send(command.clone()), Outcome::Rejected { .. }));
-        assert_eq!(world_with_stores().send(command), confirmed(0, true));
+        assert_eq!(world_with_stores().send(command), confirmed(0));
     }
 }

@@ -12,7 +12,7 @@ use plantao_node_rules::clinic::imports::{
     BeginUndo, ImportAction, ImportSubject, NoteImport, NoteLabel, UndoAction, UndoPlanner, UndoSkipReason,
     WithdrawPatient, current_import_subject, label_registrations, version_and_mark,
 };
-use plantao_node_rules::clinic::patients::{AmendPatient, MergePatients};
+use plantao_node_rules::clinic::patients::AmendPatient;
 use plantao_node_rules::clinic::records::AmendRecord;
 use plantao_node_rules::command::AppointmentState;
 use plantao_node_rules::command::AppointmentState::{Arrived, Booked, Cancelled, Closed, NoShow};
@@ -74,14 +74,14 @@ fn amend_record(n: u8, seen_version: u32) -> Command {
     })
 }
 
-fn withdraw_record(record: RecordId, seen_version: u32, undo: bool) -> Command {
+fn withdraw_record(record: RecordId, seen_version: u32) -> Command {
     let (reason, content) = (sealed("why"), sealed("same"));
     Command::WithdrawRecord(clinic::records::WithdrawRecord {
         record,
         seen_version,
         reason,
         content,
-        undo,
+        undo: false,
         authored_at: None,
     })
 }
@@ -94,13 +94,9 @@ fn revoke(consent: ConsentId, seen_version: u32) -> Command {
     Command::RevokeConsent(RevokeConsent { consent, seen_version, reason: sealed("") })
 }
 
-fn block(hour: i64, remove: bool) -> Command {
+fn block_room(hour: i64) -> Command {
     let block = Block { id: appointment(90), during: hours(hour, hour + 1), reason: sealed("holiday") };
-    Command::BlockTime(BlockTime { resource: Resource::Room(room(1)), block, remove, keep_bookings: None })
-}
-
-fn merge(duplicate: u8, main: u8) -> Command {
-    Command::MergePatients(MergePatients { duplicate: patient(duplicate), main: patient(main), undo: false })
+    Command::BlockTime(BlockTime { resource: Resource::Room(room(1)), block, remove: false, keep_bookings: None })
 }
 
 /// Imports 1 to 3 are announced.
@@ -125,7 +121,7 @@ fn command_for(world: &World, undo_action: UndoAction) -> Option<Command> {
             items,
         }),
         UndoAction::Block(blocking) => Command::BlockTime(blocking),
-        UndoAction::WithdrawRecord { id, seen } => withdraw_record(id, seen, false),
+        UndoAction::WithdrawRecord { id, seen } => withdraw_record(id, seen),
         UndoAction::RestoreRecord { id, seen, to, .. } => {
             let is_withdrawn =
                 |version| rows::record_version(&world.rows, id, version).unwrap().unwrap().withdrawn_in.is_some();
@@ -138,7 +134,7 @@ fn command_for(world: &World, undo_action: UndoAction) -> Option<Command> {
                     authored_at: None,
                 })
             } else {
-                withdraw_record(id, seen, is_withdrawn(seen))
+                if is_withdrawn(seen) { undo_of(withdraw_record(id, seen)) } else { withdraw_record(id, seen) }
             }
         }
         UndoAction::RevokeConsent { id, seen } => revoke(id, seen),
@@ -211,9 +207,9 @@ pub(crate) fn samples() -> Vec<Command> {
         in_import(1, register_patient(9, 1, vec![tag(9)])),
         in_import(1, Command::PutAppointment(confirmed.clone())),
         Command::PutAppointment(confirmed),
-        in_import(1, block(5, false)),
+        in_import(1, block_room(5)),
         in_import(1, register_patient(8, 1, vec![])),
-        in_import(1, merge(8, 1)),
+        in_import(1, merge_patients(8, 1)),
         in_import(1, open_upload(1, 1, 1)),
         revoke(consent(2), 1).wrap_in_import(import(1), ImportAction::Retract),
         Command::NoteObjection(NoteObjection { patient: patient(3), unit: unit(1) }),
@@ -238,10 +234,10 @@ fn source_label_maps_to_its_patients_until_the_import_is_undone() {
     assert_eq!(world.send_as(signed_in(2, Role::Reception), note_label(1, 1, 2)), rejected(Rejection::Denied));
     assert_eq!(world.send(note_label(1, 1, 1)), rejected(Rejection::Invalid { field: Field::Patients }));
     assert_eq!(world.send(note_label(1, 1, 9)), rejected(Rejection::Unknown { what: ObjectKind::Patient }));
-    send_all(&mut world, [register_patient(8, 1, vec![]), merge(8, 3)]);
+    send_all(&mut world, [register_patient(8, 1, vec![]), merge_patients(8, 3)]);
     send_all(&mut world, [note_label(1, 1, 2), note_label(1, 3, 8), note_label(1, 7, 2)]);
     assert_eq!([1, 3, 7].map(|label| is_shared(&world, label)), [true, false, false]);
-    assert_eq!(world.send(note_label(2, 1, 2)), confirmed(0, false));
+    assert_eq!(world.send(note_label(2, 1, 2)), unchanged(0));
     send_all(&mut world, [Command::BeginUndo(BeginUndo(import(1)))]);
     assert!(!is_shared(&world, 1));
     send_all(&mut world, [note_label(2, 1, 2)]);
@@ -261,7 +257,7 @@ fn erased_patients_label_stays_blocked_across_a_restore_until_released() {
         .rows
         .write(&security::privacy::carry_over_privacy_rows(&restored.rows, &world.rows, time(world.now)).unwrap());
     assert!(is_erased(&world.rows) && is_erased(&restored.rows));
-    assert_eq!(world.send_as(crate::security::erasure::officer(), release), confirmed(0, true));
+    assert_eq!(world.send_as(crate::security::erasure::officer(), release), confirmed(0));
     assert!(!is_erased(&world.rows));
 }
 
@@ -284,7 +280,7 @@ fn import_accepts_only_its_authors_writes_until_its_undo() {
     assert_eq!((applied.outcome, applied.audit), (expected.outcome, expected.audit));
 
     let before = world.object_rows();
-    assert_eq!((world.send(write(1)), world.object_rows()), (confirmed(1, false), before));
+    assert_eq!((world.send(write(1)), world.object_rows()), (unchanged(1), before));
     send_all(&mut world, [in_import(1, amend_record(1, 1)), in_import(1, amend_patient(patient(1), 1, vec![tag(1)]))]);
     let row = rows::import(&world.rows, import(1)).unwrap().unwrap();
     assert_eq!((row.created, row.changed), (1, 1), "an object counts once");
@@ -310,7 +306,7 @@ fn staff_change_stays_marked_after_a_withdrawal_and_its_undo() {
     let (mut world, subject) = (world_with_imports(), ImportSubject::Record(record(1)));
     send_all(&mut world, [in_import(1, add_record(1, 1, 1))]);
     assert!(!is_changed_by_staff(&world, subject));
-    send_all(&mut world, [amend_record(1, 1), in_import(2, withdraw_record(record(1), 2, false))]);
+    send_all(&mut world, [amend_record(1, 1), in_import(2, withdraw_record(record(1), 2))]);
     assert!(is_changed_by_staff(&world, subject));
     assert_eq!(undo(&mut world, 2), []);
     let now = version_and_mark(&world.rows, subject).unwrap();
@@ -321,8 +317,8 @@ fn staff_change_stays_marked_after_a_withdrawal_and_its_undo() {
 #[test]
 fn undo_stops_at_a_staff_change_between_two_imports() {
     let mut world = world_with_imports();
-    send_all(&mut world, [add_record(1, 1, 1), amend_record(1, 1), in_import(1, withdraw_record(record(1), 2, false))]);
-    send_all(&mut world, [amend_record(1, 3), in_import(2, withdraw_record(record(1), 4, true))]);
+    send_all(&mut world, [add_record(1, 1, 1), amend_record(1, 1), in_import(1, withdraw_record(record(1), 2))]);
+    send_all(&mut world, [amend_record(1, 3), in_import(2, undo_of(withdraw_record(record(1), 4)))]);
     assert_eq!(undo(&mut world, 2), []);
     assert_eq!(undo(&mut world, 1), [(ImportSubject::Record(record(1)), UndoSkipReason::Changed)]);
 }
@@ -336,7 +332,7 @@ fn imported_booking_needs_a_free_slot_only_if_its_state_holds_the_slot() {
     );
     let taken = Rejection::SlotTaken { resource: Resource::Practitioner(practitioner(1)), holder: appointment(1) };
     assert_eq!(world.send(in_import(1, put(2, 1, 1, Booked))), rejected(taken));
-    assert_eq!(world.send(in_import(2, put(1, 0, 1, Closed))), confirmed(1, false));
+    assert_eq!(world.send(in_import(2, put(1, 0, 1, Closed))), unchanged(1));
     assert_eq!(world.send(in_import(2, put(1, 7, 2, Closed))), rejected(Rejection::StaleVersion { current: 1 }));
     let of_another = PutAppointment { patient: patient(2), ..put_appointment(1, 1, at(1), Closed) };
     let exists = rejected(Rejection::Exists { what: ObjectKind::Appointment });
@@ -350,8 +346,8 @@ fn imported_booking_needs_a_free_slot_only_if_its_state_holds_the_slot() {
         )
     };
     assert_eq!(world.send_as(program, encaixe(1, 1, Booked)), denied);
-    assert_eq!(world.send_as(actor_with_role(Role::Manager, None), encaixe(1, 1, Booked)), confirmed(2, true));
-    assert_eq!(world.send_as(program, in_import(2, put(2, 2, 1, Arrived))), confirmed(3, true));
+    assert_eq!(world.send_as(actor_with_role(Role::Manager, None), encaixe(1, 1, Booked)), confirmed(2));
+    assert_eq!(world.send_as(program, in_import(2, put(2, 2, 1, Arrived))), confirmed(3));
     assert!(rows::appointment(&world.rows, appointment(2)).unwrap().unwrap().encaixe.is_some(), "it kept its slot");
     assert_eq!(world.send_as(program, encaixe(3, 5, Booked)), denied, "another slot is another encaixe");
 }
@@ -373,7 +369,7 @@ fn undo_withdraws_an_imported_patient_with_their_data_and_frees_the_cpf() {
     let mut world = world_with_imports();
     let booking = PutAppointment { patient: patient(9), ..put_appointment(1, 0, at(1), Booked) };
     let new = [register_patient(9, 1, vec![tag(9)]), add_record(1, 9, 1), grant(9, 9, 1), open_upload(1, 1, 9)];
-    let more = [Command::PutAppointment(booking), block(5, false), register_patient(8, 1, vec![]), merge(8, 9)];
+    let more = [Command::PutAppointment(booking), block_room(5), register_patient(8, 1, vec![]), merge_patients(8, 9)];
     send_all(&mut world, new.into_iter().chain(more).map(|command| in_import(1, command)));
     assert_eq!(undo(&mut world, 1), []);
 
@@ -390,9 +386,12 @@ fn undo_withdraws_an_imported_patient_with_their_data_and_frees_the_cpf() {
         let next = current_import_subject(view, subject).unwrap();
         assert_eq!((next == subject, version_and_mark(view, next).unwrap().version), (false, 0));
     }
-    for work in
-        [add_record(2, 9, 1), book(2, 9, at(3), Overlap::Refuse), withdraw_record(record(1), 2, true), merge(9, 1)]
-    {
+    for work in [
+        add_record(2, 9, 1),
+        book(2, 9, at(3), Overlap::Refuse),
+        undo_of(withdraw_record(record(1), 2)),
+        merge_patients(9, 1),
+    ] {
         assert_eq!(world.send(work), rejected(Rejection::PatientWithdrawn));
     }
     assert_eq!(world.send(in_import(2, add_record(1, 9, 1))), rejected(Rejection::Superseded));
@@ -434,19 +433,19 @@ fn undo_restores_swapped_slots_and_a_cpf_unless_they_were_taken() {
 fn item_retracted_by_an_import_gets_a_new_id_until_that_import_is_undone() {
     let mut world = world_with_imports();
     let subjects = [ImportSubject::Record(record(1)), ImportSubject::Block(appointment(90))];
-    send_all(&mut world, [in_import(1, add_record(1, 1, 1)), in_import(1, block(5, false))]);
-    let retractions = [withdraw_record(record(1), 1, false), block(5, true)];
+    send_all(&mut world, [in_import(1, add_record(1, 1, 1)), in_import(1, block_room(5))]);
+    let retractions = [withdraw_record(record(1), 1), undo_of(block_room(5))];
     send_all(&mut world, retractions.clone().map(|command| command.wrap_in_import(import(2), ImportAction::Retract)));
     for (subject, again) in subjects.into_iter().zip(retractions) {
         assert_ne!(current_import_subject(&world.rows, subject).unwrap(), subject);
-        assert_eq!(world.send(again.wrap_in_import(import(2), ImportAction::Retract)), confirmed(2, false));
+        assert_eq!(world.send(again.wrap_in_import(import(2), ImportAction::Retract)), unchanged(2));
     }
     assert_eq!(undo(&mut world, 2), []);
     for subject in subjects {
         assert_eq!(current_import_subject(&world.rows, subject).unwrap(), subject);
         assert!(!is_changed_by_staff(&world, subject));
     }
-    send_all(&mut world, [block(6, false)]);
+    send_all(&mut world, [block_room(6)]);
     assert_eq!(undo(&mut world, 1), [(subjects[1], UndoSkipReason::Changed)]);
 }
 
@@ -477,10 +476,10 @@ fn full_source_table_never_evicts_a_regular_source() {
         let import = ImportId::from_bytes(*request(n as u64).as_bytes());
         world.send(Command::NoteImport(NoteImport { import, source: format!("s{n}"), every_ms, ..note(1) }))
     };
-    assert_eq!(send(0, None), confirmed(0, true));
-    (1..=rows::SOURCES_MAX).for_each(|n| assert_eq!(send(n, Some(DAY)), confirmed(0, true)));
+    assert_eq!(send(0, None), confirmed(0));
+    (1..=rows::SOURCES_MAX).for_each(|n| assert_eq!(send(n, Some(DAY)), confirmed(0)));
     assert_eq!(send(998, Some(DAY)), rejected(Rejection::Invalid { field: Field::Source }));
-    assert_eq!(send(999, None), confirmed(0, true));
+    assert_eq!(send(999, None), confirmed(0));
     assert_eq!(rows::regular_sources(&world.rows).unwrap().len(), rows::SOURCES_MAX);
 }
 
@@ -497,8 +496,10 @@ fn random_write(world: &World, [kind, n, other]: [u8; 3]) -> Command {
         4 => amend_patient(patient(n), version(ImportSubject::Patient(patient(n))), vec![tag(other % 8)]),
         5 => add_record(n, 3 + other % 5, 1),
         6 => amend_record(n, version(ImportSubject::Record(record(n)))),
-        7 => withdraw_record(record(n), version(ImportSubject::Record(record(n))), other % 2 == 0),
-        _ => block(i64::from(other % 8), other % 3 == 0),
+        7 if other % 2 == 0 => undo_of(withdraw_record(record(n), version(ImportSubject::Record(record(n))))),
+        7 => withdraw_record(record(n), version(ImportSubject::Record(record(n)))),
+        _ if other % 3 == 0 => undo_of(block_room(i64::from(other % 8))),
+        _ => block_room(i64::from(other % 8)),
     }
 }
 

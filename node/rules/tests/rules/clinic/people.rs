@@ -37,12 +37,12 @@ pub(crate) fn sign_in(n: u8, factor: SecondFactor) -> Command {
     auth_step(n, AuthStep::SignIn { checked: secrets_digest("hash"), factor, session: tag(60) })
 }
 
-fn block(remove: bool) -> Command {
+fn block_room() -> Command {
     let block = clinic::agenda::Block { id: appointment(99), during: hours(1, 2), reason: sealed("almoço") };
     Command::BlockTime(clinic::agenda::BlockTime {
         resource: Resource::Room(room(1)),
         block,
-        remove,
+        remove: false,
         keep_bookings: None,
     })
 }
@@ -61,7 +61,7 @@ pub(crate) fn samples() -> Vec<Command> {
         Command::NoteName(NoteName(person(2), sealed("nome"))),
         Command::BreakGlass(BreakGlass(patient(1), sealed("motivo"))),
         Command::ReviewEmergency(ReviewEmergency(time(START), person(9))),
-        block(false),
+        block_room(),
     ]
 }
 
@@ -200,7 +200,7 @@ fn clinicians_own_actions_grant_no_chart_access_except_emergency_access() {
 fn blocked_time_and_bookings_cannot_overlap() {
     let (mut world, booking) = (World::at_level_4(), book(1, 1, slot(1, 1, 1, hours(1, 2)), Overlap::Refuse));
     assert_eq!(
-        [block(false), booking.clone(), block(true), booking, block(false)]
+        [block_room(), booking.clone(), undo_of(block_room()), booking, block_room()]
             .map(|command| error_code(world.send(command))),
         [0, 1204, 0, 0, 1204]
     );

@@ -48,7 +48,7 @@ fn secret_that_a_former_manager_saw_keeps_working_but_is_marked_exposed() {
     assert_eq!(row(&world).is_exposed, None, "manager 4 has not seen it");
     send_all(&mut world, [program_step(NewSecret(tag(2))), end(1), sign_in(1)]);
     assert_eq!((row(&world).is_exposed, row(&world).proposal), (Some(true), None));
-    assert_eq!(world.send_as(signed_in(3, Role::Manager), program_step(NewSecret(tag(3)))), confirmed(1, true));
+    assert_eq!(world.send_as(signed_in(3, Role::Manager), program_step(NewSecret(tag(3)))), confirmed(1));
     let version = row(&world).version;
     send_all(&mut world, [program_step(Confirm(version))]);
     assert_eq!(row(&world).is_exposed, None);

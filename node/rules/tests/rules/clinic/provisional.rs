@@ -48,8 +48,12 @@ fn held_verdict(topic: PendingItemTopic, error_code: u32, joins: Option<u64>) ->
     }))
 }
 
-fn resolve(n: u64, seen_count: u32, discard: bool) -> Command {
-    Command::ResolvePending(Resolve { id: id_of(n), seen_count, discard })
+fn discard_pending(n: u64, seen_count: u32) -> Command {
+    Command::ResolvePending(Resolve { id: id_of(n), seen_count, discard: true })
+}
+
+fn apply_pending(n: u64, seen_count: u32) -> Command {
+    Command::ResolvePending(Resolve { id: id_of(n), seen_count, discard: false })
 }
 
 fn booking() -> Command {
@@ -87,7 +91,7 @@ pub(crate) fn samples() -> Vec<Command> {
         note_delivery(5, DeliveryVerdict::Confirmed(2)),
         note_delivery(6, DeliveryVerdict::Refused(1801)),
         note_delivery(7, DeliveryVerdict::Lost(time(START), Object::Node(NodeId(2)))),
-        resolve(4, 1, true),
+        discard_pending(4, 1),
         Command::ServeUnit(ServeUnit(Some(unit(2)))),
     ]
 }
@@ -109,7 +113,7 @@ fn request_is_delivered_once_even_after_its_stored_outcome_expires() {
     let applied = world.apply(&envelope);
     assert_eq!(
         (applied.outcome, delivery_state(&world, 1)),
-        (confirmed(2, true), Some(DeliveryState::Confirmed { version: 2 }))
+        (confirmed(2), Some(DeliveryState::Confirmed { version: 2 }))
     );
     assert_eq!(applied.audit[0].made_at, Some(time(MADE_AT)));
     assert_eq!(rows::record_version(&world.rows, record(1), 2).unwrap().unwrap().made_at, Some(time(MADE_AT)));
@@ -153,7 +157,7 @@ fn delivery_needs_level_5_and_a_command_that_may_be_provisional() {
 #[test]
 fn patient_with_a_taken_cpf_is_registered_and_can_be_merged() {
     let mut world = World::at_level(5);
-    assert_eq!(world.send(deliver(1, register_patient(9, 1, vec![tag(1), tag(200)]))), confirmed(1, true));
+    assert_eq!(world.send(deliver(1, register_patient(9, 1, vec![tag(1), tag(200)]))), confirmed(1));
     let item = rows::pending_item(&world.rows, id_of(1)).unwrap().unwrap();
     assert_eq!(
         (item.topic, item.patient, item.other_patient),
@@ -166,8 +170,8 @@ fn patient_with_a_taken_cpf_is_registered_and_can_be_merged() {
     );
 
     let merge = clinic::patients::MergePatients { duplicate: patient(9), main: patient(1), undo: false };
-    assert_eq!(world.send(Command::MergePatients(merge)), confirmed(0, true));
-    world.send_as(actor_with_role(Role::Manager, Some(1)), resolve(1, 1, false));
+    assert_eq!(world.send(Command::MergePatients(merge)), confirmed(0));
+    world.send_as(actor_with_role(Role::Manager, Some(1)), apply_pending(1, 1));
     assert_eq!(
         (delivery_state(&world, 1), pending_item_counts(&world)),
         (Some(DeliveryState::Confirmed { version: 1 }), vec![])
@@ -178,14 +182,14 @@ fn patient_with_a_taken_cpf_is_registered_and_can_be_merged() {
 fn dismissed_authors_additions_are_applied_but_changes_need_approval() {
     let (mut world, author) = (World::at_level(5), signed_in(9, Role::Clinician));
     world.send(invite_clinician());
-    assert_eq!(world.send_as(author, deliver(1, booking())), confirmed(1, true));
+    assert_eq!(world.send_as(author, deliver(1, booking())), confirmed(1));
     assert_eq!(pending_item_counts(&world), []);
 
     world.send(Command::ManagePerson(ManagePerson(person(9), AccessChange::End)));
     let cancel = deliver(2, state(1, 1, AppointmentState::Cancelled));
     assert_eq!(world.send_as(author, cancel), rejected(Rejection::NeedsApproval));
-    assert_eq!(world.send_as(author, deliver(3, add_record(1, 1, 1))), confirmed(1, true));
-    assert_eq!(world.send_as(author, deliver(4, add_record(2, 1, 1))), confirmed(1, true));
+    assert_eq!(world.send_as(author, deliver(3, add_record(1, 1, 1))), confirmed(1));
+    assert_eq!(world.send_as(author, deliver(4, add_record(2, 1, 1))), confirmed(1));
     assert_eq!(pending_item_counts(&world), [(PendingItemTopic::Review, 2)]);
 }
 
@@ -224,12 +228,12 @@ fn delivered_provisional_sign_in_never_counts_as_a_failed_sign_in() {
     world.send(step(AuthStep::Enrol { invitation: tag(9), secrets: sealed("hash"), recovery_codes: vec![], step: 5 }));
     world.send(sign_in(20, 60));
 
-    assert_eq!(world.send(deliver(1, sign_in(10, 61))), confirmed(1, true));
+    assert_eq!(world.send(deliver(1, sign_in(10, 61))), confirmed(1));
     let sessions = Vec::from_iter(access(&world).sessions.iter().map(|one| (one.digest, one.has_second_factor)));
     assert_eq!((sessions, access(&world).last_totp_step), (vec![(tag(60), true), (tag(61), false)], 20));
 
     world.send(Command::ManagePerson(ManagePerson(person(9), AccessChange::End)));
-    assert_eq!(world.send(deliver(2, sign_in(30, 62))), confirmed(1, false));
+    assert_eq!(world.send(deliver(2, sign_in(30, 62))), unchanged(1));
     assert_eq!(access(&world), rows::Credentials::default());
 }
 
@@ -243,12 +247,12 @@ fn dependent_requests_share_a_pending_item_and_a_stale_resolve_is_refused() {
         (vec![(PendingItemTopic::Booking, 2)], Some(DeliveryState::Held { pending: id_of(1), code: 1203 }))
     );
 
-    assert_eq!(world.send(resolve(1, 1, true)), rejected(Rejection::PendingChanged));
+    assert_eq!(world.send(discard_pending(1, 1)), rejected(Rejection::PendingChanged));
     assert_eq!(
-        world.send_as(actor_with_role(Role::Reception, Some(2)), resolve(1, 2, true)),
+        world.send_as(actor_with_role(Role::Reception, Some(2)), discard_pending(1, 2)),
         rejected(Rejection::Denied)
     );
-    assert_eq!(world.send_as(actor_with_role(Role::Reception, Some(1)), resolve(1, 2, true)), confirmed(2, true));
+    assert_eq!(world.send_as(actor_with_role(Role::Reception, Some(1)), discard_pending(1, 2)), confirmed(2));
     assert_eq!([delivery_state(&world, 1), delivery_state(&world, 2)], [Some(DeliveryState::Discarded); 2]);
     assert_eq!((pending_item_counts(&world), rows::pending_requests(&world.rows, id_of(1)).unwrap()), (vec![], vec![]));
 
@@ -281,9 +285,10 @@ fn pending_item_topic_decides_which_roles_resolve_it() {
         world.send(note_delivery(1, held_verdict(topic, error_code, None)));
         for role in [Reception, Clinician, Finance, Manager, Operator, Auditor, Dpo, Integration, Node] {
             for (is_discard, allowed) in [(false, apply), (true, discard)] {
-                let outcome = world.clone().send_as(actor_with_role(role, Some(1)), resolve(1, 1, is_discard));
+                let resolve = if is_discard { discard_pending(1, 1) } else { apply_pending(1, 1) };
+                let outcome = world.clone().send_as(actor_with_role(role, Some(1)), resolve);
                 assert_eq!(
-                    outcome == confirmed(1, true),
+                    outcome == confirmed(1),
                     allowed.contains(&role),
                     "{topic:?} {error_code} {role:?} {is_discard}"
                 );

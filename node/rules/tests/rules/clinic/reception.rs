@@ -7,13 +7,9 @@ use plantao_node_rules::command::AppointmentState::*;
 use plantao_node_rules::model::limits::NO_TOKEN;
 use plantao_node_rules::*;
 
-fn merge(duplicate: u8, main: u8, undo: bool) -> Command {
-    Command::MergePatients(clinic::patients::MergePatients { duplicate: patient(duplicate), main: patient(main), undo })
-}
-
 pub(crate) fn samples() -> Vec<Command> {
     let zone = Command::SetUnitZone(clinic::directory::SetUnitZone(unit(1), "America/Manaus".into()));
-    vec![register_patient(9, 1, vec![NO_TOKEN]), merge(9, 1, false), zone]
+    vec![register_patient(9, 1, vec![NO_TOKEN]), merge_patients(9, 1), zone]
 }
 
 fn error_code(outcome: Outcome) -> u32 {
@@ -52,18 +48,15 @@ fn merged_registrations_are_one_person_until_they_are_separated() {
     for (n, cpf) in [(6, NO_TOKEN), (7, tag(77)), (8, NO_TOKEN), (9, tag(99))] {
         world.send(register_patient(n, 1, vec![cpf]));
     }
-    assert_eq!(error_code(world.send_as(actor_with_role(Role::Clinician, None), merge(8, 7, false))), 1001);
-    assert_eq!(
-        [world.send(merge(8, 7, false)), world.send(merge(8, 7, false))],
-        [confirmed(0, true), confirmed(0, false)]
-    );
-    assert_eq!(world.send(merge(9, 8, false)), rejected(Rejection::NotOnePerson));
-    assert_eq!(world.send(merge(7, 6, false)), rejected(Rejection::NotOnePerson), "an undo would leave 8 with 6");
+    assert_eq!(error_code(world.send_as(actor_with_role(Role::Clinician, None), merge_patients(8, 7))), 1001);
+    assert_eq!([world.send(merge_patients(8, 7)), world.send(merge_patients(8, 7))], [confirmed(0), unchanged(0)]);
+    assert_eq!(world.send(merge_patients(9, 8)), rejected(Rejection::NotOnePerson));
+    assert_eq!(world.send(merge_patients(7, 6)), rejected(Rejection::NotOnePerson), "an undo would leave 8 with 6");
     assert_eq!(rows::merged_registrations(&world.rows, patient(8)).unwrap(), [patient(7), patient(8)]);
     world.send(book(1, 7, slot(1, 1, 1, hours(1, 2)), Overlap::Refuse));
     let elsewhere = book(2, 8, slot(1, 2, 2, hours(1, 2)), Overlap::Refuse);
     assert_eq!(
-        [elsewhere.clone(), merge(8, 7, true), elsewhere].map(|command| error_code(world.send(command))),
+        [elsewhere.clone(), undo_of(merge_patients(8, 7)), elsewhere].map(|command| error_code(world.send(command))),
         [1204, 0, 0]
     );
 }

@@ -1,7 +1,7 @@
 //! An operator alone cannot obtain a manager's login, a restore readmits nobody, and outsiders cannot lock anybody out inside the
 //! clinic.
 
-use crate::clinic::directory_and_duties::{assign_duties, invite, manage_person, settle_duties};
+use crate::clinic::directory_and_duties::{assign_duties, confirm_duties, invite, manage_person};
 use crate::clinic::people::{enrol, sign_in};
 use crate::security::erasure::{advance_wait_clock, manager, send_all};
 use crate::world::*;
@@ -22,7 +22,7 @@ fn clinic(level: u32) -> World {
     send_as_operator(&mut world, [invite(1, &[Manager], &[])]);
     send_all(&mut world, [enrol(1)]);
     for command in [invite(2, &[Dpo], &[]), invite(3, &[Reception], &[1])] {
-        assert_eq!(world.send_as(manager(), command), confirmed(1, true));
+        assert_eq!(world.send_as(manager(), command), confirmed(1));
     }
     send_as_operator(&mut world, [manage_person(2, AccessChange::Confirm)]);
     send_all(&mut world, [enrol(2), enrol(3)]);
@@ -32,12 +32,12 @@ fn clinic(level: u32) -> World {
 #[track_caller]
 fn send_as_operator(world: &mut World, commands: impl IntoIterator<Item = Command>) {
     for command in commands {
-        assert_eq!(world.send_as(actor_with_role(Operator, None), command.clone()), confirmed(1, true), "{command:?}");
+        assert_eq!(world.send_as(actor_with_role(Operator, None), command.clone()), confirmed(1), "{command:?}");
     }
 }
 
 fn invitation_works(world: &World, n: u8) -> bool {
-    world.clone().send(enrol(n)) == confirmed(1, true)
+    world.clone().send(enrol(n)) == confirmed(1)
 }
 
 /// Returns each way to obtain a manager's link, with the person who gets it.
@@ -77,7 +77,7 @@ pub(crate) fn refusal() -> Rejection {
         &mut world,
         [manage_person(1, AccessChange::End), invite(9, &[Manager], &[]), assign_duties(3, &[Manager], &[])],
     );
-    for step in [manage_person(9, AccessChange::Confirm), settle_duties(3, &[Manager], &[], false)] {
+    for step in [manage_person(9, AccessChange::Confirm), confirm_duties(3, &[Manager], &[])] {
         assert_eq!(world.send_as(signed_in(2, Dpo), step), rejected(Rejection::NeedsManager));
     }
     Rejection::NeedsManager
@@ -112,7 +112,7 @@ fn invitation_has_no_wait_if_a_manager_can_confirm_or_none_ever_enrolled() {
     let mut world = clinic(8);
     send_as_operator(&mut world, [invite(9, &[Manager], &[])]);
     assert!(manager_invitation_waits(&world.rows).unwrap().is_empty() && !invitation_works(&world, 9));
-    assert_eq!(world.send_as(manager(), manage_person(9, AccessChange::Confirm)), confirmed(1, true));
+    assert_eq!(world.send_as(manager(), manage_person(9, AccessChange::Confirm)), confirmed(1));
     assert!(invitation_works(&world, 9));
 
     let mut world = World::at_level(8);
@@ -135,10 +135,10 @@ fn after_a_restore_only_the_named_manager_or_the_recovery_key_readmits_staff() {
         world.send_as(actor_with_role(Operator, None), manage_person(3, AccessChange::Confirm)),
         rejected(Rejection::NeedsManager)
     );
-    assert_eq!(world.send_as(manager(), manage_person(3, AccessChange::Confirm)), confirmed(1, true));
+    assert_eq!(world.send_as(manager(), manage_person(3, AccessChange::Confirm)), confirmed(1));
     send_as_operator(&mut world, [manage_person(2, AccessChange::Vouch)]);
     assert_eq!(awaits(&world), [false; 3]);
-    assert_eq!(world.send(sign_in(3, SecondFactor::None)), confirmed(1, true), "the password stays");
+    assert_eq!(world.send(sign_in(3, SecondFactor::None)), confirmed(1), "the password stays");
 }
 
 #[test]
@@ -150,7 +150,7 @@ fn failed_sign_ins_lock_inside_and_outside_access_separately() {
     for (guesser, other) in [(Some(true), None), (None, Some(true))] {
         let mut world = clinic(8);
         (0..10).for_each(|_| drop(world.send(from(guesser, crate::clinic::people::auth_step(3, AuthStep::Fail)))));
-        assert_eq!(world.send(from(other, sign_in(3, SecondFactor::Code(6)))), confirmed(1, true));
+        assert_eq!(world.send(from(other, sign_in(3, SecondFactor::Code(6)))), confirmed(1));
         assert!(matches!(world.send(from(guesser, sign_in(3, SecondFactor::Code(7)))), Outcome::Rejected(_)));
     }
 }

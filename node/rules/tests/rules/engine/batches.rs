@@ -101,7 +101,7 @@ pub(crate) fn batch_broken_rejection() -> Rejection {
     else {
         panic!()
     };
-    assert_eq!([first, third], [&confirmed(1, false), &confirmed(1, true)]);
+    assert_eq!([first, third], [&unchanged(1), &confirmed(1)]);
     assert_eq!(rows::record(&world.rows, record(1)).unwrap(), None);
     second.clone()
 }
@@ -115,7 +115,7 @@ fn batched_write_is_refused_if_the_write_it_depends_on_changed_nothing() {
         dependent_write_part(2, grant(1, 9, 1)),
     ];
     let got = part_outcomes(World::at_level(5).send(batch(BatchGrouping::Each, parts)));
-    assert_eq!(got, [confirmed(1, true), confirmed(1, true), rejected(Rejection::BatchBroken)]);
+    assert_eq!(got, [confirmed(1), confirmed(1), rejected(Rejection::BatchBroken)]);
 }
 
 #[test]
@@ -128,7 +128,7 @@ fn batch_checks_each_writes_right_and_a_retry_gets_the_same_outcomes() {
     let parts = vec![as_reception(booking), as_reception(add_record(1, 1, 1)), BatchPart::Refused(unknown.clone())];
     let envelope = world.envelope(batch(BatchGrouping::Each, parts));
     let first = world.apply(&envelope).outcome;
-    assert_eq!(part_outcomes(first.clone()), [confirmed(1, true), rejected(Rejection::Denied), rejected(unknown)]);
+    assert_eq!(part_outcomes(first.clone()), [confirmed(1), rejected(Rejection::Denied), rejected(unknown)]);
     let again = world.apply(&envelope);
     assert_eq!((again.outcome, again.changes.len()), (first, 0));
 }
@@ -139,18 +139,15 @@ fn batched_request_applies_once_and_an_expired_one_stops_the_batch() {
     let booking = |n| book(n, n, slot(1, 1, 1, hours(n.into(), i64::from(n) + 1)), Overlap::Refuse);
     let [early, late, mut expired, last] = [1, 2, 3, 4].map(|n| world.envelope(booking(n)));
     expired.not_after = time(START);
-    assert_eq!(world.apply(&early).outcome, confirmed(1, true));
+    assert_eq!(world.apply(&early).outcome, confirmed(1));
     let parts = [&early, &late, &expired, &last].map(|envelope| BatchPart::request(envelope.clone()));
     let index = world.index;
     let got = part_outcomes(world.send(batch(BatchGrouping::Each, parts.into())));
-    assert_eq!(
-        got,
-        [confirmed(1, true), confirmed(1, true), rejected(Rejection::Expired), rejected(Rejection::BatchBroken)]
-    );
+    assert_eq!(got, [confirmed(1), confirmed(1), rejected(Rejection::Expired), rejected(Rejection::BatchBroken)]);
     let audited = Vec::from_iter(audit_trail_after(&world, index).into_iter().filter_map(|entry| entry.request_id));
     assert_eq!(audited, [late.request_id, expired.request_id]);
     let copy = world.apply(&late);
-    assert_eq!((copy.outcome, copy.changes.len()), (confirmed(1, true), 0));
+    assert_eq!((copy.outcome, copy.changes.len()), (confirmed(1), 0));
 }
 
 #[test]
@@ -195,7 +192,7 @@ fn batch_and_image_wait_commands_match_the_golden_file() {
     assert_eq!(text, include_str!("../../batches.golden"), "the file now:\n{text}");
 
     assert_eq!(world.send_as(actor_with_role(Role::Manager, None), commands[1].clone()), rejected(Rejection::Denied));
-    assert_eq!([(); 2].map(|()| world.send(commands[1].clone())), [confirmed(0, true), confirmed(0, false)]);
+    assert_eq!([(); 2].map(|()| world.send(commands[1].clone())), [confirmed(0), unchanged(0)]);
     assert!(
         !rows::awaits_image_restore(&world.rows).unwrap()
             && mark_awaiting_image_restore(&World::at_level_4().rows).unwrap().is_empty()

@@ -292,7 +292,7 @@ fn rights_are_checked_for_each_action_and_unit() {
     let command = book(2, 2, slot(1, 1, 1, hours(9, 10)), encaixe());
     assert_eq!(world.send_as(actor_with_role(Role::Reception, Some(1)), command.clone()), denied);
     assert_eq!(world.send_as(actor_with_role(Role::Clinician, Some(2)), command.clone()), denied);
-    assert_eq!(world.send_as(actor_with_role(Role::Manager, Some(1)), command), confirmed(1, true));
+    assert_eq!(world.send_as(actor_with_role(Role::Manager, Some(1)), command), confirmed(1));
     let away = Command::MoveAppointment(MoveAppointment {
         appointment: appointment(1),
         seen_version: 1,
@@ -301,7 +301,7 @@ fn rights_are_checked_for_each_action_and_unit() {
     });
     assert_eq!(world.send_as(actor_with_role(Role::Reception, Some(1)), away.clone()), denied);
     assert_eq!(world.send_as(actor_with_role(Role::Reception, Some(2)), away.clone()), denied);
-    assert_eq!(world.send_as(actor_with_role(Role::Reception, None), away), confirmed(2, true));
+    assert_eq!(world.send_as(actor_with_role(Role::Reception, None), away), confirmed(2));
     assert_eq!(world.send_as(actor_with_role(Role::Clinician, Some(2)), add_record(9, 1, 1)), denied);
     assert_eq!(world.send_as(actor_with_role(Role::Reception, Some(1)), add_record(9, 1, 1)), denied);
     let unknown = state(200, 1, AppointmentState::Arrived);
@@ -356,7 +356,7 @@ fn image_rejection_cases() -> Vec<(World, Command, Rejection)> {
                 ImageId::from_bytes([high, low, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2]),
             );
         }
-        assert_eq!(full.send(command), confirmed(0, true));
+        assert_eq!(full.send(command), confirmed(0));
         full.now -= 999;
     }
     let with = |change: &dyn Fn(&mut clinic::images::NewImage, &mut Vec<NodeId>, &mut u32)| {

@@ -99,16 +99,16 @@ fn stored_outcomes_are_deleted_a_few_at_a_time() {
 fn retry_with_a_later_deadline_keeps_the_outcome_longer() {
     let mut world = World::new();
     let first = world.envelope(book(1, 1, slot(1, 1, 1, hours(9, 10)), Overlap::Refuse));
-    assert_eq!(world.apply(&first).outcome, confirmed(1, true));
+    assert_eq!(world.apply(&first).outcome, confirmed(1));
     world.now += LIFETIME - 1000;
     let later = Envelope { not_after: time(world.now + LIFETIME), proposed_at: time(world.now), ..first.clone() };
-    assert_eq!(world.apply(&later).outcome, confirmed(1, true));
+    assert_eq!(world.apply(&later).outcome, confirmed(1));
     world.now += 5000;
     for _ in 0..40 {
         world.send(state(9, 1, command::AppointmentState::Arrived));
     }
     let again = Envelope { proposed_at: time(world.now), ..later };
-    assert_eq!(world.apply(&again).outcome, confirmed(1, true), "not changed: false, as a new request would get");
+    assert_eq!(world.apply(&again).outcome, confirmed(1), "not changed: false, as a new request would get");
     let expired = Envelope { proposed_at: time(world.now), ..first };
     assert_eq!(world.apply(&expired).outcome, rejected(Rejection::Expired));
 }

@@ -18,7 +18,7 @@ use std::fmt::Write;
 pub(crate) fn outcomes() -> Vec<Outcome> {
     use Rejection::*;
     let mut all = vec![
-        confirmed(3, true),
+        confirmed(3),
         Outcome::Confirmed { version: 0, changed: true, node: Some(NodeId(300)) },
         Outcome::ConfirmedWithConflict { resource: Resource::Room(room(1)), holder: appointment(2) },
     ];

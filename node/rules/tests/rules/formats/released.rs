@@ -130,7 +130,7 @@ pub(crate) fn scenarios() -> Vec<(World, Vec<Command>)> {
         .into_iter()
         .chain([
             (World::at_level(7), crate::ops::devices::samples()),
-            (World::at_level(7), vec![crate::clinic::chart::tell_apart(false)]),
+            (World::at_level(7), vec![crate::clinic::chart::tell_apart()]),
             (World::at_level(7), crate::clinic::amendments::samples_of_level_7()),
             (World::at_level(7), vec![crate::security::erasure::note_tokens(1)]),
             layout::departure_samples(),

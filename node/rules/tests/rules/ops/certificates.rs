@@ -41,7 +41,7 @@ fn validities(world: &World) -> Vec<CertificateValidity> {
 
 fn world_with_certificates() -> World {
     let mut world = World::at_level_4();
-    (0..4).for_each(|n| assert_eq!(world.send(admit(n)), confirmed(0, true)));
+    (0..4).for_each(|n| assert_eq!(world.send(admit(n)), confirmed(0)));
     world
 }
 
@@ -66,7 +66,7 @@ fn use_extends_a_certificate_lease_and_only_an_operator_restarts_it() {
 fn clock_jump_of_years_ends_no_certificate_lease() {
     let mut world = world_with_certificates();
     world.now += 5 * 365 * 24 * HOUR;
-    (0..10).for_each(|_| assert_eq!(world.send(note_use(0)), confirmed(0, true)));
+    (0..10).for_each(|_| assert_eq!(world.send(note_use(0)), confirmed(0)));
     assert_eq!(validities(&world), [CertificateValidity::Valid; 4]);
 }
 
@@ -83,7 +83,7 @@ fn using_a_certificate_neither_admits_it_nor_undoes_its_revocation() {
 #[test]
 fn certificates_decode_strictly_and_match_the_golden_file() {
     let (mut text, mut world) = (golden_text(samples(), REFUSALS.into()), World::at_level_4());
-    samples().into_iter().for_each(|command| assert_eq!(world.send(command), confirmed(0, true)));
+    samples().into_iter().for_each(|command| assert_eq!(world.send(command), confirmed(0)));
     print_rows(&mut text, &world, |first| [prefix::LEASE_CLOCK, prefix::CERTIFICATE].contains(&first));
     assert_eq!(text, include_str!("../../certificates.golden"), "the file now:\n{text}");
 }

@@ -7,7 +7,12 @@ use plantao_node_rules::ops::members::{CreateCluster, CreateJoinToken, NoteRootH
 use plantao_node_rules::rows::KeyOwner;
 use plantao_node_rules::{rows, *};
 
-fn token(n: u8, hour: i64, keyed: bool, voter: bool) -> Command {
+const KEYED: bool = true;
+const KEYLESS: bool = false;
+const VOTER: bool = true;
+const LEARNER: bool = false;
+
+fn create_join_token(n: u8, hour: i64, keyed: bool, voter: bool) -> Command {
     Command::CreateJoinToken(CreateJoinToken { token: tag(n), not_after: time(START + hour * HOUR), keyed, voter })
 }
 
@@ -47,38 +52,38 @@ fn join_token_admits_one_node_with_no_more_rights_than_it_grants() {
     let mut world = World::new();
     let refused = rejected(Rejection::TokenRefused);
     assert_eq!(world.send(redeem(1)), refused, "unknown");
-    assert_eq!(world.send(token(1, 1, true, false)), confirmed(0, true));
-    assert_eq!(world.send(token(1, 1, true, false)), confirmed(0, false));
-    assert_eq!(world.send(token(1, 2, true, true)), refused, "the same with another content");
-    assert_eq!(world.send(token(2, 1, false, true)), confirmed(0, true));
+    assert_eq!(world.send(create_join_token(1, 1, KEYED, LEARNER)), confirmed(0));
+    assert_eq!(world.send(create_join_token(1, 1, KEYED, LEARNER)), unchanged(0));
+    assert_eq!(world.send(create_join_token(1, 2, KEYED, VOTER)), refused, "the same with another content");
+    assert_eq!(world.send(create_join_token(2, 1, KEYLESS, VOTER)), confirmed(0));
     assert_eq!(world.send(redeem(1)), joined_outcome(2));
     assert_eq!(world.send(redeem(1)), refused, "spent");
     assert_eq!(world.send(redeem(2)), joined_outcome(3));
     let nodes = rows::nodes(&world.rows, Some(NodeId(1)), 9).unwrap();
     let rights: Vec<_> = nodes.iter().map(|(NodeId(id), n)| (*id, n.description.keyed, n.description.voter)).collect();
     assert_eq!(rights, [(2, true, false), (3, false, true)]);
-    assert_eq!(world.send(token(3, 1, true, true)), confirmed(0, true));
+    assert_eq!(world.send(create_join_token(3, 1, KEYED, VOTER)), confirmed(0));
     world.now += 2 * HOUR;
     assert_eq!(world.send(redeem(3)), refused, "too old");
-    assert_eq!(world.send(token(4, 1, true, true)), refused, "too old from the start");
-    assert_eq!(world.send(token(5, 9, true, true)), confirmed(0, true));
+    assert_eq!(world.send(create_join_token(4, 1, KEYED, VOTER)), refused, "too old from the start");
+    assert_eq!(world.send(create_join_token(5, 9, KEYED, VOTER)), confirmed(0));
     assert_eq!(rows::join_tokens(&world.rows, 99).unwrap().len(), 1, "outdated ones go");
     for n in 6..69 {
-        assert_eq!(world.send(token(n, 9, true, true)), confirmed(0, true));
+        assert_eq!(world.send(create_join_token(n, 9, KEYED, VOTER)), confirmed(0));
     }
-    assert_eq!(world.send(token(69, 9, true, true)), refused, "no more than 64 at a time");
+    assert_eq!(world.send(create_join_token(69, 9, KEYED, VOTER)), refused, "no more than 64 at a time");
 }
 
 #[test]
 fn root_key_is_sent_once_and_never_to_an_off_site_node() {
     let mut world = World::new();
     let note_root_handed = |n| Command::NoteRootHanded(NoteRootHanded { node: NodeId(n) });
-    world.send(token(1, 1, true, true));
-    world.send(token(2, 1, false, true));
+    world.send(create_join_token(1, 1, KEYED, VOTER));
+    world.send(create_join_token(2, 1, KEYLESS, VOTER));
     world.send(redeem(1));
     world.send(redeem(2));
-    assert_eq!(world.send(note_root_handed(2)), confirmed(0, true));
-    assert_eq!(world.send(note_root_handed(2)), confirmed(0, false));
+    assert_eq!(world.send(note_root_handed(2)), confirmed(0));
+    assert_eq!(world.send(note_root_handed(2)), unchanged(0));
     assert_eq!(world.send(note_root_handed(3)), rejected(Rejection::Invalid { field: Field::Node }));
     assert_eq!(world.send(note_root_handed(4)), rejected(Rejection::Unknown { what: ObjectKind::Node }));
 }
@@ -105,13 +110,13 @@ fn repeated_directory_registration_changes_nothing() {
     let register_room =
         |n, at| Command::RegisterRoom(RegisterRoom { room: room(n), unit: unit(at), content: content.clone() });
     let exists = |what| rejected(Rejection::Exists { what });
-    assert_eq!(world.send(register_unit(1, "centro")), confirmed(1, false));
+    assert_eq!(world.send(register_unit(1, "centro")), unchanged(1));
     assert_eq!(world.send(register_unit(1, "outro")), exists(ObjectKind::Unit));
     assert_eq!(world.send(register_unit(3, "centro")), exists(ObjectKind::Unit));
-    assert_eq!(world.send(register_practitioner(1, 1)), confirmed(1, false));
+    assert_eq!(world.send(register_practitioner(1, 1)), unchanged(1));
     assert_eq!(world.send(register_practitioner(1, 2)), exists(ObjectKind::Practitioner));
     assert_eq!(world.send(register_practitioner(9, 9)), rejected(Rejection::Unknown { what: ObjectKind::Unit }));
-    assert_eq!(world.send(register_room(1, 1)), confirmed(1, false));
+    assert_eq!(world.send(register_room(1, 1)), unchanged(1));
     assert_eq!(world.send(register_room(1, 2)), exists(ObjectKind::Room));
     let view = &world.rows;
     assert_eq!(rows::unit_by_slug(view, "centro").unwrap(), Some(unit(1)));

@@ -1,6 +1,6 @@
 //! Which browsers count as in use, and for how long their evidence lasts.
 
-use crate::ops::gateway::{judge_browser, note_browser, set_gateway};
+use crate::ops::gateway::{note_browser, revoke_browser, set_gateway_open};
 use crate::security::erasure::clinic_at;
 use crate::world::*;
 use plantao_node_rules::ops::gateway::devices::{
@@ -28,7 +28,7 @@ pub(crate) fn samples() -> Vec<Command> {
 
 fn world_with_device(kind: &str) -> World {
     let mut world = clinic_at(7);
-    for command in [set_gateway(true), note_browser(tag(1)), note_device(kind)] {
+    for command in [set_gateway_open(true), note_browser(tag(1)), note_device(kind)] {
         world.send(command);
     }
     world
@@ -60,7 +60,7 @@ fn device_stops_being_failover_ready_once_its_evidence_is_outdated() {
     assert_eq!([lasts("Chrome, Windows"), lasts("Safari, iPhone")], [[true, true, false], [true, false, false]]);
     assert!(!is_ready(&world_with_device("Firefox"), GATEWAY + 1, 0));
     let mark = |mark| Command::NoteWebAppFingerprint(NoteWebAppFingerprint(mark));
-    for (command, stays) in [(mark(WEB_APP), true), (mark(WEB_APP + 1), false), (judge_browser(1, false), false)] {
+    for (command, stays) in [(mark(WEB_APP), true), (mark(WEB_APP + 1), false), (revoke_browser(1), false)] {
         let mut world = world_with_device("Firefox");
         world.send(command);
         assert_eq!(is_ready(&world, GATEWAY, 0), stays);

@@ -10,9 +10,12 @@ use plantao_node_rules::ops::gateway::{
 use plantao_node_rules::ops::notices::SensitiveKind;
 use plantao_node_rules::*;
 
+const FIRST_USE: bool = true;
+const LATER_USE: bool = false;
+
 const DAY_MS: i64 = 86_400_000;
 
-pub(crate) fn set_gateway(is_open: bool) -> Command {
+pub(crate) fn set_gateway_open(is_open: bool) -> Command {
     Command::SetGateway(GatewayConfig {
         is_open,
         name: "porta.example".into(),
@@ -40,17 +43,21 @@ fn note_gateway_use(n: u8, is_first: bool) -> Command {
     Command::NoteGatewayUse(NoteGatewayUse { browser: tag(n), is_first, person: None })
 }
 
-pub(crate) fn judge_browser(n: u8, keeps: bool) -> Command {
-    Command::JudgeBrowsers(JudgeBrowsers { browsers: vec![tag(n)], lifts_suspension: keeps })
+pub(crate) fn lift_suspension(n: u8) -> Command {
+    Command::JudgeBrowsers(JudgeBrowsers { browsers: vec![tag(n)], lifts_suspension: true })
+}
+
+pub(crate) fn revoke_browser(n: u8) -> Command {
+    Command::JudgeBrowsers(JudgeBrowsers { browsers: vec![tag(n)], lifts_suspension: false })
 }
 
 pub(crate) fn samples() -> Vec<Command> {
     vec![
-        set_gateway(true),
+        set_gateway_open(true),
         renew("first", "second"),
         note_browser(tag(1)),
-        note_gateway_use(1, true),
-        judge_browser(1, false),
+        note_gateway_use(1, FIRST_USE),
+        revoke_browser(1),
     ]
 }
 
@@ -61,12 +68,12 @@ fn note_browser_at(world: &mut World, node: u64, id: Tag) {
 
 pub(crate) fn world_with_gateway() -> World {
     let mut world = clinic_at(6);
-    world.send(set_gateway(true));
+    world.send(set_gateway_open(true));
     world
 }
 
 pub(crate) fn is_admitted(world: &mut World, n: u8) -> bool {
-    world.send(note_gateway_use(n, false)) != rejected(Rejection::Denied)
+    world.send(note_gateway_use(n, LATER_USE)) != rejected(Rejection::Denied)
 }
 
 #[test]
@@ -74,16 +81,16 @@ fn node_removal_suspends_its_browsers_until_a_signed_in_manager_confirms_them() 
     let mut world = world_with_gateway();
     note_browser_at(&mut world, 2, tag(1));
     note_browser_at(&mut world, 1, tag(2));
-    assert_eq!(world.send(judge_browser(1, true)), confirmed(0, false), "nobody vouches for a browser in advance");
+    assert_eq!(world.send(lift_suspension(1)), unchanged(0), "nobody vouches for a browser in advance");
     assert!(is_admitted(&mut world, 1) && !is_admitted(&mut world, 3));
     world.send(remove_node(2));
     assert!(!is_admitted(&mut world, 1) && is_admitted(&mut world, 2));
     for other in [actor_with_role(Role::Manager, None), actor_with_role(Role::Operator, None), officer()] {
-        assert_eq!(world.send_as(other, judge_browser(1, true)), rejected(Rejection::Denied));
+        assert_eq!(world.send_as(other, lift_suspension(1)), rejected(Rejection::Denied));
     }
-    world.send(judge_browser(1, true));
+    world.send(lift_suspension(1));
     assert!(is_admitted(&mut world, 1));
-    world.send(judge_browser(1, false));
+    world.send(revoke_browser(1));
     assert!(!is_admitted(&mut world, 1));
 }
 
@@ -111,7 +118,7 @@ fn unit_cannot_evict_anothers_browsers_but_closing_the_gateway_deletes_all() {
         note_browser_at(&mut world, 2, Tag(base::digest::of_bytes(&n.to_be_bytes())));
     }
     assert!(browsers(&world.rows).unwrap().len() == BROWSERS_MAX && is_admitted(&mut world, 1));
-    world.send(set_gateway(false));
+    world.send(set_gateway_open(false));
     note_browser_at(&mut world, 1, tag(2));
     assert_eq!(browsers(&world.rows).unwrap(), []);
 }
@@ -124,9 +131,9 @@ fn daily_gateway_use_rows_outlast_the_browser_and_the_gateway() {
         world.send(Command::NoteGatewayUse(NoteGatewayUse { browser: tag(1), is_first: false, person }));
         world.now += pause_ms;
     }
-    world.send(judge_browser(1, false));
+    world.send(revoke_browser(1));
     assert!(!is_admitted(&mut world, 1));
-    world.send(set_gateway(false));
+    world.send(set_gateway_open(false));
     let kept =
         gateway_uses(&world.rows).unwrap().into_iter().map(|visit| (visit.person, visit.first_at < visit.last_at));
     assert_eq!(Vec::from_iter(kept), [(None, false), (ana, true), (ana, false)]);
@@ -136,6 +143,6 @@ fn daily_gateway_use_rows_outlast_the_browser_and_the_gateway() {
 fn stale_certificate_renewal_does_not_restore_replaced_secrets() {
     let mut world = world_with_gateway();
     world.send(renew("first", "second"));
-    assert_eq!(world.send(renew("first", "third")), confirmed(1, false));
+    assert_eq!(world.send(renew("first", "third")), unchanged(1));
     assert_eq!(ops::gateway::rows::gateway_config(&world.rows).unwrap().unwrap().secrets, sealed("second"));
 }

@@ -77,13 +77,13 @@ use DesiredRole::{Learner as L, Removed as R, Voter as V};
 fn desired_roles_apply_and_a_removal_is_final() {
     let mut world = world_with_voters(3);
     assert_eq!(current_roles(&world), [V, V, V, L]);
-    assert_eq!(world.send(change_members(&[role_change(4, V)], 0)), confirmed(1, true));
-    assert_eq!(world.send(change_members(&[role_change(4, V)], 0)), confirmed(1, false));
-    assert_eq!(world.send(change_members(&[role_change(1, L)], 0)), confirmed(2, true));
+    assert_eq!(world.send(change_members(&[role_change(4, V)], 0)), confirmed(1));
+    assert_eq!(world.send(change_members(&[role_change(4, V)], 0)), unchanged(1));
+    assert_eq!(world.send(change_members(&[role_change(1, L)], 0)), confirmed(2));
     assert_eq!(current_roles(&world), [L, V, V, V]);
     let row = rows::desired_role(&world.rows, NodeId(1)).unwrap().unwrap();
     assert_eq!((row.role, row.reason.as_str(), row.replaces), (L, REASON, None));
-    assert_eq!(world.send(change_members(&[role_change(1, R)], 0)), confirmed(3, true));
+    assert_eq!(world.send(change_members(&[role_change(1, R)], 0)), confirmed(3));
     assert_eq!(world.send(change_members(&[role_change(1, V)], 0)), rejected(Rejection::NodeRemoved));
     assert_eq!(
         world.send(change_members(&[role_change(9, V)], 0)),
@@ -91,41 +91,37 @@ fn desired_roles_apply_and_a_removal_is_final() {
     );
     let few = rejected(Rejection::TooFewVoters { voters: 2 });
     assert_eq!(world.send(change_members(&[role_change(2, L)], 0)), few);
-    assert_eq!(world.send(change_allowing_few_voters(&[role_change(2, L)])), confirmed(4, true));
+    assert_eq!(world.send(change_allowing_few_voters(&[role_change(2, L)])), confirmed(4));
     assert_eq!(
         world.send(change_allowing_few_voters(&[role_change(3, L), role_change(4, L)])),
         rejected(Rejection::TooFewVoters { voters: 0 }),
         "never none"
     );
-    assert_eq!(world.send(change_members(&[role_change(2, V)], 0)), confirmed(5, true), "more voters need no leave");
+    assert_eq!(world.send(change_members(&[role_change(2, V)], 0)), confirmed(5), "more voters need no leave");
 }
 
 #[test]
 fn staged_changes_apply_as_previewed_or_not_at_all() {
     let mut world = world_with_voters(3);
     assert_eq!(world.send(change_members(&[], 0)), rejected(Rejection::NothingStaged));
-    assert_eq!(world.send(stage_changes(0, &[role_change(4, V)])), confirmed(1, true));
+    assert_eq!(world.send(stage_changes(0, &[role_change(4, V)])), confirmed(1));
     let stale = |current| rejected(Rejection::StaleVersion { current });
     assert_eq!(world.send(stage_changes(0, &[role_change(1, R)])), stale(1), "somebody else was faster");
-    assert_eq!(world.send(stage_changes(1, &[role_change(1, R)])), confirmed(2, true), "beside what is staged");
+    assert_eq!(world.send(stage_changes(1, &[role_change(1, R)])), confirmed(2), "beside what is staged");
     assert_eq!(rows::layout(&world.rows).unwrap().staged, [role_change(1, R), role_change(4, V)]);
     assert_eq!(current_roles(&world), [V, V, V, L], "nothing happens before it is applied");
     assert_eq!(world.send(change_members(&[], 1)), stale(2));
-    assert_eq!(
-        world.send(stage_changes(2, &[role_change(1, V)])),
-        confirmed(3, true),
-        "what is so already needs no change"
-    );
+    assert_eq!(world.send(stage_changes(2, &[role_change(1, V)])), confirmed(3), "what is so already needs no change");
     assert_eq!(rows::layout(&world.rows).unwrap().staged, [role_change(4, V)]);
-    assert_eq!(world.send(change_members(&[], 3)), confirmed(4, true));
+    assert_eq!(world.send(change_members(&[], 3)), confirmed(4));
     assert_eq!(current_roles(&world), [V, V, V, V]);
     assert!(rows::layout(&world.rows).unwrap().staged.is_empty());
-    assert_eq!(world.send(stage_changes(4, &[role_change(2, L)])), confirmed(5, true));
-    assert_eq!(world.send(stage_changes(5, &[])), confirmed(6, true), "taken back");
+    assert_eq!(world.send(stage_changes(4, &[role_change(2, L)])), confirmed(5));
+    assert_eq!(world.send(stage_changes(5, &[])), confirmed(6), "taken back");
     assert_eq!(world.send(change_members(&[], 6)), rejected(Rejection::NothingStaged));
     // A staged change that is then made directly leaves the staged list, and an earlier preview becomes stale.
-    assert_eq!(world.send(stage_changes(6, &[role_change(2, L)])), confirmed(7, true));
-    assert_eq!(world.send(change_members(&[role_change(2, R)], 0)), confirmed(8, true));
+    assert_eq!(world.send(stage_changes(6, &[role_change(2, L)])), confirmed(7));
+    assert_eq!(world.send(change_members(&[role_change(2, R)], 0)), confirmed(8));
     assert!(rows::layout(&world.rows).unwrap().staged.is_empty());
     assert_eq!(world.send(change_members(&[], 7)), stale(8));
 }
@@ -133,9 +129,9 @@ fn staged_changes_apply_as_previewed_or_not_at_all() {
 #[test]
 fn replacement_node_takes_the_vote_and_the_old_chunk_store_is_retired() {
     let mut world = world_with_voters(3);
-    assert_eq!(world.send(register_store(2, 2)), confirmed(0, true));
-    assert_eq!(world.send(plan_replacement(7, 2)), confirmed(0, true));
-    assert_eq!(world.send(plan_replacement(8, 2)), confirmed(0, true));
+    assert_eq!(world.send(register_store(2, 2)), confirmed(0));
+    assert_eq!(world.send(plan_replacement(7, 2)), confirmed(0));
+    assert_eq!(world.send(plan_replacement(8, 2)), confirmed(0));
     assert_eq!(world.send(redeem(7)), rejected(Rejection::TokenRefused), "the later token is the one");
     assert!(matches!(world.send(redeem(8)), Outcome::Confirmed { node: Some(NodeId(5)), .. }));
     assert_eq!(current_roles(&world), [V, V, V, L, L], "a learner until it has caught up");
@@ -143,15 +139,15 @@ fn replacement_node_takes_the_vote_and_the_old_chunk_store_is_retired() {
     assert_eq!(world.send(plan_replacement(9, 2)), rejected(Rejection::ReplacementUnderWay));
     let succeed = Command::SucceedMember(SucceedMember { old: NodeId(2), new: NodeId(5), keep_old: false });
     assert_eq!(world.send_as(actor_with_role(Role::Operator, None), succeed.clone()), rejected(Rejection::Denied));
-    assert_eq!(world.send(succeed.clone()), confirmed(1, true));
+    assert_eq!(world.send(succeed.clone()), confirmed(1));
     assert_eq!(current_roles(&world), [V, R, V, L, V]);
-    assert_eq!(world.send(succeed), confirmed(1, false));
+    assert_eq!(world.send(succeed), unchanged(1));
     assert!(rows::store(&world.rows, NodeId(2)).unwrap().unwrap().retired_at.is_some());
     assert_eq!(world.send(register_store(2, 3)), rejected(Rejection::StoreRefused), "nor does a new one of it");
     assert_eq!(world.send(plan_replacement(9, 2)), rejected(Rejection::NodeRemoved));
     // A voter that may come back keeps its node id and its directory.
     let substitution = Command::SucceedMember(SucceedMember { old: NodeId(3), new: NodeId(4), keep_old: true });
-    assert_eq!(world.send(substitution), confirmed(2, true));
+    assert_eq!(world.send(substitution), confirmed(2));
     assert_eq!(current_roles(&world), [V, R, L, V, V]);
     let gone = Command::SucceedMember(SucceedMember { old: NodeId(3), new: NodeId(2), keep_old: true });
     assert_eq!(world.send(gone), rejected(Rejection::NodeRemoved));
@@ -212,8 +208,8 @@ fn leaving_member_is_removed_only_after_an_up_to_date_count_of_its_files() {
     let (mut world, _) = departure_samples();
     let release =
         |world: &World| Command::ReleaseMember(ReleaseMember::at_file_count_start(&world.rows, NodeId(4)).unwrap());
-    assert_eq!(world.send(release(&world)), confirmed(0, false), "node 4 is not leaving");
-    assert_eq!(world.send(change_members(&[role_change(4, DesiredRole::Leaving)], 0)), confirmed(1, true));
+    assert_eq!(world.send(release(&world)), unchanged(0), "node 4 is not leaving");
+    assert_eq!(world.send(change_members(&[role_change(4, DesiredRole::Leaving)], 0)), confirmed(1));
     assert!(rows::live_store(&world.rows, NodeId(4)).unwrap().is_some());
     assert_eq!(
         Vec::from_iter(clinic::images::ChunkHolders::read_non_leaving(&world.rows).unwrap().by_node.into_keys()),
@@ -225,7 +221,7 @@ fn leaving_member_is_removed_only_after_an_up_to_date_count_of_its_files() {
     for outdated in [before_a_receipt, ReleaseMember { version: 0, ..counted }] {
         assert_eq!(world.send(Command::ReleaseMember(outdated)), rejected(Rejection::StaleVersion { current: 1 }));
     }
-    assert_eq!(world.send(release(&world)), confirmed(2, true));
+    assert_eq!(world.send(release(&world)), confirmed(2));
     assert_eq!(current_roles(&world)[3], R);
     assert!(rows::live_store(&world.rows, NodeId(4)).unwrap().is_none());
 }
@@ -287,6 +283,6 @@ fn node_with_the_highest_id_is_treated_like_the_first() {
     }
     assert_eq!(rows::every_node(&world.rows).unwrap().len(), NODES_MAX);
     assert_eq!(current_roles(&world).len(), NODES_MAX);
-    assert_eq!(world.send(change_members(&[role_change(last, V)], 0)), confirmed(1, true));
+    assert_eq!(world.send(change_members(&[role_change(last, V)], 0)), confirmed(1));
     assert_eq!(current_roles(&world).last(), Some(&V));
 }

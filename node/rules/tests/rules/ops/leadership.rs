@@ -100,7 +100,7 @@ pub(crate) fn refusals() -> Vec<u32> {
     let schedule = set_policy(LeadershipPolicyChange::Schedule { at: at(5), to: None });
     let mut world = two_nodes();
     for command in [drain, schedule.clone()] {
-        assert_eq!(world.send(command), confirmed(0, true));
+        assert_eq!(world.send(command), confirmed(0));
     }
     let before = world.object_rows();
     let refused = [
@@ -127,40 +127,40 @@ fn one_node_at_a_time_is_under_maintenance_and_is_drained_until_it_ends() {
     let (mut world, _) = node_maintenance();
     let (node, switchover) = (NodeId(2), begin_handover(2, 1, LeaderChangeCause::Switchover));
     assert_eq!(world.send(start_node_maintenance(2, 100)), rejected(Rejection::TooFarAhead));
-    assert_eq!(world.send(start_node_maintenance(2, 4)), confirmed(0, true));
-    assert_eq!(world.send(start_node_maintenance(2, 5)), confirmed(0, true), "it is extended");
+    assert_eq!(world.send(start_node_maintenance(2, 4)), confirmed(0));
+    assert_eq!(world.send(start_node_maintenance(2, 5)), confirmed(0), "it is extended");
     assert_eq!(world.send(start_node_maintenance(3, 5)), rejected(Rejection::OtherMaintenance { node }));
-    assert_eq!(world.send(set_policy(LeadershipPolicyChange::Undrain { node: NodeId(3) })), confirmed(0, false));
+    assert_eq!(world.send(set_policy(LeadershipPolicyChange::Undrain { node: NodeId(3) })), unchanged(0));
     assert_eq!(world.send(switchover.clone()), rejected(Rejection::Drained { node }));
     assert!(!rows::leadership_policy(&world.rows).unwrap().is_in_maintenance(time(world.now)), "the cluster is not");
 
     world.now = START + 5 * HOUR;
-    assert_eq!(world.send(switchover), confirmed(0, true), "it ends by itself");
-    assert_eq!(world.send(start_node_maintenance(3, 9)), confirmed(0, true));
-    assert_eq!(world.send(set_policy(LeadershipPolicyChange::Undrain { node: NodeId(3) })), confirmed(0, true));
-    assert_eq!(world.send(start_node_maintenance(2, 9)), confirmed(0, true));
+    assert_eq!(world.send(switchover), confirmed(0), "it ends by itself");
+    assert_eq!(world.send(start_node_maintenance(3, 9)), confirmed(0));
+    assert_eq!(world.send(set_policy(LeadershipPolicyChange::Undrain { node: NodeId(3) })), confirmed(0));
+    assert_eq!(world.send(start_node_maintenance(2, 9)), confirmed(0));
 
     let changes = vec![layout::MemberChange { node, to: layout::DesiredRole::Removed }];
     let removal =
         Command::ChangeMembers(ChangeMembers { changes, version: 0, reason: "obra".into(), allow_fewer_voters: true });
     assert!(matches!(world.send(removal), Outcome::Confirmed { changed: true, .. }));
-    assert_eq!(world.send(start_node_maintenance(3, 9)), confirmed(0, true), "a removed node holds up nobody");
+    assert_eq!(world.send(start_node_maintenance(3, 9)), confirmed(0), "a removed node holds up nobody");
 }
 
 #[test]
 fn repeated_leader_report_keeps_one_row_per_term() {
     let mut world = two_nodes();
-    assert_eq!(world.send(note_leader_change(2, 1, 2)), confirmed(0, true));
-    assert_eq!(world.send(note_leader_change(2, 1, 2)), confirmed(0, false));
+    assert_eq!(world.send(note_leader_change(2, 1, 2)), confirmed(0));
+    assert_eq!(world.send(note_leader_change(2, 1, 2)), unchanged(0));
     let invalid = rejected(Rejection::Invalid { field: Field::Node });
     assert_eq!(world.send(note_leader_change(2, 2, 1)), invalid, "a term has one leader");
     let foreign = Envelope { via: NodeId(1), ..world.envelope(note_leader_change(3, 1, 2)) };
     assert_eq!(world.apply(&foreign).outcome, invalid, "a node speaks for itself");
     let operator = world.send_as(actor_with_role(Role::Operator, None), note_leader_change(3, 1, 2));
     assert_eq!(operator, rejected(Rejection::Denied));
-    assert_eq!(world.send(note_leader_change(5, 2, 1)), confirmed(0, true));
+    assert_eq!(world.send(note_leader_change(5, 2, 1)), confirmed(0));
     // A leader that was cut off may report its term after later leaders have reported theirs.
-    assert_eq!(world.send(note_leader_change(4, 1, 2)), confirmed(0, true));
+    assert_eq!(world.send(note_leader_change(4, 1, 2)), confirmed(0));
     let terms: Vec<u64> = rows::leader_changes(&world.rows, 9).unwrap().iter().map(|row| row.report.term).collect();
     assert_eq!(terms, [5, 4, 2]);
     assert_eq!(rows::leader_changes(&world.rows, 1).unwrap().len(), 1);
@@ -173,9 +173,9 @@ fn only_the_newest_leader_changes_are_kept() {
     for term in 0..max {
         world.send(note_leader_change(10 + term, 1, 2));
     }
-    assert_eq!(world.send(note_leader_change(9, 1, 2)), confirmed(0, false), "older than all that are kept");
+    assert_eq!(world.send(note_leader_change(9, 1, 2)), unchanged(0), "older than all that are kept");
     assert_eq!(rows::leader_change(&world.rows, 9).unwrap(), None);
-    assert_eq!(world.send(note_leader_change(10 + max, 1, 2)), confirmed(0, true));
+    assert_eq!(world.send(note_leader_change(10 + max, 1, 2)), confirmed(0));
     let kept = rows::leader_changes(&world.rows, usize::MAX).unwrap();
     assert_eq!((kept.len(), kept[0].report.term), (LEADER_CHANGES_MAX, 10 + max));
     assert_eq!(rows::leader_change(&world.rows, 10).unwrap(), None, "the oldest went");
@@ -184,8 +184,8 @@ fn only_the_newest_leader_changes_are_kept() {
 #[test]
 fn handover_reason_is_recorded_only_for_the_change_that_it_announced() {
     let mut world = two_nodes();
-    assert_eq!(world.send(begin_handover(2, 4, LeaderChangeCause::Switchover)), confirmed(0, true));
-    assert_eq!(world.send(note_planned_change(5, 1, 2)), confirmed(0, true));
+    assert_eq!(world.send(begin_handover(2, 4, LeaderChangeCause::Switchover)), confirmed(0));
+    assert_eq!(world.send(note_planned_change(5, 1, 2)), confirmed(0));
     let row = rows::leader_change(&world.rows, 5).unwrap().unwrap();
     assert_eq!((row.report.cause, row.reason.as_str()), (LeaderChangeCause::Switchover, "troca de nobreak"));
     assert_eq!(row.by, Some(actor(1)));
@@ -229,8 +229,8 @@ fn handover_to_a_drained_or_unknown_node_is_refused() {
     ] {
         assert_eq!(world.send(command), unknown);
     }
-    assert_eq!(world.send(set_policy(LeadershipPolicyChange::Drain { node: NodeId(2) })), confirmed(0, true));
-    assert_eq!(world.send(set_policy(LeadershipPolicyChange::Drain { node: NodeId(2) })), confirmed(0, false));
+    assert_eq!(world.send(set_policy(LeadershipPolicyChange::Drain { node: NodeId(2) })), confirmed(0));
+    assert_eq!(world.send(set_policy(LeadershipPolicyChange::Drain { node: NodeId(2) })), unchanged(0));
     let drained = rejected(Rejection::Drained { node: NodeId(2) });
     for command in [
         begin_handover(2, 1, LeaderChangeCause::Switchover),
@@ -239,8 +239,8 @@ fn handover_to_a_drained_or_unknown_node_is_refused() {
     ] {
         assert_eq!(world.send(command), drained);
     }
-    assert_eq!(world.send(set_policy(LeadershipPolicyChange::Undrain { node: NodeId(2) })), confirmed(0, true));
-    assert_eq!(world.send(begin_handover(2, 1, LeaderChangeCause::Switchover)), confirmed(0, true));
+    assert_eq!(world.send(set_policy(LeadershipPolicyChange::Undrain { node: NodeId(2) })), confirmed(0));
+    assert_eq!(world.send(begin_handover(2, 1, LeaderChangeCause::Switchover)), confirmed(0));
     let keyless = rejected(Rejection::Keyless { node: NodeId(3) });
     assert_eq!(world.send(set_policy(LeadershipPolicyChange::Prefer { node: Some(NodeId(3)) })), keyless);
 }
@@ -258,7 +258,7 @@ fn pause_expires_and_only_one_switchover_can_be_scheduled() {
         assert_eq!(&world.send(set_policy(LeadershipPolicyChange::StartMaintenance { until })), outcome, "{ms}");
     }
     let until = ahead(&world, PAUSE_MS_MAX);
-    assert_eq!(world.send(set_policy(LeadershipPolicyChange::Pause { until })), confirmed(0, true));
+    assert_eq!(world.send(set_policy(LeadershipPolicyChange::Pause { until })), confirmed(0));
     let policy = rows::leadership_policy(&world.rows).unwrap();
     assert!(policy.is_paused(time(until.millis() - 1)) && !policy.is_paused(until), "it ends by itself");
     assert!(!policy.is_in_maintenance(time(START)));
@@ -266,7 +266,7 @@ fn pause_expires_and_only_one_switchover_can_be_scheduled() {
     let at = ahead(&world, SCHEDULE_MS_MAX + 1);
     assert_eq!(world.send(set_policy(LeadershipPolicyChange::Schedule { at, to: None })), refused);
     let at = ahead(&world, HOUR);
-    assert_eq!(world.send(set_policy(LeadershipPolicyChange::Schedule { at, to: None })), confirmed(0, true));
+    assert_eq!(world.send(set_policy(LeadershipPolicyChange::Schedule { at, to: None })), confirmed(0));
     let other = set_policy(LeadershipPolicyChange::Schedule { at: ahead(&world, 2 * HOUR), to: Some(NodeId(2)) });
     assert_eq!(world.send(other.clone()), rejected(Rejection::AlreadyScheduled));
     let schedule = rows::leadership_policy(&world.rows).unwrap().schedule.unwrap();
@@ -276,10 +276,10 @@ fn pause_expires_and_only_one_switchover_can_be_scheduled() {
     world.now = at.millis() + SCHEDULE_WINDOW_MS;
     assert_eq!(
         world.send(set_policy(LeadershipPolicyChange::Schedule { at: ahead(&world, HOUR), to: None })),
-        confirmed(0, true)
+        confirmed(0)
     );
-    assert_eq!(world.send(set_policy(LeadershipPolicyChange::CancelSchedule)), confirmed(0, true));
-    assert_eq!(world.send(set_policy(LeadershipPolicyChange::CancelSchedule)), confirmed(0, false));
+    assert_eq!(world.send(set_policy(LeadershipPolicyChange::CancelSchedule)), confirmed(0));
+    assert_eq!(world.send(set_policy(LeadershipPolicyChange::CancelSchedule)), unchanged(0));
 }
 
 #[test]
@@ -316,6 +316,6 @@ fn handover_reasons_are_limited_in_length_and_characters() {
         });
         assert_eq!(world.send(policy), invalid, "{bad:?}");
     }
-    assert_eq!(world.send(with(&"r".repeat(REASON_BYTES_MAX))), confirmed(0, true));
-    assert_eq!(world.send(with("")), confirmed(0, true));
+    assert_eq!(world.send(with(&"r".repeat(REASON_BYTES_MAX))), confirmed(0));
+    assert_eq!(world.send(with("")), confirmed(0));
 }

@@ -5,6 +5,9 @@ use plantao_node_rules::clinic::people::{AccessChange, InvitePerson, ManagePerso
 use plantao_node_rules::ops::notices::*;
 use plantao_node_rules::*;
 
+const STOPPED: bool = true;
+const CUT_OFF: bool = false;
+
 fn seconds(start: i64, end: i64) -> Interval {
     Interval { start: time(START + start * 1_000), end: time(START + end * 1_000) }
 }
@@ -31,7 +34,7 @@ pub(crate) fn samples() -> Vec<Command> {
     let sent = Command::NoteSent(NoteSent(time(START), "a".into()));
     vec![
         Command::SetMail(mail),
-        Command::NoteOutage(outage(1, seconds(0, 2), false)),
+        Command::NoteOutage(outage(1, seconds(0, 2), CUT_OFF)),
         queue_incident_notice("x", "a"),
         queue_incident_notice("y", "b"),
         sent,
@@ -69,7 +72,7 @@ fn unsent_notice_records_which_recipients_have_already_been_mailed() {
         note_served("a"),
         note_served("z"),
     ] {
-        assert_eq!(world.send(command), confirmed(0, true));
+        assert_eq!(world.send(command), confirmed(0));
     }
     assert_eq!(
         rows::unsent_notices(&world.rows).unwrap()[0].done_recipients,
@@ -138,8 +141,8 @@ fn stored_sensitive_changes_and_their_notices_are_limited_in_number() {
 #[test]
 fn two_leaders_announce_an_incident_once() {
     let mut world = World::at_level_4();
-    samples().into_iter().for_each(|command| assert_eq!(world.send(command), confirmed(0, true)));
-    assert_eq!(world.send(queue_incident_notice("x", "again")), confirmed(0, false));
+    samples().into_iter().for_each(|command| assert_eq!(world.send(command), confirmed(0)));
+    assert_eq!(world.send(queue_incident_notice("x", "again")), unchanged(0));
     assert_eq!(rows::unsent_notices(&world.rows).unwrap().iter().map(|notice| &*notice.id).collect::<Vec<_>>(), ["b"]);
 }
 
@@ -169,9 +172,9 @@ fn twenty_link_flaps_in_an_hour_send_at_most_three_notices() {
 #[test]
 fn cluster_counts_as_stopped_only_while_a_majority_cannot_confirm_reads() {
     let dead_leader =
-        [outage(1, seconds(0, 500), true), outage(2, seconds(0, 2), false), outage(3, seconds(1, 3), false)];
-    let cut_off = [outage(3, seconds(600, 700), false)];
-    let restarted = [outage(2, seconds(800, 900), true)];
+        [outage(1, seconds(0, 500), STOPPED), outage(2, seconds(0, 2), CUT_OFF), outage(3, seconds(1, 3), CUT_OFF)];
+    let cut_off = [outage(3, seconds(600, 700), CUT_OFF)];
+    let restarted = [outage(2, seconds(800, 900), STOPPED)];
     let found = merge_outages(&[&dead_leader[..], &cut_off, &restarted].concat());
     assert_eq!(
         found,

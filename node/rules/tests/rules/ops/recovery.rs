@@ -35,7 +35,7 @@ fn recovery_removes_every_existing_node_that_it_does_not_keep() {
     let mut world = image_world();
     assert_eq!(cluster_of(&world).incarnation(), 1);
     assert!(!cluster_of(&world).dropped_by_recovery(NodeId(2)));
-    assert_eq!(world.send(note_recovery(2, 1)), confirmed(2, true));
+    assert_eq!(world.send(note_recovery(2, 1)), confirmed(2));
     let cluster = cluster_of(&world);
     assert_eq!((cluster.incarnation(), cluster.next_node), (2, NodeId(5)));
     let left: Vec<u64> = (1..8).filter(|node| cluster.dropped_by_recovery(NodeId(*node))).collect();
@@ -62,7 +62,7 @@ fn recovery_with_a_used_incarnation_or_an_unknown_node_is_refused() {
     };
     assert_eq!(world.send(both(&[1, 9])), unknown);
     assert_eq!(world.send(note_recovery(1, 1)), rejected(Rejection::WrongClusterState));
-    assert_eq!(world.send(both(&[1, 2])), confirmed(2, true));
+    assert_eq!(world.send(both(&[1, 2])), confirmed(2));
     assert_eq!(world.send(note_recovery(2, 1)), rejected(Rejection::WrongClusterState), "it began already");
     let gone = Command::NoteRecovery(Recovery { kept: vec![NodeId(1), NodeId(3)], ..recovery(3, 1) });
     assert_eq!(world.send(gone), unknown, "3 left with the first");
@@ -72,7 +72,7 @@ fn recovery_with_a_used_incarnation_or_an_unknown_node_is_refused() {
 fn only_the_newest_quorum_recoveries_stay_in_the_cluster_row() {
     let mut world = image_world();
     for incarnation in 2..30 {
-        assert_eq!(world.send(note_recovery(incarnation, 1)), confirmed(incarnation, true));
+        assert_eq!(world.send(note_recovery(incarnation, 1)), confirmed(incarnation));
     }
     let kept = cluster_of(&world).recoveries.unwrap();
     assert_eq!(kept.len(), RECOVERIES_MAX);

@@ -22,7 +22,7 @@ pub(crate) fn three_node_world() -> World {
     let changes = vec![MemberChange { node: NodeId(3), to: DesiredRole::Removed }];
     let gone =
         Command::ChangeMembers(ChangeMembers { changes, version: 0, reason: "sai".into(), allow_fewer_voters: true });
-    assert_eq!(world.send(gone), confirmed(1, true));
+    assert_eq!(world.send(gone), confirmed(1));
     world
 }
 
@@ -66,11 +66,11 @@ fn level_rises_once_every_remaining_node_supports_it_and_never_falls() {
         world.send_as(actor_with_role(Role::Manager, None), raise_level(1, 2, &all)),
         rejected(Rejection::Denied)
     );
-    assert_eq!(world.send(raise_level(1, 2, &all)), confirmed(2, true));
+    assert_eq!(world.send(raise_level(1, 2, &all)), confirmed(2));
     let row = rows::level(&world.rows).unwrap().unwrap();
     assert_eq!((row.level, row.by, row.reason.as_str()), (2, actor(1), "todos na versão nova"));
-    assert_eq!(world.send(raise_level(1, 2, &all)), confirmed(2, false), "repeated");
-    assert_eq!(world.send(raise_level(2, 1, &all)), confirmed(2, false), "it never falls");
+    assert_eq!(world.send(raise_level(1, 2, &all)), unchanged(2), "repeated");
+    assert_eq!(world.send(raise_level(2, 1, &all)), unchanged(2), "it never falls");
     assert_eq!(upgrade::level(&world.rows).unwrap(), 2);
 }
 
@@ -86,7 +86,7 @@ fn newer_commands_need_the_level_and_older_binaries_cannot_join_afterwards() {
         Ok(()),
         "or it could never be raised"
     );
-    assert_eq!(world.send(raise_level(1, 2, &[(1, 2), (2, 2)])), confirmed(2, true));
+    assert_eq!(world.send(raise_level(1, 2, &[(1, 2), (2, 2)])), confirmed(2));
     let too_old = rejected(Rejection::ProgramTooOld { needs: 2 });
     assert_eq!(world.send(redeem(8, None)), too_old, "asked for before the level was raised, applied after it");
     assert_eq!(world.send(redeem(8, Some(1))), too_old);
@@ -172,7 +172,7 @@ fn new_format_level_needs_a_new_release_version() {
 /// Raises the level of a cluster of up to four nodes.
 pub(crate) fn finalize(world: &mut World, to: u32) {
     let seen = upgrade::level(&world.rows).unwrap();
-    assert_eq!(world.send(raise_level(seen, to, &[1, 2, 3, 4].map(|node| (node, to)))), confirmed(to, true));
+    assert_eq!(world.send(raise_level(seen, to, &[1, 2, 3, 4].map(|node| (node, to)))), confirmed(to));
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Checks every two-person approval, from one table.
 
-use crate::clinic::directory_and_duties::{assign_duties, invite, manage_person, settle_duties};
+use crate::clinic::directory_and_duties::{assign_duties, confirm_duties, invite, manage_person};
 use crate::ops::upgrade::finalize;
 use crate::security::erasure::{manager, officer, send_all};
 use crate::security::{computers, dpo, erasure, rotation};
@@ -60,7 +60,7 @@ fn approvals(level: u32) -> Vec<Approval> {
             manage_person(2, AccessChange::Confirm),
             Some(6),
         ),
-        (Manager, vec![assign_duties(2, &[Manager], &[])], settle_duties(2, &[Manager], &[], false), Some(5)),
+        (Manager, vec![assign_duties(2, &[Manager], &[])], confirm_duties(2, &[Manager], &[]), Some(5)),
         (Dpo, vec![lift_hold()], lift_hold(), Some(6)),
         (Dpo, vec![erasure::request_erasure(&[4], ErasureReason::Request)], erasure::confirm(2), Some(5)),
         (Dpo, vec![erasure::confirm(1)], erasure::confirm(1), Some(5)),
@@ -69,7 +69,7 @@ fn approvals(level: u32) -> Vec<Approval> {
         (Clinician, vec![glass], review_glass, None),
         (Clinician, vec![], Command::ReviewAlert(ReviewAlert(1, sealed("motivo"))), None),
         (Operator, new_keys, rotation::confirm(2), Some(6)),
-        (Operator, vec![computers::request_handover()], computers::decide_handover(1, true), None),
+        (Operator, vec![computers::request_handover()], computers::confirm_handover(1), None),
     ];
     let begun = table.map(|(role, first_steps, second_step, lapses_from)| {
         let (mut world, first) = (clinic.clone(), signed_in(if role == Operator { OPERATOR } else { OWNER }, role));
@@ -125,7 +125,7 @@ fn ways_to_lose_the_right(first: Actor) -> Vec<Vec<Command>> {
     let n = if first.role == Operator { OPERATOR } else { OWNER };
     vec![
         vec![manage_person(n, AccessChange::End)],
-        vec![assign_duties(n, &[Reception], &[1]), settle_duties(n, &[Reception], &[1], false)],
+        vec![assign_duties(n, &[Reception], &[1]), confirm_duties(n, &[Reception], &[1])],
     ]
 }
 
@@ -144,7 +144,7 @@ fn from_level_8_a_first_approval_is_cancelled_when_its_author_loses_the_right() 
         for loss in ways_to_lose_the_right(first) {
             let mut lost = world.clone();
             for (by, command) in [1, 3].into_iter().zip(loss.clone()) {
-                assert_eq!(lost.send_as(signed_in(by, Manager), command), confirmed(1, true));
+                assert_eq!(lost.send_as(signed_in(by, Manager), command), confirmed(1));
             }
             let after = |mut world: World| {
                 let outcome = world.send_as(manager(), second_step.clone());
@@ -224,22 +224,22 @@ fn revoking_an_operator_cancels_only_that_operators_pending_actions() {
 /// Returns the rejection for confirming an invitation whose author was dismissed.
 pub(crate) fn lapsed_invitation() -> Rejection {
     let (mut world, inviter) = (clinic(6), signed_in(OWNER, Manager));
-    assert_eq!(world.send_as(inviter, invite(9, &[Dpo], &[])), confirmed(1, true));
+    assert_eq!(world.send_as(inviter, invite(9, &[Dpo], &[])), confirmed(1));
     dismiss(&mut world, inviter);
     assert_eq!(
         world.send_as(manager(), manage_person(9, AccessChange::Confirm)),
         rejected(Rejection::FirstApproverLeft)
     );
     // Apply the remedy that the rejection's message names.
-    assert_eq!(world.send_as(manager(), manage_person(9, AccessChange::Reset(tag(8)))), confirmed(1, true));
-    assert_eq!(world.send_as(signed_in(3, Manager), manage_person(9, AccessChange::Confirm)), confirmed(1, true));
+    assert_eq!(world.send_as(manager(), manage_person(9, AccessChange::Reset(tag(8)))), confirmed(1));
+    assert_eq!(world.send_as(signed_in(3, Manager), manage_person(9, AccessChange::Confirm)), confirmed(1));
     Rejection::FirstApproverLeft
 }
 
 #[test]
 fn from_level_6_lifting_a_hold_ignores_approvers_who_lost_their_role() {
     let (end, reset) = (manage_person(2, AccessChange::End), manage_person(2, AccessChange::Reset(tag(9))));
-    let becomes = |role| vec![assign_duties(2, &[role], &[1]), settle_duties(2, &[role], &[1], false)];
+    let becomes = |role| vec![assign_duties(2, &[role], &[1]), confirm_duties(2, &[role], &[1])];
     // Each case has the commands at level 5, the commands at level 6, and whether the officer's agreement counts afterwards.
     for (before, after, counts) in [
         (vec![], vec![manage_person(OWNER, AccessChange::End)], true),
@@ -259,13 +259,13 @@ fn from_level_6_lifting_a_hold_ignores_approvers_who_lost_their_role() {
         assert_eq!(first_approver(&world), Some(officer()), "{case}");
         finalize(&mut world, 6);
         for (by, command) in [1, 3].into_iter().zip(after) {
-            assert_eq!(world.send_as(signed_in(by, Manager), command), confirmed(1, true), "{case}");
+            assert_eq!(world.send_as(signed_in(by, Manager), command), confirmed(1), "{case}");
         }
         assert_eq!(first_approver(&world), counts.then(officer), "{case}");
         if !counts {
-            assert_eq!(world.send_as(signed_in(3, Dpo), lift_hold()), confirmed(1, true), "{case}");
+            assert_eq!(world.send_as(signed_in(3, Dpo), lift_hold()), confirmed(1), "{case}");
         }
-        assert_eq!(world.send_as(manager(), lift_hold()), confirmed(2, true), "{case}");
+        assert_eq!(world.send_as(manager(), lift_hold()), confirmed(2), "{case}");
         assert_eq!(rows::legal_hold(&world.rows, patient(1)).unwrap(), None);
     }
 }

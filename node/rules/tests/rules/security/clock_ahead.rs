@@ -34,7 +34,7 @@ fn consent_stays_valid_while_cluster_time_is_ahead() {
     if let Command::GrantConsent(GrantConsent { valid_until, .. }) = &mut consent {
         *valid_until = Some(time(START + 365 * DAY_MS));
     }
-    assert_eq!(world.send(consent), confirmed(1, true));
+    assert_eq!(world.send(consent), confirmed(1));
     let upload = |n| {
         let mut command = open_upload(n, n, 1);
         if let Command::OpenUpload(OpenUpload { image, .. }) = &mut command {

@@ -100,7 +100,7 @@ fn only_the_named_clinician_exports_and_only_for_thirty_days() {
     let (mut world, exported) = (clinic(), Command::NoteExported(NoteExported(1)));
     let (named, other) = (signed_in(8, Role::Clinician), signed_in(9, Role::Clinician));
     assert_eq!(world.send_as(manager(), open_copy(1, named.id)), rejected(Rejection::Denied));
-    assert_eq!([(); 2].map(|()| world.send(open_copy(1, named.id))), [confirmed(1, true), confirmed(1, false)]);
+    assert_eq!([(); 2].map(|()| world.send(open_copy(1, named.id))), [confirmed(1), unchanged(1)]);
     let deliver = Command::EndCopy(EndCopy { number: 1, is_delivered: true });
     assert_eq!(world.send(deliver.clone()), rejected(Rejection::WrongStage));
     for actor in [other, officer(), Actor { role: Role::Reception, ..named }] {
@@ -108,7 +108,7 @@ fn only_the_named_clinician_exports_and_only_for_thirty_days() {
     }
     let mut later = World { now: world.now + 30 * DAY, ..world.clone() };
     assert_eq!(later.send_as(named, exported.clone()), rejected(Rejection::Denied));
-    assert_eq!([world.send_as(named, exported.clone()), world.send(deliver)], [confirmed(1, true), confirmed(1, true)]);
+    assert_eq!([world.send_as(named, exported.clone()), world.send(deliver)], [confirmed(1), confirmed(1)]);
     assert_eq!(world.send_as(named, exported), rejected(Rejection::Denied));
 }
 
@@ -128,10 +128,10 @@ fn an_alert_is_raised_once_and_reviewed_by_somebody_else() {
     assert_eq!(alert_scan(&world.rows).unwrap(), AlertScanProgress { from: 7, waiting: 3 });
     let review = Command::ReviewAlert(ReviewAlert(1, sealed("fui eu")));
     assert_eq!(world.send_as(officer(), review.clone()), rejected(Rejection::NeedsSecondPerson));
-    assert_eq!(world.send_as(officer(), open_incident(5, Some(1))), confirmed(1, true));
+    assert_eq!(world.send_as(officer(), open_incident(5, Some(1))), confirmed(1));
     assert_eq!(alert_scan(&world.rows).unwrap().waiting, 3, "an incident about herself settles nothing");
-    assert_eq!(world.send_as(manager(), review), confirmed(1, true));
-    assert_eq!(world.send_as(officer(), open_incident(6, Some(3))), confirmed(2, true));
+    assert_eq!(world.send_as(manager(), review), confirmed(1));
+    assert_eq!(world.send_as(officer(), open_incident(6, Some(3))), confirmed(2));
     assert_eq!(alert_scan(&world.rows).unwrap().waiting, 1);
     let peaks = [100, 101, 130, 131].map(|day| recent_hourly_charts_max(&world.rows, actor(1), day).unwrap());
     assert_eq!(peaks, [0, 9, 9, 0]);
@@ -162,9 +162,9 @@ fn incident_closes_only_when_no_notice_is_owed_and_then_accepts_only_notes() {
         (IncidentStep::Note(ResponsePhase::Recovery), None),
     ] {
         n += 1;
-        assert_eq!(world.send(entry(n, step.clone())), refusal.map_or(confirmed(1, true), rejected), "{step:?}");
+        assert_eq!(world.send(entry(n, step.clone())), refusal.map_or(confirmed(1), rejected), "{step:?}");
     }
-    assert_eq!(world.send(entry(n, IncidentStep::Note(ResponsePhase::Recovery))), confirmed(1, false));
+    assert_eq!(world.send(entry(n, IncidentStep::Note(ResponsePhase::Recovery))), unchanged(1));
     assert_eq!(incident_entries(&world.rows, 1).unwrap().len(), 9);
 }
 

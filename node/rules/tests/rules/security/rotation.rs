@@ -185,7 +185,7 @@ fn rotation_after_a_key_loss_waits_three_days_and_can_be_cancelled() {
         advance_wait_clock(&mut world, 1);
         for actor in [actor_with_role(Role::Operator, None), manager(), officer()] {
             let mut world = world.clone();
-            assert_eq!(world.send_as(actor, cancel(2)), confirmed(2, true));
+            assert_eq!(world.send_as(actor, cancel(2)), confirmed(2));
             assert_eq!(world.send(switch(2)), rejected(Rejection::WrongStage));
         }
         assert_eq!(send_via(&mut world, 2, switch(2)), rejected(Rejection::Invalid { field: Field::Node }));

@@ -8,7 +8,7 @@ use plantao_node_rules::clinic::audit::{NoteReads, Object, ReadNote};
 use plantao_node_rules::clinic::consents::{GrantConsent, RevokeConsent};
 use plantao_node_rules::clinic::directory::{RegisterPractitioner, RegisterRoom, RegisterUnit};
 use plantao_node_rules::clinic::images::{FinishGc, PutTombstones};
-use plantao_node_rules::clinic::patients::{AmendPatient, RegisterPatient};
+use plantao_node_rules::clinic::patients::{AmendPatient, MergePatients, RegisterPatient};
 use plantao_node_rules::clinic::records::{AddRecord, AmendRecord};
 use plantao_node_rules::cluster::NodeDescription;
 use plantao_node_rules::command::{AppointmentState, Deliver, Tag};
@@ -168,6 +168,22 @@ pub(crate) fn register_patient(n: u8, at: u8, tokens: Vec<Tag>) -> Command {
     })
 }
 
+pub(crate) fn merge_patients(duplicate: u8, main: u8) -> Command {
+    Command::MergePatients(MergePatients { duplicate: patient(duplicate), main: patient(main), undo: false })
+}
+
+/// Returns the command that takes `command` back.
+pub(crate) fn undo_of(mut command: Command) -> Command {
+    match &mut command {
+        Command::MergePatients(merge) => merge.undo = true,
+        Command::TellApart(tell_apart) => tell_apart.undo = true,
+        Command::WithdrawRecord(withdraw) => withdraw.undo = true,
+        Command::BlockTime(blocking) => blocking.remove = true,
+        other => panic!("{other:?} has no undo flag"),
+    }
+    command
+}
+
 pub(crate) fn state(n: u8, seen_version: u32, state: AppointmentState) -> Command {
     Command::ChangeAppointmentState(ChangeAppointmentState {
         appointment: appointment(n),
@@ -279,8 +295,14 @@ pub(crate) fn rejected(rejection: Rejection) -> Outcome {
     Outcome::Rejected(rejection)
 }
 
-pub(crate) fn confirmed(version: u32, changed: bool) -> Outcome {
-    Outcome::Confirmed { version, changed, node: None }
+/// Returns the outcome of a command that changed something.
+pub(crate) fn confirmed(version: u32) -> Outcome {
+    Outcome::Confirmed { version, changed: true, node: None }
+}
+
+/// Returns the outcome of a command that was confirmed but changed nothing.
+pub(crate) fn unchanged(version: u32) -> Outcome {
+    Outcome::Confirmed { version, changed: false, node: None }
 }
 
 /// Returns the sending node. A command about one node's own state comes from that node.

@@ -28,10 +28,10 @@ pub(crate) fn with_stores(mut world: World) -> World {
         world.send(Command::RedeemJoinToken(RedeemJoinToken { token: tag(n), node, level }));
     }
     for n in 1..=4 {
-        assert_eq!(world.send(register_store(n, n)), confirmed(0, true));
+        assert_eq!(world.send(register_store(n, n)), confirmed(0));
     }
     for n in 1..=3 {
-        assert_eq!(world.send(grant(n, n, 1)), confirmed(1, true));
+        assert_eq!(world.send(grant(n, n, 1)), confirmed(1));
     }
     world
 }

@@ -132,12 +132,20 @@ pub(crate) fn request_handover() -> Command {
     Command::AskHandover(AskHandover { computer: NAME.into() })
 }
 
-pub(crate) fn decide_handover(number: u32, is_confirmed: bool) -> Command {
-    Command::DecideHandover(DecideHandover { computer: NAME.into(), number, is_confirmed })
+pub(crate) fn confirm_handover(number: u32) -> Command {
+    Command::DecideHandover(DecideHandover { computer: NAME.into(), number, is_confirmed: true })
 }
 
-fn collect_secrets(is_trial: bool) -> Command {
-    Command::CollectSecrets(CollectSecrets { computer: NAME.into(), is_trial })
+fn decline_handover(number: u32) -> Command {
+    Command::DecideHandover(DecideHandover { computer: NAME.into(), number, is_confirmed: false })
+}
+
+fn collect_trial_secrets() -> Command {
+    Command::CollectSecrets(CollectSecrets { computer: NAME.into(), is_trial: true })
+}
+
+fn collect_secrets() -> Command {
+    Command::CollectSecrets(CollectSecrets { computer: NAME.into(), is_trial: false })
 }
 
 fn note_server(address: &str, ca_pem: &str) -> Command {
@@ -185,7 +193,7 @@ fn a_snapshot_is_protected_once_every_earlier_file_is_on_a_second_site() {
     let arrived = Some(time(world.now));
     // Node 4 shares the site of node 1.
     send_all(&mut world, [second_site_receipt(2), put_receipts(&[receipt_of(1, 100, 4, 4)])]);
-    assert_eq!(world.send(note_copied()), confirmed(0, false));
+    assert_eq!(world.send(note_copied()), unchanged(0));
     let BackupStatus { state, last_backup, last_protected, waiting_bytes, .. } = backup_status(&world);
     assert_eq!(
         (state, last_backup, last_protected, waiting_bytes),
@@ -233,11 +241,11 @@ fn a_deleted_file_stays_for_30_days_from_its_deletion_however_old_it_is() {
     let mut later = world.clone();
     // Each command comes a second after the one before.
     world.now += 30 * DAY - 2_001;
-    assert_eq!(world.send(expire()), confirmed(0, false));
-    assert_eq!(world.send(restore_deleted(START)), confirmed(1, true));
+    assert_eq!(world.send(expire()), unchanged(0));
+    assert_eq!(world.send(restore_deleted(START)), confirmed(1));
 
     later.now += 30 * DAY - 1_000;
-    assert_eq!(later.clone().send(restore_deleted(START)), confirmed(0, true), "it only ends the hour");
+    assert_eq!(later.clone().send(restore_deleted(START)), confirmed(0), "it only ends the hour");
     send_all(&mut later, [expire()]);
     assert_eq!(row(&later).used_bytes, 0);
 }
@@ -253,8 +261,8 @@ fn restored_cluster_keeps_deleted_files_for_another_30_days() {
     send_all(&mut world, [Command::NoteRecovery(recovery)]);
     world.now += 29 * DAY;
     assert!(!is_expiry_due(&world.rows, &row(&world), time(world.now)).unwrap());
-    assert_eq!(world.send(expire()), confirmed(0, false));
-    assert_eq!(world.clone().send(restore_deleted(START)), confirmed(1, true));
+    assert_eq!(world.send(expire()), unchanged(0));
+    assert_eq!(world.clone().send(restore_deleted(START)), confirmed(1));
 
     world.now += DAY;
     send_all(&mut world, [expire()]);
@@ -264,7 +272,7 @@ fn restored_cluster_keeps_deleted_files_for_another_30_days() {
 #[test]
 fn a_restore_to_an_earlier_time_revives_no_password_and_no_permission() {
     let mut then = world_with_computer();
-    send_all(&mut then, [request_handover(), decide_handover(1, true), allow_pruning(PRUNING_MS_MAX)]);
+    send_all(&mut then, [request_handover(), confirm_handover(1), allow_pruning(PRUNING_MS_MAX)]);
     let restored_after = |later| {
         let (mut newest, mut restored) = (then.clone(), then.clone());
         send_all(&mut newest, [later]);
@@ -298,7 +306,7 @@ fn computer_cannot_replace_its_restic_config_or_add_a_key() {
     for command in [store(Config, 0), store(Key, 3), delete(Key, 1), delete(Config, 0)] {
         assert_refused(&mut world, computer_actor(), command, Rejection::AppendOnly);
     }
-    assert_eq!(world.send(store(Key, 1)), confirmed(0, false), "restic may repeat a request");
+    assert_eq!(world.send(store(Key, 1)), unchanged(0), "restic may repeat a request");
 
     send_all(&mut world, [allow_pruning(PRUNING_MS_MAX), store(Key, 3), delete(Key, 3)]);
     assert_refused(&mut world, computer_actor(), delete(Config, 0), Rejection::AppendOnly);
@@ -342,23 +350,23 @@ fn requesting_operator_collects_passwords_once_after_a_manager_confirms() {
     use Rejection::{Denied, HandoverUnconfirmed, NeedsOwnSession, WrongStage};
     let (mut world, asker) = (world_with_computer(), actor_with_role(Role::Operator, None));
     let colleague = Actor { id: actor(2), ..asker };
-    assert_refused(&mut world, asker, collect_secrets(true), HandoverUnconfirmed);
-    assert_eq!(world.send_as(asker, request_handover()), confirmed(1, true));
-    assert_eq!(world.send_as(asker, request_handover()), confirmed(1, false));
+    assert_refused(&mut world, asker, collect_trial_secrets(), HandoverUnconfirmed);
+    assert_eq!(world.send_as(asker, request_handover()), confirmed(1));
+    assert_eq!(world.send_as(asker, request_handover()), unchanged(1));
     for (actor, command, refusal) in [
-        (asker, collect_secrets(false), HandoverUnconfirmed),
-        (asker, decide_handover(1, true), Denied),
-        (actor_with_role(Role::Manager, None), decide_handover(1, true), NeedsOwnSession),
-        (Actor { unit: Some(unit(2)), ..manager() }, decide_handover(1, true), Denied),
-        (manager(), decide_handover(2, true), WrongStage),
+        (asker, collect_secrets(), HandoverUnconfirmed),
+        (asker, confirm_handover(1), Denied),
+        (actor_with_role(Role::Manager, None), confirm_handover(1), NeedsOwnSession),
+        (Actor { unit: Some(unit(2)), ..manager() }, confirm_handover(1), Denied),
+        (manager(), confirm_handover(2), WrongStage),
     ] {
         assert_refused(&mut world, actor, command, refusal);
     }
-    send_all(&mut world, [decide_handover(1, true)]);
-    assert_refused(&mut world, colleague, collect_secrets(false), HandoverUnconfirmed);
-    assert_refused(&mut world, manager(), collect_secrets(false), Denied);
-    assert_eq!(world.send_as(asker, collect_secrets(false)), confirmed(1, true));
-    assert_refused(&mut world, asker, collect_secrets(false), HandoverUnconfirmed);
+    send_all(&mut world, [confirm_handover(1)]);
+    assert_refused(&mut world, colleague, collect_secrets(), HandoverUnconfirmed);
+    assert_refused(&mut world, manager(), collect_secrets(), Denied);
+    assert_eq!(world.send_as(asker, collect_secrets()), confirmed(1));
+    assert_refused(&mut world, asker, collect_secrets(), HandoverUnconfirmed);
 
     let announced = rows::sensitive_changes(&world.rows, 10).unwrap();
     for kind in [SensitiveKind::HandoverAsked, SensitiveKind::HandedOver] {
@@ -370,26 +378,26 @@ fn requesting_operator_collects_passwords_once_after_a_manager_confirms() {
 fn handover_confirmation_expires_after_a_day_and_covers_one_request() {
     let (mut world, asker) = (world_with_computer(), actor_with_role(Role::Operator, None));
     let colleague = Actor { id: actor(2), ..asker };
-    send_all(&mut world, [request_handover(), decide_handover(1, true)]);
+    send_all(&mut world, [request_handover(), confirm_handover(1)]);
 
     let mut late = world.clone();
     late.now += DAY - 2_001;
-    assert_eq!(late.clone().send(collect_secrets(false)), confirmed(1, true));
+    assert_eq!(late.clone().send(collect_secrets()), confirmed(1));
     late.now += 1;
-    assert_refused(&mut late, asker, collect_secrets(false), Rejection::HandoverUnconfirmed);
+    assert_refused(&mut late, asker, collect_secrets(), Rejection::HandoverUnconfirmed);
 
-    for ending in [vec![decide_handover(1, false)], vec![remove(), restore_deleted(START)]] {
+    for ending in [vec![decline_handover(1)], vec![remove(), restore_deleted(START)]] {
         let mut ended = world.clone();
         send_all(&mut ended, ending);
-        assert_refused(&mut ended, asker, collect_secrets(false), Rejection::HandoverUnconfirmed);
+        assert_refused(&mut ended, asker, collect_secrets(), Rejection::HandoverUnconfirmed);
     }
 
-    assert_eq!(world.send_as(colleague, request_handover()), confirmed(2, true));
-    assert_refused(&mut world, manager(), decide_handover(1, true), Rejection::WrongStage);
+    assert_eq!(world.send_as(colleague, request_handover()), confirmed(2));
+    assert_refused(&mut world, manager(), confirm_handover(1), Rejection::WrongStage);
     for operator in [asker, colleague] {
-        assert_refused(&mut world, operator, collect_secrets(false), Rejection::HandoverUnconfirmed);
+        assert_refused(&mut world, operator, collect_secrets(), Rejection::HandoverUnconfirmed);
     }
-    assert_eq!(world.send_as(colleague, collect_secrets(true)), confirmed(1, true), "the demo needs no manager");
+    assert_eq!(world.send_as(colleague, collect_trial_secrets()), confirmed(1), "the demo needs no manager");
 }
 
 #[test]
@@ -416,7 +424,7 @@ fn each_computer_backup_limit_is_enforced() {
         (vec![], set_quota(QUOTA_BYTES_MIN - 1), invalid(Field::Quota)),
         (vec![], allow_pruning(PRUNING_MS_MAX + 1), invalid(Field::Period)),
         (vec![], renew(3, 1), StaleVersion { current: 1 }),
-        (vec![renew(2, 7), request_handover()], collect_secrets(true), AccountExpired),
+        (vec![renew(2, 7), request_handover()], collect_trial_secrets(), AccountExpired),
         (vec![], with(Pack, |file| file.computer = "outro".into()), Unknown { what: ObjectKind::Computer }),
         (vec![], with(Pack, |file| file.bytes = FILE_BYTES_MAX + 1), invalid(Field::Size)),
         (vec![], with(Lock, |file| file.bytes = SMALL_FILE_BYTES_MAX + 1), invalid(Field::Size)),
@@ -454,10 +462,10 @@ pub(crate) fn samples() -> Vec<Command> {
         restore_deleted(START),
         note_server("centro.example:7443", "-----BEGIN CERTIFICATE-----\n"),
         request_handover(),
-        decide_handover(1, true),
-        collect_secrets(false),
+        confirm_handover(1),
+        collect_secrets(),
         request_handover(),
-        decide_handover(2, true),
+        confirm_handover(2),
         store(Key, 1),
         store(Config, 0),
         store(Pack, 2),

@@ -248,7 +248,7 @@ impl Model {
 
     /// Expires files as the leader does. The last command finds nothing, or deletes the computer.
     fn expire(&mut self) {
-        while self.world.send(expire()) == confirmed(0, true) && self.exists() {}
+        while self.world.send(expire()) == confirmed(0) && self.exists() {}
         let (now, is_gone) = (self.world.now, self.is_past_restore_window(self.world.now));
         self.files.retain(|_, file| !is_gone && file.deleted_at.is_none_or(|deleted_at| now < deleted_at + 30 * DAY));
         assert_eq!(self.exists(), !is_gone);

@@ -3,6 +3,9 @@
 use super::*;
 use std::collections::BTreeMap;
 
+const VERIFIED: bool = true;
+const UNVERIFIED: bool = false;
+
 fn list(patients: &[u8]) -> BTreeMap<KeyId, ClusterTime> {
     patients.iter().map(|n| (key(*n), time(START))).collect()
 }
@@ -36,7 +39,7 @@ fn erasure_tokens_outlast_the_sweep_and_a_restore_to_an_earlier_time() {
     let number = begin_erasure(&mut world, &[1], ErasureReason::Request);
     finish_wait(&mut world);
     let listed = NoteErasureTokens { patient: patient(1), tokens: vec![tag(2)], is_listed: true };
-    assert_eq!(world.send_as(officer(), Command::NoteErasureTokens(listed)), confirmed(0, true));
+    assert_eq!(world.send_as(officer(), Command::NoteErasureTokens(listed)), confirmed(0));
     send_all(&mut world, [note_tokens(1), erase(number)]);
     sweep(&mut world, number);
     for mut then in [clinic_at(6), clinic_at(7)] {
@@ -94,7 +97,7 @@ fn restore_records_the_servers_and_copies_that_it_leaves_behind() {
     let (mut then, mut world) = (clinic(), clinic());
     let node_key = [&[rows::prefix::NODE][..], &4_u64.to_be_bytes()].concat();
     then.rows.write(&Changes::from_iter([(node_key, None)]));
-    send_all(&mut world, [note_copy(true)]);
+    send_all(&mut world, [note_copy(IN_USE)]);
     let (mut after, _) = restore_world(&then, &world);
     assert_eq!((left(&after).len(), left(&after)[0].as_str()), (2, "/d"), "the later disk and the later computer");
     after.rows.write(&record_replaced_server(&after.rows, NodeId(1), time(after.now)).unwrap());
@@ -104,7 +107,7 @@ fn restore_records_the_servers_and_copies_that_it_leaves_behind() {
 #[test]
 fn restore_separates_an_erased_registration_from_its_merged_ones() {
     let mut world = World::at_level_4();
-    send_all(&mut world, [register_patient(5, 1, vec![]), merge(5, 4, false), add_record(1, 5, 1)]);
+    send_all(&mut world, [register_patient(5, 1, vec![]), merge_patients(5, 4), add_record(1, 5, 1)]);
     let (changes, ..) = erase_listed_patients(&world.rows, &list(&[4])).unwrap();
     world.rows.write(&changes);
     assert_eq!(rows::merged_registrations(&world.rows, patient(5)).unwrap(), [patient(5)]);
@@ -117,10 +120,10 @@ fn verified_erasure_list_erases_only_its_patients_at_once() {
     let mut world = clinic();
     let wrong = ErasureListEntry { key: key(88), at: time(START), patient: Some(patient(3)) };
     let wrong = Command::LoadErasureList(LoadErasureList { entries: vec![wrong], is_verified: true });
-    assert_eq!(world.send(wrong), confirmed(0, true));
-    let command = load_erasure_list(&world, &[4, 99], true);
+    assert_eq!(world.send(wrong), confirmed(0));
+    let command = load_erasure_list(&world, &[4, 99], VERIFIED);
     assert_eq!(world.send_as(manager(), command.clone()), rejected(Rejection::Denied));
-    assert_eq!([command.clone(), command].map(|command| world.send(command)), [confirmed(1, true), confirmed(0, true)]);
+    assert_eq!([command.clone(), command].map(|command| world.send(command)), [confirmed(1), confirmed(0)]);
     assert_eq!([3, 4].map(|n| has_key(&world.rows, n)), [true, false]);
     assert_eq!(rows::privacy_head(&world.rows).unwrap().list_length, 3);
 }
@@ -128,10 +131,10 @@ fn verified_erasure_list_erases_only_its_patients_at_once() {
 #[test]
 fn verified_list_cancels_an_unverified_erasure_of_the_same_patients() {
     let mut world = clinic();
-    assert_eq!(world.send(load_erasure_list(&world, &[3, 4], false)), confirmed(1, true));
-    assert_eq!(world.send(load_erasure_list(&world, &[4], true)), confirmed(2, true));
+    assert_eq!(world.send(load_erasure_list(&world, &[3, 4], UNVERIFIED)), confirmed(1));
+    assert_eq!(world.send(load_erasure_list(&world, &[4], VERIFIED)), confirmed(2));
     assert_eq!((stage(&world, 1), is_hidden(&world, 3)), (ErasureProgress::Requested, true));
-    assert_eq!(world.send(load_erasure_list(&world, &[3], true)), confirmed(3, true));
+    assert_eq!(world.send(load_erasure_list(&world, &[3], VERIFIED)), confirmed(3));
     assert_eq!(cancellation_cause(&world, 1), Some(CancellationCause::PatientChanged));
 }
 
@@ -141,7 +144,7 @@ fn unverified_erasure_list_hides_its_patients_until_two_people_decide() {
     let (changes, hidden) = hide_listed_patients(&doubted.rows, &list(&[4, 99]), time(START)).unwrap();
     doubted.rows.write(&changes);
     assert_eq!((hidden, is_hidden(&doubted, 4), has_key(&doubted.rows, 4)), (1, true, true));
-    assert_eq!(doubted.send(load_erasure_list(&doubted, &[4], false)), confirmed(0, true), "it is hidden already");
+    assert_eq!(doubted.send(load_erasure_list(&doubted, &[4], UNVERIFIED)), confirmed(0), "it is hidden already");
     assert_eq!(rows::erasure_list(&doubted.rows).unwrap(), []);
 
     let mut world = doubted.clone();
@@ -174,7 +177,7 @@ fn unverified_erasure_list_hides_its_patients_until_two_people_decide() {
 fn refused_erasure_leaves_a_patient_of_an_unverified_erasure_list_hidden() {
     let mut world = clinic();
     send_all(&mut world, [request_erasure(&[4], ErasureReason::Request)]);
-    assert_eq!(world.send(load_erasure_list(&world, &[4], false)), confirmed(2, true));
+    assert_eq!(world.send(load_erasure_list(&world, &[4], UNVERIFIED)), confirmed(2));
     assert_eq!(world.send(confirm(1)), rejected(Rejection::WrongStage));
     assert!(is_hidden(&world, 4));
 }
@@ -196,10 +199,10 @@ fn signed_erasure_list_spares_data_written_after_the_restore() {
     world.now += 1_000;
     send_all(&mut world, [hold(4), grant(5, 5, 1)]);
     for changed in [4, 5] {
-        let command = load_erasure_list(&world, &[3, changed], true);
+        let command = load_erasure_list(&world, &[3, changed], VERIFIED);
         assert_eq!(world.send(command), rejected(Rejection::WrongStage), "{changed}");
     }
-    let command = load_erasure_list(&world, &[3], true);
+    let command = load_erasure_list(&world, &[3], VERIFIED);
     send_all(&mut world, [command]);
     assert_eq!([3, 4, 5].map(|n| has_key(&world.rows, n)), [false, true, true]);
 }

@@ -26,6 +26,9 @@ use plantao_node_rules::rows::KeyOwner;
 use plantao_node_rules::security::privacy::*;
 use plantao_node_rules::*;
 
+const IN_USE: bool = true;
+const RETIRED: bool = false;
+
 const DAY: i64 = 24 * HOUR;
 /// From 23 November 2026 to the same date of 2046.
 const TWENTY_YEARS: i64 = (20 * 365 + 5) * DAY;
@@ -90,7 +93,7 @@ pub(crate) fn advance_wait_clock(world: &mut World, mut minutes: u64) {
 fn report_outboxes_drained(world: &mut World, units: &[u64]) {
     let minute = model::wait_clock::current_minute(&world.rows).unwrap();
     for unit in units {
-        assert_eq!(send_via(world, *unit, Command::NoteDrained(NoteDrained(minute))), confirmed(0, true));
+        assert_eq!(send_via(world, *unit, Command::NoteDrained(NoteDrained(minute))), confirmed(0));
     }
 }
 
@@ -121,10 +124,6 @@ fn erase(number: u32) -> Command {
 
 pub(crate) fn hold(n: u8) -> Command {
     Command::SetHold(SetHold(patient(n), sealed("processo")))
-}
-
-fn merge(duplicate: u8, main: u8, undo: bool) -> Command {
-    Command::MergePatients(clinic::patients::MergePatients { duplicate: patient(duplicate), main: patient(main), undo })
 }
 
 /// Requests and confirms an erasure, and returns its number.
@@ -194,7 +193,7 @@ fn erasing_a_chart_is_refused_one_day_before_its_twenty_years_are_over() {
     }
     world.now = end - 1_000;
     assert_eq!(expired_retentions(&world.rows, &[patient(4)], time(end)).unwrap().len(), 1);
-    assert_eq!(world.send(request_erasure(&[4], ErasureReason::Expired)), confirmed(1, true));
+    assert_eq!(world.send(request_erasure(&[4], ErasureReason::Expired)), confirmed(1));
 }
 
 #[test]
@@ -204,7 +203,7 @@ fn retention_counts_from_the_last_entry_of_any_registration() {
     assert_eq!(retained_until(&world, 4), START + 9 * HOUR + (5 * 365 + 1) * DAY, "five years without a chart");
     send_all(&mut world, [state(1, 1, AppointmentState::Arrived)]);
     assert_eq!(retained_until(&world, 4), START + 9 * HOUR + TWENTY_YEARS);
-    send_all(&mut world, [add_record(20, 5, 1), merge(5, 4, false)]);
+    send_all(&mut world, [add_record(20, 5, 1), merge_patients(5, 4)]);
     assert_eq!([4, 5].map(|n| retained_until(&world, n)), [START + 20 * HOUR + TWENTY_YEARS; 2]);
     world.now += 10 * DAY;
     let (reason, content) = (sealed("why"), sealed("new"));
@@ -295,14 +294,14 @@ fn pending_item(n: u8) -> Command {
 #[test]
 fn a_hold_covers_the_whole_person_until_two_people_lift_it() {
     let (mut world, lift) = (clinic(), Command::LiftHold(LiftHold(patient(5))));
-    send_all(&mut world, [register_patient(5, 1, vec![]), hold(5), merge(5, 4, false), lift.clone()]);
+    send_all(&mut world, [register_patient(5, 1, vec![]), hold(5), merge_patients(5, 4), lift.clone()]);
     assert_eq!(world.send(lift.clone()), rejected(Rejection::NeedsSecondPerson));
     assert_eq!(world.send_as(actor_with_role(Role::Manager, None), lift.clone()), rejected(Rejection::NeedsOwnSession));
     assert_eq!(
         world.send(request_erasure(&[4], ErasureReason::Request)),
         rejected(Rejection::OnHold { patient: patient(4) })
     );
-    assert_eq!(world.send_as(manager(), lift), confirmed(2, true));
+    assert_eq!(world.send_as(manager(), lift), confirmed(2));
     erase_up_to_key_destruction(&mut world, &[4]);
     assert_eq!([3, 4, 5].map(|n| has_key(&world.rows, n)), [true, false, false]);
 }
@@ -327,7 +326,7 @@ fn one_person_with_two_roles_or_a_certificate_erases_nobody() {
     ] {
         assert_eq!(
             world.send_as(actor, command.clone()),
-            refusal.map_or(confirmed(1, true), rejected),
+            refusal.map_or(confirmed(1), rejected),
             "{actor:?} {command:?}"
         );
     }
@@ -349,7 +348,7 @@ fn erasure_wait_is_not_over_after_six_days_even_with_clocks_a_year_ahead() {
         assert!(has_unexpired_waiting_period(&world.rows).unwrap());
     }
     let late = Command::CountMinutes(CountMinutes { seen: 30 * DAY_MINUTES, minutes: DAY_MINUTES });
-    assert_eq!(world.send(late), confirmed(0, false), "a former leader's count");
+    assert_eq!(world.send(late), unchanged(0), "a former leader's count");
     let changes = rows::sensitive_changes(&world.rows, 100).unwrap();
     assert_eq!(changes.iter().filter(|change| change.kind == ops::notices::SensitiveKind::ErasureWaits).count(), 7);
     advance_wait_clock(&mut world, 1);
@@ -411,8 +410,8 @@ fn erasure_is_cancelled_by_a_person_a_hold_or_a_change_of_the_patient_or_a_login
         (None, grant(9, 3, 1), Some(PatientChanged)),
         (None, open_upload(1, 1, 3), Some(PatientChanged)),
         (None, amend, Some(PatientChanged)),
-        (None, merge(5, 3, false), Some(PatientChanged)),
-        (None, merge(3, 5, false), Some(PatientChanged)),
+        (None, merge_patients(5, 3), Some(PatientChanged)),
+        (None, merge_patients(3, 5), Some(PatientChanged)),
         (None, manage(1, AccessChange::Reset(tag(9))), Some(AccessChanged)),
         (None, manage(2, AccessChange::Reset(tag(9))), Some(AccessChanged)),
         (None, manage(2, AccessChange::End), Some(AccessChanged)),
@@ -477,7 +476,7 @@ fn erased_patient_accepts_no_write_and_frees_the_cpf() {
             [register_patient(3, 2, vec![tag(3), tag(200)]), add_record(1, 3, 1), booking(1, 3, 9), grant(9, 3, 1)];
         for command in writes.into_iter().chain([
             open_upload(1, 1, 3),
-            merge(3, 4, false),
+            merge_patients(3, 4),
             hold(3),
             request_erasure(&[3], ErasureReason::Request),
         ]) {
@@ -498,8 +497,9 @@ fn unrequested_purge_or_declaring_a_node_or_copy_in_use_destroyed_is_refused() {
     send_via(&mut world, 2, purged);
     assert_eq!([1, 2].map(|node| ops::purge::last_purge(&world.rows, NodeId(node)).unwrap().number), [0, 1]);
 
-    send_all(&mut world, [note_copy(true)]);
-    for (holder, leaves) in [(KeyHolder::Node(NodeId(4)), remove_node(4)), (KeyHolder::Copy(copy()), note_copy(false))]
+    send_all(&mut world, [note_copy(IN_USE)]);
+    for (holder, leaves) in
+        [(KeyHolder::Node(NodeId(4)), remove_node(4)), (KeyHolder::Copy(copy()), note_copy(RETIRED))]
     {
         let declare = Command::DeclareDestroyed(DeclareDestroyed(holder));
         assert_eq!(world.send(declare.clone()), rejected(Rejection::StillAMember));
@@ -549,8 +549,8 @@ pub(crate) fn samples() -> Vec<Command> {
         Command::SignErasureList(SignErasureList(signature)),
         Command::ReleasePatient(ReleasePatient(patient(4))),
         Command::LoadErasureList(LoadErasureList { entries: vec![line(2)], is_verified: false }),
-        note_copy(true),
-        note_copy(false),
+        note_copy(IN_USE),
+        note_copy(RETIRED),
         Command::DeclareDestroyed(DeclareDestroyed(KeyHolder::Copy(copy()))),
         Command::DeclareDestroyed(DeclareDestroyed(KeyHolder::Node(NodeId(4)))),
     ]);

@@ -100,7 +100,7 @@ proptest! {
         let mut world = clinic_at(7);
         let (import, source) = (import(), "antigo".to_owned());
         let note = NoteImport { import, source, is_update: true, exported_at: None, every_ms: None, is_finished: false, problems: 0 };
-        send_all(&mut world, [Command::NoteImport(note), register_patient(5, 1, vec![]).wrap_if_import_write(Some(import)), grant(5, 5, 1), merge(5, 3, false)]);
+        send_all(&mut world, [Command::NoteImport(note), register_patient(5, 1, vec![]).wrap_if_import_write(Some(import)), grant(5, 5, 1), merge_patients(5, 3)]);
         let mut without = world.clone();
         for (patient_number, commands) in steps.into_iter().map(commands_of) {
             for command in commands {
