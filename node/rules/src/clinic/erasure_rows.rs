@@ -323,7 +323,7 @@ pub fn is_patient_hidden(view: &dyn View, patient: PatientId) -> Result<bool, Vi
 }
 
 pub(crate) fn outbox_drained_row_key(node: NodeId) -> Vec<u8> {
-    key(prefix::DRAINED, &[&node.0.to_be_bytes()])
+    key(prefix::DRAINED, &[&node.get().to_be_bytes()])
 }
 
 /// Returns a unit's last report that it had no provisional writes left.
@@ -347,14 +347,14 @@ pub fn erasure_list(view: &dyn View) -> Result<Vec<(KeyId, ClusterTime)>, ViewFa
 
 pub(crate) fn destruction_row_key(holder: KeyHolder) -> Vec<u8> {
     match holder {
-        KeyHolder::Node(node) => key(prefix::DESTROYED, &[&[0], &u128::from(node.0).to_be_bytes()]),
+        KeyHolder::Node(node) => key(prefix::DESTROYED, &[&[0], &u128::from(node.get()).to_be_bytes()]),
         KeyHolder::Copy(copy) => key(prefix::DESTROYED, &[&[1], copy.as_bytes()]),
     }
 }
 
 pub(crate) fn theft_row_key(holder: KeyHolder) -> Vec<u8> {
     match holder {
-        KeyHolder::Node(node) => key(prefix::DESTROYED, &[&[2], &u128::from(node.0).to_be_bytes()]),
+        KeyHolder::Node(node) => key(prefix::DESTROYED, &[&[2], &u128::from(node.get()).to_be_bytes()]),
         KeyHolder::Copy(copy) => key(prefix::DESTROYED, &[&[3], copy.as_bytes()]),
     }
 }

@@ -34,7 +34,7 @@ pub(crate) fn is_valid_kind(text: &str) -> bool {
 
 /// Rejects encrypted content that is too long.
 pub(crate) fn check_content_sizes(contents: &[&Sealed]) -> Result<(), Rejection> {
-    require(contents.iter().all(|content| content.0.len() <= CONTENT_BYTES_MAX), Field::Content)
+    require(contents.iter().all(|content| content.as_bytes().len() <= CONTENT_BYTES_MAX), Field::Content)
 }
 
 /// Rejects the command if any of its ids is nil. The ids have different types, so the caller passes `is_nil()` of each.
@@ -58,7 +58,7 @@ pub(crate) fn check_required_reason(text: &str) -> Result<(), Rejection> {
 
 /// Rejects an encrypted reason that is empty or too long.
 pub(crate) fn check_encrypted_reason(reason: &Sealed) -> Result<(), Rejection> {
-    if reason.0.is_empty() { Err(Rejection::ReasonMissing) } else { check_content_sizes(&[reason]) }
+    if reason.as_bytes().is_empty() { Err(Rejection::ReasonMissing) } else { check_content_sizes(&[reason]) }
 }
 
 #[cfg(test)]

@@ -50,7 +50,7 @@ pub fn requested(view: &dyn View) -> Result<PurgeRow, ViewFault> {
 }
 
 fn last_purge_row_key(node: NodeId) -> Vec<u8> {
-    key(prefix::PURGED, &[&node.0.to_be_bytes()])
+    key(prefix::PURGED, &[&node.get().to_be_bytes()])
 }
 
 /// Returns a node's last purge, which is all zero if the node has never purged.

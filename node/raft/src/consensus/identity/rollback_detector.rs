@@ -129,7 +129,7 @@ impl RollbackDetector {
     ) -> Result<Self, FsError> {
         let starts = StartsFile::record_start(&data.starts_file(), identity, u32::from_be_bytes(random(entropy)))?;
         let local_identity =
-            LocalIdentity { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 };
+            LocalIdentity { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.get() };
         let peers = PeerMemory::new(local_identity);
         let file = peers.load(&data.peers_file())?;
         let report = (starts.count(), starts.ids().to_vec());

@@ -110,7 +110,7 @@ impl Rule for BlockTime {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        require(self.block.reason.0.len() <= REASON_BYTES_MAX, Field::Reason)?;
+        require(self.block.reason.as_bytes().len() <= REASON_BYTES_MAX, Field::Reason)?;
         crate::model::limits::check_time_range(&[self.block.during.start, self.block.during.end])?;
         if self.remove || self.block.during.start < self.block.during.end {
             Ok(())

@@ -212,7 +212,7 @@ impl Rule for ChangeAppointmentState {
         let after = AppointmentRow {
             state,
             encaixe,
-            state_reason: (!self.reason.0.is_empty()).then(|| self.reason.clone()),
+            state_reason: (!self.reason.as_bytes().is_empty()).then(|| self.reason.clone()),
             version: before.version.saturating_add(1),
             changed_at: context.now,
             changed_by: context.actor.id,

@@ -121,7 +121,7 @@ impl Rule for ReturnAppointments {
         require((1..=RESTORE_BOOKINGS_MAX).contains(&self.items.len()), Field::Size)?;
         check_time_range(&[self.at])?;
         check_content_sizes(&[&self.reason])?;
-        if self.reason.0.is_empty() {
+        if self.reason.as_bytes().is_empty() {
             return Err(Rejection::ReasonMissing);
         }
         self.items.iter().try_for_each(|item| match &item.to {

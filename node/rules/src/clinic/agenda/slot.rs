@@ -64,7 +64,7 @@ pub(super) fn check_slot_limits(slot: &Slot, overlap: &Overlap) -> Result<(), Re
         Err(Rejection::IntervalTooLong)
     } else {
         match overlap.reason() {
-            Some(reason) if reason.0.is_empty() => Err(Rejection::ReasonMissing),
+            Some(reason) if reason.as_bytes().is_empty() => Err(Rejection::ReasonMissing),
             Some(reason) => check_content_sizes(&[reason]),
             None => Ok(()),
         }

@@ -75,7 +75,7 @@ impl<T> IndexMut<TextKind> for BookingTexts<T> {
 }
 
 pub(super) fn check_text(text: &Sealed) -> Result<(), Rejection> {
-    require(text.0.len() <= TEXT_BYTES_MAX, Field::Content)
+    require(text.as_bytes().len() <= TEXT_BYTES_MAX, Field::Content)
 }
 
 impl<C> Encode<C> for TextKind {

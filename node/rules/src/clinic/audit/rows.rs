@@ -271,7 +271,7 @@ pub(crate) fn latest_audit_of_patient(
 
 /// Key of a journal's last sequence.
 pub fn journal_row_key(node: NodeId, journal: JournalId) -> Vec<u8> {
-    key(prefix::JOURNAL, &[&node.0.to_be_bytes(), journal.as_bytes()])
+    key(prefix::JOURNAL, &[&node.get().to_be_bytes(), journal.as_bytes()])
 }
 
 /// Returns the sequence of the journal's last read that reached the audit trail, or 0 if none has.

@@ -28,7 +28,7 @@ pub const IMAGE_CONTENT_BYTES_MAX: usize = 4 * 1024;
 pub(super) const EXPIRED_MAX: usize = 32;
 
 pub(super) fn check_metadata_size(content: &Sealed) -> Result<(), Rejection> {
-    require(content.0.len() <= IMAGE_CONTENT_BYTES_MAX, Field::Content)
+    require(content.as_bytes().len() <= IMAGE_CONTENT_BYTES_MAX, Field::Content)
 }
 
 /// Checks only the list's length. The rule removes duplicates, and checks that the nodes span enough sites.

@@ -135,7 +135,9 @@ impl Rule for OpenUpload {
 
     fn required_level(&self) -> u32 {
         match self.image.media_type {
-            _ if self.image.tokens.is_some() || self.image.content.0.len() > IMAGE_CONTENT_BYTES_MAX => LEVEL_7,
+            _ if self.image.tokens.is_some() || self.image.content.as_bytes().len() > IMAGE_CONTENT_BYTES_MAX => {
+                LEVEL_7
+            }
             _ if self.image.lacks_consent() => LEVEL_5,
             MediaType::Jpeg | MediaType::Png | MediaType::Dicom | MediaType::Webp | MediaType::Heic => LEVEL_FIRST,
             MediaType::Document | MediaType::Tiff | MediaType::Bmp | MediaType::Backup => LEVEL_5,

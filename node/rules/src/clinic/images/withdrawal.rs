@@ -49,7 +49,7 @@ impl Rule for WithdrawFile {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         match &self.reason {
-            Some(reason) if reason.0.is_empty() => Err(Rejection::ReasonMissing),
+            Some(reason) if reason.as_bytes().is_empty() => Err(Rejection::ReasonMissing),
             Some(reason) => check_metadata_size(reason),
             None => Ok(()),
         }

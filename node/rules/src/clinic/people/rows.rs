@@ -136,7 +136,7 @@ impl Credentials {
     /// Whether the person has a password.
     #[must_use]
     pub fn is_enrolled(&self) -> bool {
-        !self.secrets.0.is_empty()
+        !self.secrets.as_bytes().is_empty()
     }
 
     /// Whether the person has an authenticator. Enrolling one proves one of its codes, which sets `last_totp_step`.

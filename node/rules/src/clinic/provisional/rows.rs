@@ -234,7 +234,7 @@ pub fn pending_requests(view: &dyn View, id: RequestId) -> Result<Vec<PendingReq
 }
 
 pub(super) fn served_unit_row_key(node: NodeId) -> Vec<u8> {
-    key(prefix::SERVED_UNIT, &[&node.0.to_be_bytes()])
+    key(prefix::SERVED_UNIT, &[&node.get().to_be_bytes()])
 }
 
 /// Returns the unit that a node has declared that it serves.

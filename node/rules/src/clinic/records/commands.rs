@@ -194,7 +194,7 @@ fn right_on_record(view: &dyn View, id: RecordId, action: Action) -> Result<Righ
 fn check_amendment(reason: &Sealed, content: &Sealed, authored_at: Option<ClusterTime>) -> Result<(), Rejection> {
     check_time_range(authored_at.as_slice())?;
     check_content_sizes(&[reason, content])?;
-    if reason.0.is_empty() { Err(Rejection::ReasonMissing) } else { Ok(()) }
+    if reason.as_bytes().is_empty() { Err(Rejection::ReasonMissing) } else { Ok(()) }
 }
 
 /// Returns the record, if nobody has changed it since the author saw it.

@@ -39,7 +39,7 @@ pub fn prepare_restore(
     {
         newest.recovery.kept.push(node);
     }
-    cluster.next_node = cluster.next_node.max(next_node).max(NodeId(node.0.saturating_add(1)));
+    cluster.next_node = cluster.next_node.max(next_node).max(NodeId(node.get().saturating_add(1)));
     let mut changes = Changes::new();
     put(&mut changes, rows::cluster_row_key(), &cluster);
     put(&mut changes, rows::node_row_key(node), &NodeRow { description, joined_at: at, root_handed: true });

@@ -86,8 +86,8 @@ impl Rule for RenewGateway {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let gateway =
-            rows::gateway_config(context.view)?.filter(|gateway| digest::of_bytes(&gateway.secrets.0) == self.seen.0);
+        let gateway = rows::gateway_config(context.view)?
+            .filter(|gateway| digest::of_bytes(gateway.secrets.as_bytes()) == self.seen.0);
         let renewed = gateway.map(|gateway| GatewayConfig {
             validity: Some(self.validity),
             secrets: self.secrets.clone(),

@@ -9,7 +9,8 @@ use minicbor::bytes::ByteVec;
 
 /// Rejects a data key that is wrapped under an unknown epoch, because nobody could ever unwrap it.
 pub(crate) fn check_key_epoch(view: &dyn View, key: &WrappedKey) -> Result<(), RuleError> {
-    if key.frame.0.is_empty() || rows::epoch_key(view, key.epoch)?.is_none() && !is_of_former_epoch(view, key)? {
+    if key.frame.as_bytes().is_empty() || rows::epoch_key(view, key.epoch)?.is_none() && !is_of_former_epoch(view, key)?
+    {
         return Err(Rejection::Invalid { field: Field::Content }.into());
     }
     Ok(())

@@ -49,7 +49,7 @@ pub struct LockRow {
 }
 
 pub(super) fn lock_row_key(node: NodeId) -> Vec<u8> {
-    key(prefix::LOCK, &[&node.0.to_be_bytes()])
+    key(prefix::LOCK, &[&node.get().to_be_bytes()])
 }
 
 /// Returns `None` for a server that has no lock.

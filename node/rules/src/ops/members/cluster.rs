@@ -82,7 +82,7 @@ impl Rule for CreateCluster {
             return Err(Rejection::WrongClusterState.into());
         }
         let frames = [recovery_slot, epoch_key, &search_key.frame, &tag_key.frame];
-        if search_key.epoch != tag_key.epoch || frames.iter().any(|frame| frame.0.is_empty()) {
+        if search_key.epoch != tag_key.epoch || frames.iter().any(|frame| frame.as_bytes().is_empty()) {
             return Err(Rejection::Invalid { field: Field::Content }.into());
         }
         let first = NodeId(1);
@@ -221,7 +221,7 @@ impl Rule for RedeemJoinToken {
         let id = cluster.next_node;
         let description =
             NodeDescription { keyed: node.keyed && row.keyed, voter: node.voter && row.voter, ..node.clone() };
-        let next_node = NodeId(id.0.saturating_add(1));
+        let next_node = NodeId(id.get().saturating_add(1));
         let mut changes = Changes::new();
         if let Some(Replacement { node: old, by, reason }) = row.replaces {
             // The replacement is a learner until the leader reports that it has caught up.

@@ -176,7 +176,7 @@ pub fn sensitive_changes(view: &dyn View, limit: usize) -> Result<Vec<SensitiveC
 }
 
 pub(super) fn outage_row_key(end: ClusterTime, node: NodeId) -> Vec<u8> {
-    key(prefix::OUTAGE, &[&end.to_key(), &node.0.to_be_bytes()])
+    key(prefix::OUTAGE, &[&end.to_key(), &node.get().to_be_bytes()])
 }
 
 /// The outages that ended after `since`, newest first.

@@ -442,7 +442,7 @@ pub(super) fn copy_progress_row_key(computer: ComputerId) -> Vec<u8> {
 }
 
 pub(super) fn restic_server_row_key(node: NodeId) -> Vec<u8> {
-    key(prefix::REPOSITORY_SERVER, &[&node.0.to_be_bytes()])
+    key(prefix::REPOSITORY_SERVER, &[&node.get().to_be_bytes()])
 }
 
 /// Returns the address of the web app that last connected to each node, including nodes that have left.

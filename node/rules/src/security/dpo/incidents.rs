@@ -312,7 +312,7 @@ impl Rule for OpenIncident {
         check_case_id(self.id).and(check_time_range(&[self.known_at]))?;
         // An exercise must not make a real alert look settled.
         require(!(self.is_practice && self.alert.is_some()), Field::Kind)?;
-        require((1..=SEALED_BYTES_MAX).contains(&self.title.0.len()), Field::Content)
+        require((1..=SEALED_BYTES_MAX).contains(&self.title.as_bytes().len()), Field::Content)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -378,13 +378,13 @@ impl Rule for AddIncidentEntry {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_case_id(self.id).and(require(self.text.0.len() <= SEALED_BYTES_MAX, Field::Content))?;
+        check_case_id(self.id).and(require(self.text.as_bytes().len() <= SEALED_BYTES_MAX, Field::Content))?;
         match &self.step {
             IncidentStep::Note(_)
             | IncidentStep::Known(_)
             | IncidentStep::Decide(IncidentDutyStep::NoNotice)
             | IncidentStep::Decided(IncidentDutyStep::NoNotice, _)
-                if self.text.0.is_empty() =>
+                if self.text.as_bytes().is_empty() =>
             {
                 Err(Rejection::ReasonMissing)
             }

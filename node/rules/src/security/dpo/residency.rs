@@ -26,7 +26,7 @@ pub struct Residence {
 
 fn holder_country_row_key(holder: KeyHolder) -> Vec<u8> {
     match holder {
-        KeyHolder::Node(node) => key(prefix::RESIDENCE, &[&[0], &node.0.to_be_bytes()]),
+        KeyHolder::Node(node) => key(prefix::RESIDENCE, &[&[0], &node.get().to_be_bytes()]),
         KeyHolder::Copy(copy) => key(prefix::RESIDENCE, &[&[1], copy.as_bytes()]),
     }
 }

@@ -108,7 +108,7 @@ pub fn grantees(view: &dyn View, now: ClusterTime) -> Result<Vec<(Grantee, bool)
             idle_days: row
                 .signed_in_at
                 .map(|at| u32::try_from(now.millis().saturating_sub(at.millis()) / 86_400_000).unwrap_or(0)),
-            is_invited: is_detailed.then_some(row.access.secrets.0.is_empty()),
+            is_invited: is_detailed.then_some(row.access.secrets.as_bytes().is_empty()),
         };
         (person, row.ended_at.is_none())
     });

@@ -122,7 +122,7 @@ pub const FORMER_SERVER_SUFFIX: &str = " (computador anterior, former computer)"
 fn former_server_id(node: NodeId, row: &NodeRow) -> CopyId {
     let mut id = [0; 16];
     let mut hasher = blake3::Hasher::new();
-    hasher.update(&node.0.to_be_bytes()).update(&row.joined_at.millis().to_be_bytes()).finalize_xof().fill(&mut id);
+    hasher.update(&node.get().to_be_bytes()).update(&row.joined_at.millis().to_be_bytes()).finalize_xof().fill(&mut id);
     CopyId::from_bytes(id)
 }
 

@@ -128,7 +128,7 @@ pub fn first_unexposed_epoch(view: &dyn View, mut epoch: u32) -> Result<u32, Vie
 }
 
 pub(super) fn root_key_report_row_key(node: NodeId) -> Vec<u8> {
-    key(prefix::ROOT_HELD, &[&node.0.to_be_bytes()])
+    key(prefix::ROOT_HELD, &[&node.get().to_be_bytes()])
 }
 
 /// The newest root key that a unit has reported; `None` before the first rotation.

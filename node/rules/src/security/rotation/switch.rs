@@ -99,7 +99,7 @@ impl Rule for RewrapKeys {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require(
-            self.0.len() <= REWRAP_KEYS_MAX && self.0.iter().all(|(_, key)| !key.frame.0.is_empty()),
+            self.0.len() <= REWRAP_KEYS_MAX && self.0.iter().all(|(_, key)| !key.frame.as_bytes().is_empty()),
             Field::Content,
         )
     }

@@ -122,7 +122,7 @@ pub fn tombstones(
 /// Key of the row that says that a node should hold a part.
 pub fn expected_part_row_key(node: NodeId, committed_at: ClusterTime, part_id: PartId) -> Vec<u8> {
     let parts: [&[u8]; 4] =
-        [&node.0.to_be_bytes(), &committed_at.to_key(), part_id.upload.as_bytes(), &part_id.part.to_be_bytes()];
+        [&node.get().to_be_bytes(), &committed_at.to_key(), part_id.upload.as_bytes(), &part_id.part.to_be_bytes()];
     key(prefix::EXPECTED, &parts)
 }
 
@@ -153,7 +153,7 @@ pub fn expected_parts(
     after: Option<ExpectedPartCursor>,
     limit: usize,
 ) -> Result<Vec<(ExpectedPartCursor, ExpectedPartRow)>, ViewFault> {
-    let mut range = KeyRange::with_prefix(key(prefix::EXPECTED, &[&node.0.to_be_bytes()]));
+    let mut range = KeyRange::with_prefix(key(prefix::EXPECTED, &[&node.get().to_be_bytes()]));
     if let Some(ExpectedPartCursor { committed_at, part_id }) = after {
         let place = expected_part_row_key(node, committed_at, part_id);
         range = range.after_in_order(place, order);

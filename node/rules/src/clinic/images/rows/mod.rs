@@ -356,7 +356,7 @@ pub fn parts(
 }
 
 pub fn receipt_row_key(part_id: PartId, node: NodeId) -> Vec<u8> {
-    key(prefix::RECEIPT, &[part_id.upload.as_bytes(), &part_id.part.to_be_bytes(), &node.0.to_be_bytes()])
+    key(prefix::RECEIPT, &[part_id.upload.as_bytes(), &part_id.part.to_be_bytes(), &node.get().to_be_bytes()])
 }
 
 /// Returns a node's latest receipt for a part. The receipt may be from a directory that has since been lost.

@@ -214,7 +214,7 @@ pub fn cluster(view: &dyn View) -> Result<Option<ClusterRow>, ViewFault> {
 }
 
 pub fn node_row_key(id: NodeId) -> Vec<u8> {
-    key(prefix::NODE, &[&id.0.to_be_bytes()])
+    key(prefix::NODE, &[&id.get().to_be_bytes()])
 }
 
 /// Returns a node that has ever joined. Raft's membership decides whether it is still a member.
@@ -254,7 +254,7 @@ pub fn join_tokens(view: &dyn View, limit: usize) -> Result<Vec<JoinTokenRow>, V
 }
 
 pub fn desired_role_row_key(node: NodeId) -> Vec<u8> {
-    key(prefix::DESIRED_ROLE, &[&node.0.to_be_bytes()])
+    key(prefix::DESIRED_ROLE, &[&node.get().to_be_bytes()])
 }
 
 /// Returns the latest decision on a node's role. `None` means that the node keeps the role with which it joined.

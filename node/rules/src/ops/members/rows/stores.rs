@@ -70,7 +70,7 @@ impl ChunkTotals {
 }
 
 pub fn store_row_key(node: NodeId) -> Vec<u8> {
-    key(prefix::STORE, &[&node.0.to_be_bytes()])
+    key(prefix::STORE, &[&node.get().to_be_bytes()])
 }
 
 /// The last chunk store that a node registered; it may be retired.
