@@ -31,23 +31,30 @@ pub fn localized_status(grpc: Code, text: impl Display) -> Status {
     status
 }
 
-/// The status of a failed call, with its code and that code's advice. `had_no_effect` tells the client that the request certainly had
-/// no effect.
-pub fn coded_status(grpc: Code, text: impl Display, code: u32, is_not_done: bool) -> Status {
-    error_status(grpc, text, code, advice(code), is_not_done)
+/// The status of a call that certainly had no effect, with its code and that code's advice.
+pub fn refusal_status(grpc: Code, text: impl Display, code: u32) -> Status {
+    refusal_with_help(grpc, text, code, advice(code))
 }
 
-/// Like [`coded_status`], but with advice for this specific case.
-pub fn error_status(grpc: Code, text: impl Display, code: u32, help: impl Display, is_not_done: bool) -> Status {
+/// Like [`refusal_status`], but with advice for this specific case.
+pub fn refusal_with_help(grpc: Code, text: impl Display, code: u32, help: impl Display) -> Status {
+    let mut status = coded_status(grpc, text, code, help);
+    status.metadata_mut().insert(OUTCOME_KEY, MetadataValue::from_static(NOT_DONE));
+    status
+}
+
+/// The status of a failed call that may still have taken effect, with its code and that code's advice.
+pub fn unknown_outcome_status(grpc: Code, text: impl Display, code: u32) -> Status {
+    coded_status(grpc, text, code, advice(code))
+}
+
+fn coded_status(grpc: Code, text: impl Display, code: u32, help: impl Display) -> Status {
     let mut status = localized_status(grpc, text);
     let help = Text::of(&help);
     insert_text(&mut status, HELP_TEXT_KEY, &help);
     let metadata = status.metadata_mut();
     metadata.insert(CODE_KEY, MetadataValue::from(code));
     metadata.insert_bin(HELP_KEY, MetadataValue::from_bytes(help.english().as_bytes()));
-    if is_not_done {
-        metadata.insert(OUTCOME_KEY, MetadataValue::from_static(NOT_DONE));
-    }
     status
 }
 

@@ -10,7 +10,7 @@
 //! only at field numbers, wire types and lengths, never into strings and documents, so it costs about ten comparisons for each
 //! field and allocates nothing. Errors that prost detects anyway are left to prost.
 
-use crate::refusal::coded_status;
+use crate::refusal::refusal_status;
 use bytes::{Buf as _, Bytes};
 use plantao_text::{Phrase, code, text};
 use prost::Message;
@@ -98,7 +98,7 @@ impl Fault {
 
 impl From<Fault> for Status {
     fn from(fault: Fault) -> Self {
-        coded_status(Code::InvalidArgument, plantao_text::error_chain_text(&fault), fault.code(), true)
+        refusal_status(Code::InvalidArgument, plantao_text::error_chain_text(&fault), fault.code())
     }
 }
 

@@ -7,7 +7,7 @@ use http::{Request, Response};
 use plantao_node_ops::tasks::{Supervisor, Task, TaskFailures};
 use plantao_node_ops::telemetry::{RequestCounts, RequestMeter};
 use plantao_node_raft::transport::{Acceptor, Plane, PlaneLayer, ServerLimits, server_builder};
-use plantao_proto::refusal::coded_status;
+use plantao_proto::refusal::refusal_status;
 use plantao_proto::rpc::Router;
 use plantao_text::code;
 use std::convert::Infallible;
@@ -170,5 +170,5 @@ impl Service<Request<Body>> for SwappableService {
 /// Builds the refusal of a node that cannot serve yet. It tells clients that nothing was done, and that they may try another
 /// node.
 pub(super) fn node_starting_refusal(text: String) -> Status {
-    coded_status(Code::Unavailable, text, code::MEMBER_VERIFIES, true)
+    refusal_status(Code::Unavailable, text, code::MEMBER_VERIFIES)
 }

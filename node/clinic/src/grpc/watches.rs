@@ -1,7 +1,7 @@
 //! Limits the number of open watch streams.
 
 use plantao_node_raft::transport::{QuotaPermit, Quotas};
-use plantao_proto::refusal::error_status;
+use plantao_proto::refusal::refusal_with_help;
 use plantao_text::code;
 use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
@@ -33,7 +33,7 @@ impl WatchQuotas {
             let text =
                 format!("a node serves {WATCHES_MAX} watches, and {WATCHES_PER_CALLER_MAX} of them to one caller");
             let help = "close the watches that you no longer read, or watch at another node";
-            error_status(Code::ResourceExhausted, text, code::BUSY, help, true)
+            refusal_with_help(Code::ResourceExhausted, text, code::BUSY, help)
         })
     }
 }

@@ -20,7 +20,7 @@ use plantao_node_rules::{AppointmentId, ImageId, ImportId, View};
 use plantao_node_store::chunks::content_type::ContentType;
 use plantao_proto::limits::DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
-use plantao_proto::refusal::coded_status;
+use plantao_proto::refusal::refusal_status;
 use plantao_text::Phrase;
 use tonic::{Code, Status};
 
@@ -40,7 +40,7 @@ pub fn error_to_status(error: &Error) -> Status {
         (_, Some(ErrorClass::Denied)) => Code::PermissionDenied,
         (_, Some(ErrorClass::NotFound)) => Code::NotFound,
     };
-    coded_status(grpc, error, error.code(), true)
+    refusal_status(grpc, error, error.code())
 }
 
 const MEDIA_TYPES: [(MediaType, v1::MediaType); 8] = [

@@ -13,7 +13,7 @@ use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_raft::transport::{InstallError, TlsReloader, peer_identity};
 use plantao_proto::admin::v1;
 use plantao_proto::public::v1::{FollowRootRequest, FollowRootResponse};
-use plantao_proto::refusal::coded_status;
+use plantao_proto::refusal::refusal_status;
 use plantao_proto::rpc;
 use plantao_text::error_chain_text;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -92,7 +92,7 @@ fn to_status(error: InstallError) -> Status {
         _ => Code::FailedPrecondition,
     };
     // After a failed write, the files on disk may be half replaced, but the credentials in use are unchanged.
-    coded_status(grpc, error_chain_text(&error), error.code(), true)
+    refusal_status(grpc, error_chain_text(&error), error.code())
 }
 
 impl rpc::admin::CertificateService for CertificateServices {

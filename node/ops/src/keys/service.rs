@@ -8,7 +8,7 @@ use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_clinic::privacy::Privacy;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
-use plantao_proto::refusal::coded_status;
+use plantao_proto::refusal::refusal_status;
 use plantao_proto::rpc;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
@@ -98,7 +98,7 @@ impl rpc::admin::KeyService for KeyServices {
 /// Converts an error to a status. A rejection by the rules gets the same form as in the other admin services.
 fn to_status(error: Error) -> Status {
     match error {
-        Error::Rejected(no, _) => coded_status(Code::FailedPrecondition, &no, no.code(), true),
+        Error::Rejected(no, _) => refusal_status(Code::FailedPrecondition, &no, no.code()),
         other => error_to_status(&other),
     }
 }

@@ -11,7 +11,7 @@ use plantao_node_clinic::pipeline::Requests;
 use plantao_node_raft::consensus::TransferError;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
-use plantao_proto::refusal::coded_status;
+use plantao_proto::refusal::{refusal_status, unknown_outcome_status};
 use plantao_proto::rpc;
 use tokio::time::Instant;
 use tonic::{Code, Request, Response, Status};
@@ -56,11 +56,11 @@ impl LeadershipServices {
 pub(crate) fn to_status(error: &leadership::Error) -> Status {
     match error {
         leadership::Error::Request(error) => status_of(error),
-        error => {
-            // A transfer that timed out may still happen.
-            let is_not_done = !matches!(error, leadership::Error::Transfer(TransferError::TimedOut { .. }));
-            coded_status(Code::FailedPrecondition, error, error.code(), is_not_done)
+        // A transfer that timed out may still happen.
+        leadership::Error::Transfer(TransferError::TimedOut { .. }) => {
+            unknown_outcome_status(Code::FailedPrecondition, error, error.code())
         }
+        error => refusal_status(Code::FailedPrecondition, error, error.code()),
     }
 }
 

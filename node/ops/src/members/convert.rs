@@ -14,7 +14,7 @@ use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::ops::members::{CreateJoinToken, PlanReplacement};
 use plantao_node_rules::{ClusterTime, Command, NodeId, Outcome, View, layout, rows};
 use plantao_proto::admin::v1;
-use plantao_proto::refusal::coded_status;
+use plantao_proto::refusal::refusal_status;
 use plantao_text::Phrase;
 use std::time::Duration;
 use tonic::{Code, Status};
@@ -120,7 +120,7 @@ pub(crate) fn layout_version_and_changed(written: &WriteResult) -> Result<(u32, 
 pub(crate) fn to_status(refusal: &MembershipRefusal) -> Status {
     match refusal {
         MembershipRefusal::Request(error) => error_to_status(error),
-        other => coded_status(Code::FailedPrecondition, other, other.code(), true),
+        other => refusal_status(Code::FailedPrecondition, other, other.code()),
     }
 }
 

@@ -6,7 +6,7 @@ use crate::operator::propose_for_operator;
 use plantao_node_clinic::grpc::convert::error_to_status;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
-use plantao_proto::refusal::{coded_status, localized_status};
+use plantao_proto::refusal::{localized_status, refusal_status};
 use plantao_proto::rpc;
 use plantao_text::{Phrase, code};
 use tonic::{Code, Request, Response, Status};
@@ -51,7 +51,7 @@ impl rpc::admin::NoticeService for Notices {
         self.requests
             .authorize_operator(&peer_identity(&request)?.identity)
             .map_err(|error| error_to_status(&error))?;
-        let refused = |error: anyhow::Error| coded_status(Code::FailedPrecondition, error, code::MAIL_NOT_SENT, true);
+        let refused = |error: anyhow::Error| refusal_status(Code::FailedPrecondition, error, code::MAIL_NOT_SENT);
         self.send_test_mail(request.get_ref().report).await.map_err(refused)?;
         Ok(Response::new(v1::SendTestResponse {}))
     }
@@ -66,7 +66,7 @@ impl rpc::admin::NoticeService for Notices {
         let addresses = self.web_apps.forget_silent().await.map_err(|error| Status::internal(format!("{error:#}")))?;
         if addresses.is_empty() {
             let text = Phrase("service-node-no-stopped-web-app");
-            return Err(coded_status(Code::FailedPrecondition, text, code::NO_STOPPED_WEB_APP, true));
+            return Err(refusal_status(Code::FailedPrecondition, text, code::NO_STOPPED_WEB_APP));
         }
         Ok(Response::new(v1::RetirePagesResponse { addresses }))
     }

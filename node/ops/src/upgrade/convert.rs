@@ -3,14 +3,14 @@
 use crate::upgrade::level::{NodeProgram, UpgradeRefusal, UpgradeStatus};
 use plantao_node_clinic::grpc::convert::error_to_status;
 use plantao_proto::admin::v1;
-use plantao_proto::refusal::coded_status;
+use plantao_proto::refusal::refusal_status;
 use tonic::{Code, Status};
 
 /// Converts a refusal to a status with its error code and remedy.
 pub(super) fn to_status(refusal: &UpgradeRefusal) -> Status {
     match refusal {
         UpgradeRefusal::Request(error) => error_to_status(error),
-        other => coded_status(Code::FailedPrecondition, other, other.code(), true),
+        other => refusal_status(Code::FailedPrecondition, other, other.code()),
     }
 }
 

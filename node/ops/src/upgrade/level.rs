@@ -21,7 +21,7 @@ use plantao_node_rules::ops::upgrade;
 use plantao_node_rules::ops::upgrade::{LEVEL_SERVED, LevelRow, NodeLevelSupport, RaiseLevel};
 use plantao_node_rules::{Actor, Command, NodeId, Outcome, Rejection, Role, layout, rows};
 use plantao_node_store::storage::metadata::level::{LEVEL_FIRST, PROGRAM_VERSION};
-use plantao_proto::refusal::error_status;
+use plantao_proto::refusal::refusal_with_help;
 use plantao_text::{code, text};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -256,5 +256,5 @@ pub(crate) fn unsupported_format_finding(consensus: &Consensus) -> Option<Findin
 /// Returns the finding about an unserved level as a status that refuses a call. The caller may try another node.
 pub fn unsupported_format_status(consensus: &Consensus) -> Option<Status> {
     let finding = unsupported_format_finding(consensus)?.to_wire();
-    Some(error_status(Code::Unavailable, finding.message, finding.code, &finding.help, true))
+    Some(refusal_with_help(Code::Unavailable, finding.message, finding.code, &finding.help))
 }

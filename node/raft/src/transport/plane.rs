@@ -10,7 +10,7 @@ use plantao_net::identity::{ClientRole, Identity};
 use plantao_net::transport::unix_seconds;
 use plantao_node_base::clock::SharedClock;
 use plantao_proto::refusal::localized_status;
-use plantao_proto::refusal::{coded_status, error_status};
+use plantao_proto::refusal::{refusal_status, refusal_with_help};
 use plantao_text::{Phrase, code, text};
 use std::fmt;
 use std::task::{Context, Poll};
@@ -97,7 +97,7 @@ pub fn peer_identity<T>(request: &Request<T>) -> Result<&PeerIdentity, Status> {
 /// Builds the refusal for a certificate without a lease. It is not final, because another node may already have the lease's row.
 fn no_lease_status(peer: &PeerIdentity) -> Status {
     let help = text!("raft-operator-admits-again", serial = peer.leaf.serial);
-    error_status(Code::FailedPrecondition, Phrase("raft-certificate-never-admitted"), code::NOT_ADMITTED, help, true)
+    refusal_with_help(Code::FailedPrecondition, Phrase("raft-certificate-never-admitted"), code::NOT_ADMITTED, help)
 }
 
 fn no_identity_status() -> Status {
@@ -153,7 +153,7 @@ impl PlaneLayer {
         let peer = peer.ok_or_else(no_identity_status)?;
         self.check_certificate(peer)?;
         if !self.plane.admits(&peer.identity) {
-            return Err(coded_status(Code::PermissionDenied, self.plane.wrong_plane_message(), code::DENIED, true));
+            return Err(refusal_status(Code::PermissionDenied, self.plane.wrong_plane_message(), code::DENIED));
         }
         if self.tls.admissions().is_locked_server(&peer.leaf) {
             let refusal = || Status::permission_denied("a locked server may only ask to be unlocked");

@@ -6,7 +6,7 @@ use super::PUBLIC_PREFIX;
 use super::outbound::{ForwardTarget, RequestForwarder, track_forward_target};
 use plantao_node_raft::consensus::{Consensus, DiskFault, LocalIdentity};
 use plantao_node_raft::transport::PeerChannels;
-use plantao_proto::refusal::coded_status;
+use plantao_proto::refusal::refusal_status;
 use plantao_text::code;
 use std::sync::Arc;
 use std::time::Duration;
@@ -63,7 +63,7 @@ pub(in crate::app) fn forward_while_disk_is_bad(
             Some(fault) => {
                 let text =
                     format!("the disk of this node {}, and no other node can take the request", fault.describe());
-                let refusal = coded_status(Code::Unavailable, text, code::DISK_HANGS, true);
+                let refusal = refusal_status(Code::Unavailable, text, code::DISK_HANGS);
                 Box::pin(std::future::ready(refusal.into_http()))
             }
         }

@@ -6,7 +6,7 @@ use crate::pipeline::Error;
 use plantao_node_rules::security::computers::{FileKind, FileName, ResticServerRow};
 use plantao_node_rules::{ClusterTime, Rejection};
 use plantao_proto::public::v1;
-use plantao_proto::refusal::coded_status;
+use plantao_proto::refusal::refusal_status;
 use plantao_text::Phrase;
 use tonic::{Code, Status};
 
@@ -74,5 +74,5 @@ pub(super) fn error_to_status(error: RepositoryError) -> Status {
         | RepositoryError::Refused(_)
         | RepositoryError::NoRoom => Code::PermissionDenied,
     };
-    coded_status(grpc, &error, error.code(), true)
+    refusal_status(grpc, &error, error.code())
 }

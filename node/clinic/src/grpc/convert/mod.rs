@@ -12,7 +12,7 @@ use plantao_node_rules::base::view::Order;
 use plantao_node_rules::model::outcome::{Outcome, Rejection, Resource};
 use plantao_node_rules::*;
 use plantao_proto::public::v1;
-use plantao_proto::refusal::coded_status;
+use plantao_proto::refusal::{refusal_status, unknown_outcome_status};
 use plantao_text::{Phrase, Text, code};
 use tonic::{Code, Status};
 
@@ -45,7 +45,8 @@ pub fn error_to_status(error: &Error) -> Status {
         Error::Journal(_) | Error::State(_) => Code::Internal,
         Error::Damaged => Code::DataLoss,
     };
-    coded_status(grpc, error, error.code(), error.had_no_effect())
+    let build_status = if error.had_no_effect() { refusal_status } else { unknown_outcome_status };
+    build_status(grpc, error, error.code())
 }
 
 /// Formats a rejection with its code and remedy, for a response that has room for only one sentence.

@@ -7,8 +7,8 @@ use plantao_node_base::work;
 use plantao_node_clinic::grpc::convert::error_to_status;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
-use plantao_proto::refusal::error_status;
 use plantao_proto::refusal::localized_status;
+use plantao_proto::refusal::refusal_with_help;
 use plantao_proto::rpc;
 use plantao_text::{Phrase, code};
 use tonic::{Code, Request, Response, Status};
@@ -60,5 +60,5 @@ fn to_status(obstacle: OpenGatewayError) -> Status {
             (code::GATEWAY_CERTIFICATE_UNFIT, Phrase("service-give-valid-chain-for-name"))
         }
     };
-    error_status(Code::FailedPrecondition, &obstacle, code, help, true)
+    refusal_with_help(Code::FailedPrecondition, &obstacle, code, help)
 }

@@ -12,7 +12,7 @@ use plantao_node_rules::{ClusterId, Command, NodeId, Outcome, Rejection, View, V
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_node_store::storage::metadata::level::PROGRAM_VERSION;
 use plantao_proto::peer::v1;
-use plantao_proto::refusal::{coded_status, localized_status};
+use plantao_proto::refusal::{localized_status, refusal_status};
 use plantao_text::code;
 use tonic::{Code, Status};
 
@@ -42,7 +42,7 @@ pub(crate) fn check_format_level(request: &v1::JoinRequest, level: u32) -> Resul
     }
     let refused = Rejection::ProgramTooOld { needs: level };
     let text = format!("{}; the nodes run plantaod {PROGRAM_VERSION}", rejection_text(&refused));
-    Err(coded_status(Code::FailedPrecondition, text, refused.code(), true))
+    Err(refusal_status(Code::FailedPrecondition, text, refused.code()))
 }
 
 /// Refuses a new node if the cluster has no node id left, before it spends its token.
@@ -98,7 +98,7 @@ pub(super) fn name_in_use_error(name: &str, node: u64) -> Status {
         "node {node} already has the name {name} (PLT-{}), and the token is still valid: {help}",
         code::NAME_IN_USE
     );
-    coded_status(Code::FailedPrecondition, text, code::NAME_IN_USE, true)
+    refusal_status(Code::FailedPrecondition, text, code::NAME_IN_USE)
 }
 
 /// Builds the command that spends a token. The token decides the node's role, whatever the node claims.

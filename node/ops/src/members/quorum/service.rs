@@ -7,7 +7,7 @@ use plantao_node_clinic::grpc::convert::error_to_status as status_of;
 use plantao_node_clinic::pipeline::Requests;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
-use plantao_proto::refusal::coded_status;
+use plantao_proto::refusal::refusal_status;
 use plantao_proto::rpc;
 use tonic::{Code, Request, Response, Status};
 
@@ -27,7 +27,7 @@ impl QuorumServices {
 fn to_status(refusal: &RecoveryRefusal) -> Status {
     match refusal {
         RecoveryRefusal::Request(error) => status_of(error),
-        other => coded_status(Code::FailedPrecondition, other, other.code(), true),
+        other => refusal_status(Code::FailedPrecondition, other, other.code()),
     }
 }
 
