@@ -221,7 +221,8 @@ pub(crate) fn parse_vacancy_query(request: &v1::FindFreeTimesRequest) -> ApiResu
 }
 
 pub(crate) fn free_times_to_wire(
-    (rooms, own): (Vec<FreeRoom>, Option<Slot>),
+    rooms: Vec<FreeRoom>,
+    own: Option<Slot>,
     as_of: Option<v1::AsOf>,
 ) -> v1::FindFreeTimesResponse {
     let rooms = rooms.into_iter().map(|FreeRoom { room, starts, obstacle }| v1::FreeRoom {

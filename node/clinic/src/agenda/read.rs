@@ -73,7 +73,8 @@ impl Agenda<'_> {
                 AgendaOwner::Patient(patient) => page_across_registrations(
                     view,
                     patient,
-                    (Order::Ascending, limit),
+                    Order::Ascending,
+                    limit,
                     |id| list(AgendaOwner::Patient(id)),
                     |(id, row)| (row.slot.interval.start, *id),
                 ),

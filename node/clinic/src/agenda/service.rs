@@ -62,8 +62,8 @@ writes! {
     ) -> Result<Response<v1::FindFreeTimesResponse>, Status> {
         let (requests, (actor, position)) = self.begin_read_with_view(&request, request.get_ref().read.as_ref()).await?;
         let wish = convert::parse_vacancy_query(request.get_ref()).map_err(to_status)?;
-        let found = Agenda::new(&requests).find_free_times(&actor, wish).await.map_err(to_status)?;
-        Ok(Response::new(convert::free_times_to_wire(found, common::position_to_wire(&position, requests.node()))))
+        let (rooms, own) = Agenda::new(&requests).find_free_times(&actor, wish).await.map_err(to_status)?;
+        Ok(Response::new(convert::free_times_to_wire(rooms, own, common::position_to_wire(&position, requests.node()))))
     }
 
     async fn list_blocked_bookings(

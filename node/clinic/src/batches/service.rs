@@ -23,7 +23,7 @@ impl rpc::public::BatchService for PublicServices {
         };
         let drafts = message.writes.iter().enumerate().map(draft).collect::<Result<Vec<_>, Status>>()?;
         let answers = Batches::new(&self.requests)
-            .write_batch(&caller, header, &message.encode_to_vec(), (grouping, &drafts))
+            .write_batch(&caller, header, &message.encode_to_vec(), grouping, &drafts)
             .await;
         let mut outcomes = Vec::with_capacity(drafts.len());
         for (written, draft) in answers.map_err(to_status)?.into_iter().zip(&drafts) {

@@ -60,7 +60,8 @@ impl Batches<'_> {
         caller: &'a Caller,
         header: RequestHeader,
         request_bytes: &'a [u8],
-        (grouping, drafts): (BatchGrouping, &'a [BatchDraft]),
+        grouping: BatchGrouping,
+        drafts: &'a [BatchDraft],
     ) -> BoxFuture<'a, Result<Vec<WriteResult>, Error>> {
         Box::pin(async move {
             let _permit = self.acquire_permit()?;

@@ -73,7 +73,7 @@ impl ComputerAccounts<'_> {
         let NewComputer { name, unit, quota_bytes, every_ms } = new;
         self.catch_up().await?;
         let id = ComputerId::from_bytes(random(self.entropy()));
-        let account = self.new_account((unit, id), 1, self.new_password()).await?;
+        let account = self.new_account(unit, id, 1, self.new_password()).await?;
         Ok(Draft::Plain(Command::AddComputer(AddComputer {
             computer: name,
             id,
@@ -98,7 +98,7 @@ impl ComputerAccounts<'_> {
             })));
         };
         let restic_password = self.decrypt_secrets(&row).await?.restic_password.clone();
-        let account = self.new_account((row.unit, row.id), row.account.version + 1, restic_password).await?;
+        let account = self.new_account(row.unit, row.id, row.account.version + 1, restic_password).await?;
         Ok(Draft::Plain(Command::RenewAccount(RenewAccount { computer: name, account })))
     }
 
@@ -143,7 +143,8 @@ impl ComputerAccounts<'_> {
 
     async fn new_account(
         &self,
-        (unit, id): (UnitId, ComputerId),
+        unit: UnitId,
+        id: ComputerId,
         version: u32,
         restic_password: String,
     ) -> Result<BackupAccount, Error> {

@@ -57,7 +57,7 @@ impl HiddenFields<'_> {
         {
             match import {
                 Some(_) => {
-                    self.preserve_in_imported_row(actor, (Object::Patient(*id), *seen_version), &mut content.document)?
+                    self.preserve_in_imported_row(actor, Object::Patient(*id), *seen_version, &mut content.document)?
                 }
                 None => self.preserve_in_registration(*id, *seen_version, &mut content.document).await?,
             }
@@ -69,7 +69,8 @@ impl HiddenFields<'_> {
     pub(crate) fn preserve_in_imported_row(
         &self,
         actor: &Actor,
-        (object, seen): (Object, u32),
+        object: Object,
+        seen: u32,
         document: &mut Vec<u8>,
     ) -> Result<(), Error> {
         if !hides_columns_from(actor) || seen == 0 {
@@ -139,7 +140,8 @@ impl HiddenFields<'_> {
         &self,
         actor: &Actor,
         object: Object,
-        (seen, to): (u32, u32),
+        seen: u32,
+        to: u32,
     ) -> Result<bool, Error> {
         if actor.role != Role::Reception {
             return Ok(false);

@@ -118,13 +118,9 @@ impl Files<'_> {
         unit.ok_or(Error::NotFound(ObjectKind::Patient))?;
         self.check_not_erased(patient)?;
         let list = |id| rows::images_of_patient(self.view(), id, None, order, after, limit);
-        Ok(crate::pipeline::read::page_across_registrations(
-            self.view(),
-            patient,
-            (order, limit),
-            list,
-            |(id, row)| (row.taken_at, *id),
-        )?)
+        Ok(crate::pipeline::read::page_across_registrations(self.view(), patient, order, limit, list, |(id, row)| {
+            (row.taken_at, *id)
+        })?)
     }
 
     /// Returns a file's row for a patient's copy of their data. Withdrawn files are not part of that copy.

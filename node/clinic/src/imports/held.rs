@@ -207,8 +207,10 @@ impl Imports<'_> {
     pub(crate) async fn list_held_items(
         &self,
         actor: &Actor,
-        (list, source): (HeldItemCategory, Option<&str>),
-        (after, limit): (&[u8], usize),
+        list: HeldItemCategory,
+        source: Option<&str>,
+        after: &[u8],
+        limit: usize,
     ) -> Result<(Vec<DecryptedHeldItem>, Vec<u8>), Error> {
         let rights = self.authorize_import(actor).await?;
         let mut items = Vec::new();

@@ -52,7 +52,8 @@ impl Imports<'_> {
     /// The caller may not import, the import is not theirs, or a write has an unknown outcome.
     pub(crate) async fn record_origins(
         &self,
-        (actor, import): (&Actor, ImportId),
+        actor: &Actor,
+        import: ImportId,
         drafts: Vec<ImportOriginDraft>,
         erased: ForeignErasures<'_>,
     ) -> Result<(), Error> {

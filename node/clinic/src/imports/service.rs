@@ -87,7 +87,7 @@ let now = self.requests.consensus().cluster_time();
         let drafts = convert_origins::parse_import_origins(message).map_err(to_status)?;
         let erased = convert_origins::parse_foreign_erasures(message).map_err(to_status)?;
         let (actor, _) = self.begin_read(&request, None).await?;
-        Box::pin(Imports::new(&self.requests).record_origins((&actor, import), drafts, erased)).await.map_err(to_status)?;
+        Box::pin(Imports::new(&self.requests).record_origins(&actor, import, drafts, erased)).await.map_err(to_status)?;
         Ok(Response::new(v1::NoteOriginsResponse {}))
     }
 
@@ -102,8 +102,8 @@ let now = self.requests.consensus().cluster_time();
         let message = request.get_ref();
         let (requests, (actor, position)) = self.begin_read_with_view(&request, message.read.as_ref()).await?;
         let (size, token) = convert::parse_page(message.page.as_ref()).map_err(to_status)?;
-        let shelf = convert_held::requested_held_item_kind(message);
-        let listed = Imports::new(&requests).list_held_items(&actor, (shelf, message.source.as_deref()), (&token, size)).await;
+        let category = convert_held::requested_held_item_kind(message);
+        let listed = Imports::new(&requests).list_held_items(&actor, category, message.source.as_deref(), &token, size).await;
         let (items, next) = listed.map_err(to_status)?;
 let as_of = convert::position_to_wire(&position, self.requests.node());
         let items = items.into_iter().map(records::convert::held_item_to_wire).collect();
@@ -123,7 +123,7 @@ let message = request.get_ref();
         let header = convert::parse_header(message.header.as_ref(), self.requests.clock().now()).map_err(to_status)?;
         let (note, notes) = convert_held::parse_source_note(message).map_err(to_status)?;
         let request_bytes = prost::Message::encode_to_vec(message);
-        let written = Box::pin(Imports::new(&self.requests).update_import_source((&who, header, &request_bytes), note, notes)).await;
+        let written = Box::pin(Imports::new(&self.requests).update_import_source(&who, header, &request_bytes, note, notes)).await;
         Ok(Response::new(v1::NoteSourceResponse { outcome: convert::outcome_to_wire(written.map_err(to_status)?) }))
     }
 }

@@ -60,7 +60,9 @@ impl Imports<'_> {
     /// As `Requests::write`.
     pub(crate) async fn update_import_source(
         &self,
-        (caller, header, request_bytes): (&Caller, RequestHeader, &[u8]),
+        caller: &Caller,
+        header: RequestHeader,
+        request_bytes: &[u8],
         mut note: NoteSource,
         notes: Option<Vec<u8>>,
     ) -> Result<WriteResult, Error> {

@@ -193,7 +193,7 @@ impl ImportUndoer {
     /// seen, but of no other.
     fn deny_hidden_reverts(&self, action: UndoAction) -> Result<UndoAction, Error> {
         let reverts =
-            |object, seen, to| HiddenFields::new(&self.requests).reverts_hidden_fields(&self.actor, object, (seen, to));
+            |object, seen, to| HiddenFields::new(&self.requests).reverts_hidden_fields(&self.actor, object, seen, to);
         let is_denied = match &action {
             _ if self.is_author => false,
             UndoAction::RestorePatient { id, seen, to } => reverts(Object::Patient(*id), *seen, *to)?,
@@ -271,13 +271,13 @@ impl ImportUndoer {
                 Draft::WithdrawRecord { id, seen_version: seen, reason, undo: false, document_of: seen }
             }
             UndoAction::RestoreRecord { id, patient, seen, to } => {
-                Undo::new(requests).record_restore_draft(patient, id, (seen, to), reason)?
+                Undo::new(requests).record_restore_draft(patient, id, seen, to, reason)?
             }
             UndoAction::RevokeConsent { id, seen } => Draft::RevokeConsent { id, seen_version: seen, reason },
             UndoAction::Separate(merge) => Draft::Plain(Command::MergePatients(merge)),
             UndoAction::WithdrawPatient(id) => Draft::Plain(Command::WithdrawPatient(WithdrawPatient(id))),
             UndoAction::RestorePatient { id, seen, to } => {
-                Undo::new(requests).patient_restore_draft(id, (seen, to), reason)?
+                Undo::new(requests).patient_restore_draft(id, seen, to, reason)?
             }
         };
         Ok(Some(Drafts::new(requests).build_command(draft).await?.wrap_in_import(self.import, ImportAction::Undo)))

@@ -87,7 +87,8 @@ impl Imports<'_> {
         if let ImportDraft::Put { id, seen_version, document, .. } = &mut draft {
             HiddenFields::new(self).preserve_in_imported_row(
                 actor,
-                (Object::Appointment(*id), *seen_version),
+                Object::Appointment(*id),
+                *seen_version,
                 document,
             )?;
         }

@@ -111,7 +111,7 @@ impl OutboxRequests<'_> {
             let forecast = self.outbox().queue().forecast.clone().unwrap_or_else(|| self.empty_forecast());
             let requests = self.with_forecast(&forecast);
             answer = match OutboxRequests::new(&requests)
-                .check_and_append(&forecast, &prepared, (unit, object), certificate)
+                .check_and_append(&forecast, &prepared, unit, object, certificate)
                 .await
             {
                 Err(Error::Rejected(rejection, _)) => {
@@ -132,7 +132,8 @@ impl OutboxRequests<'_> {
         &self,
         forecast: &Arc<Forecast>,
         prepared: &PreparedWrite,
-        (unit, object): (UnitId, Object),
+        unit: UnitId,
+        object: Object,
         certificate: String,
     ) -> Result<Option<WriteResult>, Error> {
         let PreparedWrite { header, tag, actor, .. } = *prepared;

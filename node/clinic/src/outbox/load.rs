@@ -150,7 +150,8 @@ impl OutboxRequests<'_> {
                 .min(now);
             self.report_lost_work(
                 identity,
-                (id, Object::Node(self.node())),
+                id,
+                Object::Node(self.node()),
                 unit,
                 Interval { start: written_at, end: written_at },
             )

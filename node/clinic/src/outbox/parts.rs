@@ -187,7 +187,8 @@ impl OutboxRequests<'_> {
     pub(crate) async fn enqueue_file(
         &self,
         request: RequestId,
-        (actor, certificate): (Actor, String),
+        actor: Actor,
+        certificate: String,
         file: WaitingFile,
     ) -> Result<WriteResult, Error> {
         let _accepting = self.outbox().accept_lock.lock().await;

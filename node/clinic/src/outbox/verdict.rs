@@ -186,7 +186,7 @@ impl OutboxRequests<'_> {
         unit: UnitId,
         period: Interval,
     ) -> Result<(), Error> {
-        self.report_lost_work(identity, (lost_outbox_item_id(node), Object::Node(node)), unit, period).await
+        self.report_lost_work(identity, lost_outbox_item_id(node), Object::Node(node), unit, period).await
     }
 
     /// # Errors
@@ -198,11 +198,12 @@ impl OutboxRequests<'_> {
     pub(super) async fn report_lost_work(
         &self,
         identity: &Identity,
-        (request, object): (RequestId, Object),
+        request: RequestId,
+        object: Object,
         unit: UnitId,
         period: Interval,
     ) -> Result<(), Error> {
-        self.propose_delivery_note(identity, lost_work_note((request, object), unit, period)).await
+        self.propose_delivery_note(identity, lost_work_note(request, object, unit, period)).await
     }
 
     async fn propose_delivery_note(&self, identity: &Identity, note: NoteDelivery) -> Result<(), Error> {
@@ -233,13 +234,13 @@ pub fn lost_work_commands(view: &dyn View, restored: NodeId, gap: Interval) -> R
             lost_outbox_item_id(node)
         };
         if period.start < period.end {
-            items.push(Command::NoteDelivery(lost_work_note((request, Object::Node(node)), unit, period)));
+            items.push(Command::NoteDelivery(lost_work_note(request, Object::Node(node), unit, period)));
         }
     }
     Ok(items)
 }
 
-fn lost_work_note((request, object): (RequestId, Object), unit: UnitId, period: Interval) -> NoteDelivery {
+fn lost_work_note(request: RequestId, object: Object, unit: UnitId, period: Interval) -> NoteDelivery {
     let origin =
         RequestOrigin { request, tag: Tag::default(), unit, made_at: period.start, certificate: String::new() };
     NoteDelivery { origin, verdict: DeliveryVerdict::Lost(period.end, object), is_after_approval: false }

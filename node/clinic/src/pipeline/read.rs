@@ -396,7 +396,8 @@ pub(crate) fn readable_registrations(view: &dyn View, patient: PatientId) -> Res
 pub(crate) fn page_across_registrations<T, P: Ord>(
     view: &dyn View,
     patient: PatientId,
-    (order, limit): (Order, usize),
+    order: Order,
+    limit: usize,
     list: impl Fn(PatientId) -> Result<Vec<T>, ViewFault>,
     sort_key: impl Fn(&T) -> P,
 ) -> Result<Vec<T>, ViewFault> {

@@ -19,7 +19,8 @@ impl Privacy<'_> {
     pub async fn propose_rotation(
         &self,
         operator: Actor,
-        (recovery_key, cause): (&str, RotationCause),
+        recovery_key: &str,
+        cause: RotationCause,
         units: Vec<NodeId>,
         cost: PassphraseCost,
     ) -> Result<(KeyId, Zeroizing<String>), Error> {

@@ -126,13 +126,9 @@ fn next_bookings(
         query.patient,
         query.practitioner.map(AgendaOwner::Practitioner).or(query.room.map(AgendaOwner::Room)),
     ) {
-        (Some(patient), _) => page_across_registrations(
-            view,
-            patient,
-            (Ascending, BATCH_ROWS),
-            |id| list(AgendaOwner::Patient(id)),
-            place,
-        )?,
+        (Some(patient), _) => {
+            page_across_registrations(view, patient, Ascending, BATCH_ROWS, |id| list(AgendaOwner::Patient(id)), place)?
+        }
         (None, Some(of)) => list(of)?,
         (None, None) => {
             let mut bookings = Vec::new();

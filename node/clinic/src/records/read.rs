@@ -121,7 +121,7 @@ impl Records<'_> {
             self.audit_listing_by_program(actor, Object::Many, patient).await?;
         }
         let list = |id| rows::records_of_patient(self.view(), id, None, order, after, limit);
-        Ok(page_across_registrations(self.view(), patient, (order, limit), list, |(id, row)| (row.authored_at, *id))?)
+        Ok(page_across_registrations(self.view(), patient, order, limit, list, |(id, row)| (row.authored_at, *id))?)
     }
 
     /// Returns the row of one record version, with its time and author. Its content stays encrypted.

@@ -113,7 +113,8 @@ impl Undo<'_> {
         &self,
         patient: PatientId,
         id: RecordId,
-        (seen_version, to): (u32, u32),
+        seen_version: u32,
+        to: u32,
         reason: String,
     ) -> Result<Draft, Error> {
         let was_withdrawn = self.was_withdrawn(id, to)?;
@@ -134,7 +135,8 @@ impl Undo<'_> {
     pub(crate) fn patient_restore_draft(
         &self,
         id: PatientId,
-        (seen_version, to): (u32, u32),
+        seen_version: u32,
+        to: u32,
         reason: String,
     ) -> Result<Draft, Error> {
         let mut content = self.decrypt_patient_version(id, to)?;
@@ -212,13 +214,13 @@ impl UndoWriter<'_> {
     }
 
     fn restoring_draft(&self, item: &PlanItem) -> Result<Draft, Error> {
-        let versions = (item.seen, item.to.unwrap_or(item.seen));
+        let to = item.to.unwrap_or(item.seen);
         let reason = self.restore.reason.clone();
         match item.subject {
             UndoSubject::Record { id, .. } => {
-                Undo::new(self.requests).record_restore_draft(item.patient, id, versions, reason)
+                Undo::new(self.requests).record_restore_draft(item.patient, id, item.seen, to, reason)
             }
-            _ => Undo::new(self.requests).patient_restore_draft(item.patient, versions, reason),
+            _ => Undo::new(self.requests).patient_restore_draft(item.patient, item.seen, to, reason),
         }
     }
 

@@ -63,7 +63,7 @@ impl Undo<'_> {
                     deny(module);
                 }
             } else if let Some(to) = item.to.filter(|_| item.step == UndoStep::Return)
-                && HiddenFields::new(self).reverts_hidden_fields(actor, object, (item.seen, to))?
+                && HiddenFields::new(self).reverts_hidden_fields(actor, object, item.seen, to)?
             {
                 deny(Module::Records);
             } else {
@@ -95,7 +95,7 @@ impl Undo<'_> {
         let Some((step, to)) = choose_undo_step(restore_target, is_same)? else { return Ok(None) };
         let Some(last) = written(row.version)? else { return Ok(None) };
         let subject = UndoSubject::Record { id, kind: row.kind, authored_at: row.authored_at };
-        Ok(plan_item(subject, row.patient, row.unit, row.version, (to, step), last))
+        Ok(plan_item(subject, row.patient, row.unit, row.version, to, step, last))
     }
 
     fn plan_patient(&self, scope: &UndoScope, since: ClusterTime, id: PatientId) -> Result<ItemWithUnits, Error> {
@@ -117,7 +117,7 @@ impl Undo<'_> {
             step = UndoStep::Leave(UndoObstacle::DuplicatePatient);
         }
         let Some(last) = written(row.version)? else { return Ok(None) };
-        Ok(plan_item(UndoSubject::Patient, id, row.unit, row.version, (to, step), last))
+        Ok(plan_item(UndoSubject::Patient, id, row.unit, row.version, to, step, last))
     }
 
     /// Decrypts a version of a record. The caller of a restore learns nothing of its content, so this is not an audited read.
@@ -151,7 +151,8 @@ fn plan_item(
     patient: PatientId,
     unit: UnitId,
     seen: u32,
-    (to, step): (Option<u32>, UndoStep),
+    to: Option<u32>,
+    step: UndoStep,
     last: VersionOrigin,
 ) -> ItemWithUnits {
     Some((PlanItem { subject, patient, unit, seen, to, step, changed_at: last.at, changed_by: last.by }, vec![unit]))

@@ -96,7 +96,8 @@ pub(super) fn parse_undo_request(request: &v1::ApplyRestoreRequest) -> ApiResult
 pub(super) fn history_to_wire(
     as_of: Option<v1::AsOf>,
     history: BookingHistory,
-    (authors, author_names): (&AuthorNames, &AuthorNames),
+    authors: &AuthorNames,
+    author_names: &AuthorNames,
 ) -> v1::ListAppointmentVersionsResponse {
     let versions = history.versions.into_iter().map(|one| v1::AppointmentVersion {
         version: one.version,

@@ -36,7 +36,8 @@ impl rpc::public::HistoryService for PublicServices {
         Ok(Response::new(convert::history_to_wire(
             common::position_to_wire(&position, requests.node()),
             history,
-            (&authors, &names),
+            &authors,
+            &names,
         )))
     }
 

@@ -45,7 +45,8 @@ impl rpc::admin::KeyService for KeyServices {
         let privacy = Privacy::new(&self.requests);
         let proposing = privacy.propose_rotation(
             operator,
-            (&message.paper, convert::rotation_cause(message)),
+            &message.paper,
+            convert::rotation_cause(message),
             convert::named_unit_ids(message),
             cost,
         );

@@ -170,7 +170,8 @@ impl Repositories {
         let receipt = Receipt { upload, part: 0, node, incarnation, digest: part_digest(upload, 0, &chunks), gc_epoch };
         let placement = placement::choose_nodes_including(
             self.requests().view(),
-            (ImageId::from_bytes(*upload.as_bytes()), node),
+            ImageId::from_bytes(*upload.as_bytes()),
+            node,
             |_| false,
         )?;
         Ok(ResticFileUpload { upload, chunks, placement, receipt })

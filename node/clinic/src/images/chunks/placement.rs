@@ -46,7 +46,8 @@ pub(crate) fn choose_nodes(
 /// The state cannot be read.
 pub(crate) fn choose_nodes_including(
     view: &dyn View,
-    (file, holder): (ImageId, NodeId),
+    file: ImageId,
+    holder: NodeId,
     is_unreachable: impl Fn(&NodeId) -> bool,
 ) -> Result<Vec<NodeId>, ViewFault> {
     let mut nodes = choose_nodes(view, file, is_unreachable)?;
@@ -211,7 +212,7 @@ mod tests {
             rows.add_holder(node.into(), &format!("site-{node}"), node != 6, incarnation(node));
         }
         for holder in (1..=5).map(NodeId) {
-            let chosen = choose_nodes_including(&rows.0, (ImageId::from_bytes([7; 16]), holder), |_| false).unwrap();
+            let chosen = choose_nodes_including(&rows.0, ImageId::from_bytes([7; 16]), holder, |_| false).unwrap();
             assert!(chosen.len() == 3 && chosen.contains(&holder) && chosen.contains(&NodeId(6)), "{chosen:?}");
         }
     }

@@ -148,11 +148,11 @@ impl Files<'_> {
         Ok(match owner {
             FileOwner::Images(patient) => {
                 let list = |id| rows::images_of_patient(view, id, None, order, after, limit);
-                page_across_registrations(view, patient, (order, limit), list, place)?
+                page_across_registrations(view, patient, order, limit, list, place)?
             }
             FileOwner::Documents(patient) => {
                 let list = |id| rows::documents_of_patient(view, id, order, after, limit);
-                page_across_registrations(view, patient, (order, limit), list, place)?
+                page_across_registrations(view, patient, order, limit, list, place)?
             }
             FileOwner::Unit(unit) => rows::documents_of_unit(view, unit, order, after, limit)?,
         })

@@ -235,13 +235,9 @@ impl RepairTask {
                 let booked =
                     if is_far_behind { booked::uploads_of_booked_patients(&*state, node, before)? } else { Vec::new() };
                 let mut parts = wanted::upload_parts_without_receipt(
-                    &*state,
-                    (node, registered),
-                    (&booked, before),
-                    &mut skip,
-                    &mut room,
+                    &*state, node, registered, &booked, before, &mut skip, &mut room,
                 )?;
-                parts.extend(wanted::parts_without_receipt(&*state, (node, registered), before, &skip, room)?);
+                parts.extend(wanted::parts_without_receipt(&*state, node, registered, before, &skip, room)?);
                 Ok(parts)
             };
             RepairJobResult::Listed(listing())

@@ -36,7 +36,8 @@ pub(super) struct MissingPartsBudget {
 /// first, and then those of backups, oldest first. Parts in `skip` are left out.
 pub(super) fn parts_without_receipt(
     view: &dyn View,
-    (node, registered): (NodeId, StoreIncarnation),
+    node: NodeId,
+    registered: StoreIncarnation,
     before: ClusterTime,
     skip: &BTreeSet<PartId>,
     mut budget: MissingPartsBudget,
@@ -85,8 +86,10 @@ pub(super) fn parts_without_receipt(
 /// reduces `budget`.
 pub(super) fn upload_parts_without_receipt(
     view: &dyn View,
-    (node, registered): (NodeId, StoreIncarnation),
-    (uploads, before): (&[UploadId], ClusterTime),
+    node: NodeId,
+    registered: StoreIncarnation,
+    uploads: &[UploadId],
+    before: ClusterTime,
     skip: &mut BTreeSet<PartId>,
     budget: &mut MissingPartsBudget,
 ) -> Result<Vec<MissingPart>, ViewFault> {

@@ -28,7 +28,8 @@ fn parts_without_a_receipt_are_listed_for_repair_newest_first() {
         upload_numbers(
             &parts_without_receipt(
                 &rows.0,
-                (US, ours),
+                US,
+                ours,
                 before(before_ms),
                 &skip,
                 MissingPartsBudget { images, backups: 9 },
@@ -111,7 +112,7 @@ fn backup_files_are_repaired_after_images_and_oldest_first() {
     }
     let list = |room| {
         upload_numbers(
-            &parts_without_receipt(&rows.0, (US, incarnation(7)), before(LATER), &BTreeSet::new(), room).unwrap(),
+            &parts_without_receipt(&rows.0, US, incarnation(7), before(LATER), &BTreeSet::new(), room).unwrap(),
         )
     };
     assert_eq!(
@@ -130,9 +131,8 @@ fn parts_of_booked_patients_are_listed_before_newer_ones() {
     }
     let (booked, mut skip) = ([2, 3, 1, 9].map(upload), BTreeSet::new());
     let mut room = MissingPartsBudget { images: 3, backups: 0 };
-    let first =
-        upload_parts_without_receipt(&rows.0, (US, ours), (&booked, before(LATER)), &mut skip, &mut room).unwrap();
-    let rest = parts_without_receipt(&rows.0, (US, ours), before(LATER), &skip, room).unwrap();
+    let first = upload_parts_without_receipt(&rows.0, US, ours, &booked, before(LATER), &mut skip, &mut room).unwrap();
+    let rest = parts_without_receipt(&rows.0, US, ours, before(LATER), &skip, room).unwrap();
     assert_eq!((upload_numbers(&first), upload_numbers(&rest)), (vec![2, 1], vec![5]));
     assert!(first.iter().all(|part| part.is_booked) && !rest[0].is_booked);
 }

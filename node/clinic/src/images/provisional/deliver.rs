@@ -56,7 +56,7 @@ impl Images {
         if let (before @ (None | Some(DeliveryState::Resolved)), Some(file)) = (fate()?, entry.file())
             && MajorityStatus::new(requests).has_majority()
         {
-            let verdict = self.deliver_file(&entry, (FileParts::of_entry(&waiting.entry, file), file), before).await?;
+            let verdict = self.deliver_file(&entry, FileParts::of_entry(&waiting.entry, file), file, before).await?;
             OutboxRequests::new(requests).record_verdict(self.identity(), &entry, verdict).await?;
             if before.is_none() {
                 OutboxRequests::new(requests).count_delivered(&entry)?;
@@ -75,7 +75,8 @@ impl Images {
     async fn deliver_file(
         &self,
         entry: &OutboxEntry,
-        (parts, file): (FileParts, &WaitingFile),
+        parts: FileParts,
+        file: &WaitingFile,
         before: Option<DeliveryState>,
     ) -> Result<DeliveryVerdict, Error> {
         let requests = self.requests();
@@ -107,7 +108,7 @@ impl Images {
         if !is_approved && has_lost_access(view, &entry.actor, &entry.origin.certificate)? {
             return hold(Rejection::NeedsApproval.code());
         }
-        match self.upload_parts(entry, (parts, file), image).await {
+        match self.upload_parts(entry, parts, file, image).await {
             Ok(()) => Ok(DeliveryVerdict::Confirmed(1)),
             Err(Error::Request(error @ (pipeline::Error::Damaged | pipeline::Error::Erased))) => hold(error.code()),
             // If the rules reject the file permanently, the checks above find that on the next attempt.
@@ -119,7 +120,8 @@ impl Images {
     async fn upload_parts(
         &self,
         entry: &OutboxEntry,
-        (parts, file): (FileParts, &WaitingFile),
+        parts: FileParts,
+        file: &WaitingFile,
         image: NewImage,
     ) -> Result<(), Error> {
         let requests = self.requests();

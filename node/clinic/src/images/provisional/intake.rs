@@ -89,11 +89,18 @@ impl Images {
         }
         // A separate task does the work, so a disconnecting client cannot leave the running hash out of step with the parts.
         let images = self.with_requests(requests);
-        let sender = (actor, caller.leaf.serial.clone());
-        work::spawn(async move { images.store_chunk(sender, chunk).await }).await.map_err(|_| Error::Busy)?
+        let certificate = caller.leaf.serial.clone();
+        work::spawn(async move { images.store_chunk(actor, certificate, chunk).await })
+            .await
+            .map_err(|_| Error::Busy)?
     }
 
-    async fn store_chunk(&self, sender: (Actor, String), chunk: FileChunk) -> Result<OutboxUploadProgress, Error> {
+    async fn store_chunk(
+        &self,
+        actor: Actor,
+        certificate: String,
+        chunk: FileChunk,
+    ) -> Result<OutboxUploadProgress, Error> {
         let FileChunk { request, file: NewUpload { image, content, .. }, sequence, data } = chunk;
         let requests = self.requests();
         let parts = FileParts { request, unit: image.unit, bytes: image.bytes };
@@ -136,7 +143,8 @@ impl Images {
             OutboxRequests::new(requests).write_part(&parts, file.chunk_count(), &small).await?;
             file.thumbnail_bytes = u32::try_from(small.len()).ok();
         }
-        Ok(OutboxUploadProgress::Answered(OutboxRequests::new(requests).enqueue_file(request, sender, file).await?))
+        let written = OutboxRequests::new(requests).enqueue_file(request, actor, certificate, file).await?;
+        Ok(OutboxUploadProgress::Answered(written))
     }
 
     async fn thumbnail_of(&self, requests: &Requests, parts: &FileParts, file: &WaitingFile) -> Option<Vec<u8>> {

@@ -68,7 +68,7 @@ impl Images {
         let away = |node: &NodeId| failing.contains(node);
         let chosen = match away(&self.node()) {
             true => placement::choose_nodes(view, image, away),
-            false => placement::choose_nodes_including(view, (image, self.node()), away),
+            false => placement::choose_nodes_including(view, image, self.node(), away),
         };
         let Ok(mut nodes) = chosen else { return };
         let before: BTreeSet<NodeId> = session.with_copies(UploadCopies::target_nodes).into_iter().collect();

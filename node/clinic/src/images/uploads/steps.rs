@@ -283,7 +283,7 @@ impl Images {
     fn choose_nodes(&self, image: ImageId) -> Result<Vec<NodeId>, Error> {
         let unreachable = |node: &NodeId| *node != self.node() && !self.peers().is_reachable(*node);
         let mut placement =
-            placement::choose_nodes_including(&**self.requests().state(), (image, self.node()), unreachable)?;
+            placement::choose_nodes_including(&**self.requests().state(), image, self.node(), unreachable)?;
         if placement.is_empty() {
             // No directory is registered yet. The log will reject this placement, and the audit trail records the rejection.
             placement.push(self.node());

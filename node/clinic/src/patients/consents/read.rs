@@ -51,6 +51,6 @@ impl Consents<'_> {
         unit.ok_or(Error::NotFound(ObjectKind::Patient))?;
         self.check_not_erased(patient)?;
         let list = |id| rows::consents_of_patient(self.view(), id, after, limit);
-        Ok(page_across_registrations(self.view(), patient, (Order::Ascending, limit), list, |(id, _)| *id)?)
+        Ok(page_across_registrations(self.view(), patient, Order::Ascending, limit, list, |(id, _)| *id)?)
     }
 }

@@ -64,7 +64,7 @@ impl UsageCounter {
         let actor = entry.actor;
         let at = entry.made_at.unwrap_or(entry.at);
         if let Some(through) = actor.via_program {
-            self.detect_use_from_two_places(actor.id, (through.program, at));
+            self.detect_use_from_two_places(actor.id, through.program, at);
         }
         let is_chart = matches!(entry.module, Module::Records | Module::Images | Module::Documents);
         // A program with a secret can list every patient from the internet, so each of its patient reads counts.
@@ -152,7 +152,7 @@ impl UsageCounter {
     }
 
     /// Tracks a person's web app. Moving to another one is normal after a failure; returning to the first within minutes is not.
-    fn detect_use_from_two_places(&mut self, person: ActorId, (program, at): ProgramUse) {
+    fn detect_use_from_two_places(&mut self, person: ActorId, program: ActorId, at: ClusterTime) {
         let (current, before) = self.web_app_uses.entry(person).or_insert(((program, at), None));
         let (current_program, current_at) = *current;
         if at < current_at {
