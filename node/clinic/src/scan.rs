@@ -23,7 +23,8 @@ pub fn scan_rows<T: for<'b> Decode<'b, ()>>(
             Ok(page) => page,
             Err(fault) => return Some(vec![Err(fault)]),
         };
-        range = Some(rest.after(&page.last()?.0));
+        let (last_key, _) = page.last()?;
+        range = Some(rest.after(last_key));
         let decoded = page.iter().map(|(key, value)| key.last_chunk().copied().zip(codec::decode_row(value).ok()));
         Some(decoded.map(|row| row.ok_or(ViewFault::Row { prefix })).collect())
     });
@@ -61,8 +62,8 @@ impl ItemCounts {
     /// # Errors
     /// The rows cannot be read.
     pub fn count_unerased(view: &dyn View) -> Result<Self, ViewFault> {
-        let patients =
-            scan_rows::<PatientRow>(view, prefix::PATIENT).map(|found| Ok(u64::from(found?.1.erased_at.is_none())));
+        let patients = scan_rows::<PatientRow>(view, prefix::PATIENT)
+            .map(|entry| entry.map(|(_, row)| u64::from(row.erased_at.is_none())));
         Ok(Self { patients: patients.sum::<Result<_, ViewFault>>()?, ..Self::count_all(view)? })
     }
 }

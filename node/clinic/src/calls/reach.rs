@@ -31,23 +31,25 @@ impl ObjectAccessFacts {
     /// Reads the facts from an object's row. Also returns `None` for an erased patient's objects, whose rows are deleted
     /// shortly after the key.
     pub(crate) fn read(view: &dyn View, object: Object) -> Result<Option<Self>, ViewFault> {
-        let facts = |module, patient, unit, is_gone| Self { module, patient, unit, is_gone, is_allergy: false };
+        let facts = |module, patient, unit| Self { module, patient, unit, is_gone: false, is_allergy: false };
         let object_facts = match object {
-            Object::Patient(id) => {
-                rows::patient(view, id)?.map(|row| facts(Module::Patients, id, row.unit, row.withdrawn_at.is_some()))
-            }
+            Object::Patient(id) => rows::patient(view, id)?
+                .map(|row| Self { is_gone: row.withdrawn_at.is_some(), ..facts(Module::Patients, id, row.unit) }),
             Object::Appointment(id) => {
-                rows::appointment(view, id)?.map(|row| facts(Module::Agenda, row.patient, row.slot.unit, false))
+                rows::appointment(view, id)?.map(|row| facts(Module::Agenda, row.patient, row.slot.unit))
             }
             Object::Record(id) => rows::record(view, id)?.map(|row| Self {
                 is_allergy: row.kind == ALLERGY,
-                ..facts(Module::Records, row.patient, row.unit, row.withdrawn_in.is_some())
+                is_gone: row.withdrawn_in.is_some(),
+                ..facts(Module::Records, row.patient, row.unit)
             }),
-            Object::Consent(id) => {
-                rows::consent(view, id)?.map(|row| facts(Module::Consents, row.patient, row.unit, false))
-            }
-            Object::Image(id) | Object::Document(id) => rows::image(view, id)?
-                .and_then(|row| Some(facts(row.category().module(), row.patient?, row.unit, row.withdrawal.is_some()))),
+            Object::Consent(id) => rows::consent(view, id)?.map(|row| facts(Module::Consents, row.patient, row.unit)),
+            Object::Image(id) | Object::Document(id) => rows::image(view, id)?.and_then(|row| {
+                Some(Self {
+                    is_gone: row.withdrawal.is_some(),
+                    ..facts(row.category().module(), row.patient?, row.unit)
+                })
+            }),
             _ => None,
         };
         Ok(match object_facts {

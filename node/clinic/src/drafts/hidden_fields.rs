@@ -149,10 +149,9 @@ impl HiddenFields<'_> {
         let [now, then] = [seen, to].map(|version| default_if_erased(self.document_at(object, version)));
         let now = now?;
         let mut then = parse_json_members(&then?);
-        let loses_member = split_clinical(&now)
-            .0
-            .iter()
-            .any(|(name, raw)| then.get(name).and_then(|it| parse_value(it)) != parse_value(raw));
+        let (clinical, _) = split_clinical(&now);
+        let loses_member =
+            clinical.iter().any(|(name, raw)| then.get(name).and_then(|it| parse_value(it)) != parse_value(raw));
         Ok(loses_member || columns::restore_hidden(&mut then, &parse_json_members(&now)))
     }
 
@@ -204,7 +203,8 @@ pub(crate) fn hide_columns(actor: &Actor, document: &mut Vec<u8>) {
 
 /// Whether a booking's document has anything that is hidden from some callers.
 pub(crate) fn has_hidden_parts(document: &[u8]) -> bool {
-    !split_clinical(document).0.is_empty() || columns::hide_clinical_columns(&mut parse_json_members(document))
+    let (clinical, _) = split_clinical(document);
+    !clinical.is_empty() || columns::hide_clinical_columns(&mut parse_json_members(document))
 }
 
 /// Whether the node hides imported columns from this actor. For people and tokens the web app filters them instead, because a

@@ -15,6 +15,7 @@ use plantao_net::identity::Identity;
 use plantao_node_rules::clinic::agenda::BookingAmendment;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;
+use plantao_node_rules::clinic::people::ManagePerson;
 use plantao_node_rules::clinic::provisional::OutboxAction;
 use plantao_node_rules::clinic::provisional::{
     DeliveryVerdict, HeldRequest, NoteDelivery, RequestOrigin, has_lost_access,
@@ -125,8 +126,8 @@ impl OutboxRequests<'_> {
             Draft::RevokeConsent { id, .. } => {
                 Ok(rows::consent(view, *id)?.is_some_and(|row| row.revoked_at.is_some()))
             }
-            Draft::Plain(Command::ManagePerson(manage)) => {
-                Ok(rows::person(view, manage.0)?.is_some_and(|row| row.ended_at.is_some()))
+            Draft::Plain(Command::ManagePerson(ManagePerson(person, _))) => {
+                Ok(rows::person(view, *person)?.is_some_and(|row| row.ended_at.is_some()))
             }
             Draft::Unit { .. }
             | Draft::Practitioner { .. }

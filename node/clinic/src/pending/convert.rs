@@ -234,11 +234,12 @@ fn holder_to_wire(holder: SlotHolder) -> v1::SlotHolder {
 }
 
 fn step_to_wire(requests: &Requests, entry: OutboxEntry) -> ApiResult<v1::PendingStep> {
+    let (_, object_id) = audit::convert::object_kind_and_id(entry.object());
     let mut step = v1::PendingStep {
         request_id: id_to_wire(entry.origin.request.as_bytes()),
         made_ms: entry.origin.made_at.millis(),
         action: entry.action().map_or(PendingAction::Unspecified, action_to_wire).into(),
-        object_id: audit::convert::object_kind_and_id(entry.object()).1,
+        object_id,
         ..v1::PendingStep::default()
     };
     match entry.work {

@@ -143,7 +143,7 @@ impl People<'_> {
         let PasswordCheck { id, row, checked, secrets, fits } = tried;
         let (factor, session) = match &claim {
             SignInCredential::Unlock(token) => (
-                (!is_outside || Calls::new(self).find_session(token)?.1.has_second_factor)
+                (!is_outside || Calls::new(self).find_session(token).map(|(_, session)| session.has_second_factor)?)
                     .then_some(SecondFactor::Session),
                 token.digest,
             ),
@@ -198,7 +198,7 @@ impl People<'_> {
     ) -> Result<PasswordCheck, Error> {
         let id = match claim {
             SignInCredential::New { login, .. } => Profiles::new(self).derive_person_id("login", login)?,
-            SignInCredential::Unlock(token) => Calls::new(self).find_session(token)?.0.id,
+            SignInCredential::Unlock(token) => Calls::new(self).find_session(token).map(|(person, _)| person.id)?,
         };
         let row = rows::person(self.view(), id)?;
         let sealed = row.as_ref().map(|row| row.access.secrets.clone()).unwrap_or_default();
@@ -320,6 +320,10 @@ impl People<'_> {
             Arc::clone(&self.shared.sessions.checks).acquire_owned(),
         );
         let permit = waiting.await.map_err(|_| Error::Busy)?;
-        plantao_node_base::work::blocking(move || (work(), permit).0).await.map_err(|_| Error::Busy)
+        let work_with_permit = move || {
+            let _permit = permit;
+            work()
+        };
+        plantao_node_base::work::blocking(work_with_permit).await.map_err(|_| Error::Busy)
     }
 }

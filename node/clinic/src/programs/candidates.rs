@@ -43,10 +43,10 @@ pub(super) struct CandidateBatch {
 }
 
 impl CandidateBatch {
-    pub(super) fn from_objects(objects: impl IntoIterator<Item = (i64, Object)>, is_last: bool) -> Self {
+    pub(super) fn whole_list(objects: impl IntoIterator<Item = (i64, Object)>) -> Self {
         let candidates =
             objects.into_iter().map(|(rank, object)| (SelectionCursor::of(rank, object), Candidate::Object(object)));
-        Self { candidates: candidates.collect(), is_last }
+        Self { candidates: candidates.collect(), is_last: true }
     }
 
     /// Sorts a step that holds a whole list.
@@ -60,7 +60,8 @@ impl CandidateBatch {
 
 pub(super) fn patient_candidates(view: &dyn View, after: Option<SelectionCursor>) -> Result<CandidateBatch, ViewFault> {
     let ids = rows::all_patient_ids(view, after.map(|after| PatientId::from_bytes(after.id)), BATCH_ROWS)?;
-    Ok(CandidateBatch::from_objects(ids.iter().map(|id| (0, Object::Patient(*id))), ids.len() < BATCH_ROWS))
+    let patients = ids.iter().map(|id| (0, Object::Patient(*id)));
+    Ok(CandidateBatch { is_last: ids.len() < BATCH_ROWS, ..CandidateBatch::whole_list(patients) })
 }
 
 pub(super) fn booking_candidates(

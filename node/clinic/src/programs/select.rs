@@ -88,12 +88,8 @@ impl Programs<'_> {
                 page.gaps = OutboxRequests::new(self).gaps_of_cluster(actor.unit)?;
             }
             Selection::ChartQuery(ChartQuery { patient: Some(patient), only, .. }) => {
-                self.authorize_and_audit_list(
-                    &actor,
-                    *patient,
-                    only.map_or(Module::Records, |kind| kind.module_and_kind().0),
-                )
-                .await?;
+                let module = only.map(ResourceType::module_and_kind).map_or(Module::Records, |(module, _)| module);
+                self.authorize_and_audit_list(&actor, *patient, module).await?;
                 page.gaps = self.gaps_for_program(&actor, *patient).await?;
             }
             Selection::BookingQuery(asked) => {

@@ -91,7 +91,7 @@ impl SelectionScan {
     fn next_candidates(&mut self, after: Option<SelectionCursor>) -> Result<CandidateBatch, Error> {
         let view = self.requests.view();
         Ok(match (&self.selection, self.indexed.take()) {
-            (_, Some(ids)) => CandidateBatch::from_objects(ids.into_iter().map(|id| (0, Object::Patient(id))), true),
+            (_, Some(ids)) => CandidateBatch::whole_list(ids.into_iter().map(|id| (0, Object::Patient(id)))),
             (Selection::PatientQuery(_), None) => candidates::patient_candidates(view, after)?,
             (Selection::BookingQuery(asked), _) => candidates::booking_candidates(&self.requests, asked, after)?,
             (Selection::Changes { since }, _) => {
@@ -121,9 +121,9 @@ impl SelectionScan {
                     (Some((at, _)), Some(date)) if at < date.start && !matches!(object, Object::Record(_)) => None,
                     (Some((at, _)), _) => Some((at.millis(), object)),
                 });
-                CandidateBatch::from_objects(ranked, true).sorted(asked.order)
+                CandidateBatch::whole_list(ranked).sorted(asked.order)
             }
-            (Selection::One(..), _) => CandidateBatch::from_objects([], true),
+            (Selection::One(..), _) => CandidateBatch::whole_list([]),
         })
     }
 

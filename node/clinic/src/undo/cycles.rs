@@ -203,7 +203,8 @@ mod tests {
     }
 
     fn booked(who: u8, start: i64) -> BookingState {
-        place(who, start, 1, AppointmentState::Booked, false)
+        let encaixe = false;
+        place(who, start, 1, AppointmentState::Booked, encaixe)
     }
 
     fn id(at: usize) -> AppointmentId {
@@ -218,26 +219,28 @@ mod tests {
     }
 
     /// Builds the moves. Each booking has a different patient.
-    fn moves(of: &[(BookingState, BookingState)]) -> Vec<BookingMove> {
-        let one = |(at, (_, then)): (usize, &(BookingState, BookingState))| BookingMove {
+    fn moves(bookings: &[(BookingState, BookingState)]) -> Vec<BookingMove> {
+        let to_move = |(at, (_, then)): (usize, &(BookingState, BookingState))| BookingMove {
             id: id(at),
             patient: PatientId::from_bytes(*id(at).as_bytes()),
             takes: Some(*then).filter(BookingState::holds_slot),
-            holders: (0..of.len())
-                .filter(|other| *other != at && conflicts([at, *other], then, &of[*other].0))
-                .map(id)
+            holders: bookings
+                .iter()
+                .enumerate()
+                .filter(|(other, (now, _))| *other != at && conflicts([at, *other], then, now))
+                .map(|(other, _)| id(other))
                 .collect(),
         };
-        of.iter().enumerate().map(one).collect()
+        bookings.iter().enumerate().map(to_move).collect()
     }
 
     /// Models the rule: frees all slots of an entry, then takes the old ones in order. Fails if a slot was not free.
-    fn apply(of: &[(BookingState, BookingState)], entries: &[Vec<usize>]) -> Result<Vec<BookingState>, String> {
-        let mut places: Vec<BookingState> = of.iter().map(|(now, _)| *now).collect();
+    fn apply(bookings: &[(BookingState, BookingState)], entries: &[Vec<usize>]) -> Result<Vec<BookingState>, String> {
+        let mut places: Vec<BookingState> = bookings.iter().map(|(now, _)| *now).collect();
         for entry in entries {
             entry.iter().for_each(|at| places[*at].state = AppointmentState::Cancelled);
             for at in entry {
-                let then = of[*at].1;
+                let (_, then) = bookings[*at];
                 let meets = |other: &usize| *other != *at && conflicts([*at, *other], &then, &places[*other]);
                 if let Some(other) = (0..of.len()).find(meets) {
                     return Err(format!("{at} meets {other}"));

@@ -362,7 +362,8 @@ mod tests {
             }
             link.queue().end_transfer(1_000, later);
             link.queue().waiting.remove(&first);
-            passed.push((first.0, -first.1));
+            let (priority, rank, _) = first;
+            passed.push((priority, -rank));
             later += Duration::from_secs(1);
         }
         let expected = [

@@ -87,7 +87,10 @@ pub(crate) fn top_up_placement(
     let holders = ChunkHolders::read_non_leaving(view)?.by_node;
     let copies = further.len();
     let is_off_site = |node: &NodeId| holders.get(node).is_some_and(|it| it.off_site);
-    let count_sites = |nodes: &[NodeId]| count_sites_and_media(&holders, nodes.iter()).0;
+    let count_sites = |nodes: &[NodeId]| {
+        let (sites, _) = count_sites_and_media(&holders, nodes.iter());
+        sites
+    };
     let sites = count_sites(&further).min(SITES_MIN as usize);
     let mut nodes = Vec::from_iter(placement.iter().copied().filter(|node| holders.contains_key(node)));
     if !nodes.iter().any(is_off_site) {
@@ -143,7 +146,7 @@ fn pick_nodes(image: ImageId, candidates: &[PlacementCandidate]) -> Vec<NodeId> 
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::images::maintenance::testing::{Rows, incarnation, patient, time_at, upload};
+    use crate::images::maintenance::testing::{Rows, patient, time_at, upload};
     use plantao_node_rules::clinic::consents::GrantConsent;
     use plantao_node_rules::clinic::directory::RegisterUnit;
     use plantao_node_rules::clinic::images::OpenUpload;
@@ -156,24 +159,25 @@ mod tests {
     use plantao_node_rules::rows::{Purpose, WrappedKey};
     use plantao_node_rules::{ActorId, ClusterId, Command, ConsentId, Envelope, KeyId, LogId, RequestId, Role, UnitId};
 
-    fn candidate(node: u64, is_off_site: bool) -> PlacementCandidate {
+    fn unit_candidate(node: u64) -> PlacementCandidate {
         PlacementCandidate {
             node: NodeId(node),
             site: format!("site-{node}"),
             country: "BR".to_owned(),
             medium: "ssd".to_owned(),
-            is_off_site,
+            is_off_site: false,
         }
     }
 
     #[test]
     fn a_cluster_without_an_off_site_node_still_gets_a_placement() {
         let image = ImageId::from_bytes([7; 16]);
-        let units: Vec<PlacementCandidate> = (1..=2).map(|node| candidate(node, false)).collect();
+        let units = [1, 2].map(unit_candidate);
         assert_eq!(pick_nodes(image, &units), [NodeId(1), NodeId(2)]);
-        assert_eq!(pick_nodes(image, &units[..1]), [NodeId(1)], "the rules of the network refuse it");
+        assert_eq!(pick_nodes(image, &units[..1]), [NodeId(1)], "the rules of the cluster refuse it");
         assert!(pick_nodes(image, &[]).is_empty());
-        let many: Vec<PlacementCandidate> = (1..=6).map(|node| candidate(node, node == 6)).collect();
+        let many =
+            Vec::from_iter((1..=6).map(|node| PlacementCandidate { is_off_site: node == 6, ..unit_candidate(node) }));
         let placed = pick_nodes(image, &many);
         assert!(placed.len() == 3 && placed.contains(&NodeId(6)), "{placed:?}");
     }
@@ -183,16 +187,16 @@ mod tests {
         let with = |nodes: &[(u8, bool)]| {
             let mut rows = Rows::default();
             for (node, keyed) in nodes {
-                rows.add_holder((*node).into(), &format!("site-{node}"), *keyed, incarnation(*node));
+                rows.add_holder(*node, &format!("site-{node}"), *keyed);
             }
-            rows.0
+            rows.view
         };
         let four = with(&[(1, true), (2, true), (3, true), (4, false)]);
-        for is_unreachable in (1..=3).map(NodeId) {
-            let chosen = choose_nodes(&four, image, |node| *node == is_unreachable).unwrap();
+        for unreachable in (1..=3).map(NodeId) {
+            let chosen = choose_nodes(&four, image, |node| *node == unreachable).unwrap();
             assert!(
-                chosen.len() == 3 && !chosen.contains(&is_unreachable) && chosen.contains(&NodeId(4)),
-                "{is_unreachable}: {chosen:?}"
+                chosen.len() == 3 && !chosen.contains(&unreachable) && chosen.contains(&NodeId(4)),
+                "{unreachable}: {chosen:?}"
             );
         }
         // The off-site copy may come later; it is never given up for a third one nearby.
@@ -200,8 +204,8 @@ mod tests {
         assert!(chosen.len() == 3 && chosen.contains(&NodeId(4)), "{chosen:?}");
         // Skipping the absent node would leave fewer copies, so it stays in the placement.
         let three = with(&[(1, true), (2, true), (4, false)]);
-        for is_unreachable in [1, 2, 4].map(NodeId) {
-            assert_eq!(choose_nodes(&three, image, |node| *node == is_unreachable).unwrap(), [1, 2, 4].map(NodeId));
+        for unreachable in [1, 2, 4].map(NodeId) {
+            assert_eq!(choose_nodes(&three, image, |node| *node == unreachable).unwrap(), [1, 2, 4].map(NodeId));
         }
     }
 
@@ -209,10 +213,10 @@ mod tests {
     fn placement_includes_the_receiving_node_and_an_off_site_node() {
         let mut rows = Rows::default();
         for node in 1..=6 {
-            rows.add_holder(node.into(), &format!("site-{node}"), node != 6, incarnation(node));
+            rows.add_holder(node, &format!("site-{node}"), node != 6);
         }
         for holder in (1..=5).map(NodeId) {
-            let chosen = choose_nodes_including(&rows.0, ImageId::from_bytes([7; 16]), holder, |_| false).unwrap();
+            let chosen = choose_nodes_including(&rows.view, ImageId::from_bytes([7; 16]), holder, |_| false).unwrap();
             assert!(chosen.len() == 3 && chosen.contains(&holder) && chosen.contains(&NodeId(6)), "{chosen:?}");
         }
     }
@@ -221,11 +225,11 @@ mod tests {
     fn new_off_site_node_does_not_displace_a_unit() {
         let mut rows = Rows::default();
         for node in 1..=6 {
-            rows.add_holder(node.into(), &format!("site-{node}"), node != 6, incarnation(node));
+            rows.add_holder(node, &format!("site-{node}"), node != 6);
         }
         for (one, other) in (1..=5).flat_map(|one| (one + 1..=5).map(move |other| (one, other))) {
             let completed =
-                top_up_placement(&rows.0, ImageId::from_bytes([7; 16]), &[one, other, 9].map(NodeId)).unwrap();
+                top_up_placement(&rows.view, ImageId::from_bytes([7; 16]), &[one, other, 9].map(NodeId)).unwrap();
             assert_eq!(completed, [one, other, 6].map(NodeId));
         }
     }
@@ -244,8 +248,9 @@ mod tests {
             proposed_at: time_at(NOW),
             command,
         };
-        let applied = plantao_node_rules::apply(&rows.0, LogId { term: 1, index: number.into() }, &envelope).unwrap();
-        rows.0.write(&applied.changes);
+        let applied =
+            plantao_node_rules::apply(&rows.view, LogId { term: 1, index: number.into() }, &envelope).unwrap();
+        rows.view.write(&applied.changes);
         applied.outcome
     }
 
@@ -297,7 +302,7 @@ mod tests {
             assert!(matches!(outcome, Outcome::Confirmed { changed: true, .. }), "{number}: {outcome:?}");
         }
         for (node, keyed) in [(1, true), (2, true), (3, false)] {
-            rows.add_holder(node.into(), &format!("site-{node}"), keyed, incarnation(node));
+            rows.add_holder(node, &format!("site-{node}"), keyed);
         }
         rows
     }
@@ -325,15 +330,15 @@ mod tests {
         let image = ImageId::from_bytes([7; 16]);
         let lagging = clinic_rows();
         let mut log = lagging.clone();
-        log.add_holder(4, "site-2", true, incarnation(4));
+        log.add_unit(4, "site-2");
         let succeed = Command::SucceedMember(SucceedMember { old: NodeId(2), new: NodeId(4), keep_old: false });
         assert!(matches!(apply_command(&mut log, 5, Role::Node, succeed), Outcome::Confirmed { changed: true, .. }));
 
-        let outdated = choose_nodes(&lagging.0, image, |_| false).unwrap();
+        let outdated = choose_nodes(&lagging.view, image, |_| false).unwrap();
         assert_eq!(outdated, [1, 2, 3].map(NodeId));
         let refused = apply_command(&mut log, 6, Role::Clinician, open_upload_command(&outdated));
         assert!(is_placement_rejected(&refused), "{refused:?}");
-        let chosen = choose_nodes(&log.0, image, |_| false).unwrap();
+        let chosen = choose_nodes(&log.view, image, |_| false).unwrap();
         assert_eq!(chosen, [1, 3, 4].map(NodeId));
         assert_eq!(
             apply_command(&mut log, 6, Role::Clinician, open_upload_command(&chosen)),

@@ -1,7 +1,9 @@
 #![allow(clippy::unwrap_used)]
 
 use super::*;
-use crate::images::maintenance::testing::{Rows, US, chunk, chunk_store, incarnation, patient, time_at, upload};
+use crate::images::maintenance::testing::{
+    Rows, US, chunk, chunk_store, id_of_chunk, incarnation, patient, time_at, upload,
+};
 use plantao_node_rules::NodeId;
 use plantao_node_rules::rows::{PartId, UploadState};
 
@@ -41,14 +43,14 @@ fn a_tombstone_is_due_after_its_delay_and_only_for_directories_it_waits_for() {
     let mut rows = Rows::default();
     let other = ChunkDirectoryRef { node: US, incarnation: incarnation(9) };
     for (n, made, waiting) in [(1, 0, own_store()), (2, 86_400_000, own_store()), (3, 0, other)] {
-        rows.add_tombstone(chunk(n).0, 1, made, None, waiting);
+        rows.add_tombstone(id_of_chunk(n), 1, made, None, waiting);
     }
     let due = |now| {
-        let found = due_tombstones(&rows.0, own_store(), time_at(now), DAY).unwrap();
+        let found = due_tombstones(&rows.view, own_store(), time_at(now), DAY).unwrap();
         found.into_iter().map(|(id, _)| id).collect::<Vec<_>>()
     };
     assert_eq!(due(86_399_999), []);
-    assert_eq!(due(86_400_000), [chunk(1).0]);
+    assert_eq!(due(86_400_000), [id_of_chunk(1)]);
     assert_eq!(due(172_800_000).len(), 2);
 }
 
@@ -63,7 +65,7 @@ async fn a_chunk_is_unlinked_only_if_every_precondition_holds() {
     good.add_tombstone(id, 5, 0, Some(patient(1)), own_store());
     let what = ChunkWithTombstoneEpoch { chunk: id, epoch: 5 };
     let try_with = async |rows: &Rows, quiet_min: Duration, is_led: bool| {
-        let allows = unlink_guard(what, quiet_min, Arc::new(rows.0.clone()), move || is_led);
+        let allows = unlink_guard(what, quiet_min, Arc::new(rows.view.clone()), move || is_led);
         store.remove(id, allows).await.unwrap()
     };
     assert_eq!(try_with(&good, Duration::ZERO, false).await, RemovalOutcome::Kept, "cut off from the leader");
@@ -72,7 +74,7 @@ async fn a_chunk_is_unlinked_only_if_every_precondition_holds() {
     later.add_tombstone(id, 6, 0, Some(patient(1)), own_store());
     assert_eq!(try_with(&later, Duration::ZERO, true).await, RemovalOutcome::Kept, "another tombstone");
     let mut open = good.clone();
-    open.upload(upload(3), patient(1), UploadState::Open, &[US]);
+    open.add_upload(upload(3), patient(1), UploadState::Open, &[US]);
     assert_eq!(try_with(&open, Duration::ZERO, true).await, RemovalOutcome::Kept, "the patient has an open upload");
     let mut used = good.clone();
     used.add_part(PartId { upload: upload(4), part: 0 }, &[id]);
@@ -90,16 +92,16 @@ fn an_unreferenced_chunk_is_an_orphan_once_it_is_old_enough() {
         let (id, bytes) = chunk(n);
         store.directory().put(id, &bytes).unwrap();
     }
-    rows.add_image(1, 0, &[chunk(1).0], None);
-    rows.add_part(PartId { upload: upload(2), part: 0 }, &[chunk(2).0]);
+    rows.add_image(1, 0, &[id_of_chunk(1)], None);
+    rows.add_part(PartId { upload: upload(2), part: 0 }, &[id_of_chunk(2)]);
     // One tombstone waits for this directory. The other waits only for another node, because its chunk has since come back here.
-    rows.add_tombstone(chunk(3).0, 4, 0, None, own_store());
-    rows.add_tombstone(chunk(4).0, 4, 0, None, ChunkDirectoryRef { node: NodeId(2), incarnation: incarnation(2) });
-    let left_over = |before| find_orphans(&rows.0, &store, own_store(), before).unwrap();
+    rows.add_tombstone(id_of_chunk(3), 4, 0, None, own_store());
+    rows.add_tombstone(id_of_chunk(4), 4, 0, None, ChunkDirectoryRef { node: NodeId(2), incarnation: incarnation(2) });
+    let left_over = |before| find_orphans(&rows.view, &store, own_store(), before).unwrap();
     assert!(left_over(time_at(0)).is_empty(), "an upload may still be under way");
     let mut expected = vec![
-        ChunkWithTombstoneEpoch { chunk: chunk(4).0, epoch: 4 },
-        ChunkWithTombstoneEpoch { chunk: chunk(5).0, epoch: 0 },
+        ChunkWithTombstoneEpoch { chunk: id_of_chunk(4), epoch: 4 },
+        ChunkWithTombstoneEpoch { chunk: id_of_chunk(5), epoch: 0 },
     ];
     expected.sort_by(|a, b| a.chunk.as_bytes().cmp(b.chunk.as_bytes()));
     assert_eq!(left_over(ClusterTime::MAX), expected);

@@ -111,19 +111,19 @@ mod tests {
     #[test]
     fn an_image_placed_before_a_node_joined_is_under_replicated_until_placed_there() {
         let mut rows = Rows::default();
-        rows.add_holder(1, "centro", true, incarnation(1));
-        rows.add_holder(2, "jardins", true, incarnation(2));
+        rows.add_unit(1, "centro");
+        rows.add_unit(2, "jardins");
         rows.add_committed_image(1, &[NodeId(1), NodeId(2)]);
         rows.add_committed_image(2, &[NodeId(1), NodeId(2)]);
-        assert_eq!(find_under_replicated(&rows.0, 9).unwrap(), []);
-        rows.add_holder(3, "cofre", false, incarnation(3));
-        let found = find_under_replicated(&rows.0, 9).unwrap();
+        assert_eq!(find_under_replicated(&rows.view, 9).unwrap(), []);
+        rows.add_off_site(3, "cofre");
+        let found = find_under_replicated(&rows.view, 9).unwrap();
         assert_eq!(found.len(), 2);
         let all = vec![NodeId(1), NodeId(2), NodeId(3)];
         assert!(found.iter().all(|(_, placement)| *placement == all), "{found:?}");
-        assert_eq!(find_under_replicated(&rows.0, 1).unwrap().len(), 1);
+        assert_eq!(find_under_replicated(&rows.view, 1).unwrap().len(), 1);
         rows.add_committed_image(1, &all);
         rows.add_committed_image(2, &all);
-        assert_eq!(find_under_replicated(&rows.0, 9).unwrap(), []);
+        assert_eq!(find_under_replicated(&rows.view, 9).unwrap(), []);
     }
 }

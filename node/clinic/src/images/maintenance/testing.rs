@@ -45,6 +45,11 @@ pub fn chunk(n: u8) -> (ChunkId, Vec<u8>) {
     (chunk_id(&bytes), bytes)
 }
 
+pub(crate) fn id_of_chunk(n: u8) -> ChunkId {
+    let (id, _) = chunk(n);
+    id
+}
+
 /// Returns the row of a one-byte upload whose image has the same id.
 pub fn upload_row(id: UploadId, of: PatientId, state: UploadState, placement: &[NodeId]) -> UploadRow {
     UploadRow {
@@ -68,15 +73,26 @@ pub fn upload_row(id: UploadId, of: PatientId, state: UploadState, placement: &[
 
 /// A state made of rows.
 #[derive(Default, Clone)]
-pub(crate) struct Rows(pub(crate) MemView);
+pub(crate) struct Rows {
+    pub(crate) view: MemView,
+}
 
 impl Rows {
     fn put<T: minicbor::Encode<()>>(&mut self, key: Vec<u8>, row: &T) {
-        self.0.write(&Changes::from([(key, Some(codec::encode_row(row)))]));
+        self.view.write(&Changes::from([(key, Some(codec::encode_row(row)))]));
     }
 
-    /// Adds a node with a registered chunk directory.
-    pub(crate) fn add_holder(&mut self, node: u64, site: &str, keyed: bool, directory: StoreIncarnation) {
+    pub(crate) fn add_unit(&mut self, node: u8, site: &str) {
+        self.add_holder(node, site, true);
+    }
+
+    pub(crate) fn add_off_site(&mut self, node: u8, site: &str) {
+        self.add_holder(node, site, false);
+    }
+
+    /// Adds a node with a registered chunk directory, whose incarnation has the node's number.
+    pub(crate) fn add_holder(&mut self, node: u8, site: &str, keyed: bool) {
+        let id = NodeId(node.into());
         let description = plantao_node_rules::cluster::NodeDescription {
             name: format!("node-{node}"),
             site: site.to_owned(),
@@ -86,23 +102,23 @@ impl Rows {
             keyed,
             voter: true,
         };
-        self.put(rows::node_row_key(NodeId(node)), &NodeRow { description, joined_at: time_at(0), root_handed: true });
+        self.put(rows::node_row_key(id), &NodeRow { description, joined_at: time_at(0), root_handed: true });
         let row = StoreRow {
-            incarnation: directory,
-            disk: DiskId::from_bytes([u8::try_from(node).unwrap(); 32]),
+            incarnation: incarnation(node),
+            disk: DiskId::from_bytes([node; 32]),
             medium: "ssd".to_owned(),
             registered_at: time_at(0),
             retired_at: None,
             expected: ChunkTotals::default(),
             received: ChunkTotals::default(),
         };
-        self.put(rows::store_row_key(NodeId(node)), &row);
+        self.put(rows::store_row_key(id), &row);
     }
 
-    pub(crate) fn upload(&mut self, id: UploadId, of: PatientId, state: UploadState, placement: &[NodeId]) {
+    pub(crate) fn add_upload(&mut self, id: UploadId, of: PatientId, state: UploadState, placement: &[NodeId]) {
         self.put(rows::upload_row_key(id), &upload_row(id, of, state, placement));
         if state == UploadState::Open {
-            self.0.write(&Changes::from([(rows::upload_by_patient_key(of, id), Some(Vec::new()))]));
+            self.view.write(&Changes::from([(rows::upload_by_patient_key(of, id), Some(Vec::new()))]));
         }
     }
 
@@ -119,13 +135,13 @@ impl Rows {
 
     /// Adds a committed image of one part that is placed on this node. `received` is the directory that gave a receipt, if any.
     pub(crate) fn add_image(&mut self, n: u8, committed: i64, chunks: &[ChunkId], received: Option<StoreIncarnation>) {
-        let of = PartId { upload: upload(n), part: 0 };
-        self.upload(of.upload, patient(n), UploadState::Committed(time_at(committed)), &[US]);
-        self.add_part(of, chunks);
+        let part_id = PartId { upload: upload(n), part: 0 };
+        self.add_upload(part_id.upload, patient(n), UploadState::Committed(time_at(committed)), &[US]);
+        self.add_part(part_id, chunks);
         let row = ExpectedPartRow { chunks: u32::try_from(chunks.len()).unwrap(), bytes: 200, received };
-        self.put(rows::expected_part_row_key(US, time_at(committed), of), &row);
+        self.put(rows::expected_part_row_key(US, time_at(committed), part_id), &row);
         if let Some(incarnation) = received {
-            self.add_receipt(of, US, incarnation);
+            self.add_receipt(part_id, US, incarnation);
         }
     }
 

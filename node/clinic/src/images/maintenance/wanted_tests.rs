@@ -1,12 +1,12 @@
 #![allow(clippy::unwrap_used)]
 
 use super::*;
-use crate::images::maintenance::testing::{Rows, US, chunk, chunk_store, incarnation, patient, upload};
+use crate::images::maintenance::testing::{Rows, US, chunk, chunk_store, id_of_chunk, incarnation, patient, upload};
 use std::fs;
 
 const LATER: i64 = i64::MAX >> 16;
 
-fn before(millis: i64) -> ClusterTime {
+fn cutoff(millis: i64) -> ClusterTime {
     ClusterTime::saturating_from_millis(millis)
 }
 
@@ -18,19 +18,19 @@ fn upload_numbers(found: &[MissingPart]) -> Vec<u8> {
 fn parts_without_a_receipt_are_listed_for_repair_newest_first() {
     let mut rows = Rows::default();
     let ours = incarnation(7);
-    rows.add_image(1, 100, &[chunk(1).0], None);
-    rows.add_image(2, 200, &[chunk(2).0], Some(ours));
+    rows.add_image(1, 100, &[id_of_chunk(1)], None);
+    rows.add_image(2, 200, &[id_of_chunk(2)], Some(ours));
     // This receipt is from a directory that was lost.
-    rows.add_image(3, 300, &[chunk(3).0], Some(incarnation(6)));
-    rows.add_image(4, 400, &[chunk(4).0], None);
+    rows.add_image(3, 300, &[id_of_chunk(3)], Some(incarnation(6)));
+    rows.add_image(4, 400, &[id_of_chunk(4)], None);
     let list = |before_ms, skip: &[u8], images| {
         let skip = skip.iter().map(|n| PartId { upload: upload(*n), part: 0 }).collect();
         upload_numbers(
             &parts_without_receipt(
-                &rows.0,
+                &rows.view,
                 US,
                 ours,
-                before(before_ms),
+                cutoff(before_ms),
                 &skip,
                 MissingPartsBudget { images, backups: 9 },
             )
@@ -58,36 +58,38 @@ fn a_vanished_chunk_counts_as_lost_only_if_it_has_a_receipt() {
         }
     }
     let all = || -> Vec<ChunkId> {
-        let of = |partition| lost_chunks(&rows.0, store.directory(), US, ours, partition).unwrap();
-        (0..=u8::MAX).flat_map(of).map(|(id, _)| id).collect()
+        let lost_in = |partition| lost_chunks(&rows.view, store.directory(), US, ours, partition).unwrap();
+        (0..=u8::MAX).flat_map(lost_in).map(|(id, _)| id).collect()
     };
-    assert_eq!(all(), [chunk(3).0], "the fourth has no receipt: its row says what it lacks");
-    let name = chunk(1).0.to_string();
+    assert_eq!(all(), [id_of_chunk(3)], "the fourth has no receipt: its row says what it lacks");
+    let name = id_of_chunk(1).to_string();
     fs::remove_file(home.path().join("chunks").join(&name[..2]).join(&name)).unwrap();
     let departures = store.directory().removal_count();
-    store.directory().forget_vanished_files(chunk(1).0.as_bytes()[0]).unwrap();
+    store.directory().forget_vanished_files(id_of_chunk(1).as_bytes()[0]).unwrap();
     assert!(store.directory().removal_count() > departures, "the next comparison must not be left out");
-    let mut expected = vec![chunk(1).0, chunk(3).0];
+    let mut expected = vec![id_of_chunk(1), id_of_chunk(3)];
     expected.sort_by(|a, b| a.as_bytes().cmp(b.as_bytes()));
     assert_eq!(all(), expected);
-    assert!(should_hold_chunk(&rows.0, US, chunk(1).0).unwrap());
+    assert!(should_hold_chunk(&rows.view, US, id_of_chunk(1)).unwrap());
     assert!(
-        !should_hold_chunk(&rows.0, NodeId(2), chunk(1).0).unwrap()
-            && !should_hold_chunk(&rows.0, US, chunk(9).0).unwrap()
+        !should_hold_chunk(&rows.view, NodeId(2), id_of_chunk(1)).unwrap()
+            && !should_hold_chunk(&rows.view, US, id_of_chunk(9)).unwrap()
     );
 }
 
 #[test]
 fn chunk_sources_put_receipt_holders_first_and_omit_deleted_chunks() {
     let mut rows = Rows::default();
-    rows.add_holder(1, "centro", true, incarnation(1));
-    rows.add_holder(2, "cofre", false, incarnation(2));
-    rows.add_holder(3, "jardins", true, incarnation(3));
-    rows.add_holder(4, "centro", true, incarnation(4));
-    rows.add_holder(5, "moema", true, incarnation(5));
-    let id = chunk(1).0;
+    rows.add_unit(1, "centro");
+    rows.add_off_site(2, "cofre");
+    rows.add_unit(3, "jardins");
+    rows.add_unit(4, "centro");
+    rows.add_unit(5, "moema");
+    let id = id_of_chunk(1);
     let ask = |rows: &Rows| {
-        candidate_holders(&rows.0, US, id).unwrap().map(|nodes| nodes.iter().map(|node| node.0).collect::<Vec<_>>())
+        candidate_holders(&rows.view, US, id)
+            .unwrap()
+            .map(|nodes| nodes.iter().map(|NodeId(id)| *id).collect::<Vec<_>>())
     };
     assert_eq!(ask(&rows), None, "nothing names it");
     rows.add_image(1, 100, &[id], None);
@@ -106,13 +108,13 @@ fn chunk_sources_put_receipt_holders_first_and_omit_deleted_chunks() {
 #[test]
 fn backup_files_are_repaired_after_images_and_oldest_first() {
     let mut rows = Rows::default();
-    rows.add_image(1, 100, &[chunk(1).0], None);
+    rows.add_image(1, 100, &[id_of_chunk(1)], None);
     for n in 2..=5 {
-        rows.add_backup_file(n, i64::from(n) * 100, &[chunk(n).0]);
+        rows.add_backup_file(n, i64::from(n) * 100, &[id_of_chunk(n)]);
     }
     let list = |room| {
         upload_numbers(
-            &parts_without_receipt(&rows.0, US, incarnation(7), before(LATER), &BTreeSet::new(), room).unwrap(),
+            &parts_without_receipt(&rows.view, US, incarnation(7), cutoff(LATER), &BTreeSet::new(), room).unwrap(),
         )
     };
     assert_eq!(
@@ -127,12 +129,13 @@ fn backup_files_are_repaired_after_images_and_oldest_first() {
 fn parts_of_booked_patients_are_listed_before_newer_ones() {
     let (mut rows, ours) = (Rows::default(), incarnation(7));
     for n in 1..=5 {
-        rows.add_image(n, i64::from(n), &[chunk(n).0], (n == 3).then_some(ours));
+        rows.add_image(n, i64::from(n), &[id_of_chunk(n)], (n == 3).then_some(ours));
     }
     let (booked, mut skip) = ([2, 3, 1, 9].map(upload), BTreeSet::new());
     let mut room = MissingPartsBudget { images: 3, backups: 0 };
-    let first = upload_parts_without_receipt(&rows.0, US, ours, &booked, before(LATER), &mut skip, &mut room).unwrap();
-    let rest = parts_without_receipt(&rows.0, US, ours, before(LATER), &skip, room).unwrap();
+    let first =
+        upload_parts_without_receipt(&rows.view, US, ours, &booked, cutoff(LATER), &mut skip, &mut room).unwrap();
+    let rest = parts_without_receipt(&rows.view, US, ours, cutoff(LATER), &skip, room).unwrap();
     assert_eq!((upload_numbers(&first), upload_numbers(&rest)), (vec![2, 1], vec![5]));
     assert!(first.iter().all(|part| part.is_booked) && !rest[0].is_booked);
 }

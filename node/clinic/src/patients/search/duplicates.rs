@@ -122,7 +122,7 @@ fn duplicate_match_keys_from(table: &PatientSearchTable, from: u32) -> Vec<Liken
 fn batches_of_shared_keys(mut keys: Vec<LikenessKey>) -> Vec<Vec<LikenessKey>> {
     keys.sort_unstable();
     let mut lock_batches: Vec<Vec<LikenessKey>> = Vec::new();
-    for group in keys.chunk_by(|one, other| one.0 == other.0).filter(|group| group.len() > 1) {
+    for group in keys.chunk_by(|(key, _), (next_key, _)| key == next_key).filter(|group| group.len() > 1) {
         match lock_batches.last_mut().filter(|turn| turn.len() < SLOTS_PER_LOCK) {
             Some(turn) => turn.extend(group),
             None => lock_batches.push(group.to_vec()),
@@ -133,7 +133,7 @@ fn batches_of_shared_keys(mut keys: Vec<LikenessKey>) -> Vec<Vec<LikenessKey>> {
 
 fn similar_pairs(table: &PatientSearchTable, keys: &[LikenessKey]) -> Vec<[PatientId; 2]> {
     let mut pairs = Vec::new();
-    for group in keys.chunk_by(|one, other| one.0 == other.0) {
+    for group in keys.chunk_by(|(key, _), (next_key, _)| key == next_key) {
         // The group is capped, but only a load test has a name that common.
         let patients = group.iter().take(SLOTS_PER_LOCK).filter_map(|(_, place)| table.patient_at(*place));
         let patients = Vec::from_iter(patients.map(|(id, traits)| (*id, traits.fields())));

@@ -71,7 +71,7 @@ impl PatientSearchTable {
         self.slots.insert(id, place);
         let (block, at) = self.block_of(place);
         let (word, bit) = word_and_bit(at);
-        terms.into_iter().for_each(|term| block.columns[usize::from(term.0)][word] |= bit);
+        terms.into_iter().for_each(|IndexTerm(column)| block.columns[usize::from(column)][word] |= bit);
         block.patients[at] = Some((id, traits));
     }
 

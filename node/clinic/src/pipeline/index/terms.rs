@@ -53,7 +53,7 @@ impl TermFilter {
     /// Returns the subset of `patients` that passes the filter.
     pub(super) fn apply(&self, columns: &[PatientBits; COLUMNS], patients: PatientBits) -> PatientBits {
         match self {
-            Self::Has(term) => array::from_fn(|word| patients[word] & columns[usize::from(term.0)][word]),
+            Self::Has(IndexTerm(column)) => array::from_fn(|word| patients[word] & columns[usize::from(*column)][word]),
             Self::All(all) => all
                 .iter()
                 .try_fold(patients, |left, one| Some(one.apply(columns, left)).filter(|left| *left != NO_PATIENTS))

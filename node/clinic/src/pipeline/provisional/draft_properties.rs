@@ -133,8 +133,10 @@ mod tests {
     use plantao_node_rules::clinic::consents::{GrantConsent, RevokeConsent};
     use plantao_node_rules::clinic::directory::{RegisterPractitioner, RegisterRoom, RegisterUnit};
     use plantao_node_rules::clinic::patients::{AmendPatient, RegisterPatient};
+    use plantao_node_rules::clinic::people::BreakGlass;
     use plantao_node_rules::clinic::records::WithdrawRecord;
     use plantao_node_rules::clinic::records::{AddRecord, AmendRecord};
+    use plantao_node_rules::security::privacy::SetHold;
     use std::collections::BTreeSet;
 
     /// Returns the draft that would produce this command, with empty content.
@@ -201,8 +203,8 @@ mod tests {
             Command::InvitePerson(invite) => Draft::Invite(invite, Default::default()),
             Command::AmendPerson(amend) => Draft::AmendPerson(amend, None),
             Command::Rename(rename) => Draft::Rename(rename.entry, String::new()),
-            Command::BreakGlass(glass) => Draft::BreakGlass(glass.0, reason),
-            Command::SetHold(hold) => Draft::Hold(hold.0, reason),
+            Command::BreakGlass(BreakGlass(patient, _)) => Draft::BreakGlass(patient, reason),
+            Command::SetHold(SetHold(patient, _)) => Draft::Hold(patient, reason),
             Command::BlockTime(blocking) => Draft::Block(blocking, reason),
             other => Draft::Plain(other),
         }

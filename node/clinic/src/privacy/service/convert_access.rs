@@ -26,7 +26,8 @@ pub(super) async fn list_actors(
     _: &v1::ListActorsRequest,
 ) -> ApiResult<v1::ListActorsResponse> {
     Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
-    Ok(v1::ListActorsResponse { as_of: None, actors: filter_visible_actors(services, actor, all_actors(services)?)?.0 })
+    let (actors, _) = filter_visible_actors(services, actor, all_actors(services)?)?;
+    Ok(v1::ListActorsResponse { as_of: None, actors })
 }
 
 /// Filters the list for a manager of some units, who sees only actors with access to those. Also returns whether any were hidden.
@@ -146,7 +147,8 @@ pub(super) async fn sign_review_draft(
     request: &v1::SignAccessReviewRequest,
 ) -> ApiResult<Draft> {
     // A signed review lists everybody, so only a person who may see the whole list can sign it.
-    if filter_visible_actors(services, actor, actors_with_access(services)?)?.1 {
+    let (_, is_any_hidden) = filter_visible_actors(services, actor, actors_with_access(services)?)?;
+    if is_any_hidden {
         return Err(Error::Denied);
     }
     let id = matter_id("id", &request.id)?;

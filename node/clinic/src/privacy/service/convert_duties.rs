@@ -96,6 +96,7 @@ pub(super) async fn get_overview(
     Privacy::new(services.requests()).authorize_privacy(actor, Action::Read).await?;
     let view = services.requests().view();
     let set = rules::privacy_settings(view)?;
+    let (night_from, night_until) = set.night;
     let holiday = |Holiday { year, month, day }: &Holiday| {
         format!("{}{month:02}-{day:02}", year.map(|year| format!("{year:04}-")).unwrap_or_default())
     };
@@ -107,8 +108,8 @@ pub(super) async fn get_overview(
             .collect(),
         settings: Some(v1::DeskSettings {
             charts_per_hour: set.charts_per_hour,
-            night_from: set.night.0.into(),
-            night_until: set.night.1.into(),
+            night_from: night_from.into(),
+            night_until: night_until.into(),
             failed_sign_ins: set.failed_sign_ins,
             refused_reads: set.refused_reads,
             small_business: set.is_small_business,

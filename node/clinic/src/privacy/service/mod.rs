@@ -47,7 +47,11 @@ impl PrivacyOfficerServices {
         work: impl FnOnce(&Self) -> ApiResult<T> + Send + 'static,
     ) -> ApiResult<T> {
         let (permit, services) = (Arc::clone(&self.scans).acquire_owned().await, self.clone());
-        blocking(move || (work(&services), permit).0).await.map_err(|_| Error::Busy)?
+        let work_with_permit = move || {
+            let _permit = permit;
+            work(&services)
+        };
+        blocking(work_with_permit).await.map_err(|_| Error::Busy)?
     }
 
     /// Adds the fields that every report has, and signs the report with the cluster's key.

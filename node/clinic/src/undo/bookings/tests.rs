@@ -205,7 +205,8 @@ fn operations(count: usize) -> impl Strategy<Value = Vec<BookingOperation>> {
 
 impl Clinic {
     fn apply_operation(&mut self, operation: &BookingOperation) {
-        let (id, slot) = (appointment(operation.booking), slot(operation.to.0, operation.to.1, operation.to.2));
+        let (unit, who, half_hours) = operation.to;
+        let (id, slot) = (appointment(operation.booking), slot(unit, who, half_hours));
         let overlap = if operation.encaixe { Overlap::Encaixe { reason: Sealed(vec![1]) } } else { Overlap::Refuse };
         let command = match rows::appointment(&self.view, id).unwrap().map(|row| row.version) {
             None => {
