@@ -19,10 +19,10 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Does nothing if the node lacks its identity, its certificate or a link. Its own log has the cause in any case.
 pub async fn report_start_failure(config: &Config, cause: &Text) {
-    let data = DataDir::new(&config.node.data_dir);
+    let data_dir = DataDir::new(&config.node.data_dir);
     let platform = Platform::default();
     let (Ok(identity), Ok(tls)) =
-        (NodeIdentity::load(&data.identity_file()), load_certificates(config, &platform.clock))
+        (NodeIdentity::load(&data_dir.identity_file()), load_certificates(config, &platform.clock))
     else {
         return;
     };
@@ -34,5 +34,6 @@ pub async fn report_start_failure(config: &Config, cause: &Text) {
         let request = ReportFailureRequest { header, node_id: 0, message: cause.english(), text };
         rpc::call(channels.channel(node, &address, Lane::Forward).ok()?, Request::new(request)).await.ok()
     };
-    let _ = tokio::time::timeout(REPORT_TIMEOUT, join_all(seeds::read_seeds(&data).into_iter().map(send_report))).await;
+    let _ =
+        tokio::time::timeout(REPORT_TIMEOUT, join_all(seeds::read_seeds(&data_dir).into_iter().map(send_report))).await;
 }

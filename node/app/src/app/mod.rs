@@ -274,14 +274,14 @@ impl App {
         let raft = self.core.consensus.wait_for_fatal_error();
         let log = self.core.log.clone();
         let mut journal = self.requests.journal().progress();
-        let data = self.core.data.clone();
+        let data_dir = self.core.data.clone();
         let own_incarnation = self.core.identity.incarnation;
         let mut newest = self.core.consensus.incarnations().watch();
         let report = self.report.clone();
         async move {
             let superseded = async {
                 let newer = newest.wait_for(|newest| *newest > own_incarnation).await.map(|newest| *newest);
-                newer.map(|newer| RaftStopped { reason: format!("{:#}", mark_superseded(&data, newer)) })
+                newer.map(|newer| RaftStopped { reason: format!("{:#}", mark_superseded(&data_dir, newer)) })
             };
             tokio::select! {
                 stopped = raft => stopped,

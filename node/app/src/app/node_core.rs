@@ -181,14 +181,14 @@ fn decrypt_root_key(data: &DataDir, identity: &NodeIdentity, secret: &SlotSecret
 /// # Errors
 /// A start would fail, or would wait for a key.
 pub fn check_can_start(config: &Config, clock: &SharedClock) -> anyhow::Result<()> {
-    let data = DataDir::new(&config.node.data_dir);
-    let identity = load_identity(&data)?;
-    decrypt_storage_key(config, &data, &identity)?;
+    let data_dir = DataDir::new(&config.node.data_dir);
+    let identity = load_identity(&data_dir)?;
+    decrypt_storage_key(config, &data_dir, &identity)?;
     if let Some(source) = &config.slots.root {
-        decrypt_root_key(&data, &identity, &read_key_slot_secret(config, source)?)?;
+        decrypt_root_key(&data_dir, &identity, &read_key_slot_secret(config, source)?)?;
     }
     load_certificates(config, clock)?;
-    FormatLevels::for_directory(config.upgrade.level_max, data.identity_file(), identity)
+    FormatLevels::for_directory(config.upgrade.level_max, data_dir.identity_file(), identity)
         .check_marked_level()
         .map_err(format_level_startup_error)
 }
@@ -230,18 +230,22 @@ impl NodeCore {
         start_state: Option<ResumableState>,
     ) -> anyhow::Result<Self> {
         let Platform { clock, entropy, storage: backend, .. } = platform.clone();
-        let data = DataDir::new(&config.node.data_dir);
-        let (lock, identity) = lock_own_directory(&data, &tls)?;
+        let data_dir = DataDir::new(&config.node.data_dir);
+        let (lock, identity) = lock_own_directory(&data_dir, &tls)?;
         let levels =
-            Arc::new(FormatLevels::for_directory(config.upgrade.level_max, data.identity_file(), identity.clone()));
+            Arc::new(FormatLevels::for_directory(config.upgrade.level_max, data_dir.identity_file(), identity.clone()));
         levels.check_marked_level().map_err(format_level_startup_error)?;
-        let storage = decrypt_storage_key(config, &data, &identity)?;
+        let storage = decrypt_storage_key(config, &data_dir, &identity)?;
         let cipher = Arc::new(
             StorageCipher::new(storage, identity.cluster, identity.node, &*entropy)
                 .with_format_levels(Arc::clone(&levels)),
         );
-        let location =
-            StorageLocation { backend, data: data.clone(), identity: identity.clone(), cipher: Arc::clone(&cipher) };
+        let location = StorageLocation {
+            backend,
+            data: data_dir.clone(),
+            identity: identity.clone(),
+            cipher: Arc::clone(&cipher),
+        };
         let OpenedStorage { snapshots, state, log, level, verification } =
             storage::open_storage(location, config.storage.engine, rows).await?;
         // Mark the directory with the rows' format level, in case a crash or a snapshot left the mark out.
@@ -251,10 +255,10 @@ impl NodeCore {
         let pacer = ReplicationPacer::with_round_trips(channels.tunnels().round_trips().clone());
         let rollback_detector = match start_state {
             Some(start_state) => RollbackDetector::resume(start_state, &log, state.meta().applied),
-            None => open_rollback_detector(&data, &identity, config, &log, &state, &entropy).await?,
+            None => open_rollback_detector(&data_dir, &identity, config, &log, &state, &entropy).await?,
         };
-        dns_cache::load_cache(&data.resolved_names_file());
-        announce_start(&data, &state, &log, local_identity, levels.newest(), &rollback_detector, &channels).await?;
+        dns_cache::load_cache(&data_dir.resolved_names_file());
+        announce_start(&data_dir, &state, &log, local_identity, levels.newest(), &rollback_detector, &channels).await?;
         let preferred = config.raft.prefer_leader && identity.keyed;
         let consensus = Consensus::start_node(ConsensusParts {
             state_machine: &ClinicRules,
@@ -288,10 +292,10 @@ impl NodeCore {
         let fast_failover = FastFailover::new(consensus.clone(), local_identity, channels.clone());
         let keyring = Arc::new(Keyring::without_root_key(identity.cluster, entropy.clone()));
         let root_slots =
-            if identity.keyed { unseal_keyring(config, &data, &identity, &keyring, &entropy)? } else { None };
+            if identity.keyed { unseal_keyring(config, &data_dir, &identity, &keyring, &entropy)? } else { None };
         Ok(Self {
             lock,
-            data,
+            data: data_dir,
             identity: Arc::new(identity),
             state,
             snapshots,

@@ -92,17 +92,17 @@ fn check_distinct_ports(values: &mut SettingValues) {
 
 /// Checks that the data and chunk directories do not overlap, and that neither contains a secret that decrypts it.
 fn check_directory_separation(values: &mut SettingValues) {
-    let data = values.read_without_faults(DATA_DIR, &path());
+    let data_dir = values.read_without_faults(DATA_DIR, &path());
     let mut chunks = values.read_without_faults(CHUNK_DIR, &path());
-    if let (Some(data), Some(apart)) = (&data, &chunks)
-        && (apart.starts_with(data) || data.starts_with(apart))
+    if let (Some(data_dir), Some(apart)) = (&data_dir, &chunks)
+        && (apart.starts_with(data_dir) || data_dir.starts_with(apart))
     {
         let message =
             "it must neither be inside node.data_dir nor contain it; omit it to keep chunks in the data directory";
         values.add_fault(CHUNK_DIR, values.origin(CHUNK_DIR), message);
         chunks = None;
     }
-    for (name, directory) in [(DATA_DIR, data), (CHUNK_DIR, chunks)] {
+    for (name, directory) in [(DATA_DIR, data_dir), (CHUNK_DIR, chunks)] {
         let Some(directory) = directory else { continue };
         for slot_name in ["slots.storage", "slots.root"] {
             let Some(SlotSource::KeyFile(secret) | SlotSource::PassphraseFile(secret)) =

@@ -105,13 +105,13 @@ impl Imports<'_> {
         patient: PatientId,
         essence: &[u8],
     ) -> Result<Vec<RecordId>, Error> {
-        let mut found = Vec::new();
+        let mut records = Vec::new();
         for patient in rows::merged_registrations(self.view(), patient)? {
             let label = HEXLOWER.encode(&record_fingerprint_in_chart(patient, essence));
             let id = RecordId::from_bytes(self.with_keys(|| self.keyring().derive_patient_id(&label))?);
-            found.extend(rows::import_mark(self.view(), ImportSubject::Record(id))?.map(|_| id));
+            records.extend(rows::import_mark(self.view(), ImportSubject::Record(id))?.map(|_| id));
         }
-        Ok(found)
+        Ok(records)
     }
 
     /// Whether the item's source had imported content with this digest into the cluster that had the item before.

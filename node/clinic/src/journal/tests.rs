@@ -125,27 +125,27 @@ async fn entries_written_after_data_loss_are_renumbered_past_the_audit_trail() {
     std::fs::write(&path, &whole[..4 * note_bytes(&whole)]).unwrap();
 
     let journal = journal_with_notes(dir.path(), 3).await;
-    let seen = |journal: &Journal, from| -> Vec<_> {
+    let versions_after = |journal: &Journal, from| -> Vec<_> {
         journal.entries_after(from, 100).unwrap().iter().map(|note| (note.sequence, note.version)).collect()
     };
-    assert_eq!(seen(&journal, 4), [(5, Some(0)), (6, Some(1)), (7, Some(2))]);
+    assert_eq!(versions_after(&journal, 4), [(5, Some(0)), (6, Some(1)), (7, Some(2))]);
     // Nothing is renumbered if the disk had every note that the audit trail has.
     journal.reconcile_with_audit_trail(4).unwrap();
     assert_eq!(journal.progress().borrow().written, 7);
     journal.reconcile_with_audit_trail(10).unwrap();
     let moved = [(11, Some(0)), (12, Some(1)), (13, Some(2))];
-    assert_eq!(seen(&journal, 10), moved);
+    assert_eq!(versions_after(&journal, 10), moved);
     assert_eq!(journal.progress().borrow().unsubmitted(), 3);
     journal.record_read(read_event(9)).await.unwrap();
     drop(journal);
-    assert_eq!(seen(&Journal::open(options(dir.path(), 1 << 30)).unwrap(), 10)[..3], moved);
+    assert_eq!(versions_after(&Journal::open(options(dir.path(), 1 << 30)).unwrap(), 10)[..3], moved);
 
     // After a crash that follows the write of `behind`, the copies count and their originals do not.
     let copies = dir.path().join(format!("{:016x}.seg", 11));
     std::fs::rename(&copies, copies.with_extension(format!("after-{:016x}", 10))).unwrap();
     std::fs::write(&path, &whole).unwrap();
     let journal = Journal::open(options(dir.path(), 1 << 30)).unwrap();
-    assert_eq!(seen(&journal, 10), [&moved[..], &[(14, Some(9))]].concat());
+    assert_eq!(versions_after(&journal, 10), [&moved[..], &[(14, Some(9))]].concat());
     assert!(!path.exists());
     drop(journal);
 
@@ -156,7 +156,7 @@ async fn entries_written_after_data_loss_are_renumbered_past_the_audit_trail() {
     journal.reconcile_with_audit_trail(20).unwrap();
     assert!(!stale.exists() && !stale.with_extension("seg").exists());
     journal.record_read(read_event(5)).await.unwrap();
-    assert_eq!(seen(&journal, 20), [(21, Some(5))]);
+    assert_eq!(versions_after(&journal, 20), [(21, Some(5))]);
 }
 
 /// Preallocated space is not read as notes, and no restart mistakes it for damage.

@@ -73,18 +73,18 @@ impl OutboxRequests<'_> {
     fn read_files(&self, files: &OutboxFiles) -> Result<UnqueuedFiles, Error> {
         let names = files.load_file_names().map_err(accept::disk_error)?;
         let mut unqueued = UnqueuedFiles { position: files.position(), ..UnqueuedFiles::default() };
-        let mut seen = BTreeSet::new();
+        let mut kept_requests = BTreeSet::new();
         for name in &names {
             let OutboxFileName::Request { position, request } = *name else { continue };
             unqueued.position = unqueued.position.max(position);
-            let known = self.outbox().queue().get(request);
-            if known.as_ref().is_some_and(|known| known.position == position) {
-                seen.insert(request);
+            let queued = self.outbox().queue().get(request);
+            if queued.as_ref().is_some_and(|queued| queued.position == position) {
+                kept_requests.insert(request);
                 continue;
             }
             match self.read_entry(files, *name)? {
                 // The request is a duplicate at a second position, as when both a mirror and an import supplied it.
-                Some(_) if !seen.insert(request) || known.is_some() => files.remove(*name),
+                Some(_) if !kept_requests.insert(request) || queued.is_some() => files.remove(*name),
                 Some((entry, bytes)) => {
                     let fate = rows::delivery_result(&**self.state(), request)?.map(|row| row.state);
                     let waiting = QueuedEntry::new(position, bytes, entry);
@@ -95,10 +95,10 @@ impl OutboxRequests<'_> {
                 None => unqueued.damaged.push(*name),
             }
         }
-        seen.extend(unqueued.damaged.iter().map(|name| name.request()));
-        seen.extend(self.outbox().queue().arrivals.keys());
+        kept_requests.extend(unqueued.damaged.iter().map(|name| name.request()));
+        kept_requests.extend(self.outbox().queue().arrivals.keys());
         // Remove the parts of unfinished files, whose sender never got a response.
-        names.iter().filter(|name| !seen.contains(&name.request())).for_each(|name| files.remove(*name));
+        names.iter().filter(|name| !kept_requests.contains(&name.request())).for_each(|name| files.remove(*name));
         Ok(unqueued)
     }
 

@@ -43,14 +43,14 @@ impl PatientRegistry<'_> {
         }
         for duplicate in rows::merged_registrations(view, id)?.into_iter().skip(1) {
             let row = rows::patient(view, duplicate)?.ok_or(Error::Damaged)?;
-            let other =
+            let duplicate_content =
                 default_if_erased(self.decrypt_patient(duplicate, &row, row.version).map(|other| other.content))?;
             let own = || DemographicsContent {
                 document: Vec::new(),
                 death: open.content.day_of_death(),
                 ..open.content.clone()
             };
-            open.combined.get_or_insert_with(own).fill_missing_from(other);
+            open.combined.get_or_insert_with(own).fill_missing_from(duplicate_content);
             open.duplicates.push(duplicate);
         }
         Ok(open)

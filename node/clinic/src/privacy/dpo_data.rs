@@ -160,7 +160,7 @@ impl Privacy<'_> {
     fn next_affected_patients(&self, scope: AffectedScope, after: Option<PatientId>) -> Result<Vec<PatientId>, Error> {
         let view = self.view();
         let open = || self.shared.affected.lock().unwrap_or_else(PoisonError::into_inner);
-        let seen = rows::audit_head(view)?.sequence;
+        let audit_head = rows::audit_head(view)?.sequence;
         let kept = open().take_if(|rest| rest.after == after && rest.scope == scope);
         let mut patients = match kept {
             Some(rest) if !affected_may_have_changed(view, &scope, rest.seen)? => rest.patients,
@@ -168,7 +168,7 @@ impl Privacy<'_> {
         };
         let page = Vec::from_iter(std::iter::from_fn(|| patients.pop_first()).take(AFFECTED_PAGE));
         if !patients.is_empty() {
-            *open() = Some(UnreadAffectedPatients { scope, after: page.last().copied(), seen, patients });
+            *open() = Some(UnreadAffectedPatients { scope, after: page.last().copied(), seen: audit_head, patients });
         }
         Ok(page)
     }

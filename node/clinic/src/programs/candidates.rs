@@ -94,13 +94,13 @@ pub(super) fn files_with_identifiers(
     requests: &Requests,
     identifiers: &[SearchToken],
 ) -> Result<Vec<DatedObject>, Error> {
-    let mut found = Vec::new();
+    let mut files = Vec::new();
     for id in ids_with_identifiers(requests, identifiers)?.into_iter().map(ImageId::from_bytes) {
-        found.extend(
+        files.extend(
             rows::image(requests.view(), id)?.map(|row| (Some((row.taken_at, row.unit)), row.category().object(id))),
         );
     }
-    Ok(found)
+    Ok(files)
 }
 
 fn next_bookings(

@@ -66,20 +66,20 @@ impl Undo<'_> {
     ) -> Result<UndoPlan, Error> {
         let mut fewest = usize::MAX;
         let mut plans_without_progress = 0;
-        let mut seen = restore.seen;
+        let mut seen_digest = restore.seen;
         let mut until = None;
         for round in 0_u32.. {
             let (actor, position) = Calls::new(self).begin_read(caller, Consistency::Linearizable).await?;
             let began = rows::restore(&**self.state(), restore.id)?.filter(|row| row.by == actor.id).map(|row| row.at);
             if began.is_some() {
                 // The restore has already begun, so the plan that the caller saw cannot match any more.
-                seen = None;
+                seen_digest = None;
             }
             let until = *until.get_or_insert_with(|| began.unwrap_or(position.time));
             let plan = self.plan_restore(&actor, &restore.scope, restore.at, Some(until)).await?;
             let left = plan.items.iter().filter(|item| item.needs_write()).count();
             // An empty plan is not a mismatch: somebody else has restored the same objects.
-            if left > 0 && seen.take().is_some_and(|seen| seen != plan.digest()) {
+            if left > 0 && seen_digest.take().is_some_and(|seen_digest| seen_digest != plan.digest()) {
                 return Err(Error::PlanChanged);
             }
             (fewest, plans_without_progress) =

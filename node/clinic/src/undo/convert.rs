@@ -79,7 +79,7 @@ fn parse_scope(wire_scope: &v1::RestoreScope) -> ApiResult<UndoScope> {
 
 pub(super) fn parse_undo_request(request: &v1::ApplyRestoreRequest) -> ApiResult<UndoRequest> {
     let (scope, at) = parse_scope_and_time(request.scope.as_ref(), request.at_ms)?;
-    let seen = match <[u8; 32]>::try_from(request.plan_digest.as_ref()) {
+    let seen_digest = match <[u8; 32]>::try_from(request.plan_digest.as_ref()) {
         Ok(digest) => Some(digest),
         Err(_) if request.plan_digest.is_empty() => None,
         Err(_) => return invalid("plan_digest", Phrase("service-must-32-bytes-or-empty")),
@@ -89,7 +89,7 @@ pub(super) fn parse_undo_request(request: &v1::ApplyRestoreRequest) -> ApiResult
         scope,
         at,
         reason: check_single_line_text("reason", &request.reason, 1, REASON_CHARS_MAX)?,
-        seen,
+        seen: seen_digest,
     })
 }
 

@@ -59,18 +59,18 @@ mod tests {
 
     #[test]
     fn a_scope_for_a_day_covers_only_bookings() {
-        let of = |scope: UndoScope| {
+        let coverage = |scope: UndoScope| {
             [Module::Agenda, Module::Patients, Module::Records, Module::Consents]
                 .map(|module| scope.covers_module(module))
         };
         let day = Interval { start: Default::default(), end: Default::default() };
-        assert_eq!(of(UndoScope::default()), [true, true, true, false]);
-        assert_eq!(of(UndoScope { day: Some(day), ..UndoScope::default() }), [true, false, false, false]);
+        assert_eq!(coverage(UndoScope::default()), [true, true, true, false]);
+        assert_eq!(coverage(UndoScope { day: Some(day), ..UndoScope::default() }), [true, false, false, false]);
         assert_eq!(
-            of(UndoScope { module: Some(Module::Records), ..UndoScope::default() }),
+            coverage(UndoScope { module: Some(Module::Records), ..UndoScope::default() }),
             [false, false, true, false]
         );
         let (record, module) = (Some(RecordId::from_bytes([1; 16])), Some(Module::Agenda));
-        assert_eq!(of(UndoScope { record, module, ..UndoScope::default() }), [false; 4], "all of it must hold");
+        assert_eq!(coverage(UndoScope { record, module, ..UndoScope::default() }), [false; 4], "all of it must hold");
     }
 }

@@ -102,7 +102,7 @@ impl rpc::public::HistoryService for PublicServices {
         let restore = convert::parse_undo_request(request.get_ref()).map_err(to_status)?;
         let (actor, _) = self.begin_read(&request, None).await?;
         Undo::new(&self.requests).check_restore(&actor, &restore.scope, restore.at).await.map_err(to_status)?;
-        let (sender, done) = mpsc::channel(RESULTS_QUEUE_MAX);
+        let (sender, progress) = mpsc::channel(RESULTS_QUEUE_MAX);
         let requests = self.requests.clone();
         // The restore runs in its own task, so that a log entry in flight completes even if the caller disconnects.
         let applied = work::spawn(async move {
@@ -112,13 +112,13 @@ impl rpc::public::HistoryService for PublicServices {
             let names = plan_names(&requests, Undo::new(&requests).read_patient_names(&actor, &left).await?, &left)?;
             Ok::<_, Error>((left, names, common::position_to_wire(&position, requests.node())))
         });
-        let done = ReceiverStream::new(done).map(|restored| Ok(convert::applied_response(&restored)));
+        let progress = ReceiverStream::new(progress).map(|restored| Ok(convert::applied_response(&restored)));
         let end = stream::once(applied).flat_map(|applied| match applied {
             Ok(Ok((left, names, as_of))) => stream::iter(convert::remaining_item_responses(&left, &names, as_of)),
             Ok(Err(error)) => stream::iter(vec![Err(to_status(error))]),
             Err(_) => stream::iter(vec![Err(to_status(Error::Unknown))]),
         });
-        Ok(Response::new(Box::pin(done.chain(end))))
+        Ok(Response::new(Box::pin(progress.chain(end))))
     }
 }
 

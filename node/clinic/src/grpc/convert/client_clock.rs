@@ -24,7 +24,7 @@ mod tests {
 
     #[test]
     fn rejection_caused_by_a_wrong_clock_names_both_times() {
-        let told = |times| {
+        let rejection_with = |times| {
             let written = WriteResult {
                 outcome: Outcome::Rejected(Rejection::Expired),
                 index: 7,
@@ -37,12 +37,13 @@ mod tests {
             }
         };
         let time = |ms| ClusterTime::from_millis(ms).unwrap();
-        let named = told(Some(DeadlineAndNow { not_after: time(1_795_435_200_000), now: time(1_795_435_800_000) }));
+        let named =
+            rejection_with(Some(DeadlineAndNow { not_after: time(1_795_435_200_000), now: time(1_795_435_800_000) }));
         for part in ["2026-11-23T12:00:00Z", "2026-11-23T12:10:00Z", "clock"] {
             assert!(named.message.contains(part), "{}", named.message);
         }
         assert_eq!((named.code, named.clock_ms), (1101, 1_795_435_800_000));
-        let plain = told(None);
+        let plain = rejection_with(None);
         assert_eq!((plain.message, plain.clock_ms), (Rejection::Expired.to_string(), 0), "a copy may have been done");
     }
 }

@@ -303,16 +303,19 @@ mod tests {
 
     #[test]
     fn timestamp_given_in_seconds_is_refused() {
-        let told = |checked: ApiResult<ClusterTime>| checked.map_err(|error| error.to_string());
+        let error_as_text = |checked: ApiResult<ClusterTime>| checked.map_err(|error| error.to_string());
         for seconds in [1, SECONDS, 4_102_444_800] {
-            let refused = told(parse_time_after_1970("slot.start_ms", seconds)).expect_err("it lies in 1970");
+            let refused = error_as_text(parse_time_after_1970("slot.start_ms", seconds)).expect_err("it lies in 1970");
             assert!(refused.contains("slot.start_ms") && refused.contains("not seconds"), "{refused}");
         }
-        assert!(told(parse_time_after_1970("slot.start_ms", 0)).is_err_and(|refused| refused.contains("missing")));
+        assert!(
+            error_as_text(parse_time_after_1970("slot.start_ms", 0)).is_err_and(|refused| refused.contains("missing"))
+        );
         for good in [MILLIS, -1, YEAR_1970.end] {
-            assert_eq!(told(parse_time_after_1970("slot.start_ms", good)).map(ClusterTime::millis), Ok(good));
+            assert_eq!(error_as_text(parse_time_after_1970("slot.start_ms", good)).map(ClusterTime::millis), Ok(good));
         }
-        let microseconds = told(parse_time_after_1970("slot.start_ms", MILLIS * 1_000)).expect_err("the year 58,000");
+        let microseconds =
+            error_as_text(parse_time_after_1970("slot.start_ms", MILLIS * 1_000)).expect_err("the year 58,000");
         assert!(microseconds.contains("milliseconds"), "{microseconds}");
         assert!(parse_time("authored_ms", SECONDS).is_ok(), "a record may be of 1970");
         assert!(parse_start_time("valid_from_ms", 0).is_ok() && parse_start_time("valid_from_ms", SECONDS).is_err());

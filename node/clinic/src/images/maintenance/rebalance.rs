@@ -106,7 +106,7 @@ fn find_under_replicated(view: &dyn View, limit: usize) -> Result<Vec<(UploadId,
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::images::maintenance::testing::{Rows, incarnation};
+    use crate::images::maintenance::testing::Rows;
 
     #[test]
     fn an_image_placed_before_a_node_joined_is_under_replicated_until_placed_there() {

@@ -255,7 +255,7 @@ impl RepairTask {
         let state = Arc::clone(self.maintenance.chunks.state());
         let node = self.maintenance.chunks.node();
         let registered = self.registered;
-        let known = self.compared.filter(|(_, until)| now < *until).map(|(departures, _)| departures);
+        let compared_departures = self.compared.filter(|(_, until)| now < *until).map(|(departures, _)| departures);
         spawn_blocking_in_set(&mut self.jobs, move || {
             if let Err(error) =
                 (0..=u8::MAX).try_for_each(|partition| store.directory().forget_vanished_files(partition).map(drop))
@@ -264,12 +264,12 @@ impl RepairTask {
             }
             let departures = store.directory().removal_count();
             let mut lost = Vec::new();
-            if known == Some(departures) {
+            if compared_departures == Some(departures) {
                 return RepairJobResult::Compared(None, Ok(lost));
             }
             for partition in 0..=u8::MAX {
                 match wanted::lost_chunks(&*state, store.directory(), node, registered, partition) {
-                    Ok(enqueue_bad_copy) => lost.extend(enqueue_bad_copy),
+                    Ok(chunks) => lost.extend(chunks),
                     Err(error) => return RepairJobResult::Compared(None, Err(error)),
                 }
                 if lost.len() >= WAITING_MAX {

@@ -38,13 +38,13 @@ impl LostFileSearch {
 
 /// Runs until the node stops, and acts only while the node is the leader.
 pub async fn maintain_repositories(maintenance: ChunkMaintenance) {
-    let mut known = ChunkHolders::default();
+    let mut holders = ChunkHolders::default();
     let mut searches = BTreeMap::new();
     loop {
         sleep(CHECK_INTERVAL).await;
         if !maintenance.requests.consensus().is_leader() {
             searches.clear();
-        } else if let Err(error) = maintain_once(&maintenance, &mut known, &mut searches).await
+        } else if let Err(error) = maintain_once(&maintenance, &mut holders, &mut searches).await
             && !matches!(error, Error::Unavailable { .. } | Error::Busy | Error::Unknown)
         {
             warn!(%error, "the backups of computers cannot be looked after");

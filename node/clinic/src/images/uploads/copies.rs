@@ -382,7 +382,7 @@ mod tests {
         ChunkReceipt { incarnation: StoreIncarnation::from_bytes([directory; 16]), gc_epoch }
     }
 
-    fn send(copies: &mut UploadCopies, node: NodeId, gc_epoch: u64) -> u32 {
+    fn send_all(copies: &mut UploadCopies, node: NodeId, gc_epoch: u64) -> u32 {
         let mut sent = 0;
         while let Some(job) = copies.next_job(node) {
             copies.record_receipt(node, job.position, receipt(u8::try_from(node.0).unwrap(), gc_epoch));
@@ -406,16 +406,16 @@ mod tests {
             "another chunk in its place"
         );
         assert!(copies.next_job(OFF_SITE).is_none());
-        assert_eq!((send(&mut copies, UNIT, 4), copies.site_count()), (3, 1));
+        assert_eq!((send_all(&mut copies, UNIT, 4), copies.site_count()), (3, 1));
         assert!(copies.is_durable_here() && !copies.waits_for_off_site());
         assert_eq!(copies.receipts().len(), 1, "one site, which is no acknowledgement");
-        assert_eq!((send(&mut copies, OTHER, 2), copies.site_count()), (3, 2));
+        assert_eq!((send_all(&mut copies, OTHER, 2), copies.site_count()), (3, 2));
         assert!(copies.memory.is_empty(), "a later reader reads from a disk");
         let receipts = copies.receipts();
         assert_eq!(receipts.iter().map(|r| (r.node, r.gc_epoch)).collect::<Vec<_>>(), [(UNIT, 4), (OTHER, 2)]);
         copies.mark_logged(&receipts);
         copies.enable_all_targets();
-        assert_eq!((send(&mut copies, OFF_SITE, 2), copies.is_complete()), (3, true));
+        assert_eq!((send_all(&mut copies, OFF_SITE, 2), copies.is_complete()), (3, true));
         assert_eq!(copies.unlogged_receipts().len(), 1);
     }
 
@@ -423,13 +423,13 @@ mod tests {
     fn without_a_second_unit_the_off_site_node_is_waited_for() {
         let mut copies = copies();
         copies.add_chunk(0, chunk_entry(0), Some(Bytes::from_static(b"x")));
-        send(&mut copies, UNIT, 0);
+        send_all(&mut copies, UNIT, 0);
         let job = copies.next_job(OTHER).unwrap();
         assert!(job.bytes.is_some());
         copies.record_failure(OTHER, job.position);
         assert!(copies.waits_for_off_site());
         assert_eq!(copies.receipts().len(), 1);
-        assert_eq!(send(&mut copies, OFF_SITE, 0), 1);
+        assert_eq!(send_all(&mut copies, OFF_SITE, 0), 1);
         assert!(!copies.waits_for_off_site() && copies.site_count() == 2 && copies.memory.is_empty());
         // When the unit returns, it gets the chunk too, read from a disk.
         let job = copies.next_job(OTHER).unwrap();
@@ -476,7 +476,7 @@ mod tests {
         for position in 0..u32::try_from(MEMORY_CHUNKS_MAX).unwrap() {
             copies.add_chunk(position, chunk_entry(u8::try_from(position).unwrap()), Some(Bytes::from_static(b"x")));
         }
-        send(&mut copies, UNIT, 0);
+        send_all(&mut copies, UNIT, 0);
         assert!(!copies.has_buffer_room(), "the other unit has none of them yet");
         copies.set_failing(OTHER, true);
         assert!(!copies.has_buffer_room(), "the off-site node is fed now");

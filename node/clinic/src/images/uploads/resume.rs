@@ -109,19 +109,19 @@ impl Images {
         intake.is_resumed = true;
         let from = intake.next;
         let deadline = Instant::now() + RESUME_TIME_MAX;
-        let mut known: BTreeMap<u32, ChunkId> = BTreeMap::new();
+        let mut noted_chunks: BTreeMap<u32, ChunkId> = BTreeMap::new();
         let mut holders: BTreeMap<u32, BTreeSet<NodeId>> = BTreeMap::new();
         for (node, notes) in self.collect_chunk_notes(session).await {
             for note in notes {
                 // If two notes disagree, the first is kept. Verifying its bytes decides whether the chunk is used.
-                if *known.entry(note.sequence).or_insert(note.chunk) == note.chunk {
+                if *noted_chunks.entry(note.sequence).or_insert(note.chunk) == note.chunk {
                     holders.entry(note.sequence).or_default().insert(node);
                 }
             }
         }
         let cluster = self.requests().keyring().cluster();
         let owner = session.row.owner();
-        while let Some(id) = known.get(&intake.next).copied() {
+        while let Some(id) = noted_chunks.get(&intake.next).copied() {
             let sequence = intake.next;
             let nodes: Vec<NodeId> = holders.get(&sequence).into_iter().flatten().copied().collect();
             let room = session.wait_until(deadline, UploadCopies::has_buffer_room).await;

@@ -168,13 +168,14 @@ impl Requests {
             match (steps.first().and_then(OutboxEntry::draft), rows::appointment(self.view(), id)?) {
                 (Some(Draft::Book { patient, slot, document, .. }), _) => new(*patient, *slot, document.clone()),
                 (Some(first), Some(row)) => {
-                    let seen = rows::appointment_version(self.view(), id, first.seen_version().unwrap_or(row.version))?;
-                    let seen = seen.unwrap_or_else(|| rows::AppointmentVersionRow::from_booking(&row));
+                    let seen_row =
+                        rows::appointment_version(self.view(), id, first.seen_version().unwrap_or(row.version))?;
+                    let seen_row = seen_row.unwrap_or_else(|| rows::AppointmentVersionRow::from_booking(&row));
                     let document = default_if_erased(self.booking_document(id, &row))?;
                     RequestedBooking {
-                        state: seen.state,
-                        details: self.booking_details(id, &row, &seen)?,
-                        ..new(row.patient, seen.slot, document)
+                        state: seen_row.state,
+                        details: self.booking_details(id, &row, &seen_row)?,
+                        ..new(row.patient, seen_row.slot, document)
                     }
                 }
                 _ => return Ok(None),

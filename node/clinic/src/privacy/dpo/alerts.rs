@@ -98,17 +98,17 @@ impl AuditMonitor {
             }
         });
         let from = progress.counted.front().map_or(progress.next, |(_, sequence)| *sequence);
-        let mut found = Vec::new();
+        let mut alerts = Vec::new();
         if progress.next <= head {
             let monitor = self.clone();
-            (progress, found) =
+            (progress, alerts) =
                 blocking(move || monitor.scan_new_entries(progress)).await.map_err(|_| Error::Busy)??;
         }
-        for one in found {
-            if !dpo::is_alert_raised(self.requests.view(), &one)?
-                || dpo::alert_with_lower_count(self.requests.view(), &one)?.is_some()
+        for alert in alerts {
+            if !dpo::is_alert_raised(self.requests.view(), &alert)?
+                || dpo::alert_with_lower_count(self.requests.view(), &alert)?.is_some()
             {
-                self.record_checkpoint(from, Vec::new(), Some(self.new_alert(one))).await?;
+                self.record_checkpoint(from, Vec::new(), Some(self.new_alert(alert))).await?;
             }
         }
         let mut peaks = Vec::new();

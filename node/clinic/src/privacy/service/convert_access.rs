@@ -66,7 +66,7 @@ fn describe_actors(
     services: &PrivacyOfficerServices,
     grantees: Vec<(Grantee, bool)>,
 ) -> ApiResult<Vec<v1::KnownActor>> {
-    let mut known = Vec::new();
+    let mut actors = Vec::new();
     for (grantee, has_access) in grantees {
         let ActorDescription { id, login, name, roles, units } =
             Privacy::new(services.requests()).describe_actor(&grantee, role_name)?;
@@ -80,7 +80,7 @@ fn describe_actors(
         let invited = has_access && matches!(grantee, Grantee::Person { is_invited: Some(true), .. });
         let id = id_to_wire(id.as_bytes());
         let roles = roles.into_iter().map(str::to_owned).collect();
-        known.push(v1::KnownActor {
+        actors.push(v1::KnownActor {
             id,
             program,
             login,
@@ -94,8 +94,8 @@ fn describe_actors(
             country,
         });
     }
-    known.sort_by_cached_key(|one| (one.program, fold_case_and_accents(&one.name)));
-    Ok(known)
+    actors.sort_by_cached_key(|one| (one.program, fold_case_and_accents(&one.name)));
+    Ok(actors)
 }
 
 pub(super) fn actors_json(actors: &[v1::KnownActor]) -> Value {

@@ -279,18 +279,18 @@ fn entry_to_wire(
 }
 
 fn scope_to_wire(scope: &AffectedScope, counted: AffectedCounts) -> (v1::IncidentScope, v1::AffectedCount) {
-    let mut shown = v1::IncidentScope { to_ms: scope.end().millis(), ..Default::default() };
+    let mut wire_scope = v1::IncidentScope { to_ms: scope.end().millis(), ..Default::default() };
     match scope {
         AffectedScope::Actors { ids, period } => {
-            (shown.actor_ids, shown.from_ms) =
+            (wire_scope.actor_ids, wire_scope.from_ms) =
                 (ids.iter().map(|id| id_to_wire(id.as_bytes())).collect(), period.start.millis());
         }
         AffectedScope::Lost { place, keys_lost, .. } => {
-            (shown.lost_place, shown.keys_lost) = (place.clone(), *keys_lost)
+            (wire_scope.lost_place, wire_scope.keys_lost) = (place.clone(), *keys_lost)
         }
     }
     let AffectedCounts { patients, minors, elderly, without_age } = counted;
-    (shown, v1::AffectedCount { patients, minors, elderly, without_age })
+    (wire_scope, v1::AffectedCount { patients, minors, elderly, without_age })
 }
 
 pub(super) async fn list_affected(

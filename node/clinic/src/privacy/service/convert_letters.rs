@@ -90,13 +90,13 @@ pub(super) fn report_json(
     entries: &[v1::IncidentEntry],
 ) -> ApiResult<Value> {
     let v1::Statement { controller, officer, .. } = read_processing_statement(services)?;
-    let given = |text: &str| json!(Some(text).filter(|text| !text.is_empty()));
+    let text_or_null = |text: &str| json!(Some(text).filter(|text| !text.is_empty()));
     let missing = undocumented_incident_phases(incident, entries)
         .into_iter()
         .map(|phase| json_enum_name(phase.as_str_name(), "INCIDENT_PHASE_"));
     Ok(json!({
-        "controller": given(&controller), "officer": given(&officer), "missing": Vec::from_iter(missing),
-        "declared_at": json_time(incident.declared_ms), "declaration_due_day": given(&incident.declaration_due_day),
+        "controller": text_or_null(&controller), "officer": text_or_null(&officer), "missing": Vec::from_iter(missing),
+        "declared_at": json_time(incident.declared_ms), "declaration_due_day": text_or_null(&incident.declaration_due_day),
         "number": incident.number, "title": incident.title, "practice": incident.practice, "alert": row.opening.alert,
         "opened_at": json_time(row.opened.at.millis()), "opened_by": actor_name(services, row.opened.by)?,
         "first_known_at": json_time(row.opening.known_at.min(row.opened.at).millis()), "known_at": json_time(incident.known_ms),
