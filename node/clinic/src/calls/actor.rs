@@ -19,7 +19,7 @@ use plantao_node_rules::rows::{ExpiringSecret, PersonRow};
 use plantao_node_rules::{Actor, ActorId, ClusterTime, Command, Role, UnitId, rows};
 
 /// Sessions stop working once a node has been cut off for this long, because it does not learn who was dismissed. With
-/// provisional work, `outbox::time_limit` sets the limits instead.
+/// provisional work, `pipeline::provisional::time_limit` sets the limits instead.
 const CUT_OFF_MS_MAX: i64 = 12 * 3_600_000;
 
 impl Calls<'_> {

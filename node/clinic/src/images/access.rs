@@ -1,4 +1,4 @@
-//! Access checks and audit entries for images and documents. `crate::list_images` handles their bytes.
+//! Access checks and audit entries for images and documents. `uploads` and `read` handle their bytes.
 
 use super::Files;
 use crate::pipeline::Error;

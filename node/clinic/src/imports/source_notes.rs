@@ -57,7 +57,7 @@ impl Imports<'_> {
     /// As `Calls::write`. `notes` are encrypted into `note`.
     ///
     /// # Errors
-    /// As `Requests::write`.
+    /// As `Calls::write`.
     pub(crate) async fn update_import_source(
         &self,
         caller: &Caller,

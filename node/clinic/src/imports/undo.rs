@@ -1,4 +1,4 @@
-//! Undoes an import in parts. `plantao_node_rules::imports::UndoPlanner` decides what happens to each item; this module
+//! Undoes an import in parts. `rules::clinic::imports::UndoPlanner` decides what happens to each item; this module
 //! proposes the commands.
 //!
 //! ```text

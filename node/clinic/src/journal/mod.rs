@@ -66,7 +66,7 @@ impl JournalProgress {
 
 /// The location, size limit and encryption of a journal.
 pub struct JournalOptions {
-    /// The path that `DataDir::journal` returns.
+    /// The path that `DataDir::journal_dir` returns.
     pub directory: PathBuf,
     /// The journal refuses new entries once its segments reach this size.
     pub bytes_max: u64,

@@ -211,7 +211,7 @@ mod tests {
         AppointmentId::from_bytes([u8::try_from(at + 1).unwrap(); 16])
     }
 
-    /// Whether `held` conflicts with `then`, by the same rule as `rules::clinic::agenda::holders`.
+    /// Whether `held` conflicts with `then`, by the same rule as `booking_restore_conflicts`.
     fn conflicts(patients: [usize; 2], then: &BookingState, held: &BookingState) -> bool {
         let same_time = then.slot.interval.overlaps(&held.slot.interval) && then.holds_slot() && held.holds_slot();
         let same_place = then.slot.practitioner == held.slot.practitioner || then.slot.room == held.slot.room;

@@ -112,7 +112,7 @@ impl Undo<'_> {
     /// read is audited.
     ///
     /// # Errors
-    /// As `PatientRegistry::patient`.
+    /// As `PatientRegistry::read_patient`.
     pub(crate) async fn read_patient_names(&self, actor: &Actor, plan: &UndoPlan) -> Result<PatientNames, Error> {
         let now = plan.items.iter().map(|item| (item.patient, 0));
         let then = plan.items.iter().filter(|item| item.subject == UndoSubject::Patient);

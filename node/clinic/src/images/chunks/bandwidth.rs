@@ -12,7 +12,7 @@
 //! any period that is long compared with one chunk.
 //!
 //! Heartbeats do not wait behind a whole chunk, because each connection keeps its router's queue short
-//! (`transport::Line`). Calls over a link with a calendar also use `transport::TransferPriority::Thin`, whose windows are 64 KiB.
+//! (`transport::send_buffer`). Calls over a link with a calendar also use `Lane::Capped`, whose windows are 64 KiB.
 //!
 //! The operator must cap a link at both ends, because each end paces both what it requests and what it serves.
 
