@@ -112,14 +112,7 @@ impl App {
             has_explanations: config.notices.explanations,
         });
         let todo = self.build_todo(config, &components, findings, outages.clone());
-        let notices = self.serve_admin(
-            recoverer,
-            join.clone(),
-            certificates.clone(),
-            (todo, outages.clone()),
-            config,
-            components,
-        )?;
+        let notices = self.serve_admin(recoverer, join.clone(), certificates.clone(), todo, config, components)?;
         let public = self.serve_public(config, health, &notices, certificates, gateway)?;
         let parts = (
             self.core.consensus.clone(),
@@ -339,7 +332,7 @@ impl App {
         recoverer: QuorumRecoverer,
         join: JoinServer,
         certificates: CertificateServices,
-        (todo, outages): (TodoList, OutageTracker),
+        todo: TodoList,
         config: &Config,
         components: NodeComponents,
     ) -> anyhow::Result<Notices> {
@@ -351,7 +344,7 @@ impl App {
         let notices = Notices {
             requests: self.requests.clone(),
             identity: self.core.tls.identity(),
-            outages,
+            outages: todo.outages.clone(),
             web_apps: components.web_apps.clone(),
             locks: components.locks.clone(),
             claims: components.claims.clone(),

@@ -1,5 +1,6 @@
 //! Converts the messages about units, professionals and rooms.
 
+use super::entries::UnitResource;
 use crate::grpc::convert::{ApiResult, id_to_wire, invalid, practitioner_id, room_id, unit_id};
 use crate::grpc::validate::{NAME_CHARS_MAX, check_document, check_single_line_text};
 use crate::pipeline::content::former_names::FormerNames;
@@ -89,7 +90,7 @@ pub(crate) fn unit_to_wire(id: UnitId, row: &rows::UnitRow, content: DirectoryCo
 }
 
 pub(crate) fn practitioner_to_wire(
-    (id, unit, content, retired_at): (PractitionerId, UnitId, DirectoryContent, Option<ClusterTime>),
+    UnitResource { id, unit, content, retired_at }: UnitResource<PractitionerId>,
 ) -> v1::Practitioner {
     v1::Practitioner {
         id: id_to_wire(id.as_bytes()),
@@ -102,9 +103,7 @@ pub(crate) fn practitioner_to_wire(
     }
 }
 
-pub(crate) fn room_to_wire(
-    (id, unit, content, retired_at): (RoomId, UnitId, DirectoryContent, Option<ClusterTime>),
-) -> v1::Room {
+pub(crate) fn room_to_wire(UnitResource { id, unit, content, retired_at }: UnitResource<RoomId>) -> v1::Room {
     v1::Room {
         id: id_to_wire(id.as_bytes()),
         unit_id: id_to_wire(unit.as_bytes()),

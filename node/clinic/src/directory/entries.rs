@@ -6,8 +6,13 @@ use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::rows::UnitRow;
 use plantao_node_rules::{Actor, ClusterTime, PractitionerId, RoomId, UnitId, rows};
 
-/// A professional or a room: its id, its unit, its names, and when it was retired.
-pub(crate) type UnitResource<I> = (I, UnitId, DirectoryContent, Option<ClusterTime>);
+/// A professional or a room.
+pub(crate) struct UnitResource<I> {
+    pub(crate) id: I,
+    pub(crate) unit: UnitId,
+    pub(crate) content: DirectoryContent,
+    pub(crate) retired_at: Option<ClusterTime>,
+}
 
 impl Directory<'_> {
     /// Returns a page of units, in id order after the given id.
@@ -43,7 +48,8 @@ impl Directory<'_> {
         self.authorize_read(actor, Module::Directory, unit, Object::Many, None).await?;
         let found = rows::practitioners(&**self.state(), unit, after, limit)?;
         let opened = found.iter().map(|(id, row)| {
-            Ok((*id, row.unit, self.decrypt_directory(row.unit, id.as_bytes(), &row.content)?, row.retired_at))
+            let content = self.decrypt_directory(row.unit, id.as_bytes(), &row.content)?;
+            Ok(UnitResource { id: *id, unit: row.unit, content, retired_at: row.retired_at })
         });
         opened.collect()
     }
@@ -62,7 +68,8 @@ impl Directory<'_> {
         self.authorize_read(actor, Module::Directory, unit, Object::Many, None).await?;
         let found = rows::rooms(&**self.state(), unit, after, limit)?;
         let opened = found.iter().map(|(id, row)| {
-            Ok((*id, row.unit, self.decrypt_directory(row.unit, id.as_bytes(), &row.content)?, row.retired_at))
+            let content = self.decrypt_directory(row.unit, id.as_bytes(), &row.content)?;
+            Ok(UnitResource { id: *id, unit: row.unit, content, retired_at: row.retired_at })
         });
         opened.collect()
     }

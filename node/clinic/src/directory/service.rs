@@ -43,7 +43,7 @@ writes! {
         let unit = common::parse_optional(&message.unit_id, |t| common::unit_id("unit_id", t)).map_err(to_status)?;
         let after = common::parse_optional(&token, |t| common::practitioner_id("page.token", t)).map_err(to_status)?;
         let found = Directory::new(&self.requests).list_practitioners(&actor, unit, after, size).await.map_err(to_status)?;
-        let next_page_token = common::next_page_token_of(&found, size, |(id, ..)| id.as_bytes().to_vec().into());
+        let next_page_token = common::next_page_token_of(&found, size, |entry| entry.id.as_bytes().to_vec().into());
         let practitioners = found.into_iter().map(convert::practitioner_to_wire).collect();
         let as_of = common::position_to_wire(&position, self.requests.node());
         Ok(Response::new(v1::ListPractitionersResponse { as_of, practitioners, next_page_token }))
@@ -59,7 +59,7 @@ writes! {
         let unit = common::parse_optional(&message.unit_id, |t| common::unit_id("unit_id", t)).map_err(to_status)?;
         let after = common::parse_optional(&token, |t| common::room_id("page.token", t)).map_err(to_status)?;
         let found = Directory::new(&self.requests).list_rooms(&actor, unit, after, size).await.map_err(to_status)?;
-        let next_page_token = common::next_page_token_of(&found, size, |(id, ..)| id.as_bytes().to_vec().into());
+        let next_page_token = common::next_page_token_of(&found, size, |entry| entry.id.as_bytes().to_vec().into());
         let rooms = found.into_iter().map(convert::room_to_wire).collect();
         let as_of = common::position_to_wire(&position, self.requests.node());
         Ok(Response::new(v1::ListRoomsResponse { as_of, rooms, next_page_token }))

@@ -49,7 +49,7 @@ const MAILED_ITEMS_MAX: usize = 20;
 pub struct TodoList {
     pub(crate) requests: Requests,
     pub protection: Protection,
-    pub(crate) outages: OutageTracker,
+    pub outages: OutageTracker,
     pub collector: FindingsCollector,
     pub(crate) deadlines: Deadlines,
     /// The list as the last scrape has rendered it.
