@@ -240,12 +240,8 @@ impl NodeCore {
             StorageCipher::new(storage, identity.cluster, identity.node, &*entropy)
                 .with_format_levels(Arc::clone(&levels)),
         );
-        let location = StorageLocation {
-            backend,
-            data: data_dir.clone(),
-            identity: identity.clone(),
-            cipher: Arc::clone(&cipher),
-        };
+        let location =
+            StorageLocation { backend, data: data_dir.clone(), identity: identity.clone(), cipher: cipher.clone() };
         let OpenedStorage { snapshots, state, log, level, verification } =
             storage::open_storage(location, config.storage.engine, rows).await?;
         // Mark the directory with the rows' format level, in case a crash or a snapshot left the mark out.

@@ -124,9 +124,8 @@ impl Imports<'_> {
         let Some(origin) = now.mark.origin.as_ref().filter(|origin| !origin.source_digests.is_empty()) else {
             return Ok(false);
         };
-        let brought = self.with_keys(|| {
-            mask_digests(self.keyring(), subject, origin.source_digests.iter().map(|Tag(digest)| *digest))
-        })?;
+        let brought =
+            self.with_keys(|| mask_digests(self.keyring(), subject, origin.source_digests.iter().map(|tag| tag.0)))?;
         Ok(brought.iter().any(|brought| brought == digest))
     }
 }
@@ -145,8 +144,8 @@ pub(crate) fn mask_digests(
     digests: impl Iterator<Item = [u8; 32]>,
 ) -> Result<Vec<[u8; 32]>, KeyError> {
     let mask = |(digest, nth): ([u8; 32], u8)| {
-        let Tag(pad) = keyring.content_tag(&[&b"brought"[..], &subject.id(), &[nth]].concat())?;
-        Ok(std::array::from_fn(|at| digest[at] ^ pad[at]))
+        let pad = keyring.content_tag(&[&b"brought"[..], &subject.id(), &[nth]].concat())?;
+        Ok(std::array::from_fn(|at| digest[at] ^ pad.0[at]))
     };
     digests.zip(0..=u8::MAX).map(mask).collect()
 }
