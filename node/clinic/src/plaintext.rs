@@ -198,7 +198,7 @@ impl<'a> RowDecryptor<'a> {
         kind: FrameKind,
         frame: &Sealed,
     ) -> Result<Zeroizing<Vec<u8>>, Error> {
-        if frame.0.is_empty() {
+        if frame.as_bytes().is_empty() {
             return Ok(Zeroizing::default());
         }
         let context = FrameBinding { owner: owner.into(), object, version, kind }.frame_context(self.keyring.cluster());

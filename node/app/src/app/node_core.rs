@@ -135,7 +135,7 @@ fn lock_own_directory(data: &DataDir, tls: &TlsReloader) -> anyhow::Result<(Dire
     let identity = load_identity(data)?;
     recovery_markers::check_no_recovery_marker(data).map_err(marker_startup_error)?;
     match tls.identity() {
-        Identity::Node { cluster, id } if cluster.as_str() == identity.cluster_name && id == identity.node.0 => {}
+        Identity::Node { cluster, id } if cluster.as_str() == identity.cluster_name && id == identity.node.get() => {}
         other => {
             bail!(text!("startup-other-certificate", other, node = identity.node, cluster = identity.cluster_name))
         }
@@ -144,7 +144,7 @@ fn lock_own_directory(data: &DataDir, tls: &TlsReloader) -> anyhow::Result<(Dire
 }
 
 pub(super) fn local_identity_of(identity: &NodeIdentity) -> LocalIdentity {
-    LocalIdentity { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 }
+    LocalIdentity { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.get() }
 }
 
 /// Decrypts the storage key in a node's directory.
@@ -258,7 +258,7 @@ impl NodeCore {
         let preferred = config.raft.prefer_leader && identity.keyed;
         let consensus = Consensus::start_node(ConsensusParts {
             state_machine: &ClinicRules,
-            node: identity.node.0,
+            node: identity.node.get(),
             cluster_name: identity.cluster_name.clone(),
             timers: config.raft.timers,
             priority: if preferred { ElectionPriority::Preferred } else { ElectionPriority::LastResort },

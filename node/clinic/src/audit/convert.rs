@@ -83,7 +83,7 @@ fn action_name(action: Action) -> &'static str {
 pub(crate) fn object_kind_and_id(object: Object) -> (&'static str, Bytes) {
     match object {
         Object::Cluster => ("cluster", Bytes::new()),
-        Object::Node(id) => ("node", Bytes::copy_from_slice(&id.0.to_be_bytes())),
+        Object::Node(id) => ("node", Bytes::copy_from_slice(&id.get().to_be_bytes())),
         Object::Unit(id) => ("unit", id_to_wire(id.as_bytes())),
         Object::Practitioner(id) => ("practitioner", id_to_wire(id.as_bytes())),
         Object::Room(id) => ("room", id_to_wire(id.as_bytes())),
@@ -118,7 +118,7 @@ pub fn entry_to_wire(entry: &AuditEntry) -> v1::AuditEntry {
         actor_id: id_to_wire(entry.actor.id.as_bytes()),
         role: role_name(entry.actor.role).to_string(),
         actor_unit_id: optional_id_to_wire(entry.actor.unit.as_ref().map(UnitId::as_bytes)),
-        via_node_id: entry.via.0,
+        via_node_id: entry.via.get(),
         module: module_to_wire(entry.module),
         action: action_name(entry.action).to_string(),
         object_kind: object_kind.to_string(),

@@ -120,7 +120,7 @@ impl Calls<'_> {
     }
 
     pub(crate) fn this_node_actor(&self, caller: &Caller) -> Actor {
-        node_actor(&Identity::Node { cluster: caller.leaf.identity.cluster().clone(), id: self.node().0 })
+        node_actor(&Identity::Node { cluster: caller.leaf.identity.cluster().clone(), id: self.node().get() })
     }
 
     pub fn find_session(&self, token: &SecretToken) -> Result<(PersonRow, ExpiringSecret), Error> {

@@ -268,7 +268,7 @@ pub(super) fn image_header(
 
 pub(super) fn copy_to_wire(report: CopyReport) -> v1::ImageCopy {
     v1::ImageCopy {
-        node_id: report.node.0,
+        node_id: report.node.get(),
         site: report.site,
         country: report.country,
         medium: report.medium,

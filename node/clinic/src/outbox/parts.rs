@@ -136,7 +136,10 @@ impl OutboxRequests<'_> {
         let key = self.data_key_of(KeyOwner::Unit(parts.unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
         let name = OutboxFileName::Part { request: parts.request, number };
         let frame = self.encrypt(&key, parts.binding(number), plaintext);
-        self.outbox().with_files_blocking(move |files| files.write(name, &frame.0)).await?.map_err(disk_error)?;
+        self.outbox()
+            .with_files_blocking(move |files| files.write(name, frame.as_bytes()))
+            .await?
+            .map_err(disk_error)?;
         let arrival = IncomingParts { bytes: parts.bytes, next: number + 1, touched: Instant::now() };
         self.outbox().queue().arrivals.insert(parts.request, arrival);
         Ok(())

@@ -230,7 +230,7 @@ pub fn lost_work_commands(view: &dyn View, restored: NodeId, gap: Interval) -> R
         let period = Interval { start: silence.map_or(gap.start, |one| one.since.min(gap.start)), ..gap };
         // The restored node keeps its id and may be lost again, so its item's id includes the time.
         let request = if node == restored {
-            derived_request_id("lost computer", &[&node.0.to_be_bytes(), &gap.end.millis().to_be_bytes()])
+            derived_request_id("lost computer", &[&node.get().to_be_bytes(), &gap.end.millis().to_be_bytes()])
         } else {
             lost_outbox_item_id(node)
         };
@@ -248,5 +248,5 @@ fn lost_work_note(request: RequestId, object: Object, unit: UnitId, period: Inte
 }
 
 fn lost_outbox_item_id(node: NodeId) -> RequestId {
-    derived_request_id("lost node", &[&node.0.to_be_bytes()])
+    derived_request_id("lost node", &[&node.get().to_be_bytes()])
 }

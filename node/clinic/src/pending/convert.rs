@@ -176,7 +176,7 @@ pub(crate) fn item_to_wire(requests: &Requests, item: PendingItem) -> ApiResult<
         made_ms: row.made_at.millis(),
         last_made_ms: row.last_made_at.millis(),
         opened_ms: row.opened_at.millis(),
-        node_id: row.node.0,
+        node_id: row.node.get(),
         count: row.count,
         may_apply,
         may_discard,

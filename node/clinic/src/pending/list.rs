@@ -98,7 +98,7 @@ impl PendingItems<'_> {
             let mut content = None;
             if let Some(reader) = applier.or(discarder).filter(|_| query.with_content) {
                 let steps = rows::pending_requests(view, row.id)?;
-                bytes += steps.iter().map(|step| step.content.0.len()).sum::<usize>();
+                bytes += steps.iter().map(|step| step.content.as_bytes().len()).sum::<usize>();
                 content = Some(self.decrypt_item(&reader, &row, &steps).await?);
             }
             let id = row.id;

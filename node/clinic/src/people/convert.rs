@@ -198,7 +198,7 @@ pub(super) fn person_to_wire(row: &PersonRow, profile: Profile, requests: &Reque
     let state = match row {
         PersonRow { ended_at: Some(_), .. } => PersonState::Ended,
         PersonRow { first_approver: Some(_), .. } => PersonState::Unconfirmed,
-        _ if row.access.secrets.0.is_empty() => PersonState::Invited,
+        _ if row.access.secrets.as_bytes().is_empty() => PersonState::Invited,
         _ if row.is_locked(now) => PersonState::Locked,
         _ => PersonState::Active,
     };
@@ -257,7 +257,7 @@ pub(super) async fn record_sign_in_via_router(requests: &Requests, caller: &Call
         && OutboxRequests::new(requests).require_majority(caller).is_ok()
         && router_counts_as_inside(requests.view()).unwrap_or(false)
     {
-        let own = Identity::Node { cluster: caller.leaf.identity.cluster().clone(), id: requests.node().0 };
+        let own = Identity::Node { cluster: caller.leaf.identity.cluster().clone(), id: requests.node().get() };
         drop(ReplicatedFactTopic::RouterUser(person).post(address.to_string(), requests, &own).await);
     }
 }

@@ -202,11 +202,11 @@ impl People<'_> {
         };
         let row = rows::person(self.view(), id)?;
         let sealed = row.as_ref().map(|row| row.access.secrets.clone()).unwrap_or_default();
-        let checked = Tag(digest::of_bytes(&sealed.0));
+        let checked = Tag(digest::of_bytes(sealed.as_bytes()));
         if let Some(earlier) = earlier.filter(|earlier| earlier.id == id && earlier.checked == checked) {
             return Ok(PasswordCheck { row, ..earlier });
         }
-        let secrets: LoginSecrets = if sealed.0.is_empty() {
+        let secrets: LoginSecrets = if sealed.as_bytes().is_empty() {
             LoginSecrets::default()
         } else {
             Profiles::new(self).decrypt_with_people_key(id, SECRETS_PART, &sealed)?
@@ -239,7 +239,7 @@ impl People<'_> {
         let change = move || secrets.matches_password(&password).then(|| secrets.with_password(&new_password, salt));
         let step = match self.run_password_hash(change).await? {
             Some(secrets) => AuthStep::ChangePassword {
-                checked: Tag(digest::of_bytes(&row.access.secrets.0)),
+                checked: Tag(digest::of_bytes(row.access.secrets.as_bytes())),
                 secrets: Profiles::new(self).encrypt_with_people_key(row.id, SECRETS_PART, &secrets)?,
                 session: token.digest,
             },

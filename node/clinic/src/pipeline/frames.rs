@@ -117,7 +117,7 @@ impl Requests {
         kind: FrameKind,
         frame: &Sealed,
     ) -> Result<Vec<u8>, Error> {
-        if frame.0.is_empty() {
+        if frame.as_bytes().is_empty() {
             return Ok(Vec::new());
         }
         let key = self.data_key_of(KeyOwner::Patient(patient))?.ok_or(Error::NotFound(ObjectKind::Patient))?;

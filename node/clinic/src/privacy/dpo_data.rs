@@ -73,7 +73,7 @@ impl Privacy<'_> {
     /// # Errors
     /// This node has no root key, or the text is another object's.
     pub fn decrypt_dpo_text(&self, object: &[u8; 16], sealed: &Sealed) -> Result<Vec<u8>, Error> {
-        if sealed.0.is_empty() {
+        if sealed.as_bytes().is_empty() {
             return Ok(Vec::new());
         }
         Ok(Profiles::new(self)

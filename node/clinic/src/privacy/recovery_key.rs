@@ -56,7 +56,7 @@ impl Privacy<'_> {
                 row.ok_or(Error::Rejected(Rejection::WrongStage, index))?.recovery_slot
             }
         };
-        let slot = KeySlot::decode(&slot.0).map_err(|_| Error::Damaged)?;
+        let slot = KeySlot::decode(slot.as_bytes()).map_err(|_| Error::Damaged)?;
         let phrase = RecoveryKey::parse(typed.trim().trim_end_matches('.')).map_err(|_| Error::WrongRecoveryKey)?;
         let cluster = self.keyring().cluster();
         let opened =

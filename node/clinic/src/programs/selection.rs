@@ -175,6 +175,6 @@ impl SelectedContent {
 
     /// Estimates the content's size in a response.
     pub(super) fn estimated_bytes(&self) -> usize {
-        if let Self::File(row, _) = self { row.content.0.len() } else { self.document().len() }
+        if let Self::File(row, _) = self { row.content.as_bytes().len() } else { self.document().len() }
     }
 }

@@ -143,7 +143,7 @@ pub fn position_to_wire(position: &ReadPosition, node: NodeId) -> Option<v1::AsO
         index: position.index,
         time_ms: position.time.millis(),
         consistency: consistency.into(),
-        node_id: node.0,
+        node_id: node.get(),
         staleness_ms: position.staleness_ms,
         provisional: position.is_provisional,
     })

@@ -93,7 +93,7 @@ impl BandwidthLimiter {
             caps,
             zone,
             clock,
-            Box::new(move |node| consensus.member(node.0).map(|member| member.name)),
+            Box::new(move |node| consensus.member(node.get()).map(|member| member.name)),
         )
     }
 

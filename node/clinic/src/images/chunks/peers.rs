@@ -98,12 +98,13 @@ impl ChunkPeers {
     pub fn is_reachable(&self, node: NodeId) -> bool {
         let now = std::time::Instant::now();
         let links = self.consensus.reachability().links(&[], now);
-        !links.iter().any(|link| link.from == self.local_node.node && link.to == node.0 && !link.reachable)
+        !links.iter().any(|link| link.from == self.local_node.node && link.to == node.get() && !link.reachable)
     }
 
     /// Whether a node is unreachable, or has just stopped answering. This is a reason to ask other nodes too, and may be wrong.
     pub(crate) fn is_silent(&self, node: NodeId) -> bool {
-        self.consensus.reachability().is_hello_overdue(node.0, std::time::Instant::now()) || !self.is_reachable(node)
+        self.consensus.reachability().is_hello_overdue(node.get(), std::time::Instant::now())
+            || !self.is_reachable(node)
     }
 
     /// Completes once a node is silent while `is_awaited` holds. A node that has only just returned gets a moment to answer.
@@ -126,13 +127,13 @@ impl ChunkPeers {
 
     fn client_for(&self, node: NodeId) -> Result<(convert::ChunkClient, convert::PeerHeader), PeerError> {
         let unreachable = PeerError::Unreachable { node };
-        let member = self.consensus.member(node.0).ok_or_else(|| unreachable.clone())?;
+        let member = self.consensus.member(node.get()).ok_or_else(|| unreachable.clone())?;
         let lane = if self.bandwidth.is_capped(node) { Lane::Capped } else { Lane::Bulk };
-        let channel = self.channels.channel(node.0, &member.peer_address, lane).map_err(|_| unreachable)?;
+        let channel = self.channels.channel(node.get(), &member.peer_address, lane).map_err(|_| unreachable)?;
         let client = convert::ChunkClient::new(channel)
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
             .max_encoding_message_size(MESSAGE_BYTES_MAX);
-        Ok((client, self.local_node.header(node.0)))
+        Ok((client, self.local_node.header(node.get())))
     }
 
     /// Stores a chunk on another node; `upload_position` is the chunk's upload. At most [`IN_FLIGHT_MAX`] puts to one node run

@@ -67,7 +67,7 @@ impl ChunkMaintenance {
             .nodes
             .iter()
             .map(|copies| copies.node)
-            .filter(|node| self.requests.consensus().reachability().silent_for(node.0).is_none())
+            .filter(|node| self.requests.consensus().reachability().silent_for(node.get()).is_none())
             .collect();
         let mut directories = self.query_directories(nodes).await;
         for copies in &mut report.nodes {

@@ -385,7 +385,7 @@ mod tests {
     fn send_all(copies: &mut UploadCopies, node: NodeId, gc_epoch: u64) -> u32 {
         let mut sent = 0;
         while let Some(job) = copies.next_job(node) {
-            copies.record_receipt(node, job.position, receipt(u8::try_from(node.0).unwrap(), gc_epoch));
+            copies.record_receipt(node, job.position, receipt(u8::try_from(node.get()).unwrap(), gc_epoch));
             sent += 1;
         }
         sent

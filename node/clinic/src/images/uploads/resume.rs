@@ -67,7 +67,7 @@ impl Images {
         let requests = self.requests();
         let key = requests.key_of_owner(row.owner()).await?;
         // The same bytes must give the same chunks, also when a key rotation comes between two tries.
-        let key = key.version_for_frame(&row.content.0).map_or(key, Arc::new);
+        let key = key.version_for_frame(row.content.as_bytes()).map_or(key, Arc::new);
         let content = requests.decrypt_image_metadata(&key, row.owner(), row.image, &row.content)?;
         let declared = <[u8; 32]>::try_from(content.sha256.as_slice()).ok();
         let sites = self.target_sites(&row.placement)?;

@@ -140,7 +140,7 @@ impl Requests {
     pub(crate) fn encrypt_entry(&self, entry: &OutboxEntry) -> Result<Vec<u8>, Error> {
         let RequestOrigin { unit, request, .. } = entry.origin;
         let frame = self.encrypt_pending_step(KeyOwner::Unit(unit), entry)?;
-        Ok([MAGIC.as_slice(), unit.as_bytes(), request.as_bytes(), &frame.0].concat())
+        Ok([MAGIC.as_slice(), unit.as_bytes(), request.as_bytes(), frame.as_bytes()].concat())
     }
 
     pub(crate) fn decrypt_entry(&self, bytes: &[u8]) -> Result<Result<OutboxEntry, EntryDecryptError>, Error> {

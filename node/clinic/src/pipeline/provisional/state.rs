@@ -54,7 +54,7 @@ impl Requests {
             OutboxState::NoUnit
         } else if self.keyring().is_sealed() || !is_loaded {
             OutboxState::Sealed
-        } else if is_refused || is_removed(view, self.node().0) {
+        } else if is_refused || is_removed(view, self.node().get()) {
             OutboxState::RolledBack
         } else if MajorityStatus::new(self).outage_time_limit_state() == OutageTimeLimitState::Overdue {
             OutboxState::CutOffTooLong
@@ -74,6 +74,6 @@ impl Requests {
     }
 
     pub(crate) fn has_bad_disk(&self) -> bool {
-        self.consensus().disk_fault(self.node().0).is_some()
+        self.consensus().disk_fault(self.node().get()).is_some()
     }
 }

@@ -231,7 +231,7 @@ pub(super) async fn get_residency(
 pub(super) fn locations_to_wire(view: &dyn View) -> ApiResult<Vec<v1::Residence>> {
     let residence = |place: residency::DataLocation| {
         let (kind, node_id, copy_id) = match place.holder {
-            KeyHolder::Node(node) => (v1::PlaceKind::Node, node.0, Bytes::new()),
+            KeyHolder::Node(node) => (v1::PlaceKind::Node, node.get(), Bytes::new()),
             KeyHolder::Copy(copy) if place.is_bucket => (v1::PlaceKind::Bucket, 0, id_to_wire(copy.as_bytes())),
             KeyHolder::Copy(copy) => (v1::PlaceKind::Disk, 0, id_to_wire(copy.as_bytes())),
         };

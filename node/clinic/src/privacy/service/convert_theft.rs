@@ -25,7 +25,7 @@ pub(super) fn unit_servers(view: &dyn View) -> ApiResult<Vec<v1::ComputerLock>> 
             Some(_) => LockState::Locked,
         };
         Ok(v1::ComputerLock {
-            node_id: node.0,
+            node_id: node.get(),
             name: node_name(view, node)?,
             state: state.into(),
             ..Default::default()
@@ -53,7 +53,7 @@ pub(super) fn theft_report(services: &PrivacyOfficerServices, incident: &v1::Inc
     uses.sort_by_key(|one| one.first_at);
     Ok(Some(v1::Theft {
         since_ms,
-        node_ids: lost.map(|(node, _)| node.0).collect(),
+        node_ids: lost.map(|(node, _)| node.get()).collect(),
         visits_since_ms: gateway_uses_since_ms,
         visits_incomplete: has_dropped || uses.len() > GATEWAY_USES_SHOWN_MAX,
         visits: uses
