@@ -21,8 +21,8 @@ use plantao_text::Phrase;
 const INCOMPLETE_MAX: usize = 20;
 
 fn parse_computer_name(text: &str) -> ApiResult<String> {
-    let is_sign = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
-    if (1..=32).contains(&text.len()) && text.bytes().all(is_sign) && !text.starts_with('-') {
+    let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
+    if (1..=32).contains(&text.len()) && text.bytes().all(is_allowed) && !text.starts_with('-') {
         Ok(text.to_owned())
     } else {
         Err(Error::Invalid { field: "name", why: Phrase("service-must-1-to-32-lowercase") })

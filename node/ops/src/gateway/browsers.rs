@@ -139,7 +139,7 @@ impl Gateway {
             }
             AdmissionRequestReason::AnswerLate { .. } => return Ok(BrowserAdmissionVerdict::NotNeeded),
         };
-        let has = |sign| offers.is_some_and(|offers| offers.has(sign));
+        let has = |check| offers.is_some_and(|offers| offers.has(check));
         let is_down = !has(SelfCheck::ServesOwnStaff) || has(SelfCheck::WebAppLostAddress);
         let is_address_lost =
             self.observations().outages.ongoing_or_recent(browser.node, is_down).is_none_or(|outage| {

@@ -1,4 +1,4 @@
-//! Reads from each unit's signs what it can do for the gateway. This reacts faster than the claims do, because staff are waiting.
+//! Reads from each unit's self-checks what it can do for the gateway. This reacts faster than the claims do, because staff are waiting.
 
 use super::Gateway;
 use crate::signals::self_checks::{SelfCheck, SelfCheckFlags};
@@ -27,7 +27,7 @@ impl Gateway {
         SelfCheckFlags::default().with(offers)
     }
 
-    /// Returns the signs that `node` last reported, or `None` if the node is silent.
+    /// Returns the self-checks that `node` last reported, or `None` if the node is silent.
     pub(super) fn self_checks_reported_by(&self, status: &RaftStatus, node: u64) -> Option<SelfCheckFlags> {
         SelfCheckFlags::reported_by(self.requests().consensus(), status, node, SILENCE_MAX)
     }

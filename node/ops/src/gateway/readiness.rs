@@ -107,7 +107,7 @@ impl Gateway {
         let now = self.requests().time_of_day()?;
         let mark = self.config_fingerprint();
         let stores = |node: &u64| {
-            self.self_checks_reported_by(&status, *node).is_some_and(|signs| signs.has(SelfCheck::CanStore))
+            self.self_checks_reported_by(&status, *node).is_some_and(|checks| checks.has(SelfCheck::CanStore))
         };
         let unfit = status.members.iter().map(|one| one.id).filter(|node| !stores(node));
         let topology = open.as_ref().map(|_| {

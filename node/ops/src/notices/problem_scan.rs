@@ -175,7 +175,7 @@ impl<'a> ProblemScan<'a> {
         let requests = &self.notices.requests;
         let joined_at = rows::node(requests.view(), NodeId(node))?.map(|row| row.joined_at);
         let offers = requests.consensus().reachability().offer_flags(node, std::time::Instant::now());
-        let has_stored = offers.is_some_and(|(signs, _)| signs & SelfCheck::CanStore as u32 != 0);
+        let has_stored = offers.is_some_and(|(checks, _)| checks & SelfCheck::CanStore as u32 != 0);
         let has_never_run =
             |one: &MemberStatus| !has_stored && !one.voter && one.matched.is_none_or(|index| index == 0);
         Ok(joined_at > Some(subtract_duration(self.notices.now(), FIRST_START_WITHIN))

@@ -1,4 +1,4 @@
-//! Signs are the results of a node's self-checks. They travel as bits in the link report (`docs/formats.md`), so every node knows
+//! The results of a node's self-checks. They travel as bits in the link report (`docs/formats.md`), so every node knows
 //! them within a second or two, and a Hello does not grow while they stay the same.
 
 use plantao_node_raft::consensus::{Consensus, RaftStatus};
@@ -54,7 +54,7 @@ pub(crate) struct SelfCheckFlags {
 }
 
 impl SelfCheckFlags {
-    /// Returns the signs that `node` last reported, or `None` if it is silent. Two nodes of which one votes exchange their reports every second.
+    /// Returns the self-checks that `node` last reported, or `None` if it is silent. Two nodes of which one votes exchange their reports every second.
     pub(crate) fn reported_by(
         consensus: &Consensus,
         status: &RaftStatus,
@@ -71,13 +71,13 @@ impl SelfCheckFlags {
         consensus.reachability().set_offer_flags(self.bits, Instant::now());
     }
 
-    pub(crate) const fn has(self, sign: SelfCheck) -> bool {
-        self.bits & sign as u32 != 0
+    pub(crate) const fn has(self, check: SelfCheck) -> bool {
+        self.bits & check as u32 != 0
     }
 
-    pub(crate) fn with(self, signs: impl IntoIterator<Item = (SelfCheck, bool)>) -> Self {
-        let set = signs.into_iter().filter(|(_, holds)| *holds);
-        Self { bits: set.fold(self.bits, |bits, (sign, _)| bits | sign as u32), ..self }
+    pub(crate) fn with(self, results: impl IntoIterator<Item = (SelfCheck, bool)>) -> Self {
+        let set = results.into_iter().filter(|(_, holds)| *holds);
+        Self { bits: set.fold(self.bits, |bits, (check, _)| bits | check as u32), ..self }
     }
 
     pub(crate) fn with_mail_accepted(self, at_ms: i64) -> Self {

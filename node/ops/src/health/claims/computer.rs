@@ -15,7 +15,7 @@ pub(super) struct ServerEvidence {
     pub(super) name: String,
     pub(super) is_unit: bool,
     /// `None` while the node is silent.
-    pub(super) signs: Option<SelfCheckFlags>,
+    pub(super) self_checks: Option<SelfCheckFlags>,
     /// The node's own report of why its last run or start failed.
     pub(super) failure: Option<Text>,
     /// A temporary relay answers in the node's place.
@@ -61,25 +61,25 @@ impl ServerEvidence {
 
     pub(super) fn judge_can_save(&self, cluster: &ClusterEvidence) -> ClaimState {
         let name = &self.name;
-        let Some(signs) = self.signs else { return self.judge_silent_server(cluster) };
+        let Some(checks) = self.self_checks else { return self.judge_silent_server(cluster) };
         if let Some(percent) = self.verified_percent.as_ref().filter(|_| self.disk.is_none()) {
             return Unknown(causes::MEMBER_VERIFIES.finding_with([name, percent]));
         }
-        let is_current = signs.has(SelfCheck::CanStore) && (signs.has(SelfCheck::Confirmed) || !self.is_unit);
+        let is_current = checks.has(SelfCheck::CanStore) && (checks.has(SelfCheck::Confirmed) || !self.is_unit);
         let faults = [
-            signs.has(SelfCheck::Unserved).then(|| LEVEL_NOT_SERVED.finding_with([&cluster.level])),
+            checks.has(SelfCheck::Unserved).then(|| LEVEL_NOT_SERVED.finding_with([&cluster.level])),
             self.disk.map(|fault| causes::disk_finding(fault, name)),
-            signs.has(SelfCheck::LogDeleted).then(|| causes::LOG_DELETED.finding_with([])),
+            checks.has(SelfCheck::LogDeleted).then(|| causes::LOG_DELETED.finding_with([])),
             cluster.full_disks.clone(),
             self.is_slow_voter.then(|| causes::SLOW_DISK.finding_with([])),
             (!is_current && !cluster.has_majority).then(|| causes::NO_MAJORITY.finding_with([])),
             (!is_current).then(|| causes::NOT_CURRENT.finding_with([])),
             self.is_sealed().then(|| causes::SEALED.finding_with([])),
-            signs.has(SelfCheck::RefusesImages).then(|| causes::REFUSES_IMAGES.finding_with([])),
-            signs.has(SelfCheck::WouldNotStart).then(|| causes::WOULD_NOT_START.finding_with([])),
+            checks.has(SelfCheck::RefusesImages).then(|| causes::REFUSES_IMAGES.finding_with([])),
+            checks.has(SelfCheck::WouldNotStart).then(|| causes::WOULD_NOT_START.finding_with([])),
             self.unsteady.clone(),
         ];
-        faults.into_iter().flatten().next().map_or(ClaimState::from_evidence(Claim::Saves, signs.age), Fails)
+        faults.into_iter().flatten().next().map_or(ClaimState::from_evidence(Claim::Saves, checks.age), Fails)
     }
 
     /// Whether the node is a unit that reports that it lacks the root key.
@@ -105,10 +105,12 @@ impl ServerEvidence {
 
     pub(super) fn judge_reachability(&self) -> ClaimState {
         match self.completed_self_checks() {
-            Some(signs) if !signs.has(SelfCheck::ExpectsWebApp) => Fails(causes::NO_PAGE.finding_with([])),
-            Some(signs) if signs.has(SelfCheck::WebAppFails) => Fails(causes::PAGE_FAULT.finding_with([])),
-            Some(signs) if signs.has(SelfCheck::WebAppsReached) => ClaimState::from_evidence(Claim::Reached, signs.age),
-            Some(signs) if signs.has(SelfCheck::WebAppUnchecked) => Unknown(causes::PAGE_UNCHECKED.finding_with([])),
+            Some(checks) if !checks.has(SelfCheck::ExpectsWebApp) => Fails(causes::NO_PAGE.finding_with([])),
+            Some(checks) if checks.has(SelfCheck::WebAppFails) => Fails(causes::PAGE_FAULT.finding_with([])),
+            Some(checks) if checks.has(SelfCheck::WebAppsReached) => {
+                ClaimState::from_evidence(Claim::Reached, checks.age)
+            }
+            Some(checks) if checks.has(SelfCheck::WebAppUnchecked) => Unknown(causes::PAGE_UNCHECKED.finding_with([])),
             _ => ClaimState::without_evidence(),
         }
     }
@@ -117,21 +119,21 @@ impl ServerEvidence {
         match self.completed_self_checks() {
             _ if !cluster.has_mail => Fails(causes::NO_MAIL.finding_with([])),
             _ if cluster.has_stuck_mail => Fails(causes::MAIL_FAILS.finding_with([])),
-            Some(signs) if signs.has(SelfCheck::MailFails) => Fails(causes::MAIL_FAILS.finding_with([])),
-            Some(signs) if signs.has(SelfCheck::MailRetried) => Unknown(causes::MAIL_RETRIED.finding_with([])),
-            Some(signs) if signs.has(SelfCheck::MailAccepted) => {
-                ClaimState::from_evidence(Claim::Mail, signs.mail_accepted_age(cluster.now_ms))
+            Some(checks) if checks.has(SelfCheck::MailFails) => Fails(causes::MAIL_FAILS.finding_with([])),
+            Some(checks) if checks.has(SelfCheck::MailRetried) => Unknown(causes::MAIL_RETRIED.finding_with([])),
+            Some(checks) if checks.has(SelfCheck::MailAccepted) => {
+                ClaimState::from_evidence(Claim::Mail, checks.mail_accepted_age(cluster.now_ms))
             }
             _ => ClaimState::without_evidence(),
         }
     }
 
-    pub(super) fn has_self_check_flag(&self, sign: SelfCheck) -> bool {
-        self.signs.is_some_and(|signs| signs.has(sign))
+    pub(super) fn has_self_check_flag(&self, check: SelfCheck) -> bool {
+        self.self_checks.is_some_and(|checks| checks.has(check))
     }
 
     fn completed_self_checks(&self) -> Option<SelfCheckFlags> {
-        self.signs.filter(|signs| signs.has(SelfCheck::SelfChecked))
+        self.self_checks.filter(|checks| checks.has(SelfCheck::SelfChecked))
     }
 }
 
@@ -166,10 +168,10 @@ mod tests {
     const REQUIRED_CHECKS: [SelfCheck; 4] =
         [SelfCheck::SelfChecked, SelfCheck::CanStore, SelfCheck::Confirmed, SelfCheck::HasRootKey];
 
-    fn claims_that_hold(signs: SelfCheckFlags) -> [bool; 3] {
+    fn claims_that_hold(checks: SelfCheckFlags) -> [bool; 3] {
         let cluster =
             ClusterEvidence { has_majority: true, has_mail: true, now_ms: NOW_MS, ..ClusterEvidence::default() };
-        let unit = ServerEvidence { is_unit: true, signs: Some(signs), ..ServerEvidence::default() };
+        let unit = ServerEvidence { is_unit: true, self_checks: Some(checks), ..ServerEvidence::default() };
         [unit.judge_can_save(&cluster), unit.judge_reachability(), unit.judge_can_send_mail(&cluster)]
             .map(|state| state.cause().is_none())
     }
@@ -177,23 +179,23 @@ mod tests {
     #[test]
     fn claim_needs_positive_evidence_to_hold() {
         for lacking in &REQUIRED_CHECKS[1..] {
-            let signs = SelfCheckFlags::default().with(REQUIRED_CHECKS.map(|sign| (sign, sign != *lacking)));
-            assert_eq!(claims_that_hold(signs.with([(SelfCheck::ExpectsWebApp, true)])), [false; 3], "{lacking:?}");
+            let checks = SelfCheckFlags::default().with(REQUIRED_CHECKS.map(|check| (check, check != *lacking)));
+            assert_eq!(claims_that_hold(checks.with([(SelfCheck::ExpectsWebApp, true)])), [false; 3], "{lacking:?}");
         }
     }
 
     #[test]
     fn claim_stops_holding_when_its_evidence_is_too_old() {
-        let signs = SelfCheckFlags::default().with(
+        let checks = SelfCheckFlags::default().with(
             REQUIRED_CHECKS
                 .into_iter()
                 .chain([SelfCheck::ExpectsWebApp, SelfCheck::WebAppsReached])
-                .map(|sign| (sign, true)),
+                .map(|check| (check, true)),
         );
         let after = |seconds, hours: i64| {
-            let mut signs = signs.with_mail_accepted(NOW_MS - hours * 3_600_000);
-            signs.age = Duration::from_secs(seconds);
-            claims_that_hold(signs)
+            let mut checks = checks.with_mail_accepted(NOW_MS - hours * 3_600_000);
+            checks.age = Duration::from_secs(seconds);
+            claims_that_hold(checks)
         };
         assert_eq!([after(1, 0), after(11, 23), after(61, 25)], [[true; 3], [false, true, true], [false; 3]]);
     }

@@ -70,7 +70,7 @@ impl Claims {
     /// A node whose image directory fails may not.
     fn holders(&self) -> Result<ChunkHolders, ViewFault> {
         let status = self.consensus().status();
-        let fails = |node: u64| self.signs(&status, node).is_some_and(|signs| signs.has(SelfCheck::RefusesImages));
+        let fails = |node: u64| self.signs(&status, node).is_some_and(|checks| checks.has(SelfCheck::RefusesImages));
         Ok(ChunkHolders::read(self.requests().view())?.filtered(|node| !fails(node.0)))
     }
 }

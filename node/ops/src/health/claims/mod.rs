@@ -49,8 +49,8 @@ use tokio::time::Instant;
 
 /// A node counts as silent after this time, which tolerates one late Hello.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
-/// The last signs of a node that has stopped may still be on their way for this long.
-const LAST_SIGNS_WITHIN: Duration = Duration::from_secs(2);
+/// The last self-checks of a node that has stopped may still be on their way for this long.
+const LAST_REPORT_WITHIN: Duration = Duration::from_secs(2);
 
 /// The components that supply the evidence.
 pub struct ClaimEvidenceSources {
@@ -148,7 +148,7 @@ impl Claims {
         let status = self.consensus().status();
         let links = links::known_links(consensus, &status);
         let servers = self.server_evidence(&status, &links)?;
-        let is_somebody_silent = servers.iter().any(|(_, computer)| computer.signs.is_none());
+        let is_somebody_silent = servers.iter().any(|(_, computer)| computer.self_checks.is_none());
         let cluster = ClusterEvidence {
             has_majority: self.shared.parts.outages.availability().is_confirmed
                 || (status.leader.is_some() && !consensus.are_writes_stalled()),
@@ -177,17 +177,17 @@ impl Claims {
     /// Whether the last contact of `node` with the mail server failed.
     pub(crate) fn lacks_mail_server(&self, status: &RaftStatus, node: u64) -> bool {
         self.signs(status, node)
-            .is_some_and(|signs| signs.has(SelfCheck::MailRetried) || signs.has(SelfCheck::MailFails))
+            .is_some_and(|checks| checks.has(SelfCheck::MailRetried) || checks.has(SelfCheck::MailFails))
     }
 
     /// Whether a majority has just confirmed a read of `node`.
     pub(crate) fn has_majority_confirmed_read(&self, node: u64) -> bool {
-        self.signs(&self.consensus().status(), node).is_some_and(|signs| signs.has(SelfCheck::Confirmed))
+        self.signs(&self.consensus().status(), node).is_some_and(|checks| checks.has(SelfCheck::Confirmed))
     }
 
     /// Returns the first node that could send the queued notices.
     pub(crate) fn first_mail_sender(&self, status: &RaftStatus) -> Option<u64> {
-        let can_send = |signs: SelfCheckFlags| signs.has(SelfCheck::MailAccepted) && signs.has(SelfCheck::Confirmed);
+        let can_send = |checks: SelfCheckFlags| checks.has(SelfCheck::MailAccepted) && checks.has(SelfCheck::Confirmed);
         status.members.iter().map(|one| one.id).find(|node| self.signs(status, *node).is_some_and(can_send))
     }
 
@@ -206,7 +206,7 @@ impl Claims {
     /// Whether some unit answers, and has not reported that it cannot decrypt patient data.
     pub(crate) fn may_any_unit_decrypt(&self, status: &RaftStatus, links: &[Link]) -> Result<bool, Error> {
         let may_open = |unit: &ServerEvidence| {
-            unit.signs.is_some() && !unit.is_sealed() && !unit.has_self_check_flag(SelfCheck::Unserved)
+            unit.self_checks.is_some() && !unit.is_sealed() && !unit.has_self_check_flag(SelfCheck::Unserved)
         };
         Ok(self.server_evidence(status, links)?.iter().any(|(_, computer)| computer.is_unit && may_open(computer)))
     }
@@ -241,16 +241,16 @@ impl Claims {
         Ok(majority_site(voters.iter().map(|(_, row)| row.description.site.as_str())).map(|(site, _)| site.to_owned()))
     }
 
-    /// Returns the signs that a node has just reported, or `None` if it is silent.
+    /// Returns the self-checks that a node has just reported, or `None` if it is silent.
     pub(crate) fn signs(&self, status: &RaftStatus, node: u64) -> Option<SelfCheckFlags> {
         let heard = SelfCheckFlags::reported_by(self.consensus(), status, node, SILENCE_MAX);
         heard.or((node == status.node).then(SelfCheckFlags::default))
     }
 
-    fn reported_failure(&self, node: u64, signs: Option<SelfCheckFlags>) -> Option<Text> {
+    fn reported_failure(&self, node: u64, checks: Option<SelfCheckFlags>) -> Option<Text> {
         let mut failures = self.shared.failures.lock().unwrap_or_else(PoisonError::into_inner);
         let (reported_at, why) = failures.get(&node)?.clone();
-        if signs.is_some_and(|signs| signs.age + LAST_SIGNS_WITHIN < reported_at.elapsed()) {
+        if checks.is_some_and(|checks| checks.age + LAST_REPORT_WITHIN < reported_at.elapsed()) {
             failures.remove(&node);
         }
         Some(why)
@@ -268,17 +268,17 @@ impl Claims {
         );
         let has_elections = status.members.iter().filter(|member| member.voter).count() > 1;
         let of = |member: &MemberStatus| {
-            let signs = self.signs(status, member.id).filter(|_| !silent.contains(&member.id));
+            let self_checks = self.signs(status, member.id).filter(|_| !silent.contains(&member.id));
             ServerEvidence {
                 is_unit: member.member.keyed,
                 name: member.member.name.clone(),
-                failure: self.reported_failure(member.id, signs),
+                failure: self.reported_failure(member.id, self_checks),
                 has_temporary_relay: consensus.is_temporary_relay(member.id),
                 verified_percent: consensus.verified_percent(member.id).map(|percent| percent.to_string()),
                 disk: consensus.disk_fault(member.id),
                 is_slow_voter: has_elections && member.voter && consensus.votes_too_slowly(member.id),
                 unsteady: recent.flapping_finding(member.id),
-                signs,
+                self_checks,
             }
         };
         Ok(status.members.iter().map(|member| (member, of(member))).collect())
@@ -296,7 +296,7 @@ impl Claims {
             && rows::unsent_notices(self.requests().view())?.iter().any(is_stuck))
     }
 
-    /// Adds the details about this node that its signs cannot carry.
+    /// Adds the details about this node that its self-checks cannot carry.
     fn add_own_details(&self, mut own: JudgedClaim) -> Result<JudgedClaim, Error> {
         if own.state.is_due_to(&[&causes::NO_MAJORITY, &causes::NOT_CURRENT]) {
             let outbox = OutboxRequests::new(self.requests()).outbox_report()?;
@@ -338,7 +338,7 @@ impl Claims {
         let lacks_unit = units().filter(|unit| unit.can_serve_patients()).count() < units().count().min(2);
         let has_spare =
             topology.fault_tolerance() > Some(0) && !lacks_unit && consensus.low_disk_voters_if_blocking().is_none();
-        let oldest = voters().filter(|voter| voter.can_store()).filter_map(|voter| Some(voter.signs?.age)).max();
+        let oldest = voters().filter(|voter| voter.can_store()).filter_map(|voter| Some(voter.self_checks?.age)).max();
         if let Some(age) = oldest.filter(|_| has_spare) {
             return Ok(ClaimState::from_evidence(Claim::Spare, age));
         }
@@ -396,7 +396,7 @@ impl Claims {
         let is_in_memory = if unit.id == status.node { (self.shared.parts.has_keys_in_memory)() } else { Some(true) };
         Ok(match (is_in_memory, self.signs(status, unit.id)) {
             (Some(false), _) => ClaimState::Fails(causes::KEYS_ON_DISK.finding_with([])),
-            (Some(true), Some(signs)) => ClaimState::from_evidence(Claim::Locked, signs.age),
+            (Some(true), Some(checks)) => ClaimState::from_evidence(Claim::Locked, checks.age),
             _ => ClaimState::without_evidence(),
         })
     }

@@ -61,21 +61,21 @@ impl Claims {
     async fn announce_self_checks(&self, folders: &FolderFaults) {
         let mut progress = ReplicationProgress::default();
         loop {
-            let signs = self
+            let checks = self
                 .shared
                 .parts
                 .gateway
                 .own_gateway_self_checks()
                 .with(self.storage_self_checks(&mut progress, folders))
                 .with(self.web_apps());
-            let signs = match self.shared.parts.mail_check.status(self.consensus().cluster_time().millis()) {
-                MailStatus::Accepted { at_ms } => signs.with_mail_accepted(at_ms),
-                other => signs.with([
+            let checks = match self.shared.parts.mail_check.status(self.consensus().cluster_time().millis()) {
+                MailStatus::Accepted { at_ms } => checks.with_mail_accepted(at_ms),
+                other => checks.with([
                     (SelfCheck::MailRetried, other == MailStatus::Retried),
                     (SelfCheck::MailFails, other == MailStatus::Fails),
                 ]),
             };
-            signs.announce(self.consensus());
+            checks.announce(self.consensus());
             sleep(ANNOUNCE_EVERY).await;
         }
     }

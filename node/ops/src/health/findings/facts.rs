@@ -213,7 +213,7 @@ pub(super) struct MemberFacts {
     pub(super) site: String,
     pub(super) medium: String,
     pub(super) is_voter: bool,
-    /// The member has sent signs within the last seconds, over any route.
+    /// The member has sent its self-checks within the last seconds, over any route.
     pub(super) is_heard: bool,
     /// The member answers this node, and its disk takes writes.
     pub(super) is_healthy: bool,
@@ -242,11 +242,11 @@ impl ClusterFacts {
             BTreeSet::from_iter(consensus.disk_space().nodes_low_on_space(status.node, ids, Instant::now()));
         let member = |one: &MemberStatus| {
             let description = nodes.iter().find(|(node, _)| node.0 == one.id).map(|(_, row)| &row.description);
-            let signs = claims.signs(status, one.id);
+            let checks = claims.signs(status, one.id);
             let is_silent = consensus.reachability().silent_for(one.id).is_some();
             let answers = one.id == status.node
                 || links.iter().any(|link| (link.from, link.to, link.reachable) == (status.node, one.id, true));
-            let keeps_up = signs.is_none_or(|signs| signs.has(SelfCheck::CanStore));
+            let keeps_up = checks.is_none_or(|checks| checks.has(SelfCheck::CanStore));
             Ok::<_, Error>(MemberFacts {
                 id: one.id,
                 name: one.member.name.clone(),
@@ -254,7 +254,7 @@ impl ClusterFacts {
                 site: description.map(|it| it.site.clone()).unwrap_or_default(),
                 medium: crate::members::declared_medium(requests.view(), one.id)?,
                 is_voter: one.voter,
-                is_heard: signs.is_some(),
+                is_heard: checks.is_some(),
                 is_healthy: answers && !consensus.cannot_store_entries(one.id),
                 lag: one.matched.filter(|_| !keeps_up).map(|matched| status.last_index.saturating_sub(matched)),
                 disk: consensus.disk_fault(one.id),
