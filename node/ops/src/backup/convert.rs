@@ -219,7 +219,7 @@ pub(super) fn note_copy_command(request: v1::NoteCopyRequest, actor: &Actor) -> 
         connection: copy.connection,
         oldest_keys_at: (copy.keys_from_ms != 0).then(|| ClusterTime::saturating_from_millis(copy.keys_from_ms)),
         name: Some(copy.name).filter(|name| !name.is_empty()),
-        recovery_key_number: Some(copy.paper).filter(|recovery_key| *recovery_key != 0),
+        recovery_key_number: Some(copy.paper).filter(|number| *number != 0),
     });
     let period = copy.period.unwrap_or_default();
     let [start, end] = [period.from_ms, period.to_ms].map(ClusterTime::saturating_from_millis);

@@ -74,15 +74,15 @@ impl ErasureDriver {
     }
 
     async fn advance_wait_clock(&self, counting: &mut Option<(u64, Instant)>) -> Result<(), Error> {
-        let seen = wait_clock::current_minute(self.view())?;
-        let (_, since) = counting.take().filter(|(from, _)| *from == seen).unwrap_or((seen, Instant::now()));
-        *counting = Some((seen, since));
+        let current = wait_clock::current_minute(self.view())?;
+        let (_, since) = counting.take().filter(|(from, _)| *from == current).unwrap_or((current, Instant::now()));
+        *counting = Some((current, since));
         let minutes = since.elapsed().as_nanos().checked_div(self.minute().as_nanos()).unwrap_or(u128::MAX);
         let minutes = u64::try_from(minutes).unwrap_or(u64::MAX).min(DAY_MINUTES);
         if minutes >= STEP_MINUTES {
             // Counting continues from here only if this proposal moves the wait clock; otherwise the next round starts over.
-            *counting = Some((seen + minutes, Instant::now()));
-            self.propose_and_wait(Command::CountMinutes(CountMinutes { seen, minutes })).await?;
+            *counting = Some((current + minutes, Instant::now()));
+            self.propose_and_wait(Command::CountMinutes(CountMinutes { seen: current, minutes })).await?;
         }
         Ok(())
     }

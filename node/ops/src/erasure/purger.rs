@@ -64,21 +64,21 @@ impl KeyPurger {
 
     async fn run_once(&self) -> anyhow::Result<()> {
         let view = &**self.requests.state();
-        let done = purge::last_purge(view, self.requests.node())?.number;
+        let last_purge = purge::last_purge(view, self.requests.node())?.number;
         // Without a leader the node could not report, and would do the work again.
-        if purge::requested(view)?.requested <= done || self.requests.catch_up().await.is_err() {
+        if purge::requested(view)?.requested <= last_purge || self.requests.catch_up().await.is_err() {
             return Ok(());
         }
         Privacy::new(&self.requests).wipe_patients_from_memory().await?;
         self.wait_until(STEP_TIME_MAX, || Ok(!self.waits_for_lower_id_purge()?)).await?;
         let wanted = purge::requested(view)?;
-        self.purge_destroyed_keys(wanted, done).await?;
+        self.purge_destroyed_keys(wanted, last_purge).await?;
         self.report_purge(wanted.requested).await?;
         info!(purge = wanted.requested, "no file of this node holds a destroyed key");
         Ok(())
     }
 
-    async fn purge_destroyed_keys(&self, wanted: PurgeRow, done: u64) -> anyhow::Result<()> {
+    async fn purge_destroyed_keys(&self, wanted: PurgeRow, last_purge: u64) -> anyhow::Result<()> {
         let consensus = self.requests.consensus();
         ensure!(
             consensus.disk_space().local_space() <= DiskSpace::Enough,
@@ -92,7 +92,7 @@ impl KeyPurger {
         self.log.start_new_file().await?;
         let old_files = self.closed_log_files()?;
         // A log file is deleted only when a later entry is purged, so append one.
-        let mut index = self.report_purge(done).await?;
+        let mut index = self.report_purge(last_purge).await?;
         let has_it = |member: &plantao_node_raft::consensus::MemberStatus| {
             member.matched >= Some(index) || !links::is_reachable(consensus, member.id)
         };
@@ -109,7 +109,7 @@ impl KeyPurger {
             // index.
             if consensus.status().term != term {
                 term = consensus.status().term;
-                index = self.report_purge(done).await?;
+                index = self.report_purge(last_purge).await?;
             }
         }
 

@@ -163,15 +163,15 @@ impl Gateway {
     /// Refreshes the cached row. Ignores a read error, because unreadable rows stop the node.
     fn refresh_cached_row(&self) {
         let Ok(row) = self.row() else { return };
-        let known = self.open_state();
+        let cached = self.open_state();
         let row = row.filter(|row| row.is_open);
         let secrets = |row: &GatewayConfig| {
             let secrets = People::new(self.requests()).decrypt_gateway_secrets(&row.secrets).ok()?;
             let key = GatewayCertificate::from_pem(&row.name, &secrets.certificate_pem, &secrets.key_pem).ok()?;
             Some((secrets, key))
         };
-        let is_same = known.as_ref().map(|known| &known.row) == row.as_ref();
-        let lacks_secrets = self.shared.parts.is_unit && known.is_some_and(|known| known.secrets.is_none());
+        let is_same = cached.as_ref().map(|cached| &cached.row) == row.as_ref();
+        let lacks_secrets = self.shared.parts.is_unit && cached.is_some_and(|cached| cached.secrets.is_none());
         if is_same && !lacks_secrets {
             return;
         }

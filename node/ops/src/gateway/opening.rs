@@ -187,11 +187,11 @@ impl Gateway {
     ) -> Result<AcmeOrderAccount, OpenGatewayError> {
         let generation = self.first_epoch_after_exposure();
         let mut own = gateway.secrets.account.iter().chain(&gateway.secrets.next_account);
-        let known = own.find(|own| own.directory == directory && own.generation == generation).cloned();
-        let former = known.as_ref().or(gateway.secrets.account.as_ref()).filter(|own| own.directory == directory);
+        let existing = own.find(|own| own.directory == directory && own.generation == generation).cloned();
+        let former = existing.as_ref().or(gateway.secrets.account.as_ref()).filter(|own| own.directory == directory);
         let roots_pem = former.filter(|_| roots_pem.is_empty()).map_or(roots_pem, |own| &own.roots_pem).to_owned();
         let opening = async {
-            let stored = match known.clone() {
+            let stored = match existing.clone() {
                 Some(own) => AcmeAccount { roots_pem, ..own },
                 None => AcmeSession::register_account(directory, &roots_pem, generation).await?,
             };
@@ -203,7 +203,7 @@ impl Gateway {
             })
         };
         let account = opening.await.map_err(OpenGatewayError::CertificateAuthority)?;
-        if known.is_none() {
+        if existing.is_none() {
             gateway.secrets.next_account = Some(account.stored.clone());
             if gateway.key().is_none() && gateway.secrets.account.is_none() {
                 gateway.use_account(&account);

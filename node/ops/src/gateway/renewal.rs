@@ -95,10 +95,11 @@ impl Gateway {
     async fn order_certificate(&self, OpenGateway { row, secrets }: &OpenGateway) -> anyhow::Result<()> {
         let (secrets, former) = secrets.as_ref().context("the gateway's secrets cannot be decrypted")?;
         let session = AcmeSession::open(secrets.account.as_ref().context("the gateway has no ACME account")?).await?;
-        let seen = Tag(digest::of_bytes(&row.secrets.0));
+        let revision = Tag(digest::of_bytes(&row.secrets.0));
         if let Some(validity) = row.validity.filter(|_| row.thumbprint != session.thumbprint()) {
             let thumbprint = Some(session.thumbprint().to_owned());
-            self.propose_renewal(RenewGateway { seen, validity, secrets: row.secrets.clone(), thumbprint }).await?;
+            self.propose_renewal(RenewGateway { seen: revision, validity, secrets: row.secrets.clone(), thumbprint })
+                .await?;
             anyhow::bail!(
                 "an interrupted `gateway open` left another account's challenge response; the next attempt renews the certificate"
             );
@@ -115,7 +116,7 @@ impl Gateway {
             key_pem,
             ..secrets.clone()
         })?;
-        self.propose_renewal(RenewGateway { seen, validity, secrets, thumbprint: None }).await
+        self.propose_renewal(RenewGateway { seen: revision, validity, secrets, thumbprint: None }).await
     }
 
     async fn propose_renewal(&self, renewal: RenewGateway) -> anyhow::Result<()> {

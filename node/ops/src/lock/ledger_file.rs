@@ -43,13 +43,13 @@ struct SavedLockState {
 impl LockStateFile {
     pub(super) fn load(path: PathBuf, seal: Arc<StorageCipher>) -> Self {
         let plain = read_bounded(&path, FILE_BYTES_MAX).ok().and_then(|bytes| seal.decrypt(ROW_KEY, &bytes).ok());
-        let found: Option<LockState> = plain.and_then(|plain| minicbor::decode(&plain).ok());
-        if found.is_none() && path.exists() {
+        let decoded: Option<LockState> = plain.and_then(|plain| minicbor::decode(&plain).ok());
+        if decoded.is_none() && path.exists() {
             warn!(
                 "the secrets of locked units cannot be read; a locked server now needs another unlock server or its unlock code"
             );
         }
-        let saved = found.unwrap_or_default();
+        let saved = decoded.unwrap_or_default();
         Self { state: saved.clone().into(), disk: Arc::new(SavedLockState { path, seal, saved }.into()) }
     }
 

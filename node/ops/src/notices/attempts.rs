@@ -66,15 +66,15 @@ pub(super) struct DeliverySchedule {
 impl DeliverySchedule {
     /// Forgets the notices that left. A new notice ends all pauses, so that an alert gets its chance before its all-clear.
     pub(super) fn sync_with_outbox(&mut self, outbox: &[Notice], now: Instant) {
-        let known: BTreeSet<_> = outbox.iter().map(|notice| (notice.at, notice.id.clone())).collect();
-        let has_new = !known.is_subset(&self.known);
+        let queued: BTreeSet<_> = outbox.iter().map(|notice| (notice.at, notice.id.clone())).collect();
+        let has_new = !queued.is_subset(&self.known);
         self.attempts.retain(|delivery, attempt| {
             if let (true, DeliveryAttempt::Failed { retry_at, .. }) = (has_new, &mut *attempt) {
                 *retry_at = now;
             }
-            matches!(attempt, DeliveryAttempt::Running { .. }) || known.contains(&(delivery.at, delivery.id.clone()))
+            matches!(attempt, DeliveryAttempt::Running { .. }) || queued.contains(&(delivery.at, delivery.id.clone()))
         });
-        self.known = known;
+        self.known = queued;
     }
 
     /// The attempts that may start, each with its notice. `notices` are oldest first.

@@ -74,13 +74,13 @@ pub struct Notices {
 impl Notices {
     pub async fn run(self) {
         let watch = async {
-            let mut seen = BTreeMap::new();
+            let mut downtimes = BTreeMap::new();
             let mut minority = without_majority::MinorityNotifier::load(&self.file);
             let mut delivery = OutboxStallDetector::default();
             loop {
                 sleep(POLL_INTERVAL).await;
                 if let Err(error) =
-                    self.run_once(&mut seen, &mut minority, &mut delivery).await.and(self.post_unit_facts().await)
+                    self.run_once(&mut downtimes, &mut minority, &mut delivery).await.and(self.post_unit_facts().await)
                 {
                     debug!(%error, "notices are queued later");
                 }
@@ -100,21 +100,21 @@ impl Notices {
 
     async fn run_once(
         &self,
-        seen: &mut BTreeMap<String, Downtime>,
+        downtimes: &mut BTreeMap<String, Downtime>,
         minority: &mut without_majority::MinorityNotifier,
         delivery: &mut OutboxStallDetector,
     ) -> Result<(), Error> {
         let view = &**self.requests.state();
         if active_mail_settings(view)?.server.is_empty() {
-            seen.clear();
+            downtimes.clear();
             return Ok(());
         }
         minority.run_once(self).await?;
         let condition = self.outages.availability();
         if !condition.is_confirmed {
             *delivery = OutboxStallDetector::default();
-            seen.retain(|_, _| condition.lasting < self.after);
-            seen.values_mut().for_each(|downtime| downtime.record(TopicHealth::Muted, Instant::now()));
+            downtimes.retain(|_, _| condition.lasting < self.after);
+            downtimes.values_mut().for_each(|downtime| downtime.record(TopicHealth::Muted, Instant::now()));
             return Ok(());
         }
         let scan = ProblemScan::collect(self, delivery)?;
@@ -123,10 +123,10 @@ impl Notices {
         let is_ours = |topic: &str| scan.watches_topic(topic) || (leads && self.is_about_removed_node(topic));
         let open = rows::incidents(view)?.into_iter().filter(|one| one.ended.is_none() && is_ours(&one.topic));
         let current: BTreeSet<String> = open.map(|one| one.topic).chain(scan.troubles.keys().cloned()).collect();
-        seen.retain(|topic, downtime| current.contains(topic) || !downtime.is_empty());
-        current.into_iter().for_each(|topic| _ = seen.entry(topic).or_default());
+        downtimes.retain(|topic, downtime| current.contains(topic) || !downtime.is_empty());
+        current.into_iter().for_each(|topic| _ = downtimes.entry(topic).or_default());
         let mut due = Vec::new();
-        for (topic, downtime) in seen {
+        for (topic, downtime) in downtimes {
             let problem = scan.troubles.get(topic);
             let last = rows::incident(view, topic)?;
             let now = Instant::now();

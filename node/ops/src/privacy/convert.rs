@@ -241,7 +241,7 @@ fn erasure_to_wire(requests: &Requests, row: &ErasureRow) -> ApiResult<v1::Erasu
         has_chart: one.has_chart,
         last_entry_ms: one.last_entry.millis(),
     });
-    let mut shown = v1::Erasure {
+    let mut erasure = v1::Erasure {
         number: row.number,
         basis: basis.into(),
         patients: patients.collect(),
@@ -257,16 +257,17 @@ fn erasure_to_wire(requests: &Requests, row: &ErasureRow) -> ApiResult<v1::Erasu
         ErasureProgress::Requested if row.requested_by.is_none() => v1::ErasureStage::AwaitsOfficer,
         ErasureProgress::Requested => v1::ErasureStage::AwaitsManager,
         ErasureProgress::Waiting(due) => {
-            shown.minutes_left = due.saturating_sub(wait_clock::current_minute(view)?);
-            if shown.minutes_left == 0 {
+            erasure.minutes_left = due.saturating_sub(wait_clock::current_minute(view)?);
+            if erasure.minutes_left == 0 {
                 let units = privacy::units_lacking_outbox_report(view, due, requests.consensus().cluster_time())?;
-                shown.awaited_units = units.into_iter().map(|node| node_name(view, node)).collect::<ApiResult<_>>()?;
+                erasure.awaited_units =
+                    units.into_iter().map(|node| node_name(view, node)).collect::<ApiResult<_>>()?;
             }
             v1::ErasureStage::Waiting
         }
         ErasureProgress::Cancelled(at, cause) => {
-            shown.ended_ms = at.millis();
-            shown.set_interruption(match cause {
+            erasure.ended_ms = at.millis();
+            erasure.set_interruption(match cause {
                 CancellationCause::Person => v1::ErasureInterruption::Person,
                 CancellationCause::Hold => v1::ErasureInterruption::Hold,
                 CancellationCause::PatientChanged => v1::ErasureInterruption::PatientChanged,
@@ -276,11 +277,11 @@ fn erasure_to_wire(requests: &Requests, row: &ErasureRow) -> ApiResult<v1::Erasu
             v1::ErasureStage::Cancelled
         }
         ErasureProgress::Erased { at, .. } => {
-            shown.ended_ms = at.millis();
+            erasure.ended_ms = at.millis();
             v1::ErasureStage::Erased
         }
     };
-    Ok(v1::Erasure { stage: stage.into(), ..shown })
+    Ok(v1::Erasure { stage: stage.into(), ..erasure })
 }
 
 fn key_location_to_wire(place: &KeyLocation) -> v1::ErasurePlace {

@@ -55,14 +55,14 @@ pub(super) fn key_status(requests: &Requests) -> ApiResult<v1::Keys> {
 }
 
 fn rotation_to_wire(view: &dyn View, row: &RotationRow) -> ApiResult<v1::Rotation> {
-    use v1::RotationStage as Shown;
+    use v1::RotationStage as WireStage;
     let (stage, ended) = match row.stage {
-        RotationStage::Proposed if !row.is_recovery_key_typed => (Shown::AwaitsPaper, None),
-        RotationStage::Proposed if row.confirmed_by.is_none() => (Shown::AwaitsManager, None),
-        RotationStage::Proposed => (Shown::Waiting, None),
-        RotationStage::Cancelled(at) => (Shown::Cancelled, Some(at)),
-        RotationStage::Switched { at, purge: None } => (Shown::Rewrapping, Some(at)),
-        RotationStage::Switched { at, .. } => (Shown::Done, Some(at)),
+        RotationStage::Proposed if !row.is_recovery_key_typed => (WireStage::AwaitsPaper, None),
+        RotationStage::Proposed if row.confirmed_by.is_none() => (WireStage::AwaitsManager, None),
+        RotationStage::Proposed => (WireStage::Waiting, None),
+        RotationStage::Cancelled(at) => (WireStage::Cancelled, Some(at)),
+        RotationStage::Switched { at, purge: None } => (WireStage::Rewrapping, Some(at)),
+        RotationStage::Switched { at, .. } => (WireStage::Done, Some(at)),
     };
     let cause = match row.cause {
         RotationCause::Exposed => v1::RotationCause::Exposed,
@@ -70,7 +70,7 @@ fn rotation_to_wire(view: &dyn View, row: &RotationRow) -> ApiResult<v1::Rotatio
         RotationCause::RecoveryKeyLost => v1::RotationCause::PaperLost,
         RotationCause::CaDriveLost => v1::RotationCause::StickLost,
     };
-    let mut shown = v1::Rotation {
+    let mut rotation = v1::Rotation {
         id: id_to_wire(row.root.as_bytes()),
         epoch: row.epoch,
         cause: cause.into(),
@@ -82,32 +82,32 @@ fn rotation_to_wire(view: &dyn View, row: &RotationRow) -> ApiResult<v1::Rotatio
         ended_ms: ended.map_or(0, |at| at.millis()),
         ..v1::Rotation::default()
     };
-    let RotationStage::Switched { at, purge: number } = row.stage else { return Ok(shown) };
+    let RotationStage::Switched { at, purge: number } = row.stage else { return Ok(rotation) };
     for (node, _) in
         layout::effective_roles(view)?.into_iter().filter(|(_, standing)| *standing != layout::DesiredRole::Removed)
     {
         if purge::last_purge(view, node)?.number < number.unwrap_or(u64::MAX) {
-            shown.unpurged_nodes.push(node_name(view, node)?);
+            rotation.unpurged_nodes.push(node_name(view, node)?);
         }
     }
     for (id, copy) in rows::archive_copies(view)? {
         if copy.content.period.end >= at {
-            shown.has_new_copy = true;
+            rotation.has_new_copy = true;
             continue;
         }
         // If the copy does not name its recovery key: after the first rotation, there is only one former key that it can be.
-        let recovery_key =
+        let key_number =
             copy.medium.as_ref().and_then(|medium| medium.recovery_key_number).unwrap_or(u32::from(row.epoch == 2));
-        shown.outdated.push(v1::OutdatedCopy {
+        rotation.outdated.push(v1::OutdatedCopy {
             label: copy.label(id),
-            paper: recovery_key,
-            paper_made_ms: recovery_key_created_ms(view, recovery_key)?,
+            paper: key_number,
+            paper_made_ms: recovery_key_created_ms(view, key_number)?,
         });
-        shown.outdated_copies.push(copy.content.location);
+        rotation.outdated_copies.push(copy.content.location);
     }
-    (shown.has_passed_drill, shown.stick_checked) =
+    (rotation.has_passed_drill, rotation.stick_checked) =
         (has_successful_drill_since(view, at)?, is_step_done_since(view, CA_DRIVE, at)?);
-    Ok(shown)
+    Ok(rotation)
 }
 
 fn recovery_key_created_ms(view: &dyn View, number: u32) -> ApiResult<i64> {

@@ -364,39 +364,39 @@ mod tests {
 
     #[test]
     fn only_a_web_app_that_once_called_is_reported_silent_even_after_restart() {
-        let mut known = KnownWebApps::parse("", SILENCE_LIMIT);
-        assert_eq!(states_after(&mut known, 99, &[("", "web"), ("a\nb", "web")]), []);
-        states_after(&mut known, 1, &[("a:7443", "web")]);
-        assert_eq!(states_after(&mut known, 29, &[]), [WebAppState::Calling], "a restart of the page");
-        let mut known = KnownWebApps::parse(&known.to_file_text(), SILENCE_LIMIT);
-        assert_eq!(states_after(&mut known, 30, &[]), [WebAppState::Awaited]);
-        assert_eq!(states_after(&mut known, 1, &[]), [WebAppState::Silent(SILENCE_LIMIT + TICK)]);
-        assert_eq!(states_after(&mut known, 1, &[("a:7443", "another certificate")]), [WebAppState::Calling]);
+        let mut apps = KnownWebApps::parse("", SILENCE_LIMIT);
+        assert_eq!(states_after(&mut apps, 99, &[("", "web"), ("a\nb", "web")]), []);
+        states_after(&mut apps, 1, &[("a:7443", "web")]);
+        assert_eq!(states_after(&mut apps, 29, &[]), [WebAppState::Calling], "a restart of the page");
+        let mut apps = KnownWebApps::parse(&apps.to_file_text(), SILENCE_LIMIT);
+        assert_eq!(states_after(&mut apps, 30, &[]), [WebAppState::Awaited]);
+        assert_eq!(states_after(&mut apps, 1, &[]), [WebAppState::Silent(SILENCE_LIMIT + TICK)]);
+        assert_eq!(states_after(&mut apps, 1, &[("a:7443", "another certificate")]), [WebAppState::Calling]);
     }
 
     #[test]
     fn own_address_is_the_newest_of_the_web_app_installed_with_the_node() {
-        let mut known = KnownWebApps::parse("localhost:7443 web/other\n", SILENCE_LIMIT);
-        assert_eq!(known.own_address(1), None);
+        let mut apps = KnownWebApps::parse("localhost:7443 web/other\n", SILENCE_LIMIT);
+        assert_eq!(apps.own_address(1), None);
         states_after(
-            &mut known,
+            &mut apps,
             1,
             &[("old:7443", "web/node-1"), ("new:7443", "web/node-1"), ("guest:7443", "web/guest")],
         );
-        assert_eq!(known.own_address(1).as_deref(), Some("new:7443"));
+        assert_eq!(apps.own_address(1).as_deref(), Some("new:7443"));
     }
 
     #[test]
     fn moved_web_app_replaces_its_address_but_a_second_web_app_does_not() {
-        let mut known = KnownWebApps::parse("old:7443 web\n", SILENCE_LIMIT);
-        assert_eq!(states_after(&mut known, 99, &[("a:7443", "web"), ("b:7443", "web")]), [WebAppState::Calling; 2]);
+        let mut apps = KnownWebApps::parse("old:7443 web\n", SILENCE_LIMIT);
+        assert_eq!(states_after(&mut apps, 99, &[("a:7443", "web"), ("b:7443", "web")]), [WebAppState::Calling; 2]);
         assert!(matches!(
-            states_after(&mut known, 99, &[("b:7443", "web")])[..],
+            states_after(&mut apps, 99, &[("b:7443", "web")])[..],
             [WebAppState::Silent(_), WebAppState::Calling]
         ));
-        let before = known.calls;
-        known.record_call("b:7443", "web");
-        assert_eq!(known.forget_silent(before), ["a:7443"]);
-        assert_eq!(known.to_file_text(), "b:7443 web\n");
+        let before = apps.calls;
+        apps.record_call("b:7443", "web");
+        assert_eq!(apps.forget_silent(before), ["a:7443"]);
+        assert_eq!(apps.to_file_text(), "b:7443 web\n");
     }
 }

@@ -34,11 +34,11 @@ async fn restart_delay_of_a_failing_task_grows_up_to_one_minute() {
     for panics in [true, false] {
         let (mut tasks, report, _stopping) = supervisor();
         let start = Instant::now();
-        let (made, make) = counting_task_factory(Duration::ZERO, panics);
+        let (starts, make) = counting_task_factory(Duration::ZERO, panics);
         tasks.supervise(Task::Tls, make);
         for (seconds, expected) in [(0, 1), (1, 2), (3, 3), (7, 4), (15, 5), (31, 6), (63, 7), (123, 8), (183, 9)] {
             tokio::time::sleep_until(start + Duration::from_millis(seconds * 1_000 + 500)).await;
-            assert_eq!(made.load(Ordering::Relaxed), expected, "after {seconds} s");
+            assert_eq!(starts.load(Ordering::Relaxed), expected, "after {seconds} s");
         }
         let failed: Vec<(Task, u64)> = report.recent_failures().iter().map(|(task, of)| (*task, of.times)).collect();
         assert_eq!(failed, [(Task::Tls, 9)]);
@@ -49,13 +49,13 @@ async fn restart_delay_of_a_failing_task_grows_up_to_one_minute() {
 #[tokio::test(start_paused = true)]
 async fn long_run_resets_the_restart_delay_and_failures_expire_after_a_day() {
     let (mut tasks, report, _stopping) = supervisor();
-    let (made, make) = counting_task_factory(BACKOFF_RESET_AFTER, true);
+    let (starts, make) = counting_task_factory(BACKOFF_RESET_AFTER, true);
     tasks.supervise(Task::Tls, make);
     for _ in 0..5 {
         sleep(BACKOFF_RESET_AFTER + PAUSE_MIN).await;
     }
     sleep(PAUSE_MIN).await;
-    assert_eq!(made.load(Ordering::Relaxed), 6);
+    assert_eq!(starts.load(Ordering::Relaxed), 6);
     tasks.shutdown().await;
     assert_eq!(report.recent_failures().len(), 1);
     sleep(WARN_FOR).await;

@@ -163,7 +163,11 @@ mod tests {
     use tower::service_fn;
 
     /// Calls a service that answers after `takes`, for a caller with this timeout who gives up after `waits`.
-    async fn call(takes: Duration, timeout: &'static str, waits: Duration) -> (Option<Option<i32>>, u64, u64) {
+    async fn call_slow_service(
+        takes: Duration,
+        timeout: &'static str,
+        waits: Duration,
+    ) -> (Option<Option<i32>>, u64, u64) {
         let counts = Arc::new(RequestCounts::default());
         let meter = RequestMeter::for_plane(Plane::Public).with_counts(Arc::clone(&counts));
         let mut service = meter.layer(service_fn(move |_: http::Request<()>| async move {
@@ -180,11 +184,11 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn slow_request_gets_deadline_exceeded_and_counts_as_a_failure() {
         let second = Duration::from_secs(1);
-        assert_eq!(call(second, "5S", second * 9).await, (Some(None), 1, 0));
+        assert_eq!(call_slow_service(second, "5S", second * 9).await, (Some(None), 1, 0));
         // 4 is DEADLINE_EXCEEDED. The port's own timeout applies if the caller would wait longer.
-        assert_eq!(call(second * 60, "5S", second * 5).await, (Some(Some(4)), 1, 1));
-        assert_eq!(call(second * 60, "1H", second * 30).await, (Some(Some(4)), 1, 1));
-        assert_eq!(call(second * 60, "5S", second).await, (None, 1, 1), "the caller hung up");
+        assert_eq!(call_slow_service(second * 60, "5S", second * 5).await, (Some(Some(4)), 1, 1));
+        assert_eq!(call_slow_service(second * 60, "1H", second * 30).await, (Some(Some(4)), 1, 1));
+        assert_eq!(call_slow_service(second * 60, "5S", second).await, (None, 1, 1), "the caller hung up");
     }
 
     #[tokio::test]

@@ -203,16 +203,16 @@ fn image_copies(
     let number = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
     let copies = image.placement.iter().filter_map(|node| {
         let reports = reports.get(node)?;
-        let known = facts.nodes.get(node)?;
+        let member = facts.nodes.get(node)?;
         let oldest = |held: &ChunkInventory| {
             let ages = image.chunks.iter().filter_map(|id| held.partitions.get(usize::from(partition_of(id))));
             ages.map(|part| part.oldest_check_age).max().unwrap_or_default()
         };
         Some(ObjectCopy {
             location: facts.copy_location(*node, reports.held.as_ref(), states.last.get(node)),
-            name: known.description.name.clone(),
-            site: known.description.site.clone(),
-            country: known.description.country.clone(),
+            name: member.description.name.clone(),
+            site: member.description.site.clone(),
+            country: member.description.country.clone(),
             answer: reports.answer,
             chunks: number(image.chunks.len()),
             held: number(image.chunks.intersection(&reports.present).count()),

@@ -91,8 +91,8 @@ impl KnownNodes {
         held: Option<&ChunkInventory>,
         state: Option<&StateEvidence>,
     ) -> CopyLocation {
-        let known = self.nodes.get(&node);
-        let store = known.and_then(|known| known.store.as_ref());
+        let member = self.nodes.get(&node);
+        let store = member.and_then(|member| member.store.as_ref());
         let nowhere = DiskId::from_bytes([0; 32]);
         CopyLocation {
             node,
@@ -100,9 +100,9 @@ impl KnownNodes {
             simulated: state.is_some_and(|state| state.simulated),
             medium: store
                 .map(|store| store.medium.clone())
-                .or(known.map(|known| known.description.medium.clone()))
+                .or(member.map(|member| member.description.medium.clone()))
                 .unwrap_or_default(),
-            off_site: known.is_some_and(|known| !known.description.keyed),
+            off_site: member.is_some_and(|member| !member.description.keyed),
         }
     }
 }

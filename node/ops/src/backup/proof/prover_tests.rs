@@ -63,7 +63,7 @@ fn rows_of_images() -> Changes {
     }
     for image in 1..=IMAGES {
         let upload = UploadId::from_bytes([image; 16]);
-        let of = PartId { upload, part: 0 };
+        let part_id = PartId { upload, part: 0 };
         let chunk = chunk_id(&bytes_of(image));
         let placement = NODES.map(|(node, ..)| NodeId(node));
         let row = UploadRow {
@@ -87,11 +87,11 @@ fn rows_of_images() -> Changes {
         put(rows::image_row_key(row.image), codec::encode_row(&ImageRow::from_upload(upload, &row, at)));
         let chunks = vec![ChunkEntry { chunk, stored_bytes: 200 }];
         let part = PartRow { digest: clinic::images::part_digest(upload, 0, &chunks), chunks, epoch: 0 };
-        put(rows::part_key(of), codec::encode_row(&part));
-        put(rows::chunk_reference_row_key(chunk, of), codec::encode_row(&ChunkRow { stored_bytes: 200 }));
+        put(rows::part_key(part_id), codec::encode_row(&part));
+        put(rows::chunk_reference_row_key(chunk, part_id), codec::encode_row(&ChunkRow { stored_bytes: 200 }));
         for (node, ..) in NODES.iter().filter(|(node, ..)| *node != 3 || image != IMAGES) {
             let row = ReceiptRow { incarnation: incarnation(*node), gc_epoch: 0, at };
-            put(rows::receipt_row_key(of, NodeId(*node)), codec::encode_row(&row));
+            put(rows::receipt_row_key(part_id, NodeId(*node)), codec::encode_row(&row));
         }
     }
     changes

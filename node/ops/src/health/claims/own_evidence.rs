@@ -179,7 +179,7 @@ async fn watch_chunk_folder(chunks: &LocalChunks, is_unwritable: &AtomicBool) {
 
 /// Writes to an open file succeed after its deletion, and are lost at the next start. A later file does not bring them back.
 async fn watch_log_folder(folder: &Path, is_deleted: &AtomicBool) {
-    let mut known = BTreeSet::new();
+    let mut last_files = BTreeSet::new();
     loop {
         let folder = folder.to_owned();
         let listing = blocking(move || {
@@ -191,10 +191,10 @@ async fn watch_log_folder(folder: &Path, is_deleted: &AtomicBool) {
             .filter(|listed| listed.as_ref().err().is_none_or(|error| error.kind() == ErrorKind::NotFound));
         if let Some(mut files) = listed.map(Result::unwrap_or_default) {
             files.retain(|file| file.extension().is_some_and(|end| end == "wal"));
-            let is_gone = files.is_empty() || (is_deleted.load(Ordering::Relaxed) && files.is_disjoint(&known));
-            is_deleted.store(is_gone && !known.is_empty(), Ordering::Relaxed);
+            let is_gone = files.is_empty() || (is_deleted.load(Ordering::Relaxed) && files.is_disjoint(&last_files));
+            is_deleted.store(is_gone && !last_files.is_empty(), Ordering::Relaxed);
             if !is_gone {
-                known = files;
+                last_files = files;
             }
         }
         sleep(FOLDER_CHECK_INTERVAL).await;

@@ -27,7 +27,7 @@ pub(super) fn protection_response(todo: &TodoList, report: &TodoReport) -> ApiRe
     let consensus = todo.requests.consensus();
     let facts = &report.facts;
     let now = consensus.cluster_time();
-    let known = links::known_links(consensus, &consensus.status());
+    let known_links = links::known_links(consensus, &consensus.status());
     let backups = BackupCopy::read_all(todo.requests.view(), now)?;
     let lines = facts.report_lines().into_iter().map(|line| v1::ProtectionLine {
         topic: line.topic.to_owned(),
@@ -40,8 +40,8 @@ pub(super) fn protection_response(todo: &TodoList, report: &TodoReport) -> ApiRe
         lines: lines.collect(),
         todo: report.items.iter().map(todo_entry_to_wire).collect(),
         stopped: report.has_work_stopped(),
-        places: site_reports(todo, report, &known, now)?,
-        links: link_pairs_to_wire(&known),
+        places: site_reports(todo, report, &known_links, now)?,
+        links: link_pairs_to_wire(&known_links),
         backups: backups.iter().map(|one| backup_copy_to_wire(one, &backups)).collect(),
         drill: facts.drill.map(|drill| v1::ProtectionDrill {
             ended_ms: now.millis() - drill.ms_ago,
@@ -91,7 +91,7 @@ fn todo_entry_to_wire(entry: &TodoEntry) -> v1::ProtectionLine {
 fn site_reports(
     todo: &TodoList,
     report: &TodoReport,
-    known: &[Link],
+    known_links: &[Link],
     now: ClusterTime,
 ) -> ApiResult<Vec<v1::ProtectionPlace>> {
     let view = todo.requests.view();
@@ -99,7 +99,7 @@ fn site_reports(
     let condition = todo.outages.availability();
     let status = consensus.status();
     let policy = todo.requests.leadership_policy()?;
-    let topology = todo.collector.components().claims.topology(&status, known)?;
+    let topology = todo.collector.components().claims.topology(&status, known_links)?;
     let leader = status.leader.filter(|_| condition.is_confirmed);
     let has_successor = leader.is_some_and(|leader| topology.survives_loss_of(leader)) && !policy.is_paused(now);
     let outages = rows::outages(view, todo.protection.last_30_days().start)?;
@@ -112,7 +112,8 @@ fn site_reports(
         let leads = leader == Some(heard.node);
         let saves = report.claims.iter().find(|one| (one.kind.as_str(), one.node_id) == (Claim::Saves.name(), node.0));
         let state = saves.map_or(State::Unspecified, |saves| state(saves, condition));
-        let silence = known.iter().find(|link| (link.from, link.to, link.reachable) == (status.node, node.0, false));
+        let silence =
+            known_links.iter().find(|link| (link.from, link.to, link.reachable) == (status.node, node.0, false));
         let is_seen_whole =
             |link: &&Link| link.state_age + STARTUP_SILENCE_WINDOW < todo.collector.components().started_at.elapsed();
         let since = match state {
@@ -203,9 +204,9 @@ fn holder_to_wire(holder: &proof::HolderReport, now: ClusterTime) -> place::Copy
 }
 
 /// Lists the links between pairs of nodes. A link counts as working unless one of its ends reports otherwise.
-fn link_pairs_to_wire(known: &[Link]) -> Vec<v1::ProtectionLink> {
+fn link_pairs_to_wire(known_links: &[Link]) -> Vec<v1::ProtectionLink> {
     let mut link_pairs_to_wire = BTreeMap::new();
-    for link in known {
+    for link in known_links {
         let one_node_id = link.from.min(link.to);
         let other_node_id = link.from.max(link.to);
         let first = v1::ProtectionLink { one_node_id, other_node_id, works: true, relay_node_id: 0 };

@@ -145,7 +145,7 @@ fn observe_cluster(findings: &Findings, log_ages: &LogAges, leader_last: Option<
     let voters: Vec<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
     let links = requests.consensus().reachability().links(&voters, now);
     let silent = |link: &&Link| link.from == status.node && !link.reachable && link.state_age >= SILENT_AFTER;
-    let seen = |member: &plantao_node_raft::consensus::MemberStatus| {
+    let observe_member = |member: &plantao_node_raft::consensus::MemberStatus| {
         (member.id, ObservedMember { name: member.member.name.clone(), voter: member.voter })
     };
     let emergencies = People::new(requests).unreviewed_emergencies().unwrap_or_default().into_iter().map(|at| {
@@ -172,7 +172,7 @@ fn observe_cluster(findings: &Findings, log_ages: &LogAges, leader_last: Option<
         term: status.term,
         leader: status.leader,
         leader_last: status.leader.or(leader_last),
-        members: status.members.iter().map(seen).collect(),
+        members: status.members.iter().map(observe_member).collect(),
         silent: links.iter().filter(silent).map(|link| link.to).collect(),
         cut: links.iter().filter(|link| link.is_cut).map(|link| (link.from, link.to)).collect(),
         sealed: components.node.keyed.then(|| requests.keyring().is_sealed()),

@@ -81,7 +81,7 @@ pub(super) struct ClusterObservation {
 
 impl ClusterObservation {
     fn id_and_name(&self, id: u64) -> (u64, String) {
-        (id, self.members.get(&id).map_or_else(|| id.to_string(), |seen| seen.name.clone()))
+        (id, self.members.get(&id).map_or_else(|| id.to_string(), |member| member.name.clone()))
     }
 
     /// Returns the key that identifies a warning across observations.
@@ -94,11 +94,11 @@ impl ClusterObservation {
 pub(super) fn derive_events(before: &ClusterObservation, now: &ClusterObservation) -> Vec<Event> {
     let mut events = Vec::new();
     let about = |kind, node| Event { kind, node, ..Event::default() };
-    for (id, seen) in &now.members {
+    for (id, member) in &now.members {
         match before.members.get(id) {
-            None => events.push(Event { voter: seen.voter, ..about(EventKind::MemberJoined, now.id_and_name(*id)) }),
-            Some(known) if known.voter != seen.voter => {
-                events.push(Event { voter: seen.voter, ..about(EventKind::MemberRole, now.id_and_name(*id)) });
+            None => events.push(Event { voter: member.voter, ..about(EventKind::MemberJoined, now.id_and_name(*id)) }),
+            Some(known) if known.voter != member.voter => {
+                events.push(Event { voter: member.voter, ..about(EventKind::MemberRole, now.id_and_name(*id)) });
             }
             Some(_) => {}
         }
@@ -161,14 +161,14 @@ pub(super) fn derive_events(before: &ClusterObservation, now: &ClusterObservatio
 mod tests {
     use super::*;
 
-    fn observe() -> ClusterObservation {
-        let seen = |name: &str| ObservedMember { name: name.to_owned(), voter: true };
+    fn healthy_cluster() -> ClusterObservation {
+        let voter = |name: &str| ObservedMember { name: name.to_owned(), voter: true };
         ClusterObservation {
             own_node: 1,
             term: 4,
             leader: Some(1),
             leader_last: Some(1),
-            members: BTreeMap::from([(1, seen("centro")), (2, seen("jardins")), (3, seen("cofre"))]),
+            members: BTreeMap::from([(1, voter("centro")), (2, voter("jardins")), (3, voter("cofre"))]),
             sealed: Some(false),
             ..ClusterObservation::default()
         }
@@ -184,53 +184,56 @@ mod tests {
 
     #[test]
     fn each_change_and_its_reversal_yield_one_event() {
-        assert_eq!(events_between(&observe(), &observe()), []);
-        let mut now = observe();
-        now.members.get_mut(&3).into_iter().for_each(|seen| seen.voter = false);
-        assert_eq!(events_between(&observe(), &now), one(EventKind::MemberRole, "cofre", ""));
-        let mut now = observe();
+        assert_eq!(events_between(&healthy_cluster(), &healthy_cluster()), []);
+        let mut now = healthy_cluster();
+        now.members.get_mut(&3).into_iter().for_each(|member| member.voter = false);
+        assert_eq!(events_between(&healthy_cluster(), &now), one(EventKind::MemberRole, "cofre", ""));
+        let mut now = healthy_cluster();
         now.members.insert(4, ObservedMember { name: "moema".to_owned(), voter: false });
-        assert_eq!(events_between(&observe(), &now), one(EventKind::MemberJoined, "moema", ""));
-        assert_eq!(events_between(&now, &observe()), one(EventKind::MemberLeft, "moema", ""));
-        let mut now = observe();
+        assert_eq!(events_between(&healthy_cluster(), &now), one(EventKind::MemberJoined, "moema", ""));
+        assert_eq!(events_between(&now, &healthy_cluster()), one(EventKind::MemberLeft, "moema", ""));
+        let mut now = healthy_cluster();
         now.silent.insert(2);
-        assert_eq!(events_between(&observe(), &now), one(EventKind::NodeSilent, "jardins", ""));
-        assert_eq!(events_between(&now, &observe()), one(EventKind::NodeBack, "jardins", ""));
-        let mut now = observe();
+        assert_eq!(events_between(&healthy_cluster(), &now), one(EventKind::NodeSilent, "jardins", ""));
+        assert_eq!(events_between(&now, &healthy_cluster()), one(EventKind::NodeBack, "jardins", ""));
+        let mut now = healthy_cluster();
         now.cut.insert((1, 2));
-        assert_eq!(events_between(&observe(), &now), one(EventKind::LinkCut, "centro", "jardins"));
-        assert_eq!(events_between(&now, &observe()), one(EventKind::LinkRestored, "centro", "jardins"));
-        let now = ClusterObservation { sealed: Some(true), ..observe() };
-        assert_eq!(events_between(&observe(), &now), one(EventKind::Sealed, "centro", ""));
-        assert_eq!(events_between(&now, &observe()), one(EventKind::Unsealed, "centro", ""));
-        let now = ClusterObservation { certificate_reloads: 1, ..observe() };
-        assert_eq!(events_between(&observe(), &now), one(EventKind::CertificateReloaded, "centro", ""));
-        let now = ClusterObservation { bad_copies: 3, ..observe() };
-        assert_eq!(events_between(&observe(), &now), one(EventKind::CopiesBad, "centro", ""));
-        assert_eq!(events_between(&now, &observe()), [], "a count that fell is a new process");
+        assert_eq!(events_between(&healthy_cluster(), &now), one(EventKind::LinkCut, "centro", "jardins"));
+        assert_eq!(events_between(&now, &healthy_cluster()), one(EventKind::LinkRestored, "centro", "jardins"));
+        let now = ClusterObservation { sealed: Some(true), ..healthy_cluster() };
+        assert_eq!(events_between(&healthy_cluster(), &now), one(EventKind::Sealed, "centro", ""));
+        assert_eq!(events_between(&now, &healthy_cluster()), one(EventKind::Unsealed, "centro", ""));
+        let now = ClusterObservation { certificate_reloads: 1, ..healthy_cluster() };
+        assert_eq!(events_between(&healthy_cluster(), &now), one(EventKind::CertificateReloaded, "centro", ""));
+        let now = ClusterObservation { bad_copies: 3, ..healthy_cluster() };
+        assert_eq!(events_between(&healthy_cluster(), &now), one(EventKind::CopiesBad, "centro", ""));
+        assert_eq!(events_between(&now, &healthy_cluster()), [], "a count that fell is a new process");
     }
 
     #[test]
     fn leader_change_event_names_the_lost_leader() {
-        let lost = ClusterObservation { leader: None, term: 5, ..observe() };
-        assert_eq!(events_between(&observe(), &lost), one(EventKind::LeaderLost, "", "centro"));
-        let next = ClusterObservation { leader: Some(2), leader_last: Some(2), term: 6, ..observe() };
+        let lost = ClusterObservation { leader: None, term: 5, ..healthy_cluster() };
+        assert_eq!(events_between(&healthy_cluster(), &lost), one(EventKind::LeaderLost, "", "centro"));
+        let next = ClusterObservation { leader: Some(2), leader_last: Some(2), term: 6, ..healthy_cluster() };
         assert_eq!(events_between(&lost, &next), one(EventKind::LeaderChanged, "jardins", "centro"));
-        assert_eq!(events_between(&observe(), &next), one(EventKind::LeaderChanged, "jardins", "centro"));
+        assert_eq!(events_between(&healthy_cluster(), &next), one(EventKind::LeaderChanged, "jardins", "centro"));
         // The same one, elected again.
-        let again = ClusterObservation { term: 6, ..observe() };
-        assert_eq!(events_between(&observe(), &again), one(EventKind::LeaderChanged, "centro", "centro"));
+        let again = ClusterObservation { term: 6, ..healthy_cluster() };
+        assert_eq!(events_between(&healthy_cluster(), &again), one(EventKind::LeaderChanged, "centro", "centro"));
     }
 
     #[test]
     fn changed_figures_in_a_warning_raise_no_new_event() {
         let with = |message: &str| {
             let key = ClusterObservation::warning_identity(2304, message);
-            ClusterObservation { warnings: BTreeMap::from([(key, Text::Literal(message.to_owned()))]), ..observe() }
+            ClusterObservation {
+                warnings: BTreeMap::from([(key, Text::Literal(message.to_owned()))]),
+                ..healthy_cluster()
+            }
         };
         let (first, later) = (with("cofre is 1200 entries behind"), with("cofre is 900 entries behind"));
-        assert_eq!(events_between(&observe(), &first), one(EventKind::WarningRaised, "centro", ""));
+        assert_eq!(events_between(&healthy_cluster(), &first), one(EventKind::WarningRaised, "centro", ""));
         assert_eq!(events_between(&first, &later), []);
-        assert_eq!(events_between(&later, &observe()), one(EventKind::WarningCleared, "centro", ""));
+        assert_eq!(events_between(&later, &healthy_cluster()), one(EventKind::WarningCleared, "centro", ""));
     }
 }

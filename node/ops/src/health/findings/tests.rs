@@ -274,7 +274,7 @@ fn cut_links(it: &mut ClusterFacts, links: &[usize]) {
     links.iter().for_each(|at| (it.links[*at].reachable, it.links[*at].is_cut) = (false, true));
 }
 
-fn leaderless(it: &mut ClusterFacts) -> &mut ClusterFacts {
+fn lose_leader(it: &mut ClusterFacts) -> &mut ClusterFacts {
     (it.leader, it.is_confirmed) = (None, false);
     it
 }
@@ -282,10 +282,10 @@ fn leaderless(it: &mut ClusterFacts) -> &mut ClusterFacts {
 #[test]
 fn each_fault_of_the_cluster_is_found_and_nothing_else() {
     let faults: &[Fault<ClusterFacts>] = &[
-        ("NO_LEADER MAJORITY_LOST", |it| _ = leaderless(it)),
-        ("NO_LEADER", |it| leaderless(it).lasting = Duration::from_secs(1)),
-        ("NO_LEADER HUB_LOST", |it| leaderless(it).lost_relay = Some(3)),
-        ("NO_LEADER LEADERLESS_IN_PAUSE", |it| leaderless(it).is_paused = true),
+        ("NO_LEADER MAJORITY_LOST", |it| _ = lose_leader(it)),
+        ("NO_LEADER", |it| lose_leader(it).lasting = Duration::from_secs(1)),
+        ("NO_LEADER HUB_LOST", |it| lose_leader(it).lost_relay = Some(3)),
+        ("NO_LEADER LEADERLESS_IN_PAUSE", |it| lose_leader(it).is_paused = true),
         ("PAUSED", |it| it.is_paused = true),
         ("WRITES_STALL", |it| (it.writes_stall, it.is_confirmed) = (true, false)),
         ("NO_UNIT", |it| it.may_any_unit_decrypt = false),
@@ -330,8 +330,8 @@ fn finding_after(change: fn(&mut ClusterFacts), kind: &crate::signals::finding::
 fn cut_off_unit_without_provisional_writes_reports_stopped_work() {
     use plantao_proto::admin::v1::Urgency;
     let urgency = |change| finding_after(change, &cluster::MAJORITY_LOST).unwrap().urgency();
-    assert_eq!(urgency(|it| _ = leaderless(it)), Urgency::Unconfirmed);
-    assert_eq!(urgency(|it| leaderless(it).refuses_provisional_work = true), Urgency::Stopped);
+    assert_eq!(urgency(|it| _ = lose_leader(it)), Urgency::Unconfirmed);
+    assert_eq!(urgency(|it| lose_leader(it).refuses_provisional_work = true), Urgency::Stopped);
 }
 
 #[test]

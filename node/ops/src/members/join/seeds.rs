@@ -69,15 +69,15 @@ mod tests {
     #[test]
     fn seed_addresses_are_read_back() {
         let directory = tempfile::tempdir().unwrap();
-        let data = DataDir::new(directory.path());
-        assert!(read_seeds(&data).is_empty());
+        let data_dir = DataDir::new(directory.path());
+        assert!(read_seeds(&data_dir).is_empty());
         let seed = |node_id, at: &str| Seed { node_id, peer_address: at.to_owned() };
-        write_seeds(&data, &[seed(1, "centro:7402"), seed(3, "[fd00::3]:7402")]).unwrap();
+        write_seeds(&data_dir, &[seed(1, "centro:7402"), seed(3, "[fd00::3]:7402")]).unwrap();
         assert_eq!(
-            read_seeds(&data),
+            read_seeds(&data_dir),
             BTreeMap::from([(1, "centro:7402".to_owned()), (3, "[fd00::3]:7402".to_owned())])
         );
-        write_seeds(&data, &vec![seed(9, &"x".repeat(300)); 1000]).unwrap();
-        assert_eq!(read_seeds(&data).len(), 1);
+        write_seeds(&data_dir, &vec![seed(9, &"x".repeat(300)); 1000]).unwrap();
+        assert_eq!(read_seeds(&data_dir).len(), 1);
     }
 }

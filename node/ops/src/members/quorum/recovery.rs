@@ -235,7 +235,7 @@ mod tests {
     use super::*;
     use plantao_node_raft::consensus::{MemberStatus, RaftRole, types::Member};
 
-    fn status(voters: u64, leader: Option<u64>) -> RaftStatus {
+    fn status_with_voters(voters: u64, leader: Option<u64>) -> RaftStatus {
         let member = |id| MemberStatus {
             id,
             member: Member { name: format!("node-{id}"), peer_address: String::new(), keyed: true },
@@ -267,17 +267,17 @@ mod tests {
         let code = |status: &RaftStatus, nodes: &[(u64, u64)]| {
             check_majority_lost(status, &applied_by_voter(nodes)).err().map(|error| error.code())
         };
-        assert_eq!(code(&status(3, None), &[]), None);
-        assert_eq!(code(&status(3, None), &[(4, 100)]), None, "a learner has no vote");
-        assert_eq!(code(&status(3, None), &[(2, 10)]), Some(2641));
-        assert_eq!(code(&status(5, None), &[(2, 100)]), None, "two of five elect nobody");
-        assert_eq!(code(&status(5, None), &[(2, 101)]), Some(2642));
-        assert_eq!(code(&status(5, None), &[(2, 10), (3, 10)]), Some(2641));
+        assert_eq!(code(&status_with_voters(3, None), &[]), None);
+        assert_eq!(code(&status_with_voters(3, None), &[(4, 100)]), None, "a learner has no vote");
+        assert_eq!(code(&status_with_voters(3, None), &[(2, 10)]), Some(2641));
+        assert_eq!(code(&status_with_voters(5, None), &[(2, 100)]), None, "two of five elect nobody");
+        assert_eq!(code(&status_with_voters(5, None), &[(2, 101)]), Some(2642));
+        assert_eq!(code(&status_with_voters(5, None), &[(2, 10), (3, 10)]), Some(2641));
         assert_eq!(
-            code(&status(3, Some(2)), &[]),
+            code(&status_with_voters(3, Some(2)), &[]),
             Some(2641),
             "one that leads is heard, though it does not answer here"
         );
-        assert_eq!(code(&status(1, None), &[]), Some(2641), "alone it is the majority");
+        assert_eq!(code(&status_with_voters(1, None), &[]), Some(2641), "alone it is the majority");
     }
 }
