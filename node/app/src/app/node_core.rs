@@ -367,14 +367,10 @@ fn unseal_keyring(
     if let Some(root) = decrypt_root_key(data, identity, &secret)? {
         keyring.unseal(root).context(Phrase("startup-foreign-root-key"))?;
     }
-    let wrapping = (secret, passphrase_cost(config)?);
-    Ok(Some(Arc::new(RootKeySlots::open(
-        &data.slots_dir(),
-        identity.node,
-        wrapping,
-        Arc::clone(keyring),
-        entropy.clone(),
-    ))))
+    let cost = passphrase_cost(config)?;
+    let slots =
+        RootKeySlots::open(&data.slots_dir(), identity.node, secret, cost, Arc::clone(keyring), entropy.clone());
+    Ok(Some(Arc::new(slots)))
 }
 
 /// Adds to a startup error its code and the remedy.

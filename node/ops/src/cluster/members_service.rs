@@ -76,12 +76,12 @@ impl rpc::admin::MembersService for MembersServices {
             .claims
             .site_failures_tolerated_with(&forecast.verdict.voters)
             .map_err(|error| status_of(&error))?;
-        let mut decided = (forecast.version, false);
+        let (mut version, mut changed) = (forecast.version, false);
         if !is_dry_run {
             let written = self.requests.propose_once(actor, command).await.map_err(|error| status_of(&error))?;
-            decided = convert::layout_version_and_changed(&written)?;
+            (version, changed) = convert::layout_version_and_changed(&written)?;
         }
-        Ok(Response::new(convert::forecast_to_wire(&forecast, spare, decided)))
+        Ok(Response::new(convert::forecast_to_wire(&forecast, spare, version, changed)))
     }
 
     async fn plan_replacement(

@@ -24,7 +24,7 @@ pub(super) async fn caa_allows_only(name: &str, record: &str) -> anyhow::Result<
         _ => None,
     };
     // The nearest domain that has any CAA record decides.
-    for domain in std::iter::successors(Some(name), |domain| Some(domain.split_once('.')?.1)) {
+    for domain in std::iter::successors(Some(name), |domain| domain.split_once('.').map(|(_, parent)| parent)) {
         let properties = match resolver.lookup(format!("{domain}."), RecordType::CAA).await {
             Err(error) if error.is_no_records_found() => continue,
             found => Vec::from_iter(found?.answers().iter().filter_map(|record| property(&record.data))),

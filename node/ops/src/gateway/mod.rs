@@ -177,10 +177,8 @@ impl Gateway {
         }
         let open_state = row.map(|row| Arc::new(OpenGateway { secrets: secrets(&row), row }));
         let for_programs = open_state.as_ref().filter(|open_state| open_state.row.ports.programs != 0);
-        self.shared
-            .parts
-            .admissions
-            .set_gateway_key(for_programs.and_then(|open_state| Some(open_state.secrets.as_ref()?.1.clone())));
+        let certificate = for_programs.and_then(|open| open.secrets.as_ref()).map(|(_, key)| key.clone());
+        self.shared.parts.admissions.set_gateway_key(certificate);
         self.shared.open_state.send_replace(open_state);
     }
 

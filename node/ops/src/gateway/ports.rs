@@ -67,7 +67,7 @@ impl Gateway {
             let mut seats = ConnectionLimiter::new(CONNECTIONS_MAX);
             while let Some((visitor, source)) = arrivals.recv().await {
                 let (uses, used) = watch::channel(Instant::now());
-                let carrying = forward_connection((visitor, source), self.clone(), to, serving_unit.subscribe(), uses);
+                let carrying = forward_connection(visitor, source, self.clone(), to, serving_unit.subscribe(), uses);
                 // An error on a visitor's connection needs no handling.
                 seats
                     .add(TrackedConnection {
@@ -112,7 +112,8 @@ impl Gateway {
             let task = tokio::spawn(async {
                 drop(timeout(WAIT_MAX, challenge::serve_acme_challenge(visitor, thumbprint)).await)
             });
-            seats.add(TrackedConnection { source, last_used: watch::channel(Instant::now()).1, task }).await;
+            let (_, last_used) = watch::channel(Instant::now());
+            seats.add(TrackedConnection { source, last_used, task }).await;
         }
     }
 
@@ -153,7 +154,8 @@ async fn queue_new_connections(listener: &Listener, arrive: mpsc::Sender<Visitor
                 let _ = arrive.send((visitor, source)).await;
             }
         });
-        lobby.add(TrackedConnection { source, last_used: watch::channel(Instant::now()).1, task }).await;
+        let (_, last_used) = watch::channel(Instant::now());
+        lobby.add(TrackedConnection { source, last_used, task }).await;
     }
 }
 
@@ -170,7 +172,8 @@ async fn accept_connection(listener: &Listener) -> VisitorConnection {
 
 /// Forwards a visitor's bytes. Ends when the serving unit changes or the gateway closes, so that the visitor reconnects at once.
 async fn forward_connection(
-    (visitor, source): VisitorConnection,
+    visitor: Stream,
+    source: IpAddr,
     gateway: Gateway,
     to: TunnelPort,
     mut serving_unit: watch::Receiver<Option<u64>>,

@@ -46,8 +46,8 @@ impl Gateway {
             // A silent off-site node and stopped web apps have their own warnings.
             let can_answer = self.reaches_off_site_node(&status)
                 && !self.units_reporting_flag(&status, SelfCheck::ServesVisitors).is_empty();
-            let pause = match open.as_ref().and_then(|open| Some((open, &open.secrets.as_ref()?.1))) {
-                Some((open, key)) if can_answer => match probe_once(open, key).await.err() {
+            let pause = match open.as_ref().and_then(|open| Some((open, open.secrets.as_ref()?))) {
+                Some((open, (_, key))) if can_answer => match probe_once(open, key).await.err() {
                     Some(ProbeFault::ForeignCertificate) if changed_at.elapsed() < SWITCH_TIME_MAX => POLL_INTERVAL,
                     fault => {
                         failures = if fault.is_some() { failures + 1 } else { 0 };

@@ -30,7 +30,8 @@ impl RootKeySlots {
     pub fn open(
         directory: &Path,
         node: NodeId,
-        (secret, cost): (SlotSecret, PassphraseCost),
+        secret: SlotSecret,
+        passphrase_cost: PassphraseCost,
         keyring: Arc<Keyring>,
         entropy: SharedEntropy,
     ) -> Self {
@@ -49,7 +50,7 @@ impl RootKeySlots {
             root,
             next,
             secret,
-            passphrase_cost: cost,
+            passphrase_cost,
             entropy,
             keyring,
             writing: Mutex::default(),

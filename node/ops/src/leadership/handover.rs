@@ -62,11 +62,13 @@ pub async fn hand_over(
 ) -> Result<HandoverOutcome, Error> {
     let consensus = requests.consensus();
     let status = consensus.status();
-    if let Some(expected) = wanted.expect_leader.filter(|expected| status.leader != Some(expected.0)) {
-        return Err(Error::OtherLeader { expected: expected.0, actual: status.leader.unwrap_or(0) });
+    if let Some(NodeId(expected)) = wanted.expect_leader
+        && status.leader != Some(expected)
+    {
+        return Err(Error::OtherLeader { expected, actual: status.leader.unwrap_or(0) });
     }
     let to = match wanted.to {
-        Some(to) => to.0,
+        Some(NodeId(to)) => to,
         None if wanted.cause == LeaderChangeCause::Failback => failback_target(requests, deadline).await?,
         None => consensus.choose_successor(deadline).await?,
     };

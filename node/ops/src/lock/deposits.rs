@@ -78,7 +78,8 @@ struct DepositTracker {
 }
 
 struct ConfirmedDeposit {
-    target: (UnlockServerAddress, DepositedUnlockSecret),
+    server: UnlockServerAddress,
+    deposit: DepositedUnlockSecret,
     deposited_at: Instant,
     probed_at: Instant,
 }
@@ -225,14 +226,10 @@ impl ServerLocks {
                 unlock_id: state.unlock_id,
                 unlock_code_uses: state.unlock_code_uses,
             };
-            supplying.push(self.deposit_and_probe(
-                client,
-                (unlock_server.clone(), deposit),
-                tracker.confirmed.remove(&unlock_server.node),
-            ));
+            let last = tracker.confirmed.remove(&unlock_server.node);
+            supplying.push(self.deposit_and_probe(client, unlock_server, deposit, last));
         }
-        tracker.confirmed =
-            join_all(supplying).await.into_iter().flatten().map(|one| (one.target.0.node, one)).collect();
+        tracker.confirmed = join_all(supplying).await.into_iter().flatten().map(|one| (one.server.node, one)).collect();
         self.shared
             .own_lock
             .send_modify(|own| own.lacks_unlock_server = tracker.confirmed.is_empty() && open_within_ms != Some(0));
@@ -243,21 +240,21 @@ impl ServerLocks {
     async fn deposit_and_probe(
         &self,
         client: &UnlockClient,
-        target: (UnlockServerAddress, DepositedUnlockSecret),
+        unlock_server: &UnlockServerAddress,
+        deposit: DepositedUnlockSecret,
         last: Option<ConfirmedDeposit>,
     ) -> Option<ConfirmedDeposit> {
-        let (unlock_server, deposit) = &target;
-        let last = last.filter(|last| last.target == target);
+        let last = last.filter(|last| last.server == *unlock_server && last.deposit == deposit);
         let is_heard = self.requests().consensus().reachability().silent_for(unlock_server.node).is_none();
         if is_heard && last.as_ref().is_some_and(|last| last.deposited_at.elapsed() < DEPOSIT_INTERVAL) {
             return last;
         }
-        timeout(CALL_TIME_MAX, self.send_deposit(NodeId(unlock_server.node), deposit)).await.ok()?.ok()?;
+        timeout(CALL_TIME_MAX, self.send_deposit(NodeId(unlock_server.node), &deposit)).await.ok()?.ok()?;
         let probed_at = match last.filter(|last| last.probed_at.elapsed() < CALL_INTERVAL_MAX) {
             Some(last) => last.probed_at,
             None if client.probe(unlock_server).await == Err(LockReason::NoAnswer) => return None,
             None => Instant::now(),
         };
-        Some(ConfirmedDeposit { target, deposited_at: Instant::now(), probed_at })
+        Some(ConfirmedDeposit { server: unlock_server.clone(), deposit, deposited_at: Instant::now(), probed_at })
     }
 }

@@ -37,7 +37,8 @@ impl UnlockServer {
             attempt: self.attempt,
             address: String::new(),
         };
-        self.ledger.answer_unlock_call(&self.deposit, &call, self.now).0.err()
+        let (answer, _) = self.ledger.answer_unlock_call(&self.deposit, &call, self.now);
+        answer.err()
     }
 
     fn order(&mut self, blocks: bool) {

@@ -27,9 +27,10 @@ async fn log_time_if_due(requests: &Requests, identity: &Identity) -> Result<(),
     if consensus.cluster_time_ahead().is_none() || consensus.status().leader != Some(consensus.node()) {
         return Ok(());
     }
-    let Some(note) = consensus.majority_agreed_time().map(NoteTimeOfDay) else { return Ok(()) };
+    let Some(agreed) = consensus.majority_agreed_time() else { return Ok(()) };
+    let note = NoteTimeOfDay(agreed);
     let noted = time_of_day(view, consensus.applied_progress().time)?;
-    let is_due = noted.millis().abs_diff(note.0.millis()) >= STEP_MS;
+    let is_due = noted.millis().abs_diff(agreed.millis()) >= STEP_MS;
     if is_due && note.is_plausible(view)? {
         propose_as_node(requests, identity, Command::NoteTimeOfDay(note)).await?;
     }

@@ -128,7 +128,8 @@ pub(crate) fn to_status(refusal: &MembershipRefusal) -> Status {
 pub(crate) fn forecast_to_wire(
     value: &ChangeForecast,
     may_lose: usize,
-    (layout_version, changed): (u32, bool),
+    layout_version: u32,
+    changed: bool,
 ) -> v1::ChangeMembersResponse {
     let count = |value: usize| u32::try_from(value).unwrap_or(u32::MAX);
     v1::ChangeMembersResponse {

@@ -19,18 +19,41 @@ fn member(id: u64) -> Member {
     Member { name: format!("n{id}"), peer_address: "127.0.0.1:1".to_owned(), keyed: true }
 }
 
-/// Builds the status of leader 1. Each tuple is a node's id, whether it votes, its seconds of silence, and its lag.
-fn leader_status(nodes: &[(u64, bool, u64, u64)]) -> RaftStatus {
+/// A node as its leader sees it.
+#[derive(Clone, Copy, Debug)]
+struct Peer {
+    id: u64,
+    votes: bool,
+    silent_seconds: u64,
+    lag: u64,
+}
+
+impl Peer {
+    const fn voter(id: u64) -> Self {
+        Self { id, votes: true, silent_seconds: 0, lag: 0 }
+    }
+
+    const fn learner(id: u64) -> Self {
+        Self { votes: false, ..Self::voter(id) }
+    }
+
+    const fn silent(self) -> Self {
+        Self { silent_seconds: 9, ..self }
+    }
+}
+
+/// Builds the status of leader 1.
+fn leader_status(nodes: &[Peer]) -> RaftStatus {
     status_of_leader(1, nodes)
 }
 
-fn status_of_leader(leader: u64, nodes: &[(u64, bool, u64, u64)]) -> RaftStatus {
-    let members = nodes.iter().map(|(id, voter, silent, lag)| MemberStatus {
-        id: *id,
-        member: member(*id),
-        voter: *voter,
+fn status_of_leader(leader: u64, nodes: &[Peer]) -> RaftStatus {
+    let members = nodes.iter().map(|&Peer { id, votes, silent_seconds, lag }| MemberStatus {
+        id,
+        member: member(id),
+        voter: votes,
         matched: Some(10_000 - lag),
-        silent_for: (*id != leader).then_some(SECOND * u32::try_from(*silent).unwrap()),
+        silent_for: (id != leader).then_some(Duration::from_secs(silent_seconds)),
         clock: None,
     });
     RaftStatus {
@@ -73,13 +96,16 @@ fn file_count(id: u64, unsafe_files: u64, lost_files: u64, urgency: RemovalUrgen
     Some(Departure { files, release: ReleaseMember { node: NodeId(id), version: 1, received: Default::default() } })
 }
 
-fn step(roles: &[DesiredRole], nodes: &[(u64, bool, u64, u64)]) -> (Option<MembershipStep>, Vec<(u64, WaitReason)>) {
+fn step(roles: &[DesiredRole], nodes: &[Peer]) -> (Option<MembershipStep>, Vec<(u64, WaitReason)>) {
     let plan = plan_membership(&desired_membership(roles), &leader_status(nodes), NEVER);
     (plan.next, plan.pending.iter().map(|pending| (pending.node, pending.wait)).collect())
 }
 
-const FIVE: [(u64, bool, u64, u64); 5] =
-    [(1, true, 0, 0), (2, true, 0, 0), (3, true, 0, 0), (4, false, 0, 0), (5, false, 0, 0)];
+fn next_step(roles: &[DesiredRole], nodes: &[Peer]) -> Option<MembershipStep> {
+    plan_membership(&desired_membership(roles), &leader_status(nodes), NEVER).next
+}
+
+const FIVE: [Peer; 5] = [Peer::voter(1), Peer::voter(2), Peer::voter(3), Peer::learner(4), Peer::learner(5)];
 
 #[test]
 fn plan_takes_one_step_at_a_time_and_none_once_membership_matches() {
@@ -104,42 +130,42 @@ fn promotion_and_demotion_happen_in_one_joint_change() {
     assert_eq!(pending, [(4, WaitReason::Next), (3, WaitReason::Next)]);
     // No voter is demoted before its successor can be promoted.
     let mut lagging = FIVE;
-    lagging[3].3 = 5_000;
+    lagging[3].lag = 5_000;
     assert_eq!(
         step(&[V, V, R, V, L], &lagging),
         (None, vec![(4, WaitReason::CatchingUp { lag: 5_000 }), (3, WaitReason::Later)])
     );
-    lagging[3] = (4, false, 9, 0);
+    lagging[3] = Peer::learner(4).silent();
     assert_eq!(step(&[V, V, R, V, L], &lagging), (None, vec![(4, WaitReason::Silent), (3, WaitReason::Later)]));
 }
 
 #[test]
 fn no_demotion_if_the_remaining_voters_lack_a_responding_majority() {
-    let five = [(1, true, 0, 0), (2, true, 0, 0), (3, true, 9, 0), (4, true, 9, 0), (5, true, 0, 0)];
+    let five = [Peer::voter(1), Peer::voter(2), Peer::voter(3).silent(), Peer::voter(4).silent(), Peer::voter(5)];
     // Without node 5, only two of the voters 1 to 4 respond.
     assert_eq!(step(&[V, V, V, V, L], &five), (None, vec![(5, WaitReason::Unsafe)]));
     // Silent voters may be demoted, starting with the first.
-    assert_eq!(step(&[V, V, L, L, V], &five).0, Some(MembershipStep::Demote { node: 3 }));
-    let two = [(1, true, 0, 0), (2, true, 9, 0), (3, false, 0, 0)];
-    assert_eq!(step(&[V, V, V], &two).0, Some(MembershipStep::Promote { node: 3 }), "two of three answer then");
+    assert_eq!(next_step(&[V, V, L, L, V], &five), Some(MembershipStep::Demote { node: 3 }));
+    let two = [Peer::voter(1), Peer::voter(2).silent(), Peer::learner(3)];
+    assert_eq!(next_step(&[V, V, V], &two), Some(MembershipStep::Promote { node: 3 }), "two of three answer then");
 }
 
 #[test]
 fn departing_leader_hands_over_to_a_remaining_voter() {
     let hand_over = |to: &[u64]| Some(MembershipStep::HandOver { to: to.iter().copied().collect() });
-    assert_eq!(step(&[R, V, V, V, L], &FIVE).0, hand_over(&[2, 3]));
+    assert_eq!(next_step(&[R, V, V, V, L], &FIVE), hand_over(&[2, 3]));
     assert_eq!(step(&[L, V, V], &FIVE[..3]), (hand_over(&[2, 3]), vec![(1, WaitReason::Next)]));
     let mut behind = FIVE;
-    (behind[1].3, behind[2].3) = (5_000, 5_000);
+    (behind[1].lag, behind[2].lag) = (5_000, 5_000);
     assert_eq!(step(&[R, V, V], &behind[..3]), (None, vec![(1, WaitReason::NoSuccessor)]));
     // The leader was elected while it was being demoted.
-    let without_vote = [(1, false, 0, 0), (2, true, 0, 0), (3, true, 9, 0), (4, true, 0, 0)];
+    let without_vote = [Peer::learner(1), Peer::voter(2), Peer::voter(3).silent(), Peer::voter(4)];
     for role in [L, R] {
         assert_eq!(step(&[role, V, V, V], &without_vote), (hand_over(&[2, 4]), vec![(1, WaitReason::Next)]));
     }
-    assert_eq!(step(&[V, V, V, V], &without_vote).0, Some(MembershipStep::Promote { node: 1 }));
+    assert_eq!(next_step(&[V, V, V, V], &without_vote), Some(MembershipStep::Promote { node: 1 }));
     // Other voters are demoted before the leader.
-    assert_eq!(step(&[R, R, V, V, V], &FIVE).0, Some(MembershipStep::Swap { promoted: 4, demoted: 2 }));
+    assert_eq!(next_step(&[R, R, V, V, V], &FIVE), Some(MembershipStep::Swap { promoted: 4, demoted: 2 }));
 }
 
 #[test]
@@ -149,7 +175,7 @@ fn replacement_is_recorded_in_the_log_once_it_has_caught_up() {
     let record_step = MembershipStep::RecordReplacement { old: 2, new: 4, keep_old: false };
     assert_eq!(plan_membership(&wanted, &leader_status(&FIVE[..4]), NEVER).next, Some(record_step));
     let mut lagging = FIVE;
-    lagging[3].3 = 5_000;
+    lagging[3].lag = 5_000;
     let waits = plan_membership(&wanted, &leader_status(&lagging[..4]), NEVER);
     assert_eq!((waits.next, waits.pending[0].wait), (None, WaitReason::CatchingUp { lag: 5_000 }));
     wanted.get_mut(&2).unwrap().role = R;
@@ -164,16 +190,16 @@ fn replacement_is_recorded_in_the_log_once_it_has_caught_up() {
 fn long_silent_voter_is_replaced_if_a_learner_is_ready() {
     let after = |seconds| SilentVoterReplacement { after: Some(SECOND * seconds), leading_for: SECOND * 100, ..NEVER };
     let mut nodes = FIVE;
-    nodes[2].2 = 50;
+    nodes[2].silent_seconds = 50;
     let next = |nodes: &[_], replacement_policy| {
         plan_membership(&desired_membership(&[V, V, V, L, L]), &leader_status(nodes), replacement_policy).next
     };
     assert_eq!(next(&nodes, NEVER), None);
     assert_eq!(next(&nodes, after(51)), None, "not yet");
     assert_eq!(next(&nodes, after(50)), Some(MembershipStep::RecordReplacement { old: 3, new: 4, keep_old: true }));
-    nodes[3].2 = 50;
+    nodes[3].silent_seconds = 50;
     assert_eq!(next(&nodes, after(50)), Some(MembershipStep::RecordReplacement { old: 3, new: 5, keep_old: true }));
-    nodes[4].3 = 5_000;
+    nodes[4].lag = 5_000;
     assert_eq!(next(&nodes, after(50)), None, "nobody is there who could");
     // If the leader never heard from the voter, the silence counts from the start of its leadership.
     let mut unheard = leader_status(&FIVE);
@@ -201,7 +227,7 @@ fn leaving_node_is_demoted_at_once_and_removed_after_files_are_copied() {
         Some(MembershipStep::Swap { promoted: 4, demoted: 3 })
     );
     let mut nodes = FIVE;
-    (nodes[2].1, nodes[3].1) = (false, true);
+    (nodes[2].votes, nodes[3].votes) = (false, true);
     let mut wait = |departure| {
         wanted.get_mut(&3).unwrap().departure = departure;
         let plan = plan_membership(&wanted, &leader_status(&nodes), NEVER);
@@ -215,7 +241,7 @@ fn leaving_node_is_demoted_at_once_and_removed_after_files_are_copied() {
     assert_eq!(wait(file_count(3, 6, 2, RemovalUrgency::AtOnce)), WaitReason::OnlyCopy { files: 2 });
 
     wanted.get_mut(&3).unwrap().departure = file_count(3, 6, 0, RemovalUrgency::AfterCopying);
-    nodes[1].2 = 100;
+    nodes[1].silent_seconds = 100;
     let moved =
         plan_membership(&wanted, &leader_status(&nodes), SilentVoterReplacement { after: Some(SECOND * 60), ..NEVER })
             .next;
@@ -240,9 +266,9 @@ fn below_format_level_8_node_replacement_waits_for_file_copies() {
 
 #[test]
 fn the_only_voter_promotes_its_successor_before_it_hands_over() {
-    let next = |nodes: &[_]| step(&[DesiredRole::Leaving, V], nodes).0;
-    assert_eq!(next(&[(1, true, 0, 0), (2, false, 0, 0)]), Some(MembershipStep::Promote { node: 2 }));
-    assert_eq!(next(&[(1, true, 0, 0), (2, true, 0, 0)]), Some(MembershipStep::HandOver { to: [2].into() }));
+    let next = |nodes: &[_]| next_step(&[DesiredRole::Leaving, V], nodes);
+    assert_eq!(next(&[Peer::voter(1), Peer::learner(2)]), Some(MembershipStep::Promote { node: 2 }));
+    assert_eq!(next(&[Peer::voter(1), Peer::voter(2)]), Some(MembershipStep::HandOver { to: [2].into() }));
 }
 
 #[test]
@@ -255,7 +281,7 @@ fn no_site_keeps_a_majority_of_the_votes_if_a_learner_elsewhere_is_ready() {
         wanted
     };
     let mut silent = FIVE;
-    silent[1].2 = 100;
+    silent[1].silent_seconds = 100;
     assert_eq!(
         plan_membership(&with_sites(["a", "b", "c", "a", "d"]), &leader_status(&silent), policy).next,
         moved(2, 5)
@@ -279,7 +305,7 @@ fn no_site_keeps_a_majority_of_the_votes_if_a_learner_elsewhere_is_ready() {
 #[test]
 fn maintenance_freezes_only_the_maintained_nodes_voter_role() {
     let mut nodes = FIVE;
-    nodes[2].2 = 9;
+    nodes[2].silent_seconds = 9;
     let moved = |maintained| {
         let policy =
             SilentVoterReplacement { after: Some(SECOND * 5), node_in_maintenance: Some(NodeId(maintained)), ..NEVER };
@@ -291,8 +317,8 @@ fn maintenance_freezes_only_the_maintained_nodes_voter_role() {
 #[test]
 fn a_node_may_be_switched_off_only_if_the_others_can_carry_on() {
     // Each of the `relayed` pairs has no link of its own.
-    let refusal = |nodes: &[(u64, bool, u64, u64)], relayed: &[(u64, u64)], units: &[u64], node| {
-        let voters = nodes.iter().filter(|one| one.1).map(|one| one.0).collect();
+    let refusal = |nodes: &[Peer], relayed: &[(u64, u64)], units: &[u64], node| {
+        let voters = nodes.iter().filter(|one| one.votes).map(|one| one.id).collect();
         let link = |&(from_node_id, to_node_id): &(u64, u64)| Link {
             from_node_id,
             to_node_id,
@@ -300,13 +326,13 @@ fn a_node_may_be_switched_off_only_if_the_others_can_carry_on() {
             ..Link::default()
         };
         let links = Vec::from_iter(relayed.iter().map(link));
-        let topology = Topology::new(voters, &nodes.iter().map(|one| one.0).collect(), &links);
+        let topology = Topology::new(voters, &nodes.iter().map(|one| one.id).collect(), &links);
         let judged = check_node_may_go_offline(&leader_status(nodes), topology, &units.iter().copied().collect(), node);
         judged.err().map(|refusal| refusal.to_string()).unwrap_or_default()
     };
     let (three, no_majority) = (&FIVE[..3], "no majority");
     assert_eq!([1, 2, 3].map(|node| refusal(three, &[], &[1, 2], node)), ["", "", ""]);
-    for third in [(3, true, 9, 0), (3, true, 0, 5_000)] {
+    for third in [Peer::voter(3).silent(), Peer { lag: 5_000, ..Peer::voter(3) }] {
         let nodes = [FIVE[0], FIVE[1], third, FIVE[3]];
         assert!(refusal(&nodes, &[], &[1, 2], 2).contains(no_majority), "{third:?}");
         assert_eq!(
@@ -420,7 +446,11 @@ impl SimulatedCluster {
 
     fn status(&self) -> RaftStatus {
         let silence = |id: &u64| if self.silent.contains(id) { 60 } else { 0 };
-        let nodes: Vec<_> = self.members.iter().map(|(id, votes)| (*id, *votes, silence(id), 0)).collect();
+        let nodes: Vec<_> = self
+            .members
+            .iter()
+            .map(|(id, votes)| Peer { id: *id, votes: *votes, silent_seconds: silence(id), lag: 0 })
+            .collect();
         status_of_leader(self.leader, &nodes)
     }
 

@@ -114,7 +114,9 @@ impl MembershipReconciler {
     /// # Errors
     /// This node does not lead, or the state cannot be read.
     pub async fn count_reliant_files(&self, nodes: BTreeSet<NodeId>) -> Result<FilesAtRisk, Error> {
-        Ok(self.departures.chunk_maintenance.files_at_risk(nodes, responding_members(&self.leader_status()?)).await?.0)
+        let responding = responding_members(&self.leader_status()?);
+        let (at_risk, _) = self.departures.chunk_maintenance.files_at_risk(nodes, responding).await?;
+        Ok(at_risk)
     }
 
     /// The command for an operator's order and its effect, or why the order is refused now.

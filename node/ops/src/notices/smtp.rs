@@ -225,7 +225,8 @@ mod tests {
             ..MailSettings::default()
         };
         let server = async {
-            let (reader, mut writer) = listener.accept().await.unwrap().0.into_split();
+            let (stream, _) = listener.accept().await.unwrap();
+            let (reader, mut writer) = stream.into_split();
             let (mut lines, mut heard) = (BufReader::new(reader).lines(), Vec::new());
             for answer in ["220 x", "250 x", "250 x", "250 x", "354 x"] {
                 writer.write_all(format!("{answer}\r\n").as_bytes()).await.unwrap();

@@ -23,7 +23,9 @@ impl PanicSwitch {
 
     /// Makes a running task panic.
     pub fn panic_task(&self, task: Task) {
-        self.lock().entry(task).or_default().1.notify_one();
+        let mut starts = self.lock();
+        let (_, panic) = starts.entry(task).or_default();
+        panic.notify_one();
     }
 
     /// How often a task started.

@@ -37,8 +37,8 @@ pub fn tag_of_restore(known: u64, random: [u8; 8]) -> Tag {
 }
 
 /// The inverse of [`tag_of_restore`]. Some stored restores share one fixed tag, which holds no index.
-fn index_in_restore_tag(tag: Tag) -> Option<u64> {
-    let known = u64::from_be_bytes(std::array::from_fn(|at| tag.0[16 + at]));
-    let is_ours = tag == tag_of_restore(known, std::array::from_fn(|at| tag.0[24 + at]));
-    (is_ours && tag.0 != digest::of_bytes(b"restored from an archive")).then_some(known)
+fn index_in_restore_tag(tag @ Tag(bytes): Tag) -> Option<u64> {
+    let index = u64::from_be_bytes(std::array::from_fn(|at| bytes[16 + at]));
+    let is_ours = tag == tag_of_restore(index, std::array::from_fn(|at| bytes[24 + at]));
+    (is_ours && bytes != digest::of_bytes(b"restored from an archive")).then_some(index)
 }

@@ -129,8 +129,8 @@ fn reservoir_sample<T: for<'b> Decode<'b, ()>>(
 ) -> Result<Vec<([u8; 16], T)>, ViewFault> {
     let (key, mut drawn) = (random(entropy), std::collections::BTreeMap::new());
     for row in scan_rows(view, prefix) {
-        let row = row?;
-        drawn.insert(*blake3::keyed_hash(&key, &row.0).as_bytes(), row);
+        let (id, row) = row?;
+        drawn.insert(*blake3::keyed_hash(&key, &id).as_bytes(), (id, row));
         if drawn.len() > SAMPLES_MAX {
             drawn.pop_last();
         }

@@ -29,7 +29,7 @@ impl LatestDrillResults {
     /// `drills` must be sorted newest first.
     pub fn from_drills(scenario: DrillScenario, drills: &[DrillRow]) -> Self {
         let mut ours = drills.iter().filter(|drill| drill.scenario == scenario);
-        let ended = ours.clone().filter_map(|drill| Some((drill, drill.end.as_ref()?.1.verdict)));
+        let ended = ours.clone().filter_map(|drill| drill.end.as_ref().map(|(_, result)| (drill, result.verdict)));
         let mut ended = ended.filter(|(_, verdict)| *verdict != DrillVerdict::Stopped);
         Self {
             failed: ended

@@ -245,7 +245,11 @@ impl ProofFixture {
                 chain: [0; 32],
                 rows: 5,
                 disk: DiskId::from_bytes([change_node.disk; 32]),
-                medium: NODES.iter().find(|(id, ..)| *id == node.0).unwrap().2.to_owned(),
+                medium: NODES
+                    .iter()
+                    .find(|(id, ..)| *id == node.0)
+                    .map(|(_, _, medium, ..)| (*medium).to_owned())
+                    .unwrap(),
                 simulated: self.simulated,
                 check_age: Duration::ZERO,
             };

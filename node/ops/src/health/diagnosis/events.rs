@@ -2,7 +2,7 @@
 //! node numbers them from 1 again, and clients see that from its start time.
 
 use super::LogAges;
-use super::observation::{ClusterObservation, Event, EventKind, ObservedMember, derive_events};
+use super::observation::{ClusterObservation, Event, EventKind, NamedNode, ObservedMember, derive_events};
 use crate::health::claims::causes::MEMBER_SILENT;
 use crate::health::findings::{FindingParts, Findings};
 use crate::health::node_components::NodeComponents;
@@ -127,14 +127,14 @@ pub async fn watch_events(findings: Findings, log_ages: LogAges, ring: EventRing
 /// failed call would be too many.
 fn log_reachability_change(event: &Event) {
     match event.kind {
-        EventKind::NodeSilent => warn!(node = event.node.0, "a node does not answer"),
-        EventKind::NodeBack => info!(node = event.node.0, "a node answers again"),
+        EventKind::NodeSilent => warn!(node = event.node.id, "a node does not answer"),
+        EventKind::NodeBack => info!(node = event.node.id, "a node answers again"),
         _ => {}
     }
 }
 
-fn own_id_and_name(components: &NodeComponents) -> (u64, String) {
-    (components.node.node.0, components.node.name.clone())
+fn own_id_and_name(components: &NodeComponents) -> NamedNode {
+    NamedNode { id: components.node.node.0, name: components.node.name.clone() }
 }
 
 fn observe_cluster(findings: &Findings, log_ages: &LogAges, leader_last: Option<u64>) -> ClusterObservation {

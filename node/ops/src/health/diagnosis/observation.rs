@@ -31,10 +31,10 @@ pub(super) enum EventKind {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct Event {
     pub(super) kind: EventKind,
-    /// The id and name of the node that the event is about.
-    pub(super) node: (u64, String),
+    /// The node that the event is about.
+    pub(super) node: NamedNode,
     /// The other end of a link, or the previous leader.
-    pub(super) other: (u64, String),
+    pub(super) other: NamedNode,
     /// The leader's term.
     pub(super) term: u64,
     /// Whether the member is a voter after the event.
@@ -45,6 +45,12 @@ pub(super) struct Event {
     pub(super) message: Text,
     /// The number of copies that were found damaged.
     pub(super) count: u64,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(super) struct NamedNode {
+    pub(super) id: u64,
+    pub(super) name: String,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -80,8 +86,8 @@ pub(super) struct ClusterObservation {
 }
 
 impl ClusterObservation {
-    fn id_and_name(&self, id: u64) -> (u64, String) {
-        (id, self.members.get(&id).map_or_else(|| id.to_string(), |member| member.name.clone()))
+    fn id_and_name(&self, id: u64) -> NamedNode {
+        NamedNode { id, name: self.members.get(&id).map_or_else(|| id.to_string(), |member| member.name.clone()) }
     }
 
     /// Returns the key that identifies a warning across observations.
@@ -113,7 +119,7 @@ pub(super) fn derive_events(before: &ClusterObservation, now: &ClusterObservatio
         }
         None if before.leader.is_some() => {
             let other = before.leader.map(|id| before.id_and_name(id)).unwrap_or_default();
-            events.push(Event { other, term: now.term, ..about(EventKind::LeaderLost, (0, String::new())) });
+            events.push(Event { other, term: now.term, ..about(EventKind::LeaderLost, NamedNode::default()) });
         }
         _ => {}
     }
@@ -145,11 +151,11 @@ pub(super) fn derive_events(before: &ClusterObservation, now: &ClusterObservatio
         message: message.clone(),
         ..about(kind, now.id_and_name(now.own_node))
     };
-    for (key, message) in now.warnings.iter().filter(|(key, _)| !before.warnings.contains_key(key)) {
-        events.push(warning(EventKind::WarningRaised, key.0, message));
+    for ((code, _), message) in now.warnings.iter().filter(|(key, _)| !before.warnings.contains_key(key)) {
+        events.push(warning(EventKind::WarningRaised, *code, message));
     }
-    for (key, message) in before.warnings.iter().filter(|(key, _)| !now.warnings.contains_key(key)) {
-        events.push(warning(EventKind::WarningCleared, key.0, message));
+    for ((code, _), message) in before.warnings.iter().filter(|(key, _)| !now.warnings.contains_key(key)) {
+        events.push(warning(EventKind::WarningCleared, *code, message));
     }
     for (_, (code, message)) in now.sensitive.iter().filter(|(number, _)| !before.sensitive.contains_key(number)) {
         events.push(warning(EventKind::WarningRaised, *code, &Text::from(*message)));
@@ -175,7 +181,7 @@ mod tests {
     }
 
     fn events_between(before: &ClusterObservation, now: &ClusterObservation) -> Vec<(EventKind, String, String)> {
-        derive_events(before, now).into_iter().map(|event| (event.kind, event.node.1, event.other.1)).collect()
+        derive_events(before, now).into_iter().map(|event| (event.kind, event.node.name, event.other.name)).collect()
     }
 
     fn one(kind: EventKind, node: &str, other: &str) -> Vec<(EventKind, String, String)> {

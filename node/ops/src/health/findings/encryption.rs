@@ -28,12 +28,9 @@ pub(super) enum Encryption {
 
 /// Inspects the volumes of both directories. Equal results are listed once.
 pub(super) fn encryption_of_directories(data: &Path, chunks: &Path) -> Vec<(String, Encryption)> {
-    let mut found = vec![(data.display().to_string(), directory_encryption(data))];
-    let of_chunks = directory_encryption(chunks);
-    if found[0].1 != of_chunks {
-        found.push((chunks.display().to_string(), of_chunks));
-    }
-    found
+    let mut volumes = Vec::from([data, chunks].map(|path| (path.display().to_string(), directory_encryption(path))));
+    volumes.dedup_by(|(_, of_chunks), (_, of_data)| of_chunks == of_data);
+    volumes
 }
 
 /// The swap files and partitions that are not known to be encrypted. Keys in memory could end up on them.

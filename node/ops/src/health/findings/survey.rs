@@ -151,7 +151,7 @@ impl ServerSurvey {
     }
 
     pub(super) fn facts(&self, is_unit: bool, now_seconds: i64) -> Option<ServerFacts> {
-        let server = HostFacts::clone(&self.server.last()?.1);
+        let server = self.server.last().map(|(_, facts)| HostFacts::clone(&facts))?;
         let latency_probes =
             self.latency_probes.last().map(|(_, latency_probes)| LatencyProbes::clone(&latency_probes));
         Some(ServerFacts {

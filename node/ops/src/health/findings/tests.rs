@@ -53,16 +53,25 @@ fn server() -> ServerFacts {
         files_max: Some(65_536),
         swap: Some(Vec::new()),
         dumps_possible: false,
-        encryption: vec![("/var/lib/plantao".to_owned(), Encryption::Encrypted("dm-crypt"))],
+        encryption: data_volume(Encryption::Encrypted("dm-crypt")),
     };
     let lookups = vec![("cofre.example:7402".to_owned(), LookupStatus::Answered(Duration::from_millis(700)))];
     let trials = Some(LatencyProbes { sync: Some(Ok(Duration::from_millis(2))), lookups });
     ServerFacts { server, latency_probes: trials, image_reserve_bytes: GIB, is_unit: true, now_seconds: NOW }
 }
 
+fn data_volume(encryption: Encryption) -> Vec<(String, Encryption)> {
+    vec![("/var/lib/plantao".to_owned(), encryption)]
+}
+
+fn set_lookup(it: &mut ServerFacts, status: LookupStatus) {
+    let (_, lookup) = &mut it.latency_probes.as_mut().unwrap().lookups[0];
+    *lookup = status;
+}
+
 fn use_unencrypted_disk(it: &mut ServerFacts, is_in_key_store: bool) {
     it.server.keys = key(0o600, true, is_in_key_store);
-    it.server.encryption[0].1 = Encryption::Plain("/dev/sda2".to_owned());
+    it.server.encryption = data_volume(Encryption::Plain("/dev/sda2".to_owned()));
 }
 
 #[test]
@@ -89,7 +98,7 @@ fn each_fault_of_the_server_is_found_and_nothing_else() {
         ("KEYS_CLOSED", |it| it.server.keys = vec![KeySource { slot: "root", file: None, is_in_key_store: true }]),
         ("KEYS_EXPOSED", |it| it.server.keys = key(0o644, false, false)),
         ("KEYS_WITH_DATA VOLUME_PLAIN", |it| use_unencrypted_disk(it, false)),
-        ("VOLUME_UNKNOWN", |it| it.server.encryption[0].1 = Encryption::Unknown("zfs".to_owned())),
+        ("VOLUME_UNKNOWN", |it| it.server.encryption = data_volume(Encryption::Unknown("zfs".to_owned()))),
         ("MEMORY_LOW", |it| it.server.memory_available = Some(2)),
         ("MEMORY_SMALL", |it| it.server.insufficient_memory_limit = Some(150)),
         ("MEMORY_UNKNOWN", |it| it.server.memory_available = None),
@@ -97,10 +106,8 @@ fn each_fault_of_the_server_is_found_and_nothing_else() {
         ("SECRETS_SWAP", |it| it.server.swap = Some(vec!["/dev/sda2".to_owned()])),
         ("SECRETS_UNKNOWN", |it| it.server.swap = None),
         ("SECRETS_DUMPS", |it| it.server.dumps_possible = true),
-        ("NAMES_SLOW", |it| {
-            it.latency_probes.as_mut().unwrap().lookups[0].1 = LookupStatus::Waiting(Duration::from_secs(2))
-        }),
-        ("NAMES_FAIL", |it| it.latency_probes.as_mut().unwrap().lookups[0].1 = LookupStatus::Failed),
+        ("NAMES_SLOW", |it| set_lookup(it, LookupStatus::Waiting(Duration::from_secs(2)))),
+        ("NAMES_FAIL", |it| set_lookup(it, LookupStatus::Failed)),
     ];
     assert_findings_per_fault(server, server::check_server, faults);
 }
