@@ -115,7 +115,7 @@ impl Protection {
 
     /// Proves the copies again if the last proof is too old. The proof goes on if the caller stops waiting.
     pub(crate) async fn refresh_copy_proof(&self, silent: BTreeSet<NodeId>, accepts_old: bool) {
-        let last = self.last_copy_proof().flatten();
+        let last = self.last_copy_proof();
         let holds = silent.is_empty() && last.as_ref().is_some_and(|last| summarize_copy_proof(last).holds);
         let accepts_old = accepts_old && last.is_some();
         let age_max = if holds { PROOF_AGE_MAX } else { FAILED_PROOF_AGE_MAX };
@@ -129,9 +129,13 @@ impl Protection {
         self.cached_proof.refresh(age_max * if accepts_old { OLD_PROOF_FACTOR } else { 1 }, proving).await;
     }
 
-    /// Returns `None` until a proof has ended, and `Some(None)` if the last one has ended without a result.
-    pub(crate) fn last_copy_proof(&self) -> Option<Option<Arc<proof::ProofReport>>> {
-        self.cached_proof.last().map(|(_, report)| Option::clone(&report))
+    /// Returns `None` until a proof has ended, and if the last one has ended without a result.
+    pub(crate) fn last_copy_proof(&self) -> Option<Arc<proof::ProofReport>> {
+        self.cached_proof.last().and_then(|(_, report)| Option::clone(&report))
+    }
+
+    pub(crate) fn has_copy_proof_ended(&self) -> bool {
+        self.cached_proof.last().is_some()
     }
 
     /// Counts identities by their longest-lasting certificate. One that ended a month ago is out of use. The list of findings

@@ -49,7 +49,8 @@ async fn restart_delay_of_a_failing_task_grows_up_to_one_minute() {
 #[tokio::test(start_paused = true)]
 async fn long_run_resets_the_restart_delay_and_failures_expire_after_a_day() {
     let (mut tasks, report, _stopping) = supervisor();
-    let (starts, make) = counting_task_factory(BACKOFF_RESET_AFTER, true);
+    let panics = true;
+    let (starts, make) = counting_task_factory(BACKOFF_RESET_AFTER, panics);
     tasks.supervise(Task::Tls, make);
     for _ in 0..5 {
         sleep(BACKOFF_RESET_AFTER + PAUSE_MIN).await;

@@ -53,8 +53,8 @@ struct ServingStatusInputs {
 }
 
 impl ServingStatusInputs {
-    fn status(self, works_sealed: bool) -> ServingStatus {
-        let serves = !self.should_avoid && (!self.sealed || works_sealed);
+    fn status(self, service: &str) -> ServingStatus {
+        let serves = !self.should_avoid && (!self.sealed || SERVICES_WITHOUT_ROOT_KEY.contains(&service));
         if serves { ServingStatus::Serving } else { ServingStatus::NotServing }
     }
 }
@@ -79,11 +79,9 @@ impl GrpcHealthPublisher {
 
     async fn publish(&self, condition: ServingStatusInputs) {
         for service in SERVICES {
-            self.reporter
-                .set_service_status(service, condition.status(SERVICES_WITHOUT_ROOT_KEY.contains(service)))
-                .await;
+            self.reporter.set_service_status(service, condition.status(service)).await;
         }
-        self.reporter.set_service_status(WHOLE_SERVER, condition.status(false)).await;
+        self.reporter.set_service_status(WHOLE_SERVER, condition.status(WHOLE_SERVER)).await;
     }
 
     /// Keeps the published status in step with the node's state, for as long as the node runs.

@@ -167,7 +167,7 @@ mod tests {
         takes: Duration,
         timeout: &'static str,
         waits: Duration,
-    ) -> (Option<Option<i32>>, u64, u64) {
+    ) -> (Result<Option<i32>, ()>, u64, u64) {
         let counts = Arc::new(RequestCounts::default());
         let meter = RequestMeter::for_plane(Plane::Public).with_counts(Arc::clone(&counts));
         let mut service = meter.layer(service_fn(move |_: http::Request<()>| async move {
@@ -177,18 +177,18 @@ mod tests {
         let request = http::Request::builder().header("grpc-timeout", timeout).body(()).unwrap();
         let answer = tokio::time::timeout(waits, service.call(request)).await;
         let code = |head: &http::HeaderMap| head.get("grpc-status").map(|code| code.to_str().unwrap().parse().unwrap());
-        let answer = answer.ok().map(|answer| code(answer.unwrap().headers()));
+        let answer = answer.map_err(drop).map(|answer| code(answer.unwrap().headers()));
         (answer, counts.total(), counts.failures())
     }
 
     #[tokio::test(start_paused = true)]
     async fn slow_request_gets_deadline_exceeded_and_counts_as_a_failure() {
         let second = Duration::from_secs(1);
-        assert_eq!(call_slow_service(second, "5S", second * 9).await, (Some(None), 1, 0));
+        assert_eq!(call_slow_service(second, "5S", second * 9).await, (Ok(None), 1, 0));
         // 4 is DEADLINE_EXCEEDED. The port's own timeout applies if the caller would wait longer.
-        assert_eq!(call_slow_service(second * 60, "5S", second * 5).await, (Some(Some(4)), 1, 1));
-        assert_eq!(call_slow_service(second * 60, "1H", second * 30).await, (Some(Some(4)), 1, 1));
-        assert_eq!(call_slow_service(second * 60, "5S", second).await, (None, 1, 1), "the caller hung up");
+        assert_eq!(call_slow_service(second * 60, "5S", second * 5).await, (Ok(Some(4)), 1, 1));
+        assert_eq!(call_slow_service(second * 60, "1H", second * 30).await, (Ok(Some(4)), 1, 1));
+        assert_eq!(call_slow_service(second * 60, "5S", second).await, (Err(()), 1, 1), "the caller hung up");
     }
 
     #[tokio::test]

@@ -134,9 +134,13 @@ impl ProofVerdict {
 mod tests {
     use super::*;
 
-    fn location(node: u64, disk: u8, medium: &str, off_site: bool) -> CopyLocation {
+    fn on_site(node: u64, disk: u8, medium: &str) -> CopyLocation {
         let disk = DiskId::from_bytes([disk; 32]);
-        CopyLocation { node: NodeId(node), disk, simulated: false, medium: medium.to_owned(), off_site }
+        CopyLocation { node: NodeId(node), disk, simulated: false, medium: medium.to_owned(), off_site: false }
+    }
+
+    fn off_site(node: u64, disk: u8, medium: &str) -> CopyLocation {
+        CopyLocation { off_site: true, ..on_site(node, disk, medium) }
     }
 
     fn of(locations: &[CopyLocation]) -> (u32, u32, u32) {
@@ -146,13 +150,12 @@ mod tests {
 
     #[test]
     fn copies_on_one_disk_are_one_copy() {
-        let has_three_copies =
-            [location(1, 1, "ssd", false), location(2, 2, "ssd", false), location(3, 3, "hdd", true)];
+        let has_three_copies = [on_site(1, 1, "ssd"), on_site(2, 2, "ssd"), off_site(3, 3, "hdd")];
         assert_eq!(of(&has_three_copies), (3, 2, 1));
-        let shared = [location(1, 1, "ssd", false), location(2, 1, "hdd", false), location(3, 3, "hdd", true)];
+        let shared = [on_site(1, 1, "ssd"), on_site(2, 1, "hdd"), off_site(3, 3, "hdd")];
         assert_eq!(of(&shared), (2, 2, 1));
         // A copy that is declared off-site but is on a unit's disk is not off-site.
-        let nearby = [location(1, 1, "ssd", false), location(2, 2, "hdd", false), location(3, 1, "tape", true)];
+        let nearby = [on_site(1, 1, "ssd"), on_site(2, 2, "hdd"), off_site(3, 1, "tape")];
         assert_eq!(of(&nearby), (2, 2, 0));
         assert_eq!(of(&[has_three_copies[2].clone(), has_three_copies[2].clone()]), (1, 1, 1));
         assert_eq!(of(&[]), (0, 0, 0));
@@ -160,8 +163,7 @@ mod tests {
 
     #[test]
     fn rule_met_only_by_simulated_media_gets_the_simulated_verdict() {
-        let mut locations =
-            vec![location(1, 1, "ssd", false), location(2, 1, "ssd", false), location(3, 1, "hdd", true)];
+        let mut locations = vec![on_site(1, 1, "ssd"), on_site(2, 1, "ssd"), off_site(3, 1, "hdd")];
         let verdict = |locations: &[CopyLocation], errors| {
             ProofVerdict::of(CopyCounts::detected(locations), CopyCounts::declared(locations), errors)
         };
@@ -172,7 +174,7 @@ mod tests {
         // A node that does not declare a simulated disk still counts with the shared, detected disk.
         locations[1].simulated = false;
         assert_eq!(CopyCounts::declared(&locations).copies, 3, "a declared disk and the one found below it are two");
-        let real = [location(1, 1, "ssd", false), location(2, 2, "ssd", false), location(3, 3, "hdd", true)];
+        let real = [on_site(1, 1, "ssd"), on_site(2, 2, "ssd"), off_site(3, 3, "hdd")];
         assert_eq!(verdict(&real, 0), ProofVerdict::Holds);
         assert_eq!(verdict(&real[..2], 0), ProofVerdict::DoesNotHold);
         let alike: Vec<CopyLocation> =

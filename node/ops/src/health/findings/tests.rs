@@ -38,8 +38,8 @@ fn volume(available_bytes: u64) -> Result<Volume, String> {
     Ok(Volume { available_bytes, total_bytes: 100 * GIB, read_only: false, kind: VolumeKind::Disk })
 }
 
-fn key(mode: u32, with_data: bool, is_in_key_store: bool) -> Vec<KeySource> {
-    vec![KeySource { slot: "storage", file: Some(KeyFile { mode, is_on_data_volume: with_data }), is_in_key_store }]
+fn key(mode: u32) -> Vec<KeySource> {
+    vec![KeySource { slot: "storage", file: Some(KeyFile { mode, is_on_data_volume: false }), is_in_key_store: false }]
 }
 
 fn server() -> ServerFacts {
@@ -47,7 +47,7 @@ fn server() -> ServerFacts {
         data: volume(60 * GIB),
         images: volume(60 * GIB),
         roots: Ok(RootCertificates { count: 1, last_not_after: NOW + 3_000 * DAY_SECONDS }),
-        keys: key(0o600, false, false),
+        keys: key(0o600),
         memory_available: Some(40),
         insufficient_memory_limit: None,
         files_max: Some(65_536),
@@ -69,8 +69,8 @@ fn set_lookup(it: &mut ServerFacts, status: LookupStatus) {
     *lookup = status;
 }
 
-fn use_unencrypted_disk(it: &mut ServerFacts, is_in_key_store: bool) {
-    it.server.keys = key(0o600, true, is_in_key_store);
+fn use_unencrypted_disk(it: &mut ServerFacts) {
+    it.server.keys[0].file = Some(KeyFile { mode: 0o600, is_on_data_volume: true });
     it.server.encryption = data_volume(Encryption::Plain("/dev/sda2".to_owned()));
 }
 
@@ -96,8 +96,8 @@ fn each_fault_of_the_server_is_found_and_nothing_else() {
         ("ROOTS_UNKNOWN", |it| it.server.roots = Err("gone".to_owned())),
         ("KEYS_MISSING", |it| it.server.keys[0].file = None),
         ("KEYS_CLOSED", |it| it.server.keys = vec![KeySource { slot: "root", file: None, is_in_key_store: true }]),
-        ("KEYS_EXPOSED", |it| it.server.keys = key(0o644, false, false)),
-        ("KEYS_WITH_DATA VOLUME_PLAIN", |it| use_unencrypted_disk(it, false)),
+        ("KEYS_EXPOSED", |it| it.server.keys = key(0o644)),
+        ("KEYS_WITH_DATA VOLUME_PLAIN", use_unencrypted_disk),
         ("VOLUME_UNKNOWN", |it| it.server.encryption = data_volume(Encryption::Unknown("zfs".to_owned()))),
         ("MEMORY_LOW", |it| it.server.memory_available = Some(2)),
         ("MEMORY_SMALL", |it| it.server.insufficient_memory_limit = Some(150)),
@@ -116,7 +116,8 @@ fn each_fault_of_the_server_is_found_and_nothing_else() {
 fn unencrypted_disk_is_no_fault_on_locked_unit_or_off_site_node() {
     for is_unit in [true, false] {
         let (mut facts, mut found) = (ServerFacts { is_unit, ..server() }, Vec::new());
-        use_unencrypted_disk(&mut facts, is_unit);
+        use_unencrypted_disk(&mut facts);
+        facts.server.keys[0].is_in_key_store = is_unit;
         server::check_server(&facts, &mut found);
         found.retain(|one| one.severity != Severity::Passed);
         assert!(!found.is_empty() && found.iter().all(|one| one.severity == Severity::Limit), "{found:?}");

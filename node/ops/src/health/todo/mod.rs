@@ -91,9 +91,8 @@ impl TodoList {
         self.wait_for_election_end().await;
         let members_findings = self.collector.query_all_members(reader == TodoReader::Prometheus).await;
         let is_complete = members_findings.iter().all(|one| one.has_answered() && !one.has_hung_disk);
-        let outcome = self.copy_proof_for_reader(reader, &members_findings, is_complete).await;
-        let has_proof_ended = outcome.is_some();
-        let proof = outcome.flatten();
+        let has_proof_ended = self.wait_for_copy_proof(reader, &members_findings, is_complete).await;
+        let proof = self.protection.last_copy_proof().filter(|_| has_proof_ended);
         let lang = match reader {
             TodoReader::Operator(lang) => lang,
             TodoReader::Owner => Lang::PtBr,
@@ -113,13 +112,13 @@ impl TodoList {
         Ok(TodoReport { items, claims: self.claims(&members_findings)?, facts, members_findings, proof })
     }
 
-    /// Returns the outcome of a proof of 3-2-1 that is fresh enough for `reader`, or `None` if that reader cannot wait for one.
-    async fn copy_proof_for_reader(
+    /// Waits for a proof of 3-2-1 that is fresh enough for `reader`. Returns false if that reader cannot wait for one.
+    async fn wait_for_copy_proof(
         &self,
         reader: TodoReader,
         members_findings: &[MemberFindings],
         is_complete: bool,
-    ) -> Option<Option<Arc<proof::ProofReport>>> {
+    ) -> bool {
         let silent = members_findings
             .iter()
             .filter(|one| matches!(one.answer, FindingsAnswer::Silent))
@@ -128,10 +127,14 @@ impl TodoList {
         match reader {
             TodoReader::Prometheus if is_complete => timeout(SCRAPED_PROOF_TIME_MAX, proving).await.unwrap_or_default(),
             _ if is_complete => proving.await,
-            TodoReader::Owner => timeout(PARTIAL_PROOF_TIME_MAX, proving).await.ok()?,
-            _ => return None,
+            TodoReader::Owner => {
+                if timeout(PARTIAL_PROOF_TIME_MAX, proving).await.is_err() {
+                    return false;
+                }
+            }
+            _ => return false,
         }
-        self.protection.last_copy_proof()
+        self.protection.has_copy_proof_ended()
     }
 
     fn add_row_based_tasks(
