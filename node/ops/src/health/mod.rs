@@ -1,7 +1,7 @@
 //! Finds trouble, and reports it (`docs/decisions/application.md`).
 //!
 //! ```text
-//! evidence: signs, links, rows ─► claims ─┐ the cause of each that does not hold
+//! self-checks, links, and rows ─► claims ─┐ the cause of each that does not hold
 //! facts, and the survey of the server ─► checks ─┴► findings of this node ─► status, health, doctor, events, notices
 //!                                      every node's findings, and duties ─► todo ─► Proteção, reminders, metrics
 //! ```

@@ -368,9 +368,9 @@ impl Archiver {
             former_keys: rotations.iter().map(|row| PublicKey(row.before.0)).collect(),
             erased: Vec::new(),
         };
-        let mut series_folder = ArchiveSeries::open(target, location, head, &survey);
-        series_folder.adopt_previous_series(&survey).await?;
-        Ok(Some(ArchiveWriter::new(input.clone(), series_folder, *policy)))
+        let mut series = ArchiveSeries::open(target, location, head, &survey);
+        series.adopt_previous_series(&survey).await?;
+        Ok(Some(ArchiveWriter::new(input.clone(), series, *policy)))
     }
 
     fn publish_status(
@@ -379,22 +379,21 @@ impl Archiver {
         writer: Option<&ArchiveWriter>,
         result: Result<(), ArchiveWriteError>,
     ) -> ArchiveState {
-        let series_folder =
-            writer.map(|writer| &writer.series).filter(|series_folder| !series_folder.periods().is_empty());
+        let series = writer.map(|writer| &writer.series).filter(|series| !series.periods().is_empty());
         let state = match &result {
-            Ok(()) if series_folder.is_none() => ArchiveState::Starting,
+            Ok(()) if series.is_none() => ArchiveState::Starting,
             Ok(()) => ArchiveState::Running,
             Err(ArchiveWriteError::NoSpace) => ArchiveState::Paused,
             Err(_) => ArchiveState::Failing,
         };
-        let periods = series_folder.map(|series_folder| series_folder.periods().to_vec()).unwrap_or_default();
+        let periods = series.map(|series| series.periods().to_vec()).unwrap_or_default();
         match periods.last().filter(|_| state == ArchiveState::Running) {
             Some(period) => self.shared.snapshots.log_hold().keep_entries_after(period.last),
             None => self.shared.snapshots.log_hold().release_all_entries(),
         }
-        let bytes = series_folder.map_or(0, |series_folder| series_folder.files().values().sum());
+        let bytes = series.map_or(0, |series| series.files().values().sum());
         metrics::record_archive_run(matches!(state, ArchiveState::Paused | ArchiveState::Failing), bytes);
-        let head = series_folder.map(|series_folder| series_folder.head().clone());
+        let head = series.map(|series| series.head().clone());
         let is_over_limit = bytes > self.shared.policy.bytes_max;
         let key_changes = writer.map_or(0, |writer| writer.key_changes);
         let started_at = Some(started_at);

@@ -95,9 +95,9 @@ impl ArchivePeers {
 
     /// Returns a client for each other member, with whether that member may have the root key.
     fn peer_archives(&self) -> Vec<(bool, PeerArchive)> {
-        let peer_archives =
+        let others =
             self.requests.consensus().status().members.into_iter().filter(|other| other.id != self.own_identity.node);
-        let connect = peer_archives.filter_map(|other| {
+        let connect = others.filter_map(|other| {
             let client = ArchiveServiceClient::new(
                 self.channels.channel(other.id, &other.member.peer_address, Lane::Capped).ok()?,
             );

@@ -273,7 +273,7 @@ impl ArchiveSources {
         for place in &self.locations {
             let id = self.runtime.block_on(place.copy_id())?.map(|id| CopyId::from_bytes(*id.as_bytes()));
             let catalogs = self.runtime.block_on(SeriesListing::read_from(place))?.catalogs;
-            updates.extend(id.zip(catalogs.last().map(|newest_head| newest_head.head.until_ms)));
+            updates.extend(id.zip(catalogs.last().map(|catalog| catalog.head.until_ms)));
         }
         Ok(updates)
     }
@@ -423,7 +423,7 @@ struct SeriesByTrust {
 
 impl SeriesByTrust {
     /// A thief may have a former key. So a series that a former key signed is trusted only for a timeline that ended before the
-    /// rotation, which only a restore to such a time reads. `found` must be non-empty, with its most recent catalog first.
+    /// rotation, which only a restore to such a time reads. `catalogs` must be non-empty, with its most recent catalog first.
     fn new(catalogs: Vec<(&ArchiveLocation, Catalog)>, key: archive::PublicKey) -> Result<Self, ReadError> {
         let own = || catalogs.iter().map(|(_, catalog)| &catalog.head).filter(|head| head.grant.cluster_key == key);
         let newest_head = own().next().cloned();
@@ -431,9 +431,8 @@ impl SeriesByTrust {
         let mut sorted = Self { trusted: Vec::new(), erasures: ErasureLists::default(), rotated_until_ms: None };
         for (place, catalog) in catalogs {
             let head = &catalog.head;
-            let Some(newest_head) = newest_head
-                .as_ref()
-                .filter(|newest_head| newest_head.original_cluster_key() == head.original_cluster_key())
+            let Some(newest_head) =
+                newest_head.as_ref().filter(|newest| newest.original_cluster_key() == head.original_cluster_key())
             else {
                 return Err(ReadError::Foreign { series: format!("{place}/{}", head.series()) });
             };

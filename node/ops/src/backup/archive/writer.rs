@@ -244,10 +244,10 @@ impl ArchiveWriter {
             }
             rows_left = rows_left.saturating_sub(rows.len() as u64);
             let term = meta.applied.map_or(0, |entry| entry.term);
-            let last_period = (rows_left == 0 || rows.is_empty()).then_some(SnapshotEnd { term, totals });
+            let end = (rows_left == 0 || rows.is_empty()).then_some(SnapshotEnd { term, totals });
             let name = FileName { part, ..file_name_up_to(FileKind::Snapshot, &meta) };
-            parts.push(self.series.write_encrypted_file(name, RowsFile::new(rows, last_period)).await?);
-            if last_period.is_some() {
+            parts.push(self.series.write_encrypted_file(name, RowsFile::new(rows, end)).await?);
+            if end.is_some() {
                 break;
             }
         }
@@ -259,7 +259,7 @@ impl ArchiveWriter {
         let state = Arc::clone(&self.input.state);
         let name = file_name_up_to(FileKind::Keys, &self.input.state.meta());
         // After a power cut the rows are behind the archive until the node has applied its log again.
-        if self.last_period().is_some_and(|last_period| last_period.last > name.last) {
+        if self.last_period().is_some_and(|period| period.last > name.last) {
             return Ok(());
         }
         let is_rotated = !self.series.head().former_keys.is_empty();

@@ -120,15 +120,15 @@ struct FakeChunkHolders {
 
 impl FakeChunkHolders {
     fn reachable_node(&self, node: NodeId) -> Result<FakeNode, PeerError> {
-        let change_node = self.nodes.lock().unwrap()[&node].clone();
-        if change_node.silent { Err(PeerError::Unreachable { node }) } else { Ok(change_node) }
+        let fake = self.nodes.lock().unwrap()[&node].clone();
+        if fake.silent { Err(PeerError::Unreachable { node }) } else { Ok(fake) }
     }
 }
 
 #[tonic::async_trait]
 impl ChunkHolderClient for FakeChunkHolders {
     async fn holdings_summary(&self, node: NodeId) -> Result<ChunkInventory, PeerError> {
-        let change_node = self.reachable_node(node)?;
+        let fake = self.reachable_node(node)?;
         let empty = PartitionSummary {
             count: 0,
             bytes: 0,
@@ -136,15 +136,15 @@ impl ChunkHolderClient for FakeChunkHolders {
             oldest_check_age: Duration::ZERO,
         };
         let mut partitions = vec![empty; PARTITIONS];
-        for id in change_node.chunks.keys().chain(&change_node.claims) {
+        for id in fake.chunks.keys().chain(&fake.claims) {
             let partition = &mut partitions[usize::from(partition_of(id))];
             partition.count += 1;
             partition.bytes += 200;
             partition.digest.add_chunk(id);
-            partition.oldest_check_age = change_node.age;
+            partition.oldest_check_age = fake.age;
         }
-        let disk = DiskId::from_bytes([change_node.disk; 32]);
-        Ok(ChunkInventory { incarnation: change_node.incarnation, disk, applied_index: 1, partitions, bad: 0 })
+        let disk = DiskId::from_bytes([fake.disk; 32]);
+        Ok(ChunkInventory { incarnation: fake.incarnation, disk, applied_index: 1, partitions, bad: 0 })
     }
 
     async fn list_chunks(
@@ -153,11 +153,11 @@ impl ChunkHolderClient for FakeChunkHolders {
         partition: u8,
         after: Option<ChunkId>,
     ) -> Result<Vec<ListedChunk>, PeerError> {
-        let change_node = self.reachable_node(node)?;
-        let all: BTreeSet<ChunkId> = change_node.chunks.keys().chain(&change_node.claims).copied().collect();
+        let fake = self.reachable_node(node)?;
+        let all: BTreeSet<ChunkId> = fake.chunks.keys().chain(&fake.claims).copied().collect();
         let page = all.into_iter().filter(|id| partition_of(id) == partition && after.is_none_or(|after| *id > after));
         // Each page has one chunk, so the prover must join the pages.
-        Ok(page.take(1).map(|id| ListedChunk { id, stored_bytes: 200, check_age: change_node.age }).collect())
+        Ok(page.take(1).map(|id| ListedChunk { id, stored_bytes: 200, check_age: fake.age }).collect())
     }
 
     async fn challenge_possession(
@@ -166,12 +166,12 @@ impl ChunkHolderClient for FakeChunkHolders {
         nonce: &[u8; 32],
         ids: &[ChunkId],
     ) -> Result<Vec<PossessionAnswer>, PeerError> {
-        let change_node = self.reachable_node(node)?;
-        if change_node.proves_nothing {
+        let fake = self.reachable_node(node)?;
+        if fake.proves_nothing {
             return Err(PeerError::Unreachable { node });
         }
-        let answers = ids.iter().map(|id| match change_node.chunks.get(id) {
-            Some(_) if change_node.rotten.contains(id) => PossessionAnswer::None,
+        let answers = ids.iter().map(|id| match fake.chunks.get(id) {
+            Some(_) if fake.rotten.contains(id) => PossessionAnswer::None,
             Some(bytes) => PossessionAnswer::Proof(possession_proof(nonce, id, bytes)),
             None => PossessionAnswer::Proof(possession_proof(nonce, id, b"made up")),
         });
@@ -184,8 +184,8 @@ impl ChunkHolderClient for FakeChunkHolders {
     }
 
     async fn stored_chunk_sizes(&self, node: NodeId, ids: &[ChunkId]) -> Result<Vec<Option<u32>>, PeerError> {
-        let change_node = self.reachable_node(node)?;
-        Ok(ids.iter().map(|id| change_node.chunks.get(id).map(|_| 200)).collect())
+        let fake = self.reachable_node(node)?;
+        Ok(ids.iter().map(|id| fake.chunks.get(id).map(|_| 200)).collect())
     }
 }
 
@@ -209,8 +209,8 @@ impl ProofFixture {
         state.apply(batch).unwrap();
         let chunks: BTreeMap<ChunkId, Vec<u8>> =
             (1..=IMAGES).map(|image| (chunk_id(&bytes_of(image)), bytes_of(image))).collect();
-        let change_node = NODES.map(|(node, ..)| {
-            let change_node = FakeNode {
+        let fakes = NODES.map(|(node, ..)| {
+            let fake = FakeNode {
                 chunks: chunks.clone(),
                 disk: u8::try_from(node).unwrap(),
                 age: Duration::from_secs(60),
@@ -220,9 +220,9 @@ impl ProofFixture {
                 proves_nothing: false,
                 incarnation: incarnation(node),
             };
-            (NodeId(node), change_node)
+            (NodeId(node), fake)
         });
-        let source = Arc::new(FakeChunkHolders { nodes: Mutex::new(change_node.into_iter().collect()) });
+        let source = Arc::new(FakeChunkHolders { nodes: Mutex::new(fakes.into_iter().collect()) });
         let image_prover = ImageProver { state, holder_client: source.clone(), absent: Default::default() };
         Self { _home: home, image_prover, source, simulated: false, diverged: BTreeSet::new() }
     }
@@ -238,13 +238,13 @@ impl ProofFixture {
             ..StateComparison::default()
         };
         for node in &members {
-            let change_node = self.source.nodes.lock().unwrap()[node].clone();
+            let fake = self.source.nodes.lock().unwrap()[node].clone();
             let state = StateEvidence {
                 applied_index: 7,
                 content: [0; 32],
                 chain: [0; 32],
                 rows: 5,
-                disk: DiskId::from_bytes([change_node.disk; 32]),
+                disk: DiskId::from_bytes([fake.disk; 32]),
                 medium: NODES
                     .iter()
                     .find(|(id, ..)| *id == node.0)
@@ -278,14 +278,14 @@ async fn three_two_one_holds_if_all_nodes_prove_their_chunks() {
     assert_eq!((images.kind, images.objects, images.bytes), ("images", 40, 40 * 94));
     assert_eq!(images.lowest_declared, super::super::safety::CopyCounts { copies: 3, media: 2, off_site: 1 });
     // An extra chunk is not a fault.
-    world.change_node(2, |change_node| drop(change_node.chunks.insert(chunk_id(b"orphan"), b"orphan".to_vec())));
+    world.change_node(2, |fake| drop(fake.chunks.insert(chunk_id(b"orphan"), b"orphan".to_vec())));
     assert_eq!(world.prove_images().await.verdict(), ProofVerdict::Holds);
 }
 
 #[tokio::test]
 async fn two_nodes_on_one_disk_pass_only_if_declared_as_simulated() {
     let mut world = ProofFixture::new();
-    world.change_node(2, |change_node| change_node.disk = 1);
+    world.change_node(2, |fake| fake.disk = 1);
     let report = world.prove_images().await;
     assert_eq!(report.verdict(), ProofVerdict::DoesNotHold);
     assert_eq!((report.objects[0].lacking_three_copies, report.objects[0].lacking_two_media), (40, 0));
@@ -297,9 +297,9 @@ async fn two_nodes_on_one_disk_pass_only_if_declared_as_simulated() {
 async fn lost_chunks_are_reported_separately_from_chunks_never_received() {
     let world = ProofFixture::new();
     let (first, last) = (chunk_id(&bytes_of(1)), chunk_id(&bytes_of(IMAGES)));
-    world.change_node(3, |change_node| {
-        change_node.chunks.remove(&first);
-        change_node.chunks.remove(&last);
+    world.change_node(3, |fake| {
+        fake.chunks.remove(&first);
+        fake.chunks.remove(&last);
     });
     let report = world.prove_images().await;
     let finding =
@@ -318,8 +318,8 @@ async fn lost_chunks_are_reported_separately_from_chunks_never_received() {
 #[tokio::test]
 async fn a_node_that_claims_chunks_it_lacks_is_refuted_and_counts_as_no_copy() {
     let world = ProofFixture::new();
-    world.change_node(2, |change_node| {
-        change_node.claims = std::mem::take(&mut change_node.chunks).into_keys().collect();
+    world.change_node(2, |fake| {
+        fake.claims = std::mem::take(&mut fake.chunks).into_keys().collect();
     });
     let report = world.prove_images().await;
     let jardins = &report.holders[1];
@@ -329,27 +329,25 @@ async fn a_node_that_claims_chunks_it_lacks_is_refuted_and_counts_as_no_copy() {
     assert_eq!(report.verdict(), ProofVerdict::DoesNotHold);
     assert!(report.holders.iter().filter(|holder| holder.location.node.0 != 2).all(|holder| holder.proved == 10));
     // The lie is also caught if two of three nodes lie alike, and if no other node answers.
-    world.change_node(1, |change_node| {
-        change_node.claims = std::mem::take(&mut change_node.chunks).into_keys().collect()
-    });
+    world.change_node(1, |fake| fake.claims = std::mem::take(&mut fake.chunks).into_keys().collect());
     let report = world.prove_images().await;
     assert_eq!(report.holders.iter().map(|holder| holder.proved).collect::<Vec<_>>(), [0, 0, 10]);
-    world.change_node(3, |change_node| change_node.silent = true);
-    world.change_node(1, |change_node| change_node.silent = true);
+    world.change_node(3, |fake| fake.silent = true);
+    world.change_node(1, |fake| fake.silent = true);
     assert_eq!(world.prove_images().await.holders[1].answer, HolderResponseKind::Refuted);
 }
 
 #[tokio::test]
 async fn bit_rot_an_overdue_check_and_a_silent_node_are_errors() {
     let world = ProofFixture::new();
-    world.change_node(1, |change_node| change_node.rotten = change_node.chunks.keys().copied().collect());
+    world.change_node(1, |fake| fake.rotten = fake.chunks.keys().copied().collect());
     let report = world.prove_images().await;
     assert_eq!(finding_kinds(&report), [(FindingKind::Lost, 1); 10]);
     assert_eq!((report.holders[0].answer, report.holders[0].lost_chunks), (HolderResponseKind::Answered, 10));
     assert_eq!(report.objects[0].lacking_three_copies, 10);
 
     let world = ProofFixture::new();
-    world.change_node(2, |change_node| change_node.age = Duration::from_secs(3_601));
+    world.change_node(2, |fake| fake.age = Duration::from_secs(3_601));
     let report = world.prove_images().await;
     assert_eq!(
         (report.verdict(), finding_kinds(&report)),
@@ -357,7 +355,7 @@ async fn bit_rot_an_overdue_check_and_a_silent_node_are_errors() {
     );
 
     let world = ProofFixture::new();
-    world.change_node(3, |change_node| change_node.silent = true);
+    world.change_node(3, |fake| fake.silent = true);
     let report = world.prove_images().await;
     assert_eq!((report.verdict(), finding_kinds(&report)), (ProofVerdict::DoesNotHold, vec![(FindingKind::Silent, 3)]));
     assert_eq!((report.objects[0].lacking_three_copies, report.objects[0].lacking_off_site), (40, 40));
@@ -367,7 +365,7 @@ async fn bit_rot_an_overdue_check_and_a_silent_node_are_errors() {
 async fn wrong_chunk_store_diverged_state_and_unanswered_challenge_are_errors() {
     // An unregistered directory may be an outdated copy of the registered one.
     let world = ProofFixture::new();
-    world.change_node(2, |change_node| change_node.incarnation = incarnation(9));
+    world.change_node(2, |fake| fake.incarnation = incarnation(9));
     let report = world.prove_images().await;
     assert_eq!(
         (report.verdict(), finding_kinds(&report)),
@@ -383,7 +381,7 @@ async fn wrong_chunk_store_diverged_state_and_unanswered_challenge_are_errors() 
     assert_eq!((state.kind, state.lowest_declared.copies, state.lowest_declared.off_site), ("state", 2, 0));
 
     let world = ProofFixture::new();
-    world.change_node(1, |change_node| change_node.proves_nothing = true);
+    world.change_node(1, |fake| fake.proves_nothing = true);
     let report = world.prove_images().await;
     assert_eq!((report.verdict(), finding_kinds(&report)), (ProofVerdict::DoesNotHold, vec![(FindingKind::Silent, 1)]));
     assert_eq!((report.holders[0].challenged, report.holders[0].proved), (10, 0));

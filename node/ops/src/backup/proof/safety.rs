@@ -150,14 +150,14 @@ mod tests {
 
     #[test]
     fn copies_on_one_disk_are_one_copy() {
-        let has_three_copies = [on_site(1, 1, "ssd"), on_site(2, 2, "ssd"), off_site(3, 3, "hdd")];
-        assert_eq!(of(&has_three_copies), (3, 2, 1));
+        let apart = [on_site(1, 1, "ssd"), on_site(2, 2, "ssd"), off_site(3, 3, "hdd")];
+        assert_eq!(of(&apart), (3, 2, 1));
         let shared = [on_site(1, 1, "ssd"), on_site(2, 1, "hdd"), off_site(3, 3, "hdd")];
         assert_eq!(of(&shared), (2, 2, 1));
         // A copy that is declared off-site but is on a unit's disk is not off-site.
         let nearby = [on_site(1, 1, "ssd"), on_site(2, 2, "hdd"), off_site(3, 1, "tape")];
         assert_eq!(of(&nearby), (2, 2, 0));
-        assert_eq!(of(&[has_three_copies[2].clone(), has_three_copies[2].clone()]), (1, 1, 1));
+        assert_eq!(of(&[apart[2].clone(), apart[2].clone()]), (1, 1, 1));
         assert_eq!(of(&[]), (0, 0, 0));
     }
 

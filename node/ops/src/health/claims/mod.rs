@@ -1,7 +1,7 @@
 //! Judges the claims that `plantao_messages::claims` declares. Any node can do so at once, without a call and without a majority.
 //!
 //! ```text
-//! each node: own_evidence ─► signs ═ Hello ═► here: signs, links, outages ─────► computer (pure) ─┐
+//! each node: own_evidence ═ Hello ═► here: self-checks, links, outages ────────► computer (pure) ─┐
 //!                                         rows ─► copies, files, locks, the gateway's readiness ─┴► state ─► every report
 //! ```
 

@@ -127,21 +127,14 @@ impl Claims {
         };
         [
             (SelfCheck::ExpectsWebApp, !web_apps.is_empty()),
-            (
-                SelfCheck::WebAppsReached,
-                all(|web_app_reachability| matches!(web_app_reachability, Reachability::Confirmed(_))),
-            ),
+            (SelfCheck::WebAppsReached, all(|reach| matches!(reach, Reachability::Confirmed(_)))),
             (
                 SelfCheck::WebAppUnchecked,
-                all(|web_app_reachability| {
-                    matches!(web_app_reachability, Reachability::Confirmed(_) | Reachability::Unchecked)
-                }),
+                all(|reach| matches!(reach, Reachability::Confirmed(_) | Reachability::Unchecked)),
             ),
             (
                 SelfCheck::WebAppFails,
-                !all(|web_app_reachability| {
-                    !matches!(web_app_reachability, Reachability::Silent(_) | Reachability::LostAddress(_))
-                }),
+                !all(|reach| !matches!(reach, Reachability::Silent(_) | Reachability::LostAddress(_))),
             ),
             (SelfCheck::WebAppLostAddress, web_apps.iter().any(is_lost)),
         ]

@@ -208,16 +208,16 @@ fn holder_to_wire(holder: &proof::HolderReport, now: ClusterTime) -> place::Copy
 
 /// Lists the links between pairs of nodes. A link counts as working unless one of its ends reports otherwise.
 fn link_pairs_to_wire(known_links: &[Link]) -> Vec<v1::ProtectionLink> {
-    let mut link_pairs_to_wire = BTreeMap::new();
+    let mut pairs = BTreeMap::new();
     for link in known_links {
         let one_node_id = link.from.min(link.to);
         let other_node_id = link.from.max(link.to);
         let first = v1::ProtectionLink { one_node_id, other_node_id, works: true, relay_node_id: 0 };
-        let pair = link_pairs_to_wire.entry((one_node_id, other_node_id)).or_insert(first);
+        let pair = pairs.entry((one_node_id, other_node_id)).or_insert(first);
         pair.works &= link.reachable;
         pair.relay_node_id = link.route.relay().unwrap_or(pair.relay_node_id);
     }
-    link_pairs_to_wire.into_values().collect()
+    pairs.into_values().collect()
 }
 
 fn backup_copy_to_wire(one: &BackupCopy, all: &[BackupCopy]) -> v1::ProtectionBackup {
