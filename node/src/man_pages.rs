@@ -91,13 +91,13 @@ fn without_help_subcommand(command: Command) -> Command {
 fn render_man_pages(command: Command) -> io::Result<Vec<ManPage>> {
     let mut root = without_help_subcommand(command);
     root.build();
-    let mut found = Vec::new();
+    let mut pages = Vec::new();
     let mut waiting = vec![&root];
     while let Some(command) = waiting.pop() {
-        found.push(render_man_page(command)?);
+        pages.push(render_man_page(command)?);
         waiting.extend(command.get_subcommands().filter(|below| !below.is_hide_set()));
     }
-    Ok(found)
+    Ok(pages)
 }
 
 fn render_man_page(command: &Command) -> io::Result<ManPage> {

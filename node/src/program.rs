@@ -259,12 +259,12 @@ mod tests {
 
     #[test]
     fn every_command_has_two_examples_that_parse_and_lists_its_exit_codes() {
-        let mut seen = 0;
+        let mut walked = 0;
         assert_examples_parse(
             &crate::common::help::localize_help(Arguments::command(), Lang::En),
             "plantaod",
-            &mut seen,
+            &mut walked,
         );
-        assert!(seen > 10, "{seen} commands were walked");
+        assert!(walked > 10, "{walked} commands were walked");
     }
 }

@@ -211,12 +211,12 @@ async fn flip_on_running_cluster(
 ) -> anyhow::Result<()> {
     let at = usize::try_from(rng.below(3))?;
     populated.cluster.kill(at).await?;
-    let data = populated.cluster.nodes()[at].data_dir().to_owned();
+    let data_dir = populated.cluster.nodes()[at].data_dir().to_owned();
     let log = populated.cluster.nodes()[at].log_file().to_owned();
     let aside = workspace.directory.with_extension("aside");
-    copy_directory(&data, &aside)?;
+    copy_directory(&data_dir, &aside)?;
     let log_offset = fs::read_to_string(&log)?.len();
-    let Some(flip) = random_bit_flip(rng, &data)? else { bail!("a directory without files") };
+    let Some(flip) = random_bit_flip(rng, &data_dir)? else { bail!("a directory without files") };
     flip.make()?;
     let started = populated.cluster.start(at).await;
     let refused = match started {
@@ -226,8 +226,8 @@ async fn flip_on_running_cluster(
     };
     if refused.is_some() {
         // A node that refused to start sent nothing to its peers, so its directory from before the flip is still current.
-        fs::remove_dir_all(&data)?;
-        copy_directory(&aside, &data)?;
+        fs::remove_dir_all(&data_dir)?;
+        copy_directory(&aside, &data_dir)?;
         populated.cluster.start(at).await?;
     }
     fs::remove_dir_all(&aside)?;
@@ -355,17 +355,17 @@ fn random_bit_flip(rng: &mut SeededRng, data: &Path) -> anyhow::Result<Option<Bi
 }
 
 fn files_below(directory: &Path) -> anyhow::Result<Vec<PathBuf>> {
-    let mut found = Vec::new();
+    let mut files = Vec::new();
     for entry in fs::read_dir(directory).with_context(|| format!("cannot read {}", directory.display()))? {
         let path = entry?.path();
         if path.is_dir() {
-            found.extend(files_below(&path)?);
+            files.extend(files_below(&path)?);
         } else {
-            found.push(path);
+            files.push(path);
         }
     }
-    found.sort();
-    Ok(found)
+    files.sort();
+    Ok(files)
 }
 
 fn copy_directory(from: &Path, to: &Path) -> anyhow::Result<()> {
@@ -506,16 +506,16 @@ mod tests {
 
     #[test]
     fn files_are_classified_by_path_and_refusals_are_normalized() {
-        let of = |text: &str| file_kind(Path::new(text)).unwrap_or("none");
-        assert_eq!(of("log/r-00_000.wal"), "log");
-        assert_eq!(of("state/CHECKPOINT"), "checkpoint");
-        assert_eq!(of("state/gen-0000000000000000/0.jnl"), "state");
-        assert_eq!((of("journal/id"), of("journal/0001.seg")), ("journal id", "journal of reads"));
+        let kind_of = |text: &str| file_kind(Path::new(text)).unwrap_or("none");
+        assert_eq!(kind_of("log/r-00_000.wal"), "log");
+        assert_eq!(kind_of("state/CHECKPOINT"), "checkpoint");
+        assert_eq!(kind_of("state/gen-0000000000000000/0.jnl"), "state");
+        assert_eq!((kind_of("journal/id"), kind_of("journal/0001.seg")), ("journal id", "journal of reads"));
         assert_eq!(
-            (of("chunks/checks/0f"), of("chunks/0f/abc"), of("chunks/incarnation")),
+            (kind_of("chunks/checks/0f"), kind_of("chunks/0f/abc"), kind_of("chunks/incarnation")),
             ("chunk checks", "chunk", "chunk incarnation")
         );
-        assert_eq!(of("slots/root.slot2"), "key slot");
+        assert_eq!(kind_of("slots/root.slot2"), "key slot");
         assert_eq!(normalize_message("entries 5 of 17 in /a/long/path  are lost"), "entries 0 of 00 in PATH are lost");
     }
 }

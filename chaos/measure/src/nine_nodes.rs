@@ -332,15 +332,15 @@ impl ResizeRun {
 
 /// Waits until no write has completed for two seconds, which means that none is in flight.
 async fn wait_for_idle_load(load: &WriteLoad) -> anyhow::Result<WriteLedger> {
-    let mut seen = usize::MAX;
+    let mut answered_before = usize::MAX;
     for _ in 0..600 {
         tokio::time::sleep(Duration::from_secs(2)).await;
         let ledger = load.ledger();
         let answered = ledger.acknowledged.len() + ledger.refused as usize + ledger.undecided.len();
-        if answered == seen {
+        if answered == answered_before {
             return Ok(ledger);
         }
-        seen = answered;
+        answered_before = answered;
     }
     bail!("writes are answered though none begins")
 }
@@ -377,7 +377,7 @@ type LeadersByTerm = BTreeMap<u64, BTreeSet<u64>>;
 /// Polls all nodes, and records the leaders seen in each term.
 struct LeaderPoller {
     nodes: Arc<Mutex<Vec<AdminNode>>>,
-    seen: Arc<Mutex<LeadersByTerm>>,
+    by_term: Arc<Mutex<LeadersByTerm>>,
     task: JoinHandle<()>,
 }
 
@@ -390,8 +390,8 @@ impl Drop for LeaderPoller {
 impl LeaderPoller {
     fn start(cluster: &LocalCluster) -> anyhow::Result<Self> {
         let nodes: Arc<Mutex<Vec<AdminNode>>> = Arc::default();
-        let seen: Arc<Mutex<LeadersByTerm>> = Arc::default();
-        let (asked, noted) = (Arc::clone(&nodes), Arc::clone(&seen));
+        let by_term: Arc<Mutex<LeadersByTerm>> = Arc::default();
+        let (asked, noted) = (Arc::clone(&nodes), Arc::clone(&by_term));
         let task = tokio::spawn(async move {
             loop {
                 let now = asked.lock().unwrap_or_else(PoisonError::into_inner).clone();
@@ -403,7 +403,7 @@ impl LeaderPoller {
                 tokio::time::sleep(POLL_INTERVAL).await;
             }
         });
-        let leaders = Self { nodes, seen, task };
+        let leaders = Self { nodes, by_term, task };
         leaders.update_nodes(cluster)?;
         Ok(leaders)
     }
@@ -418,7 +418,7 @@ impl LeaderPoller {
     /// Returns the leaders by term, from the polling and from the nodes' own logs.
     fn finish(&self, cluster: &LocalCluster) -> anyhow::Result<LeadersByTerm> {
         let mut output = 0;
-        let mut terms = self.seen.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let mut terms = self.by_term.lock().unwrap_or_else(PoisonError::into_inner).clone();
         for node in cluster.nodes() {
             let log = std::fs::read_to_string(node.log_file())
                 .with_context(|| format!("cannot read what {} logged", node.name()))?;
@@ -441,16 +441,16 @@ fn parse_leader_term(line: &str) -> Option<u64> {
 
 fn print_summary(figures: &NineNodesReport) {
     for found in [&figures.at_nine, &figures.at_three] {
-        let of = |pick: fn(&AcknowledgedWritesReport) -> u64| found.acknowledged.values().map(pick).sum::<u64>();
+        let total = |pick: fn(&AcknowledgedWritesReport) -> u64| found.acknowledged.values().map(pick).sum::<u64>();
         print_line(&format!(
             "{} nodes, {} voters: {} acknowledged writes looked for on {} of them, {} lost, {} different, {} unexpected; copies equal: {}",
             found.nodes,
             found.voters,
             found.acknowledged.values().next().map_or(0, |one| one.bookings + one.records),
             found.acknowledged.len(),
-            of(|one| one.missing),
-            of(|one| one.different),
-            of(|one| one.unexpected),
+            total(|one| one.missing),
+            total(|one| one.different),
+            total(|one| one.unexpected),
             pass_or_fail(found.passed()),
         ));
     }

@@ -227,10 +227,10 @@ async fn measure(arguments: &PowerCutsArgs, workspace: &Workspace) -> anyhow::Re
         testbed.cluster.stop_all().await?;
         for node in testbed.cluster.nodes() {
             let data = node.data_dir().to_owned();
-            let recovery_key = testbed.cluster.recovery_file();
+            let key_file = testbed.cluster.recovery_file();
             let scratch = workspace.directory.join(format!("replay-{}", node.name()));
             let replayed =
-                tokio::task::spawn_blocking(move || replay_archive(&data, &recovery_key, &scratch, index)).await?;
+                tokio::task::spawn_blocking(move || replay_archive(&data, &key_file, &scratch, index)).await?;
             figures.archive_faults.extend(replayed.err().map(|error| format!("{}: {error:#}", node.name())));
         }
     }
@@ -243,8 +243,8 @@ async fn measure(arguments: &PowerCutsArgs, workspace: &Workspace) -> anyhow::Re
 }
 
 /// Replays a node's archive, and compares the rows with the digest that the node recorded at each archive run. Blocks.
-fn replay_archive(data: &Path, recovery_key: &Path, scratch: &Path, index: u64) -> anyhow::Result<()> {
-    let secret = ArchiveSecret::RecoveryKey(RecoveryKey::parse(fs::read_to_string(recovery_key)?.trim())?);
+fn replay_archive(data: &Path, key_file: &Path, scratch: &Path, index: u64) -> anyhow::Result<()> {
+    let secret = ArchiveSecret::RecoveryKey(RecoveryKey::parse(fs::read_to_string(key_file)?.trim())?);
     let sources = ArchiveSources::open(
         tokio::runtime::Handle::current(),
         &[data.display().to_string()],

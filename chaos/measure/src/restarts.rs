@@ -47,7 +47,7 @@ pub(crate) async fn measure(cluster: &mut LocalCluster) -> anyhow::Result<Restar
     for at in &others {
         cluster.kill(*at).await?;
     }
-    let one = time_start(cluster, &[back]).await?;
+    let single = time_start(cluster, &[back]).await?;
     for at in others {
         cluster.start(at).await?;
     }
@@ -55,11 +55,11 @@ pub(crate) async fn measure(cluster: &mut LocalCluster) -> anyhow::Result<Restar
     cluster.kill_all().await?;
     let every: Vec<usize> = (0..cluster.nodes().len()).collect();
     let all = time_start(cluster, &every).await?;
-    let held = one.write_ms <= millis(WRITE_TIME_MAX);
-    print_line(&format!("one node starts: a write after {} ms, ready after {} ms", one.write_ms, one.ready_ms));
+    let held = single.write_ms <= millis(WRITE_TIME_MAX);
+    print_line(&format!("one node starts: a write after {} ms, ready after {} ms", single.write_ms, single.ready_ms));
     print_line(&format!("all nodes start: a write after {} ms, ready after {} ms", all.write_ms, all.ready_ms));
     print_line(&format!("a write through one that starts within {WRITE_TIME_MAX:?}: {}", pass_or_fail(held)));
-    Ok(RestartReport { one, all, write_max_ms: millis(WRITE_TIME_MAX), held })
+    Ok(RestartReport { one: single, all, write_max_ms: millis(WRITE_TIME_MAX), held })
 }
 
 async fn time_start(cluster: &mut LocalCluster, which: &[usize]) -> anyhow::Result<RestartTimes> {

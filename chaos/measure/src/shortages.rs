@@ -175,7 +175,7 @@ async fn run_phase(
     crashed.extend(cluster.crashed_nodes());
     let ended = crashed.contains(&at);
     let others_ended = crashed.iter().filter(|it| **it != at).count();
-    let said = if ended { last_error_line(&log, log_offset)? } else { None };
+    let last_error = if ended { last_error_line(&log, log_offset)? } else { None };
     let restart_ms = if ended { Some(millis(cluster.start(at).await?)) } else { None };
     let over = Instant::now();
     load.wait_for_acknowledged(over, WRITES_BETWEEN_FAULTS).await?;
@@ -188,7 +188,7 @@ async fn run_phase(
         node: name,
         led: leads,
         ended,
-        said,
+        said: last_error,
         restart_ms,
         acknowledged,
         silence_ms: millis(silence),

@@ -305,12 +305,12 @@ impl<'a> RunningWriteLoad<'a> {
         self.applied.wait_for_index(last).await;
         let backlog_after = self.site.backlog_bytes().await?;
         let term = self.site.term().await?;
-        let seen = self.applied.stop();
+        let samples = self.applied.stop();
         let counted: Vec<&AcknowledgedWrite> = ledger.acknowledged.iter().filter(|write| write.sent >= begin).collect();
         let bookings = counted.iter().filter(|write| write.object_kind == ObjectKind::Booking);
         let mut times: Vec<u64> = bookings.map(|write| micros(write.at.duration_since(write.sent))).collect();
         times.sort_unstable();
-        let lags = counted.iter().map(|write| millis(apply_lag(&seen, write.index, write.at)));
+        let lags = counted.iter().map(|write| millis(apply_lag(&samples, write.index, write.at)));
         let (lag_median_ms, lag_max_ms) = median_and_worst(lags);
         Ok(RunResult {
             pair,
@@ -339,7 +339,7 @@ type AppliedSamples = Vec<(Instant, u64)>;
 
 /// Polls the off-site node for its applied index.
 struct AppliedIndexPoller {
-    seen: Arc<Mutex<AppliedSamples>>,
+    samples: Arc<Mutex<AppliedSamples>>,
     task: JoinHandle<()>,
 }
 
@@ -351,30 +351,30 @@ impl Drop for AppliedIndexPoller {
 
 impl AppliedIndexPoller {
     fn start(node: AdminNode) -> Self {
-        let seen: Arc<Mutex<AppliedSamples>> = Arc::default();
-        let into = Arc::clone(&seen);
+        let samples: Arc<Mutex<AppliedSamples>> = Arc::default();
+        let into = Arc::clone(&samples);
         let task = tokio::spawn(async move {
             let mut ticks = tokio::time::interval(POLL_INTERVAL);
             ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
             loop {
                 ticks.tick().await;
                 if let Ok(status) = node.get_status().await {
-                    let mut seen = into.lock().unwrap_or_else(PoisonError::into_inner);
+                    let mut samples = into.lock().unwrap_or_else(PoisonError::into_inner);
                     // Records only increases, so that the list stays short.
-                    if seen.last().is_none_or(|(_, index)| *index < status.applied_index) {
-                        seen.push((Instant::now(), status.applied_index));
+                    if samples.last().is_none_or(|(_, index)| *index < status.applied_index) {
+                        samples.push((Instant::now(), status.applied_index));
                     }
                 }
             }
         });
-        Self { seen, task }
+        Self { samples, task }
     }
 
     /// Waits until the node has applied `index`, for at most `LAG_WAIT_MAX`.
     async fn wait_for_index(&self, index: u64) {
         let deadline = Instant::now() + LAG_WAIT_MAX;
         while Instant::now() < deadline {
-            let reached = self.seen.lock().unwrap_or_else(PoisonError::into_inner).last().map(|(_, index)| *index);
+            let reached = self.samples.lock().unwrap_or_else(PoisonError::into_inner).last().map(|(_, index)| *index);
             if reached >= Some(index) {
                 return;
             }
@@ -383,14 +383,14 @@ impl AppliedIndexPoller {
     }
 
     fn stop(self) -> AppliedSamples {
-        self.seen.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.samples.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
 
 /// Returns the time from a write's acknowledgement until a poll showed it applied, or [`LAG_WAIT_MAX`] if none did.
-fn apply_lag(seen: &AppliedSamples, index: u64, acknowledged: Instant) -> Duration {
-    let at = seen.partition_point(|(_, applied)| *applied < index);
-    seen.get(at).map_or(LAG_WAIT_MAX, |(at, _)| at.saturating_duration_since(acknowledged))
+fn apply_lag(samples: &AppliedSamples, index: u64, acknowledged: Instant) -> Duration {
+    let at = samples.partition_point(|(_, applied)| *applied < index);
+    samples.get(at).map_or(LAG_WAIT_MAX, |(at, _)| at.saturating_duration_since(acknowledged))
 }
 
 impl ThinLineReport {
@@ -491,10 +491,10 @@ mod tests {
     fn apply_lag_runs_until_the_first_poll_that_shows_the_write() {
         let start = Instant::now();
         let at = |ms: u64| start + Duration::from_millis(ms);
-        let seen: AppliedSamples = [(at(100), 10), (at(200), 20)].to_vec();
-        assert_eq!(apply_lag(&seen, 10, at(50)), Duration::from_millis(50));
-        assert_eq!(apply_lag(&seen, 11, at(50)), Duration::from_millis(150));
-        assert_eq!(apply_lag(&seen, 5, at(150)), Duration::ZERO);
-        assert_eq!(apply_lag(&seen, 21, at(150)), LAG_WAIT_MAX);
+        let samples: AppliedSamples = [(at(100), 10), (at(200), 20)].to_vec();
+        assert_eq!(apply_lag(&samples, 10, at(50)), Duration::from_millis(50));
+        assert_eq!(apply_lag(&samples, 11, at(50)), Duration::from_millis(150));
+        assert_eq!(apply_lag(&samples, 5, at(150)), Duration::ZERO);
+        assert_eq!(apply_lag(&samples, 21, at(150)), LAG_WAIT_MAX);
     }
 }

@@ -262,27 +262,27 @@ mod tests {
 
     #[test]
     fn cancelling_frees_the_slot_and_a_refused_booking_is_never_listed() {
-        let here = slot(1, 1, 1, 0, 10);
+        let same_slot = slot(1, 1, 1, 0, 10);
         let cancel = Operation::Change { appointment: id(1), seen: 1, to: BookingState::Cancelled };
         let calls = [
-            (book(1, 1, here), confirmed(1)),
-            (book(2, 2, here), refused(refusal::SLOT_TAKEN)),
+            (book(1, 1, same_slot), confirmed(1)),
+            (book(2, 2, same_slot), refused(refusal::SLOT_TAKEN)),
             (cancel, confirmed(2)),
-            (book(3, 3, here), confirmed(1)),
+            (book(3, 3, same_slot), confirmed(1)),
         ];
         let bookings = replay_day(&calls).unwrap();
         assert_eq!(bookings.keys().copied().collect::<Vec<_>>(), [id(1), id(3)]);
         let list = Operation::ListAgenda { unit: id(1), from_ms: 0, to_ms: 10, local: false };
         let as_of = AsOf { index: 1, node: 1 };
-        let shown = bookings_of_unit(&bookings, id(1));
+        let agenda = bookings_of_unit(&bookings, id(1));
         assert!(
             AgendaDayModel
-                .next_state(&bookings, &(list.clone(), Outcome::Agenda { bookings: shown.clone(), as_of }))
+                .next_state(&bookings, &(list.clone(), Outcome::Agenda { bookings: agenda.clone(), as_of }))
                 .is_some()
         );
-        let half = shown[..1].to_vec();
+        let half = agenda[..1].to_vec();
         assert!(AgendaDayModel.next_state(&bookings, &(list, Outcome::Agenda { bookings: half, as_of })).is_none());
-        assert_eq!(find_double_booking(&shown), None);
+        assert_eq!(find_double_booking(&agenda), None);
     }
 
     #[test]

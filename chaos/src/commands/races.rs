@@ -110,15 +110,15 @@ async fn run_races(arguments: &RacesArgs, workspace: &Workspace) -> anyhow::Resu
         "{} races of 2 to {} programs for one slot, links cut and healed, seed {}",
         arguments.races, arguments.clients, arguments.seed
     ));
-    let done = AtomicU64::new(0);
+    let finished = AtomicU64::new(0);
     let racing = async {
         let numbers = stream::iter(0..arguments.races);
         let races = numbers.map(|nth| {
-            let (client, resources, done) = (&client, &resources, &done);
+            let (client, resources, finished) = (&client, &resources, &finished);
             async move {
                 let race = Race::draw_random(arguments, resources, nth);
                 let responses = race.run(client).await;
-                let count = done.fetch_add(1, Ordering::Relaxed) + 1;
+                let count = finished.fetch_add(1, Ordering::Relaxed) + 1;
                 if count.is_multiple_of(PROGRESS_EVERY) {
                     print_line(&format!("{count:>6}  {} s", started.elapsed().as_secs()));
                 }

@@ -38,7 +38,7 @@ const ALL_POLICIES: [UnsyncedSurvivalPolicy; 4] = [
 ];
 
 /// Returns an empty disk and the directory of its backing files.
-fn disk(seed: u64) -> (Disk, tempfile::TempDir) {
+fn empty_disk(seed: u64) -> (Disk, tempfile::TempDir) {
     let directory = tempfile::tempdir().unwrap();
     (Disk::new(directory.path(), seed), directory)
 }
@@ -93,7 +93,7 @@ impl Disk {
 
 #[test]
 fn file_data_and_names_need_separate_syncs() {
-    let (disk, objects) = disk(1);
+    let (disk, objects) = empty_disk(1);
     disk.put_durably(ROOT_INODE, "both", b"both");
     let bytes_only = disk.write_file(ROOT_INODE, "bytes only", b"bytes");
     disk.sync(bytes_only).unwrap();
@@ -116,10 +116,10 @@ fn file_data_and_names_need_separate_syncs() {
 
 #[test]
 fn unsynced_rename_may_be_undone_but_is_atomic() {
-    let mut seen = BTreeMap::new();
+    let mut outcomes = BTreeMap::new();
     for seed in 0..40 {
         for keep in ALL_POLICIES {
-            let (disk, _objects) = disk(seed);
+            let (disk, _objects) = empty_disk(seed);
             disk.put_durably(ROOT_INODE, "now", b"old");
             let handle = disk.write_file(ROOT_INODE, "next", b"new");
             disk.sync(handle).unwrap();
@@ -129,13 +129,13 @@ fn unsynced_rename_may_be_undone_but_is_atomic() {
             let now = disk.read_all(ROOT_INODE, "now").unwrap();
             let next = disk.read_all(ROOT_INODE, "next").is_ok();
             assert!((now == b"old") || (now == b"new" && !next), "seed {seed} {keep:?}: {now:?} {next}");
-            *seen.entry((keep == UnsyncedSurvivalPolicy::Nothing, now)).or_insert(0) += 1;
+            *outcomes.entry((keep == UnsyncedSurvivalPolicy::Nothing, now)).or_insert(0) += 1;
         }
     }
-    assert_eq!(seen.remove(&(true, b"new".to_vec())), None);
-    assert!(seen.len() == 3 && seen.values().all(|times| *times > 5), "{seen:?}");
+    assert_eq!(outcomes.remove(&(true, b"new".to_vec())), None);
+    assert!(outcomes.len() == 3 && outcomes.values().all(|times| *times > 5), "{outcomes:?}");
 
-    let (disk, _objects) = disk(1);
+    let (disk, _objects) = empty_disk(1);
     disk.put_durably(ROOT_INODE, "now", b"old");
     disk.put_durably(ROOT_INODE, "next", b"new");
     disk.rename((ROOT_INODE, "next"), (ROOT_INODE, "now"));
@@ -152,11 +152,11 @@ fn unsynced_rename_may_be_undone_but_is_atomic() {
 fn moved_file_is_in_exactly_one_directory_after_a_power_cut() {
     for seed in 0..100 {
         for keep in ALL_POLICIES {
-            let (disk, _objects) = disk(seed);
+            let (disk, _objects) = empty_disk(seed);
             let (left, right) = (disk.make_directory(ROOT_INODE, "left"), disk.make_directory(ROOT_INODE, "right"));
             disk.sync_directory(ROOT_INODE).unwrap();
             disk.put_durably(left, "file", b"bytes");
-            let other = disk.create_file(right, "other");
+            let sibling = disk.create_file(right, "other");
             disk.rename((left, "file"), (right, "file"));
             match seed % 3 {
                 0 => disk.sync_directory(left).unwrap(),
@@ -170,7 +170,10 @@ fn moved_file_is_in_exactly_one_directory_after_a_power_cut() {
             if seed % 3 < 2 {
                 assert!(copies[1].is_some(), "seed {seed}: it was synced");
                 // The older changes of both directories survive together with the move.
-                assert_eq!(disk.read_metadata(|store| store.look_up(right, OsStr::new("other"))).unwrap().inode, other);
+                assert_eq!(
+                    disk.read_metadata(|store| store.look_up(right, OsStr::new("other"))).unwrap().inode,
+                    sibling
+                );
             }
         }
     }
@@ -180,7 +183,7 @@ fn moved_file_is_in_exactly_one_directory_after_a_power_cut() {
 fn power_cut_tears_writes_only_at_sector_boundaries() {
     let (mut torn, mut holes, mut tails) = (0, 0, 0);
     for seed in 0..200 {
-        let (disk, _objects) = disk(seed);
+        let (disk, _objects) = empty_disk(seed);
         disk.put_durably(ROOT_INODE, "log", &[1; 700]);
         let handle = disk.open_at(ROOT_INODE, "log").unwrap();
         for part in 0..4_u64 {
@@ -231,7 +234,7 @@ fn power_cut_tears_writes_only_at_sector_boundaries() {
 // After a failed sync the operating system marks the pages clean, so a second sync reports success.
 #[test]
 fn failed_sync_drops_unsynced_writes_and_the_next_sync_succeeds() {
-    let (disk, _objects) = disk(1);
+    let (disk, _objects) = empty_disk(1);
     disk.put_durably(ROOT_INODE, "log", b"one");
     let handle = disk.open_at(ROOT_INODE, "log").unwrap();
     disk.write(handle, 3, b"two").unwrap();
@@ -248,7 +251,7 @@ fn failed_sync_drops_unsynced_writes_and_the_next_sync_succeeds() {
 
 #[test]
 fn injected_disk_fault_fails_only_the_nth_call_of_its_kind() {
-    let (disk, _objects) = disk(1);
+    let (disk, _objects) = empty_disk(1);
     let handle = disk.write_file(ROOT_INODE, "file", b"12345");
     disk.execute_line("fail write 2");
     disk.write(handle, 0, b"a").unwrap();
@@ -270,7 +273,7 @@ fn injected_disk_fault_fails_only_the_nth_call_of_its_kind() {
 
 #[test]
 fn faked_sync_succeeds_and_loses_data_at_the_power_cut() {
-    let (disk, _objects) = disk(1);
+    let (disk, _objects) = empty_disk(1);
     disk.put_durably(ROOT_INODE, "before", b"honest");
     disk.execute_line("lie");
     disk.put_durably(ROOT_INODE, "after", b"lied");
@@ -286,7 +289,7 @@ fn faked_sync_succeeds_and_loses_data_at_the_power_cut() {
 
 #[test]
 fn full_and_read_only_disks_refuse_changes() {
-    let (disk, _objects) = disk(1);
+    let (disk, _objects) = empty_disk(1);
     let handle = disk.write_file(ROOT_INODE, "file", b"12345");
     disk.execute_line("room 4");
     disk.write(handle, 5, b"6789").unwrap();
@@ -303,7 +306,7 @@ fn full_and_read_only_disks_refuse_changes() {
 
 #[test]
 fn corrupt_read_is_transient_and_flipped_file_bit_is_permanent() {
-    let (disk, _objects) = disk(3);
+    let (disk, _objects) = empty_disk(3);
     disk.put_durably(ROOT_INODE, "file", &[0; 100]);
     let ones = |bytes: &[u8]| bytes.iter().map(|byte| byte.count_ones()).sum::<u32>();
     disk.execute_line("spoil 2");
@@ -315,7 +318,7 @@ fn corrupt_read_is_transient_and_flipped_file_bit_is_permanent() {
 
 #[test]
 fn stalled_call_resumes_when_the_disk_is_healed() {
-    let (disk, _objects) = disk(1);
+    let (disk, _objects) = empty_disk(1);
     let handle = disk.write_file(ROOT_INODE, "file", b"12345");
     disk.execute_line("stall 600000 sync");
     disk.write(handle, 0, b"x").unwrap();
@@ -336,7 +339,7 @@ fn stalled_call_resumes_when_the_disk_is_healed() {
 
 #[test]
 fn unlinked_file_lives_until_closed_and_then_its_backing_file_is_deleted() {
-    let (disk, objects) = disk(1);
+    let (disk, objects) = empty_disk(1);
     let count = || fs::read_dir(objects.path()).unwrap().count();
     disk.put_durably(ROOT_INODE, "file", b"bytes");
     let handle = disk.open_at(ROOT_INODE, "file").unwrap();
@@ -373,14 +376,14 @@ fn change_randomly(location: &Path, rng: &mut SeededRng) {
     let path = location.join(rng.one_of(&names).unwrap());
     let place = rng.below(9_000);
     let bytes = vec![1 + rng.below(255) as u8; rng.below(5_000) as usize];
-    let other = location.join(rng.one_of(&names).unwrap());
+    let new_path = location.join(rng.one_of(&names).unwrap());
     match rng.below(7) {
         0 => drop(fs::create_dir(location.join(if place.is_multiple_of(2) { "d" } else { "e" }))),
         1 => drop(fs::remove_file(path)),
-        2 => drop(fs::rename(path, other)),
+        2 => drop(fs::rename(path, new_path)),
         3 => drop(File::options().write(true).open(path).and_then(|file| file.set_len(place))),
         4 => drop(fs::write(path, bytes)),
-        5 => drop(fs::hard_link(path, other)),
+        5 => drop(fs::hard_link(path, new_path)),
         _ => {
             let file = File::options().write(true).create(true).truncate(false).open(path);
             drop(file.and_then(|file| file.write_all_at(&bytes, place)));
@@ -453,8 +456,8 @@ fn mounted_disk_behaves_like_a_plain_directory_until_a_power_cut() {
     file.write_all(b"two").unwrap();
     assert_eq!(fs::read(location.join("appended")).unwrap(), b"onetwo");
     file.lock().unwrap();
-    let other = File::open(location.join("appended")).unwrap();
-    assert!(matches!(other.try_lock(), Err(std::fs::TryLockError::WouldBlock)));
+    let second_handle = File::open(location.join("appended")).unwrap();
+    assert!(matches!(second_handle.try_lock(), Err(std::fs::TryLockError::WouldBlock)));
     disk.execute_line("room 0");
     assert_eq!(file.write_all(b"x").unwrap_err().kind(), ErrorKind::StorageFull);
     assert_eq!(rustix::fs::statvfs(&location).unwrap().f_bavail, 0);
@@ -467,15 +470,15 @@ fn mounted_disk_behaves_like_a_plain_directory_until_a_power_cut() {
     // A handle that was opened before a power cut no longer works.
     disk.cut_power(UnsyncedSurvivalPolicy::Nothing);
     let mut read = Vec::new();
-    assert!((&file).write_all(b"x").is_err() && (&other).read_to_end(&mut read).is_err());
-    drop((file, other));
+    assert!((&file).write_all(b"x").is_err() && (&second_handle).read_to_end(&mut read).is_err());
+    drop((file, second_handle));
     unmount(serving);
     assert_eq!(read_tree(&location), BTreeMap::new());
 }
 
 #[test]
 fn disk_contents_are_exported_to_a_plain_directory_at_the_end() {
-    let ((disk, _objects), left) = (disk(2), tempfile::tempdir().unwrap());
+    let ((disk, _objects), left) = (empty_disk(2), tempfile::tempdir().unwrap());
     disk.write_file(ROOT_INODE, "left", b"bytes");
     disk.into_file_tree().export_to(left.path()).unwrap();
     assert_eq!(read_tree(left.path()), BTreeMap::from([(PathBuf::from("left"), Some(b"bytes".to_vec()))]));

@@ -95,18 +95,21 @@ mod tests {
     #[test]
     fn link_faults_add_cuts_and_a_kill_adds_none() {
         use crate::faults::kinds::FaultTarget;
-        let of = |faults: &[Fault]| {
+        let merge = |faults: &[Fault]| {
             let mut cuts = LinkFaults::default();
             faults.iter().for_each(|fault| cuts.add_fault(fault, &[1], 3));
             cuts
         };
-        assert_eq!(of(&[Fault::Kill(FaultTarget::Node(1))]), LinkFaults::default());
-        assert_eq!(of(&[Fault::OneWay { from: 2, to: 0 }]).blocked_pairs, [(2, 0)].into());
-        assert_eq!(of(&[Fault::Isolate(FaultTarget::Node(1))]).blocked_pairs, [(0, 1), (1, 0), (1, 2), (2, 1)].into());
+        assert_eq!(merge(&[Fault::Kill(FaultTarget::Node(1))]), LinkFaults::default());
+        assert_eq!(merge(&[Fault::OneWay { from: 2, to: 0 }]).blocked_pairs, [(2, 0)].into());
+        assert_eq!(
+            merge(&[Fault::Isolate(FaultTarget::Node(1))]).blocked_pairs,
+            [(0, 1), (1, 0), (1, 2), (2, 1)].into()
+        );
         let (light, heavy) = (Fault::Loss { percent: 2 }, Fault::Loss { percent: 30 });
-        assert_eq!(of(&[heavy, light]).loss_percent, 30);
+        assert_eq!(merge(&[heavy, light]).loss_percent, 30);
         let (near, far) = (Fault::Delay { least_ms: 5, most_ms: 20 }, Fault::Delay { least_ms: 50, most_ms: 200 });
-        assert_eq!(of(&[far, near]).delay_ms, [50, 200]);
+        assert_eq!(merge(&[far, near]).delay_ms, [50, 200]);
     }
 
     #[test]

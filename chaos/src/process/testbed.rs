@@ -263,7 +263,7 @@ impl Testbed {
 
     /// Replaces all current link faults with `cuts`.
     pub(crate) fn set_link_faults(&mut self, link_faults: &LinkFaults) -> anyhow::Result<()> {
-        self.proxies.iter_mut().flatten().try_for_each(|relay| relay.set_delay(link_faults.delay_ms))?;
+        self.proxies.iter_mut().flatten().try_for_each(|proxy| proxy.set_delay(link_faults.delay_ms))?;
         let addresses = self.node_addresses();
         for node in 0..addresses.len() {
             self.virtual_network()?.set_filter_rules(node, &link_faults.nftables_script(node, &addresses))?;

@@ -101,7 +101,7 @@ impl SimCluster {
 
     /// Moves a stopped node's directory aside, so that the node rejoins at its next start. Returns the old outbox's new path.
     pub(crate) fn set_data_dir_aside(&self, sim: &Sim<'static>, id: u64) -> io::Result<PathBuf> {
-        let data = self.data_dir(id);
+        let data_dir = self.data_dir(id);
         let server = &self.servers[&id];
         let number = server.node_id();
         // The records of reads that the node has made since its rollback are lost too.
@@ -113,10 +113,10 @@ impl SimCluster {
             );
             period.to_ns = nanos(sim.elapsed());
         }
-        let aside = data.with_file_name(format!("data-{number}"));
-        fs::rename(&data, &aside)?;
+        let aside = data_dir.with_file_name(format!("data-{number}"));
+        fs::rename(&data_dir, &aside)?;
         server.log.roll_back(&LogContents::default());
-        server.engine.roll_back(&data, &BTreeMap::new());
+        server.engine.roll_back(&data_dir, &BTreeMap::new());
         server.chunks.roll_back(BTreeSet::new());
         self.replaced_disks.borrow_mut().insert(id);
         Ok(aside.join(outboxes::OUTBOX_DIRECTORY))

@@ -23,7 +23,7 @@ pub(super) fn visit_backup_chunks(
     scan: &mut ChunkScan,
 ) -> Result<()> {
     let progress = ProgressPrinter::new();
-    let mut done = 0_u64;
+    let mut written = 0_u64;
     for computer in rows::computers(view)? {
         let mut from = 0;
         let copied_below = replicated_file_number_end(view, computer.id)?;
@@ -40,8 +40,8 @@ pub(super) fn visit_backup_chunks(
                 } else if !lost.is_empty() {
                     scan.unfinished += 1;
                 }
-                done += 1;
-                progress.print_if_due(text!("server-backups-of-computers", written = done));
+                written += 1;
+                progress.print_if_due(text!("server-backups-of-computers", written));
             }
             from = last.number + 1;
         }

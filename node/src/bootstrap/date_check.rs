@@ -14,13 +14,13 @@ const SINCE_ISSUED_SECONDS_MAX: i64 = 3 * 86_400;
 /// Returns why the date looks wrong, if it does. Both arguments are Unix seconds.
 fn implausible_date_reason(now: i64, certificate_not_before: i64) -> Option<String> {
     let moment = |seconds: i64| format_rfc3339(seconds.saturating_mul(1_000)).unwrap_or_else(|| seconds.to_string());
-    let of = moment(certificate_not_before);
+    let valid_from = moment(certificate_not_before);
     if now < EARLIEST_PLAUSIBLE_DATE {
         Some(Phrase("server-program-newer").to_string())
     } else if now < certificate_not_before {
-        Some(text!("server-node-certificate-valid", of).to_string())
+        Some(text!("server-node-certificate-valid", of = valid_from).to_string())
     } else if now - certificate_not_before > SINCE_ISSUED_SECONDS_MAX {
-        Some(text!("server-node-certificate-issued", of).to_string())
+        Some(text!("server-node-certificate-issued", of = valid_from).to_string())
     } else {
         None
     }

@@ -98,11 +98,11 @@ pub(crate) async fn create_cluster_with(
         other => bail!(text!("server-certificate-says", other, cluster)),
     }
     ensure!(config.slots.root.is_some(), NO_ROOT_SLOT);
-    let data = DataDir::new(&config.node.data_dir);
-    data.create().context(Phrase("server-data-directory-cannot-made"))?;
-    let lock = data.lock().context(Phrase("server-data-directory-in-use"))?;
-    ensure!(!data.identity_file().exists(), text!("startup-directory-has-node", data = config.node.data_dir));
-    ensure!(!data.restoring_marker().exists(), Phrase("server-restore-interrupted-here"));
+    let data_dir = DataDir::new(&config.node.data_dir);
+    data_dir.create().context(Phrase("server-data-directory-cannot-made"))?;
+    let lock = data_dir.lock().context(Phrase("server-data-directory-in-use"))?;
+    ensure!(!data_dir.identity_file().exists(), text!("startup-directory-has-node", data = config.node.data_dir));
+    ensure!(!data_dir.restoring_marker().exists(), Phrase("server-restore-interrupted-here"));
     let cost = passphrase_cost(config)?;
 
     let identity = NodeIdentity {
@@ -118,8 +118,8 @@ pub(crate) async fn create_cluster_with(
     let recovery = KeySlot::wrap_for_recovery(&keys.root, identity.cluster, recovery_key, cost, entropy)?;
     let seal = create_key_slots(config, &identity, &keys.root, entropy)?;
     file.map_or(Ok(()), |file| write_recovery_key(file, recovery_key))?;
-    platform.storage.create_log(&data, &identity, seal)?;
-    identity.create(&data.identity_file()).context(Phrase("server-identity-cannot-written"))?;
+    platform.storage.create_log(&data_dir, &identity, seal)?;
+    identity.create(&data_dir.identity_file()).context(Phrase("server-identity-cannot-written"))?;
     drop(lock);
 
     let core = NodeCore::open(config, tls, platform).await?;

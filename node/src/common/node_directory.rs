@@ -52,22 +52,22 @@ pub(crate) enum LogReplayExtent {
 impl StoppedNodeDirectory {
     /// Opens the directory. `in_use` is the error message if a node is running on it.
     pub(crate) fn open(config: &Config, in_use: &'static str) -> anyhow::Result<Self> {
-        let data = DataDir::new(&config.node.data_dir);
-        let keep_owner = ChownOnDrop::of(&data);
-        let lock = data.lock().context(in_use)?;
-        let identity = NodeIdentity::load(&data.identity_file()).context(Phrase("server-not-node-directory"))?;
-        let key = decrypt_storage_key(config, &data, &identity)?;
+        let data_dir = DataDir::new(&config.node.data_dir);
+        let keep_owner = ChownOnDrop::of(&data_dir);
+        let lock = data_dir.lock().context(in_use)?;
+        let identity = NodeIdentity::load(&data_dir.identity_file()).context(Phrase("server-not-node-directory"))?;
+        let key = decrypt_storage_key(config, &data_dir, &identity)?;
         let seal = Arc::new(StorageCipher::new(key, identity.cluster, identity.node, &SystemEntropy));
-        let snapshots = SnapshotStore::open(&data.snapshots_dir(), seal.clone())?;
+        let snapshots = SnapshotStore::open(&data_dir.snapshots_dir(), seal.clone())?;
         let options = open_state::StateOptions {
-            dir: data.state_dir(),
+            dir: data_dir.state_dir(),
             owner: state_owner(&identity),
             engine: config.storage.engine,
             cipher: seal.clone(),
             schema: rows::SCHEMA,
         };
         let state = open_state::open(&options, &snapshots).context(Phrase("server-state-cannot-opened"))?.store;
-        Ok(Self { cluster: identity.cluster, identity, state, data, seal, _lock: lock, _owner: keep_owner })
+        Ok(Self { cluster: identity.cluster, identity, state, data: data_dir, seal, _lock: lock, _owner: keep_owner })
     }
 
     /// Counts the provisional requests and refused files, which exist only in this directory.

@@ -121,11 +121,11 @@ fn new_file_owner(directory: &Path) -> io::Result<u32> {
 /// # Errors
 /// See [`OwnerError`]. A path that cannot be inspected is skipped; the code that opens it reports the error.
 pub(crate) fn check_user_may_run_node(config: &Config, file: &Path) -> Result<(), OwnerError> {
-    let data = DataDir::new(&config.node.data_dir);
+    let data_dir = DataDir::new(&config.node.data_dir);
     let chunks = config.chunk_dir();
     if geteuid().is_root() {
-        let Ok(identity) = fs::metadata(data.identity_file()) else { return Ok(()) };
-        if identity.uid() == 0 || new_file_owner(data.root()).is_ok_and(|owner| owner == identity.uid()) {
+        let Ok(identity) = fs::metadata(data_dir.identity_file()) else { return Ok(()) };
+        if identity.uid() == 0 || new_file_owner(data_dir.root()).is_ok_and(|owner| owner == identity.uid()) {
             return Ok(());
         }
         let owner = SystemUser::of(&identity);
@@ -138,16 +138,16 @@ pub(crate) fn check_user_may_run_node(config: &Config, file: &Path) -> Result<()
             shell_quote(&program),
             shell_quote(&std::path::absolute(file).unwrap_or_else(|_| file.to_owned()))
         );
-        let take = format!("chown -R root: {}", shell_quote(data.root()));
-        return Err(OwnerError::Root { directory: data.root().to_owned(), owner, command, take });
+        let take = format!("chown -R root: {}", shell_quote(data_dir.root()));
+        return Err(OwnerError::Root { directory: data_dir.root().to_owned(), owner, command, take });
     }
     let mut foreign = ForeignFiles::default();
-    foreign.check_node_files(&data);
-    if !chunks.starts_with(data.root()) {
+    foreign.check_node_files(&data_dir);
+    if !chunks.starts_with(data_dir.root()) {
         foreign.check_tree_access(&chunks, &chunks);
     }
     if let Some((first, owner)) = foreign.found.first() {
-        let directory = if first.starts_with(data.root()) { data.root() } else { &chunks };
+        let directory = if first.starts_with(data_dir.root()) { data_dir.root() } else { &chunks };
         return Err(foreign.error(first.clone(), owner, &format!("chown -R {{}} {}", shell_quote(directory))));
     }
     for path in files_read_at_start(config) {
@@ -326,13 +326,13 @@ mod tests {
     #[test]
     fn files_created_by_the_current_user_pass_the_ownership_check() {
         let directory = tempfile::tempdir().unwrap();
-        let data = DataDir::new(directory.path());
-        data.create().unwrap();
-        fs::write(data.identity_file(), "x").unwrap();
+        let data_dir = DataDir::new(directory.path());
+        data_dir.create().unwrap();
+        fs::write(data_dir.identity_file(), "x").unwrap();
         let mut foreign = ForeignFiles::default();
-        foreign.check_node_files(&data);
+        foreign.check_node_files(&data_dir);
         assert!(foreign.found.is_empty(), "{:?}", foreign.found);
-        assert_eq!(new_file_owner(data.root()).unwrap(), geteuid().as_raw());
-        assert_eq!(fs::read_dir(data.root()).unwrap().count(), 6, "nothing stays behind");
+        assert_eq!(new_file_owner(data_dir.root()).unwrap(), geteuid().as_raw());
+        assert_eq!(fs::read_dir(data_dir.root()).unwrap().count(), 6, "nothing stays behind");
     }
 }

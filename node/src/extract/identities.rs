@@ -20,24 +20,24 @@ pub(super) fn find_actor(plain: &RowDecryptor<'_>, typed: &str) -> Result<ActorI
     let view = plain.view();
     let name = typed.trim().to_lowercase();
     // All actors that the cluster has recorded, by id. Each has a unique name and a short name.
-    let mut known: BTreeMap<ActorId, (String, String)> = BTreeMap::new();
+    let mut actors: BTreeMap<ActorId, (String, String)> = BTreeMap::new();
     for person in rows::people(view)? {
-        known.insert(person.id, (person.id.to_string(), plain.decrypt_profile(&person)?.login));
+        actors.insert(person.id, (person.id.to_string(), plain.decrypt_profile(&person)?.login));
     }
     for row in scan_rows::<Sealed>(view, prefix::ASSERTED_NAME) {
         let (id, frame) = row.map(|(id, frame)| (ActorId::from_bytes(id), frame))?;
-        known.insert(id, (id.to_string(), plain.decrypt_profile_frame(id, &frame)?.login.to_lowercase()));
+        actors.insert(id, (id.to_string(), plain.decrypt_profile_frame(id, &frame)?.login.to_lowercase()));
     }
     let mut clusters = BTreeSet::new();
     for row in rows::certificates(view)? {
         let whole = row.certificate.identity;
         clusters.extend(whole.split('/').nth(2).map(str::to_owned));
         if let Some((id, (_, short))) = actor_of(&whole).zip(whole.split_once("/unit/")) {
-            known.insert(id, (short.to_owned(), short.rsplit('/').next().unwrap_or_default().to_owned()));
+            actors.insert(id, (short.to_owned(), short.rsplit('/').next().unwrap_or_default().to_owned()));
         }
     }
 
-    let called: Vec<_> = known.iter().filter(|(_, (long, short))| *long == name || *short == name).collect();
+    let called: Vec<_> = actors.iter().filter(|(_, (long, short))| *long == name || *short == name).collect();
     match called[..] {
         [] => {}
         [(id, _)] => return Ok(*id),
@@ -50,7 +50,7 @@ pub(super) fn find_actor(plain: &RowDecryptor<'_>, typed: &str) -> Result<ActorI
     let by_id = name.parse::<Id>().ok().map(|id| ActorId::from_bytes(*id.as_bytes()));
     let by_name = clusters.iter().filter_map(|cluster| actor_of(&format!("spiffe://{cluster}/unit/{name}")));
     for id in by_id.into_iter().chain(actor_of(&name)).chain(by_name) {
-        if known.contains_key(&id) || is_in_audit_trail(view, id)? {
+        if actors.contains_key(&id) || is_in_audit_trail(view, id)? {
             return Ok(id);
         }
     }

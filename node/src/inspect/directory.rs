@@ -123,17 +123,17 @@ fn examine_log(
 
 fn examine_directory(config: &ConfigArguments) -> anyhow::Result<InspectionReport> {
     let config = config.load()?;
-    let data = DataDir::new(&config.node.data_dir);
-    let _owner = ChownOnDrop::of(&data);
-    let _lock = data.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
-    let identity = NodeIdentity::load(&data.identity_file()).context(Phrase("server-not-node-directory"))?;
-    let key = decrypt_storage_key(&config, &data, &identity)?;
+    let data_dir = DataDir::new(&config.node.data_dir);
+    let _owner = ChownOnDrop::of(&data_dir);
+    let _lock = data_dir.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
+    let identity = NodeIdentity::load(&data_dir.identity_file()).context(Phrase("server-not-node-directory"))?;
+    let key = decrypt_storage_key(&config, &data_dir, &identity)?;
     let seal = Arc::new(StorageCipher::new(key, identity.cluster, identity.node, &SystemEntropy));
 
-    let (log_check, last, entries) = examine_log(&data, &identity, &seal);
+    let (log_check, last, entries) = examine_log(&data_dir, &identity, &seal);
     let mut checks = vec![log_check];
 
-    let snapshots = SnapshotStore::open(&data.snapshots_dir(), seal.clone())
+    let snapshots = SnapshotStore::open(&data_dir.snapshots_dir(), seal.clone())
         .map(|snapshots| {
             let found = match snapshots.current() {
                 Some(snapshot) => format!("index {}", snapshot.meta().applied.map_or(0, |id| id.index)),
@@ -151,7 +151,7 @@ fn examine_directory(config: &ConfigArguments) -> anyhow::Result<InspectionRepor
 
     if let Some(snapshots) = snapshots {
         let options = StateOptions {
-            dir: data.state_dir(),
+            dir: data_dir.state_dir(),
             owner: state_owner(&identity),
             engine: config.storage.engine,
             cipher: seal.clone(),
@@ -178,7 +178,7 @@ fn examine_directory(config: &ConfigArguments) -> anyhow::Result<InspectionRepor
 
     let journal_seal = Arc::clone(&seal);
     let journal = Journal::open(JournalOptions {
-        directory: data.journal_dir(),
+        directory: data_dir.journal_dir(),
         bytes_max: config.limits.journal_bytes_max,
         fresh_id: JournalId::from_bytes(plantao_node_base::entropy::random(&SystemEntropy)),
         cipher: Box::new(move |id| JournalCipher::new(journal_seal, id)),
@@ -194,7 +194,7 @@ fn examine_directory(config: &ConfigArguments) -> anyhow::Result<InspectionRepor
         }
     });
     checks.push(to_part_check("journal", journal).0);
-    checks.push(to_part_check("archive", examine_archive(&data).map(|found| ((), found))).0);
+    checks.push(to_part_check("archive", examine_archive(&data_dir).map(|found| ((), found))).0);
 
     Ok(InspectionReport {
         schema_version: 1,

@@ -80,9 +80,9 @@ fn read_verify_reports(paths: &[PathBuf]) -> anyhow::Result<Vec<(u64, String, Lo
             .with_context(|| text!("system-cannot-read", path = file))?;
         let report: InspectionReport =
             serde_json::from_slice(&bytes).with_context(|| text!("server-not-report", file))?;
-        let of = (report.cluster_id, report.incarnation);
+        let origin = (report.cluster_id, report.incarnation);
         anyhow::ensure!(
-            *cluster.get_or_insert_with(|| of.clone()) == of,
+            *cluster.get_or_insert_with(|| origin.clone()) == origin,
             text!("server-from-another-cluster-or-incarnation", file)
         );
         let Some(entries) = report.log_entries else {

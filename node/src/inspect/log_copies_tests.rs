@@ -36,11 +36,11 @@ impl Replica {
         let directory = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir()).unwrap();
         // Each node has its own storage key, so no two nodes have identical files.
         let seal = Arc::new(TestPayloadCipher([u8::try_from(node).unwrap(); 32]));
-        let data = DataDir::new(directory.path());
+        let data_dir = DataDir::new(directory.path());
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
-        let wal = Wal::create(&data, Self::identity_of(node), seal.clone(), WalOptions::default()).unwrap();
+        let wal = Wal::create(&data_dir, Self::identity_of(node), seal.clone(), WalOptions::default()).unwrap();
         let file = || {
-            let mut files = fs::read_dir(data.log_dir()).unwrap().map(|item| item.unwrap().path());
+            let mut files = fs::read_dir(data_dir.log_dir()).unwrap().map(|item| item.unwrap().path());
             files.find(|path| path.extension().is_some_and(|extension| extension == "wal")).unwrap()
         };
         let mut records = Vec::new();
@@ -57,8 +57,8 @@ impl Replica {
             wal.close().await.unwrap();
         });
         drop(wal);
-        let (file, watermark) = (file(), fs::read(data.watermark_file()).unwrap());
-        assert_eq!(Watermark::open(&data.watermark_file()).unwrap().position().last, Some(entry(ENTRIES - 1).id));
+        let (file, watermark) = (file(), fs::read(data_dir.watermark_file()).unwrap());
+        assert_eq!(Watermark::open(&data_dir.watermark_file()).unwrap().position().last, Some(entry(ENTRIES - 1).id));
         let log = fs::read(&file).unwrap();
         Self { node, seal, directory, file, log, watermark, records }
     }
@@ -67,13 +67,13 @@ impl Replica {
         LogIdentity { node: NodeId(node), ..identity() }
     }
 
-    fn data(&self) -> DataDir {
+    fn data_dir(&self) -> DataDir {
         DataDir::new(self.directory.path())
     }
 
     /// Puts the acknowledged files back and flips one bit, drawn from `draw`, in the record of each entry of `damaged`.
-    fn damage(&self, damaged: &[usize], draw: &mut u64) -> Vec<u8> {
-        for item in fs::read_dir(self.data().log_dir()).unwrap() {
+    fn damage_entries(&self, damaged: &[usize], draw: &mut u64) -> Vec<u8> {
+        for item in fs::read_dir(self.data_dir().log_dir()).unwrap() {
             fs::remove_file(item.unwrap().path()).unwrap();
         }
         let mut bytes = self.log.clone();
@@ -84,13 +84,13 @@ impl Replica {
             bytes[at] ^= 1 << (*draw >> 61);
         }
         fs::write(&self.file, &bytes).unwrap();
-        fs::write(self.data().watermark_file(), &self.watermark).unwrap();
+        fs::write(self.data_dir().watermark_file(), &self.watermark).unwrap();
         bytes
     }
 
-    fn entries(&self) -> LogInventory {
-        let mark = Watermark::open(&self.data().watermark_file()).unwrap().position();
-        LogInventory::of(&DamageReport::read(&self.data().log_dir(), Some(mark), &*self.seal).unwrap())
+    fn inventory(&self) -> LogInventory {
+        let mark = Watermark::open(&self.data_dir().watermark_file()).unwrap().position();
+        LogInventory::of(&DamageReport::read(&self.data_dir().log_dir(), Some(mark), &*self.seal).unwrap())
     }
 }
 
@@ -105,9 +105,9 @@ fn reports_name_exactly_the_intact_copies_for_any_log_damage() {
         let mut open = Vec::new();
         for (n, replica) in replicas.iter().enumerate() {
             let lost: Vec<usize> = (0..ENTRIES).filter(|index| damaged(n, *index)).collect();
-            let bytes = replica.damage(&lost, &mut draw);
+            let bytes = replica.damage_entries(&lost, &mut draw);
             let identity = Replica::identity_of(replica.node);
-            match Wal::open(&replica.data(), identity, replica.seal.clone(), WalOptions::default()) {
+            match Wal::open(&replica.data_dir(), identity, replica.seal.clone(), WalOptions::default()) {
                 Ok(wal) => {
                     assert!(lost.is_empty(), "pattern {pattern:012b}: replica {n} opens without {lost:?}");
                     let read = runtime.block_on(wal.read(0..u64::MAX, None)).unwrap();
@@ -143,7 +143,7 @@ fn reports_name_exactly_the_intact_copies_for_any_log_damage() {
         } else {
             stopped += 1;
         }
-        let nodes: Vec<_> = replicas.iter().map(|it| (it.node, format!("n{}", it.node), it.entries())).collect();
+        let nodes: Vec<_> = replicas.iter().map(|it| (it.node, format!("n{}", it.node), it.inventory())).collect();
         let found = find_intact_copies(&nodes);
         let expected: Vec<usize> = (0..ENTRIES).filter(|index| (0..REPLICAS).any(|n| damaged(n, *index))).collect();
         assert_eq!(found.iter().map(|lost| usize::try_from(lost.index).unwrap()).collect::<Vec<_>>(), expected);

@@ -75,7 +75,7 @@ impl ServerToLock<'_> {
     pub(super) fn rewrap_slots(&self, key_store: &KeyStore, identity: &NodeIdentity) -> anyhow::Result<()> {
         let mut open = key_store.unlocked()?;
         let files = self.slot_key_files()?;
-        let data = DataDir::new(&self.config.node.data_dir);
+        let data_dir = DataDir::new(&self.config.node.data_dir);
         for file in files.iter().filter(|file| !next_key_path(file).exists()) {
             // The secret is hexadecimal, so it is valid both as a key file and as a passphrase.
             let key = Zeroizing::new(data_encoding::HEXLOWER.encode(&random::<32>(&SystemEntropy)));
@@ -83,11 +83,11 @@ impl ServerToLock<'_> {
         }
         open.save()?;
         let slots = &self.config.slots;
-        let _owner = ChownOnDrop::of(&data);
+        let _owner = ChownOnDrop::of(&data_dir);
         for (name, source) in
             [("storage", Some(&slots.storage)), ("root", slots.root.as_ref()), ("root-next", slots.root.as_ref())]
         {
-            let slot = KeySlotFile::new(&data.slots_dir(), name);
+            let slot = KeySlotFile::new(&data_dir.slots_dir(), name);
             if let Some(source) = source.filter(|_| slot.exists()) {
                 self.rewrap_slot(&slot, source, identity)?;
             }

@@ -216,29 +216,29 @@ fn print_survivor(out: &mut impl Write, survivor_json: &SurvivorJson) -> std::io
 
 fn recover(arguments: &RecoverArguments) -> anyhow::Result<ExitCode> {
     let config = arguments.config.load()?;
-    let data = DataDir::new(&config.node.data_dir);
-    let _owner = ChownOnDrop::of(&data);
-    let _lock = data.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
-    let identity = NodeIdentity::load(&data.identity_file()).context(Phrase("server-not-node-directory"))?;
+    let data_dir = DataDir::new(&config.node.data_dir);
+    let _owner = ChownOnDrop::of(&data_dir);
+    let _lock = data_dir.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
+    let identity = NodeIdentity::load(&data_dir.identity_file()).context(Phrase("server-not-node-directory"))?;
     let refused = |error: RecoverError| anyhow!(format_for_terminal(&error));
-    recovery_markers::check_not_superseded(&data).map_err(|mark| refused(mark.into()))?;
-    let (plan, seal) =
-        if let Some(begun) = recovery_markers::read_pending_recovery(&data).map_err(|mark| refused(mark.into()))? {
-            let key = decrypt_storage_key(&config, &data, &identity)?;
-            (begun, Arc::new(StorageCipher::new(key, identity.cluster, identity.node, &SystemEntropy)))
-        } else {
-            let survivor = Survivor::open(&config, &data).map_err(|error| match error.downcast::<RecoverError>() {
-                Ok(error) => refused(error),
-                Err(error) => error,
-            })?;
-            check_kept_node(&survivor, &arguments.keep).map_err(refused)?;
-            if arguments.confirm.is_none() || arguments.reason.is_none() {
-                return print_plan(&survivor).map(|()| ExitCode::from(exit::USAGE));
-            }
-            let reason = arguments.reason.as_deref().unwrap_or_default();
-            let origin = RequestOrigin { operator: None, reason };
-            (plan_recovery(&survivor, &origin, SystemClock.now(), &SystemEntropy)?, survivor.seal)
-        };
+    recovery_markers::check_not_superseded(&data_dir).map_err(|mark| refused(mark.into()))?;
+    let pending = recovery_markers::read_pending_recovery(&data_dir).map_err(|mark| refused(mark.into()))?;
+    let (plan, seal) = if let Some(begun) = pending {
+        let key = decrypt_storage_key(&config, &data_dir, &identity)?;
+        (begun, Arc::new(StorageCipher::new(key, identity.cluster, identity.node, &SystemEntropy)))
+    } else {
+        let survivor = Survivor::open(&config, &data_dir).map_err(|error| match error.downcast::<RecoverError>() {
+            Ok(error) => refused(error),
+            Err(error) => error,
+        })?;
+        check_kept_node(&survivor, &arguments.keep).map_err(refused)?;
+        if arguments.confirm.is_none() || arguments.reason.is_none() {
+            return print_plan(&survivor).map(|()| ExitCode::from(exit::USAGE));
+        }
+        let reason = arguments.reason.as_deref().unwrap_or_default();
+        let origin = RequestOrigin { operator: None, reason };
+        (plan_recovery(&survivor, &origin, SystemClock.now(), &SystemEntropy)?, survivor.seal)
+    };
     let Some(confirmed) = &arguments.confirm else {
         bail!(text!("server-recovery-begun-here", cluster_name = identity.cluster_name));
     };
@@ -248,7 +248,7 @@ fn recover(arguments: &RecoverArguments) -> anyhow::Result<ExitCode> {
         return Err(refused(RecoverError::OtherCluster { cluster, given }));
     }
     let runtime = tokio::runtime::Builder::new_current_thread().build()?;
-    let identity = runtime.block_on(steps::execute_recovery(&data, &plan, seal, &mut |_| Ok(())))?;
+    let identity = runtime.block_on(steps::execute_recovery(&data_dir, &plan, seal, &mut |_| Ok(())))?;
     print_recovery_report(&identity, &plan, arguments.output)?;
     Ok(ExitCode::SUCCESS)
 }
@@ -259,17 +259,17 @@ fn recover(arguments: &RecoverArguments) -> anyhow::Result<ExitCode> {
 /// # Errors
 /// As `plantaod quorum recover`: nothing was changed, or the same command finishes what was begun.
 pub(super) fn recover_stopped_node(config: &Config, order: &AcceptedQuorumRecovery) -> anyhow::Result<u32> {
-    let data = DataDir::new(&config.node.data_dir);
-    let _owner = ChownOnDrop::of(&data);
-    let _lock = data.lock().context(Phrase("server-directory-in-use-2"))?;
+    let data_dir = DataDir::new(&config.node.data_dir);
+    let _owner = ChownOnDrop::of(&data_dir);
+    let _lock = data_dir.lock().context(Phrase("server-directory-in-use-2"))?;
     let refused = |error: RecoverError| anyhow!(format_for_terminal(&error));
-    recovery_markers::check_no_recovery_marker(&data).map_err(|mark| refused(mark.into()))?;
-    let survivor = Survivor::open(config, &data)?;
+    recovery_markers::check_no_recovery_marker(&data_dir).map_err(|mark| refused(mark.into()))?;
+    let survivor = Survivor::open(config, &data_dir)?;
     check_kept_node(&survivor, &[survivor.identity.node.0.to_string()]).map_err(refused)?;
     let origin = RequestOrigin { operator: Some(order.operator), reason: &order.reason };
     let plan = plan_recovery(&survivor, &origin, SystemClock.now(), &SystemEntropy)?;
     let runtime = tokio::runtime::Builder::new_current_thread().build()?;
-    Ok(runtime.block_on(steps::execute_recovery(&data, &plan, survivor.seal, &mut |_| Ok(())))?.incarnation)
+    Ok(runtime.block_on(steps::execute_recovery(&data_dir, &plan, survivor.seal, &mut |_| Ok(())))?.incarnation)
 }
 
 /// Checks that `keep` names exactly this node, that its directory can be trusted, and that it is not a majority by itself.

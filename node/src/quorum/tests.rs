@@ -27,7 +27,7 @@ fn identity() -> NodeIdentity {
     }
 }
 
-fn id(term: u64, node: u64, index: u64) -> EntryId {
+fn entry_id(term: u64, node: u64, index: u64) -> EntryId {
     EntryId { term, node, index }
 }
 
@@ -41,16 +41,16 @@ struct TestDirectory {
 impl TestDirectory {
     async fn new() -> Self {
         let dir = tempfile::tempdir().unwrap();
-        let data = DataDir::new(dir.path().join("data"));
-        data.create().unwrap();
+        let data_dir = DataDir::new(dir.path().join("data"));
+        data_dir.create().unwrap();
         let key = StorageKey::generate(&SystemEntropy);
         let seal = Arc::new(StorageCipher::new(key, identity().cluster, identity().node, &SystemEntropy));
-        let wal = Wal::create(&data, log_identity(&identity()), seal.clone(), WalOptions::default()).unwrap();
-        identity().create(&data.identity_file()).unwrap();
+        let wal = Wal::create(&data_dir, log_identity(&identity()), seal.clone(), WalOptions::default()).unwrap();
+        identity().create(&data_dir.identity_file()).unwrap();
         wal.save_vote(StoredVote { term: 4, node: 1, committed: true }).await.unwrap();
-        append(&wal, (0..10).map(|index| (id(4, 1, index), vec![1, 0]))).await;
+        append(&wal, (0..10).map(|index| (entry_id(4, 1, index), vec![1, 0]))).await;
         wal.close().await.unwrap();
-        Self { _dir: dir, data, seal }
+        Self { _dir: dir, data: data_dir, seal }
     }
 
     fn plan(&self) -> PendingRecovery {
@@ -58,7 +58,7 @@ impl TestDirectory {
             cluster: identity().cluster.to_string(),
             node: OWN_NODE,
             incarnation: 2,
-            base: Some(id(4, 1, 9).into()),
+            base: Some(entry_id(4, 1, 9).into()),
             term: 5,
             payloads: vec![vec![1, 0], vec![1, 1, 42]],
         }
@@ -69,7 +69,7 @@ impl TestDirectory {
         execute_recovery(&self.data, &self.plan(), self.seal.clone(), &mut { crash }).await
     }
 
-    fn open(&self) -> Wal {
+    fn open_log(&self) -> Wal {
         let identity = NodeIdentity::load(&self.data.identity_file()).unwrap();
         Wal::open(&self.data, log_identity(&identity), self.seal.clone(), WalOptions::default()).unwrap()
     }
@@ -78,14 +78,17 @@ impl TestDirectory {
     async fn assert_recovered(&self) {
         recovery_markers::check_no_recovery_marker(&self.data).unwrap();
         assert_eq!(NodeIdentity::load(&self.data.identity_file()).unwrap().incarnation, 2);
-        let wal = self.open();
-        let last = Some(id(5, OWN_NODE, 11));
+        let wal = self.open_log();
+        let last = Some(entry_id(5, OWN_NODE, 11));
         let vote = Some(StoredVote { term: 5, node: OWN_NODE, committed: true });
         assert_eq!(wal.state(), WalState { vote, last, purged: None, committed: last });
         let tail = wal.read(9..99, None).await.unwrap();
         let tail: Vec<_> = tail.iter().map(|entry| (entry.id, entry.payload.to_vec())).collect();
         let [first, second] = self.plan().payloads.try_into().unwrap();
-        assert_eq!(tail, [(id(4, 1, 9), vec![1, 0]), (id(5, OWN_NODE, 10), first), (id(5, OWN_NODE, 11), second)]);
+        assert_eq!(
+            tail,
+            [(entry_id(4, 1, 9), vec![1, 0]), (entry_id(5, OWN_NODE, 10), first), (entry_id(5, OWN_NODE, 11), second)]
+        );
         wal.close().await.unwrap();
     }
 }
@@ -117,8 +120,8 @@ async fn crashed_recovery_blocks_node_start_and_can_be_repeated() {
         assert_eq!(recovery_markers::read_pending_recovery(&place.data).unwrap().unwrap(), place.plan());
         let incarnation = NodeIdentity::load(&place.data.identity_file()).unwrap().incarnation;
         assert_eq!(incarnation, if at == 0 { 1 } else { 2 }, "{stop:?}");
-        let wal = place.open();
-        let grown = wal.state().last > Some(id(4, 1, 9));
+        let wal = place.open_log();
+        let grown = wal.state().last > Some(entry_id(4, 1, 9));
         assert_eq!(grown, at >= 3, "{stop:?}");
         assert!(!grown || incarnation == 2);
         drop(wal);
@@ -136,16 +139,16 @@ async fn crashed_recovery_blocks_node_start_and_can_be_repeated() {
 async fn recovery_resumes_after_one_of_its_entries_and_refuses_foreign_entries() {
     let place = TestDirectory::new().await;
     place.execute(Some(RecoveryStep::Vote)).await.unwrap_err();
-    let wal = place.open();
-    append(&wal, std::iter::once((id(5, OWN_NODE, 10), vec![1, 0]))).await;
+    let wal = place.open_log();
+    append(&wal, std::iter::once((entry_id(5, OWN_NODE, 10), vec![1, 0]))).await;
     drop(wal);
     place.execute(None).await.unwrap();
     place.assert_recovered().await;
 
     let place = TestDirectory::new().await;
     place.execute(Some(RecoveryStep::Vote)).await.unwrap_err();
-    let wal = place.open();
-    append(&wal, std::iter::once((id(4, 1, 10), vec![1, 0]))).await;
+    let wal = place.open_log();
+    append(&wal, std::iter::once((entry_id(4, 1, 10), vec![1, 0]))).await;
     drop(wal);
     let error = place.execute(None).await.unwrap_err();
     assert!(error.to_string().contains("PLT-3206"), "{error:#}");
@@ -175,8 +178,8 @@ fn survivor(voters: &[u64], untrusted: Option<&str>) -> Survivor {
             configurations: vec![voters.iter().copied().collect()],
         },
         log: WalState { vote: Some(StoredVote { term: 9, node: 1, committed: true }), ..WalState::default() },
-        last: Some(id(7, 1, 918)),
-        applied: Some(id(7, 1, 900)),
+        last: Some(entry_id(7, 1, 918)),
+        applied: Some(entry_id(7, 1, 900)),
         last_time: Some(ClusterTime::saturating_from_millis(5_000)),
         untrusted: untrusted.map(ToOwned::to_owned),
     }
@@ -211,7 +214,7 @@ fn the_plan_uses_a_term_above_every_vote_and_names_the_dropped_nodes() {
     let early = ClusterTime::saturating_from_millis(10);
     let asked = |reason| RequestOrigin { operator: None, reason };
     let planned = plan_recovery(&survivor, &asked("fire"), early, &SystemEntropy).unwrap();
-    assert_eq!((planned.term, planned.incarnation, planned.base), (10, 2, Some(id(7, 1, 918).into())));
+    assert_eq!((planned.term, planned.incarnation, planned.base), (10, 2, Some(entry_id(7, 1, 918).into())));
     let alone = offline::membership_in_payload(&planned.payloads[0].clone().into()).unwrap().unwrap();
     assert_eq!(alone.members, [member(OWN_NODE, "cofre")]);
     let proposal = plantao_node_raft::consensus::log_store::proposal_in_payload(&planned.payloads[1].clone().into())
@@ -247,14 +250,17 @@ fn the_survivor_with_the_latest_entry_is_the_one_to_keep() {
     };
     // A later term beats a longer log, because the longer log's extra entries were never committed.
     let all = [
-        survivor_json(1, Some(id(7, 1, 900)), None),
-        survivor_json(2, Some(id(8, 2, 700)), None),
+        survivor_json(1, Some(entry_id(7, 1, 900)), None),
+        survivor_json(2, Some(entry_id(8, 2, 700)), None),
         survivor_json(3, None, None),
     ];
     assert_eq!(SurvivorJson::most_up_to_date(&all.iter().collect::<Vec<_>>()).map(|best| best.node), Some(2));
-    let all = [survivor_json(1, Some(id(7, 1, 900)), None), survivor_json(2, Some(id(8, 2, 700)), Some("rotten"))];
+    let all = [
+        survivor_json(1, Some(entry_id(7, 1, 900)), None),
+        survivor_json(2, Some(entry_id(8, 2, 700)), Some("rotten")),
+    ];
     assert_eq!(SurvivorJson::most_up_to_date(&all.iter().collect::<Vec<_>>()).map(|best| best.node), Some(1));
-    let all = [survivor_json(2, Some(id(7, 1, 900)), None), survivor_json(1, Some(id(7, 1, 900)), None)];
+    let all = [survivor_json(2, Some(entry_id(7, 1, 900)), None), survivor_json(1, Some(entry_id(7, 1, 900)), None)];
     assert_eq!(
         SurvivorJson::most_up_to_date(&all.iter().collect::<Vec<_>>()).map(|best| best.node),
         Some(1),

@@ -242,11 +242,11 @@ impl Installation<'_> {
             && (volume.kind == VolumeKind::System || [&self.file, &self.data, &self.keys].into_iter().any(is_beside))
     }
 
-    /// Decides whether to lock this server. `recovery_key` is the file with the recovery key, which decrypts the server's archive.
+    /// Decides whether to lock this server. `recovery_file` holds the recovery key, which decrypts the server's archive.
     pub(super) fn decide_whether_to_lock(
         &mut self,
         role: ServerRole,
-        recovery_key: Option<&Path>,
+        recovery_file: Option<&Path>,
     ) -> anyhow::Result<()> {
         let InstallationArguments { locking, keys, .. } = self.arguments;
         ensure!(role == ServerRole::Unit || !locking.lock, locking::OFF_SITE);
@@ -263,7 +263,7 @@ impl Installation<'_> {
             .unlock_code_file
             .as_deref()
             .into_iter()
-            .chain(recovery_key)
+            .chain(recovery_file)
             .filter(|_| !self.is_trial());
         secrets.try_for_each(|file| unlock_code::check_file_off_server(file, [&self.file, &self.data]))
     }

@@ -71,12 +71,12 @@ pub async fn run(arguments: &JoinArguments, console: Console) -> anyhow::Result<
     let (Some(peer), Some(token_file)) = (&arguments.peer, &arguments.token_file) else {
         let invitation = arguments.invitation.as_deref().map(str::parse).transpose()?;
         let installation = arguments.installation.inspect_server(&arguments.config, console)?;
-        let recovery_key = arguments.recovery_file.as_deref();
+        let recovery_file = arguments.recovery_file.as_deref();
         return match (invitation, &arguments.answer) {
             (Some(invitation), _) => {
-                setup::join_with_invitation(&invitation, installation, recovery_key, console).await
+                setup::join_with_invitation(&invitation, installation, recovery_file, console).await
             }
-            (None, Some(answer)) => setup::apply_join_answer(answer, installation, recovery_key).await,
+            (None, Some(answer)) => setup::apply_join_answer(answer, installation, recovery_file).await,
             (None, None) => setup::write_join_request(&arguments.requesting, installation).await,
         };
     };
@@ -94,10 +94,10 @@ pub async fn run(arguments: &JoinArguments, console: Console) -> anyhow::Result<
     let text = plantao_formats::text_file::decode_unicode(&read_bounded(token_file, 4096)?)
         .context(Phrase("server-token-not-text"))?
         .to_string();
-    let data = DataDir::new(&config.node.data_dir);
-    if data.identity_file().exists() {
-        let identity = NodeIdentity::load(&data.identity_file())?;
-        let (file, digest) = spent_token_marker(&data, find_token(&text)?);
+    let data_dir = DataDir::new(&config.node.data_dir);
+    if data_dir.identity_file().exists() {
+        let identity = NodeIdentity::load(&data_dir.identity_file())?;
+        let (file, digest) = spent_token_marker(&data_dir, find_token(&text)?);
         ensure!(
             identity.name == config.node.name && std::fs::read_to_string(file).is_ok_and(|spent| spent == digest),
             text!("server-token-differs", data = config.node.data_dir, name = identity.name, node = identity.node)
@@ -198,10 +198,10 @@ pub async fn join_with_token(config: &Config, inputs: JoinInputs, platform: &Pla
         other => bail!(text!("server-certificate-says-and-joining-needs-one", other, name = config.node.name)),
     }
     let token = find_token(&text)?;
-    let data = DataDir::new(&config.node.data_dir);
-    data.create().context(Phrase("server-data-directory-cannot-made"))?;
-    let _lock = data.lock().context(Phrase("server-data-directory-in-use"))?;
-    ensure!(!data.identity_file().exists(), text!("startup-directory-has-node", data = config.node.data_dir));
+    let data_dir = DataDir::new(&config.node.data_dir);
+    data_dir.create().context(Phrase("server-data-directory-cannot-made"))?;
+    let _lock = data_dir.lock().context(Phrase("server-data-directory-in-use"))?;
+    ensure!(!data_dir.identity_file().exists(), text!("startup-directory-has-node", data = config.node.data_dir));
     // Everything that can be refused is looked at before the token is spent.
     read_key_slot_secret(config, &config.slots.storage)?;
     if let Some(root) = &config.slots.root {
@@ -223,7 +223,7 @@ pub async fn join_with_token(config: &Config, inputs: JoinInputs, platform: &Pla
             bail!(text!("server-no-answer-from-within", peer, call_time_max = format!("{CALL_TIME_MAX:?}")))
         }
     };
-    let (file, digest) = spent_token_marker(&data, token);
+    let (file, digest) = spent_token_marker(&data_dir, token);
     write_durably(&file, digest.as_bytes())?;
     create_data_dir(config, joined, phrase, platform)
 }

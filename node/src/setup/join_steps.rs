@@ -176,26 +176,26 @@ pub(super) fn create_data_dir(
     phrase: Option<RecoveryKey>,
     platform: &Platform,
 ) -> anyhow::Result<JoinedNode> {
-    let data = DataDir::new(&config.node.data_dir);
+    let data_dir = DataDir::new(&config.node.data_dir);
     let entropy = &*platform.entropy;
     let secret = read_key_slot_secret(config, &config.slots.storage)?;
     let cost = passphrase_cost(config)?;
     let recovery = KeySlot::decode(&joined.recovery_slot);
-    seeds::write_seeds(&data, &joined.members)?;
+    seeds::write_seeds(&data_dir, &joined.members)?;
     let identity =
         convert::joined_identity(joined, &config.node.name).context(Phrase("server-cluster-answered-without-id"))?;
     let place = SlotOwner { cluster: identity.cluster, node: identity.node, serial: 1 };
     let storage = StorageKey::generate(entropy);
-    KeySlotFile::new(&data.slots_dir(), "storage")
+    KeySlotFile::new(&data_dir.slots_dir(), "storage")
         .store(&KeySlot::wrap_storage_key(&storage, place, &secret, cost, entropy)?)?;
     let seal = Arc::new(StorageCipher::new(storage, identity.cluster, identity.node, entropy));
-    platform.storage.create_log(&data, &identity, seal)?;
+    platform.storage.create_log(&data_dir, &identity, seal)?;
     let root = phrase.filter(|_| identity.keyed).zip(config.slots.root.as_ref());
     let root_slot_result = root.map_or(Ok(()), |(phrase, source)| {
         let root = recovery?.unwrap_with_recovery_key(identity.cluster, &phrase)?;
         let slot = KeySlot::wrap_root_key(&root, place, &read_key_slot_secret(config, source)?, cost, entropy)?;
-        KeySlotFile::new(&data.slots_dir(), "root").store(&slot).map_err(anyhow::Error::from)
+        KeySlotFile::new(&data_dir.slots_dir(), "root").store(&slot).map_err(anyhow::Error::from)
     });
-    identity.create(&data.identity_file()).context(Phrase("server-identity-cannot-written"))?;
+    identity.create(&data_dir.identity_file()).context(Phrase("server-identity-cannot-written"))?;
     Ok(JoinedNode { identity, root_slot_result })
 }

@@ -88,13 +88,13 @@ impl ServiceUser {
 
     /// Stops the node gracefully, and returns the lock on its directory. The node cannot start while the caller holds that lock.
     pub(crate) async fn stop_node(file: &Path, config: &Config) -> anyhow::Result<DirectoryLock> {
-        let data = DataDir::new(&config.node.data_dir);
+        let data_dir = DataDir::new(&config.node.data_dir);
         let until = Instant::now() + START_TIME_MAX;
         if is_under_systemd(file) {
             Command::new("systemctl").args(["stop", "plantaod"]).status()?;
         }
         loop {
-            match data.lock() {
+            match data_dir.lock() {
                 Err(LockError::Held { path }) if Instant::now() < until => {
                     lock_holder_pid(&path).map(|node| kill_process(node, Signal::TERM));
                     sleep(Duration::from_millis(200)).await;

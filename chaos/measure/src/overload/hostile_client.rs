@@ -183,10 +183,10 @@ mod tests {
         let mut written = Vec::new();
         tokio::io::AsyncReadExt::read_to_end(&mut there, &mut written).await.unwrap();
         let mut left = written.strip_prefix(PREFACE).unwrap();
-        let mut seen = Vec::new();
+        let mut parsed_frames = Vec::new();
         while let [a, b, c, kind, _, stream @ ..] = left {
             let length = usize::from(*a) << 16 | usize::from(*b) << 8 | usize::from(*c);
-            seen.push((*kind, u32::from_be_bytes(stream[..4].try_into().unwrap()), length));
+            parsed_frames.push((*kind, u32::from_be_bytes(stream[..4].try_into().unwrap()), length));
             left = &left[9 + length..];
         }
         let head = encode_request_headers().len();
@@ -202,6 +202,6 @@ mod tests {
             (DATA, 5, 0),
             (DATA, 5, 0),
         ];
-        assert_eq!(seen, expected);
+        assert_eq!(parsed_frames, expected);
     }
 }

@@ -40,11 +40,11 @@ pub(super) async fn simulate_weeks(
     // Restores the default interval of Raft snapshots. Drills are off, because a drill keeps a second copy on disk for a while.
     cluster.set_settings(vec!["archive.interval=1s".to_owned(), "drills.monthly=false".to_owned()]);
     let archive = unit.join("archive");
-    let mut known = file_sizes(&archive);
+    let mut uploaded = file_sizes(&archive);
     let mut uploaded_bytes = 0;
     // These files are left out of the disk usage: a ten-year-old cluster would have pruned the entries that filled it.
     let is_entries = |path: &Path| path.parent().is_some_and(|folder| folder.ends_with("log"));
-    let filling = Vec::from_iter(known.keys().filter(|path| is_entries(path)).cloned());
+    let filling = Vec::from_iter(uploaded.keys().filter(|path| is_entries(path)).cloned());
     for day in 1..=DAYS {
         // A running cluster does not follow a clock jump, so the nodes are stopped first.
         cluster.stop_all().await?;
@@ -52,9 +52,10 @@ pub(super) async fn simulate_weeks(
         cluster.start_all().await?;
         work(BookingClient::register(connect_with_simulated_date(day, cluster)?).await?).await?;
         wait_until_applied(cluster).await?;
-        let files = wait_for_archive(&archive, &known).await?;
-        uploaded_bytes += files.iter().filter(|(path, _)| !known.contains_key(*path)).map(|it| it.1).sum::<u64>();
-        known = files;
+        let files = wait_for_archive(&archive, &uploaded).await?;
+        uploaded_bytes +=
+            files.iter().filter_map(|(path, size)| (!uploaded.contains_key(path)).then_some(size)).sum::<u64>();
+        uploaded = files;
     }
     let data = DataDir::new(&unit);
     let upload = uploaded_bytes as f64 / f64::from(1 << 20);

@@ -8,7 +8,7 @@ pub(in crate::checks) fn with_request_id(n: u8, call: Call) -> Call {
     Call { request: Some(id(n)), ..call }
 }
 
-pub(in crate::checks) fn entry(index: u64, request: u8, version: u32, refusal: u32) -> AuditedRequest {
+pub(in crate::checks) fn audited(index: u64, request: u8, version: u32, refusal: u32) -> AuditedRequest {
     AuditedRequest {
         index,
         at_ms: 1_000 + i64::try_from(index).unwrap_or(0),
@@ -59,7 +59,7 @@ pub(in crate::checks) fn valid_run() -> (Vec<Call>, Vec<AuditedRequest>) {
         };
         let from = 100 * u64::from(n);
         calls.push(with_request_id(41 + n, call(from, Some(from + 50), operation, outcome)));
-        audit_trail.push(entry(index, 41 + n, version, refusal));
+        audit_trail.push(audited(index, 41 + n, version, refusal));
         n += 1;
     };
     registered.into_iter().for_each(|operation| step(operation, 1, 0));
@@ -94,7 +94,7 @@ fn outcome_that_differs_from_the_rules_is_detected() {
     let (mut calls, mut audit_trail) = valid_run();
     // Both the response and the audit trail confirm a second booking of the same slot.
     calls[8].outcome = confirmed(1, 18);
-    audit_trail[8] = entry(18, 49, 1, 0);
+    audit_trail[8] = audited(18, 49, 1, 0);
     assert_eq!(failed_checks(&calls, &audit_trail), ["rules"]);
     // The record skips a version.
     let (mut calls, mut audit_trail) = valid_run();
@@ -124,11 +124,11 @@ fn lost_write_and_applied_write_reported_as_refused_are_detected() {
 #[test]
 fn request_applied_twice_is_detected_but_refused_duplicates_are_not() {
     let (calls, mut audit_trail) = valid_run();
-    audit_trail.push(entry(22, 52, 0, 1101));
+    audit_trail.push(audited(22, 52, 0, 1101));
     // A booking that moves between units has an audit entry for each unit.
     audit_trail.insert(8, audit_trail[7]);
     assert_eq!(failed_checks(&calls, &audit_trail), [""; 0]);
-    audit_trail.push(entry(23, 52, 3, 0));
+    audit_trail.push(audited(23, 52, 3, 0));
     assert_eq!(failed_checks(&calls, &audit_trail), ["once"]);
 }
 

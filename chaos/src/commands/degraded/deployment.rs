@@ -115,9 +115,9 @@ impl Deployment {
         let name_server = NameServer::start(virtual_network.own_address(), zone).await.context("cannot serve names")?;
         let mail_server = MailServer::start(virtual_network.own_address()).await?;
         virtual_network.set_filter_rules(OPERATOR_HOST, DROP_LOOKUPS)?;
-        let relays = (0..OPERATOR_HOST)
+        let proxies = (0..OPERATOR_HOST)
             .map(|node| DelayProxy::start(&virtual_network.command_prefix(node), MAIL_ADDRESS, mail_server.address, 0));
-        let mail_proxies = relays.collect::<anyhow::Result<_>>()?;
+        let mail_proxies = proxies.collect::<anyhow::Result<_>>()?;
         let scraped = virtual_network.endpoints(SCRAPED_NODE).metrics;
         let operator = CliRunner::for_cluster(&testbed.cluster, &plantao)
             .with_prefix([virtual_network.command_prefix(OPERATOR_HOST), resolv_conf_mount_command(&testbed)].concat());

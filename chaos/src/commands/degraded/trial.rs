@@ -84,7 +84,7 @@ pub(super) async fn run_trial(deployment: &mut Deployment, faults: &[Degradation
     }
     broken.extend(check_web_apps(deployment, faults).await);
     broken.extend(claims::check_claims(deployment, faults).await?);
-    let found = views::fault_kinds_in_all_views(deployment)
+    let fault_kinds = views::fault_kinds_in_all_views(deployment)
         .await
         .map_err(|last_state| broken.push(last_state))
         .unwrap_or_default();
@@ -109,7 +109,7 @@ pub(super) async fn run_trial(deployment: &mut Deployment, faults: &[Degradation
     Ok(TrialResult {
         longest_wait_ms: waits.map(|wait| wait.map(millis)),
         may_lose: status.tolerated_server_failures(),
-        found,
+        found: fault_kinds,
         broken,
     })
 }

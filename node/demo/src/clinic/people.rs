@@ -73,7 +73,7 @@ pub(crate) async fn invite_people(cluster: &LocalCluster, is_invented: bool) -> 
         connect_as(cluster, "gerencia", ClientRole::Manager)?,
     );
     let read = Some(LINEARIZABLE);
-    let known = manager.list_people(v1::ListPeopleRequest { read }).await?.people;
+    let accounts = manager.list_people(v1::ListPeopleRequest { read }).await?.people;
     let units = manager.list_units(v1::ListUnitsRequest { read, page: None }).await?.units;
     let invite = async |(login, name, role): (&str, &str, ClientRole), second_person: &Cluster| {
         let works_in = |unit: &&v1::Unit| match login {
@@ -88,7 +88,7 @@ pub(crate) async fn invite_people(cluster: &LocalCluster, is_invented: bool) -> 
             unit_ids: units.iter().filter(works_in).map(|unit| unit.id.clone()).collect(),
             ..Default::default()
         };
-        let invited = match known.iter().find(|person| person.login == login) {
+        let invited = match accounts.iter().find(|person| person.login == login) {
             Some(person) => manager.reset_sign_in(Id::from_wire(&person.id)?).await?,
             None => manager.invite(request).await?,
         };
@@ -103,7 +103,7 @@ pub(crate) async fn invite_people(cluster: &LocalCluster, is_invented: bool) -> 
     for person @ (login, _, role) in STAFF.into_iter().chain(OFFICE.into_iter().filter(|_| is_invented)) {
         // Nobody could confirm a reset of the manager.
         let is_active = |one: &v1::Person| one.login == login && one.state() == v1::PersonState::Active;
-        if role != ClientRole::Manager || !known.iter().any(is_active) {
+        if role != ClientRole::Manager || !accounts.iter().any(is_active) {
             web_app.enrol(enrol_request(invite(person, &second_person).await?, role)).await?;
         }
         if role == ClientRole::Manager {

@@ -245,15 +245,15 @@ async fn import_once(
 fn format_counts(report: &ImportReport, printer: &Printer) -> String {
     let lang = printer.lang;
     let count = |tally: ItemCounts| printer.format_number(tally.accepted());
-    let of = |tally, what: String| format!("{} {what}", count(tally));
+    let with_count = |tally, what: String| format!("{} {what}", count(tally));
     [
-        of(report.patients, say!(lang, "demo-patients")),
-        of(report.practitioners, say!(lang, "demo-professionals")),
-        of(report.locations, say!(lang, "demo-rooms")),
-        of(report.organizations, say!(lang, "demo-units")),
+        with_count(report.patients, say!(lang, "demo-patients")),
+        with_count(report.practitioners, say!(lang, "demo-professionals")),
+        with_count(report.locations, say!(lang, "demo-rooms")),
+        with_count(report.organizations, say!(lang, "demo-units")),
         say!(lang, "demo-with-consents", records = count(report.records), consents = count(report.consents)),
-        of(report.appointments, say!(lang, "demo-bookings")),
-        of(report.images, say!(lang, "demo-images")),
+        with_count(report.appointments, say!(lang, "demo-bookings")),
+        with_count(report.images, say!(lang, "demo-images")),
     ]
     .join(", ")
 }

@@ -61,10 +61,10 @@ pub async fn check_acknowledged_writes(
             documents.insert(head.id.to_vec(), record.document);
         }
     }
-    let mut known: BTreeSet<&[u8]> = ledger.undecided.iter().map(|id| id.as_bytes().as_slice()).collect();
+    let mut sent_ids: BTreeSet<&[u8]> = ledger.undecided.iter().map(|id| id.as_bytes().as_slice()).collect();
     for done in &ledger.acknowledged {
         let id = done.id.as_bytes().as_slice();
-        known.insert(id);
+        sent_ids.insert(id);
         let same = match done.object_kind {
             ObjectKind::Booking => {
                 report.bookings += 1;
@@ -82,7 +82,7 @@ pub async fn check_acknowledged_writes(
         }
     }
     let there = bookings.keys().chain(documents.keys());
-    report.unexpected = there.filter(|id| !known.contains(id.as_slice())).count() as u64;
+    report.unexpected = there.filter(|id| !sent_ids.contains(id.as_slice())).count() as u64;
     Ok(report)
 }
 
@@ -157,14 +157,14 @@ fn count_overlapping<'a>(
     appointments: impl Iterator<Item = &'a v1::Appointment>,
     resource: impl Fn(&v1::Appointment, &v1::Slot) -> Vec<u8>,
 ) -> u64 {
-    let mut of: BTreeMap<Vec<u8>, Vec<(i64, i64)>> = BTreeMap::new();
+    let mut by_resource: BTreeMap<Vec<u8>, Vec<(i64, i64)>> = BTreeMap::new();
     for appointment in appointments {
         if let Some(slot) = &appointment.slot {
-            of.entry(resource(appointment, slot)).or_default().push((slot.start_ms, slot.end_ms));
+            by_resource.entry(resource(appointment, slot)).or_default().push((slot.start_ms, slot.end_ms));
         }
     }
     let mut count = 0;
-    for intervals in of.values_mut() {
+    for intervals in by_resource.values_mut() {
         intervals.sort_unstable();
         let mut ends = i64::MIN;
         for (start, end) in intervals {

@@ -387,7 +387,7 @@ mod tests {
     #[test]
     fn contended_load_sends_exactly_two_bookings_per_slot() {
         let stage = fixture(WriteMix::Contended);
-        let mut seen = std::collections::BTreeSet::new();
+        let mut taken_slots = std::collections::BTreeSet::new();
         for nth in (0..4_000).step_by(4) {
             let (a, b) = (
                 stage.book_request(Id::from_bytes([5; 16]), nth),
@@ -399,22 +399,22 @@ mod tests {
             );
             assert_eq!((a.slot.clone(), &a.patient_id), (b.slot, &b.patient_id));
             let slot = a.slot.unwrap();
-            assert!(seen.insert((slot.room_id.to_vec(), slot.start_ms)));
+            assert!(taken_slots.insert((slot.room_id.to_vec(), slot.start_ms)));
         }
     }
 
     #[test]
     fn ordinary_load_has_no_overlapping_bookings() {
         let stage = fixture(WriteMix::Ordinary);
-        let mut seen = std::collections::BTreeSet::new();
+        let mut taken_slots = std::collections::BTreeSet::new();
         for nth in (0..4_000).filter(|nth| stage.object_kind(*nth) == ObjectKind::Booking) {
             let booking = stage.book_request(Id::from_bytes([5; 16]), nth);
             let slot = booking.slot.unwrap();
             for who in [&slot.room_id, &slot.practitioner_id, &booking.patient_id] {
-                assert!(seen.insert((who.to_vec(), slot.start_ms)));
+                assert!(taken_slots.insert((who.to_vec(), slot.start_ms)));
             }
         }
-        assert_eq!(seen.len(), 9_000);
+        assert_eq!(taken_slots.len(), 9_000);
     }
 
     #[test]
