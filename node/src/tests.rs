@@ -82,7 +82,8 @@ async fn node_list_holds_more_than_two_hundred_nodes() {
     let identity = Identity::Node { cluster: "sozinho".parse().unwrap(), id: 1 };
     let operator =
         app.requests().authorize_operator(&"spiffe://sozinho/unit/rede/operator/plantao".parse().unwrap()).unwrap();
-    let node = app.requests().all_nodes().unwrap().remove(0).1.description;
+    let (_, founder) = app.requests().all_nodes().unwrap().remove(0);
+    let node = founder.description;
     for n in 2..=201_u64 {
         let token = Tag(*blake3::hash(&n.to_be_bytes()).as_bytes());
         let not_after = ClusterTime::saturating_from_millis(app.consensus().cluster_time().millis() + 60_000);

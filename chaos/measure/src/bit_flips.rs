@@ -434,7 +434,7 @@ fn extract_row_lag_from_report(report: &str) -> Option<(u64, serde_json::Value)>
     let rows = report["checks"].as_array_mut()?.iter_mut().find(|check| check["part"] == "state")?;
     let found = rows["found"].take();
     let lag = match found.as_str()?.split_once("; the log has ") {
-        Some((_, rest)) => rest.split_once(' ')?.0.parse().ok()?,
+        Some((_, rest)) => rest.split_once(' ').and_then(|(count, _)| count.parse().ok())?,
         None => 0,
     };
     Some((lag, report))

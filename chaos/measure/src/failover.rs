@@ -119,6 +119,7 @@ async fn measure(arguments: &FailoverArgs, workspace: &Workspace) -> anyhow::Res
     let (fixture, ledger) = load.stop().await?;
     let aftermath = FinalChecks::run(&local_cluster, &cluster, &fixture, ledger).await?;
     let (median_ms, worst_ms) = median_and_worst(rounds.iter().map(|round| round.writes_failed_ms));
+    let etcd_pauses = etcd.map(|_| median_and_worst(theirs.into_iter()));
     let median_max_ms = millis(median_max);
     let figures = FailoverReport {
         schema_version: 1,
@@ -128,7 +129,7 @@ async fn measure(arguments: &FailoverArgs, workspace: &Workspace) -> anyhow::Res
         median_ms,
         worst_ms,
         median_max_ms,
-        etcd_median_ms: etcd.map(|_| median_and_worst(theirs.into_iter()).0),
+        etcd_median_ms: etcd_pauses.map(|(median, _)| median),
         aftermath,
     };
     print_summary(&figures);

@@ -45,7 +45,7 @@ pub(crate) async fn check_final_state(end: &FinalCheckInput<'_>, findings: &mut 
     images::check_final_images(end, findings).await?;
     end.watcher.wait_and_compare(&changes, findings).await;
     let records: Vec<Id> = replay.record_ids().collect();
-    let reads = end.nodes.iter().map(|node| read_node_data(end, node, &records));
+    let reads = end.nodes.iter().map(|(name, address)| read_node_data(end, name, address, &records));
     let mut reads = pin!(stream::iter(reads).buffered(NODES_AT_ONCE));
     while let Some(data) = reads.next().await {
         let NodeData { final_state, failed_reads, audit_trail } = data?;
@@ -69,11 +69,12 @@ struct NodeData {
 
 async fn read_node_data(
     end: &FinalCheckInput<'_>,
-    (name, address): &(String, String),
+    name: &str,
+    address: &str,
     records: &[Id],
 ) -> anyhow::Result<NodeData> {
     let node_client = end.client.with_only_endpoint(address).context("a node is not among the endpoints")?;
-    let mut final_state = NodeFinalState { node: name.clone(), bookings: BTreeMap::new(), records: BTreeMap::new() };
+    let mut final_state = NodeFinalState { node: name.to_owned(), bookings: BTreeMap::new(), records: BTreeMap::new() };
     let mut failed_reads = Vec::new();
     for unit in end.clinic.units() {
         match read_full_agenda(&node_client, *unit, end.booking_period).await {
@@ -178,7 +179,8 @@ impl RefusedRegistrations {
     fn take_retried_request(&mut self, patient: &[u8], node: u64) -> Option<Id> {
         let refused = self.by_patient.get_mut(patient).filter(|refused| !refused.is_empty())?;
         let position = refused.iter().position(|(proposer, _)| *proposer == node).unwrap_or(0);
-        Some(refused.remove(position).1)
+        let (_, request) = refused.remove(position);
+        Some(request)
     }
 }
 

@@ -336,12 +336,14 @@ mod tests {
     fn has_valid_order(calls: &[(u64, Option<u64>, RegisterCall)], state: u8, placed: &mut Vec<bool>) -> bool {
         let missing = |placed: &[bool]| (0..calls.len()).filter(|index| !placed[*index]).collect::<Vec<_>>();
         let left = missing(placed);
-        if left.iter().all(|index| calls[*index].1.is_none()) {
+        let ends = Vec::from_iter(left.iter().map(|index| &calls[*index]).filter_map(|(_, end, _)| *end));
+        if ends.is_empty() {
             return true;
         }
         for index in left.iter().copied() {
-            let is_first = left.iter().all(|other| calls[*other].1.is_none_or(|end| end >= calls[index].0));
-            let next_state = if is_first { RegisterModel.next_state(&state, &calls[index].2) } else { None };
+            let (start, _, call) = &calls[index];
+            let is_first = ends.iter().all(|end| end >= start);
+            let next_state = if is_first { RegisterModel.next_state(&state, call) } else { None };
             if let Some(next_state) = next_state {
                 placed[index] = true;
                 if has_valid_order(calls, next_state, placed) {

@@ -60,7 +60,7 @@ impl Specification for RecordModel {
 
     fn next_state(&self, state: &Self::State, (operation, observed): &(Operation, Outcome)) -> Option<Self::State> {
         let decision = match (operation, state) {
-            (Operation::ReadRecord { .. }, _) => return check_record_read(state, observed),
+            (Operation::ReadRecord { .. }, _) => return is_read_consistent(state, observed).then_some(*state),
             (Operation::AddRecord { value, .. }, None) => {
                 ModelWriteOutcome::Applied { version: 1, changed: true, after: Some((1, *value)) }
             }
@@ -79,16 +79,15 @@ impl Specification for RecordModel {
     }
 }
 
-fn check_record_read(state: &Option<(u32, u64)>, observed: &Outcome) -> Option<Option<(u32, u64)>> {
-    let fits = match (observed, state) {
+fn is_read_consistent(state: &Option<(u32, u64)>, observed: &Outcome) -> bool {
+    match (observed, state) {
         (Outcome::Record { version, value, .. }, Some((current, number))) => {
             version == current && *value == Some(*number)
         }
         (Outcome::Absent, None) => true,
         (Outcome::Unknown | Outcome::NotDone { .. }, _) => true,
         _ => false,
-    };
-    fits.then_some(*state)
+    }
 }
 
 /// The model of one day's bookings in all units. No call spans two days.

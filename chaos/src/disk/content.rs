@@ -205,8 +205,9 @@ impl FileContent {
             match policy {
                 UnsyncedSurvivalPolicy::Nothing => report.lost += changes.len() as u64,
                 UnsyncedSurvivalPolicy::Prefix => backing.apply_random_prefix(&changes, rng, report)?,
-                UnsyncedSurvivalPolicy::Any => backing.apply_random_sectors(&changes, false, rng, report)?,
-                UnsyncedSurvivalPolicy::Holes => backing.apply_random_sectors(&changes, true, rng, report)?,
+                UnsyncedSurvivalPolicy::Any | UnsyncedSurvivalPolicy::Holes => {
+                    backing.apply_random_sectors(&changes, policy == UnsyncedSurvivalPolicy::Holes, rng, report)?
+                }
             }
             self.synced_length = backing.length;
         }

@@ -91,7 +91,7 @@ impl Disk {
                     break;
                 };
                 let waited = self.faults_changed.wait_timeout(state, left);
-                state = waited.unwrap_or_else(PoisonError::into_inner).0;
+                (state, _) = waited.unwrap_or_else(PoisonError::into_inner);
             }
         }
         if let Some((least, most)) = state.faults.latency_range_ms(call) {

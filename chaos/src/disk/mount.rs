@@ -101,18 +101,19 @@ impl Filesystem for FuseDisk {
         _: &[SecurityContext<'_>],
         reply: ReplyEntry,
     ) {
+        let mode = (mode - umask).bits().into();
         Self::reply_entry(
             reply,
-            self.disk.change_metadata(|tree| tree.create(parent.0, name, (mode - umask).bits().into(), true)),
+            self.disk.change_metadata(|tree| tree.create(parent.0, name, mode, FileType::Directory)),
         );
     }
 
     fn unlink(&self, _: &Request, parent: INodeNo, name: &OsStr, reply: ReplyEmpty) {
-        Self::reply_empty(reply, self.disk.change_metadata(|tree| tree.remove(parent.0, name, false)));
+        Self::reply_empty(reply, self.disk.change_metadata(|tree| tree.remove(parent.0, name, FileType::RegularFile)));
     }
 
     fn rmdir(&self, _: &Request, parent: INodeNo, name: &OsStr, reply: ReplyEmpty) {
-        Self::reply_empty(reply, self.disk.change_metadata(|tree| tree.remove(parent.0, name, true)));
+        Self::reply_empty(reply, self.disk.change_metadata(|tree| tree.remove(parent.0, name, FileType::Directory)));
     }
 
     fn rename(
@@ -131,7 +132,7 @@ impl Filesystem for FuseDisk {
         }
         let may_replace = flags.is_empty();
         let renamed =
-            self.disk.change_metadata(|tree| tree.rename((parent.0, name), (new_parent.0, new_name), may_replace));
+            self.disk.change_metadata(|tree| tree.rename(parent.0, name, new_parent.0, new_name, may_replace));
         Self::reply_empty(reply, renamed);
     }
 
@@ -160,7 +161,7 @@ impl Filesystem for FuseDisk {
         reply: ReplyCreate,
     ) {
         let created = self.disk.change_metadata(|tree| {
-            let stat = tree.create(parent.0, name, (mode - umask).bits().into(), false)?;
+            let stat = tree.create(parent.0, name, (mode - umask).bits().into(), FileType::RegularFile)?;
             Ok((stat, tree.open(stat.inode)?))
         });
         match created {

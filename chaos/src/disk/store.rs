@@ -9,6 +9,7 @@
 
 use super::content::FileContent;
 use super::{PowerCutReport, UnsyncedSurvivalPolicy};
+use fuser::FileType;
 use plantao_test_harness::seed::SeededRng;
 use rustix::io::Errno;
 use std::collections::{BTreeMap, BTreeSet};
@@ -51,6 +52,13 @@ enum InodeBody {
 }
 
 type DirectoryEntries = BTreeMap<OsString, u64>;
+
+/// A directory's entries as programs see them, or as a power cut would leave them.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Listing {
+    Live,
+    Durable,
+}
 
 /// The attributes of a file or a directory.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -155,14 +163,14 @@ impl FileTree {
 
     /// Makes a directory change visible to programs. The change is not durable until a sync.
     fn stage_change(&mut self, change: DirectoryChange) {
-        self.apply_change(&change, false);
+        self.apply_change(&change, Listing::Live);
         self.unsynced.push(change);
     }
 
-    fn apply_change(&mut self, change: &DirectoryChange, is_durable: bool) {
+    fn apply_change(&mut self, change: &DirectoryChange, listing: Listing) {
         let mut with = |directory: u64, apply: &dyn Fn(&mut DirectoryEntries)| {
             if let Some(Inode { body: InodeBody::Directory { live, durable }, .. }) = self.inodes.get_mut(&directory) {
-                apply(if is_durable { durable } else { live });
+                apply(if listing == Listing::Durable { durable } else { live });
             }
         };
         match change {
@@ -191,13 +199,13 @@ impl FileTree {
         directory: u64,
         name: &OsStr,
         mode: u32,
-        is_directory: bool,
+        kind: FileType,
     ) -> Result<Attributes, Errno> {
         if self.live_entries(directory)?.contains_key(name) {
             return Err(Errno::EXIST);
         }
         let inode = self.next_number();
-        let body = if is_directory {
+        let body = if kind == FileType::Directory {
             InodeBody::Directory { live: DirectoryEntries::new(), durable: DirectoryEntries::new() }
         } else {
             InodeBody::File(FileContent::create(self.backing_dir.join(inode.to_string()))?)
@@ -220,9 +228,9 @@ impl FileTree {
     }
 
     /// Unlinks a file or removes an empty directory.
-    pub(super) fn remove(&mut self, directory: u64, name: &OsStr, is_directory: bool) -> Result<(), Errno> {
+    pub(super) fn remove(&mut self, directory: u64, name: &OsStr, kind: FileType) -> Result<(), Errno> {
         let entry = self.look_up(directory, name)?;
-        self.check_replaceable(entry, is_directory)?;
+        self.check_replaceable(entry, kind == FileType::Directory)?;
         self.stage_change(DirectoryChange::Remove { directory, name: name.to_owned() });
         self.delete_unreferenced();
         Ok(())
@@ -240,8 +248,10 @@ impl FileTree {
     /// Renames an entry. An existing target is replaced only if `may_replace` is set.
     pub(super) fn rename(
         &mut self,
-        (from, name): (u64, &OsStr),
-        (to, new_name): (u64, &OsStr),
+        from: u64,
+        name: &OsStr,
+        to: u64,
+        new_name: &OsStr,
         may_replace: bool,
     ) -> Result<(), Errno> {
         let moved = self.look_up(from, name)?;
@@ -324,7 +334,7 @@ impl FileTree {
         chosen.reverse();
         for index in &chosen {
             let change = self.unsynced[*index].clone();
-            self.apply_change(&change, true);
+            self.apply_change(&change, Listing::Durable);
         }
         let mut index = 0;
         self.unsynced.retain(|_| {
@@ -337,7 +347,7 @@ impl FileTree {
     /// Makes all changes so far survive a power cut.
     pub(super) fn sync_all(&mut self) -> Result<(), Errno> {
         for change in std::mem::take(&mut self.unsynced) {
-            self.apply_change(&change, true);
+            self.apply_change(&change, Listing::Durable);
         }
         for inode in self.inodes.values_mut() {
             if let InodeBody::File(content) = &mut inode.body {
@@ -365,7 +375,7 @@ impl FileTree {
         let mut report = PowerCutReport::default();
         self.open.clear();
         for change in self.draw_surviving_changes(policy, &mut report) {
-            self.apply_change(&change, true);
+            self.apply_change(&change, Listing::Durable);
         }
         let rng = &mut self.rng;
         for inode in self.inodes.values_mut() {

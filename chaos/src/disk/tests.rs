@@ -5,6 +5,7 @@
 use super::mount::FuseDisk;
 use super::store::ROOT_INODE;
 use super::{Disk, PowerCutReport, UnsyncedSurvivalPolicy};
+use fuser::FileType::{Directory, RegularFile};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_clinic::journal::{self, Journal, JournalWriteError};
 use plantao_node_rules::clinic::audit::Object;
@@ -45,11 +46,11 @@ fn empty_disk(seed: u64) -> (Disk, tempfile::TempDir) {
 
 impl Disk {
     fn create_file(&self, directory: u64, name: &str) -> u64 {
-        self.change_metadata(|store| store.create(directory, OsStr::new(name), 0o600, false)).unwrap().inode
+        self.change_metadata(|store| store.create(directory, OsStr::new(name), 0o600, RegularFile)).unwrap().inode
     }
 
     fn make_directory(&self, directory: u64, name: &str) -> u64 {
-        self.change_metadata(|store| store.create(directory, OsStr::new(name), 0o700, true)).unwrap().inode
+        self.change_metadata(|store| store.create(directory, OsStr::new(name), 0o700, Directory)).unwrap().inode
     }
 
     fn open_at(&self, directory: u64, name: &str) -> Result<u64, Errno> {
@@ -81,8 +82,9 @@ impl Disk {
         self.sync_directory(directory).unwrap();
     }
 
-    fn rename(&self, from: (u64, &str), to: (u64, &str)) {
-        self.change_metadata(|store| store.rename((from.0, OsStr::new(from.1)), (to.0, OsStr::new(to.1)), true))
+    fn rename(&self, from: u64, name: &str, to: u64, new_name: &str) {
+        let may_replace = true;
+        self.change_metadata(|store| store.rename(from, OsStr::new(name), to, OsStr::new(new_name), may_replace))
             .unwrap();
     }
 
@@ -123,7 +125,7 @@ fn unsynced_rename_may_be_undone_but_is_atomic() {
             disk.put_durably(ROOT_INODE, "now", b"old");
             let handle = disk.write_file(ROOT_INODE, "next", b"new");
             disk.sync(handle).unwrap();
-            disk.rename((ROOT_INODE, "next"), (ROOT_INODE, "now"));
+            disk.rename(ROOT_INODE, "next", ROOT_INODE, "now");
             assert_eq!(disk.read_all(ROOT_INODE, "now").unwrap(), b"new");
             disk.cut_power(keep);
             let now = disk.read_all(ROOT_INODE, "now").unwrap();
@@ -138,7 +140,7 @@ fn unsynced_rename_may_be_undone_but_is_atomic() {
     let (disk, _objects) = empty_disk(1);
     disk.put_durably(ROOT_INODE, "now", b"old");
     disk.put_durably(ROOT_INODE, "next", b"new");
-    disk.rename((ROOT_INODE, "next"), (ROOT_INODE, "now"));
+    disk.rename(ROOT_INODE, "next", ROOT_INODE, "now");
     disk.sync_directory(ROOT_INODE).unwrap();
     disk.cut_power(UnsyncedSurvivalPolicy::Nothing);
     assert_eq!(
@@ -157,7 +159,7 @@ fn moved_file_is_in_exactly_one_directory_after_a_power_cut() {
             disk.sync_directory(ROOT_INODE).unwrap();
             disk.put_durably(left, "file", b"bytes");
             let sibling = disk.create_file(right, "other");
-            disk.rename((left, "file"), (right, "file"));
+            disk.rename(left, "file", right, "file");
             match seed % 3 {
                 0 => disk.sync_directory(left).unwrap(),
                 1 => disk.sync_directory(right).unwrap(),
@@ -294,12 +296,18 @@ fn full_and_read_only_disks_refuse_changes() {
     disk.execute_line("room 4");
     disk.write(handle, 5, b"6789").unwrap();
     assert_eq!(disk.write(handle, 9, b"0"), Err(Errno::NOSPC));
-    assert_eq!(disk.change_metadata(|store| store.create(ROOT_INODE, OsStr::new("x"), 0, false)), Err(Errno::NOSPC));
+    assert_eq!(
+        disk.change_metadata(|store| store.create(ROOT_INODE, OsStr::new("x"), 0, RegularFile)),
+        Err(Errno::NOSPC)
+    );
     disk.sync(handle).unwrap();
     disk.execute_line("heal");
     disk.execute_line("read-only");
     assert_eq!(disk.write(handle, 0, b"x"), Err(Errno::ROFS));
-    assert_eq!(disk.change_metadata(|store| store.remove(ROOT_INODE, OsStr::new("file"), false)), Err(Errno::ROFS));
+    assert_eq!(
+        disk.change_metadata(|store| store.remove(ROOT_INODE, OsStr::new("file"), RegularFile)),
+        Err(Errno::ROFS)
+    );
     assert_eq!(disk.read_all(ROOT_INODE, "file").unwrap(), b"123456789");
     assert_eq!(disk.execute_line("heal"), "ok met=2");
 }
@@ -343,7 +351,7 @@ fn unlinked_file_lives_until_closed_and_then_its_backing_file_is_deleted() {
     let count = || fs::read_dir(objects.path()).unwrap().count();
     disk.put_durably(ROOT_INODE, "file", b"bytes");
     let handle = disk.open_at(ROOT_INODE, "file").unwrap();
-    disk.change_metadata(|store| store.remove(ROOT_INODE, OsStr::new("file"), false)).unwrap();
+    disk.change_metadata(|store| store.remove(ROOT_INODE, OsStr::new("file"), RegularFile)).unwrap();
     assert_eq!(disk.read(handle, 0, 9).unwrap(), b"bytes");
     disk.close(handle);
     assert_eq!(count(), 1, "a power cut may still undo it");

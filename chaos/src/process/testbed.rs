@@ -314,7 +314,8 @@ impl Testbed {
     /// Whether any other node has a corrupt chunk.
     pub(super) fn has_corrupt_chunk_elsewhere(&self, node: usize) -> anyhow::Result<bool> {
         let mut corrupt = Vec::new();
-        for directory in self.chunk_directories(node).1 {
+        let (_, others) = self.chunk_directories(node);
+        for directory in others {
             corrupt.extend(bit_rot::list_corrupt_chunks(&directory).context("cannot read the chunks of a node")?);
         }
         Ok(!corrupt.is_empty())

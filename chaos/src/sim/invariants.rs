@@ -125,7 +125,10 @@ impl Invariants {
             self.check_disk_keeps_committed(id, &log, findings);
         }
         for (id, reason) in cluster.stopped.borrow_mut().drain(..) {
-            self.report_violation_once(false, "stopped", findings, || format!("n{id} stopped by itself: {reason}"));
+            let is_running = false;
+            self.report_violation_once(is_running, "stopped", findings, || {
+                format!("n{id} stopped by itself: {reason}")
+            });
         }
     }
 

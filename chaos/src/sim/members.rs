@@ -19,7 +19,7 @@ use futures_util::future::LocalBoxFuture;
 use plantao_client::{AdminNode, Error};
 use plantao_net::identity::ClientRole;
 use plantao_node_rules::layout::DesiredRole;
-use plantao_node_rules::{layout, rows};
+use plantao_node_rules::{NodeId, layout, rows};
 use plantao_proto::admin::v1 as admin;
 use plantao_test_harness::clinic::booking_client::BookingClient;
 use plantao_test_harness::seed::SeededRng;
@@ -356,11 +356,11 @@ impl MembersScenario {
             let status = leader.status_by_own_clock();
             let mut roles = layout::effective_roles(leader.view()).unwrap_or_default();
             roles.retain(|_, role| *role != DesiredRole::Removed);
-            let has_role = |(id, role): (&plantao_node_rules::NodeId, &DesiredRole)| {
-                let is_voter = status.member(id.0).map(|member| member.voter);
-                is_voter == Some(*role == DesiredRole::Voter) && status.entries_behind(id.0) == Some(0)
+            let has_role = |(&NodeId(id), role): (&NodeId, &DesiredRole)| {
+                let is_voter = status.member(id).map(|member| member.voter);
+                is_voter == Some(*role == DesiredRole::Voter) && status.entries_behind(id) == Some(0)
             };
-            let ids = BTreeSet::from_iter(roles.keys().map(|id| id.0));
+            let ids = BTreeSet::from_iter(roles.keys().map(|&NodeId(id)| id));
             ids == scenario.members
                 && status.members.len() == ids.len()
                 && !status.is_membership_changing

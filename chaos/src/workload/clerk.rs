@@ -7,7 +7,9 @@
 //! - It retries soon, and its requests expire soon. So a request whose response was lost enters the outbox, and the cluster has
 //!   forgotten the response when the link returns.
 
-use super::{ImageClient, ImageLedger, WorkloadClient, WorkloadClinic, WorkloadWorld, agenda_day_of, requests};
+use super::{
+    Attempt, ImageClient, ImageLedger, WorkloadClient, WorkloadClinic, WorkloadWorld, agenda_day_of, requests,
+};
 use crate::workload::history::{Booking, BookingState, Operation, Outcome, WriteDeadline};
 use plantao_client::Id;
 use plantao_client::retry::RetryPolicy;
@@ -191,7 +193,7 @@ impl<W: WorkloadWorld> Clerk<W> {
         let header = v1::RequestHeader { request_id: self.client.rng.id().to_wire(), not_after_ms };
         let sent =
             (!operation.is_read()).then_some((&header, WriteDeadline { not_after_ms, lifetime_ms: WRITE_LIFETIME_MS }));
-        let Some(pending) = self.client.begin_call(operation, sent, false) else { return false };
+        let Some(pending) = self.client.begin_call(operation, sent, Attempt::First) else { return false };
         let outcome = match sent {
             Some(_) => Box::pin(requests::send_write(&self.client.cluster, operation, &header)).await,
             None => Box::pin(requests::send_read(&self.client.cluster, operation)).await,

@@ -172,7 +172,7 @@ impl WorkloadClinic {
         let (room, unit) = rng.one_of(&self.rooms).copied().unwrap_or(self.rooms[0]);
         let practitioner = rng.one_of(&self.practitioners).copied().unwrap_or(self.practitioners[0]);
         let quarter = |n: u64| i64::try_from(n).unwrap_or(0) * QUARTER_MS;
-        let start_ms = Self::day_range_ms(day).0 + quarter(32 + rng.below(START_TIMES_PER_DAY));
+        let start_ms = Self::day_start_ms(day) + quarter(32 + rng.below(START_TIMES_PER_DAY));
         Slot { unit, practitioner, room, start_ms, end_ms: start_ms + quarter(1 + rng.below(3)) }
     }
 
@@ -187,14 +187,18 @@ impl WorkloadClinic {
 
     /// Returns the start of a day and its exclusive end.
     pub(super) fn day_range_ms(nth: u64) -> (i64, i64) {
-        let start = AGENDA_START_MS + i64::try_from(nth).unwrap_or(0) * DAY_MS;
+        let start = Self::day_start_ms(nth);
         (start, start + DAY_MS)
+    }
+
+    fn day_start_ms(nth: u64) -> i64 {
+        AGENDA_START_MS + i64::try_from(nth).unwrap_or(0) * DAY_MS
     }
 
     /// Returns the range of all days in which clients can have booked by `now_ns`.
     pub(crate) fn booking_period(day: Duration, now_ns: u64) -> (i64, i64) {
         let days = now_ns / nanos(day).max(1) + 1;
-        (AGENDA_START_MS, Self::day_range_ms(days).0)
+        (AGENDA_START_MS, Self::day_start_ms(days))
     }
 }
 

@@ -179,7 +179,7 @@ impl StoredImage {
     }
 }
 
-fn new_image(image_id: Id, unit_id: Id, (patient_id, consent_id): (Id, Id)) -> NewImage {
+fn new_image(image_id: Id, unit_id: Id, patient_id: Id, consent_id: Id) -> NewImage {
     NewImage {
         upload_id: first_upload_id(image_id),
         image_id,
@@ -389,7 +389,7 @@ impl<W: WorkloadWorld> ImageClient<W> {
         };
         let resumed = repeated.and_then(|unfinished| unfinished.interrupted);
         let (image_id, unit_id) = resumed.unwrap_or_else(|| (self.rng.id(), self.clinic.random_unit(&mut self.rng)));
-        let new = new_image(image_id, unit_id, (patient_id, consent_id));
+        let new = new_image(image_id, unit_id, patient_id, consent_id);
         let stored = StoredImage { content: number, acknowledged_ns: None };
         self.image_ledger.with_state(|state| state.stored_images.insert(new.image_id, stored));
         let bytes = generate_content(self.seed, number);
@@ -425,8 +425,9 @@ impl<W: WorkloadWorld> ImageClient<W> {
     /// Stores one file of a unit, without retries, for the client `client`, which accepts provisional work.
     pub(super) async fn store_file_without_retry(&mut self, client: u32, unit: Id) {
         let number = self.rng.one_of(&CLERKS_CONTENTS).copied().unwrap_or(0);
-        let new = new_image(self.rng.id(), unit, self.clinic.random_consent(&mut self.rng));
-        let image = new.image_id;
+        let image = self.rng.id();
+        let (patient, consent) = self.clinic.random_consent(&mut self.rng);
+        let new = new_image(image, unit, patient, consent);
         let started_ns = self.world.now_ns();
         self.image_ledger.with_state(|state| {
             state.stored_images.insert(image, StoredImage { content: number, acknowledged_ns: None })

@@ -98,6 +98,13 @@ impl WorkloadShape {
     }
 }
 
+/// Whether a call is new, or repeats a request that was answered.
+#[derive(Clone, Copy)]
+enum Attempt {
+    First,
+    Repeat,
+}
+
 /// An answered request that is sent again after its deadline, when the cluster must not apply it.
 #[derive(Debug)]
 struct RetryAfterDeadline {
@@ -212,15 +219,20 @@ impl<W: WorkloadWorld> WorkloadClient<W> {
 
     fn choose_operation(&mut self) -> Operation {
         match self.rng.below(100) {
-            0..25 => Operation::ReadRecord { record: self.pick_hot_record().0, local: false },
-            25..31 => Operation::ReadRecord { record: self.pick_hot_record().0, local: true },
+            roll @ 0..31 => {
+                let (record, ..) = self.pick_hot_record();
+                Operation::ReadRecord { record, local: roll >= 25 }
+            }
             31..50 => self.draw_amendment(),
             50..58 => self.draw_new_record(),
             58..76 => self.draw_booking(),
             76..82 => self.draw_change_or_booking(),
             82..88 => self.draw_move_or_booking(),
-            88..97 => self.draw_agenda_read(false),
-            _ => self.draw_agenda_read(true),
+            roll => {
+                let (from_ms, to_ms) = WorkloadClinic::day_range_ms(self.day);
+                let unit = self.clinic.random_unit(&mut self.rng);
+                Operation::ListAgenda { unit, from_ms, to_ms, local: roll >= 97 }
+            }
         }
     }
 
@@ -280,22 +292,17 @@ impl<W: WorkloadWorld> WorkloadClient<W> {
         Operation::Move { appointment: id, seen: version, slot: self.clinic.random_slot(self.day, &mut self.rng) }
     }
 
-    fn draw_agenda_read(&mut self, local: bool) -> Operation {
-        let (from_ms, to_ms) = WorkloadClinic::day_range_ms(self.day);
-        Operation::ListAgenda { unit: self.clinic.random_unit(&mut self.rng), from_ms, to_ms, local }
-    }
-
     /// Makes a call and learns from its response. Returns `false` if the history is full.
     async fn send_and_record(&mut self, operation: Operation) -> bool {
         if operation.is_read() {
-            let Some(pending) = self.begin_call(&operation, None, false) else { return false };
+            let Some(pending) = self.begin_call(&operation, None, Attempt::First) else { return false };
             let outcome = requests::send_read(&self.cluster, &operation).await;
             self.end_call(pending, &operation, outcome);
             return true;
         }
         let (header, deadline) = self.draw_header();
         let sent = Some((&header, deadline));
-        let Some(pending) = self.begin_call(&operation, sent, false) else { return false };
+        let Some(pending) = self.begin_call(&operation, sent, Attempt::First) else { return false };
         let outcome = self.write_with_one_retry(&operation, &header, deadline).await;
         // A refusal for an unknown object comes from a read and is not stored, so a repeat would count as a new request.
         let is_outcome_stored = match &outcome {
@@ -321,7 +328,8 @@ impl<W: WorkloadWorld> WorkloadClient<W> {
         &mut self,
         RetryAfterDeadline { operation, header, deadline }: &RetryAfterDeadline,
     ) -> bool {
-        let Some(pending) = self.begin_call(operation, Some((header, *deadline)), true) else { return false };
+        let sent = Some((header, *deadline));
+        let Some(pending) = self.begin_call(operation, sent, Attempt::Repeat) else { return false };
         let outcome = self.write_with_one_retry(operation, header, *deadline).await;
         self.recorder.end_call(pending, outcome, self.world.now_ns());
         true
@@ -370,13 +378,13 @@ impl<W: WorkloadWorld> WorkloadClient<W> {
         &self,
         operation: &Operation,
         sent: Option<(&v1::RequestHeader, WriteDeadline)>,
-        again: bool,
+        attempt: Attempt,
     ) -> Option<PendingCall> {
         self.recorder.begin_call(Call {
             client: self.number,
             request: sent.and_then(|(header, _)| Id::from_wire(&header.request_id).ok()),
             deadline: sent.map(|(_, deadline)| deadline),
-            again,
+            again: matches!(attempt, Attempt::Repeat),
             accepts_provisional: self.cluster.accepts_provisional(),
             operation: operation.clone(),
             invoked_ns: self.world.now_ns(),

@@ -281,8 +281,8 @@ fn encode_document(value: u64) -> Bytes {
 /// The number in a document of this workload; `None` for any other bytes.
 pub(crate) fn document_number(document: &[u8]) -> Option<u64> {
     let text = std::str::from_utf8(document).ok()?;
-    let digits = text.split_once(NUMBER_PREFIX)?.1.get(..16)?;
-    let value = u64::from_str_radix(digits, 16).ok()?;
+    let (_, digits) = text.split_once(NUMBER_PREFIX)?;
+    let value = u64::from_str_radix(digits.get(..16)?, 16).ok()?;
     (*document == *self::encode_document(value)).then_some(value)
 }
 

@@ -242,7 +242,8 @@ mod tests {
         let mut figures = DemoFigures::default();
         figures.set_overall_results(Duration::ZERO);
         assert!(!figures.held, "nothing was claimed");
-        figures.record_claim("a", true, "A".to_owned());
+        let (held, failed) = (true, false);
+        figures.record_claim("a", held, "A".to_owned());
         figures.record_goal("b", 3, 2, "B".to_owned());
         figures.set_overall_results(Duration::ZERO);
         assert!(figures.held && !figures.goals_met);
@@ -250,7 +251,7 @@ mod tests {
             figures.verdict(Lang::PtBr).contains("ok           A")
                 && figures.verdict(Lang::PtBr).contains("fora da meta B")
         );
-        figures.record_claim("c", false, "C".to_owned());
+        figures.record_claim("c", failed, "C".to_owned());
         figures.set_overall_results(Duration::ZERO);
         assert!(!figures.held && figures.verdict(Lang::En).contains("FAILED       C"));
     }

@@ -134,9 +134,10 @@ pub(super) fn start_web_apps(
             agenda
         ));
     }
+    let (_, first_https) = &addresses[0];
     // In a kept cluster, a visitor may have changed the password with which the demo signs the manager in.
     printer.print_line(&match welcome {
-        Ok(welcome) => welcome.text(&addresses[0].1, printer),
+        Ok(welcome) => welcome.text(first_https, printer),
         Err(error) => say!(printer.lang, "demo-nobody-invited", why = printer.format_error(error)),
     });
     Ok(web_apps)

@@ -23,7 +23,7 @@ pub(super) fn choose_timeline(
         if flag.is_some() || !std::io::stdin().is_terminal() {
             break;
         }
-        let answer: String = console.flag_or_prompt(("--history", None), &say!(console.lang, "backup-which"), None)?;
+        let answer: String = console.flag_or_prompt("--history", None, &say!(console.lang, "backup-which"), None)?;
         opened = open(Some(&answer));
     }
     opened

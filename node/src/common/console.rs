@@ -69,15 +69,16 @@ impl Console {
     /// Returns the value of `flag`, or else asks `question`. An empty answer or no input selects the default.
     pub(crate) fn flag_or_prompt<T>(
         self,
-        (flag, given): (&str, Option<T>),
+        flag: &str,
+        value: Option<T>,
         question: &str,
         default: Option<String>,
     ) -> anyhow::Result<T>
     where
         T: FromStr<Err: Display>,
     {
-        if let Some(given) = given {
-            return Ok(given);
+        if let Some(value) = value {
+            return Ok(value);
         }
         let is_terminal = std::io::stdin().is_terminal();
         loop {

@@ -69,10 +69,14 @@ struct PartCheck {
     found: String,
 }
 
-fn to_part_check<T>(part: &str, result: anyhow::Result<(T, String)>) -> (PartCheck, Option<T>) {
+fn to_part_check(part: &str, result: anyhow::Result<String>) -> PartCheck {
+    PartCheck { part: part.to_owned(), ok: result.is_ok(), found: result.unwrap_or_else(|error| format!("{error:#}")) }
+}
+
+fn split_check_and_value<T>(part: &str, result: anyhow::Result<(T, String)>) -> (PartCheck, Option<T>) {
     match result {
-        Ok((value, found)) => (PartCheck { part: part.to_owned(), ok: true, found }, Some(value)),
-        Err(error) => (PartCheck { part: part.to_owned(), ok: false, found: format!("{error:#}") }, None),
+        Ok((value, found)) => (to_part_check(part, Ok(found)), Some(value)),
+        Err(error) => (to_part_check(part, Err(error)), None),
     }
 }
 
@@ -104,7 +108,7 @@ fn examine_log(
             (index(state.last), found)
         })
         .context(Phrase("server-log-cannot-trusted"));
-    let (mut check, last) = to_part_check("log", wal);
+    let (mut check, last) = split_check_and_value("log", wal);
     let mark = Watermark::open(&data.watermark_file()).ok().map(|watermark| watermark.position());
     let survey = DamageReport::read(&data.log_dir(), mark, &**seal).ok();
     let entries = survey.as_ref().map(LogInventory::of);
@@ -142,7 +146,7 @@ fn examine_directory(config: &ConfigArguments) -> anyhow::Result<InspectionRepor
             (snapshots, found)
         })
         .context(Phrase("server-snapshots-cannot-read"));
-    let (mut line, snapshots) = to_part_check("snapshot", snapshots);
+    let (mut line, snapshots) = split_check_and_value("snapshot", snapshots);
     if let Some(count) = snapshots.as_ref().map(SnapshotStore::damaged_file_count).filter(|count| *count > 0) {
         let found = text!("server-newer-ones-damaged-and-moved", count, found = line.found).to_string();
         line = PartCheck { ok: false, found, ..line };
@@ -171,9 +175,9 @@ fn examine_directory(config: &ConfigArguments) -> anyhow::Result<InspectionRepor
             if let Some(more) = last.and_then(|last| last.checked_sub(index)).filter(|more| *more > 0) {
                 found.push_str(&text!("server-log-more-entries", more).to_string());
             }
-            Ok(((), found))
+            Ok(found)
         });
-        checks.push(to_part_check("state", state).0);
+        checks.push(to_part_check("state", state));
     }
 
     let journal_seal = Arc::clone(&seal);
@@ -186,15 +190,15 @@ fn examine_directory(config: &ConfigArguments) -> anyhow::Result<InspectionRepor
     let journal = journal.context(Phrase("server-read-audit-journal-cannot-trusted")).and_then(|journal| {
         let notes = text!("server-reads-recorded", written = journal.progress().borrow().written).to_string();
         match journal.truncated_tail() {
-            None => Ok(((), notes)),
+            None => Ok(notes),
             Some(cut) if cut.had_complete_note => {
                 anyhow::bail!(text!("server-bytes-after-entry-unreadable", notes, bytes = cut.bytes, after = cut.after))
             }
-            Some(cut) => Ok(((), text!("server-bytes-at-end-incomplete-entry", notes, bytes = cut.bytes).to_string())),
+            Some(cut) => Ok(text!("server-bytes-at-end-incomplete-entry", notes, bytes = cut.bytes).to_string()),
         }
     });
-    checks.push(to_part_check("journal", journal).0);
-    checks.push(to_part_check("archive", examine_archive(&data_dir).map(|found| ((), found))).0);
+    checks.push(to_part_check("journal", journal));
+    checks.push(to_part_check("archive", examine_archive(&data_dir)));
 
     Ok(InspectionReport {
         schema_version: 1,

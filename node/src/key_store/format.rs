@@ -164,7 +164,7 @@ impl EncryptedKeyStore {
     ) -> anyhow::Result<()> {
         let key = self.storage_key(contents)?;
         let former = std::mem::take(&mut contents.unlock_server_secrets);
-        self.slots.retain(|node, _| !former.contains_key(&node.0));
+        self.slots.retain(|NodeId(node), _| !former.contains_key(node));
         for &UnlockServerAddress { node, .. } in &unlock_servers {
             let secret = former.get(&node).copied().unwrap_or_else(|| random(&SystemEntropy));
             anyhow::ensure!(!self.slots.contains_key(&NodeId(node)), text!("server-not-number-of-unlock-server", node));

@@ -23,7 +23,7 @@ impl KeyStore {
             let named = fs::read_to_string(self.directory.join("router")).unwrap_or_else(|_| "trial".to_owned());
             return named.split_whitespace().map(str::to_owned).collect();
         }
-        let neighbours = ArpEntries::from_file("/proc/net/arp").map(|all| all.0).unwrap_or_default();
+        let neighbours = ArpEntries::from_file("/proc/net/arp").map(|ArpEntries(all)| all).unwrap_or_default();
         let mut addresses = Vec::new();
         for gateway in default_routes().into_iter().map(|route| route.gateway) {
             match hardware_address(&neighbours, gateway) {
@@ -52,7 +52,7 @@ mod tests {
     fn router_without_arp_reply_has_no_mac_address() {
         let table = "IP address HW type Flags HW address Mask Device\n\
                      192.168.0.1 0x1 0x0 00:00:00:00:00:00 * eth0\n192.168.0.10 0x1 0x2 02:00:00:00:00:0a * eth0";
-        let table = ArpEntries::from_read(table.as_bytes()).expect("the table is valid").0;
+        let ArpEntries(table) = ArpEntries::from_read(table.as_bytes()).expect("the table is valid");
         let found = [1, 10].map(|host| hardware_address(&table, Ipv4Addr::new(192, 168, 0, host)));
         assert_eq!(found, [None, Some("02:00:00:00:00:0a".to_owned())]);
     }

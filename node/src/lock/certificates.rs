@@ -30,7 +30,7 @@ impl ServerToLock<'_> {
     pub(super) fn open_ca(&self) -> anyhow::Result<CertificateReplacer> {
         let given = self.arguments.ca.clone();
         let question = say!(self.console.lang, "install-ask-medium");
-        let medium: PathBuf = self.console.flag_or_prompt(("--authority", given), &question, removable_medium())?;
+        let medium: PathBuf = self.console.flag_or_prompt("--authority", given, &question, removable_medium())?;
         let check =
             |path| if self.is_trial() { Ok(()) } else { check_file_off_server(path, self.config_and_data_paths()) };
         let ca = CertificateAuthority::open(&medium)?;
@@ -71,7 +71,7 @@ impl ServerToLock<'_> {
 fn contexts() -> anyhow::Result<Vec<Context>> {
     let path = std::path::absolute(Contexts::default_path()?)?;
     let all = Contexts::load_or_empty(&path)?;
-    all.contexts.keys().map(|name| Ok(all.get(Some(name), &path)?.1)).collect()
+    all.contexts.keys().map(|name| Ok(all.get(Some(name), &path).map(|(_, context)| context)?)).collect()
 }
 
 impl CertificateReplacer {

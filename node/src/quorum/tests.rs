@@ -246,7 +246,8 @@ fn the_plan_uses_a_term_above_every_vote_and_names_the_dropped_nodes() {
 fn the_survivor_with_the_latest_entry_is_the_one_to_keep() {
     let survivor_json = |node: u64, last: Option<EntryId>, untrusted: Option<&str>| {
         let survivor = Survivor { last, ..survivor(&[1, 2, OWN_NODE], untrusted) };
-        SurvivorJson { node, ..survivor.to_json(false) }
+        let recovery_begun = false;
+        SurvivorJson { node, ..survivor.to_json(recovery_begun) }
     };
     // A later term beats a longer log, because the longer log's extra entries were never committed.
     let all = [
@@ -271,7 +272,8 @@ fn the_survivor_with_the_latest_entry_is_the_one_to_keep() {
 
 #[test]
 fn the_report_round_trips_and_states_the_bound_on_lost_writes() {
-    let survivor_json = survivor(&[1, 2, OWN_NODE], None).to_json(true);
+    let recovery_begun = true;
+    let survivor_json = survivor(&[1, 2, OWN_NODE], None).to_json(recovery_begun);
     let json = serde_json::to_string(&survivor_json).unwrap();
     assert_eq!(serde_json::from_str::<SurvivorJson>(&json).unwrap(), survivor_json);
     let mut text = Vec::new();

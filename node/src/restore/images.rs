@@ -24,7 +24,8 @@ pub(super) fn count_incomplete_images(sources: &ArchiveSources, view: &dyn View)
     let listed = sources.stored_chunk_ids()?;
     let mut count = 0;
     for image in scan_rows::<ImageRow>(view, prefix::IMAGE) {
-        count += u64::from(chunks_of_image(view, &image?.1)?.iter().any(|chunk| !listed.contains(chunk)));
+        let (_, image) = image?;
+        count += u64::from(chunks_of_image(view, &image)?.iter().any(|chunk| !listed.contains(chunk)));
     }
     Ok(count)
 }

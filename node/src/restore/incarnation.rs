@@ -159,7 +159,8 @@ fn consent_revoker(view: &dyn View, patient: PatientId, consent: ConsentId) -> a
         if let Some((_, entry)) = page.iter().find(|(_, entry)| (entry.action, entry.object, entry.refusal) == wanted) {
             return Ok(entry.actor);
         }
-        after = Some(page.last().context(Phrase("server-audit-trail-lacks-revocation"))?.0);
+        let (last, _) = page.last().context(Phrase("server-audit-trail-lacks-revocation"))?;
+        after = Some(*last);
     }
 }
 

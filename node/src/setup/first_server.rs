@@ -109,15 +109,17 @@ pub(crate) fn setup(arguments: &SetupArguments, console: Console, runtime: &Hand
     let question =
         if archive.is_some() { say!(lang, "install-ask-former-network") } else { say!(lang, "install-ask-network") };
     let cluster_slug =
-        console.flag_or_prompt(("--network", arguments.cluster.clone()), &question, Some("clinica".into()))?;
+        console.flag_or_prompt("--network", arguments.cluster.clone(), &question, Some("clinica".into()))?;
     let name = console.flag_or_prompt(
-        ("--name", arguments.name.clone()),
+        "--name",
+        arguments.name.clone(),
         &say!(lang, "install-ask-name"),
         defaults::host_name(),
     )?;
     let ports = installation.ask_own_address()?;
     let medium = console.flag_or_prompt(
-        ("--authority", arguments.ca.clone()),
+        "--authority",
+        arguments.ca.clone(),
         &say!(lang, "install-ask-medium"),
         defaults::removable_medium(),
     )?;

@@ -223,7 +223,7 @@ impl Installation<'_> {
         let given = self.arguments.host.first().or(self.called_at.as_ref()).cloned();
         let default = own.first().map(ToString::to_string).or_else(|| Some(defaults::ipv6_address()?.to_string()));
         let host: SubjectName =
-            self.console.flag_or_prompt(("--host", given), &say!(self.console.lang, "install-ask-address"), default)?;
+            self.console.flag_or_prompt("--host", given, &say!(self.console.lang, "install-ask-address"), default)?;
         let local = own.into_iter().chain([Ipv4Addr::LOCALHOST]).map(|address| SubjectName::Ip(address.into()));
         let named = [host.clone()].into_iter().chain(self.arguments.host.clone());
         for name in named.chain([SubjectName::Dns("localhost".into())]).chain(local) {

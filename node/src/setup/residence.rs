@@ -33,13 +33,13 @@ impl DataResidence {
         if installation.country.is_none() && !is_terminal {
             return Ok(None);
         }
-        let given = ("--country", installation.country.clone());
+        let question = say!(lang, "privacy-ask-own-country");
         let country: Country =
-            console.flag_or_prompt(given, &say!(lang, "privacy-ask-own-country"), Some(default.to_string()))?;
+            console.flag_or_prompt("--country", installation.country.clone(), &question, Some(default.to_string()))?;
         let basis = match (country.is_abroad(), basis) {
             (false, Some(_)) => bail!(Phrase("server-basis-data-in-brazil-needs")),
             (true, None) if is_terminal => {
-                Some(console.flag_or_prompt(("--basis", None), &say!(lang, "privacy-ask-basis", country), None)?)
+                Some(console.flag_or_prompt("--basis", None, &say!(lang, "privacy-ask-basis", country), None)?)
             }
             (true, None) => bail!(Phrase("server-server-outside-brazil-needs-legal")),
             (_, basis) => basis,

@@ -204,7 +204,8 @@ impl StartingProgram {
 fn lock_holder_pid(file: &Path) -> Option<Pid> {
     let found = file.metadata().ok()?;
     let id = (rustix::fs::major(found.dev()), rustix::fs::minor(found.dev()), found.ino());
-    Locks::from_file("/proc/locks").ok()?.0.into_iter().find_map(|lock| {
+    let Locks(locks) = Locks::from_file("/proc/locks").ok()?;
+    locks.into_iter().find_map(|lock| {
         let process = lock.pid.filter(|_| (lock.devmaj, lock.devmin, lock.inode) == id)?;
         let is_node = fs::read_to_string(format!("/proc/{process}/cmdline")).ok()?.contains("\0run\0");
         Pid::from_raw(process).filter(|_| is_node)

@@ -62,7 +62,7 @@ impl WebAppInstallation<'_> {
     }
 
     pub(super) fn key_file(&self) -> anyhow::Result<PathBuf> {
-        Ok(self.service_user_and_paths()?.1.join("web.key"))
+        self.service_user_and_paths().map(|(_, directory, _)| directory.join("web.key"))
     }
 
     /// Starts the web app with the settings in its file, and waits for its port.

@@ -75,7 +75,8 @@ async fn measure_searches(workspace: &Workspace, patients: u32) -> anyhow::Resul
 /// Returns the milliseconds until a node that has just started finds a patient.
 async fn first_search_ms(client: &Cluster) -> anyhow::Result<f64> {
     let started_at = Instant::now();
-    while let Err(error) = timed_search_ms(client, By::Phone(clinic::phone(0)), true).await {
+    let is_there = true;
+    while let Err(error) = timed_search_ms(client, By::Phone(clinic::phone(0)), is_there).await {
         let code = error.downcast_ref().and_then(plantao_client::Error::code);
         ensure!(code == Some(STILL_INDEXING) && started_at.elapsed() < INDEXING_MAX, error);
     }

@@ -2,7 +2,7 @@
 //! which leaves a record at version 2.
 
 use super::*;
-use crate::checks::replay::tests::{SLOT, book, entry, valid_run, with_request_id};
+use crate::checks::replay::tests::{SLOT, audited, book, valid_run, with_request_id};
 use crate::workload::history::BookingState;
 use crate::workload::history::tests::{call, id};
 use plantao_proto::provisional::VERSION_MIN;
@@ -38,7 +38,7 @@ impl Scenario {
     fn with_delivery(mut self, n: u8, version: u32, refusal: u32) -> Self {
         let index = 100 + self.audit_trail.len() as u64;
         self.audit_trail
-            .push(AuditedRequest { is_delivery: true, ..entry(index, REQUESTS_FROM + n, version, refusal) });
+            .push(AuditedRequest { is_delivery: true, ..audited(index, REQUESTS_FROM + n, version, refusal) });
         self
     }
 

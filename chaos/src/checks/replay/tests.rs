@@ -205,13 +205,9 @@ fn nodes_final_rows_are_compared_with_the_replayed_log() {
 #[test]
 fn repeated_request_must_get_the_same_response() {
     let (mut calls, audit_trail) = valid_run();
-    let again = |outcome| Call {
-        again: true,
-        invoked_ns: 9_000,
-        returned_ns: Some(9_050),
-        outcome,
-        ..valid_run().0[10].clone()
-    };
+    let original = calls[10].clone();
+    let again =
+        |outcome| Call { again: true, invoked_ns: 9_000, returned_ns: Some(9_050), outcome, ..original.clone() };
     calls.push(again(confirmed(2, 30)));
     assert_eq!(failed_checks(&calls, &audit_trail), [""; 0]);
     calls[12] = again(Outcome::Refused { code: 1101, current_version: None, holder: None, index: 30 });

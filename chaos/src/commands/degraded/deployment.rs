@@ -315,7 +315,9 @@ impl Deployment {
         let url = format!("http://{address}:{WEB_APP_PORT}/");
         let web_app =
             plantao_net::transport::http::get_directly(&url, RESPONSE_TIMEOUT).await.ok()?.text().await.ok()?;
-        Some(web_app.rsplit_once("<h1")?.1.split_once('>')?.1.split_once("</h1>")?.0.to_owned())
+        let (_, tag) = web_app.rsplit_once("<h1")?;
+        let (_, rest) = tag.split_once('>')?;
+        rest.split_once("</h1>").map(|(heading, _)| heading.to_owned())
     }
 
     /// The last line that the unit's web app has logged.

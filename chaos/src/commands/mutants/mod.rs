@@ -118,7 +118,7 @@ async fn run_all_bugs(arguments: &MutantsArgs) -> anyhow::Result<ExitCode> {
         let detection = PlantedBugDetectionPlan::for_bug(bug);
         let commands = arguments
             .seeds_for_bug(detection)
-            .map(|seed| (seed, sim_arguments(arguments, (seed, detection.scenario), Some(bug))))
+            .map(|seed| (seed, sim_arguments(arguments, seed, detection.scenario, Some(bug))))
             .collect();
         let (program, permits) = (program.clone(), Arc::clone(&permits));
         running.spawn(async move {
@@ -160,7 +160,7 @@ async fn run_control_seeds(
 ) -> anyhow::Result<()> {
     let mut running = JoinSet::new();
     for &(seed, scenario) in runs {
-        let sim_arguments = sim_arguments(arguments, (seed, scenario), None);
+        let sim_arguments = sim_arguments(arguments, seed, scenario, None);
         let program = program.to_owned();
         let permits = Arc::clone(permits);
         running.spawn(async move {
@@ -176,7 +176,7 @@ async fn run_control_seeds(
     Ok(())
 }
 
-fn sim_arguments(arguments: &MutantsArgs, (seed, scenario): SeedRun, bug: Option<Bug>) -> Vec<String> {
+fn sim_arguments(arguments: &MutantsArgs, seed: u64, scenario: FaultScenario, bug: Option<Bug>) -> Vec<String> {
     let FaultScenario { profile, faults, seconds, abandons_uploads: all_careless } = scenario;
     let [nodes, seed, seconds] =
         [node_count_for_seed(&arguments.nodes, seed), seed, seconds].map(|number| number.to_string());

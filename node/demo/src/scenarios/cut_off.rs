@@ -53,7 +53,7 @@ pub(crate) async fn run_scenario(
     // These calls do not opt in to provisional work, so they wait until the restarted node has found its leader.
     let slot = create_free_slot(&inside).await?;
     let inside = inside.accepting_provisional();
-    let outside = client_for_node(cluster, client, OTHER_UNIT)?.1;
+    let (_, outside) = client_for_node(cluster, client, OTHER_UNIT)?;
     let unit = Id::from_wire(&slot.unit_id)?;
 
     cluster.cut_off(at)?;

@@ -201,7 +201,7 @@ fn socket_inode(local: SocketAddr, remote: SocketAddr) -> Option<u64> {
     // Only the byte order matters for this table.
     let is_little_endian = cfg!(target_endian = "little");
     let system = ExplicitSystemInfo { boot_time_secs: 0, ticks_per_second: 0, page_size: 0, is_little_endian };
-    let sockets = TcpNetEntries::from_file("/proc/net/tcp", &system).ok()?.0;
+    let TcpNetEntries(sockets) = TcpNetEntries::from_file("/proc/net/tcp", &system).ok()?;
     sockets.iter().find(|it| (it.local_address, it.remote_address) == (local, remote)).map(|it| it.inode)
 }
 

@@ -115,7 +115,7 @@ impl LocalCluster {
             |other: usize| other != position && self.relay_node.is_none_or(|relay_node| relay_node == other);
         let mut others =
             self.nodes.iter().enumerate().filter(|(other, node)| may_admit(*other) && node.running.is_some());
-        let peer = others.next().ok_or(Error::NoSuchNode)?.1.endpoints.called_at.to_string();
+        let peer = others.next().map(|(_, node)| node.endpoints.called_at.to_string()).ok_or(Error::NoSuchNode)?;
         let program = self.program_of(position)?;
         let node = &mut self.nodes[position];
         layout::write_private_file(&node.files.token, token.as_bytes())?;

@@ -72,15 +72,21 @@ fn label_with_source(source: &str, label: &str) -> String {
     if source.is_empty() { label.to_owned() } else { format!("{source}:{label}") }
 }
 
+/// An item that an import wrote.
+pub(super) struct ImportStatus {
+    pub(super) now: VersionAndMark,
+    pub(super) source: String,
+}
+
 impl Extractor<'_> {
     pub(super) fn write_import_state(&mut self, line: &ExtractedStateLine) -> Result<()> {
         Ok(self.out.append_line(CARRIED_FILE, serde_json::to_string(line)?)?)
     }
 
     /// Returns the item's import status and the name of its source, or `None` if no import wrote the item.
-    pub(super) fn import_status(&self, subject: ImportSubject) -> Result<Option<(VersionAndMark, String)>> {
+    pub(super) fn import_status(&self, subject: ImportSubject) -> Result<Option<ImportStatus>> {
         let now = version_and_mark(self.plain.view(), subject)?;
-        Ok(now.mark.source(self.plain.view())?.map(|source| (now, source)))
+        Ok(now.mark.source(self.plain.view())?.map(|source| ImportStatus { now, source }))
     }
 
     /// Writes an item's origin. `imported_digests` has the digests of what this cluster stored from the source; digests recorded by an
@@ -88,7 +94,7 @@ impl Extractor<'_> {
     pub(super) fn write_origin(
         &mut self,
         subject: ImportSubject,
-        (now, source): (VersionAndMark, String),
+        ImportStatus { now, source }: ImportStatus,
         label: Option<String>,
         imported_digests: &[[u8; 32]],
     ) -> Result<()> {
@@ -166,14 +172,14 @@ impl Extractor<'_> {
         let mut wanted: BTreeSet<PatientId> = all_label_links(view)?.into_keys().collect();
         let (mut erased, mut unfound) = (Vec::new(), BTreeSet::new());
         for row in scan_rows::<PatientRow>(view, prefix::PATIENT) {
-            let id = PatientId::from_bytes(row?.0);
+            let id = row.map(|(id, _)| PatientId::from_bytes(id))?;
             if !label_registrations(view, id)?.is_erased {
                 wanted.remove(&id);
                 continue;
             }
             let imported = self.import_status(ImportSubject::Patient(id))?;
-            if imported.as_ref().is_none_or(|(now, _)| !now.mark.is_superseded) {
-                imported.iter().for_each(|(_, source)| self.numbering.add_label(&label_with_source(source, "1")));
+            if imported.as_ref().is_none_or(|status| !status.now.mark.is_superseded) {
+                imported.iter().for_each(|status| self.numbering.add_label(&label_with_source(&status.source, "1")));
                 unfound.extend(imported.map(|_| id));
                 wanted.insert(id);
                 erased.push(id.to_string());

@@ -284,11 +284,9 @@ impl<'a> Extractor<'a> {
         self.out.append_row(PATIENTS_TABLE, &cells)?;
         self.write_held_items(patient)?;
         if let Some(imported) = self.import_status(ImportSubject::Patient(patient))? {
-            let [first, last] = [
-                self.decrypt_demographics(patient, 1)?.0,
-                self.decrypt_demographics(patient, imported.0.imported_version())?.0,
-            ];
-            let label = self.find_source_label(patient, row.unit, &imported.1, [&first, &last])?;
+            let (first, _) = self.decrypt_demographics(patient, 1)?;
+            let (last, _) = self.decrypt_demographics(patient, imported.now.imported_version())?;
+            let label = self.find_source_label(patient, row.unit, &imported.source, [&first, &last])?;
             let has_own_uuid = String::from_utf8_lossy(&last.document).contains(&uuid(id));
             self.totals.without_label += u64::from(label.is_none() && !has_own_uuid);
             self.write_origin(
@@ -376,7 +374,7 @@ impl<'a> Extractor<'a> {
         self.out
             .append_row(AGENDA_TABLE, &Vec::from_iter(cells.into_iter().chain(texts.0.iter().map(String::as_str))))?;
         if let Some(imported) = self.import_status(ImportSubject::Booking(appointment))?
-            && let Some(then) = rows::appointment_version(view, appointment, imported.0.imported_version())?
+            && let Some(then) = rows::appointment_version(view, appointment, imported.now.imported_version())?
         {
             let texts = self.plain.texts(appointment, row, &then.corrections)?;
             let details = BookingDetails { texts, is_confirmed: then.confirmed_at.is_some() };
@@ -431,7 +429,7 @@ impl<'a> Extractor<'a> {
         let document =
             DocumentVersion { folder: "records", id, patient: row.patient, kind: &row.kind, version: row.version };
         let (bytes, _) = open(&self.plain, row.version)?;
-        let by = open(&self.plain, 1)?.1.by;
+        let by = open(&self.plain, 1).map(|(_, first)| first.by)?;
         let unit = self.directory_entry(prefix::UNIT, row.unit.as_bytes())?.fhir_id;
         let ending = if row.withdrawn_in.is_some() { ".withdrawn" } else { "" };
         let file = self.write_document_file(&document, format!("records/{}{ending}", uuid(id)), &bytes)?;
@@ -446,20 +444,20 @@ impl<'a> Extractor<'a> {
         let subject = ImportSubject::Record(RecordId::from_bytes(id));
         let imported = self.import_status(subject)?;
         let imported_digests =
-            imported.as_ref().map(|(now, _)| open(&self.plain, now.imported_version())).transpose()?;
+            imported.as_ref().map(|status| open(&self.plain, status.now.imported_version())).transpose()?;
         let imported_digests =
             imported_digests.map(|(bytes, _)| [Sha256::digest(&bytes).into(), fingerprint(&bytes)]).unwrap_or_default();
         if let Some(version) = row.withdrawn_in {
             self.write_withdrawn_record(subject, row.patient, &imported_digests)?;
             // A withdrawn record stays in the extract, but an import must not put it back into the chart.
-            let frame = open(&self.plain, version)?.1.reason.unwrap_or_default();
+            let frame = open(&self.plain, version).map(|(_, stored)| stored.reason.unwrap_or_default())?;
             let reason = self.plain.decrypt_for_patient(row.patient, &id, version, FrameKind::Reason, &frame)?;
             line.extend(object! { withdrawn: &str = &String::from_utf8_lossy(&reason) });
         } else {
             let mut resource = convert::record_to_fhir(&uuid(id), row, &bytes);
             // An imported record keeps the authorship that its source gave it. The person who imported it is not its author.
             let author = self.authors.get(&by).filter(|_| imported.is_none());
-            if imported.as_ref().is_none_or(|(now, _)| now.is_changed_by_staff())
+            if imported.as_ref().is_none_or(|status| status.now.is_changed_by_staff())
                 || rows::patient(self.plain.view(), row.patient)?.is_none_or(|patient| patient.unit != row.unit)
             {
                 resource = plantao_fhir::with_authorship(

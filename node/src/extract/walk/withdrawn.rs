@@ -55,7 +55,7 @@ impl Extractor<'_> {
 
     /// Returns the import mark of a withdrawn item, unless the source itself withdrew the item and so may send it again.
     fn staff_withdrawal_mark(&self, subject: ImportSubject) -> Result<Option<ImportMark>> {
-        let now = self.import_status(subject)?.map(|(now, _)| now);
+        let now = self.import_status(subject)?.map(|status| status.now);
         Ok(now.filter(|now| now.is_changed_by_staff() && !now.mark.is_superseded).map(|now| now.mark))
     }
 
