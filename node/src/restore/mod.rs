@@ -31,7 +31,7 @@ use plantao_node_app::app::{Platform, load_certificates, log_identity, state_own
 use plantao_node_app::config::Config;
 use plantao_node_clinic::scan::ItemCounts;
 use plantao_node_ops::backup::archive::{ArchiveSources, ReplayResult, replay};
-use plantao_node_raft::transport::TlsReloader;
+use plantao_node_raft::transport::{InstallError, TlsReloader};
 use plantao_node_rules::ops::upgrade;
 use plantao_node_rules::security::computers;
 use plantao_node_rules::{ChunkId, NodeId, View, rows};
@@ -112,16 +112,46 @@ pub(super) fn restore_node(
     };
     let revoked = sources.revoked_certificates()?;
     let losses = BackupCopyLosses::collect(&sources, &node.replayed, &scan)?;
-    let revoked = revoked.map(|list| node.tls.install_revocations(&list).map(|list| list.len()));
-    let counts = ItemCounts::count_unerased(&node.state)?;
-    let replayed = node.replayed;
-    let consents = node.consents_revoked;
-    let hidden = node.hidden_patients;
-    let computers = Vec::from_iter(computers::rows::computers(&node.state)?.into_iter().map(|row| row.name));
-    let people = access::people_with_access(&sources, &node.state)?;
-    let is_mail_held = plantao_node_rules::ops::backup::is_mail_held(&node.state)?;
-    let identity = node.finish(runtime)?;
+    let report = RestoreReport {
+        absent,
+        losses,
+        revoked: revoked.map(|list| node.tls.install_revocations(&list).map(|list| list.len())),
+        counts: ItemCounts::count_unerased(&node.state)?,
+        replayed: node.replayed,
+        consents: node.consents_revoked,
+        hidden: node.hidden_patients,
+        computers: Vec::from_iter(computers::rows::computers(&node.state)?.into_iter().map(|row| row.name)),
+        people: access::people_with_access(&sources, &node.state)?,
+        is_mail_held: plantao_node_rules::ops::backup::is_mail_held(&node.state)?,
+    };
+    print_report(report, node.finish(runtime)?, &sources, archive, choices, output)
+}
 
+/// The contents and the losses of a restored node.
+struct RestoreReport {
+    /// The number of images that are incomplete on the copy.
+    absent: u64,
+    losses: BackupCopyLosses,
+    revoked: Option<Result<usize, InstallError>>,
+    counts: ItemCounts,
+    replayed: ReplayResult,
+    consents: u64,
+    hidden: u64,
+    computers: Vec<String>,
+    people: Vec<Person>,
+    is_mail_held: bool,
+}
+
+fn print_report(
+    report: RestoreReport,
+    identity: NodeIdentity,
+    sources: &ArchiveSources,
+    archive: &ArchiveArguments,
+    choices: RestoreChoices<'_>,
+    output: Output,
+) -> anyhow::Result<()> {
+    let RestoreReport { absent, losses, revoked, counts, replayed, consents, hidden, computers, people, is_mail_held } =
+        report;
     let time = format_rfc3339(replayed.time.millis()).unwrap_or_default();
     let mut out = std::io::stdout();
     if output == Output::Json {
@@ -173,7 +203,7 @@ pub(super) fn restore_node(
         )?,
         None => {}
     }
-    losses.print(&sources)?;
+    losses.print(sources)?;
     access::print_people(&people);
     if choices.images == ImageRestoreTiming::Later {
         writeln!(out, "{}", text!("server-images-and-computers-backups-still", from = archive.from.join(" ")))?;

@@ -10,7 +10,7 @@ use crate::bootstrap::{date_check, init};
 use crate::common::ConfigArguments;
 use crate::common::console::Console;
 use crate::common::console::Output;
-use crate::restore;
+use crate::restore::{self, ImageRestoreTiming, RestoreChoices, RestoredMailPolicy};
 use anyhow::{Context as _, bail, ensure};
 use plantao_client::country::{Country, LegalBasis};
 use plantao_client::operator_access::OperatorAccess;
@@ -88,21 +88,7 @@ pub(crate) fn setup(arguments: &SetupArguments, console: Console, runtime: &Hand
             return resume_setup(installation, arguments, ca, &contexts, console, runtime);
         }
         Some(UnfinishedCommand::Join) => bail!(Phrase("server-server-unfinished-installation")),
-        None if installation.is_installed() => {
-            // The CA drive is usually locked away by now.
-            let roots = arguments.ca.as_ref().map(|medium| medium.join("ca.crt")).filter(|file| file.exists());
-            // A newer backup can be at the same path, so only the CA that a restore has made shows that it is repeated.
-            let is_repeated = |restore: String| roots.is_some() && installation.has_origin(&restore);
-            let file = installation.file.display();
-            ensure!(arguments.restore_description().is_none_or(is_repeated), text!("server-restore-differs", file));
-            let (cluster, name) = (arguments.cluster.as_ref(), arguments.name.as_ref());
-            return installation.check_installed_as_requested(&RequestedSettings {
-                cluster,
-                name,
-                purpose: Some(ServerRole::Unit),
-                roots,
-            });
-        }
+        None if installation.is_installed() => return check_repeated_setup(&installation, arguments),
         None => installation.clear_interrupted_install()?,
     }
     let archive = arguments.archive_arguments();
@@ -148,15 +134,7 @@ pub(crate) fn setup(arguments: &SetupArguments, console: Console, runtime: &Hand
     installation.claim_data_dir()?;
     match &archive {
         Some(archive) => {
-            let mailing =
-                if arguments.no_mail { restore::RestoredMailPolicy::End } else { restore::RestoredMailPolicy::Hold };
-            let images = if arguments.images_later {
-                restore::ImageRestoreTiming::Later
-            } else {
-                restore::ImageRestoreTiming::Now
-            };
-            let choices = restore::RestoreChoices { manager: arguments.manager.as_deref(), mailing, images };
-            restore::restore_node(&config, archive, &phrase, choices, Output::Text, runtime)?;
+            restore::restore_node(&config, archive, &phrase, arguments.restore_choices(), Output::Text, runtime)?;
         }
         None => {
             let key_file = None;
@@ -183,6 +161,23 @@ pub(crate) fn setup(arguments: &SetupArguments, console: Console, runtime: &Hand
     runtime
         .block_on(start_first_server(&installation, &config, &ca, &contexts, residence, console))
         .context(NOT_FINISHED)
+}
+
+/// Succeeds if an earlier `setup` has installed what `arguments` ask for.
+fn check_repeated_setup(installation: &Installation<'_>, arguments: &SetupArguments) -> anyhow::Result<()> {
+    // The CA drive is usually locked away by now.
+    let roots = arguments.ca.as_ref().map(|medium| medium.join("ca.crt")).filter(|file| file.exists());
+    // A newer backup can be at the same path, so only the CA that a restore has made shows that it is repeated.
+    let is_repeated = |restore: String| roots.is_some() && installation.has_origin(&restore);
+    let file = installation.file.display();
+    ensure!(arguments.restore_description().is_none_or(is_repeated), text!("server-restore-differs", file));
+    let (cluster, name) = (arguments.cluster.as_ref(), arguments.name.as_ref());
+    installation.check_installed_as_requested(&RequestedSettings {
+        cluster,
+        name,
+        purpose: Some(ServerRole::Unit),
+        roots,
+    })
 }
 
 /// Finishes a `setup` that stopped after it had installed the configuration.
@@ -259,6 +254,12 @@ async fn revoke_earlier_certificates(cluster: &Cluster, ca: &CertificateAuthorit
 }
 
 impl SetupArguments {
+    fn restore_choices(&self) -> RestoreChoices<'_> {
+        let mailing = if self.no_mail { RestoredMailPolicy::End } else { RestoredMailPolicy::Hold };
+        let images = if self.images_later { ImageRestoreTiming::Later } else { ImageRestoreTiming::Now };
+        RestoreChoices { manager: self.manager.as_deref(), mailing, images }
+    }
+
     /// Describes a restore by the flags that decide its result.
     fn restore_description(&self) -> Option<String> {
         let Self { restore, at, timeline, accept_loss, erasures, manager, no_mail, images_later, .. } = self;
