@@ -138,3 +138,22 @@ fn report_error(error: &anyhow::Error) -> ExitCode {
         ExitCode::FAILURE
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_documented_command_parses() {
+        for text in [EXAMPLES, include_str!("../../README.md"), include_str!("../../../docs/performance.md")] {
+            assert!(text.contains("chaos "));
+            for rest in text.lines().flat_map(|line| line.split("chaos ").skip(1)) {
+                // A command ends at a backtick, or at the two spaces before its explanation.
+                let words = rest.split('`').next().unwrap_or_default().split(' ').take_while(|word| !word.is_empty());
+                if let Err(error) = Arguments::try_parse_from(["chaos"].into_iter().chain(words)) {
+                    panic!("chaos {rest}\n{error}");
+                }
+            }
+        }
+    }
+}
