@@ -265,7 +265,7 @@ pub(super) fn recover_stopped_node(config: &Config, order: &AcceptedQuorumRecove
     let refused = |error: RecoverError| anyhow!(format_for_terminal(&error));
     recovery_markers::check_no_recovery_marker(&data_dir).map_err(|mark| refused(mark.into()))?;
     let survivor = Survivor::open(config, &data_dir)?;
-    check_kept_node(&survivor, &[survivor.identity.node.0.to_string()]).map_err(refused)?;
+    check_kept_node(&survivor, &[survivor.identity.node.to_string()]).map_err(refused)?;
     let origin = RequestOrigin { operator: Some(order.operator), reason: &order.reason };
     let plan = plan_recovery(&survivor, &origin, SystemClock.now(), &SystemEntropy)?;
     let runtime = tokio::runtime::Builder::new_current_thread().build()?;
