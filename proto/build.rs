@@ -112,10 +112,10 @@ impl<'a> Contract<'a> {
             let scope = format!(".{}", file.package());
             file.message_type.iter().for_each(|message| contract.add_message(&scope, message));
             file.enum_type.iter().for_each(|values| contract.add_enum(&scope, values));
-            let strict = !file.package().starts_with(LENIENT_PACKAGES);
+            let (strict_requests, strict_responses) = (!file.package().starts_with(LENIENT_PACKAGES), false);
             for method in file.service.iter().flat_map(|service| &service.method) {
-                contract.set_strictness(method.input_type(), strict);
-                contract.set_strictness(method.output_type(), false);
+                contract.set_strictness(method.input_type(), strict_requests);
+                contract.set_strictness(method.output_type(), strict_responses);
             }
         }
         contract
@@ -269,7 +269,8 @@ fn streaming_methods(set: &FileDescriptorSet) -> String {
 
 /// One module for each plane, with a trait and a table for each service.
 fn plane_modules(set: &FileDescriptorSet) -> String {
-    const IMPORTS: &str = "use super::server::{Methods, many, one}; use std::{pin::Pin, sync::Arc};
+    const IMPORTS: &str =
+        "use super::server::{Methods, stream_response, unary_response}; use std::{pin::Pin, sync::Arc};
         use tonic::{Request, Response, Status, codegen::tokio_stream::Stream};";
     let mut text = String::new();
     for plane in ["public", "admin", "peer"] {
@@ -323,14 +324,13 @@ fn service_trait(service: &ServiceDescriptorProto, generated: &str) -> String {
 /// The function that lists the methods of a service: `agenda` for `AgendaService`.
 fn method_table(service: &ServiceDescriptorProto, generated: &str, package: &str) -> String {
     let name = service.name();
-    let count = |is_stream| if is_stream { "many" } else { "one" };
     let add = |method: &MethodDescriptorProto| {
         format!(
             "methods.taking_{}(\"/{package}.{name}/{}\", &service, |service, request| service.{}(request), {});\n",
-            count(method.client_streaming()),
+            if method.client_streaming() { "many" } else { "one" },
             method.name(),
             snake_case(method.name()),
-            count(method.server_streaming()),
+            if method.server_streaming() { "stream_response" } else { "unary_response" },
         )
     };
     format!(

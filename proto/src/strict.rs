@@ -113,7 +113,7 @@ fn check_against_schema(form: &Form, mut bytes: &[u8], depth: u32) -> Result<(),
         let Some(field) = at.ok().and_then(|at| form.fields.get(at)) else {
             return Err(Fault::UnknownField { message: form.name, number });
         };
-        let known = |value: u64, values: &[i32]| match values.contains(&enum_value_of(value)) {
+        let check_enum = |value: u64, values: &[i32]| match values.contains(&enum_value_of(value)) {
             true => Ok(()),
             false => Err(Fault::UnknownValue { message: form.name, number }),
         };
@@ -122,7 +122,7 @@ fn check_against_schema(form: &Form, mut bytes: &[u8], depth: u32) -> Result<(),
             0 => {
                 let value = read_varint(&mut bytes).ok_or(malformed("a number is cut short or too long"))?;
                 if let Content::Enum(values) = field.content {
-                    known(value, values)?;
+                    check_enum(value, values)?;
                 }
             }
             1 => bytes = bytes.get(8..).ok_or_else(cut_short)?,
@@ -138,7 +138,7 @@ fn check_against_schema(form: &Form, mut bytes: &[u8], depth: u32) -> Result<(),
                     // A packed list.
                     Content::Enum(values) => {
                         while !body.is_empty() {
-                            known(read_varint(&mut body).ok_or_else(cut_short)?, values)?;
+                            check_enum(read_varint(&mut body).ok_or_else(cut_short)?, values)?;
                         }
                     }
                 }

@@ -52,21 +52,23 @@ impl AllergyStatus {
         let negates =
             |it: &[&str; 2]| denies(it) || it[0] == IPS || (it[0] == SNOMED && NARROW_NEGATIONS.contains(&it[1]));
         // Codes of other systems are ignored, because they may be the sender's own codes for the same fact.
-        let known = || codes.iter().filter(|[system, _]| [SNOMED, IPS].contains(system));
+        let standard_codes = || codes.iter().filter(|[system, _]| [SNOMED, IPS].contains(system));
         let text = resource["code"]["text"].as_str().map(plantao_net::normalize::fold_case_and_accents);
         let is_overwritten =
             text.is_some_and(|text| !text.split(|c: char| !c.is_alphabetic()).any(|word| NEGATIONS.contains(&word)));
         let has = |list: &str| !resource[list][0].is_null();
         match () {
             () if ENDED_STATUSES.contains(&clinical) || ENDED_STATUSES.contains(&verified) => Self::Ended,
-            () if known().next().is_none()
-                || !known().all(negates)
+            () if standard_codes().next().is_none()
+                || !standard_codes().all(negates)
                 || has("reaction")
-                || (is_overwritten && known().any(denies)) =>
+                || (is_overwritten && standard_codes().any(denies)) =>
             {
                 Self::Present
             }
-            () if known().all(denies) && clinical == "active" && !has("category") && !has("note") => Self::Denied,
+            () if standard_codes().all(denies) && clinical == "active" && !has("category") && !has("note") => {
+                Self::Denied
+            }
             () => Self::Remark,
         }
     }

@@ -251,7 +251,7 @@ impl Cluster {
         let operator =
             operator.map_or_else(|| admin_tls.clone(), |own| ClientTls::new(Arc::new(own), options.versions));
         let detours = TunnelRoutes { nodes: &context.nodes, operator: &operator };
-        Self::with_routes(&detours, (&tls, &context.endpoints), (&admin_tls, &context.admin_endpoints), options)
+        Self::with_routes(&detours, &tls, &context.endpoints, &admin_tls, &context.admin_endpoints, options)
     }
 
     /// Creates a client from credentials that the caller holds, and may replace while channels are in use.
@@ -265,18 +265,16 @@ impl Cluster {
         admin_endpoints: &[String],
         options: &ConnectOptions,
     ) -> Result<Self, OpenError> {
-        Self::with_routes(
-            &TunnelRoutes { nodes: &[], operator: admin_tls },
-            (tls, endpoints),
-            (admin_tls, admin_endpoints),
-            options,
-        )
+        let detours = TunnelRoutes { nodes: &[], operator: admin_tls };
+        Self::with_routes(&detours, tls, endpoints, admin_tls, admin_endpoints, options)
     }
 
     fn with_routes(
         detours: &TunnelRoutes<'_>,
-        (tls, endpoints): (&ClientTls, &[String]),
-        (admin_tls, admin_endpoints): (&ClientTls, &[String]),
+        tls: &ClientTls,
+        endpoints: &[String],
+        admin_tls: &ClientTls,
+        admin_endpoints: &[String],
         options: &ConnectOptions,
     ) -> Result<Self, OpenError> {
         if endpoints.is_empty() {

@@ -67,7 +67,8 @@ impl OperatorAccess<'_> {
         let saved = contexts.contexts.insert(cluster.to_string(), context.clone());
         contexts.current = Some(cluster.to_string());
         let open = |contexts: &Contexts| -> Result<Cluster, AccessError> {
-            Ok(Cluster::open(&contexts.get(None, self.contexts)?.1, &self.options)?)
+            let (_, current) = contexts.get(None, self.contexts)?;
+            Ok(Cluster::open(&current, &self.options)?)
         };
 
         let wanted = LeafSpec::for_operator(cluster, &self.name);

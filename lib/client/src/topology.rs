@@ -207,17 +207,21 @@ mod tests {
 
     #[test]
     fn only_public_node_is_a_single_point_of_failure_until_a_second_is_added() {
-        let told = |topology: Topology| {
+        let tolerance_and_relays = |topology: Topology| {
             (topology.fault_tolerance(), Vec::from_iter(topology.critical_relays().iter().map(|relay| relay.node)))
         };
-        assert_eq!(told(behind_nat(3, 3, &[1, 2, 3])), (Some(1), vec![]));
-        assert_eq!(told(behind_nat(3, 3, &[3])), (Some(0), vec![3]));
-        assert_eq!(told(behind_nat(3, 3, &[3, 1])), (Some(1), vec![]), "one forwarded port");
-        assert_eq!(told(behind_nat(4, 3, &[3, 4])), (Some(1), vec![]), "a second public machine, which does not vote");
-        assert_eq!(told(behind_nat(2, 2, &[2])), (Some(0), vec![]), "nothing is relayed");
-        assert_eq!(told(behind_nat(20, 5, &[3])), (Some(0), vec![3]));
-        assert_eq!(told(behind_nat(20, 5, &[3, 20])), (Some(1), vec![]));
-        assert_eq!(told(behind_nat(20, 5, &[3, 19, 20])), (Some(2), vec![]));
+        assert_eq!(tolerance_and_relays(behind_nat(3, 3, &[1, 2, 3])), (Some(1), vec![]));
+        assert_eq!(tolerance_and_relays(behind_nat(3, 3, &[3])), (Some(0), vec![3]));
+        assert_eq!(tolerance_and_relays(behind_nat(3, 3, &[3, 1])), (Some(1), vec![]), "one forwarded port");
+        assert_eq!(
+            tolerance_and_relays(behind_nat(4, 3, &[3, 4])),
+            (Some(1), vec![]),
+            "a second public machine, which does not vote"
+        );
+        assert_eq!(tolerance_and_relays(behind_nat(2, 2, &[2])), (Some(0), vec![]), "nothing is relayed");
+        assert_eq!(tolerance_and_relays(behind_nat(20, 5, &[3])), (Some(0), vec![3]));
+        assert_eq!(tolerance_and_relays(behind_nat(20, 5, &[3, 20])), (Some(1), vec![]));
+        assert_eq!(tolerance_and_relays(behind_nat(20, 5, &[3, 19, 20])), (Some(2), vec![]));
     }
 
     #[test]

@@ -122,9 +122,10 @@ pub fn patient_resource(id: Id, unit: &str, person: &Demographics, group: &[Id])
         let entries = before[list].as_array().into_iter().flatten();
         entries.filter(|entry| entry.is_object() && stays(entry[key].as_str().unwrap_or_default())).cloned().collect()
     };
-    let given = |system: &str, value: &str| (!value.is_empty()).then(|| json!({ "system": system, "value": value }));
+    let system_value =
+        |system: &str, value: &str| (!value.is_empty()).then(|| json!({ "system": system, "value": value }));
     let phone = |number: &String| {
-        let mut phone = given("phone", number)?;
+        let mut phone = system_value("phone", number)?;
         let sent = kept("telecom", "value", &|sent| digits_only(sent) == digits_only(number));
         let mut uses = sent.iter().filter_map(|sent| sent["use"].as_str());
         if let Some(usage) = uses.find(|usage| matches!(*usage, "home" | "work" | "mobile" | "temp")) {
@@ -149,9 +150,9 @@ pub fn patient_resource(id: Id, unit: &str, person: &Demographics, group: &[Id])
     if !other_names.is_empty() {
         name["use"] = "official".into();
     }
-    let identifiers = given(CPF_SYSTEM, &person.cpf).into_iter();
+    let identifiers = system_value(CPF_SYSTEM, &person.cpf).into_iter();
     let identifiers = identifiers.chain(kept("identifier", "system", &|system| !is_cpf_system(system)));
-    let telecom = person.phones.iter().filter_map(phone).chain(given("email", &person.email));
+    let telecom = person.phones.iter().filter_map(phone).chain(system_value("email", &person.email));
     let telecom =
         telecom.chain(kept("telecom", "system", &|system| matches!(system, "fax" | "pager" | "url" | "other")));
 

@@ -21,10 +21,15 @@ pub(crate) fn columns_to_check_for_loss<'a>(
 /// Returns the titles that the stored document has, and that both the table and the new document lack.
 pub(crate) fn lost_titles(columns: &[Column], documents: [&[u8]; 2]) -> Vec<String> {
     let [ours, stored] = documents.map(parse_document);
-    let present =
-        columns.iter().map(|it| display_label(&it.title)).chain(extra_columns(&ours).map(|it| it.0.to_owned()));
+    let present = columns
+        .iter()
+        .map(|it| display_label(&it.title))
+        .chain(extra_columns(&ours).map(|(title, _)| title.to_owned()));
     let present = Vec::from_iter(present.map(|title| column_key(&title)));
-    extra_columns(&stored).map(|it| it.0.to_owned()).filter(|title| !present.contains(&column_key(title))).collect()
+    extra_columns(&stored)
+        .map(|(title, _)| title.to_owned())
+        .filter(|title| !present.contains(&column_key(title)))
+        .collect()
 }
 
 pub(crate) fn parse_document(document: &[u8]) -> Value {

@@ -305,7 +305,7 @@ fn generate_bookings(
         refused.push(booking);
     }
     let show = |rng: &mut SplitMix64, booking: &Booking| {
-        let unit = UNITS[booking.unit].0;
+        let (unit, _) = UNITS[booking.unit];
         let actor = |reference: String| json!({"actor": {"reference": reference}, "status": "accepted"});
         json!({
             "resourceType": "Appointment", "id": rng.uuid(), "status": "booked",
@@ -328,7 +328,7 @@ fn random_booking(rng: &mut SplitMix64, options: &SyntheticOptions, patients: us
     let day = rng.random_below(6) * 7 + rng.random_below(5);
     let minute = 8 * 60 + rng.random_below(4 * 9) * 15;
     let start_ms = options.first_day_ms + (day * 24 * 60 + minute) as i64 * 60_000;
-    let minutes = rng.pick(&SERVICES).1;
+    let (_, minutes) = *rng.pick(&SERVICES);
     Booking {
         patient: rng.random_below(patients as u64) as usize,
         unit: rng.random_below(UNITS.len() as u64) as usize,

@@ -91,7 +91,7 @@ impl Methods {
         self
     }
 
-    /// Adds a method that takes one message. `answers` is [`one`] or [`many`].
+    /// Adds a method that takes one message. `answers` is [`unary_response`] or [`stream_response`].
     pub(super) fn taking_one<T: Send + Sync + 'static, Q: Wire, A: 'static>(
         &mut self,
         path: &'static str,
@@ -134,11 +134,13 @@ impl Methods {
     }
 }
 
-pub(super) fn one<A: Wire>(answer: A) -> BoxStream<Outgoing> {
+pub(super) fn unary_response<A: Wire>(answer: A) -> BoxStream<Outgoing> {
     Box::pin(tokio_stream::once(Ok(Arc::new(answer) as Outgoing)))
 }
 
-pub(super) fn many<A: Wire>(answers: impl Stream<Item = Result<A, Status>> + Send + 'static) -> BoxStream<Outgoing> {
+pub(super) fn stream_response<A: Wire>(
+    answers: impl Stream<Item = Result<A, Status>> + Send + 'static,
+) -> BoxStream<Outgoing> {
     Box::pin(answers.map(|answer| Ok(Arc::new(answer?) as Outgoing)))
 }
 

@@ -40,15 +40,17 @@ fn contract() -> Contract {
             contract.enums.insert(format!("{scope}.{}", values.name()), numbers);
         }
         for method in file.service.iter().flat_map(|service| &service.method) {
-            let types = (method.input_type().to_owned(), method.output_type().to_owned());
-            contract.methods.push((file.package().to_owned(), types.0, types.1));
+            let (input, output) = (method.input_type().to_owned(), method.output_type().to_owned());
+            contract.methods.push((file.package().to_owned(), input, output));
         }
     }
     contract
 }
 
 fn form(name: &str) -> &'static Form {
-    REQUESTS.iter().find(|(of, _)| *of == name).unwrap_or_else(|| panic!("{name} has no form")).1
+    let (_, form) =
+        REQUESTS.iter().find(|(request, _)| *request == name).unwrap_or_else(|| panic!("{name} has no form"));
+    form
 }
 
 fn assert_same(contract: &Contract, name: &str, form: &Form) {

@@ -430,19 +430,23 @@ mod tests {
     use super::*;
     use plantao_proto::public::v1::OutboxCondition;
 
-    fn node(confirmed: bool, outbox: Option<OutboxCondition>) -> GetConditionResponse {
-        GetConditionResponse { unsealed: true, confirmed, lasting_ms: 60_000, outbox, ..Default::default() }
+    fn confirmed_node() -> GetConditionResponse {
+        GetConditionResponse { confirmed: true, ..unconfirmed_node(None) }
+    }
+
+    fn unconfirmed_node(outbox: Option<OutboxCondition>) -> GetConditionResponse {
+        GetConditionResponse { unsealed: true, lasting_ms: 60_000, outbox, ..Default::default() }
     }
 
     #[test]
     fn web_app_switches_to_a_healthy_node_only_if_the_outbox_is_empty() {
         let accepting = |requests, files| {
-            node(false, Some(OutboxCondition { accepting: true, requests, files, ..Default::default() }))
+            unconfirmed_node(Some(OutboxCondition { accepting: true, requests, files, ..Default::default() }))
         };
         let chosen = |own, other| best_response(&[Some(own), Some(other)]).map(|(index, _)| index);
-        assert_eq!(chosen(accepting(0, 0), node(true, None)), Some(1));
-        assert_eq!(chosen(accepting(1, 0), node(true, None)), Some(0));
-        assert_eq!(chosen(accepting(0, 1), node(true, None)), Some(0));
-        assert_eq!(chosen(node(false, None), accepting(5, 0)), Some(0));
+        assert_eq!(chosen(accepting(0, 0), confirmed_node()), Some(1));
+        assert_eq!(chosen(accepting(1, 0), confirmed_node()), Some(0));
+        assert_eq!(chosen(accepting(0, 1), confirmed_node()), Some(0));
+        assert_eq!(chosen(unconfirmed_node(None), accepting(5, 0)), Some(0));
     }
 }

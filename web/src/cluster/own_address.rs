@@ -82,8 +82,8 @@ impl AddressChecker {
     }
 
     fn build_report(&self) -> Option<ReportAddressRequest> {
-        let known = self.known();
-        let (finding, at) = match (known.checked?, known.requested_at) {
+        let cache = self.known();
+        let (finding, at) = match (cache.checked?, cache.requested_at) {
             ((Finding::Unspecified, _), Some(at)) => (Finding::LeadsHere, at),
             (checked, _) => checked,
         };
@@ -91,7 +91,7 @@ impl AddressChecker {
             page_address: self.address.clone(),
             finding: finding.into(),
             age_ms: at.elapsed().as_millis().try_into().ok()?,
-            local_address: known.local.map(|ip| ip.to_string()).unwrap_or_default(),
+            local_address: cache.local.map(|ip| ip.to_string()).unwrap_or_default(),
             page_mark: self.mark,
         })
     }
@@ -137,7 +137,8 @@ impl AddressChecker {
         for at in resolved.iter().filter(is_own) {
             let host = if at.is_ipv6() { format!("[{}]", at.ip()) } else { at.ip().to_string() };
             if let Ok(Ok(shown)) = timeout(STEP_TIME_MAX, fetch_certificate(&host, at.port())).await {
-                let fits = is_valid_for_host(&shown, self.address.rsplit_once(':')?.0, time::now_ms() / 1_000);
+                let (own_host, _) = self.address.rsplit_once(':')?;
+                let fits = is_valid_for_host(&shown, own_host, time::now_ms() / 1_000);
                 return Some(if fits { Finding::LeadsHere } else { Finding::BadCertificate });
             }
             finding = Some(Finding::Blocked);

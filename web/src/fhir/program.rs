@@ -108,14 +108,14 @@ impl CallingProgram {
     }
 
     pub(super) async fn unit_of_room(&self, room: &Bytes) -> Result<Bytes, FhirError> {
-        let known = || self.context.units_of_rooms.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(unit) = self.unit().or_else(|| known().get(room).cloned()) {
+        let lock_cache = || self.context.units_of_rooms.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(unit) = self.unit().or_else(|| lock_cache().get(room).cloned()) {
             return Ok(unit);
         }
         let rooms = self.client.rooms(v1::ListRoomsRequest { read: Some(LINEARIZABLE), ..Default::default() });
         let rooms = rooms.map_ok(|room| (room.id, room.unit_id)).try_collect().await?;
-        *known() = rooms;
-        known()
+        *lock_cache() = rooms;
+        lock_cache()
             .get(room)
             .cloned()
             .ok_or_else(|| FhirError::new(422, "the cluster has no such room", "choose one from /Location"))

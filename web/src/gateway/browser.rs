@@ -16,6 +16,10 @@ impl BrowserId {
         (secret.len() == SECRET_BYTES).then(|| Self(sha256_of(secret)))
     }
 
+    pub(crate) const fn to_bytes(self) -> [u8; 32] {
+        self.0
+    }
+
     pub(crate) fn id(self) -> axum::body::Bytes {
         self.0.to_vec().into()
     }

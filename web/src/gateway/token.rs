@@ -31,7 +31,7 @@ impl GatewayTokenKey {
 
     /// Returns the value of [`UnlockedSession::noted`]. A gateway that is enabled again has a new key, and has forgotten all browsers.
     pub(crate) fn report_id(&self, browser: BrowserId) -> [u8; 32] {
-        sha256_of(&[self.digest, browser.0].concat())
+        sha256_of(&[self.digest, browser.to_bytes()].concat())
     }
 
     pub(crate) fn encrypt_token(
@@ -72,7 +72,7 @@ impl GatewayTokenKey {
     fn encrypt(&self, browser: BrowserId, mut bytes: Vec<u8>) -> Option<String> {
         let nonce: [u8; NONCE_LEN] = generate(&SystemRandom::new()).ok()?.expose();
         self.key
-            .seal_in_place_append_tag(Nonce::assume_unique_for_key(nonce), Aad::from(browser.0), &mut bytes)
+            .seal_in_place_append_tag(Nonce::assume_unique_for_key(nonce), Aad::from(browser.to_bytes()), &mut bytes)
             .ok()?;
         Some(BASE64URL_NOPAD.encode(&[&nonce, bytes.as_slice()].concat()))
     }
@@ -80,7 +80,8 @@ impl GatewayTokenKey {
     fn decrypt(&self, browser: BrowserId, text: &[u8]) -> Option<Vec<u8>> {
         let mut bytes = BASE64URL_NOPAD.decode(text).ok()?;
         let (nonce, sealed) = bytes.split_first_chunk_mut::<NONCE_LEN>()?;
-        let plain = self.key.open_in_place(Nonce::assume_unique_for_key(*nonce), Aad::from(browser.0), sealed).ok()?;
+        let plain =
+            self.key.open_in_place(Nonce::assume_unique_for_key(*nonce), Aad::from(browser.to_bytes()), sealed).ok()?;
         Some(plain.to_vec())
     }
 }

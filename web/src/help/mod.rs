@@ -65,7 +65,11 @@ async fn show(uri: Uri) -> PageResult {
     let query: String = fields.get("busca").chars().take(QUERY_CHARS_MAX).collect();
     let Ok(Ok(permit)) = timeout(PERMIT_TIMEOUT, RENDER_PERMIT.acquire()).await else { return Err(busy_problem()) };
     // The blocking task holds the permit, because the task continues if the browser disconnects.
-    let screen = spawn_blocking(move || (HelpPage::of(&path, query), permit).0).await.map_err(|_| busy_problem())?;
+    let render = move || {
+        let _permit = permit;
+        HelpPage::of(&path, query)
+    };
+    let screen = spawn_blocking(render).await.map_err(|_| busy_problem())?;
     let status = if screen.page.is_none() && screen.query.is_empty() { StatusCode::NOT_FOUND } else { StatusCode::OK };
     Ok((status, Html(screen.render()?)).into_response())
 }

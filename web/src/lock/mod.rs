@@ -167,7 +167,11 @@ impl ServerLock {
     /// Tries an unlock code. The blocking task holds the permit, because the task continues if the browser disconnects.
     async fn try_unlock_code(&self, folder: KeyFolder, typed: String) -> io::Result<UnlockCodeResult> {
         let permit = timeout(PERMIT_TIMEOUT, Arc::clone(&self.permit).acquire_owned()).await?;
-        spawn_blocking(move || (folder.try_unlock_code(&typed), permit).0).await?
+        spawn_blocking(move || {
+            let _permit = permit;
+            folder.try_unlock_code(&typed)
+        })
+        .await?
     }
 
     fn phase(&self) -> ServerLockState {

@@ -105,7 +105,8 @@ async fn check_unlock_code(
         .folder()
         .ok_or_else(|| unchecked(StatusCode::CONFLICT, "Este computador não usa código de desbloqueio."))?;
     lock.attempts.count_attempt(*peer, &head.headers, Instant::now())?;
-    let Ok(Ok(body)) = timeout(FORM_LIMITS.1, to_bytes(body, FORM_LIMITS.0)).await else {
+    let (bytes_max, time_max) = FORM_LIMITS;
+    let Ok(Ok(body)) = timeout(time_max, to_bytes(body, bytes_max)).await else {
         return Err(Problem::invalid("O formulário é grande demais ou chegou incompleto."));
     };
     // An unlock code in the URL is ignored, because it would stay in the browser's history.

@@ -103,7 +103,9 @@ fn routes(app: &Arc<App>) -> Router {
 /// Asks the node where the visitor connects from. Returns an empty location if the node does not answer.
 async fn locate_client(app: &App, port: Option<RemotePort>) -> Location {
     let node = own_node(&app.cluster_view.borrow(), ADMISSION_TIME_MAX);
-    node.locate_visitor(LocateVisitorRequest { port: port.map_or(0, |port| port.0.into()) }).await.unwrap_or_default()
+    node.locate_visitor(LocateVisitorRequest { port: port.map_or(0, |RemotePort(port)| port.into()) })
+        .await
+        .unwrap_or_default()
 }
 
 /// Builds the response for a request that was not executed.
@@ -219,7 +221,7 @@ fn unwrap_request(
         .split_once(' ')
         .filter(|(_, path)| path.starts_with('/'))?;
     // A synthetic address gives each browser its own limit of password attempts, even if browsers share an IP address.
-    let address = Ipv6Addr::from(*browser.0.first_chunk::<16>()?).into();
+    let address = Ipv6Addr::from(*browser.to_bytes().first_chunk::<16>()?).into();
     let mut inner = Request::builder()
         .method(method)
         .uri(path)

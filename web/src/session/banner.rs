@@ -77,35 +77,35 @@ impl Banner {
         let cluster_view = &http.cluster_view;
         let zone = &req.zone;
         let now_ms = time::now_ms();
-        let mut shown = Vec::new();
+        let mut notices = Vec::new();
         let missing_work = gaps::missing_work_warning(req);
         // After the server was off, the node's cause may mislead: the internet link may have worked for most of that time.
         let cause = if missing_work.is_some() { "Sem contato com a rede" } else { cluster_view.outage_cause() };
         match (req.service_state(), http.gateway_client(), cluster_view.outbox_of(&req.unit.id)) {
-            (ServiceState::Works, Some(gateway_client), _) => shown.push(Notice::gateway_notice(gateway_client)),
+            (ServiceState::Works, Some(gateway_client), _) => notices.push(Notice::gateway_notice(gateway_client)),
             (ServiceState::Works, None, outbox) => {
-                shown.extend(
+                notices.extend(
                     outbox.and_then(|outbox| Notice::outage_ended_notice(outbox, req.unit.pending, zone, now_ms)),
                 );
             }
             (ServiceState::Provisional, None, Some(outbox)) => {
-                shown.push(Notice::provisional_notice(outbox, cause, zone));
-                shown.extend(Notice::provisional_deadline_notice(outbox, now_ms));
+                notices.push(Notice::provisional_notice(outbox, cause, zone));
+                notices.extend(Notice::provisional_deadline_notice(outbox, now_ms));
             }
-            _ => shown.push(Notice::read_only_notice(req)),
+            _ => notices.push(Notice::read_only_notice(req)),
         }
-        shown.extend(missing_work.map(Notice::missing_work_notice));
-        shown.extend(Notice::clock_notice(cluster_view));
+        notices.extend(missing_work.map(|(missing_work, title)| Notice::missing_work_notice(missing_work, &title)));
+        notices.extend(Notice::clock_notice(cluster_view));
         if cluster_view.works_fully() && http.app.gateway.is_unready(http.cookie(Cookie::Device)) {
             let link = Some(("/", "Ver o que falta".to_owned()));
-            shown.push(Notice { link, ..Notice::new(NoticeTopic::GatewayUnready, "mute", CANNOT_SWITCH, "") });
+            notices.push(Notice { link, ..Notice::new(NoticeTopic::GatewayUnready, "mute", CANNOT_SWITCH, "") });
         }
         if !req.agenda_gaps.is_empty() {
             let why = req.agenda_gaps.join(" ");
-            shown.push(Notice::new(NoticeTopic::AgendaGaps, "warn", "Esta agenda pode estar incompleta.", &why));
+            notices.push(Notice::new(NoticeTopic::AgendaGaps, "warn", "Esta agenda pode estar incompleta.", &why));
         }
-        shown.sort_by_key(|notice| notice.topic.rank());
-        Self { shown, dormant }
+        notices.sort_by_key(|notice| notice.topic.rank());
+        Self { shown: notices, dormant }
     }
 }
 
@@ -231,11 +231,11 @@ impl Notice {
         Self { topic, tone, title: format!("O computador desta unidade {what}. Pode continuar{how}."), step, link }
     }
 
-    fn missing_work_notice((missing_work, title): (MissingWork, String)) -> Self {
+    fn missing_work_notice(missing_work: MissingWork, title: &str) -> Self {
         let step = "Isso aparece quando a conexão voltar. Até lá, confirme horários e alergias com cada paciente.";
         match missing_work {
-            MissingWork::Certainly => Self::new(NoticeTopic::WorkElsewhere, "bad", &title, step),
-            MissingWork::Possibly => Self::new(NoticeTopic::PerhapsElsewhere, "warn", &title, step),
+            MissingWork::Certainly => Self::new(NoticeTopic::WorkElsewhere, "bad", title, step),
+            MissingWork::Possibly => Self::new(NoticeTopic::PerhapsElsewhere, "warn", title, step),
         }
     }
 

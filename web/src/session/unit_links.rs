@@ -29,26 +29,26 @@ pub(crate) fn add_unit_to_url(address: &str, slug: &str) -> String {
 
 fn add_unit_to_attribute(page: &str, attribute: &str, slug: &str) -> String {
     let mut parts = page.split(attribute);
-    let mut done = String::with_capacity(page.len());
-    done.extend(parts.next());
+    let mut rewritten = String::with_capacity(page.len());
+    rewritten.extend(parts.next());
     for part in parts {
         let (address, rest) = part.split_at(part.find('"').unwrap_or(0));
-        done.extend([attribute, &with_unit(address, "&amp;", slug), rest]);
+        rewritten.extend([attribute, &with_unit(address, "&amp;", slug), rest]);
     }
-    done
+    rewritten
 }
 
 /// Adds a hidden field to each form. A form may lack an `action`, and browsers drop the query from a `GET` form's `action`.
 fn add_unit_to_forms(page: &str, slug: &str) -> String {
     let field = format!(r#"<input type="hidden" name="unidade" value="{slug}">"#);
-    let mut done = String::with_capacity(page.len());
+    let mut rewritten = String::with_capacity(page.len());
     for part in page.split_inclusive("</form>") {
         match part.strip_suffix("</form>") {
-            Some(form) if !form.contains(r#"name="unidade""#) => done.extend([form, &field, "</form>"]),
-            _ => done.push_str(part),
+            Some(form) if !form.contains(r#"name="unidade""#) => rewritten.extend([form, &field, "</form>"]),
+            _ => rewritten.push_str(part),
         }
     }
-    done
+    rewritten
 }
 
 fn with_unit(address: &str, ampersand: &str, slug: &str) -> String {

@@ -71,7 +71,8 @@ impl Cluster {
             let header = self.new_header()?;
             let request = v1::AbandonUploadRequest { header: Some(header.clone()), upload_id: upload_id.to_wire() };
             let split = |answer: Decoded| (answer.response_to::<v1::AbandonUploadRequest>().outcome, ());
-            Ok(self.write_with_response(&header, size_limited_call(request), split).await?.0)
+            let (confirmation, ()) = self.write_with_response(&header, size_limited_call(request), split).await?;
+            Ok(confirmation)
         })
     }
 

@@ -58,14 +58,14 @@ impl Cluster {
     ) -> Result<v1::ImageHeader, ReadError> {
         use v1::read_image_response::Part as Piece;
         let mut first: Option<v1::ImageHeader> = None;
-        let mut done = 0_u64;
+        let mut received_bytes = 0_u64;
         let mut sha256 = Sha256::new();
         let mut moved_at = Instant::now();
         let mut watchdog = Watchdog::new(self);
         loop {
             let rest = first.as_ref().map(|header| v1::ReadImageRequest {
-                offset: header.offset + done,
-                length: header.length - done,
+                offset: header.offset + received_bytes,
+                length: header.length - received_bytes,
                 ..request.clone()
             });
             let asked = rest.unwrap_or_else(|| request.clone());
@@ -92,7 +92,7 @@ impl Cluster {
                         first.get_or_insert(header);
                     }
                     Some(Piece::Data(data)) => {
-                        done += data.len() as u64;
+                        received_bytes += data.len() as u64;
                         sha256.update(&data);
                         moved_at = Instant::now();
                         sink(data).map_err(ReadError::Sink)?;
@@ -101,7 +101,7 @@ impl Cluster {
                 }
             };
             let header = first.as_ref().ok_or(Error::Protocol("an image without a header"))?;
-            if done >= header.length {
+            if received_bytes >= header.length {
                 break;
             }
             let status = broken.unwrap_or_else(|| Status::data_loss("the stream ended early"));

@@ -130,7 +130,8 @@ impl Cluster {
     ) -> Result<(WriteConfirmation, T), Error> {
         let (request_id, until) = self.id_and_deadline(header);
         let response = self.send_with_retries(CallKind::Write { request_id }, until, call).await?.map(split);
-        self.record_written_index(response.message.0.as_ref());
+        let (outcome, _) = &response.message;
+        self.record_written_index(outcome.as_ref());
         into_write_result(request_id, response)
     }
 
@@ -185,7 +186,7 @@ impl Cluster {
         F: Fn(Channel, Duration) -> Fut,
         Fut: Future<Output = Result<Response<T>, Status>>,
     {
-        Ok(self.read_with_endpoint(call).await?.1)
+        self.read_with_endpoint(call).await.map(|(_, message)| message)
     }
 
     /// As [`Self::read`], and also returns the index of the endpoint that answered, because a stream stays with that endpoint.

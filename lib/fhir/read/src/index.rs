@@ -212,7 +212,8 @@ impl ReferenceIndex {
 
 /// The host in an absolute URL.
 fn server_of(url: &str) -> Option<String> {
-    let host = url.split_once("://")?.1.split(['/', ':']).next()?;
+    let (_, after_scheme) = url.split_once("://")?;
+    let host = after_scheme.split(['/', ':']).next()?;
     (host.len() <= URL_BYTES_MAX).then(|| host.to_ascii_lowercase())
 }
 

@@ -36,7 +36,7 @@ impl<'a> Json<'a> {
         if !self.is_string() {
             return Cow::default();
         }
-        serde_json::from_str::<Text<'a>>(self.0).map(|text| text.0).unwrap_or_default()
+        serde_json::from_str::<Text<'a>>(self.0).map(|Text(text)| text).unwrap_or_default()
     }
 
     pub fn array_items(self) -> Vec<Self> {

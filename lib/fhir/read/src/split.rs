@@ -127,7 +127,7 @@ impl Splitter<'_, '_> {
     }
 
     fn scan_top_resource(&mut self) -> Result<(), StopReason> {
-        let found = self.scan_resource(0)?;
+        let resource = self.scan_resource(0)?;
         let next = loop {
             match self.buffer_until(|byte| !is_blank(byte) && byte != b',')? {
                 Some(b'\n') if self.spans_lines => self.consume(b'\n'),
@@ -140,8 +140,8 @@ impl Splitter<'_, '_> {
         let is_line =
             !self.spans_lines && matches!(next, None | Some(b'\n')) && self.buffer.trim_ascii().ends_with(b"}");
         self.is_ndjson |= is_line;
-        let range = if is_line { 0..self.position() } else { found.range.clone() };
-        self.emit_resource(&BufferedResource { range, ..found }, is_line, 0, "")
+        let range = if is_line { 0..self.position() } else { resource.range.clone() };
+        self.emit_resource(&BufferedResource { range, ..resource }, is_line, 0, "")
     }
 
     /// Skips the rest of a line that is not a resource. If values span lines, skips to the start of the next value.
@@ -258,8 +258,9 @@ impl Splitter<'_, '_> {
     /// Emits a resource only if another element or the end of the list follows it. A stray brace ends a resource early, and the
     /// truncated resource may say the opposite of the whole.
     fn finish_element(&mut self, found: &BufferedResource, bundle: u32, full_url: &str) -> Result<(), StopReason> {
+        let is_line = false;
         match self.next_in_list()? {
-            None | Some(b'{' | b']') => self.emit_resource(found, false, bundle, full_url),
+            None | Some(b'{' | b']') => self.emit_resource(found, is_line, bundle, full_url),
             Some(_) => self.emit_fault(found.line, Fault::NotJson { column: found.range.len() }),
         }
     }

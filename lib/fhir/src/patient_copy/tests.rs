@@ -141,7 +141,8 @@ fn an_abandoned_archive_cannot_be_opened_as_a_zip() {
     let (small, ()) = capture_zip(|mut archive| archive.add_compressed("a", [&b"a"[..]]).unwrap());
     assert!(small.is_empty());
     // The archive's last entry is itself a ZIP.
-    let inner = [vec![1; 1 << 20], capture_zip(|archive| archive.finish().unwrap()).0].concat();
+    let (empty_zip, _) = capture_zip(|archive| archive.finish().unwrap());
+    let inner = [vec![1; 1 << 20], empty_zip].concat();
     let (bytes, ()) = capture_zip(|mut archive| {
         archive.begin_uncompressed("a.docx", &[0; 32]).unwrap();
         archive.append(&inner).unwrap();

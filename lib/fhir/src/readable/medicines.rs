@@ -28,7 +28,10 @@ impl<T> Medicine<T> {
         mut records: Vec<T>,
         head_and_summary: impl Fn(&T) -> (&RecordHead, &RecordSummary),
     ) -> Vec<Self> {
-        records.sort_by_key(|record| Reverse(head_and_summary(record).0.authored_ms));
+        records.sort_by_key(|record| {
+            let (head, _) = head_and_summary(record);
+            Reverse(head.authored_ms)
+        });
         // Each group has the name, the word, the newest record, and whether each older record has ended.
         let mut groups: Vec<(String, &str, T, Vec<bool>)> = Vec::new();
         for record in records {
@@ -43,7 +46,7 @@ impl<T> Medicine<T> {
             }
         }
         let medicines = groups.into_iter().filter_map(|(_, state_label, newest, older)| {
-            let is_stopped = head_and_summary(&newest).1.has_ended;
+            let (_, &RecordSummary { has_ended: is_stopped, .. }) = head_and_summary(&newest);
             let open = older.iter().filter(|has_ended| !**has_ended).count();
             let remark = match (is_stopped, open) {
                 (true, 0) => return None,

@@ -228,7 +228,7 @@ impl SummaryBuilder<'_> {
                 }
                 _ => {
                     let described = self.describe(field, value);
-                    self.add_fact(words::field_rank_and_label(field).1, described);
+                    self.add_fact(words::field_label(field), described);
                 }
             }
         }
@@ -319,10 +319,8 @@ impl SummaryBuilder<'_> {
                 let mut rest = fields.clone();
                 let mut parts = vec![self.take_composite_value(field, &mut rest)];
                 for (field, value) in fields_in_display_order(&rest) {
-                    let fact = Fact {
-                        label: words::field_rank_and_label(field).1.to_lowercase(),
-                        value: self.describe(field, value),
-                    };
+                    let fact =
+                        Fact { label: words::field_label(field).to_lowercase(), value: self.describe(field, value) };
                     if !fact.value.is_empty() {
                         parts.push(fact.label_prefix() + &fact.value);
                     }
@@ -411,7 +409,7 @@ fn resolve_medicine_name(resource: &mut Map<String, Value>) {
 fn fields_in_display_order(fields: &Map<String, Value>) -> Vec<(&str, &Value)> {
     let mut shown: Vec<_> = fields.iter().map(|(field, value)| (field.as_str(), value)).collect();
     shown.retain(|(field, _)| !TECHNICAL_FIELDS.contains(field));
-    shown.sort_by_key(|(field, _)| words::field_rank_and_label(field).0);
+    shown.sort_by_key(|(field, _)| words::field_rank(field));
     shown
 }
 

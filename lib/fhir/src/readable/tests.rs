@@ -163,7 +163,9 @@ fn the_newest_record_of_a_medicine_decides_and_a_disagreement_is_shown() {
             )
         });
         let found = super::Medicine::group_records(records.collect(), |(head, summary)| (head, summary)).pop();
-        found.map(|it| (it.state_label, it.newest.0.authored_ms, it.remark.contains("divergem")))
+        found.map(|super::Medicine { state_label, newest: (head, _), remark, .. }| {
+            (state_label, head.authored_ms, remark.contains("divergem"))
+        })
     };
     assert_eq!(decided(&[false, false]), Some(("Em uso", 1, false)));
     assert_eq!(decided(&[false, true]), Some(("Suspenso", 1, true)));

@@ -31,8 +31,17 @@ pub(super) fn code_label(field: &str, key: &str) -> Option<&'static str> {
     find_word(if field == "interpretation" { "interpretations" } else { "codes" }, key).map(|(_, told)| told)
 }
 
-/// Returns a field's sort position in a summary, and its label. Unknown fields come last, under their own name.
-pub(super) fn field_rank_and_label(key: &str) -> (usize, &str) {
+/// Returns a field's sort position in a summary. Unknown fields come last.
+pub(super) fn field_rank(key: &str) -> usize {
+    find_field(key).map_or(usize::MAX, |(rank, _)| rank)
+}
+
+/// Returns a field's label, or the name of an unknown field.
+pub(super) fn field_label(key: &str) -> &str {
+    find_field(key).map_or(key, |(_, label)| label)
+}
+
+fn find_field(key: &str) -> Option<(usize, &str)> {
     let without_type = || key.rmatch_indices(char::is_uppercase).find_map(|(at, _)| find_word("fields", &key[..at]));
-    find_word("fields", key).or_else(without_type).unwrap_or((usize::MAX, key))
+    find_word("fields", key).or_else(without_type)
 }

@@ -90,24 +90,24 @@ fn check_size_limits(text: &str) -> Result<(), ValidationError> {
 }
 
 fn check_object(fields: &Object<'_>, members: &[MemberRule]) -> Result<(), ValidationError> {
-    let mut seen = Vec::new();
+    let mut seen_names = Vec::new();
     for (name, value) in fields.members() {
         // `_birthDate` holds the extensions of `birthDate`.
         let extended = name.strip_prefix('_');
         let known = members.iter().find_map(|member| Some((member, member.type_for_name(extended.unwrap_or(name))?)));
         let checked = match known {
             None => malformed("is no member that this server knows in FHIR R4"),
-            Some((member, _)) if seen.contains(&(member.name, extended.is_some())) => malformed("is given twice"),
+            Some((member, _)) if seen_names.contains(&(member.name, extended.is_some())) => malformed("is given twice"),
             Some((member, type_name)) => {
-                seen.push((member.name, extended.is_some()));
+                seen_names.push((member.name, extended.is_some()));
                 check_member(value, member, extended.map_or(type_name, |_| "Element"))
             }
         };
         checked.map_err(|fault| fault.prefix_path(name).prefix_path("."))?;
     }
-    match members.iter().find(|member| member.is_required && !seen.contains(&(member.name, false))) {
+    match members.iter().find(|member| member.is_required && !seen_names.contains(&(member.name, false))) {
         Some(member) => Err(ValidationError { path: format!(".{}", member.name), reason: "is required".into() }),
-        None if seen.is_empty() => malformed(Phrase("client-parse-slug-empty").local()),
+        None if seen_names.is_empty() => malformed(Phrase("client-parse-slug-empty").local()),
         None => Ok(()),
     }
 }

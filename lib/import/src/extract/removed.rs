@@ -53,16 +53,16 @@ impl ImportRun<'_> {
         let mut page = v1::Page::default();
         while !imports.is_empty() {
             let request = v1::ListImportsRequest { read: Some(client.read), page: Some(page.clone()) };
-            let here = client.cluster.list_imports(request).await?;
-            for import in here.imports {
+            let response = client.cluster.list_imports(request).await?;
+            for import in response.imports {
                 if let Some(position) = imports.remove(&parse_id(&import.id)?).filter(|_| import.undone_ms == 0) {
                     self.report_removed_item(position, Fault::UndoneElsewhere, &import.id);
                 }
             }
-            if here.next_page_token.is_empty() {
+            if response.next_page_token.is_empty() {
                 break;
             }
-            page.token = here.next_page_token;
+            page.token = response.next_page_token;
         }
         let findings = client.compare_items(items.iter().map(|(_, query)| query.clone()).collect()).await?;
         for ((position, query), here) in items.into_iter().zip(findings) {

@@ -241,13 +241,13 @@ impl IncomingPatient {
         let stored = client.read_patient(id, 0).await?;
         let theirs = stored.demographics.clone().unwrap_or_default();
         let identity = PersonIdentity::from_values(&self.demographics);
-        let known = PersonIdentity::from_values(&theirs);
+        let stored_identity = PersonIdentity::from_values(&theirs);
         let under_id = if is_uuid(&self.qualified_label) {
             identity::compare_patients_sharing_uuid
         } else {
             identity::compare_patients_sharing_id
         };
-        let mut agreement = under_id(&identity, &known);
+        let mut agreement = under_id(&identity, &stored_identity);
         // The line may match the first version, if somebody has since corrected the name and the birth date.
         if agreement != IdentityMatch::Same
             && stored.version > 1
@@ -260,13 +260,13 @@ impl IncomingPatient {
         }
         let is_in_unit = stored.unit_id == self.unit.to_wire();
         let is_known_source = client.is_written_by_named_source(finding.is_of_source);
-        let is_correction = (is_in_unit || is_known_source) && identity::is_correction(&identity, &known);
+        let is_correction = (is_in_unit || is_known_source) && identity::is_correction(&identity, &stored_identity);
         // A derived label holds the name and a telephone number, but labels stored by early imports may lack the number.
         let has_same_phone = !self.has_id
             && self.demographics.birth_date.is_empty()
             && self.demographics.cpf.is_empty()
             && !self.demographics.phones.is_empty()
-            && (finding.is_changed_by_staff || identity.compare(&known).phone != Some(false));
+            && (finding.is_changed_by_staff || identity.compare(&stored_identity).phone != Some(false));
         let is_same = match self.decision {
             _ if second.exists => false,
             _ if agreement == IdentityMatch::Same => true,

@@ -96,7 +96,7 @@ impl ImportRun<'_> {
 
     async fn sample_row_names(&mut self, position: ExportPosition, who: &PatientRef) -> Result<(), HaltReason> {
         for cell in who.possible_names.chunk_by(|(one, _), (other, _)| one == other) {
-            let column = cell[0].0;
+            let (column, _) = cell[0];
             if self.possible_names.column_sample(position.part, column).cells >= SAMPLE_CELLS {
                 continue;
             }

@@ -137,7 +137,7 @@ impl ImportRun<'_> {
         unit: Id,
     ) -> Result<ChartRef, ItemError> {
         let name = comparison_key(&who.name);
-        let seen = self.seen_phones.phones_for(who);
+        let seen_phones = self.seen_phones.phones_for(who);
         let label =
             content_label("agenda", &[unit.as_bytes(), name.as_bytes(), who.birth_date.as_bytes(), who.cpf.as_bytes()]);
         let named = self.labels.qualify_label(&label);
@@ -148,7 +148,7 @@ impl ImportRun<'_> {
         };
         if let Some((chart, identity)) = self.cluster_patients.registered.get(&named) {
             let is_certain =
-                identity::match_by_name(&reference, seen, std::slice::from_ref(identity)) == NameMatch::One(0);
+                identity::match_by_name(&reference, seen_phones, std::slice::from_ref(identity)) == NameMatch::One(0);
             return if is_certain { Ok(*chart) } else { Err(doubt(*chart)) };
         }
         let id = self.client.secret_id(named.clone()).await?;
@@ -161,7 +161,7 @@ impl ImportRun<'_> {
         if finding.exists {
             let chart = ChartRef { patient: parse_id(&finding.id)?, unit };
             let is_confirmed = !(who.birth_date.is_empty() && who.cpf.is_empty());
-            return if is_confirmed || finding.has_phone.unwrap_or(seen.count() < 2) {
+            return if is_confirmed || finding.has_phone.unwrap_or(seen_phones.count() < 2) {
                 Ok(chart)
             } else {
                 Err(doubt(chart))
@@ -171,7 +171,7 @@ impl ImportRun<'_> {
             Err(ItemError::Problem(problem)) if problem.fault == UNKNOWN_PATIENT => {}
             found => return found,
         }
-        if who.phone.is_empty() && seen.count() > 1 {
+        if who.phone.is_empty() && seen_phones.count() > 1 {
             return Err(Fault::AmbiguousPatient.into());
         }
         let chart = self.register_referenced_patient(incoming, finding).await?;

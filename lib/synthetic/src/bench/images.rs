@@ -35,7 +35,8 @@ pub struct ImageGenerator {
 impl ImageGenerator {
     /// Grants a new consent for `patient`. Each image has `bytes` bytes, from 140 to 2 GiB, and one copy is held in memory.
     pub fn prepare(cluster: &Cluster, unit: Id, patient: Id, bytes: usize) -> BoxFuture<'_, Result<Self, Error>> {
-        Box::pin(async move { Self::with_images(cluster, unit, patient, bytes, false).await })
+        let reads = false;
+        Box::pin(async move { Self::with_images(cluster, unit, patient, bytes, reads).await })
     }
 
     /// Like [`Self::prepare`], but also stores images to read if `reads` is set.

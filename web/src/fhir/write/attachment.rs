@@ -70,10 +70,10 @@ pub(super) fn decode_attachment(
     attachment: &Value,
     data: String,
 ) -> Result<(v1::Image, Bytes), FhirError> {
-    let mut data = data.into_bytes();
-    data.retain(|byte| !byte.is_ascii_whitespace());
+    let mut encoded = data.into_bytes();
+    encoded.retain(|byte| !byte.is_ascii_whitespace());
     let bytes = BASE64
-        .decode(&data)
+        .decode(&encoded)
         .map_err(|_| FhirError::new(400, "attachment.data is not Base64", "encode it with padding"))?;
     if bytes.len() > FILE_BYTES_MAX {
         return Err(FhirError::new(413, "the file is larger than 16 MiB", "send it through the web app or over gRPC"));

@@ -25,7 +25,7 @@ pub(super) async fn write_document_reference(
     mut sent: SubmittedResource,
 ) -> Result<FhirReply, FhirError> {
     let mut content = sent.members.get("content");
-    let data = content.pointer_mut("/0/attachment").and_then(take_attachment_data);
+    let encoded = content.pointer_mut("/0/attachment").and_then(take_attachment_data);
     sent.members.set("content", &Value::Null);
     let Item::Record(submitted) = submitted::parse_import_item(sent.members.to_json().as_bytes())? else {
         return Err(FhirError::not_found());
@@ -40,7 +40,7 @@ pub(super) async fn write_document_reference(
     }
     sent.members.set("content", &content);
     if let Some(current) = target.current() {
-        tokio::task::block_in_place(|| check_file_unchanged(program, &sent, &submitted, data, current))?;
+        tokio::task::block_in_place(|| check_file_unchanged(program, &sent, &submitted, encoded, current))?;
         return Ok(target.reply(program, &sent, current.clone(), &[]));
     }
     if is_withdrawn || sent.members.get("status") != "current" {
@@ -50,7 +50,7 @@ pub(super) async fn write_document_reference(
             "to withdraw one, update it with the status entered-in-error",
         ));
     }
-    let (Some(data), None) = (data, content.get(1)) else {
+    let (Some(encoded), None) = (encoded, content.get(1)) else {
         return Err(FhirError::new(
             422,
             "a DocumentReference holds exactly one file",
@@ -58,8 +58,9 @@ pub(super) async fn write_document_reference(
         ));
     };
     let attachment = &content[0]["attachment"];
-    let (mut file, bytes) = tokio::task::block_in_place(|| decode_attachment(&sent.members, attachment, data))?;
-    let date = submitted.authored.or_else(|| Some(parse_search_date_range(attachment["creation"].as_str()?)?.0));
+    let (mut file, bytes) = tokio::task::block_in_place(|| decode_attachment(&sent.members, attachment, encoded))?;
+    let creation = || parse_search_date_range(attachment["creation"].as_str()?).map(|(start, _)| start);
+    let date = submitted.authored.or_else(creation);
     file.taken_ms = date.map_or_else(time::now_ms, |date| program.search_zone().to_utc_ms(date));
     (file.id, file.patient_id) = (target.id.to_wire(), patient.to_wire());
     check_replaced_reports(program, &sent.members, patient).await?;

@@ -101,7 +101,8 @@ async fn plan_entries(
 ) -> Result<Vec<(usize, WritePlan)>, FhirError> {
     let mut order = Vec::from_iter(0..entries.len());
     order.sort_by_key(|index| {
-        (entries[*index].1.kind.family != ResourceFamily::Patient, targets[*index].stored.is_none())
+        let (_, sent) = &entries[*index];
+        (sent.kind.family != ResourceFamily::Patient, targets[*index].stored.is_none())
     });
     let (mut changes, mut new_patients) = (Vec::new(), Vec::new());
     for index in order {

@@ -102,7 +102,8 @@ async fn read_change_list(req: &StaffRequest) -> Result<ChangeList, Problem> {
             row.href = format!("/agendamento?id={}", id_text(&last.object_id));
         }
         row.signature = booking_history::join_parts(&[&req.zone.date_time(last.at_ms), &change.author_name]);
-        sections[section].1.push(row);
+        let (_, rows) = &mut sections[section];
+        rows.push(row);
     }
     let sections = sections.into_iter().filter(|(_, rows)| !rows.is_empty()).collect();
     Ok(ChangeList { since: req.zone.date_time(since_ms), sections, hidden: response.hidden })

@@ -152,18 +152,18 @@ async fn latest(req: &StaffRequest, day: Date) -> Result<Vec<RecentChange>, Prob
     let bookings = occupancy::list_bookings(req, during.clone()).await?;
     let lasts = changes.into_iter().rev().map(|change| (change.last.unwrap_or_default(), change.author_name));
     let lasts: Vec<(v1::Change, String)> = lasts.filter(|(last, _)| last.object_kind == "appointment").collect();
-    let here = |last: &v1::Change| bookings.iter().find(|booking| booking.id == last.object_id);
+    let booking_on_day = |last: &v1::Change| bookings.iter().find(|booking| booking.id == last.object_id);
     // A booking that seems to have vanished was usually moved to another day.
     let changed = || lasts.iter().map(|(last, _)| last).filter(|last| last.version > 1);
-    let elsewhere = changed().filter(|last| here(last).is_none()).take(LATEST_MAX);
-    let wanted = elsewhere.chain(changed().filter(|last| here(last).is_some()).take(LATEST_MAX));
+    let elsewhere = changed().filter(|last| booking_on_day(last).is_none()).take(LATEST_MAX);
+    let wanted = elsewhere.chain(changed().filter(|last| booking_on_day(last).is_some()).take(LATEST_MAX));
     let histories = read_booking_histories(req, &wanted.cloned().collect::<Vec<_>>()).await?;
     let has_left = |last: &v1::Change| {
         histories
             .get(&last.object_id)
             .is_some_and(|found| found.slots().iter().any(|slot| during.contains(&slot.start_ms)))
     };
-    let of_day = lasts.iter().filter_map(|(last, author)| match here(last) {
+    let of_day = lasts.iter().filter_map(|(last, author)| match booking_on_day(last) {
         Some(booking) => Some((last, author, words::state_label(booking.state()))),
         None => has_left(last).then_some((last, author, "Foi para outro dia")),
     });

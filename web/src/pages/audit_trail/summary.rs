@@ -182,7 +182,7 @@ mod tests {
         accesses.push(read(1, 24, Module::Agenda, "agenda"));
         let days = summarize_by_day(&accesses, &Zone::from_name("America/Sao_Paulo"));
         let lines = days.iter().flat_map(|day| day.lines.iter().map(move |line| (day.date.day(), line)));
-        let told: Vec<_> =
+        let summaries: Vec<_> =
             lines.map(|(day, line)| format!("{day} {} {} {}", line.name, line.time, line.actions())).collect();
         let expected = [
             "23 Pessoa 1 00:00 consultou: agenda",
@@ -190,6 +190,6 @@ mod tests {
             "22 Pessoa 3 10:00 consultou: paciente",
             "22 Pessoa 1 08:00 consultou: agenda (81×)",
         ];
-        assert_eq!(told, expected);
+        assert_eq!(summaries, expected);
     }
 }

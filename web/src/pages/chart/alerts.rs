@@ -121,14 +121,15 @@ impl ChartAlerts {
         let summaries = held_items.items.iter().filter_map(|item| item.summary.as_ref());
         let allergies = summaries.filter(|summary| summary.allergy == Some(AllergyStatus::Present));
         self.possible_allergies.extend(allergies.map(|summary| (summary.title.clone(), "retidos")));
-        let recorded = self.alerts.iter().map(|it| &it.1).chain(self.medicines.iter().map(|it| &it.newest));
-        let shown = recorded.map(|it| &it.summary.title).chain(self.possible_allergies.iter().map(|(text, _)| text));
-        let shown = Vec::from_iter(shown.flat_map(|text| text.split(" · ").chain([text.as_str()])).map(comparison_key));
+        let recorded = self.alerts.iter().map(|(_, alert)| alert).chain(self.medicines.iter().map(|it| &it.newest));
+        let titles = recorded.map(|it| &it.summary.title).chain(self.possible_allergies.iter().map(|(text, _)| text));
+        let shown_keys =
+            Vec::from_iter(titles.flat_map(|text| text.split(" · ").chain([text.as_str()])).map(comparison_key));
         let mut of_columns = Vec::new();
         for Fact { label, value } in columns.columns.iter().map(|column| &column.fact) {
             let text = if is_tick_mark(value) { format!("{label}: {value}") } else { value.clone() };
             match () {
-                () if shown.contains(&comparison_key(&text)) => {}
+                () if shown_keys.contains(&comparison_key(&text)) => {}
                 () if may_name_allergy(label, value) => of_columns.push(text),
                 () if may_name_medicine(label, value) => self.possible_medicines.push(text),
                 () => {}

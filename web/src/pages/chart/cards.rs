@@ -81,16 +81,16 @@ impl<'a> ChartCards<'a> {
             !one.revoked && one.valid_from_ms <= now && (one.valid_until_ms == 0 || now < one.valid_until_ms)
         };
         let consent_state = |(purpose, label): (Purpose, &'static str)| {
-            let given = || consents.iter().filter(move |one| one.purposes.contains(&purpose.into()));
-            if given().any(|one| holds(one) && !is_provisional(one.version)) {
+            let for_purpose = || consents.iter().filter(move |one| one.purposes.contains(&purpose.into()));
+            if for_purpose().any(|one| holds(one) && !is_provisional(one.version)) {
                 (label, "Assinado", "good")
-            } else if given().any(holds) {
+            } else if for_purpose().any(holds) {
                 (label, "Assinado, a confirmar", "warn")
-            } else if given().any(|one| one.revoked && is_provisional(one.version)) {
+            } else if for_purpose().any(|one| one.revoked && is_provisional(one.version)) {
                 (label, "Revogado, a confirmar", "bad")
-            } else if given().any(|one| one.revoked) {
+            } else if for_purpose().any(|one| one.revoked) {
                 (label, "Revogado", "bad")
-            } else if given().next().is_some() {
+            } else if for_purpose().next().is_some() {
                 (label, "Fora da validade", "mute")
             } else {
                 (label, "Sem termo", "mute")

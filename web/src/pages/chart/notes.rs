@@ -150,7 +150,8 @@ mod tests {
         let coded = br#"{"resourceType":"MedicationStatement","medicationCodeableConcept":{"text":"Varfarina"},
             "dosage":[{"text":"noite","doseAndRate":[{"doseQuantity":{"value":2.50}}]}]}"#;
         assert_eq!(with_text(coded, "Varfarina"), None);
-        let ended = String::from_utf8(with_ended_status(coded, true).unwrap()).unwrap();
+        let has_ended = true;
+        let ended = String::from_utf8(with_ended_status(coded, has_ended).unwrap()).unwrap();
         assert!(ended.contains("2.50") && ended.contains(r#""status":"stopped""#), "{ended}");
         assert_eq!(with_text(b"%PDF-1.4", "texto"), None);
         assert_eq!(with_text(b"texto livre", "outro").unwrap(), b"outro");

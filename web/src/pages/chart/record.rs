@@ -102,7 +102,8 @@ impl RecordView {
     }
 
     fn can_end(&self) -> bool {
-        !self.is_denial() && notes::with_ended_status(&self.document, true).is_some()
+        let has_ended = true;
+        !self.is_denial() && notes::with_ended_status(&self.document, has_ended).is_some()
     }
 }
 

@@ -339,15 +339,15 @@ pub(crate) async fn add(Upload(mut req, body): Upload) -> PageResult {
         return Err(Problem::denied());
     }
     let sent = body.read(&mut req).await;
-    let done = req.run_change(async { store_consent(&req, &sent?).await }).await;
-    match upload::to_script_response(&req, done) {
+    let outcome = req.run_change(async { store_consent(&req, &sent?).await }).await;
+    match upload::to_script_response(&req, outcome) {
         Err(problem) => {
             if !req.http.fields.has("id") {
                 req.http.fields.set_if_empty("adicionar", 1);
             }
             show(req.with_problem(problem)).await
         }
-        done => done,
+        outcome => outcome,
     }
 }
 

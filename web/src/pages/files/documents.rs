@@ -83,13 +83,13 @@ pub(crate) async fn add(Upload(mut req, body): Upload) -> PageResult {
         return Err(Problem::denied());
     }
     let sent = body.read(&mut req).await;
-    let done = req.run_change(async { store_documents(&req, &sent?).await }).await;
-    match upload::to_script_response(&req, done) {
+    let outcome = req.run_change(async { store_documents(&req, &sent?).await }).await;
+    match upload::to_script_response(&req, outcome) {
         Err(problem) => {
             req.http.fields.set_if_empty("adicionar", 1);
             show(req.with_problem(problem)).await
         }
-        done => done,
+        outcome => outcome,
     }
 }
 

@@ -37,7 +37,9 @@ struct NewSecretPage {
 pub(crate) async fn list(req: StaffRequest) -> PageResult {
     let fields = &req.http.fields;
     let programs = req.client.list_programs(v1::ListProgramsRequest { read: Some(LOCAL) }).await?.programs;
-    let narrowest = v1::ProgramGrant { role: ROLES[0].0.into(), unit_id: req.unit.id.clone(), ..Default::default() };
+    let [(narrowest_role, _), _] = ROLES;
+    let narrowest =
+        v1::ProgramGrant { role: narrowest_role.into(), unit_id: req.unit.id.clone(), ..Default::default() };
     req.page(
         "Pessoas",
         &ProgramsPage { req: &req, fields, programs, usual: grant_from_form(fields).unwrap_or(narrowest) },
@@ -142,7 +144,8 @@ impl ProgramsPage<'_> {
 }
 
 fn reads_charts_of_a_unit(grant: &v1::ProgramGrant) -> bool {
-    grant.role == ROLES[1].0 && !grant.unit_id.is_empty()
+    let [_, (chart_role, _)] = ROLES;
+    grant.role == chart_role && !grant.unit_id.is_empty()
 }
 
 /// Returns the label and CSS class of the program's state.

@@ -209,18 +209,18 @@ async fn merge_concurrent_change(req: &mut StaffRequest) -> Result<Problem, Prob
     let seen_version = req.http.fields.parsed("versao")?;
     req.wait_for_confirmed_writes().await;
     let current = patients::read_registration(req, id.clone(), 0).await?;
-    let seen = match patients::read_registration(req, id, seen_version).await {
+    let seen_values = match patients::read_registration(req, id, seen_version).await {
         // The node may no longer have a provisional version. The person is then shown every difference.
         Err(_) if is_provisional(seen_version) => None,
         seen => Some(form_values(&seen?.own_demographics())),
     };
     let theirs = form_values(&current.own_demographics());
     let ours = form_values(&demographics_from_form(&req.http.fields));
-    let before = seen.as_ref().unwrap_or(&ours);
+    let before = seen_values.as_ref().unwrap_or(&ours);
     let mut changes = Vec::new();
     for (at, (name, label)) in FIELDS.into_iter().enumerate().filter(|(at, _)| theirs[*at] != before[*at]) {
         changes.push(format!("{label} para “{}”", theirs[at]));
-        if seen.is_some() && ours[at] == before[at] {
+        if seen_values.is_some() && ours[at] == before[at] {
             req.http.fields.replace(name, &theirs[at]);
         }
     }

@@ -72,6 +72,9 @@ pub(super) fn state(duty: &v1::Duty) -> (String, &'static str) {
         (true, true) => ("A fazer".to_owned(), "warn"),
         (true, false) => ("Em dia".to_owned(), "good"),
         (false, true) => words::days_left(duty.days_left),
-        (false, false) => (words::days_left(duty.days_left).0, "booked"),
+        (false, false) => {
+            let (label, _) = words::days_left(duty.days_left);
+            (label, "booked")
+        }
     }
 }

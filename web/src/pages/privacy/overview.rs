@@ -51,10 +51,10 @@ pub(super) async fn show(mut req: StaffRequest) -> PageResult {
         req.privacy_tasks = open.count_for(&req);
     }
     // The deadlines of the law come first, then the decisions, then the upkeep.
-    let of = |is_wanted: fn(&v1::Duty) -> bool| -> Vec<OverviewItem> {
+    let duty_items = |is_wanted: fn(&v1::Duty) -> bool| -> Vec<OverviewItem> {
         open.duties().iter().filter(|one| is_wanted(one)).map(|one| duty_item(&req, one)).collect()
     };
-    let mut items = of(|one| one.number != 0);
+    let mut items = duty_items(|one| one.number != 0);
     items.extend(rotation_item(&req, &open).into_iter().chain(unchecked_erasure_list_item(&req, &open)));
     items.extend(open.erasures.iter().rev().map(|one| OverviewItem {
         href: format!("/privacidade/eliminacao?id={}", one.number),
@@ -65,14 +65,14 @@ pub(super) async fn show(mut req: StaffRequest) -> PageResult {
         action: DECIDE_CAPTION,
     }));
     items.extend(half_lifted_hold_items(&req).await?);
-    items.extend(of(|one| one.number == 0 && one.due));
+    items.extend(duty_items(|one| one.number == 0 && one.due));
     let (tasks, others) = items.into_iter().partition(|item| item.is_task);
     let is_late = |one: &&v1::Duty| one.due && one.days_left < 0 && !duty_awaits_person(&req, one);
     let overview = OverviewPage {
         req: &req,
         tasks,
         others,
-        later: of(|one| one.number == 0 && !one.due),
+        later: duty_items(|one| one.number == 0 && !one.due),
         late_for_others: open.duties().iter().filter(is_late).count(),
         lacks_mail: !open.dpo_tasks.sends_mail,
         chart_years: open.privacy.chart_years,

@@ -31,7 +31,8 @@ fn render_page(http: &BrowserRequest, is_done: bool) -> PageResult {
 }
 
 pub(crate) async fn form(http: BrowserRequest) -> PageResult {
-    render_page(&http, false)
+    let is_done = false;
+    render_page(&http, is_done)
 }
 
 pub(crate) async fn save(mut http: BrowserRequest) -> PageResult {

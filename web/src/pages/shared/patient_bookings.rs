@@ -88,14 +88,16 @@ impl PatientBookings {
         all.sort_by_key(start_ms);
         let midnight = req.zone.to_instant_ms(req.zone.today(), jiff::civil::Time::MIN)?;
         let (past, coming) = all.split_at(all.partition_point(|booking| start_ms(booking) < midnight));
-        let shown: Vec<_> = coming.iter().take(wanted.coming).chain(past.iter().rev().take(wanted.past)).collect();
+        let listed_bookings: Vec<_> =
+            coming.iter().take(wanted.coming).chain(past.iter().rev().take(wanted.past)).collect();
 
         let mut professionals = Vec::new();
-        if !shown.is_empty() {
+        if !listed_bookings.is_empty() {
             let request = v1::ListPractitionersRequest { read: Some(LOCAL), ..Default::default() };
             professionals = req.client.practitioners(request).try_collect().await?;
         }
-        let rows = shown.into_iter().map(|booking| BookingRow::of(req, places, &professionals, booking, coming));
+        let rows =
+            listed_bookings.into_iter().map(|booking| BookingRow::of(req, places, &professionals, booking, coming));
         let mut rows = try_join_all(rows.collect::<Vec<_>>()).await?;
         let own_units = || req.units.iter().map(|unit| unit.name.as_str()).collect::<Vec<_>>().join(", ");
         Ok(Self {

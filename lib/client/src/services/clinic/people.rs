@@ -148,12 +148,12 @@ impl Cluster {
             let answer = answer.response_to::<v1::SignInRequest>();
             (answer.outcome, answer.token)
         };
-        Ok(self.write_with_response(&header, Call::new(request), split).await?.1)
+        self.write_with_response(&header, Call::new(request), split).await.map(|(_, token)| token)
     }
 
     /// Fetches all pages of one patient's audit trail.
     pub async fn patient_accesses(&self, request: v1::ListAccessesRequest) -> Result<Vec<v1::Access>, Error> {
-        Ok(self.patient_accesses_with_gaps(request).await?.0)
+        self.patient_accesses_with_gaps(request).await.map(|(accesses, _)| accesses)
     }
 
     /// Like [`Self::patient_accesses`], and also returns the reasons why entries may be missing.

@@ -94,13 +94,13 @@ fn size_limit_applies_to_each_resource_and_not_to_the_file() {
     let start = b"{\"entry\":[{\"resource\":{\"note\":\"".as_slice();
     let end = format!("\"}}}},{{\"resource\":{}}}]}}", finding("a"));
     let text = start.chain(io::repeat(b'x').take(RESOURCE_BYTES_MAX as u64 * 2)).chain(end.as_bytes());
-    let mut found = Vec::new();
+    let mut outcomes = Vec::new();
     let mut keep = |_, entry: ExportEntry| {
-        found.push(entry.item.map(drop).map_err(|problem| problem.fault));
+        outcomes.push(entry.item.map(drop).map_err(|problem| problem.fault));
         ControlFlow::Continue(())
     };
     FhirReader::default().read(0, None, &mut io::BufReader::new(text), &mut keep).unwrap();
-    assert_eq!(found, [Err(Fault::TooLong), Ok(())]);
+    assert_eq!(outcomes, [Err(Fault::TooLong), Ok(())]);
 }
 
 proptest! {

@@ -128,7 +128,8 @@ proptest! {
     fn any_text_gives_values_that_a_node_accepts(text in "([0-9]{1,5}|[-+:/.,() hTZx\t]|é|\u{200d}|mar|ramal){0,14}") {
         let _ = (parse_moment(&text, DayFirst), parse_time(&text), parse_birth_date(&text, MonthFirst), parse_email(&text), parse_status(&text));
         prop_assert!(parse_cpf(&text).map_or(true, |cpf| cpf.is_empty() || cpf.len() == 11));
-        for phone in parse_phones(&text).0 {
+        let (phones, _) = parse_phones(&text);
+        for phone in phones {
             prop_assert!((8..=15).contains(&phone.bytes().filter(u8::is_ascii_digit).count()));
         }
     }

@@ -308,7 +308,8 @@ impl PatientDetails {
                     Err(fault) => self.set_aside.push(fault.into()),
                 }
             } else if self.who.phone.is_empty() && (PHONE_LABELS.contains(&label) || has_phone_form(number)) {
-                self.who.phone = values::parse_phones(number).0.into_iter().next().unwrap_or_default();
+                let (phones, _) = values::parse_phones(number);
+                self.who.phone = phones.into_iter().next().unwrap_or_default();
             }
             rest = after;
         }

@@ -8,17 +8,17 @@ use proptest::prelude::*;
 const AT_NINE: &str = "DTSTART:20240304T090000";
 
 fn read_all(text: &[u8]) -> Vec<Result<Booking, (Fault, u32)>> {
-    let mut found = Vec::new();
+    let mut outcomes = Vec::new();
     let mut keep = |_, entry: ExportEntry| {
-        found.push(match entry.item {
+        outcomes.push(match entry.item {
             Ok(Item::Booking(booking)) => Ok(booking),
             other => Err((other.unwrap_err().fault, entry.position.line)),
         });
         ControlFlow::Continue(())
     };
     let result = read(0, "Agenda Dr. Rui", &mut io::BufReader::with_capacity(3, text), &mut keep).unwrap();
-    found.extend(result.err().map(Err));
-    found
+    outcomes.extend(result.err().map(Err));
+    outcomes
 }
 
 fn calendar(header: &str, events: &[&str]) -> Vec<u8> {
@@ -98,13 +98,17 @@ fn patient_is_taken_from_the_description_or_the_only_guest() {
 
 #[test]
 fn the_professionals_name_comes_from_calendar_then_organiser_then_file_name() {
-    let of = |header, lines| bookings(header, &[&format!("{AT_NINE}\n{lines}")]).remove(0).practitioner.unwrap();
+    let practitioner_of =
+        |header, lines| bookings(header, &[&format!("{AT_NINE}\n{lines}")]).remove(0).practitioner.unwrap();
     assert_eq!(
-        of("X-WR-CALNAME:Agenda da Dra. Ana", "ORGANIZER;CN=Bia:mailto:b"),
+        practitioner_of("X-WR-CALNAME:Agenda da Dra. Ana", "ORGANIZER;CN=Bia:mailto:b"),
         directory_ref_by_name("Dra. Ana".into())
     );
-    assert_eq!(of("X-WR-CALNAME:Calendário", "ORGANIZER;CN=Bia:mailto:b"), directory_ref_by_name("Bia".into()));
-    assert_eq!(of("", ""), directory_ref_by_name("Dr. Rui".into()));
+    assert_eq!(
+        practitioner_of("X-WR-CALNAME:Calendário", "ORGANIZER;CN=Bia:mailto:b"),
+        directory_ref_by_name("Bia".into())
+    );
+    assert_eq!(practitioner_of("", ""), directory_ref_by_name("Dr. Rui".into()));
 }
 
 #[test]
@@ -173,13 +177,14 @@ fn a_moved_occurrence_keeps_its_id_wherever_its_event_is_in_the_file() {
     let moved = "UID:u\nSUMMARY:Ana Reis\nRECURRENCE-ID:20181105T110000Z\nDTSTART:20181106T150000Z";
     let starts = |events: &[&str]| {
         let mut all = Vec::from_iter(bookings("", events).into_iter().map(|booking| (booking.id, booking.start)));
-        all.sort_by(|a, b| a.0.cmp(&b.0));
+        all.sort_by(|(id, _), (other_id, _)| id.cmp(other_id));
         all
     };
     let mut expected = starts(&[series]);
     let before = ["2018-10-22T12:00Z", "2018-10-29T12:00Z", "2018-11-05T11:00Z", "2018-11-12T11:00Z"].map(instant);
     assert_eq!(Vec::from_iter(expected.iter().map(|(_, start)| *start)), before);
-    expected[2].1 = instant("2018-11-06T15:00Z");
+    let (_, moved_start) = &mut expected[2];
+    *moved_start = instant("2018-11-06T15:00Z");
     assert_eq!([starts(&[series, moved]), starts(&[moved, series])], [expected.clone(), expected]);
 }
 

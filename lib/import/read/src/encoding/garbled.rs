@@ -81,7 +81,7 @@ struct AccentTally {
 impl AccentTally {
     fn add_text(&mut self, text: &str, line: u32) {
         // A character that Windows-1252 lacks is no misreading, and becomes ASCII here.
-        let bytes = WINDOWS_1252.encode(text).0;
+        let (bytes, ..) = WINDOWS_1252.encode(text);
         let mut doubled_to = 0;
         for at in (0..bytes.len()).filter(|at| !bytes[*at].is_ascii()) {
             if at < doubled_to {

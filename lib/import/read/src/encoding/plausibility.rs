@@ -22,8 +22,8 @@ pub(crate) enum CodePage {
 /// The upper half of each [`CodePage`].
 static UPPER_HALVES: LazyLock<[Vec<char>; 3]> = LazyLock::new(|| {
     let bytes: Vec<u8> = (0x80..=0xff).collect();
-    let of = |encoding: &'static Encoding| encoding.decode_without_bom_handling(&bytes).0.chars().collect();
-    [of(WINDOWS_1252), DECODING_TABLE_CP850.to_vec(), of(MACINTOSH)]
+    let decode = |encoding: &'static Encoding| encoding.decode_without_bom_handling(&bytes).0.chars().collect();
+    [decode(WINDOWS_1252), DECODING_TABLE_CP850.to_vec(), decode(MACINTOSH)]
 });
 
 impl CodePage {

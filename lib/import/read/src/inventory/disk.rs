@@ -149,7 +149,8 @@ impl<'a> Inventory<'a> {
     /// Returns the index under which the file at `index` is read. It differs if `index` is an additional path to the file.
     pub(crate) fn original_index(&self, index: usize) -> usize {
         let repeat = self.disk.duplicate_paths.binary_search_by_key(&index, |(repeat, _)| *repeat).ok();
-        repeat.and_then(|at| self.disk.files.get(&self.disk.duplicate_paths[at].1)).copied().unwrap_or(index)
+        let duplicate = repeat.map(|at| &self.disk.duplicate_paths[at]);
+        duplicate.and_then(|(_, file)| self.disk.files.get(file)).copied().unwrap_or(index)
     }
 
     /// The folder of the file at `index`, if the user named that file itself.

@@ -112,7 +112,7 @@ impl ImportRun<'_> {
                 matches!(it.status, ReadStatus::Unread(..)) && may_be_agenda(it.table.as_ref().and_then(|it| it.kind))
             });
         let is_asked = options.is_update && options.source.is_some() && options.missing != MissingBookingPolicy::Keep;
-        let part = (0..).zip(outlines).find(|(_, outline)| outline.entries[Phase::Appointments as usize] > 0)?.0;
+        let (part, _) = (0..).zip(outlines).find(|(_, outline)| outline.entries[Phase::Appointments as usize] > 0)?;
         (is_asked && !is_partial).then_some(ExportPosition { part, line: 0 })
     }
 }

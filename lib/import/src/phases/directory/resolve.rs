@@ -52,12 +52,12 @@ impl ClinicDirectory {
         let all = if is_person { &self.practitioners } else { &self.rooms };
         let has_name =
             |listed: &DirectoryEntry| !name.is_empty() && listed.names().any(|known| normalised_name(known) == name);
-        let here = || all.iter().filter(|(_, listed)| listed.unit == unit);
+        let in_unit = || all.iter().filter(|(_, listed)| listed.unit == unit);
         // Another source may use the same number for somebody else.
         let is_numbered = |listed: &DirectoryEntry| {
             !label.is_empty() && listed.label == label && (name.is_empty() || has_name(listed))
         };
-        if let Some((id, _)) = here().find(|(_, listed)| is_numbered(listed)) {
+        if let Some((id, _)) = in_unit().find(|(_, listed)| is_numbered(listed)) {
             return Ok(Some(*id));
         }
         let may_be = |(id, listed): &(&Id, &DirectoryEntry)| {
@@ -65,11 +65,11 @@ impl ClinicDirectory {
             has_name(listed) && !(is_person && listed.unit == unit && are_different_source_codes(label, known))
         };
         let in_use: Vec<&DirectoryEntry> =
-            here().filter(may_be).map(|(_, listed)| listed).filter(|it| !it.is_retired).collect();
+            in_unit().filter(may_be).map(|(_, listed)| listed).filter(|it| !it.is_retired).collect();
         if is_person && in_use.iter().any(|other| are_different_source_codes(&in_use[0].label, &other.label)) {
             return Err(Fault::Missing { field: "practitioner_id" });
         }
-        let named = here().filter(may_be).min_by_key(|(_, listed)| listed.is_retired);
+        let named = in_unit().filter(may_be).min_by_key(|(_, listed)| listed.is_retired);
         Ok(named.or_else(|| single_item(all.iter().filter(may_be)).filter(|_| is_person)).map(|(id, _)| *id))
     }
 }
@@ -162,8 +162,9 @@ impl ImportRun<'_> {
             }
             None => {
                 let all = self.directory.practitioners.iter();
-                let here = all.filter(|(_, listed)| listed.unit == unit && !listed.is_retired);
-                Ok(*single_item(here).ok_or(Fault::Missing { field })?.0)
+                let in_unit = all.filter(|(_, listed)| listed.unit == unit && !listed.is_retired);
+                let (id, _) = single_item(in_unit).ok_or(Fault::Missing { field })?;
+                Ok(*id)
             }
         }
     }

@@ -157,22 +157,22 @@ impl ImportRun<'_> {
         }
         let mut ready = Vec::new();
         for entry in waiting {
-            let other = entry
+            let lookalike = entry
                 .finding
                 .alike
                 .iter()
                 .find(|other| Id::from_wire(&other.id).is_ok_and(|id| !self.assigned_ids.is_claimed(id)));
             let is_dated_note =
                 entry.query.nameless.as_ref().is_some_and(|it| it.kind == NOTE_KIND && it.authored_ms != TIME_MS_MIN);
-            match other.filter(|_| is_dated_note && self.client.options.is_update && entry.item.doubt.is_none()) {
+            match lookalike.filter(|_| is_dated_note && self.client.options.is_update && entry.item.doubt.is_none()) {
                 Some(_) if entry.finding.is_dismissed => {
                     self.ledger.count_change(CountedItemKind::Record, ItemChange::Unchanged)
                 }
-                Some(other) => {
+                Some(lookalike) => {
                     self.ledger.count_outcome(
                         CountedItemKind::Record,
                         entry.position,
-                        Err(ItemError::ConflictsWith(Fault::SecondNote, format_id(&other.id))),
+                        Err(ItemError::ConflictsWith(Fault::SecondNote, format_id(&lookalike.id))),
                     );
                     self.hold_record(&entry, HeldReason::OtherVersion)?;
                 }
@@ -276,7 +276,8 @@ impl ImportRun<'_> {
         &mut self,
         items: Vec<ItemWithDoubt>,
     ) -> Result<Vec<ItemCandidate<ChartItem>>, HaltReason> {
-        self.resolve_labels(items.iter().filter_map(|(_, item, _)| Some(identity_parts(item)?.1)).collect()).await?;
+        let patients = items.iter().filter_map(|(_, item, _)| identity_parts(item)).map(|(_, who, _)| who).collect();
+        self.resolve_labels(patients).await?;
         let (mut candidates, mut nameless) = (Vec::new(), Vec::new());
         for (position, item, doubt) in items {
             let Some((label, who, document)) = identity_parts(&item) else { continue };
@@ -299,7 +300,7 @@ impl ImportRun<'_> {
                     nameless.extend(
                         label.is_empty().then(|| content_label("entry", &[chart.patient.as_bytes(), document])),
                     );
-                    candidates.extend(self.build_chart_item_candidate(position, (chart, doubt), item));
+                    candidates.extend(self.build_chart_item_candidate(position, chart, doubt, item));
                 }
                 Err(_) if doubt == Some(ItemDoubt::Dismissed) => {}
                 Err(error) => {
@@ -332,7 +333,8 @@ impl ImportRun<'_> {
     fn build_chart_item_candidate(
         &mut self,
         position: ExportPosition,
-        (chart, doubt): (ChartRef, Option<ItemDoubt>),
+        chart: ChartRef,
+        doubt: Option<ItemDoubt>,
         item: Item,
     ) -> Option<ItemCandidate<ChartItem>> {
         let (label, _, document) = identity_parts(&item)?;

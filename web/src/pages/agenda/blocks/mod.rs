@@ -215,13 +215,13 @@ async fn overlapping_bookings(
     };
     let here = req.client.list_blocked_bookings(request(&req.unit)).await?;
     let count = here.appointments.len() + here.elsewhere as usize;
-    let mut seen = here.appointments;
+    let mut bookings = here.appointments;
     for unit in req.units.iter().filter(|unit| unit.id != req.unit.id) {
-        if seen.len() < count {
-            seen.extend(req.client_in_unit(unit)?.list_blocked_bookings(request(unit)).await?.appointments);
+        if bookings.len() < count {
+            bookings.extend(req.client_in_unit(unit)?.list_blocked_bookings(request(unit)).await?.appointments);
         }
     }
-    Ok((seen, count))
+    Ok((bookings, count))
 }
 
 pub(super) async fn describe_conflicting_bookings(

@@ -130,7 +130,7 @@ pub(crate) async fn save(mut req: StaffRequest) -> PageResult {
     if let Some(room) = req.http.fields.find("outra_sala").map(str::to_owned) {
         req.http.fields.replace("sala", room);
     }
-    let done = if req.http.fields.has("id") {
+    let outcome = if req.http.fields.has("id") {
         req.run_change(write::change_booking(&req)).await
     } else {
         match BookingSeries::plan(&req).await {
@@ -138,7 +138,7 @@ pub(crate) async fn save(mut req: StaffRequest) -> PageResult {
             planned => req.run_change(async { write::book_series(&req, &planned?).await }).await,
         }
     };
-    match done {
+    match outcome {
         Err(problem) if problem.code == Some(code::ALREADY_EXISTS) => {
             req.http.fields.remove("novo");
             let what = "Este agendamento já tinha sido salvo, com outros dados.";
@@ -146,7 +146,7 @@ pub(crate) async fn save(mut req: StaffRequest) -> PageResult {
             form(req.with_problem(Problem::new(problem.status, what, fix))).await
         }
         Err(problem) => form(req.with_problem(problem)).await,
-        done => done,
+        outcome => outcome,
     }
 }
 

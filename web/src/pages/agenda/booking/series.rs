@@ -47,7 +47,7 @@ impl BookingSeries {
         let fields = &req.http.fields;
         let days = session_days(req)?;
         let directory = Directory::of(req).await?;
-        let mut shown = ["hora", "minutos", "profissional"].map(|name| fields.get(name)).join(" ");
+        let mut preview_text = ["hora", "minutos", "profissional"].map(|name| fields.get(name)).join(" ");
         let mut sessions = Vec::new();
         for (nth, day) in (0..=u8::MAX).zip(days.iter().copied()) {
             let id = fields.nth_new_id(nth)?;
@@ -68,10 +68,10 @@ impl BookingSeries {
             if days.len() > 1 || !fields.has("sala") {
                 session.assign_room(req, &directory, nth, days.len() > 1).await?;
             }
-            shown += &format!(" {day} {}", if session.conflict.is_empty() { &session.room } else { "" });
+            preview_text += &format!(" {day} {}", if session.conflict.is_empty() { &session.room } else { "" });
             sessions.push(session);
         }
-        Ok(Self { sessions, digest: HEXLOWER.encode(&sha256_of(shown.as_bytes())) })
+        Ok(Self { sessions, digest: HEXLOWER.encode(&sha256_of(preview_text.as_bytes())) })
     }
 
     pub(super) fn needs_preview(&self, req: &StaffRequest) -> bool {

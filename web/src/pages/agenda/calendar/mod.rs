@@ -53,7 +53,8 @@ struct Agenda<'a> {
     undecided: Vec<crate::pages::shared::pending_bookings::PendingBooking>,
     receipt: Option<Arc<Receipt>>,
     /// The id and the patient of the booking that the receipt is about.
-    changed: (String, String),
+    changed_id: String,
+    changed_title: String,
 }
 
 pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
@@ -103,8 +104,8 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
         return Box::pin(sheet::show(&req, cards)).await;
     }
     let receipt = agenda_view::requested_receipt(&req).filter(|_| req.http.problem.is_none());
-    let changed_id = receipt.as_ref().map(|receipt| id_text(&receipt.booking)).unwrap_or_default();
-    let changed = cards.iter().find(|card| card.id == changed_id).map(|card| (card.id.clone(), card.title.clone()));
+    let receipt_id = receipt.as_ref().map(|receipt| id_text(&receipt.booking)).unwrap_or_default();
+    let changed = cards.iter().find(|card| card.id == receipt_id).map(|card| (card.id.clone(), card.title.clone()));
     cards.retain(|card| chosen.is_none_or(|entry| card.belongs_to(entry)));
 
     let column = |entry, day| AgendaColumn::of(entry, AgendaView { day, ..view }, &cards, &req);
@@ -114,7 +115,7 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
         None => entries.iter().map(|entry| column(entry, day)).collect(),
     };
     let hours = grid_hours(&columns);
-    let changed = changed.unwrap_or_default();
+    let (changed_id, changed_title) = changed.unwrap_or_default();
     let agenda = Agenda {
         req: &req,
         view,
@@ -126,7 +127,8 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
         has_more,
         undecided,
         receipt,
-        changed,
+        changed_id,
+        changed_title,
     };
     req.page("Agenda", &agenda)
 }
@@ -212,7 +214,7 @@ impl<'a> Agenda<'a> {
     }
 
     /// Returns the list's rows: the cards and, if the list shows one professional or room, the free times between them.
-    fn rows(&self) -> Vec<AgendaRow<'a>> {
+    fn list_rows(&self) -> Vec<AgendaRow<'a>> {
         let minute = |card: &AgendaCard| self.req.zone.minute(self.view.day, card.during.start);
         let mut rows: Vec<(i64, AgendaRow<'a>)> =
             self.cards.iter().map(|card| (minute(card), AgendaRow::Card(card))).collect();
@@ -242,7 +244,7 @@ impl<'a> Agenda<'a> {
             (card.is_provisional, "provisional"),
             (card.check_in.is_some(), "awaited"),
             (card.is_next, "next"),
-            (card.id == self.changed.0, "changed"),
+            (card.id == self.changed_id, "changed"),
         ];
         marks.iter().filter(|(holds, _)| *holds).map(|(_, class)| *class).collect::<Vec<_>>().join(" ")
     }

@@ -176,7 +176,7 @@ pub(super) async fn file_card(case: &PendingCase<'_>) -> PendingCard {
             own.picture = format!("/imagem?id={id}&miniatura=1");
         }
     }
-    let what = if file.media_type() == MediaType::Document { "Um documento" } else { "Uma foto" };
+    let file_kind = if file.media_type() == MediaType::Document { "Um documento" } else { "Uma foto" };
     let whose =
         if content.patient_id.is_empty() { "da unidade".to_owned() } else { format!("de {}", case.patient_name()) };
     let discard =
@@ -189,7 +189,7 @@ pub(super) async fn file_card(case: &PendingCase<'_>) -> PendingCard {
         _ => "",
     };
     PendingCard {
-        title: format!("{what} {whose} ainda está em um só computador"),
+        title: format!("{file_kind} {whose} ainda está em um só computador"),
         sides: vec![own],
         advice: case.reason(),
         apply: Some((APPLY, "Guardar o arquivo")),

@@ -26,17 +26,17 @@ pub(super) struct AgendaColumnChoices {
 
 impl AgendaColumnChoices {
     pub(super) async fn new(req: &StaffRequest, chosen: &str) -> Result<Self, Error> {
-        let mut known = Vec::new();
+        let mut choices = Vec::new();
         for one in list_professionals(req).await? {
             let id = id_text(&one.id);
             let unit = req.units.iter().find(|unit| unit.id == one.unit_id);
             if id == chosen || (one.retired_ms == 0 && unit.is_some()) {
-                known.push((id, format!("{} · {}", one.name, unit.map_or("outra unidade", |unit| &unit.name))));
+                choices.push((id, format!("{} · {}", one.name, unit.map_or("outra unidade", |unit| &unit.name))));
             }
         }
-        known.sort_by_cached_key(|(_, caption)| fold_case_and_accents(caption));
+        choices.sort_by_cached_key(|(_, caption)| fold_case_and_accents(caption));
         let fixed = [(BY_NAME, "A de mesmo nome, ou uma nova"), (NONE, "Nenhuma")];
-        let all = fixed.map(|(value, caption)| (value.to_owned(), caption.to_owned())).into_iter().chain(known);
+        let all = fixed.map(|(value, caption)| (value.to_owned(), caption.to_owned())).into_iter().chain(choices);
         Ok(Self { choices: all.map(|(value, caption)| (value.clone(), caption, value == chosen)).collect() })
     }
 }

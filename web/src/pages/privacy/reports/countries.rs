@@ -127,12 +127,12 @@ pub(crate) fn country_row(zone: &Zone, place: &v1::Residence) -> CountryRow {
 
 impl CountriesPage<'_> {
     fn unconfirmed_count(&self) -> usize {
-        self.lines.iter().filter(|line| line.state.1 != "good").count()
+        self.lines.iter().filter(|line| !matches!(line.state, (_, "good"))).count()
     }
 
     /// Returns the value typed for this location in a refused form, or else its country. Nothing is suggested for a copy, because
     /// the officer has to ask where it is.
-    fn value<'a>(&'a self, line: &'a CountryRow) -> &'a str {
+    fn country_input<'a>(&'a self, line: &'a CountryRow) -> &'a str {
         if self.fields.get("lugar") == line.key { self.fields.get("pais") } else { &line.country }
     }
 }

@@ -34,7 +34,8 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     fields.set_if_empty("encarregado", stated.officer);
     fields.set_if_empty("operadores", stated.processors);
     for one in stated.classes {
-        classes.push((one.class, inventory::data_class_names(one.class()).0));
+        let (class_name, ..) = inventory::data_class_names(one.class());
+        classes.push((one.class, class_name));
         for (name, text) in [("finalidade", one.purpose), ("base", one.legal_basis), ("responsavel", one.owner)] {
             fields.set_if_empty(&format!("{name}{}", one.class), text);
         }
@@ -80,7 +81,7 @@ async fn save_statement(req: &StaffRequest) -> Result<String, Problem> {
 }
 
 impl DataClassStatementForm<'_> {
-    fn value(&self, name: &str, class: &i32) -> &str {
+    fn class_field(&self, name: &str, class: &i32) -> &str {
         self.fields.find(&format!("{name}{class}")).unwrap_or_default()
     }
 }

@@ -41,8 +41,10 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
     let answer = req.client.list_holds(request).await.map_err(privacy_problem)?;
     let patients = PatientList::read(&req, answer.holds.iter().map(|hold| hold.patient_id.clone()).collect()).await?;
     let staff = StaffNames::read(&req).await?;
-    let named =
-        |hold: &v1::Hold| (patient_list::name_and_birth(&patients, &hold.patient_id).0, hold_row(&req, &staff, hold));
+    let named = |hold: &v1::Hold| {
+        let (name, _) = patient_list::name_and_birth(&patients, &hold.patient_id);
+        (name, hold_row(&req, &staff, hold))
+    };
     let lines = answer.holds.iter().map(named).collect();
     render_page(&req, PATH, &HoldsPage { lines, next: HEXLOWER.encode(&answer.next_page_token) })
 }

@@ -111,12 +111,12 @@ async fn explain_refusal(req: &StaffRequest, error: Error) -> Problem {
         Some(code::STILL_BOOKED) => ("Ainda há um agendamento por vir", "Peça à recepção que o cancele, e repita."),
         _ => return privacy_problem(error),
     };
-    let mut what = what.to_owned();
+    let mut title = what.to_owned();
     if let Error::Refused(refused) = &error
         && let Some(id) = refused.existing_patient
         && let Ok(found) = patients::read_patient(req, id.to_wire()).await
     {
-        what = format!("{what} para {}", found.name);
+        title = format!("{title} para {}", found.name);
     }
-    Problem { code: error.code(), ..refusal(&what, &format!("Nada foi pedido. {fix}")) }
+    Problem { code: error.code(), ..refusal(&title, &format!("Nada foi pedido. {fix}")) }
 }

@@ -60,17 +60,17 @@ fn no_entry_comes_from_a_file_that_changes_while_it_is_read() {
     file.set_modified(long_ago).unwrap();
     let export = folder.open();
     assert_eq!(export.exported_ms(), 1_700_000_000_000);
-    let mut seen = 0;
+    let mut entries_read = 0;
     let outcome = export.read_phase(Phase::Patients, &mut |entry| {
-        if seen == 0 {
+        if entries_read == 0 {
             file.write_all_at(lines.replace("Helena", "Fulana").as_bytes(), 0).unwrap();
         }
-        seen += 1;
+        entries_read += 1;
         assert!(matches!(entry.item, Ok(Item::Patient(patient)) if patient.name == "Helena Prado"));
         ControlFlow::Continue(())
     });
     assert_eq!(outcome, Err(PartReadError { part: 0, fault: Fault::Changed }));
-    assert!((1..5_000).contains(&seen));
+    assert!((1..5_000).contains(&entries_read));
 }
 
 #[test]

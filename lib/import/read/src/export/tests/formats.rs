@@ -5,7 +5,8 @@ use super::*;
 fn format_and_status(name: &str, bytes: &[u8]) -> (Format, String) {
     let folder = ExportFolder::with(&[(name, bytes)]);
     let export = folder.open();
-    (export.outlines()[0].format, read_statuses(&export)[0].rsplit_once(": ").unwrap().1.to_owned())
+    let status = read_statuses(&export)[0].rsplit_once(": ").map(|(_, status)| status.to_owned());
+    (export.outlines()[0].format, status.unwrap())
 }
 
 #[test]

@@ -270,15 +270,15 @@ impl ColumnMatching {
     fn choose_column_per_meaning(&mut self) {
         let mut order: Vec<usize> = (0..self.headings.len()).collect();
         order.sort_by_key(|at| (!self.headings[*at].is_corrected, self.headings[*at].sense.map(|sense| sense.rank)));
-        let mut taken: Vec<(ColumnMeaning, ColumnMeaningVariant, usize)> = Vec::new();
+        let mut taken: Vec<((ColumnMeaning, ColumnMeaningVariant), usize)> = Vec::new();
         for at in order {
             let Some(ColumnTitleMeaning { meaning, detail, .. }) = self.headings[at].sense else { continue };
-            if let Some((.., chosen)) = taken.iter().find(|it| (it.0, it.1) == (meaning, detail)) {
+            if let Some((_, chosen)) = taken.iter().find(|(sense, _)| *sense == (meaning, detail)) {
                 let is_open = meaning.must_be_unambiguous() && !self.headings[*chosen].is_corrected;
                 (self.headings[at].sense, self.headings[at].suspicion) =
                     (None, is_open.then_some(ColumnSuspicion::Rival(*chosen)));
             } else if !meaning.is_repeatable() && detail != ColumnMeaningVariant::Deleted {
-                taken.push((meaning, detail, at));
+                taken.push(((meaning, detail), at));
             }
         }
     }

@@ -30,7 +30,10 @@ impl PatientNumberFormat {
     }
 
     fn merge(self, other: Self) -> Self {
-        let both = self.widths.zip(other.widths).map(|(own, other)| (own.0.min(other.0), own.1.max(other.1)));
+        let both = self
+            .widths
+            .zip(other.widths)
+            .map(|((min, max), (other_min, other_max))| (min.min(other_min), max.max(other_max)));
         let has_leading_zeros = self.has_leading_zeros || other.has_leading_zeros;
         Self { widths: both.or(self.widths).or(other.widths), has_leading_zeros }
     }

@@ -147,7 +147,7 @@ fn take_block_flag(fields: &mut RowFields, detail: ColumnMeaningVariant) -> (boo
 /// Returns the first telephone number. The cells stay in the document, with any further numbers.
 fn take_first_phone(fields: &mut RowFields) -> String {
     let all = fields.take_all(ColumnMeaning::Phone);
-    let first = all.iter().find_map(|field| fields.phones_of(field).0.into_iter().next());
+    let first = all.iter().map(|field| fields.phones_of(field)).find_map(|(phones, _)| phones.into_iter().next());
     all.into_iter().for_each(|field| fields.put_back(field));
     first.unwrap_or_default()
 }

@@ -55,21 +55,21 @@ pub(super) fn strip_hidden(cell: &str) -> String {
     HIDDEN_PARTS.iter().fold(cell.to_owned(), |html, (begin, end)| {
         let begin = format!("<{begin}");
         let lower = html.to_ascii_lowercase();
-        let mut shown = String::new();
+        let mut visible_html = String::new();
         let mut at = 0;
         while let Some(from) = lower[at..].find(&begin).map(|found| at + found)
             && let Some(length) = lower[from..].find(end)
         {
-            shown += &html[at..from];
+            visible_html += &html[at..from];
             at = from + length + end.len();
             // Word hides a drawing in a comment, and usually adds a plain picture for other browsers.
             let has_plain_one =
                 ["<![if !vml]", "<!--[if !vml]"].iter().any(|it| lower[at..].trim_start().starts_with(it));
             if lower[from..at].contains("<v:imagedata") && !has_plain_one {
-                shown += "<v:imagedata>";
+                visible_html += "<v:imagedata>";
             }
         }
-        shown + &html[at..]
+        visible_html + &html[at..]
     })
 }
 
@@ -165,6 +165,7 @@ fn marker_of(tag: &str) -> Option<ListMarker> {
 
 /// Returns the number that follows `name` in a tag, with or without quotes.
 fn numeric_attribute(name: &str, tag: &str) -> Option<u32> {
-    let value = tag.split_once(name)?.1.trim_start_matches(['"', '\'']);
+    let (_, after_name) = tag.split_once(name)?;
+    let value = after_name.trim_start_matches(['"', '\'']);
     value.split(|it: char| !it.is_ascii_digit()).next()?.parse().ok()
 }

@@ -203,8 +203,8 @@ fn link_address<'a>(word: &str, rest: &'a str) -> Option<&'a str> {
     const FIELD_BYTES_MAX: usize = 2_000;
     let field = (word == "fldinst").then(|| &rest[..rest.floor_char_boundary(FIELD_BYTES_MAX)])?;
     let (instruction, result) = field.split_once("\\fldrslt")?;
-    let address =
-        instruction.split_once("HYPERLINK")?.1.trim_start_matches([' ', '"']).split(['"', ' ', '}']).next()?;
+    let (_, arguments) = instruction.split_once("HYPERLINK")?;
+    let address = arguments.trim_start_matches([' ', '"']).split(['"', ' ', '}']).next()?;
     let shown = address.trim_start_matches("mailto:").rsplit("://").next()?.trim_end_matches('/');
     // This switch leads to a place within the note.
     (address != r"\\l" && !result.contains(shown)).then_some(address)

@@ -78,17 +78,18 @@ fn consent_answers(text: &str) -> Vec<ConsentAnswer> {
 #[test]
 fn any_photograph_title_can_refuse_consent_but_only_a_known_one_grants_it() {
     let [refused, unclear] = [Fault::ConsentRefused, Fault::ConsentUnclear].map(ConsentAnswer::Doubtful);
-    let of = |title: &str, cell: &str| consent_answers(&format!("Paciente;Nascimento;Celular;{title}\nAna;;;{cell}\n"));
+    let answers =
+        |title: &str, cell: &str| consent_answers(&format!("Paciente;Nascimento;Celular;{title}\nAna;;;{cell}\n"));
     for title in
         ["Consentimento fotos", "Pode fotografar", "Direito de imagem", "AUTORIZOUFOTO", "Foto no site", "Fotos?"]
     {
-        assert_eq!((of(title, "Não"), of(title, "Sim")), (vec![refused], vec![]), "{title}");
+        assert_eq!((answers(title, "Não"), answers(title, "Sim")), (vec![refused], vec![]), "{title}");
     }
     for title in ["Não autoriza imagem", "Recusa fotos", "SemFoto", "No photos"] {
-        assert_eq!((of(title, "Sim"), of(title, "Não")), (vec![refused], vec![]), "{title}");
+        assert_eq!((answers(title, "Sim"), answers(title, "Não")), (vec![refused], vec![]), "{title}");
     }
-    assert_eq!(of("Direito de imagem", "só o sorriso"), [unclear]);
-    assert_eq!(of("Autoriza fotos;Permite foto no site", "Sim, em 15/03/2024;Não"), [refused]);
+    assert_eq!(answers("Direito de imagem", "só o sorriso"), [unclear]);
+    assert_eq!(answers("Autoriza fotos;Permite foto no site", "Sim, em 15/03/2024;Não"), [refused]);
     for (title, cell) in [
         ("Autoriza imagem para marketing", "Sim, em 15/03/2024"),
         ("Data da autorização de fotos", "15/03/2024"),
@@ -97,7 +98,7 @@ fn any_photograph_title_can_refuse_consent_but_only_a_known_one_grants_it() {
         ("Fotossensibilidade", "Não"),
         ("Exames de imagem", "Não"),
     ] {
-        assert_eq!(of(title, cell), [], "{title}");
+        assert_eq!(answers(title, cell), [], "{title}");
     }
 }
 

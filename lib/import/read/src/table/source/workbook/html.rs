@@ -107,7 +107,8 @@ impl HtmlTableParser {
             self.column += 1;
         }
         let span = |name: &str| {
-            let value = tag.split_once(name)?.1.trim_start_matches(['=', '"', '\'', ' ']);
+            let (_, after_name) = tag.split_once(name)?;
+            let value = after_name.trim_start_matches(['=', '"', '\'', ' ']);
             value.split(|c: char| !c.is_ascii_digit()).next()?.parse::<u16>().ok()
         };
         let [width, height] = ["colspan", "rowspan"].map(|name| span(name).unwrap_or(1).max(1));
