@@ -16,7 +16,7 @@ use crate::ImportRun;
 use crate::batches::HaltReason;
 use plantao_client::error::Error;
 use plantao_import_read::values::wildcard_numbers_in_name;
-use plantao_import_read::{ColumnMeaning, ExportPosition, Format, PartOutline, PatientRef, Phase, ReadStatus};
+use plantao_import_read::{ColumnMeaning, ExportPosition, PartFormat, PartOutline, PatientRef, Phase, ReadStatus};
 use plantao_net::id::Id;
 use plantao_proto::imports::COMPARED_MAX;
 use plantao_proto::public::v1::{self, HeldReason};
@@ -201,7 +201,7 @@ impl ImportRun<'_> {
     pub(super) async fn finish_chart_markers(&mut self) -> Result<(), HaltReason> {
         let export = Arc::clone(&self.export);
         let mut whole: BTreeMap<String, Vec<u32>> = BTreeMap::new();
-        let has_rows = |outline: &PartOutline| outline.table.is_some() || outline.format == Format::Fhir;
+        let has_rows = |outline: &PartOutline| outline.table.is_some() || outline.format == PartFormat::Fhir;
         for (part, outline) in (0..).zip(export.outlines()).filter(|(_, outline)| has_rows(outline)) {
             if self.stores_held_items() {
                 let affected_patients = self.patients_in_unread_lines(part, outline).await;

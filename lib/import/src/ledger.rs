@@ -4,7 +4,7 @@ use super::report::*;
 use super::{ImportProgress, OnProgress};
 use plantao_client::error::Error;
 use plantao_client::images::PutError;
-use plantao_import_read::{Export, ExportPosition, Fault, PartOutline, Phase, Problem, ReadStatus};
+use plantao_import_read::{Export, ExportPosition, Fault, PartOutline, Phase, ReadStatus, SourceProblem};
 use plantao_net::id::Id;
 use plantao_text::code;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ pub(super) enum ItemChange {
 /// Why an entry was not imported as the source has it.
 #[derive(Debug)]
 pub(super) enum ItemError {
-    Problem(Problem),
+    Problem(SourceProblem),
     UncertainPatient(UncertainPatient),
     /// A fault, with the other line or object that it concerns.
     ConflictsWith(Fault, String),
@@ -210,7 +210,7 @@ impl<'a> OutcomeLedger<'a> {
 
     /// Whether the table has raised this question already. One answer settles all rows, but a wrong day needs a fix per row.
     fn check_repeated_question(&mut self, position: ExportPosition, error: &ItemError) -> bool {
-        let ItemError::Problem(Problem { fault, column }) = error else { return false };
+        let ItemError::Problem(SourceProblem { fault, column }) = error else { return false };
         let is_of_table = fault.needs_user_answer() && *fault != Fault::FutureStatus && self.is_table_row(position);
         is_of_table && !self.reported_questions.insert((position.part, *column, fault.number()))
     }
@@ -286,7 +286,7 @@ impl<'a> OutcomeLedger<'a> {
         }
     }
 
-    pub(super) fn report_value_set_aside(&mut self, position: ExportPosition, problem: impl Into<Problem>) {
+    pub(super) fn report_value_set_aside(&mut self, position: ExportPosition, problem: impl Into<SourceProblem>) {
         let issue = self.issue_from_problem(position, problem.into());
         self.report.add_issue(Issue { what: IssueKind::SetAside, ..issue });
     }
@@ -396,7 +396,7 @@ impl<'a> OutcomeLedger<'a> {
         })
     }
 
-    fn issue_from_problem(&self, position: ExportPosition, problem: Problem) -> Issue {
+    fn issue_from_problem(&self, position: ExportPosition, problem: SourceProblem) -> Issue {
         let columns = self.outline(position).and_then(|outline| outline.table.as_ref()).map(|table| &table.columns);
         let column = columns.zip(problem.column).and_then(|(columns, at)| columns.get(usize::from(at)));
         let other = match problem.fault {

@@ -1,7 +1,7 @@
 //! The report of an import, for display and storage. Its JSON has file names and column titles, but no value of any row.
 
 use plantao_client::error::Error;
-use plantao_import_read::{ExportPosition, Fault, Format, Phase, TableLayout};
+use plantao_import_read::{ExportPosition, Fault, PartFormat, Phase, TableLayout};
 use plantao_net::id::Id;
 use plantao_text::Text;
 use serde::Serialize;
@@ -170,7 +170,7 @@ pub struct FileReport {
     /// The path below the given folder: `fotos/1.jpg`, `export.zip/a.csv`, `clinica.xlsx#Agenda`.
     pub file: String,
     /// The format detected from the file's content.
-    pub format: Format,
+    pub format: PartFormat,
     /// Whether the file was read.
     pub is_read: bool,
     /// The file was not read, and may hold clinical data.
@@ -363,11 +363,11 @@ impl ImportReport {
 
     /// Whether the cluster already had everything, and nothing went wrong.
     pub fn nothing_changed(&self) -> bool {
-        self.is_clean() && self.changes() == 0
+        self.is_clean() && self.change_count() == 0
     }
 
     /// Returns the number of new or updated items.
-    pub fn changes(&self) -> u64 {
+    pub fn change_count(&self) -> u64 {
         let tallies = [
             &self.organizations,
             &self.practitioners,

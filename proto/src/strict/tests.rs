@@ -18,10 +18,10 @@ struct Contract {
 }
 
 fn contract() -> Contract {
-    fn add(contract: &mut Contract, scope: &str, message: &DescriptorProto) {
+    fn add_message(contract: &mut Contract, scope: &str, message: &DescriptorProto) {
         let name = format!("{scope}.{}", message.name());
         for inner in &message.nested_type {
-            add(contract, &name, inner);
+            add_message(contract, &name, inner);
         }
         for values in &message.enum_type {
             let numbers = values.value.iter().map(|value| value.number()).collect();
@@ -33,7 +33,7 @@ fn contract() -> Contract {
     for file in FileDescriptorSet::decode(DESCRIPTORS).unwrap().file {
         let scope = format!(".{}", file.package());
         for message in &file.message_type {
-            add(&mut contract, &scope, message);
+            add_message(&mut contract, &scope, message);
         }
         for values in &file.enum_type {
             let numbers = values.value.iter().map(|value| value.number()).collect();
@@ -112,7 +112,7 @@ fn booking() -> public::v1::BookRequest {
     }
 }
 
-fn field(number: u32, wire: WireType, content: &[u8]) -> Vec<u8> {
+fn encode_field(number: u32, wire: WireType, content: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::new();
     encode_key(number, wire, &mut bytes);
     if wire == WireType::LengthDelimited {
@@ -132,14 +132,14 @@ fn a_refusal_gives_reason_and_advice_but_none_of_the_requests_content() {
     assert_eq!(read::<public::v1::BookRequest>(Bytes::copy_from_slice(&good)).unwrap(), booking());
     let secret = b"Ana Maria";
     let mut slot = booking().slot.unwrap().encode_to_vec();
-    slot.extend(field(9, WireType::LengthDelimited, secret));
-    let nested = field(4, WireType::LengthDelimited, &slot);
-    let state = field(4, WireType::Varint, &[99]);
-    let text = field(5, WireType::LengthDelimited, b"\xff\xfe Ana Maria");
+    slot.extend(encode_field(9, WireType::LengthDelimited, secret));
+    let nested = encode_field(4, WireType::LengthDelimited, &slot);
+    let state = encode_field(4, WireType::Varint, &[99]);
+    let text = encode_field(5, WireType::LengthDelimited, b"\xff\xfe Ana Maria");
     for (status, code, words) in [
         (
             decode_error::<public::v1::BookRequest>(
-                &[&good[..], &field(1007, WireType::LengthDelimited, secret)].concat(),
+                &[&good[..], &encode_field(1007, WireType::LengthDelimited, secret)].concat(),
             ),
             "1402",
             "unknown-field (number: 1007, message: BookRequest)",
@@ -157,7 +157,7 @@ fn a_refusal_gives_reason_and_advice_but_none_of_the_requests_content() {
         ),
         (decode_error::<public::v1::BookRequest>(&text), "1403", "BookRequest.encaixe_reason: invalid string"),
         (
-            decode_error::<admin::v1::GetStatusRequest>(&field(1, WireType::Varint, &[1])),
+            decode_error::<admin::v1::GetStatusRequest>(&encode_field(1, WireType::Varint, &[1])),
             "1402",
             "number: 1, message: GetStatus",
         ),
@@ -175,7 +175,7 @@ fn a_refusal_gives_reason_and_advice_but_none_of_the_requests_content() {
 /// A newer node may send more than an older program reads, and nodes of two versions must understand each other.
 #[test]
 fn responses_and_peer_requests_may_have_unknown_fields() {
-    let more = field(1007, WireType::LengthDelimited, b"later");
+    let more = encode_field(1007, WireType::LengthDelimited, b"later");
     let answer = public::v1::BookResponse { outcome: Some(public::v1::WriteOutcome { outcome: None, index: 9 }) };
     let bytes = [answer.encode_to_vec(), more.clone()].concat();
     assert_eq!(read::<public::v1::BookResponse>(Bytes::copy_from_slice(&bytes)).unwrap(), answer);
@@ -196,7 +196,7 @@ fn enum_values_are_checked_in_single_and_repeated_fields() {
             }
             encode_varint(*value, &mut body);
         }
-        let bytes = if packed { field(5, WireType::LengthDelimited, &body) } else { body };
+        let bytes = if packed { encode_field(5, WireType::LengthDelimited, &body) } else { body };
         check_against_schema(public::v1::GrantConsentRequest::FORM.unwrap(), &bytes, DEPTH_MAX)
     };
     let unknown = Err(Fault::UnknownValue { message: "GrantConsentRequest", number: 5 });
@@ -214,13 +214,14 @@ static CHAIN: Form = Form { name: "Chain", fields: &[Field { number: 1, content:
 
 #[test]
 fn nested_messages_are_checked_to_prosts_depth_limit() {
-    let chain = |links: usize| (0..links).fold(Vec::new(), |inner, _| field(1, WireType::LengthDelimited, &inner));
+    let chain =
+        |links: usize| (0..links).fold(Vec::new(), |inner, _| encode_field(1, WireType::LengthDelimited, &inner));
     assert_eq!(check_against_schema(&CHAIN, &chain(100), DEPTH_MAX), Ok(()));
     let deep = Err(Fault::Malformed { message: "Chain", why: "it is nested too deeply" });
     for links in [101, 5_000] {
         assert_eq!(check_against_schema(&CHAIN, &chain(links), DEPTH_MAX), deep);
     }
-    let bad = [chain(3), field(2, WireType::Varint, &[0])].concat();
+    let bad = [chain(3), encode_field(2, WireType::Varint, &[0])].concat();
     assert_eq!(check_against_schema(&CHAIN, &bad, DEPTH_MAX), Err(Fault::UnknownField { message: "Chain", number: 2 }));
 }
 
@@ -341,15 +342,19 @@ fn write_random_message(form: &Form, steps: &mut impl Iterator<Item = Step>, dep
         if pick % 31 == 0 || form.fields.is_empty() {
             let number = 1 + u32::try_from(value % 4000).unwrap();
             if form.fields.iter().all(|field| field.number != number) {
-                into.extend(field(number, WireType::LengthDelimited, &text));
+                into.extend(encode_field(number, WireType::LengthDelimited, &text));
                 unknown = true;
             }
             continue;
         }
         let chosen = &form.fields[pick % form.fields.len()];
         match &chosen.content {
-            Content::Plain if value % 3 == 0 => into.extend(field(chosen.number, WireType::LengthDelimited, &text)),
-            Content::Plain if value % 3 == 1 => into.extend(field(chosen.number, WireType::SixtyFourBit, &[9; 8])),
+            Content::Plain if value % 3 == 0 => {
+                into.extend(encode_field(chosen.number, WireType::LengthDelimited, &text))
+            }
+            Content::Plain if value % 3 == 1 => {
+                into.extend(encode_field(chosen.number, WireType::SixtyFourBit, &[9; 8]))
+            }
             Content::Plain => {
                 encode_key(chosen.number, WireType::Varint, into);
                 encode_varint(value, into);
@@ -363,7 +368,7 @@ fn write_random_message(form: &Form, steps: &mut impl Iterator<Item = Step>, dep
             Content::Message(inner) => {
                 let mut body = Vec::new();
                 unknown |= write_random_message(inner, steps, depth - 1, &mut body);
-                into.extend(field(chosen.number, WireType::LengthDelimited, &body));
+                into.extend(encode_field(chosen.number, WireType::LengthDelimited, &body));
             }
         }
     }

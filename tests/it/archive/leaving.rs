@@ -93,7 +93,7 @@ async fn withdraw_the_later_notes_and_the_file(software: &Cluster) {
 
 async fn nightly_import_changes_nothing(software: &Cluster, export: &Path) {
     let report = import(software, export, Some("antigo")).await;
-    assert_eq!((report.changes(), report.of_erased_patients), (0, 1), "{report:#?}");
+    assert_eq!((report.change_count(), report.of_erased_patients), (0, 1), "{report:#?}");
     assert!(report.issues.iter().all(|issue| issue.code == Some(9320)), "{report:#?}");
 }
 
@@ -141,7 +141,7 @@ async fn import_of_the_clusters_own_extract_adds_only_missing_items() {
     clinic.run_expecting(0, "plantaod extract --from disco --recovery-file papel.txt --out saida");
     clinic.assert_prints(0, "tail -n 1 saida/appointments.ndjson", &encaixe.to_string());
     amend(&software, clinic.record).await;
-    let added = |report: &ImportReport| (report.changes(), report.issues.len());
+    let added = |report: &ImportReport| (report.change_count(), report.issues.len());
 
     let report = import(&software, &extract, None).await;
     assert_eq!(added(&report), (0, 0), "{report:#?}");

@@ -15,7 +15,7 @@ pub(super) async fn decision_on_a_held_patient_applies_to_later_imports(world: &
     export("Jandira Oiticica;01/01/1950;iodo", "Leôncio Paranhos;02/02/1952;sulfa").import(&software, &options).await;
     let later = export("Nair Oiticica;01/01/1950;camarão", "Otávia Rebouças;03/03/1993;látex");
     let report = later.import(&software, &options).await;
-    assert_eq!((report.changes(), issue_codes(&report)), (0, vec![9071, 9071, 9072, 9072]));
+    assert_eq!((report.change_count(), issue_codes(&report)), (0, vec![9071, 9071, 9072, 9072]));
     assert_eq!((report.held[0].key.as_str(), report.held[0].in_cluster.name.as_str()), ("p.csv:2", "Jandira Oiticica"));
 
     let decisions =

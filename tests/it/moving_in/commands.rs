@@ -37,7 +37,7 @@ pub(super) async fn equal_booking_ids_of_two_units_do_not_collide(world: &Clinic
     assert_eq!(second.import(&software, &jardins).await.appointments.updated, 1);
     assert_eq!(booked_days(&software, "Anacleto").await, [1, 2, 4]);
     second.replace("agenda.csv", "04/09/2077;09:00;1", "04/09/2077;09:00;77");
-    assert_eq!(second.import(&software, &jardins).await.changes(), 0, "a held row has not vanished");
+    assert_eq!(second.import(&software, &jardins).await.change_count(), 0, "a held row has not vanished");
 
     // The patient cancels in one unit, and the other unit's booking at that time happens to have the same number.
     let [centro, jardins] = ["centro", "jardins"].map(|unit| nightly_options("contagem-3", unit));
@@ -59,7 +59,7 @@ pub(super) async fn equal_booking_ids_of_two_units_do_not_collide(world: &Clinic
     assert_eq!(issue_codes(&of("jardins", 2, 2).import(&software, &options).await), [9343]);
     assert!(of("centro", 1, 1).import(&software, &options).await.nothing_changed());
     let held = of("jardins", 2, 77).import(&software, &options).await;
-    assert_eq!(held.changes(), 0, "{held:#?}");
+    assert_eq!(held.change_count(), 0, "{held:#?}");
     assert_eq!(
         [booked_days(&software, "Cremilda").await, booked_days(&software, "Deodato").await],
         [vec![11, 12, 21], vec![22]]
@@ -97,7 +97,7 @@ pub(super) async fn agenda_rows_are_held_if_a_former_column_is_missing(world: &C
         for (titles, blank) in [(titles.clone(), ";"), (titles.replacen(title, "", 1), "")] {
             folder.write("agenda.csv", format!("{titles}\n{}\n", row.replacen(value, blank, 1)));
             let held = folder.import(&software, &options).await;
-            assert_eq!((held.changes(), issue_codes(&held)), (0, vec![9329, 9342]), "{held:#?}");
+            assert_eq!((held.change_count(), issue_codes(&held)), (0, vec![9329, 9342]), "{held:#?}");
             assert_eq!(held.issues[0].column.as_deref(), Some(lost));
         }
     }

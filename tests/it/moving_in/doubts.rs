@@ -288,7 +288,7 @@ pub(super) async fn a_dismissal_holds_for_every_importer_and_for_that_text_only(
     let dismiss = async || {
         assert_eq!(folder.import(&manager, &options).await.awaiting_clinician, 1);
         assert!(settle_held(&clinician, Dismissed, open_chart(&software, "Maximiliana").await.held).await);
-        assert_eq!(folder.import(&software, &options).await.changes(), 0);
+        assert_eq!(folder.import(&software, &options).await.change_count(), 0);
     };
     dismiss().await;
     assert_eq!(records_and_gaps(&software, "Maximiliana").await, (0, vec![]));
@@ -318,7 +318,7 @@ pub(super) async fn the_clinical_part_of_a_managers_import_waits_for_a_clinician
         assert!(!settle_held(&manager, verdict, held.clone()).await && settle_held(&clinician, verdict, held).await);
     }
     for importer in [&manager, &software] {
-        assert_eq!(folder.import(importer, &options).await.changes(), 0, "the decisions last");
+        assert_eq!(folder.import(importer, &options).await.change_count(), 0, "the decisions last");
         assert_eq!(
             [records_and_gaps(&software, "Efigênia").await, records_and_gaps(&software, "Firmino").await],
             [(1, vec![]), (0, vec![])]
@@ -353,7 +353,7 @@ pub(super) async fn nightly_import_checks_its_export_for_anomalies(world: &Clini
     folder.replace("evolucoes.csv", "5 mg", "50 mg");
     folder.backdate_file("evolucoes.csv", 30);
     let older = folder.run(&software, &nightly).await;
-    assert_eq!((older.changes(), older.stopped_code), (0, Some(9328)), "{older:#?}");
+    assert_eq!((older.change_count(), older.stopped_code), (0, Some(9328)), "{older:#?}");
     let second_command = ExportFolder::with(&[("pacientes.csv", patients)]);
     second_command.backdate_file("pacientes.csv", 3);
     assert!(second_command.import(&software, &nightly).await.is_clean());

@@ -54,7 +54,7 @@ pub(super) async fn reception_spreadsheets_import_as_the_dry_run_predicted(world
     let (teo, _) = find_patient(&software, "Téo Quaresma").await;
     assert_eq!(states(bookings(&software, teo).await), [NoShow]);
     assert!(chart_documents(&software, teo).await.concat().contains("Febre"));
-    assert_eq!(folder.import(&software, &options).await.changes(), 0);
+    assert_eq!(folder.import(&software, &options).await.change_count(), 0);
 }
 
 pub(super) async fn only_overlaps_within_one_source_become_encaixes_and_only_with_the_right(world: &ClinicFixture) {
@@ -136,7 +136,7 @@ pub(super) async fn old_photographs_are_imported_unless_the_patient_objected(wor
         let images = software.list_images(request).await.unwrap().images;
         assert!(images.len() == count && images.iter().all(|image| image.consent_id.is_empty()), "{images:?}");
     }
-    assert_eq!(folder.import(&software, &options).await.changes(), 0);
+    assert_eq!(folder.import(&software, &options).await.change_count(), 0);
 
     let export = Export::open(&[folder.directory.path().to_owned()], Default::default(), &|_| {}).unwrap();
     let importer = Importer::new(&software).with_options(options);

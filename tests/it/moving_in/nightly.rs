@@ -81,7 +81,7 @@ pub(super) async fn update_applies_source_changes_but_keeps_staff_edits(world: &
          c;03/05/2077;11:00;3;Dr. Noturno;Cancelado\n\
          d;04/05/2077;09:00;3;Dr. Noturno;Cancelado\n",
     );
-    assert_eq!(folder.import(&software, &plain).await.changes(), 0, "without an update nothing is replaced");
+    assert_eq!(folder.import(&software, &plain).await.change_count(), 0, "without an update nothing is replaced");
     let report = folder.import(&software, &update).await;
     let updated = [report.patients, report.records, report.appointments].map(|tally| tally.updated);
     assert_eq!(
@@ -155,7 +155,7 @@ pub(super) async fn update_applies_a_bookings_extra_columns(world: &ClinicFixtur
     folder.write("agenda.csv", poorer);
     for export in [&folder, &renamed] {
         let held = export.run(&software, &update).await;
-        assert_eq!((held.changes(), issue_codes(&held)), (0, vec![9342]), "{held:#?}");
+        assert_eq!((held.change_count(), issue_codes(&held)), (0, vec![9342]), "{held:#?}");
         assert_eq!(held.issues[0].column.as_deref(), Some("Convênio"));
     }
     let answered = ImportOptions { trusts_export: true, ..update.clone() };
@@ -185,11 +185,11 @@ pub(super) async fn update_applies_a_bookings_extra_columns(world: &ClinicFixtur
     folder.write("agenda.csv", "Código;Data;Hora;Código do paciente;Profissional\nb;07/06/2024;09:00;2;Dr. Colunas\n");
     let report = folder.import(&software, &options).await;
     let lost = Vec::from_iter(report.issues.iter().filter_map(|issue| issue.column.as_deref()));
-    assert_eq!((report.changes(), lost), (0, vec!["CID", "Situação, Serviço, Sala, Duração, CID"]), "{report:#?}");
+    assert_eq!((report.change_count(), lost), (0, vec!["CID", "Situação, Serviço, Sala, Duração, CID"]), "{report:#?}");
 
     folder.write("pacientes.csv", "Código;Nome;Nascimento;Celular\n2;Zuleide Prata;02/02/1970;11 98888-0707\n");
     folder.write("agenda.csv", rich.replace(";CID", "").replace(";C49", "").replace("09:00", "11:00"));
-    assert_eq!(folder.import(&reception, &options).await.changes(), 2);
+    assert_eq!(folder.import(&reception, &options).await.change_count(), 2);
     assert!(folder.import(&reception, &options).await.nothing_changed());
     let (zuleide, who) = find_patient(&software, "Zuleide").await;
     let get =
@@ -217,7 +217,7 @@ pub(super) async fn an_agenda_that_has_lost_its_ids_replaces_no_booking(world: &
         let rows = [14, 15].map(|day| format!("{id}{day}/06/2077;09:00;1;Dr. Numerado\n")).concat();
         folder.write("agenda.csv", format!("{title}Data;Hora;Código do paciente;Profissional\n{rows}"));
         let held = folder.import(&software, &options).await;
-        assert_eq!((held.changes(), issue_codes(&held)), (0, vec![9342, 9342]), "{held:#?}");
+        assert_eq!((held.change_count(), issue_codes(&held)), (0, vec![9342, 9342]), "{held:#?}");
     }
     let other_table = ExportFolder::with(&[("pacientes.csv", patients)]);
     assert!(other_table.import(&software, &ImportOptions { trusts_export: true, ..options.clone() }).await.is_clean());
@@ -364,7 +364,7 @@ pub(super) async fn next_years_table_takes_no_record_out_of_a_chart(world: &Clin
     };
     export("1;1;10/01/2025;Melanoma").import(&software, &update).await;
     let report = export("1;1;20/11/2026;Dieta").import(&software, &update).await;
-    assert_eq!((report.changes(), issue_codes(&report)), (0, vec![9287]));
+    assert_eq!((report.change_count(), issue_codes(&report)), (0, vec![9287]));
     let report = export("1;1;11/01/2025;Melanoma").import(&software, &update).await;
     assert_eq!((report.records.updated, issue_codes(&report)), (1, vec![]), "only the date was corrected");
     let [note] =
@@ -420,9 +420,9 @@ pub(super) async fn truncated_export_removes_nothing(world: &ClinicFixture) {
     folder.replace("e.csv", " mg. Não usar AAS.\n", "");
     assert_eq!(issue_codes(&folder.import(&software, &update).await), [9072, 9333]);
     let report = folder.import(&software, &ImportOptions { trusts_export: true, ..update.clone() }).await;
-    assert_eq!((report.changes(), issue_codes(&report)), (0, vec![9203, 9203]));
+    assert_eq!((report.change_count(), issue_codes(&report)), (0, vec![9203, 9203]));
     // If the files have no final newline, a corrected file needs none either.
     folder.write("p.csv", patients.replace("Oliveira\n", "Oliveira Abreu"));
     folder.write("e.csv", notes.replace("100", "10").replace("AAS.\n", "dipirona."));
-    assert_eq!(folder.import(&software, &update).await.changes(), 2);
+    assert_eq!(folder.import(&software, &update).await.change_count(), 2);
 }

@@ -338,7 +338,11 @@ impl RotationTrial {
 
     async fn held_import_items_survive_the_rotation(&self) {
         let report = import(&self.clinic, None).await;
-        assert_eq!((report.patients.unchanged, report.changes()), (1, 0), "the source's answers are lost: {report:?}");
+        assert_eq!(
+            (report.patients.unchanged, report.change_count()),
+            (1, 0),
+            "the source's answers are lost: {report:?}"
+        );
         let extract = "plantaod extract --from virgem --recovery-file terceira.txt --out retido";
         self.clinic.assert_prints(0, extract, "held.ndjson");
         self.clinic.assert_prints(0, "cat retido/held/*", "Dipirona");

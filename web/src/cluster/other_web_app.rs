@@ -93,14 +93,14 @@ mod tests {
     use tokio::net::{TcpListener, TcpSocket};
 
     /// Reserves a port, which refuses connections until the test listens on it.
-    fn reserve() -> (TcpSocket, std::net::SocketAddr) {
+    fn reserve_port() -> (TcpSocket, std::net::SocketAddr) {
         let socket = TcpSocket::new_v4().unwrap();
         socket.bind("127.0.0.1:0".parse().unwrap()).unwrap();
         let address = socket.local_addr().unwrap();
         (socket, address)
     }
 
-    async fn answer(listener: TcpListener, status: watch::Receiver<u16>) {
+    async fn serve_status(listener: TcpListener, status: watch::Receiver<u16>) {
         while let Ok((mut stream, _)) = listener.accept().await {
             let line = format!("HTTP/1.1 {} x\r\n\r\n", *status.borrow());
             let _ = (stream.read(&mut [0; 200]).await, stream.write_all(line.as_bytes()).await);
@@ -109,7 +109,7 @@ mod tests {
 
     #[tokio::test]
     async fn other_web_app_is_offered_only_if_reachable_and_says_if_code_is_needed() {
-        let [(status, status_at), (named, named_at), (own, own_at)] = [(); 3].map(|()| reserve());
+        let [(status, status_at), (named, named_at), (own, own_at)] = [(); 3].map(|()| reserve_port());
         let options = Options::parse_from(["plantao-web", "--host=127.0.0.1", &format!("--https={own_at}")]);
         let unit = NodePorts { host: "127.0.0.1".to_owned(), first: status_at.port() - 80 };
         let offered = async |announced: std::net::SocketAddr| {
@@ -119,7 +119,7 @@ mod tests {
         let _own = own.listen(8).unwrap();
         assert_eq!((offered(named_at).await, offered(own_at).await), (None, None));
         let code = watch::Sender::new(200);
-        tokio::spawn(answer(status.listen(8).unwrap(), code.subscribe()));
+        tokio::spawn(serve_status(status.listen(8).unwrap(), code.subscribe()));
         assert_eq!(offered(named_at).await, Some((format!("http://{status_at}"), false)));
         let _named = named.listen(8).unwrap();
         assert_eq!(offered(named_at).await, Some((format!("https://{named_at}"), false)));

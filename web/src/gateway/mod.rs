@@ -59,7 +59,7 @@ pub(crate) struct EnabledGateway {
 
 /// How well this web app can serve its own staff. The service worker reads the value from the header `plantao-desk`.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Availability {
+pub(crate) enum WebAppAvailability {
     Works,
     /// The unit works provisionally or read-only. Its browsers do not switch to the gateway.
     Usable,
@@ -83,12 +83,12 @@ impl Gateway {
         self.state().rehearsal_ends.is_some_and(|end| Instant::now() < end)
     }
 
-    pub(crate) fn availability(&self, cluster_view: &ClusterView) -> Availability {
+    pub(crate) fn availability(&self, cluster_view: &ClusterView) -> WebAppAvailability {
         match cluster_view.service_state {
-            ServiceState::Down => Availability::Down,
-            ServiceState::Works if self.is_rehearsing() => Availability::Rehearsal,
-            ServiceState::Works => Availability::Works,
-            ServiceState::Provisional | ServiceState::DisksFull | ServiceState::CutOff => Availability::Usable,
+            ServiceState::Down => WebAppAvailability::Down,
+            ServiceState::Works if self.is_rehearsing() => WebAppAvailability::Rehearsal,
+            ServiceState::Works => WebAppAvailability::Works,
+            ServiceState::Provisional | ServiceState::DisksFull | ServiceState::CutOff => WebAppAvailability::Usable,
         }
     }
 
@@ -131,8 +131,8 @@ pub(crate) async fn report_to_node(app: &App, gateway: &watch::Sender<Option<Ope
         let service = app.gateway.availability(&cluster_view);
         app.gateway.state().work.observe_state(cluster_view.service_state);
         let request = ReportPageRequest {
-            serves_staff: matches!(service, Availability::Works | Availability::Usable),
-            visitor_port: if service == Availability::Works { (*port.borrow()).into() } else { 0 },
+            serves_staff: matches!(service, WebAppAvailability::Works | WebAppAvailability::Usable),
+            visitor_port: if service == WebAppAvailability::Works { (*port.borrow()).into() } else { 0 },
             revision,
         };
         // If the node is silent or runs on another server, the state stays unchanged. The monitor logs a silent node.

@@ -6,7 +6,7 @@ use crate::common::fields::FormFields;
 use crate::common::problem::{PageResult, Problem};
 use crate::server::UNLOCK_CODE_PATH;
 use crate::server::middleware::{authority, is_outside};
-use crate::server::networks::Peer;
+use crate::server::networks::ConnectionPeer;
 use crate::session::browser_request::FORM_LIMITS;
 use askama::Template;
 use axum::body::{Body, to_bytes};
@@ -95,7 +95,7 @@ async fn check_unlock_code(
     body: Body,
 ) -> Result<UnlockCodeResult, Problem> {
     let unchecked = |status, why| Problem::new(status, "O código de desbloqueio não foi conferido.", why);
-    let Some(peer) = head.extensions.get::<Peer>().filter(|_| screen.is_inside && screen.is_secure) else {
+    let Some(peer) = head.extensions.get::<ConnectionPeer>().filter(|_| screen.is_inside && screen.is_secure) else {
         return Err(unchecked(
             StatusCode::FORBIDDEN,
             "Ele só vale dentro da clínica, no endereço que começa com https.",
@@ -128,7 +128,7 @@ impl LockScreen {
         Self {
             phase: lock.phase(),
             has_lock: lock.folder().is_some(),
-            is_inside: head.extensions.get::<Peer>().is_some_and(|peer| !is_outside(*peer, &head.headers)),
+            is_inside: head.extensions.get::<ConnectionPeer>().is_some_and(|peer| !is_outside(*peer, &head.headers)),
             is_secure: scheme == Scheme::Https,
             address: format!("{}{UNLOCK_CODE_PATH}", lock.options.origin(authority(&head.uri, &head.headers))),
             name,

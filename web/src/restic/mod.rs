@@ -18,7 +18,7 @@ pub(crate) use announce::announce_address;
 pub(crate) use upload::UploadMemory;
 
 use crate::App;
-use crate::server::networks::Peer;
+use crate::server::networks::ConnectionPeer;
 use axum::Router;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
@@ -47,7 +47,7 @@ struct Repository {
 }
 
 async fn serve(State(app): State<Arc<App>>, request: Request) -> Response {
-    let peer = request.extensions().get::<Peer>().copied();
+    let peer = request.extensions().get::<ConnectionPeer>().copied();
     let headers = request.headers().clone();
     let mut response = match peer {
         Some(peer) if app.restic_attempts.has_attempt_left(peer, &headers, Instant::now()) => {

@@ -10,13 +10,13 @@
 use crate::cluster::view::own_node;
 use crate::common::problem::Problem;
 use crate::gateway::client::{GatewayClient, HomeServerState};
-use crate::gateway::{Availability, BrowserId, LastServerReport, report_to_node, short_code};
+use crate::gateway::{BrowserId, LastServerReport, WebAppAvailability, report_to_node, short_code};
 use crate::routes::service_worker::{TOKEN_HEADER, add_gateway_token, add_sessions_header, sessions_from_worker};
 use crate::server::cookies::{Cookie, cookie_prefix, read_cookie};
 use crate::server::listener::{ListenerCertificate, RemotePort};
 use crate::server::middleware;
 use crate::server::middleware::REDIRECT_AS_HEADER;
-use crate::server::networks::{NetworkSide, Peer};
+use crate::server::networks::{ConnectionPeer, NetworkSide};
 use crate::{App, fhir, lock, pages, server};
 use axum::Router;
 use axum::extract::Request;
@@ -169,7 +169,7 @@ async fn admit_browser(
     location: &Location,
 ) -> Result<GatewayClient, &'static str> {
     let cluster_view = app.cluster_view.borrow().clone();
-    if app.gateway.availability(&cluster_view) != Availability::Works {
+    if app.gateway.availability(&cluster_view) != WebAppAvailability::Works {
         return Err("wait");
     }
     let server = headers.get("plantao-desk").map(HeaderValue::as_bytes);
@@ -229,7 +229,7 @@ fn unwrap_request(
         .header("origin", format!("https://{HOST}"))
         .header("cookie", cookies)
         .header(REDIRECT_AS_HEADER, "1")
-        .extension(Peer {
+        .extension(ConnectionPeer {
             address,
             side: if gateway_client.needs_code { NetworkSide::Outside } else { NetworkSide::Inside },
         })

@@ -7,11 +7,11 @@ use crate::cluster::view::own_node;
 use crate::common::problem::{PageResult, Problem};
 use crate::gateway::browser::reaches_gateway;
 use crate::gateway::missing_work::WAITING_HEADER;
-use crate::gateway::{Availability, BrowserId, EnabledGateway, browser, devices, parse_header};
+use crate::gateway::{BrowserId, EnabledGateway, WebAppAvailability, browser, devices, parse_header};
 use crate::server::cookies::{Cookie, read_cookie};
 use crate::server::middleware;
 use crate::server::middleware::is_outside;
-use crate::server::networks::Peer;
+use crate::server::networks::ConnectionPeer;
 use crate::session::browser_request::BrowserRequest;
 use crate::{App, pages};
 use axum::Router;
@@ -77,7 +77,8 @@ async fn fail_back(http: BrowserRequest) -> Response {
 
 /// Adds the web app's state and a fresh gateway token to each response for a service worker inside the clinic.
 async fn add_worker_headers(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
-    let is_inside = request.extensions().get::<Peer>().is_some_and(|peer| !is_outside(*peer, request.headers()));
+    let is_inside =
+        request.extensions().get::<ConnectionPeer>().is_some_and(|peer| !is_outside(*peer, request.headers()));
     app.address.record_request_host(middleware::authority(request.uri(), request.headers()));
     let request_headers = is_inside.then(|| request.headers().clone());
     if let Some(at_ms) =
@@ -92,10 +93,10 @@ async fn add_worker_headers(State(app): State<Arc<App>>, request: Request, next:
     let service = app.gateway.availability(&cluster_view);
     headers.insert("plantao-desk", HeaderValue::from_static(header_value(service)));
     // Only this unit's own node knows how many changes wait in its outbox.
-    if service != Availability::Down && cluster_view.serving_node == 0 {
+    if service != WebAppAvailability::Down && cluster_view.serving_node == 0 {
         headers.insert(WAITING_HEADER, cluster_view.provisional_count().into());
     }
-    if service == Availability::Works {
+    if service == WebAppAvailability::Works {
         headers.extend(app.gateway.configuration_id().map(|mark| (HeaderName::from_static("plantao-mark"), mark)));
         devices::track_device(&app, &request_headers, headers);
     }
@@ -103,7 +104,7 @@ async fn add_worker_headers(State(app): State<Arc<App>>, request: Request, next:
         let ticket = read_cookie(&request_headers, &app.options, Cookie::Ticket);
         add_sessions_header(&app, &open, browser, read_cookie(&request_headers, &app.options, Cookie::People), headers);
         if add_gateway_token(&app, &open, browser, ticket, headers)
-            && service == Availability::Works
+            && service == WebAppAvailability::Works
             && reaches_gateway(&request_headers)
         {
             register_browser(&app, open.token_key.report_id(browser), browser, ticket, &request_headers);
@@ -115,12 +116,12 @@ async fn add_worker_headers(State(app): State<Arc<App>>, request: Request, next:
     response
 }
 
-const fn header_value(service: Availability) -> &'static str {
+const fn header_value(service: WebAppAvailability) -> &'static str {
     match service {
-        Availability::Works => "works",
-        Availability::Usable => "usable",
-        Availability::Rehearsal => "rehearsal",
-        Availability::Down => "down",
+        WebAppAvailability::Works => "works",
+        WebAppAvailability::Usable => "usable",
+        WebAppAvailability::Rehearsal => "rehearsal",
+        WebAppAvailability::Down => "down",
     }
 }
 

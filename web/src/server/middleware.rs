@@ -2,7 +2,7 @@
 
 use crate::App;
 use crate::common::problem::Problem;
-use crate::server::networks::{NetworkSide, Peer, rate_limit_prefix};
+use crate::server::networks::{ConnectionPeer, NetworkSide, rate_limit_prefix};
 use crate::server::options::Options;
 use axum::Router;
 use axum::extract::Request;
@@ -34,13 +34,13 @@ pub(crate) const REDIRECT_AS_HEADER: &str = "plantao-redirect";
 pub(crate) const KNOWN_BROWSER_SECONDS: u32 = 30 * 86_400;
 
 /// Whether the request comes from outside the clinic. A header may reveal a proxy that the operator has not configured.
-pub(crate) fn is_outside(peer: Peer, headers: &HeaderMap) -> bool {
+pub(crate) fn is_outside(peer: ConnectionPeer, headers: &HeaderMap) -> bool {
     !matches!(peer.side, NetworkSide::Inside | NetworkSide::Router)
         || ["forwarded", "x-forwarded-for", "x-real-ip", "via"].iter().any(|name| headers.contains_key(*name))
 }
 
 pub(crate) async fn refuse_outside_clients(request: Request, next: Next) -> Response {
-    match request.extensions().get::<Peer>().copied() {
+    match request.extensions().get::<ConnectionPeer>().copied() {
         Some(peer) if !is_outside(peer, request.headers()) => next.run(request).await,
         Some(peer) => outside_clinic_problem(peer).into_response(),
         None => Problem::denied().into_response(),
@@ -100,7 +100,7 @@ pub(crate) fn authority<'a>(uri: &'a Uri, headers: &'a HeaderMap) -> &'a str {
         .unwrap_or_default()
 }
 
-fn outside_clinic_problem(peer: Peer) -> Problem {
+fn outside_clinic_problem(peer: ConnectionPeer) -> Problem {
     let fix = match peer.side {
         NetworkSide::Outside => format!(
             "O seu endereço, {}, conta como de fora. Se ele é da clínica ou da VPN, peça à TI para incluir essa rede em \
@@ -129,7 +129,7 @@ pub(crate) enum AttemptSource {
 }
 
 impl PasswordAttempts {
-    pub(crate) fn count_attempt(&self, peer: Peer, headers: &HeaderMap, now: Instant) -> Result<(), Problem> {
+    pub(crate) fn count_attempt(&self, peer: ConnectionPeer, headers: &HeaderMap, now: Instant) -> Result<(), Problem> {
         if self.consume_attempts(1, peer, headers, now) {
             return Ok(());
         }
@@ -137,12 +137,12 @@ impl PasswordAttempts {
     }
 
     /// Checks the limit without counting an attempt, for callers that count only wrong passwords.
-    pub(crate) fn has_attempt_left(&self, peer: Peer, headers: &HeaderMap, now: Instant) -> bool {
+    pub(crate) fn has_attempt_left(&self, peer: ConnectionPeer, headers: &HeaderMap, now: Instant) -> bool {
         self.consume_attempts(0, peer, headers, now)
     }
 
     /// Counts `attempts`, and returns whether the client had an attempt left.
-    fn consume_attempts(&self, attempts: u32, peer: Peer, headers: &HeaderMap, now: Instant) -> bool {
+    fn consume_attempts(&self, attempts: u32, peer: ConnectionPeer, headers: &HeaderMap, now: Instant) -> bool {
         let mut all = self.by_source.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|_, (since, _)| now - *since < Duration::from_secs(60));
         let mut admits = |counted, most| {
@@ -178,30 +178,38 @@ fn forwarded_client(headers: &HeaderMap) -> Option<IpAddr> {
 mod tests {
     use super::*;
 
-    fn admitted(attempts: &PasswordAttempts, side: NetworkSide, address: &str, forwarded: &str, now: Instant) -> bool {
+    fn try_attempt(
+        attempts: &PasswordAttempts,
+        side: NetworkSide,
+        address: &str,
+        forwarded: &str,
+        now: Instant,
+    ) -> bool {
         let mut headers = HeaderMap::new();
         headers.insert("x-forwarded-for", forwarded.parse().unwrap());
-        attempts.count_attempt(Peer { address: address.parse().unwrap(), side }, &headers, now).is_ok()
+        attempts.count_attempt(ConnectionPeer { address: address.parse().unwrap(), side }, &headers, now).is_ok()
     }
 
     #[test]
     fn one_address_gets_thirty_password_attempts_per_minute() {
         let (attempts, now) = (PasswordAttempts::default(), Instant::now());
-        let inside = |address, now| admitted(&attempts, NetworkSide::Inside, address, "", now);
+        let inside = |address, now| try_attempt(&attempts, NetworkSide::Inside, address, "", now);
         assert_eq!((0..50).filter(|_| inside("10.0.0.1", now)).count(), 30);
         assert!(inside("10.0.0.2", now) && inside("10.0.0.1", now + Duration::from_secs(60)));
-        let outside =
-            |n: &u32| admitted(&attempts, NetworkSide::Outside, &format!("2001:db8::{n}"), &format!("10.1.0.{n}"), now);
+        let outside = |n: &u32| {
+            try_attempt(&attempts, NetworkSide::Outside, &format!("2001:db8::{n}"), &format!("10.1.0.{n}"), now)
+        };
         assert_eq!((0..50).filter(outside).count(), 30);
     }
 
     #[test]
     fn client_behind_a_proxy_or_with_many_addresses_locks_nobody_else_out() {
         let (attempts, now) = (PasswordAttempts::default(), Instant::now());
-        let gateway_client = |forwarded: String| admitted(&attempts, NetworkSide::Proxy, "10.0.0.5", &forwarded, now);
+        let gateway_client =
+            |forwarded: String| try_attempt(&attempts, NetworkSide::Proxy, "10.0.0.5", &forwarded, now);
         assert_eq!((0..400).filter(|n| gateway_client(format!("2001:db8:{n}::1, 203.0.113.7"))).count(), 30);
         assert_eq!((0..400).filter(|n| gateway_client(format!("2001:db8:{n}::1"))).count(), 270);
-        assert!((0..ADDRESSES_MAX + 10).all(|n| admitted(
+        assert!((0..ADDRESSES_MAX + 10).all(|n| try_attempt(
             &attempts,
             NetworkSide::Inside,
             &format!("fd00::{n}"),

@@ -71,12 +71,12 @@ pub(crate) enum NetworkSide {
 
 /// The other end of a connection.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Peer {
+pub(crate) struct ConnectionPeer {
     pub(crate) address: IpAddr,
     pub(crate) side: NetworkSide,
 }
 
-impl Peer {
+impl ConnectionPeer {
     /// Returns the address or prefix that rate limits count as one client.
     pub(crate) fn rate_limit_key(self) -> IpAddr {
         if self.side == NetworkSide::Outside { rate_limit_prefix(self.address) } else { self.address }
@@ -104,10 +104,10 @@ impl Networks {
     }
 
     /// `own` is the address at which the connection reached this server.
-    pub(crate) fn classify_peer(&self, address: IpAddr, local_address: IpAddr) -> Peer {
+    pub(crate) fn classify_peer(&self, address: IpAddr, local_address: IpAddr) -> ConnectionPeer {
         let (address, local_address) = (address.to_canonical(), local_address.to_canonical());
         let may_forward = !address.is_loopback() && (is_default_router(address) || is_own_address(address));
-        Peer { address, side: self.side(address, local_address, may_forward) }
+        ConnectionPeer { address, side: self.side(address, local_address, may_forward) }
     }
 
     fn side(&self, address: IpAddr, local_address: IpAddr, may_forward: bool) -> NetworkSide {

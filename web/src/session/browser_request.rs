@@ -7,7 +7,7 @@ use crate::common::problem::Problem;
 use crate::gateway::GatewayClient;
 use crate::server::cookies::{Cookie, read_cookie, set_cookie_header};
 use crate::server::middleware::{authority, is_outside};
-use crate::server::networks::{NetworkSide, Peer};
+use crate::server::networks::{ConnectionPeer, NetworkSide};
 use axum::body::Bytes;
 use axum::extract::{FromRequest, Request};
 use axum::http::StatusCode;
@@ -34,7 +34,7 @@ pub(crate) struct BrowserRequest {
     pub(crate) problem: Option<Problem>,
     /// The address that a browser without JavaScript opens a second later.
     pub(crate) reload_url: Option<String>,
-    peer: Peer,
+    peer: ConnectionPeer,
 }
 
 impl FromRequest<Arc<App>> for BrowserRequest {

@@ -11,7 +11,7 @@ use plantao_import::{
     ConflictReport, FileReport, HeldPatient, ImportReport, Issue, IssueCause, IssueKind, ItemCounts, PersonDetails,
     ProbableDuplicate, UndoMode,
 };
-use plantao_import_read::{Column, ColumnMeaning, Fault, Format, Phase, TableKind, TableLayout};
+use plantao_import_read::{Column, ColumnMeaning, Fault, PartFormat, Phase, TableKind, TableLayout};
 use plantao_messages::{Lang, say};
 use plantao_net::id::Id;
 use plantao_proto::public::v1::{Import, ItemKind, ListImportsResponse, RegularSource, UndoCount, UndoStep};
@@ -19,7 +19,7 @@ use plantao_text::Text;
 
 const DAY_MS: i64 = 86_400_000;
 
-fn file(name: &str, format: Format, entries: u64) -> FileReport {
+fn file(name: &str, format: PartFormat, entries: u64) -> FileReport {
     let (code, why, table) = (None, None, None);
     FileReport {
         file: name.into(),
@@ -34,7 +34,7 @@ fn file(name: &str, format: Format, entries: u64) -> FileReport {
     }
 }
 
-fn unread(name: &str, format: Format, fault: Fault) -> FileReport {
+fn unread(name: &str, format: PartFormat, fault: Fault) -> FileReport {
     let (code, why, needs_attention) = (Some(fault.number()), Some(fault.to_string()), fault != Fault::NoClinicalData);
     FileReport { is_read: false, needs_attention, code, why, ..file(name, format, 0) }
 }
@@ -66,7 +66,7 @@ fn patients_table() -> FileReport {
         columns,
         questions: Default::default(),
     });
-    FileReport { table, ..file("pacientes.csv", Format::Csv, 28) }
+    FileReport { table, ..file("pacientes.csv", PartFormat::Csv, 28) }
 }
 
 /// A small import with one of everything that a report can have.
@@ -87,8 +87,8 @@ fn small_report() -> ImportReport {
         records: ItemCounts { read: 14_592, new: 14_592, ..ItemCounts::default() },
         files: vec![
             patients_table(),
-            file("records.ndjson", Format::Fhir, 14_592),
-            unread("Thumbs.db", Format::Other, Fault::NoClinicalData),
+            file("records.ndjson", PartFormat::Fhir, 14_592),
+            unread("Thumbs.db", PartFormat::Other, Fault::NoClinicalData),
         ],
         causes: vec![cause(&taken), cause(&phone)],
         issues: vec![taken],
@@ -112,9 +112,11 @@ fn small_report() -> ImportReport {
 fn large_report() -> ImportReport {
     let mut report =
         ImportReport { id: None, is_dry_run: true, encaixes: 4, images_without_consent: 2_000, ..small_report() };
-    report.files.extend((0..2_000).map(|number| file(&format!("fotos/{number}.jpg"), Format::Image, 1)));
-    report.files.extend((0..22).map(|number| unread(&format!("soltas/{number}.jpg"), Format::Image, Fault::NoOwner)));
-    report.files.extend(["a.sql", "b\n▲ c.sql"].map(|name| unread(name, Format::Other, Fault::DatabaseDump)));
+    report.files.extend((0..2_000).map(|number| file(&format!("fotos/{number}.jpg"), PartFormat::Image, 1)));
+    report
+        .files
+        .extend((0..22).map(|number| unread(&format!("soltas/{number}.jpg"), PartFormat::Image, Fault::NoOwner)));
+    report.files.extend(["a.sql", "b\n▲ c.sql"].map(|name| unread(name, PartFormat::Other, Fault::DatabaseDump)));
     let missing = Fault::Missing { field: "start" };
     let rows =
         (2..9).map(|line| Issue { fields: vec!["start"], ..issue("agenda.csv", line, IssueKind::Invalid, missing) });

@@ -108,7 +108,7 @@ pub const PAGES_MAX: usize = 1_000_000;
 mod tests {
     use super::*;
 
-    async fn collect(pages: &[(&[u32], &'static [u8])]) -> Result<Vec<u32>, Error> {
+    async fn collect_pages(pages: &[(&[u32], &'static [u8])]) -> Result<Vec<u32>, Error> {
         stream_pages(|page| {
             let at = if page.token.is_empty() { 0 } else { usize::from(page.token[0]) };
             let (items, next) = pages[at];
@@ -120,12 +120,12 @@ mod tests {
 
     #[tokio::test]
     async fn pages_are_joined_and_an_empty_one_does_not_end_the_list() {
-        assert_eq!(collect(&[(&[], b"")]).await.unwrap(), Vec::<u32>::new());
-        assert_eq!(collect(&[(&[1, 2], b"\x01"), (&[], b"\x02"), (&[3], b"")]).await.unwrap(), [1, 2, 3]);
+        assert_eq!(collect_pages(&[(&[], b"")]).await.unwrap(), Vec::<u32>::new());
+        assert_eq!(collect_pages(&[(&[1, 2], b"\x01"), (&[], b"\x02"), (&[3], b"")]).await.unwrap(), [1, 2, 3]);
     }
 
     #[tokio::test]
     async fn repeated_page_token_is_an_error_instead_of_an_endless_loop() {
-        assert!(matches!(collect(&[(&[1], b"\x01"), (&[2], b"\x01")]).await, Err(Error::Protocol(_))));
+        assert!(matches!(collect_pages(&[(&[1], b"\x01"), (&[2], b"\x01")]).await, Err(Error::Protocol(_))));
     }
 }

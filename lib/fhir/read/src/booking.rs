@@ -6,7 +6,7 @@ use super::reference::Reference;
 use super::resource::{Resource, concept_codes, has_time};
 use bytes::Bytes;
 use jiff::SignedDuration;
-use plantao_import_items::fault::{Fault, Problem};
+use plantao_import_items::fault::{Fault, SourceProblem};
 use plantao_import_items::item::{Booking, BookingStatus, DirectoryRef, Moment, PatientRef};
 use plantao_import_items::values::{self, DateOrder, SERVICE_CHARS_MAX};
 
@@ -19,7 +19,7 @@ pub(super) fn read_booking(
     resource: &Resource<'_>,
     index: &ReferenceIndex,
     document: Bytes,
-    set_aside: &mut Vec<Problem>,
+    set_aside: &mut Vec<SourceProblem>,
 ) -> Result<Booking, Fault> {
     let fields = &resource.fields;
     let id = resource.id()?;
@@ -38,7 +38,7 @@ pub(super) fn read_booking(
         }
     };
     let Participants { patient, has_more_patients, practitioner, room } = Participants::read(resource, index)?;
-    set_aside.extend(has_more_patients.then(|| Problem::from(Fault::SeveralPatients)));
+    set_aside.extend(has_more_patients.then(|| SourceProblem::from(Fault::SeveralPatients)));
     Ok(Booking {
         id,
         patient,

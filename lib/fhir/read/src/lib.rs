@@ -34,7 +34,7 @@ pub use reference::{is_cpf_system, is_fhir_id, referenced_id};
 
 use bytes::Bytes;
 use index::ReferenceIndex;
-use plantao_import_items::fault::{Fault, Problem};
+use plantao_import_items::fault::{Fault, SourceProblem};
 use plantao_import_items::item::{ExportEntry, ExportPosition, Item, PatientRef, Phase};
 use plantao_import_items::{APPOINTMENT_DOCUMENT_BYTES_MAX, DOCUMENT_BYTES_MAX, EntrySink};
 use resource::Resource;
@@ -148,7 +148,7 @@ impl FhirReader {
                 ExportEntry {
                     set_aside,
                     affected_patients: unread_for,
-                    ..ExportEntry::new(position, item.map_err(Problem::from))
+                    ..ExportEntry::new(position, item.map_err(SourceProblem::from))
                 },
             )?;
         }
@@ -162,7 +162,7 @@ impl FhirReader {
         &self,
         resource: &Resource<'_>,
         document: Bytes,
-        set_aside: &mut Vec<Problem>,
+        set_aside: &mut Vec<SourceProblem>,
     ) -> Result<Item, Fault> {
         let index = &self.index;
         match resource.kind.as_ref() {
@@ -237,7 +237,7 @@ fn is_skipped(resource: &Resource<'_>) -> bool {
 ///
 /// # Errors
 /// The fault that keeps the resource from becoming an item.
-pub fn read_resource(resource: &[u8]) -> Result<(Item, Vec<Problem>), Fault> {
+pub fn read_resource(resource: &[u8]) -> Result<(Item, Vec<SourceProblem>), Fault> {
     let piece = split::RawResource { bytes: resource, full_url: "", bundle: 0, is_line: true };
     let mut set_aside = Vec::new();
     let item =

@@ -6,7 +6,7 @@ use super::names::{best_name, current_name, directory_id, name_of_patient, read_
 use super::reference::Identifier;
 use super::resource::Resource;
 use bytes::Bytes;
-use plantao_import_items::fault::{Fault, Problem};
+use plantao_import_items::fault::{Fault, SourceProblem};
 use plantao_import_items::item::{DirectoryRef, Patient, Phase, Practitioner, Room, Unit};
 use plantao_import_items::values::{self, DateOrder, PHONES_MAX};
 
@@ -17,7 +17,7 @@ pub(super) fn read_patient(
     resource: &Resource<'_>,
     index: &ReferenceIndex,
     document: Bytes,
-    set_aside: &mut Vec<Problem>,
+    set_aside: &mut Vec<SourceProblem>,
 ) -> Result<Patient, Fault> {
     let fields = &resource.fields;
     let id = resource.id()?;
@@ -25,7 +25,7 @@ pub(super) fn read_patient(
     let usual = fields.get("name").array_items().into_iter().find(|name| name.get("use").text() == "usual");
     let (cpfs, others): (Vec<_>, Vec<_>) = read_identifiers(fields).partition(Identifier::is_cpf);
     let mut or_set_aside = |value: Result<String, Fault>| {
-        set_aside.extend(value.as_ref().err().map(|fault| Problem::from(*fault)));
+        set_aside.extend(value.as_ref().err().map(|fault| SourceProblem::from(*fault)));
         value.unwrap_or_default()
     };
     let mut patient = Patient {

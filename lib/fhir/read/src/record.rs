@@ -7,7 +7,7 @@ use super::resource::{Resource, concept_codes, period_start};
 use super::split::compact_json;
 use bytes::Bytes;
 use plantao_import_items::DOCUMENT_BYTES_MAX;
-use plantao_import_items::fault::{Fault, Problem};
+use plantao_import_items::fault::{Fault, SourceProblem};
 use plantao_import_items::item::{DirectoryRef, PatientRef, Record};
 use std::borrow::Cow;
 
@@ -83,7 +83,7 @@ pub(super) fn read_record(
     resource: &Resource<'_>,
     index: &ReferenceIndex,
     document: Bytes,
-    set_aside: &mut Vec<Problem>,
+    set_aside: &mut Vec<SourceProblem>,
 ) -> Result<Record, Fault> {
     let id = resource.id()?;
     let patient = patient_of(resource, index)?;

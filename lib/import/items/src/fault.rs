@@ -382,14 +382,14 @@ impl Fault {
 
 /// A fault, with its column if it is in a table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Problem {
+pub struct SourceProblem {
     /// The fault of the file, the row or the value.
     pub fault: Fault,
     /// The index in `TableLayout::columns`.
     pub column: Option<u16>,
 }
 
-impl From<Fault> for Problem {
+impl From<Fault> for SourceProblem {
     fn from(fault: Fault) -> Self {
         Self { fault, column: None }
     }

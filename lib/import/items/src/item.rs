@@ -1,7 +1,7 @@
 //! The items that every reader produces. An item has the source's data, with the source's own ids and times. Its texts and values
 //! are already valid for a node: a reader sets aside the values that it cannot repair.
 
-use crate::fault::{Fault, Problem};
+use crate::fault::{Fault, SourceProblem};
 use bytes::Bytes;
 use jiff::civil::DateTime;
 
@@ -66,9 +66,9 @@ pub struct ExportEntry {
     /// The entry's position in the export.
     pub position: ExportPosition,
     /// The item, or why the entry cannot be imported.
-    pub item: Result<Item, Problem>,
+    pub item: Result<Item, SourceProblem>,
     /// Values that were left out of the item. They stay in its document.
-    pub set_aside: Vec<Problem>,
+    pub set_aside: Vec<SourceProblem>,
     /// Why the item must not be imported as it is.
     pub doubt: Option<ItemDoubt>,
     /// The patients whose charts may lack a FHIR resource that cannot be imported.
@@ -76,7 +76,7 @@ pub struct ExportEntry {
 }
 
 impl ExportEntry {
-    pub const fn new(position: ExportPosition, item: Result<Item, Problem>) -> Self {
+    pub const fn new(position: ExportPosition, item: Result<Item, SourceProblem>) -> Self {
         Self { position, item, set_aside: Vec::new(), doubt: None, affected_patients: Vec::new() }
     }
 }
@@ -85,11 +85,11 @@ impl ExportEntry {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ItemDoubt {
     /// The item is ambiguous. It is held until a correction says what it means.
-    Meaning(Problem),
+    Meaning(SourceProblem),
     /// The item is a record that the source may or may not mean. A clinician decides in the chart.
     Possible {
         /// The reason for the doubt, and its column.
-        problem: Problem,
+        problem: SourceProblem,
         /// A correction names its column, so the person who imports need not be asked again.
         is_answered: bool,
     },

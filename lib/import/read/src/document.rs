@@ -1,6 +1,6 @@
 //! Builds the FHIR documents of rows and calendar events. Their keys are in a fixed order, and empty values are omitted.
 
-use crate::fault::{Fault, Problem};
+use crate::fault::{Fault, SourceProblem};
 use crate::item::{Attachment, AttachmentLocation, AttachmentOwner, DirectoryRef, Moment, PatientRef};
 use crate::values;
 use bytes::Bytes;
@@ -76,7 +76,7 @@ pub(crate) fn with_extra_columns(
     resource: Value,
     extras: &ExtraColumns,
     bytes_max: usize,
-) -> Result<(Bytes, Option<String>), Problem> {
+) -> Result<(Bytes, Option<String>), SourceProblem> {
     let bare = serialize_without_empty(resource);
     let whole = extras.append_to(&bare);
     if whole.len() <= bytes_max {

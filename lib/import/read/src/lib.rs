@@ -24,7 +24,7 @@ mod table;
 
 pub use calendar::{TitleMatch, find_patient_in_title};
 pub use export::{Export, ExportOptions, PartReadError};
-pub use fault::{Fault, Problem};
+pub use fault::{Fault, SourceProblem};
 pub use folders::is_common_name;
 pub use inventory::OpenError;
 pub use inventory::layouts::CARRIED_FILE;

@@ -1,6 +1,6 @@
 //! The result of the first pass over a file. It holds no row values, except status words and a few samples.
 
-use crate::fault::Problem;
+use crate::fault::SourceProblem;
 use crate::item::{BookingStatus, Phase};
 pub use plantao_import_words::{ColumnMeaning, TableKind};
 use serde::Serialize;
@@ -11,7 +11,7 @@ pub struct PartOutline {
     /// The part's path below the given folder: `fotos/1.jpg`, `export.zip/a.csv`, `clinica.xlsx#Agenda`.
     pub name: String,
     /// The format detected from the part's content.
-    pub format: Format,
+    pub format: PartFormat,
     /// Whether the part is read.
     pub status: ReadStatus,
     /// The number of entries in each [`Phase`].
@@ -25,7 +25,7 @@ pub struct PartOutline {
 /// The format of a part.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Format {
+pub enum PartFormat {
     Fhir,
     Csv,
     Workbook,
@@ -43,9 +43,9 @@ pub enum ReadStatus {
     /// The part's entries are imported, or a table's row attaches the part.
     Read,
     /// The part is skipped, and no data is lost: a `README`, a `Thumbs.db`, or a second view of the same data.
-    Ignored(Problem),
+    Ignored(SourceProblem),
     /// The part is not read, and may hold clinical data. The number is the line with the problem, or 0.
-    Unread(Problem, u32),
+    Unread(SourceProblem, u32),
 }
 
 /// How the columns of a table were matched.
@@ -81,7 +81,7 @@ pub struct TableQuestions {
     /// The name or the values of the table contradict its kind.
     pub is_kind_in_doubt: bool,
     /// The questions that belong to no single row.
-    pub table_problems: Vec<Problem>,
+    pub table_problems: Vec<SourceProblem>,
     /// The questions go to `todo`, and do not count as issues. See
     /// [`Corrections::defers_questions`](crate::Corrections::defers_questions).
     pub are_deferred: bool,

@@ -17,7 +17,7 @@ use crate::ImportRun;
 use crate::batches::{BatchReader, HaltReason};
 use crate::labels::short_digest;
 use crate::ledger::{ChartRef, ItemError, UncertainPatient};
-use plantao_import_read::{ColumnMeaning, ExportPosition, Fault, Format, Item, PartOutline, PatientRef, Phase};
+use plantao_import_read::{ColumnMeaning, ExportPosition, Fault, Item, PartFormat, PartOutline, PatientRef, Phase};
 use plantao_net::id::Id;
 use std::collections::HashMap;
 
@@ -65,7 +65,7 @@ impl ImportRun<'_> {
         };
         let may_have_bare_names = |outline: &PartOutline| {
             let is_by_phone = has(outline, ColumnMeaning::Phone) && !has(outline, ColumnMeaning::PatientId);
-            outline.entries[Phase::Appointments as usize] > 0 && (outline.format == Format::Calendar || is_by_phone)
+            outline.entries[Phase::Appointments as usize] > 0 && (outline.format == PartFormat::Calendar || is_by_phone)
         };
         if !self.export.outlines().iter().any(may_have_bare_names) {
             return Ok(());

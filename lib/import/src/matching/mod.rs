@@ -8,9 +8,9 @@ pub(crate) mod identity;
 pub(crate) mod incoming_patient;
 pub(crate) mod lookalikes;
 pub(crate) mod names;
+pub(crate) mod patient_index;
 pub(crate) mod possible_names;
 pub(crate) mod references;
-pub(crate) mod roster;
 pub(crate) mod unlisted;
 
 /// Returns the item if there is exactly one.

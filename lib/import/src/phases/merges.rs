@@ -5,7 +5,7 @@
 
 use crate::ImportRun;
 use crate::ledger::ItemError;
-use crate::matching::roster::MatchState;
+use crate::matching::patient_index::MatchState;
 use plantao_fhir_read::referenced_id;
 use plantao_import_read::{ExportPosition, Fault, Patient};
 use plantao_proto::public::v1;

@@ -7,7 +7,7 @@ use crate::labels::short_digest;
 use crate::ledger::{ChartRef, CountedItemKind, ItemChange, ItemError, ItemOutcome};
 use crate::matching::incoming_patient::{IncomingPatient, RowEnding, SourceIdState};
 use crate::matching::lookalikes::UNMATCHED_MAX;
-use crate::matching::roster::MatchState;
+use crate::matching::patient_index::MatchState;
 use crate::{ISSUES_MAX, ITEMS_AT_ONCE, ImportRun, holds};
 use futures_util::FutureExt;
 use plantao_client::error::Error;

@@ -20,7 +20,7 @@ use plantao_client::services::LINEARIZABLE;
 use plantao_fhir::readable::column_key;
 use plantao_import_read::values::wildcard_numbers_in_name;
 use plantao_import_read::{
-    ColumnMeaning, Corrections, Export, ExportPosition, Fault, Format, PartOutline, Phase, ReadStatus, TableKind,
+    ColumnMeaning, Corrections, Export, ExportPosition, Fault, PartFormat, PartOutline, Phase, ReadStatus, TableKind,
 };
 use plantao_net::time::unix_ms;
 use plantao_proto::imports::OPEN_QUESTIONS;
@@ -255,7 +255,7 @@ impl ImportRun<'_> {
             }
             table.is_renewed |= options.is_update && options.every.is_some();
             table.modified_ms = if options.trusts_export { modified_ms } else { modified_ms.max(table.modified_ms) };
-            let has_line_end = outline.format == Format::Csv && unterminated_line(outline).is_none();
+            let has_line_end = outline.format == PartFormat::Csv && unterminated_line(outline).is_none();
             table.has_line_end = has_line_end || (table.has_line_end && !options.trusts_export);
         }
         for (part, outline) in (0..).zip(export.outlines()).filter(|(_, it)| it.status == ReadStatus::Read) {

@@ -18,7 +18,7 @@ const DETAIL_MEMBERS: [&str; 7] =
     ["basedOn", "comment", "contained", "patientInstruction", "reasonCode", "reasonReference", "supportingInformation"];
 
 /// The members of a resource, each in its own text.
-pub type Members = BTreeMap<String, Box<RawValue>>;
+pub type RawMembers = BTreeMap<String, Box<RawValue>>;
 
 /// The title and the value, if the extension is a column.
 pub fn parse_column_extension(extension: &Value) -> Option<(&str, &str)> {
@@ -35,7 +35,7 @@ pub fn is_readable_by_reception(title: &str, value: &str) -> bool {
 }
 
 /// Removes the columns that reception may not read, and says whether there was one.
-pub fn hide_clinical_columns(resource: &mut Members) -> bool {
+pub fn hide_clinical_columns(resource: &mut RawMembers) -> bool {
     let (hidden, shown): (Vec<_>, _) = extensions(resource).into_iter().partition(|one| may_be_clinical(one));
     if !hidden.is_empty() {
         set_extensions(resource, &shown);
@@ -44,17 +44,21 @@ pub fn hide_clinical_columns(resource: &mut Members) -> bool {
 }
 
 /// Puts back what [`hide_clinical_columns`] removes from `stored`, and says whether `resource` lacked any of it.
-pub fn restore_hidden(resource: &mut Members, stored: &Members) -> bool {
+pub fn restore_hidden(resource: &mut RawMembers, stored: &RawMembers) -> bool {
     restore_columns_unless(resource, stored, |sent, stored| sent == stored)
 }
 
 /// As [`restore_hidden`], for the row of an import, which may correct the value of a hidden column.
-pub fn restore_hidden_titles(resource: &mut Members, stored: &Members) -> bool {
+pub fn restore_hidden_titles(resource: &mut RawMembers, stored: &RawMembers) -> bool {
     let title = |extension: &Value| parse_column_extension(extension).map(|(title, _)| comparison_key(title));
     restore_columns_unless(resource, stored, |sent, stored| title(sent) == title(stored))
 }
 
-fn restore_columns_unless(resource: &mut Members, stored: &Members, replaces: impl Fn(&Value, &Value) -> bool) -> bool {
+fn restore_columns_unless(
+    resource: &mut RawMembers,
+    stored: &RawMembers,
+    replaces: impl Fn(&Value, &Value) -> bool,
+) -> bool {
     let mut own = extensions(resource);
     let sent: Vec<Value> = own.iter().map(|one| parse_extension(one)).collect();
     for (place, column) in extensions(stored).into_iter().enumerate() {
@@ -95,11 +99,11 @@ fn may_be_clinical(extension: &RawValue) -> bool {
         .is_some_and(|(title, value)| !is_readable_by_reception(title, value))
 }
 
-fn extensions(resource: &Members) -> Vec<Box<RawValue>> {
+fn extensions(resource: &RawMembers) -> Vec<Box<RawValue>> {
     resource.get("extension").and_then(|raw| serde_json::from_str(raw.get()).ok()).unwrap_or_default()
 }
 
-fn set_extensions(resource: &mut Members, extensions: &[Box<RawValue>]) {
+fn set_extensions(resource: &mut RawMembers, extensions: &[Box<RawValue>]) {
     resource.remove("extension");
     let raw = to_raw_value(extensions).ok().filter(|_| !extensions.is_empty());
     resource.extend(raw.map(|raw| ("extension".to_owned(), raw)));

@@ -5,7 +5,7 @@ use crate::pipeline::content::documents::is_chart_field_of_booking;
 use crate::pipeline::error::default_if_erased;
 use crate::pipeline::{DecryptedPatient, Draft, Error, handle};
 use plantao_import_words::columns;
-use plantao_import_words::columns::Members;
+use plantao_import_words::columns::RawMembers;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::command::{Actor, Role};
 use plantao_node_rules::engine::access::{AccessDecision, RightScope, check_access, scope};
@@ -219,11 +219,11 @@ fn is_document_author(actor: &Actor, row: &AppointmentRow) -> bool {
 }
 
 /// Parses the members of a JSON object. Any other document has no members.
-fn parse_json_members(document: &[u8]) -> Members {
+fn parse_json_members(document: &[u8]) -> RawMembers {
     serde_json::from_slice(document).unwrap_or_default()
 }
 
-fn encode_json_members(resource: &Members) -> Vec<u8> {
+fn encode_json_members(resource: &RawMembers) -> Vec<u8> {
     serde_json::to_vec(resource).expect("names and JSON texts make an object")
 }
 
@@ -231,17 +231,17 @@ fn parse_value(raw: &RawValue) -> Option<Value> {
     serde_json::from_str(raw.get()).ok()
 }
 
-fn resource_type(resource: &Members) -> Option<Value> {
+fn resource_type(resource: &RawMembers) -> Option<Value> {
     parse_value(resource.get("resourceType")?)
 }
 
-fn parse_appointment(document: &[u8]) -> Option<Members> {
+fn parse_appointment(document: &[u8]) -> Option<RawMembers> {
     Some(parse_json_members(document))
         .filter(|resource| resource_type(resource).is_some_and(|name| name == "Appointment"))
 }
 
 /// Splits a booking's document into its clinical members and the others.
-fn split_clinical(document: &[u8]) -> (Members, Members) {
+fn split_clinical(document: &[u8]) -> (RawMembers, RawMembers) {
     let members = parse_appointment(document).unwrap_or_default();
     let has_chart = members.keys().any(|name| is_chart_field_of_booking(name));
     members
@@ -251,7 +251,7 @@ fn split_clinical(document: &[u8]) -> (Members, Members) {
 
 /// Adds the hidden members to `sent`. Returns `None` if `sent` would replace one, or is not an `Appointment` and so could not
 /// keep them hidden.
-fn merge_hidden(sent: &[u8], hidden: Members) -> Option<Vec<u8>> {
+fn merge_hidden(sent: &[u8], hidden: RawMembers) -> Option<Vec<u8>> {
     let mut members = parse_appointment(sent)?;
     for (name, stored) in hidden {
         let kept = parse_value(&stored);

@@ -119,7 +119,7 @@ async fn read_accesses(req: &StaffRequest) -> Result<(Vec<v1::Access>, Vec<Strin
 
 impl AuditTrailPage<'_> {
     /// The address of another view of the same patient. `changed` replaces the fields of this one.
-    fn href(&self, path: &str, changed: &[(&str, &str)]) -> String {
+    fn view_href(&self, path: &str, changed: &[(&str, &str)]) -> String {
         let kept = ["paciente", "de", "ate", "quem"].map(|name| (name, self.fields.get(name)));
         let kept = kept.into_iter().filter(|(name, _)| !changed.iter().any(|(other, _)| other == name));
         let pairs = kept.chain(changed.iter().copied()).filter(|(_, value)| !value.is_empty());
@@ -127,19 +127,19 @@ impl AuditTrailPage<'_> {
     }
 
     fn summary_href(&self) -> String {
-        self.href("/acessos", &[("quem", "")])
+        self.view_href("/acessos", &[("quem", "")])
     }
 
     fn details_href(&self) -> String {
-        self.href("/acessos", &[("quem", ""), ("ver", "tudo")])
+        self.view_href("/acessos", &[("quem", ""), ("ver", "tudo")])
     }
 
     fn actor_day_details_href(&self, day: &DaySummary, actor: &str) -> String {
         let date = day.date.to_string();
-        self.href("/acessos", &[("quem", actor), ("de", &date), ("ate", &date), ("ver", "tudo")])
+        self.view_href("/acessos", &[("quem", actor), ("de", &date), ("ate", &date), ("ver", "tudo")])
     }
 
     fn csv_export_href(&self) -> String {
-        self.href("/acessos.csv", &[])
+        self.view_href("/acessos.csv", &[])
     }
 }

@@ -162,7 +162,7 @@ mod tests {
     /// 22 December 2026, midnight in São Paulo.
     const MIDNIGHT_MS: i64 = 1_797_908_400_000;
 
-    fn read(person: u8, hour: i64, module: Module, object_kind: &str) -> v1::Access {
+    fn read_access(person: u8, hour: i64, module: Module, object_kind: &str) -> v1::Access {
         let entry = v1::AuditEntry {
             at_ms: MIDNIGHT_MS + hour * HOUR_MS,
             actor_id: vec![person; 16].into(),
@@ -176,10 +176,10 @@ mod tests {
 
     #[test]
     fn summary_has_one_line_per_person_and_day_with_chart_readers_first() {
-        let mut accesses = vec![read(1, 8, Module::Agenda, "agenda"); 81];
-        accesses.extend([read(2, 9, Module::Agenda, "agenda"), read(3, 10, Module::Patients, "patient")]);
-        accesses.extend(vec![read(2, 23, Module::Records, "record"); 22]);
-        accesses.push(read(1, 24, Module::Agenda, "agenda"));
+        let mut accesses = vec![read_access(1, 8, Module::Agenda, "agenda"); 81];
+        accesses.extend([read_access(2, 9, Module::Agenda, "agenda"), read_access(3, 10, Module::Patients, "patient")]);
+        accesses.extend(vec![read_access(2, 23, Module::Records, "record"); 22]);
+        accesses.push(read_access(1, 24, Module::Agenda, "agenda"));
         let days = summarize_by_day(&accesses, &Zone::from_name("America/Sao_Paulo"));
         let lines = days.iter().flat_map(|day| day.lines.iter().map(move |line| (day.date.day(), line)));
         let summaries: Vec<_> =

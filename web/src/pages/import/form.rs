@@ -10,7 +10,7 @@ use crate::import_jobs::ImportChoices;
 use crate::pages::shared::words::phones;
 use plantao_fhir::readable::format_cpf;
 use plantao_import::{FileReport, HeldPatient, ImportReport, MissingBookingPolicy, PatientDecision, PersonDetails};
-use plantao_import_read::{BookingStatus, ColumnMeaning, Format, NoteOrStrikeAnswer, TableKind, TableLayout};
+use plantao_import_read::{BookingStatus, ColumnMeaning, NoteOrStrikeAnswer, PartFormat, TableKind, TableLayout};
 use plantao_messages::import::Frontend;
 use plantao_messages::{Lang, import};
 use plantao_text::Text;
@@ -101,7 +101,7 @@ pub(super) fn files_and_sheets(report: &ImportReport) -> Vec<FileOrSheet<'_>> {
 
 /// Returns the files to list, with their indexes. An archive that was read is omitted, because its members are listed.
 pub(super) fn listed_files(report: &ImportReport) -> impl Iterator<Item = (usize, &FileReport)> {
-    report.files.iter().enumerate().filter(|(_, file)| !(file.is_read && file.format == Format::Archive))
+    report.files.iter().enumerate().filter(|(_, file)| !(file.is_read && file.format == PartFormat::Archive))
 }
 
 /// Returns the doubtful patients. The decided patients come first, in the order of `choices`.

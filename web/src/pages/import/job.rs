@@ -207,7 +207,7 @@ impl<'a> PreviewPage<'a> {
 
     /// Counts the changes that the button confirms; 0 if there is nothing to confirm.
     fn change_count(&self) -> u64 {
-        self.findings.as_ref().map_or(0, |findings| findings.report.changes() + findings.report.awaiting_clinician)
+        self.findings.as_ref().map_or(0, |findings| findings.report.change_count() + findings.report.awaiting_clinician)
     }
 
     /// Whether a file without changes is still worth confirming, so that the cluster stores its answers and its warnings.
@@ -250,7 +250,7 @@ impl ProgressPage<'_> {
     }
 
     /// Returns the number of finished items and the total.
-    const fn rows(&self) -> Option<(u64, u64)> {
+    const fn item_progress(&self) -> Option<(u64, u64)> {
         match self.advance {
             JobProgress::Rows { done, total, .. } => Some((done, total)),
             JobProgress::Waiting | JobProgress::Reading => None,

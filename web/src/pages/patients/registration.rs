@@ -155,7 +155,7 @@ async fn register_patient(req: &StaffRequest) -> Result<String, Problem> {
     let who = demographics_from_form(&req.http.fields);
     check_for_typos(&who, &v1::Demographics::default(), req.zone.today())?;
     let patient_id = fields.id("novo")?;
-    let next = patients::href(fields, &id_text(&patient_id)) + "&salvo=1";
+    let next = patients::next_page_href(fields, &id_text(&patient_id)) + "&salvo=1";
     let unit_id = req.unit.id.clone();
     let sent = form_values(&who);
     let request = v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics: Some(who) };
@@ -199,7 +199,7 @@ async fn amend_patient(req: &StaffRequest) -> Result<String, Problem> {
         Err(error) if error.code() == Some(code::STALE_VERSION) && is_as_stored => {}
         other => _ = req.track_write(other?),
     }
-    Ok(patients::href(fields, &id_text(&fields.id("id")?)) + "&salvo=1")
+    Ok(patients::next_page_href(fields, &id_text(&fields.id("id")?)) + "&salvo=1")
 }
 
 /// Merges a concurrent change of the registration into the form, which can then be saved again. In fields that both people

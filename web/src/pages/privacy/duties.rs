@@ -16,19 +16,21 @@ pub(super) fn describe_duty(zone: &Zone, duty: &v1::Duty) -> DutyText {
     let file = if duty.practice { format!("o simulado nº {number}") } else { format!("o incidente nº {number}") };
     let (href, title, detail) = match duty.kind() {
         DutyKind::IncidentNotices if duty.practice => {
-            (incidents::href(number), format!("Concluir {file}"), "É um treino: nada é enviado a ninguém")
+            (incidents::page_href(number), format!("Concluir {file}"), "É um treino: nada é enviado a ninguém")
         }
-        DutyKind::IncidentNotices => (incidents::href(number), format!("Comunicar {file}"), "À ANPD e aos pacientes"),
+        DutyKind::IncidentNotices => {
+            (incidents::page_href(number), format!("Comunicar {file}"), "À ANPD e aos pacientes")
+        }
         DutyKind::IncidentSupplement => {
-            (incidents::href(number), format!("Complementar {file}"), "A ANPD recebeu só a comunicação preliminar")
+            (incidents::page_href(number), format!("Complementar {file}"), "A ANPD recebeu só a comunicação preliminar")
         }
         DutyKind::IncidentDeclaration => (
-            incidents::href(number),
+            incidents::page_href(number),
             format!("Enviar a declaração d{file}"),
             "A ANPD precisa saber que os pacientes foram avisados",
         ),
         DutyKind::IncidentClosing => {
-            (incidents::href(number), format!("Encerrar {file}"), "Não falta comunicar ninguém")
+            (incidents::page_href(number), format!("Encerrar {file}"), "Não falta comunicar ninguém")
         }
         DutyKind::PatientCopy => {
             (copies::PATH.into(), format!("Entregar a cópia do pedido nº {number}"), "Um paciente pediu os seus dados")

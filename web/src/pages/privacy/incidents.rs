@@ -79,7 +79,7 @@ async fn open_incident(req: &StaffRequest) -> Result<String, Problem> {
         practice: fields.has("simulado"),
         alert: if fields.has("id") { fields.parsed("id")? } else { 0 },
     };
-    Ok(href(req.client.open_incident(request).await.map_err(privacy_problem)?.version))
+    Ok(page_href(req.client.open_incident(request).await.map_err(privacy_problem)?.version))
 }
 
 /// "Incidente nº 3"
@@ -119,6 +119,6 @@ pub(super) fn state_badge(zone: &Zone, incident: &v1::Incident) -> (String, &'st
 
 pub(super) const INCIDENT_PATH: &str = "/privacidade/incidente";
 
-pub(super) fn href(number: u32) -> String {
+pub(super) fn page_href(number: u32) -> String {
     format!("{INCIDENT_PATH}?id={number}")
 }

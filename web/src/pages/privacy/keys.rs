@@ -96,7 +96,7 @@ impl KeysPage<'_> {
             && rotation.stage() == RotationStage::AwaitsManager
     }
 
-    fn facts(&self, rotation: &v1::Rotation) -> Vec<(&'static str, String)> {
+    fn rotation_facts(&self, rotation: &v1::Rotation) -> Vec<(&'static str, String)> {
         let zone = &self.req.zone;
         let proposer = self.staff.find(&rotation.proposed_by).unwrap_or("TI, com um certificado de operador");
         let cause = match rotation.cause() {

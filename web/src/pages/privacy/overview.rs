@@ -138,7 +138,7 @@ async fn half_lifted_hold_items(req: &StaffRequest) -> Result<Vec<OverviewItem>,
     holds.retain(|hold| !hold.lifted_by.is_empty());
     let patients = PatientList::read(req, holds.iter().map(|hold| hold.patient_id.clone()).collect()).await?;
     let item = |hold: &v1::Hold| OverviewItem {
-        href: patient::href(&hold.patient_id),
+        href: patient::page_href(&hold.patient_id),
         title: format!("Retirar o bloqueio legal de {}", patients.name(&hold.patient_id)),
         detail: format!("Em vigor desde {}", req.zone.date(hold.set_ms)),
         state: (holds::AWAITS_SECOND.to_owned(), "warn"),

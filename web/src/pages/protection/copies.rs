@@ -14,7 +14,7 @@ pub(super) struct CopyRow<'a> {
     pub(super) cells: [CopyCell; 3],
 }
 
-pub(super) fn rows<'a>(zone: &Zone, report: &'a v1::GetProtectionResponse) -> Vec<CopyRow<'a>> {
+pub(super) fn copy_rows<'a>(zone: &Zone, report: &'a v1::GetProtectionResponse) -> Vec<CopyRow<'a>> {
     report.backups.iter().map(|backup| backup_row(zone, backup, report.now_ms)).collect()
 }
 

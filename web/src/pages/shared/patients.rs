@@ -121,7 +121,7 @@ pub(crate) async fn read_registration(
 }
 
 /// Returns the link for a found patient. If the search started from a free slot, the link continues to the booking.
-pub(crate) fn href(fields: &FormFields, id: &str) -> String {
+pub(crate) fn next_page_href(fields: &FormFields, id: &str) -> String {
     if fields.has("dia") {
         format!("/agendamento?paciente={id}&{}", fields.slot_query_string())
     } else {

@@ -4,7 +4,7 @@ mod certificate;
 
 pub(crate) use certificate::ListenerCertificate;
 
-use crate::server::networks::{NetworkSide, Networks, Peer};
+use crate::server::networks::{ConnectionPeer, NetworkSide, Networks};
 use anyhow::Context as _;
 use axum::Router;
 use futures_util::FutureExt as _;
@@ -102,7 +102,7 @@ pub(crate) async fn serve(
 /// Serves one connection. `request_times` receives the time of each request.
 async fn handle_browser_connection(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
-    peer: Peer,
+    peer: ConnectionPeer,
     port: RemotePort,
     request_times: watch::Sender<Instant>,
     router: Router,

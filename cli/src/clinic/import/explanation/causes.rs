@@ -3,7 +3,7 @@
 use super::EXAMPLES_SHOWN;
 use crate::clinic::import::words::{abbreviate_list, issue_to_problem};
 use plantao_import::{FileReport, ImportReport, Issue, IssueCause, IssueKind};
-use plantao_import_read::Format;
+use plantao_import_read::PartFormat;
 use plantao_messages::import::{Frontend, ImportProblem};
 use plantao_messages::{Lang, say};
 use std::collections::HashMap;
@@ -57,7 +57,7 @@ fn describe_unread_files(cause: &IssueCause, issues: &[&Issue], report: &ImportR
     let by_file: HashMap<&str, &Issue> = issues.iter().map(|issue| (issue.file.as_str(), *issue)).collect();
     let files = report.files.iter().filter(|file| file.needs_attention && file.code == cause.code);
     let (media, others): (Vec<&FileReport>, Vec<&FileReport>) =
-        files.partition(|file| matches!(file.format, Format::Image | Format::Dicom | Format::Pdf));
+        files.partition(|file| matches!(file.format, PartFormat::Image | PartFormat::Dicom | PartFormat::Pdf));
     let line = |file: &FileReport| {
         let place = by_file
             .get(file.file.as_str())

@@ -3,7 +3,7 @@
 use crate::clinic::import::words::{abbreviate_list, json_key};
 use crate::output::escape::sanitize;
 use plantao_import::{FileReport, ImportReport};
-use plantao_import_read::{Format, TableLayout};
+use plantao_import_read::{PartFormat, TableLayout};
 use plantao_messages::{Lang, codes, say};
 
 /// Further files of one format are counted but not named.
@@ -106,7 +106,7 @@ fn describe_columns_with_samples(TableLayout { columns, questions, .. }: &TableL
 fn describe_format(files: &[&FileReport], lang: Lang) -> Vec<String> {
     let key = json_key(files[0].format);
     let name = say!(lang, "import-format", key);
-    if files.len() > FILES_SHOWN || !matches!(files[0].format, Format::Fhir | Format::Calendar) {
+    if files.len() > FILES_SHOWN || !matches!(files[0].format, PartFormat::Fhir | PartFormat::Calendar) {
         return vec![format!("  {}", say!(lang, "import-files-of-format", format = name, count = files.len()))];
     }
     files

@@ -181,7 +181,7 @@ impl ImportExplanation<'_> {
     fn verdict_line(&self) -> String {
         let Self { report, proofs, lang, .. } = *self;
         let has_remarks = report.set_aside_count + report.duplicate_count > 0 || !self.remarks().is_empty();
-        match (report.changes(), report.issue_count) {
+        match (report.change_count(), report.issue_count) {
             (changes, 0) if report.is_dry_run => say!(lang, "import-dry-run-clean", changes),
             (changes, problems) if report.is_dry_run => {
                 say!(lang, "import-dry-run-with-problems", changes, count = problems)

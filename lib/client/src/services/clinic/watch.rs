@@ -226,7 +226,7 @@ mod tests {
         Event::Change(v1::Change { index, version, ..v1::Change::default() })
     }
 
-    fn delivered(position: &mut WatchPosition, event: Event) -> Option<(u64, u32)> {
+    fn delivered_change(position: &mut WatchPosition, event: Event) -> Option<(u64, u32)> {
         match position.advance_past(event) {
             Some(Ok(WatchEvent::Change(change))) => Some((change.index, change.version)),
             _ => None,
@@ -238,9 +238,9 @@ mod tests {
     fn resumed_watch_neither_loses_nor_repeats_a_change() {
         let mut position = WatchPosition::default();
         position.advance_past(Event::Started(Started { from_index: 5, incarnation: 1, recovered_ms: 0 }));
-        assert_eq!(delivered(&mut position, change(5, 1)), Some((5, 1)));
-        assert_eq!(delivered(&mut position, change(7, 1)), Some((7, 1)));
-        assert_eq!(delivered(&mut position, change(7, 2)), Some((7, 2)));
+        assert_eq!(delivered_change(&mut position, change(5, 1)), Some((5, 1)));
+        assert_eq!(delivered_change(&mut position, change(7, 1)), Some((7, 1)));
+        assert_eq!(delivered_change(&mut position, change(7, 2)), Some((7, 2)));
         for _ in 0..2 {
             assert_eq!(position.next, 7);
             position.prepare_to_resume();
@@ -248,14 +248,14 @@ mod tests {
                 position.advance_past(Event::Started(Started { from_index: 7, incarnation: 1, recovered_ms: 0 })),
                 Some(Ok(WatchEvent::Resumed { from_index: 7 }))
             ));
-            assert_eq!(delivered(&mut position, change(7, 1)), None);
-            assert_eq!(delivered(&mut position, change(7, 2)), None);
+            assert_eq!(delivered_change(&mut position, change(7, 1)), None);
+            assert_eq!(delivered_change(&mut position, change(7, 2)), None);
         }
-        assert_eq!(delivered(&mut position, change(7, 3)), Some((7, 3)));
+        assert_eq!(delivered_change(&mut position, change(7, 3)), Some((7, 3)));
         position.advance_past(Event::Progress(Progress { index: 9 }));
         position.prepare_to_resume();
         assert_eq!(position.next, 10);
-        assert_eq!(delivered(&mut position, change(10, 1)), Some((10, 1)));
+        assert_eq!(delivered_change(&mut position, change(10, 1)), Some((10, 1)));
     }
 
     #[test]
@@ -278,13 +278,13 @@ mod tests {
     fn connection_lost_during_replay_still_skips_all_delivered_changes() {
         let mut position = WatchPosition::default();
         position.advance_past(Event::Started(Started { from_index: 7, incarnation: 1, recovered_ms: 0 }));
-        assert_eq!(delivered(&mut position, change(7, 1)), Some((7, 1)));
-        assert_eq!(delivered(&mut position, change(7, 2)), Some((7, 2)));
+        assert_eq!(delivered_change(&mut position, change(7, 1)), Some((7, 1)));
+        assert_eq!(delivered_change(&mut position, change(7, 2)), Some((7, 2)));
         position.prepare_to_resume();
-        assert_eq!(delivered(&mut position, change(7, 1)), None);
+        assert_eq!(delivered_change(&mut position, change(7, 1)), None);
         position.prepare_to_resume();
-        assert_eq!(delivered(&mut position, change(7, 1)), None);
-        assert_eq!(delivered(&mut position, change(7, 2)), None);
-        assert_eq!(delivered(&mut position, change(7, 3)), Some((7, 3)));
+        assert_eq!(delivered_change(&mut position, change(7, 1)), None);
+        assert_eq!(delivered_change(&mut position, change(7, 2)), None);
+        assert_eq!(delivered_change(&mut position, change(7, 3)), Some((7, 3)));
     }
 }

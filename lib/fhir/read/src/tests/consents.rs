@@ -3,7 +3,7 @@ use jiff::civil::date;
 use plantao_import_items::item::Purpose::{ClinicalImages, Marketing, Research, Sharing, Treatment};
 use plantao_import_items::item::{Consent, ConsentAnswer, Moment, Purpose};
 
-fn consent(members: &Value) -> Consent {
+fn consent_with(members: &Value) -> Consent {
     let plain = json!({"resourceType": "Consent", "id": "c", "status": "active", "dateTime": "2025-06-01",
         "patient": {"reference": "Patient/1"}, "scope": {"coding": [{"code": "patient-privacy"}]}});
     items!(Consent, read_all(&[with_members(plain, members.clone())])).remove(0)
@@ -33,13 +33,16 @@ fn a_consent_with_any_limit_grants_nothing() {
         with_category_text("Imagens para fins clínicos, exceto o rosto"),
         with_category_text("Tratamento somente com a Dra. Ana"),
     ]) {
-        assert_eq!(consent(&members).answer, ConsentAnswer::Doubtful(Fault::ConsentRefused), "{members}");
+        assert_eq!(consent_with(&members).answer, ConsentAnswer::Doubtful(Fault::ConsentRefused), "{members}");
     }
 }
 
 #[test]
 fn free_text_refusal_also_covers_clinical_images() {
-    assert_eq!(consent(&with_category_text("Não autorizo fotos nem divulgação")).purposes, [ClinicalImages, Marketing]);
+    assert_eq!(
+        consent_with(&with_category_text("Não autorizo fotos nem divulgação")).purposes,
+        [ClinicalImages, Marketing]
+    );
 }
 
 #[test]
@@ -53,13 +56,13 @@ fn only_an_active_consent_with_valid_dates_is_granted() {
             ConsentAnswer::Doubtful(Fault::BadTime { field: "provision.period.end" }),
         ),
     ] {
-        assert_eq!(consent(&members).answer, answer);
+        assert_eq!(consent_with(&members).answer, answer);
     }
 }
 
 #[test]
 fn an_inclusive_end_lasts_until_its_day_is_over() {
-    let until = |end| consent(&json!({"provision": {"period": {"end": end}}})).valid_until;
+    let until = |end| consent_with(&json!({"provision": {"period": {"end": end}}})).valid_until;
     let midnights = [date(2026, 12, 24), date(2026, 3, 1), date(2027, 1, 1)].map(|day| Some(Moment::Local(day.into())));
     assert_eq!(["2026-12-23", "2026-02", "2026"].map(until), midnights);
     assert_eq!(until("9999-12-31"), Some(Moment::Instant(plantao_import_items::values::INSTANT_MS_MAX)));
@@ -85,7 +88,7 @@ fn purposes_are_read_from_codes_and_from_words() {
         (json!({"text": {"div": "<div>Autorizo minhas fotos no Instagram.</div>"}}), &[Marketing]),
     ];
     for (members, purposes) in cases {
-        let consent = consent(&members);
+        let consent = consent_with(&members);
         assert_eq!((consent.answer, &consent.purposes[..]), (ConsentAnswer::Given, purposes), "{members}");
     }
 }
@@ -93,7 +96,7 @@ fn purposes_are_read_from_codes_and_from_words() {
 #[test]
 fn a_privacy_notice_grants_no_purpose_beyond_its_scope() {
     for text in ["aviso de privacidade", "Política de Privacidade", "Privacy notice"] {
-        let consent = consent(&with_category_text(text));
+        let consent = consent_with(&with_category_text(text));
         assert_eq!((consent.answer, consent.is_treatment_assumed), (ConsentAnswer::Given, true), "{text}");
     }
 }
@@ -108,6 +111,6 @@ fn consent_with_unknown_wording_grants_nothing() {
         json!({"category": [{"coding": [{"code": "59284-0"}], "text": "Débito em conta"}]}),
         json!({"provision": {"purpose": [{"code": "ETREAT"}]}}),
     ] {
-        assert_eq!(consent(&members).answer, ConsentAnswer::Doubtful(Fault::ConsentUnclear), "{members}");
+        assert_eq!(consent_with(&members).answer, ConsentAnswer::Doubtful(Fault::ConsentUnclear), "{members}");
     }
 }

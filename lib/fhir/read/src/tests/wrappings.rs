@@ -9,7 +9,7 @@ fn lines_and_results(text: &[u8]) -> Vec<(u32, Result<String, Fault>)> {
     read_files(&[text], None).iter().map(|entry| (entry.position.line, id(entry).map_err(|it| it.fault))).collect()
 }
 
-fn ids(text: &str) -> Vec<String> {
+fn read_ids(text: &str) -> Vec<String> {
     lines_and_results(text.as_bytes()).into_iter().map(|(_, id)| id.unwrap_or_else(|_| "bad".to_owned())).collect()
 }
 
@@ -40,7 +40,7 @@ fn ndjson_arrays_and_bundles_give_the_same_resources() {
             "{{\"entry\":[\n{{\"resource\":{a}}},\n{{\"request\":{{}}}},{{\"resource\":{b}}}],\"resourceType\":\"Bundle\"}}"
         ),
     ] {
-        assert_eq!(ids(&text), ["a", "b"], "{text}");
+        assert_eq!(read_ids(&text), ["a", "b"], "{text}");
     }
     assert_eq!(lines_and_results(format!("[\n\n{a},\n{b:#}]").as_bytes()), [(3, Ok("a".into())), (4, Ok("b".into()))]);
 }
@@ -78,7 +78,7 @@ fn a_bad_line_does_not_affect_other_lines() {
 fn resource_cut_short_by_a_stray_brace_is_refused() {
     let cut = format!("{},\"status\":\"entered-in-error\"}}", finding("a"));
     for text in [cut.clone(), format!("[{cut}]"), format!("{{\"entry\":[{{\"resource\":{cut}}}]}}")] {
-        assert!(ids(&text).iter().all(|id| id == "bad") && !ids(&text).is_empty(), "{text}");
+        assert!(read_ids(&text).iter().all(|id| id == "bad") && !read_ids(&text).is_empty(), "{text}");
     }
 }
 

@@ -15,7 +15,7 @@ mod zones;
 pub use known_patients::{TitleMatch, find_patient_in_title};
 pub(crate) use subject::{CANCELLING_WORDS, EventSubject};
 
-use crate::fault::{Fault, Problem};
+use crate::fault::{Fault, SourceProblem};
 use crate::item::{Booking, BookingStatus, DirectoryRef, ExportEntry, ExportPosition, Item, ItemDoubt, Phase};
 use crate::values::{self, NAME_CHARS_MAX};
 use crate::{APPOINTMENT_DOCUMENT_BYTES_MAX, EntrySink};
@@ -164,7 +164,7 @@ impl CalendarReader<'_, '_> {
         &mut self,
         line: u32,
         booking: Result<Booking, Fault>,
-        set_aside: &[Problem],
+        set_aside: &[SourceProblem],
     ) -> ControlFlow<StopReason> {
         self.entries += 1;
         if self.entries > ENTRIES_MAX || self.exhausted_rules > EXHAUSTED_RULES_MAX {
@@ -174,7 +174,7 @@ impl CalendarReader<'_, '_> {
             booking.as_ref().is_ok_and(|it| it.patient.is_some() && values::is_outcome_in_future(it.status, it.start));
         let entry = ExportEntry::new(
             ExportPosition { part: self.part, line },
-            booking.map(Item::Booking).map_err(Problem::from),
+            booking.map(Item::Booking).map_err(SourceProblem::from),
         );
         let doubt = is_premature.then(|| ItemDoubt::Meaning(Fault::FutureStatus.into()));
         let entry = ExportEntry { set_aside: set_aside.to_vec(), doubt, ..entry };
@@ -333,7 +333,7 @@ fn appointment_document(event: &Event, place: &str, subject: &mut EventSubject) 
     let mut appointment_document = write(&appointment);
     let bytes = appointment_document.len();
     let max = APPOINTMENT_DOCUMENT_BYTES_MAX;
-    subject.set_aside.extend((bytes > max).then(|| Problem::from(Fault::DocumentTooLarge { bytes, max })));
+    subject.set_aside.extend((bytes > max).then(|| SourceProblem::from(Fault::DocumentTooLarge { bytes, max })));
     while appointment_document.len() > max {
         let texts = [&mut appointment.description, &mut appointment.comment];
         if let Some(longer) = texts.into_iter().max_by_key(|text| text.len()) {

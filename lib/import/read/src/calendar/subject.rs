@@ -5,7 +5,7 @@
 use super::events::{Event, Property};
 use crate::document;
 use crate::document::ExtraColumns;
-use crate::fault::Problem;
+use crate::fault::SourceProblem;
 use crate::item::{BookingStatus, EventTitle, PatientRef};
 use crate::values::{self, DateOrder, NAME_CHARS_MAX, SERVICE_CHARS_MAX, comparison_key};
 
@@ -70,7 +70,7 @@ pub(crate) struct EventSubject {
     pub(crate) title: EventTitle,
     /// The summary states explicitly that the professional is away.
     pub(super) is_absence: bool,
-    pub(super) set_aside: Vec<Problem>,
+    pub(super) set_aside: Vec<SourceProblem>,
 }
 
 impl EventSubject {
@@ -269,7 +269,7 @@ fn labelled_value<'a>(lines: &'a [String], labels: &[&str]) -> Option<&'a str> {
 #[derive(Default)]
 struct PatientDetails {
     who: PatientRef,
-    set_aside: Vec<Problem>,
+    set_aside: Vec<SourceProblem>,
 }
 
 impl PatientDetails {

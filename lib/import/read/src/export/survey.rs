@@ -14,7 +14,7 @@ use crate::folders::FolderIndex;
 use crate::inventory::source::fault_of;
 use crate::inventory::{Inventory, InventoryFile, OpenError, UniqueNames, ancestors, layouts};
 use crate::item::{ExportEntry, PatientRef, Phase};
-use crate::outline::{Format, PartOutline, ReadStatus, TableKind};
+use crate::outline::{PartFormat, PartOutline, ReadStatus, TableKind};
 use crate::recognise::{FileType, names};
 use crate::{LINE_BYTES_MAX, encoding, folders, values};
 use plantao_fhir_read::FhirReader;
@@ -69,7 +69,7 @@ pub(super) fn survey_export(
     parts.count_entries();
     for name in inventory.files_added_since_listing() {
         let part = ExportPart { source: None, reader: PartReader::Nothing, modified_ms: 0 };
-        parts.push(new_outline(&name, Format::Other, unread_status(Fault::Changed)), part);
+        parts.push(new_outline(&name, PartFormat::Other, unread_status(Fault::Changed)), part);
     }
     Ok(parts.export)
 }
@@ -118,7 +118,7 @@ impl PartCollector<'_> {
                 let file_stem = names::file_stem(names::without_gzip_extension(file.address.file_name())).to_owned();
                 self.push_with_reader(
                     file,
-                    new_outline(&file.address.name, Format::Calendar, ReadStatus::Read),
+                    new_outline(&file.address.name, PartFormat::Calendar, ReadStatus::Read),
                     PartReader::Calendar { file_stem },
                 );
             }
@@ -155,7 +155,7 @@ impl PartCollector<'_> {
             return false;
         };
         let part = self.next_index();
-        let mut outline = new_outline(&file.address.name, Format::Fhir, ReadStatus::Read);
+        let mut outline = new_outline(&file.address.name, PartFormat::Fhir, ReadStatus::Read);
         let mut first_fault = None;
         let mut count = |phase: Phase, entry: ExportEntry| {
             if let Err(problem) = entry.item {
@@ -206,15 +206,15 @@ impl PartCollector<'_> {
     fn push_sheets(&mut self, file: &InventoryFile, sheets: Vec<SurveyedSheet>) {
         for SurveyedSheet { name, index, survey } in sheets {
             let format = match (index, &survey.layout) {
-                (Some(_), _) => Format::Workbook,
-                (None, Some(_)) => Format::Csv,
-                (None, None) => Format::Other,
+                (Some(_), _) => PartFormat::Workbook,
+                (None, Some(_)) => PartFormat::Csv,
+                (None, None) => PartFormat::Other,
             };
             let listing = |table| Box::new(TablePart { table, sheet: index, address: file.address.clone() });
             let (status, reader) = match survey.table {
                 Ok(table) => (ReadStatus::Read, PartReader::Table(listing(table))),
                 Err(ReadStatus::Unread(problem, _))
-                    if format == Format::Other && problem.fault == Fault::UnknownTable =>
+                    if format == PartFormat::Other && problem.fault == Fault::UnknownTable =>
                 {
                     (unread_status(Fault::UnknownFormat), PartReader::Nothing)
                 }
@@ -297,7 +297,7 @@ fn mentions_fhir(file: &InventoryFile) -> bool {
     head.is_some_and(|head| is_fhir(encoding::decode_sample(&head)))
 }
 
-fn new_outline(name: &str, format: Format, status: ReadStatus) -> PartOutline {
+fn new_outline(name: &str, format: PartFormat, status: ReadStatus) -> PartOutline {
     PartOutline {
         name: name.to_owned(),
         format,

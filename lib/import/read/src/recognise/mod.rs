@@ -6,7 +6,7 @@ mod text;
 pub(crate) use text::is_export_metadata;
 
 use crate::fault::Fault;
-use crate::outline::Format;
+use crate::outline::PartFormat;
 use plantao_formats::signatures;
 
 /// The number of leading bytes that are examined.
@@ -45,15 +45,15 @@ pub(crate) enum FileType {
 
 impl FileType {
     /// Returns the format to report before a reader has seen the file.
-    pub(crate) const fn format(self) -> Format {
+    pub(crate) const fn format(self) -> PartFormat {
         match self {
-            Self::Calendar => Format::Calendar,
-            Self::Workbook | Self::Document(Fault::SpreadsheetFormat) => Format::Workbook,
-            Self::Image | Self::Refused(Fault::ImageFormat) => Format::Image,
-            Self::Dicom | Self::DicomDirectory => Format::Dicom,
-            Self::Pdf => Format::Pdf,
-            Self::Archive | Self::Refused(Fault::ArchiveFormat) => Format::Archive,
-            _ => Format::Other,
+            Self::Calendar => PartFormat::Calendar,
+            Self::Workbook | Self::Document(Fault::SpreadsheetFormat) => PartFormat::Workbook,
+            Self::Image | Self::Refused(Fault::ImageFormat) => PartFormat::Image,
+            Self::Dicom | Self::DicomDirectory => PartFormat::Dicom,
+            Self::Pdf => PartFormat::Pdf,
+            Self::Archive | Self::Refused(Fault::ArchiveFormat) => PartFormat::Archive,
+            _ => PartFormat::Other,
         }
     }
 }

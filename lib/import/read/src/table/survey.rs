@@ -9,7 +9,7 @@ use super::corrections::{Corrections, NoteOrStrikeAnswer, TableCorrections};
 use super::entries::{agenda, records};
 use super::source::rows::{Row, RowOrigin, RowSource};
 use super::{Table, titles};
-use crate::fault::{Fault, Problem};
+use crate::fault::{Fault, SourceProblem};
 use crate::outline::{Column, ColumnMeaning, ReadStatus, TableKind, TableLayout, TableQuestions};
 use crate::values::{self, DateOrder};
 use std::io;
@@ -232,7 +232,7 @@ fn check_rows(
     table: &mut Table,
     rows: &mut dyn RowSource,
     questions: &mut TableQuestions,
-) -> io::Result<Option<(Problem, u32)>> {
+) -> io::Result<Option<(SourceProblem, u32)>> {
     let mut conventions = IdAndSexDetector::default();
     let mut columns = vec![ColumnStats::default(); table.headings.len()];
     let mut evidence = vec![DateOrderEvidence::default(); table.headings.len()];
@@ -317,8 +317,8 @@ impl DateOrderEvidence {
     }
 }
 
-fn date_order_problem(table: &Table, evidence: &[DateOrderEvidence]) -> Option<(Problem, u32)> {
-    let problem = |fault, at: usize, line| Some((Problem { fault, column: u16::try_from(at).ok() }, line));
+fn date_order_problem(table: &Table, evidence: &[DateOrderEvidence]) -> Option<(SourceProblem, u32)> {
+    let problem = |fault, at: usize, line| Some((SourceProblem { fault, column: u16::try_from(at).ok() }, line));
     let is_dated = |at: &usize| table.headings[*at].meaning().is_some_and(ColumnMeaning::may_hold_dates);
     let (dated, others): (Vec<usize>, Vec<usize>) = (0..evidence.len()).partition(is_dated);
     let order = table.corrections.date_order();

@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     /// The length of each period in hours, from Monday to the next Monday.
-    fn hours(more: &str) -> Option<Vec<i64>> {
+    fn period_hours(more: &str) -> Option<Vec<i64>> {
         let fields = FormFields::parse(b"", &format!("{more}&dia=2026-12-21&ultimo=2026-12-28&hora=12:00&fim=13:00"));
         let periods = periods_from_form(&fields, &Zone::from_name("America/Manaus")).ok()?;
         Some(periods.iter().map(|period| (period.end - period.start) / 3_600_000).collect())
@@ -63,16 +63,16 @@ mod tests {
 
     #[test]
     fn daily_block_yields_one_period_per_day_and_holiday_covers_whole_days() {
-        assert_eq!(hours("modo=horas&semana=0&semana=4"), Some(vec![1, 1, 1]));
-        assert_eq!(hours("modo=inteiro"), Some(vec![8 * 24]));
-        assert_eq!(hours(""), Some(vec![7 * 24 + 1]));
+        assert_eq!(period_hours("modo=horas&semana=0&semana=4"), Some(vec![1, 1, 1]));
+        assert_eq!(period_hours("modo=inteiro"), Some(vec![8 * 24]));
+        assert_eq!(period_hours(""), Some(vec![7 * 24 + 1]));
         for wrong in [
             "modo=horas",
             "modo=horas&semana=0&fim=11:00",
             "modo=horas&semana=0&ultimo=2062-12-28",
             "ultimo=2025-12-28",
         ] {
-            assert_eq!(hours(wrong), None, "{wrong}");
+            assert_eq!(period_hours(wrong), None, "{wrong}");
         }
     }
 }

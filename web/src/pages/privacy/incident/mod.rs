@@ -170,7 +170,7 @@ impl IncidentPage<'_> {
         }
     }
 
-    fn facts(&self) -> Vec<(&'static str, String)> {
+    fn incident_facts(&self) -> Vec<(&'static str, String)> {
         let (incident, zone) = (&self.incident, &self.req.zone);
         let describe_notice = |ms| match ms {
             0 if incident.no_notice => "Dispensada: sem risco relevante".to_owned(),

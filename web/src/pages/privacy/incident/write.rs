@@ -2,7 +2,7 @@
 
 use crate::common::problem::Problem;
 use crate::common::time;
-use crate::pages::privacy::incidents::href;
+use crate::pages::privacy::incidents;
 use crate::pages::privacy::{
     check_acknowledged, check_text_length, past_time_from_form, privacy_problem, time_from_form,
 };
@@ -44,7 +44,7 @@ pub(super) async fn add_entry(req: &StaffRequest) -> Result<String, Problem> {
     let entry = v1::IncidentEntry { step: Some(step), text, done_ms, ..Default::default() };
     let request = v1::AddIncidentEntryRequest { header: None, id: fields.nth_new_id(nth)?, number, entry: Some(entry) };
     client.add_incident_entry(request).await.map_err(privacy_problem)?;
-    Ok(format!("{}&salvo=1", href(number)))
+    Ok(format!("{}&salvo=1", incidents::page_href(number)))
 }
 
 fn actor_scope_from_form(req: &StaffRequest) -> Result<v1::IncidentScope, Problem> {

@@ -52,7 +52,7 @@ struct ErasedPatientRow {
     keep_until_ms: Option<i64>,
 }
 
-pub(crate) fn href(number: u32) -> String {
+pub(crate) fn page_href(number: u32) -> String {
     format!("/privacidade/eliminacao?id={number}")
 }
 
@@ -165,7 +165,7 @@ async fn confirm_or_cancel(req: &StaffRequest) -> Result<String, Problem> {
         },
         _ => return Err(Problem::not_found()),
     }
-    Ok(href(number))
+    Ok(page_href(number))
 }
 
 fn is_doubted(erasure: &v1::Erasure) -> bool {

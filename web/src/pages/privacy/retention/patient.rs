@@ -59,7 +59,7 @@ struct ErasedPatientPage<'a> {
     is_officer: bool,
 }
 
-pub(crate) fn href(id: &[u8]) -> String {
+pub(crate) fn page_href(id: &[u8]) -> String {
     format!("{PATH}?id={}", id_text(id))
 }
 
@@ -117,7 +117,7 @@ pub(crate) async fn save(req: StaffRequest) -> PageResult {
 /// No search finds an erased patient, so the field also takes an id.
 async fn search(mut req: StaffRequest) -> PageResult {
     if let Ok(id) = req.http.fields.get("busca").parse::<Id>() {
-        return Ok(req.redirect(&href(&id.to_wire())).into_response());
+        return Ok(req.redirect(&page_href(&id.to_wire())).into_response());
     }
     let matches = patients::search_from_form(&mut req).await?;
     render_page(&req, PATH, &PatientSearchPage { fields: &req.http.fields, matches, is_officer: acts_as_officer(&req) })
@@ -129,7 +129,7 @@ async fn apply_retention_action(req: &StaffRequest) -> Result<String, Problem> {
         return release_erased_label(req).await;
     }
     let patient_id = fields.id("id")?;
-    let next = href(&fields.id("id")?);
+    let next = page_href(&fields.id("id")?);
     match fields.get("acao") {
         "reter" if !fields.has("razao") => return Err(Problem::field("motivo")),
         "reter" => {

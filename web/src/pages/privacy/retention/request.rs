@@ -79,13 +79,13 @@ async fn request_erasure(req: &StaffRequest, ids: &[Bytes]) -> Result<String, Pr
     let (_, basis) = basis(req);
     let request = v1::RequestErasureRequest { header: None, patient_ids: ids.to_vec(), basis: basis.into() };
     let error = match req.client.request_erasure(request).await {
-        Ok(written) => return Ok(erasure::href(written.version)),
+        Ok(written) => return Ok(erasure::page_href(written.version)),
         Err(error) => error,
     };
     if error.code() == Some(code::ALREADY_REQUESTED)
         && let Some(number) = find_resubmitted_erasure(req, ids).await
     {
-        return Ok(erasure::href(number));
+        return Ok(erasure::page_href(number));
     }
     Err(explain_refusal(req, error).await)
 }

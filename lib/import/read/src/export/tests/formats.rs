@@ -2,7 +2,7 @@
 
 use super::*;
 
-fn format_and_status(name: &str, bytes: &[u8]) -> (Format, String) {
+fn format_and_status(name: &str, bytes: &[u8]) -> (PartFormat, String) {
     let folder = ExportFolder::with(&[(name, bytes)]);
     let export = folder.open();
     let status = read_statuses(&export)[0].rsplit_once(": ").map(|(_, status)| status.to_owned());
@@ -17,11 +17,11 @@ fn format_is_detected_by_content_and_not_by_file_name() {
     let array = format!("[\n {PATIENT},\n {ALLERGY}\n]");
     for name in ["x", "patients.ndjson", "Records.NDJSON", "images.csv", "foto.jpg", "a.xlsx"] {
         for (bytes, format, count) in [
-            (PATIENT.as_bytes(), Format::Fhir, "1"),
-            (&in_utf16, Format::Fhir, "1"),
-            (array.as_bytes(), Format::Fhir, "2"),
-            (PATIENTS.as_bytes(), Format::Csv, "2"),
-            (calendar.as_bytes(), Format::Calendar, "1"),
+            (PATIENT.as_bytes(), PartFormat::Fhir, "1"),
+            (&in_utf16, PartFormat::Fhir, "1"),
+            (array.as_bytes(), PartFormat::Fhir, "2"),
+            (PATIENTS.as_bytes(), PartFormat::Csv, "2"),
+            (calendar.as_bytes(), PartFormat::Calendar, "1"),
         ] {
             assert_eq!(format_and_status(name, bytes), (format, count.to_owned()), "{name}");
         }
@@ -69,8 +69,8 @@ fn fhir_resources_are_read_after_a_damaged_first_line() {
 
 #[test]
 fn each_bad_line_of_a_standard_layout_file_yields_a_fault() {
-    assert_eq!(format_and_status("Patients.ndjson", b"nothing\nat\nall\n"), (Format::Fhir, "3".to_owned()));
-    assert_eq!(format_and_status("patients.ndjson", b"{\"id\":\"1\"}\n{}\n"), (Format::Fhir, "2".to_owned()));
+    assert_eq!(format_and_status("Patients.ndjson", b"nothing\nat\nall\n"), (PartFormat::Fhir, "3".to_owned()));
+    assert_eq!(format_and_status("patients.ndjson", b"{\"id\":\"1\"}\n{}\n"), (PartFormat::Fhir, "2".to_owned()));
 }
 
 #[test]

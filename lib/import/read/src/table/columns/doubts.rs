@@ -11,8 +11,8 @@
 //! | a possible allergy, or a note on a cell | the row goes in, and the chart shows that text as a question |
 
 use super::header::{ColumnSuspicion, Heading};
-use super::value_patterns::{DEAD, ValuePattern, states_death};
-use crate::fault::{Fault, Problem};
+use super::value_patterns::{DEATH_WORDS, ValuePattern, states_death};
+use crate::fault::{Fault, SourceProblem};
 use crate::item::{BookingStatus, Moment};
 use crate::outline::{ColumnMeaning, TableKind};
 use crate::table::Table;
@@ -47,13 +47,13 @@ pub(crate) fn cell_text(row: &Row, column: usize) -> String {
     row.cells.get(column).map(|cell| cells::clean_cell(cell)).unwrap_or_default()
 }
 
-pub(crate) fn problem_in_column(fault: Fault, column: usize) -> Problem {
-    Problem { fault, column: u16::try_from(column).ok() }
+pub(crate) fn problem_in_column(fault: Fault, column: usize) -> SourceProblem {
+    SourceProblem { fault, column: u16::try_from(column).ok() }
 }
 
 impl Table {
     /// Returns the problems that hold the whole row until the user answers.
-    pub(crate) fn problems_holding_row<'a>(&'a self, row: &'a Row) -> impl Iterator<Item = Problem> + 'a {
+    pub(crate) fn problems_holding_row<'a>(&'a self, row: &'a Row) -> impl Iterator<Item = SourceProblem> + 'a {
         let is_struck = row.marks.is_struck && self.corrections.struck.is_none();
         let of_columns = self.headings.iter().enumerate().filter(|(_, heading)| !heading.is_added_by_importer);
         let of_columns = of_columns.filter_map(move |(column, heading)| {
@@ -183,7 +183,7 @@ impl Table {
 }
 
 fn marks_deleted_or_dead(heading: &Heading, row: &Row, column: usize) -> bool {
-    let is_word = |word: &str| DELETED_WORDS.contains(&word) || DEAD.contains(&word);
+    let is_word = |word: &str| DELETED_WORDS.contains(&word) || DEATH_WORDS.contains(&word);
     let value = row.cells.get(column).map_or("", |cell| cell.trim());
     let is_titled = heading.key.split(' ').count() <= 3 && heading.key.split(' ').any(is_word);
     (is_titled && cells::is_affirmative(&cells::clean_cell(value)))

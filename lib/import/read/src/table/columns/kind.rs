@@ -1,7 +1,7 @@
 //! Detects the kind of a table from its columns. The name of the file or sheet decides only between kinds that fit the columns.
 
 use super::header::{self, CANCELLATIONS, ColumnMatching, Heading};
-use super::value_patterns::DEAD;
+use super::value_patterns::DEATH_WORDS;
 use crate::fault::Fault;
 use crate::item::Moment;
 use crate::outline::ColumnMeaning::*;
@@ -63,7 +63,9 @@ pub(crate) fn name_suggests_other_kind(part_name: &str, kind: TableKind, matchin
         (_, TableKind::Agenda) if CANCELLATIONS.iter().any(|word| has_word(&name, word)) => {
             matching.count_meanings(&[Status, Cancellation]) == 0
         }
-        (_, TableKind::Patients) if DEAD.iter().any(|word| has_word(&name, word)) => !matching.has_meaning(Death),
+        (_, TableKind::Patients) if DEATH_WORDS.iter().any(|word| has_word(&name, word)) => {
+            !matching.has_meaning(Death)
+        }
         _ if is_named_so || header::is_calendar(&matching.headings) || header::is_address_book(&matching.headings) => {
             false
         }

@@ -143,12 +143,12 @@ fn time_in(value: &str) -> Option<Time> {
     }
 }
 
-pub(super) const DEAD: [&str; 4] = ["obito", "falecido", "falecida", "deceased"];
+pub(super) const DEATH_WORDS: [&str; 4] = ["obito", "falecido", "falecida", "deceased"];
 
 /// Whether a cell states the patient's death. "Faleceu em março" does, but "Mãe faleceu" and "óbito do pai" do not.
 pub(super) fn states_death(cell: &str) -> bool {
     let text = comparison_key(cell);
     let mut words = text.split(' ').skip_while(|word| *word == "paciente");
-    words.next().is_some_and(|word| word == "faleceu" || DEAD.contains(&word))
+    words.next().is_some_and(|word| word == "faleceu" || DEATH_WORDS.contains(&word))
         && words.next().is_none_or(|word| matches!(word, "em" | "dia" | "no" | "ha") || cells::is_digits(word))
 }

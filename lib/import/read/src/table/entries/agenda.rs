@@ -4,7 +4,7 @@ use super::fields::{RowFields, single_line};
 use super::records::ChartEntry;
 use super::{consent, fields, times};
 use crate::calendar::{EventSubject, without_calendar_words};
-use crate::fault::{Fault, Problem};
+use crate::fault::{Fault, SourceProblem};
 use crate::item::{Booking, BookingStatus, DirectoryRef, Item, Phase, VisitUnit};
 use crate::outline::ColumnMeaning;
 use crate::table::columns::statuses::{FREE_SLOT_WORDS, is_block_word, status_of};
@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 const UNBLOCKED_WORDS: [&str; 9] =
     ["nao", "n", "sem", "nenhum", "null", "normal", "aberto", "liberado", "desbloqueado"];
 
-pub(crate) fn read_agenda_row(fields: &mut RowFields) -> Result<(), Problem> {
+pub(crate) fn read_agenda_row(fields: &mut RowFields) -> Result<(), SourceProblem> {
     let mut id = fields.take_id(ColumnMeaning::Id)?;
     let mut legacy_id = String::new();
     if fields.table.ids_are_patient_numbers {
@@ -74,7 +74,7 @@ pub(crate) fn read_agenda_row(fields: &mut RowFields) -> Result<(), Problem> {
         && values::is_outcome_in_future(status, start)
     {
         let column = fields.missing_value_problem(&[ColumnMeaning::Status], "status").column;
-        fields.doubt.get_or_insert(Problem { fault: Fault::FutureStatus, column });
+        fields.doubt.get_or_insert(SourceProblem { fault: Fault::FutureStatus, column });
     }
     let mut booking = Booking {
         id,
@@ -168,7 +168,7 @@ fn take_service(fields: &mut RowFields) -> String {
 }
 
 /// Writes the booking's document, and returns the text that did not fit into it.
-fn write_booking_document(fields: &mut RowFields, booking: &mut Booking) -> Result<Option<String>, Problem> {
+fn write_booking_document(fields: &mut RowFields, booking: &mut Booking) -> Result<Option<String>, SourceProblem> {
     let mut extras = fields.take_rest(|_| true);
     let patient = booking.patient.as_ref();
     // The times are kept as text, because FHIR's `start` and `end` need a UTC offset.

@@ -2,7 +2,7 @@
 //! value that a reader overlooks is not lost.
 
 use crate::document::{ExtraColumns, bare_attachment};
-use crate::fault::{Fault, Problem};
+use crate::fault::{Fault, SourceProblem};
 use crate::item::{
     Attachment, AttachmentLocation, AttachmentOwner, ConsentAnswer, DirectoryRef, ExportEntry, ExportPosition, Item,
     ItemDoubt, Moment, PatientRef, Phase, VisitUnit,
@@ -24,8 +24,8 @@ pub(crate) struct CellValue {
 }
 
 impl CellValue {
-    pub(crate) fn problem(&self, fault: Fault) -> Problem {
-        Problem { fault, column: u16::try_from(self.column).ok() }
+    pub(crate) fn problem(&self, fault: Fault) -> SourceProblem {
+        SourceProblem { fault, column: u16::try_from(self.column).ok() }
     }
 }
 
@@ -38,12 +38,12 @@ pub(crate) struct RowFields<'a> {
     /// One value per column. A value that has been taken is empty.
     values: Vec<String>,
     /// Problems that are attached to the next entry.
-    set_aside: Vec<Problem>,
+    set_aside: Vec<SourceProblem>,
     entries: Vec<(Phase, ExportEntry)>,
     /// The row's patient, once a reader has taken those cells.
     pub(super) who: Option<PatientRef>,
     /// A problem that holds all entries of the row.
-    pub(crate) doubt: Option<Problem>,
+    pub(crate) doubt: Option<SourceProblem>,
     /// Set if the row is a booking or a visit.
     pub(crate) visit: Option<VisitUnit>,
 }
@@ -54,7 +54,7 @@ impl<'a> RowFields<'a> {
         row: &'a Row,
         position: ExportPosition,
         find_file: FindFile<'a>,
-    ) -> Result<Self, Problem> {
+    ) -> Result<Self, SourceProblem> {
         if let Some(fault) = row.fault {
             return Err(fault.into());
         }
@@ -64,7 +64,7 @@ impl<'a> RowFields<'a> {
             let cell = row.cells.get(column).filter(|_| !heading.is_added_by_importer);
             let mut value = cell.map(|cell| cells::clean_cell(cell)).unwrap_or_default();
             if cells::is_error(&value) {
-                let problem = Problem { fault: Fault::CellError, column: u16::try_from(column).ok() };
+                let problem = SourceProblem { fault: Fault::CellError, column: u16::try_from(column).ok() };
                 match heading.meaning() {
                     Some(meaning) if is_essential_column(meaning, table.kind) => return Err(problem),
                     // An unreadable consent answer is not the same as no answer, so the value stays.
@@ -141,14 +141,14 @@ impl<'a> RowFields<'a> {
     }
 
     /// Builds a `Missing` fault for the column that should have had a value.
-    pub(super) fn missing_value_problem(&self, meanings: &[ColumnMeaning], field: &'static str) -> Problem {
+    pub(super) fn missing_value_problem(&self, meanings: &[ColumnMeaning], field: &'static str) -> SourceProblem {
         let column_of =
             |meaning: &ColumnMeaning| self.table.headings.iter().position(|it| it.meaning() == Some(*meaning));
         let column = meanings.iter().find_map(column_of).and_then(|at| u16::try_from(at).ok());
-        Problem { fault: Fault::Missing { field }, column }
+        SourceProblem { fault: Fault::Missing { field }, column }
     }
 
-    pub(super) fn missing_patient_problem(&self) -> Problem {
+    pub(super) fn missing_patient_problem(&self) -> SourceProblem {
         self.missing_value_problem(&[ColumnMeaning::Name, ColumnMeaning::PatientId, ColumnMeaning::Cpf], "patient")
     }
 
@@ -171,11 +171,11 @@ impl<'a> RowFields<'a> {
         extras
     }
 
-    pub(super) fn take_id(&mut self, meaning: ColumnMeaning) -> Result<String, Problem> {
+    pub(super) fn take_id(&mut self, meaning: ColumnMeaning) -> Result<String, SourceProblem> {
         self.take(meaning).map_or(Ok(String::new()), |field| self.id_of(&field))
     }
 
-    pub(super) fn id_of(&self, field: &CellValue) -> Result<String, Problem> {
+    pub(super) fn id_of(&self, field: &CellValue) -> Result<String, SourceProblem> {
         // A program that treated the id as a number writes "12.0" or "1.042". In a table with digests, these are FHIR ids.
         let number = cells::whole_number_digits(field.text.strip_suffix(".0").unwrap_or(&field.text));
         let number = number.filter(|_| !self.table.has_titles(&["sha256"]));
@@ -282,7 +282,7 @@ impl<'a> RowFields<'a> {
     }
 
     /// Takes the patient of a row in an agenda, a table of records or a list of files. Returns `None` if the row names nobody.
-    pub(crate) fn take_patient_ref(&mut self) -> Result<Option<PatientRef>, Problem> {
+    pub(crate) fn take_patient_ref(&mut self) -> Result<Option<PatientRef>, SourceProblem> {
         let mut who =
             PatientRef { id: self.take_id(ColumnMeaning::PatientId)?, name: self.take_name(), ..PatientRef::default() };
         if let Some(chart) = self.take_with_detail(ColumnMeaning::PatientId, ColumnMeaningVariant::Chart) {
@@ -312,7 +312,7 @@ impl<'a> RowFields<'a> {
         (!name.is_empty()).then(|| DirectoryRef::Named { code: String::new(), name })
     }
 
-    pub(super) fn take_practitioner(&mut self) -> Result<Option<DirectoryRef>, Problem> {
+    pub(super) fn take_practitioner(&mut self) -> Result<Option<DirectoryRef>, SourceProblem> {
         let mut code = self.take_id(ColumnMeaning::PractitionerId)?;
         let mut name = self.take_single_line(ColumnMeaning::Practitioner, NAME_CHARS_MAX);
         if code.is_empty() && cells::is_digits(&name) && name.len() <= ID_BYTES_MAX {
@@ -336,7 +336,7 @@ impl<'a> RowFields<'a> {
         is_deleted
     }
 
-    pub(super) fn emit(&mut self, phase: Phase, item: Result<Item, Problem>) {
+    pub(super) fn emit(&mut self, phase: Phase, item: Result<Item, SourceProblem>) {
         let set_aside = std::mem::take(&mut self.set_aside);
         self.entries.push((phase, ExportEntry { set_aside, ..ExportEntry::new(self.position, item) }));
     }

@@ -3,7 +3,7 @@
 
 use super::fields::{CellValue, RowFields};
 use super::{consent, times};
-use crate::fault::{Fault, Problem};
+use crate::fault::{Fault, SourceProblem};
 use crate::item::{Attachment, AttachmentLocation, AttachmentOwner, DirectoryRef, Item, Phase};
 use crate::outline::ColumnMeaning;
 use crate::table::source::cells;
@@ -17,7 +17,7 @@ const REMARKS_CHARS_MAX: usize = 2000;
 const KIND_BYTES_MAX: usize = 64;
 
 /// Reads a row that names a file. `attached` maps each part that an earlier row named to that row's line.
-pub(crate) fn read_file_row(fields: &mut RowFields, attached: &mut HashMap<u32, u32>) -> Result<(), Problem> {
+pub(crate) fn read_file_row(fields: &mut RowFields, attached: &mut HashMap<u32, u32>) -> Result<(), SourceProblem> {
     let path =
         fields.take(ColumnMeaning::File).ok_or_else(|| fields.missing_value_problem(&[ColumnMeaning::File], "file"))?;
     let is_document = fields.table.has_titles(&["path", "patient id", "unit", "kind", "sha256", "date"]);
@@ -98,13 +98,13 @@ fn take_remarks(fields: &mut RowFields) -> String {
     values::single_line(&all.join("; "), REMARKS_CHARS_MAX)
 }
 
-fn parse_sha256(field: &CellValue) -> Result<[u8; 32], Problem> {
+fn parse_sha256(field: &CellValue) -> Result<[u8; 32], SourceProblem> {
     let bytes = HEXLOWER_PERMISSIVE.decode(field.text.as_bytes()).ok();
     bytes.and_then(|bytes| bytes.try_into().ok()).ok_or(field.problem(Fault::OtherFile))
 }
 
 /// A size such as "1,2 MB" cannot be checked, and is only kept.
-fn take_size(fields: &mut RowFields) -> Result<Option<u64>, Problem> {
+fn take_size(fields: &mut RowFields) -> Result<Option<u64>, SourceProblem> {
     let Some(field) = fields.take(ColumnMeaning::Bytes) else { return Ok(None) };
     if field.text.contains(char::is_alphabetic) {
         fields.put_back(field);

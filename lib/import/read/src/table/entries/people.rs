@@ -3,7 +3,7 @@
 use super::fields::{RowFields, chart_number_alias};
 use super::{consent, fields, records};
 use crate::document::{CPF_SYSTEM, ExtraColumns};
-use crate::fault::Problem;
+use crate::fault::SourceProblem;
 use crate::item::{DirectoryRef, Item, Patient, PatientRef, Phase, Practitioner};
 use crate::outline::ColumnMeaning;
 use crate::table::columns::doubts;
@@ -29,7 +29,7 @@ fn short_digest(bytes: &[u8]) -> [u8; 16] {
 }
 
 /// Emits the row's patient, and the row's entries for the chart.
-pub(crate) fn read_patient(fields: &mut RowFields, seen_patients: &mut SeenPatients) -> Result<(), Problem> {
+pub(crate) fn read_patient(fields: &mut RowFields, seen_patients: &mut SeenPatients) -> Result<(), SourceProblem> {
     let mut patient = take_patient(fields)?;
     let who = PatientRef {
         id: patient.id.clone(),
@@ -101,7 +101,7 @@ fn format_patient_details(patient: &Patient, extras: &ExtraColumns) -> String {
     own.chain(extras.labelled_lines()).collect::<Vec<_>>().join("; ")
 }
 
-fn take_patient(fields: &mut RowFields) -> Result<Patient, Problem> {
+fn take_patient(fields: &mut RowFields) -> Result<Patient, SourceProblem> {
     let mut name = fields.take_name();
     let social_name = fields.take_single_line(ColumnMeaning::SocialName, NAME_CHARS_MAX);
     if name.is_empty() {
@@ -204,7 +204,7 @@ fn take_gender(fields: &mut RowFields) -> Option<&'static str> {
     }
 }
 
-pub(crate) fn read_practitioner(fields: &mut RowFields) -> Result<(), Problem> {
+pub(crate) fn read_practitioner(fields: &mut RowFields) -> Result<(), SourceProblem> {
     let code = fields.take_id(ColumnMeaning::Id)?;
     let name = fields.take_name();
     if name.is_empty() {

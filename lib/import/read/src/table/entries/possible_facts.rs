@@ -2,7 +2,7 @@
 
 use super::records::{AllergyClue, ChartEntry};
 use crate::document::ExtraColumns;
-use crate::fault::{Fault, Problem};
+use crate::fault::{Fault, SourceProblem};
 use crate::item::{Item, ItemDoubt, PatientRef};
 use crate::outline::{ColumnMeaning, TableKind};
 use crate::table::Table;
@@ -121,7 +121,7 @@ impl Table {
 
 fn chart_text_from_note(note: &str, corrections: &TableCorrections) -> CandidateChartText {
     let is_allergy = values::mentions_allergy(note);
-    let problem = Problem::from(if is_allergy { Fault::PossibleAllergy } else { Fault::CellNote });
+    let problem = SourceProblem::from(if is_allergy { Fault::PossibleAllergy } else { Fault::CellNote });
     let doubt = match corrections.notes {
         answer if is_allergy || answer.is_none() => {
             Some(ItemDoubt::Possible { problem, is_answered: answer.is_some() })

@@ -3,7 +3,7 @@
 use super::fields::{RowFields, single_line};
 use super::{consent, fields, files, times};
 use crate::document::ExtraColumns;
-use crate::fault::{Fault, Problem};
+use crate::fault::{Fault, SourceProblem};
 use crate::item::{
     Attachment, AttachmentLocation, AttachmentOwner, DirectoryRef, Item, ItemDoubt, Moment, PatientRef, Phase, Record,
 };
@@ -34,7 +34,7 @@ pub(crate) fn id_prefix(part_name: &str, headings: &[Heading]) -> Option<&'stati
 }
 
 /// Reads a row of a table of records.
-pub(crate) fn read_record_row(fields: &mut RowFields) -> Result<(), Problem> {
+pub(crate) fn read_record_row(fields: &mut RowFields) -> Result<(), SourceProblem> {
     let id = match (fields.table.id_prefix, fields.take_id(ColumnMeaning::Id)?) {
         (Some(series), id) if !id.is_empty() => values::id_or_hash(&format!("{series}-{id}")),
         (_, id) => id,
@@ -42,7 +42,7 @@ pub(crate) fn read_record_row(fields: &mut RowFields) -> Result<(), Problem> {
     let who = fields.take_patient_ref()?.ok_or_else(|| fields.missing_patient_problem())?;
     // Until a correction names the allergy column, a row of an allergy table is only a question. A note would outlast the answer.
     let is_open = |clue: &AllergyClue| {
-        matches!(clue.doubt, ItemDoubt::Possible { problem: Problem { column: None, .. }, is_answered: false })
+        matches!(clue.doubt, ItemDoubt::Possible { problem: SourceProblem { column: None, .. }, is_answered: false })
     };
     let is_of_allergies = fields
         .table
@@ -99,7 +99,7 @@ pub(super) struct ChartEntry {
 }
 
 impl ChartEntry {
-    pub(crate) fn take(fields: &mut RowFields) -> Result<Self, Problem> {
+    pub(crate) fn take(fields: &mut RowFields) -> Result<Self, SourceProblem> {
         let mut titles: Vec<String> =
             fields.take_all(ColumnMeaning::Title).into_iter().map(|field| field.text).collect();
         titles.extend(fields.take(ColumnMeaning::Service).map(|field| packed::names_in_json_cell(&field.text)));
@@ -112,7 +112,7 @@ impl ChartEntry {
     }
 
     /// Takes only the text columns. In the joined text, each is prefixed with its title, except a leading general one.
-    pub(super) fn take_text(fields: &mut RowFields) -> Result<Self, Problem> {
+    pub(super) fn take_text(fields: &mut RowFields) -> Result<Self, SourceProblem> {
         let mut readings = [Vec::new(), Vec::new()];
         let mut images = Vec::new();
         for field in fields.take_all(ColumnMeaning::Text) {
@@ -196,7 +196,7 @@ impl ChartEntry {
                     document::bare_attachment(AttachmentOwner::Patient(who.clone()), AttachmentLocation::Part(part));
                 Item::Attachment(Attachment { date: self.authored, ..plain })
             });
-            fields.emit(Phase::Images, image.map_err(Problem::from));
+            fields.emit(Phase::Images, image.map_err(SourceProblem::from));
         }
     }
 

@@ -1,7 +1,7 @@
 //! Points in time that a row spreads over several cells.
 
 use super::fields::{CellValue, RowFields};
-use crate::fault::{Fault, Problem};
+use crate::fault::{Fault, SourceProblem};
 use crate::item::Moment;
 use crate::outline::ColumnMeaning;
 use crate::table::source::cells;
@@ -92,7 +92,7 @@ pub(super) fn take_optional_moment(fields: &mut RowFields) -> Option<Moment> {
 }
 
 /// The start and the end of a booking.
-pub(super) fn take_interval(fields: &mut RowFields, is_all_day: bool) -> Result<(Moment, Moment), Problem> {
+pub(super) fn take_interval(fields: &mut RowFields, is_all_day: bool) -> Result<(Moment, Moment), SourceProblem> {
     let order = fields.date_order();
     let (day, time) = (fields.take(ColumnMeaning::Date), fields.take(ColumnMeaning::Start));
     let Some(last) = time.as_ref().or(day.as_ref()) else {
@@ -142,7 +142,7 @@ pub(super) fn take_interval(fields: &mut RowFields, is_all_day: bool) -> Result<
     }
 }
 
-fn take_whole_days(fields: &mut RowFields, first: &CellValue) -> Result<(Moment, Moment), Problem> {
+fn take_whole_days(fields: &mut RowFields, first: &CellValue) -> Result<(Moment, Moment), SourceProblem> {
     let order = fields.date_order();
     let start = values::parse_date(&first.text, order).ok_or(first.problem(Fault::BadTime { field: "date" }))?;
     let ends = fields.take_all(ColumnMeaning::End);
@@ -169,7 +169,7 @@ fn add_duration(start: Moment, length: SignedDuration) -> Option<Moment> {
 }
 
 /// Takes a duration such as "30", "30 min", "00:30" or "1h30". The default comes from the corrections.
-fn take_duration(fields: &mut RowFields) -> Result<SignedDuration, Problem> {
+fn take_duration(fields: &mut RowFields) -> Result<SignedDuration, SourceProblem> {
     let usual = SignedDuration::from_mins(fields.table.corrections.booking_minutes().into());
     let Some(field) = fields.take(ColumnMeaning::Duration) else { return Ok(usual) };
     let text = field.text.to_lowercase().replace("horas", "h").replace("hora", "h");

@@ -4,9 +4,10 @@ use crate::item::Moment;
 use crate::values::{self, DateOrder, compose_accents, format_local_time, format_time_of_day, parse_flag};
 
 /// The text that stands for a workbook cell with an error, or with a formula that has no result.
-pub(super) const ERROR: &str = "#VALUE!";
-const ERRORS: [&str; 12] =
-    [ERROR, "#VALOR!", "#N/A", "#N/D", "#REF!", "#DIV/0!", "#NAME?", "#NOME?", "#NUM!", "#NÚM!", "#NULL!", "#NULO!"];
+pub(super) const ERROR_TEXT: &str = "#VALUE!";
+const ERRORS: [&str; 12] = [
+    ERROR_TEXT, "#VALOR!", "#N/A", "#N/D", "#REF!", "#DIV/0!", "#NAME?", "#NOME?", "#NUM!", "#NÚM!", "#NULL!", "#NULO!",
+];
 /// Placeholders for an empty cell. "NA" is not among them, because it is a status in iClinic.
 const EMPTY_PLACEHOLDERS: [&str; 11] = ["null", "(null)", "<null>", "\\N", "n/a", "n/d", "nan", "-", "--", "–", "—"];
 

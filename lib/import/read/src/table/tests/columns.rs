@@ -1,7 +1,7 @@
 //! Kinds, meanings, the order of dates, and corrections.
 
 use super::*;
-use crate::outline::{Format, PartOutline};
+use crate::outline::{PartFormat, PartOutline};
 
 /// Returns the table's kind, followed by the meaning of each column.
 fn describe_matching(name: &str, text: &str) -> String {
@@ -75,7 +75,7 @@ fn outline(name: &str, layout: Option<TableLayout>) -> PartOutline {
     let table = layout.map(Box::new);
     PartOutline {
         name: name.into(),
-        format: Format::Csv,
+        format: PartFormat::Csv,
         status: ReadStatus::Read,
         entries: [0; 7],
         skipped_resources: 0,

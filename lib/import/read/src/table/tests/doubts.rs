@@ -107,7 +107,7 @@ fn corrections_apply_to_the_next_export() {
     let (name, text) = ("agenda-2077-05.csv", format!("{AGENDA};Status\n{BOOKING};X\n"));
     let given = Corrections::parse(&format!("[\"{name}\".situacoes]\nX = \"cancelado\"")).unwrap();
     let table = read_corrected(name, &text, &given).layout.map(Box::new);
-    let (format, verdict, entries) = (crate::Format::Csv, ReadStatus::Read, Default::default());
+    let (format, verdict, entries) = (crate::PartFormat::Csv, ReadStatus::Read, Default::default());
     let outline =
         crate::PartOutline { name: name.into(), format, status: verdict, entries, skipped_resources: 0, table };
     let later = Corrections::default().layer_over(given.for_next_export(&[outline]));
@@ -180,7 +180,7 @@ fn an_answer_that_would_mark_most_patients_as_dead_is_refused() {
         let corrections = Corrections::parse(&format!("colunas = {{ '{title}' = 'obito' }}")).unwrap();
         let TableResult { layout, entries } = read_corrected("dados.csv", &text, &corrections);
         let (is_read, verdict) = (entries.is_ok(), entries.err().unwrap_or(ReadStatus::Read));
-        let (format, entries, table) = (crate::Format::Csv, Default::default(), layout.map(Box::new));
+        let (format, entries, table) = (crate::PartFormat::Csv, Default::default(), layout.map(Box::new));
         let outline = crate::PartOutline {
             name: "dados.csv".into(),
             format,

@@ -66,7 +66,7 @@ fn only_a_plain_dated_yes_is_a_consent() {
 fn a_consent_without_a_date_is_reported() {
     let entries = read("Paciente;Autorização de imagem\nAna;Sim\n").entries.unwrap();
     let listed = Vec::from_iter(entries.into_iter().map(|entry| entry.set_aside));
-    assert_eq!(listed, [[Problem { fault: Fault::ConsentUndated, column: Some(1) }]]);
+    assert_eq!(listed, [[SourceProblem { fault: Fault::ConsentUndated, column: Some(1) }]]);
 }
 
 /// The answers of the consents in a table.
@@ -265,7 +265,7 @@ fn the_file_lists_that_extract_writes_keep_every_field() {
         )
     };
     assert_eq!(entries[0].item, Ok(Item::Attachment(expected)));
-    assert_eq!(entries[1].item, Err(Problem { fault: Fault::Duplicate { first: 2 }, column: Some(0) }));
+    assert_eq!(entries[1].item, Err(SourceProblem { fault: Fault::Duplicate { first: 2 }, column: Some(0) }));
 
     let text =
         format!("path,patient_id,unit,kind,bytes,sha256,date\n2.jpg,,centro,term,1,{digest},2024-04-12T08:00:00Z\n");

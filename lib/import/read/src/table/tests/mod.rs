@@ -9,7 +9,7 @@ mod syntax;
 mod workbooks;
 
 use super::*;
-use crate::fault::Problem;
+use crate::fault::SourceProblem;
 use crate::item::*;
 use crate::outline::{ReadStatus, TableLayout};
 use std::io::{Cursor, Read, Write};
@@ -86,7 +86,7 @@ fn text_of(document: &[u8]) -> &str {
 }
 
 fn unread_result(fault: Fault, column: Option<u16>, line: u32) -> Result<Vec<ExportEntry>, ReadStatus> {
-    Err(ReadStatus::Unread(Problem { fault, column }, line))
+    Err(ReadStatus::Unread(SourceProblem { fault, column }, line))
 }
 
 /// A workbook whose sheets are given by their attributes and their rows in XML. Style 1 is a date, 2 a time, and 3 is struck.

@@ -174,7 +174,7 @@ fn text_of(value: DataRef<'_>) -> String {
         DataRef::Float(number) => number_text(number),
         DataRef::Bool(is_so) => if is_so { "VERDADEIRO" } else { "FALSO" }.to_owned(),
         DataRef::DateTime(moment) => moment_text(moment),
-        DataRef::Error(_) => cells::ERROR.to_owned(),
+        DataRef::Error(_) => cells::ERROR_TEXT.to_owned(),
     }
 }
 

@@ -213,7 +213,7 @@ fn value_of(cell: &Element<'_>) -> Option<String> {
                 cell.attribute("time-value")?.parse::<jiff::SignedDuration>().ok()?.as_secs_f64().round() as u64;
             Some(format!("{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60))
         }
-        "error" => Some(cells::ERROR.to_owned()),
+        "error" => Some(cells::ERROR_TEXT.to_owned()),
         _ => None,
     }
 }

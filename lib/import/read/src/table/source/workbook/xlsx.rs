@@ -80,7 +80,7 @@ impl<R: Read + Seek> RowSource for SheetRows<'_, R> {
                 return Ok(());
             }
             match cell.value {
-                DataRef::Empty if cell.formula.is_some() => row_builder.set_cell(column, cells::ERROR.to_owned()),
+                DataRef::Empty if cell.formula.is_some() => row_builder.set_cell(column, cells::ERROR_TEXT.to_owned()),
                 DataRef::Empty => {}
                 value => row_builder.set_cell(column, text_of(value)),
             }
