@@ -109,177 +109,125 @@ fn render_every_format(report: impl Fn(Lang) -> Report) -> String {
     text
 }
 
+fn check_report(name: &str, report: impl Fn(Lang) -> Report) {
+    check_golden_file(name, &render_every_format(report));
+}
+
 #[test]
 fn reports_match_golden_files() {
-    check_golden_file("status-good.txt", &render_every_format(samples::healthy_report));
-    check_golden_file("status-attention.txt", &render_every_format(samples::degraded_report));
-    check_golden_file("status-link-cut.txt", &render_every_format(samples::link_cut));
-    check_golden_file("status-no-quorum.txt", &render_every_format(samples::no_quorum));
-    check_golden_file("health.txt", &render_every_format(crate::monitoring::health::samples::list));
-    check_golden_file("doctor-good.txt", &render_every_format(crate::monitoring::doctor::samples::healthy_report));
-    check_golden_file("doctor-attention.txt", &render_every_format(crate::monitoring::doctor::samples::faulty_report));
+    check_report("status-good.txt", samples::healthy_report);
+    check_report("status-attention.txt", samples::degraded_report);
+    check_report("status-link-cut.txt", samples::link_cut);
+    check_report("status-no-quorum.txt", samples::no_quorum);
+    check_report("health.txt", crate::monitoring::health::samples::list);
+    check_report("doctor-good.txt", crate::monitoring::doctor::samples::healthy_report);
+    check_report("doctor-attention.txt", crate::monitoring::doctor::samples::faulty_report);
     check_golden_file("top.txt", &top::screens());
     check_golden_file("events.txt", &crate::monitoring::events::samples::lines());
-    check_golden_file("history.txt", &render_every_format(crate::monitoring::history::samples::sample_report));
-    check_golden_file("lead-policy.txt", &render_every_format(crate::cluster::leadership::samples::paused_report));
-    check_golden_file("failover.txt", &render_every_format(crate::cluster::failover::samples::elected));
-    check_golden_file("switchover.txt", &render_every_format(crate::cluster::switchover::samples::done));
-    check_golden_file("digest-equal.txt", &render_every_format(|_| crate::monitoring::digest::samples::equal_report()));
-    check_golden_file(
-        "digest-differ.txt",
-        &render_every_format(|_| crate::monitoring::digest::samples::differing_report()),
-    );
-    check_golden_file(
-        "compliance-321-holds.txt",
-        &render_every_format(crate::backup::compliance::samples::rule_met_report),
-    );
-    check_golden_file(
-        "compliance-321-does-not-hold.txt",
-        &render_every_format(crate::backup::compliance::samples::rule_violated_report),
-    );
-    check_golden_file("quorum-lost.txt", &render_every_format(crate::cluster::quorum::samples::lost));
-    check_golden_file(
-        "quorum-recovered.txt",
-        &render_every_format(crate::cluster::quorum::recover::samples::recovered_report),
-    );
-    check_golden_file("copies.txt", &render_every_format(crate::backup::copies::samples::list));
-    check_golden_file("agenda-list.txt", &render_every_format(crate::clinic::agenda::samples::list));
-    check_golden_file("agenda-list-named.txt", &render_every_format(crate::clinic::agenda::samples::named_list_report));
-    check_golden_file(
-        "agenda-history.txt",
-        &render_every_format(crate::clinic::agenda::history::samples::sample_report),
-    );
-    check_golden_file("restore-plan.txt", &render_every_format(crate::clinic::undo::view::samples::plan));
-    check_golden_file(
-        "restore-plan-nothing.txt",
-        &render_every_format(crate::clinic::undo::view::samples::empty_plan_report),
-    );
-    check_golden_file("restore-apply.txt", &render_every_format(crate::clinic::undo::view::samples::applied_report));
-    check_golden_file("archive-status.txt", &render_every_format(crate::backup::view::samples::status_report));
-    check_golden_file("archive-attach.txt", &render_every_format(crate::backup::view::samples::backup_report));
-    check_golden_file("archive-forget.txt", &render_every_format(crate::backup::view::samples::forget_report));
+    check_report("history.txt", crate::monitoring::history::samples::sample_report);
+    check_report("lead-policy.txt", crate::cluster::leadership::samples::paused_report);
+    check_report("failover.txt", crate::cluster::failover::samples::elected);
+    check_report("switchover.txt", crate::cluster::switchover::samples::done);
+    check_report("digest-equal.txt", |_| crate::monitoring::digest::samples::equal_report());
+    check_report("digest-differ.txt", |_| crate::monitoring::digest::samples::differing_report());
+    check_report("compliance-321-holds.txt", crate::backup::compliance::samples::rule_met_report);
+    check_report("compliance-321-does-not-hold.txt", crate::backup::compliance::samples::rule_violated_report);
+    check_report("quorum-lost.txt", crate::cluster::quorum::samples::lost);
+    check_report("quorum-recovered.txt", crate::cluster::quorum::recover::samples::recovered_report);
+    check_report("copies.txt", crate::backup::copies::samples::list);
+    check_report("agenda-list.txt", crate::clinic::agenda::samples::list);
+    check_report("agenda-list-named.txt", crate::clinic::agenda::samples::named_list_report);
+    check_report("agenda-history.txt", crate::clinic::agenda::history::samples::sample_report);
+    check_report("restore-plan.txt", crate::clinic::undo::view::samples::plan);
+    check_report("restore-plan-nothing.txt", crate::clinic::undo::view::samples::empty_plan_report);
+    check_report("restore-apply.txt", crate::clinic::undo::view::samples::applied_report);
+    check_report("archive-status.txt", crate::backup::view::samples::status_report);
+    check_report("archive-attach.txt", crate::backup::view::samples::backup_report);
+    check_report("archive-forget.txt", crate::backup::view::samples::forget_report);
     let returned =
         restore_images::RestoredChunks { chunks: 4_210, bytes: 3_900_000_000, missing: 2, is_loss_accepted: false };
     let images = |lang| restore_images::restore_report(lang, "centro", "/media/backup", returned);
-    check_golden_file("archive-restore-images.txt", &render_every_format(images));
+    check_report("archive-restore-images.txt", images);
     let amount = |chunks| plantao_net::archive::ChunkCountAndBytes { chunks, bytes: chunks << 20 };
-    let fates = plantao_net::archive::ChunkTotals {
+    let totals = plantao_net::archive::ChunkTotals {
         referenced: amount(20_480),
         waiting: amount(12_000),
         deletable: amount(6_100),
     };
-    check_golden_file(
-        "archive-prune.txt",
-        &render_every_format(|lang| prune::prune_report(lang, "/media/backup", fates, false)),
-    );
-    check_golden_file("archive-verify.txt", &render_every_format(crate::backup::view::samples::damaged));
-    check_golden_file("protect-list.txt", &render_every_format(crate::backup::computer::samples::list));
-    check_golden_file("protect-prune.txt", &render_every_format(crate::backup::computer::samples::pruning_report));
-    check_golden_file("protect-repair.txt", &render_every_format(crate::backup::computer::samples::repair_report));
-    check_golden_file("protect-undelete.txt", &render_every_format(crate::backup::computer::samples::undeleted_report));
-    check_golden_file("protect-add.txt", &render_every_format(crate::backup::computer::samples::computer_added_report));
-    check_golden_file("status-computers.txt", &render_every_format(crate::backup::computer::samples::status_report));
-    check_golden_file("drill-run.txt", &render_every_format(crate::backup::drill::view::samples::late_drill_report));
-    check_golden_file("drill-list.txt", &render_every_format(crate::backup::drill::view::samples::all_drills_report));
-    check_golden_file("drill-list-overdue.txt", &render_every_format(crate::backup::drill::view::samples::due));
-    check_golden_file("drill-report.txt", &render_every_format(crate::backup::drill::view::samples::report));
-    check_golden_file(
-        "keys-awaits-manager.txt",
-        &render_every_format(crate::security::keys::view::samples::awaiting_manager_report),
-    );
-    check_golden_file(
-        "keys-done.txt",
-        &render_every_format(crate::security::keys::view::samples::finished_rotation_report),
-    );
-    check_golden_file("lock-status.txt", &render_every_format(crate::security::lock::samples::status));
-    check_golden_file("lock-block.txt", &render_every_format(crate::security::lock::samples::incomplete_block_report));
-    check_golden_file("lock-allow.txt", &render_every_format(crate::security::lock::samples::sample_allow_report));
-    check_golden_file("erasure-list.txt", &render_every_format(crate::privacy::erasure::view::samples::all));
-    check_golden_file("erasure-report.txt", &render_every_format(crate::privacy::erasure::view::samples::waiting));
-    check_golden_file(
-        "erasure-save-list.txt",
-        &render_every_format(crate::privacy::erasure::view::samples::sample_saved_list_report),
-    );
-    check_golden_file(
-        "erasure-load-list.txt",
-        &render_every_format(crate::privacy::erasure::view::samples::sample_unverified_list_report),
-    );
-    check_golden_file("erasure-cancel.txt", &render_every_format(crate::privacy::erasure::view::samples::cancelled));
-    check_golden_file(
-        "retention-expired.txt",
-        &render_every_format(crate::privacy::retention::samples::sample_expired_report),
-    );
-    check_golden_file(
-        "retention-show.txt",
-        &render_every_format(crate::privacy::retention::samples::sample_retention_report),
-    );
-    check_golden_file(
-        "retention-holds.txt",
-        &render_every_format(crate::privacy::retention::samples::sample_holds_report),
-    );
+    let is_removed = false;
+    check_report("archive-prune.txt", |lang| prune::prune_report(lang, "/media/backup", totals, is_removed));
+    check_report("archive-verify.txt", crate::backup::view::samples::damaged);
+    check_report("protect-list.txt", crate::backup::computer::samples::list);
+    check_report("protect-prune.txt", crate::backup::computer::samples::pruning_report);
+    check_report("protect-repair.txt", crate::backup::computer::samples::repair_report);
+    check_report("protect-undelete.txt", crate::backup::computer::samples::undeleted_report);
+    check_report("protect-add.txt", crate::backup::computer::samples::computer_added_report);
+    check_report("status-computers.txt", crate::backup::computer::samples::status_report);
+    check_report("drill-run.txt", crate::backup::drill::view::samples::late_drill_report);
+    check_report("drill-list.txt", crate::backup::drill::view::samples::all_drills_report);
+    check_report("drill-list-overdue.txt", crate::backup::drill::view::samples::due);
+    check_report("drill-report.txt", crate::backup::drill::view::samples::report);
+    check_report("keys-awaits-manager.txt", crate::security::keys::view::samples::awaiting_manager_report);
+    check_report("keys-done.txt", crate::security::keys::view::samples::finished_rotation_report);
+    check_report("lock-status.txt", crate::security::lock::samples::status);
+    check_report("lock-block.txt", crate::security::lock::samples::incomplete_block_report);
+    check_report("lock-allow.txt", crate::security::lock::samples::sample_allow_report);
+    check_report("erasure-list.txt", crate::privacy::erasure::view::samples::all);
+    check_report("erasure-report.txt", crate::privacy::erasure::view::samples::waiting);
+    check_report("erasure-save-list.txt", crate::privacy::erasure::view::samples::sample_saved_list_report);
+    check_report("erasure-load-list.txt", crate::privacy::erasure::view::samples::sample_unverified_list_report);
+    check_report("erasure-cancel.txt", crate::privacy::erasure::view::samples::cancelled);
+    check_report("retention-expired.txt", crate::privacy::retention::samples::sample_expired_report);
+    check_report("retention-show.txt", crate::privacy::retention::samples::sample_retention_report);
+    check_report("retention-holds.txt", crate::privacy::retention::samples::sample_holds_report);
     for (name, sample) in crate::privacy::samples::ALL {
-        check_golden_file(&format!("privacy-{name}.txt"), &render_every_format(sample));
+        check_report(&format!("privacy-{name}.txt"), sample);
     }
-    check_golden_file("patient-get.txt", &render_every_format(crate::clinic::patient::samples::get));
-    check_golden_file("patient-find.txt", &render_every_format(crate::clinic::patient::samples::find_patients));
-    check_golden_file("image-list.txt", &render_every_format(crate::clinic::image::view::samples::list_report));
-    check_golden_file("image-show.txt", &render_every_format(crate::clinic::image::view::samples::image_report));
-    check_golden_file("image-put.txt", &render_every_format(crate::clinic::image::view::samples::put));
-    check_golden_file("image-get.txt", &render_every_format(crate::clinic::image::view::samples::get));
-    check_golden_file("image-verify.txt", &render_every_format(crate::clinic::image::view::samples::verify_report));
-    check_golden_file("file-list.txt", &render_every_format(crate::clinic::file::view::samples::removed_files_report));
-    check_golden_file("file-put.txt", &render_every_format(crate::clinic::file::view::samples::put_report));
-    check_golden_file("file-get.txt", &render_every_format(crate::clinic::file::view::samples::get));
-    check_golden_file("record-list.txt", &render_every_format(crate::clinic::record::samples::list_records));
-    check_golden_file("record-get.txt", &render_every_format(crate::clinic::record::samples::get));
-    check_golden_file("consent-list.txt", &render_every_format(crate::clinic::consent::samples::list));
-    check_golden_file("audit-list.txt", &render_every_format(crate::clinic::audit::samples::list));
-    check_golden_file("audit-list-named.txt", &render_every_format(crate::clinic::audit::samples::named_list_report));
-    check_golden_file("audit-verify.txt", &render_every_format(crate::clinic::audit::samples::verify_report));
-    check_golden_file("unit-list.txt", &render_every_format(crate::clinic::directory::samples::run_unit_command));
-    check_golden_file("room-list.txt", &render_every_format(crate::clinic::directory::samples::run_room_command));
-    check_golden_file("pki-list.txt", &render_every_format(crate::security::pki::samples::list));
-    check_golden_file("pki-push.txt", &render_every_format(crate::security::pki::samples::install_results_sample));
-    check_golden_file("import.txt", &render_every_format(crate::clinic::import::samples::partly_refused_report));
-    check_golden_file("import-conflicting.txt", &render_every_format(crate::clinic::import::samples::conflicting));
+    check_report("patient-get.txt", crate::clinic::patient::samples::get);
+    check_report("patient-find.txt", crate::clinic::patient::samples::find_patients);
+    check_report("image-list.txt", crate::clinic::image::view::samples::list_report);
+    check_report("image-show.txt", crate::clinic::image::view::samples::image_report);
+    check_report("image-put.txt", crate::clinic::image::view::samples::put);
+    check_report("image-get.txt", crate::clinic::image::view::samples::get);
+    check_report("image-verify.txt", crate::clinic::image::view::samples::verify_report);
+    check_report("file-list.txt", crate::clinic::file::view::samples::removed_files_report);
+    check_report("file-put.txt", crate::clinic::file::view::samples::put_report);
+    check_report("file-get.txt", crate::clinic::file::view::samples::get);
+    check_report("record-list.txt", crate::clinic::record::samples::list_records);
+    check_report("record-get.txt", crate::clinic::record::samples::get);
+    check_report("consent-list.txt", crate::clinic::consent::samples::list);
+    check_report("audit-list.txt", crate::clinic::audit::samples::list);
+    check_report("audit-list-named.txt", crate::clinic::audit::samples::named_list_report);
+    check_report("audit-verify.txt", crate::clinic::audit::samples::verify_report);
+    check_report("unit-list.txt", crate::clinic::directory::samples::run_unit_command);
+    check_report("room-list.txt", crate::clinic::directory::samples::run_room_command);
+    check_report("pki-list.txt", crate::security::pki::samples::list);
+    check_report("pki-push.txt", crate::security::pki::samples::install_results_sample);
+    check_report("import.txt", crate::clinic::import::samples::partly_refused_report);
+    check_report("import-conflicting.txt", crate::clinic::import::samples::conflicting);
     check_golden_file("import-story.txt", &crate::clinic::import::samples::explanations());
-    check_golden_file("import-list.txt", &render_every_format(crate::clinic::import::samples::import_list_report));
-    check_golden_file("import-undo.txt", &render_every_format(crate::clinic::import::samples::undo_report));
-    check_golden_file("bench.txt", &render_every_format(crate::utilities::bench::samples::write));
-    check_golden_file("bench-image.txt", &render_every_format(crate::utilities::bench::samples::image_put));
-    check_golden_file("member-list.txt", &render_every_format(crate::cluster::member::samples::list));
-    check_golden_file(
-        "member-list-under-way.txt",
-        &render_every_format(crate::cluster::member::samples::list_during_change),
-    );
-    check_golden_file("member-show.txt", &render_every_format(crate::cluster::member::samples::show));
-    check_golden_file("member-diff.txt", &render_every_format(crate::cluster::member::samples::diff));
-    check_golden_file("member-diff-nothing.txt", &render_every_format(crate::cluster::member::samples::empty_diff));
-    check_golden_file(
-        "upgrade-under-way.txt",
-        &render_every_format(crate::cluster::upgrade::samples::upgrade_in_progress_report),
-    );
-    check_golden_file(
-        "upgrade-can-end.txt",
-        &render_every_format(crate::cluster::upgrade::samples::finalizable_report),
-    );
-    check_golden_file(
-        "upgrade-ended.txt",
-        &render_every_format(crate::cluster::upgrade::samples::upgrade_finished_report),
-    );
-    check_golden_file("upgrade-finalize.txt", &render_every_format(crate::cluster::upgrade::samples::finalized_report));
-    check_golden_file(
-        "agenda-list-forecast.txt",
-        &render_every_format(crate::clinic::agenda::samples::forecast_list_report),
-    );
-    check_golden_file("outbox.txt", &render_every_format(crate::clinic::outbox::samples::node_list_report));
-    check_golden_file("outbox-entries.txt", &render_every_format(crate::clinic::outbox::samples::entry_list_report));
-    check_golden_file("outbox-result.txt", &render_every_format(crate::clinic::outbox::samples::results));
-    check_golden_file("outbox-import.txt", &render_every_format(crate::clinic::outbox::samples::import_report));
-    check_golden_file("pending-list.txt", &render_every_format(crate::clinic::pending::samples::list));
-    check_golden_file("pending-show.txt", &render_every_format(crate::clinic::pending::samples::show));
-    check_golden_file("explain.txt", &render_every_format(crate::utilities::explain::samples::slot_taken));
-    check_golden_file("explain-alert.txt", &render_every_format(crate::utilities::explain::samples::no_leader));
+    check_report("import-list.txt", crate::clinic::import::samples::import_list_report);
+    check_report("import-undo.txt", crate::clinic::import::samples::undo_report);
+    check_report("bench.txt", crate::utilities::bench::samples::write);
+    check_report("bench-image.txt", crate::utilities::bench::samples::image_put);
+    check_report("member-list.txt", crate::cluster::member::samples::list);
+    check_report("member-list-under-way.txt", crate::cluster::member::samples::list_during_change);
+    check_report("member-show.txt", crate::cluster::member::samples::show);
+    check_report("member-diff.txt", crate::cluster::member::samples::diff);
+    check_report("member-diff-nothing.txt", crate::cluster::member::samples::empty_diff);
+    check_report("upgrade-under-way.txt", crate::cluster::upgrade::samples::upgrade_in_progress_report);
+    check_report("upgrade-can-end.txt", crate::cluster::upgrade::samples::finalizable_report);
+    check_report("upgrade-ended.txt", crate::cluster::upgrade::samples::upgrade_finished_report);
+    check_report("upgrade-finalize.txt", crate::cluster::upgrade::samples::finalized_report);
+    check_report("agenda-list-forecast.txt", crate::clinic::agenda::samples::forecast_list_report);
+    check_report("outbox.txt", crate::clinic::outbox::samples::node_list_report);
+    check_report("outbox-entries.txt", crate::clinic::outbox::samples::entry_list_report);
+    check_report("outbox-result.txt", crate::clinic::outbox::samples::results);
+    check_report("outbox-import.txt", crate::clinic::outbox::samples::import_report);
+    check_report("pending-list.txt", crate::clinic::pending::samples::list);
+    check_report("pending-show.txt", crate::clinic::pending::samples::show);
+    check_report("explain.txt", crate::utilities::explain::samples::slot_taken);
+    check_report("explain-alert.txt", crate::utilities::explain::samples::no_leader);
     check_golden_file("runbook.txt", &crate::utilities::runbook::samples::sample_runbook());
     check_golden_file("watch.txt", &crate::clinic::watch::samples::lines());
 }
@@ -349,7 +297,8 @@ fn json_is_the_same_in_every_language() {
     .chain(crate::privacy::samples::ALL.map(|(_, sample)| sample))
     {
         for format in [Format::Json, Format::Jsonl] {
-            let render = |lang| out(format, lang, false).render(&report(lang));
+            let framed = false;
+            let render = |lang| out(format, lang, framed).render(&report(lang));
             assert_eq!(render(Lang::PtBr), render(Lang::En));
             assert!(render(Lang::En).contains("\"schema_version\""));
         }

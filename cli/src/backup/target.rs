@@ -189,7 +189,7 @@ mod tests {
             fs::create_dir_all(at(folder)).unwrap();
             fs::write(Path::new(&at(folder)).join(COPY_ID_FILE), id(n).to_string()).unwrap();
         }
-        let known = [
+        let copies = [
             copy(1, CopyKind::Disk, "media/cofre/plantao", "media/cofre"),
             copy(2, CopyKind::Unspecified, "old-disk", ""),
             copy(3, CopyKind::Unspecified, "old-folder", ""),
@@ -199,13 +199,16 @@ mod tests {
             copy(6, CopyKind::Folder, "emptied", ""),
         ];
         for place in ["media/cofre", "media/cofre/plantao", "media/cofre/a/b", "media/cofer", "old-disk", "mnt/stray"] {
-            assert!(check_mounted(&describe_location(&at(place)), &known).is_err(), "{place}");
+            assert!(check_mounted(&describe_location(&at(place)), &copies).is_err(), "{place}");
         }
         for place in ["old-folder", "old-folder/below", "old-disk2", "emptied", "new"] {
-            assert!(check_mounted(&describe_location(&at(place)), &known).is_ok(), "{place}");
+            assert!(check_mounted(&describe_location(&at(place)), &copies).is_ok(), "{place}");
         }
-        assert!(check_mounted(&copy(7, CopyKind::Disk, "media/cofre", "media/cofre"), &known).is_ok(), "a second disk");
-        assert!(check_mounted(&copy(7, CopyKind::Disk, "media/cofre", "media"), &known).is_err(), "the disk below");
+        assert!(
+            check_mounted(&copy(7, CopyKind::Disk, "media/cofre", "media/cofre"), &copies).is_ok(),
+            "a second disk"
+        );
+        assert!(check_mounted(&copy(7, CopyKind::Disk, "media/cofre", "media"), &copies).is_err(), "the disk below");
         assert!(path_suggests_disk(&describe_location(&at("fstab/plantao")), &[], &[at("fstab").into()]));
     }
 }

@@ -231,7 +231,7 @@ impl CopyCheck<'_> {
             outbox_requests: usize = *waiting_requests,
         };
         let footer = self.footer(timeline.as_ref(), reader);
-        let mut table = reader.period_table(&self.place, held, (Phrase("cluster"), grant.cluster.clone()), footer);
+        let mut table = reader.period_table(&self.place, held, Phrase("cluster"), grant.cluster.clone(), footer);
         let name = label.name.as_ref().zip(*id).map(|(name, id)| naming::display_name(name, id.as_bytes()));
         reader.add_copy_label_rows(
             &mut table,

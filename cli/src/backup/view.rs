@@ -152,7 +152,8 @@ impl Formatter<'_> {
         let mut table = self.period_table(
             &copy.place,
             copy.period.as_slice(),
-            (Phrase("size"), format_size(self.lang, copy.bytes)),
+            Phrase("size"),
+            format_size(self.lang, copy.bytes),
             footer,
         );
         let made_ms = cluster_archive
@@ -195,7 +196,7 @@ impl Formatter<'_> {
             kind: "archive_forget",
             head: Object::default(),
             items: Items::One("copy", copy_json(copy)),
-            table: self.period_table(&copy.place, copy.period.as_slice(), (Phrase("id"), ids::hex(&copy.id)), footer),
+            table: self.period_table(&copy.place, copy.period.as_slice(), Phrase("id"), ids::hex(&copy.id), footer),
         }
     }
 
@@ -203,10 +204,11 @@ impl Formatter<'_> {
         &self,
         place: &str,
         periods: &[ArchivePeriod],
-        (word, more): (Phrase, String),
+        field: Phrase,
+        value: String,
         footer: Vec<String>,
     ) -> Table {
-        let mut fields = vec![(Phrase("backup-place"), place.into()), (word, more.into())];
+        let mut fields = vec![(Phrase("backup-place"), place.into()), (field, value.into())];
         for period in periods {
             fields.extend([
                 (Phrase("valid-from"), self.time(period.from_ms).into()),

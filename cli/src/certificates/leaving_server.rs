@@ -8,6 +8,7 @@
 
 use crate::certificates::operator_certificate;
 use crate::failure::Failure;
+use crate::session::members::leader_and_members;
 use crate::session::{Session, context};
 use plantao_client::Cluster;
 use plantao_messages::say;
@@ -102,9 +103,9 @@ impl LeavingCertificates {
         });
         let wanted: Vec<String> =
             keys.nodes.iter().chain(earlier).flat_map(|node| server_identities(&cluster, node)).collect();
-        let known = client.certificates().await?.into_iter();
+        let listed = client.certificates().await?.into_iter();
         let mut all: Vec<_> =
-            known.filter_map(|known| Some((known.certificate?, known.revoked_ms.is_some()))).collect();
+            listed.filter_map(|entry| Some((entry.certificate?, entry.revoked_ms.is_some()))).collect();
         let now = unix_seconds(SystemTime::now());
         for record in list_issued_certificates(session, ca).iter().filter(|record| record.not_after >= now) {
             if wanted.contains(&record.identity) && all.iter().all(|(known, _)| known.serial != record.serial) {
@@ -192,8 +193,7 @@ impl LeavingCertificates {
         let until = Instant::now() + CLOSING_TIME_MAX;
         let mut closed = Vec::new();
         while !self.nodes.is_empty() {
-            let members =
-                async { cluster.find_leader().await?.0.get_members().await.ok() }.await.unwrap_or_default().nodes;
+            let members = leader_and_members(&cluster).await.map(|(_, members)| members.nodes).unwrap_or_default();
             closed = self.node_ids();
             closed.retain(|id| members.iter().any(|one| one.node_id == *id && one.closed_ms != 0));
             if self.running.iter().all(|id| closed.contains(id)) || Instant::now() >= until {

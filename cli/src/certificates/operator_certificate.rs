@@ -87,7 +87,8 @@ pub(crate) fn context_directory(context: &Context) -> &Path {
 pub(crate) fn keys_outside_key_store(session: &Session, used: &Context) -> Option<Vec<String>> {
     let path = context::contexts_path(&session.global).unwrap_or_default();
     let saved = Contexts::load(&path).unwrap_or_default();
-    let contexts = saved.contexts.keys().filter_map(|name| Some(saved.get(Some(name), &path).ok()?.1));
+    let contexts =
+        saved.contexts.keys().filter_map(|name| saved.get(Some(name), &path).ok()).map(|(_, context)| context);
     let keys = contexts.chain([used.clone()]).flat_map(|context| [Some(context.key), context.admin_key]).flatten();
     let (in_key_store, outside_key_store): (BTreeSet<_>, BTreeSet<_>) =
         keys.partition(|key| KeyFolder::of_key_file(key).is_some());
@@ -120,7 +121,8 @@ fn node_config_path() -> PathBuf {
 
 fn node_name() -> Option<String> {
     let text = fs::read_to_string(node_config_path()).ok()?;
-    let section = text.split_once("[node]")?.1.lines().take_while(|line| !line.starts_with('['));
+    let (_, after_heading) = text.split_once("[node]")?;
+    let section = after_heading.lines().take_while(|line| !line.starts_with('['));
     let (_, value) = section.filter_map(|line| line.split_once('=')).find(|(key, _)| key.trim() == "name")?;
     Some(value.split('"').nth(1)?.to_owned())
 }

@@ -308,12 +308,13 @@ async fn merge_patients(args: MergeArgs, session: &Session) -> Result<Exit, Fail
     let (duplicate, main) =
         (ids::resolve_patient(&cluster, &args.duplicate).await?, ids::resolve_patient(&cluster, &args.into).await?);
     if !args.yes && !args.undo {
-        let (patient, other) = (cluster.patient(duplicate, 0).await?.1, cluster.patient(main, 0).await?.1);
+        let (_, duplicate_patient) = cluster.patient(duplicate, 0).await?;
+        let (_, main_patient) = cluster.patient(main, 0).await?;
         session.ask_to_confirm(&say!(
             lang,
             "cli-merge",
-            duplicate = describe_patient(&patient, lang),
-            main = describe_patient(&other, lang)
+            duplicate = describe_patient(&duplicate_patient, lang),
+            main = describe_patient(&main_patient, lang)
         ))?;
     }
     let header = session.write_header(&args.write)?;
@@ -555,6 +556,7 @@ pub(crate) mod samples {
     }
 
     pub(crate) fn find_patients(lang: Lang) -> Report {
-        search_report(lang, Some(&sample_as_of()), &[ana()], false)
+        let has_more = false;
+        search_report(lang, Some(&sample_as_of()), &[ana()], has_more)
     }
 }

@@ -67,7 +67,7 @@ pub(crate) async fn run(command: GatewayCommand, session: &Session) -> Result<Ex
     let mut exit = Exit::Done;
     let mut changed = None;
     let gateway = match command {
-        GatewayCommand::Show => choose_node_with_root_key(&cluster).await?.1.door,
+        GatewayCommand::Show => choose_node_with_root_key(&cluster).await.map(|(_, status)| status.door)?,
         GatewayCommand::Close { yes } => {
             let (node, status) = choose_node_with_root_key(&cluster).await?;
             let units = status.door.iter().flat_map(|gateway| &gateway.units);

@@ -349,8 +349,9 @@ pub(crate) mod samples {
     //! Fixed changes for golden files.
     use super::*;
     use crate::golden::SAMPLE_TIME_MS;
+    use crate::session::idempotence::CHANGED;
 
     pub(crate) fn paused_report(lang: Lang) -> Report {
-        PolicyChangeSummary::new(&Change::PauseUntilMs(SAMPLE_TIME_MS)).report(lang, true)
+        PolicyChangeSummary::new(&Change::PauseUntilMs(SAMPLE_TIME_MS)).report(lang, CHANGED)
     }
 }

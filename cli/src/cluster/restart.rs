@@ -120,7 +120,7 @@ fn print_plan(steps: &[RestartStep<'_>], servers: &PolledServers, session: &Sess
         names = Vec::from_iter(steps.iter().map(|step| step.label(lang))).join(" → ")
     ));
     for member in steps.iter().filter(|step| step.is_node()).map(|step| &step.server.member) {
-        let answers = servers.all.iter().filter_map(|server| Some(&server.answer.as_ref()?.1));
+        let answers = servers.all.iter().filter_map(|server| server.answer.as_ref()).map(|(_, status)| status);
         if is_node_indispensable(member.node_id, &servers.status, answers) {
             session.print_hint(&say!(lang, "process-pauses", name = member.name));
         }

@@ -60,14 +60,16 @@ pub(crate) async fn run(mut args: SwitchoverArgs, session: &Session) -> Result<E
         let reason = args.reason.filter(|reason| !reason.trim().is_empty()).ok_or(Failure::NeedsReason)?;
         return leadership::schedule_switchover(at, args.to.as_deref(), reason, args.yes, session).await;
     }
-    transfer_leadership(args, false, session).await
+    let is_failback = false;
+    transfer_leadership(args, is_failback, session).await
 }
 
 /// Runs a failback: a switchover to the node that the cluster prefers as its leader.
 pub(crate) async fn failback(args: FailbackArgs, session: &Session) -> Result<Exit, Failure> {
     let FailbackArgs { expect_leader, reason, yes } = args;
-    transfer_leadership(SwitchoverArgs { command: None, to: None, expect_leader, at: None, reason, yes }, true, session)
-        .await
+    let args = SwitchoverArgs { command: None, to: None, expect_leader, at: None, reason, yes };
+    let is_failback = true;
+    transfer_leadership(args, is_failback, session).await
 }
 
 async fn transfer_leadership(args: SwitchoverArgs, failback: bool, session: &Session) -> Result<Exit, Failure> {

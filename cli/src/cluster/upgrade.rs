@@ -43,9 +43,8 @@ pub(crate) async fn run(command: UpgradeCommand, session: &Session) -> Result<Ex
             let unserved =
                 probes.iter().find_map(|one| status::unserved_format_level_warning(one.answer.as_ref().ok()?));
             let lang = session.out.lang;
-            session
-                .out
-                .print_report(&report(&upgrade?.1, unserved, lang, &|ms| session.zone.format_minute(ms, lang)))?;
+            let (_, upgrade) = upgrade?;
+            session.out.print_report(&report(&upgrade, unserved, lang, &|ms| session.zone.format_minute(ms, lang)))?;
             Ok(Exit::Done)
         }
         UpgradeCommand::Finalize(args) => finalize_upgrade(args, session).await,
@@ -129,14 +128,14 @@ fn report(
     let row = |node: &NodeProgram| {
         let state = node_upgrade_state(node, target);
         let tone = if state == text!("upgrade-ready") { Tone::Plain } else { Tone::Bad };
-        let known = |text: String| if node.answers { text } else { "–".to_owned() };
+        let or_dash = |text: String| if node.answers { text } else { "–".to_owned() };
         let role = if node.voter { Phrase("role-voter") } else { Phrase("role-learner") };
         vec![
             Cell::from(node.node_id.to_string()),
             node.name.as_str().into(),
             lang.word(role).into(),
-            known(node.version.clone()).into(),
-            known(format!("{}–{}", node.level_min, node.level_max)).into(),
+            or_dash(node.version.clone()).into(),
+            or_dash(format!("{}–{}", node.level_min, node.level_max)).into(),
             Cell { text: lang.say(state), tone },
         ]
     };
@@ -286,7 +285,7 @@ pub(crate) mod samples {
     }
 
     pub(crate) fn finalized_report(lang: Lang) -> Report {
-        finalize_report(lang, 1, 2, Some(2), true)
+        finalize_report(lang, 1, 2, Some(2), crate::session::idempotence::CHANGED)
     }
 
     #[test]

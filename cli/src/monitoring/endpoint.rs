@@ -99,7 +99,7 @@ fn rank_nodes_for_role(nodes: &[&GetHealthResponse], role: EndpointRole) -> Vec<
 
 /// Returns the public address of the first node in `wanted` that has one. Each endpoint is asked for its node id.
 async fn find_public_address(cluster: &Cluster, wanted: &[u64]) -> Result<String, Failure> {
-    let mut known = Vec::new();
+    let mut addresses = Vec::new();
     let mut last = None;
     let once = cluster.with_policy(RetryPolicy { read_deadline: Duration::ZERO, ..cluster.policy().clone() });
     let nodes =
@@ -113,14 +113,14 @@ async fn find_public_address(cluster: &Cluster, wanted: &[u64]) -> Result<String
         match answer.map(|answer| answer.as_of.map_or(0, |at| at.node_id)) {
             Ok(node) if wanted.first() == Some(&node) => return Ok(address.to_owned()),
             Ok(node) if wanted.contains(&node) => {
-                known.push((node, address.to_owned()));
+                addresses.push((node, address.to_owned()));
                 timeout = Duration::from_millis(150);
             }
             Ok(_) => {}
             Err(error) => last = Some(error),
         }
     }
-    let found = wanted.iter().find_map(|id| known.iter().find(|(node, _)| node == id));
+    let found = wanted.iter().find_map(|id| addresses.iter().find(|(node, _)| node == id));
     match (found, last) {
         (Some((_, address)), _) => Ok(address.clone()),
         (None, Some(error)) => Err(Failure::from(error)),
@@ -132,17 +132,17 @@ async fn find_public_address(cluster: &Cluster, wanted: &[u64]) -> Result<String
 mod tests {
     use super::*;
 
-    fn node(node_id: u64, role: NodeRole, term: u64, healthy: bool) -> GetHealthResponse {
-        GetHealthResponse { node_id, role: role.into(), term, healthy, ..GetHealthResponse::default() }
+    fn healthy_node(node_id: u64, role: NodeRole, term: u64) -> GetHealthResponse {
+        GetHealthResponse { node_id, role: role.into(), term, healthy: true, ..GetHealthResponse::default() }
     }
 
     #[test]
     fn highest_term_is_chosen_as_leader_and_followers_as_readers() {
         let nodes = [
-            node(1, NodeRole::Leader, 4, true),
-            node(2, NodeRole::Leader, 5, true),
-            node(3, NodeRole::Voter, 5, false),
-            node(4, NodeRole::Voter, 5, true),
+            healthy_node(1, NodeRole::Leader, 4),
+            healthy_node(2, NodeRole::Leader, 5),
+            GetHealthResponse { healthy: false, ..healthy_node(3, NodeRole::Voter, 5) },
+            healthy_node(4, NodeRole::Voter, 5),
         ];
         let nodes: Vec<_> = nodes.iter().collect();
         assert_eq!(rank_nodes_for_role(&nodes, EndpointRole::Leader), [2]);

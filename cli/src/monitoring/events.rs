@@ -43,7 +43,7 @@ pub(crate) async fn run(args: EventsArgs, session: &Session) -> Result<Exit, Fai
     if !args.follow {
         let mut reading = JoinSet::new();
         for node in nodes {
-            reading.spawn(read_retained_events(node.stream_events(false)));
+            reading.spawn(read_retained_events(node.stream_events(args.follow)));
         }
         let mut events = Vec::new();
         let mut silent = Vec::new();
@@ -69,7 +69,7 @@ pub(crate) async fn run(args: EventsArgs, session: &Session) -> Result<Exit, Fai
     let (sender, mut receiver) = mpsc::channel(BUFFERED_EVENTS_MAX);
     let mut following = JoinSet::new();
     for node in nodes {
-        following.spawn(forward_node_events(node.stream_events(true), sender.clone()));
+        following.spawn(forward_node_events(node.stream_events(args.follow), sender.clone()));
     }
     drop(sender);
     while events_left > 0 {

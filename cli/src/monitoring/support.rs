@@ -104,7 +104,8 @@ async fn collect_checks(node: &AdminNode) -> Result<Vec<Object>, Failure> {
 }
 
 async fn collect_events(node: &AdminNode) -> Result<Vec<Object>, Failure> {
-    let mut follower = node.stream_events(false);
+    let follow = false;
+    let mut follower = node.stream_events(follow);
     let mut events = Vec::new();
     while let Some(item) = follower.next().await {
         match item {

@@ -189,8 +189,8 @@ fn format_todo_list(items: &[TodoItem], all: bool, reader: &Formatter<'_>) -> St
     let lang = reader.lang;
     let open = items.partition_point(is_open);
     let mut blocks = Vec::from_iter((open == 0).then(|| say!(lang, "todo-nothing")));
-    let shown = if all { items } else { &items[..open] };
-    for group in shown.chunk_by(|one, other| urgency(one, lang) == urgency(other, lang)) {
+    let listed_items = if all { items } else { &items[..open] };
+    for group in listed_items.chunk_by(|one, other| urgency(one, lang) == urgency(other, lang)) {
         let (_, mark, heading) = urgency(&group[0], lang);
         let mut lines = vec![heading];
         for same in group.chunk_by(|one, other| (&one.id, &one.remedy) == (&other.id, &other.remedy)) {
@@ -199,7 +199,7 @@ fn format_todo_list(items: &[TodoItem], all: bool, reader: &Formatter<'_>) -> St
         }
         blocks.push(lines.join("\n"));
     }
-    blocks.extend((shown.len() < items.len()).then(|| {
+    blocks.extend((listed_items.len() < items.len()).then(|| {
         say!(lang, "todo-accepted-count", count = items[open..].chunk_by(|one, other| one.id == other.id).count())
     }));
     escape::sanitize_lines(&blocks.join("\n\n")) + "\n"
@@ -243,7 +243,8 @@ pub(crate) fn to_json(item: &TodoItem) -> Object {
 
 fn report(items: &[TodoItem], lang: Lang) -> Report {
     let row = |item: &TodoItem| {
-        [item.id.clone(), urgency(item, lang).2, finding_line(item), item.remedy.clone()].map(Cell::from).into()
+        let (.., heading) = urgency(item, lang);
+        [item.id.clone(), heading, finding_line(item), item.remedy.clone()].map(Cell::from).into()
     };
     let columns = [Phrase("id"), Phrase("state"), Phrase("what"), Phrase("fix")].map(Column::left);
     Report {

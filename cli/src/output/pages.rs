@@ -63,6 +63,9 @@ pub(crate) fn page_paths_report(kind: &'static str, directory: &Path, pages: &[R
 mod tests {
     use super::*;
 
+    const FORCE: bool = true;
+    const KEEP_EXISTING: bool = false;
+
     fn page(file: &str, text: &str) -> RunbookPage {
         RunbookPage { file: file.into(), title: "t".into(), text: text.into() }
     }
@@ -72,13 +75,13 @@ mod tests {
     fn existing_page_blocks_all_writes_unless_forced() {
         let directory = tempfile::tempdir().unwrap();
         let out = directory.path().join("a/b");
-        write_pages("runbook", &out, &[page("one.md", "1"), page("two.md", "2")], false).unwrap();
+        write_pages("runbook", &out, &[page("one.md", "1"), page("two.md", "2")], KEEP_EXISTING).unwrap();
         let again = [page("zero.md", "0"), page("two.md", "3")];
-        let refused = write_pages("runbook", &out, &again, false).unwrap_err();
+        let refused = write_pages("runbook", &out, &again, KEEP_EXISTING).unwrap_err();
         assert!(matches!(refused, Failure::WriteFile { path, .. } if path.ends_with("two.md")));
         assert_eq!(fs::read_to_string(out.join("two.md")).unwrap(), "2");
         assert!(!out.join("zero.md").exists());
-        write_pages("runbook", &out, &again, true).unwrap();
+        write_pages("runbook", &out, &again, FORCE).unwrap();
         assert_eq!(fs::read_to_string(out.join("two.md")).unwrap(), "3");
         assert_eq!(fs::read_dir(&out).unwrap().count(), 3, "nothing but the pages is left");
     }
@@ -88,7 +91,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("file");
         fs::write(&file, "").unwrap();
-        let refused = write_pages("runbook", &file.join("below"), &[], false).unwrap_err();
+        let refused = write_pages("runbook", &file.join("below"), &[], KEEP_EXISTING).unwrap_err();
         assert!(matches!(refused, Failure::WriteFile { path, .. } if path == file.join("below")));
     }
 }

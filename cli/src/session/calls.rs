@@ -19,6 +19,9 @@ use std::time::Duration;
 const PAGES_MAX: usize = 1_000;
 /// The largest page that the cluster returns.
 const PAGE_ITEMS: u32 = 500;
+/// Whether a read returns the document too.
+pub(crate) const WITH_CONTENT: bool = true;
+pub(crate) const WITHOUT_CONTENT: bool = false;
 
 /// A complete list, and the log position that it reflects.
 pub(crate) type ListResult<T> = Result<(Option<AsOf>, Vec<T>), Failure>;

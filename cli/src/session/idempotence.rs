@@ -44,6 +44,10 @@ impl Differences {
     }
 }
 
+/// Arguments for [`Session::report_change`] and for reports with the key `changed`.
+pub(crate) const CHANGED: bool = true;
+pub(crate) const UNCHANGED: bool = false;
+
 impl Session {
     /// Prints a result with the key `changed`, and tells a person if nothing has changed.
     pub(crate) fn report_change(&self, mut report: Report, changed: bool) -> Result<(), Failure> {

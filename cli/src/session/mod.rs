@@ -267,7 +267,8 @@ impl Session {
     /// As [`Self::print_write_outcome`], for a new unit, room or professional.
     pub(crate) fn print_directory_addition(
         &self,
-        (what, name): (Phrase, &str),
+        noun: Phrase,
+        name: &str,
         change: WriteTarget,
         header: &WriteHeader,
         written: Result<WriteConfirmation, Failure>,
@@ -278,7 +279,7 @@ impl Session {
                 let outcome = if done.changed { Phrase("confirmed") } else { Phrase("already-so") };
                 let outcome = lang.word(outcome);
                 let id = change.object.to_string();
-                let fields = vec![(Phrase("outcome"), outcome.into()), (what, name.into()), (Phrase("id"), id.into())];
+                let fields = vec![(Phrase("outcome"), outcome.into()), (noun, name.into()), (Phrase("id"), id.into())];
                 self.print_list(&Report {
                     table: Table::pairs(lang, fields),
                     ..write_outcome_view(self, change, header, &written)

@@ -7,7 +7,7 @@
 use crate::failure::Failure;
 use crate::output::Format;
 use crate::output::failure_message::RefusalSubject;
-use crate::session::calls::ClusterCalls;
+use crate::session::calls::{ClusterCalls, WITHOUT_CONTENT};
 use crate::session::{Session, context, ids};
 use futures_util::StreamExt;
 use plantao_client::patients::{display_name, displayed_demographics};
@@ -52,18 +52,18 @@ impl Names {
         if !shows_names(session) {
             return Self::default();
         }
-        let mut known = BTreeMap::new();
+        let mut names = BTreeMap::new();
         if let Ok((_, units)) = calls.units().await {
-            known.extend(units.into_iter().map(|one| (one.id.to_vec(), name_or_label(one.name, one.slug))));
+            names.extend(units.into_iter().map(|one| (one.id.to_vec(), name_or_label(one.name, one.slug))));
         }
         if let Ok((_, all)) = calls.practitioners(None).await {
-            known.extend(all.into_iter().map(|one| (one.id.to_vec(), name_or_label(one.name, one.label))));
+            names.extend(all.into_iter().map(|one| (one.id.to_vec(), name_or_label(one.name, one.label))));
         }
         if let Ok((_, all)) = calls.rooms(None).await {
-            known.extend(all.into_iter().map(|one| (one.id.to_vec(), name_or_label(one.name, one.label))));
+            names.extend(all.into_iter().map(|one| (one.id.to_vec(), name_or_label(one.name, one.label))));
         }
-        known.retain(|_, name| !name.is_empty());
-        Self { known, for_people: true }
+        names.retain(|_, name| !name.is_empty());
+        Self { known: names, for_people: true }
     }
 
     /// Adds the names of patients, if the caller may read patients.
@@ -159,7 +159,7 @@ pub(crate) async fn refusal_subject(session: &Session, failure: &Failure) -> Ref
         let names = Names::load_directory(session, &calls).await;
         let names = names.with_patients(session, &calls, std::iter::once(id.as_bytes().as_slice())).await;
         let slot = match holder {
-            Some(holder) => calls.appointment(holder, false).await.ok().and_then(|(_, found)| found.slot),
+            Some(holder) => calls.appointment(holder, WITHOUT_CONTENT).await.ok().and_then(|(_, booking)| booking.slot),
             None => None,
         };
         let zone = session.unit_zones(&calls).await.ok()?;

@@ -195,7 +195,8 @@ async fn probe_nodes(needs: RequiredPorts, session: &Session) -> Vec<(String, No
         if (needs, index) == (RequiredPorts::PublicPort, 0) && matches!(result, NodeProbeResult::Healthy) {
             return vec![(String::new(), result)];
         }
-        probes[index].1 = result;
+        let (_, stored_result) = &mut probes[index];
+        *stored_result = result;
     }
     probes
 }

@@ -59,8 +59,8 @@ impl Lang {
     }
 
     /// Renders a phrase.
-    pub fn word(self, phrase: Phrase) -> &'static str {
-        self.find_phrase(phrase.0).unwrap_or(phrase.0)
+    pub fn word(self, Phrase(id): Phrase) -> &'static str {
+        self.find_phrase(id).unwrap_or(id)
     }
 
     /// Renders a message without values, if the catalogue has this id.
@@ -113,7 +113,8 @@ impl Lang {
         let first_word = id.split(['-', '.']).next();
         let file = FILES.iter().position(|(name, _)| Some(*name) == first_word).unwrap_or(0);
         let column = usize::from(self == Self::PtBr);
-        PARSED[file][column].get_or_init(|| self.parse(FILES[file].1[column]))
+        let (_, sources) = FILES[file];
+        PARSED[file][column].get_or_init(|| self.parse(sources[column]))
     }
 
     /// `tests/catalogue.rs` finds mistakes in a file, so none is reported here.

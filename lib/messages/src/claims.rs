@@ -77,7 +77,8 @@ pub fn title(lang: Lang, name: &str) -> &str {
 pub fn claim_answer_sentence(
     lang: Lang,
     status: &str,
-    (age_ms, read_age_ms): (u64, Option<u64>),
+    age_ms: u64,
+    read_age_ms: Option<u64>,
     left_ms: u64,
     why: &str,
 ) -> String {

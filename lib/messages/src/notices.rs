@@ -229,13 +229,12 @@ pub const UNSTABLE: &str =
     "\nO problema voltou em menos de uma hora. O próximo aviso só vem depois de uma hora sem falhas.\n";
 /// Added to the e-mail about an intermittent problem.
 pub const INTERMITTENT: &str = "\nO problema vai e volta. O próximo aviso só vem quando ele parar de se repetir.\n";
-/// Subject and body of `plantao notice test`.
-pub const TEST: (&str, &str) = ("Teste de aviso", "Os avisos chegam a este endereço. Não é preciso fazer nada.\n");
 
-/// The test message, with the name of the node that sends it.
+/// Subject and body of `plantao notice test`, with the name of the node that sends it.
 #[must_use]
 pub fn test_mail(node: &str) -> (String, String) {
-    (TEST.0.to_owned(), format!("{}Enviado por {node}.\n", TEST.1))
+    let body = format!("Os avisos chegam a este endereço. Não é preciso fazer nada.\nEnviado por {node}.\n");
+    ("Teste de aviso".to_owned(), body)
 }
 
 /// The subject of a message about a sensitive change, and what follows from the change.

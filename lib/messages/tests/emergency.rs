@@ -32,5 +32,6 @@ fn emergency_index_links_every_status_state() {
 fn states() -> impl Iterator<Item = &'static str> {
     let source = include_str!("../../../cli/src/monitoring/status/view.rs");
     let (_, rest) = source.split_once("let word = match").unwrap();
-    rest.split_once("};").unwrap().0.split('"').skip(1).step_by(2)
+    let (arms, _) = rest.split_once("};").unwrap();
+    arms.split('"').skip(1).step_by(2)
 }

@@ -220,7 +220,7 @@ impl BackupService<'_> {
     ) -> Result<DiskState, Failure> {
         let device = disk.device.node();
         let at = &self.args.mount_point;
-        let kind = disk.file_system.clone().unwrap_or_default().1;
+        let (_, kind) = disk.file_system.clone().unwrap_or_default();
         let inspection = async {
             mount::mount(&device, &kind, at, MountMode::Read).await?;
             let identification = self.identify_copy(disk, cluster_archive).await;

@@ -78,7 +78,8 @@ pub(super) async fn renew_password(name: &str, cluster: &ClusterCalls, session: 
 
 /// Requests a handover, or continues this operator's open handover, and waits at most `wait_ms` for a manager.
 pub(super) async fn obtain_repository_secrets(
-    (name, server): (&str, RepositoryServer),
+    name: &str,
+    server: RepositoryServer,
     wait_ms: u64,
     cluster: &ClusterCalls,
     session: &Session,

@@ -40,7 +40,7 @@ pub(crate) async fn run(command: ComputerCommand, session: &Session) -> Result<E
     let run = ComputerCommandRunner { cluster: &session.operator_cluster()?, session };
     match command {
         ComputerCommand::Add { computer, unit, terms, sources, delivery } => {
-            run.add_computer((&computer, &unit), terms, &sources, &delivery).await
+            run.add_computer(&computer, &unit, terms, &sources, &delivery).await
         }
         ComputerCommand::List => {
             let list = run.cluster.list_computers().await?;
@@ -90,7 +90,8 @@ struct ComputerCommandRunner<'a> {
 impl ComputerCommandRunner<'_> {
     async fn add_computer(
         &self,
-        (name, unit): (&str, &str),
+        name: &str,
+        unit: &str,
         terms: Terms,
         sources: &BackupSources,
         delivery: &ScriptArgs,
@@ -128,7 +129,7 @@ impl ComputerCommandRunner<'_> {
                 every = format_span(computer.every_ms)
             ));
         }
-        let access = handover::obtain_repository_secrets((name, server), delivery.wait_ms, cluster, session).await?;
+        let access = handover::obtain_repository_secrets(name, server, delivery.wait_ms, cluster, session).await?;
         self.print_installer(&access, delivery.os, &list, computer.every_ms)
     }
 
@@ -147,7 +148,7 @@ impl ComputerCommandRunner<'_> {
         handover::renew_password(name, cluster, session).await?;
         // If this fails, the to-do list names the computer only once its backup is late.
         let _ = todo::mark_item_done(&plantao_messages::todo::renewal_id(name), session).await;
-        let access = handover::obtain_repository_secrets((name, server), delivery.wait_ms, cluster, session).await?;
+        let access = handover::obtain_repository_secrets(name, server, delivery.wait_ms, cluster, session).await?;
         self.print_installer(&access, delivery.os, &list, computer.every_ms)
     }
 
@@ -176,14 +177,14 @@ impl ComputerCommandRunner<'_> {
         }
         let access = RepositoryAccess {
             as_of_ms,
-            ..handover::obtain_repository_secrets((name, server), delivery.wait_ms, cluster, session).await?
+            ..handover::obtain_repository_secrets(name, server, delivery.wait_ms, cluster, session).await?
         };
         let snapshots = cluster.list_snapshots(name, as_of_ms.unwrap_or(0)).await?;
         for line in view::describe_snapshot_choice(&session.formatter(), &snapshots) {
             session.print_hint(&line);
         }
         let choice = ResticSnapshotChoice::from_snapshots(&snapshots);
-        self.print_script(&access, &access.restore_script((delivery.os, lang), &choice), Some(&choice))?;
+        self.print_script(&access, &access.restore_script(delivery.os, lang, &choice), Some(&choice))?;
         session.print_hint(&say!(lang, "computer-run-restore"));
         Ok(Exit::Done)
     }
@@ -269,7 +270,7 @@ impl ComputerCommandRunner<'_> {
 
     fn print_installer(&self, access: &RepositoryAccess, os: Os, list: &str, every_ms: u64) -> Result<Exit, Failure> {
         let (session, lang) = (self.session, self.session.out.lang);
-        self.print_script(access, &access.install_script((os, lang), list, every_ms), None)?;
+        self.print_script(access, &access.install_script(os, lang, list, every_ms), None)?;
         if list.is_empty() {
             session.print_hint(&say!(lang, "computer-no-sources"));
         }

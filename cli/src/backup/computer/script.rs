@@ -59,7 +59,7 @@ impl RepositoryAccess {
     }
 
     /// Returns the script that installs the backup. `list` comes from [`format_source_list`].
-    pub(super) fn install_script(&self, (os, lang): (Os, Lang), list: &str, every_ms: u64) -> String {
+    pub(super) fn install_script(&self, os: Os, lang: Lang, list: &str, every_ms: u64) -> String {
         let (installer, program) = match os {
             Os::Linux => (include_str!("templates/install.sh"), include_str!("templates/program.sh")),
             Os::Windows => (include_str!("templates/install.ps1"), include_str!("templates/program.ps1")),
@@ -73,7 +73,7 @@ impl RepositoryAccess {
     }
 
     /// The script that restores a backup.
-    pub(super) fn restore_script(&self, (os, lang): (Os, Lang), choice: &ResticSnapshotChoice) -> String {
+    pub(super) fn restore_script(&self, os: Os, lang: Lang, choice: &ResticSnapshotChoice) -> String {
         let template = match os {
             Os::Linux => include_str!("templates/restore.sh"),
             Os::Windows => include_str!("templates/restore.ps1"),
@@ -235,15 +235,15 @@ mod tests {
 
     #[test]
     fn no_template_placeholder_is_left_in_a_script() {
-        for form in [Os::Linux, Os::Windows].into_iter().flat_map(|os| [(os, Lang::PtBr), (os, Lang::En)]) {
+        for (os, lang) in [Os::Linux, Os::Windows].into_iter().flat_map(|os| [(os, Lang::PtBr), (os, Lang::En)]) {
             for script in [
-                sample_access().install_script(form, "", 0),
-                sample_access().restore_script(form, &ResticSnapshotChoice::from_snapshots(&Default::default())),
+                sample_access().install_script(os, lang, "", 0),
+                sample_access().restore_script(os, lang, &ResticSnapshotChoice::from_snapshots(&Default::default())),
             ] {
                 let is_key = |part: &&str| !part.is_empty() && part.chars().all(|c| c.is_ascii_uppercase() || c == '_');
-                assert_eq!(script.split('@').find(is_key), None, "{form:?}");
-                assert!(!script.contains("{{") && !script.contains("}}"), "{form:?}");
-                assert_eq!(script.contains("contém senhas"), form.1 == Lang::PtBr, "{form:?}");
+                assert_eq!(script.split('@').find(is_key), None, "{os:?}, {lang:?}");
+                assert!(!script.contains("{{") && !script.contains("}}"), "{os:?}, {lang:?}");
+                assert_eq!(script.contains("contém senhas"), lang == Lang::PtBr, "{os:?}, {lang:?}");
             }
         }
     }
@@ -251,7 +251,7 @@ mod tests {
     #[test]
     fn paths_are_copied_into_scripts_verbatim() {
         let path = "/srv/d'Ávila \"$HOME\" 100% `id` @PASSWORD@ {{a|b}}\\";
-        let script = sample_access().install_script((Os::Linux, Lang::En), &folder(path, Os::Linux).unwrap(), 0);
+        let script = sample_access().install_script(Os::Linux, Lang::En, &folder(path, Os::Linux).unwrap(), 0);
         assert!(script.contains(&format!("<<'END_OF_SOURCES'\nfolder {path}\n\nEND_OF_SOURCES\n")));
     }
 
@@ -282,10 +282,12 @@ mod tests {
 
     #[test]
     fn backups_run_at_least_as_often_as_the_cluster_expects() {
-        let calendars =
-            [0, 25, 60, 7 * 60, 24 * 60, 72 * 60, 30 * 24 * 60].map(|minutes| timer_schedules(minutes * 60_000).0);
+        let schedules =
+            [0, 25, 60, 7 * 60, 24 * 60, 72 * 60, 30 * 24 * 60].map(|minutes| timer_schedules(minutes * 60_000));
+        let calendars = schedules.map(|(calendar, _)| calendar);
         assert_eq!(calendars, ["20:00", "*:0/20", "0/1:00", "0/6:00", "20:00", "20:00", "Fri 20:00"]);
-        assert_eq!(timer_schedules(1_000).0, "*:0/1");
+        let (shortest_calendar, _) = timer_schedules(1_000);
+        assert_eq!(shortest_calendar, "*:0/1");
         assert_eq!([0, 3_600_000].map(retry_settings), [[6, 600, 28_800], [6, 150, 1_800]]);
     }
 }

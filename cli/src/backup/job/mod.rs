@@ -220,7 +220,8 @@ async fn verify_and_prune(
 ) -> Result<VerificationOutcome, Error> {
     let place = copy.location();
     let (verification, read_since_ms) = copy.finish().await?;
-    let damaged = restorable_timeline(place, verification, &backup_result.catalog)?.1.len();
+    let (_, damaged_files) = restorable_timeline(place, verification, &backup_result.catalog)?;
+    let damaged = damaged_files.len();
     let is_due = backup_result.progress.repaired_files > 0
         || known.is_none_or(|known| known.trial_due || known.paper != backup_result.catalog.head.recovery_key_number());
     let mut trial = TrialRestore::NotDue;

@@ -197,35 +197,27 @@ async fn list(args: ListArgs, session: &Session) -> Result<Exit, Failure> {
     args.time_range_ms(&session.zone)?;
     let cluster = session.cluster()?;
     let AgendaFilter { unit, practitioner, room, patient } = args.of.clone();
-    let of = match (unit, practitioner, room, patient) {
+    let agenda_owner = match (unit, practitioner, room, patient) {
         (Some(unit), ..) => Of::UnitId(ids::resolve_unit(&cluster, &unit).await?.to_wire()),
         (_, Some(entry), ..) => Of::PractitionerId(ids::resolve_practitioner(&cluster, &entry).await?.to_wire()),
         (.., Some(room), _) => Of::RoomId(ids::resolve_room(&cluster, &room).await?.to_wire()),
         (.., patient) => Of::PatientId(ids::resolve_patient(&cluster, &patient.unwrap_or_default()).await?.to_wire()),
     };
     let zone = &session.unit_zones(&cluster).await?;
-    let unit = match &of {
+    let unit = match &agenda_owner {
         Of::UnitId(unit) => Some(unit.clone()),
-        Of::PractitionerId(id) => cluster
-            .practitioners(None)
-            .await
-            .unwrap_or_default()
-            .1
-            .into_iter()
-            .find(|entry| entry.id == id)
-            .map(|entry| entry.unit_id),
-        Of::RoomId(id) => cluster
-            .rooms(None)
-            .await
-            .unwrap_or_default()
-            .1
-            .into_iter()
-            .find(|entry| entry.id == id)
-            .map(|entry| entry.unit_id),
+        Of::PractitionerId(id) => {
+            let (_, practitioners) = cluster.practitioners(None).await.unwrap_or_default();
+            practitioners.into_iter().find(|entry| entry.id == id).map(|entry| entry.unit_id)
+        }
+        Of::RoomId(id) => {
+            let (_, rooms) = cluster.rooms(None).await.unwrap_or_default();
+            rooms.into_iter().find(|entry| entry.id == id).map(|entry| entry.unit_id)
+        }
         Of::PatientId(_) => None,
     };
     let (from_ms, to_ms) = args.time_range_ms(&zone.unit_zone(&unit.unwrap_or_default()))?;
-    let (as_of, appointments) = cluster.appointments(&of, from_ms, to_ms).await?;
+    let (as_of, appointments) = cluster.appointments(&agenda_owner, from_ms, to_ms).await?;
     let names = load_directory_names(session, &cluster).await;
     let names = names.with_patients(session, &cluster, appointments.iter().map(|entry| &*entry.patient_id)).await;
     let formatter = BookingFormatter { lang: session.out.lang, zone, names: &names };

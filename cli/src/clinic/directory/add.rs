@@ -78,19 +78,15 @@ pub(super) async fn add_unit(args: UnitArgs, session: &Session) -> Result<Exit, 
     let unit = Some(v1::Unit { id: id.to_wire(), slug, name: name.clone(), ..Default::default() });
     let written = cluster.register_unit(&header, v1::RegisterUnitRequest { header: None, unit }).await;
     if entry_may_exist(&written)
-        && let Some(existing) = cluster.units().await?.1.into_iter().find(|existing| existing.id == id.to_wire())
+        && let (_, units) = cluster.units().await?
+        && let Some(existing) = units.into_iter().find(|existing| existing.id == id.to_wire())
     {
         let existing = DirectoryEntry { name: &existing.name, unit_id: &[], retired_ms: existing.retired_ms };
-        check_matches_request(("unit", args.slug.as_str()), existing, DirectoryEntry::new(&name, &[]), &cluster)
-            .await?;
+        check_matches_request("unit", args.slug.as_str(), existing, DirectoryEntry::new(&name, &[]), &cluster).await?;
     }
     let is_new = written.as_ref().is_ok_and(|done| done.changed);
-    let exit = session.print_directory_addition(
-        (Phrase("unit"), &display_name),
-        WriteTarget { action: "unit.add", object: id },
-        &header,
-        written,
-    )?;
+    let target = WriteTarget { action: "unit.add", object: id };
+    let exit = session.print_directory_addition(Phrase("unit"), &display_name, target, &header, written)?;
     if is_new {
         session.print_hint(&say!(session.out.lang, "cli-zone-of-new-unit", unit = args.slug));
     }
@@ -109,25 +105,16 @@ pub(super) async fn add_practitioner(args: AddToUnitArgs, session: &Session) -> 
     let written =
         cluster.register_practitioner(&header, v1::RegisterPractitionerRequest { header: None, practitioner }).await;
     if entry_may_exist(&written)
-        && let Some(existing) =
-            cluster.practitioners(None).await?.1.into_iter().find(|existing| existing.id == requested.id)
+        && let (_, practitioners) = cluster.practitioners(None).await?
+        && let Some(existing) = practitioners.into_iter().find(|existing| existing.id == requested.id)
     {
         let existing =
             DirectoryEntry { name: &existing.name, unit_id: &existing.unit_id, retired_ms: existing.retired_ms };
-        check_matches_request(
-            ("practitioner", &requested.label),
-            existing,
-            DirectoryEntry::new(&requested.name, &requested.unit_id),
-            &cluster,
-        )
-        .await?;
+        let wanted = DirectoryEntry::new(&requested.name, &requested.unit_id);
+        check_matches_request("practitioner", &requested.label, existing, wanted, &cluster).await?;
     }
-    session.print_directory_addition(
-        (Phrase("practitioner"), &display_name),
-        WriteTarget { action: "practitioner.add", object: id },
-        &header,
-        written,
-    )
+    let target = WriteTarget { action: "practitioner.add", object: id };
+    session.print_directory_addition(Phrase("practitioner"), &display_name, target, &header, written)
 }
 
 pub(super) async fn add_room(args: AddToUnitArgs, session: &Session) -> Result<Exit, Failure> {
@@ -141,24 +128,16 @@ pub(super) async fn add_room(args: AddToUnitArgs, session: &Session) -> Result<E
     let header = session.write_header(&write)?;
     let written = cluster.register_room(&header, v1::RegisterRoomRequest { header: None, room }).await;
     if entry_may_exist(&written)
-        && let Some(existing) = cluster.rooms(None).await?.1.into_iter().find(|existing| existing.id == requested.id)
+        && let (_, rooms) = cluster.rooms(None).await?
+        && let Some(existing) = rooms.into_iter().find(|existing| existing.id == requested.id)
     {
         let existing =
             DirectoryEntry { name: &existing.name, unit_id: &existing.unit_id, retired_ms: existing.retired_ms };
-        check_matches_request(
-            ("room", &requested.label),
-            existing,
-            DirectoryEntry::new(&requested.name, &requested.unit_id),
-            &cluster,
-        )
-        .await?;
+        let wanted = DirectoryEntry::new(&requested.name, &requested.unit_id);
+        check_matches_request("room", &requested.label, existing, wanted, &cluster).await?;
     }
-    session.print_directory_addition(
-        (Phrase("room"), &display_name),
-        WriteTarget { action: "room.add", object: id },
-        &header,
-        written,
-    )
+    let target = WriteTarget { action: "room.add", object: id };
+    session.print_directory_addition(Phrase("room"), &display_name, target, &header, written)
 }
 
 /// The values of a unit, room or professional that `add` sets. A unit has no `unit_id`.
@@ -184,7 +163,8 @@ fn entry_may_exist(written: &Result<WriteConfirmation, Failure>) -> bool {
 
 /// Fails if the entry `label` of the command `noun` is not as asked.
 async fn check_matches_request(
-    (noun, label): (&str, &str),
+    noun: &str,
+    label: &str,
     existing: DirectoryEntry<'_>,
     requested: DirectoryEntry<'_>,
     cluster: &ClusterCalls,

@@ -131,7 +131,8 @@ async fn list_files(args: ListArgs, session: &Session) -> Result<Exit, Failure> 
     };
     let (at, mut files) = calls.files(&of, is_withdrawn_or_removed, args.newest_first).await?;
     if let Some(images) = images {
-        files.extend(calls.files(&images, true, args.newest_first).await?.1);
+        let (_, image_files) = calls.files(&images, is_withdrawn_or_removed, args.newest_first).await?;
+        files.extend(image_files);
     }
     session.print_list(&view::list_report(session.out.lang, &session.zone, at.as_ref(), &files))
 }

@@ -6,25 +6,27 @@ use plantao_import::matching::dicom_header::{HeaderMatch, have_different_patient
 use plantao_import_read::PatientRef;
 use plantao_proto::public::v1::Demographics;
 
-/// Each header is compared with at most this many distinct earlier headers. One person's name has few spellings.
+/// Each header is compared with at most this many distinct earlier headers. One person's name has few people.
 const SPELLINGS_MAX: usize = 100;
 
 /// Refuses folders whose files name several patients. On a CD with an index, two different patient codes also count as two
 /// patients.
 pub(super) fn check_one_patient(selection: &FileSelection) -> Result<(), Failure> {
-    let mut seen: Vec<(&InputFile, &PatientRef)> = Vec::new();
+    let mut people: Vec<(&InputFile, &PatientRef)> = Vec::new();
     for file in selection.files.iter().filter(|file| file.is_in_folder) {
-        let Some(who) = file.header.as_ref().filter(|who| seen.iter().all(|(_, known)| known != who)) else { continue };
+        let Some(who) = file.header.as_ref().filter(|who| people.iter().all(|(_, known)| known != who)) else {
+            continue;
+        };
         let is_another = |known: &PatientRef| match match_header(who, known).min(match_header(known, who)) {
             HeaderMatch::Same => false,
             HeaderMatch::Unconfirmed => !selection.indexes.is_empty() && have_different_patient_codes(known, who),
             HeaderMatch::Other => true,
         };
-        if let Some((first, _)) = seen.iter().find(|(_, known)| is_another(known)) {
+        if let Some((first, _)) = people.iter().find(|(_, known)| is_another(known)) {
             return Err(Failure::SeveralPatients { one: first.path.clone(), other: file.path.clone() });
         }
-        if seen.len() < SPELLINGS_MAX {
-            seen.push((file, who));
+        if people.len() < SPELLINGS_MAX {
+            people.push((file, who));
         }
     }
     Ok(())

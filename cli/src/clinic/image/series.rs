@@ -98,7 +98,8 @@ impl<'a> ImageIdAllocator<'a> {
                 let ids: Vec<Id> =
                     self.candidate_ids(taken_ms, file.bytes).filter(|id| self.used.contains(id)).collect();
                 for id in ids {
-                    stored_images.push((id, self.calls.image(id).await?.1.sha256.to_vec()));
+                    let (_, image) = self.calls.image(id).await?;
+                    stored_images.push((id, image.sha256.to_vec()));
                 }
             }
             self.unmatched.insert(key, stored_images);
@@ -106,7 +107,7 @@ impl<'a> ImageIdAllocator<'a> {
         let Some(unmatched) = self.unmatched.get_mut(&key).filter(|images| !images.is_empty()) else { return Ok(None) };
         let own = sha256(file).await;
         let same = unmatched.iter().position(|(_, sha256)| own.is_some_and(|own| *sha256 == own));
-        Ok(same.map(|at| unmatched.remove(at).0))
+        Ok(same.map(|at| unmatched.remove(at)).map(|(id, _)| id))
     }
 
     fn candidate_ids(&self, taken_ms: i64, bytes: u64) -> impl Iterator<Item = Id> {

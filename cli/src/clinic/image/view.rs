@@ -541,7 +541,7 @@ pub(crate) mod samples {
         get_report(lang, &[(id, format!("fotos/{id}.jpg").into(), header)])
     }
 
-    pub(super) fn response(bad: u32, unknown: u32, whole: bool) -> VerifyImageResponse {
+    pub(super) fn verify_response(bad: u32, unknown: u32) -> VerifyImageResponse {
         let copy = |node_id, site: &str, off_site, bad, unknown| ImageCopy {
             node_id,
             site: site.into(),
@@ -556,11 +556,11 @@ pub(crate) mod samples {
             unknown,
         };
         let copies = vec![copy(1, "centro", false, bad, 0), copy(3, "cofre", true, 0, unknown)];
-        VerifyImageResponse { as_of: Some(sample_as_of()), image: Some(image_with_metadata()), whole, copies }
+        VerifyImageResponse { as_of: Some(sample_as_of()), image: Some(image_with_metadata()), whole: true, copies }
     }
 
     pub(crate) fn verify_report(lang: Lang) -> Report {
-        super::verify_report(lang, SAMPLE_TIME_MS, &response(1, 2, true))
+        super::verify_report(lang, SAMPLE_TIME_MS, &verify_response(1, 2))
     }
 }
 
@@ -571,9 +571,10 @@ mod tests {
 
     #[test]
     fn damaged_image_never_exits_with_0() {
-        assert_eq!(verify_exit_code(&samples::response(0, 0, true)).unwrap(), Exit::Done);
-        assert_eq!(verify_exit_code(&samples::response(0, 1, true)).unwrap(), Exit::Partial);
-        assert_eq!(verify_exit_code(&samples::response(1, 0, true)).unwrap_err().exit(), Exit::Integrity);
-        assert_eq!(verify_exit_code(&samples::response(0, 0, false)).unwrap_err().exit(), Exit::Integrity);
+        assert_eq!(verify_exit_code(&samples::verify_response(0, 0)).unwrap(), Exit::Done);
+        assert_eq!(verify_exit_code(&samples::verify_response(0, 1)).unwrap(), Exit::Partial);
+        assert_eq!(verify_exit_code(&samples::verify_response(1, 0)).unwrap_err().exit(), Exit::Integrity);
+        let incomplete = VerifyImageResponse { whole: false, ..samples::verify_response(0, 0) };
+        assert_eq!(verify_exit_code(&incomplete).unwrap_err().exit(), Exit::Integrity);
     }
 }

@@ -102,8 +102,8 @@ impl FileArgs {
             let why = Phrase("cli-one-patient-cannot-both-same").to_string();
             return Err(Failure::BadValue { field: "--other-person", why });
         }
-        let same = self.same_person.iter().map(|key| (key.clone(), PatientDecision::SamePerson));
-        let other = self.other_person.iter().map(|key| (key.clone(), PatientDecision::OtherPerson));
+        let same_people = self.same_person.iter().map(|key| (key.clone(), PatientDecision::SamePerson));
+        let other_people = self.other_person.iter().map(|key| (key.clone(), PatientDecision::OtherPerson));
         Ok(ImportOptions {
             source: self.source.clone(),
             unit: self.unit.clone(),
@@ -117,7 +117,7 @@ impl FileArgs {
                 Some(MissingBookingAction::Cancel) => MissingBookingPolicy::Cancel,
                 Some(MissingBookingAction::Keep) => MissingBookingPolicy::Keep,
             },
-            decisions: same.chain(other).collect(),
+            decisions: same_people.chain(other_people).collect(),
             ..ImportOptions::default()
         })
     }

@@ -220,16 +220,16 @@ mod tests {
 
     #[test]
     fn requests_are_found_in_order_and_a_directory_without_any_is_a_failure() {
-        let data = tempfile::tempdir().unwrap();
-        let outbox = data.path().join("outbox");
-        assert!(matches!(find_requests(data.path()), Err(Failure::NoOutbox { .. })));
+        let data_dir = tempfile::tempdir().unwrap();
+        let outbox = data_dir.path().join("outbox");
+        assert!(matches!(find_requests(data_dir.path()), Err(Failure::NoOutbox { .. })));
         assert!(matches!(find_requests(&outbox), Err(Failure::ReadFile { .. })));
         fs::create_dir(&outbox).unwrap();
         for name in ["02-b.request", "03-c.request.damaged", "01-a.request", "a-0.part", "position"] {
             fs::write(outbox.join(name), "x").unwrap();
         }
         let expected = ["01-a.request", "02-b.request", "03-c.request.damaged"].map(|name| outbox.join(name));
-        assert_eq!(find_requests(data.path()).unwrap(), expected);
+        assert_eq!(find_requests(data_dir.path()).unwrap(), expected);
         assert_eq!(find_requests(&outbox).unwrap(), expected);
     }
 }

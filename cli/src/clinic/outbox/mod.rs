@@ -95,7 +95,7 @@ pub(super) async fn fetch_outboxes(session: &Session, only: Option<&str>) -> Res
         });
     }
     answers.sort_by_key(|(_, outbox)| outbox.node_id);
-    errors.sort_by(|one, other| one.0.cmp(&other.0));
+    errors.sort_by(|(address, _), (other_address, _)| address.cmp(other_address));
     Ok(NodeResponses {
         answers,
         silent: errors.into_iter().map(|(address, error)| (address, error_chain(&error))).collect(),

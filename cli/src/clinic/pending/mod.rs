@@ -10,7 +10,7 @@ use super::agenda::BookingFormatter;
 use super::outbox;
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::session::calls::ClusterCalls;
+use crate::session::calls::{ClusterCalls, WITH_CONTENT, WITHOUT_CONTENT};
 use crate::session::names::{Names, own_role};
 use crate::session::options::WriteOptions;
 use crate::session::reachability::RequiredPorts;
@@ -127,7 +127,8 @@ async fn list_as_operator(unit: Option<&str>, session: &Session) -> Result<Vec<P
     let Some(unit) = unit else { return Ok(best.pending) };
     // A name that is mistyped must not look like a unit without items.
     let calls = session.cluster()?;
-    let slug = unit_slug(&calls.units().await?.1, ids::resolve_unit(&calls, unit).await?.as_bytes());
+    let (_, units) = calls.units().await?;
+    let slug = unit_slug(&units, ids::resolve_unit(&calls, unit).await?.as_bytes());
     Ok(best.pending.into_iter().filter(|item| item.unit == slug).collect())
 }
 
@@ -144,14 +145,14 @@ fn unit_slug(units: &[Unit], id: &[u8]) -> String {
 
 async fn show_item(text: &str, session: &Session) -> Result<Exit, Failure> {
     let calls = session.cluster()?;
-    let item = fetch_open_item(&calls, resolve_item_id(&calls, text).await?, true).await?;
-    let unit = unit_slug(&calls.units().await?.1, &item.unit_id);
+    let item = fetch_open_item(&calls, resolve_item_id(&calls, text).await?, WITH_CONTENT).await?;
+    let (_, units) = calls.units().await?;
     let names = Names::load_directory(session, &calls).await;
     let zone = session.unit_zones(&calls).await?.unit_zone(&item.unit_id);
     session.print_list(&view::item_report(
         &BookingFormatter { lang: session.out.lang, zone: &zone, names: &names },
         &item,
-        unit,
+        unit_slug(&units, &item.unit_id),
     ))
 }
 
@@ -191,7 +192,7 @@ impl PendingItemArgs {
         let id = resolve_item_id(calls, &self.item).await?;
         match self.seen_count {
             Some(count) => Ok((id, count)),
-            None => Ok((id, fetch_open_item(calls, id, false).await?.count)),
+            None => Ok((id, fetch_open_item(calls, id, WITHOUT_CONTENT).await?.count)),
         }
     }
 }
@@ -202,7 +203,7 @@ impl ApplyArgs {
         if [&self.start, &self.end, &self.practitioner, &self.room].iter().all(|flag| flag.is_none()) {
             return Ok(None);
         }
-        let wanted = fetch_open_item(calls, id, true).await?.content.and_then(|content| content.wanted?.slot);
+        let wanted = fetch_open_item(calls, id, WITH_CONTENT).await?.content.and_then(|content| content.wanted?.slot);
         let Some(mut slot) = wanted else {
             return Err(Failure::BadValue { field: "ID", why: Phrase("cli-item-no-booking-to-move").to_string() });
         };

@@ -5,7 +5,7 @@ mod view;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::calls::ClusterCalls;
-use crate::session::idempotence::Differences;
+use crate::session::idempotence::{CHANGED, Differences, UNCHANGED};
 use crate::session::{Session, gaps, ids};
 use clap::{ArgGroup, Args, Subcommand};
 use plantao_client::services::{AmendedPerson, InvitedPerson, roles_of};
@@ -109,7 +109,7 @@ pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exi
             if let Some(existing) = list_people(&calls).await?.into_iter().find(is_match) {
                 check_matches_invitation(&existing, &name, &duties, &calls).await?;
                 let has_no_password = matches!(existing.state(), PersonState::Invited | PersonState::Unconfirmed);
-                session.report_change(view::people_report(&[existing], None, &calls, session).await, false)?;
+                session.report_change(view::people_report(&[existing], None, &calls, session).await, UNCHANGED)?;
                 if has_no_password {
                     session.print_hint(&say!(session.out.lang, "install-link-was-shown", login = who.login));
                 }
@@ -126,28 +126,28 @@ pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exi
                 ..Default::default()
             };
             let (shown, token) = invited(calls.client().invite(request).await?);
-            session.report_change(view::people_report(&shown, token, &calls, session).await, true)?;
+            session.report_change(view::people_report(&shown, token, &calls, session).await, CHANGED)?;
             return Ok(Exit::Done);
         }
         PersonCommand::Change(args) => {
             let AmendedPerson { person, token } = change_person(args, &calls).await?;
             (vec![person], token)
         }
-        PersonCommand::Reset(who) => invited(calls.client().reset_sign_in(who.find_person(&calls).await?.0).await?),
+        PersonCommand::Reset(who) => invited(calls.client().reset_sign_in(who.find_id(&calls).await?).await?),
         PersonCommand::Confirm { who, ask_recovery_key, recovery_file }
             if ask_recovery_key || recovery_file.is_some() =>
         {
-            let (id, _) = who.find_person(&calls).await?;
+            let id = who.find_id(&calls).await?;
             crate::security::keys::confirm_person_with_recovery_key(id, recovery_file.as_deref(), &calls, session)
                 .await?;
-            (vec![who.find_person(&calls).await?.1], None)
+            (vec![who.find_person(&calls).await?], None)
         }
         PersonCommand::Confirm { who, .. } => (vec![who.confirm(&calls).await?], None),
         PersonCommand::Decline(who) => (vec![who.decline(&calls).await?], None),
         PersonCommand::End { who, yes } => {
             session.confirm_yes_or_no(
                 yes,
-                &say!(session.out.lang, "cli-end-person", name = who.find_person(&calls).await?.1.name),
+                &say!(session.out.lang, "cli-end-person", name = who.find_person(&calls).await?.name),
             )?;
             let (person, written) = who.send_change(&calls, PersonChange::End).await?;
             if written.is_provisional {
@@ -191,7 +191,7 @@ async fn check_matches_invitation(
     requested: &Duties,
     calls: &ClusterCalls,
 ) -> Result<(), Failure> {
-    let units = calls.units().await?.1;
+    let (_, units) = calls.units().await?;
     let mut differences = Differences::default();
     let listed = |names: BTreeSet<&str>| Vec::from_iter(names).join(",");
     let roles = |roles: &[String]| listed(roles.iter().map(String::as_str).collect());
@@ -204,7 +204,7 @@ async fn check_matches_invitation(
 }
 
 async fn change_person(args: ChangeArgs, calls: &ClusterCalls) -> Result<AmendedPerson, Failure> {
-    let (_, person) = args.who.find_person(calls).await?;
+    let person = args.who.find_person(calls).await?;
     let mut request = AmendPersonRequest { without_practitioner: args.no_practitioner, ..Default::default() };
     if let Some(name) = args.name {
         // On the wire an empty name means "unchanged", which would be a silent success here.
@@ -229,11 +229,15 @@ async fn change_person(args: ChangeArgs, calls: &ClusterCalls) -> Result<Amended
 }
 
 impl Login {
-    async fn find_person(&self, calls: &ClusterCalls) -> Result<(Id, Person), Failure> {
+    async fn find_person(&self, calls: &ClusterCalls) -> Result<Person, Failure> {
         let person = list_people(calls).await?.into_iter().find(|one| one.login.eq_ignore_ascii_case(&self.login));
         person
-            .and_then(|one| Some((Id::from_wire(&one.id).ok()?, one)))
+            .filter(|one| Id::from_wire(&one.id).is_ok())
             .ok_or_else(|| Failure::NotFoundOnNode { why: Phrase("cli-person-not-known").to_string() })
+    }
+
+    async fn find_id(&self, calls: &ClusterCalls) -> Result<Id, Failure> {
+        Ok(Id::from_wire(&self.find_person(calls).await?.id).expect("`find_person` has checked the id"))
     }
 
     async fn send_change(
@@ -241,32 +245,32 @@ impl Login {
         calls: &ClusterCalls,
         change: PersonChange,
     ) -> Result<(Person, WriteConfirmation), Failure> {
-        let person_id = self.find_person(calls).await?.1.id;
+        let person_id = self.find_person(calls).await?.id;
         let request = ManagePersonRequest { person_id, change: change.into(), ..Default::default() };
         let written = calls.client().manage_person(request).await?;
-        Ok((self.find_person(calls).await?.1, written))
+        Ok((self.find_person(calls).await?, written))
     }
 
     /// If an invitation and a change of roles both wait, each needs a call of its own.
     async fn confirm(&self, calls: &ClusterCalls) -> Result<Person, Failure> {
-        let (_, person) = self.find_person(calls).await?;
+        let person = self.find_person(calls).await?;
         if person.proposed.is_none() || person.state() == PersonState::Unconfirmed {
-            return Ok(self.send_change(calls, PersonChange::Confirm).await?.0);
+            return self.send_change(calls, PersonChange::Confirm).await.map(|(person, _)| person);
         }
         let request =
             SettleDutiesRequest { header: None, person_id: person.id, duties: person.proposed, decline: false };
         calls.client().settle_duties(request).await?;
-        Ok(self.find_person(calls).await?.1)
+        self.find_person(calls).await
     }
 
     async fn decline(&self, calls: &ClusterCalls) -> Result<Person, Failure> {
-        let (_, person) = self.find_person(calls).await?;
+        let person = self.find_person(calls).await?;
         if person.proposed.is_none() {
             return Err(Failure::NotFoundOnNode { why: Phrase("cli-no-change-of-roles").to_string() });
         }
         let request =
             SettleDutiesRequest { header: None, person_id: person.id, duties: person.proposed, decline: true };
         calls.client().settle_duties(request).await?;
-        Ok(self.find_person(calls).await?.1)
+        self.find_person(calls).await
     }
 }

@@ -20,7 +20,8 @@ pub(super) async fn people_report(
     calls: &ClusterCalls,
     session: &Session,
 ) -> Report {
-    let words = PersonFormatter { lang: session.out.lang, units: calls.units().await.unwrap_or_default().1 };
+    let (_, units) = calls.units().await.unwrap_or_default();
+    let words = PersonFormatter { lang: session.out.lang, units };
     let mut link = None;
     let mut footer = Vec::new();
     if let (Some(token), [person]) = (token, people) {

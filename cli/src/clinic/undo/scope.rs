@@ -102,26 +102,26 @@ impl ScopeArgs {
 
     /// The scope without its day and its author.
     async fn resolve_object_scope(&self, cluster: &ClusterCalls) -> Result<RestoreScope, Failure> {
-        let of = &self.of;
+        let filter = &self.of;
         let direct = |what, kind, text: &Option<String>| match text {
             Some(text) => ids::parse_id(what, kind, text).map(Id::to_wire),
             None => Ok(Default::default()),
         };
-        let patient_id = match &of.patient {
+        let patient_id = match &filter.patient {
             Some(text) => ids::resolve_patient(cluster, text).await?.to_wire(),
             None => Default::default(),
         };
-        let module = match of.module {
+        let module = match filter.module {
             None => Module::Unspecified,
             Some(UndoModule::Agenda) => Module::Agenda,
             Some(UndoModule::Patients) => Module::Patients,
             Some(UndoModule::Records) => Module::Records,
         };
         Ok(RestoreScope {
-            appointment_id: direct(Phrase("appointment"), LabelKind::Appointment, &of.appointment)?,
-            record_id: direct(Phrase("record"), LabelKind::Record, &of.record)?,
+            appointment_id: direct(Phrase("appointment"), LabelKind::Appointment, &filter.appointment)?,
+            record_id: direct(Phrase("record"), LabelKind::Record, &filter.record)?,
             patient_id,
-            unit_id: ids::resolve_optional_unit(cluster, of.unit.as_deref())
+            unit_id: ids::resolve_optional_unit(cluster, filter.unit.as_deref())
                 .await?
                 .map(Id::to_wire)
                 .unwrap_or_default(),
@@ -133,16 +133,16 @@ impl ScopeArgs {
 
     /// Returns the command that undoes the same scope, without its reason.
     pub(super) fn command(&self, global: &GlobalOptions) -> String {
-        let of = &self.of;
-        let module = of.module.and_then(|module| Some(module.to_possible_value()?.get_name().to_owned()));
+        let filter = &self.of;
+        let module = filter.module.and_then(|module| Some(module.to_possible_value()?.get_name().to_owned()));
         let options = [
-            ("--appointment", &of.appointment),
-            ("--record", &of.record),
-            ("--patient", &of.patient),
-            ("--day", &of.day),
-            ("--unit", &of.unit),
+            ("--appointment", &filter.appointment),
+            ("--record", &filter.record),
+            ("--patient", &filter.patient),
+            ("--day", &filter.day),
+            ("--unit", &filter.unit),
             ("--module", &module),
-            ("--changed-by", &of.changed_by),
+            ("--changed-by", &filter.changed_by),
             ("--zone", &global.zone),
         ];
         let mut command = "plantao undo apply".to_owned();

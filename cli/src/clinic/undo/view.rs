@@ -304,13 +304,13 @@ fn has_same_slot_and_state(item: &RestoreItem) -> bool {
 /// Formats a booking as `23/12/2026 09:00 (-03) agendado`, with the professional and the room if they differ in `other`.
 fn format_booking(formatter: &BookingFormatter<'_>, booking: &Appointment, other: Option<&Appointment>) -> String {
     let slot = booking.slot.clone().unwrap_or_default();
-    let other = other.and_then(|other| other.slot.clone()).unwrap_or_else(|| slot.clone());
+    let other_slot = other.and_then(|other| other.slot.clone()).unwrap_or_else(|| slot.clone());
     let mut text = format!(
         "{} {}",
         formatter.zone.unit_zone(&slot.unit_id).format_minute_with_zone(slot.start_ms, formatter.lang),
         formatter.state(booking).text
     );
-    for (mine, others) in [(&slot.practitioner_id, &other.practitioner_id), (&slot.room_id, &other.room_id)] {
+    for (mine, others) in [(&slot.practitioner_id, &other_slot.practitioner_id), (&slot.room_id, &other_slot.room_id)] {
         if mine != others {
             text.push_str(&format!(" · {}", formatter.names.name_or_id(mine)));
         }

@@ -30,10 +30,10 @@ pub(super) fn find_member_by_name<'a>(members: &'a GetMembersResponse, name: &st
 /// Finishes `member add` for a node that has joined earlier.
 pub(super) async fn resume_member_add(node: &NodeStanding, session: &Session) -> Result<Exit, Failure> {
     let name = node.name.as_str();
-    let caught_up = wait_for_existing_member(node, session).await?;
+    let (leader, members) = wait_for_existing_member(node, session).await?;
     // A learner that an operator or the leader has demoted stays one.
     let (members, has_promoted) =
-        promote_needed_voters(node.node_id, name, caught_up, |learner| learner.decided_ms == 0, session).await?;
+        promote_needed_voters(node.node_id, name, leader, members, |learner| learner.decided_ms == 0, session).await?;
     session.out.print_translated_note(&say!(session.out.lang, "install-is-member", name, node = node.node_id));
     session.report_change(report(node.node_id, &members), has_promoted)?;
     wait_for_root_key(|unit| unit == name, session).await
@@ -43,7 +43,8 @@ pub(super) async fn resume_member_add(node: &NodeStanding, session: &Session) ->
 pub(super) async fn promote_needed_voters(
     id: u64,
     name: &str,
-    (leader, members): (AdminNode, GetMembersResponse),
+    leader: AdminNode,
+    members: GetMembersResponse,
     eligible: fn(&NodeStanding) -> bool,
     session: &Session,
 ) -> Result<(GetMembersResponse, bool), Failure> {
@@ -57,7 +58,7 @@ pub(super) async fn promote_needed_voters(
     }
     let request = v1::ChangeMembersRequest { changes, reason: format!("member add {name}"), ..Default::default() };
     super::change::send_to_leader(&session.admin_cluster()?, leader, request).await?;
-    Ok((wait_until_caught_up(id, name, session).await?.1, true))
+    wait_until_caught_up(id, name, session).await.map(|(_, members)| (members, true))
 }
 
 /// Waits until a new node has caught up, and returns the leader with its list of members.

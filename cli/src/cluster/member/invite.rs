@@ -11,6 +11,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
+use crate::session::idempotence::CHANGED;
 use crate::session::members::leader_and_members;
 use crate::{input, time};
 use clap::Args;
@@ -91,13 +92,12 @@ pub(super) async fn run(
     let inviting = InvitationFlow { admission, host, request, answer };
     let joining = async {
         let node = inviting.admit_applicant(lifetime).await?;
-        Ok::<_, Failure>(match place {
-            JoinKind::New { .. } => {
-                let caught_up = catch_up::wait_until_caught_up(node, name.as_str(), session).await?;
-                catch_up::promote_needed_voters(node, name.as_str(), caught_up, |_| true, session).await?.0
-            }
-            JoinKind::Replacement { .. } => catch_up::wait_until_caught_up(node, name.as_str(), session).await?.1,
-        })
+        let (leader, mut members) = catch_up::wait_until_caught_up(node, name.as_str(), session).await?;
+        if matches!(place, JoinKind::New { .. }) {
+            (members, _) =
+                catch_up::promote_needed_voters(node, name.as_str(), leader, members, |_| true, session).await?;
+        }
+        Ok::<_, Failure>(members)
     };
     let members = tokio::select! {
         members = joining => members?,
@@ -238,7 +238,7 @@ fn print_invitation(
         command: &str = &command,
     };
     let table = Table::new(Vec::new(), Vec::new());
-    session.report_change(Report { kind: "invitation", head, items: Items::One("invitation", item), table }, true)
+    session.report_change(Report { kind: "invitation", head, items: Items::One("invitation", item), table }, CHANGED)
 }
 
 /// Whether an address is safe inside a command that somebody will paste into a shell.

@@ -264,7 +264,8 @@ async fn replace_by_invitation(
         }
         let cluster = session.admin_cluster()?;
         let request = ChangeMembersRequest { reason: args.reason.clone(), ..removal };
-        let decided = change::send_to_leader(&cluster, leader_and_members(&cluster).await?.0, request).await?;
+        let (leader, _) = leader_and_members(&cluster).await?;
+        let decided = change::send_to_leader(&cluster, leader, request).await?;
         Ok::<_, Failure>((cluster, decided.layout_version))
     };
     let (cluster, version) = replaced.await.inspect_err(|_| certificates.print_revoke_hint(session))?;
@@ -305,7 +306,8 @@ async fn replace_by_request_file(
     }
     removal::refuse_removing_relay(session, old).await?;
     warn_of_outbox(session, members, old);
-    removal::print_files_at_risk(session, old, false).await?;
+    let is_immediate = false;
+    removal::print_files_at_risk(session, old, is_immediate).await?;
     let certificates = ReplacedServerCertificates::find_and_print(session, old, members, Some(ca)).await?;
     session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Node, &old.name, label)?;
     let place = JoinKind::Replacement { old: Box::new(old.clone()), reason: args.reason, verdicts: Object::default() };
@@ -425,7 +427,8 @@ pub(super) async fn create_reinit_token(args: ReinitArgs, session: &Session) -> 
     let node = find_node(&members, &args.node)?;
     session.out.print_note(&text!("member-plan-token", old = node.name));
     warn_of_outbox(session, &members, node);
-    removal::print_files_at_risk(session, node, false).await?;
+    let is_immediate = false;
+    removal::print_files_at_risk(session, node, is_immediate).await?;
     session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Node, &node.name, &label)?;
     let request = PlanReplacementRequest {
         node_id: node.node_id,

@@ -104,8 +104,10 @@ fn member_formatter<'a>(session: &'a Session, label: &'a str) -> MemberFormatter
 
 /// The leader's members. With `--stale`, the command needs no leader.
 async fn fetch_membership(cluster: &Cluster, session: &Session) -> Result<MembershipOverview, Failure> {
-    let members =
-        if session.global.stale { newest_members(cluster).await? } else { leader_and_members(cluster).await?.1 };
+    let members = match session.global.stale {
+        true => newest_members(cluster).await?,
+        false => leader_and_members(cluster).await.map(|(_, members)| members)?,
+    };
     let statuses = status::poll_status(cluster).await;
     let steps = Vec::from_iter(members.steps.iter().map(|step| MemberChange { node_id: step.node_id, to: step.to }));
     let spare = |changes: &[MemberChange]| {

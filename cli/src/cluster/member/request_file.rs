@@ -141,7 +141,8 @@ pub(super) async fn run(
 
     let expiry = find_issued_record(ca, &answer.new_node_certificate_pem).map(|record| record.not_after);
     let until_ms = expiry.unwrap_or_default().saturating_mul(1_000);
-    let mut report = catch_up::report(id, &leader_and_members(&cluster).await?.1);
+    let (_, members_after) = leader_and_members(&cluster).await?;
+    let mut report = catch_up::report(id, &members_after);
     report.head.extend(object! { not_after: Option<String> = crate::time::rfc3339(until_ms) });
     if started.is_none() {
         let until = session.zone.format_minute(until_ms, lang);

@@ -86,12 +86,14 @@ fn with_formatter<T>(lang: Lang, show: impl FnOnce(&MemberFormatter<'_>) -> T) -
     show(&MemberFormatter { lang, zone: &zone, label: "PRODUÇÃO", now_ms: SAMPLE_TIME_MS })
 }
 
+const WITHOUT_REMOVED: bool = false;
+
 pub(crate) fn list(lang: Lang) -> Report {
-    with_formatter(lang, |view| overview(members()).list_report(view, false))
+    with_formatter(lang, |view| overview(members()).list_report(view, WITHOUT_REMOVED))
 }
 
 pub(crate) fn list_during_change(lang: Lang) -> Report {
-    with_formatter(lang, |view| overview(members_during_change()).list_report(view, false))
+    with_formatter(lang, |view| overview(members_during_change()).list_report(view, WITHOUT_REMOVED))
 }
 
 pub(crate) fn show(lang: Lang) -> Report {

@@ -179,13 +179,14 @@ pub(crate) mod samples {
     //! Fixed responses: a cluster that has lost two of three voters, and a cluster that has lost none.
     use super::*;
     use plantao_proto::admin::v1::Member;
+    use plantao_proto::admin::v1::NodeRole::{Candidate, Leader};
 
-    fn answer(node_id: u64, last_log_index: u64, leads: bool) -> StatusProbe {
+    fn answer(node_id: u64, last_log_index: u64, role: NodeRole) -> StatusProbe {
         let members = [(1, "centro"), (2, "jardins"), (3, "cofre"), (4, "leitura")].map(|(id, name)| Member {
             node_id: id,
             name: name.into(),
             role: if id == 4 { NodeRole::Learner } else { NodeRole::Voter }.into(),
-            matched_index: if leads { 918_211 } else { 0 },
+            matched_index: if role == Leader { 918_211 } else { 0 },
             ..Member::default()
         });
         let own = GetStatusResponse {
@@ -193,7 +194,7 @@ pub(crate) mod samples {
             incarnation: 1,
             node_id,
             node_name: members[usize::try_from(node_id).unwrap() - 1].name.clone(),
-            role: if leads { NodeRole::Leader } else { NodeRole::Candidate }.into(),
+            role: role.into(),
             term: 18,
             last_log_index,
             members: members.into(),
@@ -207,19 +208,27 @@ pub(crate) mod samples {
     }
 
     pub(crate) fn lost(lang: Lang) -> Report {
-        QuorumOverview::merge(&[silent_probe(), silent_probe(), answer(3, 918_204, false), answer(4, 918_190, false)])
-            .unwrap()
-            .report(lang)
+        QuorumOverview::merge(&[
+            silent_probe(),
+            silent_probe(),
+            answer(3, 918_204, Candidate),
+            answer(4, 918_190, Candidate),
+        ])
+        .unwrap()
+        .report(lang)
     }
 
     #[test]
     fn quorum_is_a_majority_of_voters_not_of_nodes() {
-        let all =
-            QuorumOverview::merge(&[answer(1, 918_211, true), answer(2, 918_211, false), answer(3, 918_204, false)])
-                .unwrap();
+        let all = QuorumOverview::merge(&[
+            answer(1, 918_211, Leader),
+            answer(2, 918_211, Candidate),
+            answer(3, 918_204, Candidate),
+        ])
+        .unwrap();
         assert!(all.has_quorum() && all.summary() == text!("cli-quorum-there", answering = 3, voters = 3));
         assert_eq!((all.nodes[&3].lost, all.nodes[&4].lost), (Some(7), None));
-        let two = QuorumOverview::merge(&[answer(3, 918_204, false), answer(4, 918_190, false)]).unwrap();
+        let two = QuorumOverview::merge(&[answer(3, 918_204, Candidate), answer(4, 918_190, Candidate)]).unwrap();
         assert!(!two.has_quorum(), "a learner does not vote");
         assert_eq!(two.summary(), text!("cli-quorum-lost", answering = 1, voters = 3, latest = "cofre"));
         assert!(QuorumOverview::merge(&[silent_probe()]).is_none());
@@ -228,9 +237,9 @@ pub(crate) mod samples {
     /// A member of an earlier incarnation is ignored even if it has the longer log.
     #[test]
     fn quorum_overview_counts_only_the_newest_incarnation() {
-        let mut recovered = answer(3, 12, true);
+        let mut recovered = answer(3, 12, Leader);
         recovered.answer.as_mut().unwrap().incarnation = 2;
-        let overview = QuorumOverview::merge(&[answer(1, 918_211, true), recovered]).unwrap();
+        let overview = QuorumOverview::merge(&[answer(1, 918_211, Leader), recovered]).unwrap();
         assert_eq!((overview.incarnation, overview.leader.as_deref()), (2, Some("cofre")));
         assert!(overview.nodes[&1].last_log_index.is_none());
     }

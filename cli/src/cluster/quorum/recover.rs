@@ -19,6 +19,9 @@ use tokio::time::{Instant, sleep};
 
 /// The interval for polling the node.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// Whether a report describes a finished recovery or a dry run.
+const RECOVERED: bool = true;
+const PREVIEW: bool = false;
 
 #[derive(Debug, Args)]
 pub(crate) struct RecoverArgs {
@@ -56,7 +59,7 @@ pub(super) async fn run(args: RecoverArgs, session: &Session) -> Result<Exit, Fa
     note(text!("quorum-loss", index = preview.last_log_index, at));
     if args.dry_run {
         note(text!("quorum-would-do"));
-        session.out.print_report(&report(lang, &status_before, &preview, false))?;
+        session.out.print_report(&report(lang, &status_before, &preview, PREVIEW))?;
         return Ok(Exit::Done);
     }
     session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Cluster, &status_before.cluster_name, &label)?;
@@ -68,7 +71,7 @@ pub(super) async fn run(args: RecoverArgs, session: &Session) -> Result<Exit, Fa
     };
     note(text!("quorum-accepted"));
     wait_until_leader(&node, recovery.incarnation, session).await?;
-    session.out.print_report(&report(lang, &status_before, &recovery, true))?;
+    session.out.print_report(&report(lang, &status_before, &recovery, RECOVERED))?;
     note(text!("quorum-next"));
     Ok(Exit::Done)
 }
@@ -171,6 +174,6 @@ pub(crate) mod samples {
             node_name: "cofre".into(),
             ..GetStatusResponse::default()
         };
-        report(lang, &node, &response, true)
+        report(lang, &node, &response, RECOVERED)
     }
 }

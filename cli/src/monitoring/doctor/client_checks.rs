@@ -189,7 +189,7 @@ fn check_endpoints(diagnostics: &Diagnostics) -> Vec<Finding> {
 fn check_cluster_ids(diagnostics: &Diagnostics) -> Vec<Finding> {
     let answers: Vec<_> = diagnostics.nodes.iter().filter_map(|node| Some((node, node.status.as_ref()?))).collect();
     let Some((_, first)) = answers.first() else { return Vec::new() };
-    let mut seen = BTreeSet::new();
+    let mut node_ids = BTreeSet::new();
     let mut wrong = Vec::new();
     for (node, status) in &answers {
         if status.cluster_id != first.cluster_id {
@@ -200,7 +200,7 @@ fn check_cluster_ids(diagnostics: &Diagnostics) -> Vec<Finding> {
                 text!("health-d34-other", other = status.cluster_name, name = first.cluster_name),
                 Some(text!("health-d34-other.fix")),
             ));
-        } else if !seen.insert(status.node_id) {
+        } else if !node_ids.insert(status.node_id) {
             wrong.push(client_finding(
                 "D34 twice",
                 Attention,

@@ -128,11 +128,13 @@ fn faulty_diagnostics() -> Diagnostics {
 }
 
 pub(crate) fn healthy_report(lang: Lang) -> Report {
-    report(&healthy_diagnostics(), &all_findings(&healthy_diagnostics()), true, lang)
+    let show_all = true;
+    report(&healthy_diagnostics(), &all_findings(&healthy_diagnostics()), show_all, lang)
 }
 
 pub(crate) fn faulty_report(lang: Lang) -> Report {
-    report(&faulty_diagnostics(), &all_findings(&faulty_diagnostics()), false, lang)
+    let show_all = false;
+    report(&faulty_diagnostics(), &all_findings(&faulty_diagnostics()), show_all, lang)
 }
 
 fn failed_checks(diagnostics: &Diagnostics) -> Vec<String> {

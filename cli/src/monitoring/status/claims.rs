@@ -93,7 +93,8 @@ fn row(group: &[&Claim], lang: Lang) -> Vec<String> {
         say::claim_answer_sentence(
             lang,
             first.status(),
-            (age_ms, group.iter().filter_map(|claim| claim.read_age_ms).max()),
+            age_ms,
+            group.iter().filter_map(|claim| claim.read_age_ms).max(),
             first.left_ms,
             &why,
         ),

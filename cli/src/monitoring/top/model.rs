@@ -248,7 +248,7 @@ pub(super) mod tests {
             poll_data.requests = [("centro".to_owned(), count)].into();
             model.update(&poll_data, now + Duration::from_secs(count));
         }
-        let rates = model.rates()[0].1.clone();
+        let (_, rates) = model.rates()[0].clone();
         assert_eq!(rates[2..], [None, Some(0), Some(1)], "a count that fell is no rate");
         for _ in 0..500 {
             model.update(&poll_data, now);

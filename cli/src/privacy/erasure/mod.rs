@@ -149,13 +149,9 @@ fn save_atomically(path: &Path, text: String) -> Result<(), Failure> {
     let named = path.file_name().and_then(|name| name.to_str()).zip(path.parent());
     let (file, directory) = named
         .ok_or_else(|| Failure::WriteFile { path: path.into(), source: std::io::ErrorKind::InvalidInput.into() })?;
-    pages::write_pages(
-        "erasure_list",
-        directory,
-        &[RunbookPage { file: file.into(), title: String::new(), text }],
-        true,
-    )
-    .map(drop)
+    let page = RunbookPage { file: file.into(), title: String::new(), text };
+    let force = true;
+    pages::write_pages("erasure_list", directory, &[page], force).map(drop)
 }
 
 async fn load_erasure_list(
@@ -206,7 +202,7 @@ async fn declare_disposal(args: DisposalArgs, disposal: Disposal, session: &Sess
 
 /// Collects nodes and copies from the erasure reports, because only the reports name those that are out of use.
 async fn fetch_erasure_places(cluster: &ClusterCalls) -> Result<Vec<ErasurePlace>, Failure> {
-    let erasures = cluster.erasures().await?.1;
+    let (_, erasures) = cluster.erasures().await?;
     let mut places = Vec::<ErasurePlace>::new();
     for erasure in erasures.iter().filter(|one| one.stage() == ErasureStage::Erased).take(REPORTS_MAX) {
         for place in cluster.erasure_report(erasure.number).await?.places {
@@ -249,15 +245,14 @@ mod tests {
 
     #[test]
     fn name_resolves_to_the_removed_node_and_ambiguity_is_refused() {
-        let node = |node_id, in_use| ErasurePlace {
+        let removed = |node_id| ErasurePlace {
             kind: PlaceKind::Node.into(),
             state: PlaceState::Waiting.into(),
             name: "centro".into(),
             node_id,
-            in_use,
             ..ErasurePlace::default()
         };
-        let places = [node(1, false), node(4, true), node(2, false)];
+        let places = [removed(1), ErasurePlace { in_use: true, ..removed(4) }, removed(2)];
         assert!(matches!(resolve_node_or_copy(Phrase("node"), "centro", &places[..2]), Ok(Place::NodeId(1))));
         assert!(matches!(resolve_node_or_copy(Phrase("node"), "centro", &places), Err(Failure::AmbiguousId { .. })));
         assert!(matches!(resolve_node_or_copy(Phrase("disk"), "centro", &places), Err(Failure::NotFound { .. })));

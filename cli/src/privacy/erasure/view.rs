@@ -364,6 +364,6 @@ pub(crate) mod samples {
     }
 
     pub(crate) fn cancelled(lang: Lang) -> Report {
-        change_report(lang, "erasure.cancel", true)
+        change_report(lang, "erasure.cancel", crate::session::idempotence::CHANGED)
     }
 }

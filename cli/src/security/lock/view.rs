@@ -27,9 +27,10 @@ impl<'a> LockFormatter<'a> {
         let lang = self.lang;
         let mut footer = Vec::new();
         for server in servers.iter().filter(|server| is_locked(server)) {
+            let (label, _) = lock_status_label(server);
             if since_ms.is_some() {
                 footer.extend(self.describe_if_unlocked_since(server));
-            } else if lock_status_label(server).0 != Phrase("lock-running-word") && !server.keys_replaced {
+            } else if label != Phrase("lock-running-word") && !server.keys_replaced {
                 footer.extend(self.verdict(server));
             }
             match server {

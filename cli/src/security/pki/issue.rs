@@ -5,7 +5,7 @@ use crate::certificates::ca::{CaArgs, check_node_trusts_ca, start_certificate_le
 use crate::failure::Failure;
 use crate::input;
 use crate::session::Session;
-use crate::session::idempotence::Differences;
+use crate::session::idempotence::{CHANGED, Differences, UNCHANGED};
 use crate::session::options::role_parser;
 use clap::Args;
 use plantao_client::{AdminNode, Cluster};
@@ -74,7 +74,7 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failu
     if let Some(issued) = ca.find_reusable_leaf(&request, pem.as_deref(), &args.out, &file, now)?
         && is_accepted_by_cluster(&issued.record, cluster.as_ref()).await?
     {
-        return session.report_change(issued_certificate_report(lang, &session.zone, &issued), false);
+        return session.report_change(issued_certificate_report(lang, &session.zone, &issued), UNCHANGED);
     }
     let leaf = match &pem {
         Some(pem) => ca.prepare_leaf_for_csr(pem, &request, &args.out, &file, now)?,
@@ -95,7 +95,7 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failu
     if args.whom.node.is_some() && args.host.is_empty() {
         session.out.print_translated_note(&say!(lang, "install-without-host"));
     }
-    session.report_change(issued_certificate_report(lang, &session.zone, &leaf.write()?), true)?;
+    session.report_change(issued_certificate_report(lang, &session.zone, &leaf.write()?), CHANGED)?;
     if args.whom.name.is_some() && args.request.is_none() {
         session.print_hint(&say!(lang, "install-how-to-use", files = args.out.join(file.as_str()).display()));
     }

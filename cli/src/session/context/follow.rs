@@ -58,7 +58,7 @@ async fn current_status(context: &Context) -> Option<GetStatusResponse> {
             if status.leader_id == 0 || status.applied_index < status.committed_index { Err(()) } else { Ok(status) }
         })
     });
-    Some(timeout(REFRESH_TIME_MAX, select_ok(requests)).await.ok()?.ok()?.0)
+    timeout(REFRESH_TIME_MAX, select_ok(requests)).await.ok()?.ok().map(|(status, _)| status)
 }
 
 /// Returns the members with the addresses that the cluster has for them, units first.

@@ -15,7 +15,8 @@ pub(crate) async fn follow_moved_relay(
     options: &ConnectOptions,
 ) -> Option<()> {
     let mut contexts = Contexts::load(path).ok()?;
-    let mut context = known_nodes::add_known_nodes(contexts.get(Some(name), path).ok()?.1, name, path);
+    let (_, saved) = contexts.get(Some(name), path).ok()?;
+    let mut context = known_nodes::add_known_nodes(saved, name, path);
     let mut callable = context.nodes.iter_mut().filter(|node| !node.behind_nat);
     let (Some(lost), None) = (callable.next(), callable.next()) else { return None };
     lost.endpoint = relay.public();

@@ -6,16 +6,16 @@ use crate::golden::{SAMPLE_TIME_MS, extract_commands, shell_words, zone};
 use crate::help;
 use clap::CommandFactory;
 
-fn member(node_id: u64, name: &str, role: NodeRole, keyed: bool) -> Member {
+fn unit_member(node_id: u64, name: &str, role: NodeRole) -> Member {
     Member {
         node_id,
         name: name.into(),
         site: format!("local-{name}"),
         country: "BR".into(),
-        medium: if keyed { "ssd" } else { "hdd" }.into(),
+        medium: "ssd".into(),
         peer_address: format!("10.0.0.{node_id}:7402"),
         role: role.into(),
-        keyed,
+        keyed: true,
         ..Member::default()
     }
 }
@@ -34,9 +34,9 @@ fn answer(node_id: u64, role: NodeRole, members: Vec<Member>) -> GetStatusRespon
 
 fn three_members() -> Vec<Member> {
     vec![
-        member(3, "cofre", NodeRole::Voter, false),
-        member(1, "centro", NodeRole::Leader, true),
-        member(2, "jardins", NodeRole::Voter, true),
+        Member { keyed: false, medium: "hdd".into(), ..unit_member(3, "cofre", NodeRole::Voter) },
+        unit_member(1, "centro", NodeRole::Leader),
+        unit_member(2, "jardins", NodeRole::Voter),
     ]
 }
 
@@ -58,9 +58,9 @@ pub(crate) fn sample_runbook() -> String {
 
 #[test]
 fn every_runbook_command_parses() {
-    let single = vec![member(1, "centro", NodeRole::Leader, true)];
+    let single = vec![unit_member(1, "centro", NodeRole::Leader)];
     let mut learner = three_members();
-    learner.push(member(4, "moema", NodeRole::Learner, true));
+    learner.push(unit_member(4, "moema", NodeRole::Learner));
     for answers in [
         [answer(1, NodeRole::Leader, three_members())],
         [answer(2, NodeRole::Candidate, three_members())],
@@ -84,7 +84,7 @@ fn every_runbook_command_parses() {
 #[test]
 fn units_take_over_before_the_off_site_node_and_never_a_learner() {
     let mut members = three_members();
-    members.push(member(4, "moema", NodeRole::Learner, true));
+    members.push(unit_member(4, "moema", NodeRole::Learner));
     let cluster = named(&[answer(1, NodeRole::Leader, members)], &[]);
     let names: Vec<&str> = cluster.next_leaders(1).iter().map(|place| place.name.as_str()).collect();
     assert_eq!(names, ["jardins", "cofre"]);
@@ -124,10 +124,11 @@ fn node_name_cannot_inject_a_path_or_a_command() {
 fn removed_nodes_runbook_page_is_deleted_and_other_files_stay() {
     let directory = tempfile::tempdir().unwrap();
     let out = directory.path();
-    let of = |members| runbook::runbook_pages(&named(&[answer(1, NodeRole::Leader, members)], &[]));
-    output::write_pages("runbook", out, &of(three_members()), false).unwrap();
+    let pages_for = |members| runbook::runbook_pages(&named(&[answer(1, NodeRole::Leader, members)], &[]));
+    let force = false;
+    output::write_pages("runbook", out, &pages_for(three_members()), force).unwrap();
     fs::write(out.join("queda-de-energia.md"), "# Falta de luz\n\nLigue o gerador.\n").unwrap();
-    let pages = of(three_members()[..2].to_vec());
+    let pages = pages_for(three_members()[..2].to_vec());
     delete_stale_pages(out, &pages, "outro").unwrap();
     assert!(out.join("queda-jardins.md").exists());
     delete_stale_pages(out, &pages, "estetica-sul").unwrap();

@@ -433,8 +433,8 @@ fn majority(cluster: &RunbookCluster) -> RunbookPage {
     let voters: Vec<&RunbookNode> = cluster.nodes.iter().filter(|node| node.votes).collect();
     let list: String = voters.iter().map(|node| format!("- {} ({})\n", node.name, node.site)).collect();
     let survivor = voters.first().map_or("NÓ", |node| node.name.as_str());
-    let other = cluster.nodes.iter().find(|node| node.keyed && node.name != survivor);
-    let other = other.map_or("unidade-nova", |node| node.name.as_str());
+    let other_unit = cluster.nodes.iter().find(|node| node.keyed && node.name != survivor);
+    let other_unit = other_unit.map_or("unidade-nova", |node| node.name.as_str());
     let revocation =
         |node: &RunbookNode| format!("   - {}: `plantao pki revoke {} --machine`\n", node.name, node.number);
     let revocations: String = cluster.nodes.iter().map(revocation).collect();
@@ -466,7 +466,7 @@ fn majority(cluster: &RunbookCluster) -> RunbookPage {
          $ plantao quorum recover --keep {survivor} --reason 'maioria perdida'\n\
          ```\n\n\
          3. Antes disso, guarde os discos dos nós perdidos, se existirem: não os apague e **não os ligue depois**.\n\
-         4. Convide cada servidor novo, por exemplo: `plantao member add {other}`. Para o nó externo, acrescente \
+         4. Convide cada servidor novo, por exemplo: `plantao member add {other_unit}`. Para o nó externo, acrescente \
          `--off-site`. Se não sobrou nenhuma unidade, o primeiro servidor novo pede a chave de recuperação.\n\
          5. Revogue os certificados de cada servidor perdido, e só deles:\n\n\
          {revocations}\n\

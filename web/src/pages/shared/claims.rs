@@ -28,7 +28,8 @@ impl ClaimView {
         let answer = claims::claim_answer_sentence(
             Lang::PtBr,
             claim.status(),
-            (claim.age_ms, claim.read_age_ms),
+            claim.age_ms,
+            claim.read_age_ms,
             claim.left_ms,
             &why,
         );

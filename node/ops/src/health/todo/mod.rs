@@ -199,8 +199,7 @@ impl TodoReport {
         };
         let worst = self.claims.iter().filter(|one| one.kind == claim.name()).max_by_key(rank)?;
         let why = Lang::PtBr.say(worst.cause_text());
-        let said =
-            claims::claim_answer_sentence(Lang::PtBr, worst.status(), (worst.age_ms, worst.read_age_ms), 0, &why);
+        let said = claims::claim_answer_sentence(Lang::PtBr, worst.status(), worst.age_ms, worst.read_age_ms, 0, &why);
         let detail = format!("{}{}{said}.", worst.subject, if worst.subject.is_empty() { "" } else { ": " });
         let (answer, detail, advice) = match worst.status() {
             "holds" => (said, String::new(), None),
