@@ -119,11 +119,11 @@ fn reports_match_golden_files() {
     check_report("status-attention.txt", samples::degraded_report);
     check_report("status-link-cut.txt", samples::link_cut);
     check_report("status-no-quorum.txt", samples::no_quorum);
-    check_report("health.txt", crate::monitoring::health::samples::list);
+    check_report("health.txt", crate::monitoring::health::samples::sample_report);
     check_report("doctor-good.txt", crate::monitoring::doctor::samples::healthy_report);
     check_report("doctor-attention.txt", crate::monitoring::doctor::samples::faulty_report);
     check_golden_file("top.txt", &top::screens());
-    check_golden_file("events.txt", &crate::monitoring::events::samples::lines());
+    check_golden_file("events.txt", &crate::monitoring::events::samples::sample_output());
     check_report("history.txt", crate::monitoring::history::samples::sample_report);
     check_report("lead-policy.txt", crate::cluster::leadership::samples::paused_report);
     check_report("failover.txt", crate::cluster::failover::samples::elected);
@@ -134,11 +134,11 @@ fn reports_match_golden_files() {
     check_report("compliance-321-does-not-hold.txt", crate::backup::compliance::samples::rule_violated_report);
     check_report("quorum-lost.txt", crate::cluster::quorum::samples::lost);
     check_report("quorum-recovered.txt", crate::cluster::quorum::recover::samples::recovered_report);
-    check_report("copies.txt", crate::backup::copies::samples::list);
-    check_report("agenda-list.txt", crate::clinic::agenda::samples::list);
+    check_report("copies.txt", crate::backup::copies::samples::sample_list_report);
+    check_report("agenda-list.txt", crate::clinic::agenda::samples::sample_list_report);
     check_report("agenda-list-named.txt", crate::clinic::agenda::samples::named_list_report);
     check_report("agenda-history.txt", crate::clinic::agenda::history::samples::sample_report);
-    check_report("restore-plan.txt", crate::clinic::undo::view::samples::plan);
+    check_report("restore-plan.txt", crate::clinic::undo::view::samples::sample_plan_report);
     check_report("restore-plan-nothing.txt", crate::clinic::undo::view::samples::empty_plan_report);
     check_report("restore-apply.txt", crate::clinic::undo::view::samples::applied_report);
     check_report("archive-status.txt", crate::backup::view::samples::status_report);
@@ -156,8 +156,8 @@ fn reports_match_golden_files() {
     };
     let is_removed = false;
     check_report("archive-prune.txt", |lang| prune::prune_report(lang, "/media/backup", totals, is_removed));
-    check_report("archive-verify.txt", crate::backup::view::samples::damaged);
-    check_report("protect-list.txt", crate::backup::computer::samples::list);
+    check_report("archive-verify.txt", crate::backup::view::samples::damaged_copy_report);
+    check_report("protect-list.txt", crate::backup::computer::samples::sample_list_report);
     check_report("protect-prune.txt", crate::backup::computer::samples::pruning_report);
     check_report("protect-repair.txt", crate::backup::computer::samples::repair_report);
     check_report("protect-undelete.txt", crate::backup::computer::samples::undeleted_report);
@@ -165,55 +165,55 @@ fn reports_match_golden_files() {
     check_report("status-computers.txt", crate::backup::computer::samples::status_report);
     check_report("drill-run.txt", crate::backup::drill::view::samples::late_drill_report);
     check_report("drill-list.txt", crate::backup::drill::view::samples::all_drills_report);
-    check_report("drill-list-overdue.txt", crate::backup::drill::view::samples::due);
-    check_report("drill-report.txt", crate::backup::drill::view::samples::report);
+    check_report("drill-list-overdue.txt", crate::backup::drill::view::samples::overdue_report);
+    check_report("drill-report.txt", crate::backup::drill::view::samples::sample_saved_report);
     check_report("keys-awaits-manager.txt", crate::security::keys::view::samples::awaiting_manager_report);
     check_report("keys-done.txt", crate::security::keys::view::samples::finished_rotation_report);
-    check_report("lock-status.txt", crate::security::lock::samples::status);
+    check_report("lock-status.txt", crate::security::lock::samples::sample_status_report);
     check_report("lock-block.txt", crate::security::lock::samples::incomplete_block_report);
     check_report("lock-allow.txt", crate::security::lock::samples::sample_allow_report);
     check_report("erasure-list.txt", crate::privacy::erasure::view::samples::all);
-    check_report("erasure-report.txt", crate::privacy::erasure::view::samples::waiting);
+    check_report("erasure-report.txt", crate::privacy::erasure::view::samples::waiting_report);
     check_report("erasure-save-list.txt", crate::privacy::erasure::view::samples::sample_saved_list_report);
     check_report("erasure-load-list.txt", crate::privacy::erasure::view::samples::sample_unverified_list_report);
-    check_report("erasure-cancel.txt", crate::privacy::erasure::view::samples::cancelled);
+    check_report("erasure-cancel.txt", crate::privacy::erasure::view::samples::cancelled_report);
     check_report("retention-expired.txt", crate::privacy::retention::samples::sample_expired_report);
     check_report("retention-show.txt", crate::privacy::retention::samples::sample_retention_report);
     check_report("retention-holds.txt", crate::privacy::retention::samples::sample_holds_report);
     for (name, sample) in crate::privacy::samples::ALL {
         check_report(&format!("privacy-{name}.txt"), sample);
     }
-    check_report("patient-get.txt", crate::clinic::patient::samples::get);
+    check_report("patient-get.txt", crate::clinic::patient::samples::sample_get_report);
     check_report("patient-find.txt", crate::clinic::patient::samples::find_patients);
     check_report("image-list.txt", crate::clinic::image::view::samples::list_report);
     check_report("image-show.txt", crate::clinic::image::view::samples::image_report);
-    check_report("image-put.txt", crate::clinic::image::view::samples::put);
-    check_report("image-get.txt", crate::clinic::image::view::samples::get);
+    check_report("image-put.txt", crate::clinic::image::view::samples::sample_put_report);
+    check_report("image-get.txt", crate::clinic::image::view::samples::sample_get_report);
     check_report("image-verify.txt", crate::clinic::image::view::samples::verify_report);
     check_report("file-list.txt", crate::clinic::file::view::samples::removed_files_report);
     check_report("file-put.txt", crate::clinic::file::view::samples::put_report);
-    check_report("file-get.txt", crate::clinic::file::view::samples::get);
+    check_report("file-get.txt", crate::clinic::file::view::samples::sample_get_report);
     check_report("record-list.txt", crate::clinic::record::samples::list_records);
-    check_report("record-get.txt", crate::clinic::record::samples::get);
-    check_report("consent-list.txt", crate::clinic::consent::samples::list);
-    check_report("audit-list.txt", crate::clinic::audit::samples::list);
+    check_report("record-get.txt", crate::clinic::record::samples::sample_get_report);
+    check_report("consent-list.txt", crate::clinic::consent::samples::sample_list_report);
+    check_report("audit-list.txt", crate::clinic::audit::samples::sample_list_report);
     check_report("audit-list-named.txt", crate::clinic::audit::samples::named_list_report);
     check_report("audit-verify.txt", crate::clinic::audit::samples::verify_report);
-    check_report("unit-list.txt", crate::clinic::directory::samples::run_unit_command);
-    check_report("room-list.txt", crate::clinic::directory::samples::run_room_command);
-    check_report("pki-list.txt", crate::security::pki::samples::list);
+    check_report("unit-list.txt", crate::clinic::directory::samples::unit_list_report);
+    check_report("room-list.txt", crate::clinic::directory::samples::room_list_report);
+    check_report("pki-list.txt", crate::security::pki::samples::sample_list_report);
     check_report("pki-push.txt", crate::security::pki::samples::install_results_sample);
     check_report("import.txt", crate::clinic::import::samples::partly_refused_report);
     check_report("import-conflicting.txt", crate::clinic::import::samples::conflicting);
-    check_golden_file("import-story.txt", &crate::clinic::import::samples::explanations());
+    check_golden_file("import-story.txt", &crate::clinic::import::samples::explanation_texts());
     check_report("import-list.txt", crate::clinic::import::samples::import_list_report);
     check_report("import-undo.txt", crate::clinic::import::samples::undo_report);
-    check_report("bench.txt", crate::utilities::bench::samples::write);
+    check_report("bench.txt", crate::utilities::bench::samples::write_bench_report);
     check_report("bench-image.txt", crate::utilities::bench::samples::image_put);
-    check_report("member-list.txt", crate::cluster::member::samples::list);
+    check_report("member-list.txt", crate::cluster::member::samples::sample_list_report);
     check_report("member-list-under-way.txt", crate::cluster::member::samples::list_during_change);
-    check_report("member-show.txt", crate::cluster::member::samples::show);
-    check_report("member-diff.txt", crate::cluster::member::samples::diff);
+    check_report("member-show.txt", crate::cluster::member::samples::sample_show_report);
+    check_report("member-diff.txt", crate::cluster::member::samples::sample_diff_report);
     check_report("member-diff-nothing.txt", crate::cluster::member::samples::empty_diff);
     check_report("upgrade-under-way.txt", crate::cluster::upgrade::samples::upgrade_in_progress_report);
     check_report("upgrade-can-end.txt", crate::cluster::upgrade::samples::finalizable_report);
@@ -222,38 +222,38 @@ fn reports_match_golden_files() {
     check_report("agenda-list-forecast.txt", crate::clinic::agenda::samples::forecast_list_report);
     check_report("outbox.txt", crate::clinic::outbox::samples::node_list_report);
     check_report("outbox-entries.txt", crate::clinic::outbox::samples::entry_list_report);
-    check_report("outbox-result.txt", crate::clinic::outbox::samples::results);
+    check_report("outbox-result.txt", crate::clinic::outbox::samples::sample_results_report);
     check_report("outbox-import.txt", crate::clinic::outbox::samples::import_report);
-    check_report("pending-list.txt", crate::clinic::pending::samples::list);
-    check_report("pending-show.txt", crate::clinic::pending::samples::show);
+    check_report("pending-list.txt", crate::clinic::pending::samples::sample_list_report);
+    check_report("pending-show.txt", crate::clinic::pending::samples::sample_show_report);
     check_report("explain.txt", crate::utilities::explain::samples::slot_taken);
     check_report("explain-alert.txt", crate::utilities::explain::samples::no_leader);
     check_golden_file("runbook.txt", &crate::utilities::runbook::samples::sample_runbook());
-    check_golden_file("watch.txt", &crate::clinic::watch::samples::lines());
+    check_golden_file("watch.txt", &crate::clinic::watch::samples::sample_output());
 }
 
 /// No report prints a control character in any format. Such characters can come from patients' names and servers' messages.
 #[test]
 fn no_report_prints_control_characters() {
     for report in [
-        crate::clinic::patient::samples::get,
-        crate::clinic::record::samples::get,
+        crate::clinic::patient::samples::sample_get_report,
+        crate::clinic::record::samples::sample_get_report,
         samples::degraded_report,
-        crate::monitoring::health::samples::list,
+        crate::monitoring::health::samples::sample_report,
         crate::monitoring::doctor::samples::faulty_report,
         crate::monitoring::history::samples::sample_report,
         crate::clinic::image::view::samples::list_report,
         crate::clinic::image::view::samples::image_report,
         crate::clinic::file::view::samples::removed_files_report,
-        crate::clinic::image::view::samples::put,
-        crate::cluster::member::samples::show,
+        crate::clinic::image::view::samples::sample_put_report,
+        crate::cluster::member::samples::sample_show_report,
         crate::cluster::upgrade::samples::upgrade_in_progress_report,
         crate::clinic::agenda::history::samples::sample_report,
-        crate::clinic::undo::view::samples::plan,
+        crate::clinic::undo::view::samples::sample_plan_report,
         crate::backup::view::samples::status_report,
         crate::privacy::retention::samples::sample_holds_report,
         crate::clinic::outbox::samples::import_report,
-        crate::clinic::pending::samples::show,
+        crate::clinic::pending::samples::sample_show_report,
     ]
     .into_iter()
     .chain(crate::privacy::samples::ALL.map(|(_, sample)| sample))
@@ -269,29 +269,29 @@ fn no_report_prints_control_characters() {
 fn json_is_the_same_in_every_language() {
     for report in [
         samples::degraded_report as fn(Lang) -> Report,
-        crate::monitoring::health::samples::list,
+        crate::monitoring::health::samples::sample_report,
         crate::monitoring::doctor::samples::faulty_report,
-        crate::clinic::agenda::samples::list,
-        crate::clinic::record::samples::get,
-        crate::clinic::image::view::samples::put,
+        crate::clinic::agenda::samples::sample_list_report,
+        crate::clinic::record::samples::sample_get_report,
+        crate::clinic::image::view::samples::sample_put_report,
         crate::clinic::image::view::samples::verify_report,
         crate::monitoring::history::samples::sample_report,
         crate::cluster::switchover::samples::done,
         crate::utilities::explain::samples::slot_taken,
         crate::utilities::explain::samples::no_leader,
-        crate::cluster::member::samples::diff,
+        crate::cluster::member::samples::sample_diff_report,
         crate::cluster::upgrade::samples::upgrade_in_progress_report,
-        crate::clinic::undo::view::samples::plan,
+        crate::clinic::undo::view::samples::sample_plan_report,
         crate::clinic::undo::view::samples::applied_report,
         crate::security::keys::view::samples::finished_rotation_report,
-        crate::security::lock::samples::status,
+        crate::security::lock::samples::sample_status_report,
         crate::security::lock::samples::incomplete_block_report,
-        crate::backup::computer::samples::list,
+        crate::backup::computer::samples::sample_list_report,
         crate::backup::computer::samples::pruning_report,
-        crate::privacy::erasure::view::samples::waiting,
+        crate::privacy::erasure::view::samples::waiting_report,
         crate::clinic::outbox::samples::node_list_report,
         crate::clinic::outbox::samples::import_report,
-        crate::clinic::pending::samples::show,
+        crate::clinic::pending::samples::sample_show_report,
     ]
     .into_iter()
     .chain(crate::privacy::samples::ALL.map(|(_, sample)| sample))

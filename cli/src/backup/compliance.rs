@@ -105,7 +105,7 @@ fn show_progress(bar: &ProgressBar, progress: &ProofProgress, lang: Lang) {
         ProofStep::Challenge => Phrase("proved"),
         ProofStep::Expected | ProofStep::Unspecified => Phrase("chunks"),
     };
-    bar.set_message(lang.word(word));
+    bar.set_message(lang.localize(word));
     bar.set_length(progress.total.max(progress.done));
     bar.set_position(progress.done);
 }
@@ -143,7 +143,7 @@ pub(crate) fn answer_cell(answer: HolderAnswer, lang: Lang) -> Cell {
         HolderAnswer::NoStore => (Phrase("no-store"), Tone::Bad),
         HolderAnswer::Refuted => (Phrase("refuted"), Tone::Bad),
     };
-    Cell { text: lang.word(word).to_owned(), tone }
+    Cell { text: lang.localize(word).to_owned(), tone }
 }
 
 /// Formats an age in the largest whole unit that fits.
@@ -317,7 +317,7 @@ fn proof_report(proof: &Proof, backups: &[ArchiveCopy], reader: &Formatter<'_>) 
         }
         None => say!(lang, "backup-total-loss-of-all"),
     });
-    footer.push(format!("3-2-1: {}", lang.word(word)));
+    footer.push(format!("3-2-1: {}", lang.localize(word)));
     Report {
         kind: "compliance_321",
         head: object! {

@@ -138,7 +138,7 @@ fn copies_report(response: &ListCopiesResponse, lang: Lang) -> Report {
                 answer_cell(copy.answer(), lang),
                 held.into(),
                 format_age(copy.check_age_ms).into(),
-                Cell { text: first(lang.word(word).to_owned()), tone },
+                Cell { text: first(lang.localize(word).to_owned()), tone },
             ]
         })
     });
@@ -171,7 +171,7 @@ pub(crate) mod samples {
     use crate::golden::id;
     use plantao_proto::admin::v1::{Copy, HolderAnswer};
 
-    pub(crate) fn list(lang: Lang) -> Report {
+    pub(crate) fn sample_list_report(lang: Lang) -> Report {
         let copy = |node_id, name: &str, medium: &str, held| Copy {
             node_id,
             name: name.into(),

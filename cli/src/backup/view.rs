@@ -27,7 +27,7 @@ impl Formatter<'_> {
         let (mut rows, mut values, mut footer) = (Vec::new(), Vec::new(), Vec::new());
         for node in nodes {
             let StateLabels { json_key: key, phrase: word, tone } = archive_state_labels(node.state());
-            let state = Cell { text: self.lang.word(word).to_owned(), tone };
+            let state = Cell { text: self.lang.localize(word).to_owned(), tone };
             rows.push(self.row(
                 &node.node_name,
                 node.node_id.to_string(),
@@ -51,14 +51,14 @@ impl Formatter<'_> {
             footer.extend(self.node_remarks(node, nodes));
         }
         for address in silent {
-            let state = Cell { text: self.lang.word(Phrase("state-silent")).to_owned(), tone: Tone::Bad };
+            let state = Cell { text: self.lang.localize(Phrase("state-silent")).to_owned(), tone: Tone::Bad };
             rows.push(self.row(address, String::new(), state, &[], 0, 0));
         }
         let best = nodes.iter().max_by_key(|node| node.applied_index);
         let (copies, now_ms) = best.map_or((&[][..], 0), |node| (&node.copies, node.now_ms));
         for copy in copies {
             let StateLabels { phrase: word, tone, .. } = copy_state_labels(copy);
-            let state = Cell { text: self.lang.word(word).to_owned(), tone };
+            let state = Cell { text: self.lang.localize(word).to_owned(), tone };
             let id = ids::hex(&copy.id).chars().take(8).collect();
             let place =
                 if copy.name.is_empty() { copy.place.clone() } else { format!("{}: {}", copy.name, copy.place) };
@@ -424,7 +424,7 @@ pub(crate) mod samples {
         Catalog::sign(head, [(file, [7; 32])].into(), &signer)
     }
 
-    pub(crate) fn damaged(lang: Lang) -> Report {
+    pub(crate) fn damaged_copy_report(lang: Lang) -> Report {
         let newest = catalog();
         let found = CopyVerification {
             damaged: newest.content_files().map(|(path, _)| path).collect(),

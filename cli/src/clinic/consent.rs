@@ -147,14 +147,14 @@ pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Ex
             let mut exit =
                 session.print_write_outcome(WriteTarget { action: "consent.grant", object }, &header, written)?;
             // The consent is printed first: if the upload fails, `file put --consent` needs its id.
-            for (path, recovery_key) in terms {
+            for (path, form_file) in terms {
                 let consent_form = NewDocument {
                     consent_id: Some(object),
-                    ..recovery_key.document(Some(patient), unit, KIND_CONSENT_FORM)
+                    ..form_file.document(Some(patient), unit, KIND_CONSENT_FORM)
                 };
                 let stored = Box::pin(file::store_document(
                     session,
-                    &recovery_key,
+                    &form_file,
                     consent_form,
                     None,
                     PutOptions::default().stall_timeout,
@@ -211,7 +211,7 @@ fn purpose_names(consent: &Consent) -> impl Iterator<Item = (&'static str, Optio
 }
 
 fn purposes_text(lang: Lang, consent: &Consent) -> String {
-    purpose_names(consent).map(|(_, word)| word.map_or("?", |word| lang.word(word))).collect::<Vec<_>>().join(", ")
+    purpose_names(consent).map(|(_, word)| word.map_or("?", |word| lang.localize(word))).collect::<Vec<_>>().join(", ")
 }
 
 fn to_json(consent: &Consent) -> Object {
@@ -234,7 +234,7 @@ fn until(lang: Lang, zone: &Zone, consent: &Consent) -> String {
 
 fn revoked_cell(lang: Lang, consent: &Consent) -> Cell {
     let (word, tone) = if consent.revoked { (Phrase("yes"), Tone::Warn) } else { (Phrase("no"), Tone::Plain) };
-    Cell { text: lang.word(word).to_owned(), tone }
+    Cell { text: lang.localize(word).to_owned(), tone }
 }
 
 fn list_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, consents: &[Consent]) -> Report {
@@ -298,7 +298,7 @@ pub(crate) mod samples {
     use super::*;
     use crate::golden::{SAMPLE_TIME_MS, id, sample_as_of, zone};
 
-    pub(crate) fn list(lang: Lang) -> Report {
+    pub(crate) fn sample_list_report(lang: Lang) -> Report {
         let consent = |byte, revoked| Consent {
             id: id(byte),
             patient_id: id(9),

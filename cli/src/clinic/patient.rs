@@ -488,7 +488,7 @@ fn search_report(lang: Lang, as_of: Option<&AsOf>, patients: &[Patient], more: b
             death_date(&who)
                 .map_or_else(
                     || display_name(&who).to_owned(),
-                    |_| format!("{} ({})", display_name(&who), lang.word(Phrase("death"))),
+                    |_| format!("{} ({})", display_name(&who), lang.localize(Phrase("death"))),
                 )
                 .into(),
             cpf(&who.cpf, lang).into(),
@@ -551,7 +551,7 @@ pub(crate) mod samples {
         }
     }
 
-    pub(crate) fn get(lang: Lang) -> Report {
+    pub(crate) fn sample_get_report(lang: Lang) -> Report {
         patient_view(lang, Some(&sample_as_of()), &ana(), &Names::fixed([(1, "Clínica Centro")]))
     }
 

@@ -231,7 +231,7 @@ fn to_json(head: &RecordHead) -> Object {
 
 /// An import gives the earliest possible time to records whose source has no date.
 fn format_authored_time(lang: Lang, zone: &Zone, ms: i64) -> String {
-    if ms == TIME_MS_MIN { lang.word(Phrase("no-date")).to_owned() } else { zone.format_minute(ms, lang) }
+    if ms == TIME_MS_MIN { lang.localize(Phrase("no-date")).to_owned() } else { zone.format_minute(ms, lang) }
 }
 
 fn list_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, records: &[RecordHead], gaps: &[Gap]) -> Report {
@@ -327,7 +327,7 @@ pub(crate) mod samples {
         list_view(lang, &zone(), Some(&sample_as_of()), &[head(3), head(4)], &[])
     }
 
-    pub(crate) fn get(lang: Lang) -> Report {
+    pub(crate) fn sample_get_report(lang: Lang) -> Report {
         let response = GetRecordResponse {
             as_of: Some(sample_as_of()),
             head: Some(head(3)),

@@ -105,7 +105,7 @@ pub(crate) mod samples {
     use super::*;
     use crate::golden::{SAMPLE_TIME_MS, id, zone};
 
-    pub(crate) fn lines() -> String {
+    pub(crate) fn sample_output() -> String {
         let change = Change {
             index: 42,
             at_ms: SAMPLE_TIME_MS,

@@ -339,7 +339,7 @@ impl PolicyChangeSummary {
             kind: "lead_policy",
             head: Object::default(),
             items: Items::One("lead_policy", value),
-            table: Table::pairs(lang, vec![(Phrase("outcome"), lang.word(word).into())]),
+            table: Table::pairs(lang, vec![(Phrase("outcome"), lang.localize(word).into())]),
         }
     }
 }

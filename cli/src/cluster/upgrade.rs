@@ -118,7 +118,7 @@ fn report(
     };
     let mut footer = vec![lang.say(text!("upgrade-level", level = upgrade.level, common))];
     if upgrade.raised_ms != 0 {
-        footer.push(format!("{}: {} · {}", lang.word(Phrase("at")), minute(upgrade.raised_ms), upgrade.reason));
+        footer.push(format!("{}: {} · {}", lang.localize(Phrase("at")), minute(upgrade.raised_ms), upgrade.reason));
     }
     // While a node does not serve, upgrading one node at a time would stop the clinic.
     footer.push(match unserved {
@@ -133,7 +133,7 @@ fn report(
         vec![
             Cell::from(node.node_id.to_string()),
             node.name.as_str().into(),
-            lang.word(role).into(),
+            lang.localize(role).into(),
             or_dash(node.version.clone()).into(),
             or_dash(format!("{}–{}", node.level_min, node.level_max)).into(),
             Cell { text: lang.say(state), tone },

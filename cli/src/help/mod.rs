@@ -65,11 +65,11 @@ fn hide_global_options(command: Command, globals: &[String]) -> Command {
 }
 
 fn examples_and_exit_codes(examples: &Examples, lang: Lang) -> String {
-    let mut text = format!("{}:\n", lang.word(Phrase("help-page-examples")));
+    let mut text = format!("{}:\n", lang.localize(Phrase("help-page-examples")));
     for example in examples.lines {
         text.push_str(&format!("  {example}\n"));
     }
-    text.push_str(&format!("\n{}:\n", lang.word(Phrase("help-page-exits"))));
+    text.push_str(&format!("\n{}:\n", lang.localize(Phrase("help-page-exits"))));
     let (usual, special): (Vec<Exit>, Vec<Exit>) =
         examples.exits.iter().copied().partition(|exit| !examples.path.is_empty() && USUAL_EXITS.contains(exit));
     for exit in special {
@@ -80,7 +80,7 @@ fn examples_and_exit_codes(examples: &Examples, lang: Lang) -> String {
         text.push_str(&format!("    {}\n", say!(lang, "help-usual-exits", codes = codes.join(", "))));
     }
     if !examples.path.is_empty() {
-        text.push_str(&format!("\n{}", lang.word(Phrase("help-page-globals-are"))));
+        text.push_str(&format!("\n{}", lang.localize(Phrase("help-page-globals-are"))));
     }
     text.trim_end().to_owned()
 }

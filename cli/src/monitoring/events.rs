@@ -227,7 +227,7 @@ pub(crate) mod samples {
     use super::*;
     use crate::golden::{SAMPLE_TIME_MS, zone};
 
-    pub(crate) fn lines() -> String {
+    pub(crate) fn sample_output() -> String {
         let kinds = (1..=16).filter_map(|kind| EventKind::try_from(kind).ok());
         let events: Vec<ReportedEvent> = kinds
             .zip(1..)

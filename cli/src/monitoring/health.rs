@@ -109,7 +109,7 @@ fn health_report(probes: &[HealthProbe], lang: Lang) -> Report {
         vec![
             Cell { text: format!("{mark} {}", probe.address), tone },
             name.into(),
-            lang.word(word).into(),
+            lang.localize(word).into(),
             format!("{} ms", format_decimal(lang, probe.latency.as_secs_f64() * 1_000.0, 1)).into(),
             if error.is_empty() { "–".into() } else { error.into() },
         ]
@@ -163,7 +163,7 @@ pub(crate) mod samples {
         vec![probe(1, "centro"), sealed, silent]
     }
 
-    pub(crate) fn list(lang: Lang) -> Report {
+    pub(crate) fn sample_report(lang: Lang) -> Report {
         health_report(&sample_probes(), lang)
     }
 

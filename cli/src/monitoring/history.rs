@@ -183,7 +183,7 @@ fn dash() -> String {
 
 fn change_row(change: &LeadershipChange, lang: Lang, zone: &Zone) -> Vec<Cell> {
     let seconds = |ms: Option<u64>| ms.map_or_else(dash, |ms| format_seconds(ms, lang));
-    let word = |word: Option<Phrase>| word.map_or_else(dash, |word| lang.word(word).to_owned());
+    let word = |word: Option<Phrase>| word.map_or_else(dash, |word| lang.localize(word).to_owned());
     let cause = word(leader_change_cause_word(change.cause()));
     let cause = if change.reason.is_empty() { cause } else { format!("{cause}: {}", change.reason) };
     let tone = if change.kind() == LeadKind::Planned { Tone::Plain } else { Tone::Warn };
@@ -269,9 +269,9 @@ fn recovery_row(recovery: &QuorumRecovery, lang: Lang, zone: &Zone) -> Vec<Cell>
     vec![
         recovery.last_term.to_string().into(),
         zone.format_second(recovery.at_ms, lang).into(),
-        Cell { text: lang.word(Phrase("recovery")).to_owned(), tone: Tone::Bad },
+        Cell { text: lang.localize(Phrase("recovery")).to_owned(), tone: Tone::Bad },
         format!("– → {}", surviving_nodes(recovery).join(", ")).into(),
-        lang.word(Phrase("lead-majority-lost")).into(),
+        lang.localize(Phrase("lead-majority-lost")).into(),
         dash().into(),
         dash().into(),
         Cell { text: lang.say(&loss), tone: Tone::Bad },

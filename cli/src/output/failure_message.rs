@@ -55,10 +55,10 @@ impl FailureMessage {
             | Failure::BadZone { text }
             | Failure::UnknownCode { text } => what = format!("{what}: “{text}”"),
             Failure::BadId { what: kind, text } | Failure::NotFound { what: kind, text } => {
-                what = format!("{what}: {} “{text}”", lang.word(*kind));
+                what = format!("{what}: {} “{text}”", lang.localize(*kind));
             }
             Failure::AmbiguousId { what: kind, text, matches } => {
-                what = format!("{what}: {} “{text}”", lang.word(*kind));
+                what = format!("{what}: {} “{text}”", lang.localize(*kind));
                 why = Some(matches.join(", "));
             }
             Failure::Refused { why: clause, help, .. } => {
@@ -167,9 +167,9 @@ fn refusal_details(refusal: &Refusal, lang: Lang, subject: &RefusalSubject) -> O
     let named = |id: Id| subject.name.clone().unwrap_or_else(|| id.to_string());
     if let Some(conflict) = refusal.slot_conflict {
         let kind = match conflict.kind {
-            ResourceKind::Practitioner => lang.word(Phrase("practitioner")),
-            ResourceKind::Room => lang.word(Phrase("room")),
-            ResourceKind::Patient => lang.word(Phrase("patient")),
+            ResourceKind::Practitioner => lang.localize(Phrase("practitioner")),
+            ResourceKind::Room => lang.localize(Phrase("room")),
+            ResourceKind::Patient => lang.localize(Phrase("patient")),
             ResourceKind::Unspecified => "?",
         };
         let holder = match &subject.slot {
@@ -184,7 +184,7 @@ fn refusal_details(refusal: &Refusal, lang: Lang, subject: &RefusalSubject) -> O
         return Some(format!("{kind}{name}: {holder}"));
     }
     if let Some(version) = refusal.current_version {
-        return Some(format!("{}: {version}", lang.word(Phrase("version"))));
+        return Some(format!("{}: {version}", lang.localize(Phrase("version"))));
     }
-    refusal.existing_patient.map(|id| format!("{}: {}", lang.word(Phrase("patient")), named(id)))
+    refusal.existing_patient.map(|id| format!("{}: {}", lang.localize(Phrase("patient")), named(id)))
 }

@@ -202,7 +202,7 @@ impl Output {
 pub(crate) fn format_failure(failure: &Failure, lang: Lang, subject: &RefusalSubject) -> String {
     let FailureMessage { what, why, now } = FailureMessage::new(failure, lang, subject);
     let [error, because, then] =
-        [Phrase("cli-error"), Phrase("cli-why"), Phrase("cli-what-now")].map(|phrase| lang.word(phrase));
+        [Phrase("cli-error"), Phrase("cli-why"), Phrase("cli-what-now")].map(|phrase| lang.localize(phrase));
     let mut text = format!("{error} PLT-{:04}: {what}", failure.code());
     if let Some(why) = why {
         text.push_str(&format!("\n  {because}: {why}"));

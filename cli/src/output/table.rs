@@ -43,13 +43,13 @@ impl Cell {
     }
 
     pub(crate) fn yes_or_no(lang: Lang, yes: bool) -> Self {
-        lang.word(if yes { Phrase("yes") } else { Phrase("no") }).into()
+        lang.localize(if yes { Phrase("yes") } else { Phrase("no") }).into()
     }
 
     fn display_text(&self, lang: Lang) -> String {
         let text = escape::sanitize(&self.text);
         if self.tone == Tone::Provisional {
-            format!("{text} ({})", lang.word(Phrase("outbox-provisional")))
+            format!("{text} ({})", lang.localize(Phrase("outbox-provisional")))
         } else {
             text
         }
@@ -107,7 +107,7 @@ impl Table {
 
     /// Creates a table of one object, with one field per row. The field names are translated to `lang`.
     pub(crate) fn pairs(lang: Lang, fields: Vec<(Phrase, Cell)>) -> Self {
-        let rows = fields.into_iter().map(|(word, cell)| vec![lang.word(word).into(), cell]).collect();
+        let rows = fields.into_iter().map(|(word, cell)| vec![lang.localize(word).into(), cell]).collect();
         Self {
             columns: vec![Column::left(Phrase("what")), Column::left(Phrase("value"))],
             rows,
@@ -118,7 +118,7 @@ impl Table {
 
     /// Renders the titles and rows as TSV, with every column.
     pub(crate) fn render_tsv(&self, lang: Lang) -> String {
-        let heads = self.columns.iter().map(|column| lang.word(column.head).to_owned()).collect::<Vec<_>>();
+        let heads = self.columns.iter().map(|column| lang.localize(column.head).to_owned()).collect::<Vec<_>>();
         let rows = self.rows.iter().map(|row| row.iter().map(|cell| escape::sanitize(&cell.text)).collect::<Vec<_>>());
         std::iter::once(heads).chain(rows).map(|row| row.join("\t") + "\n").collect()
     }
@@ -135,7 +135,7 @@ impl Table {
         let mut grid = comfy_table::Table::new();
         grid.load_style(NOTHING);
         if !self.pairs {
-            grid.set_header(shown_columns.iter().map(|&i| lang.word(self.columns[i].head).to_uppercase()));
+            grid.set_header(shown_columns.iter().map(|&i| lang.localize(self.columns[i].head).to_uppercase()));
         }
         for row in &self.rows {
             grid.add_row(shown_columns.iter().map(|&i| row[i].display_text(lang)));

@@ -65,21 +65,21 @@ pub(super) fn actor_kind_word(actor: &KnownActor) -> Phrase {
 pub(super) fn actor_table(lang: Lang, actors: &[KnownActor]) -> Table {
     let row = |actor: &KnownActor| -> Vec<Cell> {
         let units = if actor.units.is_empty() {
-            lang.word(Phrase("privacy-whole-network")).into()
+            lang.localize(Phrase("privacy-whole-network")).into()
         } else {
             actor.units.join(", ")
         };
         vec![
-            lang.word(actor_kind_word(actor)).into(),
+            lang.localize(actor_kind_word(actor)).into(),
             actor.login.as_str().into(),
             if actor.program { "" } else { &actor.name }.into(),
             roles(lang, &actor.roles).into(),
             units.into(),
             actor.idle_days.map(|days| days.to_string()).unwrap_or_default().into(),
             if actor.invited {
-                lang.word(Phrase("privacy-invited")).into()
+                lang.localize(Phrase("privacy-invited")).into()
             } else if actor.unreviewed {
-                cell_with_tone(lang.word(Phrase("privacy-unreviewed")), Tone::Warn)
+                cell_with_tone(lang.localize(Phrase("privacy-unreviewed")), Tone::Warn)
             } else {
                 "".into()
             },

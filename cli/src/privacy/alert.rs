@@ -56,7 +56,7 @@ fn describe_alert(lang: Lang, alert: &Alert) -> (&'static str, String) {
         AlertKind::Lockout => ("lockout", say!(lang, "privacy-alert-lockout")),
         AlertKind::RefusedReads => ("refused_reads", say!(lang, "privacy-alert-refused", count = alert.count)),
         AlertKind::TwoPlaces => ("two_places", say!(lang, "privacy-alert-two-places")),
-        AlertKind::Unspecified => ("unknown", lang.word(Phrase("unknown")).into()),
+        AlertKind::Unspecified => ("unknown", lang.localize(Phrase("unknown")).into()),
     }
 }
 
@@ -64,9 +64,9 @@ pub(super) fn list_report(reader: &Formatter<'_>, at: Option<&AsOf>, alerts: &[A
     let lang = reader.lang;
     let row = |alert: &Alert| {
         let state = match (alert.reviewed_ms, alert.incident) {
-            (0, 0) => cell_with_tone(lang.word(Phrase("privacy-awaits-review")), Tone::Warn),
-            (_, 0) => lang.word(Phrase("privacy-reviewed")).into(),
-            (_, incident) => format!("{} {incident}", lang.word(Phrase("privacy-incident"))).into(),
+            (0, 0) => cell_with_tone(lang.localize(Phrase("privacy-awaits-review")), Tone::Warn),
+            (_, 0) => lang.localize(Phrase("privacy-reviewed")).into(),
+            (_, incident) => format!("{} {incident}", lang.localize(Phrase("privacy-incident"))).into(),
         };
         vec![
             alert.number.to_string().into(),

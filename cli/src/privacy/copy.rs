@@ -157,7 +157,7 @@ pub(super) fn list_report(reader: &Formatter<'_>, as_of: Option<&AsOf>, requests
             time(request.received_ms),
             format_day(lang, &request.due_day).into(),
             request.clinician.as_str().into(),
-            cell_with_tone(lang.word(state), tone),
+            cell_with_tone(lang.localize(state), tone),
             time(request.permitted_until_ms),
             time(request.ended_ms),
         ]

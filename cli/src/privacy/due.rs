@@ -34,14 +34,14 @@ fn describe_duty(lang: Lang, duty: &Duty) -> (&'static str, String, String) {
         }
         DutyKind::Residency => ("residency", say!(lang, "privacy-duty-residency", count), "residency".into()),
         DutyKind::Statement => ("statement", say!(lang, "privacy-duty-statement"), "inventory".into()),
-        DutyKind::Unspecified => ("unknown", lang.word(Phrase("unknown")).into(), "--help".into()),
+        DutyKind::Unspecified => ("unknown", lang.localize(Phrase("unknown")).into(), "--help".into()),
     }
 }
 
 fn state(lang: Lang, duty: &Duty) -> Cell {
     match duty.days_left {
-        _ if !duty.due => lang.word(Phrase("privacy-upcoming")).into(),
-        _ if duty.due_day.is_empty() => cell_with_tone(lang.word(Phrase("privacy-due")), Tone::Warn),
+        _ if !duty.due => lang.localize(Phrase("privacy-upcoming")).into(),
+        _ if duty.due_day.is_empty() => cell_with_tone(lang.localize(Phrase("privacy-due")), Tone::Warn),
         0 => cell_with_tone(say!(lang, "privacy-due-today"), Tone::Bad),
         days @ 1.. => cell_with_tone(say!(lang, "privacy-days-left", days), Tone::Warn),
         days => cell_with_tone(say!(lang, "privacy-days-late", days = days.unsigned_abs()), Tone::Bad),
@@ -52,7 +52,7 @@ pub(super) fn duties_report(lang: Lang, duties: &GetDeskResponse) -> Report {
     let row = |duty: &Duty| {
         let (_, mut sentence, command) = describe_duty(lang, duty);
         if duty.practice && duty.kind() != DutyKind::Practice {
-            sentence = format!("{sentence} ({})", lang.word(Phrase("privacy-practice")));
+            sentence = format!("{sentence} ({})", lang.localize(Phrase("privacy-practice")));
         }
         let command = if duty.due { format!("plantao privacy {command}") } else { String::new() };
         vec![sentence.into(), format_day(lang, &duty.due_day).into(), state(lang, duty), command.into()]

@@ -157,9 +157,9 @@ pub(super) const fn lock_word(state: LockState) -> &'static str {
 pub(super) fn inventory_report(lang: Lang, inventory: &GetInventoryResponse, files: &SignedFiles) -> Report {
     let statement = inventory.statement.clone().unwrap_or_default();
     let stated = |text: &str| {
-        if text.is_empty() { cell_with_tone(lang.word(Phrase("privacy-missing")), Tone::Warn) } else { text.into() }
+        if text.is_empty() { cell_with_tone(lang.localize(Phrase("privacy-missing")), Tone::Warn) } else { text.into() }
     };
-    let row = |indent: &str, word: Phrase, cell: Cell| vec![format!("{indent}{}", lang.word(word)).into(), cell];
+    let row = |indent: &str, word: Phrase, cell: Cell| vec![format!("{indent}{}", lang.localize(word)).into(), cell];
     let mut rows = vec![
         row("", Phrase("privacy-controller"), stated(&statement.controller)),
         row("", Phrase("privacy-officer"), stated(&statement.officer)),

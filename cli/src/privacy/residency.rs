@@ -110,9 +110,9 @@ fn lacks_legal_basis(place: &Residence) -> bool {
 
 fn state(lang: Lang, place: &Residence) -> Cell {
     match place.confirmed_ms {
-        _ if lacks_legal_basis(place) => cell_with_tone(lang.word(Phrase("privacy-lacks-basis")), Tone::Bad),
-        0 => cell_with_tone(lang.word(Phrase("privacy-unconfirmed")), Tone::Warn),
-        _ => lang.word(Phrase("confirmed")).into(),
+        _ if lacks_legal_basis(place) => cell_with_tone(lang.localize(Phrase("privacy-lacks-basis")), Tone::Bad),
+        0 => cell_with_tone(lang.localize(Phrase("privacy-unconfirmed")), Tone::Warn),
+        _ => lang.localize(Phrase("confirmed")).into(),
     }
 }
 
@@ -135,7 +135,7 @@ pub(super) fn inventory_row(lang: Lang, place: &Residence) -> Vec<Cell> {
         .filter_map(|part| none_if_default(part.as_str()))
         .collect();
     vec![
-        lang.word(place_kind_labels(place.kind()).phrase).into(),
+        lang.localize(place_kind_labels(place.kind()).phrase).into(),
         cell_with_tone(format!("{}: {}", place.name, parts.join(", ")), state.tone),
     ]
 }
@@ -145,7 +145,7 @@ pub(super) fn residency_report(lang: Lang, residency: &GetResidencyResponse) -> 
     let row = |place: &Residence| {
         let [name, country] = [&place.name, &place.country].map(Cell::from);
         vec![
-            lang.word(place_kind_labels(place.kind()).phrase).into(),
+            lang.localize(place_kind_labels(place.kind()).phrase).into(),
             name,
             country,
             state(lang, place),

@@ -113,8 +113,8 @@ pub(super) fn review_report(reader: &Formatter<'_>, response: &GetAccessReviewRe
     };
     let (title, footer): (_, Vec<_>) = match &response.review {
         Some(review) => {
-            let remarks =
-                (!review.remarks.is_empty()).then(|| format!("{}: {}", lang.word(Phrase("remarks")), review.remarks));
+            let remarks = (!review.remarks.is_empty())
+                .then(|| format!("{}: {}", lang.localize(Phrase("remarks")), review.remarks));
             (signed(review), remarks.into_iter().chain(files.verify_hint(lang)).collect())
         }
         None => {

@@ -20,18 +20,18 @@ pub(crate) const ALL: [(&str, Sample); 17] = [
     ("due", due_duties_report),
     ("due-nothing", no_duties_report),
     ("settings", settings_report),
-    ("copy-list", requests),
+    ("copy-list", copy_requests_report),
     ("copy-request", copy_requested_report),
     ("copy-export", copy_exported_report),
-    ("alert-list", alerts),
-    ("incident-list", incidents),
-    ("incident-show", file),
-    ("incident-affected", affected),
+    ("alert-list", alerts_report),
+    ("incident-list", incidents_report),
+    ("incident-show", incident_file_report),
+    ("incident-affected", sample_affected_patients_report),
     ("incident-affected-sheet", spreadsheet_report_sample),
-    ("incident-draft", drafts),
-    ("inventory", inventory),
-    ("residency", residency),
-    ("statistics", statistics),
+    ("incident-draft", sample_drafts_report),
+    ("inventory", sample_inventory_report),
+    ("residency", sample_residency_report),
+    ("statistics", sample_statistics_report),
     ("review", sample_review_report),
     ("review-signed", signed_review),
 ];
@@ -80,7 +80,7 @@ fn settings_report(lang: Lang) -> Report {
     settings::report(lang, &limits)
 }
 
-fn requests(lang: Lang) -> Report {
+fn copy_requests_report(lang: Lang) -> Report {
     let request = v1::CopyRequest {
         number: 4,
         patient_id: id(9),
@@ -117,7 +117,7 @@ fn copy_exported_report(lang: Lang) -> Report {
     copy::export_report(lang, 4, "copia.zip", &summary)
 }
 
-fn alerts(lang: Lang) -> Report {
+fn alerts_report(lang: Lang) -> Report {
     let alert = |number, kind: AlertKind, count| v1::Alert {
         number,
         kind: kind.into(),
@@ -158,7 +158,7 @@ fn open_incident() -> v1::Incident {
     }
 }
 
-fn incidents(lang: Lang) -> Report {
+fn incidents_report(lang: Lang) -> Report {
     let practice = v1::Incident {
         number: 1,
         title: "disco perdido".into(),
@@ -174,7 +174,7 @@ fn incidents(lang: Lang) -> Report {
     incident::list_report(&Formatter { lang, zone: &zone() }, Some(&sample_as_of()), &[open_incident(), practice])
 }
 
-fn file(lang: Lang) -> Report {
+fn incident_file_report(lang: Lang) -> Report {
     let open = open_incident();
     let entry = |step, text: &str| v1::IncidentEntry {
         done_ms: 0,
@@ -225,7 +225,7 @@ fn server_with_leftover_keys() -> v1::ComputerLock {
     v1::ComputerLock { name: "centro".into(), state: v1::LockState::OldKeysMayRemain.into(), ..Default::default() }
 }
 
-fn affected(lang: Lang) -> Report {
+fn sample_affected_patients_report(lang: Lang) -> Report {
     let patient = v1::AffectedPatient {
         id: id(9),
         name: "Bia Nunes\u{202e}".into(),
@@ -241,7 +241,7 @@ fn spreadsheet_report_sample(lang: Lang) -> Report {
     view::spreadsheet_report(lang, "atingidos.csv", 137, say!(lang, "privacy-sheet-has-contacts"))
 }
 
-fn drafts(lang: Lang) -> Report {
+fn sample_drafts_report(lang: Lang) -> Report {
     let both = [
         NoticeDraft { recipient: "authority", text: "À ANPD\n\nControlador: [PREENCHER: nome e CNPJ]\n", file: None },
         NoticeDraft { recipient: "patients", text: "Prezado(a) paciente,\u{1b}[2J\n", file: None },
@@ -291,7 +291,7 @@ fn places() -> Vec<v1::Residence> {
     ]
 }
 
-fn inventory(lang: Lang) -> Report {
+fn sample_inventory_report(lang: Lang) -> Report {
     let class = DataClass::Records.into();
     let stated = v1::ClassStatement { class, purpose: "atender o paciente".into(), ..Default::default() };
     let statement = v1::Statement {
@@ -323,7 +323,7 @@ fn inventory(lang: Lang) -> Report {
     inventory::inventory_report(lang, &answer, &files("inventory-2026-11-21"))
 }
 
-fn residency(lang: Lang) -> Report {
+fn sample_residency_report(lang: Lang) -> Report {
     let bases = vec![v1::TransferBasis { country: "US".into(), basis: "contrato 7/2026".into() }];
     residency::residency_report(
         lang,
@@ -331,7 +331,7 @@ fn residency(lang: Lang) -> Report {
     )
 }
 
-fn statistics(lang: Lang) -> Report {
+fn sample_statistics_report(lang: Lang) -> Report {
     let cell = |age_band: &str, what, count, patients| v1::StatisticsCell {
         month: 3,
         unit: "centro".into(),

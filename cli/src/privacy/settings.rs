@@ -84,7 +84,7 @@ fn parse_holiday(text: &str) -> Result<String, &'static str> {
 pub(super) fn report(lang: Lang, settings: &DeskSettings) -> Report {
     let DeskSettings { charts_per_hour, night_from, night_until, failed_sign_ins, refused_reads, .. } = *settings;
     let night = match night_from == night_until {
-        true => lang.word(Phrase("privacy-off")).to_owned(),
+        true => lang.localize(Phrase("privacy-off")).to_owned(),
         false => say!(lang, "privacy-night-hours", from = night_from, until = night_until),
     };
     let holiday = |text: &String| match text.split_once('-') {

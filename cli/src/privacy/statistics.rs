@@ -53,7 +53,7 @@ fn record_kind(cell: &StatisticsCell) -> Option<&str> {
 
 fn statistics_cell_label(lang: Lang, cell: &StatisticsCell) -> String {
     let state = match booking_state(cell) {
-        None => return format!("{}: {}", lang.word(Phrase("record")), record_kind(cell).unwrap_or_default()),
+        None => return format!("{}: {}", lang.localize(Phrase("record")), record_kind(cell).unwrap_or_default()),
         Some(AppointmentState::Booked) => Phrase("booked"),
         Some(AppointmentState::Arrived) => Phrase("arrived"),
         Some(AppointmentState::Closed) => Phrase("closed"),
@@ -61,7 +61,7 @@ fn statistics_cell_label(lang: Lang, cell: &StatisticsCell) -> String {
         Some(AppointmentState::NoShow) => Phrase("no-show"),
         Some(AppointmentState::Unspecified) => Phrase("unknown"),
     };
-    format!("{}: {}", lang.word(Phrase("appointment")), lang.word(state))
+    format!("{}: {}", lang.localize(Phrase("appointment")), lang.localize(state))
 }
 
 pub(super) fn report(lang: Lang, year: u32, counted: &GetStatisticsResponse) -> Report {

@@ -62,7 +62,7 @@ impl PrivacyWriteResult {
     /// `next` says what to do afterwards.
     pub(super) fn report(&self, lang: Lang, next: Vec<String>) -> Report {
         let Self { action, number, changed } = *self;
-        let outcome = lang.word(if changed { Phrase("confirmed") } else { Phrase("already-so") });
+        let outcome = lang.localize(if changed { Phrase("confirmed") } else { Phrase("already-so") });
         let mut fields = vec![(Phrase("outcome"), outcome.into())];
         fields.extend(number.map(|number| (Phrase("privacy-number"), number.to_string().into())));
         Report {

@@ -15,7 +15,7 @@ pub(crate) fn warn_of_gap_consequence(session: &Session, gaps: &[Gap], consequen
     let lang = session.out.lang;
     let sentences = gap_sentences(lang, gaps, &|ms| session.zone.format_minute(ms, lang));
     if !sentences.is_empty() {
-        session.print_hint(&format!("{} {}", lang.word(consequence), sentences.join(" ")));
+        session.print_hint(&format!("{} {}", lang.localize(consequence), sentences.join(" ")));
     }
 }
 

@@ -277,7 +277,7 @@ impl Session {
             Ok(done) if !self.out.format.is_json() && !is_id_content_conflict(done) => {
                 let lang = self.out.lang;
                 let outcome = if done.changed { Phrase("confirmed") } else { Phrase("already-so") };
-                let outcome = lang.word(outcome);
+                let outcome = lang.localize(outcome);
                 let id = change.object.to_string();
                 let fields = vec![(Phrase("outcome"), outcome.into()), (noun, name.into()), (Phrase("id"), id.into())];
                 self.print_list(&Report {
@@ -387,7 +387,7 @@ fn write_outcome_view(
                 true => Phrase("confirmed"),
                 false => Phrase("already-so"),
             };
-            fields.push((Phrase("outcome"), lang.word(word).into()));
+            fields.push((Phrase("outcome"), lang.localize(word).into()));
             fields.push((Phrase("id"), change.object.to_string().into()));
             fields.push((Phrase("version"), written.version.to_string().into()));
             fields.push((Phrase("request"), header.request_id.to_string().into()));

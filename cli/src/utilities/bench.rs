@@ -111,7 +111,7 @@ async fn check_cluster_is_trial(session: &Session) -> Result<(), Failure> {
     if others.is_empty() {
         return Ok(());
     }
-    let why = session.out.lang.word(Phrase("cli-nodes-not-for-benchmarks"));
+    let why = session.out.lang.localize(Phrase("cli-nodes-not-for-benchmarks"));
     Err(Failure::Refused { code: code::BENCHMARK_REFUSED, why: format!("{why}: {}", others.join(", ")), help: None })
 }
 
@@ -171,7 +171,7 @@ pub(crate) mod samples {
         bench_report(lang, &report)
     }
 
-    pub(crate) fn write(lang: Lang) -> Report {
+    pub(crate) fn write_bench_report(lang: Lang) -> Report {
         bench_report(lang, &report())
     }
 

@@ -246,7 +246,7 @@ impl Error {
     pub fn advice(&self) -> Text {
         match self {
             Self::Refused(refusal) => {
-                Text::Received { text: Box::new(code::fix(refusal.code).into()), english: refusal.help.clone() }
+                Text::Received { text: Box::new(code::remedy(refusal.code).into()), english: refusal.help.clone() }
             }
             _ => self.answer().and_then(|answer| answer.help_text.clone()).unwrap_or(self.default_advice().into()),
         }
@@ -264,7 +264,7 @@ impl Error {
 
     const fn default_advice(&self) -> Phrase {
         match self {
-            Self::Refused(refusal) => code::fix(refusal.code),
+            Self::Refused(refusal) => code::remedy(refusal.code),
             Self::Invalid(_) => Phrase("client-correct-request-and-send-again"),
             Self::Denied(_) => Phrase("client-use-identity-whose-role-right"),
             Self::NotFound(_) => Phrase("client-check-id"),

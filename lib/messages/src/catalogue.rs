@@ -33,7 +33,7 @@ static LOCAL: OnceLock<Lang> = OnceLock::new();
 inventory::submit!(Catalogue {
     english: |text| Lang::En.render(text),
     local: |text| Lang::process_language().render(text),
-    local_phrase: |phrase| Lang::process_language().word(phrase),
+    local_phrase: |phrase| Lang::process_language().localize(phrase),
 });
 
 /// One file in one language.
@@ -59,7 +59,7 @@ impl Lang {
     }
 
     /// Renders a phrase.
-    pub fn word(self, Phrase(id): Phrase) -> &'static str {
+    pub fn localize(self, Phrase(id): Phrase) -> &'static str {
         self.find_phrase(id).unwrap_or(id)
     }
 

@@ -1,6 +1,6 @@
 //! E-mails for the clinic's owner: what happened, whether the clinic can work, what to do, whom to call.
 
-use crate::protection::{ReportLine, UNKNOWN, duration};
+use crate::protection::{ReportLine, UNKNOWN_ANSWER, format_duration};
 
 /// Answers to "can the clinic work?", for the kinds of findings whose answer is not a plain yes. `{name}` stands for the node.
 pub mod can_work {
@@ -462,7 +462,7 @@ pub fn incident_ended_mail(title: &str, at: &str, lasted_ms: i64) -> (String, St
         "O que aconteceu\nO problema “{title}” terminou. A rede constatou isso em {at}, {} depois do início dele.\n\n\
          A clínica pode trabalhar?\nSim, se não houver outro aviso em aberto.\n\n\
          O que fazer\nSe algo foi anotado em papel, passe para o sistema.\n",
-        duration(lasted_ms)
+        format_duration(lasted_ms)
     );
     (format!("Resolvido: {title}"), body)
 }
@@ -509,7 +509,7 @@ pub fn monthly_report_mail(month: &str, lines: &[ReportLine]) -> (String, String
     let problems = lines.iter().map(|ReportLine { topic, answer, detail, advice, items }| {
         let items = String::from_iter(items.iter().map(|item| format!("  - {item}\n")));
         match advice {
-            None if answer == UNKNOWN => format!("– {topic}: {answer}. {detail}\n{items}"),
+            None if answer == UNKNOWN_ANSWER => format!("– {topic}: {answer}. {detail}\n{items}"),
             None => format!("✓ {topic}: {answer}. {detail}\n{items}"),
             Some(advice) => format!("! {topic}: {answer}. {detail}\n{items}  {advice}\n"),
         }

@@ -10,7 +10,7 @@ const STOPPED_MS_MAX: i64 = 15 * 60_000;
 /// More names would not fit on a card of the page.
 const COMPUTERS_NAMED_MAX: usize = 5;
 /// The answer of a line that is neither in order nor at fault, unless it has advice.
-pub const UNKNOWN: &str = "Sem informação";
+pub const UNKNOWN_ANSWER: &str = "Sem informação";
 const RESTORED_NOTE: &str = "A rede foi restaurada, e não conhece as paradas entre o backup e a restauração.";
 
 #[derive(Clone, Debug, Default)]
@@ -60,7 +60,7 @@ impl ComputerFacts {
     fn sentence(&self) -> String {
         let fault = self.fault.as_ref().map(|fault| format!(" ({fault})")).unwrap_or_default();
         match self.protected_ms_ago {
-            Some(ago) => format!("{}{fault}: último backup protegido há {}.", self.name, duration(ago)),
+            Some(ago) => format!("{}{fault}: último backup protegido há {}.", self.name, format_duration(ago)),
             None => format!("{}{fault}: nenhum backup protegido.", self.name),
         }
     }
@@ -198,8 +198,8 @@ impl ProtectionFacts {
         let goal = |topic, measured: Option<(i64, i64)>, advice| match measured {
             Some((took, goal)) => report_line(
                 topic,
-                duration(took),
-                format!("Meta: {}.", duration(goal)),
+                format_duration(took),
+                format!("Meta: {}.", format_duration(goal)),
                 (took > goal).then_some(advice),
             ),
             None => report_line(topic, "Ainda sem medida", "", Some("O próximo simulado bem-sucedido mede isto.")),
@@ -210,7 +210,7 @@ impl ProtectionFacts {
             match self.archived_ms {
                 Some(reach) => report_line(
                     "Voltar no tempo",
-                    format!("Até {} atrás", duration(reach)),
+                    format!("Até {} atrás", format_duration(reach)),
                     "Qualquer segundo pode ser restaurado.",
                     None,
                 ),
@@ -226,7 +226,9 @@ impl ProtectionFacts {
                 "Último simulado",
                 self.drill.map_or("Nenhum", |drill| if drill.has_restored { "Os dados voltaram" } else { "Falhou" }),
                 self.drill
-                    .map(|drill| format!("Há {}. {}", duration(drill.ms_ago), source_of_drill(drill.is_of_backup)))
+                    .map(|drill| {
+                        format!("Há {}. {}", format_duration(drill.ms_ago), source_of_drill(drill.is_of_backup))
+                    })
                     .unwrap_or_default(),
                 restored
                     .is_none_or(|drill| !drill.is_recent_success())
@@ -258,10 +260,10 @@ impl ProtectionFacts {
         let total_ms: i64 = self.stoppages_ms.iter().sum();
         let known = count_with_noun(self.stoppages_ms.len() as u64, "parada", "paradas");
         let (answer, detail) = match (self.is_restored, total_ms) {
-            (true, 0) => (UNKNOWN.into(), RESTORED_NOTE.into()),
-            (true, _) => (format!("Pelo menos {}", duration(total_ms)), RESTORED_NOTE.into()),
+            (true, 0) => (UNKNOWN_ANSWER.into(), RESTORED_NOTE.into()),
+            (true, _) => (format!("Pelo menos {}", format_duration(total_ms)), RESTORED_NOTE.into()),
             (false, 0) => ("Nenhum".into(), format!("{known} de toda a rede no período.")),
-            (false, _) => (duration(total_ms), format!("{known} de toda a rede no período.")),
+            (false, _) => (format_duration(total_ms), format!("{known} de toda a rede no período.")),
         };
         let advice = "Passou de 15 minutos. Pergunte à TI qual foi a causa, e como evitá-la.";
         report_line("Minutos sem gravar", answer, detail, (total_ms > STOPPED_MS_MAX).then_some(advice))
@@ -292,7 +294,7 @@ impl ProtectionFacts {
 
     fn imports_line(&self) -> Option<ReportLine> {
         let ages = self.sources.iter().map(|ImportSourceFacts { name, ms_ago, is_late }| {
-            format!("{name}{}: dados de {} atrás.", if *is_late { " (atrasada)" } else { "" }, duration(*ms_ago))
+            format!("{name}{}: dados de {} atrás.", if *is_late { " (atrasada)" } else { "" }, format_duration(*ms_ago))
         });
         let is_late = self.sources.iter().any(|source| source.is_late);
         let advice = "Os dados já guardados não são afetados; falta só o que mudou no outro sistema. Peça à TI para ver a \
@@ -327,12 +329,12 @@ impl ProtectionFacts {
             None => Some("Peça à TI para fazer um backup: plantao backup attach /media/backup"),
         };
         let tried = self.backed_up_ms_ago.zip(self.trial_restore_ms_ago).map(|(attached, tried)| {
-            let (loss, tried) = (duration(attached), duration(tried));
+            let (loss, tried) = (format_duration(attached), format_duration(tried));
             format!(" Restaurado em teste há {tried}. Perder todos os computadores hoje custaria {loss} de trabalho.")
         });
         report_line(
             "Backup fora da rede",
-            self.backed_up_ms_ago.map_or("Nenhum".into(), |ago| format!("Atualizado há {}", duration(ago))),
+            self.backed_up_ms_ago.map_or("Nenhum".into(), |ago| format!("Atualizado há {}", format_duration(ago))),
             format!("Disco ou bucket, contra ransomware.{}{plugged}{folder}", tried.unwrap_or_default()),
             advice,
         )
@@ -341,7 +343,7 @@ impl ProtectionFacts {
     fn copies_line(&self) -> ReportLine {
         let (topic, advice) = ("Cópias (regra 3-2-1)", "Peça à TI para ver o que falta: plantao compliance 321");
         let Some(CopyFacts { holds, is_simulated, nodes }) = &self.copies else {
-            return report_line(topic, UNKNOWN, "", Some(advice));
+            return report_line(topic, UNKNOWN_ANSWER, "", Some(advice));
         };
         let names: Vec<String> = nodes
             .iter()
@@ -368,7 +370,7 @@ pub const fn source_of_drill(is_of_backup: bool) -> &'static str {
 
 /// Formats a duration for people: "6 min 42 s", "2 dias".
 #[must_use]
-pub fn duration(milliseconds: i64) -> String {
+pub fn format_duration(milliseconds: i64) -> String {
     let pair = |large, unit, small, small_unit| {
         if small == 0 { format!("{large} {unit}") } else { format!("{large} {unit} {small} {small_unit}") }
     };
@@ -445,7 +447,7 @@ mod tests {
         };
         assert_eq!(in_order(&ProtectionFacts::default()), ["Nenhum", "Em dia"]);
         let restored = ProtectionFacts { is_restored: true, ..ProtectionFacts::default() };
-        assert_eq!(in_order(&restored), [UNKNOWN, "Em dia"]);
+        assert_eq!(in_order(&restored), [UNKNOWN_ANSWER, "Em dia"]);
         assert!(
             crate::notices::monthly_report_mail("maio", &restored.report_lines())
                 .1

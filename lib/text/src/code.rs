@@ -15,7 +15,7 @@ macro_rules! codes {
         pub const ALL: &[(u32, &str)] = &[$(($number, concat!("code-", stringify!($name))),)*];
 
         /// What to do about the error with this code.
-        pub const fn fix(code: u32) -> Phrase {
+        pub const fn remedy(code: u32) -> Phrase {
             Phrase(match code {
                 $($number => concat!("code-", stringify!($name), ".fix"),)*
                 _ => "cli-see-status",
@@ -24,14 +24,14 @@ macro_rules! codes {
     };
 }
 
-/// The remedy that a node sends with a code. It is [`fix`], unless that names a flag of the CLI, which other programs lack.
+/// The remedy that a node sends with a code. It is [`remedy`], unless that names a flag of the CLI, which other programs lack.
 pub const fn advice(code: u32) -> Phrase {
     match code {
         SLOT_TAKEN => Phrase("code-SLOT_TAKEN.advice"),
         INVALID_VALUE => Phrase("code-INVALID_VALUE.advice"),
         MALFORMED_REQUEST => Phrase("code-MALFORMED_REQUEST.advice"),
         TOO_STALE => Phrase("code-TOO_STALE.advice"),
-        _ => fix(code),
+        _ => remedy(code),
     }
 }
 

@@ -51,5 +51,5 @@ impl RecoverError {
 
 /// Formats the error, its code and the advice as one text for a terminal.
 pub(super) fn format_for_terminal(error: &RecoverError) -> String {
-    format!("{error} (PLT-{}); {}", error.code(), code::fix(error.code()))
+    format!("{error} (PLT-{}); {}", error.code(), code::remedy(error.code()))
 }

@@ -192,7 +192,10 @@ fn recovery_is_refused_unless_the_keep_flag_names_this_node_and_no_majority() {
         let refused = check_kept_node(survivor, &keep);
         if let Err(error) = &refused {
             let text = format_for_terminal(error);
-            assert!(text.contains("PLT-32") && text.contains(plantao_text::code::fix(error.code()).local()), "{text}");
+            assert!(
+                text.contains("PLT-32") && text.contains(plantao_text::code::remedy(error.code()).local()),
+                "{text}"
+            );
         }
         refused.err().map(|error| error.code())
     };

@@ -175,6 +175,6 @@ pub(crate) fn format_weekday_and_day(day: Date) -> String {
 pub(crate) fn format_age(ms: i64) -> String {
     match (now_ms() - ms) / 60_000 {
         ..1 => "há menos de 1 min".to_owned(),
-        minutes => format!("há {}", plantao_messages::protection::duration(minutes * 60_000)),
+        minutes => format!("há {}", plantao_messages::protection::format_duration(minutes * 60_000)),
     }
 }

@@ -68,7 +68,7 @@ pub(super) fn sample_access() -> RepositoryAccess {
     RepositoryAccess { computer: "servidor".into(), server, secrets, as_of_ms: None }
 }
 
-pub(crate) fn list(lang: Lang) -> Report {
+pub(crate) fn sample_list_report(lang: Lang) -> Report {
     let list = ListComputersResponse {
         as_of: Some(sample_as_of()),
         computers: computers(),

@@ -121,7 +121,7 @@ pub(super) fn list_report(reader: &Formatter<'_>, drills: &[Drill]) -> Report {
             scenario_name(drill.scenario()),
             drill.node_name.clone(),
         ];
-        let verdict = Cell { text: reader.lang.word(word).to_owned(), tone };
+        let verdict = Cell { text: reader.lang.localize(word).to_owned(), tone };
         about.map(Cell::from).into_iter().chain([verdict]).chain(rpo_rto_cells(drill, &drill.measures)).collect()
     };
     let words = [Phrase("id"), Phrase("start"), Phrase("backup-scenario"), Phrase("node"), Phrase("outcome")];
@@ -143,8 +143,8 @@ pub(super) fn list_report(reader: &Formatter<'_>, drills: &[Drill]) -> Report {
 pub(super) fn overdue(reader: &Formatter<'_>, overdue: &[DrillDue]) -> Report {
     let last = |one: &DrillDue| (one.restored_ms != 0).then_some(one.restored_ms);
     let row = |one: &DrillDue| {
-        let last =
-            last(one).map_or_else(|| reader.lang.word(Phrase("backup-never-word")).to_owned(), |ms| reader.time(ms));
+        let last = last(one)
+            .map_or_else(|| reader.lang.localize(Phrase("backup-never-word")).to_owned(), |ms| reader.time(ms));
         vec![scenario_name(one.scenario()).into(), last.into()]
     };
     let value = |one: &DrillDue| {
@@ -234,7 +234,7 @@ pub(crate) mod samples {
         list_report(&Formatter { lang, zone: &zone() }, &drills())
     }
 
-    pub(crate) fn due(lang: Lang) -> Report {
+    pub(crate) fn overdue_report(lang: Lang) -> Report {
         let due =
             |scenario: DrillScenario, restored_ms| DrillDue { scenario: scenario.into(), restored_ms, overdue: true };
         overdue(
@@ -243,7 +243,7 @@ pub(crate) mod samples {
         )
     }
 
-    pub(crate) fn report(lang: Lang) -> Report {
+    pub(crate) fn sample_saved_report(lang: Lang) -> Report {
         saved_files_report(lang, &["", ".sig", ".pub"].map(|ending| format!("simulado-12.json{ending}")))
     }
 }

@@ -339,7 +339,7 @@ impl BookingFormatter<'_> {
             AppointmentState::Cancelled => (Phrase("cancelled"), Tone::Plain),
             AppointmentState::NoShow => (Phrase("no-show"), Tone::Warn),
         };
-        Cell { text: self.lang.word(word).to_owned(), tone }
+        Cell { text: self.lang.localize(word).to_owned(), tone }
     }
 }
 
@@ -466,7 +466,7 @@ pub(crate) mod samples {
     use crate::golden::{SAMPLE_TIME_MS, id, sample_as_of, zone};
 
     /// The list as a program gets it.
-    pub(crate) fn list(lang: Lang) -> Report {
+    pub(crate) fn sample_list_report(lang: Lang) -> Report {
         let labels = BTreeMap::from([(vec![5; 16], "centro-prof-1".to_owned())]);
         list_with_names(lang, &Names::labels(labels))
     }

@@ -268,7 +268,7 @@ fn verify_view(lang: Lang, response: &VerifyTrailResponse) -> Report {
         table: Table::pairs(
             lang,
             vec![
-                (Phrase("whole"), Cell { text: lang.word(word).to_owned(), tone }),
+                (Phrase("whole"), Cell { text: lang.localize(word).to_owned(), tone }),
                 (Phrase("count"), response.entries.to_string().into()),
                 (Phrase("head"), ids::hex(&response.head).into()),
                 (Phrase("node"), node.into()),
@@ -283,7 +283,7 @@ pub(crate) mod samples {
     use super::*;
     use crate::golden::{SAMPLE_TIME_MS, id, sample_as_of, zone};
 
-    pub(crate) fn list(lang: Lang) -> Report {
+    pub(crate) fn sample_list_report(lang: Lang) -> Report {
         let entry = |sequence, refusal| AuditEntry {
             sequence,
             index: 40 + sequence,

@@ -285,7 +285,7 @@ pub(crate) mod samples {
     use super::*;
     use crate::golden::{id, sample_as_of};
 
-    pub(crate) fn run_unit_command(lang: Lang) -> Report {
+    pub(crate) fn unit_list_report(lang: Lang) -> Report {
         let unit = |byte, slug: &str, name: &str| Unit {
             id: id(byte),
             slug: slug.into(),
@@ -300,7 +300,7 @@ pub(crate) mod samples {
         )
     }
 
-    pub(crate) fn run_room_command(lang: Lang) -> Report {
+    pub(crate) fn room_list_report(lang: Lang) -> Report {
         let room = |byte, label: &str| Room {
             id: id(byte),
             unit_id: id(1),

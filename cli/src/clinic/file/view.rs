@@ -97,7 +97,7 @@ pub(super) fn put_report(lang: Lang, path: &Path, committed: &ImageCommitted) ->
         copies: u32 = stored.copies,
         sites: u32 = stored.sites,
     });
-    fields.insert(0, (Phrase("outcome"), lang.word(word).into()));
+    fields.insert(0, (Phrase("outcome"), lang.localize(word).into()));
     fields.push((Phrase("sites"), stored.sites.to_string().into()));
     if let Some(request_id) = outbox_request_id(committed) {
         item.extend(object! { request_id: String = request_id.to_string() });
@@ -178,7 +178,7 @@ pub(crate) mod samples {
         )
     }
 
-    pub(crate) fn get(lang: Lang) -> Report {
+    pub(crate) fn sample_get_report(lang: Lang) -> Report {
         get_report(lang, Path::new("aluguel.pdf"), &sample_contract())
     }
 }

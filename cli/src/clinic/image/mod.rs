@@ -174,7 +174,7 @@ impl TransferProgress {
                 self.bar.set_message("");
                 self.set(file, *bytes);
             }
-            UploadProgress::Waiting { .. } => self.bar.set_message(session.out.lang.word(Phrase("awaits-site"))),
+            UploadProgress::Waiting { .. } => self.bar.set_message(session.out.lang.localize(Phrase("awaits-site"))),
         }
     }
 

@@ -104,7 +104,7 @@ fn kind_cell(image: &Image, lang: Lang) -> Cell {
 
 fn status_cell(image: &Image, now_ms: i64, lang: Lang) -> Cell {
     if image.provisional {
-        return Cell { text: lang.word(Phrase("outbox-only-here")).to_owned(), tone: Tone::Warn };
+        return Cell { text: lang.localize(Phrase("outbox-only-here")).to_owned(), tone: Tone::Warn };
     }
     let (word, mut tone) = match image.status() {
         ImageStatus::AtRisk => (Phrase("image-at-risk"), Tone::Bad),
@@ -113,7 +113,7 @@ fn status_cell(image: &Image, now_ms: i64, lang: Lang) -> Cell {
         ImageStatus::Protected => (Phrase("image-protected"), Tone::Good),
         ImageStatus::Unspecified => (Phrase("role-unknown"), Tone::Warn),
     };
-    let mut text = lang.word(word).to_owned();
+    let mut text = lang.localize(word).to_owned();
     if let Some(waited_ms) = off_site_wait_ms(image, now_ms) {
         let late = waited_ms >= OFF_SITE_MS_MAX;
         if late && tone != Tone::Bad {
@@ -287,14 +287,14 @@ pub(super) fn put(lang: Lang, now_ms: i64, puts: &[UploadResult], totals: &Uploa
                     true => Phrase("stored"),
                     false => Phrase("already-so"),
                 };
-                (lang.word(word).into(), status_cell(&image, now_ms, lang), image.copies.to_string())
+                (lang.localize(word).into(), status_cell(&image, now_ms, lang), image.copies.to_string())
             }
             Err(PutError::Waiting { .. }) => {
-                let failed = Cell { text: lang.word(Phrase("not-stored")).to_owned(), tone: Tone::Bad };
-                (failed, lang.word(Phrase("awaits-site")).into(), String::new())
+                let failed = Cell { text: lang.localize(Phrase("not-stored")).to_owned(), tone: Tone::Bad };
+                (failed, lang.localize(Phrase("awaits-site")).into(), String::new())
             }
             Err(error) => {
-                let failed = Cell { text: lang.word(Phrase("not-stored")).to_owned(), tone: Tone::Bad };
+                let failed = Cell { text: lang.localize(Phrase("not-stored")).to_owned(), tone: Tone::Bad };
                 (failed, error.code().map(|code| format!("PLT-{code:04}")).unwrap_or_default().into(), String::new())
             }
         };
@@ -491,7 +491,7 @@ pub(crate) mod samples {
         )
     }
 
-    pub(crate) fn put(lang: Lang) -> Report {
+    pub(crate) fn sample_put_report(lang: Lang) -> Report {
         let committed = |changed| ImageCommitted {
             as_of: Some(sample_as_of()),
             outcome: Some(WriteOutcome {
@@ -529,7 +529,7 @@ pub(crate) mod samples {
         super::put(lang, SAMPLE_TIME_MS, &puts, &totals)
     }
 
-    pub(crate) fn get(lang: Lang) -> Report {
+    pub(crate) fn sample_get_report(lang: Lang) -> Report {
         let header = ImageHeader {
             image: Some(image_with_metadata()),
             media_type: MediaType::Jpeg.into(),

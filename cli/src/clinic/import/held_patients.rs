@@ -70,7 +70,7 @@ fn comparison_table(patient: &HeldPatient, lang: Lang) -> String {
     };
     let sides = values(&patient.in_source).into_iter().zip(values(&patient.in_cluster));
     let fields = [Phrase("name"), Phrase("birth-date"), Phrase("cpf"), Phrase("phones")].into_iter().zip(sides);
-    let rows = fields.map(|(word, (ours, theirs))| vec![lang.word(word).into(), ours.into(), theirs.into()]);
+    let rows = fields.map(|(word, (ours, theirs))| vec![lang.localize(word).into(), ours.into(), theirs.into()]);
     let columns = [Phrase("what"), Phrase("import-in-file"), Phrase("live")].map(Column::left);
     Table::new(columns.to_vec(), rows.collect()).render_narrow(lang, Style { framed: false, coloured: false })
 }

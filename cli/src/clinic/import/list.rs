@@ -112,7 +112,7 @@ pub(super) fn import_list_report(lang: Lang, zone: &Zone, response: &ListImports
             count_cell(import.created, Tone::Plain),
             count_cell(import.changed, Tone::Plain),
             count_cell(import.problems, Tone::Warn),
-            Cell { text: lang.word(state).to_owned(), tone },
+            Cell { text: lang.localize(state).to_owned(), tone },
             import.author_name.as_str().into(),
         ]
     };

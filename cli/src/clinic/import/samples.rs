@@ -143,7 +143,7 @@ pub(crate) fn conflicting(lang: Lang) -> Report {
 }
 
 /// The text on standard error, in both languages.
-pub(crate) fn explanations() -> String {
+pub(crate) fn explanation_texts() -> String {
     let command_line = CommandLine::from_arguments(&["--context", "importacao", "import", "minha clinica"]);
     let mut text = String::new();
     for (name, report) in [("import", small_report()), ("dry run", large_report())] {

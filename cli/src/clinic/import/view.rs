@@ -32,7 +32,7 @@ pub(super) fn import_report(lang: Lang, import: &ImportReport, checks: &ImportCh
     ];
     let row = |(kind, tally): (Phrase, &ItemCounts)| {
         vec![
-            lang.word(kind).into(),
+            lang.localize(kind).into(),
             count_cell(tally.read, Tone::Plain),
             count_cell(tally.new, Tone::Plain),
             count_cell(tally.unchanged, Tone::Plain),

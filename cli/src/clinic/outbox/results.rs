@@ -64,7 +64,7 @@ pub(super) fn results_report(lang: Lang, zone: &Zone, results: &[RequestResult])
         let StateLabels { phrase: word, tone, .. } = state_labels(result);
         vec![
             ids::format_id(&result.request_id).into(),
-            Cell { text: lang.word(word).to_owned(), tone },
+            Cell { text: lang.localize(word).to_owned(), tone },
             version(result).map(|version| version.to_string()).unwrap_or_default().into(),
             code(result).unwrap_or_default().into(),
             zone.format_minute_if_set(result.made_ms, lang).into(),

@@ -52,7 +52,7 @@ pub(crate) fn entry_list_report(lang: Lang) -> Report {
     OutboxFormatter { lang, zone: &zone(), entries: true }.report(&outboxes()[1..], &[])
 }
 
-pub(crate) fn results(lang: Lang) -> Report {
+pub(crate) fn sample_results_report(lang: Lang) -> Report {
     let result = |byte, state: ResultState| RequestResult {
         request_id: id(byte),
         state: state.into(),

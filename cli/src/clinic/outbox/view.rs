@@ -44,7 +44,7 @@ impl OutboxFormatter<'_> {
         let row = |outbox: &GetOutboxResponse| {
             let mirror = match outbox.mirror() {
                 MirrorState::Unspecified => "–".into(),
-                MirrorState::Whole => self.lang.word(Phrase("state-up-to-date")).into(),
+                MirrorState::Whole => self.lang.localize(Phrase("state-up-to-date")).into(),
                 MirrorState::Failing => self.cell(Phrase("failing"), Tone::Warn),
             };
             vec![
@@ -110,7 +110,7 @@ impl OutboxFormatter<'_> {
             say!(self.lang, "outbox-key", key = entry.action).into(),
             format_size(self.lang, entry.bytes).into(),
             self.lang
-                .word(if entry.held { Phrase("outbox-waits-for-person") } else { Phrase("outbox-waiting") })
+                .localize(if entry.held { Phrase("outbox-waits-for-person") } else { Phrase("outbox-waiting") })
                 .into(),
             ids::format_id(&entry.request_id).into(),
         ]
@@ -163,7 +163,7 @@ impl OutboxFormatter<'_> {
     }
 
     fn cell(&self, word: Phrase, tone: Tone) -> Cell {
-        Cell { text: self.lang.word(word).to_owned(), tone }
+        Cell { text: self.lang.localize(word).to_owned(), tone }
     }
 }
 

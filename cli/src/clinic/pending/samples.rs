@@ -57,7 +57,7 @@ fn sample_slot_conflict_item() -> Pending {
     }
 }
 
-pub(crate) fn list(lang: Lang) -> Report {
+pub(crate) fn sample_list_report(lang: Lang) -> Report {
     let lost = Pending {
         id: id(8),
         topic: PendingTopic::Lost.into(),
@@ -72,7 +72,7 @@ pub(crate) fn list(lang: Lang) -> Report {
     )
 }
 
-pub(crate) fn show(lang: Lang) -> Report {
+pub(crate) fn sample_show_report(lang: Lang) -> Report {
     let names = Names::fixed([(5, "Dra. Ana Lima"), (6, "Sala 1"), (7, "Sala 3")]);
     view::item_report(
         &BookingFormatter { lang, zone: &zone(), names: &names },

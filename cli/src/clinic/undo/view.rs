@@ -260,7 +260,7 @@ impl UndoPlan {
 }
 
 fn item_subject(formatter: &BookingFormatter<'_>, item: &RestoreItem) -> String {
-    let word = |word| formatter.lang.word(word).to_owned();
+    let word = |word| formatter.lang.localize(word).to_owned();
     match item.module() {
         Module::Agenda => word(Phrase("appointment")),
         Module::Records => {
@@ -466,7 +466,7 @@ pub(crate) mod samples {
         show(&UndoPlan { scope, plan, command }, &formatter)
     }
 
-    pub(crate) fn plan(lang: Lang) -> Report {
+    pub(crate) fn sample_plan_report(lang: Lang) -> Report {
         report(lang, UndoPlan::plan_report, items())
     }
 

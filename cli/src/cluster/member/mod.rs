@@ -132,7 +132,7 @@ async fn newest_members(cluster: &Cluster) -> Result<GetMembersResponse, Failure
         .ok_or(Failure::Connect { why })
 }
 
-/// As [`find`], for a command that removes a node. A repeated command means the node of that name that is leaving, and never its
+/// As [`find_node`], for a command that removes a node. A repeated command means the node of that name that is leaving, and never its
 /// replacement.
 fn find_node_to_remove<'a>(members: &'a GetMembersResponse, text: &str) -> Result<&'a NodeStanding, Failure> {
     let leaving = members.nodes.iter().find(|node| node.name == text && node.standing() == Standing::Leaving);

@@ -88,7 +88,7 @@ fn with_formatter<T>(lang: Lang, show: impl FnOnce(&MemberFormatter<'_>) -> T) -
 
 const WITHOUT_REMOVED: bool = false;
 
-pub(crate) fn list(lang: Lang) -> Report {
+pub(crate) fn sample_list_report(lang: Lang) -> Report {
     with_formatter(lang, |view| overview(members()).list_report(view, WITHOUT_REMOVED))
 }
 
@@ -96,11 +96,11 @@ pub(crate) fn list_during_change(lang: Lang) -> Report {
     with_formatter(lang, |view| overview(members_during_change()).list_report(view, WITHOUT_REMOVED))
 }
 
-pub(crate) fn show(lang: Lang) -> Report {
+pub(crate) fn sample_show_report(lang: Lang) -> Report {
     with_formatter(lang, |view| overview(members_during_change()).member_report(view, 2))
 }
 
-pub(crate) fn diff(lang: Lang) -> Report {
+pub(crate) fn sample_diff_report(lang: Lang) -> Report {
     let mut members = members();
     (members.nodes[1].standing, members.nodes[1].voter) = (Standing::Leaving.into(), false);
     let (to, state) = (Standing::Removed.into(), StepState::Copying.into());

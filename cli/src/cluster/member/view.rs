@@ -167,13 +167,13 @@ impl MembershipOverview {
             let (text, tone) = if now == then {
                 ("=".to_owned(), Tone::Plain)
             } else {
-                (format!("→ {}", lang.word(then)), if then == Phrase("removed") { Tone::Bad } else { Tone::Warn })
+                (format!("→ {}", lang.localize(then)), if then == Phrase("removed") { Tone::Bad } else { Tone::Warn })
             };
             let (state, _) = self.state(node, lang);
             vec![
                 node.node_id.to_string().into(),
                 node.name.as_str().into(),
-                lang.word(now).into(),
+                lang.localize(now).into(),
                 Cell { text, tone },
                 state.into(),
                 node.site.as_str().into(),
@@ -227,7 +227,7 @@ impl MembershipOverview {
     fn title(&self, formatter: &MemberFormatter<'_>) -> String {
         format!(
             "{}: {} ({}){} · {}",
-            formatter.lang.word(Phrase("cluster")),
+            formatter.lang.localize(Phrase("cluster")),
             self.members.cluster_name,
             ids::hex(&self.members.cluster_id).chars().take(8).collect::<String>(),
             crate::output::context_title_suffix(&self.members.cluster_name, formatter.label),
@@ -309,9 +309,9 @@ impl MembershipOverview {
 
     fn role(&self, node: &NodeStanding, lang: Lang) -> String {
         match (node.member, node.voter) {
-            (true, _) if node.node_id == self.members.leader_id => lang.word(Phrase("role-leader")).to_owned(),
-            (true, true) => lang.word(Phrase("role-voter")).to_owned(),
-            (true, false) => lang.word(Phrase("role-learner")).to_owned(),
+            (true, _) if node.node_id == self.members.leader_id => lang.localize(Phrase("role-leader")).to_owned(),
+            (true, true) => lang.localize(Phrase("role-voter")).to_owned(),
+            (true, false) => lang.localize(Phrase("role-learner")).to_owned(),
             (false, _) => "–".to_owned(),
         }
     }
@@ -322,7 +322,7 @@ impl MembershipOverview {
             let waits = text!("member-waits", to = role_word(step.to()), waits = step_wait_reason(step));
             return (lang.say(waits), Tone::Warn);
         }
-        let word = |word| lang.word(word).to_owned();
+        let word = |word| lang.localize(word).to_owned();
         let leads = node.node_id == self.members.leader_id;
         let knows = self.members.leader_id == self.members.node_id && self.members.leader_id != 0;
         match node {

@@ -101,7 +101,7 @@ impl QuorumOverview {
             let number = |value: Option<u64>| value.map_or_else(|| "–".to_owned(), |value| value.to_string());
             vec![
                 cell(tone, format!("{} ({id})", node.name)),
-                lang.word(role).into(),
+                lang.localize(role).into(),
                 Cell::yes_or_no(lang, node.last_log_index.is_some()),
                 number(node.last_log_index).into(),
                 number(node.lost).into(),

@@ -341,7 +341,7 @@ fn findings_report(findings: &[Finding], all: bool, lang: Lang) -> Report {
             Cell { text: format!("{mark} {}", finding.id), tone },
             say!(lang, "health-subject-of", id = finding.id).into(),
             if finding.subject.is_empty() { "–".into() } else { finding.subject.as_str().into() },
-            lang.word(word).into(),
+            lang.localize(word).into(),
             finding.describe(lang).0.into(),
         ]
     });

@@ -27,7 +27,7 @@ pub(crate) fn add_computers_to_report(report: &mut Report, reader: &Formatter<'_
 
 pub(crate) fn format_time(reader: &Formatter<'_>, ms: i64) -> String {
     if ms == 0 {
-        reader.lang.word(Phrase("computer-never")).to_owned()
+        reader.lang.localize(Phrase("computer-never")).to_owned()
     } else {
         reader.zone.format_minute(ms, reader.lang)
     }
@@ -47,7 +47,7 @@ fn state_labels(computer: &Computer) -> StateLabels {
 /// The state of the newest snapshot. A computer whose backups have stopped since then is not called protected.
 pub(crate) fn backup_state_cell(lang: Lang, computer: &Computer) -> Cell {
     let StateLabels { phrase: word, tone, .. } = state_labels(computer);
-    let mut text = lang.word(word).to_owned();
+    let mut text = lang.localize(word).to_owned();
     if let Some(ms) = computer.time_left_ms.filter(|_| computer.state() == BackupState::OnlyInUnit) {
         text = format!("{text}, {}", say!(lang, "computer-time-left", span = format_span(ms)));
     }
@@ -59,9 +59,9 @@ pub(crate) fn backup_state_cell(lang: Lang, computer: &Computer) -> Cell {
     ];
     match troubles.into_iter().find(|(is, _)| *is && computer.state() != BackupState::Removed) {
         Some((_, trouble)) if word == Phrase("computer-protected") => {
-            Cell { text: lang.word(trouble).into(), tone: Tone::Bad }
+            Cell { text: lang.localize(trouble).into(), tone: Tone::Bad }
         }
-        Some((_, trouble)) => Cell { text: format!("{} ({text})", lang.word(trouble)), tone: Tone::Bad },
+        Some((_, trouble)) => Cell { text: format!("{} ({text})", lang.localize(trouble)), tone: Tone::Bad },
         None => Cell { text, tone },
     }
 }

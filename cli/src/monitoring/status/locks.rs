@@ -12,7 +12,7 @@ pub(crate) fn lock_states_line<'a>(members: impl Iterator<Item = &'a Member>, la
     let group = |state: LockState| {
         let names: Vec<&str> =
             units.iter().filter(|unit| lock_state_of(unit) == state).map(|unit| &*unit.name).collect();
-        (!names.is_empty()).then(|| format!("{} ({})", names.join(", "), lang.word(state_word(state).0)))
+        (!names.is_empty()).then(|| format!("{} ({})", names.join(", "), lang.localize(state_word(state).0)))
     };
     let states = [LockState::Locked, LockState::OldKeysMayRemain, LockState::NotLocked];
     let groups: Vec<String> = states.into_iter().filter_map(group).collect();

@@ -40,7 +40,7 @@ impl ClusterStatus {
         let situation = text!("cli-situation", word, voters = self.voters, alive = self.alive, spare);
         let title = format!(
             "{}: {} ({}){} · {}",
-            view.lang.word(Phrase("cluster")),
+            view.lang.localize(Phrase("cluster")),
             self.cluster_name,
             self.cluster_id,
             context_title_suffix(&self.cluster_name, view.label),
@@ -255,8 +255,8 @@ impl NodeStatus {
         };
         vec![
             Cell { text: format!("{mark} {}", self.name()), tone },
-            view.lang.word(role).into(),
-            view.lang.word(state).into(),
+            view.lang.localize(role).into(),
+            view.lang.localize(state).into(),
             lag.into(),
             behind.unwrap_or_else(dash).into(),
             images.unwrap_or_else(dash).into(),

@@ -88,7 +88,8 @@ impl ScreenModel {
         let table = poll_data.table;
         self.title = escape::sanitize(table.title.as_deref().unwrap_or_default());
         let shown_columns: Vec<usize> = (0..table.columns.len()).filter(|at| !table.columns[*at].wide).collect();
-        self.heads = shown_columns.iter().map(|at| self.lang.word(table.columns[*at].head).to_uppercase()).collect();
+        self.heads =
+            shown_columns.iter().map(|at| self.lang.localize(table.columns[*at].head).to_uppercase()).collect();
         let row = |cells: &Vec<Cell>| NodeRow {
             cells: shown_columns
                 .iter()

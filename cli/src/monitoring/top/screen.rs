@@ -68,7 +68,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, model: &ScreenModel) {
 }
 
 fn panel_title(model: &ScreenModel, word: Phrase) -> String {
-    format!(" {} ", model.lang.word(word))
+    format!(" {} ", model.lang.localize(word))
 }
 
 /// Returns a panel for a list of `count` items. Its lower border says how many items do not fit.

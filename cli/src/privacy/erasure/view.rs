@@ -97,8 +97,8 @@ pub(super) fn list_report(
 ) -> Report {
     let lang = reader.lang;
     let row = |erasure: &Erasure| {
-        let state = match (lang.word(stage_labels(erasure).phrase), stop_reason_labels(erasure)) {
-            (state, Some((_, why))) => format!("{state}: {}", lang.word(why)),
+        let state = match (lang.localize(stage_labels(erasure).phrase), stop_reason_labels(erasure)) {
+            (state, Some((_, why))) => format!("{state}: {}", lang.localize(why)),
             (state, None) if erasure.stage() == ErasureStage::Waiting && erasure.minutes_left > 0 => {
                 format!("{state}: {}", format_wait(erasure.minutes_left))
             }
@@ -108,7 +108,7 @@ pub(super) fn list_report(
             [erasure.opened_ms, erasure.ended_ms].map(|ms| reader.zone.format_minute_if_set(ms, lang));
         let number = erasure.number.to_string();
         let count = erasure.patients.len().to_string();
-        [number, opened, lang.word(erasure_basis_labels(erasure).phrase).to_owned(), count, state, ended]
+        [number, opened, lang.localize(erasure_basis_labels(erasure).phrase).to_owned(), count, state, ended]
             .map(Cell::from)
             .into()
     };
@@ -146,11 +146,11 @@ pub(super) fn erasure_report(
     let row = |place: &ErasurePlace| {
         let StateLabels { phrase: state, tone, .. } = place_state_labels(place);
         vec![
-            lang.word(place_kind_labels(place.kind()).phrase).into(),
+            lang.localize(place_kind_labels(place.kind()).phrase).into(),
             place.label.as_str().into(),
             place_id(place).into(),
             Cell::yes_or_no(lang, place.in_use),
-            Cell { text: lang.word(state).to_owned(), tone },
+            Cell { text: lang.localize(state).to_owned(), tone },
             reader.zone.format_minute_if_set(place.since_ms, lang).into(),
         ]
     };
@@ -245,7 +245,7 @@ pub(super) fn erasure_list_saved_report(lang: Lang, file: &str) -> Report {
 
 pub(super) fn erasure_list_loaded_report(reader: &Formatter<'_>, loaded: &LoadErasureListResponse) -> Report {
     let (lang, LoadErasureListResponse { verified, until_ms, erasures, patients, hidden }) = (reader.lang, loaded);
-    let mut fields = vec![(Phrase("outcome"), lang.word(Phrase("confirmed")).into())];
+    let mut fields = vec![(Phrase("outcome"), lang.localize(Phrase("confirmed")).into())];
     if *until_ms != 0 {
         fields.push((Phrase("erasure-verified"), Cell::yes_or_no(lang, *verified)));
         fields.push((Phrase("until"), reader.time(*until_ms).into()));
@@ -274,7 +274,7 @@ pub(super) fn erasure_list_loaded_report(reader: &Formatter<'_>, loaded: &LoadEr
 
 /// Reports the result of a write about erasures or retention.
 pub(crate) fn change_report(lang: Lang, action: &str, changed: bool) -> Report {
-    let outcome = lang.word(if changed { Phrase("confirmed") } else { Phrase("already-so") });
+    let outcome = lang.localize(if changed { Phrase("confirmed") } else { Phrase("already-so") });
     Report {
         kind: "privacy_change",
         head: Object::default(),
@@ -320,7 +320,7 @@ pub(crate) mod samples {
         )
     }
 
-    pub(crate) fn waiting(lang: Lang) -> Report {
+    pub(crate) fn waiting_report(lang: Lang) -> Report {
         let place = |kind: PlaceKind, name: &str, in_use| ErasurePlace {
             kind: kind.into(),
             name: name.into(),
@@ -363,7 +363,7 @@ pub(crate) mod samples {
         erasure_list_loaded_report(&Formatter { lang, zone: &zone() }, &answer)
     }
 
-    pub(crate) fn cancelled(lang: Lang) -> Report {
+    pub(crate) fn cancelled_report(lang: Lang) -> Report {
         change_report(lang, "erasure.cancel", crate::session::idempotence::CHANGED)
     }
 }

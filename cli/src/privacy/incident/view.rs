@@ -50,10 +50,14 @@ fn incident_decision_labels(wire: i32) -> ValueLabels {
 fn state(lang: Lang, incident: &Incident) -> Cell {
     match incident.closed_ms {
         0 => cell_with_tone(
-            format!("{}: {}", lang.word(Phrase("privacy-open")), lang.word(current_phase_labels(incident).phrase)),
+            format!(
+                "{}: {}",
+                lang.localize(Phrase("privacy-open")),
+                lang.localize(current_phase_labels(incident).phrase)
+            ),
             Tone::Warn,
         ),
-        _ => lang.word(Phrase("privacy-closed")).into(),
+        _ => lang.localize(Phrase("privacy-closed")).into(),
     }
 }
 
@@ -105,7 +109,7 @@ fn affected_count_text(lang: Lang, count: AffectedCount) -> String {
 pub(super) fn affected_count_line(lang: Lang, incident: &Incident) -> Option<String> {
     incident
         .affected
-        .map(|count| format!("{}: {}", lang.word(Phrase("privacy-patients")), affected_count_text(lang, count)))
+        .map(|count| format!("{}: {}", lang.localize(Phrase("privacy-patients")), affected_count_text(lang, count)))
 }
 
 fn to_json(incident: &Incident) -> Object {
@@ -136,7 +140,7 @@ pub(super) fn describe_missing_entries(lang: Lang, file: &GetIncidentResponse) -
     let declaration = none_if_default(declaration_due_day.as_str())
         .map(|due| say!(lang, "privacy-next-declaration", day = format_day(lang, due), number));
     let notes = file.missing.iter().map(|wire| incident_phase_labels(*wire)).map(|phase| {
-        say!(lang, "privacy-record-lacks", what = lang.word(phase.phrase), number, phase = phase.json_key)
+        say!(lang, "privacy-record-lacks", what = lang.localize(phase.phrase), number, phase = phase.json_key)
     });
     declaration.into_iter().chain(notes).collect()
 }
@@ -212,22 +216,22 @@ fn entry_json(entry: &IncidentEntry) -> Object {
 fn entry_lines(reader: &Formatter<'_>, entry: &IncidentEntry, known: &[KnownActor]) -> Vec<String> {
     let lang = reader.lang;
     let step = match &entry.step {
-        Some(Step::Phase(wire)) => lang.word(incident_phase_labels(*wire).phrase).to_owned(),
+        Some(Step::Phase(wire)) => lang.localize(incident_phase_labels(*wire).phrase).to_owned(),
         Some(Step::Decision(wire)) if entry.done_ms != 0 => {
             format!(
                 "{}: {}",
-                lang.word(incident_decision_labels(*wire).phrase),
+                lang.localize(incident_decision_labels(*wire).phrase),
                 reader.zone.format_minute(entry.done_ms, lang)
             )
         }
-        Some(Step::Decision(wire)) => lang.word(incident_decision_labels(*wire).phrase).to_owned(),
+        Some(Step::Decision(wire)) => lang.localize(incident_decision_labels(*wire).phrase).to_owned(),
         Some(Step::KnownMs(ms)) => {
-            format!("{}: {}", lang.word(Phrase("privacy-known")), reader.zone.format_minute(*ms, lang))
+            format!("{}: {}", lang.localize(Phrase("privacy-known")), reader.zone.format_minute(*ms, lang))
         }
         Some(Step::Scope(scope)) => {
-            format!("{}: {}", lang.word(Phrase("privacy-scope")), scope_text(reader, scope, known))
+            format!("{}: {}", lang.localize(Phrase("privacy-scope")), scope_text(reader, scope, known))
         }
-        None => lang.word(Phrase("unknown")).to_owned(),
+        None => lang.localize(Phrase("unknown")).to_owned(),
     };
     let heading = format!("{} · {} · {step}", reader.zone.format_minute(entry.at_ms, lang), entry.by);
     std::iter::once(heading).chain(entry.text.lines().map(|line| format!("    {line}"))).collect()

@@ -288,7 +288,7 @@ impl RotationRun<'_> {
                         session.print_hint(&say!(session.out.lang, "keys-awaits-manager", id = short_id(&rotation)))
                     });
                 }
-                clock.set_message(session.out.lang.word(view::stage_labels(&rotation).phrase));
+                clock.set_message(session.out.lang.localize(view::stage_labels(&rotation).phrase));
                 sleep(POLL_INTERVAL).await;
             }
         };

@@ -57,7 +57,7 @@ pub(super) fn status_report(
     let lang = reader.lang;
     let unit = |unit: &KeyHolder| match unit.answers {
         true => unit.name.clone(),
-        false => format!("{} ({})", unit.name, lang.word(Phrase("state-silent"))),
+        false => format!("{} ({})", unit.name, lang.localize(Phrase("state-silent"))),
     };
     let mut fields: Vec<(Phrase, Cell)> = vec![
         (Phrase("erasure-epoch"), keys.epoch.to_string().into()),
@@ -69,8 +69,8 @@ pub(super) fn status_report(
     if let Some(rotation) = &keys.rotation {
         fields.extend([
             (Phrase("erasure-rotation"), short_id(rotation).into()),
-            (Phrase("reason"), lang.word(rotation_cause_labels(rotation).phrase).into()),
-            (Phrase("state"), lang.word(stage_labels(rotation).phrase).into()),
+            (Phrase("reason"), lang.localize(rotation_cause_labels(rotation).phrase).into()),
+            (Phrase("state"), lang.localize(stage_labels(rotation).phrase).into()),
             (Phrase("start"), reader.zone.format_minute(rotation.proposed_ms, lang).into()),
         ]);
         footer.extend(next_steps(reader, keys, rotation, ca_drive));

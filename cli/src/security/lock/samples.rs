@@ -62,7 +62,7 @@ fn lock_with_one_answer(unlock_server_id: u64) -> ComputerLock {
     }
 }
 
-pub(crate) fn status(lang: Lang) -> Report {
+pub(crate) fn sample_status_report(lang: Lang) -> Report {
     LockFormatter { lang, zone: &zone() }.list_report(&servers(), None)
 }
 

@@ -159,10 +159,10 @@ impl<'a> LockFormatter<'a> {
     }
 
     fn row(&self, server: &ComputerLock) -> Vec<Cell> {
-        let cell = |(word, tone): (Phrase, Tone)| Cell { text: self.lang.word(word).to_owned(), tone };
+        let cell = |(word, tone): (Phrase, Tone)| Cell { text: self.lang.localize(word).to_owned(), tone };
         let unlock_server = |unlock_server: &LockKeeper| match unlock_server.answers {
             true => unlock_server.name.clone(),
-            false => format!("{} ({})", unlock_server.name, self.lang.word(Phrase("state-silent"))),
+            false => format!("{} ({})", unlock_server.name, self.lang.localize(Phrase("state-silent"))),
         };
         let unlock_servers = Vec::from_iter(server.keepers.iter().map(unlock_server)).join(", ");
         vec![

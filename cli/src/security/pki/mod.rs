@@ -223,7 +223,7 @@ pub(crate) mod samples {
     use crate::golden::{SAMPLE_TIME_MS, zone};
     use plantao_net::pki::{RevocationDetails, RevocationReason};
 
-    pub(crate) fn list(lang: Lang) -> Report {
+    pub(crate) fn sample_list_report(lang: Lang) -> Report {
         let record = IssuedCertificate {
             marks: String::new(),
             serial: "0f".repeat(16),

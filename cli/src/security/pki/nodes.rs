@@ -165,7 +165,7 @@ pub(super) fn install_results_view(kind: &'static str, head: Object, lang: Lang,
             Ok(detail) => (Phrase("confirmed"), detail.as_str()),
             Err(why) => (Phrase("not-done"), why.as_str()),
         };
-        vec![one.node.as_str().into(), lang.word(word).into(), detail.into()]
+        vec![one.node.as_str().into(), lang.localize(word).into(), detail.into()]
     });
     Report {
         kind,

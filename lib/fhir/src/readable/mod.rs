@@ -39,7 +39,7 @@ pub fn record_kind_label(kind: &str) -> &str {
 }
 
 pub fn booking_state_label(state: AppointmentState) -> &'static str {
-    Lang::PtBr.word(match state {
+    Lang::PtBr.localize(match state {
         AppointmentState::Unspecified | AppointmentState::Booked => Phrase("booked"),
         AppointmentState::Arrived => Phrase("arrived"),
         AppointmentState::Closed => Phrase("closed"),
@@ -49,7 +49,7 @@ pub fn booking_state_label(state: AppointmentState) -> &'static str {
 }
 
 pub(crate) fn purpose_label(purpose: Purpose) -> &'static str {
-    Lang::PtBr.word(match purpose {
+    Lang::PtBr.localize(match purpose {
         Purpose::Unspecified => return "outra finalidade",
         Purpose::Treatment => Phrase("treatment"),
         Purpose::ClinicalImages => Phrase("clinical-images"),

@@ -376,7 +376,7 @@ impl Fault {
 
     /// Like [`Self::help`], but as a phrase that can be shown in any language.
     pub const fn advice(&self) -> Phrase {
-        code::fix(self.number())
+        code::remedy(self.number())
     }
 }
 

@@ -16,10 +16,10 @@ pub type CommandGroup = (Phrase, &'static str);
 pub fn long_help_template(root: &Command, groups: &[CommandGroup], lang: Lang) -> String {
     let [usage, commands, global] =
         [Phrase("help-page-usage"), Phrase("help-page-commands"), Phrase("help-page-global")]
-            .map(|phrase| lang.word(phrase));
+            .map(|phrase| lang.localize(phrase));
     let mut text = format!("{{about-with-newline}}\n{usage}: {{usage}}\n\n{commands}:\n");
     for (heading, names) in groups {
-        text += &format!("── {} ──\n", lang.word(*heading));
+        text += &format!("── {} ──\n", lang.localize(*heading));
         for command in names.split(' ').filter_map(|name| root.find_subcommand(name)) {
             text += &command_row(command);
         }
@@ -34,7 +34,7 @@ pub fn short_help_page(root: &Command, (heading, names): CommandGroup, lang: Lan
     let entries = String::from_iter(commands.map(command_row));
     format!(
         "{about}\n\n{}:\n{entries}\n{}\n",
-        lang.word(heading),
+        lang.localize(heading),
         say!(lang, "help-more").replace("plantao", root.get_name())
     )
 }

@@ -30,8 +30,8 @@ pub fn localize(command: Command, lang: Lang, footer_of: HelpFooter<'_>) -> Comm
         .long("version")
         .action(ArgAction::Version)
         .global(is_version_everywhere)
-        .help(lang.word(Phrase("help-print-version")))
-        .help_heading(lang.word(Phrase("help-page-options")));
+        .help(lang.localize(Phrase("help-print-version")))
+        .help_heading(lang.localize(Phrase("help-page-options")));
     localize_tree(command, lang, footer_of, &mut Vec::new())
         .disable_help_subcommand(true)
         .disable_version_flag(true)
@@ -42,8 +42,8 @@ fn localize_tree(command: Command, lang: Lang, footer_of: HelpFooter<'_>, path: 
     let about = help_text(command.get_about(), lang);
     let mut command = command
         .about(about)
-        .subcommand_help_heading(lang.word(Phrase("help-page-commands")))
-        .subcommand_value_name(lang.word(Phrase("help-page-command")))
+        .subcommand_help_heading(lang.localize(Phrase("help-page-commands")))
+        .subcommand_value_name(lang.localize(Phrase("help-page-command")))
         .disable_help_flag(true)
         .mut_args(|arg| localize_arg(arg, lang))
         .arg(
@@ -51,15 +51,15 @@ fn localize_tree(command: Command, lang: Lang, footer_of: HelpFooter<'_>, path: 
                 .short('h')
                 .long("help")
                 .action(ArgAction::Help)
-                .help(lang.word(Phrase("help-print-help")))
-                .help_heading(lang.word(Phrase("help-page-options"))),
+                .help(lang.localize(Phrase("help-print-help")))
+                .help_heading(lang.localize(Phrase("help-page-options"))),
         );
     if let Some(text) = footer_of(&path.join(" "), &command) {
         command = command.after_help(text);
     }
     let template = format!(
         "{{about-with-newline}}\n{}: {{usage}}\n\n{{all-args}}{}",
-        lang.word(Phrase("help-page-usage")),
+        lang.localize(Phrase("help-page-usage")),
         footer(&command)
     );
     command.help_template(template).mut_subcommands(|sub| {
@@ -84,19 +84,19 @@ fn localize_arg(arg: Arg, lang: Lang) -> Arg {
     let takes_value = matches!(arg.get_action(), ArgAction::Set | ArgAction::Append);
     let defaults: Vec<_> = arg.get_default_values().iter().map(|value| value.to_string_lossy()).collect();
     if takes_value && !defaults.is_empty() && !arg.is_hide_default_value_set() {
-        help.push_str(&format!(" [{}: {}]", lang.word(Phrase("help-page-default")), defaults.join(", ")));
+        help.push_str(&format!(" [{}: {}]", lang.localize(Phrase("help-page-default")), defaults.join(", ")));
     }
     let values: Vec<_> = arg.get_possible_values().iter().map(|value| value.get_name().to_owned()).collect();
     if takes_value && !values.is_empty() {
-        help.push_str(&format!(" [{}: {}]", lang.word(Phrase("help-page-values")), values.join(", ")));
+        help.push_str(&format!(" [{}: {}]", lang.localize(Phrase("help-page-values")), values.join(", ")));
     }
     // The parser takes only static names, and a process translates its commands a few times at most.
     let name = |name: &Str| Str::from(&*say!(lang, "help-value-name", key = name).leak());
     let names = Vec::from_iter(arg.get_value_names().unwrap_or_default().iter().map(name));
     let heading = match arg.get_help_heading() {
-        Some(_) => lang.word(Phrase("help-page-global")),
-        None if arg.is_positional() => lang.word(Phrase("help-page-arguments")),
-        None => lang.word(Phrase("help-page-options")),
+        Some(_) => lang.localize(Phrase("help-page-global")),
+        None if arg.is_positional() => lang.localize(Phrase("help-page-arguments")),
+        None => lang.localize(Phrase("help-page-options")),
     };
     let arg = arg.help(help).help_heading(heading).hide_env(true);
     let arg = if takes_value { arg.hide_default_value(true).hide_possible_values(true) } else { arg };
@@ -116,7 +116,7 @@ pub fn localize_usage(mut command: Command, lang: Lang) -> Command {
     let usage = command.render_usage().to_string();
     let usage = usage
         .trim_start_matches("Usage: ")
-        .replace("[OPTIONS]", lang.word(Phrase("help-page-options-in-usage")))
+        .replace("[OPTIONS]", lang.localize(Phrase("help-page-options-in-usage")))
         .replace("\n       ", "\n     ");
     command.override_usage(usage).mut_subcommands(|sub| localize_usage(sub, lang))
 }
@@ -164,7 +164,7 @@ pub fn usage_error_in_portuguese(error: &clap::Error) -> String {
     }];
     let valid = context(ContextKind::ValidValue);
     if !valid.is_empty() && error.kind() == ErrorKind::InvalidValue {
-        lines.push(format!("{}: {valid}", lang.word(Phrase("help-page-values"))));
+        lines.push(format!("{}: {valid}", lang.localize(Phrase("help-page-values"))));
     }
     let meant = [ContextKind::SuggestedArg, ContextKind::SuggestedSubcommand, ContextKind::SuggestedValue];
     let meant = meant.into_iter().map(context).find(|text| !text.is_empty());

@@ -375,7 +375,7 @@ fn unseal_keyring(
 
 /// Adds to a startup error its code and the remedy.
 fn startup_error(code: u32, error: impl Into<anyhow::Error>) -> anyhow::Error {
-    error.into().context(text!("startup-refused", code, remedy = code::fix(code)))
+    error.into().context(text!("startup-refused", code, remedy = code::remedy(code)))
 }
 
 fn format_level_startup_error(error: LevelError) -> anyhow::Error {

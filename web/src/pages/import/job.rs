@@ -11,7 +11,7 @@ use axum::http::StatusCode;
 use axum::response::IntoResponse as _;
 use plantao_client::Cluster;
 use plantao_import::{ImportReport, PatientDecision};
-use plantao_messages::protection::duration;
+use plantao_messages::protection::format_duration;
 use plantao_net::identity::ClientRole;
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -268,6 +268,6 @@ impl ProgressPage<'_> {
             return counted;
         }
         let left_ms = elapsed.as_millis() * u128::from(total - done) / u128::from(done);
-        format!("{counted} Tempo restante: {}.", duration(i64::try_from(left_ms).unwrap_or(i64::MAX)))
+        format!("{counted} Tempo restante: {}.", format_duration(i64::try_from(left_ms).unwrap_or(i64::MAX)))
     }
 }

@@ -4,7 +4,7 @@
 
 use crate::common::time;
 use crate::common::time::Zone;
-use plantao_messages::protection::duration;
+use plantao_messages::protection::format_duration;
 use plantao_proto::public::v1;
 use std::ops::Range;
 
@@ -45,7 +45,7 @@ impl AvailabilityBar {
             let is_out_now = day.end == now_ms && place.outages.iter().any(|one| one.to_ms == now_ms);
             let (tone, what) = if out_ms >= DOWNTIME_MS_MIN || is_out_now {
                 (total_ms, last) = (total_ms + out_ms, Some(day.start));
-                (if out_ms >= LONG_MS { "bad" } else { "warn" }, format!("{} fora da rede", duration(out_ms)))
+                (if out_ms >= LONG_MS { "bad" } else { "warn" }, format!("{} fora da rede", format_duration(out_ms)))
             } else if (place.known_from_ms..=place.known_to_ms).contains(&day.end) {
                 ("good", "funcionou".to_owned())
             } else {
@@ -55,7 +55,7 @@ impl AvailabilityBar {
         }
         let summary = match last {
             _ if place.since_ms != 0 => format!("sem contato desde {}", zone.format_short_datetime(place.since_ms)),
-            Some(ms) => format!("{} fora; última vez em {}", duration(total_ms), zone.format_short_day(ms)),
+            Some(ms) => format!("{} fora; última vez em {}", format_duration(total_ms), zone.format_short_day(ms)),
             None if place.known_to_ms < now_ms => "sem informação recente".to_owned(),
             None if days.iter().all(|(tone, _)| *tone == "good") => "sem paradas".to_owned(),
             None => format!("sem paradas desde {}", zone.format_short_day(place.known_from_ms)),

@@ -2,7 +2,7 @@
 
 use crate::common::time;
 use crate::common::time::Zone;
-use plantao_messages::protection::duration;
+use plantao_messages::protection::format_duration;
 use plantao_messages::{Lang, format_size};
 use plantao_proto::public::v1::{self, BackupState};
 
@@ -73,7 +73,7 @@ fn facts(computer: &v1::Computer, zone: &Zone) -> Vec<String> {
     }];
     if computer.state() == BackupState::OnlyInUnit {
         let left = match computer.time_left_ms.map(|ms| i64::try_from(ms).unwrap_or(i64::MAX)) {
-            Some(ms) => format!("Tempo estimado para a segunda cópia: {}.", duration(ms)),
+            Some(ms) => format!("Tempo estimado para a segunda cópia: {}.", format_duration(ms)),
             None => "Ainda não há previsão para a segunda cópia.".to_owned(),
         };
         facts.push(format!(

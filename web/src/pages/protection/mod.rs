@@ -21,7 +21,7 @@ use askama::Template;
 use computers::ComputerCard;
 use plantao_client::retry::RetryPolicy;
 use plantao_messages::claims::Claim;
-use plantao_messages::protection::duration;
+use plantao_messages::protection::format_duration;
 use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
 use std::time::Duration;

@@ -51,7 +51,7 @@ pub fn error_to_status(error: &Error) -> Status {
 
 /// Formats a rejection with its code and remedy, for a response that has room for only one sentence.
 pub fn rejection_text(rejection: &Rejection) -> Text {
-    Text::of(&format_args!("{rejection} (PLT-{}): {}", rejection.code(), code::fix(rejection.code())))
+    Text::of(&format_args!("{rejection} (PLT-{}): {}", rejection.code(), code::remedy(rejection.code())))
 }
 
 pub(crate) fn parse_id_bytes(field: &'static str, bytes: &[u8]) -> ApiResult<[u8; 16]> {

@@ -93,7 +93,7 @@ pub(super) fn replaced_node(view: &dyn View, request: &v1::JoinRequest) -> Resul
 
 /// Builds the error for a name that a running node already has.
 pub(super) fn name_in_use_error(name: &str, node: u64) -> Status {
-    let help = code::fix(code::NAME_IN_USE);
+    let help = code::remedy(code::NAME_IN_USE);
     let text = format!(
         "node {node} already has the name {name} (PLT-{}), and the token is still valid: {help}",
         code::NAME_IN_USE
