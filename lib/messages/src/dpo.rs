@@ -11,13 +11,13 @@ pub const MANY_CHARTS: AlertText =
 pub const MANY_CHARTS_BY_PROGRAM: AlertText =
     ("um programa leu muitos prontuários", "Um programa leu muito mais prontuários em uma hora do que costuma ler.");
 /// Somebody opened a chart at night.
-pub const NIGHT: AlertText =
+pub const NIGHT_ACCESS: AlertText =
     ("prontuário aberto à noite", "Uma pessoa abriu um prontuário no horário noturno da unidade.");
 /// Many sign-ins failed across the cluster.
 pub const FAILED_SIGN_INS: AlertText =
     ("muitas tentativas de entrar", "Houve muitas tentativas de entrar com senha ou usuário errados em dez minutos.");
 /// Failed sign-ins locked one login.
-pub const LOCKOUT: AlertText =
+pub const LOCKED_LOGIN: AlertText =
     ("usuário bloqueado", "Dez tentativas erradas seguidas bloquearam um usuário por 15 minutos.");
 /// Many reads by one actor were refused.
 pub const REFUSED_READS: AlertText = (

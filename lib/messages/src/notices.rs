@@ -9,7 +9,7 @@ pub mod can_work {
         "Só se outra unidade tiver a chave. Onde a página diz LIGUE PARA A TI, o trabalho parou: anote em papel.";
     pub const WITHOUT_DISK: &str =
         "Sim, pelos outros computadores. Se mais um parar, pode ser que nada seja confirmado.";
-    pub const ELSEWHERE: &str = "Sim, nas outras unidades.";
+    pub const IN_OTHER_UNITS: &str = "Sim, nas outras unidades.";
     pub const WITHOUT_MAIL: &str = "Sim. Mas se só {name} continuar funcionando, ninguém é avisado.";
     pub const WITHOUT_ADDRESS: &str = "Sim, nas outras unidades. Em {name}, só onde a página continua abrindo; senão, anote em papel. \
                                        Nenhum dado se perdeu.";
@@ -225,10 +225,11 @@ impl ProblemNotice {
 }
 
 /// Added to the e-mail about a problem that returns soon after its end.
-pub const UNSTABLE: &str =
+pub const RELAPSE_NOTE: &str =
     "\nO problema voltou em menos de uma hora. O próximo aviso só vem depois de uma hora sem falhas.\n";
 /// Added to the e-mail about an intermittent problem.
-pub const INTERMITTENT: &str = "\nO problema vai e volta. O próximo aviso só vem quando ele parar de se repetir.\n";
+pub const INTERMITTENT_NOTE: &str =
+    "\nO problema vai e volta. O próximo aviso só vem quando ele parar de se repetir.\n";
 
 /// Subject and body of `plantao notice test`, with the name of the node that sends it.
 #[must_use]

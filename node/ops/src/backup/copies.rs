@@ -27,20 +27,20 @@ kinds! {
     };
     COPY_LATE(place, days): Fault(Soon) => {
         code: code::COPY_LATE, claim: Some(Restorable), scope: Leader,
-        checksum_of: "thecopy{place}waslastattacheddaysago", mail: Sent, task: tasks::PLUG_IN,
+        checksum_of: "thecopy{place}waslastattacheddaysago", mail: Sent, task: tasks::PLUG_IN_DISK,
     };
     COPY_LATE_SINCE_RESTORE(place, days): Fault(Soon) => {
         code: code::COPY_LATE, claim: Some(Restorable), scope: Leader,
-        checksum_of: "therestorednetworkknowsofnoupdateofthecopy{place}indays", mail: Sent, task: tasks::PLUG_IN,
+        checksum_of: "therestorednetworkknowsofnoupdateofthecopy{place}indays", mail: Sent, task: tasks::PLUG_IN_DISK,
     };
     BUCKET_LATE(place, hours): Fault(Soon) => {
         code: code::BUCKET_LATE, claim: Some(Restorable), scope: Leader,
-        checksum_of: "thebucket{place}waslastupdatedhoursago", mail: Sent, task: tasks::BUCKET,
+        checksum_of: "thebucket{place}waslastupdatedhoursago", mail: Sent, task: tasks::BUCKET_LATE,
     };
     COPY_LACKS(count, name, place, copy): Task(Soon) => { scope: Leader, id: "lacks-{copy}", task: tasks::COPY_LACKS };
     COPY_UNTRIED(): Unknown => {};
-    DISK_UNTRIED(name, place, copy): Task(Soon) => { scope: Leader, id: "trial-{copy}", task: tasks::TRIAL };
-    BUCKET_UNTRIED(name, place, copy): Task(Soon) => { scope: Leader, id: "trial-{copy}", task: tasks::TRIAL };
+    DISK_UNTRIED(name, place, copy): Task(Soon) => { scope: Leader, id: "trial-{copy}", task: tasks::NO_TRIAL_RESTORE };
+    BUCKET_UNTRIED(name, place, copy): Task(Soon) => { scope: Leader, id: "trial-{copy}", task: tasks::NO_TRIAL_RESTORE };
 }
 
 /// A copy of the archive, as of `now`.

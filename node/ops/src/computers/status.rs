@@ -18,27 +18,27 @@ const SECOND_WRITER_MS: u64 = 2 * 86_400_000;
 kinds! {
     COMPUTER_DAMAGED(name): Fault(Today) => {
         code: code::COMPUTER_DAMAGED, claim: Some(Restorable), scope: Leader,
-        checksum_of: "filesofthebackupsof{name}werelost,sononeofthemisprotected", mail: Sent, task: tasks::COMPUTER,
+        checksum_of: "filesofthebackupsof{name}werelost,sononeofthemisprotected", mail: Sent, task: tasks::COMPUTER_BACKUP,
     };
     COMPUTER_EXPIRED(name): Fault(Today) => {
         code: code::COMPUTER_EXPIRED, claim: Some(Restorable), scope: Leader,
-        checksum_of: "{name}cannotmakebackupssincethekeyrotation", mail: Sent, task: tasks::COMPUTER,
+        checksum_of: "{name}cannotmakebackupssincethekeyrotation", mail: Sent, task: tasks::COMPUTER_BACKUP,
     };
     COMPUTER_FAILED(name): Fault(Today) => {
         code: code::COMPUTER_FAILED, claim: Some(Restorable), scope: Leader,
-        checksum_of: "thelastbackupof{name}failed", mail: Sent, task: tasks::COMPUTER,
+        checksum_of: "thelastbackupof{name}failed", mail: Sent, task: tasks::COMPUTER_BACKUP,
     };
     COMPUTER_LATE(name): Fault(Soon) => {
         code: code::COMPUTER_LATE, claim: Some(Restorable), scope: Leader,
-        checksum_of: "theprotectedbackupof{name}islate", mail: Sent, task: tasks::COMPUTER,
+        checksum_of: "theprotectedbackupof{name}islate", mail: Sent, task: tasks::COMPUTER_BACKUP,
     };
     COMPUTER_TWICE(name): Fault(Today) => {
         code: code::COMPUTER_TWICE, scope: Leader, checksum_of: "twocomputersbackupas{name}", mail: Sent,
-        task: tasks::COMPUTER,
+        task: tasks::COMPUTER_BACKUP,
     };
     QUOTA_NEARLY_USED(name): Fault(Risk) => {
         code: code::QUOTA_NEARLY_USED, scope: Leader, checksum_of: "thebackupsof{name}haveusedninetenthsoftheirquota",
-        mail: Sent, task: tasks::COMPUTER,
+        mail: Sent, task: tasks::COMPUTER_BACKUP,
     };
     OLD_SCRIPT(name): Task(Today) => { scope: Leader, id: "computer-{name}", task: tasks::NO_COMPUTER_BACKUP };
     NEVER_PROTECTED(name): Task(Soon) => { scope: Leader, id: "computer-{name}", task: tasks::NO_COMPUTER_BACKUP };

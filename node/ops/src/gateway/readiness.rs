@@ -18,30 +18,30 @@ const EXPIRY_WARNING_MS: i64 = 14 * DAY_MS;
 
 kinds! {
     DOOR_UNREACHED(address): Fault(Today) => {
-        code: code::GATEWAY_UNREACHED, claim: Some(GoesOn), mail: Sent, task: tasks::GATEWAY,
+        code: code::GATEWAY_UNREACHED, claim: Some(GoesOn), mail: Sent, task: tasks::GATEWAY_FAULT,
     };
     DOOR_FOREIGN(name): Fault(Today) => {
-        code: code::GATEWAY_FOREIGN, claim: Some(GoesOn), mail: Sent, task: tasks::GATEWAY,
+        code: code::GATEWAY_FOREIGN, claim: Some(GoesOn), mail: Sent, task: tasks::GATEWAY_FAULT,
     };
-    DOOR_LACKS_CAA(name): Fault(Today) => { code: code::GATEWAY_LACKS_CAA, mail: Sent, task: tasks::GATEWAY };
+    DOOR_LACKS_CAA(name): Fault(Today) => { code: code::GATEWAY_LACKS_CAA, mail: Sent, task: tasks::GATEWAY_FAULT };
     DOOR_PORT_TAKEN(port, why): Fault(Today) => {
-        code: code::GATEWAY_PORT_TAKEN, claim: Some(GoesOn), mail: Sent, task: tasks::GATEWAY,
+        code: code::GATEWAY_PORT_TAKEN, claim: Some(GoesOn), mail: Sent, task: tasks::GATEWAY_FAULT,
     };
     DOOR_CERTIFICATE_ENDS(days): Fault(Today) => {
         code: code::GATEWAY_CERTIFICATE_ENDS, claim: Some(GoesOn), scope: Leader,
-        checksum_of: "thedoor'scertificatehasdaysleft", mail: Sent, task: tasks::CERTIFICATES,
+        checksum_of: "thedoor'scertificatehasdaysleft", mail: Sent, task: tasks::RENEW_CERTIFICATES,
     };
     DOOR_CERTIFICATE_EXPIRED(): Fault(Today) => {
         code: code::GATEWAY_CERTIFICATE_ENDS, claim: Some(GoesOn), scope: Leader,
-        checksum_of: "thedoor'scertificatehasdaysleft", mail: Sent, task: tasks::CERTIFICATES,
+        checksum_of: "thedoor'scertificatehasdaysleft", mail: Sent, task: tasks::RENEW_CERTIFICATES,
     };
     DOOR_KEY_EXPOSED(): Fault(Today) => {
         code: code::GATEWAY_KEY_EXPOSED, scope: Leader,
-        checksum_of: "acomputerfrombeforethekeyrotationhasthedoor'skey", mail: Sent, task: tasks::GATEWAY,
+        checksum_of: "acomputerfrombeforethekeyrotationhasthedoor'skey", mail: Sent, task: tasks::GATEWAY_FAULT,
     };
     BROWSERS_SUSPENDED(count): Fault(Today) => {
         code: code::BROWSERS_SUSPENDED, claim: Some(GoesOn), scope: Leader,
-        checksum_of: "browsersofaremovedorblockednodethatcannotusethedoor:", mail: Sent, task: tasks::BROWSERS,
+        checksum_of: "browsersofaremovedorblockednodethatcannotusethedoor:", mail: Sent, task: tasks::SUSPENDED_BROWSERS,
     };
     STAFF_GO_ON(): Passed => { check: "D38 ok", scope: Leader };
     STAFF_LACK(key): Effect => { check: "D38 {key}", scope: Leader };

@@ -12,16 +12,16 @@ use plantao_node_rules::{NodeId, ViewFault, rows};
 const UNLOCK_CODE_CHECK_MS: i64 = 183 * 86_400_000;
 
 kinds! {
-    NO_KEEPER(): Fault(Risk) => { code: code::NO_UNLOCK_SERVER, mail: NotSent, task: tasks::LOCK };
+    NO_KEEPER(): Fault(Risk) => { code: code::NO_UNLOCK_SERVER, mail: NotSent, task: tasks::UNLOCK_AT_RISK };
     CARD_UNCHECKED(): Fault(Soon) => { code: code::UNLOCK_CODE_UNCHECKED, mail: Sent, task: tasks::UNLOCK_CODE };
-    LOCK_FAULT(fault): Fault(Today) => { code: code::LOCK_FAULT, claim: Some(Locked), mail: Sent, task: tasks::LOCK };
+    LOCK_FAULT(fault): Fault(Today) => { code: code::LOCK_FAULT, claim: Some(Locked), mail: Sent, task: tasks::UNLOCK_AT_RISK };
     OPENING_REFUSED(name): Fault(Today) => {
         code: code::OPENING_REFUSED, claim: Some(Saves), scope: Anyone,
         checksum_of: "thenetworkrefusestoopenthelockedcomputerof{name}", mail: Sent, task: tasks::LOCK_REFUSED,
     };
     OPERATORS_LOCKED_IN(): Fault(Risk) => {
         code: code::OPERATORS_LOCKED_IN, scope: Leader, checksum_of: "everyoperator'saccessisonalockedcomputer",
-        mail: NotSent, task: tasks::LOCK,
+        mail: NotSent, task: tasks::UNLOCK_AT_RISK,
     };
 }
 

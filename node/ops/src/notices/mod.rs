@@ -151,7 +151,7 @@ impl Notices {
                 self.next_incident(topic, last.as_ref(), problem.map(|problem| &problem.trouble), since)
             {
                 if problem.is_some() && !incident.is_relapse && downtime.is_intermittent(self.after) {
-                    notice.body += say::INTERMITTENT;
+                    notice.body += say::INTERMITTENT_NOTE;
                 }
                 due.push((last, incident, notice));
             }
@@ -209,7 +209,7 @@ impl Notices {
                     trouble.title.clone(),
                     trouble.first_mail_body(&moment)
                         + &deadlines
-                        + if incident.is_relapse { say::UNSTABLE } else { "" },
+                        + if incident.is_relapse { say::RELAPSE_NOTE } else { "" },
                 )
             }
             None if self.is_about_removed_node(topic) => say::node_removed_mail(&incident.title),

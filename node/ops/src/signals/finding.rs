@@ -148,7 +148,7 @@ impl FindingKind {
         topic: "",
         can_work: "Sim.",
         notice: None,
-        task: manager_tasks::UPKEEP,
+        task: manager_tasks::NEEDS_UPKEEP,
     };
 
     /// Returns the kind's sentence and remedy with these values.

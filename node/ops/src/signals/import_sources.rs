@@ -10,12 +10,12 @@ kinds! {
     IMPORT_LATE(name): Fault(Soon) => {
         code: code::IMPORT_LATE, claim: Some(Restorable), scope: Leader,
         checksum_of: "theregularimportfrom{name}islate,andthestoreddataisnotaffected", mail: Sent,
-        topic: "network-source-#", notice: Some(|it| ProblemNotice::late_import_source(&it.subject)), task: tasks::IMPORT,
+        topic: "network-source-#", notice: Some(|it| ProblemNotice::late_import_source(&it.subject)), task: tasks::IMPORT_LATE,
     };
     IMPORT_INCOMPLETE(name, problems, tables): Fault(Soon) => {
         code: code::IMPORT_INCOMPLETE, claim: Some(Restorable), scope: Leader,
         checksum_of: "thelastimportfrom{name}isincomplete(rowsorfilesleftout:{problems};tablesthatstopped:{tables})",
-        mail: Sent, topic: "network-left-out-#", notice: Some(incomplete_import_notice), task: tasks::IMPORT,
+        mail: Sent, topic: "network-left-out-#", notice: Some(incomplete_import_notice), task: tasks::IMPORT_LATE,
     };
 }
 

@@ -43,22 +43,22 @@ kinds! {
         code: code::PAGE_SILENT, check: "D26 silent", claim: Some(Reached), mail: Separately,
         notice: Some(|it| ProblemNotice::silent_web_app(&it.subject, &it.named_value("address"))), task: tasks::WEB_APP,
     };
-    PAGE_WOULD_NOT_START(address): Fault(Today) => { check: "D26 unstartable", mail: Sent, task: tasks::LISTED };
+    PAGE_WOULD_NOT_START(address): Fault(Today) => { check: "D26 unstartable", mail: Sent, task: tasks::PLAIN_FINDING };
     PAGE_MOVED(old, new): Fault(Today) => {
         claim: Some(Reached), id: "claim-reached", mail: Separately, can_work: can_work::WITHOUT_ADDRESS,
-        task: tasks::LISTED,
+        task: tasks::PLAIN_FINDING,
     };
     PAGE_BLOCKED(address): Fault(Today) => {
         claim: Some(Reached), id: "claim-reached", mail: Separately, can_work: can_work::WITHOUT_ADDRESS,
-        task: tasks::LISTED,
+        task: tasks::PLAIN_FINDING,
     };
     PAGE_NAME_FAILS(address): Fault(Today) => {
         claim: Some(Reached), id: "claim-reached", mail: Separately, can_work: can_work::WITHOUT_ADDRESS,
-        task: tasks::LISTED,
+        task: tasks::PLAIN_FINDING,
     };
     PAGE_CERTIFICATE(address): Fault(Today) => {
         claim: Some(Reached), id: "claim-reached", mail: Separately, can_work: can_work::WITHOUT_ADDRESS,
-        task: tasks::LISTED,
+        task: tasks::PLAIN_FINDING,
     };
 }
 

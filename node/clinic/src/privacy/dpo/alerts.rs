@@ -161,9 +161,9 @@ impl AuditMonitor {
         let what = match found.kind {
             AlertKind::ManyCharts => say::MANY_CHARTS,
             AlertKind::ManyChartsByProgram => say::MANY_CHARTS_BY_PROGRAM,
-            AlertKind::Night => say::NIGHT,
+            AlertKind::Night => say::NIGHT_ACCESS,
             AlertKind::FailedSignIns => say::FAILED_SIGN_INS,
-            AlertKind::Lockout => say::LOCKOUT,
+            AlertKind::Lockout => say::LOCKED_LOGIN,
             AlertKind::RefusedReads => say::REFUSED_READS,
             AlertKind::TwoPlaces => say::TWO_PLACES,
         };

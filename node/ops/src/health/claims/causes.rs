@@ -14,15 +14,15 @@ kinds! {
     // Claim: the node saves writes.
     MEMBER_SILENT(name, is_unit, spare): Fault(Today) => {
         code: code::MEMBER_SILENT, claim: Some(Saves), scope: Leader, id: "silent-{node}", mail: Sent,
-        topic: "silent-{node}", notice: Some(silent_node_notice), task: tasks::SILENT,
+        topic: "silent-{node}", notice: Some(silent_node_notice), task: tasks::SILENT_NODE,
     };
     MEMBER_UNHEARD(name): Fault(Today) => {
         code: code::MEMBER_SILENT, claim: Some(Saves), scope: Leader, id: "silent-{node}", mail: Separately,
-        task: tasks::UNREACHABLE,
+        task: tasks::UNREACHABLE_NODE,
     };
     CANNOT_RUN(name, why): Fault(Today) => {
         claim: Some(Saves), scope: Anyone, id: "cannot-run-{node}", mail: Sent, topic: "failed-{node}",
-        can_work: can_work::ELSEWHERE, task: tasks::CANNOT_RUN,
+        can_work: can_work::IN_OTHER_UNITS, task: tasks::CANNOT_RUN,
     };
     HUB_STOOD_IN(name, is_unit, spare): Fault(Today) => {
         code: code::RELAY_LOST, claim: Some(Saves), scope: Anyone,
@@ -58,52 +58,52 @@ kinds! {
         task: tasks::CANNOT_DECRYPT,
     };
     LOG_DELETED(): Fault(Today) => {
-        claim: Some(Saves), id: "claim-saves", mail: Sent, can_work: can_work::WITHOUT_SPARE, task: tasks::LISTED,
+        claim: Some(Saves), id: "claim-saves", mail: Sent, can_work: can_work::WITHOUT_SPARE, task: tasks::PLAIN_FINDING,
     };
     SLOW_DISK(): Fault(Today) => {
-        claim: Some(Saves), id: "claim-saves", mail: Sent, can_work: can_work::WITHOUT_SPARE, task: tasks::LISTED,
+        claim: Some(Saves), id: "claim-saves", mail: Sent, can_work: can_work::WITHOUT_SPARE, task: tasks::PLAIN_FINDING,
     };
     REFUSES_IMAGES(): Fault(Today) => {
         claim: Some(Saves), is_symptom: true, id: "claim-saves", mail: Sent, can_work: can_work::WITHOUT_SPARE,
-        task: tasks::LISTED,
+        task: tasks::PLAIN_FINDING,
     };
     WOULD_NOT_START(): Fault(Today) => {
         claim: Some(Saves), is_symptom: true, id: "claim-saves", mail: Sent, can_work: can_work::WITHOUT_SPARE,
-        task: tasks::LISTED,
+        task: tasks::PLAIN_FINDING,
     };
     NOT_CURRENT(): Fault(Today) => {
         claim: Some(Saves), is_symptom: true, id: "claim-saves", mail: Sent, topic: "silent-{node}",
-        can_work: can_work::WITHOUT_SPARE, task: tasks::LISTED,
+        can_work: can_work::WITHOUT_SPARE, task: tasks::PLAIN_FINDING,
     };
     RESTARTS(count): Fault(Today) => {
         claim: Some(Saves), id: "claim-saves", mail: AtOnce, topic: "silent-{node}", can_work: can_work::WITHOUT_SPARE,
-        task: tasks::LISTED,
+        task: tasks::PLAIN_FINDING,
     };
     FLAPS(count): Fault(Today) => {
         claim: Some(Saves), id: "claim-saves", mail: AtOnce, topic: "silent-{node}", can_work: can_work::WITHOUT_SPARE,
-        task: tasks::LISTED,
+        task: tasks::PLAIN_FINDING,
     };
     NETWORK_FLAPS(count): Fault(Today) => {
-        claim: Some(Saves), scope: Leader, id: "claim-saves", mail: Separately, task: tasks::LISTED,
+        claim: Some(Saves), scope: Leader, id: "claim-saves", mail: Separately, task: tasks::PLAIN_FINDING,
     };
     NO_MAJORITY(): Fault(Today) => {
-        claim: Some(Saves), is_symptom: true, id: "claim-saves", mail: Separately, task: tasks::LISTED,
+        claim: Some(Saves), is_symptom: true, id: "claim-saves", mail: Separately, task: tasks::PLAIN_FINDING,
     };
     PROVISIONAL(): Fault(Today) => {
-        claim: Some(Saves), is_symptom: true, id: "claim-saves", mail: Separately, task: tasks::LISTED,
+        claim: Some(Saves), is_symptom: true, id: "claim-saves", mail: Separately, task: tasks::PLAIN_FINDING,
     };
 
     // Claim: the unit's staff reach their web app. `signals::web_apps` has the causes that only the unit itself knows.
     NO_PAGE(): Limit => {};
     PAGE_UNCHECKED(): Limit => {};
     PAGE_FAULT(): Fault(Today) => {
-        claim: Some(Reached), is_symptom: true, id: "claim-reached", mail: Separately, task: tasks::LISTED,
+        claim: Some(Reached), is_symptom: true, id: "claim-reached", mail: Separately, task: tasks::PLAIN_FINDING,
     };
 
     // Claim: the cluster can lose a server.
     NO_SPARE(): Effect => {};
     PAUSED(): Fault(Today) => {
-        check: "D36 paused", claim: Some(Spare), scope: Leader, id: "paused", task: tasks::PAUSED,
+        check: "D36 paused", claim: Some(Spare), scope: Leader, id: "paused", task: tasks::FAILOVER_PAUSED,
     };
     FEW_VOTERS(): Missing(Today) => {
         check: "D36 few", scope: Leader, id: "voters", settle: Accept, task: tasks::FEW_VOTERS,
@@ -118,10 +118,10 @@ kinds! {
 
     // Claim: the node can send e-mail.
     NO_MAIL(): Limit => {};
-    MAIL_RETRIED(): Task(Soon) => { id: "claim-mail", mail: NotSent, task: tasks::LISTED };
+    MAIL_RETRIED(): Task(Soon) => { id: "claim-mail", mail: NotSent, task: tasks::PLAIN_FINDING };
     MAIL_FAILS(): Fault(Today) => {
         claim: Some(plantao_messages::claims::Claim::Mail), id: "claim-mail", mail: Separately, topic: "mail-{node}",
-        can_work: can_work::WITHOUT_MAIL, task: tasks::LISTED,
+        can_work: can_work::WITHOUT_MAIL, task: tasks::PLAIN_FINDING,
     };
 
     // Claim: all nodes hold the same data.
@@ -134,15 +134,15 @@ kinds! {
     // Claim: every file is at two sites.
     ONE_SITE(): Limit => {};
     FILES_AT_RISK(count): Fault(Today) => {
-        claim: Some(TwoSites), is_symptom: true, scope: Leader, mail: After(3_600), task: tasks::IMAGES,
+        claim: Some(TwoSites), is_symptom: true, scope: Leader, mail: After(3_600), task: tasks::MISSING_IMAGES,
     };
 
     // Claim: the server keeps its keys in memory only.
     UNLOCKED(name): Missing(Today) => {
-        claim: Some(Locked), scope: Leader, id: "unlocked-{node}", settle: Tick, task: tasks::UNLOCKED,
+        claim: Some(Locked), scope: Leader, id: "unlocked-{node}", settle: Tick, task: tasks::NOT_LOCKED,
     };
     DISK_ENCRYPTED(): Limit => {};
-    KEYS_ON_DISK(): Fault(Today) => { claim: Some(Locked), is_symptom: true, mail: Sent, task: tasks::KEYS };
+    KEYS_ON_DISK(): Fault(Today) => { claim: Some(Locked), is_symptom: true, mail: Sent, task: tasks::UNSAFE_KEYS };
 }
 
 pub(crate) fn disk_finding(fault: DiskFault, name: &str) -> Finding {

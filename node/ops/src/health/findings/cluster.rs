@@ -32,7 +32,7 @@ kinds! {
         claim: Some(Saves), scope: Leader, id: "no-majority", mail: Separately, task: tasks::NO_MAJORITY,
     };
     LEADERLESS_IN_PAUSE(): Fault(Unconfirmed) => {
-        check: "D36 paused", claim: Some(Saves), scope: Leader, id: "paused", mail: Separately, task: tasks::PAUSED,
+        check: "D36 paused", claim: Some(Saves), scope: Leader, id: "paused", mail: Separately, task: tasks::FAILOVER_PAUSED,
     };
     HUB_LOST(name, number): Fault(Unconfirmed) => {
         code: code::RELAY_LOST, claim: Some(Saves), scope: Leader,
@@ -52,10 +52,10 @@ kinds! {
     VOTERS_OK(count, spare): Passed => { check: "D36 ok", scope: Leader };
     VOTERS_UNWELL(count, spare): Effect => { check: "D36 silent", scope: Leader };
     EVEN_VOTERS(count, fewer, name): Task(Soon) => {
-        check: "D36 even", scope: Leader, id: "even-voters", settle: Accept, task: tasks::LISTED,
+        check: "D36 even", scope: Leader, id: "even-voters", settle: Accept, task: tasks::PLAIN_FINDING,
     };
     PLACES_OK(sites, media): Passed => { check: "D37 ok", scope: Leader };
-    ONE_MEDIUM(medium): Task(Risk) => { check: "D37 one-medium", scope: Leader, task: tasks::LISTED };
+    ONE_MEDIUM(medium): Task(Risk) => { check: "D37 one-medium", scope: Leader, task: tasks::PLAIN_FINDING };
 
     MEMBER_BEHIND(name, count): Fault(Soon) => {
         code: code::MEMBER_BEHIND, claim: Some(Spare), scope: Leader, checksum_of: "{name}isentriesbehind",
@@ -65,7 +65,7 @@ kinds! {
     LEASE_LAPSED(name): Fault(Today) => {
         code: code::LEASE_LAPSED, claim: Some(Saves), scope: Leader,
         checksum_of: "{name}wasawayforsolongthatitsleasehaslapsed,anditisrefused", mail: Sent,
-        can_work: can_work::ELSEWHERE, task: tasks::CERTIFICATES,
+        can_work: can_work::IN_OTHER_UNITS, task: tasks::RENEW_CERTIFICATES,
     };
 
     REACHED_OK(count): Passed => { check: "D11 ok" };
@@ -84,12 +84,12 @@ kinds! {
     };
 
     CLOCK_OK(count, ms): Passed => { check: "D01 ok", scope: Leader };
-    CLOCK_OFF(name, ms, limit): Fault(Today) => { check: "D01 off", scope: Leader, task: tasks::CLOCK };
-    CLOCK_DRIFTS(name, ms): Fault(Soon) => { check: "D01 drifts", scope: Leader, task: tasks::CLOCK };
+    CLOCK_OFF(name, ms, limit): Fault(Today) => { check: "D01 off", scope: Leader, task: tasks::WRONG_CLOCK };
+    CLOCK_DRIFTS(name, ms): Fault(Soon) => { check: "D01 drifts", scope: Leader, task: tasks::WRONG_CLOCK };
     CLOCK_UNKNOWN(): Unknown => { check: "D01 unknown", scope: Leader };
     TIME_AHEAD(by, until): Fault(Soon) => {
         code: code::TIME_AHEAD, check: "D01 ahead", scope: Leader,
-        checksum_of: "thenetwork'stimeis{by}aheadoftheclocks,until{until};writesgoon", task: tasks::CLOCK,
+        checksum_of: "thenetwork'stimeis{by}aheadoftheclocks,until{until};writesgoon", task: tasks::WRONG_CLOCK,
     };
 
     IDENTITY_OK(): Passed => { check: "D24 ok" };

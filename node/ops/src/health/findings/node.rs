@@ -17,29 +17,29 @@ const JOURNAL_WAITING_MAX: u64 = 1_000;
 
 kinds! {
     CLOCK_BEHIND(minutes): Fault(Today) => {
-        code: code::CLOCK_BEHIND, check: "D01 reset", mail: Sent, task: tasks::CLOCK,
+        code: code::CLOCK_BEHIND, check: "D01 reset", mail: Sent, task: tasks::WRONG_CLOCK,
     };
     CERTIFICATE_OK(days): Passed => { check: "D07 ok" };
     CERTIFICATE_ENDS(days): Fault(Today) => {
-        code: code::CERTIFICATE_ENDS, check: "D07 due", mail: Sent, task: tasks::CERTIFICATES,
+        code: code::CERTIFICATE_ENDS, check: "D07 due", mail: Sent, task: tasks::RENEW_CERTIFICATES,
     };
     CERTIFICATE_ENDS_SOON(days): Fault(Today) => {
-        code: code::CERTIFICATE_ENDS, check: "D07 ends", mail: Sent, task: tasks::CERTIFICATES,
+        code: code::CERTIFICATE_ENDS, check: "D07 ends", mail: Sent, task: tasks::RENEW_CERTIFICATES,
     };
     CERTIFICATE_EXPIRED(): Fault(Today) => {
-        code: code::CERTIFICATE_ENDS, check: "D07 over", claim: Some(Saves), mail: Sent, task: tasks::CERTIFICATES,
+        code: code::CERTIFICATE_ENDS, check: "D07 over", claim: Some(Saves), mail: Sent, task: tasks::RENEW_CERTIFICATES,
     };
     CERTIFICATE_REVOKED(): Fault(Today) => {
-        code: code::CERTIFICATE_REVOKED, claim: Some(Saves), task: tasks::CERTIFICATES,
+        code: code::CERTIFICATE_REVOKED, claim: Some(Saves), task: tasks::RENEW_CERTIFICATES,
     };
-    REVOCATIONS_FAIL(why): Fault(Today) => { code: code::REVOCATIONS_FAIL, task: tasks::CERTIFICATES };
+    REVOCATIONS_FAIL(why): Fault(Today) => { code: code::REVOCATIONS_FAIL, task: tasks::RENEW_CERTIFICATES };
     RELOAD_OK(): Passed => { check: "D09 ok" };
     CERTIFICATE_UNUSED(why): Fault(Today) => {
-        code: code::CERTIFICATE_UNUSED, check: "D09 failed", task: tasks::CERTIFICATES,
+        code: code::CERTIFICATE_UNUSED, check: "D09 failed", task: tasks::RENEW_CERTIFICATES,
     };
     LISTEN_OK(listened, advertised): Passed => { check: "D10 ok" };
-    LISTEN_LOOPBACK(listened, advertised): Task(Today) => { check: "D10 loopback", task: tasks::ADDRESSES };
-    LISTEN_PORT(listened, advertised): Task(Risk) => { check: "D10 port", task: tasks::ADDRESSES };
+    LISTEN_LOOPBACK(listened, advertised): Task(Today) => { check: "D10 loopback", task: tasks::BAD_ADDRESSES };
+    LISTEN_PORT(listened, advertised): Task(Risk) => { check: "D10 port", task: tasks::BAD_ADDRESSES };
     SEAL_OK(): Passed => { check: "D14 ok" };
     SEAL_KEYLESS(): Passed => { check: "D14 keyless" };
     MISSED_ROTATION(): Fault(Today) => {
@@ -47,16 +47,16 @@ kinds! {
         can_work: can_work::WITH_KEY, task: tasks::CANNOT_DECRYPT,
     };
     MEDIA_OK(): Passed => { check: "D16 ok" };
-    MEDIA_SHARED(name): Task(Risk) => { check: "D16 shared", task: tasks::MEDIA };
-    MEDIA_SIMULATED(): Task(Risk) => { check: "D16 simulated", task: tasks::MEDIA };
-    MEDIA_OTHER(configured, registered): Task(Risk) => { check: "D16 other", task: tasks::MEDIA };
+    MEDIA_SHARED(name): Task(Risk) => { check: "D16 shared", task: tasks::SHARED_MEDIUM };
+    MEDIA_SIMULATED(): Task(Risk) => { check: "D16 simulated", task: tasks::SHARED_MEDIUM };
+    MEDIA_OTHER(configured, registered): Task(Risk) => { check: "D16 other", task: tasks::SHARED_MEDIUM };
     MEDIA_UNKNOWN(): Unknown => { check: "D16 unknown" };
     CHUNKS_OK(count): Passed => { check: "D17 ok" };
     NO_CHUNK_DIRECTORY(): Fault(Today) => {
-        code: code::NO_CHUNK_DIRECTORY, check: "D17 none", claim: Some(Saves), mail: Sent, task: tasks::IMAGES,
+        code: code::NO_CHUNK_DIRECTORY, check: "D17 none", claim: Some(Saves), mail: Sent, task: tasks::MISSING_IMAGES,
     };
     CHUNK_DIRECTORY_MISSING(path): Fault(Today) => {
-        code: code::NO_CHUNK_DIRECTORY, check: "D17 none", claim: Some(Saves), mail: Sent, task: tasks::IMAGES,
+        code: code::NO_CHUNK_DIRECTORY, check: "D17 none", claim: Some(Saves), mail: Sent, task: tasks::MISSING_IMAGES,
     };
     SCRUB_OK(days): Passed => { check: "D18 ok" };
     SCRUB_LATE(days, limit): Task(Soon) => { check: "D18 late" };
@@ -64,7 +64,7 @@ kinds! {
         code: code::BAD_CHUNKS, check: "D18 bad", mail: Sent, task: tasks::DAMAGED_IMAGES,
     };
     CHUNKS_WITHOUT_SOURCE(count): Fault(Today) => {
-        code: code::CHUNKS_WITHOUT_SOURCE, check: "D18 no-source", mail: Sent, task: tasks::IMAGES,
+        code: code::CHUNKS_WITHOUT_SOURCE, check: "D18 no-source", mail: Sent, task: tasks::MISSING_IMAGES,
     };
     JOURNAL_OK(count): Passed => { check: "D19 ok" };
     JOURNAL_WAITS(count): Effect => { check: "D19 waits" };
@@ -74,15 +74,15 @@ kinds! {
     SNAPSHOT_DAMAGED(): Fault(Today) => { code: code::SNAPSHOT_DAMAGED, claim: Some(Spare), mail: Sent };
     OUTBOX_OK(unit): Passed => { check: "D27 ok" };
     OUTBOX_NONE(): Passed => { check: "D27 none" };
-    OUTBOX_NO_UNIT(units): Task(Risk) => { check: "D27 no-unit", task: tasks::OUTBOX };
+    OUTBOX_NO_UNIT(units): Task(Risk) => { check: "D27 no-unit", task: tasks::OUTBOX_AT_RISK };
     OUTBOX_UNREAD(): Fault(Today) => {
-        code: code::OUTBOX_UNREAD, check: "D27 unreadable", mail: Sent, task: tasks::OUTBOX,
+        code: code::OUTBOX_UNREAD, check: "D27 unreadable", mail: Sent, task: tasks::OUTBOX_AT_RISK,
     };
     // Work stops only if the node has lost its majority too, which `cluster::check_work_stopped` judges.
     OUTBOX_CLOSED(): Fault(Today) => {
         code: code::OUTBOX_CLOSED, check: "D27 stopped", claim: Some(Saves), mail: NotSent, task: tasks::OUTBOX_CLOSED,
     };
-    MIRROR_FAILS(): Fault(Soon) => { code: code::MIRROR_FAILS, check: "D27 mirror", mail: Sent, task: tasks::OUTBOX };
+    MIRROR_FAILS(): Fault(Soon) => { code: code::MIRROR_FAILS, check: "D27 mirror", mail: Sent, task: tasks::OUTBOX_AT_RISK };
     UNDELIVERED_WORK(changes, files): Fault(Today) => {
         code: code::UNDELIVERED_WORK, mail: Separately, topic: "node-{node}-outbox",
         notice: Some(|it| ProblemNotice::outbox_stalled(&it.subject)), task: tasks::ONE_UNIT_ONLY,
@@ -94,7 +94,7 @@ kinds! {
     TASK_FAILED(task, count): Fault(Soon) => { code: code::TASK_FAILED };
     MONITOR_UNREACHED(address): Fault(Soon) => {
         code: code::MONITOR_UNREACHED, scope: Leader,
-        checksum_of: "theoutsidemonitorat{address}doesnotaccepttheleader'scall", task: tasks::MONITOR,
+        checksum_of: "theoutsidemonitorat{address}doesnotaccepttheleader'scall", task: tasks::MONITOR_UNREACHED,
     };
 }
 

@@ -21,7 +21,7 @@ kinds! {
     PURGE_OVERDUE(): Fault(Soon) => { code: code::PURGE_OVERDUE, mail: Sent };
     ROTATION_RUNS(): Fault(Soon) => {
         code: code::ROTATION_RUNS, scope: Leader, checksum_of: "akeyrotationisunderway", mail: NotSent,
-        task: tasks::ROTATION,
+        task: tasks::KEY_ROTATION,
     };
     PAPER_UNCHECKED(): Fault(Soon) => {
         code: code::RECOVERY_KEY_UNCHECKED, scope: Leader, checksum_of: "nobodyhastypedthepaperpassphraseforayear",
@@ -34,7 +34,7 @@ kinds! {
     };
     OLD_AUTHENTICATORS(): Fault(Soon) => {
         code: code::OLD_AUTHENTICATORS, scope: Leader,
-        checksum_of: "somepeoplehaveanauthenticatorfrombeforethekeyrotation", task: tasks::INVITATIONS,
+        checksum_of: "somepeoplehaveanauthenticatorfrombeforethekeyrotation", task: tasks::INVITE_AGAIN,
     };
     IMAGES_AWAITED(): Fault(Today) => {
         code: code::IMAGES_AWAITED, claim: Some(TwoSites), scope: Leader,
@@ -43,23 +43,23 @@ kinds! {
     };
     DISK_STAYS_PLUGGED(place, hours): Fault(Today) => {
         code: code::DISK_STAYS_PLUGGED, scope: Leader, checksum_of: "thebackupdisk{place}hasstayedpluggedinforhours",
-        mail: Sent, task: tasks::UNPLUG,
+        mail: Sent, task: tasks::UNPLUG_DISK,
     };
     DRILL_FAILED(number, scenario): Fault(Today) => {
         code: code::DRILL_FAILED, scope: Leader, checksum_of: "drill({scenario})didnotbringthedataback", mail: Sent,
-        task: tasks::DRILL,
+        task: tasks::DRILL_FAILED,
     };
     NOTICES_WAIT(count): Fault(Today) => {
         code: code::NOTICES_WAIT, scope: Leader, checksum_of: "themailserverhasnotacceptednotices", mail: NotSent,
-        task: tasks::MAIL,
+        task: tasks::MAIL_FAILS,
     };
     PENDING_ITEMS(unit, count): Fault(Today) => {
         code: code::PENDING_ITEMS, scope: Leader, checksum_of: "pendingitemsof{unit}waitforaperson:", mail: Sent,
-        topic: "network-pending-#", notice: Some(|it| ProblemNotice::pending_items(&it.named_value("unit"))), task: tasks::PENDING,
+        topic: "network-pending-#", notice: Some(|it| ProblemNotice::pending_items(&it.named_value("unit"))), task: tasks::PENDING_ITEMS,
     };
     EMERGENCIES(count): Task(Today) => {
         scope: Leader, mail: Sent, topic: "network-emergency", notice: Some(|_| ProblemNotice::emergency_access()),
-        task: tasks::EMERGENCIES,
+        task: tasks::EMERGENCY_ACCESS,
     };
 }
 

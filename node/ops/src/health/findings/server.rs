@@ -47,21 +47,21 @@ kinds! {
         check: "D06 failed", claim: Some(Saves), is_symptom: true, task: tasks::BAD_DISK,
     };
     ROOTS_OK(count, days): Passed => { check: "D08 ok" };
-    ROOTS_END(days): Task(Soon) => { check: "D08 end", task: tasks::CERTIFICATES };
-    ROOTS_OVER(): Fault(Today) => { check: "D08 over", claim: Some(Saves), mail: Sent, task: tasks::CERTIFICATES };
+    ROOTS_END(days): Task(Soon) => { check: "D08 end", task: tasks::RENEW_CERTIFICATES };
+    ROOTS_OVER(): Fault(Today) => { check: "D08 over", claim: Some(Saves), mail: Sent, task: tasks::RENEW_CERTIFICATES };
     ROOTS_UNKNOWN(why): Unknown => { check: "D08 unknown" };
     // A clinic with its own CA may trust two roots permanently.
-    SEVERAL_ROOTS(): Task(Soon) => { scope: Anyone, id: "roots", settle: Accept, task: tasks::CERTIFICATES };
+    SEVERAL_ROOTS(): Task(Soon) => { scope: Anyone, id: "roots", settle: Accept, task: tasks::RENEW_CERTIFICATES };
     KEYS_OK(count): Passed => { check: "D15 ok" };
     KEYS_LOCKED(): Passed => { check: "D15 locked" };
     KEYS_CLOSED(slot): Fault(Today) => {
-        check: "D15 closed", claim: Some(Saves), mail: Sent, can_work: can_work::WITHOUT_SPARE, task: tasks::KEYS,
+        check: "D15 closed", claim: Some(Saves), mail: Sent, can_work: can_work::WITHOUT_SPARE, task: tasks::UNSAFE_KEYS,
     };
     KEYS_MISSING(slot): Fault(Today) => {
-        check: "D15 missing", claim: Some(Saves), mail: Sent, can_work: can_work::WITHOUT_SPARE, task: tasks::KEYS,
+        check: "D15 missing", claim: Some(Saves), mail: Sent, can_work: can_work::WITHOUT_SPARE, task: tasks::UNSAFE_KEYS,
     };
-    KEYS_EXPOSED(slot, mode): Task(Today) => { check: "D15 exposed", task: tasks::KEYS };
-    KEYS_WITH_DATA(slot): Task(Risk) => { check: "D15 with-data", task: tasks::KEYS };
+    KEYS_EXPOSED(slot, mode): Task(Today) => { check: "D15 exposed", task: tasks::UNSAFE_KEYS };
+    KEYS_WITH_DATA(slot): Task(Risk) => { check: "D15 with-data", task: tasks::UNSAFE_KEYS };
     OFF_SITE_KEY_WITH_DATA(slot): Limit => { check: "D15 with-data", task: tasks::OFF_SITE_DISK };
     MEMORY_OK(percent): Passed => { check: "D21 ok" };
     MEMORY_LOW(percent): Task(Soon) => { check: "D21 low" };
@@ -70,8 +70,8 @@ kinds! {
     FILES_OK(count): Passed => { check: "D22 ok" };
     FILES_FEW(count): Task(Risk) => { check: "D22 few" };
     SECRETS_OK(): Passed => { check: "D23 ok" };
-    SECRETS_SWAP(devices): Task(Risk) => { check: "D23 swap", task: tasks::KEYS };
-    SECRETS_DUMPS(): Task(Today) => { check: "D23 dumps", task: tasks::KEYS };
+    SECRETS_SWAP(devices): Task(Risk) => { check: "D23 swap", task: tasks::UNSAFE_KEYS };
+    SECRETS_DUMPS(): Task(Today) => { check: "D23 dumps", task: tasks::UNSAFE_KEYS };
     SECRETS_UNKNOWN(): Unknown => { check: "D23 unknown" };
     VOLUME_OK(by): Passed => { check: "D25 ok" };
     VOLUME_PLAIN(directory, device): Task(Risk) => { check: "D25 plain", task: tasks::PLAIN_DISK };
@@ -79,8 +79,8 @@ kinds! {
     OFF_SITE_VOLUME_PLAIN(directory, device): Limit => { check: "D25 plain", task: tasks::OFF_SITE_DISK };
     VOLUME_UNKNOWN(directory, why): Unknown => { check: "D25 unknown" };
     NAMES_OK(count): Passed => { check: "D28 ok" };
-    NAMES_SLOW(name): Task(Soon) => { check: "D28 slow", task: tasks::ADDRESSES };
-    NAMES_FAIL(name): Task(Today) => { check: "D28 fail", task: tasks::ADDRESSES };
+    NAMES_SLOW(name): Task(Soon) => { check: "D28 slow", task: tasks::BAD_ADDRESSES };
+    NAMES_FAIL(name): Task(Today) => { check: "D28 fail", task: tasks::BAD_ADDRESSES };
 }
 
 pub(super) fn check_server(facts: &ServerFacts, findings: &mut Vec<Finding>) {

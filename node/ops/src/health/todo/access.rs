@@ -20,9 +20,9 @@ kinds! {
     REAL_CLUSTER(): Task(Today) => {
         scope: Leader, id: plantao_node_rules::ops::backup::REAL_CLUSTER, settle: Tick, task: tasks::MAIL_HELD,
     };
-    READMISSION(count): Task(Today) => { scope: Leader, id: "readmission", task: tasks::READMISSION };
+    READMISSION(count): Task(Today) => { scope: Leader, id: "readmission", task: tasks::READMIT_STAFF };
     ROUTER_USER(name, address): Task(Soon) => {
-        scope: Leader, id: plantao_messages::todo::ROUTER_USERS, settle: Tick, mail: NotSent, task: tasks::LISTED,
+        scope: Leader, id: plantao_messages::todo::ROUTER_USERS, settle: Tick, mail: NotSent, task: tasks::PLAIN_FINDING,
     };
 }
 

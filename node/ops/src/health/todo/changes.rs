@@ -13,16 +13,16 @@ use plantao_node_rules::{NodeId, rows};
 use std::collections::BTreeSet;
 
 kinds! {
-    RETIRED_PEOPLE(unit, count): Task(Today) => { scope: Leader, id: "retired-people-{unit}", task: tasks::LISTED };
-    RETIRED_THINGS(unit): Task(Soon) => { scope: Leader, id: "retired-{unit}", settle: Tick, task: tasks::LISTED };
+    RETIRED_PEOPLE(unit, count): Task(Today) => { scope: Leader, id: "retired-people-{unit}", task: tasks::PLAIN_FINDING };
+    RETIRED_THINGS(unit): Task(Soon) => { scope: Leader, id: "retired-{unit}", settle: Tick, task: tasks::PLAIN_FINDING };
     RETIRED_SERVER(unit, name): Task(Soon) => {
-        scope: Leader, id: "retired-computer-{node}", settle: Accept, task: tasks::LISTED,
+        scope: Leader, id: "retired-computer-{node}", settle: Accept, task: tasks::PLAIN_FINDING,
     };
     MOVED_BROWSERS(name, old, new): Task(Today) => {
-        scope: Leader, id: "moved-{node}", settle: Tick, task: tasks::LISTED,
+        scope: Leader, id: "moved-{node}", settle: Tick, task: tasks::PLAIN_FINDING,
     };
-    MOVED_SCRIPT(name): Task(Today) => { scope: Leader, id: "moved-backup-{name}", task: tasks::LISTED };
-    REPRINT(): Task(Soon) => { scope: Leader, id: plantao_messages::todo::RUNBOOKS, task: tasks::LISTED };
+    MOVED_SCRIPT(name): Task(Today) => { scope: Leader, id: "moved-backup-{name}", task: tasks::PLAIN_FINDING };
+    REPRINT(): Task(Soon) => { scope: Leader, id: plantao_messages::todo::RUNBOOKS, task: tasks::PLAIN_FINDING };
 }
 
 pub(super) fn add_move_tasks(findings: &mut Vec<Finding>, requests: &Requests) -> Result<(), Error> {

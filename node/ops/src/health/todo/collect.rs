@@ -29,10 +29,10 @@ const FORWARD_TIME_MAX: Duration = Duration::from_secs(2);
 const RECONNECTS_WITHIN: Duration = Duration::from_secs(20);
 
 kinds! {
-    UNANSWERED(name): Task(Today) => { scope: Leader, id: "incomplete", mail: NotSent, task: tasks::INCOMPLETE };
-    AWAITED(name): Task(Today) => { scope: Leader, id: "incomplete", mail: NotSent, task: tasks::INCOMPLETE };
-    OUTDATED(): Task(Soon) => { id: "restart", task: tasks::UPGRADE };
-    UNFINISHED_UPGRADE(): Task(Soon) => { scope: Leader, id: "upgrade", task: tasks::UPGRADE };
+    UNANSWERED(name): Task(Today) => { scope: Leader, id: "incomplete", mail: NotSent, task: tasks::LIST_INCOMPLETE };
+    AWAITED(name): Task(Today) => { scope: Leader, id: "incomplete", mail: NotSent, task: tasks::LIST_INCOMPLETE };
+    OUTDATED(): Task(Soon) => { id: "restart", task: tasks::FINISH_UPGRADE };
+    UNFINISHED_UPGRADE(): Task(Soon) => { scope: Leader, id: "upgrade", task: tasks::FINISH_UPGRADE };
 }
 
 #[derive(Clone)]

@@ -33,16 +33,16 @@ const MONTH_MS: i64 = 31 * DAY_MS;
 const ERASURES_READ_MAX: usize = 100;
 
 kinds! {
-    UNPROVED_COPIES(): Task(Today) => { scope: Leader, id: "copies", task: tasks::COPIES };
+    UNPROVED_COPIES(): Task(Today) => { scope: Leader, id: "copies", task: tasks::FEW_COPIES };
     NO_BACKUP(): Task(Today) => { scope: Leader, id: "backup", task: tasks::NO_BACKUP };
     NO_BACKUP_SINCE_RESTORE(): Task(Today) => { scope: Leader, id: "backup", task: tasks::NO_BACKUP };
     WORN_DISK(name, count, id): Task(Risk) => { scope: Leader, id: "worn-{id}", task: tasks::WORN_DISK };
     NO_DRILL(): Task(Soon) => { scope: Leader, id: "drill", task: tasks::NO_DRILL };
     SLOW_DRILL(): Task(Soon) => { scope: Leader, id: "drill", task: tasks::NO_DRILL };
     NO_DRILL_SINCE_ROTATION(): Task(Soon) => { scope: Leader, id: "drill", task: tasks::NO_DRILL };
-    CERTIFICATES_EXPIRED(count): Task(Soon) => { scope: Leader, id: "certificates", task: tasks::CERTIFICATES };
-    DEADLINE(topic, what, remedy): Task(Soon) => { scope: Leader, id: "deadline-{topic}", task: tasks::LISTED };
-    REVIEWS(count): Task(Soon) => { scope: Leader, id: "reviews", task: tasks::REVIEWS };
+    CERTIFICATES_EXPIRED(count): Task(Soon) => { scope: Leader, id: "certificates", task: tasks::RENEW_CERTIFICATES };
+    DEADLINE(topic, what, remedy): Task(Soon) => { scope: Leader, id: "deadline-{topic}", task: tasks::PLAIN_FINDING };
+    REVIEWS(count): Task(Soon) => { scope: Leader, id: "reviews", task: tasks::REVIEW_ACCESS };
     NO_DIRECTORY(): Task(Soon) => { scope: Leader, id: "units", task: tasks::NO_UNITS };
     NO_RECIPIENT(): Task(Risk) => { scope: Leader, id: "mail", task: tasks::NO_MAIL };
     DOOR_CLOSED(key): Task(Risk) => { scope: Leader, id: "door-{key}", task: tasks::NO_GATEWAY };
@@ -50,15 +50,15 @@ kinds! {
     UNREADY_BROWSER(id, person, kind): Task(Soon) => {
         id: "browser-{id}", mail: NotSent, task: tasks::UNREADY_BROWSER,
     };
-    PROGRAM_ALLERGIES(count): Task(Soon) => { scope: Leader, id: "program-allergies", task: tasks::LISTED };
-    IMPORT_QUESTIONS(source): Task(Soon) => { scope: Leader, id: "questions-{source}", task: tasks::LISTED };
+    PROGRAM_ALLERGIES(count): Task(Soon) => { scope: Leader, id: "program-allergies", task: tasks::PLAIN_FINDING };
+    IMPORT_QUESTIONS(source): Task(Soon) => { scope: Leader, id: "questions-{source}", task: tasks::PLAIN_FINDING };
     REMOVED_UNIT(name, is_stolen, may_be_open, number): Task(Today) => {
-        scope: Leader, id: "removed-{number}", task: tasks::REMOVED,
+        scope: Leader, id: "removed-{number}", task: tasks::REMOVED_NODE_KEYS,
     };
     REMOVED_LOCKED_UNIT(name, is_stolen, may_be_open, number): Task(Today) => {
-        scope: Leader, id: "removed-{number}", settle: Tick, task: tasks::REMOVED,
+        scope: Leader, id: "removed-{number}", settle: Tick, task: tasks::REMOVED_NODE_KEYS,
     };
-    SERVER_BEFORE_RESTORE(name, copy, id): Task(Today) => { scope: Leader, id: "removed-{id}", task: tasks::REMOVED };
+    SERVER_BEFORE_RESTORE(name, copy, id): Task(Today) => { scope: Leader, id: "removed-{id}", task: tasks::REMOVED_NODE_KEYS };
     CA_DRIVE(): Task(Today) => { scope: Leader, id: CA_DRIVE_ID, settle: Tick, task: tasks::ROTATION_STEPS };
     OTHER_SECRETS(): Task(Today) => { scope: Leader, id: "other-secrets", settle: Tick, task: tasks::ROTATION_STEPS };
     FORMER_RECOVERY_KEY(copy, place, id): Task(Soon) => {
@@ -74,7 +74,7 @@ kinds! {
     CANCELLED_ERASURE(cause, number): Task(Soon) => {
         scope: Leader, id: "cancelled-{number}", settle: Tick, task: tasks::CANCELLED_ERASURE,
     };
-    HIDDEN_PATIENTS(number): Task(Today) => { scope: Leader, id: "hidden-{number}", task: tasks::LISTED };
+    HIDDEN_PATIENTS(number): Task(Today) => { scope: Leader, id: "hidden-{number}", task: tasks::PLAIN_FINDING };
     ERASED_ON_REMOVED(name, node): Task(Soon) => { scope: Leader, id: "erasure-{node}", task: tasks::ERASED_ON_COPY };
     ERASED_ON_COPY(copy, place, short): Task(Soon) => {
         scope: Leader, id: "erasure-{short}", task: tasks::ERASED_ON_COPY,
