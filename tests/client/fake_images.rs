@@ -332,15 +332,15 @@ impl v1::image_service_server::ImageService for FakeNode {
         let message = |part| Ok(v1::ReadImageResponse { part: Some(part) });
         let mut messages = vec![message(Part::Header(header))];
         for (at, data) in content[from..from + length].chunks(300_000).enumerate() {
-            let mut data = data.to_vec();
+            let mut chunk = data.to_vec();
             if matches!(cut, TransferFault::CorruptsChunk) {
-                data[0] ^= 1;
+                chunk[0] ^= 1;
             }
             if matches!(cut, TransferFault::After(count) if at as u32 >= count) {
                 messages.push(Err(Status::data_loss("cut")));
                 break;
             }
-            messages.push(message(Part::Data(data.into())));
+            messages.push(message(Part::Data(chunk.into())));
         }
         Ok(Response::new(Box::pin(tokio_stream::iter(messages))))
     }

@@ -288,14 +288,14 @@ impl v1::record_service_server::RecordService for FakeNode {
     type ReadRecordsStream = Pin<Box<dyn Stream<Item = Result<v1::ReadRecordsResponse, Status>> + Send>>;
 
     async fn add_record(&self, request: Request<v1::AddRecordRequest>) -> Answer<v1::AddRecordResponse> {
-        let it = request.into_inner();
-        let there = self.state.lock().unwrap().records.get(&it.record_id).map(|there| there.authored_ms);
-        if there.is_some_and(|authored_ms| authored_ms != it.authored_ms) {
+        let record = request.into_inner();
+        let stored_ms = self.state.lock().unwrap().records.get(&record.record_id).map(|there| there.authored_ms);
+        if stored_ms.is_some_and(|authored_ms| authored_ms != record.authored_ms) {
             let outcome = Some(v1::WriteOutcome { outcome: Some(rejected_outcome(1202)), index: 1 });
             return Ok(Response::new(v1::AddRecordResponse { outcome }));
         }
-        let outcome = self.apply_write(it.header.clone(), &it.record_id, it.document.clone(), |state| {
-            state.records.insert(it.record_id.clone(), it.clone());
+        let outcome = self.apply_write(record.header.clone(), &record.record_id, record.document.clone(), |state| {
+            state.records.insert(record.record_id.clone(), record.clone());
             None
         })?;
         Ok(Response::new(v1::AddRecordResponse { outcome }))
@@ -320,16 +320,16 @@ impl v1::record_service_server::RecordService for FakeNode {
 #[tonic::async_trait]
 impl v1::consent_service_server::ConsentService for FakeNode {
     async fn grant_consent(&self, request: Request<v1::GrantConsentRequest>) -> Answer<v1::GrantConsentResponse> {
-        let it = request.into_inner();
+        let grant = request.into_inner();
         let consent = v1::Consent {
-            id: it.consent_id.clone(),
-            patient_id: it.patient_id,
-            purposes: it.purposes,
-            valid_from_ms: it.valid_from_ms,
-            valid_until_ms: it.valid_until_ms,
+            id: grant.consent_id.clone(),
+            patient_id: grant.patient_id,
+            purposes: grant.purposes,
+            valid_from_ms: grant.valid_from_ms,
+            valid_until_ms: grant.valid_until_ms,
             ..Default::default()
         };
-        let outcome = self.apply_write(it.header, &it.consent_id, it.document, |state| {
+        let outcome = self.apply_write(grant.header, &grant.consent_id, grant.document, |state| {
             state.consents.push(consent);
             None
         })?;
@@ -354,10 +354,10 @@ impl v1::consent_service_server::ConsentService for FakeNode {
 #[tonic::async_trait]
 impl v1::agenda_service_server::AgendaService for FakeNode {
     async fn book(&self, request: Request<v1::BookRequest>) -> Answer<v1::BookResponse> {
-        let it = request.into_inner();
-        let slot = it.slot.clone().unwrap();
+        let booking = request.into_inner();
+        let slot = booking.slot.clone().unwrap();
         let outcome =
-            self.apply_write(it.header.clone(), &it.appointment_id.clone(), it.document.clone(), |state| {
+            self.apply_write(booking.header.clone(), &booking.appointment_id.clone(), booking.document.clone(), |state| {
                 let taken = state.bookings.iter().find_map(|(other, theirs)| {
                     if slot.start_ms >= theirs.end_ms || theirs.start_ms >= slot.end_ms {
                         return None;
@@ -366,8 +366,8 @@ impl v1::agenda_service_server::AgendaService for FakeNode {
                         (v1::ResourceKind::Practitioner, &slot.practitioner_id)
                     } else if slot.room_id == theirs.room_id {
                         (v1::ResourceKind::Room, &slot.room_id)
-                    } else if it.patient_id == other.patient_id {
-                        (v1::ResourceKind::Patient, &it.patient_id)
+                    } else if booking.patient_id == other.patient_id {
+                        (v1::ResourceKind::Patient, &booking.patient_id)
                     } else {
                         return None;
                     };
@@ -381,7 +381,7 @@ impl v1::agenda_service_server::AgendaService for FakeNode {
                     })
                 });
                 if taken.is_none() {
-                    state.bookings.push((it, slot));
+                    state.bookings.push((booking, slot));
                 }
                 taken.map(Outcome::Rejection)
             })?;

@@ -232,7 +232,7 @@ async fn a_full_or_partial_download_is_kept_only_if_it_verifies() {
     let cluster = test_cluster.client("a", &addresses, generous_policy());
     let (new, content) = (new_image(0), image_bytes(2 * MIB + 5));
     put_image(&cluster, &new, &content).await.unwrap();
-    let what = |offset: usize, length: usize| ReadImageRequest {
+    let range_request = |offset: usize, length: usize| ReadImageRequest {
         image_id: new.image_id.to_wire(),
         offset: offset as u64,
         length: length as u64,
@@ -246,7 +246,7 @@ async fn a_full_or_partial_download_is_kept_only_if_it_verifies() {
             assert_eq!(header.bytes, content.len() as u64);
             "image.jpg".to_owned()
         };
-        cluster.save_image(what(0, 0), directory.path(), name, replace, |_| {}).await
+        cluster.save_image(range_request(0, 0), directory.path(), name, replace, |_| {}).await
     };
     for cuts in [
         vec![],
@@ -263,7 +263,7 @@ async fn a_full_or_partial_download_is_kept_only_if_it_verifies() {
             part.extend_from_slice(&piece);
             Ok(())
         };
-        cluster.read_image(what(MIB - 1, 900_000), take).await.unwrap();
+        cluster.read_image(range_request(MIB - 1, 900_000), take).await.unwrap();
         assert!(part == content[MIB - 1..MIB - 1 + 900_000]);
     }
     let again = save(OverwritePolicy::Never).await;
@@ -283,11 +283,11 @@ async fn a_full_or_partial_download_is_kept_only_if_it_verifies() {
     save(OverwritePolicy::Never).await.unwrap();
     assert!(std::fs::read(&path).unwrap() == content);
     assert_eq!(names(), 1);
-    let beyond = cluster.read_image(what(content.len(), 1), |_| Ok(())).await;
+    let beyond = cluster.read_image(range_request(content.len(), 1), |_| Ok(())).await;
     assert!(matches!(beyond, Err(ReadError::Call(Error::Invalid(_)))), "{beyond:?}");
-    let full = cluster.read_image(what(0, 0), |_| Err(std::io::ErrorKind::StorageFull.into())).await;
+    let full = cluster.read_image(range_request(0, 0), |_| Err(std::io::ErrorKind::StorageFull.into())).await;
     assert!(matches!(full, Err(ReadError::Sink(_))), "{full:?}");
-    let unknown = ReadImageRequest { image_id: Id::from_bytes([3; 16]).to_wire(), ..what(0, 0) };
+    let unknown = ReadImageRequest { image_id: Id::from_bytes([3; 16]).to_wire(), ..range_request(0, 0) };
     let read = cluster.read_image(unknown, |_| Ok(())).await;
     assert!(matches!(read, Err(ReadError::Call(Error::NotFound(_)))), "{read:?}");
 }

@@ -18,11 +18,11 @@ async fn synthetic_clinic_imports_once_reads_back_and_refuses_conflicts() {
     let cluster = test_cluster.client("a", &[address], generous_policy());
     let directory = tempfile::tempdir().unwrap();
     plantao_synthetic::write_clinic(directory.path(), &SyntheticOptions::default()).unwrap();
-    let told = AtomicU64::new(0);
+    let reported_count = AtomicU64::new(0);
     let on_progress = |progress: plantao_import::ImportProgress| {
         assert!(progress.done <= progress.total);
         if progress.done == progress.total {
-            told.fetch_add(progress.done, Ordering::Relaxed);
+            reported_count.fetch_add(progress.done, Ordering::Relaxed);
         }
     };
     let report = Importer::new(&cluster).run(directory.path(), &on_progress).await.unwrap();
@@ -46,7 +46,7 @@ async fn synthetic_clinic_imports_once_reads_back_and_refuses_conflicts() {
     ]
     .map(|tally| tally.new);
     assert_eq!(new, [3, 12, 9, 40, 500, 40, 300]);
-    assert_eq!(told.load(Ordering::Relaxed), 3 + 12 + 9 + 40 + 500 + 300, "each phase reports its end once");
+    assert_eq!(reported_count.load(Ordering::Relaxed), 3 + 12 + 9 + 40 + 500 + 300, "each phase reports its end once");
 
     let again = Importer::new(&cluster).run(directory.path(), &|_| {}).await.unwrap();
     assert!(again.nothing_changed() && !report.nothing_changed(), "{again:?}");
@@ -108,7 +108,7 @@ async fn bad_lines_are_reported_and_good_lines_are_imported() {
     let bad_id = patient("p 4", SECRET);
     let foreign = good.replace("Organization/centro", "Organization/longe").replace("p-1", "p-5");
     let shape = good.replace("[{\"text\"", "{\"text\"").replace("}]", "}").replace("p-1", "p-6");
-    let other = good.replace("\"Patient\"", "\"Group\"");
+    let wrong_type = good.replace("\"Patient\"", "\"Group\"");
     let name: &[u8] = SECRET.as_bytes();
     write_lines(
         path,
@@ -122,7 +122,7 @@ async fn bad_lines_are_reported_and_good_lines_are_imported() {
             bad_id.as_bytes(),
             foreign.as_bytes(),
             shape.as_bytes(),
-            other.as_bytes(),
+            wrong_type.as_bytes(),
             b"{\"resourceType\":\"Patient\",\"id\":\"p-7\",\"x\":\"",
             name,
             b"\xff\"}\n",
@@ -159,9 +159,9 @@ async fn bad_lines_are_reported_and_good_lines_are_imported() {
         ],
     );
     let report = Importer::new(&cluster).run(path, &|_| {}).await.unwrap();
-    let mut found: Vec<_> =
+    let mut issues: Vec<_> =
         report.issues.iter().map(|issue| (issue.file.as_str(), issue.line, issue.why.as_str())).collect();
-    found.sort_unstable();
+    issues.sort_unstable();
     let expected = [
         ("patients.ndjson", 4, "seen before, on line 1"),
         ("patients.ndjson", 5, "the id is not"),
@@ -175,7 +175,7 @@ async fn bad_lines_are_reported_and_good_lines_are_imported() {
         ("records.ndjson", 4, "refers to something"),
         ("records.ndjson", 6, "status"),
     ];
-    assert_eq!(found.len(), expected.len(), "{found:?}");
+    assert_eq!(issues.len(), expected.len(), "{issues:?}");
     for (found, (file, line, reason)) in found.iter().zip(expected) {
         assert!((found.0, found.1) == (file, line) && found.2.contains(reason), "{found:?}: {reason}");
     }
@@ -243,16 +243,16 @@ async fn images_are_imported_once_with_their_consents_and_bad_rows_are_reported(
     let outside = tempfile::NamedTempFile::new().unwrap();
     fs::create_dir_all(path.join("images/directory")).unwrap();
     std::os::unix::fs::symlink(outside.path(), path.join("images/link.jpg")).unwrap();
-    let of = |row: String, patient: &str| row.replace("PATIENT", patient);
+    let for_patient = |row: String, patient: &str| row.replace("PATIENT", patient);
     let good = [
-        of(write_photograph(path, "images/0.jpg", 3_000_000, 1), "p-1"),
-        of(write_photograph(path, "images/1.jpg", 500, 2), "p-1"),
+        for_patient(write_photograph(path, "images/0.jpg", 3_000_000, 1), "p-1"),
+        for_patient(write_photograph(path, "images/1.jpg", 500, 2), "p-1"),
         // This row equals the previous one in every value from which an id is derived.
-        of(write_photograph(path, "images/2.jpg", 500, 3), "p-1"),
+        for_patient(write_photograph(path, "images/2.jpg", 500, 3), "p-1"),
     ];
-    let spoiled = of(write_photograph(path, "images/4.jpg", 500, 4), "p-1");
+    let spoiled = for_patient(write_photograph(path, "images/4.jpg", 500, 4), "p-1");
     fs::write(path.join("images/4.jpg"), vec![9; 500]).unwrap();
-    let short = of(write_photograph(path, "images/5.jpg", 500, 5), "p-1");
+    let short = for_patient(write_photograph(path, "images/5.jpg", 500, 5), "p-1");
     fs::write(path.join("images/5.jpg"), b"cut").unwrap();
     // The export itself listed a file that was half copied.
     let half = b"\xff\xd8\xff\xda\0\x02 half";
@@ -261,14 +261,14 @@ async fn images_are_imported_once_with_their_consents_and_bad_rows_are_reported(
     let half = format!("images/8.jpg,p-1,before,image/jpeg,{},{digest},2026-04-12T08:00:00-03:00\n", half.len());
     let bad: Vec<(String, &str)> = vec![
         (half, "its end is missing"),
-        (of(write_photograph(path, "images/3.jpg", 500, 3), "p-2"), "none that covers this image"),
+        (for_patient(write_photograph(path, "images/3.jpg", 500, 3), "p-2"), "none that covers this image"),
         (spoiled, "the size or the SHA-256"),
         (short, "the size or the SHA-256"),
         (good[1].replace("1.jpg", "none.jpg"), "not there"),
         (good[1].replace("1.jpg", "directory"), "not there"),
         (good[1].replace("1.jpg", "link.jpg"), "out of the folder"),
         (good[1].replace("images/1.jpg", "../images/1.jpg"), "out of the folder"),
-        (of(write_photograph(path, "images/6.jpg", 500, 6), "p-404"), "refers to something"),
+        (for_patient(write_photograph(path, "images/6.jpg", 500, 6), "p-404"), "refers to something"),
         (good[1].clone(), "seen before, on line 3"),
         ("images/7.jpg,p-1\n".to_owned(), "not there"),
     ];
@@ -297,7 +297,7 @@ async fn images_are_imported_once_with_their_consents_and_bad_rows_are_reported(
     assert!(back.all_identical() && back.identical == 3 && back.bytes == 3_001_000, "{back:?}");
 
     // The file's content has changed. The import neither treats it as the old image nor overwrites that image.
-    let other = of(write_photograph(path, "images/1.jpg", 500, 77), "p-1");
+    let other = for_patient(write_photograph(path, "images/1.jpg", 500, 77), "p-1");
     write_lines(path, "images.csv", &[format!("{head}{}{other}{}", good[0], good[2]).as_bytes()]);
     let changed = Importer::new(&cluster).run(path, &|_| {}).await.unwrap();
     assert_eq!((changed.images.unchanged, changed.images.different, changed.issue_count), (2, 1, 1), "{changed:?}");

@@ -96,16 +96,16 @@ async fn colliding_ids_of_a_second_source_never_reach_another_patients_chart() {
         let north = import(&cluster, &numbered_export("norte", first.clone())).await;
         assert!(north.is_clean() && north.appointments.new == 1, "{north:?}");
         let south = import(&cluster, &numbered_export("sul", second.clone())).await;
-        let what = format!("{first} {second}: {south:?}");
-        assert!(!south.is_clean(), "{what}");
+        let case = format!("{first} {second}: {south:?}");
+        assert!(!south.is_clean(), "{case}");
         let brought = [south.records.new, south.appointments.new];
-        assert_eq!(brought, if is_same { [1, 1] } else { [0, 0] }, "{what}");
+        assert_eq!(brought, if is_same { [1, 1] } else { [0, 0] }, "{case}");
         if !is_same {
             let held = [south.patients, south.records, south.appointments].map(|tally| tally.held_back);
-            assert_eq!(held, [1, 1, 1], "{what}");
+            assert_eq!(held, [1, 1, 1], "{case}");
             assert!(south.issues.iter().all(|issue| issue.what == IssueKind::HeldBack && issue.code.is_some()));
             let record = id_for_label(LabelKind::Record, "sul-r").to_wire();
-            assert!(!clinic.state.lock().unwrap().objects.contains_key(&record), "{what}");
+            assert!(!clinic.state.lock().unwrap().objects.contains_key(&record), "{case}");
         }
     }
 }

@@ -124,15 +124,15 @@ async fn a_refusal_is_not_retried() {
 #[tokio::test]
 async fn each_node_that_cannot_serve_is_tried_once() {
     let fixture = start_fixture().await;
-    let other = FakeNode::default();
-    let endpoints = [fixture.address, fixture.test_cluster.serve(2, &other).await];
+    let second_node = FakeNode::default();
+    let endpoints = [fixture.address, fixture.test_cluster.serve(2, &second_node).await];
     let cluster = fixture.test_cluster.client("a", &endpoints, generous_policy());
     fixture.clinic.inject_faults(&[], Some(WriteFault::Sealed));
     assert_eq!(cluster.add_record(record_request(1)).await.unwrap().attempts, 2);
-    other.inject_faults(&[], Some(WriteFault::Sealed));
+    second_node.inject_faults(&[], Some(WriteFault::Sealed));
     let error = cluster.add_record(record_request(2)).await.unwrap_err();
     assert!(matches!(&error, Error::Unavailable(answer) if answer.message.contains("lacks the root key")), "{error}");
-    assert_eq!((fixture.clinic.request_ids().len(), other.request_ids().len()), (2, 1));
+    assert_eq!((fixture.clinic.request_ids().len(), second_node.request_ids().len()), (2, 1));
 }
 
 #[tokio::test]

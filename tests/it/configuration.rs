@@ -71,22 +71,22 @@ fn each_error_names_its_key_line_and_valid_values() {
     ] {
         assert!(whole.contains(old), "{what}: {old}");
         let output = check(&whole.replacen(old, new, 1));
-        let expected_text = String::from_utf8_lossy(&output.stderr).into_owned();
-        assert_eq!(output.status.code(), Some(2), "{what}: {expected_text}");
+        let message = String::from_utf8_lossy(&output.stderr).into_owned();
+        assert_eq!(output.status.code(), Some(2), "{what}: {message}");
         for word in words {
-            assert!(expected_text.contains(word), "{what} does not say {word:?}: {expected_text}");
+            assert!(message.contains(word), "{what} does not say {word:?}: {message}");
         }
-        assert!(!expected_text.contains("segredo"), "{what} repeats a secret: {expected_text}");
+        assert!(!message.contains("segredo"), "{what} repeats a secret: {message}");
         let run = run_daemon(&["run", "--config", file.to_str().unwrap()]);
         assert_eq!(run.status.code(), Some(2), "{what}: run goes further than check-config");
         assert!(!directory.path().join("data").exists(), "{what}: a directory was made");
     }
     let both = whole.replace("\"10s\"", "\"10\"").replace("medium = ", "colour = \"red\"\nmedium = ");
     let output = check(&both);
-    let expected_text = String::from_utf8_lossy(&output.stderr);
+    let message = String::from_utf8_lossy(&output.stderr);
     assert!(
-        expected_text.contains("node.colour") && expected_text.contains("tls.reload_interval"),
-        "all at once: {expected_text}"
+        message.contains("node.colour") && message.contains("tls.reload_interval"),
+        "all at once: {message}"
     );
     let none = run_daemon(&["check-config", "--config", directory.path().join("none").to_str().unwrap()]);
     assert_eq!(none.status.code(), Some(2));

@@ -14,10 +14,10 @@ fn demo_exits_with_the_reason_when_a_node_exits_unexpectedly() {
     let off_site = nodes.find(|pid| std::fs::read_to_string(format!("/proc/{pid}/cmdline")).unwrap().contains("cofre"));
     site.run(OFFICE, &format!("kill -9 {}", off_site.unwrap()));
 
-    let (code, expected_text) = demo.wait_for_exit_code();
+    let (code, output) = demo.wait_for_exit_code();
     assert!(
-        code == 1 && expected_text.contains("cofre parou sozinho") && expected_text.contains("SIGKILL"),
-        "{code}: {expected_text}"
+        code == 1 && output.contains("cofre parou sozinho") && output.contains("SIGKILL"),
+        "{code}: {output}"
     );
 }
 
@@ -31,12 +31,12 @@ fn piped_demo_prints_working_logins_and_commands_in_english() {
     // The demo prints the path of the CLI beside its own program, but a test build gives the CLI another name.
     site.repeat_until(OFFICE, r#"eval "$(grep 'export PLANTAO_CONFIG=' demo.txt)" && plantao status"#, 0, "jardins");
 
-    let expected_text = demo.expect_success();
+    let output = demo.expect_success();
     for words in ["Agenda: https://127.0.0.1:", "Senha: sexta de plantao", "kill -9", "Stopping the nodes"] {
-        assert!(expected_text.contains(words), "no {words}: {expected_text}");
+        assert!(output.contains(words), "no {words}: {output}");
     }
     let is_portuguese = |word: &str| ["e", "em", "o", "os", "um", "para", "com", "não"].contains(&word);
-    assert!(!expected_text.split_whitespace().any(is_portuguese), "{expected_text}");
+    assert!(!output.split_whitespace().any(is_portuguese), "{output}");
 }
 
 #[test]

@@ -37,7 +37,7 @@ fn example_files() -> Vec<(String, String)> {
 
 #[test]
 fn integration_guide_quotes_or_links_every_example_program() {
-    let mut shown = 0;
+    let mut program_count = 0;
     for (name, program) in example_files() {
         let language = match Path::new(&name).extension().unwrap().to_str().unwrap() {
             "py" => "python",
@@ -52,9 +52,9 @@ fn integration_guide_quotes_or_links_every_example_program() {
         let is_shown = PAGES.contains(program.lines().next().unwrap());
         let expected = if is_shown { format!("```{language}\n{program}```\n") } else { format!("]({name})") };
         assert!(PAGES.contains(&expected), "the pages show another {name}, or do not link it");
-        shown += 1;
+        program_count += 1;
     }
-    assert!(shown > 3, "only {shown} programs");
+    assert!(program_count > 3, "only {program_count} programs");
 }
 
 #[test]
@@ -131,8 +131,8 @@ impl ExamplesFolder {
 
     fn run(&self, command: &str, expected: &str) {
         let output = self.shell(command).output().unwrap();
-        let expected_text = output_text(&output);
-        assert!(output.status.success() && expected_text.contains(expected), "{command}: {expected_text}");
+        let text = output_text(&output);
+        assert!(output.status.success() && text.contains(expected), "{command}: {text}");
     }
 
     /// Runs a command that never exits, until it has printed a line with each `expected_output` text, in order.

@@ -115,7 +115,7 @@ fn every_command_with_json_output_is_in_the_schema() {
 #[test]
 fn json_output_of_offline_commands_matches_the_schema() {
     let place = tempfile::tempdir().unwrap();
-    let mut seen = BTreeSet::new();
+    let mut kinds = BTreeSet::new();
     for line in [
         "version",
         "explain PLT-1204",
@@ -142,9 +142,9 @@ fn json_output_of_offline_commands_matches_the_schema() {
         assert!(output.status.success(), "{line}: {}", plantao_test_harness::cluster::output_text(&output));
         let document: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{line}: {error}"));
         assert_matches_schema(&document);
-        seen.insert(document["kind"].as_str().unwrap().to_owned());
+        kinds.insert(document["kind"].as_str().unwrap().to_owned());
     }
-    assert_eq!(seen.len(), 11, "{seen:?}");
+    assert_eq!(kinds.len(), 11, "{kinds:?}");
     // A failure is a JSON document too, even if the command line cannot be parsed.
     for line in ["-o json status --context c", "explain -o json", "--output=jsonl no-such-command"] {
         let mut cli = Command::new(CLI);

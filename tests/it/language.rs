@@ -39,12 +39,12 @@ fn output_language_follows_flag_then_environment_then_locale() {
             let mut command = Command::new(program);
             command.env_clear().env("HOME", empty.path()).args(flag.split_whitespace()).args(line.split(' '));
             command.envs(environment.split_whitespace().filter_map(|setting| setting.split_once('=')));
-            let expected_text = output_text(&command.output().unwrap());
-            let found = (expected_text.contains(english), expected_text.contains(portuguese));
+            let text = output_text(&command.output().unwrap());
+            let found = (text.contains(english), text.contains(portuguese));
             assert_eq!(
                 found,
                 (!is_portuguese, is_portuguese),
-                "{environment} {program} {flag} {line}: {expected_text}"
+                "{environment} {program} {flag} {line}: {text}"
             );
         }
     }

@@ -26,22 +26,22 @@ fn enables_feature(value: &toml::Value) -> bool {
 
 /// Lists every feature and dependency of a manifest that turns the planted bugs on.
 fn feature_enablers(manifest: &toml::Table) -> Vec<String> {
-    let mut found = Vec::new();
+    let mut enablers = Vec::new();
     for (name, value) in manifest {
         match value {
             toml::Value::Table(inner) if name == "features" => {
-                found.extend(
+                enablers.extend(
                     inner.iter().filter(|(_, needs)| enables_feature(needs)).map(|(name, _)| format!("feature {name}")),
                 );
             }
             toml::Value::Table(inner) => {
-                found.extend(inner.get("features").filter(|features| enables_feature(features)).map(|_| name.clone()));
-                found.extend(feature_enablers(inner));
+                enablers.extend(inner.get("features").filter(|features| enables_feature(features)).map(|_| name.clone()));
+                enablers.extend(feature_enablers(inner));
             }
             _ => {}
         }
     }
-    found
+    enablers
 }
 
 #[test]

@@ -233,13 +233,13 @@ An alert fires once its condition has held for the time in the column *after*.
 fn alerts_reference_is_current() {
     let mut rows = BTreeSet::new();
     for rule in read("deploy/prometheus/rules.yml").split("- alert: ").skip(1) {
-        let of = |key: &str| rule.split_once(key).and_then(|(_, rest)| rest.lines().next());
+        let value_of = |key: &str| rule.split_once(key).and_then(|(_, rest)| rest.lines().next());
         let name = rule.lines().next().unwrap();
         rows.insert(row(&[
-            of("severity: ").unwrap().trim_end_matches(" }"),
+            value_of("severity: ").unwrap().trim_end_matches(" }"),
             &format!("[{name}](../operations/alerts/{name}.md) ([português](../operations/alertas/{name}.md))"),
-            of("  for: ").unwrap_or("0s"),
-            of("summary: ").unwrap().trim_matches('"'),
+            value_of("  for: ").unwrap_or("0s"),
+            value_of("summary: ").unwrap().trim_matches('"'),
         ]));
     }
     let body = format!("{ALERTS}{}{}", table_head(&["severity", "alert", "after", "summary"]), String::from_iter(rows));

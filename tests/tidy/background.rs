@@ -34,7 +34,7 @@ fn count_spawns(code: &str) -> usize {
 fn every_long_lived_task_has_a_name_and_restart_policy() {
     assert_eq!(count_spawns("tokio::spawn(a); work::spawn(b);\nmod tests { tokio::spawn(c); }"), 2);
     let mut unused: BTreeMap<&str, &str> = SHORT_LIVED_SPAWNS.iter().copied().collect();
-    let mut found = Vec::new();
+    let mut violations = Vec::new();
     for (path, code) in sources() {
         // `node/local` runs clusters for tests and the demo, and is not part of a node.
         let of_node = path.starts_with("node/") && !path.contains("tests") && !path.starts_with("node/local/");
@@ -45,9 +45,9 @@ fn every_long_lived_task_has_a_name_and_restart_policy() {
             Some((place, _)) => {
                 unused.remove(place);
             }
-            None => found.push(path),
+            None => violations.push(path),
         }
     }
-    assert!(found.is_empty(), "start these by `tasks::Supervisor`, or say here why they end: {found:?}");
+    assert!(violations.is_empty(), "start these by `tasks::Supervisor`, or say here why they end: {violations:?}");
     assert!(unused.is_empty(), "these start no tasks any more: {unused:?}");
 }

@@ -100,7 +100,7 @@ fn compiled_for(selection: &[&str]) -> BTreeSet<String> {
 fn testing_one_crate_compiles_no_dependency_again() {
     let workspace = compiled_for(&["--workspace"]);
     assert!(workspace.len() > 100, "only {} crates", workspace.len());
-    let mut found = Vec::new();
+    let mut violations = Vec::new();
     // These crates have few dependencies, and should not wait for those of the other crates.
     let apart = [
         "plantao-fhir-read",
@@ -118,9 +118,9 @@ fn testing_one_crate_compiles_no_dependency_again() {
         "plantao-tidy",
     ];
     for name in members().keys().filter(|name| !apart.contains(&name.as_str())) {
-        found.extend(compiled_for(&["--package", name]).difference(&workspace).map(|other| format!("{name}: {other}")));
+        violations.extend(compiled_for(&["--package", name]).difference(&workspace).map(|other| format!("{name}: {other}")));
     }
-    assert_none("other features than in the workspace; add the crate that asks for them to tests/features", &found);
+    assert_none("other features than in the workspace; add the crate that asks for them to tests/features", &violations);
 }
 
 /// The README's first command builds without dev-dependencies, and its second with them.

@@ -79,21 +79,21 @@ fn every_operator_page_has_a_translation_with_the_same_commands() {
     // The pages of the alerts are in two folders, which `deploy.rs` compares.
     pages.retain(|name, _| matches!(name.rsplit_once('/'), Some(("operations" | "operacao", _))));
     assert!(pages.contains_key("operations/install.md") && pages.contains_key("operacao/emergencia.md"));
-    let mut found = Vec::new();
+    let mut violations = Vec::new();
     for (name, page) in &pages {
         let (there, back) =
             if name.starts_with("operations/") { (TO_PORTUGUESE, TO_ENGLISH) } else { (TO_ENGLISH, TO_PORTUGUESE) };
         let other = translation(page, there).and_then(|link| pages.get(&resolve_link(name, link)));
         let other = other.filter(|other| translation(other, back) == Some(&format!("../{name}")));
         match other {
-            None => found.push(format!("{name}: the line below the title links no twin that links back")),
+            None => violations.push(format!("{name}: the line below the title links no twin that links back")),
             Some(other) if shell_commands(other) != shell_commands(page) => {
-                found.push(format!("{name}: other commands than its twin"))
+                violations.push(format!("{name}: other commands than its twin"))
             }
             Some(_) => {}
         }
     }
-    assert_none("English and Portuguese pages differ", &found);
+    assert_none("English and Portuguese pages differ", &violations);
 }
 
 #[test]
@@ -105,16 +105,16 @@ fn no_manual_page_mixes_languages() {
     let speaks =
         |words: &[&str], line: &str| prose_words(line).iter().filter(|word| words.contains(&word.as_str())).count() > 2;
     assert!(speaks(ENGLISH, "The node is the leader.") && !speaks(PORTUGUESE, "The page says *não é*."));
-    let mut found = Vec::new();
+    let mut violations = Vec::new();
     for (path, page) in pages("docs/").into_iter().filter(|(path, _)| !REFERENCES.contains(&&*format!("docs/{path}"))) {
         let is_portuguese = ["SUMARIO.md", "garantias.md", "equipe/", "operacao/", "operations/alertas/"]
             .iter()
             .any(|start| path.starts_with(start));
         let foreign = if is_portuguese { ENGLISH } else { PORTUGUESE };
         let page = outside_fences(&page);
-        found.extend(page.lines().filter(|line| speaks(foreign, line)).map(|line| format!("docs/{path}: {line}")));
+        violations.extend(page.lines().filter(|line| speaks(foreign, line)).map(|line| format!("docs/{path}: {line}")));
     }
-    assert_none("a sentence in the other language", &found);
+    assert_none("a sentence in the other language", &violations);
 }
 
 #[test]

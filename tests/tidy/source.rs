@@ -82,7 +82,7 @@ const OWNERS: &[(&str, &[&str])] = &[
 
 #[test]
 fn third_party_crates_are_used_only_where_allowed() {
-    let mut found = Vec::new();
+    let mut violations = Vec::new();
     for (path, code) in sources() {
         for (name, owners) in OWNERS {
             let owned = owners.iter().any(|owner| match owner.starts_with('/') {
@@ -90,11 +90,11 @@ fn third_party_crates_are_used_only_where_allowed() {
                 false => path.starts_with(owner),
             });
             if !owned && uses_crate(&code, name) {
-                found.push(format!("{path} names {name}"));
+                violations.push(format!("{path} names {name}"));
             }
         }
     }
-    assert_none("a foreign crate is named outside its owner", &found);
+    assert_none("a foreign crate is named outside its owner", &violations);
 }
 
 /// The other files that may name both a generated message and a type of the rules. The list only shrinks: an entry that is no
@@ -140,16 +140,16 @@ fn rules_crate_uses_no_io_clock_or_randomness() {
         "static mut",
     ];
     let modules = ["std::fs", "std::net", "std::env", "std::io", "std::process", "std::time"];
-    let mut found = Vec::new();
+    let mut violations = Vec::new();
     for (path, code) in sources()
         .into_iter()
         .filter(|(path, _)| ["node/rules/src/", "node/types/src/"].iter().any(|pure| path.starts_with(pure)))
     {
         let words = foreign.iter().filter(|word| has_word(&code, word));
-        found
+        violations
             .extend(words.chain(modules.iter().filter(|name| code.contains(**name))).map(|it| format!("{path}: {it}")));
     }
-    assert_none("the domain reaches for time, chance, the outside or an order that is not ours", &found);
+    assert_none("the domain reaches for time, chance, the outside or an order that is not ours", &violations);
 }
 
 /// Each block of the page begins with the file that it is from; a line `// …` stands for what is left out.
@@ -158,7 +158,7 @@ fn add_a_command_guide_quotes_the_current_code() {
     let page = std::fs::read_to_string(root().join("docs/contributing.md")).unwrap();
     let blocks: Vec<&str> = page.split("```rust\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
     assert!(!blocks.is_empty(), "the page has no example");
-    let mut found = Vec::new();
+    let mut violations = Vec::new();
     for block in blocks {
         let (file, code) = block.strip_prefix("// ").and_then(|block| block.split_once('\n')).unwrap();
         let source = std::fs::read_to_string(root().join(file)).unwrap_or_default();
@@ -166,47 +166,47 @@ fn add_a_command_guide_quotes_the_current_code() {
         for excerpt in lines.split(|line| line.trim() == "// …") {
             let excerpt = excerpt.join("\n");
             if !source.contains(&excerpt) {
-                found.push(format!("{file} has no\n{excerpt}"));
+                violations.push(format!("{file} has no\n{excerpt}"));
             }
         }
     }
-    assert_none("docs/contributing.md shows code that is not there", &found);
+    assert_none("docs/contributing.md shows code that is not there", &violations);
 }
 
 #[test]
 fn code_has_no_unfinished_markers() {
     // The strings are split, so that this file does not match itself.
     let undone = [concat!("to", "do!("), concat!("unimple", "mented!("), concat!("db", "g!(")];
-    let mut found = Vec::new();
+    let mut violations = Vec::new();
     for (path, code) in sources() {
-        found.extend(undone.iter().filter(|word| code.contains(**word)).map(|word| format!("{path}: {word}")));
+        violations.extend(undone.iter().filter(|word| code.contains(**word)).map(|word| format!("{path}: {word}")));
     }
-    assert_none("unfinished code", &found);
+    assert_none("unfinished code", &violations);
 
     let mark = concat!("TO", "DO");
-    let mut found = Vec::new();
+    let mut violations = Vec::new();
     for (path, text) in texts() {
         for (number, line) in text.lines().enumerate() {
             let names_an_issue = line.contains(&format!("{mark}(#"));
             if has_word(line, mark) && !names_an_issue && !path.starts_with("tests/it/") {
-                found.push(format!("{path}:{}", number + 1));
+                violations.push(format!("{path}:{}", number + 1));
             }
         }
     }
-    assert_none("a mark of work to be done names its issue", &found);
+    assert_none("a mark of work to be done names its issue", &violations);
 }
 
 /// An ignored test must name the gate that runs it, and only `tests/it` may have ignored tests.
 #[test]
 fn every_ignored_test_names_the_ci_gate_that_runs_it() {
     let marks = ["tier long", "step computer-backups", "step upgrade"].map(|gate| format!(" = \"{gate}\"]"));
-    let mut found = Vec::new();
+    let mut violations = Vec::new();
     for (path, text) in texts().into_iter().filter(|(path, _)| path.ends_with(".rs")) {
         let reasons = text.lines().filter_map(|line| line.trim().strip_prefix(concat!("#[ig", "nore")));
         let is_run = |reason: &str| path.starts_with("tests/it/") && marks.iter().any(|mark| mark == reason);
-        found.extend(reasons.filter(|reason| !is_run(reason)).map(|reason| format!("{path}:{reason}")));
+        violations.extend(reasons.filter(|reason| !is_run(reason)).map(|reason| format!("{path}:{reason}")));
     }
-    assert_none("a test that no gate runs", &found);
+    assert_none("a test that no gate runs", &violations);
 }
 
 /// Returns a machine-specific path that `line` contains, if any.
@@ -217,15 +217,15 @@ fn machine_path(line: &str) -> Option<&'static str> {
 #[test]
 fn no_file_names_a_path_of_one_machine() {
     assert!(machine_path(concat!("x = \"/wo", "rk/main\"")).is_some());
-    let mut found = Vec::new();
+    let mut violations = Vec::new();
     for (path, text) in texts() {
         for (number, line) in text.lines().enumerate() {
             if let Some(what) = machine_path(line) {
-                found.push(format!("{path}:{} has {what}", number + 1));
+                violations.push(format!("{path}:{} has {what}", number + 1));
             }
         }
     }
-    assert_none("a path of one machine", &found);
+    assert_none("a path of one machine", &violations);
 }
 
 #[test]

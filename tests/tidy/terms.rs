@@ -92,7 +92,7 @@ fn user_facing_text_uses_no_banned_synonym() {
         former.extend(words.split(',').map(|word| (word.trim(), term.trim())).filter(|(word, _)| !word.is_empty()));
     }
     assert!(former.len() > 50, "{former:?}");
-    let mut found = Vec::new();
+    let mut violations = Vec::new();
     for (path, text) in &texts {
         let all = Vec::from_iter(passages(path, text).iter().map(|passage| prose(passage))).join("\n");
         for (word, term) in &former {
@@ -102,9 +102,9 @@ fn user_facing_text_uses_no_banned_synonym() {
                 _ => true,
             };
             if applies && contains_phrase(&all, word.trim_end_matches(['¹', '²'])) {
-                found.push(format!("{path}: “{word}”: say “{term}”"));
+                violations.push(format!("{path}: “{word}”: say “{term}”"));
             }
         }
     }
-    assert_none("a word that lib/messages/terms.md has replaced", &found);
+    assert_none("a word that lib/messages/terms.md has replaced", &violations);
 }

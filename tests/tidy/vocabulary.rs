@@ -93,7 +93,7 @@ fn names_and_comments_use_no_retired_term() {
         texts["lib/messages/en/finding.ftl"].contains(&message)
     };
 
-    let mut found = Vec::new();
+    let mut violations = Vec::new();
     for (path, text) in texts.iter().filter(|(path, _)| path.ends_with(".rs") && *path != file!()) {
         let (code, prose) = (code_of(text), words(&format!("{path} , {}", comments(text))));
         let names = Vec::from_iter(identifiers(&code).into_iter().map(|name| (name, words(name))));
@@ -115,8 +115,8 @@ fn names_and_comments_use_no_retired_term() {
             if other_meanings.is_empty() && has_word(&prose) {
                 uses.push("a comment or the path");
             }
-            found.extend(uses.iter().map(|name| format!("{path}: {name}: say “{term}” for “{word}”")));
+            violations.extend(uses.iter().map(|name| format!("{path}: {name}: say “{term}” for “{word}”")));
         }
     }
-    assert_none("a former word", &found);
+    assert_none("a former word", &violations);
 }

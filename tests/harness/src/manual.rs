@@ -29,7 +29,7 @@ pub fn parse_transcript(page: &str) -> Vec<(&str, &str, Vec<&str>)> {
 
 /// Returns the commands of a manual page, in order, with their continuation lines.
 pub fn parse_commands(page: &str) -> Vec<String> {
-    let mut found = Vec::new();
+    let mut commands = Vec::new();
     let mut inside = false;
     let mut open: Option<String> = None;
     for line in page.lines() {
@@ -46,10 +46,10 @@ pub fn parse_commands(page: &str) -> Vec<String> {
             Some(part) => open = Some(command + part),
             None => {
                 command.push_str(part);
-                found.push(command);
+                commands.push(command);
             }
         }
     }
     assert_eq!(open, None, "a command that does not end");
-    found
+    commands
 }

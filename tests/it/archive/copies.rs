@@ -97,10 +97,10 @@ pub(crate) fn fat32_disk_is_refused_at_its_first_backup(clinic: &BackupFixture) 
     }
     let attached = clinic.terminal.run(&clinic.world, "plantao backup attach fat --lang en");
     let left = output_text(&clinic.run_expecting(0, "ls -A fat; umount fat"));
-    let expected_text = output_text(&attached);
+    let text = output_text(&attached);
     assert!(
-        attached.status.code() == Some(1) && expected_text.contains("FAT32") && expected_text.contains("exFAT or ext4"),
-        "{expected_text}"
+        attached.status.code() == Some(1) && text.contains("FAT32") && text.contains("exFAT or ext4"),
+        "{text}"
     );
     assert_eq!(left.trim(), "");
 }
@@ -143,8 +143,8 @@ pub(crate) async fn backup_obeys_the_bandwidth_limit_and_resumes_after_unpluggin
     until("the first file", || async { clinic.path("lento/archive").metadata() }).await;
     clinic.assert_prints(11, "plantao backup detach lento", "PLT-9084");
     clinic.run_expecting(0, "mv lento puxado");
-    let expected_text = output_text(&running.wait_with_output().unwrap());
-    assert!(expected_text.contains("o disco foi desconectado") && !clinic.path("lento").exists(), "{expected_text}");
+    let text = output_text(&running.wait_with_output().unwrap());
+    assert!(text.contains("o disco foi desconectado") && !clinic.path("lento").exists(), "{text}");
     clinic.run_expecting(0, "mv puxado lento");
     clinic.assert_prints(7, "plantao backup detach lento", "PLT-9083");
     clinic.run_expecting(0, attach);

@@ -29,10 +29,10 @@ impl UsbPort<'_> {
     /// Plugs in a disk and mounts it for one command of the operator.
     fn run_with_disk_mounted(&self, image: &str, command: &str) -> String {
         self.plug(image);
-        let expected_text = self.site.run("centro", &format!("mount {} /media/cofre && {command}", self.link));
+        let output = self.site.run("centro", &format!("mount {} /media/cofre && {command}", self.link));
         self.site.run("centro", "umount /media/cofre");
         self.unplug();
-        expected_text
+        output
     }
 
     fn serve(&self, server: &str) -> RunningCommand {
@@ -153,29 +153,29 @@ fn damaged_backup_disk_stops_counting_as_restorable() {
 }
 
 fn plain_folder_is_reported_and_a_missing_disk_is_refused(site: &SimulatedSite) {
-    let expected_text =
+    let output =
         site.run("centro", "plantao backup attach pasta && plantao backup detach pasta && plantao backup status");
-    assert_eq!(expected_text.matches("é uma pasta comum").count(), 2, "{expected_text}");
+    assert_eq!(output.matches("é uma pasta comum").count(), 2, "{output}");
     assert!(
-        expected_text.contains("Nenhuma cópia fora do cluster") && !expected_text.contains("ejetar"),
-        "{expected_text}"
+        output.contains("Nenhuma cópia fora do cluster") && !output.contains("ejetar"),
+        "{output}"
     );
     assert_eq!(known_copies(site, "folder")[0]["offline"], false);
 
-    let expected_text =
+    let output =
         usb_port(site).run_with_disk_mounted("a", &format!("{BACK_UP} && plantao backup detach /media/cofre/plantao"));
     assert!(
-        expected_text.contains("basta conectar este disco") && expected_text.contains("Pode ejetar"),
-        "{expected_text}"
+        output.contains("basta conectar este disco") && output.contains("Pode ejetar"),
+        "{output}"
     );
-    assert!(expected_text.contains("Um teste restaurou os dados"), "{expected_text}");
-    let expected_text = usb_port(site)
+    assert!(output.contains("Um teste restaurou os dados"), "{output}");
+    let output = usb_port(site)
         .run_with_disk_mounted("a", &format!("{BACK_UP} && plantao todo && plantao compliance 321; true"));
     assert!(
-        !expected_text.contains("Um teste restaurou")
-            && expected_text.contains("ransomware")
-            && expected_text.contains("todos os dados"),
-        "{expected_text}"
+        !output.contains("Um teste restaurou")
+            && output.contains("ransomware")
+            && output.contains("todos os dados"),
+        "{output}"
     );
     site.repeat_until("centro", "plantao todo | grep -c ransomware", 1, "0");
     assert!(site.run("centro", "plantao compliance 321; true").contains("o backup offline vai até"));
@@ -266,13 +266,13 @@ fn second_unmountable_disk_sends_its_own_email(site: &SimulatedSite, host: &str)
 fn restore_pauses_email_and_prints_its_flags(site: &SimulatedSite) {
     let copy = "/media/ensaio --recovery-file papel.txt";
     let restore = format!("plantaod restore --lang pt-br --set node.data_dir=$PWD/restaurado --from {copy}");
-    let expected_text = site.run("centro", &restore);
+    let output = site.run("centro", &restore);
     assert!(
-        expected_text.contains("o e-mail está retido") && expected_text.contains("real-cluster"),
-        "{expected_text}"
+        output.contains("o e-mail está retido") && output.contains("real-cluster"),
+        "{output}"
     );
     let setup = "plantaod setup --network clinica --name centro --host 10.0.0.9 --authority /media/outra";
-    let expected_text =
+    let output =
         site.repeat_until("cedo", &format!("{setup} --restore {copy} --at '2020-01-01 08:00'"), 2, "com --restore");
-    assert!(!expected_text.contains("--from"), "{expected_text}");
+    assert!(!output.contains("--from"), "{output}");
 }

@@ -37,15 +37,15 @@ pub(crate) async fn an_extract_is_imported_into_another_cluster(clinic: &mut Bac
         clinic.image_bytes
     );
 
-    let other =
+    let new_cluster =
         TestCluster::start(programs::daemon_path(), vec![NodeSpec::unit("norte"), NodeSpec::unit("sul")], &[]).await;
-    let ((certificate, key), roots) = (other.credentials(SOFTWARE), other.roots_file());
+    let ((certificate, key), roots) = (new_cluster.credentials(SOFTWARE), new_cluster.roots_file());
     let cli = format!(
         "plantao --ca {} --cert {} --key {} --endpoint {}",
         roots.display(),
         certificate.display(),
         key.display(),
-        other.node("norte").public_address()
+        new_cluster.node("norte").public_address()
     );
     clinic.terminal.run_with_retries(&clinic.world, &format!("{cli} import de-copia")).await;
     let day = &plantao_net::time::format_rfc3339(START + DAY).unwrap()[..10];
@@ -55,7 +55,7 @@ pub(crate) async fn an_extract_is_imported_into_another_cluster(clinic: &mut Bac
         &clinic.bookings[0].to_string(),
     );
     clinic.assert_prints(0, &format!("{cli} patient find --cpf {}", PEOPLE[0].1), PEOPLE[0].0);
-    merges_and_consent_purposes_survive_an_extract(clinic, other, &cli).await;
+    merges_and_consent_purposes_survive_an_extract(clinic, new_cluster, &cli).await;
 
     // Remove the rows, and leave a gap in the log from which they would be rebuilt.
     clinic.run_expecting(0, "rm -r lacuna/state lacuna/snapshots");

@@ -71,8 +71,8 @@ async fn restored_cluster_serves_at_once_and_loads_booked_patients_images_first(
     assert!(rest["chunks"] == 2 && rest["missing_chunks"] == 0, "{rest}");
     gallery::assert_reads_back(world, clinic.image_id, &clinic.image_bytes, &["centro"]).await;
     until("the end of the warning", || async {
-        let expected_text = output_text(&clinic.terminal.run(world, "plantao status"));
-        if expected_text.contains("PLT-2339") { Err(expected_text) } else { Ok(()) }
+        let text = output_text(&clinic.terminal.run(world, "plantao status"));
+        if text.contains("PLT-2339") { Err(text) } else { Ok(()) }
     })
     .await;
     assert_eq!(clinic.json(0, "plantao backup restore-images disco")["images"]["chunks"], 0);

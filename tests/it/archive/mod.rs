@@ -97,8 +97,8 @@ impl BackupFixture {
     /// Runs a command that must end with `code` and print `words`.
     #[track_caller]
     pub(crate) fn assert_prints(&self, code: i32, command: &str, words: &str) {
-        let expected_text = output_text(&self.run_expecting(code, command));
-        assert!(expected_text.contains(words), "{command}: {expected_text}");
+        let text = output_text(&self.run_expecting(code, command));
+        assert!(text.contains(words), "{command}: {text}");
     }
 
     #[track_caller]
@@ -143,8 +143,8 @@ impl BackupFixture {
 
     async fn wait_for_status_text(&self, words: &str) {
         until(words, || async {
-            let expected_text = output_text(&self.terminal.run(&self.world, "plantao status"));
-            if expected_text.contains(words) { Ok(()) } else { Err(expected_text) }
+            let text = output_text(&self.terminal.run(&self.world, "plantao status"));
+            if text.contains(words) { Ok(()) } else { Err(text) }
         })
         .await;
     }

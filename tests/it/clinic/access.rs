@@ -292,7 +292,7 @@ pub(crate) async fn every_role_has_exactly_the_rights_of_the_access_table(world:
                     RightScope::OwnUnit => at == 0 || operation == (Module::Patients, Action::Amend),
                     RightScope::Nowhere => false,
                 };
-                let (allowed, expected_text) = match attempt_operation(&who, operation, on, n).await {
+                let (allowed, outcome) = match attempt_operation(&who, operation, on, n).await {
                     Ok(()) => (true, "done".to_owned()),
                     Err(error) if error.code() == Some(1001) => (false, "denied".to_owned()),
                     // A refusal for a stale version shows that the access check passed.
@@ -302,7 +302,7 @@ pub(crate) async fn every_role_has_exactly_the_rights_of_the_access_table(world:
                 denied += usize::from(!allowed);
                 if allowed != expected {
                     let whose = if at == 0 { "own unit" } else { "other unit" };
-                    wrong.push(format!("{kind} {operation:?} {whose}: {right:?} in the table, but {expected_text}"));
+                    wrong.push(format!("{kind} {operation:?} {whose}: {right:?} in the table, but {outcome}"));
                 }
             }
         }
@@ -562,7 +562,7 @@ async fn handshake(files: Option<(&Path, &Path)>, address: &str) -> Result<(), S
         files.map_or((None, None), |(certificate, key)| (Some(certificate.into()), Some(key.into())));
     let probe = RawTlsClient { certificate, key };
     match tokio::time::timeout(Duration::from_secs(30), probe.wait_for_first_bytes(address)).await {
-        Ok(expected_text) => expected_text,
+        Ok(outcome) => outcome,
         Err(_) => Err("silence".to_owned()),
     }
 }

@@ -19,27 +19,27 @@ fn slot_conflict(result: Result<plantao_client::WriteConfirmation, Error>) -> (R
 pub(crate) async fn a_taken_slot_is_refused_through_every_node(world: &ClinicFixture) {
     let (centro, jardins) = (world.client_of("centro"), world.client_of("jardins"));
     let [anna, bruno, _] = world.patients;
-    let here = world.centro;
-    let first = book_request(anna, here.slot(0, NOON, 30));
+    let unit = world.centro;
+    let first = book_request(anna, unit.slot(0, NOON, 30));
     let holder = Id::from_wire(&first.appointment_id).unwrap();
     centro.book(first).await.unwrap();
 
     let before = world.list_all_data().await;
     let late = NOON + 20 * MINUTE;
-    let practitioner = Slot { room_id: here.rooms[1].to_wire(), ..here.slot(0, late, 30) };
+    let practitioner = Slot { room_id: unit.rooms[1].to_wire(), ..unit.slot(0, late, 30) };
     let refused = slot_conflict(jardins.book(book_request(bruno, practitioner)).await);
-    assert_eq!(refused, (ResourceKind::Practitioner, here.practitioners[0], holder));
-    let room = Slot { practitioner_id: here.practitioners[1].to_wire(), ..here.slot(0, late, 30) };
+    assert_eq!(refused, (ResourceKind::Practitioner, unit.practitioners[0], holder));
+    let room = Slot { practitioner_id: unit.practitioners[1].to_wire(), ..unit.slot(0, late, 30) };
     let refused = slot_conflict(jardins.book(book_request(bruno, room)).await);
-    assert_eq!(refused, (ResourceKind::Room, here.rooms[0], holder));
+    assert_eq!(refused, (ResourceKind::Room, unit.rooms[0], holder));
     // A patient can be in only one place at a time, even with another unit, professional and room.
     let refused = slot_conflict(jardins.book(book_request(anna, world.jardins.slot(0, late, 30))).await);
     assert_eq!(refused, (ResourceKind::Patient, anna, holder));
     assert_eq!(world.list_all_data().await, before, "a refusal changed something");
 
     // Intervals are half-open, so a booking may begin when another ends.
-    jardins.book(book_request(anna, here.slot(0, NOON + 30 * MINUTE, 30))).await.unwrap();
-    jardins.book(book_request(anna, here.slot(0, NOON - 30 * MINUTE, 30))).await.unwrap();
+    jardins.book(book_request(anna, unit.slot(0, NOON + 30 * MINUTE, 30))).await.unwrap();
+    jardins.book(book_request(anna, unit.slot(0, NOON - 30 * MINUTE, 30))).await.unwrap();
 }
 
 pub(crate) async fn exactly_one_concurrent_booking_wins_a_slot(world: &ClinicFixture) {

@@ -15,14 +15,14 @@ pub(crate) async fn first_changes(cluster: &Cluster, from_index: u64, unit: Id, 
     let request =
         wire::WatchRequest { from_index, unit_id: unit.to_wire(), modules: vec![wire::Module::Agenda.into()] };
     let mut stream = Box::pin(cluster.watch(request));
-    let mut found = Vec::new();
-    while found.len() < count {
+    let mut changes = Vec::new();
+    while changes.len() < count {
         match timeout(DEFAULT_TIMEOUT, stream.next()).await.expect("a change in time").expect("no end").unwrap() {
-            WatchEvent::Change(change) => found.push(change),
+            WatchEvent::Change(change) => changes.push(change),
             WatchEvent::Started { .. } | WatchEvent::Progress { .. } | WatchEvent::Resumed { .. } => {}
         }
     }
-    found
+    changes
 }
 
 pub(crate) async fn watcher_sees_each_booking_once_and_in_order(world: &ClinicFixture) {

@@ -167,28 +167,28 @@ fn block_request(block: &wire::Block) -> wire::BlockTimeRequest {
 
 async fn comparison_distinguishes_source_changes_from_staff_edits(world: &ClinicFixture) {
     let ((_, importer), staff, record) = (announce_import(world).await, world.client_of("jardins"), random_id());
-    let of = |document: &[u8]| item_query(world, ItemKind::Record, record, document);
-    assert!(!compare(&importer, of(b"{}")).await.exists);
+    let record_query = |document: &[u8]| item_query(world, ItemKind::Record, record, document);
+    assert!(!compare(&importer, record_query(b"{}")).await.exists);
     importer.add_record(world.record_request(record, world.patients[0])).await.unwrap();
-    let found = compare(&staff, of(b"{}")).await;
-    assert_eq!((found.is_of_source, found.record_kind.as_str(), found.authored_ms), (true, "Observation", NOON));
-    assert_eq!(same_and_staff_changed(&staff, of(b"{}")).await, (true, false));
+    let finding = compare(&staff, record_query(b"{}")).await;
+    assert_eq!((finding.is_of_source, finding.record_kind.as_str(), finding.authored_ms), (true, "Observation", NOON));
+    assert_eq!(same_and_staff_changed(&staff, record_query(b"{}")).await, (true, false));
     amend(&importer, record, 1, b"[2]").await;
-    assert_eq!(same_and_staff_changed(&staff, of(b"{}")).await, (false, false));
+    assert_eq!(same_and_staff_changed(&staff, record_query(b"{}")).await, (false, false));
     amend(&staff, record, 2, b"[3]").await;
     for (document, is_same) in [(b"[2]", true), (b"[3]", true), (b"[4]", false)] {
-        assert_eq!(same_and_staff_changed(&staff, of(document)).await, (is_same, true));
+        assert_eq!(same_and_staff_changed(&staff, record_query(document)).await, (is_same, true));
     }
     for outsider in ["centro/manager/gerente", "jardins/clinician/medica"] {
-        let elsewhere = wire::ItemQuery { unit_id: world.jardins.unit.to_wire(), ..of(b"[3]") };
-        let found = compare(&world.cluster.client(outsider, &["centro"]), elsewhere).await;
-        assert_eq!(found, wire::ItemFinding { is_denied: true, ..Default::default() });
+        let elsewhere = wire::ItemQuery { unit_id: world.jardins.unit.to_wire(), ..record_query(b"[3]") };
+        let finding = compare(&world.cluster.client(outsider, &["centro"]), elsewhere).await;
+        assert_eq!(finding, wire::ItemFinding { is_denied: true, ..Default::default() });
     }
 
     let (kind, reason) = (ItemKind::Record.into(), "de outro paciente".to_owned());
     let retraction = wire::RetractItemRequest { header: None, kind, id: record.to_wire(), seen_version: 3, reason };
     importer.retract_item(retraction).await.unwrap();
-    let successor = compare(&staff, of(b"{}")).await;
+    let successor = compare(&staff, record_query(b"{}")).await;
     assert!(!successor.exists && successor.id != record.to_wire(), "{successor:?}");
 
     let namesake =

@@ -243,7 +243,7 @@ fn extract_from_the_off_site_copy(world: &ClinicFixture, documents: &Documents) 
     let key = elsewhere.path().join("storage.key");
     std::fs::copy(cofre.directory().join("keys/storage.key"), &key).unwrap();
     let out = elsewhere.path().join("out");
-    let data = format!("node.data_dir={}", elsewhere.path().join("data").display());
+    let data_setting = format!("node.data_dir={}", elsewhere.path().join("data").display());
     let slot = format!("slots.storage={{ key_file = \"{}\" }}", key.display());
     let recovery = world.cluster.recovery_key_file();
     let extract = |recovery: &Path, out: &Path| {
@@ -253,7 +253,7 @@ fn extract_from_the_off_site_copy(world: &ClinicFixture, documents: &Documents) 
             "--out",
             out.to_str().unwrap(),
             "--set",
-            &data,
+            &data_setting,
             "--set",
             &slot,
         ];

@@ -30,7 +30,7 @@ fn assert_refused(what: &str, code: &str, words: &str, status: &Status) {
     let metadata = status.metadata();
     assert_eq!(metadata.get(CODE_KEY).map(|code| code.to_str().unwrap()), Some(code), "{what}: {status}");
     assert_eq!(
-        metadata.get(OUTCOME_KEY).map(|expected_text| expected_text.to_str().unwrap()),
+        metadata.get(OUTCOME_KEY).map(|outcome| outcome.to_str().unwrap()),
         Some(NOT_DONE),
         "{what}"
     );

@@ -98,12 +98,12 @@ fn each_role_reaches_its_pages_and_nothing_else() {
 #[ignore = "tier long"]
 fn links_use_the_address_that_the_operator_named_for_the_persons_unit() {
     let mut site = SimulatedSite::new();
-    let expected_text = site.follow_manual(
+    let output = site.follow_manual(
         "```console\ncentro# plantaod setup --network clinica --name centro --authority /media/autoridade --page-host centro.example\n```",
     );
     assert!(
-        expected_text.contains("https://centro.example:7443") && expected_text.contains("http://centro.example:7480"),
-        "{expected_text}"
+        output.contains("https://centro.example:7443") && output.contains("http://centro.example:7480"),
+        "{output}"
     );
     site.join(site.spawn("centro", "plantao member add jardins"), "jardins", "--page-host jardins.example");
     for unit in ["centro", "jardins"] {
@@ -112,12 +112,12 @@ fn links_use_the_address_that_the_operator_named_for_the_persons_unit() {
         let deadline = Instant::now() + plantao_test_harness::wait::DEFAULT_TIMEOUT;
         for attempt in 0.. {
             let invite = format!("plantao person invite de.{unit}.{attempt} --name Ana --role reception --unit {unit}");
-            let expected_text = site.run("centro", &invite);
-            if expected_text.matches(".example:7443").count() == 2 {
-                assert!(expected_text.contains(&format!("https://{unit}.example:7443/convite/")), "{expected_text}");
+            let output = site.run("centro", &invite);
+            if output.matches(".example:7443").count() == 2 {
+                assert!(output.contains(&format!("https://{unit}.example:7443/convite/")), "{output}");
                 break;
             }
-            assert!(Instant::now() < deadline, "it names the other page too: {expected_text}");
+            assert!(Instant::now() < deadline, "it names the other page too: {output}");
             std::thread::sleep(Duration::from_millis(500));
         }
     }

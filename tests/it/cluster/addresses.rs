@@ -70,16 +70,16 @@ pub(crate) async fn node_with_a_new_address_is_found_automatically(world: &mut C
 pub(crate) async fn leader_and_follower_that_swap_addresses_reconnect(world: &mut ClinicFixture) {
     let cluster = &mut world.cluster;
     let leader = cluster.wait_for_leader().await;
-    let other = if leader == "cofre" { "centro" } else { "cofre" };
+    let follower = if leader == "cofre" { "centro" } else { "cofre" };
     cluster.stop(&leader).await;
-    cluster.stop(other).await;
+    cluster.stop(follower).await;
     for key in ["peer_address", "peer"] {
-        let (a, b) = (config_value(cluster, &leader, key), config_value(cluster, other, key));
+        let (a, b) = (config_value(cluster, &leader, key), config_value(cluster, follower, key));
         set_config_value(cluster, &leader, key, &b);
-        set_config_value(cluster, other, key, &a);
+        set_config_value(cluster, follower, key, &a);
     }
     cluster.start_node(&leader).await;
-    cluster.start_node(other).await;
+    cluster.start_node(follower).await;
     let names = ["centro", "jardins", "cofre"];
     let expected = names.iter().map(|name| (*name, config_value(cluster, name, "peer_address"))).collect();
     wait_for_addresses(cluster, &expected).await;
@@ -145,8 +145,8 @@ pub(crate) async fn join_with_a_wrong_address_is_refused_and_keeps_its_token(wor
     for (token, is_done, words) in [(&*token, true, "\"changed\": false"), ("plt-other", false, "another token")] {
         fs::write(&file, token).unwrap();
         let again = cluster.run_subcommand("join", cluster.node("moema"), &[&arguments[..], &["-o", "json"]].concat());
-        let expected_text = output_text(&again) + &String::from_utf8_lossy(&again.stdout);
-        assert!(again.status.success() == is_done && expected_text.contains(words), "{expected_text}");
+        let text = output_text(&again) + &String::from_utf8_lossy(&again.stdout);
+        assert!(again.status.success() == is_done && text.contains(words), "{text}");
     }
     // The node joined at one address, and starts at another.
     let new = loopback_address(FREE + 2, 7402).to_string();
@@ -218,9 +218,9 @@ pub(crate) async fn a_start_as_root_leaves_no_files_that_the_service_cannot_open
     cluster.stop("cofre").await;
     chown_tree(&directory, 65_534);
     let refused = cluster.run_subcommand("run", cluster.node("cofre"), &[]);
-    let expected_text = output_text(&refused);
-    assert!(!refused.status.success() && expected_text.contains("setpriv --reuid=65534"), "{expected_text}");
-    assert!(expected_text.contains("chown -R root: "), "{expected_text}");
+    let text = output_text(&refused);
+    assert!(!refused.status.success() && text.contains("setpriv --reuid=65534"), "{text}");
+    assert!(text.contains("chown -R root: "), "{text}");
     // A command run as root on the stopped node succeeds, and leaves no files owned by root.
     let shown = cluster.run_subcommand("inspect", cluster.node("cofre"), &[]);
     assert!(shown.status.success(), "{}", output_text(&shown));
@@ -247,9 +247,9 @@ pub(crate) async fn a_start_as_root_leaves_no_files_that_the_service_cannot_open
     let config = cluster.node("cofre").config_file().to_owned();
     let refused =
         Command::new("setpriv").args(user).arg(&program).args(["run", "--lang=en", "--config"]).arg(&config).output();
-    let expected_text = output_text(&refused.unwrap());
-    assert!(expected_text.contains("permission denied") && expected_text.contains("sudo chown -R "), "{expected_text}");
-    assert!(!expected_text.contains("cannot be trusted"), "{expected_text}");
+    let text = output_text(&refused.unwrap());
+    assert!(text.contains("permission denied") && text.contains("sudo chown -R "), "{text}");
+    assert!(!text.contains("cannot be trusted"), "{text}");
     chown_tree(&directory, 0);
     cluster.start_node("cofre").await;
 }

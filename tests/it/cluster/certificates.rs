@@ -44,7 +44,7 @@ async fn run_pki_until_done(world: &ClinicFixture, arguments: &[&str]) -> Value 
     until(&format!("{arguments:?}"), || async {
         match run_pki(world, arguments).await {
             (Some(0), document, _) => Ok(document),
-            (_, _, expected_text) => Err(expected_text),
+            (_, _, output) => Err(output),
         }
     })
     .await
@@ -115,9 +115,9 @@ pub(crate) async fn nightly_renewal_gives_every_node_a_new_certificate(world: &C
     run_pki_until_done(world, &nightly).await;
     assert_eq!(certificate_of(world, "centro").await.serial, before[0].0.serial);
     // Without a terminal, the command cannot ask for confirmation and fails.
-    let (code, _, expected_text) = run_pki(world, &["renew", "--nodes", "--now"]).await;
-    assert_eq!(code, Some(2), "{expected_text}");
-    assert!(expected_text.contains("--yes"), "{expected_text}");
+    let (code, _, output) = run_pki(world, &["renew", "--nodes", "--now"]).await;
+    assert_eq!(code, Some(2), "{output}");
+    assert!(output.contains("--yes"), "{output}");
 
     let document = run_pki_until_done(world, &["renew", "--nodes", "--now", "--yes"]).await;
     assert_eq!(document["nodes"].as_array().unwrap().len(), ALL.len(), "{document}");
@@ -145,9 +145,9 @@ pub(crate) async fn revoked_certificate_is_refused_by_every_node(world: &ClinicF
         })
         .await;
     }
-    let (code, _, expected_text) =
+    let (code, _, output) =
         run_pki(world, &["revoke", "unit/rede/integration/ninguem", "--reason", "superseded", "--yes"]).await;
-    assert_eq!(code, Some(1), "{expected_text}");
+    assert_eq!(code, Some(1), "{output}");
     let document = run_pki_until_done(
         world,
         &["revoke", &format!("unit/{lost}"), "--reason", "key-compromise", "--push", "--yes"],
@@ -259,16 +259,16 @@ pub(crate) async fn root_certificate_is_rotated_under_load(world: &ClinicFixture
     let load = RetryingWriter::start(world);
     load.wait_for_progress().await;
     let old = certificate_of(world, "centro").await.root;
-    let (code, _, expected_text) = run_pki(world, &["rotate-ca", "switch", "--yes"]).await;
-    assert_eq!(code, Some(6), "not before the start: {expected_text}");
+    let (code, _, output) = run_pki(world, &["rotate-ca", "switch", "--yes"]).await;
+    assert_eq!(code, Some(6), "not before the start: {output}");
 
     run_pki_until_done(world, &["rotate-ca", "start", "--yes"]).await;
     for node in ALL {
         assert_eq!(certificate_of(world, node).await.trusted_roots.len(), 2, "{node}");
     }
     load.wait_for_progress().await;
-    let (code, _, expected_text) = run_pki(world, &["rotate-ca", "switch", "--yes"]).await;
-    assert_eq!(code, Some(6), "this tool does not trust the new root yet: {expected_text}");
+    let (code, _, output) = run_pki(world, &["rotate-ca", "switch", "--yes"]).await;
+    assert_eq!(code, Some(6), "this tool does not trust the new root yet: {output}");
     fs::write(world.cluster.roots_file(), ca(world).roots_pem()).unwrap();
     load.reopen(world);
 
@@ -277,8 +277,8 @@ pub(crate) async fn root_certificate_is_rotated_under_load(world: &ClinicFixture
         assert_ne!(certificate_of(world, node).await.root, old, "{node}");
     }
     load.wait_for_progress().await;
-    let (code, _, expected_text) = run_pki(world, &["rotate-ca", "finish", "--yes"]).await;
-    assert_eq!(code, Some(6), "people are under the old root: {expected_text}");
+    let (code, _, output) = run_pki(world, &["rotate-ca", "finish", "--yes"]).await;
+    assert_eq!(code, Some(6), "people are under the old root: {output}");
     renew_client_certificates(world);
     load.reopen(world);
     load.wait_for_progress().await;
@@ -356,14 +356,14 @@ pub(crate) async fn expired_certificates_on_all_nodes_stop_the_cluster_and_lose_
         .await;
     }))
     .await;
-    let (exit, _, expected_text) = run_pki(world, &["renew", "--nodes", "--yes", "--timeout", "5"]).await;
-    assert!(exit == Some(12) && expected_text.contains("PLT-9043"), "{exit:?}: {expected_text}");
+    let (exit, _, output) = run_pki(world, &["renew", "--nodes", "--yes", "--timeout", "5"]).await;
+    assert!(exit == Some(12) && output.contains("PLT-9043"), "{exit:?}: {output}");
     // One node is stopped meanwhile, as a desperate operator might do. It restarts only with valid files.
     world.cluster.kill("jardins").await;
     let refused = world.cluster.run_subcommand("run", world.cluster.node("jardins"), &[]);
     assert!(!refused.status.success());
-    let expected_text = plantao_test_harness::cluster::output_text(&refused);
-    assert!(expected_text.contains("expired"), "{expected_text}");
+    let output = plantao_test_harness::cluster::output_text(&refused);
+    assert!(output.contains("expired"), "{output}");
 
     for node in ALL {
         let number = world.cluster.node(node).id().to_string();

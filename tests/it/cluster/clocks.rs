@@ -57,10 +57,10 @@ pub(crate) async fn clocks_that_were_hours_ahead_stop_no_write(world: &mut Clini
     a_consent_that_ends_in_four_hours_covers_a_photograph(world).await;
     for command in ["status", "doctor"] {
         until("an operator to see it", || async {
-            let (code, expected_text) = run_cli(&world.cluster, &[command]).await;
-            let is_told = expected_text.contains("the cluster's time is 7 h 5")
-                && expected_text.contains(" ahead of the clocks, until 20");
-            if is_told { Ok(()) } else { Err(format!("{command}: {code} {expected_text}")) }
+            let (code, output) = run_cli(&world.cluster, &[command]).await;
+            let is_told = output.contains("the cluster's time is 7 h 5")
+                && output.contains(" ahead of the clocks, until 20");
+            if is_told { Ok(()) } else { Err(format!("{command}: {code} {output}")) }
         })
         .await;
     }

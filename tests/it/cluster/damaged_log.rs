@@ -54,10 +54,10 @@ impl CorruptedLog {
 /// Asserts that the node does not start, reports which entries it lacks, and leaves its log unchanged.
 fn assert_refuses_to_start(cluster: &TestCluster, name: &str, rot: &CorruptedLog) {
     let output = cluster.run_subcommand("run", cluster.node(name), &[]);
-    let expected_text = output_text(&output);
-    assert!(!output.status.success(), "{name} runs: {expected_text}");
-    assert!(expected_text.contains("are unreadable") && expected_text.contains("must not vote"), "{expected_text}");
-    assert!(!expected_text.contains("panicked"), "{expected_text}");
+    let text = output_text(&output);
+    assert!(!output.status.success(), "{name} runs: {text}");
+    assert!(text.contains("are unreadable") && text.contains("must not vote"), "{text}");
+    assert!(!text.contains("panicked"), "{text}");
     assert!(rot.is_unchanged(), "the log of {name} was changed");
 }
 

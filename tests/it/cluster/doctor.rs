@@ -127,8 +127,8 @@ pub(crate) async fn stopped_node_is_detected_and_reported(world: &mut ClinicFixt
     let cluster = &world.cluster;
     until("the silence to be told as an event", || async {
         let events = events(cluster, "centro").await?;
-        let output = |kind, name: &str| events.iter().any(|event| event.kind() == kind && event.node_name == name);
-        let silent = output(EventKind::NodeSilent, "cofre") && output(EventKind::Started, "centro");
+        let has_event = |kind, name: &str| events.iter().any(|event| event.kind() == kind && event.node_name == name);
+        let silent = has_event(EventKind::NodeSilent, "cofre") && has_event(EventKind::Started, "centro");
         if silent { Ok(()) } else { Err(format!("{events:?}")) }
     })
     .await;
@@ -166,15 +166,15 @@ pub(crate) async fn stopped_node_is_detected_and_reported(world: &mut ClinicFixt
 
 async fn events(cluster: &TestCluster, name: &str) -> Result<Vec<Event>, String> {
     let mut follower = cluster.admin(name).stream_events(false);
-    let mut found = Vec::new();
+    let mut events = Vec::new();
     while let Some(next) = follower.next().await {
         match next {
-            EventItem::Event(event) => found.push(*event),
+            EventItem::Event(event) => events.push(*event),
             EventItem::Source(_) => {}
             EventItem::Lost(error) => return Err(error.to_string()),
         }
     }
-    let numbers: Vec<u64> = found.iter().map(|event| event.sequence).collect();
+    let numbers: Vec<u64> = events.iter().map(|event| event.sequence).collect();
     assert!(numbers.windows(2).all(|pair| pair[1] == pair[0] + 1), "{numbers:?}");
-    Ok(found)
+    Ok(events)
 }

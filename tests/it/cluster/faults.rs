@@ -63,22 +63,22 @@ pub(crate) async fn stopping_leader_hands_over_and_logs_it(world: &mut ClinicFix
         let leader = world.cluster.wait_for_leader().await;
         let before = world.cluster.log(&leader).len();
         world.cluster.stop(&leader).await;
-        let expected_text = world.cluster.log(&leader).split_off(before);
+        let log = world.cluster.log(&leader).split_off(before);
         for words in ["stopping", "flushed", "node stopped"] {
-            assert!(expected_text.contains(words), "{leader} does not say {words:?}: {expected_text}");
+            assert!(log.contains(words), "{leader} does not say {words:?}: {log}");
         }
         assert_ne!(world.cluster.wait_for_leader().await, leader);
         let other = if leader == "centro" { "jardins" } else { "centro" };
         assert_booking_replicates(world, other, other, NOON + 71 * DAY + hour * 60 * MINUTE).await;
         world.cluster.start_node(&leader).await;
         world.cluster.assert_digests_agree().await;
-        if expected_text.contains(NOT_LEADER_MESSAGE) {
+        if log.contains(NOT_LEADER_MESSAGE) {
             return;
         }
         // A stopping leader waits only briefly for a successor, so only a slow successor excuses a missed handover.
         let was_too_slow =
-            [NO_SUCCESSOR, "does not answer", "in time"].iter().any(|words| expected_text.contains(words));
-        assert!(was_too_slow && Instant::now() < deadline, "{leader} did not hand over: {expected_text}");
+            [NO_SUCCESSOR, "does not answer", "in time"].iter().any(|words| log.contains(words));
+        assert!(was_too_slow && Instant::now() < deadline, "{leader} did not hand over: {log}");
     }
 }
 
@@ -90,18 +90,18 @@ pub(crate) async fn last_running_node_stops_without_waiting(world: &mut ClinicFi
         for name in ["jardins", "cofre", "centro"] {
             world.cluster.stop(name).await;
         }
-        let expected_text = world.cluster.log("centro").split_off(before);
+        let log = world.cluster.log("centro").split_off(before);
         for name in ["centro", "jardins", "cofre"] {
             world.cluster.start_node(name).await;
         }
         world.cluster.assert_digests_agree().await;
-        if expected_text.contains(NO_SUCCESSOR) {
+        if log.contains(NO_SUCCESSOR) {
             return;
         }
         // A leader that is alone for some seconds steps down by itself. The test's setup has then failed, and is repeated.
         assert!(
-            expected_text.contains(NOT_LEADER_MESSAGE) && Instant::now() < deadline,
-            "it waited for a node that was gone: {expected_text}"
+            log.contains(NOT_LEADER_MESSAGE) && Instant::now() < deadline,
+            "it waited for a node that was gone: {log}"
         );
     }
 }
@@ -445,12 +445,12 @@ pub(crate) async fn node_reloads_valid_certificates_and_ignores_invalid_ones(wor
 }
 
 fn assert_refused(what: &str, output: &Output, words: &[&str]) {
-    let expected_text = output_text(output);
-    assert!(!output.status.success(), "{what} was not refused: {expected_text}");
+    let text = output_text(output);
+    assert!(!output.status.success(), "{what} was not refused: {text}");
     for word in words {
-        assert!(expected_text.contains(word), "{what} does not say {word:?}: {expected_text}");
+        assert!(text.contains(word), "{what} does not say {word:?}: {text}");
     }
-    assert!(!expected_text.contains("panicked"), "{what}: {expected_text}");
+    assert!(!text.contains("panicked"), "{what}: {text}");
 }
 
 pub(crate) async fn unsafe_node_refuses_to_start(world: &mut ClinicFixture) {
@@ -540,10 +540,10 @@ pub(crate) async fn join_token_is_single_use(world: &mut ClinicFixture) {
     let token = cluster.create_join_token(false).await;
     let (first, second) =
         (cluster.prepare_node(NodeSpec::off_site("visita")), cluster.prepare_node(NodeSpec::off_site("intruso")));
-    let expected_text = cluster.join(first, &token).await.unwrap();
+    let output = cluster.join(first, &token).await.unwrap();
     let logged = cluster.log("visita");
     assert!(
-        !expected_text.iter().any(|line| line.contains(&token)) && !logged.contains(&token),
+        !output.iter().any(|line| line.contains(&token)) && !logged.contains(&token),
         "the token is repeated"
     );
     let refused = cluster.join(second, &token).await.unwrap_err().to_string();

@@ -211,14 +211,14 @@ async fn archive_has_no_gap_after_a_snapshot_and_restarts_if_deleted() {
 #[ignore = "tier long"]
 fn replacement_node_inherits_the_site_but_needs_its_country_confirmed() {
     let mut site = SimulatedSite::with_three_servers();
-    let of =
+    let entry_named =
         |list: Value, name: &str| list.as_array().unwrap().iter().rfind(|one| one["name"] == name).unwrap().clone();
     site.join(site.spawn("centro", "plantao member add reserva"), "reserva", "--site centro");
     for (server, flags, wanted) in [("nova", "--country BR", "centro"), ("outra", "--site anexo", "anexo")] {
         let inviting = site.spawn("centro", "plantao member replace reserva --invite --reason troca --confirm reserva");
         site.join(inviting, server, flags);
-        assert_eq!(of(site.run_json("centro", "plantao member list")["members"].take(), "reserva")["site"], wanted);
-        let place = of(site.run_json("centro", "plantao privacy residency")["places"].take(), "reserva");
+        assert_eq!(entry_named(site.run_json("centro", "plantao member list")["members"].take(), "reserva")["site"], wanted);
+        let place = entry_named(site.run_json("centro", "plantao privacy residency")["places"].take(), "reserva");
         assert_eq!(place["confirmed_at"].is_string(), server == "nova", "{place}");
     }
 }

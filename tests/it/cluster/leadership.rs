@@ -64,15 +64,15 @@ impl BookingLoad {
         let cluster = world.cluster.client(plantao_test_harness::clinic::world::SOFTWARE, &["centro", "jardins"]);
         let (stopping, count, patient) = (Arc::clone(&stop), Arc::clone(&acknowledged), world.patients[2]);
         let task = tokio::spawn(async move {
-            let mut done = 0;
+            let mut booked_count = 0;
             while !stopping.load(Ordering::SeqCst) {
                 let start =
-                    first_day_ms + i64::try_from(done).unwrap() * 10 * plantao_test_harness::clinic::world::MINUTE;
+                    first_day_ms + i64::try_from(booked_count).unwrap() * 10 * plantao_test_harness::clinic::world::MINUTE;
                 cluster.book(book_request(patient, place.slot(1, start, 10))).await?;
-                done += 1;
-                count.store(done, Ordering::SeqCst);
+                booked_count += 1;
+                count.store(booked_count, Ordering::SeqCst);
             }
-            Ok(done)
+            Ok(booked_count)
         });
         Self { stop, acknowledged, task }
     }
@@ -111,15 +111,15 @@ pub(crate) async fn switchover_under_load_fails_no_write(world: &ClinicFixture) 
             transfer_leadership(cluster, other, "antes do teste").await;
         }
         writer.wait_for_more_writes(5).await;
-        let done = transfer_leadership(cluster, to, "troca de nobreak").await;
-        assert_ne!(done.from_node_id, done.to_node_id);
+        let transfer = transfer_leadership(cluster, to, "troca de nobreak").await;
+        assert_ne!(transfer.from_node_id, transfer.to_node_id);
         writer.wait_for_more_writes(5).await;
-        let change = wait_for_change_of_term(cluster, "cofre", done.term).await;
+        let change = wait_for_change_of_term(cluster, "cofre", transfer.term).await;
         assert_eq!((change.kind(), change.cause()), (LeadKind::Planned, LeadCause::Switchover), "{change:?}");
-        assert_eq!((change.from_node_id, change.to_node_id), (done.from_node_id, done.to_node_id));
+        assert_eq!((change.from_node_id, change.to_node_id), (transfer.from_node_id, transfer.to_node_id));
         assert_eq!((change.to_name.as_str(), change.reason.as_str()), (to, "troca de nobreak"));
         assert!(change.gap_ms.is_some() && change.detected_ms.is_none(), "{change:?}");
-        assert!(terms.insert(done.term), "a term of its own");
+        assert!(terms.insert(transfer.term), "a term of its own");
     }
     let written = writer.finish().await;
     let after =
@@ -128,9 +128,9 @@ pub(crate) async fn switchover_under_load_fails_no_write(world: &ClinicFixture) 
     // The history has one row for each term, and is the same on every node.
     for node in NODES {
         let found = leader_changes(cluster, node).await.unwrap();
-        let output: BTreeSet<u64> = found.iter().map(|change| change.term).collect();
-        assert_eq!(output.len(), found.len(), "{node}: {found:?}");
-        assert!(terms.is_subset(&output), "{node}: {found:?}");
+        let recorded_terms: BTreeSet<u64> = found.iter().map(|change| change.term).collect();
+        assert_eq!(recorded_terms.len(), found.len(), "{node}: {found:?}");
+        assert!(terms.is_subset(&recorded_terms), "{node}: {found:?}");
     }
 }
 
@@ -218,15 +218,15 @@ pub(crate) async fn failover_is_recorded_and_a_missing_leader_is_reported(world:
     world.cluster.kill(&died).await;
     let cluster = &world.cluster;
     let (change, by) = until("an automatic change", || async {
-        let mut seen = Vec::new();
+        let mut latest_changes = Vec::new();
         for node in NODES.iter().filter(|node| **node != died) {
             let found = leader_changes(cluster, node).await.map_err(|error| error.to_string())?;
             if let Some(change) = found.iter().find(|change| change.term > term && change.from_node_id == dead) {
                 return Ok((change.clone(), *node));
             }
-            seen.push(found.first().cloned());
+            latest_changes.push(found.first().cloned());
         }
-        Err(format!("{seen:?}"))
+        Err(format!("{latest_changes:?}"))
     })
     .await;
     assert_eq!((change.kind(), change.cause()), (LeadKind::Automatic, LeadCause::Silence), "{by}: {change:?}");
@@ -240,19 +240,19 @@ pub(crate) async fn failover_is_recorded_and_a_missing_leader_is_reported(world:
     world.cluster.kill(second).await;
     let cluster = &world.cluster;
     until("the end of the last lead", || async {
-        let (code, expected_text) = run_cli(cluster, &["history"]).await;
-        if (code, expected_text.contains("PLT-9023")) == (5, true) {
+        let (code, output) = run_cli(cluster, &["history"]).await;
+        if (code, output.contains("PLT-9023")) == (5, true) {
             Ok(())
         } else {
-            Err(format!("{code}: {expected_text}"))
+            Err(format!("{code}: {output}"))
         }
     })
     .await;
     let status = cluster.status(&last).await.unwrap();
     assert_eq!((status.role(), status.leader_id), (NodeRole::Candidate, 0), "{status:?}");
     assert!(status.warnings.iter().any(|warning| warning.code == 2101), "{:?}", status.warnings);
-    let (code, expected_text) = run_cli(cluster, &["history", "--stale"]).await;
-    assert!(code == 0 && expected_text.contains("automatic"), "{code}: {expected_text}");
+    let (code, output) = run_cli(cluster, &["history", "--stale"]).await;
+    assert!(code == 0 && output.contains("automatic"), "{code}: {output}");
     assert!(leader_changes(cluster, &last).await.unwrap().iter().any(|one| one.term == change.term));
     let request = TransferLeadershipRequest { reason: "ninguém".to_owned(), ..Default::default() };
     let refused = cluster.admin(&last).transfer_leadership(request).await;
@@ -274,26 +274,26 @@ pub(crate) async fn run_cli(cluster: &TestCluster, arguments: &[&str]) -> (i32, 
 pub(crate) async fn cli_switches_over_and_shows_it(world: &ClinicFixture) {
     let cluster = &world.cluster;
     until("the voters to be ready", || async {
-        let (code, expected_text) = run_cli(cluster, &["switchover", "--reason", "ensaio", "--yes"]).await;
-        if code == 0 && expected_text.contains("write_gap_ms") {
+        let (code, output) = run_cli(cluster, &["switchover", "--reason", "ensaio", "--yes"]).await;
+        if code == 0 && output.contains("write_gap_ms") {
             Ok(())
         } else {
-            Err(format!("{code}: {expected_text}"))
+            Err(format!("{code}: {output}"))
         }
     })
     .await;
-    let (code, expected_text) = run_cli(cluster, &["switchover", "--yes"]).await;
-    assert_eq!((code, expected_text.contains("PLT-9040")), (2, true), "{expected_text}");
-    let (code, expected_text) = run_cli(cluster, &["switchover", "--reason", "ensaio"]).await;
-    assert_eq!((code, expected_text.contains("--yes")), (2, true), "{expected_text}");
+    let (code, output) = run_cli(cluster, &["switchover", "--yes"]).await;
+    assert_eq!((code, output.contains("PLT-9040")), (2, true), "{output}");
+    let (code, output) = run_cli(cluster, &["switchover", "--reason", "ensaio"]).await;
+    assert_eq!((code, output.contains("--yes")), (2, true), "{output}");
     let leader = cluster.wait_for_leader().await;
     let other = NODES.into_iter().find(|node| *node != leader).unwrap();
-    let (code, expected_text) =
+    let (code, output) =
         run_cli(cluster, &["switchover", "--expect-leader", other, "--reason", "ensaio", "--yes"]).await;
-    assert_eq!((code, expected_text.contains("PLT-9022")), (6, true), "{expected_text}");
+    assert_eq!((code, output.contains("PLT-9022")), (6, true), "{output}");
     until("the switchover in the history", || async {
-        let (code, expected_text) = run_cli(cluster, &["history", "-n", "5"]).await;
-        if code == 0 && expected_text.contains("ensaio") { Ok(()) } else { Err(format!("{code}: {expected_text}")) }
+        let (code, output) = run_cli(cluster, &["history", "-n", "5"]).await;
+        if code == 0 && output.contains("ensaio") { Ok(()) } else { Err(format!("{code}: {output}")) }
     })
     .await;
 }
@@ -328,14 +328,14 @@ async fn wait_for_health_status(cluster: &TestCluster, node: &str, answer: [u8; 
             &key,
             &cluster.node(node).public_address(),
         );
-        let expected_text = plantao_test_harness::probes::raw::call_with_raw_bytes(
+        let response = plantao_test_harness::probes::raw::call_with_raw_bytes(
             channel,
             "/grpc.health.v1.Health/Check",
             Vec::new().into(),
         )
         .await;
-        let expected_text = expected_text.map_err(|error| format!("{error:?}"))?;
-        if expected_text[..] == answer { Ok(()) } else { Err(format!("{expected_text:?}")) }
+        let response = response.map_err(|error| format!("{error:?}"))?;
+        if response[..] == answer { Ok(()) } else { Err(format!("{response:?}")) }
     })
     .await;
 }
@@ -351,9 +351,9 @@ pub(crate) async fn leadership_follows_the_operators_policy(world: &ClinicFixtur
         if now == drained { Err(now) } else { Ok(()) }
     })
     .await;
-    let other = other_unit(&drained);
+    let successor = other_unit(&drained);
     let change = until("the drain in the history", || async {
-        let found = leader_changes(cluster, other).await.map_err(|error| error.to_string())?;
+        let found = leader_changes(cluster, successor).await.map_err(|error| error.to_string())?;
         let found = found.into_iter().find(|change| change.cause() == LeadCause::Drain);
         found.ok_or_else(|| "not yet".to_owned())
     })
@@ -381,7 +381,7 @@ pub(crate) async fn leadership_follows_the_operators_policy(world: &ClinicFixtur
     // A scheduled switchover runs when its time comes. One too far ahead is refused, and so is a second one.
     let now_ms = cluster.status("centro").await.unwrap().now_ms;
     let day = plantao_test_harness::clinic::world::DAY;
-    let to_node_id = node_id(cluster, other).await;
+    let to_node_id = node_id(cluster, successor).await;
     let at = |at_ms| Change::Schedule(ScheduledSwitchover { at_ms, to_node_id });
     assert_eq!(set_policy(cluster, at(now_ms + 31 * day)).await.unwrap_err().code(), Some(1702));
     assert!(set_policy(cluster, at(now_ms + day)).await.unwrap());
@@ -396,14 +396,14 @@ pub(crate) async fn leadership_follows_the_operators_policy(world: &ClinicFixtur
     assert!(set_policy(cluster, Change::CancelSchedule(Nothing {})).await.unwrap());
     let soon = cluster.status("centro").await.unwrap().now_ms + 10_000;
     assert!(set_policy(cluster, at(soon)).await.unwrap());
-    wait_until_leader(cluster, other).await;
+    wait_until_leader(cluster, successor).await;
     until("the schedule to be done with", || async {
-        let schedule = leadership_policy(cluster, other).await?.schedule;
+        let schedule = leadership_policy(cluster, successor).await?.schedule;
         if schedule.is_none() { Ok(()) } else { Err(format!("{schedule:?}")) }
     })
     .await;
-    let output = leader_changes(cluster, other).await.unwrap();
-    assert!(output.iter().any(|one| one.cause() == LeadCause::Scheduled && one.reason == "obra"), "{output:?}");
+    let changes = leader_changes(cluster, successor).await.unwrap();
+    assert!(changes.iter().any(|one| one.cause() == LeadCause::Scheduled && one.reason == "obra"), "{changes:?}");
 }
 
 pub(crate) async fn pause_blocks_elections_until_an_operator_acts(world: &mut ClinicFixture) {
@@ -447,9 +447,9 @@ pub(crate) async fn pause_blocks_elections_until_an_operator_acts(world: &mut Cl
         Ok(())
     })
     .await;
-    let (code, expected_text) =
+    let (code, output) =
         run_cli(cluster, &["failover", "--to", next, "--reason", "sem resposta", "--yes"]).await;
-    assert_eq!((code, expected_text.contains("\"elected\": true")), (0, true), "{expected_text}");
+    assert_eq!((code, output.contains("\"elected\": true")), (0, true), "{output}");
     wait_until_leader(cluster, next).await;
     let change = until("the failover in the history", || async {
         let found = leader_changes(cluster, next).await.map_err(|error| error.to_string())?;
@@ -457,14 +457,14 @@ pub(crate) async fn pause_blocks_elections_until_an_operator_acts(world: &mut Cl
     })
     .await;
     assert_eq!((change.kind(), change.reason.as_str()), (LeadKind::Forced, "sem resposta"), "{change:?}");
-    let (code, expected_text) = run_cli(cluster, &["status"]).await;
+    let (code, output) = run_cli(cluster, &["status"]).await;
     assert!(
-        code == 0 && expected_text.contains("\"pause\": {") && expected_text.contains("\"maintenance\": {"),
-        "{expected_text}"
+        code == 0 && output.contains("\"pause\": {") && output.contains("\"maintenance\": {"),
+        "{output}"
     );
     for command in [["resume", "--yes"].as_slice(), &["maintenance", "stop", "--yes"]] {
-        let (code, expected_text) = run_cli(cluster, command).await;
-        assert_eq!((code, expected_text.contains("\"changed\": true")), (0, true), "{expected_text}");
+        let (code, output) = run_cli(cluster, command).await;
+        assert_eq!((code, output.contains("\"changed\": true")), (0, true), "{output}");
     }
     world.cluster.start_node(&died).await;
     world.cluster.assert_digests_agree().await;

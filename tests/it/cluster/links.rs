@@ -60,7 +60,7 @@ pub(crate) async fn stopped_node_is_not_reported_as_a_cut_link(world: &mut Clini
     world.cluster.kill("cofre").await;
     let cluster = &world.cluster;
     until("the silence to be told", || async {
-        let mut seen = Vec::new();
+        let mut views = Vec::new();
         for node in ["centro", "jardins"] {
             let status = cluster.status(node).await.map_err(|error| error.to_string())?;
             assert!(!status.links.iter().any(|link| link.cut), "{node}: {:?}", status.links);
@@ -68,10 +68,10 @@ pub(crate) async fn stopped_node_is_not_reported_as_a_cut_link(world: &mut Clini
             // Wait until long after a cut link would have been reported.
             let silent = find_link(cluster, &status, node, "cofre")
                 .is_some_and(|link| !link.reachable && status.now_ms - link.since_ms > 7_000);
-            seen.push((silent, has_warning(&status, 2303, &["cofre"])));
+            views.push((silent, has_warning(&status, 2303, &["cofre"])));
         }
-        let output = seen.iter().all(|(silent, _)| *silent) && seen.iter().any(|(_, warned)| *warned);
-        if output { Ok(()) } else { Err(format!("{seen:?}")) }
+        let is_reported = views.iter().all(|(silent, _)| *silent) && views.iter().any(|(_, warned)| *warned);
+        if is_reported { Ok(()) } else { Err(format!("{views:?}")) }
     })
     .await;
     world.cluster.start_node("cofre").await;

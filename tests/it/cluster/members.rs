@@ -384,11 +384,11 @@ pub(crate) async fn runbook_replaces_a_destroyed_unit_with_a_join_token(
             continue;
         }
         let output = terminal.run_with_retries(world, &command).await;
-        let expected_text = output_text(&output);
-        assert!(output.status.success(), "{command}: {expected_text}");
+        let text = output_text(&output);
+        assert!(output.status.success(), "{command}: {text}");
         if command.starts_with("plantaod join") {
-            number = expected_text.split("node ").nth(1).unwrap().split(' ').next().unwrap().to_owned();
-            assert!(expected_text.contains(&format!("node {number} (jardins2)")), "{expected_text}");
+            number = text.split("node ").nth(1).unwrap().split(' ').next().unwrap().to_owned();
+            assert!(text.contains(&format!("node {number} (jardins2)")), "{text}");
         }
     }
     load.set_paused(false);

@@ -160,19 +160,19 @@ pub(crate) async fn runbook_recovers_the_quorum(world: &mut ClinicFixture, lost:
             world.cluster.record_joined(name, id.parse().unwrap());
         }
         let output = terminal.run_with_retries(world, &command).await;
-        let expected_text = output_text(&output);
+        let text = output_text(&output);
         if command.contains("quorum recover") && !command.contains("--confirm") {
-            assert_eq!(output.status.code(), Some(2), "{command}: {expected_text}");
-            assert!(expected_text.contains(&format!("--confirm {CLUSTER}")), "{expected_text}");
+            assert_eq!(output.status.code(), Some(2), "{command}: {text}");
+            assert!(text.contains(&format!("--confirm {CLUSTER}")), "{text}");
             refusals_change_nothing(world, &terminal);
             continue;
         }
-        assert!(output.status.success(), "{command}: {expected_text}");
+        assert!(output.status.success(), "{command}: {text}");
         if command == "plantao history" {
-            assert!(expected_text.contains("maioria perdida") && expected_text.contains("após "), "{expected_text}");
+            assert!(text.contains("maioria perdida") && text.contains("após "), "{text}");
         }
         if command.starts_with("plantaod join") {
-            joined = expected_text;
+            joined = text;
         }
         if command.contains("quorum show") && command.ends_with("cofre.json") {
             reported_loss_bound_is_correct(&terminal, lost);
@@ -301,10 +301,10 @@ pub(crate) async fn members_of_the_old_incarnation_are_refused_and_stop(world: &
     .await;
     for name in old {
         let output = cluster.run_subcommand("run", cluster.node(name), &[]);
-        let expected_text = output_text(&output);
+        let text = output_text(&output);
         assert!(
-            !output.status.success() && expected_text.contains("PLT-3201") && expected_text.contains("plantaod join"),
-            "{expected_text}"
+            !output.status.success() && text.contains("PLT-3201") && text.contains("plantaod join"),
+            "{text}"
         );
         let config = cluster.node(name).config_file().to_str().unwrap();
         let output = cluster.run_daemon(&["quorum", "recover", "--config", config, "--keep", name]);

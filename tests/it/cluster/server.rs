@@ -27,9 +27,9 @@ pub(crate) async fn move_leadership_to(cluster: &TestCluster, node: &str) {
         if cluster.wait_for_leader().await == node {
             return Ok(());
         }
-        let (code, expected_text) =
+        let (code, output) =
             run_cli(cluster, &["switchover", "--to", node, "--reason", "ensaio", "--yes"]).await;
-        Err(format!("{code}: {expected_text}"))
+        Err(format!("{code}: {output}"))
     })
     .await;
 }
@@ -61,22 +61,22 @@ async fn wait_for_exit_or_step_down(world: &mut ClinicFixture, node: &str) -> bo
 }
 
 pub(crate) async fn full_or_read_only_disk_stops_only_its_own_node(world: &mut ClinicFixture) {
-    let data = world.cluster.node("jardins").data_dir().to_owned();
+    let data_dir = world.cluster.node("jardins").data_dir().to_owned();
     world.cluster.stop("jardins").await;
-    let kept = data.with_extension("antes");
-    fs::rename(&data, &kept).unwrap();
-    fs::create_dir(&data).unwrap();
-    let disk = match Tmpfs::mount(&data) {
+    let kept = data_dir.with_extension("antes");
+    fs::rename(&data_dir, &kept).unwrap();
+    fs::create_dir(&data_dir).unwrap();
+    let disk = match Tmpfs::mount(&data_dir) {
         Ok(disk) => disk,
         Err(why) => {
             skip(&format!("no file system can be mounted here: {why}"));
-            fs::remove_dir(&data).unwrap();
-            fs::rename(&kept, &data).unwrap();
+            fs::remove_dir(&data_dir).unwrap();
+            fs::rename(&kept, &data_dir).unwrap();
             world.cluster.start_node("jardins").await;
             return;
         }
     };
-    copy_directory(&kept, &data);
+    copy_directory(&kept, &data_dir);
     world.cluster.start_node("jardins").await;
     world.cluster.assert_digests_agree().await;
     move_leadership_to(&world.cluster, "jardins").await;
@@ -108,9 +108,9 @@ pub(crate) async fn full_or_read_only_disk_stops_only_its_own_node(world: &mut C
     // The system makes a disk read-only after errors. The node then refuses to start, says why, and changes nothing.
     world.cluster.stop("jardins").await;
     disk.remount("ro").unwrap();
-    let expected_text = world.cluster.run_subcommand("run", world.cluster.node("jardins"), &[]);
-    let words = plantao_test_harness::cluster::output_text(&expected_text);
-    assert!(!expected_text.status.success() && words.contains("Read-only file system"), "{words}");
+    let output = world.cluster.run_subcommand("run", world.cluster.node("jardins"), &[]);
+    let words = plantao_test_harness::cluster::output_text(&output);
+    assert!(!output.status.success() && words.contains("Read-only file system"), "{words}");
     assert!(words.contains("is mounted read-only") && words.contains("look for errors of the disk"), "{words}");
     add_record_through(world, "centro").await;
     disk.remount("rw").unwrap();
@@ -118,12 +118,12 @@ pub(crate) async fn full_or_read_only_disk_stops_only_its_own_node(world: &mut C
     world.cluster.assert_digests_agree().await;
 
     world.cluster.stop("jardins").await;
-    let after = data.with_extension("depois");
+    let after = data_dir.with_extension("depois");
     fs::create_dir(&after).unwrap();
-    copy_directory(&data, &after);
+    copy_directory(&data_dir, &after);
     drop(disk);
-    fs::remove_dir(&data).unwrap();
-    fs::rename(&after, &data).unwrap();
+    fs::remove_dir(&data_dir).unwrap();
+    fs::rename(&after, &data_dir).unwrap();
     world.cluster.start_node("jardins").await;
     world.cluster.assert_digests_agree().await;
 }
@@ -140,21 +140,21 @@ pub(crate) async fn leader_with_a_wrong_clock_steps_down_and_is_reported(world: 
     let off = cluster.status("jardins").await.unwrap().now_ms - cluster.status("centro").await.unwrap().now_ms;
     assert!((3_500_000..3_700_000).contains(&off), "{off} ms");
     until("the doctor to find the clock", || async {
-        let (code, expected_text) = run_cli(cluster, &["doctor"]).await;
-        let found = expected_text.contains("the clock of jardins differs by 3");
-        if found { Ok(()) } else { Err(format!("{code}: {expected_text}")) }
+        let (code, output) = run_cli(cluster, &["doctor"]).await;
+        let found = output.contains("the clock of jardins differs by 3");
+        if found { Ok(()) } else { Err(format!("{code}: {output}")) }
     })
     .await;
 
     // A switchover to the node with the wrong clock is refused.
     move_leadership_to(cluster, "centro").await;
     until("the refusal of a clock that is off", || async {
-        let (code, expected_text) =
+        let (code, output) =
             run_cli(cluster, &["switchover", "--to", "jardins", "--reason", "ensaio", "--yes"]).await;
-        if (code, expected_text.contains("PLT-2614")) == (6, true) {
+        if (code, output.contains("PLT-2614")) == (6, true) {
             Ok(())
         } else {
-            Err(format!("{code}: {expected_text}"))
+            Err(format!("{code}: {output}"))
         }
     })
     .await;
@@ -175,9 +175,9 @@ pub(crate) async fn leader_with_a_wrong_clock_steps_down_and_is_reported(world: 
     world.cluster.kill("centro").await;
     let cluster = &world.cluster;
     until("the failover", || async {
-        let (code, expected_text) =
+        let (code, output) =
             run_cli(cluster, &["failover", "--to", "jardins", "--reason", "ensaio", "--yes"]).await;
-        if code == 0 { Ok(()) } else { Err(format!("{code}: {expected_text}")) }
+        if code == 0 { Ok(()) } else { Err(format!("{code}: {output}")) }
     })
     .await;
     add_record_through(world, "jardins").await;
@@ -187,8 +187,8 @@ pub(crate) async fn leader_with_a_wrong_clock_steps_down_and_is_reported(world: 
     // The node hands over as soon as it may, because a majority agrees on a different time.
     let cluster = &world.cluster;
     until("the end of the pause", || async {
-        let (code, expected_text) = run_cli(cluster, &["resume", "--yes"]).await;
-        if code == 0 { Ok(()) } else { Err(format!("{code}: {expected_text}")) }
+        let (code, output) = run_cli(cluster, &["resume", "--yes"]).await;
+        if code == 0 { Ok(()) } else { Err(format!("{code}: {output}")) }
     })
     .await;
     until("another leader", || async {

@@ -103,8 +103,8 @@ pub(crate) async fn recovery_is_audited_and_old_members_are_refused(world: &mut 
         from_sequence = page.next_sequence;
     }
     let output = world.cluster.run_subcommand("run", world.cluster.node("jardins"), &[]);
-    let expected_text = output_text(&output);
-    assert!(!output.status.success() && expected_text.contains("PLT-3201"), "{expected_text}");
+    let text = output_text(&output);
+    assert!(!output.status.success() && text.contains("PLT-3201"), "{text}");
     // A second recovery is refused, because the single node is already a majority.
     until("the recovered network to be refused another recovery", || async {
         let again = run_cli(&world.cluster, &["centro"], 6, "PLT-2641", &confirmed_recover_arguments()).await;

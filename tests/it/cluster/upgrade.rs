@@ -89,16 +89,16 @@ pub(crate) async fn every_node_can_downgrade_before_finalization(world: &mut Cli
     for name in THREE {
         restart_with_program(cluster, name, true).await;
     }
-    let shown = run_cli(cluster, &THREE, 0, "", &["upgrade", "status"]).await;
-    assert_eq!((&shown["level"], &shown["can_finalize_to"]), (&7.into(), &json!(null)), "{shown}");
+    let status = run_cli(cluster, &THREE, 0, "", &["upgrade", "status"]).await;
+    assert_eq!((&status["level"], &status["can_finalize_to"]), (&7.into(), &json!(null)), "{status}");
     let finalize = ["upgrade", "finalize", "--to", "8", "--reason", WHY, "--confirm", CLUSTER];
     run_cli(cluster, &THREE, 6, "PLT-2632", &finalize).await;
     for (nth, name) in ["cofre", "jardins"].into_iter().enumerate() {
         restart_with_program(cluster, name, false).await;
         let waits: Vec<&str> = ["centro", "jardins"].into_iter().take(2 - nth).collect();
         until("the tool to say what is missing", || async {
-            let shown = run_cli(cluster, &THREE, 0, "", &["upgrade", "status"]).await;
-            if shown["waits_for"] == json!(waits) { Ok(()) } else { Err(shown.to_string()) }
+            let status = run_cli(cluster, &THREE, 0, "", &["upgrade", "status"]).await;
+            if status["waits_for"] == json!(waits) { Ok(()) } else { Err(status.to_string()) }
         })
         .await;
     }
@@ -151,12 +151,12 @@ pub(crate) async fn old_program_is_refused_after_finalization(world: &mut Clinic
     let identity = cluster.node("jardins").data_dir().join("identity");
     let before = fs::read(&identity).unwrap();
     let output = cluster.run_subcommand("run", cluster.node("jardins"), &[]);
-    let expected_text = output_text(&output);
+    let text = output_text(&output);
     assert!(
-        !output.status.success() && expected_text.contains("PLT-3209") && expected_text.contains("format level 8"),
-        "{expected_text}"
+        !output.status.success() && text.contains("PLT-3209") && text.contains("format level 8"),
+        "{text}"
     );
-    assert!(!expected_text.contains("ready node"), "{expected_text}");
+    assert!(!text.contains("ready node"), "{text}");
     assert_eq!(fs::read(&identity).unwrap(), before);
     select_program(cluster, "jardins", false);
     cluster.start_node("jardins").await;

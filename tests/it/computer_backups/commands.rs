@@ -53,11 +53,11 @@ async fn computer_commands_release_passwords_only_with_a_managers_approval() {
     wait_for_rotation(&fixture.operator(), |rotation| rotation.stage() == RotationStage::Done).await;
     assert_eq!(fixture.json("keys status")["computers_to_renew"], serde_json::json!(["caixa"]));
     until("status to name the computer in Portuguese", || async {
-        let expected_text = output_text(&fixture.cli("status").output().unwrap());
-        if expected_text.contains("caixa não consegue fazer backup desde a troca") {
+        let text = output_text(&fixture.cli("status").output().unwrap());
+        if text.contains("caixa não consegue fazer backup desde a troca") {
             Ok(())
         } else {
-            Err(expected_text)
+            Err(text)
         }
     })
     .await;

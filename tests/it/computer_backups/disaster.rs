@@ -44,11 +44,11 @@ async fn computer_backup_is_restored_from_one_disk_after_losing_all_nodes() {
         wire::ChangeComputerRequest { name: computer.name.clone(), every_ms: Some(1_000), ..Default::default() };
     fixture.operator().change_computer(watch).await.unwrap();
     until("a warning of the late backup", || async {
-        let expected_text = output_text(&clinic.terminal.run(world, "plantao status"));
-        if expected_text.contains("PLT-2360") && expected_text.contains("servidor") {
+        let text = output_text(&clinic.terminal.run(world, "plantao status"));
+        if text.contains("PLT-2360") && text.contains("servidor") {
             Ok(())
         } else {
-            Err(expected_text)
+            Err(text)
         }
     })
     .await;

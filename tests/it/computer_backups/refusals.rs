@@ -18,7 +18,7 @@ async fn backup_account_needs_approval_is_isolated_and_ends_at_key_rotation() {
     let mut fixture = ResticFixture::start(&[]).await;
     let people = People::create_in(&fixture.clinic.world).await;
     let computer = hand_over(&fixture, &people, "caixa").await;
-    let other = hand_over(&fixture, &people, "raio-x").await;
+    let other_computer = hand_over(&fixture, &people, "raio-x").await;
     let (pack, other_pack) = (fixture.write_pack("pack", 2 * MIB + 7), fixture.write_pack("other", 3 * MIB));
     fixture.assert_response(&computer, &format!("--data-binary @pack {pack}"), 200, "");
     fixture.assert_response(&computer, "--data-binary first config", 200, "");
@@ -27,20 +27,20 @@ async fn backup_account_needs_approval_is_isolated_and_ends_at_key_rotation() {
     fixture.assert_response(&computer, &format!("--data-binary @pack {pack}"), 200, "");
     fixture.assert_response(&computer, "--data-binary first config", 200, "");
     let mut thief = computer.clone();
-    thief.secrets.account_password.clone_from(&other.secrets.account_password);
+    thief.secrets.account_password.clone_from(&other_computer.secrets.account_password);
     fixture.assert_response(&thief, &pack, 401, "PLT-1901");
     fixture.assert_response(&thief, &format!("--data-binary @other {other_pack}"), 401, "PLT-1901");
-    fixture.assert_response(&other, &format!("../caixa/{pack}"), 403, "PLT-1902");
-    fixture.assert_response(&other, &pack, 404, "PLT-1911");
+    fixture.assert_response(&other_computer, &format!("../caixa/{pack}"), 403, "PLT-1902");
+    fixture.assert_response(&other_computer, &pack, 404, "PLT-1911");
     fixture.assert_response(&computer, &format!("--data-binary @other {other_pack}"), 507, "PLT-1905");
-    fixture.assert_response(&other, &format!("--data-binary @pack {other_pack}"), 400, "PLT-1903");
+    fixture.assert_response(&other_computer, &format!("--data-binary @pack {other_pack}"), 400, "PLT-1903");
     fixture.assert_response(&computer, &format!("--data-binary @other {pack}"), 400, "PLT-1903");
     fixture.assert_response(&computer, "--data-binary second config", 403, "PLT-1904");
     fixture.assert_response(&computer, &format!("--request DELETE {pack}"), 403, "PLT-1904");
     fixture.assert_response(&computer, "--request DELETE .", 403, "computer remove");
     fixture.assert_response(&computer, &format!("--range 9999999- {pack}"), 416, "");
     fixture.restart(&["centro"], &[FULL_DISK]).await;
-    fixture.assert_response(&other, &format!("--data-binary @other {other_pack}"), 507, "PLT-2410");
+    fixture.assert_response(&other_computer, &format!("--data-binary @other {other_pack}"), 507, "PLT-2410");
     assert_eq!(fixture.stored_sizes_and_chunks().await, before);
 
     // A full disk stops neither the clinic nor a restore.
@@ -52,16 +52,16 @@ async fn backup_account_needs_approval_is_isolated_and_ends_at_key_rotation() {
         .unwrap();
     fixture.assert_response(&computer, &format!("--range 1048570-2097155 --output part {pack}"), 206, "");
     fixture.clinic.run_expecting(0, "tail -c +1048571 pack | head -c 1048586 | cmp - part");
-    fixture.assert_response(&other, "--request POST failed", 507, "PLT-1905");
-    assert!(fixture.state_of(&other).await.failed_at_ms > 0);
+    fixture.assert_response(&other_computer, "--request POST failed", 507, "PLT-1905");
+    assert!(fixture.state_of(&other_computer).await.failed_at_ms > 0);
 
     confirm_recovery_key(world, propose_rotation(world).await).await;
     people.confirm_rotation().await;
     wait_for_rotation(&fixture.operator(), |rotation| rotation.stage() == RotationStage::Done).await;
     fixture.assert_response(&computer, "keys/", 401, "PLT-1907");
     until("status to name the account", || async {
-        let expected_text = output_text(&fixture.clinic.terminal.run(world, "plantao status"));
-        if expected_text.contains("PLT-2362") { Ok(()) } else { Err(expected_text) }
+        let text = output_text(&fixture.clinic.terminal.run(world, "plantao status"));
+        if text.contains("PLT-2362") { Ok(()) } else { Err(text) }
     })
     .await;
     fixture.operator().renew_account(wire::RenewAccountRequest { header: None, name: "caixa".into() }).await.unwrap();
@@ -101,10 +101,10 @@ impl ResticFixture {
         let (options, path) = request.rsplit_once(' ').unwrap_or(("", request));
         let (root, url) = (computer.root(), computer.url());
         let curl = format!("curl --silent --cacert {root} --write-out ' %{{http_code}}' {options} {url}{path}");
-        let expected_text = output_text(&self.clinic.terminal.run(&self.clinic.world, &curl));
+        let text = output_text(&self.clinic.terminal.run(&self.clinic.world, &curl));
         assert!(
-            expected_text.ends_with(&format!(" {status}")) && expected_text.contains(words),
-            "{request}: {expected_text:.300}"
+            text.ends_with(&format!(" {status}")) && text.contains(words),
+            "{request}: {text:.300}"
         );
     }
 

@@ -156,8 +156,8 @@ async fn backup_script_reports_failures_and_keeps_its_sources_on_renewal() {
     assert!(fixture.computer_json("undelete servidor")["restored_files"].as_u64() > Some(0));
 
     host.run(0, "mkdir fora && echo x > fora/b.txt && ln -s ../fora exames/imagens && ln -s 2026 exames/dentro");
-    let expected_text = host.run(3, &format!("{PROGRAM} backup"));
-    assert!(expected_text.contains("exames/imagens") && !expected_text.contains("exames/dentro"), "{expected_text}");
+    let output = host.run(3, &format!("{PROGRAM} backup"));
+    assert!(output.contains("exames/imagens") && !output.contains("exames/dentro"), "{output}");
     let access = fixture.computer_json("restore servidor");
     let complete = host.run(0, "cat raiz/var/lib/plantao-protect/servidor/complete");
     assert!(access["snapshot"].as_str().unwrap().starts_with(complete.trim()), "{access}");
@@ -253,9 +253,9 @@ async fn the_scripts_for_windows_back_up_and_restore_in_powershell() {
     host.run(0, WINDOWS);
     let add = r#"add servidor --unit centro --os windows --lang en --folder 'C:\Exames' --postgres clinica --mariadb clinica --firebird "$1""#;
     host.save_cli_output(&fixture, "install.ps1", add, &[host.file("clinica.fdb").to_str().unwrap()]);
-    let expected_text =
+    let output =
         host.run(0, r#"sed -i "s|^folder C:.Exames|folder $PWD/exames|" install.ps1 && windows install.ps1"#);
-    assert!(expected_text.contains("protect.ps1\" scheduled") && expected_text.contains("started"), "{expected_text}");
+    assert!(output.contains("protect.ps1\" scheduled") && output.contains("started"), "{output}");
     let config = "programas/plantao-protect/servidor";
     let backup = format!("windows {config}/protect.ps1 backup");
     host.run(0, &format!("cp .my.cnf {config}/mariadb.cnf && {backup}"));
@@ -271,12 +271,12 @@ async fn the_scripts_for_windows_back_up_and_restore_in_powershell() {
     host.run(0, &format!("cp .my.cnf {config}/mariadb.cnf"));
 
     host.run(0, "mkdir fora && ln -s ../fora exames/imagens && touch sem-sombra");
-    let expected_text = host.run(1, &backup);
+    let output = host.run(1, &backup);
     assert!(
-        expected_text.contains("exames/imagens")
-            && expected_text.contains("omit shadow-copy c:")
-            && expected_text.contains("noted the failed"),
-        "{expected_text}"
+        output.contains("exames/imagens")
+            && output.contains("omit shadow-copy c:")
+            && output.contains("noted the failed"),
+        "{output}"
     );
     assert!(state(&fixture).await.failed_at_ms > 0);
     host.save_cli_output(&fixture, "restore.ps1", "restore servidor --os windows --lang en", &[]);
@@ -396,10 +396,10 @@ impl Host {
     async fn assert_backup_fails(&self, fixture: &ResticFixture, sources: &str, why: &str) {
         fs::write(self.file(&format!("{CONFIG}/sources")), sources).unwrap();
         let before = state(fixture).await;
-        let expected_text = self.run(1, &format!("{PROGRAM} backup"));
+        let output = self.run(1, &format!("{PROGRAM} backup"));
         assert!(
-            expected_text.contains(why) && expected_text.contains("noted the failed backup"),
-            "{sources}: {expected_text}"
+            output.contains(why) && output.contains("noted the failed backup"),
+            "{sources}: {output}"
         );
         let after = state(fixture).await;
         assert!(after.failed_at_ms > before.failed_at_ms, "{sources}: {after:?}");

@@ -318,8 +318,8 @@ async fn an_extract_has_the_refused_note(world: &mut ClinicFixture) {
     let (cluster, out) = (&world.cluster, world.cluster.directory().join("extract"));
     let recovery_key = cluster.recovery_key_file();
     let arguments = ["--recovery-file", recovery_key.to_str().unwrap(), "--out", out.to_str().unwrap()];
-    let expected_text = output_text(&cluster.run_subcommand("extract", cluster.node("cofre"), &arguments));
-    assert!(expected_text.contains("4 open pending items"), "{expected_text}");
+    let text = output_text(&cluster.run_subcommand("extract", cluster.node("cofre"), &arguments));
+    assert!(text.contains("4 open pending items"), "{text}");
     let lines = fs::read_to_string(out.join("pending.ndjson")).unwrap();
     let items: Vec<Value> = lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     let request = |topic| &items.iter().find(|item| item["topic"] == topic).unwrap()["requests"][0];

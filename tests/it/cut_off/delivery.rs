@@ -20,13 +20,13 @@ pub(super) async fn a_provisional_version_is_valid_after_its_delivery(world: &Cl
     let (patient, reception) = (new_patient(world).await, reception(world));
     cut_off_and_wait(world).await;
     let booked = book_request(patient, slot(world, 2, 0));
-    let seen = expect_provisional(reception.book(booked.clone()).await).version;
+    let seen_version = expect_provisional(reception.book(booked.clone()).await).version;
     reconnect(world).await;
 
-    let moved = reception.move_appointment(move_request(&booked, seen, slot(world, 2, 1))).await.unwrap();
+    let moved = reception.move_appointment(move_request(&booked, seen_version, slot(world, 2, 1))).await.unwrap();
     assert_eq!((moved.is_provisional, moved.version), (false, 2));
     let stale =
-        reception.change_appointment_state(state_change_request(&booked, seen, AppointmentState::Cancelled)).await;
+        reception.change_appointment_state(state_change_request(&booked, seen_version, AppointmentState::Cancelled)).await;
     assert_eq!(refusal_code(stale), 1203);
 }
 

@@ -192,7 +192,7 @@ fn request_files(directory: &Path) -> Vec<PathBuf> {
 }
 
 async fn import(node: &AdminNode, directory: &Path) -> Vec<ImportResult> {
-    let mut found = Vec::new();
+    let mut results = Vec::new();
     for file in request_files(directory) {
         let mut request = ImportOutboxRequest { request: fs::read(file).unwrap().into(), ..Default::default() };
         let mut answer = node.import_outbox(request.clone()).await.unwrap();
@@ -200,7 +200,7 @@ async fn import(node: &AdminNode, directory: &Path) -> Vec<ImportResult> {
             request.part = fs::read(directory.join(&answer.part_name)).unwrap().into();
             answer = node.import_outbox(request.clone()).await.unwrap();
         }
-        found.push(answer.result());
+        results.push(answer.result());
     }
-    found
+    results
 }

@@ -66,18 +66,18 @@ async fn a_script_works_while_its_unit_is_cut_off(world: &ClinicFixture) -> [Str
     let registered = script.json(13, &format!("patient register --unit jardins --id p-1 --name {NAME}")).await;
     assert_eq!(registered["write"]["outcome"], "provisional");
     let version = &registered["write"]["version"];
-    let expected_text =
+    let output =
         script.run_expecting(13, &format!("patient amend p-1 --seen-version {version} --phone 11951000007")).await;
     assert!(
-        expected_text.contains("provisional") && expected_text.contains("plantao outbox result "),
-        "{expected_text}"
+        output.contains("provisional") && output.contains("plantao outbox result "),
+        "{output}"
     );
     let booked = script.json(13, &format!("agenda book --patient p-1 --id c-1 {SLOT}")).await;
     script.json(13, &format!("agenda arrive c-1 --seen-version {}", booked["write"]["version"])).await;
-    let expected_text = script.run_expecting(0, "agenda list --unit jardins --day 2027-03-08").await;
+    let output = script.run_expecting(0, "agenda list --unit jardins --day 2027-03-08").await;
     assert!(
-        ["arrived", "(provisional)", "view of one node"].iter().all(|word| expected_text.contains(word)),
-        "{expected_text}"
+        ["arrived", "(provisional)", "view of one node"].iter().all(|word| output.contains(word)),
+        "{output}"
     );
     let consent = "--patient p-1 --unit jardins --id t-1 --purpose clinical-images --from 2020-01-01T00:00Z";
     script.json(13, &format!("consent grant {consent} --term termo.pdf")).await;
@@ -98,19 +98,19 @@ async fn a_script_works_while_its_unit_is_cut_off(world: &ClinicFixture) -> [Str
         (&cut_off_node["state"], &cut_off_node["requests"], &cut_off_node["files"]),
         (&"accepting".into(), &6.into(), &2.into())
     );
-    let expected_text = operator.run_expecting(0, "outbox --entries").await;
+    let output = operator.run_expecting(0, "outbox --entries").await;
     assert!(
-        expected_text.contains("register a patient")
-            && expected_text.contains("keep its disk")
-            && !expected_text.contains(NAME),
-        "{expected_text}"
+        output.contains("register a patient")
+            && output.contains("keep its disk")
+            && !output.contains(NAME),
+        "{output}"
     );
     operator.run_until(4, "status --check", "only on this node (changes: 6, files: 2)").await;
     operator.run_until(4, "status --check --lang pt-br", "só neste nó (alterações: 6, arquivos: 2)").await;
-    let expected_text = operator.run_until(0, "status", "no leader  ").await;
+    let output = operator.run_until(0, "status", "no leader  ").await;
     assert!(
-        expected_text.lines().any(|row| row.starts_with("■ jardins") && row.contains("no leader")),
-        "{expected_text}"
+        output.lines().any(|row| row.starts_with("■ jardins") && row.contains("no leader")),
+        "{output}"
     );
     operator.run_until(0, "status -o json", r#""may_lose": 0"#).await;
     for line in ["plantao_outbox_requests 6", "plantao_outbox_files 2", "plantao_outbox_accepting 1"] {
@@ -217,8 +217,8 @@ async fn wrong_settings_and_an_unreadable_outbox_are_reported(world: &mut Clinic
 async fn removing_a_reachable_node_creates_no_pending_item(world: &mut ClinicFixture) {
     UnitFixture::register(&world.client_of("centro"), "moema").await;
     world.cluster.add_node(NodeSpec::unit("moema")).await;
-    let expected_text = operator(world).run_expecting(0, "member remove moema --reason fechou --confirm moema").await;
-    assert!(!expected_text.contains("outbox import"), "{expected_text}");
+    let output = operator(world).run_expecting(0, "member remove moema --reason fechou --confirm moema").await;
+    assert!(!output.contains("outbox import"), "{output}");
     operator(world).run_until(0, "status --check", "").await;
 }
 
@@ -259,9 +259,9 @@ async fn a_rescued_outbox_is_imported_once(world: &mut ClinicFixture) {
 
 async fn removing_a_silent_node_creates_a_pending_item_for_lost_work(world: &ClinicFixture) {
     let operator = operator(world);
-    let expected_text =
+    let output =
         operator.run_expecting(0, "member remove jardins --reason fogo --confirm jardins --allow-fewer-voters").await;
-    assert!(expected_text.contains("plantao outbox import"), "{expected_text}");
+    assert!(output.contains("plantao outbox import"), "{output}");
     operator.run_until(0, "pending", "may be lost").await;
     let listed = operator.json(0, "pending").await;
     assert_eq!(
@@ -320,11 +320,11 @@ impl Cli<'_> {
     async fn run_until(&self, exit: i32, line: &str, words: &str) -> String {
         until(&format!("{line} to end with {exit} and say “{words}”"), || async {
             let output = self.run(line).await;
-            let expected_text = output_text(&output);
-            if output.status.code() == Some(exit) && expected_text.contains(words) {
-                Ok(expected_text)
+            let text = output_text(&output);
+            if output.status.code() == Some(exit) && text.contains(words) {
+                Ok(text)
             } else {
-                Err(expected_text)
+                Err(text)
             }
         })
         .await

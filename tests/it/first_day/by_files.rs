@@ -94,10 +94,10 @@ fn join_with_the_answer_file_of_a_removed_node_fails(site: &mut SimulatedSite) {
     assert_refused(site, "centro", &member_add_command("lapa", "lapa", ""), 2, "node 3, which has left");
     let mut joining = site.spawn("lapa", &join_answer_command("lapa"));
     site.adopt_processes("lapa", &mut joining);
-    let (code, expected_text) = joining.wait_for_exit_code();
+    let (code, output) = joining.wait_for_exit_code();
     assert!(
-        code == 1 && expected_text.contains("nenhum líder chegou") && !expected_text.contains("entrou no"),
-        "{expected_text}"
+        code == 1 && output.contains("nenhum líder chegou") && !output.contains("entrou no"),
+        "{output}"
     );
 }
 

@@ -67,10 +67,10 @@ fn todo_lists_remaining_steps_after_a_unit_moves_is_sold_or_closes() {
     site.repeat_until(OFFICE, "plantao lock status --lang en | grep moema", 0, "has confirmed");
     site.repeat_until("moema", "plantaod run --lang en", 1, "removed");
 
-    let expected_text = site.run(OFFICE, "plantao unit retire jardins --lang en");
+    let output = site.run(OFFICE, "plantao unit retire jardins --lang en");
     assert!(
-        expected_text.contains("can still sign in: 1") && expected_text.contains("member remove jardins"),
-        "{expected_text}"
+        output.contains("can still sign in: 1") && output.contains("member remove jardins"),
+        "{output}"
     );
     assert!(site.run(OFFICE, &remove("jardins")).contains("has confirmed"));
     site.run("jardins", "! cat tls/node.key && test -e data/identity");
@@ -79,10 +79,10 @@ fn todo_lists_remaining_steps_after_a_unit_moves_is_sold_or_closes() {
 
     let operators = site.run(OFFICE, "plantao pki list | grep -o 'operator/[a-z0-9-]*' | grep -v centro | head -n 1");
     let revoke = format!("plantao pki revoke {} --yes --lang en", operators.trim());
-    let expected_text = site.run("centro", &revoke);
+    let output = site.run("centro", &revoke);
     assert!(
-        expected_text.contains("the key integration/noturna") && !expected_text.contains("the invitation of renata"),
-        "{expected_text}"
+        output.contains("the key integration/noturna") && !output.contains("the invitation of renata"),
+        "{output}"
     );
     site.run("centro", &format!("{revoke} --cascade && plantao pki list | grep noturna | grep revogado"));
 }

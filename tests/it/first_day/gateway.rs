@@ -86,8 +86,8 @@ impl GatewayFixture {
     fn open_gateway(&mut self) -> String {
         assert!(MANUAL.contains(OPEN));
         self.publish_dns_records(&format!("--host-record={NAME},203.0.113.3"));
-        let expected_text = self.site.repeat_until(OFFICE, &format!("{OPEN} {PEBBLE}"), 6, "PLT-2684");
-        let record = expected_text
+        let output = self.site.repeat_until(OFFICE, &format!("{OPEN} {PEBBLE}"), 6, "PLT-2684");
+        let record = output
             .split_once(&format!("{NAME}. CAA 0 issue \""))
             .unwrap()
             .1

@@ -33,9 +33,9 @@ fn follow_manual(site: &mut SimulatedSite, page: &str) {
             }
             _ => command.to_owned(),
         };
-        let (code, expected_text) = site.spawn(server, &line).wait_for_exit_code();
-        site.adopt_printed_processes(server, &expected_text);
-        assert_eq!(code, 0, "{line}: {expected_text}");
+        let (code, output) = site.spawn(server, &line).wait_for_exit_code();
+        site.adopt_printed_processes(server, &output);
+        assert_eq!(code, 0, "{line}: {output}");
     }
 }
 

@@ -16,14 +16,14 @@ const LOCK: &str =
 #[test]
 #[ignore = "tier long"]
 fn locking_an_existing_unit_survives_power_cuts_and_voids_its_old_keys() {
-    let data = root().join("tests/released/1450e1a/data");
+    let released_data = root().join("tests/released/1450e1a/data");
     if !can_lock() {
         return;
     }
     let mut site = SimulatedSite::new();
     let unpack = r#"umask 077 && tar --no-same-owner -xJf "$DATA/network.tar.xz" && cp "$DATA"/papel.* . &&
         sed -i "s|@DIR@|$PWD|g" contexts.toml */plantaod.toml */web.env && mkdir old && cp -a manaus/keys manaus/web old"#;
-    site.run(HERE, &format!("DATA='{}'; {unpack}", data.display()));
+    site.run(HERE, &format!("DATA='{}'; {unpack}", released_data.display()));
     // The release's settings have fixed addresses, and its certificates would be accepted by any other running copy of it.
     let address = site.run("manaus", r#"sed -n 's/^public = "\(.*\)"/\1/p' plantaod.toml"#).trim().to_owned();
     if TcpListener::bind(&address).is_err() {
@@ -79,11 +79,11 @@ fn cut_power_after_writes(site: &mut SimulatedSite, mut writes: u32) -> bool {
         writes -= u32::from(std::mem::replace(&mut last, now) != now);
         std::thread::sleep(Duration::from_micros(200));
     }
-    let expected_text = command.kill();
-    site.adopt_printed_processes("manaus", &expected_text);
+    let output = command.kill();
+    site.adopt_printed_processes("manaus", &output);
     if writes == 0 {
         site.cut_power("manaus");
-    } else if expected_text.contains("só o código de desbloqueio o destranca") {
+    } else if output.contains("só o código de desbloqueio o destranca") {
         // The last power cut came before an unlock server had its secret. systemd would have started the node, which sends it.
         site.start("manaus");
         site.repeat_until("manaus", LOCK, 0, "quem o desbloqueia");

@@ -197,9 +197,9 @@ fn single_unit_works_through_a_long_outage_and_its_runbooks_work() {
     }
     chain.wait_for_page_text("centro", "/", "Não há prazo");
     let back_up = "plantao backup attach /media/backup --folder --country BR --lang en";
-    let expected_text = chain.site.run("centro", back_up);
-    assert!(expected_text.contains("provisional work: 11"), "{expected_text}");
-    assert!(!expected_text.contains("error PLT") && !expected_text.contains("is up to date"), "{expected_text}");
+    let output = chain.site.run("centro", back_up);
+    assert!(output.contains("provisional work: 11"), "{output}");
+    assert!(!output.contains("error PLT") && !output.contains("is up to date"), "{output}");
     chain.follow_runbook("cofre", ("cofre2", ""));
     chain.site.repeat_until("centro", &format!("{back_up} && ! ls /media/backup/outbox/*"), 0, "up to date");
 

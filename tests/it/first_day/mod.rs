@@ -75,11 +75,11 @@ fn manuals_install_and_disaster_runbooks_work_as_written() {
     let mistyped = "plantaod setup --network estetica-sol --name centro --host 10.0.0.9 --authority /media/outra \
                     --restore /media/backup --recovery-file papel.txt";
     site.repeat_until("engano", mistyped, 1, "este backup é do cluster estetica-sul, e não de estetica-sol");
-    let expected_text = site.follow_manual(&restore_runbook());
-    assert!(expected_text.contains("Cluster estetica-sul pronto"), "{expected_text}");
+    let output = site.follow_manual(&restore_runbook());
+    assert!(output.contains("Cluster estetica-sul pronto"), "{output}");
     assert!(
-        expected_text.contains("peça a renata que entre") && expected_text.contains("  julia  Júlia Reis ("),
-        "{expected_text}"
+        output.contains("peça a renata que entre") && output.contains("  julia  Júlia Reis ("),
+        "{output}"
     );
     assert!(site.run("reserva", "plantao person list --due").contains("julia"));
     assert!(site.run("reserva", "plantao unit list").contains("Unidade Centro"));

@@ -39,11 +39,11 @@ pub(super) fn import_manual_works_as_written(site: &mut SimulatedSite) {
     fs::create_dir_all(&export).unwrap();
     fs::write(export.join("pacientes.csv"), tables[0]).unwrap();
     fs::write(export.join("agenda.csv"), tables[1]).unwrap();
-    let expected_text = follow_manual(site, &sections_under(PAGE, &["A primeira importação"]));
+    let output = follow_manual(site, &sections_under(PAGE, &["A primeira importação"]));
     assert!(
-        expected_text.contains("Helena Souza")
-            && expected_text.contains("Para desfazer: plantao --cert importacao.crt"),
-        "{expected_text}"
+        output.contains("Helena Souza")
+            && output.contains("Para desfazer: plantao --cert importacao.crt"),
+        "{output}"
     );
     follow_manual(site, &sections_under(PAGE, &["Planilhas e suas colunas"]));
 
@@ -59,11 +59,11 @@ pub(super) fn import_manual_works_as_written(site: &mut SimulatedSite) {
                  --columns colunas.toml --read-back clinica -q -o json 2>/dev/null || test $? = 3";
     let checked: serde_json::Value = serde_json::from_str(&site.run(OFFICE, check)).unwrap();
     assert_eq!(checked["read_back"].as_array().unwrap().len(), 2, "the off-site node opens nothing: {checked}");
-    let expected_text = follow_manual(site, afterwards);
+    let output = follow_manual(site, afterwards);
     for part in
         ["antigo é esperada a cada 24 h", "não é mais esperada", "voltam a ser como eram", "Importação desfeita."]
     {
-        assert!(expected_text.contains(part), "no “{part}” in {expected_text}");
+        assert!(output.contains(part), "no “{part}” in {output}");
     }
     let bruno =
         site.run_json(OFFICE, "plantao --cert noturna/noturna.crt --key noturna/noturna.key patient get antigo:1043");

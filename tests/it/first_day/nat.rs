@@ -32,8 +32,8 @@ fn units_behind_separate_cgnats_install_and_survive_failures() {
     let mut site = SimulatedSite::on_internet(internet);
     site.environment = vec![("PLANTAO_NOTICES_AFTER", "3s".into())];
 
-    let expected_text = site.follow_manual(BEHIND_NAT);
-    assert!(expected_text.contains("só com conexões de saída"), "{expected_text}");
+    let output = site.follow_manual(BEHIND_NAT);
+    assert!(output.contains("só com conexões de saída"), "{output}");
     site.run("cofre", "! grep -rlE 'PLTROOT' . && ! ls keys/root.key");
     assert_relay_is_reported(&site);
     let software = set_up_clinic(&site);
@@ -195,8 +195,8 @@ fn replace_relay_while_unit_is_off() -> Option<(SimulatedSite, String)> {
     site.stop("lapa", Signal::KILL);
     site.repeat_until(OFFICE, "plantao status", 0, "lapa não responde");
     let replace = "plantao member replace cofre --invite --call 203.0.113.4 --reason provedor --confirm cofre";
-    let expected_text = site.join(site.spawn(OFFICE, replace), "cofre2", "");
-    assert!(expected_text.contains("lapa não responde, e não ficará sabendo"), "{expected_text}");
+    let output = site.join(site.spawn(OFFICE, replace), "cofre2", "");
+    assert!(output.contains("lapa não responde, e não ficará sabendo"), "{output}");
     Some((site, software))
 }
 
@@ -264,8 +264,8 @@ fn commands_reach_a_unit_behind_a_relay_and_a_link_of_800_ms() {
     assert_both_units_book(&site, &software, ["jardins", "jardins"], 8);
 
     // Writes work, so each command must report that on its first attempt.
-    let (code, expected_text) = site.spawn(OFFICE, "plantao status --check").wait_for_exit_code();
-    assert_eq!(code, 4, "{expected_text}");
+    let (code, output) = site.spawn(OFFICE, "plantao status --check").wait_for_exit_code();
+    assert_eq!(code, 4, "{output}");
     assert!(site.run(OFFICE, "plantao member list").contains("jardins"));
 }
 

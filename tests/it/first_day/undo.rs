@@ -69,9 +69,9 @@ pub(super) fn undo_runbook_works_as_written(site: &SimulatedSite) {
         .replace("--unit centro", "--unit manaus")
         .replace("875ac127-ec8a-41b8-bb68-0c2161c61913", "tarde")
         .replace("rm desfazer", "cp desfazer.crt velho.crt; cp desfazer.key velho.key; rm desfazer");
-    let expected_text = site.run(OFFICE, &format!("set -e\n{script}"));
+    let output = site.run(OFFICE, &format!("set -e\n{script}"));
     for part in ["23:10 (-04) cancelado", "manaus/reception/balcao", "Restaurado: 1 agendamento", "Nada a desfazer."] {
-        assert!(expected_text.contains(part), "no “{part}” in {expected_text}");
+        assert!(output.contains(part), "no “{part}” in {output}");
     }
     let history = site.run_json(OFFICE, &format!("{reception} agenda history tarde"));
     let newest = &history["versions"][0];

@@ -50,9 +50,9 @@ pub(crate) async fn invalid_upload_is_refused(world: &ClinicFixture) {
     );
     let long = NewImage { remarks: "é".repeat(2_000), ..new() };
     assert_eq!(refusal_code(start_upload(world, &long, 500).await), 1401, "more than one frame holds");
-    let other = record_image_consent(world, world.patients[0]).await;
+    let other_consent = record_image_consent(world, world.patients[0]).await;
     assert_eq!(
-        refusal_code(start_upload(world, &NewImage { consent_id: other, ..new() }, 500).await),
+        refusal_code(start_upload(world, &NewImage { consent_id: other_consent, ..new() }, 500).await),
         1302,
         "another's consent"
     );
@@ -98,10 +98,10 @@ pub(crate) async fn invalid_upload_is_refused(world: &ClinicFixture) {
     assert_eq!(error_code_of(&changed), Some("1622"), "{changed}");
     send_chunks(&mut centro, upload.upload_id, vec![pieces[2].clone()]).await.unwrap();
     // Finish requests with the wrong digest or the wrong size.
-    let other = centro.finish_upload(finish(upload.upload_id, sha256(b"other"), bytes.len() as u64)).await.unwrap_err();
-    assert_eq!((other.code(), error_code_of(&other)), (Code::InvalidArgument, Some("1624")), "{other}");
-    let other = centro.finish_upload(finish(upload.upload_id, sha256(&bytes), 1)).await.unwrap_err();
-    assert_eq!(error_code_of(&other), Some("1625"), "{other}");
+    let mismatch = centro.finish_upload(finish(upload.upload_id, sha256(b"other"), bytes.len() as u64)).await.unwrap_err();
+    assert_eq!((mismatch.code(), error_code_of(&mismatch)), (Code::InvalidArgument, Some("1624")), "{mismatch}");
+    let mismatch = centro.finish_upload(finish(upload.upload_id, sha256(&bytes), 1)).await.unwrap_err();
+    assert_eq!(error_code_of(&mismatch), Some("1625"), "{mismatch}");
     let unseen = wire::GetImageRequest { read: None, image_id: upload.image_id.to_wire() };
     assert_eq!(
         refusal_code(world.client_of("centro").get_image(unseen.clone()).await),
@@ -169,18 +169,18 @@ pub(crate) async fn only_permitted_roles_read_an_image(world: &ClinicFixture) {
     for who in
         ["jardins/clinician/doutora", "centro/reception/recepcao", "rede/auditor/auditora", "centro/finance/caixa"]
     {
-        let other = world.cluster.client(who, &["centro"]);
-        let refused = download_image(&other, read_request(new.image_id)).await;
+        let outsider = world.cluster.client(who, &["centro"]);
+        let refused = download_image(&outsider, read_request(new.image_id)).await;
         assert!(matches!(&refused, Err(ReadError::Call(error)) if error.code() == Some(1001)), "{who}: {refused:?}");
         let shown = wire::GetImageRequest { read: None, image_id: new.image_id.to_wire() };
-        assert_eq!(refusal_code(other.get_image(shown).await), 1001, "{who}");
+        assert_eq!(refusal_code(outsider.get_image(shown).await), 1001, "{who}");
         let listed = wire::ListImagesRequest { patient_id: patient.to_wire(), ..Default::default() };
-        assert_eq!(refusal_code(other.list_images(listed).await), 1001, "{who}");
+        assert_eq!(refusal_code(outsider.list_images(listed).await), 1001, "{who}");
         let verified = wire::VerifyImageRequest { read: None, image_id: new.image_id.to_wire() };
-        assert_eq!(refusal_code(other.verify_image(verified).await), 1001, "{who}");
-        assert_eq!(refusal_code(other.upload_status(begun.upload_id).await), 1001, "{who}");
-        assert_eq!(refusal_code(other.abandon_upload(begun.upload_id).await), 1001, "{who}");
-        let sent = upload_image(&other, &new_image(world, patient, agreed, MediaType::Dicom), &bytes).await;
+        assert_eq!(refusal_code(outsider.verify_image(verified).await), 1001, "{who}");
+        assert_eq!(refusal_code(outsider.upload_status(begun.upload_id).await), 1001, "{who}");
+        assert_eq!(refusal_code(outsider.abandon_upload(begun.upload_id).await), 1001, "{who}");
+        let sent = upload_image(&outsider, &new_image(world, patient, agreed, MediaType::Dicom), &bytes).await;
         assert!(matches!(&sent, Err(PutError::Call(error)) if error.code() == Some(1001)), "{who}: {sent:?}");
     }
     let doctor = world.cluster.client("centro/clinician/doutor", &["jardins"]);

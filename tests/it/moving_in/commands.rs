@@ -41,24 +41,24 @@ pub(super) async fn equal_booking_ids_of_two_units_do_not_collide(world: &Clinic
 
     // The patient cancels in one unit, and the other unit's booking at that time happens to have the same number.
     let [centro, jardins] = ["centro", "jardins"].map(|unit| nightly_options("contagem-3", unit));
-    let of = |rest: &str| export(&["Lucrécia Marajoara"], &format!("{TITLES};Status;Unidade\n1;27/09/2077;{rest}\n"));
-    assert!(of("09:00;1;Dr. Um;Agendado;centro").import(&software, &centro).await.is_clean());
-    assert!(of("08:00;1;Dr. Dois;Agendado;jardins").import(&software, &jardins).await.is_clean(), "the time of Manaus");
-    assert_eq!(issue_codes(&of("09:00;1;Dr. Um;Cancelado;centro").import(&software, &centro).await), [9343]);
+    let export_booking = |rest: &str| export(&["Lucrécia Marajoara"], &format!("{TITLES};Status;Unidade\n1;27/09/2077;{rest}\n"));
+    assert!(export_booking("09:00;1;Dr. Um;Agendado;centro").import(&software, &centro).await.is_clean());
+    assert!(export_booking("08:00;1;Dr. Dois;Agendado;jardins").import(&software, &jardins).await.is_clean(), "the time of Manaus");
+    assert_eq!(issue_codes(&export_booking("09:00;1;Dr. Um;Cancelado;centro").import(&software, &centro).await), [9343]);
     assert_eq!(booked_days(&software, "Lucrécia").await, [27]);
 
     // With one command for both units, only a number reused for another patient shows that each unit has its own numbering.
     let names = ["Cremilda Yanomami", "Deodato Urtiga"];
     let options = nightly_options("contagem-2", "centro");
-    let of = |unit: &str, day: u8, patient: u8| {
+    let export_for = |unit: &str, day: u8, patient: u8| {
         let rows =
             format!("1;1{day}/09/2077;09:00;1;Dr. {unit};{unit}\n2;2{day}/09/2077;09:00;{patient};Dr. {unit};{unit}\n");
         export(&names, &format!("{TITLES};Unidade\n{rows}"))
     };
-    assert!(of("centro", 1, 1).import(&software, &options).await.is_clean());
-    assert_eq!(issue_codes(&of("jardins", 2, 2).import(&software, &options).await), [9343]);
-    assert!(of("centro", 1, 1).import(&software, &options).await.nothing_changed());
-    let held = of("jardins", 2, 77).import(&software, &options).await;
+    assert!(export_for("centro", 1, 1).import(&software, &options).await.is_clean());
+    assert_eq!(issue_codes(&export_for("jardins", 2, 2).import(&software, &options).await), [9343]);
+    assert!(export_for("centro", 1, 1).import(&software, &options).await.nothing_changed());
+    let held = export_for("jardins", 2, 77).import(&software, &options).await;
     assert_eq!(held.change_count(), 0, "{held:#?}");
     assert_eq!(
         [booked_days(&software, "Cremilda").await, booked_days(&software, "Deodato").await],

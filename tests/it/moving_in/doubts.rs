@@ -194,15 +194,15 @@ pub(super) async fn a_note_in_doubt_warns_in_each_chart_that_it_may_belong_to(wo
 
     folder.replace("evolucoes.csv", "\nn;", "\no;");
     assert_eq!(issue_codes(&folder.import(&software, &options).await), [9261]);
-    let seen = async || {
+    let read_charts = async || {
         let names = ["Marieta Aparecida", "Marieta Helena", "Deocleciano"];
         futures_util::future::join_all(names.map(|name| records_and_gaps(&software, name))).await
     };
-    assert_eq!(seen().await, [(1, vec![HeldImport]), (0, vec![HeldImport]), (0, vec![])]);
+    assert_eq!(read_charts().await, [(1, vec![HeldImport]), (0, vec![HeldImport]), (0, vec![])]);
     assert_eq!(open_chart(&software, "Marieta Aparecida").await.held[0].record, None, "it may be a stranger's");
     folder.replace("evolucoes.csv", "1042;", "1024;");
     assert!(folder.import(&software, &options).await.is_clean());
-    assert_eq!(seen().await, [(1, vec![]), (1, vec![]), (0, vec![])]);
+    assert_eq!(read_charts().await, [(1, vec![]), (1, vec![]), (0, vec![])]);
 
     // The cases: a name under an unknown title, a number that matches no patient, and a file named like another patient.
     folder.write("fotos/1042 - Marieta Aparecida Queluz/Marieta Helena.pdf", "%PDF-1.7\n%%EOF\n");
@@ -210,7 +210,7 @@ pub(super) async fn a_note_in_doubt_warns_in_each_chart_that_it_may_belong_to(wo
         .write("evolucoes.csv", "Código do paciente;Pcte;Data;Evolução\n1042;Marieta Helena Ourives;21/02/2024;Iodo\n");
     folder.write("alergias.csv", "Código do paciente;Paciente;Alergia\n77;Deocleciano Ourives;Sulfa\n");
     assert_eq!(issue_codes(&folder.import(&software, &options).await), [9260, 9261, 9323]);
-    assert_eq!(seen().await, [(1, vec![HeldImport]), (1, vec![HeldImport]), (0, vec![HeldImport])]);
+    assert_eq!(read_charts().await, [(1, vec![HeldImport]), (1, vec![HeldImport]), (0, vec![HeldImport])]);
 }
 
 pub(super) async fn other_patients_name_in_an_unknown_column_holds_the_row(world: &ClinicFixture) {
@@ -250,22 +250,22 @@ pub(super) async fn a_resource_that_cannot_be_read_warns_in_its_chart(world: &Cl
         format!(r#"{{"resourceType":"AllergyIntolerance","id":"{id}","patient":{{"reference":"Patient/{name}"}}{end}"#)
     };
     let folder = ExportFolder::with(&[("Patient.ndjson", &names.map(person).join("\n"))]);
-    let seen = async || futures_util::future::join_all(names.map(|name| records_and_gaps(&software, name))).await;
+    let read_charts = async || futures_util::future::join_all(names.map(|name| records_and_gaps(&software, name))).await;
     let damaged = [allergy("c", names[2], "}"), allergy("a", names[0], ","), allergy(&"b".repeat(999), names[1], "}")];
     folder.write("AllergyIntolerance.ndjson", damaged.join("\n"));
     assert_eq!(folder.import(&software, &options).await.issue_count, 2);
-    assert_eq!(seen().await, [(0, vec![HeldImport]), (0, vec![HeldImport]), (1, vec![])]);
+    assert_eq!(read_charts().await, [(0, vec![HeldImport]), (0, vec![HeldImport]), (1, vec![])]);
     folder.write("AllergyIntolerance.ndjson", allergy("d", names[0], "}"));
     assert!(folder.import(&software, &options).await.is_clean());
     assert_eq!(
-        seen().await,
+        read_charts().await,
         [(1, vec![HeldImport]), (0, vec![HeldImport]), (1, vec![])],
         "a file of news mends nothing"
     );
     let mended = [allergy("a", names[0], "}"), allergy("b", names[1], "}"), allergy("c", names[2], "}")];
     folder.write("AllergyIntolerance.ndjson", mended.join("\n"));
     assert!(folder.import(&software, &options).await.is_clean());
-    assert_eq!(seen().await, [(2, vec![]), (1, vec![]), (1, vec![])]);
+    assert_eq!(read_charts().await, [(2, vec![]), (1, vec![]), (1, vec![])]);
 
     folder.write("sozinha.json", allergy("e", names[0], ","));
     folder.write("sem-tipo.ndjson", allergy("f", names[1], "}").replace(r#""resourceType":"AllergyIntolerance","#, ""));
@@ -274,7 +274,7 @@ pub(super) async fn a_resource_that_cannot_be_read_warns_in_its_chart(world: &Cl
     let entries = format!("{{\"fullUrl\":\"{url}\",\"resource\":{}}},\n{{\"resource\":{broken}}}", person(names[2]));
     folder.write("pacote.json", format!("{{\"resourceType\":\"Bundle\",\"entry\":[\n{entries}\n]}}"));
     folder.import(&software, &options).await;
-    assert_eq!(seen().await, [(2, vec![HeldImport]), (1, vec![HeldImport]), (1, vec![HeldImport])]);
+    assert_eq!(read_charts().await, [(2, vec![HeldImport]), (1, vec![HeldImport]), (1, vec![HeldImport])]);
 }
 
 pub(super) async fn a_dismissal_holds_for_every_importer_and_for_that_text_only(world: &ClinicFixture) {

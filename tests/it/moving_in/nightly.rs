@@ -90,7 +90,7 @@ pub(super) async fn update_applies_source_changes_but_keeps_staff_edits(world: &
         "{report:#?}"
     );
     let day = |hour: u8| parse_time_ms(&format!("2077-05-03T{hour:02}:00:00-03:00"));
-    let seen = async || {
+    let read_state = async || {
         let mut agenda = Vec::new();
         for patient in [dagoberto, eulalia, fausto] {
             agenda.push(
@@ -105,12 +105,12 @@ pub(super) async fn update_applies_source_changes_but_keeps_staff_edits(world: &
     };
     let of_fausto = |first| vec![(day(11), first), (day(9) + DAY, Arrived), (day(9) + 2 * DAY, Booked)];
     let updated = vec![vec![(day(10), Booked)], vec![(day(9), Booked), (day(11), Booked)], of_fausto(Cancelled)];
-    assert_eq!(seen().await, ("1985-05-13".to_owned(), true, updated.clone()));
+    assert_eq!(read_state().await, ("1985-05-13".to_owned(), true, updated.clone()));
     assert_eq!(demographics_of(&software, "Eulália").await.phones, ["11977770000"]);
 
     undo(&software, &report).await;
     let before = vec![vec![(day(9), Booked)], vec![(day(10), Booked), (day(11), Cancelled)], of_fausto(Booked)];
-    let (born, is_corrected, mut agenda) = seen().await;
+    let (born, is_corrected, mut agenda) = read_state().await;
     // A list may leave out what an undo cancelled.
     agenda[1].resize(2, (day(11), Cancelled));
     assert_eq!((born.as_str(), is_corrected, agenda), ("1985-03-15", false, before));
@@ -384,7 +384,7 @@ pub(super) async fn next_years_table_takes_no_record_out_of_a_chart(world: &Clin
 
 pub(super) async fn equal_professional_ids_of_two_sources_do_not_collide(world: &ClinicFixture) {
     let software = world.client_of("centro");
-    let mut seen = Vec::new();
+    let mut practitioners = Vec::new();
     for (source, name, doctor) in [("um", "Paulo Ximenes", "Dra. Elisa"), ("dois", "Pietra Yamada", "Dr. Fábio")] {
         let booking = |id: u8| {
             format!(
@@ -404,9 +404,9 @@ pub(super) async fn equal_professional_ids_of_two_sources_do_not_collide(world: 
         let partial = ImportOptions { missing: MissingBookingPolicy::Keep, ..update };
         assert!(ExportFolder::with(&[("a.json", &booking(2))]).import(&software, &partial).await.is_clean());
         let booked = bookings(&software, patient_id_of(&software, name).await).await;
-        seen.extend(booked.into_iter().map(|one| one.slot.unwrap().practitioner_id));
+        practitioners.extend(booked.into_iter().map(|one| one.slot.unwrap().practitioner_id));
     }
-    assert!(seen[0] == seen[1] && seen[1] != seen[2] && seen[2] == seen[3], "{seen:?}");
+    assert!(practitioners[0] == practitioners[1] && practitioners[1] != practitioners[2] && practitioners[2] == practitioners[3], "{practitioners:?}");
 }
 
 pub(super) async fn truncated_export_removes_nothing(world: &ClinicFixture) {

@@ -22,14 +22,14 @@ pub(super) async fn other_units_and_roles_neither_import_nor_undo(world: &Clinic
     assert_eq!(Vec::from_iter(report.units_without_zone), ["centro"]);
     let import = report.id.unwrap();
     let (zuleica, _) = find_patient(&software, "Zuleica Wanderley").await;
-    let seen = async || {
+    let read_patient = async || {
         (
             find_patient(&software, "Zuleica").await,
             chart_documents(&software, zuleica).await,
             bookings(&software, zuleica).await,
         )
     };
-    let before = seen().await;
+    let before = read_patient().await;
     folder.replace("p.csv", "látex\n", "iodo\n2;Zuleica Outra;03/04/1950;\n");
     folder.replace("a.csv", "09:00", "10:00");
     for who in STRANGERS {
@@ -37,7 +37,7 @@ pub(super) async fn other_units_and_roles_neither_import_nor_undo(world: &Clinic
         let tried = Importer::new(&stranger).with_options(update.clone()).run(folder.directory.path(), &|_| {}).await;
         assert!(!tried.as_ref().is_ok_and(ImportReport::is_clean), "{who}: {tried:#?}");
         assert!(undo_import(&stranger, import, UndoMode::Apply, &|_| {}).await.is_err(), "{who}");
-        assert_eq!(seen().await, before, "{who}");
+        assert_eq!(read_patient().await, before, "{who}");
     }
 }
 

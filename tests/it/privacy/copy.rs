@@ -324,12 +324,12 @@ async fn backup_disk_lists_the_same_incident_patients_as_the_cluster() {
         ),
         ("c", format!("--all-patients --until {until}"), &all, "without a date of birth: 4"),
     ] {
-        let expected_text = output_text(&clinic.run_expecting(0, &format!("{EXTRACT} {flags} --out {folder}")));
+        let text = output_text(&clinic.run_expecting(0, &format!("{EXTRACT} {flags} --out {folder}")));
         assert!(
-            expected_text.contains(words) && expected_text.contains("holds what happened up to 20"),
-            "{expected_text}"
+            text.contains(words) && text.contains("holds what happened up to 20"),
+            "{text}"
         );
-        assert_eq!(expected_text.contains("warning: the period"), !flags.contains("--until"), "{expected_text}");
+        assert_eq!(text.contains("warning: the period"), !flags.contains("--until"), "{text}");
         assert_eq!(std::fs::read_to_string(clinic.path(folder).join("afetados.csv")).unwrap(), *table);
         assert_eq!(std::fs::read_dir(clinic.path(folder)).unwrap().count(), 1);
     }

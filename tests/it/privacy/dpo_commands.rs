@@ -41,10 +41,10 @@ impl DpoFixture {
 
         let mut asked = fixture.on_terminal(&format!("{setup} --no-lock"), "Brasil\n");
         fixture.site.adopt_processes(FIRST, &mut asked);
-        let expected_text = asked.expect_success();
+        let output = asked.expect_success();
         assert!(
-            expected_text.contains("País onde fica este servidor") && expected_text.contains("duas letras, como BR"),
-            "{expected_text}"
+            output.contains("País onde fica este servidor") && output.contains("duas letras, como BR"),
+            "{output}"
         );
 
         fixture.site.run(FIRST, "plantao unit add centro --name Centro");
@@ -55,11 +55,11 @@ impl DpoFixture {
     }
 
     fn node_abroad_needs_a_legal_basis(&mut self) {
-        let (code, expected_text) =
+        let (code, output) =
             self.on_terminal("plantao member add cofre --off-site", "us\n").wait_for_exit_code();
         assert!(
-            code == 6 && expected_text.contains("País onde fica cofre") && expected_text.contains("residency basis US"),
-            "{expected_text}"
+            code == 6 && output.contains("País onde fica cofre") && output.contains("residency basis US"),
+            "{output}"
         );
         self.assert_refused("plantao member add cofre --off-site --country US", 6, "PLT-1851");
         let inviting = self.site.spawn(FIRST, "plantao member add cofre --off-site --country US --basis 'contrato 7'");
@@ -206,8 +206,8 @@ impl DpoFixture {
         if !has_tools("openssl") {
             return;
         }
-        let expected_text = self.site.run(FIRST, &format!("{OFFICER} privacy {command} --out provas"));
-        let verify = expected_text[expected_text.find("openssl pkeyutl").unwrap()..].lines().next().unwrap();
+        let output = self.site.run(FIRST, &format!("{OFFICER} privacy {command} --out provas"));
+        let verify = output[output.find("openssl pkeyutl").unwrap()..].lines().next().unwrap();
         self.site.run(FIRST, verify);
         self.assert_refused(&format!("for file in provas/*.json; do echo >>$file; done; {verify}"), 1, "Failure");
     }

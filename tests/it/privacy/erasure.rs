@@ -274,9 +274,9 @@ impl ErasureTrial {
     #[track_caller]
     fn restore(&self, flags: &str) -> (serde_json::Value, usize) {
         self.clinic.run_expecting(0, "rm -rf novo");
-        let expected_text = self.clinic.json(0, &self.clinic.restore_command("novo", flags));
+        let report = self.clinic.json(0, &self.clinic.restore_command("novo", flags));
         let finds = self.search.search_node(&self.clinic.path("centro"), &self.clinic.path("novo"));
-        (expected_text, finds.iter().map(|find| find.patient).collect::<BTreeSet<_>>().len())
+        (report, finds.iter().map(|find| find.patient).collect::<BTreeSet<_>>().len())
     }
 
     fn no_restore_revives_anybody(&self) {
@@ -291,8 +291,8 @@ impl ErasureTrial {
             format!("--from gaveta --from cofre/data --at {before}"),
             format!("--from ferido --accept-loss --at {before}"),
         ] {
-            let (expected_text, keys) = self.restore(&flags);
-            assert_eq!(keys, 0, "{flags}: {expected_text}");
+            let (report, keys) = self.restore(&flags);
+            assert_eq!(keys, 0, "{flags}: {report}");
             let flags = format!("{flags} --recovery-file papel.txt");
             assert_eq!(
                 count_extracted(clinic, &flags, &[&self.erased[..], &self.others].concat()),
@@ -303,20 +303,20 @@ impl ErasureTrial {
     }
 
     fn restore_of_an_older_disk_needs_the_erasure_list(&self, erased_ms: i64) {
-        let reach_ms = |expected_text: &serde_json::Value| {
-            parse_rfc3339(expected_text["erasures_until"].as_str().unwrap()).unwrap()
+        let reach_ms = |report: &serde_json::Value| {
+            parse_rfc3339(report["erasures_until"].as_str().unwrap()).unwrap()
         };
-        let (expected_text, keys) = self.restore("--from gaveta");
-        assert!(keys == ERASED && reach_ms(&expected_text) < erased_ms, "{keys}: {expected_text}");
-        let (expected_text, keys) = self.restore("--from gaveta --erasures lista.txt");
+        let (report, keys) = self.restore("--from gaveta");
+        assert!(keys == ERASED && reach_ms(&report) < erased_ms, "{keys}: {report}");
+        let (report, keys) = self.restore("--from gaveta --erasures lista.txt");
         assert!(
-            keys == 0 && reach_ms(&expected_text) >= erased_ms && expected_text["erased_patients"] == ERASED,
-            "{keys}: {expected_text}"
+            keys == 0 && reach_ms(&report) >= erased_ms && report["erased_patients"] == ERASED,
+            "{keys}: {report}"
         );
-        let (expected_text, keys) = self.restore("--from gaveta --erasures falsa.txt");
+        let (report, keys) = self.restore("--from gaveta --erasures falsa.txt");
         assert!(
-            keys == ERASED && expected_text["erased_patients"] == 0 && expected_text["hidden_patients"] == ERASED,
-            "{keys}: {expected_text}"
+            keys == ERASED && report["erased_patients"] == 0 && report["hidden_patients"] == ERASED,
+            "{keys}: {report}"
         );
 
         let open = |keys: &[_]| {
@@ -385,8 +385,8 @@ impl ErasureTrial {
 
         // The first incarnation knows nothing of the erasure, and its key files are still on the disk.
         self.clinic.run_expecting(0, "plantao backup attach gaveta --node centro");
-        let (expected_text, keys) = self.restore(&format!("--from gaveta --at {}", self.before));
-        assert!(keys == 0 && expected_text["incarnation"] == 3, "{keys}: {expected_text}");
+        let (report, keys) = self.restore(&format!("--from gaveta --at {}", self.before));
+        assert!(keys == 0 && report["incarnation"] == 3, "{keys}: {report}");
     }
 
     /// Loads a list that erases these patients, signed as by another timeline. Returns how many were erased and hidden.

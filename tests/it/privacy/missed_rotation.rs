@@ -26,8 +26,8 @@ async fn unit_that_missed_a_rotation_unseals_with_the_new_recovery_key() {
         ChildProcess { child: clinic.terminal.shell(world, &charts::operator_command(world, rotate)).spawn().unwrap() };
     people.confirm_rotation().await;
     let status = until("the command to end", || std::future::ready(command.child.try_wait().unwrap().ok_or(()))).await;
-    let expected_text = fs::read_to_string(clinic.path("said")).unwrap();
-    assert!(status.success() && expected_text.contains("plantaod unseal"), "{status}: {expected_text}");
+    let output = fs::read_to_string(clinic.path("said")).unwrap();
+    assert!(status.success() && output.contains("plantaod unseal"), "{status}: {output}");
     wait_for_rotation(&world.cluster.client(charts::OPERATOR, &["centro"]), |rotation| rotation.epoch == 2).await;
     patients.extend(charts::register(world, 1).await);
 

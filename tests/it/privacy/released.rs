@@ -20,7 +20,7 @@ const NAME: &str = "Esquecida Para Sempre";
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
 async fn data_of_the_last_release_supports_rotation_erasure_and_restore() {
-    let data = root().join("tests/released/3f30fac/data");
+    let released_data = root().join("tests/released/3f30fac/data");
     // The release's settings have fixed addresses, and its certificates would be accepted by any other running copy of it.
     let (Ok(_mail), Ok(_)) = (TcpListener::bind("127.0.28.1:28425"), TcpListener::bind("127.0.28.1:28401").map(drop))
     else {
@@ -29,7 +29,7 @@ async fn data_of_the_last_release_supports_rotation_erasure_and_restore() {
     let mut site = SimulatedSite::new();
     let unpack = r#"umask 077 && for file in network archive; do tar --no-same-owner -xJf "$DATA/$file.tar.xz"; done &&
         sed -i "s|@DIR@|$PWD|g" contexts.toml */plantaod.toml && cp "$DATA"/papel.* . && cp -a disco gaveta"#;
-    site.run(HERE, &format!("DATA='{}'; {unpack}", data.display()));
+    site.run(HERE, &format!("DATA='{}'; {unpack}", released_data.display()));
     site.environment.push(("PLANTAO_PRIVACY_MINUTE", "0ms".into()));
     NODES.iter().for_each(|node| site.start(node));
     site.environment.clear();
@@ -60,7 +60,7 @@ async fn data_of_the_last_release_supports_rotation_erasure_and_restore() {
     let mut rotating =
         site.spawn(HERE, "plantao keys rotate --recovery-file papel.txt --new-recovery-file nova.txt --yes");
     wait_for_rotation(&operator, |_| true).await;
-    let people = people(web_app, &fs::read_to_string(data.join("factors")).unwrap());
+    let people = people(web_app, &fs::read_to_string(released_data.join("factors")).unwrap());
     people.confirm_rotation().await;
     rotating.expect_success();
 

@@ -235,6 +235,6 @@ fn every_step_of_the_printed_runbooks_works() {
     );
 
     let clis = "verify; plantaod quorum show; plantaod quorum recover --keep jardins; plantaod extract --recovery-file papel.txt --out x";
-    let expected_text = site.run("novo", &format!("export PLANTAO_LANG=pt-br; plantaod {clis}"));
-    assert!(!has_english(&expected_text), "{expected_text}");
+    let output = site.run("novo", &format!("export PLANTAO_LANG=pt-br; plantaod {clis}"));
+    assert!(!has_english(&output), "{output}");
 }

@@ -35,8 +35,8 @@ impl ImageCli<'_> {
 
     #[track_caller]
     fn assert_exits(&self, line: &str, exit: i32, words: &str) {
-        let (found, expected_text) = self.site.spawn(OFFICE, &format!("{} {line}", self.cli)).wait_for_exit_code();
-        assert!(found == exit && expected_text.contains(words), "{line}: {found}: {expected_text}");
+        let (found, output) = self.site.spawn(OFFICE, &format!("{} {line}", self.cli)).wait_for_exit_code();
+        assert!(found == exit && output.contains(words), "{line}: {found}: {output}");
     }
 
     #[track_caller]

@@ -60,11 +60,11 @@ fn reception_cli_finds_and_merges_patients_and_books_in_local_time() {
     }
     let photo = plantao_test_harness::clinic::gallery::sample_png(100);
     std::fs::write(site.path(OFFICE).join("half.png"), &photo[..photo.len() / 2]).unwrap();
-    let (exit, expected_text) =
+    let (exit, output) =
         site.spawn(OFFICE, &format!("{cli} image put --patient maria --consent c half.png")).wait_for_exit_code();
     assert!(
-        exit == 1 && expected_text.contains("PLT-9120") && expected_text.contains("half.png"),
-        "{exit}: {expected_text}"
+        exit == 1 && output.contains("PLT-9120") && output.contains("half.png"),
+        "{exit}: {output}"
     );
     assert_eq!(count("image list --patient outra", "images"), 5);
     super::pictures::check_image_commands(&site, &cli);

@@ -277,8 +277,8 @@ pub(super) mod log_file {
             let directory = if memory.is_dir() { tempfile::tempdir_in(memory) } else { tempfile::tempdir() }.unwrap();
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
             let identity = LogIdentity { cluster: CLUSTER, node: NODE };
-            let data = DataDir::new(directory.path());
-            let wal = Wal::create(&data, identity, storage_cipher(), options()).unwrap();
+            let data_dir = DataDir::new(directory.path());
+            let wal = Wal::create(&data_dir, identity, storage_cipher(), options()).unwrap();
             runtime.block_on(async {
                 for index in 0..ENTRIES {
                     let (sender, synced) = tokio::sync::oneshot::channel();
@@ -292,9 +292,9 @@ pub(super) mod log_file {
             });
             drop(wal);
             let mut paths: Vec<PathBuf> =
-                std::fs::read_dir(data.log_dir()).unwrap().map(|entry| entry.unwrap().path()).collect();
+                std::fs::read_dir(data_dir.log_dir()).unwrap().map(|entry| entry.unwrap().path()).collect();
             paths.sort();
-            paths.push(data.watermark_file());
+            paths.push(data_dir.watermark_file());
             let files = paths.into_iter().map(|path| (path.clone(), std::fs::read(path).unwrap()));
             // The lock's file is empty.
             let files = files.filter(|(_, bytes)| !bytes.is_empty()).collect();

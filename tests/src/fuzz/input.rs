@@ -52,12 +52,12 @@ pub(super) fn assert_stable_round_trip(made: &[u8], reencode: impl Fn(&[u8]) -> 
 
 /// Asserts that the encoding is canonical: accepted bytes re-encode to themselves.
 pub(super) fn assert_canonical(bytes: &[u8], reencode: impl Fn(&[u8]) -> Option<Vec<u8>>) -> bool {
-    let made = reencode(bytes);
-    if let Some(made) = &made {
-        assert_eq!(made, bytes, "other bytes than these were accepted for the same");
+    let reencoded = reencode(bytes);
+    if let Some(reencoded) = &reencoded {
+        assert_eq!(reencoded, bytes, "other bytes than these were accepted for the same");
         for end in [0, bytes.len() / 2, bytes.len() - 1] {
             assert_eq!(reencode(&bytes[..end]), None, "a part of it, {end} bytes, is accepted too");
         }
     }
-    made.is_some()
+    reencoded.is_some()
 }

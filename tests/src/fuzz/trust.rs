@@ -143,9 +143,9 @@ pub(super) mod credentials {
     }
 
     pub(crate) fn run(data: &[u8]) {
-        let made = trust();
+        let fixture = trust();
         let mut input = Input { rest: data };
-        let (mut leaf, mut key, mut roots) = (made.leaf.clone(), made.key.clone(), made.roots.clone());
+        let (mut leaf, mut key, mut roots) = (fixture.leaf.clone(), fixture.key.clone(), fixture.roots.clone());
         match input.byte() % 6 {
             0 => leaf = mutate_pem(input, &leaf),
             1 => key = mutate_pem(input, &key),
@@ -155,10 +155,10 @@ pub(super) mod credentials {
             _ => roots = [&roots, input.rest].concat(),
         }
         let Ok(read) = Credentials::from_pem(&leaf, &key, &roots, now()) else {
-            let untouched = (&leaf, &key, &roots) == (&made.leaf, &made.key, &made.roots);
+            let untouched = (&leaf, &key, &roots) == (&fixture.leaf, &fixture.key, &fixture.roots);
             return assert!(!untouched, "good files are refused");
         };
-        assert_eq!(read.leaf().fingerprint, made.credentials.leaf().fingerprint, "a leaf that nobody signed is taken");
+        assert_eq!(read.leaf().fingerprint, fixture.credentials.leaf().fingerprint, "a leaf that nobody signed is taken");
         assert_eq!(read.leaf().identity.to_string(), "spiffe://rede/node/3");
         // The credentials must be rejected outside their validity period.
         let late = now() + Duration::from_secs(400 * 86_400);
@@ -180,14 +180,14 @@ pub(super) mod revocations {
     }
 
     pub(crate) fn run(data: &[u8]) {
-        let made = trust();
+        let fixture = trust();
         let mut input = Input { rest: data };
-        let file = if input.byte() == 0 { mutate_pem(input, &made.lists) } else { input.rest.to_vec() };
-        let roots = made.credentials.root_certificates();
+        let file = if input.byte() == 0 { mutate_pem(input, &fixture.lists) } else { input.rest.to_vec() };
+        let roots = fixture.credentials.root_certificates();
         let Ok(list) = RevocationList::from_pem(&file, roots) else {
-            return assert_ne!(file, made.lists, "a good list is refused");
+            return assert_ne!(file, fixture.lists, "a good list is refused");
         };
-        let certified = made.credentials.certified_key();
+        let certified = fixture.credentials.certified_key();
         let taken_back = CertificateId::of(&certified.cert[0]).unwrap();
         assert!(list.is_revoked(&taken_back), "a list that names nobody is taken");
         assert_eq!((list.len(), list.number()), (1, 1));

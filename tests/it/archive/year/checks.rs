@@ -13,9 +13,9 @@ pub(super) const LAPTOP: &str = "laptop";
 impl Year {
     /// Waits for a majority, and then lists the cluster's patients.
     pub(super) fn list_patients(&self) -> Vec<(String, Id)> {
-        let expected_text =
+        let output =
             self.site.repeat_until(&self.office, &format!("{SOFTWARE} patient find --name paciente -o json"), 0, "");
-        let found: Value = serde_json::from_str(&expected_text).unwrap();
+        let found: Value = serde_json::from_str(&output).unwrap();
         let text = |patient: &Value, key| patient[key].as_str().unwrap().to_owned();
         let patients = found["patients"].as_array().unwrap().iter();
         patients.map(|patient| (text(patient, "name"), text(patient, "id").parse().unwrap())).collect()
@@ -66,9 +66,9 @@ impl Year {
     pub(super) fn restore_computer(&self) {
         let restore =
             "rm -rf plantao-restore-* && plantao computer restore servidor >restore.sh && sh restore.sh files";
-        let expected_text = self.site.repeat_until(&self.office, &format!("{ON_COMPUTER} && {restore}"), 0, "");
+        let output = self.site.repeat_until(&self.office, &format!("{ON_COMPUTER} && {restore}"), 0, "");
         let read = self.site.run(&self.office, "find plantao-restore-servidor -name a.txt -exec cat {} +");
-        assert_eq!(self.ledger.files.iter().find(|file| !read.contains(*file)), None, "{expected_text}");
+        assert_eq!(self.ledger.files.iter().find(|file| !read.contains(*file)), None, "{output}");
     }
 
     /// Loses all nodes and restores a disk. The restore reports the disk's last change, and need not have later writes.
@@ -76,29 +76,29 @@ impl Year {
         let Some(disk) = self.disks[number].clone() else { return };
         self.power_all_off();
         self.remount_disks();
-        let data = self.site.path(&self.servers["centro"]).join("data").display().to_string();
+        let data_dir = self.site.path(&self.servers["centro"]).join("data").display().to_string();
         let mut flags = format!("--restore /media/{number} --manager gerente");
         match relay {
-            RelayDisk::Readable => flags += &format!(" --restore {data}"),
+            RelayDisk::Readable => flags += &format!(" --restore {data_dir}"),
             RelayDisk::Lost => self.current_recovery_key = disk.recovery_key,
         }
         self.site.run(LAPTOP, &format!("cp /media/paper{} papel.txt", self.current_recovery_key));
-        let expected_text = self.install(&flags);
+        let output = self.install(&flags);
         (self.ledger, self.is_restored) = (disk.ledger, true);
         self.erasing.clear();
         let mut provisional = std::mem::take(&mut self.provisional);
         if relay == RelayDisk::Readable && !provisional.is_empty() {
             assert!(
-                expected_text.contains("plantao outbox import"),
-                "the restore does not name the outbox: {expected_text}"
+                output.contains("plantao outbox import"),
+                "the restore does not name the outbox: {output}"
             );
-            self.site.run(&self.office, &format!("plantao outbox import {data}"));
+            self.site.run(&self.office, &format!("plantao outbox import {data_dir}"));
             self.ledger.patients.append(&mut provisional);
         }
         if !disk.provisional.is_empty() {
             assert!(
-                expected_text.contains("plantao outbox import"),
-                "the restore does not name the disk's outbox: {expected_text}"
+                output.contains("plantao outbox import"),
+                "the restore does not name the disk's outbox: {output}"
             );
             self.site.run(&self.office, &format!("plantao outbox import /media/{number}"));
             self.ledger.patients.extend(disk.provisional);

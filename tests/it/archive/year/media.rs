@@ -88,9 +88,9 @@ impl Year {
             LAPTOP,
             &format!("cksum {file} && dd if=/dev/zero of=disk{disk} bs=1024 seek={block} count=1 conv=notrunc"),
         );
-        let (code, expected_text) =
+        let (code, output) =
             self.site.spawn(LAPTOP, &format!("plantao backup verify /media/{disk}")).wait_for_exit_code();
-        assert_eq!(code, 9, "{expected_text}");
+        assert_eq!(code, 9, "{output}");
         assert!(self.back_up_to_disk(disk).contains("danificados que foram substituídos: 1"));
     }
 
@@ -101,8 +101,8 @@ impl Year {
         std::fs::write(self.site.path("drop.c"), DROP_WRITES).unwrap();
         self.site.run(LAPTOP, "cc -shared -fPIC -o ../drop.so ../drop.c");
         let back_up_to_disk = format!("LD_PRELOAD=\"$PWD/../drop.so $LD_PRELOAD\" plantao backup attach /media/{disk}");
-        let (code, expected_text) = self.site.spawn(&self.office, &back_up_to_disk).wait_for_exit_code();
-        assert!(code == 9 && expected_text.contains("PLT-9086"), "{code}: {expected_text}");
+        let (code, output) = self.site.spawn(&self.office, &back_up_to_disk).wait_for_exit_code();
+        assert!(code == 9 && output.contains("PLT-9086"), "{code}: {output}");
         self.check_disks();
     }
 }

@@ -30,9 +30,9 @@ impl Year {
         let is_kept =
             |unit: &Value| unit["removed"] == true || unit["keepers"].as_array().unwrap().iter().any(is_off_site);
         eventually(|| {
-            let expected_text = self.site.repeat_until(&self.office, "plantao lock status -q -o json", 0, "");
-            let status: Value = serde_json::from_str(&expected_text).unwrap();
-            status["locks"].as_array().unwrap().iter().all(is_kept).then_some(()).ok_or(expected_text)
+            let output = self.site.repeat_until(&self.office, "plantao lock status -q -o json", 0, "");
+            let status: Value = serde_json::from_str(&output).unwrap();
+            status["locks"].as_array().unwrap().iter().all(is_kept).then_some(()).ok_or(output)
         });
     }
 

@@ -46,7 +46,7 @@ impl Year {
                  --recovery-file papel.txt {SETTINGS} {lock} {flags} </dev/null"
             ),
         );
-        let expected_text = setup.expect_success();
+        let output = setup.expect_success();
         self.site.adopt_processes(&relay, &mut setup);
         (self.office, self.servers) = (self.unique_name("office"), [("centro", relay)].into());
         self.off.clear();
@@ -61,7 +61,7 @@ impl Year {
         );
         self.add_server("cofre", "plantao member add cofre --off-site");
         self.others.iter().for_each(|unit| self.add_server(unit, &format!("plantao member add {unit}")));
-        expected_text
+        output
     }
 
     fn add_server(&mut self, node: &'static str, command: &str) {

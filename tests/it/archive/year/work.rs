@@ -37,9 +37,9 @@ impl Year {
         let table = String::from_iter(["Código;Nome;Nascimento\n".to_owned()].into_iter().chain(rows));
         fs::write(self.site.path(&self.office).join("pacientes.csv"), table).unwrap();
         let import = format!("{SOFTWARE} import --unit centro --source antigo --update pacientes.csv");
-        let (code, expected_text) = self.site.spawn(&self.office, &import).wait_for_exit_code();
+        let (code, output) = self.site.spawn(&self.office, &import).wait_for_exit_code();
         // The row of a patient who is being erased may be refused.
-        assert!(code == 0 || code == 3 && !self.doomed.is_empty(), "{expected_text}");
+        assert!(code == 0 || code == 3 && !self.doomed.is_empty(), "{output}");
         self.ledger.patients.insert(name);
         self.check_patients();
     }
@@ -104,12 +104,12 @@ impl Year {
 
     pub(super) fn back_up_to_disk(&mut self, disk: usize) -> String {
         self.record_finished_erasures();
-        let expected_text = self.site.run(&self.office, &format!("plantao backup attach /media/{disk}"));
+        let output = self.site.run(&self.office, &format!("plantao backup attach /media/{disk}"));
         self.disks[disk] = Some(Disk {
             ledger: self.ledger.clone(),
             recovery_key: self.current_recovery_key,
             provisional: self.provisional.clone(),
         });
-        expected_text
+        output
     }
 }
