@@ -205,7 +205,7 @@ const inJardins = await renata.book(elsewhere, guest, "08:00", { unidade: "jardi
 assert.match((await renata.get(`/agendamento?id=${inJardins}&unidade=centro`)).location, /unidade=jardins$/);
 await julia.post("/agendamento", booking(elsewhere, { hora: "18:00", unidade: "jardins" }), 403);
 
-// In Chromium: today's agenda at the desk and on a phone.
+// In Chromium: today's agenda on a wide screen and on a phone.
 const day = [
   [ana, first, "08:00", 60, "Avaliação"], [joao, first, "09:00", 30, "Retorno"], [beatriz, first, "10:00", 90, "Preenchimento"],
   [carlos, second, "08:30", 20, "Toxina"], [helena, second, "09:00", 15, "Peeling"], [walkIn, third, "08:15", 45, HOSTILE.slice(0, 80)],

@@ -1,4 +1,4 @@
-// What the scenes share: the cluster that world.json describes, and a client without JavaScript.
+// What the scenarios share: the cluster that world.json describes, and a client without JavaScript.
 // tests/it/clinic/web_app.rs and docs/equipe/screenshots.sh write that file.
 
 import assert from "node:assert/strict";

@@ -1,4 +1,4 @@
-// Centro's computer in the scenes of tests/it/first_day/gateway.rs: its cable, its power, and the browsers that depend on it.
+// Centro's computer in the scenarios of tests/it/first_day/gateway.rs: its cable, its power, and the browsers that depend on it.
 
 import { spawn } from "node:child_process";
 import { readlinkSync, rmSync } from "node:fs";

@@ -27,7 +27,7 @@ const version = async (client, path) => (await client.get(path)).text.match(/nam
 /** @param {Page} page @returns {Promise<boolean>} */
 const hasPicture = (page) => page.locator("main img").first().evaluate((image) => /** @type {HTMLImageElement} */ (image).naturalWidth > 0);
 
-/** Audits the page on a phone and at a desk. @param {Page} page @param {string} name @returns {Promise<void>} */
+/** Audits the page on a phone and on a wide screen. @param {Page} page @param {string} name @returns {Promise<void>} */
 async function look(page, name) {
   for (const size of [PHONE, DESKTOP.viewport]) {
     await page.setViewportSize(size);

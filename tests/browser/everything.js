@@ -10,7 +10,7 @@ import { enter, go, step } from "./locked.js";
 
 /** @typedef {import("playwright-core").Page} Page */
 
-/** They end the session, or the situation that this scene is about. The help is static, and has a test of its own. */
+/** They end the session, or the situation that this scenario is about. The help is static, and has a test of its own. */
 const LEFT_ALONE = /^\/(sair|trocar|entrar|ajuda|cartao)|acao=(encerrar|redefinir|bloquear|ensaiar|navegadores)|obito=/;
 const SILENCE = /Sem informação|computador desta unidade não responde|A confirmação não chegou|Isto não foi enviado|Quem está usando/;
 

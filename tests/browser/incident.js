@@ -12,7 +12,7 @@ const text = async (client, path) => (await client.get(`/privacidade${path}`)).t
 const follow = (page, link) => Promise.all([page.waitForEvent("load"), click(page, link)]);
 const words = (page) => page.innerText("main");
 
-/** Only the pictures need each screen at both widths, and axe-core takes most of this scene's time. */
+/** Only the pictures need each screen at both widths, and axe-core takes most of this scenario's time. */
 const look = (page, name) => inspect(page, `mesa-${name}`, pictures ? [390, 1366] : [390]);
 
 /** A printout has no form and no menu, and openssl verifies the files. */
@@ -65,7 +65,7 @@ for (const path of FORMS.filter((path) => !path.includes("id="))) {
 for (const client of [julia, renata, denise]) assert.equal((await client.get("/copias")).status, 403);
 assert.doesNotMatch((await denise.get(`/prontuario?paciente=${ana}`)).text, /dipirona/);
 
-// A refused form keeps what was typed. Equal hours turn the night's alert off, so this scene plays at any hour.
+// A refused form keeps what was typed. Equal hours turn the night's alert off, so this scenario plays at any hour.
 await go("/ajustes");
 await submit(officer, "Salvar os ajustes", { prontuarios: "5", noite: "0", manha: "0", texto: "25/01\n31/02" });
 await sees(officer, "O feriado “31/02” não é uma data");

@@ -1,4 +1,4 @@
-// What the scenes about a locked computer share.
+// What the scenarios about a locked computer share.
 
 import { readFileSync } from "node:fs";
 import { audit, browser, submit } from "./chromium.js";

@@ -46,7 +46,7 @@ for (const client of [julia, eduardo]) {
 }
 for (const client of [julia, renata]) await client.post("/privacidade/pedido", { acao: "pedir", escolhido: ana }, 403);
 
-// The manager's count is to show only the decisions of this scene, at any hour.
+// The manager's count is to show only the decisions of this scenario, at any hour.
 await denise.post("/privacidade/ajustes", { prontuarios: 50, tentativas: 30, recusas: 100, noite: 0, manha: 0 });
 await renata.post("/privacidade/revisao", { novo: crypto.randomUUID(), ciente: 1 });
 assert.match(await text(renata, "/privacidade"), /Nada espera por você/);

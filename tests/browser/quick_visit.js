@@ -1,4 +1,4 @@
-// The shortest way through a visit, with its clicks counted. Scenes play it on a healthy cluster, cut off, and through the gateway.
+// The shortest way through a visit, with its clicks counted. Scenarios play it on a healthy cluster, cut off, and through the gateway.
 
 import assert from "node:assert/strict";
 import { choosePhotos, fill, sees } from "./chromium.js";

@@ -13,12 +13,12 @@ const BYTES_MAX = 1_000_000;
 /** ImageMagick's arguments for the frames. @type {string[]} */
 const frames = [];
 
-/** @param {Promise<unknown>} scene @returns {Promise<void>} */
-async function film(scene) {
+/** @param {Promise<unknown>} scenario @returns {Promise<void>} */
+async function film(scenario) {
   for (let isOver = false; !isOver; ) {
     const [began, path] = [Date.now(), `${FRAMES}/${frames.length}.png`];
     await page.screenshot({ path });
-    isOver = await Promise.race([scene.then(() => true), pause(FRAME_MS, false)]);
+    isOver = await Promise.race([scenario.then(() => true), pause(FRAME_MS, false)]);
     frames.push("-delay", String(Math.round((Date.now() - began) / 10)), path);
   }
 }

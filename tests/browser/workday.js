@@ -1,4 +1,4 @@
-// A whole day on the page, once at a desk and once on a phone. Each time the leader is killed while a note is being typed.
+// A whole day on the page, once on a wide screen and once on a phone. Each time the leader is killed while a note is being typed.
 // The terminal only kills and starts nodes.
 
 import assert from "node:assert/strict";
