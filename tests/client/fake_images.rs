@@ -81,12 +81,11 @@ impl FakeImageStore {
     }
 
     fn begin(&mut self, begin: &v1::BeginUploadRequest) -> Option<v1::WriteOutcome> {
-        let confirmed =
-            |changed| some_outcome(Outcome::Confirmed(v1::Confirmed { version: 1, changed, ..Default::default() }));
+        let unchanged = v1::Confirmed { version: 1, ..Default::default() };
         if let Some(upload) = self.uploads.get(&begin.upload_id) {
             return match upload.state {
                 UploadState::Closed => some_outcome(Outcome::Rejection(rejection(1601))),
-                _ => confirmed(false),
+                _ => some_outcome(Outcome::Confirmed(unchanged)),
             };
         }
         if self.images.contains_key(&begin.image_id) {
@@ -97,7 +96,7 @@ impl FakeImageStore {
         }
         let upload = Upload { begin: begin.clone(), chunks: Vec::new(), state: UploadState::Open };
         self.uploads.insert(begin.upload_id.clone(), upload);
-        confirmed(true)
+        some_outcome(Outcome::Confirmed(v1::Confirmed { changed: true, ..unchanged }))
     }
 
     fn receive_chunk(&mut self, id: &Bytes, sequence: u32, data: Bytes) -> Result<(), Status> {
@@ -176,7 +175,7 @@ impl FakeNode {
         match cut {
             TransferFault::After(count) if taken >= count => Err(Status::unavailable("cut")),
             TransferFault::LosesAllBut(count, kept) if taken >= count => {
-                self.with_images(|with_images| with_images.uploads.get_mut(id).unwrap().chunks.truncate(kept as usize));
+                self.with_images(|store| store.uploads.get_mut(id).unwrap().chunks.truncate(kept as usize));
                 Err(Status::unavailable("cut, and another node goes on"))
             }
             _ => Ok(()),
@@ -188,20 +187,20 @@ impl FakeNode {
         use v1::finish_upload_response::Result as Finish;
         match cut {
             TransferFault::Waits => {
-                let upload = self.with_images(|with_images| with_images.upload_status_of(&finish.upload_id))?;
+                let upload = self.with_images(|store| store.upload_status_of(&finish.upload_id))?;
                 let upload = Some(v1::Upload { waiting_for_off_site: true, ..upload });
                 let message = "waiting for off-site".into();
                 let waiting = v1::ImageWaiting { upload, retry_after_ms: 1, message };
                 return Ok(v1::FinishUploadResponse { result: Some(Finish::Waiting(waiting)) });
             }
-            TransferFault::Expires => self.with_images(|with_images| {
-                if let Some(upload) = with_images.uploads.get_mut(&finish.upload_id) {
+            TransferFault::Expires => self.with_images(|store| {
+                if let Some(upload) = store.uploads.get_mut(&finish.upload_id) {
                     upload.state = UploadState::Closed;
                 }
             }),
             _ => {}
         }
-        let finished = self.with_images(|with_images| with_images.finish(finish))?;
+        let finished = self.with_images(|store| store.finish(finish))?;
         if matches!(cut, TransferFault::LostAnswer) { Err(Status::unavailable("lost")) } else { Ok(finished) }
     }
 }
@@ -212,9 +211,9 @@ impl v1::image_service_server::ImageService for FakeNode {
 
     async fn begin_upload(&self, request: Request<v1::BeginUploadRequest>) -> Answer<v1::BeginUploadResponse> {
         let request = request.into_inner();
-        self.with_images(|with_images| {
-            let outcome = with_images.begin(&request);
-            let upload = with_images.upload_status_of(&request.upload_id).ok();
+        self.with_images(|store| {
+            let outcome = store.begin(&request);
+            let upload = store.upload_status_of(&request.upload_id).ok();
             Ok(Response::new(v1::BeginUploadResponse { outcome, upload }))
         })
     }
@@ -229,16 +228,16 @@ impl v1::image_service_server::ImageService for FakeNode {
                 id = chunk.upload_id.clone();
             }
             self.apply_fault(cut, &id, taken)?;
-            self.with_images(|with_images| with_images.receive_chunk(&id, chunk.sequence, chunk.data))?;
+            self.with_images(|store| store.receive_chunk(&id, chunk.sequence, chunk.data))?;
             taken += 1;
         }
         self.apply_fault(cut, &id, taken)?;
-        let upload = self.with_images(|with_images| with_images.upload_status_of(&id))?;
+        let upload = self.with_images(|store| store.upload_status_of(&id))?;
         Ok(Response::new(v1::UploadResponse { upload: Some(upload) }))
     }
 
     async fn upload_status(&self, request: Request<v1::UploadStatusRequest>) -> Answer<v1::UploadStatusResponse> {
-        let upload = self.with_images(|with_images| with_images.upload_status_of(&request.into_inner().upload_id))?;
+        let upload = self.with_images(|store| store.upload_status_of(&request.into_inner().upload_id))?;
         Ok(Response::new(v1::UploadStatusResponse { upload: Some(upload) }))
     }
 
@@ -249,8 +248,8 @@ impl v1::image_service_server::ImageService for FakeNode {
 
     async fn abandon_upload(&self, request: Request<v1::AbandonUploadRequest>) -> Answer<v1::AbandonUploadResponse> {
         let id = request.into_inner().upload_id;
-        self.with_images(|with_images| {
-            if let Some(upload) = with_images.uploads.get_mut(&id) {
+        self.with_images(|store| {
+            if let Some(upload) = store.uploads.get_mut(&id) {
                 upload.state = UploadState::Closed;
             }
         });
@@ -268,7 +267,7 @@ impl v1::image_service_server::ImageService for FakeNode {
             match part?.part.unwrap() {
                 Part::Begin(begin) => {
                     id = begin.upload_id.clone();
-                    let outcome = self.with_images(|with_images| with_images.begin(&begin));
+                    let outcome = self.with_images(|store| store.begin(&begin));
                     if matches!(outcome.as_ref().unwrap().outcome, Some(Outcome::Rejection(_))) {
                         return Ok(Response::new(v1::PutImageResponse { begun: outcome, finished: None }));
                     }
@@ -276,7 +275,7 @@ impl v1::image_service_server::ImageService for FakeNode {
                 }
                 Part::Chunk(chunk) => {
                     self.apply_fault(cut, &id, taken)?;
-                    self.with_images(|with_images| with_images.receive_chunk(&id, chunk.sequence, chunk.data))?;
+                    self.with_images(|store| store.receive_chunk(&id, chunk.sequence, chunk.data))?;
                     taken += 1;
                 }
                 Part::Finish(finish) => {
@@ -290,15 +289,15 @@ impl v1::image_service_server::ImageService for FakeNode {
     }
 
     async fn get_image(&self, request: Request<v1::GetImageRequest>) -> Answer<v1::GetImageResponse> {
-        let image = self.with_images(|with_images| with_images.image(&request.into_inner().image_id))?;
+        let image = self.with_images(|store| store.image(&request.into_inner().image_id))?;
         Ok(Response::new(v1::GetImageResponse { as_of: None, image: Some(image) }))
     }
 
     async fn list_images(&self, request: Request<v1::ListImagesRequest>) -> Answer<v1::ListImagesResponse> {
         let patient = request.into_inner().patient_id;
-        let images = self.with_images(|with_images| {
-            let ids: Vec<Bytes> = with_images.images.keys().cloned().collect();
-            let images = ids.iter().map(|id| with_images.image(id)).collect::<Result<Vec<_>, _>>();
+        let images = self.with_images(|store| {
+            let ids: Vec<Bytes> = store.images.keys().cloned().collect();
+            let images = ids.iter().map(|id| store.image(id)).collect::<Result<Vec<_>, _>>();
             images.map(|images| images.into_iter().filter(|image| image.patient_id == patient).collect())
         })?;
         Ok(Response::new(v1::ListImagesResponse { images, ..Default::default() }))
@@ -307,13 +306,9 @@ impl v1::image_service_server::ImageService for FakeNode {
     async fn read_image(&self, request: Request<v1::ReadImageRequest>) -> Answer<Self::ReadImageStream> {
         use v1::read_image_response::Part;
         let request = request.into_inner();
-        let (image, content, cut) = self.with_images(|with_images| {
-            let image = with_images.image(&request.image_id)?;
-            Ok::<_, Status>((
-                image.clone(),
-                with_images.uploads[&image.upload_id].chunks.concat(),
-                with_images.next_fault(),
-            ))
+        let (image, content, cut) = self.with_images(|store| {
+            let image = store.image(&request.image_id)?;
+            Ok::<_, Status>((image.clone(), store.uploads[&image.upload_id].chunks.concat(), store.next_fault()))
         })?;
         let from = request.offset as usize;
         if from >= content.len() {

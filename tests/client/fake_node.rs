@@ -58,8 +58,8 @@ pub struct FakeNode {
     pub state: Arc<Mutex<FakeState>>,
 }
 
-fn confirmed_outcome(changed: bool) -> Outcome {
-    Outcome::Confirmed(v1::Confirmed { version: 1, changed, ..Default::default() })
+fn confirmed_outcome() -> Outcome {
+    Outcome::Confirmed(v1::Confirmed { version: 1, changed: true, ..Default::default() })
 }
 
 /// Returns a node's outcome for a write whose id already exists, whatever its content.
@@ -100,11 +100,11 @@ impl FakeNode {
         let header = header.ok_or_else(|| Status::invalid_argument("no header"))?;
         let state = &mut *self.state.lock().unwrap();
         state.request_ids.push(header.request_id.clone());
-        let inject_faults = state.script.pop_front().or(state.default_fault).unwrap_or(WriteFault::None);
-        match inject_faults {
+        let fault = state.script.pop_front().or(state.default_fault).unwrap_or(WriteFault::None);
+        match fault {
             WriteFault::None | WriteFault::LostAnswer => {}
             WriteFault::NotDone | WriteFault::Sealed => {
-                let (mut status, code) = match inject_faults {
+                let (mut status, code) = match fault {
                     WriteFault::Sealed => (Status::failed_precondition("this node lacks the root key"), 2001),
                     _ => (Status::unavailable("no leader"), 2101),
                 };
@@ -121,10 +121,10 @@ impl FakeNode {
             Some(outcome) => outcome.clone(),
             None => {
                 let outcome = match state.objects.get(id) {
-                    Some(there) => already_stored(*there == content),
+                    Some(stored) => already_stored(*stored == content),
                     None => apply(state).unwrap_or_else(|| {
                         state.objects.insert(id.clone(), content);
-                        confirmed_outcome(true)
+                        confirmed_outcome()
                     }),
                 };
                 let outcome = v1::WriteOutcome { outcome: Some(outcome), index: state.outcomes.len() as u64 + 1 };
@@ -132,11 +132,7 @@ impl FakeNode {
                 outcome
             }
         };
-        if matches!(inject_faults, WriteFault::LostAnswer) {
-            Err(Status::unavailable("lost"))
-        } else {
-            Ok(Some(outcome))
-        }
+        if matches!(fault, WriteFault::LostAnswer) { Err(Status::unavailable("lost")) } else { Ok(Some(outcome)) }
     }
 
     #[allow(clippy::result_large_err)]
@@ -289,7 +285,7 @@ impl v1::record_service_server::RecordService for FakeNode {
 
     async fn add_record(&self, request: Request<v1::AddRecordRequest>) -> Answer<v1::AddRecordResponse> {
         let record = request.into_inner();
-        let stored_ms = self.state.lock().unwrap().records.get(&record.record_id).map(|there| there.authored_ms);
+        let stored_ms = self.state.lock().unwrap().records.get(&record.record_id).map(|stored| stored.authored_ms);
         if stored_ms.is_some_and(|authored_ms| authored_ms != record.authored_ms) {
             let outcome = Some(v1::WriteOutcome { outcome: Some(rejected_outcome(1202)), index: 1 });
             return Ok(Response::new(v1::AddRecordResponse { outcome }));
@@ -356,8 +352,11 @@ impl v1::agenda_service_server::AgendaService for FakeNode {
     async fn book(&self, request: Request<v1::BookRequest>) -> Answer<v1::BookResponse> {
         let booking = request.into_inner();
         let slot = booking.slot.clone().unwrap();
-        let outcome =
-            self.apply_write(booking.header.clone(), &booking.appointment_id.clone(), booking.document.clone(), |state| {
+        let outcome = self.apply_write(
+            booking.header.clone(),
+            &booking.appointment_id.clone(),
+            booking.document.clone(),
+            |state| {
                 let taken = state.bookings.iter().find_map(|(other, theirs)| {
                     if slot.start_ms >= theirs.end_ms || theirs.start_ms >= slot.end_ms {
                         return None;
@@ -384,7 +383,8 @@ impl v1::agenda_service_server::AgendaService for FakeNode {
                     state.bookings.push((booking, slot));
                 }
                 taken.map(Outcome::Rejection)
-            })?;
+            },
+        )?;
         Ok(Response::new(v1::BookResponse { outcome }))
     }
     not_here! {
@@ -430,7 +430,7 @@ impl FakeState {
 
 /// The outcome of a note that this node accepts and forgets.
 fn accepted_note() -> Option<v1::WriteOutcome> {
-    Some(v1::WriteOutcome { outcome: Some(confirmed_outcome(true)), index: 1 })
+    Some(v1::WriteOutcome { outcome: Some(confirmed_outcome()), index: 1 })
 }
 
 /// The node has no batches, so the importer sends each write alone.

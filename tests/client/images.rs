@@ -254,7 +254,8 @@ async fn a_full_or_partial_download_is_kept_only_if_it_verifies() {
         vec![TransferFault::After(2), TransferFault::After(1), TransferFault::After(0)],
     ] {
         inject_faults(&clinic, &cuts);
-        assert_eq!(save(OverwritePolicy::Always).await.unwrap().0, path);
+        let (saved_path, ..) = save(OverwritePolicy::Always).await.unwrap();
+        assert_eq!(saved_path, path);
         assert!(std::fs::read(&path).unwrap() == content);
         assert_eq!(names(), 1);
         inject_faults(&clinic, &cuts);

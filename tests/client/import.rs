@@ -176,8 +176,11 @@ async fn bad_lines_are_reported_and_good_lines_are_imported() {
         ("records.ndjson", 6, "status"),
     ];
     assert_eq!(issues.len(), expected.len(), "{issues:?}");
-    for (found, (file, line, reason)) in found.iter().zip(expected) {
-        assert!((found.0, found.1) == (file, line) && found.2.contains(reason), "{found:?}: {reason}");
+    for (&(file, line, why), (expected_file, expected_line, reason)) in issues.iter().zip(expected) {
+        assert!(
+            (file, line) == (expected_file, expected_line) && why.contains(reason),
+            "{file}:{line}: {why}: {reason}"
+        );
     }
     assert!(report.issues.iter().all(|issue| issue.code.is_some() && !issue.help.is_empty()));
     // Marks in a name are dropped, a date is set aside, and a resource that is too large becomes a document.

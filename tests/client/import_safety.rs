@@ -228,7 +228,8 @@ async fn a_refused_consent_grants_nothing_and_blocks_photographs() {
     }
     // A row that names the earlier consent does not revive it.
     let both = || vec![consent("yes", json!({})), refused("2025-06-02", "clinical-images")];
-    assert_eq!(run_naming(both(), "yes").await.0.images.new, 0);
+    let (report, ..) = run_naming(both(), "yes").await;
+    assert_eq!(report.images.new, 0);
 }
 
 #[tokio::test]
@@ -302,11 +303,8 @@ async fn record_dates_are_read_in_the_clinics_time_zone() {
     }
 
     // A record that the first version imported under the date that it read counts as present, not as different.
-    for (nth, (.., authored_ms)) in cases.iter().enumerate() {
-        let before = match *authored_ms {
-            _ if matches!(cases[nth].1, "recordedDate") => at("2025-02-03T00:00:00Z"),
-            _ => TIME_MS_MIN,
-        };
+    for (nth, (_, field, ..)) in cases.iter().enumerate() {
+        let before = if *field == "recordedDate" { at("2025-02-03T00:00:00Z") } else { TIME_MS_MIN };
         let id = id_for_label(LabelKind::Record, &format!("r-{nth}")).to_wire();
         clinic.state.lock().unwrap().records.get_mut(&id).unwrap().authored_ms = before;
     }

@@ -84,10 +84,7 @@ fn each_error_names_its_key_line_and_valid_values() {
     let both = whole.replace("\"10s\"", "\"10\"").replace("medium = ", "colour = \"red\"\nmedium = ");
     let output = check(&both);
     let message = String::from_utf8_lossy(&output.stderr);
-    assert!(
-        message.contains("node.colour") && message.contains("tls.reload_interval"),
-        "all at once: {message}"
-    );
+    assert!(message.contains("node.colour") && message.contains("tls.reload_interval"), "all at once: {message}");
     let none = run_daemon(&["check-config", "--config", directory.path().join("none").to_str().unwrap()]);
     assert_eq!(none.status.code(), Some(2));
 }

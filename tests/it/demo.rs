@@ -15,10 +15,7 @@ fn demo_exits_with_the_reason_when_a_node_exits_unexpectedly() {
     site.run(OFFICE, &format!("kill -9 {}", off_site.unwrap()));
 
     let (code, output) = demo.wait_for_exit_code();
-    assert!(
-        code == 1 && output.contains("cofre parou sozinho") && output.contains("SIGKILL"),
-        "{code}: {output}"
-    );
+    assert!(code == 1 && output.contains("cofre parou sozinho") && output.contains("SIGKILL"), "{code}: {output}");
 }
 
 #[test]

@@ -267,11 +267,11 @@ fn container_image_has_only_the_programs_and_manifests_use_it() {
     assert!(!read("deploy/compose/compose.yaml").contains("/etc/plantao:ro"));
     let kubernetes = read("deploy/kubernetes/offsite.yaml");
     assert!(!kubernetes.contains("root = {") && !kubernetes.contains("root.key"), "an off-site node has no root slot");
-    let egress = kubernetes.split_once("  egress:").unwrap().1;
+    let (_, egress) = kubernetes.split_once("  egress:").unwrap();
     assert!(egress.contains("port: 465 }") && egress.contains("port: 587 }"), "the off-site node sends e-mail");
     assert!(egress.contains("port: 443 }"), "the off-site node calls the outside monitor");
     let ingress = lines_between(&kubernetes, "  ingress:", "  egress:");
-    let from_anywhere = ingress.split_once("- ports:").unwrap().1;
+    let (_, from_anywhere) = ingress.split_once("- ports:").unwrap();
     for (name, port) in [("gateway", 443), ("acme", 80), ("programs", 7404)] {
         assert!(kubernetes.contains(&format!("port: {port}, targetPort: {name} }}")), "the service lacks {name}");
         assert!(kubernetes.contains(&format!("name: {name}, containerPort: {port} }}")), "the pod lacks {name}");

@@ -54,8 +54,8 @@ fn every_fuzz_target_passes_on_its_corpus_and_mutations() {
         let started = Instant::now();
         let mut tried = 0;
         for (n, (name, input)) in inputs.iter().enumerate() {
-            let other = &inputs[(n + 1) % inputs.len()].1;
-            for (m, mutation) in Mutations::new(input, other, target.bytes_max, 1).take(each).enumerate() {
+            let (_, next_input) = &inputs[(n + 1) % inputs.len()];
+            for (m, mutation) in Mutations::new(input, next_input, target.bytes_max, 1).take(each).enumerate() {
                 if started.elapsed() > TIME_MAX {
                     break;
                 }

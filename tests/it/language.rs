@@ -41,11 +41,7 @@ fn output_language_follows_flag_then_environment_then_locale() {
             command.envs(environment.split_whitespace().filter_map(|setting| setting.split_once('=')));
             let text = output_text(&command.output().unwrap());
             let found = (text.contains(english), text.contains(portuguese));
-            assert_eq!(
-                found,
-                (!is_portuguese, is_portuguese),
-                "{environment} {program} {flag} {line}: {text}"
-            );
+            assert_eq!(found, (!is_portuguese, is_portuguese), "{environment} {program} {flag} {line}: {text}");
         }
     }
 }

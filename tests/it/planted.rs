@@ -35,7 +35,8 @@ fn feature_enablers(manifest: &toml::Table) -> Vec<String> {
                 );
             }
             toml::Value::Table(inner) => {
-                enablers.extend(inner.get("features").filter(|features| enables_feature(features)).map(|_| name.clone()));
+                enablers
+                    .extend(inner.get("features").filter(|features| enables_feature(features)).map(|_| name.clone()));
                 enablers.extend(feature_enablers(inner));
             }
             _ => {}

@@ -198,8 +198,8 @@ fn checks_reference_is_current() {
     let mut add = |id: &str, case: &str, severity: &str, [en, pt]: [String; 2]| {
         *checks.entry(id.to_owned()).or_default() += &row(&["", &format!("`{case}`"), "", severity, "", "", &en, &pt]);
     };
-    let lacks = read("lib/messages/en/finding.ftl");
-    let lacks = lacks.split_once("finding-staff-lack =").unwrap().1.split_once(".fix").unwrap().0;
+    let messages = read("lib/messages/en/finding.ftl");
+    let (lacks, _) = messages.split_once("finding-staff-lack =").and_then(|(_, rest)| rest.split_once(".fix")).unwrap();
     for case in lacks.split(['[', ']']).skip(1).step_by(2).filter(|case| !["unlisted", "unproved"].contains(case)) {
         add("D38", case, "effect", languages.map(|lang| with_remedy(gateway::problem_and_remedy(lang, case).into())));
     }

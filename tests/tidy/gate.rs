@@ -28,7 +28,8 @@ fn release_gate_continues_after_a_failure_and_resumes_only_on_the_same_tree() {
     // A shell cannot trap Ctrl-C if it inherits that as ignored, as it does below a background job.
     let release = |before: &str| {
         let (passed, _) = shell(&format!("{before}; : >target/ran; env --default-signal=INT bash .ci/run release"));
-        format!("{}{passed}", shell("cat target/ran").1)
+        let (_, steps) = shell("cat target/ran");
+        format!("{steps}{passed}")
     };
     let (is_made, commit) = shell(
         r#"mkdir .ci target && cp "$ROOT"/.ci/{run,receipts} .ci && cp "$ROOT/.gitignore" . && echo "$STEPS" >.ci/steps &&
@@ -49,5 +50,6 @@ fn release_gate_continues_after_a_failure_and_resumes_only_on_the_same_tree() {
 
     // Ctrl-C reaches the gate, and a tool that answers it with an ordinary failure.
     assert_eq!(release("touch newer; echo 'kill -INT $$; false' >target/two"), "one two false");
-    assert!(!shell("bash .ci/run four").0);
+    let (passed, _) = shell("bash .ci/run four");
+    assert!(!passed);
 }

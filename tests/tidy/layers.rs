@@ -118,9 +118,13 @@ fn testing_one_crate_compiles_no_dependency_again() {
         "plantao-tidy",
     ];
     for name in members().keys().filter(|name| !apart.contains(&name.as_str())) {
-        violations.extend(compiled_for(&["--package", name]).difference(&workspace).map(|other| format!("{name}: {other}")));
+        violations
+            .extend(compiled_for(&["--package", name]).difference(&workspace).map(|other| format!("{name}: {other}")));
     }
-    assert_none("other features than in the workspace; add the crate that asks for them to tests/features", &violations);
+    assert_none(
+        "other features than in the workspace; add the crate that asks for them to tests/features",
+        &violations,
+    );
 }
 
 /// The README's first command builds without dev-dependencies, and its second with them.
@@ -158,10 +162,11 @@ fn imports_of(module: &str, code: &str) -> BTreeSet<String> {
         flat += &line.replacen("super::", "", usize::from(is_inside)).replace("pub(in crate::", "");
     }
     let starts = flat.match_indices("crate::").chain(flat.match_indices("super::"));
-    let paths = starts.filter(|(at, _)| !flat[..*at].ends_with("::")).flat_map(|(at, _)| paths_at(&flat[at..]).0);
+    let starts = starts.filter(|(at, _)| !flat[..*at].ends_with("::"));
+    let paths = starts.map(|(at, _)| paths_at(&flat[at..])).flat_map(|(paths, _)| paths);
     let step = |at: String, name: &str| match name {
-        "crate" => format!("{}/src", module.split_once("/src/").unwrap().0),
-        "super" => at.rsplit_once('/').unwrap().0.to_owned(),
+        "crate" => module.split_once("/src/").map(|(package, _)| format!("{package}/src")).unwrap(),
+        "super" => at.rsplit_once('/').map(|(parent, _)| parent.to_owned()).unwrap(),
         _ => format!("{at}/{name}"),
     };
     paths.map(|path| path.split("::").fold(module.to_owned(), step)).collect()

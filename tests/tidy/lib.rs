@@ -45,12 +45,14 @@ pub fn sources() -> BTreeMap<String, String> {
 
 /// Rust text without comments and without the content of strings; lines keep their numbers.
 pub fn code_of(text: &str) -> String {
-    code_and_strings(text).0
+    let (code, _) = code_and_strings(text);
+    code
 }
 
 /// The content of each string literal in Rust text, with its escapes as written.
 pub fn strings_of(text: &str) -> Vec<String> {
-    code_and_strings(text).1
+    let (_, strings) = code_and_strings(text);
+    strings
 }
 
 fn code_and_strings(text: &str) -> (String, Vec<String>) {

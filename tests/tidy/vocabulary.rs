@@ -80,7 +80,8 @@ fn comments(text: &str) -> String {
 fn names_and_comments_use_no_retired_term() {
     assert_eq!(words("OldCopy::STAND_IN"), " old copy stand in ");
     let texts = texts();
-    let contracts = String::from_iter(texts.iter().filter(|it| it.0.ends_with(".proto")).map(|it| code_of(it.1)));
+    let contracts =
+        String::from_iter(texts.iter().filter(|(path, _)| path.ends_with(".proto")).map(|(_, text)| code_of(text)));
     let contracts = Vec::from_iter(identifiers(&contracts).into_iter().map(words));
     // Prost drops the prefix of an enum's values, and tonic adds a suffix to a service.
     let is_protobuf = |name: &str| {

@@ -144,7 +144,8 @@ impl TestCluster {
 
     /// Creates a join token for one node, as an operator.
     pub async fn create_join_token(&self, keyed: bool) -> String {
-        until("a join token", || self.local.create_join_token(keyed, true)).await
+        let voter = true;
+        until("a join token", || self.local.create_join_token(keyed, voter)).await
     }
 
     /// Records that the test itself has joined a prepared node, which got this id.

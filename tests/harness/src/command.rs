@@ -36,7 +36,7 @@ pub struct CommonOptions {
     dir: Option<PathBuf>,
 }
 
-/// The program and the working directory of a run, resolved from the `CommonOptions` options.
+/// The program and the working directory of a run, resolved from the `CommonOptions`.
 pub struct Workspace {
     /// The path of `plantaod`.
     pub program: PathBuf,

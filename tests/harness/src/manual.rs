@@ -12,15 +12,23 @@ pub fn sections_under(page: &str, headings: &[&str]) -> String {
     headings.iter().map(section).collect::<Vec<_>>().join("\n")
 }
 
-/// Parses a page's console blocks into steps: the server, the command, and its expected output lines.
-pub fn parse_transcript(page: &str) -> Vec<(&str, &str, Vec<&str>)> {
-    let mut steps: Vec<(&str, &str, Vec<&str>)> = Vec::new();
+/// One command of a page's console blocks.
+#[derive(Debug, PartialEq, Eq)]
+pub struct ConsoleStep<'a> {
+    pub server: &'a str,
+    pub command: &'a str,
+    pub expected_lines: Vec<&'a str>,
+}
+
+/// Parses a page's console blocks into steps.
+pub fn parse_transcript(page: &str) -> Vec<ConsoleStep<'_>> {
+    let mut steps: Vec<ConsoleStep<'_>> = Vec::new();
     for line in page.split("```console\n").skip(1).flat_map(|block| block.split("```").next().unwrap().lines()) {
         match line.split_once("# ").filter(|(server, _)| !server.contains(' ')) {
-            Some((server, command)) => steps.push((server, command, Vec::new())),
+            Some((server, command)) => steps.push(ConsoleStep { server, command, expected_lines: Vec::new() }),
             // Only a terminal gets this question, and these servers have none. `privacy/dpo_commands.rs` answers it.
             None if line.ends_with(" [BR]:") => {}
-            None => steps.last_mut().unwrap().2.push(line),
+            None => steps.last_mut().unwrap().expected_lines.push(line),
         }
     }
     assert!(!steps.is_empty());

@@ -1,6 +1,6 @@
 //! Simulated servers (directories with a loopback address or network namespace), and a runner that follows the manual on them.
 
-use crate::manual::parse_transcript;
+use crate::manual::{ConsoleStep, parse_transcript};
 use crate::network::internet::{IPV6, SimulatedInternet, VPN};
 use crate::network::mail;
 use crate::programs;
@@ -67,6 +67,12 @@ impl RunningCommand {
         drop(self.child.stdin.take());
         let status = eventually(|| self.child.try_wait().unwrap().ok_or_else(|| self.text()));
         (status.code().unwrap(), self.text())
+    }
+
+    /// Waits until the command exits, with any code.
+    pub fn wait_for_output(&mut self) -> String {
+        let (_, output) = self.wait_for_exit_code();
+        output
     }
 
     /// Kills the command, and returns its output so far.
@@ -229,14 +235,15 @@ impl SimulatedSite {
     /// Takes over the processes that an installation has started.
     pub fn adopt_processes(&mut self, server: &str, started: &mut RunningCommand) {
         eventually(|| self.adopt_printed_processes(server, &started.text()).ok_or_else(|| started.text()));
-        self.adopt_printed_processes(server, &started.wait_for_exit_code().1);
+        self.adopt_printed_processes(server, &started.wait_for_output());
     }
 
     /// Takes over the processes that this output names, and returns that of the node.
     pub fn adopt_printed_processes(&mut self, server: &str, output: &str) -> Option<i32> {
         let last_after = |text: &str, word: &str| {
             let number = |rest: &str| {
-                rest.trim_start().split_once(|letter: char| !letter.is_ascii_digit())?.0.parse::<i32>().ok()
+                let (digits, _) = rest.trim_start().split_once(|letter: char| !letter.is_ascii_digit())?;
+                digits.parse::<i32>().ok()
             };
             text.split(word).skip(1).filter_map(number).last()
         };
@@ -311,7 +318,7 @@ impl SimulatedSite {
     /// Returns all output.
     pub fn follow_manual(&mut self, page: &str) -> String {
         let (mut inviting, mut all) = (None, String::new());
-        for (server, command, shown) in parse_transcript(page) {
+        for ConsoleStep { server, command, expected_lines } in parse_transcript(page) {
             let address = self.address(server);
             let text = match command {
                 "systemctl stop plantaod" => {
@@ -327,17 +334,21 @@ impl SimulatedSite {
                     continue;
                 }
                 _ if command.starts_with("plantaod join") => {
-                    let recovery_key =
-                        if shown.contains(&"Chave de recuperação:") { "--recovery-file papel.txt" } else { "" };
+                    let recovery_key = if expected_lines.contains(&"Chave de recuperação:") {
+                        "--recovery-file papel.txt"
+                    } else {
+                        ""
+                    };
                     self.join(inviting.take().unwrap(), server, &format!("{recovery_key} {}", self.lock_flags(server)))
                 }
-                _ if command.starts_with("plantaod setup") => self.set_up(server, command, &shown, &address),
+                _ if command.starts_with("plantaod setup") => self.set_up(server, command, &expected_lines, &address),
                 _ if command.starts_with("plantao status") || command == "plantao digest" => {
                     self.repeat_until(server, command, 0, "")
                 }
                 _ => self.run(server, command),
             };
-            for line in shown.iter().filter(|line| !line.starts_with(' ') && **line != "Chave de recuperação:") {
+            for line in expected_lines.iter().filter(|line| !line.starts_with(' ') && **line != "Chave de recuperação:")
+            {
                 let line = line.split(" [").next().unwrap();
                 assert!(line.split('…').all(|part| text.contains(part)), "{command}: no “{line}” in {text}");
             }
@@ -346,8 +357,9 @@ impl SimulatedSite {
         all
     }
 
-    fn set_up(&mut self, server: &str, command: &str, shown: &[&str], address: &str) -> String {
-        let answers = shown.iter().filter_map(|line| line.split_once(" [")?.1.split_once("]:"));
+    fn set_up(&mut self, server: &str, command: &str, expected_lines: &[&str], address: &str) -> String {
+        let answers =
+            expected_lines.iter().filter_map(|line| line.split_once(" [").and_then(|(_, rest)| rest.split_once("]:")));
         let answers = answers.map(|(default, typed)| format!(" {}\n", if typed.is_empty() { default } else { typed }));
         let mut setup = self.spawn(server, &format!("{command} {}", self.lock_flags(server)));
         setup.type_lines(&(self.localize_text(&answers.collect::<String>()) + address));

@@ -66,7 +66,7 @@ pub(crate) async fn backup_to_a_bucket_with_object_lock_works(clinic: &BackupFix
         if made.status.success() { Ok(()) } else { Err(output_text(&made)) }
     })
     .await;
-    let says = |code, secret: &str, command: &str, words: &str| {
+    let assert_prints = |code, secret: &str, command: &str, words: &str| {
         let mut shell = clinic.terminal.shell(&clinic.world, command);
         shell.envs([
             ("AWS_ENDPOINT_URL", url.as_str()),
@@ -87,25 +87,25 @@ pub(crate) async fn backup_to_a_bucket_with_object_lock_works(clinic: &BackupFix
     let keys =
         |folder: &str| xml_element_texts(&call("GET", &format!("'cofre?list-type=2&prefix=rede%2F{folder}'")), "Key");
     let attach = "plantao backup attach s3://cofre/rede";
-    says(1, "segredo", attach, "o bucket precisa de object lock");
+    assert_prints(1, "segredo", attach, "o bucket precisa de object lock");
 
     // The command warns of a weak object lock and a harmful lifecycle rule, and still makes the copy.
     configure("object-lock", &object_lock_config("GOVERNANCE"));
     configure("lifecycle", &FORGETFUL_RULE.replace("rede/", "fraca/"));
-    let weak = says(0, "segredo", "plantao backup attach s3://cofre/fraca", "está no modo GOVERNANCE");
+    let weak = assert_prints(0, "segredo", "plantao backup attach s3://cofre/fraca", "está no modo GOVERNANCE");
     assert!(weak.contains("\"limpeza\" faz expirar versões não atuais de imagens"), "{weak}");
 
     configure("object-lock", &object_lock_config("COMPLIANCE"));
     configure("lifecycle", &FORGETFUL_RULE.replace("rede/", "rede/archive/"));
-    says(1, "errado", attach, "HTTP 403");
+    assert_prints(1, "errado", attach, "HTTP 403");
     let began_ms = unix_ms(SystemTime::now());
-    says(0, "segredo", attach, "A cópia está em dia");
-    says(1, "errado", attach, "PLT-9080");
+    assert_prints(0, "segredo", attach, "A cópia está em dia");
+    assert_prints(1, "errado", attach, "PLT-9080");
     clinic.wait_for_status_text("o último backup em s3://cofre/rede falhou").await;
     clinic.add_records(20).await;
-    let attached = says(0, "segredo", attach, "A cópia está em dia");
+    let attached = assert_prints(0, "segredo", attach, "A cópia está em dia");
     assert!(attached.matches("aviso").count() == 1 && attached.contains("retenção padrão para 60 dias"), "{attached}");
-    says(1, "segredo", "plantao backup prune s3://cofre/rede", "guarda os blocos para sempre");
+    assert_prints(1, "segredo", "plantao backup prune s3://cofre/rede", "guarda os blocos para sempre");
     assert!(!output_text(&clinic.run_expecting(0, "plantao backup status")).contains("falhou"));
     let images = keys("chunks");
     assert!(!images.is_empty());
@@ -118,7 +118,7 @@ pub(crate) async fn backup_to_a_bucket_with_object_lock_works(clinic: &BackupFix
         );
     }
     let verify = "plantao backup verify s3://cofre/rede";
-    assert!(!says(0, "segredo", verify, "íntegros").contains(EARLIER_VERSIONS));
+    assert!(!assert_prints(0, "segredo", verify, "íntegros").contains(EARLIER_VERSIONS));
 
     // With a stolen key, every file is deleted, overwritten, or both.
     for (nth, key) in keys("").iter().enumerate() {
@@ -129,13 +129,14 @@ pub(crate) async fn backup_to_a_bucket_with_object_lock_works(clinic: &BackupFix
             call("DELETE", &format!("cofre/{key}"));
         }
     }
-    assert!(says(0, "segredo", verify, "íntegros").contains(EARLIER_VERSIONS));
-    let restored = says(0, "segredo", &clinic.restore_command("do-bucket", "--from s3://cofre/rede"), "1 image");
+    assert!(assert_prints(0, "segredo", verify, "íntegros").contains(EARLIER_VERSIONS));
+    let restored =
+        assert_prints(0, "segredo", &clinic.restore_command("do-bucket", "--from s3://cofre/rede"), "1 image");
     assert!(restored.contains("attach --verify"), "{restored}");
     let extract = "plantaod extract --from s3://cofre/rede --recovery-file papel.txt --out do-bucket-extraido";
-    says(0, "segredo", extract, "attach --verify");
+    assert_prints(0, "segredo", extract, "attach --verify");
 
     // A cluster that still runs uploads the files again.
-    says(0, "segredo", &format!("{attach} --verify"), "A cópia está em dia");
-    assert!(!says(0, "segredo", verify, "íntegros").contains(EARLIER_VERSIONS));
+    assert_prints(0, "segredo", &format!("{attach} --verify"), "A cópia está em dia");
+    assert!(!assert_prints(0, "segredo", verify, "íntegros").contains(EARLIER_VERSIONS));
 }

@@ -39,7 +39,7 @@ pub(crate) fn unchanged_backup_writes_little_and_no_plaintext(clinic: &BackupFix
     let mut scanner = PlaintextScanner::default();
     PEOPLE
         .iter()
-        .flat_map(|(name, cpf, phone, _)| [name, cpf, phone])
+        .flat_map(|person| [&person.name, &person.cpf, &person.phone])
         .chain([&RECORD_TEXT])
         .for_each(|text| scanner.add_needle(text));
     let (found, bytes) = scanner.find_in_files(&clinic.path("disco"));
@@ -98,10 +98,7 @@ pub(crate) fn fat32_disk_is_refused_at_its_first_backup(clinic: &BackupFixture) 
     let attached = clinic.terminal.run(&clinic.world, "plantao backup attach fat --lang en");
     let left = output_text(&clinic.run_expecting(0, "ls -A fat; umount fat"));
     let text = output_text(&attached);
-    assert!(
-        attached.status.code() == Some(1) && text.contains("FAT32") && text.contains("exFAT or ext4"),
-        "{text}"
-    );
+    assert!(attached.status.code() == Some(1) && text.contains("FAT32") && text.contains("exFAT or ext4"), "{text}");
     assert_eq!(left.trim(), "");
 }
 

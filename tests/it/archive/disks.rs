@@ -156,25 +156,17 @@ fn plain_folder_is_reported_and_a_missing_disk_is_refused(site: &SimulatedSite) 
     let output =
         site.run("centro", "plantao backup attach pasta && plantao backup detach pasta && plantao backup status");
     assert_eq!(output.matches("é uma pasta comum").count(), 2, "{output}");
-    assert!(
-        output.contains("Nenhuma cópia fora do cluster") && !output.contains("ejetar"),
-        "{output}"
-    );
+    assert!(output.contains("Nenhuma cópia fora do cluster") && !output.contains("ejetar"), "{output}");
     assert_eq!(known_copies(site, "folder")[0]["offline"], false);
 
     let output =
         usb_port(site).run_with_disk_mounted("a", &format!("{BACK_UP} && plantao backup detach /media/cofre/plantao"));
-    assert!(
-        output.contains("basta conectar este disco") && output.contains("Pode ejetar"),
-        "{output}"
-    );
+    assert!(output.contains("basta conectar este disco") && output.contains("Pode ejetar"), "{output}");
     assert!(output.contains("Um teste restaurou os dados"), "{output}");
     let output = usb_port(site)
         .run_with_disk_mounted("a", &format!("{BACK_UP} && plantao todo && plantao compliance 321; true"));
     assert!(
-        !output.contains("Um teste restaurou")
-            && output.contains("ransomware")
-            && output.contains("todos os dados"),
+        !output.contains("Um teste restaurou") && output.contains("ransomware") && output.contains("todos os dados"),
         "{output}"
     );
     site.repeat_until("centro", "plantao todo | grep -c ransomware", 1, "0");
@@ -267,10 +259,7 @@ fn restore_pauses_email_and_prints_its_flags(site: &SimulatedSite) {
     let copy = "/media/ensaio --recovery-file papel.txt";
     let restore = format!("plantaod restore --lang pt-br --set node.data_dir=$PWD/restaurado --from {copy}");
     let output = site.run("centro", &restore);
-    assert!(
-        output.contains("o e-mail está retido") && output.contains("real-cluster"),
-        "{output}"
-    );
+    assert!(output.contains("o e-mail está retido") && output.contains("real-cluster"), "{output}");
     let setup = "plantaod setup --network clinica --name centro --host 10.0.0.9 --authority /media/outra";
     let output =
         site.repeat_until("cedo", &format!("{setup} --restore {copy} --at '2020-01-01 08:00'"), 2, "com --restore");

@@ -30,7 +30,7 @@ pub(crate) async fn an_extract_is_imported_into_another_cluster(clinic: &mut Bac
         )
     };
     clinic.assert_prints(0, &extract("copia"), "3 patients, 6 bookings");
-    clinic.assert_prints(0, &format!("cat de-copia/patients/{}", clinic.world.patients[0]), PEOPLE[0].0);
+    clinic.assert_prints(0, &format!("cat de-copia/patients/{}", clinic.world.patients[0]), PEOPLE[0].name);
     clinic.assert_prints(0, &format!("cat de-copia/records/{}.v1", clinic.record), RECORD_TEXT);
     assert_eq!(
         std::fs::read(clinic.path(&format!("de-copia/images/{}.dcm", clinic.image_id))).unwrap(),
@@ -54,7 +54,7 @@ pub(crate) async fn an_extract_is_imported_into_another_cluster(clinic: &mut Bac
         &format!("{cli} agenda list --unit jardins --day {day} -o json"),
         &clinic.bookings[0].to_string(),
     );
-    clinic.assert_prints(0, &format!("{cli} patient find --cpf {}", PEOPLE[0].1), PEOPLE[0].0);
+    clinic.assert_prints(0, &format!("{cli} patient find --cpf {}", PEOPLE[0].cpf), PEOPLE[0].name);
     merges_and_consent_purposes_survive_an_extract(clinic, new_cluster, &cli).await;
 
     // Remove the rows, and leave a gap in the log from which they would be rebuilt.

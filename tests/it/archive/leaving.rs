@@ -15,21 +15,17 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+const PATIENTS_CSV: &str = "Código;Nome;Nascimento;Tem alergia a algum remédio?\n1042;Helena Quaresma;25/01/1981;Dipirona\n;Otávio Quaresma;02/03/1975;Não\n";
+const AGENDA_CSV: &str = "Código do paciente;Data;Hora;Profissional;Serviço;Situação\n1042;20/02/2024;09:00;Dra. Ilka;Retorno;Confirmado\n\
+     ;20/02/2099;12:00;Dra. Ilka;Almoço;Agendado\n";
 const EXPORT: [(&str, &str); 5] = [
     ("atendimentos.csv", "Código;Código do paciente;Data;Evolução\n9;1042;22/02/2024;De mais outra\n"),
-    (
-        "pacientes.csv",
-        "Código;Nome;Nascimento;Tem alergia a algum remédio?\n1042;Helena Quaresma;25/01/1981;Dipirona\n;Otávio Quaresma;02/03/1975;Não\n",
-    ),
+    ("pacientes.csv", PATIENTS_CSV),
     (
         "evolucoes.csv",
         "Código do paciente;Data;Evolução\n1042;20/02/2024;Sem queixas\n1042;21/02/2024;De outra paciente\n",
     ),
-    (
-        "agenda.csv",
-        "Código do paciente;Data;Hora;Profissional;Serviço;Situação\n1042;20/02/2024;09:00;Dra. Ilka;Retorno;Confirmado\n\
-         ;20/02/2099;12:00;Dra. Ilka;Almoço;Agendado\n",
-    ),
+    ("agenda.csv", AGENDA_CSV),
     ("1042 Helena Quaresma/laudo.pdf", "%PDF-1.4 laudo"),
 ];
 
@@ -155,7 +151,7 @@ async fn import_of_the_clusters_own_extract_adds_only_missing_items() {
     clinic.run_expecting(0, &format!("echo '{note}' >>saida/records.ndjson"));
     clinic.run_expecting(
         0,
-        &format!("sed -i 's/{}/Outra Pessoa/; s/Iara Sem/Bia Com/' saida/patients.ndjson", PEOPLE[0].0),
+        &format!("sed -i 's/{}/Outra Pessoa/; s/Iara Sem/Bia Com/' saida/patients.ndjson", PEOPLE[0].name),
     );
     let held = import(&software, &extract, None).await.held;
     let chart = || software.open_chart(v1::OpenChartRequest { patient_id: only_named.to_wire(), ..Default::default() });
@@ -171,7 +167,7 @@ async fn import_of_the_clusters_own_extract_adds_only_missing_items() {
     // The other timeline corrected a record that is no FHIR resource. In this one, a later import has changed a booking.
     let [old, new] = ["%PDF-1.4 exame", "%PDF-1.4 certo"].map(|text| format!("$(printf %s '{text}' | base64)"));
     clinic.run_expecting(0, &format!("sed -i \"s|{old}|{new}|\" saida/records.ndjson"));
-    fs::write(export.join("agenda.csv"), EXPORT[3].1.replace("Confirmado", "Faltou")).unwrap();
+    fs::write(export.join("agenda.csv"), AGENDA_CSV.replace("Confirmado", "Faltou")).unwrap();
     assert_eq!(import(&software, &export, Some("antigo")).await.appointments.updated, 1);
     let report = import(&software, &extract, Some("antigo")).await;
     assert_eq!(added(&report), (0, 2), "{report:#?}");
@@ -179,7 +175,7 @@ async fn import_of_the_clusters_own_extract_adds_only_missing_items() {
     let request = v1::GetSourceRequest { name: "outro-historico".into(), ..Default::default() };
     let shortfall = software.get_source(request).await.unwrap().shortfall;
     assert_eq!(shortfall.unwrap_or_default(), v1::Shortfall::default(), "no night has failed");
-    fs::write(export.join("agenda.csv"), EXPORT[3].1).unwrap();
+    fs::write(export.join("agenda.csv"), AGENDA_CSV).unwrap();
     assert_eq!(import(&software, &export, Some("antigo")).await.appointments.updated, 1, "the night still decides");
 }
 
@@ -187,7 +183,8 @@ async fn import_of_the_clusters_own_extract_adds_only_missing_items() {
 async fn an_import_lists_what_only_the_other_timeline_has_withdrawn_erased_or_undone() {
     let clinic = BackupFixture::start(&[]).await;
     let (extract, software) = (clinic.path("saida"), clinic.world.client_of("centro"));
-    let set_withdrawn = |seen_version, undo| {
+    let set_withdrawn = |seen_version, is_withdrawn: bool| {
+        let undo = !is_withdrawn;
         let (record_id, reason) = (clinic.record.to_wire(), "paciente errada".to_owned());
         software.withdraw_record(v1::WithdrawRecordRequest { header: None, record_id, seen_version, reason, undo })
     };
@@ -197,7 +194,7 @@ async fn an_import_lists_what_only_the_other_timeline_has_withdrawn_erased_or_un
     let undone = import(&software, &by_mistake, Some("engano")).await.id.unwrap();
     undo_import(&software, undone, UndoMode::Apply, &|_| {}).await.unwrap();
     withdraw_the_later_notes_and_the_file(&software).await;
-    set_withdrawn(1, false).await.unwrap();
+    set_withdrawn(1, true).await.unwrap();
     clinic.run_expecting(0, "plantao backup attach disco --folder");
     clinic.run_expecting(0, "plantaod extract --from disco --recovery-file papel.txt --out saida");
     clinic.assert_prints(0, "grep '\"withdrawn\"' saida/carried.ndjson", "\"document\"");
@@ -215,7 +212,7 @@ async fn an_import_lists_what_only_the_other_timeline_has_withdrawn_erased_or_un
     };
     assert_eq!(listed().await, [], "both histories have withdrawn them");
 
-    set_withdrawn(2, true).await.unwrap();
+    set_withdrawn(2, false).await.unwrap();
     let [patient, record, image] = [clinic.world.patients[1], clinic.record, clinic.image_id].map(|id| id.to_string());
     for line in [
         format!(r#"{{"line":"withdrawn","kind":"document","id":"{image}"}}"#),
@@ -264,7 +261,7 @@ async fn nightly_import_changes_nothing_after_moving_to_a_new_cluster() {
     assert!(String::from_utf8_lossy(&note.document).contains("urn:plantao:written"));
     assert_eq!(software.list_units(Default::default()).await.unwrap().zones.len(), 1);
 
-    fs::write(export.join("pacientes.csv"), format!("{}7;Eliminada Quaresma;04/05/1960;Não\n", EXPORT[1].1)).unwrap();
+    fs::write(export.join("pacientes.csv"), format!("{PATIENTS_CSV}7;Eliminada Quaresma;04/05/1960;Não\n")).unwrap();
     nightly_import_changes_nothing(&software, &export).await;
 
     second.admin("centro").flush_archive(Default::default()).await.unwrap();

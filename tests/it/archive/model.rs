@@ -396,7 +396,7 @@ impl BackupSequence {
         let report = self.run_json(LAPTOP, &format!("plantao backup verify /media/{disk}"));
         assert!(report.is_ok() || last_backup.is_none() || is_corrupt, "verify refuses without a reason: {report:?}");
         let named = periods(&report.ok()?["check"]["periods"]);
-        let (end_ms, restored) = (named.last().unwrap().1, self.read_disk_state(disk, None));
+        let ((_, end_ms), restored) = (*named.last().unwrap(), self.read_disk_state(disk, None));
         let candidates = pulled.into_iter().chain(last_backup.map(|(timeline_index, _)| timeline_index));
         let timeline = candidates
             .map(|timeline_index| &self.timelines[timeline_index])
@@ -441,7 +441,8 @@ impl BackupSequence {
         }
         let table = fs::read_to_string(self.site.path(LAPTOP).join("out/pacientes.csv")).unwrap();
         let cells = table.split([';', ',', '"', '\r', '\n']).filter(|cell| cell.starts_with("Paciente "));
-        let images = text.split_once(" consent").unwrap().1.split(' ').nth(1).unwrap().parse().unwrap();
+        let (_, after_consents) = text.split_once(" consent").unwrap();
+        let images = after_consents.split(' ').nth(1).unwrap().parse().unwrap();
         Ok(ClinicState { patients: cells.map(str::to_owned).collect(), images })
     }
 }

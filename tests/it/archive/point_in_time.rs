@@ -49,7 +49,8 @@ pub(crate) async fn archive_rebuilds_the_state_at_each_moment(clinic: &BackupFix
         moments
             .push((world.cluster.assert_digests_agree().await, parse_rfc3339(&cluster_time_now(world).await).unwrap()));
     }
-    assert!(world.cluster.status("cofre").await.unwrap().purged_index > moments[0].0.applied_index);
+    let (first_digest, _) = &moments[0];
+    assert!(world.cluster.status("cofre").await.unwrap().purged_index > first_digest.applied_index);
     clinic.flush_archives().await;
     let sources = archive_sources(clinic, "cofre/data");
     let rebuild = |at_ms| {
@@ -57,7 +58,8 @@ pub(crate) async fn archive_rebuilds_the_state_at_each_moment(clinic: &BackupFix
         let state = create_scratch_store(scratch.path(), sources.cluster()).unwrap();
         (block_in_place(|| replay(&sources, at_ms, &*state, &|_| ())).unwrap(), state, scratch)
     };
-    let (newest, booking) = (rebuild(None), AppointmentId::from_bytes(*clinic.bookings[0].as_bytes()));
+    let newest = rebuild(None);
+    let ((_, newest_state, _), booking) = (&newest, AppointmentId::from_bytes(*clinic.bookings[0].as_bytes()));
     let mut compared = 0;
     for (digest, at_ms) in moments {
         let (replayed, state, _) = &rebuild(Some(at_ms));
@@ -66,7 +68,7 @@ pub(crate) async fn archive_rebuilds_the_state_at_each_moment(clinic: &BackupFix
             assert_eq!(state.meta().content.as_slice(), digest.content);
             compared += 1;
         }
-        let versions = (1..).map_while(|version| rows::appointment_version(&newest.1, booking, version).unwrap());
+        let versions = (1..).map_while(|version| rows::appointment_version(newest_state, booking, version).unwrap());
         let version = versions.take_while(|version| version.at.millis() <= at_ms).last().unwrap();
         let then = rows::appointment(state, booking).unwrap().unwrap();
         assert_eq!((then.slot, then.state), (version.slot, version.state));
@@ -115,7 +117,7 @@ pub(crate) async fn without_one_key_exactly_that_patient_is_unreadable(clinic: &
             "grep -r Esquecida sem-uma || grep -r {patient} sem-uma --exclude=trail.ndjson --exclude=carried.ndjson"
         ),
     );
-    PEOPLE.iter().for_each(|(name, ..)| clinic.assert_prints(0, "cat sem-uma/pacientes.csv", name));
+    PEOPLE.iter().for_each(|person| clinic.assert_prints(0, "cat sem-uma/pacientes.csv", person.name));
     an_extract_without_the_last_log_files_ends_earlier(clinic).await;
 }
 

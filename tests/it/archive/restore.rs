@@ -178,7 +178,7 @@ pub(crate) async fn restore_runbooks_work_without_the_old_ca(clinic: &mut Backup
             _ => drop(clinic.run_expecting(0, &command.replace("2026-12-22 17:55", &at))),
         }
     }
-    clinic.assert_prints(0, "cat documentos/agenda.csv", PEOPLE[0].0);
+    clinic.assert_prints(0, "cat documentos/agenda.csv", PEOPLE[0].name);
     let cli = "plantao --ca operador/ca.crt --cert operador/plantonista.crt --key operador/plantonista.key";
     let at = clinic.world.cluster.prepare_node(NodeSpec::unit("nova"));
     let (centro, config) = (clinic.world.cluster.node("centro"), clinic.world.cluster.nodes()[at].directory());

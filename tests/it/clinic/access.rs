@@ -282,12 +282,12 @@ pub(crate) async fn every_role_has_exactly_the_rights_of_the_access_table(world:
         let who = world.cluster.client(&format!("centro/{kind}/tabela"), &["jardins"]);
         assert_repositories_are_denied(&who, kind).await;
         for (at, on) in things.iter().enumerate() {
-            for operation in OPERATIONS {
+            for operation @ (module, action) in OPERATIONS {
                 n += 1;
-                let right = scope(role, operation.0, operation.1);
+                let right = scope(role, module, action);
                 let expected = match right {
                     RightScope::Cluster => true,
-                    RightScope::OwnUnit if operation.0 == Module::Backups => true,
+                    RightScope::OwnUnit if module == Module::Backups => true,
                     // Amending a patient counts as an action in the caller's own unit.
                     RightScope::OwnUnit => at == 0 || operation == (Module::Patients, Action::Amend),
                     RightScope::Nowhere => false,

@@ -79,7 +79,8 @@ pub(crate) async fn an_encaixe_needs_a_right_and_a_reason_and_never_doubles_a_pa
     assert_eq!(refusal_code(reception.book(wish(bruno, "dor aguda")).await), 1001);
     // No program may overbook on its own authority.
     assert_eq!(refusal_code(world.client_of("centro").book(wish(bruno, "dor aguda")).await), 1001);
-    assert_eq!(slot_conflict(manager.book(wish(anna, "retorno")).await).0, ResourceKind::Patient);
+    let (resource, ..) = slot_conflict(manager.book(wish(anna, "retorno")).await);
+    assert_eq!(resource, ResourceKind::Patient);
     assert_eq!(world.list_all_data().await, before, "a refusal changed something");
     manager.book(wish(bruno, "dor aguda")).await.unwrap();
     // A booking that overlaps an overbooking (encaixe) must be an overbooking too.

@@ -161,7 +161,7 @@ pub(crate) async fn refused_request_changes_only_the_audit_trail(world: &ClinicF
     let other_room = wire::Slot { room_id: world.jardins.rooms[0].to_wire(), ..slot(30) };
     assert_eq!(refusal_code(book(world.patients[0], other_room).await), 1210, "a room of another unit");
     let twin = wire::Demographics {
-        cpf: plantao_test_harness::clinic::world::PEOPLE[0].1.to_owned(),
+        cpf: plantao_test_harness::clinic::world::PEOPLE[0].cpf.to_owned(),
         ..demographics_named("Outra Pessoa")
     };
     match centro.register_patient(registration(world, twin)).await {

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use plantao_client::images::sha256_of;
 use plantao_client::{Cluster, Id};
-use plantao_import::{ImportOptions, Importer};
+use plantao_import::{ImportOptions, Importer, UndoMode};
 use plantao_proto::public::v1::{self as wire, AppointmentState, ItemKind, UndoStep};
 use plantao_test_harness::clinic::gallery::{new_image, sample_dicom, upload_image};
 use plantao_test_harness::clinic::world::{
@@ -75,7 +75,8 @@ async fn privacy_consent_grants_no_treatment_and_older_consents_stay(world: &Cli
         document: line(older, "pt").into(),
         ..Default::default()
     };
-    announce_import(world).await.1.grant_consent(below_level_7).await.unwrap();
+    let (_, importer) = announce_import(world).await;
+    importer.grant_consent(below_level_7).await.unwrap();
     let directory = tempfile::tempdir().unwrap();
     std::fs::write(directory.path().join("records.ndjson"), line(older, "pt-BR") + &line(newer, "pt-BR")).unwrap();
     let options = ImportOptions { source: Some(SOURCE.to_owned()), is_update: true, ..Default::default() };
@@ -90,10 +91,10 @@ async fn privacy_consent_grants_no_treatment_and_older_consents_stay(world: &Cli
 
 type UndoCounts = BTreeMap<(ItemKind, UndoStep), u64>;
 
-async fn run_undo_steps(cluster: &Cluster, import: Id, dry_run: bool) -> UndoCounts {
+async fn run_undo_steps(cluster: &Cluster, import: Id, mode: UndoMode) -> UndoCounts {
     let (mut counts, mut token) = (UndoCounts::new(), Bytes::new());
     loop {
-        let request = wire::UndoImportRequest { import_id: import.to_wire(), dry_run, token };
+        let request = wire::UndoImportRequest { import_id: import.to_wire(), dry_run: mode == UndoMode::Count, token };
         let part = cluster.undo_import(request).await.unwrap();
         part.counts.iter().for_each(|one| *counts.entry((one.kind(), one.step())).or_default() += one.count);
         token = part.next_token;
@@ -104,8 +105,8 @@ async fn run_undo_steps(cluster: &Cluster, import: Id, dry_run: bool) -> UndoCou
 }
 
 async fn undo(cluster: &Cluster, import: Id) -> UndoCounts {
-    let foreseen = run_undo_steps(cluster, import, true).await;
-    assert_eq!(run_undo_steps(cluster, import, false).await, foreseen);
+    let foreseen = run_undo_steps(cluster, import, UndoMode::Count).await;
+    assert_eq!(run_undo_steps(cluster, import, UndoMode::Apply).await, foreseen);
     foreseen
 }
 
@@ -192,7 +193,7 @@ async fn comparison_distinguishes_source_changes_from_staff_edits(world: &Clinic
     assert!(!successor.exists && successor.id != record.to_wire(), "{successor:?}");
 
     let namesake =
-        wire::ItemQuery { cpf: PEOPLE[1].1.to_owned(), ..item_query(world, ItemKind::Patient, random_id(), b"") };
+        wire::ItemQuery { cpf: PEOPLE[1].cpf.to_owned(), ..item_query(world, ItemKind::Patient, random_id(), b"") };
     assert_eq!(compare(&staff, namesake).await.cpf_holder_id, world.patients[1].to_wire());
     let objection = item_query(world, ItemKind::Objection, world.patients[2], b"");
     assert!(!compare(&staff, objection.clone()).await.exists);
@@ -280,7 +281,8 @@ async fn an_undone_import_leaves_nothing_in_use_and_the_next_one_starts_afresh(w
 
     let successor = resolve().await;
     assert_eq!(compare(&software, item_query(world, Patient, patient, b"")).await.id, successor.to_wire());
-    register(world, &announce_import(world).await.1, successor, "Odete Importada", CPF).await;
+    let (_, next_importer) = announce_import(world).await;
+    register(world, &next_importer, successor, "Odete Importada", CPF).await;
     assert_eq!(resolve().await, successor);
 }
 
@@ -377,11 +379,8 @@ async fn calls_without_an_import_or_of_a_bad_form_are_refused(world: &ClinicFixt
         ..world.record_request(random_id(), world.patients[0])
     };
     software.add_record(request.clone()).await.unwrap();
-    assert_eq!(
-        refusal_code(announce_import(world).await.1.add_record(request).await),
-        1102,
-        "in an import it is another request"
-    );
+    let (_, importer) = announce_import(world).await;
+    assert_eq!(refusal_code(importer.add_record(request).await), 1102, "in an import it is another request");
 
     let good = item_query(world, ItemKind::Record, random_id(), b"");
     let bad = [

@@ -13,7 +13,7 @@ use rustix::process::Signal;
 fn connect(site: &SimulatedSite, name: &str, flags: &str) -> Cluster {
     issue_program_command(site, name, flags);
     let file = site.path(OFFICE).join("contexts.toml");
-    let mut context = Contexts::load_or_empty(&file).unwrap().get(None, &file).unwrap().1;
+    let (_, mut context) = Contexts::load_or_empty(&file).unwrap().get(None, &file).unwrap();
     (context.cert, context.key) =
         (file.with_file_name(format!("{name}.crt")), file.with_file_name(format!("{name}.key")));
     Cluster::open(&context, &ConnectOptions::default()).unwrap()

@@ -58,12 +58,15 @@ pub(crate) fn fetch_metrics(address: &str) -> Vec<u8> {
     answer
 }
 
-/// Stores people and records. Returns a scanner for strings that must not leak, and the documents that an extract must give.
-async fn store_sample_data(world: &ClinicFixture) -> (PlaintextScanner, Documents) {
+/// Registers the sample patients, adds their data to `scanner` and `documents`, and returns the ids of all patients.
+async fn register_sample_patients(
+    world: &ClinicFixture,
+    scanner: &mut PlaintextScanner,
+    documents: &mut Documents,
+) -> Vec<Id> {
     let software = world.client_of("centro");
-    let (mut scanner, mut documents) = (PlaintextScanner::default(), Documents::new());
-    for (name, cpf, phone, email) in PEOPLE {
-        for text in [name, cpf, phone, email] {
+    for person in PEOPLE {
+        for text in [person.name, person.cpf, person.phone, person.email] {
             scanner.add_needle(text);
             let digits: String = text.chars().filter(char::is_ascii_digit).collect();
             scanner.add_needle(&digits);
@@ -72,14 +75,14 @@ async fn store_sample_data(world: &ClinicFixture) -> (PlaintextScanner, Document
     let mut patients = world.patients.to_vec();
     for line in sample_lines("patients.ndjson", 28) {
         let value: Value = serde_json::from_str(&line).unwrap();
-        let of = |system: &str| {
+        let contacts = |system: &str| {
             let list = value["telecom"].as_array().cloned().unwrap_or_default();
             list.into_iter()
                 .filter(|one| one["system"] == system)
                 .filter_map(|one| Some(one["value"].as_str()?.to_owned()))
                 .collect::<Vec<String>>()
         };
-        let (phones, emails) = (of("phone"), of("email"));
+        let (phones, emails) = (contacts("phone"), contacts("email"));
         let name = value["name"][0]["text"].as_str().unwrap();
         let cpf = value["identifier"][0]["value"].as_str().unwrap();
         for text in [name, cpf].into_iter().chain(phones.iter().chain(&emails).map(String::as_str)) {
@@ -113,6 +116,14 @@ async fn store_sample_data(world: &ClinicFixture) -> (PlaintextScanner, Document
             Err(error) => assert_eq!(error.code(), Some(1211), "{error}"),
         }
     }
+    patients
+}
+
+/// Stores people and records. Returns a scanner for strings that must not leak, and the documents that an extract must give.
+async fn store_sample_data(world: &ClinicFixture) -> (PlaintextScanner, Documents) {
+    let software = world.client_of("centro");
+    let (mut scanner, mut documents) = (PlaintextScanner::default(), Documents::new());
+    let patients = register_sample_patients(world, &mut scanner, &mut documents).await;
     for (n, line) in sample_lines("records.ndjson", 120).into_iter().enumerate() {
         identifying_strings(&serde_json::from_str(&line).unwrap())
             .into_iter()
@@ -186,7 +197,7 @@ async fn store_sample_data(world: &ClinicFixture) -> (PlaintextScanner, Document
 
 /// Checks that the scanner finds plaintext at all, so that finding nothing means something.
 fn assert_scanner_finds_plaintext(scanner: &PlaintextScanner, directory: &Path) {
-    let (name, ..) = PEOPLE[1];
+    let name = PEOPLE[1].name;
     let little: Vec<u8> = name.encode_utf16().flat_map(u16::to_le_bytes).collect();
     let big: Vec<u8> = name.encode_utf16().flat_map(u16::to_be_bytes).collect();
     for (kind, needle) in [("utf-8", name.as_bytes()), ("utf-16le", &little), ("utf-16be", &big)] {
@@ -201,7 +212,8 @@ fn assert_scanner_finds_plaintext(scanner: &PlaintextScanner, directory: &Path) 
     }
     let planted = directory.join(name);
     std::fs::write(&planted, b"x").unwrap();
-    assert_eq!(scanner.find_in_files(directory).0.len(), 1, "a file's name");
+    let (finds, _) = scanner.find_in_files(directory);
+    assert_eq!(finds.len(), 1, "a file's name");
     std::fs::remove_file(planted).unwrap();
 }
 

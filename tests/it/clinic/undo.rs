@@ -175,16 +175,16 @@ pub(crate) async fn undo_reverts_only_one_certificates_changes(world: &ClinicFix
 
     let history = cli_json(world, REPAIR, 0, &["agenda", "history", &ids[11].to_string()]);
     let versions = history["versions"].as_array().unwrap();
-    let output: Vec<_> =
+    let states: Vec<_> =
         versions.iter().map(|one| (one["state"].as_str().unwrap(), one["reason"].as_str().unwrap())).collect();
-    assert_eq!(output, [("booked", "acidente"), ("cancelled", "engano"), ("booked", "")], "{history}");
+    assert_eq!(states, [("booked", "acidente"), ("cancelled", "engano"), ("booked", "")], "{history}");
     assert_eq!((&versions[0]["restored_version"], &history["older_missing"]), (&1.into(), &false.into()), "{history}");
     world.cluster.assert_digests_agree().await;
 }
 
 pub(crate) async fn invalid_undo_is_refused(world: &ClinicFixture) {
     let plan = |words: &[&str]| run_cli(world, REPAIR, &[&["undo", "plan"], words, &["-o", "json"]].concat());
-    for (words, exit, text) in [
+    for (words, exit, expected_text) in [
         (&["--unit", "centro", "--at", "2999-01-01 08:00"][..], 2, "PLT-2653"),
         (&["--at", "2026-01-01 08:00"], 2, "PLT-9033"),
         (&["--appointment", &random_id().to_string(), "--at", "2026-01-01 08:00"], 7, ""),
@@ -195,7 +195,7 @@ pub(crate) async fn invalid_undo_is_refused(world: &ClinicFixture) {
     ] {
         let output = plan(words);
         assert_eq!(output.status.code(), Some(exit), "{words:?}: {}", output_text(&output));
-        assert!(output_text(&output).contains(text), "{words:?}: {}", output_text(&output));
+        assert!(output_text(&output).contains(expected_text), "{words:?}: {}", output_text(&output));
     }
     // An undo with nothing to undo succeeds.
     let at = cluster_time_now(world).await;

@@ -29,11 +29,7 @@ fn assert_refused(what: &str, code: &str, words: &str, status: &Status) {
     assert_eq!(status.code(), Code::InvalidArgument, "{what}: {status}");
     let metadata = status.metadata();
     assert_eq!(metadata.get(CODE_KEY).map(|code| code.to_str().unwrap()), Some(code), "{what}: {status}");
-    assert_eq!(
-        metadata.get(OUTCOME_KEY).map(|outcome| outcome.to_str().unwrap()),
-        Some(NOT_DONE),
-        "{what}"
-    );
+    assert_eq!(metadata.get(OUTCOME_KEY).map(|outcome| outcome.to_str().unwrap()), Some(NOT_DONE), "{what}");
     assert!(metadata.get_bin(HELP_KEY).is_some(), "{what}: no word on what to do");
     assert!(status.message().contains(words), "{what}: {status}");
     assert!(!status.message().contains("segredo"), "{what}: {status}");

@@ -109,7 +109,8 @@ pub(crate) async fn join_with_a_wrong_address_is_refused_and_keeps_its_token(wor
     let cluster = &mut world.cluster;
     let at = cluster.prepare_node(NodeSpec::unit("moema"));
     let right = config_value(cluster, "moema", "peer_address");
-    let token = cluster.create_join_token(true).await;
+    let keyed = true;
+    let token = cluster.create_join_token(keyed).await;
     for (wrong, words) in [
         ("0.0.0.0:7402", ["node.peer_address", "every interface"]),
         ("::1:7402", ["\"::1:7402\"", "\"[::1]:7402\""]),

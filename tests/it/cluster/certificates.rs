@@ -113,7 +113,8 @@ pub(crate) async fn nightly_renewal_gives_every_node_a_new_certificate(world: &C
     let nightly = nightly_renewal_arguments();
     assert!(nightly.contains(&"--window") && nightly.contains(&"--nodes"), "{nightly:?}");
     run_pki_until_done(world, &nightly).await;
-    assert_eq!(certificate_of(world, "centro").await.serial, before[0].0.serial);
+    let (centro_before, _) = &before[0];
+    assert_eq!(certificate_of(world, "centro").await.serial, centro_before.serial);
     // Without a terminal, the command cannot ask for confirmation and fails.
     let (code, _, output) = run_pki(world, &["renew", "--nodes", "--now"]).await;
     assert_eq!(code, Some(2), "{output}");

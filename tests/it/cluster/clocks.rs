@@ -58,8 +58,8 @@ pub(crate) async fn clocks_that_were_hours_ahead_stop_no_write(world: &mut Clini
     for command in ["status", "doctor"] {
         until("an operator to see it", || async {
             let (code, output) = run_cli(&world.cluster, &[command]).await;
-            let is_told = output.contains("the cluster's time is 7 h 5")
-                && output.contains(" ahead of the clocks, until 20");
+            let is_told =
+                output.contains("the cluster's time is 7 h 5") && output.contains(" ahead of the clocks, until 20");
             if is_told { Ok(()) } else { Err(format!("{command}: {code} {output}")) }
         })
         .await;

@@ -34,7 +34,8 @@ impl CorruptedLog {
             let mut bad = good.clone();
             bad[at] ^= 4;
             fs::write(&path, &bad).unwrap();
-            if !lost_indices(&run_verify(cluster, name).1).is_empty() {
+            let (_, report) = run_verify(cluster, name);
+            if !lost_indices(&report).is_empty() {
                 return Self { path, good, bad };
             }
         }

@@ -42,13 +42,13 @@ async fn restart(world: &mut ClinicFixture, name: &str, space: DiskSpace) {
 async fn wait_for_warnings(world: &ClinicFixture, name: &str, expected: &[(u32, &str)]) {
     until("the warnings about room", || async {
         let status = world.cluster.status(name).await.map_err(|error| error.to_string())?;
-        let output: Vec<_> =
+        let warnings: Vec<_> =
             status.warnings.into_iter().filter(|warning| matches!(warning.code, 2105 | 2306)).collect();
-        let is_so = output.len() == expected.len()
+        let is_so = warnings.len() == expected.len()
             && expected
                 .iter()
-                .all(|(code, word)| output.iter().any(|one| one.code == *code && one.message.contains(word)));
-        if is_so { Ok(()) } else { Err(format!("{output:?}")) }
+                .all(|(code, word)| warnings.iter().any(|one| one.code == *code && one.message.contains(word)));
+        if is_so { Ok(()) } else { Err(format!("{warnings:?}")) }
     })
     .await;
 }

@@ -121,7 +121,8 @@ async fn wait_for_start_event(follower: &mut EventFollower) -> Event {
 }
 
 pub(crate) async fn stopped_node_is_detected_and_reported(world: &mut ClinicFixture) {
-    let mut followed = world.cluster.admin("cofre").stream_events(true);
+    let follow = true;
+    let mut followed = world.cluster.admin("cofre").stream_events(follow);
     let first = wait_for_start_event(&mut followed).await;
     world.cluster.kill("cofre").await;
     let cluster = &world.cluster;
@@ -165,7 +166,8 @@ pub(crate) async fn stopped_node_is_detected_and_reported(world: &mut ClinicFixt
 }
 
 async fn events(cluster: &TestCluster, name: &str) -> Result<Vec<Event>, String> {
-    let mut follower = cluster.admin(name).stream_events(false);
+    let follow = false;
+    let mut follower = cluster.admin(name).stream_events(follow);
     let mut events = Vec::new();
     while let Some(next) = follower.next().await {
         match next {

@@ -76,8 +76,7 @@ pub(crate) async fn stopping_leader_hands_over_and_logs_it(world: &mut ClinicFix
             return;
         }
         // A stopping leader waits only briefly for a successor, so only a slow successor excuses a missed handover.
-        let was_too_slow =
-            [NO_SUCCESSOR, "does not answer", "in time"].iter().any(|words| log.contains(words));
+        let was_too_slow = [NO_SUCCESSOR, "does not answer", "in time"].iter().any(|words| log.contains(words));
         assert!(was_too_slow && Instant::now() < deadline, "{leader} did not hand over: {log}");
     }
 }
@@ -457,7 +456,7 @@ pub(crate) async fn unsafe_node_refuses_to_start(world: &mut ClinicFixture) {
     let cluster = &mut world.cluster;
     // Start a second process on the same directory, with its own ports.
     let node = cluster.node("jardins");
-    let ip = node.public_address().rsplit_once(':').unwrap().0.to_owned();
+    let ip = node.public_address().rsplit_once(':').map(|(ip, _)| ip.to_owned()).unwrap();
     let ports: Vec<String> = ["public", "admin", "peer", "metrics"]
         .iter()
         .zip(7500..)
@@ -532,20 +531,18 @@ fn largest_file(directory: &std::path::Path) -> std::path::PathBuf {
             files.push((fs::metadata(&path).unwrap().len(), path));
         }
     }
-    files.into_iter().max().unwrap().1
+    files.into_iter().max().map(|(_, path)| path).unwrap()
 }
 
 pub(crate) async fn join_token_is_single_use(world: &mut ClinicFixture) {
     let cluster = &mut world.cluster;
-    let token = cluster.create_join_token(false).await;
+    let keyed = false;
+    let token = cluster.create_join_token(keyed).await;
     let (first, second) =
         (cluster.prepare_node(NodeSpec::off_site("visita")), cluster.prepare_node(NodeSpec::off_site("intruso")));
     let output = cluster.join(first, &token).await.unwrap();
     let logged = cluster.log("visita");
-    assert!(
-        !output.iter().any(|line| line.contains(&token)) && !logged.contains(&token),
-        "the token is repeated"
-    );
+    assert!(!output.iter().any(|line| line.contains(&token)) && !logged.contains(&token), "the token is repeated");
     let refused = cluster.join(second, &token).await.unwrap_err().to_string();
     assert!(refused.contains("PLT-1502") && !refused.contains("panicked"), "a spent token: {refused}");
     let third = cluster.prepare_node(NodeSpec::off_site("intruso-2"));

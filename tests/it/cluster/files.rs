@@ -217,7 +217,10 @@ fn replacement_node_inherits_the_site_but_needs_its_country_confirmed() {
     for (server, flags, wanted) in [("nova", "--country BR", "centro"), ("outra", "--site anexo", "anexo")] {
         let inviting = site.spawn("centro", "plantao member replace reserva --invite --reason troca --confirm reserva");
         site.join(inviting, server, flags);
-        assert_eq!(entry_named(site.run_json("centro", "plantao member list")["members"].take(), "reserva")["site"], wanted);
+        assert_eq!(
+            entry_named(site.run_json("centro", "plantao member list")["members"].take(), "reserva")["site"],
+            wanted
+        );
         let place = entry_named(site.run_json("centro", "plantao privacy residency")["places"].take(), "reserva");
         assert_eq!(place["confirmed_at"].is_string(), server == "nova", "{place}");
     }

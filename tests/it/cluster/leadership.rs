@@ -66,8 +66,8 @@ impl BookingLoad {
         let task = tokio::spawn(async move {
             let mut booked_count = 0;
             while !stopping.load(Ordering::SeqCst) {
-                let start =
-                    first_day_ms + i64::try_from(booked_count).unwrap() * 10 * plantao_test_harness::clinic::world::MINUTE;
+                let start = first_day_ms
+                    + i64::try_from(booked_count).unwrap() * 10 * plantao_test_harness::clinic::world::MINUTE;
                 cluster.book(book_request(patient, place.slot(1, start, 10))).await?;
                 booked_count += 1;
                 count.store(booked_count, Ordering::SeqCst);
@@ -161,12 +161,12 @@ fn transfer_request(to_node_id: u64, expect_leader_id: u64) -> TransferLeadershi
 pub(crate) async fn switchover_that_expects_another_leader_is_refused(world: &ClinicFixture) {
     let cluster = &world.cluster;
     until("three plans without an election in between", || async {
-        let (leader, wait_until_leader, follows, term) = leader_and_term(cluster).await;
+        let (leader, leader_id, follower_id, term) = leader_and_term(cluster).await;
         // The three cases: the expected leader is wrong, the request goes to a follower, and node 9 does not exist.
         let plans = [
-            (&*leader, transfer_request(wait_until_leader, follows)),
-            (other_unit(&leader), transfer_request(follows, 0)),
-            (&*leader, transfer_request(9, wait_until_leader)),
+            (&*leader, transfer_request(leader_id, follower_id)),
+            (other_unit(&leader), transfer_request(follower_id, 0)),
+            (&*leader, transfer_request(9, leader_id)),
         ];
         let mut codes = Vec::new();
         for (node, plan) in plans {
@@ -185,13 +185,13 @@ pub(crate) async fn switchover_that_expects_another_leader_is_refused(world: &Cl
 pub(crate) async fn only_one_of_two_concurrent_switchovers_succeeds(world: &ClinicFixture) {
     let cluster = &world.cluster;
     until("a follower that is ready, and no election", || async {
-        let (leader, wait_until_leader, follows, term) = leader_and_term(cluster).await;
+        let (leader, leader_id, follower_id, term) = leader_and_term(cluster).await;
         let (one, two) = (cluster.admin(&leader), cluster.admin(&leader));
-        let both = tokio::join!(
-            one.transfer_leadership(transfer_request(follows, wait_until_leader)),
-            two.transfer_leadership(transfer_request(follows, wait_until_leader))
+        let (first, second) = tokio::join!(
+            one.transfer_leadership(transfer_request(follower_id, leader_id)),
+            two.transfer_leadership(transfer_request(follower_id, leader_id))
         );
-        let both = [both.0, both.1]
+        let both = [first, second]
             .map(|result| result.map(|done| (done.from_node_id, done.to_node_id)).map_err(|error| error.code()));
         let leader_after = cluster.wait_for_leader().await;
         // The follower was silent, behind, or too slow to take over.
@@ -199,7 +199,7 @@ pub(crate) async fn only_one_of_two_concurrent_switchovers_succeeds(world: &Clin
         if was_not_ready || has_elected_since(cluster, term).await {
             return Err(both);
         }
-        let moved = Ok((wait_until_leader, follows));
+        let moved = Ok((leader_id, follower_id));
         let is_as_planned = |result| result == moved || matches!(result, Err(Some(2601 | 2608)));
         assert!(both.contains(&moved) && both.into_iter().all(is_as_planned), "{both:?}");
         assert_eq!(leader_after, other_unit(&leader));
@@ -241,11 +241,7 @@ pub(crate) async fn failover_is_recorded_and_a_missing_leader_is_reported(world:
     let cluster = &world.cluster;
     until("the end of the last lead", || async {
         let (code, output) = run_cli(cluster, &["history"]).await;
-        if (code, output.contains("PLT-9023")) == (5, true) {
-            Ok(())
-        } else {
-            Err(format!("{code}: {output}"))
-        }
+        if (code, output.contains("PLT-9023")) == (5, true) { Ok(()) } else { Err(format!("{code}: {output}")) }
     })
     .await;
     let status = cluster.status(&last).await.unwrap();
@@ -275,11 +271,7 @@ pub(crate) async fn cli_switches_over_and_shows_it(world: &ClinicFixture) {
     let cluster = &world.cluster;
     until("the voters to be ready", || async {
         let (code, output) = run_cli(cluster, &["switchover", "--reason", "ensaio", "--yes"]).await;
-        if code == 0 && output.contains("write_gap_ms") {
-            Ok(())
-        } else {
-            Err(format!("{code}: {output}"))
-        }
+        if code == 0 && output.contains("write_gap_ms") { Ok(()) } else { Err(format!("{code}: {output}")) }
     })
     .await;
     let (code, output) = run_cli(cluster, &["switchover", "--yes"]).await;
@@ -447,8 +439,7 @@ pub(crate) async fn pause_blocks_elections_until_an_operator_acts(world: &mut Cl
         Ok(())
     })
     .await;
-    let (code, output) =
-        run_cli(cluster, &["failover", "--to", next, "--reason", "sem resposta", "--yes"]).await;
+    let (code, output) = run_cli(cluster, &["failover", "--to", next, "--reason", "sem resposta", "--yes"]).await;
     assert_eq!((code, output.contains("\"elected\": true")), (0, true), "{output}");
     wait_until_leader(cluster, next).await;
     let change = until("the failover in the history", || async {
@@ -458,10 +449,7 @@ pub(crate) async fn pause_blocks_elections_until_an_operator_acts(world: &mut Cl
     .await;
     assert_eq!((change.kind(), change.reason.as_str()), (LeadKind::Forced, "sem resposta"), "{change:?}");
     let (code, output) = run_cli(cluster, &["status"]).await;
-    assert!(
-        code == 0 && output.contains("\"pause\": {") && output.contains("\"maintenance\": {"),
-        "{output}"
-    );
+    assert!(code == 0 && output.contains("\"pause\": {") && output.contains("\"maintenance\": {"), "{output}");
     for command in [["resume", "--yes"].as_slice(), &["maintenance", "stop", "--yes"]] {
         let (code, output) = run_cli(cluster, command).await;
         assert_eq!((code, output.contains("\"changed\": true")), (0, true), "{output}");

@@ -173,16 +173,16 @@ pub(crate) async fn cluster_grows_to_five_despite_a_leader_crash(
 
 /// The token is spent and the node has its id, so the next leader makes it a member.
 async fn join_during_leader_crash(cluster: &mut TestCluster, name: &str) {
-    let there: Vec<String> = cluster.nodes().iter().map(|node| node.name().to_owned()).collect();
-    let there: Vec<&str> = there.iter().map(String::as_str).collect();
+    let names: Vec<String> = cluster.nodes().iter().map(|node| node.name().to_owned()).collect();
+    let names: Vec<&str> = names.iter().map(String::as_str).collect();
     let at = cluster.prepare_node(NodeSpec { voter: false, ..NodeSpec::unit(name) });
-    let added = run_cli(cluster, &there, 0, "", &["member", "add", "--yes"]).await;
+    let added = run_cli(cluster, &names, 0, "", &["member", "add", "--yes"]).await;
     let joined = cluster.join(at, added["join_token"]["token"].as_str().unwrap()).await;
     joined.unwrap_or_else(|error| panic!("{name} does not join: {error}"));
-    let fallen = leader(cluster, &there).await;
+    let fallen = leader(cluster, &names).await;
     cluster.kill(&fallen).await;
     cluster.start_node(name).await;
-    let up: Vec<&str> = there.iter().copied().filter(|other| *other != fallen).collect();
+    let up: Vec<&str> = names.iter().copied().filter(|other| *other != fallen).collect();
     until_within(DEFAULT_TIMEOUT * 4, &format!("{name} to be a member"), || async {
         let (_, members) = leader_and_members(cluster, &up).await?;
         let here = members.nodes.iter().any(|node| node.name == name && node.member);

@@ -155,7 +155,8 @@ pub(crate) async fn runbook_recovers_the_quorum(world: &mut ClinicFixture, lost:
             continue;
         }
         if let Some((issue, id)) = command.rsplit_once(" --node ") {
-            let name = issue.rsplit_once("--out ").unwrap().1.strip_suffix("/tls").unwrap();
+            let (_, directory) = issue.rsplit_once("--out ").unwrap();
+            let name = directory.strip_suffix("/tls").unwrap();
             assert!(joined.starts_with(&format!("node {id} ({name})")), "{command}: {joined}");
             world.cluster.record_joined(name, id.parse().unwrap());
         }
@@ -302,10 +303,7 @@ pub(crate) async fn members_of_the_old_incarnation_are_refused_and_stop(world: &
     for name in old {
         let output = cluster.run_subcommand("run", cluster.node(name), &[]);
         let text = output_text(&output);
-        assert!(
-            !output.status.success() && text.contains("PLT-3201") && text.contains("plantaod join"),
-            "{text}"
-        );
+        assert!(!output.status.success() && text.contains("PLT-3201") && text.contains("plantaod join"), "{text}");
         let config = cluster.node(name).config_file().to_str().unwrap();
         let output = cluster.run_daemon(&["quorum", "recover", "--config", config, "--keep", name]);
         assert!(!output.status.success() && output_text(&output).contains("PLT-3201"), "{}", output_text(&output));

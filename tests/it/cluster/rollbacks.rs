@@ -245,7 +245,7 @@ impl Drop for ClonedNode {
 impl ClonedNode {
     fn start(world: &ClinicFixture, data: &Path) -> Self {
         let node = world.cluster.node("jardins");
-        let ip = node.public_address().rsplit_once(':').unwrap().0.to_owned();
+        let ip = node.public_address().rsplit_once(':').map(|(ip, _)| ip.to_owned()).unwrap();
         let ports = [("public", 7500), ("admin", 7501), ("peer", 7502), ("metrics", 7503)];
         let settings = ports.map(|(key, port)| format!("listen.{key}={ip}:{port}"));
         let others = [format!("node.data_dir={}", data.display()), format!("node.peer_address={ip}:7502")];

@@ -27,8 +27,7 @@ pub(crate) async fn move_leadership_to(cluster: &TestCluster, node: &str) {
         if cluster.wait_for_leader().await == node {
             return Ok(());
         }
-        let (code, output) =
-            run_cli(cluster, &["switchover", "--to", node, "--reason", "ensaio", "--yes"]).await;
+        let (code, output) = run_cli(cluster, &["switchover", "--to", node, "--reason", "ensaio", "--yes"]).await;
         Err(format!("{code}: {output}"))
     })
     .await;
@@ -149,13 +148,8 @@ pub(crate) async fn leader_with_a_wrong_clock_steps_down_and_is_reported(world: 
     // A switchover to the node with the wrong clock is refused.
     move_leadership_to(cluster, "centro").await;
     until("the refusal of a clock that is off", || async {
-        let (code, output) =
-            run_cli(cluster, &["switchover", "--to", "jardins", "--reason", "ensaio", "--yes"]).await;
-        if (code, output.contains("PLT-2614")) == (6, true) {
-            Ok(())
-        } else {
-            Err(format!("{code}: {output}"))
-        }
+        let (code, output) = run_cli(cluster, &["switchover", "--to", "jardins", "--reason", "ensaio", "--yes"]).await;
+        if (code, output.contains("PLT-2614")) == (6, true) { Ok(()) } else { Err(format!("{code}: {output}")) }
     })
     .await;
 
@@ -175,8 +169,7 @@ pub(crate) async fn leader_with_a_wrong_clock_steps_down_and_is_reported(world: 
     world.cluster.kill("centro").await;
     let cluster = &world.cluster;
     until("the failover", || async {
-        let (code, output) =
-            run_cli(cluster, &["failover", "--to", "jardins", "--reason", "ensaio", "--yes"]).await;
+        let (code, output) = run_cli(cluster, &["failover", "--to", "jardins", "--reason", "ensaio", "--yes"]).await;
         if code == 0 { Ok(()) } else { Err(format!("{code}: {output}")) }
     })
     .await;

@@ -37,16 +37,22 @@ pub(crate) async fn a_new_cluster_begins_at_the_newest_level(world: &ClinicFixtu
     }
 }
 
+#[derive(PartialEq)]
+enum Program {
+    Old,
+    New,
+}
+
 /// Selects the old or the new program for the node's next start.
-fn select_program(cluster: &TestCluster, name: &str, old: bool) {
+fn select_program(cluster: &TestCluster, name: &str, program: Program) {
     let path = cluster.node(name).config_file();
     let config = fs::read_to_string(path).unwrap().replace(OLD, "");
-    fs::write(path, if old { config + OLD } else { config }).unwrap();
+    fs::write(path, if program == Program::Old { config + OLD } else { config }).unwrap();
 }
 
 /// Restarts one node with the old or the new program.
-async fn restart_with_program(cluster: &mut TestCluster, name: &str, old: bool) {
-    select_program(cluster, name, old);
+async fn restart_with_program(cluster: &mut TestCluster, name: &str, program: Program) {
+    select_program(cluster, name, program);
     restart(cluster, name).await;
 }
 
@@ -87,14 +93,14 @@ pub(crate) async fn start_load(world: &ClinicFixture) -> WriteLoad {
 pub(crate) async fn every_node_can_downgrade_before_finalization(world: &mut ClinicFixture) {
     let cluster = &mut world.cluster;
     for name in THREE {
-        restart_with_program(cluster, name, true).await;
+        restart_with_program(cluster, name, Program::Old).await;
     }
     let status = run_cli(cluster, &THREE, 0, "", &["upgrade", "status"]).await;
     assert_eq!((&status["level"], &status["can_finalize_to"]), (&7.into(), &json!(null)), "{status}");
     let finalize = ["upgrade", "finalize", "--to", "8", "--reason", WHY, "--confirm", CLUSTER];
     run_cli(cluster, &THREE, 6, "PLT-2632", &finalize).await;
     for (nth, name) in ["cofre", "jardins"].into_iter().enumerate() {
-        restart_with_program(cluster, name, false).await;
+        restart_with_program(cluster, name, Program::New).await;
         let waits: Vec<&str> = ["centro", "jardins"].into_iter().take(2 - nth).collect();
         until("the tool to say what is missing", || async {
             let status = run_cli(cluster, &THREE, 0, "", &["upgrade", "status"]).await;
@@ -109,7 +115,7 @@ pub(crate) async fn every_node_can_downgrade_before_finalization(world: &mut Cli
 
 pub(crate) async fn finalization_needs_every_node_to_support_the_level(world: &mut ClinicFixture) {
     let cluster = &mut world.cluster;
-    restart_with_program(cluster, "centro", false).await;
+    restart_with_program(cluster, "centro", Program::New).await;
     cluster.kill("cofre").await;
     let finalize = ["upgrade", "finalize", "--reason", WHY, "--to", "8", "--confirm", CLUSTER];
     run_cli(cluster, &["centro", "jardins"], 6, "PLT-2631", &finalize).await;
@@ -147,18 +153,15 @@ pub(crate) async fn finalization_needs_every_node_to_support_the_level(world: &m
 pub(crate) async fn old_program_is_refused_after_finalization(world: &mut ClinicFixture) {
     let cluster = &mut world.cluster;
     cluster.stop("jardins").await;
-    select_program(cluster, "jardins", true);
+    select_program(cluster, "jardins", Program::Old);
     let identity = cluster.node("jardins").data_dir().join("identity");
     let before = fs::read(&identity).unwrap();
     let output = cluster.run_subcommand("run", cluster.node("jardins"), &[]);
     let text = output_text(&output);
-    assert!(
-        !output.status.success() && text.contains("PLT-3209") && text.contains("format level 8"),
-        "{text}"
-    );
+    assert!(!output.status.success() && text.contains("PLT-3209") && text.contains("format level 8"), "{text}");
     assert!(!text.contains("ready node"), "{text}");
     assert_eq!(fs::read(&identity).unwrap(), before);
-    select_program(cluster, "jardins", false);
+    select_program(cluster, "jardins", Program::New);
     cluster.start_node("jardins").await;
 }
 
@@ -166,11 +169,12 @@ pub(crate) async fn old_program_is_refused_after_finalization(world: &mut Clinic
 pub(crate) async fn joining_node_must_support_the_format_level(world: &mut ClinicFixture) {
     let cluster = &mut world.cluster;
     let at = cluster.prepare_node(NodeSpec { voter: false, ..NodeSpec::unit("moema") });
-    select_program(cluster, "moema", true);
-    let token = cluster.create_join_token(true).await;
+    select_program(cluster, "moema", Program::Old);
+    let keyed = true;
+    let token = cluster.create_join_token(keyed).await;
     let refused = cluster.join(at, &token).await.unwrap_err().to_string();
     assert!(refused.contains("PLT-1733") || cluster.log("moema").contains("PLT-1733"), "{refused}");
-    select_program(cluster, "moema", false);
+    select_program(cluster, "moema", Program::New);
     // The certificate for joining is issued once more.
     for file in ["new.crt", "new.key"] {
         fs::remove_file(cluster.node("moema").tls_dir().join(file)).unwrap();

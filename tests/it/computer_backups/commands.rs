@@ -54,11 +54,7 @@ async fn computer_commands_release_passwords_only_with_a_managers_approval() {
     assert_eq!(fixture.json("keys status")["computers_to_renew"], serde_json::json!(["caixa"]));
     until("status to name the computer in Portuguese", || async {
         let text = output_text(&fixture.cli("status").output().unwrap());
-        if text.contains("caixa não consegue fazer backup desde a troca") {
-            Ok(())
-        } else {
-            Err(text)
-        }
+        if text.contains("caixa não consegue fazer backup desde a troca") { Ok(()) } else { Err(text) }
     })
     .await;
     let second =

@@ -45,11 +45,7 @@ async fn computer_backup_is_restored_from_one_disk_after_losing_all_nodes() {
     fixture.operator().change_computer(watch).await.unwrap();
     until("a warning of the late backup", || async {
         let text = output_text(&clinic.terminal.run(world, "plantao status"));
-        if text.contains("PLT-2360") && text.contains("servidor") {
-            Ok(())
-        } else {
-            Err(text)
-        }
+        if text.contains("PLT-2360") && text.contains("servidor") { Ok(()) } else { Err(text) }
     })
     .await;
 
@@ -84,7 +80,8 @@ async fn computer_backup_is_restored_from_one_disk_after_losing_all_nodes() {
     assert_eq!((alone.state(), alone.last_protected_ms), (BackupState::OnlyInUnit, 0), "one node is one site");
 
     let cluster = &mut fixture.clinic.world.cluster;
-    let token = cluster.create_join_token(true).await;
+    let keyed = true;
+    let token = cluster.create_join_token(keyed).await;
     cluster.join(1, &token).await.unwrap();
     cluster.start_node("jardins").await;
     fixture.wait_for_state(&computer, BackupState::Protected).await;

@@ -102,10 +102,7 @@ impl ResticFixture {
         let (root, url) = (computer.root(), computer.url());
         let curl = format!("curl --silent --cacert {root} --write-out ' %{{http_code}}' {options} {url}{path}");
         let text = output_text(&self.clinic.terminal.run(&self.clinic.world, &curl));
-        assert!(
-            text.ends_with(&format!(" {status}")) && text.contains(words),
-            "{request}: {text:.300}"
-        );
+        assert!(text.ends_with(&format!(" {status}")) && text.contains(words), "{request}: {text:.300}");
     }
 
     /// Returns the size of each repository, and the chunk files of their node.

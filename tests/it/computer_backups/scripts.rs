@@ -253,8 +253,7 @@ async fn the_scripts_for_windows_back_up_and_restore_in_powershell() {
     host.run(0, WINDOWS);
     let add = r#"add servidor --unit centro --os windows --lang en --folder 'C:\Exames' --postgres clinica --mariadb clinica --firebird "$1""#;
     host.save_cli_output(&fixture, "install.ps1", add, &[host.file("clinica.fdb").to_str().unwrap()]);
-    let output =
-        host.run(0, r#"sed -i "s|^folder C:.Exames|folder $PWD/exames|" install.ps1 && windows install.ps1"#);
+    let output = host.run(0, r#"sed -i "s|^folder C:.Exames|folder $PWD/exames|" install.ps1 && windows install.ps1"#);
     assert!(output.contains("protect.ps1\" scheduled") && output.contains("started"), "{output}");
     let config = "programas/plantao-protect/servidor";
     let backup = format!("windows {config}/protect.ps1 backup");
@@ -397,10 +396,7 @@ impl Host {
         fs::write(self.file(&format!("{CONFIG}/sources")), sources).unwrap();
         let before = state(fixture).await;
         let output = self.run(1, &format!("{PROGRAM} backup"));
-        assert!(
-            output.contains(why) && output.contains("noted the failed backup"),
-            "{sources}: {output}"
-        );
+        assert!(output.contains(why) && output.contains("noted the failed backup"), "{sources}: {output}");
         let after = state(fixture).await;
         assert!(after.failed_at_ms > before.failed_at_ms, "{sources}: {after:?}");
         assert_eq!(after.last_backup_ms, before.last_backup_ms, "{sources}");

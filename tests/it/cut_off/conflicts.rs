@@ -66,24 +66,26 @@ pub(super) async fn only_colliding_provisional_bookings_become_pending_items(wor
     let (patient, rival, centro) = (new_patient(world).await, world.patients[0], world.client_of("centro"));
     cut_off_and_wait(world).await;
     let (reception, mut collided, mut free) = (cut_off_client(world, RECEPTION), Vec::new(), Vec::new());
+    let (mut requests, mut holders) = (Vec::<Id>::new(), Vec::new());
     for nth in 0..100 {
         let booked = book_request(patient, slot(world, 10, nth));
         let request = expect_provisional(reception.book(booked.clone()).await).request_id;
         if nth % 10 == 3 {
-            collided.push((request, booked, new_booking(world, rival, slot(world, 10, nth)).await));
+            requests.push(request);
+            collided.push(booked);
+            holders.push(new_booking(world, rival, slot(world, 10, nth)).await);
         } else {
             free.push(request);
         }
     }
     reconnect(world).await;
 
-    let requests: Vec<Id> = collided.iter().map(|(request, ..)| *request).collect();
     assert_results(world, &free, ResultState::Confirmed).await;
     assert_results(world, &requests, ResultState::Pending).await;
     assert!(find_overlaps(&centro).await.unwrap().passed());
     let items = pending_items(world, RECEPTION).await;
     assert_eq!(items.len(), 10);
-    for (item, (_, booked, confirmed)) in items.iter().zip(&collided) {
+    for ((item, booked), confirmed) in items.iter().zip(&collided).zip(&holders) {
         let content = item.content.clone().unwrap();
         assert_eq!((item.topic(), item.code, item.count), (PendingTopic::Booking, 1204, 1));
         assert_eq!((content.patient_name.as_str(), content.phones.len()), ("Olívia Sarmento", 1));
@@ -99,27 +101,24 @@ pub(super) async fn only_colliding_provisional_bookings_become_pending_items(wor
     assert_eq!(refusal_code(reception.resolve_pending(apply_request(&items[0])).await), 1204);
     assert_eq!(refusal_code(reception.resolve_pending(encaixe.clone()).await), 1001);
     clinician.resolve_pending(encaixe).await.unwrap();
-    assert!(appointment(&centro, &collided[0].1).await.unwrap().encaixe);
+    assert!(appointment(&centro, &collided[0]).await.unwrap().encaixe);
 
     let later = Some(slot(world, 12, 0));
     reception
         .resolve_pending(wire::ResolvePendingRequest { slot: later.clone(), ..apply_request(&items[1]) })
         .await
         .unwrap();
-    assert_eq!(appointment(&centro, &collided[1].1).await.unwrap().slot, later);
+    assert_eq!(appointment(&centro, &collided[1]).await.unwrap().slot, later);
 
-    centro
-        .change_appointment_state(state_change_request(&collided[2].2, 1, AppointmentState::Cancelled))
-        .await
-        .unwrap();
+    centro.change_appointment_state(state_change_request(&holders[2], 1, AppointmentState::Cancelled)).await.unwrap();
     reception.resolve_pending(apply_request(&items[2])).await.unwrap();
-    assert_eq!(appointment(&centro, &collided[2].1).await.unwrap().slot, collided[2].1.slot);
+    assert_eq!(appointment(&centro, &collided[2]).await.unwrap().slot, collided[2].slot);
 
     for item in &items[3..] {
         reception.resolve_pending(discard_request(item)).await.unwrap();
     }
     assert_eq!(refusal_code(reception.resolve_pending(apply_request(&items[3])).await), 1822);
-    assert!(matches!(appointment(&centro, &collided[3].1).await, Err(Error::NotFound(_))));
+    assert!(matches!(appointment(&centro, &collided[3]).await, Err(Error::NotFound(_))));
     assert_results(world, &requests[..3], ResultState::Resolved).await;
     assert_results(world, &requests[3..], ResultState::Discarded).await;
     assert_nothing_pending(world).await;
@@ -170,8 +169,9 @@ pub(super) async fn notes_survive_a_patient_who_was_registered_on_both_sides(wor
         centro.register_patient(with_cpf(there, number)).await.unwrap();
         expect_provisional(reception.register_patient(with_cpf(here, number)).await);
     }
+    let [(here, there, _), (second_here, ..)] = twins;
     let notes: Vec<_> =
-        (0..20).map(|nth| note_request(world, [same_id, twins[0].0][nth % 2], &format!("nota {nth}"))).collect();
+        (0..20).map(|nth| note_request(world, [same_id, here][nth % 2], &format!("nota {nth}"))).collect();
     for note in &notes {
         expect_provisional(reception.add_record(note.clone()).await);
     }
@@ -185,15 +185,14 @@ pub(super) async fn notes_survive_a_patient_who_was_registered_on_both_sides(wor
     }
     let (items, manager) = (pending_items(world, MANAGER).await, majority_client(world, MANAGER));
     assert_eq!(items.iter().map(wire::Pending::topic).collect::<Vec<_>>(), [PendingTopic::SameCpf; 2]);
-    assert_eq!(items[0].content.as_ref().unwrap().existing_patient_id, twins[0].1.to_wire());
-    let (here, there, _) = twins[0];
+    assert_eq!(items[0].content.as_ref().unwrap().existing_patient_id, there.to_wire());
     assert_eq!(chart(world, here).await.same_cpf_patient_ids, [there.to_wire()]);
     assert_eq!(chart(world, there).await.same_cpf_patient_ids, [here.to_wire()]);
     manager.resolve_pending(apply_request(&items[0])).await.unwrap();
     manager.resolve_pending(discard_request(&items[1])).await.unwrap();
     assert!(chart(world, there).await.same_cpf_patient_ids.is_empty());
-    assert_eq!(patient(world, twins[0].0).await.merged_into_id, twins[0].1.to_wire());
-    assert!(patient(world, twins[1].0).await.merged_into_id.is_empty());
+    assert_eq!(patient(world, here).await.merged_into_id, there.to_wire());
+    assert!(patient(world, second_here).await.merged_into_id.is_empty());
     assert_nothing_pending(world).await;
 }
 

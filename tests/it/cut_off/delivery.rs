@@ -25,8 +25,9 @@ pub(super) async fn a_provisional_version_is_valid_after_its_delivery(world: &Cl
 
     let moved = reception.move_appointment(move_request(&booked, seen_version, slot(world, 2, 1))).await.unwrap();
     assert_eq!((moved.is_provisional, moved.version), (false, 2));
-    let stale =
-        reception.change_appointment_state(state_change_request(&booked, seen_version, AppointmentState::Cancelled)).await;
+    let stale = reception
+        .change_appointment_state(state_change_request(&booked, seen_version, AppointmentState::Cancelled))
+        .await;
     assert_eq!(refusal_code(stale), 1203);
 }
 

@@ -94,7 +94,7 @@ pub(super) async fn a_rescued_outbox_is_delivered_through_another_unit(world: &m
     expect_provisional(
         reception(world).move_appointment(move_request(&booked, first.version, slot(world, 30, 1))).await,
     );
-    let (image, bytes) = queue_photograph(world, &reception(world), (patient, agreed), sample_dicom(3, MIB + 5)).await;
+    let (image, bytes) = queue_photograph(world, &reception(world), patient, agreed, sample_dicom(3, MIB + 5)).await;
     world.cluster.kill(CUT_OFF_NODE).await;
 
     let (copy, centro) = (copy_outbox(world, "rescued"), world.client_of("centro"));
@@ -120,7 +120,7 @@ pub(super) async fn the_mirror_replaces_a_lost_outbox(world: &mut ClinicFixture)
     let agreed = record_image_consent(world, patient).await;
     cut_off_and_wait(world).await;
     let (notes, requests) = write_notes(world, patient).await;
-    let (image, bytes) = queue_photograph(world, &reception(world), (patient, agreed), sample_dicom(4, MIB + 5)).await;
+    let (image, bytes) = queue_photograph(world, &reception(world), patient, agreed, sample_dicom(4, MIB + 5)).await;
     assert_eq!(world.cluster.admin(CUT_OFF_NODE).outbox().await.unwrap().mirror(), MirrorState::Whole);
 
     world.cluster.kill(CUT_OFF_NODE).await;

@@ -39,8 +39,9 @@ pub(super) async fn photographs_wait_encrypted_and_then_reach_two_sites(world: &
     let mut photographs = Vec::new();
     for seed in 0..20 {
         let size = if seed == 0 { 2 * MIB + 77 } else { 40_000 };
-        let (image, bytes) = queue_photograph(world, &reception, (patient, agreed), sample_dicom(seed, size)).await;
-        assert!(download_image(&reception, read_request(image)).await.unwrap().1 == bytes);
+        let (image, bytes) = queue_photograph(world, &reception, patient, agreed, sample_dicom(seed, size)).await;
+        let (_, downloaded) = download_image(&reception, read_request(image)).await.unwrap();
+        assert!(downloaded == bytes);
         photographs.push((image, bytes));
     }
     let request = wire::ListImagesRequest { patient_id: patient.to_wire(), ..Default::default() };
@@ -78,8 +79,8 @@ pub(super) async fn queued_photograph_with_a_revoked_consent_becomes_a_pending_i
     let request = wire::RevokeConsentRequest { header: None, consent_id: agreed.to_wire(), seen_version: 1, reason };
     centro.revoke_consent(request).await.unwrap();
     let clinician = cut_off_client(world, CLINICIAN);
-    let (kept, bytes) = queue_photograph(world, &clinician, (patient, agreed), sample_dicom(1, 9_000)).await;
-    let (dropped, _) = queue_photograph(world, &clinician, (patient, agreed), sample_dicom(2, 9_000)).await;
+    let (kept, bytes) = queue_photograph(world, &clinician, patient, agreed, sample_dicom(1, 9_000)).await;
+    let (dropped, _) = queue_photograph(world, &clinician, patient, agreed, sample_dicom(2, 9_000)).await;
     reconnect(world).await;
 
     let request = wire::ListImagesRequest { patient_id: patient.to_wire(), ..Default::default() };
@@ -107,7 +108,8 @@ pub(super) async fn queued_photograph_with_a_revoked_consent_becomes_a_pending_i
 pub(super) async fn queue_photograph(
     world: &ClinicFixture,
     node: &Cluster,
-    (patient, agreed): (Id, Id),
+    patient: Id,
+    agreed: Id,
     bytes: Bytes,
 ) -> (Id, Bytes) {
     let bytes = Bytes::from([&bytes[..], SECRET.as_bytes()].concat());
@@ -125,7 +127,8 @@ pub(super) async fn queue_photograph(
 fn assert_no_plaintext(world: &ClinicFixture) {
     let mut scanner = PlaintextScanner::default();
     scanner.add_needle(SECRET);
-    assert_eq!(scanner.find_in_files(world.cluster.directory()).0, []);
+    let (finds, _) = scanner.find_in_files(world.cluster.directory());
+    assert_eq!(finds, []);
 }
 
 async fn wait_until_queued_files_are_gone(world: &ClinicFixture) {

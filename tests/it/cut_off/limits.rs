@@ -20,26 +20,27 @@ pub(super) async fn outbox_keeps_its_latency_until_full_and_then_refuses(world: 
     let (half, setting) = (most / 2, format!("outbox.requests_max={most}"));
     restart(world, &[&setting]).await;
     let (patient, reception) = (new_patient(world).await, reception(world));
-    let (_, ordinary) = book(world, &world.client_of(CUT_OFF_NODE), patient, most + 1..most + 1 + SAMPLE).await;
+    let ordinary =
+        book_slots(world, &world.client_of(CUT_OFF_NODE), patient, most + 1..most + 1 + SAMPLE, &mut Vec::new()).await;
     print_measurement(&format!("an ordinary booking: {ordinary}"));
 
     cut_off_and_wait(world).await;
-    let (mut requests, empty) = book(world, &reception, patient, 0..SAMPLE).await;
+    let mut requests = Vec::new();
+    let empty = book_slots(world, &reception, patient, 0..SAMPLE, &mut requests).await;
     print_measurement(&format!("a provisional booking, the outbox empty: {empty}"));
-    requests.extend(book(world, &reception, patient, SAMPLE..half).await.0);
+    book_slots(world, &reception, patient, SAMPLE..half, &mut requests).await;
     let began = Instant::now();
     restart(world, &[&setting]).await;
     let started = began.elapsed();
     wait_for_provisional_mode(world).await;
-    requests.extend(book(world, &reception, patient, half..half + 1).await.0);
+    book_slots(world, &reception, patient, half..half + 1, &mut requests).await;
     print_measurement(&format!(
         "a start with {half} waiting: ready after {started:.1?}, booked after {:.1?}",
         began.elapsed()
     ));
-    let (more, loaded) = book(world, &reception, patient, half + 1..half + 1 + SAMPLE).await;
+    let loaded = book_slots(world, &reception, patient, half + 1..half + 1 + SAMPLE, &mut requests).await;
     print_measurement(&format!("a provisional booking, {half} waiting: {loaded}"));
-    requests.extend(more);
-    requests.extend(book(world, &reception, patient, half + 1 + SAMPLE..most).await.0);
+    book_slots(world, &reception, patient, half + 1 + SAMPLE..most, &mut requests).await;
 
     let refused = reception.book(book_request(patient, slot(world, 1, most))).await.unwrap_err();
     assert!(refused.code() == Some(2111) && refused.unknown_outcome_request_id().is_none(), "{refused}");
@@ -56,16 +57,22 @@ pub(super) async fn outbox_keeps_its_latency_until_full_and_then_refuses(world: 
     assert_nothing_pending(world).await;
 }
 
-/// Books one slot after another. Returns the request ids, and a text that summarises their latency.
-async fn book(world: &ClinicFixture, reception: &Cluster, patient: Id, slots: Range<usize>) -> (Vec<Id>, String) {
-    let (mut requests, mut times) = (Vec::new(), Vec::<Duration>::new());
+/// Books one slot after another. Adds their ids to `requests`, and returns a summary of their latency.
+async fn book_slots(
+    world: &ClinicFixture,
+    reception: &Cluster,
+    patient: Id,
+    slots: Range<usize>,
+    requests: &mut Vec<Id>,
+) -> String {
+    let mut times = Vec::<Duration>::new();
     for nth in slots {
         let began = Instant::now();
         requests.push(reception.book(book_request(patient, slot(world, 1, nth))).await.unwrap().request_id);
         times.push(began.elapsed());
     }
     times.sort();
-    (requests, format!("median {:.1?}, slowest {:.1?}", times[times.len() / 2], times[times.len() - 1]))
+    format!("median {:.1?}, slowest {:.1?}", times[times.len() / 2], times[times.len() - 1])
 }
 
 pub(super) async fn opted_in_write_fails_normally_while_the_outbox_is_off(world: &ClinicFixture) {

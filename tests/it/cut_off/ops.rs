@@ -68,17 +68,11 @@ async fn a_script_works_while_its_unit_is_cut_off(world: &ClinicFixture) -> [Str
     let version = &registered["write"]["version"];
     let output =
         script.run_expecting(13, &format!("patient amend p-1 --seen-version {version} --phone 11951000007")).await;
-    assert!(
-        output.contains("provisional") && output.contains("plantao outbox result "),
-        "{output}"
-    );
+    assert!(output.contains("provisional") && output.contains("plantao outbox result "), "{output}");
     let booked = script.json(13, &format!("agenda book --patient p-1 --id c-1 {SLOT}")).await;
     script.json(13, &format!("agenda arrive c-1 --seen-version {}", booked["write"]["version"])).await;
     let output = script.run_expecting(0, "agenda list --unit jardins --day 2027-03-08").await;
-    assert!(
-        ["arrived", "(provisional)", "view of one node"].iter().all(|word| output.contains(word)),
-        "{output}"
-    );
+    assert!(["arrived", "(provisional)", "view of one node"].iter().all(|word| output.contains(word)), "{output}");
     let consent = "--patient p-1 --unit jardins --id t-1 --purpose clinical-images --from 2020-01-01T00:00Z";
     script.json(13, &format!("consent grant {consent} --term termo.pdf")).await;
     let photograph = script.json(13, "image put foto.dcm --patient p-1 --consent t-1").await;
@@ -100,18 +94,13 @@ async fn a_script_works_while_its_unit_is_cut_off(world: &ClinicFixture) -> [Str
     );
     let output = operator.run_expecting(0, "outbox --entries").await;
     assert!(
-        output.contains("register a patient")
-            && output.contains("keep its disk")
-            && !output.contains(NAME),
+        output.contains("register a patient") && output.contains("keep its disk") && !output.contains(NAME),
         "{output}"
     );
     operator.run_until(4, "status --check", "only on this node (changes: 6, files: 2)").await;
     operator.run_until(4, "status --check --lang pt-br", "só neste nó (alterações: 6, arquivos: 2)").await;
     let output = operator.run_until(0, "status", "no leader  ").await;
-    assert!(
-        output.lines().any(|row| row.starts_with("■ jardins") && row.contains("no leader")),
-        "{output}"
-    );
+    assert!(output.lines().any(|row| row.starts_with("■ jardins") && row.contains("no leader")), "{output}");
     operator.run_until(0, "status -o json", r#""may_lose": 0"#).await;
     for line in ["plantao_outbox_requests 6", "plantao_outbox_files 2", "plantao_outbox_accepting 1"] {
         wait_for_metric(world, CUT_OFF_NODE, line).await;
@@ -321,11 +310,7 @@ impl Cli<'_> {
         until(&format!("{line} to end with {exit} and say “{words}”"), || async {
             let output = self.run(line).await;
             let text = output_text(&output);
-            if output.status.code() == Some(exit) && text.contains(words) {
-                Ok(text)
-            } else {
-                Err(text)
-            }
+            if output.status.code() == Some(exit) && text.contains(words) { Ok(text) } else { Err(text) }
         })
         .await
     }

@@ -47,7 +47,7 @@ pub(super) async fn work_of_those_who_lost_their_access_is_reviewed(world: &Clin
     expect_provisional(reception.register_patient(registration(world, random_id(), "Telma Rios")).await);
     let noted = note_request(world, patient, "escrita depois da revogação");
     expect_provisional(clinician.add_record(noted.clone()).await);
-    let (image, _) = queue_photograph(world, &clinician, (patient, agreed), sample_dicom(1, 9_000)).await;
+    let (image, _) = queue_photograph(world, &clinician, patient, agreed, sample_dicom(1, 9_000)).await;
     expect_provisional(former_manager.manage_person(end_access_request(&marcos)).await);
     assert_eq!(refusal_code(sign_in(world, "marcos", PASSWORD).await), 1801, "the end of an access holds here at once");
     reconnect(world).await;

@@ -95,10 +95,7 @@ fn join_with_the_answer_file_of_a_removed_node_fails(site: &mut SimulatedSite) {
     let mut joining = site.spawn("lapa", &join_answer_command("lapa"));
     site.adopt_processes("lapa", &mut joining);
     let (code, output) = joining.wait_for_exit_code();
-    assert!(
-        code == 1 && output.contains("nenhum líder chegou") && !output.contains("entrou no"),
-        "{output}"
-    );
+    assert!(code == 1 && output.contains("nenhum líder chegou") && !output.contains("entrou no"), "{output}");
 }
 
 fn pending_join_request_and_answer_file_are_not_overwritten(site: &mut SimulatedSite, asking: &str) {

@@ -68,10 +68,7 @@ fn todo_lists_remaining_steps_after_a_unit_moves_is_sold_or_closes() {
     site.repeat_until("moema", "plantaod run --lang en", 1, "removed");
 
     let output = site.run(OFFICE, "plantao unit retire jardins --lang en");
-    assert!(
-        output.contains("can still sign in: 1") && output.contains("member remove jardins"),
-        "{output}"
-    );
+    assert!(output.contains("can still sign in: 1") && output.contains("member remove jardins"), "{output}");
     assert!(site.run(OFFICE, &remove("jardins")).contains("has confirmed"));
     site.run("jardins", "! cat tls/node.key && test -e data/identity");
     // A request from the server itself counts as outside the clinic, and learns no reason.
@@ -80,9 +77,6 @@ fn todo_lists_remaining_steps_after_a_unit_moves_is_sold_or_closes() {
     let operators = site.run(OFFICE, "plantao pki list | grep -o 'operator/[a-z0-9-]*' | grep -v centro | head -n 1");
     let revoke = format!("plantao pki revoke {} --yes --lang en", operators.trim());
     let output = site.run("centro", &revoke);
-    assert!(
-        output.contains("the key integration/noturna") && !output.contains("the invitation of renata"),
-        "{output}"
-    );
+    assert!(output.contains("the key integration/noturna") && !output.contains("the invitation of renata"), "{output}");
     site.run("centro", &format!("{revoke} --cascade && plantao pki list | grep noturna | grep revogado"));
 }

@@ -6,7 +6,7 @@
 //! ```
 
 use plantao_test_harness::browser::{BROWSER, WEBKIT, play_scenario};
-use plantao_test_harness::manual::parse_transcript;
+use plantao_test_harness::manual::{ConsoleStep, parse_transcript};
 use plantao_test_harness::network::internet::{PRIVATE, SimulatedInternet};
 use plantao_test_harness::programs;
 use plantao_test_harness::site::{OFFICE, RunningCommand, SimulatedSite, issue_program_command};
@@ -87,14 +87,8 @@ impl GatewayFixture {
         assert!(MANUAL.contains(OPEN));
         self.publish_dns_records(&format!("--host-record={NAME},203.0.113.3"));
         let output = self.site.repeat_until(OFFICE, &format!("{OPEN} {PEBBLE}"), 6, "PLT-2684");
-        let record = output
-            .split_once(&format!("{NAME}. CAA 0 issue \""))
-            .unwrap()
-            .1
-            .split_once('"')
-            .unwrap()
-            .0
-            .to_owned();
+        let (_, rest) = output.split_once(&format!("{NAME}. CAA 0 issue \"")).unwrap();
+        let (record, _) = rest.split_once('"').unwrap();
         self.publish_dns_records(&format!("--host-record={NAME},203.0.113.3 --caa-record='{NAME},0,issue,{record}'"));
         self.run_long(&format!("{OPEN} {PEBBLE}"));
         record
@@ -196,10 +190,10 @@ fn install_guide_sets_up_locks_nat_gateway_backup_and_mail() {
 
     // `open_gateway` runs the first two commands, and publishes the CAA record between them.
     let steps = parse_transcript(rest);
-    assert_eq!([steps[0].1, steps[1].1], [OPEN; 2]);
+    assert_eq!([steps[0].command, steps[1].command], [OPEN; 2]);
     fixture.open_gateway();
     fixture.site.run(OFFICE, "mkdir -p /media/backup");
-    for (server, command, _) in &steps[2..] {
+    for ConsoleStep { server, command, .. } in &steps[2..] {
         fixture.site.repeat_until(server, command, 0, "");
     }
 
@@ -302,7 +296,8 @@ fn stock_grpc_client_writes_exactly_once_through_the_gateway() {
     let serving_unit = writing.word_after("served by");
     fixture.site.internet().unplug(&serving_unit);
     writing.wait();
-    let pause_ms: u64 = writing.expect_success().split_once("longest pause ").unwrap().1.trim().parse().unwrap();
+    let pause_ms: u64 =
+        writing.expect_success().split_once("longest pause ").map(|(_, ms)| ms).unwrap().trim().parse().unwrap();
     plantao_test_harness::benchmark::assert_benchmark_time(
         "a program's pause",
         Duration::from_millis(pause_ms),

@@ -49,10 +49,7 @@ fn units_keep_working_and_report_it_when_only_their_direct_link_fails() {
     assert_benchmark_time("the way around the cut", cut.elapsed(), Duration::from_secs(15));
 
     let output = site.repeat_until(OFFICE, "plantao status --check", 4, "PLT-2305");
-    assert!(
-        output.contains("o tráfego passa por cofre") && !output.contains("não responde"),
-        "{output}"
-    );
+    assert!(output.contains("o tráfego passa por cofre") && !output.contains("não responde"), "{output}");
     assert_eq!(site.run_json(OFFICE, "plantao status")["may_lose"], 0);
     site.repeat_until(OFFICE, "plantao doctor", 4, "caiu; por enquanto, por meio de cofre");
     let mails = eventually(|| {

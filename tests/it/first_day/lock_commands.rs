@@ -1,7 +1,7 @@
 //! The operator's commands for locked servers, as the manual shows them.
 
 use plantao_net::system::key_store::KeyFolder;
-use plantao_test_harness::manual::sections_under;
+use plantao_test_harness::manual::{ConsoleStep, parse_transcript, sections_under};
 use plantao_test_harness::site::{OFFICE, SimulatedSite};
 use plantao_test_harness::wait::eventually;
 use plantao_tests::json_tables::assert_matches_schema;
@@ -20,7 +20,7 @@ fn wait_for_json(site: &SimulatedSite, command: &str, code: i32) -> Value {
 /// Follows a page of the manual, with files in place of typed input.
 fn follow_manual(site: &mut SimulatedSite, page: &str) {
     let unlock_code = site.unlock_code_file("jardins").display().to_string();
-    for (server, command, _) in plantao_test_harness::manual::parse_transcript(page) {
+    for ConsoleStep { server, command, .. } in parse_transcript(page) {
         let line = match command {
             "plantaod lock" => {
                 format!("{command} --authority /media/autoridade --recovery-file papel.txt --card-file {unlock_code}")

@@ -164,7 +164,7 @@ impl OutageFixture {
     }
 
     /// Runs the commands of a printed runbook, and types the input that they ask for.
-    fn follow_runbook(&mut self, lost: &str, (machine, flags): (&str, &str)) {
+    fn follow_runbook(&mut self, lost: &str, machine: &str, flags: &str) {
         let page = fs::read_to_string(self.site.path(&format!("centro/roteiros/queda-{lost}.md"))).unwrap();
         assert!(page.contains("continua trabalhando em modo provisório"));
         for command in page.lines().filter_map(|line| line.strip_prefix("$ ")) {
@@ -173,7 +173,7 @@ impl OutageFixture {
                 "member" => self.site.join(self.site.spawn("centro", &line), machine, flags),
                 "quorum" => self.site.repeat_until("centro", &format!("{line} --confirm clinica"), 0, ""),
                 "pki" => self.site.repeat_until("centro", &format!("{line} --yes"), 0, ""),
-                "status" | "todo" => self.site.spawn("centro", &line).wait_for_exit_code().1,
+                "status" | "todo" => self.site.spawn("centro", &line).wait_for_output(),
                 _ => self.site.repeat_until("centro", &line, 0, ""),
             };
         }
@@ -200,7 +200,7 @@ fn single_unit_works_through_a_long_outage_and_its_runbooks_work() {
     let output = chain.site.run("centro", back_up);
     assert!(output.contains("provisional work: 11"), "{output}");
     assert!(!output.contains("error PLT") && !output.contains("is up to date"), "{output}");
-    chain.follow_runbook("cofre", ("cofre2", ""));
+    chain.follow_runbook("cofre", "cofre2", "");
     chain.site.repeat_until("centro", &format!("{back_up} && ! ls /media/backup/outbox/*"), 0, "up to date");
 
     // The internet link fails, and then the unit's server is destroyed.
@@ -211,7 +211,7 @@ fn single_unit_works_through_a_long_outage_and_its_runbooks_work() {
     chain.site.start("cofre2");
     let access = "rm -f contexts.toml && plantao context setup 203.0.113.4 --dir /media/autoridade --name escritorio";
     chain.site.repeat_until("centro", access, 0, "");
-    chain.follow_runbook("centro", ("centro2", "--recovery-file papel.txt"));
+    chain.follow_runbook("centro", "centro2", "--recovery-file papel.txt");
 }
 
 #[test]

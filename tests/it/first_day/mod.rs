@@ -77,10 +77,7 @@ fn manuals_install_and_disaster_runbooks_work_as_written() {
     site.repeat_until("engano", mistyped, 1, "este backup é do cluster estetica-sul, e não de estetica-sol");
     let output = site.follow_manual(&restore_runbook());
     assert!(output.contains("Cluster estetica-sul pronto"), "{output}");
-    assert!(
-        output.contains("peça a renata que entre") && output.contains("  julia  Júlia Reis ("),
-        "{output}"
-    );
+    assert!(output.contains("peça a renata que entre") && output.contains("  julia  Júlia Reis ("), "{output}");
     assert!(site.run("reserva", "plantao person list --due").contains("julia"));
     assert!(site.run("reserva", "plantao unit list").contains("Unidade Centro"));
     site.repeat_until("reserva", "plantao pki list | grep integration/software", 0, "revogado");
@@ -136,18 +133,17 @@ fn join_needs_a_confirmed_code_and_node_count_decides_the_voters() {
     let mut inviting = site.spawn(OFFICE, "plantao member add moema");
     let mut stranger = site.begin_join(&inviting, "estranho", "");
     assert_eq!(inviting.word_after("com o código"), stranger.word_after("Código"));
-    assert!(site.begin_join(&inviting, "moema", "").wait_for_exit_code().1.contains("já foi usado"));
+    assert!(site.begin_join(&inviting, "moema", "").wait_for_output().contains("já foi usado"));
     assert!(
         site.begin_join(&site.spawn(OFFICE, "plantao member add bras"), "estranho", "")
-            .wait_for_exit_code()
-            .1
+            .wait_for_output()
             .contains("outro setup ou join")
     );
     inviting.type_lines("0000-0000");
-    assert_eq!((inviting.wait_for_exit_code().0, stranger.wait_for_exit_code().0), (130, 1));
+    assert_eq!([inviting.wait_for_exit_code(), stranger.wait_for_exit_code()].map(|(code, _)| code), [130, 1]);
     assert_eq!(site.run("estranho", "find . -type f"), "");
     assert!(!site.run(OFFICE, "plantao member list --all").contains("moema"));
-    assert!(site.begin_join(&inviting, "moema", "").wait_for_exit_code().1.contains("nenhum convite aberto"));
+    assert!(site.begin_join(&inviting, "moema", "").wait_for_output().contains("nenhum convite aberto"));
 
     for (server, expected) in [("moema", "Servidores: 4; votantes: 3"), ("lapa", "Servidores: 5; votantes: 5")] {
         let text = site.join(site.spawn(OFFICE, &format!("plantao member add {server}")), server, "");
@@ -200,8 +196,8 @@ fn certificates_in_use_still_work_after_two_unattended_years() {
     book(&site, 24, 2);
     let leases = site.run("centro", "plantao pki list");
     assert_eq!(leases.matches("suspenso por falta de uso").count(), 1, "{leases}");
-    assert!(!site.spawn("centro", "plantao status").wait_for_exit_code().1.contains("PLT-2662"));
-    assert!(site.spawn(OFFICE, &format!("{idle} unit list")).wait_for_exit_code().1.contains("plantao pki admit"));
+    assert!(!site.spawn("centro", "plantao status").wait_for_output().contains("PLT-2662"));
+    assert!(site.spawn(OFFICE, &format!("{idle} unit list")).wait_for_output().contains("plantao pki admit"));
     site.run(OFFICE, &format!("plantao pki admit parado && {idle} unit list"));
 }
 

@@ -41,8 +41,7 @@ pub(super) fn import_manual_works_as_written(site: &mut SimulatedSite) {
     fs::write(export.join("agenda.csv"), tables[1]).unwrap();
     let output = follow_manual(site, &sections_under(PAGE, &["A primeira importação"]));
     assert!(
-        output.contains("Helena Souza")
-            && output.contains("Para desfazer: plantao --cert importacao.crt"),
+        output.contains("Helena Souza") && output.contains("Para desfazer: plantao --cert importacao.crt"),
         "{output}"
     );
     follow_manual(site, &sections_under(PAGE, &["Planilhas e suas colunas"]));

@@ -40,14 +40,14 @@ fn repeated_installation_is_idempotent_and_reports_differing_flags() {
     assert_eq!((&first["changed"], &first["node"], &second["changed"]), (&true.into(), &1.into(), &false.into()));
     second["changed"] = true.into();
     assert_eq!(first, second);
-    for (from, to, output) in [
+    for (from, to, expected_text) in [
         ("--name centro", "--name lapa", "--name is “centro”, but the command asks for “lapa”"),
         ("--network clinica", "--network outra", "--network is “clinica”"),
         ("monthly=false", "monthly=true", "drills.monthly is “false”"),
         ("--card-file ../codigo", "--no-lock", "the server has the lock"),
         ("--authority", "--host centro.example --authority", "lacks --host centro.example"),
     ] {
-        assert_refused(&site, "centro", &setup.replace(from, to), 1, output);
+        assert_refused(&site, "centro", &setup.replace(from, to), 1, expected_text);
     }
 
     cli_commands_are_idempotent(&site);
@@ -101,7 +101,7 @@ fn cli_commands_are_idempotent(site: &SimulatedSite) {
         assert_eq!(site.run(OFFICE, "cat /media/autoridade/authority.json"), issued, "{line}");
     }
     assert!(changed("notice set --contact Ana") && !changed("member add centro"));
-    for (line, output) in [
+    for (line, expected_text) in [
         (room.replace("Sala", "Laser"), "--name is “Sala”, but the command asks for “Laser”"),
         (room.replace("centro", "lapa"), "--unit is “centro”"),
         ("unit add lapa --name Sé".to_owned(), "--name is “Lapa”"),
@@ -110,14 +110,14 @@ fn cli_commands_are_idempotent(site: &SimulatedSite) {
         (issue.replace("integration", "reception"), "--role, --unit is"),
         ("member add centro --off-site".to_owned(), "the node is a unit"),
     ] {
-        assert_refused(site, OFFICE, &format!("plantao {line}"), 11, output);
+        assert_refused(site, OFFICE, &format!("plantao {line}"), 11, expected_text);
     }
 
     let software = issue_program_command(site, "software", "--role integration");
     let register = format!("{software} patient register --unit centro --id p1 --name Maria");
     site.run(OFFICE, &format!("{register} && {register}"));
-    for (flags, output) in [("", "nothing was stored"), ("-o json", "\"differs\": true")] {
-        assert_refused(site, OFFICE, &format!("{register}na {flags}"), 11, output);
+    for (flags, expected_text) in [("", "nothing was stored"), ("-o json", "\"differs\": true")] {
+        assert_refused(site, OFFICE, &format!("{register}na {flags}"), 11, expected_text);
     }
 
     // A revoked certificate is not "as asked".

@@ -37,9 +37,8 @@ pub(crate) async fn interrupted_upload_resumes_through_any_node(world: &mut Clin
         let sent = send_chunks(&mut image_client(world, node), new.upload_id, vec![pieces[at].clone()]).await.unwrap();
         assert_eq!(sent.next_sequence as usize, at + 1);
     }
-    let mut output = Vec::new();
     let source = Arc::new(bytes.clone());
-    world.client_of("jardins").put_image(&new, source, |progress| output.push(progress)).await.unwrap();
+    world.client_of("jardins").put_image(&new, source, |_| {}).await.unwrap();
     assert_reads_back(world, new.image_id, &bytes, &["centro", "jardins"]).await;
 
     // The receiving node dies halfway, and the client continues through the other node by itself.
@@ -92,13 +91,20 @@ pub(crate) async fn acknowledged_image_survives_loss_of_the_receiving_node(world
     world.cluster.start_node("jardins").await;
     world.cluster.assert_digests_agree().await;
 }
+
+#[derive(PartialEq)]
+enum ChunkSpace {
+    Free,
+    Full,
+}
+
 /// Restarts a node with or without room for chunks on its disk.
-async fn restart_with_room(world: &mut ClinicFixture, node: &str, has_room: bool) {
+async fn restart_with_space(world: &mut ClinicFixture, node: &str, space: ChunkSpace) {
     const FULL: &str = "\n[chunks]\nreserve = \"500000 GiB\"\n";
     world.cluster.stop(node).await;
     let config = world.cluster.node(node).config_file().to_owned();
     let text = fs::read_to_string(&config).unwrap().replace(FULL, "");
-    fs::write(&config, if has_room { text } else { text + FULL }).unwrap();
+    fs::write(&config, if space == ChunkSpace::Free { text } else { text + FULL }).unwrap();
     world.cluster.start_node(node).await;
     world.cluster.assert_digests_agree().await;
 }
@@ -107,7 +113,7 @@ pub(crate) async fn full_disk_is_reported_and_harms_nothing_else(world: &mut Cli
     let patient = world.patients[0];
     let agreed = record_image_consent(world, patient).await;
     let bytes = sample_dicom(90, 2 * MIB + 9);
-    restart_with_room(world, "jardins", false).await;
+    restart_with_space(world, "jardins", ChunkSpace::Full).await;
     let before = chunk_files(world, "jardins").len();
     let new = new_image(world, patient, agreed, MediaType::Dicom);
     start_upload(world, &new, bytes.len() as u64).await.unwrap();
@@ -116,8 +122,8 @@ pub(crate) async fn full_disk_is_reported_and_harms_nothing_else(world: &mut Cli
     assert_eq!((full.code(), error_code_of(&full)), (Code::ResourceExhausted, Some("2402")), "{full}");
     // The client gives up between two attempts, and still names the node's reason.
     let options = PutOptions { stall_timeout: Duration::from_secs(3), ..PutOptions::default() };
-    let large = (new_image(world, patient, agreed, MediaType::Dicom), Arc::new(sample_dicom(92, 9 * MIB)));
-    let stalled = world.client_of("jardins").put_image_with(&large.0, large.1, &options, |_| {}).await.unwrap_err();
+    let (large, source) = (new_image(world, patient, agreed, MediaType::Dicom), Arc::new(sample_dicom(92, 9 * MIB)));
+    let stalled = world.client_of("jardins").put_image_with(&large, source, &options, |_| {}).await.unwrap_err();
     assert_eq!(stalled.code(), Some(2402), "{stalled}");
     // The node keeps serving, and has no half-written file.
     let incoming = world.cluster.node("jardins").data_dir().join("chunks/incoming");
@@ -128,7 +134,7 @@ pub(crate) async fn full_disk_is_reported_and_harms_nothing_else(world: &mut Cli
     let committed = upload_image(&world.client_of("centro"), &new, &bytes).await.unwrap();
     assert!(committed.image.unwrap().off_site);
     assert_reads_back(world, new.image_id, &bytes, &["jardins", "centro"]).await;
-    restart_with_room(world, "jardins", true).await;
+    restart_with_space(world, "jardins", ChunkSpace::Free).await;
 }
 
 // The test looks for this violation: a visible image that only one site has.
@@ -136,7 +142,7 @@ pub(crate) async fn image_stored_at_only_one_site_is_not_acknowledged(world: &mu
     let patient = world.patients[0];
     let agreed = record_image_consent(world, patient).await;
     let bytes = sample_dicom(91, MIB + 5);
-    restart_with_room(world, "cofre", false).await;
+    restart_with_space(world, "cofre", ChunkSpace::Full).await;
     world.cluster.kill("jardins").await;
     let new = new_image(world, patient, agreed, MediaType::Dicom);
     let centro = world.client_of("centro");
@@ -161,7 +167,7 @@ pub(crate) async fn image_stored_at_only_one_site_is_not_acknowledged(world: &mu
     let seen: Vec<_> = centro.images(all).collect().await;
     assert!(seen.iter().all(|one| one.as_ref().unwrap().id != new.image_id.to_wire()));
     // With free space again, a retry of the same finish request is acknowledged.
-    restart_with_room_while_one_is_down(world, "cofre").await;
+    restart_with_space_while_one_is_down(world, "cofre").await;
     let committed = until("the acknowledgement", || async {
         let mut client = client.clone();
         let answer = client.finish_upload(finish(header.clone())).await.map_err(|status| status.to_string())?;
@@ -177,7 +183,7 @@ pub(crate) async fn image_stored_at_only_one_site_is_not_acknowledged(world: &mu
     world.cluster.assert_digests_agree().await;
 }
 
-async fn restart_with_room_while_one_is_down(world: &mut ClinicFixture, node: &str) {
+async fn restart_with_space_while_one_is_down(world: &mut ClinicFixture, node: &str) {
     world.cluster.kill(node).await;
     let config = world.cluster.node(node).config_file().to_owned();
     let text = fs::read_to_string(&config).unwrap();

@@ -98,7 +98,8 @@ pub(crate) async fn invalid_upload_is_refused(world: &ClinicFixture) {
     assert_eq!(error_code_of(&changed), Some("1622"), "{changed}");
     send_chunks(&mut centro, upload.upload_id, vec![pieces[2].clone()]).await.unwrap();
     // Finish requests with the wrong digest or the wrong size.
-    let mismatch = centro.finish_upload(finish(upload.upload_id, sha256(b"other"), bytes.len() as u64)).await.unwrap_err();
+    let mismatch =
+        centro.finish_upload(finish(upload.upload_id, sha256(b"other"), bytes.len() as u64)).await.unwrap_err();
     assert_eq!((mismatch.code(), error_code_of(&mismatch)), (Code::InvalidArgument, Some("1624")), "{mismatch}");
     let mismatch = centro.finish_upload(finish(upload.upload_id, sha256(&bytes), 1)).await.unwrap_err();
     assert_eq!(error_code_of(&mismatch), Some("1625"), "{mismatch}");

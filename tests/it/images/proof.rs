@@ -90,9 +90,9 @@ pub(crate) async fn every_node_confirms_321_compliance(world: &mut ClinicFixture
         }
     }
     // A node that is too busy to answer proves nothing, so it is asked again.
-    let (_, document) = until("the tool to end well", async || {
-        let found = run_compliance_cli(world, "centro").await;
-        if found.0 == Some(0) { Ok(found) } else { Err(found) }
+    let document = until("the tool to end well", async || {
+        let (code, document) = run_compliance_cli(world, "centro").await;
+        if code == Some(0) { Ok(document) } else { Err((code, document)) }
     })
     .await;
     assert_eq!(document["verdict"], "holds (simulated media)", "{document}");

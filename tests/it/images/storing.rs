@@ -129,7 +129,8 @@ pub(crate) async fn media_type_must_match_the_content(world: &ClinicFixture) {
         // The client library looks for the end of a JPEG or PNG.
         bytes.extend(b"\xff\xd9IEND\xaeB`\x82");
         let bytes = Bytes::from(bytes);
-        let other = new_image(world, patient, agreed, heads[(at + 1) % heads.len()].0);
+        let (other_kind, _) = heads[(at + 1) % heads.len()];
+        let other = new_image(world, patient, agreed, other_kind);
         let refused = upload_image(&centro, &other, &bytes).await;
         let is_other = matches!(&refused, Err(PutError::Call(error)) if error.code() == Some(1623));
         assert!(is_other, "{kind:?} as {:?}: {refused:?}", other.media_type);

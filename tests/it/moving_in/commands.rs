@@ -41,10 +41,17 @@ pub(super) async fn equal_booking_ids_of_two_units_do_not_collide(world: &Clinic
 
     // The patient cancels in one unit, and the other unit's booking at that time happens to have the same number.
     let [centro, jardins] = ["centro", "jardins"].map(|unit| nightly_options("contagem-3", unit));
-    let export_booking = |rest: &str| export(&["Lucrécia Marajoara"], &format!("{TITLES};Status;Unidade\n1;27/09/2077;{rest}\n"));
+    let export_booking =
+        |rest: &str| export(&["Lucrécia Marajoara"], &format!("{TITLES};Status;Unidade\n1;27/09/2077;{rest}\n"));
     assert!(export_booking("09:00;1;Dr. Um;Agendado;centro").import(&software, &centro).await.is_clean());
-    assert!(export_booking("08:00;1;Dr. Dois;Agendado;jardins").import(&software, &jardins).await.is_clean(), "the time of Manaus");
-    assert_eq!(issue_codes(&export_booking("09:00;1;Dr. Um;Cancelado;centro").import(&software, &centro).await), [9343]);
+    assert!(
+        export_booking("08:00;1;Dr. Dois;Agendado;jardins").import(&software, &jardins).await.is_clean(),
+        "the time of Manaus"
+    );
+    assert_eq!(
+        issue_codes(&export_booking("09:00;1;Dr. Um;Cancelado;centro").import(&software, &centro).await),
+        [9343]
+    );
     assert_eq!(booked_days(&software, "Lucrécia").await, [27]);
 
     // With one command for both units, only a number reused for another patient shows that each unit has its own numbering.

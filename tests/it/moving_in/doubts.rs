@@ -86,7 +86,8 @@ pub(super) async fn allergy_table_raises_one_question_until_its_column_is_mapped
     assert!(
         folder.import_corrected(&software, &options, "colunas = { \"Descrição\" = \"alergias\" }").await.is_clean()
     );
-    assert_eq!(records_and_gaps(&software, "Saturnino").await.1, []);
+    let (_, gaps) = records_and_gaps(&software, "Saturnino").await;
+    assert_eq!(gaps, []);
 }
 
 pub(super) async fn new_questions_are_deferred_for_a_source_from_the_last_release(world: &ClinicFixture) {
@@ -250,7 +251,8 @@ pub(super) async fn a_resource_that_cannot_be_read_warns_in_its_chart(world: &Cl
         format!(r#"{{"resourceType":"AllergyIntolerance","id":"{id}","patient":{{"reference":"Patient/{name}"}}{end}"#)
     };
     let folder = ExportFolder::with(&[("Patient.ndjson", &names.map(person).join("\n"))]);
-    let read_charts = async || futures_util::future::join_all(names.map(|name| records_and_gaps(&software, name))).await;
+    let read_charts =
+        async || futures_util::future::join_all(names.map(|name| records_and_gaps(&software, name))).await;
     let damaged = [allergy("c", names[2], "}"), allergy("a", names[0], ","), allergy(&"b".repeat(999), names[1], "}")];
     folder.write("AllergyIntolerance.ndjson", damaged.join("\n"));
     assert_eq!(folder.import(&software, &options).await.issue_count, 2);

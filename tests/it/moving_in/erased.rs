@@ -51,7 +51,7 @@ async fn import_never_brings_back_an_erased_patient() {
         if left.iter().any(|one| one.patient_id == anselmo.to_wire()) { Err("a booking is left") } else { Ok(()) }
     })
     .await;
-    assert_reads_succeed(&world, (&officer, anselmo), &began).await;
+    assert_reads_succeed(&world, &officer, anselmo, &began).await;
 
     // The source also exports new data about the erased patients.
     folder.write("evolucoes.csv", format!("{NOTES}d;1;21/02/2001;Retorno\n"));
@@ -100,7 +100,7 @@ async fn import_never_brings_back_an_erased_patient() {
     let (again, _) = find_patient(&software, "Anselmo").await;
     assert!(again != anselmo && chart_documents(&software, again).await.len() == 2);
     assert!(reused.import(&software, &options).await.nothing_changed(), "the decision outlives the release");
-    a_hidden_patient_counts_as_erased(&world, &officer, (&folder, &options)).await;
+    a_hidden_patient_counts_as_erased(&world, &officer, &folder, &options).await;
     world.cluster.assert_digests_agree().await;
 }
 
@@ -108,7 +108,8 @@ async fn import_never_brings_back_an_erased_patient() {
 async fn a_hidden_patient_counts_as_erased(
     world: &ClinicFixture,
     officer: &Cluster,
-    (folder, options): (&ExportFolder, &ImportOptions),
+    folder: &ExportFolder,
+    options: &ImportOptions,
 ) {
     let (software, cut_off_client) = (world.client_of("centro"), world.client_of("jardins").accepting_provisional());
     let (anselmo, _) = find_patient(&software, "Anselmo").await;
@@ -141,14 +142,9 @@ async fn a_hidden_patient_counts_as_erased(
     })
     .await;
     assert_eq!((item.code, item.content.unwrap().steps.len()), (1241, 1));
-    let resolve = |discard| v1::ResolvePendingRequest {
-        pending_id: item.id.clone(),
-        seen_count: 1,
-        discard,
-        ..Default::default()
-    };
-    assert_eq!(refusal_code(software.resolve_pending(resolve(false)).await), 1241);
-    software.resolve_pending(resolve(true)).await.unwrap();
+    let apply = v1::ResolvePendingRequest { pending_id: item.id.clone(), seen_count: 1, ..Default::default() };
+    assert_eq!(refusal_code(software.resolve_pending(apply.clone()).await), 1241);
+    software.resolve_pending(v1::ResolvePendingRequest { discard: true, ..apply }).await.unwrap();
 
     assert_unreadable(&software, anselmo).await;
     let listed: Vec<_> = software.patients(Default::default()).try_collect().await.unwrap();
@@ -194,7 +190,7 @@ async fn names_of_the_day(world: &ClinicFixture) -> Vec<String> {
     world.client_of("centro").open_agenda(day).await.unwrap().items.into_iter().map(|item| item.patient_name).collect()
 }
 
-async fn assert_reads_succeed(world: &ClinicFixture, (officer, erased): (&Cluster, Id), began: &v1::AsOf) {
+async fn assert_reads_succeed(world: &ClinicFixture, officer: &Cluster, erased: Id, began: &v1::AsOf) {
     let (software, unit_id, id) = (world.client_of("centro"), world.centro.unit.to_wire(), || erased.to_wire());
     assert_unreadable(&software, erased).await;
     assert_eq!(names_of_the_day(world).await, ["Cassiano Roriz"]);

@@ -406,7 +406,12 @@ pub(super) async fn equal_professional_ids_of_two_sources_do_not_collide(world: 
         let booked = bookings(&software, patient_id_of(&software, name).await).await;
         practitioners.extend(booked.into_iter().map(|one| one.slot.unwrap().practitioner_id));
     }
-    assert!(practitioners[0] == practitioners[1] && practitioners[1] != practitioners[2] && practitioners[2] == practitioners[3], "{practitioners:?}");
+    assert!(
+        practitioners[0] == practitioners[1]
+            && practitioners[1] != practitioners[2]
+            && practitioners[2] == practitioners[3],
+        "{practitioners:?}"
+    );
 }
 
 pub(super) async fn truncated_export_removes_nothing(world: &ClinicFixture) {

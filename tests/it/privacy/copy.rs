@@ -179,7 +179,7 @@ impl Chart {
         assert_eq!(resources.map(Result::unwrap).count(), self.records + 2);
 
         let others =
-            PEOPLE.map(|(name, ..)| name.to_owned()).into_iter().chain(world.patients.map(|id| id.to_string()));
+            PEOPLE.map(|person| person.name.to_owned()).into_iter().chain(world.patients.map(|id| id.to_string()));
         for secret in others.chain([WITHDRAWN.to_owned()]) {
             assert!(entries.values().all(|text| !text.contains(&secret)), "the copy has {secret}");
         }
@@ -325,10 +325,7 @@ async fn backup_disk_lists_the_same_incident_patients_as_the_cluster() {
         ("c", format!("--all-patients --until {until}"), &all, "without a date of birth: 4"),
     ] {
         let text = output_text(&clinic.run_expecting(0, &format!("{EXTRACT} {flags} --out {folder}")));
-        assert!(
-            text.contains(words) && text.contains("holds what happened up to 20"),
-            "{text}"
-        );
+        assert!(text.contains(words) && text.contains("holds what happened up to 20"), "{text}");
         assert_eq!(text.contains("warning: the period"), !flags.contains("--until"), "{text}");
         assert_eq!(std::fs::read_to_string(clinic.path(folder).join("afetados.csv")).unwrap(), *table);
         assert_eq!(std::fs::read_dir(clinic.path(folder)).unwrap().count(), 1);

@@ -63,7 +63,8 @@ async fn unusual_access_raises_each_alert_once_across_a_failover() {
     let software = world.client_of("centro");
     for nth in 0..300 {
         let slot = world.centro.slot(0, NOON + nth as i64 * 2 * MINUTE, 2);
-        software.book(book_request(charts[nth % charts.len()].0, slot)).await.unwrap();
+        let (patient, _) = charts[nth % charts.len()];
+        software.book(book_request(patient, slot)).await.unwrap();
     }
     statistics_have_no_small_cell(&officer).await;
 
@@ -77,7 +78,8 @@ async fn unusual_access_raises_each_alert_once_across_a_failover() {
     let first = expect_alerts(&officer, &[AlertKind::ManyCharts]).await.remove(0);
     assert_eq!((first.count, first.actor.as_str()), (51, "centro/clinician/antigo"));
     read_charts(&thief, &charts[51..136]).await;
-    let request = wire::ListRecordsRequest { patient_id: charts[136].0.to_wire(), ..Default::default() };
+    let (unread_patient, _) = charts[136];
+    let request = wire::ListRecordsRequest { patient_id: unread_patient.to_wire(), ..Default::default() };
     thief.list_records(request).await.unwrap();
     until("the alert to count every chart", || async {
         let count = expect_alerts(&officer, &[AlertKind::ManyCharts]).await[0].count;
@@ -103,12 +105,9 @@ async fn unusual_access_raises_each_alert_once_across_a_failover() {
     let reception = world.cluster.client("centro/reception/balcao", &units);
     assert_eq!(refusal_code(reception.get_desk(Default::default()).await), 1001);
     assert_eq!(refusal_code(reception.list_alerts(Default::default()).await), 1001);
-    assert_eq!(
-        refusal_code(
-            officer.get_record(wire::GetRecordRequest { record_id: charts[0].1.to_wire(), ..Default::default() }).await
-        ),
-        1001
-    );
+    let (_, record) = charts[0];
+    let request = wire::GetRecordRequest { record_id: record.to_wire(), ..Default::default() };
+    assert_eq!(refusal_code(officer.get_record(request).await), 1001);
     world.cluster.assert_digests_agree().await;
 }
 

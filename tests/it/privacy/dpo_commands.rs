@@ -42,10 +42,7 @@ impl DpoFixture {
         let mut asked = fixture.on_terminal(&format!("{setup} --no-lock"), "Brasil\n");
         fixture.site.adopt_processes(FIRST, &mut asked);
         let output = asked.expect_success();
-        assert!(
-            output.contains("País onde fica este servidor") && output.contains("duas letras, como BR"),
-            "{output}"
-        );
+        assert!(output.contains("País onde fica este servidor") && output.contains("duas letras, como BR"), "{output}");
 
         fixture.site.run(FIRST, "plantao unit add centro --name Centro");
         for (name, role) in [("lgpd", "dpo"), ("sala", "clinician"), ("software", "integration")] {
@@ -55,8 +52,7 @@ impl DpoFixture {
     }
 
     fn node_abroad_needs_a_legal_basis(&mut self) {
-        let (code, output) =
-            self.on_terminal("plantao member add cofre --off-site", "us\n").wait_for_exit_code();
+        let (code, output) = self.on_terminal("plantao member add cofre --off-site", "us\n").wait_for_exit_code();
         assert!(
             code == 6 && output.contains("País onde fica cofre") && output.contains("residency basis US"),
             "{output}"

@@ -303,16 +303,11 @@ impl ErasureTrial {
     }
 
     fn restore_of_an_older_disk_needs_the_erasure_list(&self, erased_ms: i64) {
-        let reach_ms = |report: &serde_json::Value| {
-            parse_rfc3339(report["erasures_until"].as_str().unwrap()).unwrap()
-        };
+        let reach_ms = |report: &serde_json::Value| parse_rfc3339(report["erasures_until"].as_str().unwrap()).unwrap();
         let (report, keys) = self.restore("--from gaveta");
         assert!(keys == ERASED && reach_ms(&report) < erased_ms, "{keys}: {report}");
         let (report, keys) = self.restore("--from gaveta --erasures lista.txt");
-        assert!(
-            keys == 0 && reach_ms(&report) >= erased_ms && report["erased_patients"] == ERASED,
-            "{keys}: {report}"
-        );
+        assert!(keys == 0 && reach_ms(&report) >= erased_ms && report["erased_patients"] == ERASED, "{keys}: {report}");
         let (report, keys) = self.restore("--from gaveta --erasures falsa.txt");
         assert!(
             keys == ERASED && report["erased_patients"] == 0 && report["hidden_patients"] == ERASED,
@@ -343,7 +338,7 @@ impl ErasureTrial {
         );
         self.clinic.world.cluster.start_node("centro").await;
         self.people.readmit(|_| true).await;
-        self.wait_for_warning(true).await;
+        self.wait_for_warning(WarningState::Raised).await;
         let (software, officer) = (self.world().client_of("centro"), self.people.officer().await);
         charts::assert_all_read_back(&software, &self.erased).await;
         let unchecked = officer.get_erasure_list(Default::default()).await;
@@ -375,7 +370,7 @@ impl ErasureTrial {
         for patient in &self.erased {
             assert_eq!(refusal_code(read_name(&software, *patient).await), 1212);
         }
-        self.wait_for_warning(false).await;
+        self.wait_for_warning(WarningState::Cleared).await;
         let former = "centro (computador anterior, former computer)";
         let is_told = |places: Vec<&str>| !places.contains(&"centro") && places.contains(&former);
         wait_for_report(&self.operator(), signed.erasures[0], |signed| is_told(places_awaiting_purge(signed))).await;
@@ -429,13 +424,19 @@ impl ErasureTrial {
         assert_eq!(self.load_from_another_timeline(&self.others[2..4]).await, (1, 1));
     }
 
-    async fn wait_for_warning(&self, is_wanted: bool) {
+    async fn wait_for_warning(&self, state: WarningState) {
+        let is_wanted = matches!(state, WarningState::Raised);
         until("the warning about the erasure list to change", || async {
             let warnings = self.world().cluster.status("centro").await.unwrap().warnings;
             if warnings.iter().any(|warning| warning.code == 2352) == is_wanted { Ok(()) } else { Err(warnings) }
         })
         .await;
     }
+}
+
+enum WarningState {
+    Raised,
+    Cleared,
 }
 
 /// The places that may still hold the keys, by the last part of their names.
@@ -456,7 +457,7 @@ async fn mail_server(clinic: &BackupFixture) -> Option<ChildProcess> {
         return None;
     }
     let peer = clinic.world.cluster.node("centro").peer_address();
-    let address = format!("{}:2525", peer.rsplit_once(':').unwrap().0);
+    let address = peer.rsplit_once(':').map(|(host, _)| format!("{host}:2525")).unwrap();
     let flags = "--tlscert centro/tls/node.crt --tlskey centro/tls/node.key -c aiosmtpd.handlers.Mailbox box";
     let server = ChildProcess {
         child: python(clinic).args(["-m", "aiosmtpd", "-n", "-l", &address]).args(flags.split(' ')).spawn().unwrap(),

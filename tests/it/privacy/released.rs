@@ -52,7 +52,8 @@ async fn data_of_the_last_release_supports_rotation_erasure_and_restore() {
     site.repeat_until(HERE, "plantao upgrade finalize --reason 'todos na versão nova' --confirm legado", 0, "");
 
     let file = site.path("contexts.toml");
-    let context = |name| Contexts::load_or_empty(&file).unwrap().get(Some(name), &file).unwrap().1;
+    let context =
+        |name| Contexts::load_or_empty(&file).unwrap().get(Some(name), &file).map(|(_, context)| context).unwrap();
     let mut web_app = context("integration");
     (web_app.cert, web_app.key) = (site.path("centro/web/web.crt"), site.path("centro/web/web.key"));
     let [web_app, operator] =

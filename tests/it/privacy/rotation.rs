@@ -198,7 +198,8 @@ impl RotationTrial {
             let is_open = crypto::open(&key, &context, &frame).is_ok();
             // A key's id derives from its material, so the old key must open exactly the frames that carry its id. A new version
             // of the same key would protect nothing.
-            assert_eq!(is_open, crypto::frame_key_id(&frame).unwrap().0 == key.id());
+            let (key_id, _) = crypto::frame_key_id(&frame).unwrap();
+            assert_eq!(is_open, key_id == key.id());
             is_open
         };
         assert_eq!(
@@ -212,10 +213,10 @@ impl RotationTrial {
         let stolen_chunks: BTreeSet<_> = contents("roubado/chunks").collect();
         let keys = Vec::from_iter(self.patients[..=later.len()].iter().map(|id| (frame_owner(*id), thief.key_of(*id))));
         let opens_chunk = |chunk: &&Vec<u8>| {
-            let opens = |(owner, key): &(FrameOwner, crypto::DataKey)| {
-                crypto::decrypt_chunk(copy.cluster, *owner, key, chunk.to_vec()).is_ok()
-            };
-            keys.iter().any(|one| opens(one) || crypto::frame_key_id(chunk).unwrap().0 == one.1.id())
+            let (key_id, _) = crypto::frame_key_id(chunk).unwrap();
+            keys.iter().any(|(owner, key)| {
+                crypto::decrypt_chunk(copy.cluster, *owner, key, chunk.to_vec()).is_ok() || key.id() == key_id
+            })
         };
         assert_eq!(chunks.iter().filter(opens_chunk).count(), self.stolen.len());
         chunks.retain(|chunk| !stolen_chunks.contains(chunk));

@@ -189,15 +189,15 @@ impl RunbookFixture {
         self.people.web_app = client(&mut self.site, "centro/web", "web");
     }
 
-    /// As [`SimulatedSite::follow`], with the operator's and the manager's part of each rotation.
+    /// As [`SimulatedSite::follow_manual`], with the operator's and the manager's part of each rotation.
     fn follow(&mut self, page: &str) {
         let steps = parse_transcript(page);
-        for steps in steps.chunk_by(|one, next| one.1.starts_with(ROTATE) == next.1.starts_with(ROTATE)) {
-            if steps[0].1.starts_with(ROTATE) {
-                self.rotate(steps[0].1, steps.len());
+        for steps in steps.chunk_by(|one, next| one.command.starts_with(ROTATE) == next.command.starts_with(ROTATE)) {
+            if steps[0].command.starts_with(ROTATE) {
+                self.rotate(steps[0].command, steps.len());
             } else {
                 let lines: Vec<String> =
-                    steps.iter().map(|(server, command, _)| format!("{server}# {command}")).collect();
+                    steps.iter().map(|step| format!("{}# {}", step.server, step.command)).collect();
                 self.site.follow_manual(&format!("```console\n{}\n```", lines.join("\n")));
             }
         }

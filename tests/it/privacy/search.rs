@@ -141,7 +141,7 @@ impl KeySearch {
                     let head = &plaintext[at.saturating_sub(KEY_HEAD_BYTES)..at];
                     let is_named = |key: &KeyId| head.windows(16).any(|bytes| bytes == key.as_bytes());
                     for (patient, _) in self.wanted.iter().filter(|(_, key)| is_named(key)) {
-                        let wrapped_by = frame_key_id(&plaintext[at..]).unwrap().0;
+                        let (wrapped_by, _) = frame_key_id(&plaintext[at..]).unwrap();
                         finds.insert(KeyOccurrence { file: file.to_owned(), patient: *patient, wrapped_by });
                     }
                 }

@@ -210,7 +210,7 @@ fn every_step_of_the_printed_runbooks_works() {
                 }
                 "quorum" if step.contains("show") => drop(site.repeat_until(OFFICE, step, 5, "Sem quórum")),
                 // `doctor` exits with an error on a test machine, which has one disk and no encryption.
-                "doctor" => assert!(site.spawn(OFFICE, step).wait_for_exit_code().1.contains("centro")),
+                "doctor" => assert!(site.spawn(OFFICE, step).wait_for_output().contains("centro")),
                 _ => drop(site.repeat_until(OFFICE, step, 0, "")),
             }
         }

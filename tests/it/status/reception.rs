@@ -41,7 +41,8 @@ fn reception_cli_finds_and_merges_patients_and_books_in_local_time() {
     run(
         "agenda book --id a --patient outra --unit centro --practitioner centro-prof-1 --room centro-sala-1 --start '2031-11-24 23:15' --end '2031-11-24 23:45'",
     );
-    run(&format!("{} --yes", warning.lines().find_map(|line| line.split_once("plantao ")).expect(&warning).1));
+    let (_, suggested) = warning.lines().find_map(|line| line.split_once("plantao ")).expect(&warning);
+    run(&format!("{suggested} --yes"));
     assert_eq!(count("patient find maria", "patients"), 1);
     assert!(run("agenda list --unit centro --from 2031-11-24").contains("24/11/2031 23:15"));
     assert!(run("agenda list --patient maria --from 2031-11-24 --to 2031-11-25 -o json").contains("2031-11-25T03:15"));
@@ -62,10 +63,7 @@ fn reception_cli_finds_and_merges_patients_and_books_in_local_time() {
     std::fs::write(site.path(OFFICE).join("half.png"), &photo[..photo.len() / 2]).unwrap();
     let (exit, output) =
         site.spawn(OFFICE, &format!("{cli} image put --patient maria --consent c half.png")).wait_for_exit_code();
-    assert!(
-        exit == 1 && output.contains("PLT-9120") && output.contains("half.png"),
-        "{exit}: {output}"
-    );
+    assert!(exit == 1 && output.contains("PLT-9120") && output.contains("half.png"), "{exit}: {output}");
     assert_eq!(count("image list --patient outra", "images"), 5);
     super::pictures::check_image_commands(&site, &cli);
 }

@@ -139,6 +139,7 @@ pub(super) mod checkpoint {
     const BODY_BYTES: usize = 199;
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
+        let applied = true;
         let body = [
             b"PLTCKPT1".as_slice(),
             &9_u64.to_be_bytes(),
@@ -147,7 +148,7 @@ pub(super) mod checkpoint {
             &3_u64.to_be_bytes(),
             &[2],
             &4_u64.to_be_bytes(),
-            &meta_row::row(true, b""),
+            &meta_row::row(applied, b""),
         ]
         .concat();
         assert_eq!(body.len(), BODY_BYTES);
@@ -316,7 +317,7 @@ pub(super) mod log_file {
         let mut input = Input { rest: data };
         while !input.is_exhausted() {
             let number = usize::from(input.byte()) % files.len();
-            let bytes = &mut files[number].1;
+            let (_, bytes) = &mut files[number];
             let at = input.number() % bytes.len();
             bytes[at] ^= input.byte();
         }
@@ -447,7 +448,8 @@ pub(super) mod journal_of_reads {
         assert_eq!(frames.iter().take(read.len()).map(Vec::len).sum::<usize>(), bytes);
         assert!(damaged || read == notes);
         // A segment's content must be rejected under another segment's first sequence number.
-        assert_eq!(fuzzing::decode_journal_segment(&frames.concat(), first + 1, seal()).0, []);
+        let (misplaced, ..) = fuzzing::decode_journal_segment(&frames.concat(), first + 1, seal());
+        assert_eq!(misplaced, []);
         assert!(notes.iter().all(|note| codec::decode_row::<ReadNote>(&codec::encode_row(note)).as_ref() == Ok(note)));
     }
 }

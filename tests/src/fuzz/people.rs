@@ -77,7 +77,8 @@ pub(super) mod contexts {
         read.save(&path).unwrap();
         assert_eq!(Contexts::load(&path).unwrap(), read, "what is saved is read back");
         if let Some(current) = &read.current {
-            assert_eq!(&read.get(None, &path).unwrap().0, current);
+            let (name, _) = read.get(None, &path).unwrap();
+            assert_eq!(&name, current);
         }
     }
 }

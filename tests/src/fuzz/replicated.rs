@@ -324,8 +324,8 @@ pub(super) mod apply {
         let entries: BTreeMap<_, _> =
             view.rows().iter().filter(|(key, _)| key.first() == Some(&prefix::AUDIT)).collect();
         let mut previous = [0; 32];
-        let runs = entries.values().map(|value| codec::decode_row::<clinic::audit::AuditRun>(value).unwrap().0);
-        for (sequence, entry) in (1..).zip(runs.flatten()) {
+        let runs = entries.values().map(|value| codec::decode_row::<clinic::audit::AuditRun>(value).unwrap());
+        for (sequence, entry) in (1..).zip(runs.flat_map(|clinic::audit::AuditRun(entries)| entries)) {
             assert_eq!((entry.sequence, entry.previous), (sequence, previous), "the trail has a gap");
             previous = base::digest::of_bytes(&codec::encode_row(&entry));
         }

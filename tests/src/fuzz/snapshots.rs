@@ -11,7 +11,8 @@ pub(super) mod snapshot {
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         let rows = [3, 0x14, 4, 1, 2, 3, 4, 0x20, 0, 0x40, 9, 1, 2, 3, 4, 5, 6, 7, 8, 9];
-        let whole = fuzzing::encode_snapshot(&[(vec![0x14, 1], vec![7; 9])], EntryId { term: 1, node: 2, index: 3 }).1;
+        let (_, whole) =
+            fuzzing::encode_snapshot(&[(vec![0x14, 1], vec![7; 9])], EntryId { term: 1, node: 2, index: 3 });
         let offered =
             whole.iter().flat_map(|part| [&u16::try_from(part.len()).unwrap().to_be_bytes(), part.as_slice()].concat());
         let offered = std::iter::once(0).chain(offered).collect();
@@ -50,9 +51,11 @@ pub(super) mod snapshot {
         // Also try a missing part, a duplicated part, and two swapped parts.
         let mut odd = whole.clone();
         odd.remove(number);
-        assert!(!fuzzing::decode_snapshot_parts(&id, &odd).1);
+        let (_, is_complete) = fuzzing::decode_snapshot_parts(&id, &odd);
+        assert!(!is_complete);
         odd.insert(number.min(odd.len()), whole[(number + 1) % whole.len()]);
-        assert!(!fuzzing::decode_snapshot_parts(&id, &odd).1 || odd == whole);
+        let (_, is_complete) = fuzzing::decode_snapshot_parts(&id, &odd);
+        assert!(!is_complete || odd == whole);
     }
 
     /// Reads the input as lengths and parts. Any accepted part must be exactly what the encoder would have written.

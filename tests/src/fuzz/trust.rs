@@ -158,7 +158,11 @@ pub(super) mod credentials {
             let untouched = (&leaf, &key, &roots) == (&fixture.leaf, &fixture.key, &fixture.roots);
             return assert!(!untouched, "good files are refused");
         };
-        assert_eq!(read.leaf().fingerprint, fixture.credentials.leaf().fingerprint, "a leaf that nobody signed is taken");
+        assert_eq!(
+            read.leaf().fingerprint,
+            fixture.credentials.leaf().fingerprint,
+            "a leaf that nobody signed is taken"
+        );
         assert_eq!(read.leaf().identity.to_string(), "spiffe://rede/node/3");
         // The credentials must be rejected outside their validity period.
         let late = now() + Duration::from_secs(400 * 86_400);

@@ -19,11 +19,33 @@ pub const NOON: i64 = 1_803_902_400_000;
 pub const DAY: i64 = 24 * 60 * MINUTE;
 const YEAR_9999_END: i64 = 253_402_300_799_000;
 
+pub struct SamplePerson {
+    pub name: &'static str,
+    pub cpf: &'static str,
+    pub phone: &'static str,
+    pub email: &'static str,
+}
+
 /// Invented people, with valid CPF check digits.
-pub const PEOPLE: [(&str, &str, &str, &str); 3] = [
-    ("Zulmira Quitéria Bragança", "529.982.247-25", "+55 11 91234-5678", "zulmira.braganca@example.org"),
-    ("Hermenegildo Vasconcelos", "111.444.777-35", "+55 21 98765-4321", "hermenegildo@example.org"),
-    ("Iracema Tupinambá Furtado", "123.456.789-09", "+55 48 99876-1234", "iracema.furtado@example.org"),
+pub const PEOPLE: [SamplePerson; 3] = [
+    SamplePerson {
+        name: "Zulmira Quitéria Bragança",
+        cpf: "529.982.247-25",
+        phone: "+55 11 91234-5678",
+        email: "zulmira.braganca@example.org",
+    },
+    SamplePerson {
+        name: "Hermenegildo Vasconcelos",
+        cpf: "111.444.777-35",
+        phone: "+55 21 98765-4321",
+        email: "hermenegildo@example.org",
+    },
+    SamplePerson {
+        name: "Iracema Tupinambá Furtado",
+        cpf: "123.456.789-09",
+        phone: "+55 48 99876-1234",
+        email: "iracema.furtado@example.org",
+    },
 ];
 
 /// One of the two units.
@@ -66,7 +88,7 @@ impl ClinicFixture {
         let centro = UnitFixture::register(&software, "centro").await;
         let jardins = UnitFixture::register(&software, "jardins").await;
         let mut patients = [random_id(), random_id(), random_id()];
-        for (patient, (name, cpf, phone, email)) in patients.iter_mut().zip(PEOPLE) {
+        for (patient, SamplePerson { name, cpf, phone, email }) in patients.iter_mut().zip(PEOPLE) {
             let demographics = Demographics {
                 name: name.to_owned(),
                 cpf: cpf.to_owned(),

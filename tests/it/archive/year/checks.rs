@@ -88,18 +88,12 @@ impl Year {
         self.erasing.clear();
         let mut provisional = std::mem::take(&mut self.provisional);
         if relay == RelayDisk::Readable && !provisional.is_empty() {
-            assert!(
-                output.contains("plantao outbox import"),
-                "the restore does not name the outbox: {output}"
-            );
+            assert!(output.contains("plantao outbox import"), "the restore does not name the outbox: {output}");
             self.site.run(&self.office, &format!("plantao outbox import {data_dir}"));
             self.ledger.patients.append(&mut provisional);
         }
         if !disk.provisional.is_empty() {
-            assert!(
-                output.contains("plantao outbox import"),
-                "the restore does not name the disk's outbox: {output}"
-            );
+            assert!(output.contains("plantao outbox import"), "the restore does not name the disk's outbox: {output}");
             self.site.run(&self.office, &format!("plantao outbox import /media/{number}"));
             self.ledger.patients.extend(disk.provisional);
         }

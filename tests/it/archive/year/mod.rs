@@ -291,7 +291,8 @@ fn random_year_restores_or_reports_every_entry() {
         );
     }
     for pairs in Vec::from_iter(pairs).chunk_by(|(condition, _), (next, _)| condition == next) {
-        println!("while {}: {}", pairs[0].0, Vec::from_iter(pairs.iter().map(|pair| pair.1.as_str())).join(", "));
+        let (condition, _) = &pairs[0];
+        println!("while {condition}: {}", Vec::from_iter(pairs.iter().map(|(_, event)| event.as_str())).join(", "));
     }
 }
 

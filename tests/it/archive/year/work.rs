@@ -55,9 +55,8 @@ impl Year {
     /// Erases an imported patient, because she has no chart that must be retained, and every later export still has her row.
     pub(super) fn begin_erasure(&mut self) {
         self.import();
-        let name = self.ledger.exported.last_key_value().unwrap().1.clone();
-        let found = self.list_patients();
-        let patient: Id = found.iter().find(|(found, _)| *found == name).unwrap().1;
+        let name = self.ledger.exported.values().next_back().unwrap().clone();
+        let (_, patient): (_, Id) = self.list_patients().into_iter().find(|(listed, _)| *listed == name).unwrap();
         self.erasing.insert(self.runtime.block_on(self.people().begin_erasure(&[patient])), name.clone());
         self.doomed.insert(name);
     }
