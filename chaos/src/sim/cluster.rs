@@ -13,7 +13,7 @@ use crate::faults::reinit_command::ReinitCommand;
 use crate::workload::WorkloadClinic;
 use anyhow::Context;
 use plantao_client::{Cluster, ConnectOptions};
-use plantao_net::identity::{ClientRole, Identity, Scope, Slug};
+use plantao_net::identity::{ClientRole, Identity, IdentityScope, Slug};
 use plantao_net::pki::{CertificateAuthority, CertificateTerms, LeafSpec};
 use plantao_net::transport::{ClientTls, Credentials, CredentialsPaths, Network, TlsVersions};
 use plantao_node_app::app::{App, CallerSuppliedStorage, Platform, StorageBackend};
@@ -383,7 +383,7 @@ impl SimCluster {
         };
         for kind in [ClientRole::Integration, ClientRole::Operator, ClientRole::Auditor, ClientRole::Web] {
             let file: Slug = kind.as_str().parse()?;
-            let unit = Scope::Cluster;
+            let unit = IdentityScope::Cluster;
             let name = file.clone();
             cluster.issue_certificate(
                 Identity::Unit { cluster: cluster.name.clone(), unit, kind, name },

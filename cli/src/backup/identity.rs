@@ -6,7 +6,7 @@
 
 use super::target::holds_copy;
 use plantao_client::Id;
-use plantao_net::archive::{ArchiveLocation, Error, Head};
+use plantao_net::archive::{ArchiveHead, ArchiveLocation, Error};
 use plantao_proto::admin::v1::{ArchiveCopy, CopyKind};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
@@ -35,7 +35,7 @@ pub(super) async fn identify_location(
     // Reads only the heads' file names, because a damaged head does not make this another disk.
     let files = place.list("archive").await?;
     let newest_ms =
-        files.keys().filter(|path| path.contains("/heads/")).filter_map(|path| Head::time_in_path(path)).max();
+        files.keys().filter(|path| path.contains("/heads/")).filter_map(|path| ArchiveHead::time_in_path(path)).max();
     let is_duplicate = is_another_copy(recorded, target, newest_ms) || is_id_in_another_folder(recorded, target);
     Ok(if is_duplicate { LocationIdentity::Duplicate } else { LocationIdentity::Same(id) })
 }

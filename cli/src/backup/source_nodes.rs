@@ -11,7 +11,8 @@ use crate::session::Session;
 use plantao_client::AdminNode;
 use plantao_messages::say;
 use plantao_net::archive::{
-    ArchiveCopy, ArchiveLocation, BackupProgress, Catalog, CopyVerification, Error, Head, OtherTimelinePolicy, Timeline,
+    ArchiveCopy, ArchiveHead, ArchiveLocation, BackupProgress, Catalog, CopyVerification, Error, OtherTimelinePolicy,
+    Timeline,
 };
 use plantao_proto::admin::v1::{self, ArchiveState, GetArchiveResponse};
 use plantao_proto::public::v1::backup_progress::Step;
@@ -219,7 +220,7 @@ pub(super) fn restorable_timeline(
     }
     // A restore refuses to go past a damaged head that claims to be newer.
     let is_needed =
-        |path: &&String| path.starts_with(&series) || Head::time_in_path(path) > Some(catalog.head.until_ms);
+        |path: &&String| path.starts_with(&series) || ArchiveHead::time_in_path(path) > Some(catalog.head.until_ms);
     match verification.damaged.iter().find(is_needed) {
         Some(path) => Err(Error::Damaged { path: path.clone() }),
         None => Ok((RestorableTimeline::new(&verification.timelines, ours), verification.damaged)),

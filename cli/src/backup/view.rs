@@ -337,7 +337,8 @@ pub(crate) mod samples {
     use crate::golden::{SAMPLE_TIME_MS, zone};
     use plantao_messages::Lang;
     use plantao_net::archive::{
-        ArchiveSigner, ArchiveWritePermit, Catalog, CopyVerification, DAY_MS, FileKind, FileName, Head, Timelines,
+        ArchiveHead, ArchiveSigner, ArchiveWritePermit, Catalog, CopyVerification, DAY_MS, FileKind, FileName,
+        Timelines,
     };
 
     fn days_ago(from: i64, to: i64) -> ArchivePeriod {
@@ -409,7 +410,7 @@ pub(crate) mod samples {
             node: 1,
             node_key: key,
         };
-        let head = Head {
+        let head = ArchiveHead {
             grant: grant.sign(&signer),
             recovery_slot: Vec::new(),
             incarnation: 1,

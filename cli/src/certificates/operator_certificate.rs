@@ -4,7 +4,7 @@ use crate::certificates::ca::start_certificate_lease;
 use crate::failure::Failure;
 use crate::session::context::contexts_file_failure;
 use crate::session::{Session, context};
-use plantao_net::config::{Context, Contexts};
+use plantao_net::config::{Context, ContextsFile};
 use plantao_net::identity::Slug;
 use plantao_net::pki::{CertificateAuthority, LeafSpec};
 use plantao_net::system::key_store::KeyFolder;
@@ -68,7 +68,7 @@ pub(crate) async fn renew_operator_certificate(
     start_certificate_lease(&session.admin_cluster()?, leaf.record()).await?;
     leaf.write()?;
     let path = context::contexts_path(&session.global)?;
-    let mut contexts = Contexts::load(&path).map_err(|error| contexts_file_failure(&error))?;
+    let mut contexts = ContextsFile::load(&path).map_err(|error| contexts_file_failure(&error))?;
     let (used, _) =
         contexts.get(session.global.context.as_deref(), &path).map_err(|error| contexts_file_failure(&error))?;
     if let Some(stored) = contexts.contexts.get_mut(&used) {
@@ -86,7 +86,7 @@ pub(crate) fn context_directory(context: &Context) -> &Path {
 /// Lists the keys of `used` and of the caller's other contexts that are outside the key store. `None` if there is no key store.
 pub(crate) fn keys_outside_key_store(session: &Session, used: &Context) -> Option<Vec<String>> {
     let path = context::contexts_path(&session.global).unwrap_or_default();
-    let saved = Contexts::load(&path).unwrap_or_default();
+    let saved = ContextsFile::load(&path).unwrap_or_default();
     let contexts =
         saved.contexts.keys().filter_map(|name| saved.get(Some(name), &path).ok()).map(|(_, context)| context);
     let keys = contexts.chain([used.clone()]).flat_map(|context| [Some(context.key), context.admin_key]).flatten();

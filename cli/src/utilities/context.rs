@@ -15,7 +15,7 @@ use plantao_client::operator_access::AccessError;
 use plantao_client::operator_access::OperatorAccess;
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
-use plantao_net::config::{Context, Contexts, NodePorts};
+use plantao_net::config::{Context, ContextsFile, NodePorts};
 use plantao_net::identity::Slug;
 use plantao_net::pki::{CertificateAuthority, SubjectName};
 use plantao_net::transport::CredentialsPaths;
@@ -83,7 +83,7 @@ pub(crate) struct AddArgs {
 
 pub(crate) async fn run(command: ContextCommand, session: &Session) -> Result<Exit, Failure> {
     let path = contexts_path(&session.global)?;
-    let mut contexts = Contexts::load_or_empty(&path).map_err(|error| contexts_file_failure(&error))?;
+    let mut contexts = ContextsFile::load_or_empty(&path).map_err(|error| contexts_file_failure(&error))?;
     let unknown = |name: &str| Failure::UnknownContext { name: name.to_owned() };
     let message = match command {
         ContextCommand::Setup(args) => return set_up_context(args, &path, session).await,
@@ -130,7 +130,7 @@ async fn set_up_context(args: SetupArgs, contexts: &Path, session: &Session) -> 
     let lang = session.out.lang;
     let node = NodePorts { host: args.host.to_string(), first: args.port };
     let state = || {
-        let saved = Contexts::load(contexts).ok()?;
+        let saved = ContextsFile::load(contexts).ok()?;
         let (_, context) = saved.get(Some(ca.cluster().as_str()), contexts).ok()?;
         Some((saved.current, std::fs::read(&context.cert).ok(), context.endpoints, context.ca_directory))
     };
@@ -150,7 +150,7 @@ async fn set_up_context(args: SetupArgs, contexts: &Path, session: &Session) -> 
         })?;
     }
     session.out.print_translated_note(&say!(lang, "install-access-ready", cluster = ca.cluster()));
-    let saved = Contexts::load(contexts).map_err(|error| contexts_file_failure(&error))?;
+    let saved = ContextsFile::load(contexts).map_err(|error| contexts_file_failure(&error))?;
     let changed = state() != earlier;
     if session.out.format.is_json() {
         session.report_change(list_view(&saved), changed)?;
@@ -257,7 +257,7 @@ fn to_json(name: &str, context: &Context) -> Object {
     }
 }
 
-fn list_view(contexts: &Contexts) -> Report {
+fn list_view(contexts: &ContextsFile) -> Report {
     let current = |name: &String| contexts.current.as_ref() == Some(name);
     let rows = contexts.contexts.iter().map(|(name, context)| {
         vec![

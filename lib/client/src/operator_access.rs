@@ -5,7 +5,7 @@
 use crate::connect::OpenError;
 use crate::{Cluster, ConnectOptions};
 use plantao_net::config;
-use plantao_net::config::{Context, Contexts, NodePorts};
+use plantao_net::config::{Context, ContextsFile, NodePorts};
 use plantao_net::identity::Slug;
 use plantao_net::pki::{CertificateAuthority, CertificateTerms, Error, LeafSpec};
 use plantao_net::transport::CredentialsPaths;
@@ -45,7 +45,7 @@ impl OperatorAccess<'_> {
     /// Writes certificate, key and context, and makes that context the current one. Keeps a certificate that still works.
     pub async fn grant_access(&self, ca: &CertificateAuthority) -> Result<Cluster, AccessError> {
         let cluster = ca.cluster();
-        let mut contexts = Contexts::load_or_empty(self.contexts)?;
+        let mut contexts = ContextsFile::load_or_empty(self.contexts)?;
         let directory = self.contexts.with_file_name(cluster.as_str());
         plantao_net::pki::check_file_name(&self.name)?;
         let issue = |terms| {
@@ -66,7 +66,7 @@ impl OperatorAccess<'_> {
         };
         let saved = contexts.contexts.insert(cluster.to_string(), context.clone());
         contexts.current = Some(cluster.to_string());
-        let open = |contexts: &Contexts| -> Result<Cluster, AccessError> {
+        let open = |contexts: &ContextsFile| -> Result<Cluster, AccessError> {
             let (_, current) = contexts.get(None, self.contexts)?;
             Ok(Cluster::open(&current, &self.options)?)
         };

@@ -316,7 +316,7 @@ fn is_host_and_port(text: &str) -> bool {
 /// All contexts of one file.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Contexts {
+pub struct ContextsFile {
     /// The name of the default context.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub current: Option<String>,
@@ -325,7 +325,7 @@ pub struct Contexts {
     pub contexts: BTreeMap<String, Context>,
 }
 
-impl Contexts {
+impl ContextsFile {
     /// Returns the path of this user's contexts file: `PLANTAO_CONFIG`, else `$XDG_CONFIG_HOME/plantao/config.toml`, else
     /// `$HOME/.config/plantao/config.toml`. An empty variable counts as not set.
     pub fn default_path() -> Result<PathBuf, Error> {
@@ -435,18 +435,18 @@ mod tests {
         }
     }
 
-    fn contexts() -> Contexts {
-        Contexts { current: Some("demo".to_owned()), contexts: BTreeMap::from([("demo".to_owned(), context())]) }
+    fn contexts() -> ContextsFile {
+        ContextsFile { current: Some("demo".to_owned()), contexts: BTreeMap::from([("demo".to_owned(), context())]) }
     }
 
     #[test]
     fn saved_contexts_load_back_and_only_the_owner_can_read_the_file() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("deep").join("config.toml");
-        assert_eq!(Contexts::load_or_empty(&path).unwrap(), Contexts::default());
+        assert_eq!(ContextsFile::load_or_empty(&path).unwrap(), ContextsFile::default());
         contexts().save(&path).unwrap();
         contexts().save(&path).unwrap();
-        assert_eq!(Contexts::load(&path).unwrap(), contexts());
+        assert_eq!(ContextsFile::load(&path).unwrap(), contexts());
         assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
         assert_eq!(fs::read_dir(path.parent().unwrap()).unwrap().count(), 1);
         let (name, found) = contexts().get(None, &path).unwrap();
@@ -454,7 +454,7 @@ mod tests {
         assert_eq!(found.ca, path.parent().unwrap().join("pki/ca.crt"));
         assert_eq!(found.key, Path::new("/secure/a.key"));
         assert!(matches!(contexts().get(Some("other"), &path), Err(Error::UnknownContext { .. })));
-        assert!(matches!(Contexts::default().get(None, &path), Err(Error::NoCurrent)));
+        assert!(matches!(ContextsFile::default().get(None, &path), Err(Error::NoCurrent)));
     }
 
     #[test]
@@ -470,12 +470,12 @@ mod tests {
             "= =".to_owned(),
         ] {
             fs::write(&path, &bad).unwrap();
-            assert!(matches!(Contexts::load(&path), Err(Error::Syntax { .. })), "{bad}");
+            assert!(matches!(ContextsFile::load(&path), Err(Error::Syntax { .. })), "{bad}");
         }
         fs::write(&path, [0xff, 0xfe]).unwrap();
-        assert!(matches!(Contexts::load(&path), Err(Error::Read { .. })));
+        assert!(matches!(ContextsFile::load(&path), Err(Error::Read { .. })));
         fs::write(&path, vec![b'#'; 2 << 20]).unwrap();
-        assert!(matches!(Contexts::load(&path), Err(Error::TooLarge { .. })));
+        assert!(matches!(ContextsFile::load(&path), Err(Error::TooLarge { .. })));
     }
 
     #[test]
@@ -500,7 +500,7 @@ mod tests {
             (cluster, ContextFault::Cluster),
         ] {
             assert_eq!(bad.check(), Err(fault));
-            let contexts = Contexts { current: None, contexts: BTreeMap::from([("a".to_owned(), bad)]) };
+            let contexts = ContextsFile { current: None, contexts: BTreeMap::from([("a".to_owned(), bad)]) };
             assert!(matches!(contexts.save(&path), Err(Error::Context { .. })));
         }
         assert!(!path.exists());

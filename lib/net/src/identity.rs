@@ -177,14 +177,14 @@ impl fmt::Display for ClientRole {
 
 /// Where a person or a program belongs.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub enum Scope {
+pub enum IdentityScope {
     /// Every unit: `rede` in the URI.
     Cluster,
     /// One unit, by its short name. Parsing never gives the name `rede` here.
     Unit(Slug),
 }
 
-impl Scope {
+impl IdentityScope {
     /// Returns the scope's name as it appears in the URI.
     pub fn as_str(&self) -> &str {
         match self {
@@ -194,7 +194,7 @@ impl Scope {
     }
 }
 
-impl FromStr for Scope {
+impl FromStr for IdentityScope {
     type Err = ParseSlugError;
 
     fn from_str(text: &str) -> Result<Self, ParseSlugError> {
@@ -224,7 +224,7 @@ pub enum Identity {
         /// Short name of the cluster.
         cluster: Slug,
         /// One unit or the whole cluster.
-        unit: Scope,
+        unit: IdentityScope,
         /// The role of the person or program.
         kind: ClientRole,
         /// A name without personal data, such as `balcao-1`.
@@ -347,7 +347,7 @@ mod tests {
         }
         assert!(matches!(
             "spiffe://c/unit/rede/dpo/x".parse::<Identity>().unwrap(),
-            Identity::Unit { unit: Scope::Cluster, .. }
+            Identity::Unit { unit: IdentityScope::Cluster, .. }
         ));
     }
 

@@ -3,7 +3,7 @@
 
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_net::config::Context;
-use plantao_net::identity::{ClientRole, Identity, Scope, Slug};
+use plantao_net::identity::{ClientRole, Identity, IdentityScope, Slug};
 use plantao_net::pki::{CertificateAuthority, CertificateTerms, IssuedLeaf, LeafSpec};
 use plantao_node_app::config::{self, Config};
 use plantao_node_store::crypto::SlotSource;
@@ -42,7 +42,7 @@ impl DrillServer {
         let node = issue(Identity::Node { cluster: cluster.clone(), id: 1 }, "node")?;
         let client = Identity::Unit {
             cluster: cluster.clone(),
-            unit: Scope::Cluster,
+            unit: IdentityScope::Cluster,
             kind: ClientRole::Integration,
             name: "drill".parse()?,
         };

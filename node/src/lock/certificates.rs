@@ -8,7 +8,7 @@ use anyhow::{Context as _, ensure};
 use futures_util::future::BoxFuture;
 use plantao_client::{Cluster, ConnectOptions, Error};
 use plantao_messages::say;
-use plantao_net::config::{Context, Contexts};
+use plantao_net::config::{Context, ContextsFile};
 use plantao_net::pki::{CertificateAuthority, CertificateTerms, IssuedCertificate, KeyWithCsr, LeafSpec, Passphrase};
 use plantao_net::system::key_store::KeyFolder;
 use plantao_net::transport::{CertificateFailure, CredentialsPaths, Leaf};
@@ -69,8 +69,8 @@ impl ServerToLock<'_> {
 }
 
 fn contexts() -> anyhow::Result<Vec<Context>> {
-    let path = std::path::absolute(Contexts::default_path()?)?;
-    let all = Contexts::load_or_empty(&path)?;
+    let path = std::path::absolute(ContextsFile::default_path()?)?;
+    let all = ContextsFile::load_or_empty(&path)?;
     all.contexts.keys().map(|name| Ok(all.get(Some(name), &path).map(|(_, context)| context)?)).collect()
 }
 

@@ -5,7 +5,7 @@ use crate::common::ConfigArguments;
 use crate::common::console::Console;
 use anyhow::{Context as _, ensure};
 use plantao_messages::say;
-use plantao_net::config::Contexts;
+use plantao_net::config::ContextsFile;
 use plantao_text::{Phrase, text};
 use std::net::{IpAddr, Ipv4Addr, UdpSocket};
 use std::os::unix::fs::MetadataExt as _;
@@ -33,9 +33,9 @@ pub(crate) fn move_to_address(
     let old = first(hosts).or(first(&peer));
     let old = old.context(Phrase("server-settings-name-no-ip-address"))?;
     // Contexts are changed only if there is just one, because in another network the same private address is another server.
-    let contexts = Contexts::default_path()
+    let contexts = ContextsFile::default_path()
         .ok()
-        .filter(|file| Contexts::load_or_empty(file).is_ok_and(|all| all.contexts.len() == 1));
+        .filter(|file| ContextsFile::load_or_empty(file).is_ok_and(|all| all.contexts.len() == 1));
     // The web app's settings change last, so that a repeated command still finds the former address there.
     for file in contexts.iter().chain([&config.config, &web_app]).filter(|file| old != *new && file.exists()) {
         replace_address_in_file(file, old.into(), (*new).into()).with_context(|| file.display().to_string())?;

@@ -17,7 +17,7 @@ use plantao_client::operator_access::OperatorAccess;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_json::object;
 use plantao_messages::{Lang, say};
-use plantao_net::config::{Contexts, NodePorts};
+use plantao_net::config::{ContextsFile, NodePorts};
 use plantao_net::identity::{Identity, Slug};
 use plantao_net::pki::{CertificateAuthority, CertificateTerms, LeafSpec, Passphrase};
 use plantao_net::transport::unix_seconds;
@@ -82,7 +82,7 @@ pub(crate) fn setup(arguments: &SetupArguments, console: Console, runtime: &Hand
     let lang = console.lang;
     let console = console.with_output(arguments.output);
     let mut installation = arguments.installation.inspect_server(&arguments.config, console)?;
-    let contexts = Contexts::default_path()?;
+    let contexts = ContextsFile::default_path()?;
     match installation.unfinished.clone() {
         Some(UnfinishedCommand::Setup { ca }) => {
             return resume_setup(installation, arguments, ca, &contexts, console, runtime);
@@ -112,7 +112,7 @@ pub(crate) fn setup(arguments: &SetupArguments, console: Console, runtime: &Hand
     let medium = std::path::absolute(medium)?;
     ensure!(!installation.is_stolen_with_server(&medium), text!("server-on-disk-of-server", medium));
     refuse_used_ca_drive(&medium, name.as_str())?;
-    let is_new = !Contexts::load_or_empty(&contexts)?.contexts.contains_key(cluster_slug.as_str());
+    let is_new = !ContextsFile::load_or_empty(&contexts)?.contexts.contains_key(cluster_slug.as_str());
     ensure!(is_new, text!("server-you-context-of-name-already", cluster_slug, name));
     let new_key_file = arguments.recovery_file.as_ref().filter(|file| archive.is_none() && *file != Path::new("-"));
     if let Some(file) = new_key_file.filter(|file| file.exists()) {

@@ -3,7 +3,7 @@
 use super::{BackupFixture, START};
 use crate::clinic::undo::{cancel, cluster_time_now, move_booking};
 use plantao_net::archive::{
-    ArchiveLocation, ArchiveSigner, ArchiveWritePermit, Catalog, FileKind, Head, SeriesListing,
+    ArchiveHead, ArchiveLocation, ArchiveSigner, ArchiveWritePermit, Catalog, FileKind, SeriesListing,
 };
 use plantao_net::time::parse_rfc3339;
 use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, LostFilePolicy, create_scratch_store, replay};
@@ -96,7 +96,7 @@ pub(crate) async fn without_one_key_exactly_that_patient_is_unreadable(clinic: &
     old.files.remove(&newest_keys);
     let signer = ArchiveSigner::from_seed(&[7; 32]);
     let grant = ArchiveWritePermit { node_key: signer.public(), ..ArchiveWritePermit::clone(&old.head.grant) };
-    let head = Head {
+    let head = ArchiveHead {
         grant: grant.sign(ArchiveKeys::derive_from_root(sources.root_key(), sources.cluster()).signer()),
         ..old.head.clone()
     };

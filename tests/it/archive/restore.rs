@@ -4,7 +4,7 @@ use super::{BackupFixture, ChildProcess, RECORD_TEXT, START};
 use crate::clinic::undo::{amend, cancel, cluster_time_now, list_bookings, read_record};
 use futures_util::TryStreamExt as _;
 use plantao_client::services::LINEARIZABLE;
-use plantao_net::archive::{ArchiveLocation, ArchiveSigner, ArchiveWritePermit, Catalog, Head, SeriesListing};
+use plantao_net::archive::{ArchiveHead, ArchiveLocation, ArchiveSigner, ArchiveWritePermit, Catalog, SeriesListing};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_local::local_cluster::NodeSpec;
 use plantao_node_store::crypto::RecoveryKey;
@@ -30,7 +30,7 @@ pub(crate) fn impossible_restore_is_refused_and_leaves_no_files(clinic: &BackupF
             ..ArchiveWritePermit::clone(&real.head.grant)
         };
         for (path, bytes) in
-            Catalog::sign(Head { grant: grant.sign(&forger), ..real.head }, real.files, &forger).index_files()
+            Catalog::sign(ArchiveHead { grant: grant.sign(&forger), ..real.head }, real.files, &forger).index_files()
         {
             place.write(&path, bytes).await.unwrap();
         }

@@ -2,7 +2,7 @@
 
 use plantao_client::services::{ActingPerson, LOCAL};
 use plantao_client::{Cluster, ConnectOptions, Id};
-use plantao_net::config::Contexts;
+use plantao_net::config::ContextsFile;
 use plantao_net::identity::ClientRole;
 use plantao_proto::public::v1;
 use plantao_test_harness::clinic::world::{NOON, book_request};
@@ -13,7 +13,7 @@ use rustix::process::Signal;
 fn connect(site: &SimulatedSite, name: &str, flags: &str) -> Cluster {
     issue_program_command(site, name, flags);
     let file = site.path(OFFICE).join("contexts.toml");
-    let (_, mut context) = Contexts::load_or_empty(&file).unwrap().get(None, &file).unwrap();
+    let (_, mut context) = ContextsFile::load_or_empty(&file).unwrap().get(None, &file).unwrap();
     (context.cert, context.key) =
         (file.with_file_name(format!("{name}.crt")), file.with_file_name(format!("{name}.key")));
     Cluster::open(&context, &ConnectOptions::default()).unwrap()

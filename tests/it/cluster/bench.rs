@@ -1,7 +1,7 @@
 //! `plantao bench` writes patients that nobody can delete, so it runs only if every node reports that the cluster is a trial.
 
 use plantao_client::services::LINEARIZABLE;
-use plantao_net::config::{Context, Contexts};
+use plantao_net::config::{Context, ContextsFile};
 use plantao_proto::public::v1::ListUnitsRequest;
 use plantao_test_harness::cli::CliRunner;
 use plantao_test_harness::clinic::world::{ClinicFixture, SOFTWARE};
@@ -28,7 +28,7 @@ async fn bench(world: &ClinicFixture, nodes: &[&str], language: &str) -> Output 
     };
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("config.toml");
-    let contexts = Contexts { current: Some("rede".to_owned()), contexts: [("rede".to_owned(), context)].into() };
+    let contexts = ContextsFile { current: Some("rede".to_owned()), contexts: [("rede".to_owned(), context)].into() };
     contexts.save(&file).unwrap();
     let settings = ["--config", file.to_str().unwrap(), "--lang", language];
     let bench = ["bench", "write", "--clients", "2", "--seconds", "1", "--warmup", "0", "--quiet"];

@@ -3,7 +3,7 @@
 use super::charts::DRILLS;
 use super::{Login, People, wait_for_report, wait_for_rotation};
 use plantao_client::{Cluster, ConnectOptions};
-use plantao_net::config::Contexts;
+use plantao_net::config::ContextsFile;
 use plantao_node_store::crypto::login_factors;
 use plantao_proto::public::v1::{self as wire, PlaceKind, PlaceState};
 use plantao_test_harness::site::SimulatedSite;
@@ -53,7 +53,7 @@ async fn data_of_the_last_release_supports_rotation_erasure_and_restore() {
 
     let file = site.path("contexts.toml");
     let context =
-        |name| Contexts::load_or_empty(&file).unwrap().get(Some(name), &file).map(|(_, context)| context).unwrap();
+        |name| ContextsFile::load_or_empty(&file).unwrap().get(Some(name), &file).map(|(_, context)| context).unwrap();
     let mut web_app = context("integration");
     (web_app.cert, web_app.key) = (site.path("centro/web/web.crt"), site.path("centro/web/web.key"));
     let [web_app, operator] =

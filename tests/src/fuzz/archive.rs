@@ -1,7 +1,7 @@
 //! The text files of an archive, which come from any disk that somebody plugs in.
 
 use plantao_client::Id;
-use plantao_net::archive::{ArchiveSigner, ErasedKey, ErasureList, FileName, Fork, Head, parse_chunk_path};
+use plantao_net::archive::{ArchiveHead, ArchiveSigner, ErasedKey, ErasureList, FileName, Fork, parse_chunk_path};
 
 /// Fuzzes file names in a series and lines of a head. Each must have exactly one meaning.
 pub(super) mod archive_text {
@@ -23,9 +23,9 @@ pub(super) mod archive_text {
         }
         if let Some(name) = FileName::parse(text) {
             assert_eq!(FileName::parse(&name.path(&[0; 32])), Some(name));
-            assert_eq!((Head::time_in_path(text), parse_chunk_path(text)), (None, None));
+            assert_eq!((ArchiveHead::time_in_path(text), parse_chunk_path(text)), (None, None));
         }
-        let _ = Head::time_in_path(text);
+        let _ = ArchiveHead::time_in_path(text);
     }
 }
 

@@ -61,7 +61,7 @@ pub(super) mod node_configuration {
 /// Fuzzes the CLI's file of contexts.
 pub(super) mod contexts {
     use super::*;
-    use plantao_net::config::Contexts;
+    use plantao_net::config::ContextsFile;
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         let good = "current = \"a\"\n[contexts.a]\ncluster = \"rede\"\nendpoints = [\"localhost:7400\"]\nca = \"ca.pem\"\n\
@@ -71,11 +71,11 @@ pub(super) mod contexts {
 
     pub(crate) fn run(data: &[u8]) {
         let file = file(data);
-        let Ok(read) = Contexts::load(file.path()) else { return };
+        let Ok(read) = ContextsFile::load(file.path()) else { return };
         let saved = tempfile::tempdir_in(file.path().parent().unwrap()).unwrap();
         let path = saved.path().join("config.toml");
         read.save(&path).unwrap();
-        assert_eq!(Contexts::load(&path).unwrap(), read, "what is saved is read back");
+        assert_eq!(ContextsFile::load(&path).unwrap(), read, "what is saved is read back");
         if let Some(current) = &read.current {
             let (name, _) = read.get(None, &path).unwrap();
             assert_eq!(&name, current);

@@ -9,7 +9,7 @@ use anyhow::Context as _;
 use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_net::identity;
-use plantao_net::identity::Scope;
+use plantao_net::identity::IdentityScope;
 use plantao_test_harness::cli::CliRunner;
 use plantao_test_harness::clinic::booking_client::BookingClient;
 use plantao_test_harness::command::{Workspace, find_program};
@@ -125,7 +125,7 @@ impl Deployment {
         restart_with_dns_names(&mut testbed, settings).await?;
 
         testbed.cluster.write_node_list()?;
-        testbed.cluster.issue_certificate(WEB_APP_IDENTITY, Scope::Cluster, identity::ClientRole::Web)?;
+        testbed.cluster.issue_certificate(WEB_APP_IDENTITY, IdentityScope::Cluster, identity::ClientRole::Web)?;
         let client = testbed.cluster.connect(&ConnectOptions::default())?;
         let policy = RetryPolicy {
             write_lifetime: RESPONSE_TIMEOUT,

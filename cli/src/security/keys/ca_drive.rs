@@ -10,7 +10,7 @@ use crate::session::{Session, context};
 use crate::{input, time};
 use plantao_client::{AdminNode, Cluster};
 use plantao_messages::say;
-use plantao_net::config::Contexts;
+use plantao_net::config::ContextsFile;
 use plantao_net::pki;
 use plantao_net::pki::{
     CertificateAuthority, CertificateTerms, FormerCa, IssuedCertificate, LeafSpec, PROGRAM_LIFETIME, Passphrase,
@@ -232,7 +232,7 @@ fn record_web_app_fingerprint(records: &mut [IssuedCertificate], identity: &str,
 
 fn save_ca_directory(directory: &Path, session: &Session) -> Result<(), Failure> {
     let path = context::contexts_path(&session.global)?;
-    let mut contexts = Contexts::load(&path).map_err(|error| contexts_file_failure(&error))?;
+    let mut contexts = ContextsFile::load(&path).map_err(|error| contexts_file_failure(&error))?;
     let (used, _) =
         contexts.get(session.global.context.as_deref(), &path).map_err(|error| contexts_file_failure(&error))?;
     if let Some(stored) = contexts.contexts.get_mut(&used) {

@@ -10,7 +10,7 @@ use crate::session::options::role_parser;
 use clap::Args;
 use plantao_client::{AdminNode, Cluster};
 use plantao_messages::say;
-use plantao_net::identity::{ClientRole, Identity, Scope, Slug};
+use plantao_net::identity::{ClientRole, Identity, IdentityScope, Slug};
 use plantao_net::pki::{CertificateAuthority, CertificateTerms, IssuedCertificate, LeafSpec};
 use plantao_net::transport::{CertificateProperties, CredentialsPaths};
 use plantao_text::text;
@@ -154,7 +154,7 @@ fn request(args: &IssueArgs, ca: &CertificateAuthority) -> Result<(LeafSpec, Slu
             let name = name.clone().unwrap_or_default();
             let identity = Identity::Unit {
                 cluster,
-                unit: parse::<Scope>("--unit", &args.unit)?,
+                unit: parse::<IdentityScope>("--unit", &args.unit)?,
                 kind: args.role.expect("--name requires --role"),
                 name: parse("--name", &name)?,
             };

@@ -9,7 +9,7 @@ use super::{contexts_path, known_nodes};
 use crate::session::options::GlobalOptions;
 use futures_util::future::{join_all, select_ok};
 use plantao_client::{Cluster, ConnectOptions};
-use plantao_net::config::{Context, Contexts, KnownNode, NodePorts};
+use plantao_net::config::{Context, ContextsFile, KnownNode, NodePorts};
 use plantao_proto::admin::v1::{GetStatusResponse, Member};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -21,7 +21,7 @@ const REFRESH_TIME_MAX: Duration = Duration::from_millis(700);
 /// Writes the members' addresses into a context that follows them. Returns `None` if the context is unchanged, for any reason.
 pub(crate) async fn sync_context_with_members(global: &GlobalOptions) -> Option<()> {
     let path = contexts_path(global).ok().filter(|_| global.admin_endpoint.is_empty())?;
-    let (name, context) = Contexts::load(&path).ok()?.get(global.context.as_deref(), &path).ok()?;
+    let (name, context) = ContextsFile::load(&path).ok()?.get(global.context.as_deref(), &path).ok()?;
     if !context.follow_members || context.admin_endpoints.is_empty() {
         return None;
     }
@@ -34,7 +34,7 @@ pub(crate) async fn sync_context_with_members(global: &GlobalOptions) -> Option<
     let answers = probe_addresses(&context, &members).await?;
     let nodes = choose_endpoints(&status, members, &answers, &context.nodes);
 
-    let mut contexts = Contexts::load(&path).ok()?;
+    let mut contexts = ContextsFile::load(&path).ok()?;
     let stored = contexts.contexts.get_mut(&name)?;
     stored.endpoints = nodes.iter().map(|node| node.endpoint.clone()).collect();
     stored.admin_endpoints = nodes.iter().filter_map(|node| Some(node.ports()?.admin())).collect();

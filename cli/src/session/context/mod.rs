@@ -7,7 +7,7 @@ mod moved_relay;
 
 use crate::failure::{Failure, error_chain};
 use crate::session::options::GlobalOptions;
-use plantao_net::config::{Context, Contexts, Error};
+use plantao_net::config::{Context, ContextsFile, Error};
 use std::path::PathBuf;
 
 pub(crate) use follow::sync_context_with_members;
@@ -26,7 +26,7 @@ pub(crate) struct ResolvedContext {
 pub(crate) fn contexts_path(global: &GlobalOptions) -> Result<PathBuf, Failure> {
     match &global.config {
         Some(path) => Ok(path.clone()),
-        None => Contexts::default_path().map_err(|_| Failure::NoContext { missing: "PLANTAO_CONFIG" }),
+        None => ContextsFile::default_path().map_err(|_| Failure::NoContext { missing: "PLANTAO_CONFIG" }),
     }
 }
 
@@ -81,7 +81,7 @@ fn override_with<T: Clone>(setting: &mut T, flag: Option<&T>) {
 
 fn load_from_file(global: &GlobalOptions) -> Result<Option<Context>, Failure> {
     let path = contexts_path(global)?;
-    let contexts = Contexts::load_or_empty(&path).map_err(|error| contexts_file_failure(&error))?;
+    let contexts = ContextsFile::load_or_empty(&path).map_err(|error| contexts_file_failure(&error))?;
     match contexts.get(global.context.as_deref(), &path) {
         Ok((name, context)) => Ok(Some(known_nodes::add_known_nodes(context, &name, &path))),
         Err(Error::NoCurrent) => Ok(None),

@@ -4,7 +4,7 @@
 use super::known_nodes;
 use futures_util::future::join_all;
 use plantao_client::{Cluster, ConnectOptions};
-use plantao_net::config::{Contexts, NodePorts};
+use plantao_net::config::{ContextsFile, NodePorts};
 use std::path::Path;
 
 /// Saves the relay's address as that of the only member that accepts calls, but only if the units answer through it.
@@ -14,7 +14,7 @@ pub(crate) async fn follow_moved_relay(
     path: &Path,
     options: &ConnectOptions,
 ) -> Option<()> {
-    let mut contexts = Contexts::load(path).ok()?;
+    let mut contexts = ContextsFile::load(path).ok()?;
     let (_, saved) = contexts.get(Some(name), path).ok()?;
     let mut context = known_nodes::add_known_nodes(saved, name, path);
     let mut callable = context.nodes.iter_mut().filter(|node| !node.behind_nat);

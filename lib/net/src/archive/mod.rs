@@ -43,7 +43,7 @@ pub use chunk_pruning::{ChunkCountAndBytes, ChunkPruning, ChunkTotals, UNREFEREN
 pub use copy::{ArchiveCopy, BackupProgress, OtherTimelinePolicy};
 pub use format::catalog::{Catalog, RestorablePeriod, restorable_periods};
 pub use format::erasures::{ErasedKey, ErasureList};
-pub use format::head::{ArchiveWritePermit, Head, SignedArchivePermit};
+pub use format::head::{ArchiveHead, ArchiveWritePermit, SignedArchivePermit};
 pub use format::lineage::{Fork, TimelineId};
 pub use format::name::{COPY_ID_FILE, FileKind, FileName, chunk_path, parse_chunk_path};
 pub use format::signature::{ArchiveSigner, PublicKey};

@@ -4,7 +4,7 @@
 use super::Error;
 use super::backend::FileMetadata;
 use super::format::catalog::{Catalog, SPARE_FOLDER, split_head_path, split_series_path};
-use super::format::head::Head;
+use super::format::head::ArchiveHead;
 use super::format::name::{FileName, parse_chunk_path};
 use super::format::sums;
 use super::location::ArchiveLocation;
@@ -62,6 +62,6 @@ fn belongs_to_series(path: &str) -> bool {
     let index = path.strip_prefix(SPARE_FOLDER).unwrap_or(path);
     FileName::parse(path).is_some()
         || sums::is_checksum_list_path(index)
-        || matches!(Head::head_file_extension(index), Some("sha256" | "sig" | "images" | "aside"))
+        || matches!(ArchiveHead::head_file_extension(index), Some("sha256" | "sig" | "images" | "aside"))
         || matches!(path, "grant.txt" | "grant.sig" | "network.pub" | "node.pub")
 }

@@ -36,7 +36,7 @@ fn archive(seed: u8, from: u64, to: u64) -> TestArchive {
         node: 1,
         node_key: signer.public(),
     };
-    let head = Head {
+    let head = ArchiveHead {
         grant: grant.sign(&cluster),
         recovery_slot: vec![1],
         former_keys: Vec::new(),
@@ -433,5 +433,5 @@ fn only_the_canonical_spelling_of_a_file_name_parses() {
         (file_name(FileKind::Log, 2, 3), "log/19700104T000000.000Z-000000000002-000000000003-00000-07070707.plt");
     assert_eq!((name.path(&[7; 32]).as_str(), FileName::parse(path)), (path, Some(name)));
     assert_eq!(FileName::parse(&path.replace("-00000-", "-+0000-")), None);
-    assert_eq!(Head::time_in_path(&archive(1, 1, 3).catalog.head.path()), Some(3 * DAY_MS));
+    assert_eq!(ArchiveHead::time_in_path(&archive(1, 1, 3).catalog.head.path()), Some(3 * DAY_MS));
 }

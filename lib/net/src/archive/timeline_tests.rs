@@ -20,7 +20,7 @@ fn series(node: u64, key: u8, incarnation: u32, lineage: &[Fork], at: RangeInclu
     };
     let files: Vec<FileName> = at.clone().zip(from_ms..).map(file).collect();
     let (grant, lineage, until_ms) = (grant.sign(&signer), lineage.to_vec(), files.last().unwrap().time_ms);
-    let head = Head {
+    let head = ArchiveHead {
         grant,
         recovery_slot: Vec::new(),
         incarnation,

@@ -1,7 +1,7 @@
 //! Leaf certificates as values: the description that a caller gives the CA, and the CA's result. Nothing here signs or writes.
 
 use super::{BACKDATED, Error, IssuedCertificate, LIFETIME_MAX};
-use crate::identity::{ClientRole, Identity, Scope, Slug};
+use crate::identity::{ClientRole, Identity, IdentityScope, Slug};
 use crate::transport::{CertificateProperties, Fingerprint};
 use std::fmt;
 use std::net::IpAddr;
@@ -79,7 +79,8 @@ impl LeafSpec {
     #[must_use]
     pub fn for_web_app(cluster: &Slug, node: u64) -> Self {
         let name = format!("node-{node}").parse().expect("letters, a hyphen and digits are a slug");
-        let identity = Identity::Unit { cluster: cluster.clone(), unit: Scope::Cluster, kind: ClientRole::Web, name };
+        let identity =
+            Identity::Unit { cluster: cluster.clone(), unit: IdentityScope::Cluster, kind: ClientRole::Web, name };
         Self { identity, names: Vec::new(), terms: CertificateTerms::leased() }
     }
 
@@ -88,7 +89,7 @@ impl LeafSpec {
     pub fn for_operator(cluster: &Slug, name: &Slug) -> Self {
         let identity = Identity::Unit {
             cluster: cluster.clone(),
-            unit: Scope::Cluster,
+            unit: IdentityScope::Cluster,
             kind: ClientRole::Operator,
             name: name.clone(),
         };

@@ -11,7 +11,7 @@ use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::read::Consistency;
 use crate::pipeline::{Draft, ReadContext, RequestHeader, role_of};
 use futures_util::future::BoxFuture;
-use plantao_net::identity::{Identity, Scope};
+use plantao_net::identity::{Identity, IdentityScope};
 use plantao_node_rules::clinic::people::NoteName;
 use plantao_node_rules::clinic::people::programs::{ProgramRow, program};
 use plantao_node_rules::command::ViaProgram;
@@ -109,7 +109,7 @@ impl Calls<'_> {
     /// Both the certificate and the person must be allowed there. An empty `person_units` allows every unit.
     fn acting_unit(&self, caller: &Caller, person_units: &[UnitId]) -> Result<Option<UnitId>, Error> {
         let certificate_unit = match &caller.leaf.identity {
-            Identity::Unit { unit: Scope::Unit(slug), .. } => Some(self.unit_by_slug(slug.as_str())?),
+            Identity::Unit { unit: IdentityScope::Unit(slug), .. } => Some(self.unit_by_slug(slug.as_str())?),
             _ => None,
         };
         let named_unit = caller.unit.as_deref().map(|slug| self.unit_by_slug(slug)).transpose()?;

@@ -41,7 +41,7 @@ use crate::journal::Journal;
 use crate::pipeline::index::SearchIndex;
 use crate::pipeline::provisional::Outbox;
 use crate::pipeline::provisional::forecast::ForecastView;
-use plantao_net::identity::{ClientRole, Identity, Scope};
+use plantao_net::identity::{ClientRole, Identity, IdentityScope};
 use plantao_node_base::clock::SharedClock;
 use plantao_node_base::entropy::{Entropy, SharedEntropy};
 use plantao_node_raft::consensus::{Consensus, Forwarder};
@@ -207,8 +207,8 @@ impl Requests {
         };
         let id = ActorId::from_bytes(identity.actor_id());
         let unit = match scope {
-            Scope::Cluster => None,
-            Scope::Unit(slug) => Some(self.unit_by_slug(slug.as_str())?),
+            IdentityScope::Cluster => None,
+            IdentityScope::Unit(slug) => Some(self.unit_by_slug(slug.as_str())?),
         };
         Ok(Actor { id, role: role_of(*kind).ok_or(Error::Denied)?, unit, via_program: None })
     }

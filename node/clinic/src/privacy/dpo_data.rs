@@ -109,7 +109,7 @@ impl Privacy<'_> {
             Grantee::Program { identity, .. } => {
                 let identity: Identity = identity.parse().map_err(|_| Error::Damaged)?;
                 let units = match &identity {
-                    Identity::Unit { unit: plantao_net::identity::Scope::Unit(slug), .. } => {
+                    Identity::Unit { unit: plantao_net::identity::IdentityScope::Unit(slug), .. } => {
                         vec![slug.as_str().to_owned()]
                     }
                     _ => Vec::new(),

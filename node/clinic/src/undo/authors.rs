@@ -11,7 +11,7 @@ use crate::pipeline::profiles::{PROFILE_PART, Profile, Profiles, certificates_by
 use crate::pipeline::{Error, role_of};
 use crate::scan::scan_rows;
 use plantao_client::Id;
-use plantao_net::identity::{Identity, Scope};
+use plantao_net::identity::{Identity, IdentityScope};
 use plantao_node_rules::rows::{PersonRow, prefix};
 use plantao_node_rules::{ActorId, Sealed, UnitId, rows};
 use std::collections::BTreeMap;
@@ -52,7 +52,7 @@ impl Undo<'_> {
         for id in ids {
             let units = match (rows::person(view, id)?, certificates.get(&id)) {
                 (Some(person), _) => Some(person.units),
-                (None, Some(Identity::Unit { unit: Scope::Unit(slug), .. })) => {
+                (None, Some(Identity::Unit { unit: IdentityScope::Unit(slug), .. })) => {
                     Some(Vec::from_iter(self.unit_by_slug(slug.as_str()).ok()))
                 }
                 (None, Some(_)) => Some(Vec::new()),
@@ -88,7 +88,7 @@ impl Undo<'_> {
     fn has_role_and_unit_of(&self, person: &PersonRow, place: &Identity) -> bool {
         let Identity::Unit { unit, kind, .. } = place else { return false };
         let works_there = match unit {
-            Scope::Unit(slug) => self
+            IdentityScope::Unit(slug) => self
                 .unit_by_slug(slug.as_str())
                 .is_ok_and(|unit| person.units.is_empty() || person.units.contains(&unit)),
             _ => person.units.is_empty(),

@@ -8,7 +8,7 @@ use anyhow::Context as _;
 use plantao_client::services::{ActingPerson, LINEARIZABLE};
 use plantao_client::{Cluster, ConnectOptions, Id};
 use plantao_messages::say;
-use plantao_net::identity::{ClientRole, Scope};
+use plantao_net::identity::{ClientRole, IdentityScope};
 use plantao_net::time::unix_ms;
 use plantao_node_local::local_cluster::LocalCluster;
 use plantao_node_store::crypto::login_factors;
@@ -178,7 +178,7 @@ async fn fill_clinic(web_app: &Cluster, manager: &Cluster, units: &[v1::Unit]) -
 
 fn connect_as(cluster: &LocalCluster, name: &str, kind: ClientRole) -> anyhow::Result<Cluster> {
     if !cluster.context(name).cert.exists() {
-        cluster.issue_certificate(name, Scope::Cluster, kind)?;
+        cluster.issue_certificate(name, IdentityScope::Cluster, kind)?;
     }
     Ok(Cluster::open(&cluster.context(name), &ConnectOptions::default())?)
 }

@@ -3,7 +3,7 @@
 use super::layout::{self, Endpoints, NodeFiles, NodeSpec};
 use super::node::Node;
 use super::{CLUSTER_TIME_MAX, ClusterOptions, Error, LocalCluster, process, sleep_or_time_out};
-use plantao_net::identity::{ClientRole, Identity, Scope, Slug};
+use plantao_net::identity::{ClientRole, Identity, IdentityScope, Slug};
 use plantao_net::pki;
 use plantao_net::pki::{CertificateAuthority, CertificateTerms, SubjectName};
 use plantao_proto::admin::v1 as admin;
@@ -72,7 +72,7 @@ impl LocalCluster {
     }
 
     /// Issues a further certificate into `identities/<file>.{crt,key}`, for [`Self::context`].
-    pub fn issue_certificate(&self, file: &str, unit: Scope, kind: ClientRole) -> Result<(), Error> {
+    pub fn issue_certificate(&self, file: &str, unit: IdentityScope, kind: ClientRole) -> Result<(), Error> {
         self.issue_identity(&self.ca()?, file, unit, kind)
     }
 
@@ -174,7 +174,7 @@ impl LocalCluster {
         for (file, kind) in
             [("sistema", ClientRole::Integration), ("operador", ClientRole::Operator), ("auditor", ClientRole::Auditor)]
         {
-            self.issue_identity(ca, file, Scope::Cluster, kind)?;
+            self.issue_identity(ca, file, IdentityScope::Cluster, kind)?;
         }
         Ok(())
     }
@@ -183,7 +183,7 @@ impl LocalCluster {
         &self,
         ca: &CertificateAuthority,
         file: &str,
-        unit: Scope,
+        unit: IdentityScope,
         kind: ClientRole,
     ) -> Result<(), Error> {
         let name: Slug = file.parse().map_err(|_| Error::NoSuchNode)?;

@@ -31,7 +31,7 @@ pub use process::{ReadyLine, parse_ready_line, resident_bytes, show_sockets_to_p
 
 use layout::{ClusterDescription, NodeFiles};
 use plantao_client::{Cluster, ConnectOptions};
-use plantao_net::config::{Context, Contexts};
+use plantao_net::config::{Context, ContextsFile};
 use plantao_net::identity::Slug;
 use plantao_proto::admin::v1 as admin;
 use process::{NodeProcess, Program};
@@ -456,7 +456,7 @@ impl LocalCluster {
     }
 
     fn write_contexts(&self) -> Result<(), Error> {
-        let mut contexts = Contexts { current: Some(CONTEXT.to_owned()), ..Contexts::default() };
+        let mut contexts = ContextsFile { current: Some(CONTEXT.to_owned()), ..ContextsFile::default() };
         contexts.contexts.insert(CONTEXT.to_owned(), self.context("sistema"));
         contexts.contexts.insert(format!("{CONTEXT}-auditoria"), self.context("auditor"));
         contexts.contexts.insert(format!("{CONTEXT}-operador"), self.context("operador"));

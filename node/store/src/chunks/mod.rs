@@ -77,7 +77,7 @@ pub use directory::index::{ChunkTotals, StoredChunk};
 pub use directory::layout::DirectoryScanReport;
 pub use directory::syscalls::FileObserver;
 pub use directory::{
-    ChunkDirectory, ChunkDirectoryOptions, ChunkRemovalInputs, DirectoryStats, Receipt, RemovalOutcome,
+    ChunkDirectory, ChunkDirectoryOptions, ChunkRemovalInputs, DirectoryStats, PutReceipt, RemovalOutcome,
 };
 pub use error::{ChunkFault, GetError, OpenStoreError, PutError, RemoveError};
 pub use set_digest::{ChunkSetDigest, PARTITIONS, partition_of};

@@ -8,7 +8,7 @@
 //! A call runs to its end even if the caller gives up, so a put is never left half done. Each waiting caller holds one
 //! chunk, so memory is bounded by the number of callers, and the callers limit that number themselves.
 
-use super::directory::{ChunkDirectory, ChunkRemovalInputs, Receipt, RemovalOutcome};
+use super::directory::{ChunkDirectory, ChunkRemovalInputs, PutReceipt, RemovalOutcome};
 use super::error::{GetError, PutError, RemoveError};
 use bytes::Bytes;
 use plantao_node_types::ChunkId;
@@ -38,7 +38,7 @@ impl ChunkStore {
 
     /// Runs [`ChunkDirectory::put`] on a worker. If the call is cancelled, the chunk is durable or absent, and the receipt is
     /// lost.
-    pub async fn put(&self, id: ChunkId, bytes: Bytes) -> Result<Receipt, PutError> {
+    pub async fn put(&self, id: ChunkId, bytes: Bytes) -> Result<PutReceipt, PutError> {
         self.run_on_worker(&self.writer_permits, move |directory| directory.put(id, &bytes))
             .await
             .unwrap_or(Err(PutError::Stopped))

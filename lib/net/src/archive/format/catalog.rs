@@ -1,7 +1,7 @@
 //! A catalog is a signed head with all files that the head lists. This module also computes the restorable periods.
 
 use super::erasures::ErasedKey;
-use super::head::Head;
+use super::head::ArchiveHead;
 use super::name::{FileKind, FileName};
 use super::signature::ArchiveSigner;
 use super::source::ArchiveSource;
@@ -67,14 +67,14 @@ pub fn restorable_periods<'a>(files: impl IntoIterator<Item = &'a FileName>, unt
 #[derive(Clone, Debug)]
 pub struct Catalog {
     /// The signed head.
-    pub head: Head,
+    pub head: ArchiveHead,
     /// Every file, with its SHA-256.
     pub files: BTreeMap<FileName, Digest>,
     /// The paths of unreadable lists. Their files are missing from `files`.
     pub lost_lists: Vec<String>,
     /// The length of each file. Lists written by early releases have no lengths.
     lengths: BTreeMap<FileName, u64>,
-    /// Whether the disk or bucket has the marker file at [`Head::set_aside_marker_path`].
+    /// Whether the disk or bucket has the marker file at [`ArchiveHead::set_aside_marker_path`].
     pub(crate) is_set_aside: bool,
     /// The lists, the signature and the head, with their paths in the series, in write order.
     index: Vec<(String, Bytes)>,
@@ -82,13 +82,13 @@ pub struct Catalog {
 
 impl Catalog {
     /// Makes the lists of `files` and signs their head.
-    pub fn sign(head: Head, files: BTreeMap<FileName, Digest>, signer: &ArchiveSigner) -> Self {
+    pub fn sign(head: ArchiveHead, files: BTreeMap<FileName, Digest>, signer: &ArchiveSigner) -> Self {
         Self::sign_with_lengths(head, files, BTreeMap::new(), signer)
     }
 
     /// Like [`Self::sign`], and also lists file lengths, so that a check detects a truncated file without reading it.
     pub fn sign_with_lengths(
-        head: Head,
+        head: ArchiveHead,
         files: BTreeMap<FileName, Digest>,
         lengths: BTreeMap<FileName, u64>,
         signer: &ArchiveSigner,
@@ -137,7 +137,7 @@ impl Catalog {
         for folder in FOLDERS {
             let at = format!("{series}/{folder}{path}");
             if let (Some(text), Some(signature)) = (from.read(&at).await?, from.read(&signature_path(&at)).await?)
-                && let Some(head) = Head::parse(&text, &signature)
+                && let Some(head) = ArchiveHead::parse(&text, &signature)
                 && (head.series() == series && head.path() == path)
             {
                 signed_head = Some((head, text, signature));
@@ -258,5 +258,5 @@ pub(crate) fn split_series_path(path: &str) -> Option<(&str, &str)> {
 pub(crate) fn split_head_path(path: &str) -> Option<(&str, &str)> {
     let (series, path) = split_series_path(path)?;
     let path = path.strip_prefix(SPARE_FOLDER).unwrap_or(path);
-    (Head::head_file_extension(path) == Some("sha256")).then_some((series, path))
+    (ArchiveHead::head_file_extension(path) == Some("sha256")).then_some((series, path))
 }

@@ -105,7 +105,7 @@ impl SignedArchivePermit {
 
 /// The fields of a head, apart from its lists of files.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Head {
+pub struct ArchiveHead {
     /// The grant of the node that wrote the head.
     pub grant: SignedArchivePermit,
     /// The root key, encrypted with the recovery key.
@@ -126,7 +126,7 @@ pub struct Head {
     pub erased: Vec<ErasedKey>,
 }
 
-impl Head {
+impl ArchiveHead {
     /// Returns the number of the recovery key that decrypts this archive. Each key rotation adds one.
     pub fn recovery_key_number(&self) -> u32 {
         u32::try_from(self.former_keys.len() + 1).unwrap_or(u32::MAX)

@@ -10,7 +10,8 @@ use super::series::{ArchiveSeries, SeriesWriteOptions};
 use super::settings::ArchiveSettings;
 use super::writer::{ArchiveWriter, ArchiveWriterSources};
 use plantao_net::archive::{
-    ArchiveLocation, ArchiveSigner, ArchiveWritePermit, FileName, Head, PublicKey, RestorablePeriod, SeriesListing,
+    ArchiveHead, ArchiveLocation, ArchiveSigner, ArchiveWritePermit, FileName, PublicKey, RestorablePeriod,
+    SeriesListing,
 };
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_clinic::metrics;
@@ -58,7 +59,7 @@ pub enum ArchiveState {
 pub struct ArchiveStatus {
     pub state: ArchiveState,
     /// The newest head of the archive.
-    pub head: Option<Head>,
+    pub head: Option<ArchiveHead>,
     /// The periods of time that the archive can rebuild.
     pub periods: Vec<RestorablePeriod>,
     /// Total size of the listed files.
@@ -357,7 +358,7 @@ impl Archiver {
         if is_lost {
             self.record_lost_files().await;
         }
-        let head = Head {
+        let head = ArchiveHead {
             grant,
             recovery_slot: recovery_slot.0,
             incarnation: identity.incarnation,

@@ -10,8 +10,8 @@ use super::error::ArchiveWriteError;
 use super::retention::{self, FileSizes, RetentionPolicy};
 use minicbor::Encode;
 use plantao_net::archive::{
-    ArchiveLocation, ArchiveSigner, ArchiveSource as _, Catalog, Digest, ErasedKey, FileKind, FileName, Fork, Head,
-    KEPT_DAYS_MIN, RestorablePeriod, SeriesListing, sha256,
+    ArchiveHead, ArchiveLocation, ArchiveSigner, ArchiveSource as _, Catalog, Digest, ErasedKey, FileKind, FileName,
+    Fork, KEPT_DAYS_MIN, RestorablePeriod, SeriesListing, sha256,
 };
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_base::work::blocking;
@@ -46,7 +46,7 @@ pub(super) struct StagedFile {
 pub(super) struct ArchiveSeries {
     target: SeriesWriteOptions,
     location: ArchiveLocation,
-    head: Head,
+    head: ArchiveHead,
     /// The files that the next head will list.
     digests: BTreeMap<FileName, Digest>,
     sizes: FileSizes,
@@ -64,7 +64,7 @@ impl ArchiveSeries {
     pub(super) fn open(
         target: SeriesWriteOptions,
         location: ArchiveLocation,
-        mut head: Head,
+        mut head: ArchiveHead,
         survey: &SeriesListing,
     ) -> Self {
         let folder = format!("{}/", head.series());
@@ -85,7 +85,7 @@ impl ArchiveSeries {
                 BTreeSet::new(),
             ]
             .into(),
-            head: Head {
+            head: ArchiveHead {
                 until_ms: own_catalog.map_or(0, |catalog| catalog.head.until_ms),
                 erased: own_catalog.map(|catalog| catalog.head.erased.clone()).unwrap_or_default(),
                 ..head
@@ -140,7 +140,7 @@ impl ArchiveSeries {
     }
 
     /// The last head that was published.
-    pub(super) fn head(&self) -> &Head {
+    pub(super) fn head(&self) -> &ArchiveHead {
         &self.head
     }
 
@@ -307,7 +307,7 @@ impl ArchiveSeries {
         }
         let timeline = self.sizes.keys().filter(|name| matches!(name.kind, FileKind::Snapshot | FileKind::Log));
         let until_ms = timeline.map(|name| name.time_ms).chain(until_ms).max().unwrap_or_default();
-        let head = Head { sequence: self.head.sequence + 1, until_ms, ..self.head.clone() };
+        let head = ArchiveHead { sequence: self.head.sequence + 1, until_ms, ..self.head.clone() };
         let (files, sizes, signer) = (self.digests.clone(), self.sizes.clone(), Arc::clone(&self.target.signer));
         let catalog = blocking(move || Catalog::sign_with_lengths(head, files, sizes, &signer))
             .await

@@ -10,8 +10,8 @@ use minicbor::Decode;
 use minicbor::bytes::ByteVec;
 use plantao_net::archive;
 use plantao_net::archive::{
-    ArchiveLocation, ArchiveSource as _, Catalog, FileKind, FileName, Head, RestorablePeriod, SeriesListing, Timeline,
-    TimelineChoiceError, Timelines, chunk_path, parse_chunk_path, sha256,
+    ArchiveHead, ArchiveLocation, ArchiveSource as _, Catalog, FileKind, FileName, RestorablePeriod, SeriesListing,
+    Timeline, TimelineChoiceError, Timelines, chunk_path, parse_chunk_path, sha256,
 };
 use plantao_node_rules::{Changes, ChunkId, ClusterId, CopyId};
 use plantao_node_store::crypto::archive_cipher::ArchiveKeys;
@@ -190,7 +190,7 @@ impl ArchiveSources {
     }
 
     /// Returns the most recent head of the timeline to restore.
-    pub fn newest_head(&self) -> &Head {
+    pub fn newest_head(&self) -> &ArchiveHead {
         &self.chosen.catalogs[0].head
     }
 
@@ -457,7 +457,7 @@ impl DamageReport {
     /// an older state.
     fn new(catalogs: &[Catalog], damaged_heads: Vec<String>) -> Self {
         let whole_ms = catalogs.iter().filter(|one| one.lost_lists.is_empty()).map(|one| one.head.until_ms).max();
-        let heads = damaged_heads.into_iter().map(|path| (Head::time_in_path(&path).unwrap_or(i64::MAX), path));
+        let heads = damaged_heads.into_iter().map(|path| (ArchiveHead::time_in_path(&path).unwrap_or(i64::MAX), path));
         let lists = catalogs.iter().flat_map(|one| one.lost_lists.iter().map(|path| (one.head.until_ms, path.clone())));
         let mut damage = Self::default();
         for (until_ms, path) in heads.chain(lists) {
@@ -473,7 +473,7 @@ impl DamageReport {
 pub(super) struct ListedArchiveFile<'a> {
     pub(super) name: &'a FileName,
     digest: &'a archive::Digest,
-    head: &'a Head,
+    head: &'a ArchiveHead,
 }
 
 impl<'a> ListedArchiveFile<'a> {
@@ -488,12 +488,12 @@ impl<'a> ListedArchiveFile<'a> {
     }
 }
 
-fn cluster_of(head: &Head) -> ClusterId {
+fn cluster_of(head: &ArchiveHead) -> ClusterId {
     ClusterId::from_bytes(*head.grant.cluster_id.as_bytes())
 }
 
 /// Tries each distinct recovery slot only once, because an attempt takes a second.
-fn open_recovery_slot<'a>(heads: impl Iterator<Item = &'a Head>, phrase: &RecoveryKey) -> Option<RootKey> {
+fn open_recovery_slot<'a>(heads: impl Iterator<Item = &'a ArchiveHead>, phrase: &RecoveryKey) -> Option<RootKey> {
     let slots: BTreeSet<(ClusterId, &[u8])> =
         heads.map(|head| (cluster_of(head), head.recovery_slot.as_slice())).collect();
     slots

@@ -40,11 +40,15 @@ fn stored_chunk_is_readable_listed_and_has_owner_only_permissions() {
     let directory = testing::open(home.path());
     assert!(directory.open_findings().is_new);
     let receipt = directory.put(chunk_id(&bytes(1)), &bytes(1)).unwrap();
-    let expected =
-        Receipt { id: chunk_id(&bytes(1)), bytes: 10_000, incarnation: directory.incarnation(), already_stored: false };
+    let expected = PutReceipt {
+        id: chunk_id(&bytes(1)),
+        bytes: 10_000,
+        incarnation: directory.incarnation(),
+        already_stored: false,
+    };
     assert_eq!(receipt, expected);
     assert_eq!(directory.get(receipt.id).unwrap(), bytes(1));
-    assert_eq!(directory.put(receipt.id, &bytes(1)).unwrap(), Receipt { already_stored: true, ..expected });
+    assert_eq!(directory.put(receipt.id, &bytes(1)).unwrap(), PutReceipt { already_stored: true, ..expected });
     let path = testing::chunk_path(home.path(), &receipt.id);
     assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
     assert_eq!(fs::metadata(path.parent().unwrap()).unwrap().permissions().mode() & 0o777, 0o700);

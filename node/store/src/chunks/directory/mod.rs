@@ -50,7 +50,7 @@ pub struct ChunkDirectoryOptions {
 
 /// Confirms that a chunk is durable on this node: its file is verified and synced.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Receipt {
+pub struct PutReceipt {
     pub id: ChunkId,
     /// Size of the chunk's file.
     pub bytes: u32,
@@ -264,7 +264,7 @@ impl ChunkDirectory {
     ///
     /// # Errors
     /// See [`PutError`]. After an error the chunk may not be durable, and a retry is safe.
-    pub fn put(&self, id: ChunkId, bytes: &[u8]) -> Result<Receipt, PutError> {
+    pub fn put(&self, id: ChunkId, bytes: &[u8]) -> Result<PutReceipt, PutError> {
         if bytes.is_empty() || bytes.len() > CHUNK_BYTES_MAX {
             return Err(PutError::Size { bytes: bytes.len(), bytes_max: CHUNK_BYTES_MAX });
         }
@@ -289,7 +289,7 @@ impl ChunkDirectory {
             DirectorySyncError::OwnSync(source) => PutError::Sync(source),
             DirectorySyncError::OtherSync => PutError::Poisoned,
         })?;
-        Ok(Receipt { id, bytes: length, incarnation: instance.incarnation, already_stored })
+        Ok(PutReceipt { id, bytes: length, incarnation: instance.incarnation, already_stored })
     }
 
     fn confirm_existing_copy(&self, id: ChunkId, length: u32) -> Result<bool, PutError> {
