@@ -12,13 +12,14 @@
 use anyhow::{Context, bail, ensure};
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, ConnectOptions, Id};
+use plantao_net::time::millis;
 use plantao_node_local::local_cluster::checks::check_acknowledged_writes;
 use plantao_node_local::local_cluster::load::{LoadFixture, LoadOptions, WriteLedger, WriteLoad, WriteMix};
 use plantao_node_local::local_cluster::{Error, LocalCluster, Timers};
 use plantao_proto::public::v1;
 use plantao_synthetic::bench::ImageGenerator;
 use plantao_test_harness::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, run_until_signal,
+    CommandRun, CommonOptions, Workspace, exit_code, pass_or_fail, print_line, run_until_signal,
 };
 use plantao_test_harness::seed::SeededRng;
 use serde::Serialize;

@@ -7,11 +7,12 @@
 
 use anyhow::Context;
 use plantao_client::ConnectOptions;
+use plantao_net::time::millis;
 use plantao_node_local::local_cluster::{LocalCluster, Node, Timers};
 use plantao_synthetic::bench;
 use plantao_synthetic::bench::{BenchKind, BenchOptions};
 use plantao_test_harness::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, run_until_signal,
+    CommandRun, CommonOptions, Workspace, exit_code, pass_or_fail, print_line, run_until_signal,
 };
 use serde::Serialize;
 use std::collections::BTreeMap;

@@ -6,12 +6,12 @@
 use crate::etcd::{Etcd, NoEtcd};
 use anyhow::Context;
 use plantao_client::ConnectOptions;
+use plantao_net::time::millis;
 use plantao_node_local::local_cluster::load::{LoadOptions, WriteLoad};
 use plantao_node_local::local_cluster::{LocalCluster, Timers};
 use plantao_test_harness::clinic::final_checks::FinalChecks;
 use plantao_test_harness::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, median_and_worst, millis, pass_or_fail, print_line,
-    run_until_signal,
+    CommandRun, CommonOptions, Workspace, exit_code, median_and_worst, pass_or_fail, print_line, run_until_signal,
 };
 use rustix::process::{Pid, Signal, kill_process};
 use serde::Serialize;

@@ -4,12 +4,13 @@
 use anyhow::{Context, bail};
 use plantao_client::images::{FileSource, ImageSource, digest};
 use plantao_client::{ConnectOptions, Id};
+use plantao_net::time::millis;
 use plantao_node_local::local_cluster::load::{LoadFixture, WriteMix};
 use plantao_node_local::local_cluster::{LocalCluster, Timers};
 use plantao_synthetic::bench::ImageGenerator;
 use plantao_test_harness::cli::CliRunner;
 use plantao_test_harness::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, find_program, millis, parse_bytes, pass_or_fail, print_line,
+    CommandRun, CommonOptions, Workspace, exit_code, find_program, parse_bytes, pass_or_fail, print_line,
     run_until_signal,
 };
 use plantao_test_harness::machine::usage::peak_resident_bytes;

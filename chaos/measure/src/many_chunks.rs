@@ -4,12 +4,13 @@
 
 use anyhow::{Context, bail};
 use plantao_client::{Cluster, ConnectOptions};
+use plantao_net::time::millis;
 use plantao_node_local::local_cluster::load::{LoadFixture, WriteMix};
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
 use plantao_synthetic::bench::ImageGenerator;
 use plantao_test_harness::cli::CliRunner;
 use plantao_test_harness::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, find_program, median_and_worst, millis, parse_bytes, pass_or_fail,
+    CommandRun, CommonOptions, Workspace, exit_code, find_program, median_and_worst, parse_bytes, pass_or_fail,
     print_line, run_until_signal,
 };
 use plantao_test_harness::machine::usage::{bytes_read_so_far, peak_resident_bytes};

@@ -10,6 +10,7 @@
 
 use anyhow::{Context, bail, ensure};
 use plantao_client::{AdminNode, Cluster, ConnectOptions};
+use plantao_net::time::millis;
 use plantao_node_local::local_cluster::checks::{
     AcknowledgedWritesReport, OverlapReport, check_acknowledged_writes, find_overlaps,
 };
@@ -18,7 +19,7 @@ use plantao_node_local::local_cluster::{LocalCluster, NodeSpec, Timers};
 use plantao_proto::admin::v1::{self as admin, MemberChange};
 use plantao_test_harness::cli::CliRunner;
 use plantao_test_harness::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, find_program, millis, pass_or_fail, print_line, run_until_signal,
+    CommandRun, CommonOptions, Workspace, exit_code, find_program, pass_or_fail, print_line, run_until_signal,
 };
 use serde::Serialize;
 use serde_json::Value;

@@ -12,6 +12,7 @@ use anyhow::Context;
 use hostile_client::TargetNode;
 use plantao_client::services::LOCAL;
 use plantao_client::{Cluster, ConnectOptions, Id};
+use plantao_net::time::millis;
 use plantao_net::transport::{ClientConnection, ClientTls, Credentials, CredentialsPaths, TlsVersions};
 use plantao_node_local::local_cluster::load::{LoadOptions, WriteLoad};
 use plantao_node_local::local_cluster::{LocalCluster, Timers};
@@ -20,7 +21,7 @@ use plantao_synthetic::bench;
 use plantao_synthetic::bench::{BenchKind, BenchOptions, ImageGenerator};
 use plantao_test_harness::clinic::final_checks::FinalChecks;
 use plantao_test_harness::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, run_until_signal,
+    CommandRun, CommonOptions, Workspace, exit_code, pass_or_fail, print_line, run_until_signal,
 };
 use serde::Serialize;
 use std::collections::BTreeMap;

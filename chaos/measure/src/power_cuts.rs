@@ -6,13 +6,14 @@
 
 use anyhow::Context;
 use plantao_client::ConnectOptions;
+use plantao_net::time::millis;
 use plantao_node_local::local_cluster::load::{LoadOptions, WriteLoad, WriteMix};
 use plantao_node_local::local_cluster::{LocalCluster, Timers};
 use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, LostFilePolicy, create_scratch_store, replay};
 use plantao_node_store::crypto::RecoveryKey;
 use plantao_test_harness::clinic::final_checks::{self, FinalChecks};
 use plantao_test_harness::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, median_and_worst, millis, print_line, run_until_signal,
+    CommandRun, CommonOptions, Workspace, exit_code, median_and_worst, print_line, run_until_signal,
 };
 use plantao_test_harness::machine::disks::{LossyDisk, missing_prerequisite};
 use plantao_test_harness::network::namespace::SetupError;

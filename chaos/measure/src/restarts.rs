@@ -4,9 +4,10 @@
 use anyhow::Context;
 use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, ConnectOptions, Id};
+use plantao_net::time::millis;
 use plantao_node_local::local_cluster::LocalCluster;
 use plantao_proto::public::v1::{RegisterUnitRequest, Unit};
-use plantao_test_harness::command::{millis, pass_or_fail, print_line};
+use plantao_test_harness::command::{pass_or_fail, print_line};
 use serde::Serialize;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;

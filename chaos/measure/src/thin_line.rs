@@ -12,14 +12,15 @@
 
 use anyhow::{Context, bail};
 use plantao_client::{AdminNode, Cluster, ConnectOptions};
+use plantao_net::time::millis;
 use plantao_node_local::local_cluster::load::{
     AcknowledgedWrite, LoadFixture, LoadOptions, ObjectKind, WriteLedger, WriteLoad, WriteMix,
 };
 use plantao_node_local::local_cluster::{LocalCluster, Timers};
 use plantao_synthetic::bench::ImageGenerator;
 use plantao_test_harness::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, median_and_worst, micros, millis, parse_bytes, pass_or_fail,
-    percentile, print_line, run_until_signal,
+    CommandRun, CommonOptions, Workspace, exit_code, median_and_worst, micros, parse_bytes, pass_or_fail, percentile,
+    print_line, run_until_signal,
 };
 use plantao_test_harness::network::virtual_network::{LinkShape, VirtualNetwork};
 use serde::Serialize;

@@ -10,11 +10,10 @@ use crate::process::link_faults::LinkFaults;
 use crate::process::testbed::Testbed;
 use anyhow::Context;
 use plantao_client::ConnectOptions;
+use plantao_net::time::millis;
 use plantao_node_local::local_cluster::load::{LoadOptions, WriteLoad};
 use plantao_test_harness::clinic::final_checks::FinalChecks;
-use plantao_test_harness::command::{
-    CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, run_until_signal,
-};
+use plantao_test_harness::command::{CommonOptions, Workspace, exit_code, pass_or_fail, print_line, run_until_signal};
 use serde::Serialize;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};

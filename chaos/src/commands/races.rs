@@ -14,12 +14,11 @@ use crate::workload::{AGENDA_START_MS, read_full_agenda, send_write};
 use anyhow::{Context, bail};
 use futures_util::stream::{self, StreamExt};
 use plantao_client::{Cluster, ConnectOptions, Id};
+use plantao_net::time::millis;
 use plantao_node_local::local_cluster::checks::{OverlapReport, find_overlaps};
 use plantao_proto::public::v1;
 use plantao_test_harness::clinic::final_checks::{print_replica_checks, replicas_are_equal};
-use plantao_test_harness::command::{
-    CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, run_until_signal,
-};
+use plantao_test_harness::command::{CommonOptions, Workspace, exit_code, pass_or_fail, print_line, run_until_signal};
 use plantao_test_harness::seed::SeededRng;
 use serde::Serialize;
 use std::collections::BTreeMap;

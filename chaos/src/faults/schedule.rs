@@ -6,6 +6,7 @@
 //! ```
 
 use super::kinds::{CLOCK_JUMPS_MS, FailingDiskCall, Fault, FaultKind, FaultTarget, SurvivingWrites};
+use plantao_net::time::millis;
 use plantao_test_harness::seed::SeededRng;
 use serde::Serialize;
 use std::time::Duration;
@@ -71,7 +72,6 @@ pub(crate) fn draw_schedule(
     length: Duration,
 ) -> Vec<PlannedFault> {
     let mut rng = SeededRng::new(seed, 0x00fa_0175);
-    let millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
     let Some(spans) = profile.timing_ranges_ms() else {
         let fault = Fault::Isolate(FaultTarget::Node(nodes.saturating_sub(1)));
         let is_planned = kinds.contains(&fault.kind()) && length > FIRST_FAULT_DELAY;

@@ -8,6 +8,7 @@ use anyhow::Context;
 use futures_util::future::join_all;
 use plantao_client::Cluster;
 use plantao_net::identity::{ClientRole, Identity, Slug};
+use plantao_net::time::signed_millis;
 use plantao_net::transport::CredentialsPaths;
 use plantao_node::bootstrap::init;
 use plantao_node::setup::join;
@@ -244,7 +245,7 @@ impl SimCluster {
     /// the transfer, because a leader never chooses a silent node. Returns `false` if the cluster has no leader afterwards.
     async fn transfer_to_stalled_node(&self, operator: &Cluster, stall: Duration) -> bool {
         let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-        let until = i64::try_from((now + POLICY_PAUSE).as_millis()).unwrap_or(i64::MAX);
+        let until = signed_millis((now + POLICY_PAUSE));
         if !set_leader_policy(operator, Change::PauseUntilMs(until)).await {
             return true;
         }

@@ -27,6 +27,7 @@ use anyhow::Context;
 use futures_util::future::{join_all, select};
 use plantao_client::Cluster;
 use plantao_net::identity::ClientRole;
+use plantao_net::time::signed_millis;
 use plantao_test_harness::command::nanos;
 use serde::Serialize;
 use std::cell::{Cell, RefCell};
@@ -132,7 +133,7 @@ impl WorkloadWorld for SimulatedWorld {
 
     fn unix_ms(&self) -> i64 {
         let since_epoch = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-        i64::try_from(since_epoch.as_millis()).unwrap_or(i64::MAX)
+        signed_millis(since_epoch)
     }
 
     fn cluster(&self, number: u32) -> Cluster {

@@ -2,6 +2,7 @@
 //! deterministic.
 
 use crate::workload::history::Call;
+use plantao_net::time::millis;
 use plantao_node_raft::consensus::status::RaftStatus;
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -25,7 +26,7 @@ impl RunTrace {
     pub(crate) fn add_statuses(&mut self, time: Duration, nodes: &BTreeMap<u64, RaftStatus>) -> io::Result<()> {
         for (&id, status) in nodes {
             let words = [
-                u64::try_from(time.as_millis()).unwrap_or(u64::MAX),
+                millis(time),
                 id,
                 status.term,
                 status.last_index,

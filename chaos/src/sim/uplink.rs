@@ -7,8 +7,9 @@
 use super::cluster::{SimCluster, SimOptions, build_simulation};
 use anyhow::{Context as _, anyhow};
 use plantao_net::identity::ClientRole;
+use plantao_net::time::millis;
 use plantao_test_harness::clinic::booking_client::BookingClient;
-use plantao_test_harness::command::{median_and_worst, millis};
+use plantao_test_harness::command::median_and_worst;
 use serde::Serialize;
 use std::cell::RefCell;
 use std::rc::Rc;

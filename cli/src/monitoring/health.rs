@@ -7,6 +7,7 @@ use crate::session::Session;
 use plantao_client::Cluster;
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, format_decimal};
+use plantao_net::time::millis;
 use plantao_proto::admin::v1::GetHealthResponse;
 use plantao_text::Phrase;
 use std::time::{Duration, Instant};
@@ -91,7 +92,7 @@ fn health_report(probes: &[HealthProbe], lang: Lang) -> Report {
             node_id: Option<u64> = answer.map(|answer| answer.node_id),
             name: Option<String> = answer.map(|answer| answer.node_name.clone()),
             healthy: bool = probe.healthy(),
-            took_ms: u64 = u64::try_from(probe.latency.as_millis()).unwrap_or(u64::MAX),
+            took_ms: u64 = millis(probe.latency),
             leader_id: Option<u64> = answer.map(|answer| answer.leader_id).filter(|leader| *leader != 0),
             term: Option<u64> = answer.map(|answer| answer.term),
             applied_index: Option<u64> = answer.map(|answer| answer.applied_index),

@@ -4,7 +4,7 @@
 
 use crate::error::Refusal;
 use crate::retry::WRITE_LIFETIME_MAX;
-use plantao_net::time::unix_ms;
+use plantao_net::time::{signed_millis, unix_ms};
 use plantao_net::transport::TimeFloor;
 use plantao_proto::public::v1::RequestHeader;
 use plantao_text::code;
@@ -44,7 +44,7 @@ impl ClusterClock {
         // The node sends its clock only if no attempt of the request was applied.
         let cluster_ms = refusal.clock_ms?;
         let left_ms = header.not_after_ms.saturating_sub(self.now_ms());
-        let max_ms = i64::try_from(WRITE_LIFETIME_MAX.as_millis()).unwrap_or(i64::MAX);
+        let max_ms = signed_millis(WRITE_LIFETIME_MAX);
         if !(1..=max_ms).contains(&left_ms) {
             // The deadline is invalid by the local clock too, so clock skew is not the cause.
             return None;

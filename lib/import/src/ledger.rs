@@ -6,6 +6,7 @@ use plantao_client::error::Error;
 use plantao_client::images::PutError;
 use plantao_import_read::{Export, ExportPosition, Fault, PartOutline, Phase, ReadStatus, SourceProblem};
 use plantao_net::id::Id;
+use plantao_net::time::millis;
 use plantao_text::code;
 use std::sync::Arc;
 use std::time::Instant;
@@ -329,7 +330,7 @@ impl<'a> OutcomeLedger<'a> {
             (self.report.duplicates, self.report.duplicate_count) = (Vec::new(), 0);
         }
         self.report.causes.sort_by_key(|cause| (std::cmp::Reverse(cause.count), cause.what, cause.code));
-        self.report.elapsed_ms = u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX);
+        self.report.elapsed_ms = millis(self.began.elapsed());
         self.report
     }
 

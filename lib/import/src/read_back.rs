@@ -11,6 +11,7 @@ use plantao_client::error::Error;
 use plantao_client::images::ReadError;
 use plantao_import_read::{Export, ExportPosition, Phase};
 use plantao_net::id::Id;
+use plantao_net::time::millis;
 use plantao_proto::public::v1;
 use plantao_text::{Phrase, code};
 use serde::Serialize;
@@ -220,7 +221,7 @@ impl Importer {
             ledger.advance_progress(batch.len());
         }
         ledger.advance_progress(usize::try_from(report.skipped).unwrap_or(0));
-        report.elapsed_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
+        report.elapsed_ms = millis(started.elapsed());
         Ok(report)
     }
 }

@@ -7,7 +7,7 @@ use jiff::{SignedDuration, Timestamp};
 use plantao_text::Phrase;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// 1900-01-01T00:00:00Z.
 pub const TIME_MS_MIN: i64 = -2_208_988_800_000;
@@ -123,18 +123,25 @@ pub fn format_rfc3339(ms: i64) -> Option<String> {
     Some(format!("{time}Z"))
 }
 
+/// Returns the whole milliseconds of `duration`, or `u64::MAX` if there are more.
+pub fn millis(duration: Duration) -> u64 {
+    u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
+}
+
+/// Like [`millis`], for arithmetic with timestamps.
+pub fn signed_millis(duration: Duration) -> i64 {
+    i64::try_from(duration.as_millis()).unwrap_or(i64::MAX)
+}
+
 /// Milliseconds since 1970 UTC at `at`, kept within the years 1900 to 9999.
 pub fn unix_ms(at: SystemTime) -> i64 {
-    let ms = match at.duration_since(UNIX_EPOCH) {
-        Ok(since) => i64::try_from(since.as_millis()).unwrap_or(TIME_MS_MAX),
-        Err(before) => i64::try_from(before.duration().as_millis()).map_or(TIME_MS_MIN, |ms| -ms),
-    };
+    let ms = at.duration_since(UNIX_EPOCH).map_or_else(|before| -signed_millis(before.duration()), signed_millis);
     ms.clamp(TIME_MS_MIN, TIME_MS_MAX)
 }
 
 /// Parses a duration with its units, such as `250ms`, `30s`, `5min`, `1h30min` or `7d`. A day has 24 hours.
 #[must_use]
-pub fn parse_duration(text: &str) -> Option<std::time::Duration> {
+pub fn parse_duration(text: &str) -> Option<Duration> {
     // The library would take the time of day `14:30:00` for a duration.
     let span: jiff::Span = text.trim().parse().ok().filter(|_| !text.contains(':'))?;
     span.to_duration(jiff::SpanRelativeTo::days_are_24_hours()).ok()?.try_into().ok()

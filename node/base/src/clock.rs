@@ -1,9 +1,10 @@
 //! The wall clock. Components take it as a constructor argument, so that tests and simulations can supply their own.
 
+use plantao_net::time::unix_ms;
 use plantao_node_types::ClusterTime;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::SystemTime;
 
 /// The wall clock of this node, in milliseconds UTC. It may jump; nothing that must be ordered relies on it.
 pub trait Clock: Send + Sync + 'static {
@@ -19,11 +20,7 @@ pub struct SystemClock;
 
 impl Clock for SystemClock {
     fn now(&self) -> ClusterTime {
-        let millis = match SystemTime::now().duration_since(UNIX_EPOCH) {
-            Ok(since) => i64::try_from(since.as_millis()).unwrap_or(i64::MAX),
-            Err(before) => i64::try_from(before.duration().as_millis()).map_or(i64::MIN, |ms| -ms),
-        };
-        ClusterTime::saturating_from_millis(millis)
+        ClusterTime::saturating_from_millis(unix_ms(SystemTime::now()))
     }
 }
 

@@ -2,6 +2,7 @@
 
 use plantao_import::{ConflictReport, ImportReport, ReadBackReport};
 use plantao_messages::{Lang, say};
+use plantao_net::time::millis;
 use plantao_node_local::local_cluster::NodeDigest;
 use plantao_node_local::local_cluster::checks::{AcknowledgedWritesReport, OverlapReport};
 use plantao_node_local::local_cluster::load::{ObjectKind, WriteLedger};
@@ -227,10 +228,6 @@ impl DemoFigures {
             String::from_iter(self.goals.iter().map(|goal| row(goal.met, say!(lang, "demo-missed"), &goal.text)));
         format!("{}\n{claims}{}\n{goals}", say!(lang, "demo-promises"), say!(lang, "demo-goals"))
     }
-}
-
-pub(super) fn millis(duration: Duration) -> u64 {
-    u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }
 
 #[cfg(test)]

@@ -19,6 +19,7 @@ pub(crate) use panics::log_panics;
 pub use switch::PanicSwitch;
 
 use futures_util::future::{BoxFuture, FutureExt};
+use plantao_net::time::millis;
 use plantao_node_clinic::metrics;
 use plantao_node_store::storage::metadata::level::FormatLevels;
 use std::collections::BTreeMap;
@@ -325,7 +326,7 @@ async fn supervise(
                 return;
             }
         };
-        let pause_ms = u64::try_from(pause.as_millis()).unwrap_or(u64::MAX);
+        let pause_ms = millis(pause);
         error!(
             task = name,
             does = description,

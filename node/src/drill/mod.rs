@@ -10,6 +10,7 @@ use super::archive::{ChunkScan, restic};
 use super::restore::{ImageRestoreTiming, RestoreChoices, RestoredMailPolicy, RestoredNode, chunk_copier};
 use anyhow::Context;
 use plantao_net::archive::{DAY_MS, ErasedKey};
+use plantao_net::time::millis;
 use plantao_node_app::app::{App, Platform};
 use plantao_node_clinic::plaintext::RowDecryptor;
 use plantao_node_clinic::scan::{ItemCounts, scan_rows};
@@ -189,8 +190,4 @@ fn busiest_day(view: &dyn View) -> Result<Option<([u8; 16], i64)>, ViewFault> {
         }
     }
     Ok(days.into_iter().max_by_key(|(_, bookings)| *bookings).map(|(day, _)| day))
-}
-
-fn millis(time: Duration) -> u64 {
-    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }

@@ -1,6 +1,7 @@
 //! Seeded random numbers: a seed gives the same numbers on every machine and in every version. Do not use them for keys.
 
 use plantao_client::Id;
+use plantao_net::time::millis;
 use std::time::Duration;
 
 /// SplitMix64 (Steele, Lea, Flood 2014): one word of state, and every seed is a good one.
@@ -45,7 +46,7 @@ impl SeededRng {
 
     /// Returns a duration from `least` to `most` inclusive, in whole milliseconds.
     pub fn duration_between(&mut self, least: Duration, most: Duration) -> Duration {
-        let span = u64::try_from(most.saturating_sub(least).as_millis()).unwrap_or(u64::MAX);
+        let span = millis(most.saturating_sub(least));
         least + Duration::from_millis(self.below(span.saturating_add(1)))
     }
 

@@ -23,6 +23,7 @@ use crate::App;
 use crate::cluster::service_state::ServiceState;
 use crate::cluster::view::{ClusterView, own_node};
 use axum::http::{HeaderMap, HeaderValue};
+use plantao_net::time::signed_millis;
 use plantao_proto::public::v1::{OpenDoor, ReportPageRequest};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -109,7 +110,7 @@ impl Gateway {
     /// Returns the cluster time, because two servers' clocks may differ by more than the lifetime of a gateway token.
     pub(crate) fn now_ms(&self) -> i64 {
         let time = self.state().time;
-        time.map_or(0, |(ms, at)| ms.saturating_add(i64::try_from(at.elapsed().as_millis()).unwrap_or(i64::MAX)))
+        time.map_or(0, |(ms, at)| ms.saturating_add(signed_millis(at.elapsed())))
     }
 
     fn state(&self) -> MutexGuard<'_, GatewayState> {

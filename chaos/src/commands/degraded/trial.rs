@@ -6,7 +6,7 @@ use super::{POLL_INTERVAL, WAIT_MAX, becomes_true_within, claims, views};
 use futures_util::StreamExt as _;
 use futures_util::future::join;
 use futures_util::stream::FuturesUnordered;
-use plantao_test_harness::command::millis;
+use plantao_net::time::millis;
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::time::Duration;

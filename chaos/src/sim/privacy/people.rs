@@ -5,6 +5,7 @@ use anyhow::ensure;
 use bytes::Bytes;
 use plantao_client::Cluster;
 use plantao_client::services::{ActingPerson, LINEARIZABLE};
+use plantao_net::time::signed_millis;
 use plantao_node_store::crypto::login_factors;
 use plantao_proto::public::v1;
 use std::time::Duration;
@@ -105,7 +106,7 @@ impl StaffLogin {
 }
 
 fn current_totp_code() -> String {
-    login_factors::totp_code(TOTP_KEY, i64::try_from(now().as_millis()).unwrap_or(i64::MAX))
+    login_factors::totp_code(TOTP_KEY, signed_millis(now()))
 }
 
 fn recovery_code(nth: usize) -> String {

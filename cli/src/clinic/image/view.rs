@@ -13,6 +13,7 @@ use plantao_client::images::{PutError, is_new_image, mime_type, provisional_requ
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, format_size, say};
 use plantao_net::id::Id;
+use plantao_net::time::millis;
 use plantao_proto::public::v1::{
     AsOf, Image, ImageCommitted, ImageCopy, ImageHeader, ImageStatus, MediaType, VerifyImageResponse,
 };
@@ -319,7 +320,7 @@ pub(super) fn put(lang: Lang, now_ms: i64, puts: &[UploadResult], totals: &Uploa
         provisional: u64 = totals.provisional,
         skipped_files: &[String] = &totals.skipped,
         stored_bytes: u64 = totals.bytes,
-        elapsed_ms: u64 = u64::try_from(totals.elapsed.as_millis()).unwrap_or(u64::MAX),
+        elapsed_ms: u64 = millis(totals.elapsed),
         bytes_per_second: u64 = totals.bytes_per_second(),
     };
     let mut columns = vec![

@@ -6,6 +6,7 @@ use crate::session::Session;
 use indicatif::ProgressBar;
 use plantao_import::ImportProgress;
 use plantao_messages::{format_span, say};
+use plantao_net::time::millis;
 use std::io::{self, IsTerminal};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -70,7 +71,7 @@ impl ProgressMeter {
             *next_line = Instant::now() + LOG_LINE_INTERVAL;
             let step = self.bar.prefix();
             let percent = done.saturating_mul(100) / total.max(1);
-            let left = format_span(u64::try_from(self.bar.eta().as_millis()).unwrap_or(u64::MAX));
+            let left = format_span(millis(self.bar.eta()));
             self.out.print_translated_note(&format!(
                 "{step}: {percent}% · {} {left}",
                 say!(self.out.lang, "import-time-left")

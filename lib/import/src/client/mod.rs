@@ -16,6 +16,7 @@ use plantao_client::error::Error;
 use plantao_client::services::WriteConfirmation;
 use plantao_import_read::Fault;
 use plantao_net::id::Id;
+use plantao_net::time::signed_millis;
 use plantao_proto::imports::COMPARED_MAX;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
@@ -314,7 +315,7 @@ impl ImportClient {
             source: self.options.source.clone().unwrap_or_default(),
             is_update: self.options.is_update,
             exported_ms: self.exported_ms,
-            every_ms: self.options.every.map(|every| i64::try_from(every.as_millis()).unwrap_or(i64::MAX)),
+            every_ms: self.options.every.map(signed_millis),
             ..Default::default()
         }
     }

@@ -26,6 +26,7 @@ use anyhow::Context;
 use futures_util::future::BoxFuture;
 use node_core::mark_superseded;
 use plantao_net::system::process::program::StartCheckStatus;
+use plantao_net::time::millis;
 use plantao_net::transport::Network;
 use plantao_node_base::entropy::random;
 use plantao_node_clinic::images::maintenance::{ChunkMaintenance, MaintenanceOptions};
@@ -235,7 +236,7 @@ impl App {
             name = app.core.identity.name,
             version = env!("CARGO_PKG_VERSION"),
             sealed = app.core.keyring.is_sealed(),
-            took_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX),
+            took_ms = millis(started.elapsed()),
             "node started"
         );
         Ok(app)

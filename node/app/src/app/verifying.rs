@@ -16,6 +16,7 @@ use super::node_core::NodeCore;
 use super::storage::{RowVerification, snapshot_entries_log_lacks};
 use crate::config::Config;
 use anyhow::{Context, bail};
+use plantao_net::time::millis;
 use plantao_node_ops::tasks::Supervisor;
 use plantao_node_ops::telemetry::grpc_health::GrpcHealthPublisher;
 use plantao_node_raft::peer::{PeerAuthorizer, PeerFailoverService, PeerForwardService, PeerRaftService};
@@ -81,7 +82,7 @@ pub(super) async fn open_and_verify(
         };
         rows = match verified.context(Phrase("startup-verifying-interrupted"))? {
             Ok(()) => {
-                let took_ms = u64::try_from(started_at.elapsed().as_millis()).unwrap_or(u64::MAX);
+                let took_ms = millis(started_at.elapsed());
                 info!(took_ms, "the rows are verified");
                 let (log, snapshots, state) = (core.log.clone(), Arc::clone(&core.snapshots), Arc::clone(&core.state));
                 let snapshotting =

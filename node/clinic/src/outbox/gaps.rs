@@ -5,6 +5,7 @@ use crate::pipeline::error::default_if_erased;
 use crate::pipeline::provisional::entry::OutboxEntry;
 use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::{Draft, Error};
+use plantao_net::time::signed_millis;
 use plantao_node_rules::clinic::provisional::PendingItemTopic;
 use plantao_node_rules::rows::{PAGE_ROWS_MAX, PendingRow};
 use plantao_node_rules::{ClusterTime, NodeId, PatientId, UnitId, rows};
@@ -115,7 +116,7 @@ impl OutboxRequests<'_> {
         let mut gaps = Vec::new();
         let is_asked = |unit: &UnitId| of_unit.is_none_or(|asked| asked == *unit);
         for (unit, lasting) in silent.iter().filter(|(unit, _)| is_asked(unit)) {
-            let since = ago(i64::try_from(lasting.as_millis()).unwrap_or(i64::MAX));
+            let since = ago(signed_millis(lasting));
             gaps.push(ResponseGap::SilentUnit { unit: *unit, name: self.unit_name(*unit)?, since });
         }
         let mut nodes = self.consensus().reachability().nodes_with_undelivered_work();

@@ -3,6 +3,7 @@
 use crate::pipeline::{Error, Requests, propose_as_node};
 use plantao_messages::todo::CA_DRIVE;
 use plantao_net::identity::Identity;
+use plantao_net::time::signed_millis;
 use plantao_node_rules::ops::backup::last_restored_at;
 use plantao_node_rules::ops::notices::{NoticeIncident, QueueNotice};
 use plantao_node_rules::ops::todo::{todo_done_at, todo_resolutions};
@@ -78,5 +79,5 @@ pub fn accepted_risk_ids(requests: &Requests) -> BTreeSet<String> {
 }
 
 pub fn subtract_duration(time: ClusterTime, by: Duration) -> ClusterTime {
-    ClusterTime::saturating_from_millis(time.millis().saturating_sub(i64::try_from(by.as_millis()).unwrap_or(i64::MAX)))
+    ClusterTime::saturating_from_millis(time.millis().saturating_sub(signed_millis(by)))
 }

@@ -8,6 +8,7 @@ use crate::pipeline::provisional::majority::MajorityStatus;
 use crate::pipeline::provisional::time_limit::OutageTimeLimitState;
 use crate::pipeline::{Error, REQUEST_TIME_MAX, Requests, WriteResult};
 use futures_util::future::BoxFuture;
+use plantao_net::time::millis;
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
@@ -143,7 +144,7 @@ impl Requests {
                         self.wait_applied(index_min).await?;
                     }
                     let age = self.consensus().time_since_leader_contact();
-                    let age_ms = age.map_or(u64::MAX, |age| u64::try_from(age.as_millis()).unwrap_or(u64::MAX));
+                    let age_ms = age.map_or(u64::MAX, millis);
                     match staleness_ms_max {
                         Some(bound_ms) if age_ms > bound_ms => return Err(Error::TooStale { age_ms, bound_ms }),
                         _ => age_ms,

@@ -9,7 +9,6 @@ mod server;
 
 pub(super) use board::VisitorGuide;
 
-use super::figures::millis;
 use super::link_switches::LinkCutFiles;
 use super::printer::Printer;
 use super::scenarios::damage;
@@ -18,6 +17,7 @@ use anyhow::{Context as _, ensure};
 use board::{Dashboard, Fault, FaultEvent, FaultOrder, RecoveryProof};
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_messages::Lang;
+use plantao_net::time::millis;
 use plantao_node_local::local_cluster::checks::check_acknowledged_writes;
 use plantao_node_local::local_cluster::load::{LoadOptions, WriteLoad, WriteMix};
 use plantao_node_local::local_cluster::{LocalCluster, Node};

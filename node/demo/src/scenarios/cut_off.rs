@@ -1,7 +1,7 @@
 //! The demo scenario in which a unit loses its internet link, keeps working, and delivers that work afterwards.
 
 use crate::clinic::samples;
-use crate::figures::{DemoFigures, millis};
+use crate::figures::DemoFigures;
 use crate::printer::Printer;
 use anyhow::{Context as _, ensure};
 use bytes::Bytes;
@@ -10,7 +10,7 @@ use plantao_client::images::{NewImage, first_upload_id};
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, Id};
 use plantao_messages::say;
-use plantao_net::time::unix_ms;
+use plantao_net::time::{millis, unix_ms};
 use plantao_node_local::local_cluster::LocalCluster;
 use plantao_proto::public::v1;
 use plantao_text::Phrase;

@@ -2,7 +2,7 @@
 //! touches a node's files; this part does because it simulates a broken disk.
 
 use super::{ImageScenarioOutput, all_images};
-use crate::figures::{DamageFigures, millis};
+use crate::figures::DamageFigures;
 use crate::node_name;
 use anyhow::Context;
 use futures_util::TryStreamExt;
@@ -10,6 +10,7 @@ use futures_util::stream::{self, StreamExt};
 use plantao_client::Cluster;
 use plantao_client::services::LINEARIZABLE;
 use plantao_messages::say;
+use plantao_net::time::millis;
 use plantao_node_local::local_cluster::LocalCluster;
 use plantao_proto::public::v1;
 use plantao_text::{Phrase, text};

@@ -1,13 +1,14 @@
 //! The demo scenario in which the unit behind the gateway is killed.
 
 use super::cut_off::register_patient;
-use crate::figures::{DemoFigures, millis};
+use crate::figures::DemoFigures;
 use crate::gateway::{open_gateway, operator_client};
 use crate::printer::Printer;
 use anyhow::Context as _;
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, ConnectOptions, Id};
 use plantao_messages::say;
+use plantao_net::time::millis;
 use plantao_node_local::local_cluster::LocalCluster;
 use plantao_proto::public::v1;
 use std::time::{Duration, Instant};

@@ -2,7 +2,7 @@
 //! survives the loss of the node that receives it.
 
 use super::{ImageScenarioOutput, all_images, damage};
-use crate::figures::{DemoFigures, ImageFigures, InterruptedUpload, millis};
+use crate::figures::{DemoFigures, ImageFigures, InterruptedUpload};
 use crate::node_name;
 use crate::printer::{Printer, print_issues};
 use anyhow::Context;
@@ -13,6 +13,7 @@ use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, Id};
 use plantao_import::read_back_images;
 use plantao_messages::{format_size, say};
+use plantao_net::time::millis;
 use plantao_node_local::local_cluster::LocalCluster;
 use plantao_proto::public::v1;
 use std::path::Path;

@@ -1,11 +1,12 @@
 //! The demo's last scenario: one node challenges the others to prove 3-2-1. Three processes on one computer share its disk, so
 //! the demo's cluster declares simulated media, and the verdict says so.
 
-use crate::figures::{DemoFigures, ProofFigures, millis};
+use crate::figures::{DemoFigures, ProofFigures};
 use crate::printer::Printer;
 use anyhow::Context;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_messages::say;
+use plantao_net::time::millis;
 use plantao_node_local::local_cluster::LocalCluster;
 use plantao_proto::admin::v1::{Proof, ProveRequest, Verdict};
 use std::time::{Duration, Instant};

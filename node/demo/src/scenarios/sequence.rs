@@ -2,7 +2,7 @@
 //! cut, a unit without internet, and the gateway. It then reports whether every claim held.
 
 use super::{images, proof};
-use crate::figures::{DemoFigures, DigestFigures, FailoverFigures, FaultFigures, LoadFigures, hexadecimal, millis};
+use crate::figures::{DemoFigures, DigestFigures, FailoverFigures, FaultFigures, LoadFigures, hexadecimal};
 use crate::printer::{Printer, print_issues};
 use crate::{DemoOptions, EXIT_NOT_HELD, node_name, prepare_import_files, start_nodes};
 use anyhow::Context;
@@ -13,6 +13,7 @@ use plantao_import::{
 };
 use plantao_import_read::Phase;
 use plantao_messages::{format_size, say};
+use plantao_net::time::millis;
 use plantao_node_local::local_cluster::checks::{check_acknowledged_writes, find_overlaps};
 use plantao_node_local::local_cluster::load::{LoadOptions, WriteLoad};
 use plantao_node_local::local_cluster::{LocalCluster, NodeSpec, Timers};

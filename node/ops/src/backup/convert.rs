@@ -5,6 +5,7 @@ use super::archive::{ArchiveSender, ArchiveState, chunks_of_upload};
 use super::drill::{DRILLS_READ_MAX, LatestDrillResults, module_name};
 use crate::backup::copies::BackupCopy;
 use bytes::Bytes;
+use plantao_net::time::millis;
 use plantao_node_clinic::images::maintenance::{ImagesReport, MissingChunks, MissingChunksCursor};
 use plantao_node_clinic::pipeline::{Error, Requests};
 pub(super) use plantao_node_rules::Actor;
@@ -62,7 +63,7 @@ pub(super) fn archive_status(
         network_key: status.head.map(|head| head.grant.cluster_key.to_string()).unwrap_or_default(),
         image_bytes: images.head.image_bytes,
         image_backlog_bytes: backlog.map_or(0, |backlog| backlog.amount.bytes),
-        image_backlog_ms: u64::try_from(backlog_time.as_millis()).unwrap_or(u64::MAX),
+        image_backlog_ms: millis(backlog_time),
         applied_index,
         has_leader: has_leader(requests),
         copies: copies.collect(),

@@ -1,6 +1,7 @@
 //! Converts between the admin API's protobuf messages and the rules' types.
 
 use crate::health::diagnosis::node_role;
+use plantao_net::time::millis;
 use plantao_node_clinic::grpc::convert::rejection_text;
 use plantao_node_clinic::images::maintenance::ImagesReport;
 use plantao_node_clinic::pipeline::WriteResult;
@@ -39,12 +40,10 @@ pub(crate) fn member_to_wire(
         role: node_role(leader == Some(member.id), member.voter, leader.is_some()).into(),
         keyed: member.member.keyed,
         matched_index: member.matched.unwrap_or(0),
-        last_contact_ms: member.silent_for.map(|silent| u64::try_from(silent.as_millis()).unwrap_or(u64::MAX)),
-        behind_ms: behind.map(|behind| u64::try_from(behind.as_millis()).unwrap_or(u64::MAX)),
+        last_contact_ms: member.silent_for.map(millis),
+        behind_ms: behind.map(millis),
         clock_offset_ms: member.clock.map(|clock| clock.offset_ms),
-        clock_uncertainty_ms: member
-            .clock
-            .map(|clock| u64::try_from(clock.uncertainty.as_millis()).unwrap_or(u64::MAX)),
+        clock_uncertainty_ms: member.clock.map(|clock| millis(clock.uncertainty)),
         medium: String::new(),
         disk_fails: false,
         is_locked: false,
@@ -55,7 +54,6 @@ pub(crate) fn member_to_wire(
 }
 
 pub(crate) fn image_copies_to_wire(report: &ImagesReport) -> admin::ImageCopies {
-    let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     let nodes = report.nodes.iter().map(|copies| admin::NodeCopies {
         node_id: copies.node.0,
         medium: copies.medium.clone(),

@@ -57,7 +57,7 @@ impl rpc::admin::MembersService for MembersServices {
                 Vec::new()
             },
             now_ms: self.requests.clock().now().millis(),
-            replace_silent_after_ms: after.map_or(0, convert::millis),
+            replace_silent_after_ms: after.map_or(0, plantao_net::time::millis),
         }))
     }
 

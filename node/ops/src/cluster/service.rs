@@ -12,6 +12,7 @@ use crate::members::join::token::generate_join_token;
 use crate::signals::finding::Finding;
 use crate::signals::links;
 use plantao_messages::claims::Claim;
+use plantao_net::time::millis;
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_base::work;
 use plantao_node_clinic::grpc::convert::error_to_status as status_of;
@@ -110,8 +111,8 @@ impl rpc::admin::ClusterService for AdminServices {
             now_ms,
             certificate_not_after_ms: self.certificate_not_after(),
             engine: self.components.engine.to_string(),
-            uptime_ms: u64::try_from(self.components.started_at.elapsed().as_millis()).unwrap_or(u64::MAX),
-            leader_contact_ms: contact.map_or(u64::MAX, |age| u64::try_from(age.as_millis()).unwrap_or(u64::MAX)),
+            uptime_ms: millis(self.components.started_at.elapsed()),
+            leader_contact_ms: contact.map_or(u64::MAX, millis),
             journal_backlog: self.requests.journal().progress().borrow().unsubmitted(),
             warnings: self.findings.unaccepted_faults(&report).into_iter().map(Finding::to_wire).collect(),
             claims,
@@ -156,7 +157,6 @@ impl rpc::admin::ClusterService for AdminServices {
         let handed =
             handing.await.map_err(|_| Status::internal("the handover was interrupted; check with `plantao status`"))?;
         let handed = handed.map_err(|error| to_status(&error))?;
-        let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
         Ok(Response::new(v1::TransferLeadershipResponse {
             from_node_id: handed.from,
             to_node_id: handed.to,

@@ -7,6 +7,7 @@
 //! A change counts as planned only if the old leader announced it and the named node took over on request.
 
 use plantao_net::identity::Identity;
+use plantao_net::time::millis;
 use plantao_node_clinic::pipeline::{Requests, propose_as_node};
 use plantao_node_raft::consensus::{Tenure, TenureWatcher};
 use plantao_node_rules::ops::leadership::{BeginHandover, LeaderChangeCause, LeaderChangeKind, LeaderChangeReport};
@@ -109,7 +110,6 @@ async fn propose_leader_change(requests: &Requests, identity: &Identity, change:
 }
 
 fn leader_change_report(node: NodeId, tenure: &Tenure) -> LeaderChangeReport {
-    let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     let (kind, cause) = match (tenure.handed_over, tenure.previous_leader) {
         (true, _) => (LeaderChangeKind::Planned, LeaderChangeCause::HandedOver),
         (false, Some(_)) => (LeaderChangeKind::Automatic, LeaderChangeCause::Silence),

@@ -5,6 +5,7 @@ use crate::health::claims::Claims;
 use crate::leadership;
 use crate::leadership::ForcedElectionAuthor;
 use crate::members::{MembershipReconciler, MembershipRefusal};
+use plantao_net::time::millis;
 use plantao_node_base::work;
 use plantao_node_clinic::grpc::convert::error_to_status as status_of;
 use plantao_node_clinic::pipeline::Requests;
@@ -132,7 +133,7 @@ impl rpc::admin::LeadService for LeadershipServices {
             node_id: node,
             term: outcome.term,
             changed: outcome.changed,
-            leader_silent_ms: outcome.leader_silent.map(|silent| u64::try_from(silent.as_millis()).unwrap_or(u64::MAX)),
+            leader_silent_ms: outcome.leader_silent.map(millis),
         }))
     }
 }

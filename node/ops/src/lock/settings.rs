@@ -1,5 +1,6 @@
 //! Settings of locked servers.
 
+use plantao_net::time::signed_millis;
 use plantao_node_base::config::parsers::duration;
 use plantao_node_base::config::settings;
 use std::time::Duration;
@@ -14,6 +15,6 @@ settings! {
 
 impl LockSettings {
     pub(super) fn open_within_ms(&self) -> Option<i64> {
-        self.open_within.map(|time| i64::try_from(time.as_millis()).unwrap_or(i64::MAX))
+        self.open_within.map(signed_millis)
     }
 }

@@ -5,6 +5,7 @@ use super::ledger_file::LockState;
 use super::{ServerLocks, UnlockServerSecret};
 use anyhow::ensure;
 use plantao_messages::lock::{LockReason, mail};
+use plantao_net::time::signed_millis;
 use plantao_node_clinic::state_machine::is_removed;
 use plantao_node_rules::ops::lock::rows::lock;
 use plantao_node_rules::ops::notices::Notice;
@@ -32,7 +33,7 @@ impl ServerLocks {
         let mut saved = None::<Instant>;
         loop {
             let ran = std::mem::replace(&mut counted, Instant::now()).elapsed();
-            let ran_ms = i64::try_from(ran.as_millis()).unwrap_or(i64::MAX);
+            let ran_ms = signed_millis(ran);
             let now_ms = self.now_ms();
             self.shared.state_file.with_state(|state| {
                 state.ledgers.values_mut().for_each(|ledger| ledger.advance_offline_time(ran_ms, now_ms))

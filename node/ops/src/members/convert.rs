@@ -5,6 +5,7 @@ use crate::members::{
     ChangeForecast, MembershipOrder, MembershipReconciler, MembershipRefusal, PendingChange, RemovalUrgency,
     WaitReason, peer_address,
 };
+use plantao_net::time::millis;
 use plantao_node_base::entropy::Entropy;
 use plantao_node_clinic::grpc::convert::error_to_status;
 use plantao_node_clinic::pipeline::{Error, WriteResult};
@@ -18,10 +19,6 @@ use plantao_proto::refusal::refusal_status;
 use plantao_text::Phrase;
 use std::time::Duration;
 use tonic::{Code, Status};
-
-pub(crate) fn millis(time: Duration) -> u64 {
-    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
-}
 
 pub(crate) fn layout_version(view: &dyn View) -> Result<u32, Error> {
     Ok(rows::layout(view)?.version)

@@ -1,6 +1,7 @@
 //! The links between nodes as this node knows them, for status, diagnosis, e-mail and the page *Proteção*.
 
 use plantao_client::topology::Topology;
+use plantao_net::time::signed_millis;
 use plantao_node_raft::consensus::{Consensus, Link, RaftStatus};
 use plantao_node_raft::transport::RouteKind;
 use plantao_proto::admin::v1 as admin;
@@ -45,7 +46,7 @@ pub(crate) fn member_name(status: &RaftStatus, node: u64) -> String {
 
 /// Converts a link to its protobuf message, with times on this node's clock.
 pub(crate) fn link_to_wire(link: &Link, now_ms: i64) -> admin::Link {
-    let lasting_ms = i64::try_from(link.state_age.as_millis()).unwrap_or(i64::MAX);
+    let lasting_ms = signed_millis(link.state_age);
     admin::Link {
         from_node_id: link.from,
         to_node_id: link.to,

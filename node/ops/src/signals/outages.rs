@@ -6,6 +6,7 @@
 //! can set back.
 
 use plantao_net::identity::Identity;
+use plantao_net::time::signed_millis;
 use plantao_node_base::work::{TaskHandle, blocking};
 use plantao_node_clinic::pipeline::board::subtract_duration;
 use plantao_node_clinic::pipeline::provisional::majority::MajorityStatus;
@@ -121,9 +122,7 @@ impl OutageTracker {
                 sleep(POLL_INTERVAL).await;
                 let confirmed_at = self.state().confirmed_at.filter(|_| saved.elapsed() >= READ_PROBE_INTERVAL);
                 if let Some(at) = confirmed_at {
-                    let waited_ms =
-                        i64::try_from(MajorityStatus::new(&self.requests).uptime_since_confirmation().as_millis())
-                            .unwrap_or(i64::MAX);
+                    let waited_ms = signed_millis(MajorityStatus::new(&self.requests).uptime_since_confirmation());
                     let file = waited_time_path(&self.file);
                     files
                         .run_unless_busy(move || write_checked_number(&file, at.millis().saturating_add(waited_ms)))

@@ -7,6 +7,7 @@ use super::adapter::log_store::DecodeEntryError;
 use super::adapter::raft_config::APPEND_ENTRIES_MAX;
 use super::adapter::types::{ApplyResponse, Entry, LeaderId, LogId, ProposeError, TypeConfig, Vote};
 use crate::consensus::time::clocks::ClockReadings;
+use plantao_net::time::millis;
 use plantao_node_types::ClusterId;
 use plantao_text::text;
 use std::io;
@@ -386,10 +387,6 @@ pub(super) fn parse_read_index_result(response: wire::ReadIndexResponse) -> Resu
         Some(Result::NotLeader(not)) => Err(ReadIndexError::NotLeader { leader: optional_node_id(not.leader_id) }),
         Some(Result::Unavailable(_)) | None => Err(ReadIndexError::Unreachable),
     }
-}
-
-fn millis(duration: Duration) -> u64 {
-    u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }
 
 pub(crate) fn wire_link_reports(reports: Vec<LinkReport>) -> Vec<wire::LinkReport> {

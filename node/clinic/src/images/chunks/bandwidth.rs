@@ -16,6 +16,7 @@
 //!
 //! The operator must cap a link at both ends, because each end paces both what it requests and what it serves.
 
+use plantao_net::time::millis;
 use plantao_node_base::clock::SharedClock;
 use plantao_node_raft::consensus::Consensus;
 use plantao_node_rules::{ClusterTime, NodeId};
@@ -196,7 +197,7 @@ impl BandwidthLimiter {
     /// Returns the link's recent throughput in bytes per second of busy time, or `None` before the first transfers.
     pub fn throughput(&self, node: NodeId) -> Option<u64> {
         let LinkQueue { transferred_bytes: bytes, busy_time: time, .. } = *self.link(node).queue();
-        let millis = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
+        let millis = millis(time);
         (time >= RATE_TIME_MIN && bytes > 0).then(|| (bytes.saturating_mul(1000) / millis.max(1)).max(1))
     }
 }

@@ -3,6 +3,7 @@
 
 use super::upload_notes::{NOTES_MAX, UploadChunkNote};
 use bytes::Bytes;
+use plantao_net::time::millis;
 use plantao_node_rules::{ChunkId, DiskId, StoreIncarnation, UploadId, ViewFault};
 use plantao_node_store::chunks::challenge::PossessionAnswer;
 use plantao_node_store::chunks::{ChunkSetDigest, GetError, PARTITIONS, PutError, StoredChunk};
@@ -138,7 +139,7 @@ fn id_to_wire(id: &ChunkId) -> Bytes {
 }
 
 fn as_millis(time: Duration) -> u64 {
-    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+    millis(time)
 }
 
 pub(super) fn receipt_to_wire(receipt: ChunkReceipt) -> wire::ChunkReceipt {

@@ -15,6 +15,7 @@
 
 use super::{ChunkMaintenance, chunk_log_field};
 use crate::pipeline::{Consistency, Error};
+use plantao_net::time::signed_millis;
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::clinic::images;
 use plantao_node_rules::clinic::images::{
@@ -133,7 +134,7 @@ fn due_tombstones(
     now: ClusterTime,
     delete_after: Duration,
 ) -> Result<Vec<(ChunkId, TombstoneRow)>, ViewFault> {
-    let delete_after_ms = i64::try_from(delete_after.as_millis()).unwrap_or(i64::MAX);
+    let delete_after_ms = signed_millis(delete_after);
     let mut due = Vec::new();
     let mut after = None;
     loop {
@@ -246,7 +247,7 @@ fn find_orphans(
 async fn tombstone_orphans(maintenance: &ChunkMaintenance) -> Result<(), Error> {
     let Some((own_store, store)) = registered_directory(maintenance).await? else { return Ok(()) };
     let now = maintenance.requests.clock().now().millis();
-    let age = i64::try_from(maintenance.options.orphan_after.as_millis()).unwrap_or(i64::MAX);
+    let age = signed_millis(maintenance.options.orphan_after);
     let written_before = ClusterTime::saturating_from_millis(now.saturating_sub(age));
     let state = Arc::clone(maintenance.chunks.state());
     // The scan can take a hundred thousand look-ups, so it must not run on a thread that serves requests.

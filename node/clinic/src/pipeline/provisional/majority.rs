@@ -2,6 +2,7 @@
 
 use super::settings::OFF_TIME_MAX;
 use crate::pipeline::handle;
+use plantao_net::time::signed_millis;
 use plantao_node_rules::ClusterTime;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -90,13 +91,14 @@ impl MajorityStatus<'_> {
     /// Returns the time since a majority last confirmed this node's rows, by the clock or by running time, whichever is longer.
     pub fn data_age_ms(&self) -> i64 {
         let by_clock = self.consensus().cluster_time().millis() - self.confirmed_at().millis();
-        by_clock.max(i64::try_from(self.uptime_since_confirmation().as_millis()).unwrap_or(i64::MAX))
+        by_clock.max(signed_millis(self.uptime_since_confirmation()))
     }
 
     /// Returns the time without a majority that counts towards `outbox.accept_for`: all running time, and the time with the
     /// server off beyond [`OFF_TIME_MAX`].
     pub(crate) fn cut_off_ms(&self) -> i64 {
-        millis(self.uptime_since_confirmation()).max(self.data_age_ms().saturating_sub(millis(OFF_TIME_MAX)))
+        signed_millis(self.uptime_since_confirmation())
+            .max(self.data_age_ms().saturating_sub(signed_millis(OFF_TIME_MAX)))
     }
 
     /// Whether the date rests only on this server's clock. A clock that stood still while the server was off looks right.
@@ -144,8 +146,4 @@ impl MajorityStatus<'_> {
         contact.was_confirmed
             && contact.time_waiting() < CONFIRMED_WITHIN + self.consensus().round_trips().longest() * 3
     }
-}
-
-pub(crate) fn millis(time: Duration) -> i64 {
-    i64::try_from(time.as_millis()).unwrap_or(i64::MAX)
 }

@@ -11,8 +11,9 @@
 
 use super::settings::EXTENDED_MAX;
 use crate::pipeline::Error;
-use crate::pipeline::provisional::majority::{MajorityStatus, millis};
+use crate::pipeline::provisional::majority::MajorityStatus;
 use plantao_net::archive::DAY_MS;
+use plantao_net::time::signed_millis;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::people::may_open_chart;
 use plantao_node_rules::command::AppointmentState;
@@ -76,9 +77,11 @@ impl MajorityStatus<'_> {
         let is_allowed = settings.may_extend.unwrap_or(settings.accept_for.is_none());
         let limit_ms = self.limit_ms().filter(|limit_ms| is_allowed && *limit_ms > 0 && self.is_cut_off());
         let is_near = |limit_ms: &i64| self.extended_time_limit_ms().is_none() || limit_ms - used_ms <= 2 * DAY_MS;
-        let from_ms =
-            limit_ms.filter(is_near).map(|limit_ms| limit_ms.max(used_ms)).filter(|ms| *ms < millis(EXTENDED_MAX));
-        from_ms.map(|from_ms| (from_ms + DEFAULT_LIMIT_MS).min(millis(EXTENDED_MAX)))
+        let from_ms = limit_ms
+            .filter(is_near)
+            .map(|limit_ms| limit_ms.max(used_ms))
+            .filter(|ms| *ms < signed_millis(EXTENDED_MAX));
+        from_ms.map(|from_ms| (from_ms + DEFAULT_LIMIT_MS).min(signed_millis(EXTENDED_MAX)))
     }
 
     pub(crate) fn extension_granted_by(&self, person: &PersonRow) -> Result<i64, Error> {

@@ -13,6 +13,7 @@ use plantao_net::archive::{
     ArchiveHead, ArchiveLocation, ArchiveSigner, ArchiveWritePermit, FileName, PublicKey, RestorablePeriod,
     SeriesListing,
 };
+use plantao_net::time::signed_millis;
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_clinic::metrics;
 use plantao_node_clinic::pipeline::Requests;
@@ -180,7 +181,7 @@ impl Archiver {
         if let (Some(last), Some(silence)) = (status.periods.last_mut(), consensus.time_since_leader_contact())
             && last.last >= consensus.status().committed_index
         {
-            let silence_ms = i64::try_from(silence.as_millis()).unwrap_or(i64::MAX);
+            let silence_ms = signed_millis(silence);
             last.to_ms = last.to_ms.max(consensus.cluster_time().millis().saturating_sub(silence_ms));
         }
         status

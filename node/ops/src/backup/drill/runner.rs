@@ -8,6 +8,7 @@ use super::schedule::{DRILLS_READ_MAX, LatestDrillResults};
 use super::{BackupFileStream, DrillError, DrillSettings, measure, sandbox};
 use crate::backup::archive::{ArchivePeers, ArchiveSender, ArchiveState};
 use plantao_net::archive::ArchiveLocation;
+use plantao_net::time::millis;
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_base::memory;
 use plantao_node_base::work::blocking;
@@ -344,8 +345,4 @@ impl Drills {
             sleep(CHECK_INTERVAL).await;
         }
     }
-}
-
-fn millis(time: Duration) -> u64 {
-    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }

@@ -5,6 +5,7 @@ use super::{
     ProofFinding, ProofOptions, ProofPhase, ProofProgress, ProofReport, ProofVerdict,
 };
 use bytes::Bytes;
+use plantao_net::time::millis;
 use plantao_node_rules::rows::ImageCursor;
 use plantao_node_rules::{ClusterTime, ImageId, PatientId};
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
@@ -58,7 +59,7 @@ fn page_token(next: &ImageCursor) -> Bytes {
 }
 
 fn ms(time: Duration) -> u64 {
-    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+    millis(time)
 }
 
 pub(super) fn progress_to_wire(now: ProofProgress) -> wire::ProveResponse {

@@ -5,6 +5,7 @@
 
 use super::{ProofOptions, ProofProgress, ProveError, Prover, convert};
 use futures_util::stream;
+use plantao_net::time::millis;
 use plantao_node_base::entropy::{SharedEntropy, random};
 use plantao_node_base::work;
 use plantao_node_clinic::grpc::convert::error_to_status as status_of;
@@ -82,7 +83,7 @@ impl ProofServices {
                 tracing::info!(
                     verdict = ?report.verdict(),
                     findings = report.findings_total,
-                    took_ms = u64::try_from(took.as_millis()).unwrap_or(u64::MAX),
+                    took_ms = millis(took),
                     "3-2-1 was looked at"
                 );
                 Ok(convert::proof_report_to_wire(&report, &self.node, options, made_at, took))

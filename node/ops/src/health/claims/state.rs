@@ -4,6 +4,7 @@
 use super::causes;
 use crate::signals::finding::{Finding, FindingKind, Severity};
 use plantao_messages::claims::Claim;
+use plantao_net::time::millis;
 pub(crate) use plantao_proto::public::v1::Claim as WireClaim;
 use plantao_proto::public::v1::claim;
 use std::time::Duration;
@@ -107,10 +108,6 @@ impl JudgedClaim {
             remedy: sentences.as_ref().map(|[_, remedy]| remedy.into()),
         }
     }
-}
-
-fn millis(time: Duration) -> u64 {
-    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
 /// Converts milliseconds. A negative number becomes zero.

@@ -4,6 +4,7 @@ use crate::health::todo::{TodoList, TodoReader};
 use crate::signals::links;
 use crate::signals::outages::OutageTracker;
 use crate::signals::web_apps::WebAppMonitor;
+use plantao_net::time::millis;
 use plantao_node_clinic::agenda::Agenda;
 use plantao_node_clinic::calls::Calls;
 use plantao_node_clinic::grpc::{caller_of, to_status};
@@ -103,7 +104,7 @@ impl rpc::public::ConditionService for ConditionServices {
             node_name: self.node.name.clone(),
             network: self.node.cluster_name.clone(),
             confirmed: condition.is_confirmed,
-            lasting_ms: u64::try_from(condition.lasting.as_millis()).unwrap_or(u64::MAX),
+            lasting_ms: millis(condition.lasting),
             unsealed: !removed && !self.requests.keyring().is_sealed(),
             disks_full: consensus.low_disk_voters_if_blocking().is_some(),
             backup_disk: self.todo.protection.disk().disk_state().into(),

@@ -6,6 +6,7 @@ use crate::health::findings::Findings;
 use crate::signals::finding::Finding;
 use crate::telemetry::RequestCounts;
 use plantao_messages::claims::Claim;
+use plantao_net::time::millis;
 use plantao_node_base::work;
 use plantao_node_clinic::grpc::convert::error_to_status as status_of;
 use plantao_node_raft::consensus::RaftRole;
@@ -143,7 +144,7 @@ impl rpc::admin::HealthService for HealthServices {
             version: env!("CARGO_PKG_VERSION").to_owned(),
             now_ms: self.now_ms(),
             checks: report.checks(parts.components.node.node.0, &staff),
-            took_ms: u64::try_from(started_at.elapsed().as_millis()).unwrap_or(u64::MAX),
+            took_ms: millis(started_at.elapsed()),
         }))
     }
 

@@ -4,6 +4,7 @@
 //! Operators cannot tune these settings: only the timers and the leader preference vary. A test pins every value,
 //! because some of openraft's defaults disturb or stall a healthy majority.
 
+use plantao_net::time::millis;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -107,7 +108,6 @@ pub fn entries_between_snapshots(snapshot_entries: u64, rows: u64, node: u64) ->
 
 /// `snapshot_entries` is the minimum [`entries_between_snapshots`]. A quarter as many entries stay in the log after a snapshot.
 fn unvalidated_config(cluster_name: &str, timers: Timers, priority: ElectionPriority, snapshot_entries: u64) -> Config {
-    let millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
     let min = millis(timers.election_min());
     let max = millis(timers.election_max());
     Config {

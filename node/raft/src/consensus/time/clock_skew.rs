@@ -1,6 +1,7 @@
 //! Compares this node's clock with those of the other voters, as a pure function of their offsets. Other modules use
 //! the result to stamp entries, to date the node's own requests, and to decide which node may lead.
 
+use plantao_net::time::signed_millis;
 use std::time::Duration;
 
 /// How far clocks may be apart unless configured otherwise.
@@ -32,7 +33,7 @@ impl ClockVerdict {
 /// Compares this node's clock with the other voters'. `offsets` holds each known voter's clock minus this node's.
 pub(in crate::consensus) fn compare_clocks(voters: usize, offsets: &[(u64, i64)], skew_max: Duration) -> ClockVerdict {
     let majority = voters / 2 + 1;
-    let skew_ms_max = millis(skew_max);
+    let skew_ms_max = signed_millis(skew_max);
     let known_offsets: Vec<i64> = offsets.iter().map(|(_, offset)| *offset).chain([0]).collect();
     let count_agreeing = |with: i64| {
         known_offsets.iter().filter(|offset| offset.saturating_sub(with).saturating_abs() <= skew_ms_max).count()
@@ -68,15 +69,11 @@ pub(in crate::consensus) fn excess_offset_ms(
 ) -> Option<i64> {
     let offset_ms = offset_ms?;
     let is_outside = match verdict {
-        ClockVerdict::Agrees => offset_ms.saturating_abs() > millis(skew_max),
+        ClockVerdict::Agrees => offset_ms.saturating_abs() > signed_millis(skew_max),
         ClockVerdict::Off { correct_nodes, .. } => !correct_nodes.contains(&node),
         ClockVerdict::Disputed { .. } => false,
     };
     is_outside.then(|| offset_ms.saturating_sub(verdict.correction_ms()))
-}
-
-fn millis(duration: Duration) -> i64 {
-    i64::try_from(duration.as_millis()).unwrap_or(i64::MAX)
 }
 
 #[cfg(test)]

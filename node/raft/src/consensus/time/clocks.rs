@@ -1,6 +1,7 @@
 //! Tracks the offsets of the other nodes' clocks, measured from the timestamps in heartbeats. This module decides
 //! nothing.
 
+use plantao_net::time::signed_millis;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -26,7 +27,7 @@ pub struct PeerClock {
 impl PeerClock {
     /// Returns the part of the offset that the measurement's uncertainty cannot explain.
     pub fn offset_beyond_uncertainty_ms(&self) -> i64 {
-        let uncertainty_ms = i64::try_from(self.uncertainty.as_millis()).unwrap_or(i64::MAX);
+        let uncertainty_ms = signed_millis(self.uncertainty);
         let certain_ms = self.offset_ms.saturating_abs().saturating_sub(uncertainty_ms).max(0);
         if self.offset_ms < 0 { -certain_ms } else { certain_ms }
     }
@@ -84,7 +85,7 @@ impl PeerClocks {
     /// Records the time in a peer's response. The peer read its clock at some point between `sent` and now.
     pub fn record_response_time(&self, peer: u64, peer_ms: i64, sent_at: Instant) {
         let uncertainty = sent_at.elapsed() / 2;
-        let halfway = i64::try_from(uncertainty.as_millis()).unwrap_or(i64::MAX);
+        let halfway = signed_millis(uncertainty);
         self.record_sample(peer, peer_ms.saturating_add(halfway), uncertainty);
     }
 
@@ -110,7 +111,7 @@ impl PeerClocks {
     pub fn get(&self, peer: u64) -> Option<PeerClock> {
         let sample = *self.table.lock().unwrap_or_else(PoisonError::into_inner).get(&peer)?;
         let age = sample.received_at.elapsed();
-        let elapsed_ms = i64::try_from(age.as_millis()).unwrap_or(i64::MAX);
+        let elapsed_ms = signed_millis(age);
         let local_ms =
             if planted(Bug::OwnJumpIgnored) { sample.local_ms.saturating_add(elapsed_ms) } else { self.now_ms() };
         (age <= SAMPLE_TTL).then(|| PeerClock {

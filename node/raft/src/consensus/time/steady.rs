@@ -8,6 +8,7 @@
 //! ```
 //! `handle::cluster_time` describes the other inputs of a stamp.
 
+use plantao_net::time::signed_millis;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -30,7 +31,7 @@ struct SteadyReading {
 
 impl SteadyReading {
     fn age_ms(self, now: Instant) -> i64 {
-        i64::try_from(now.saturating_duration_since(self.read_at).as_millis()).unwrap_or(i64::MAX)
+        signed_millis(now.saturating_duration_since(self.read_at))
     }
 
     fn read(self, now: Instant, clock_ms: i64) -> i64 {
@@ -120,7 +121,7 @@ impl SteadyClock {
         if planted(Bug::OwnJumpIgnored) {
             return clock_ms;
         }
-        let skew_ms = i64::try_from(skew_max.as_millis()).unwrap_or(i64::MAX);
+        let skew_ms = signed_millis(skew_max);
         self.read(now, clock_ms).map_or(clock_ms, |steady_ms| clock_ms.min(steady_ms.saturating_add(skew_ms)))
     }
 

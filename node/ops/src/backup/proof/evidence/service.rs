@@ -2,6 +2,7 @@
 
 use super::{LocalStateEvidence, StateEvidence};
 use bytes::Bytes;
+use plantao_net::time::millis;
 use plantao_node_raft::peer::{CallerNode, PeerAuthorizer};
 use plantao_node_rules::DiskId;
 use plantao_proto::peer::v1 as wire;
@@ -67,7 +68,7 @@ impl EvidenceService for PeerEvidenceService {
             disk_id: Bytes::copy_from_slice(evidence.disk.as_bytes()),
             medium: evidence.medium,
             simulated_media: evidence.simulated,
-            check_age_ms: u64::try_from(evidence.check_age.as_millis()).unwrap_or(u64::MAX),
+            check_age_ms: millis(evidence.check_age),
         }))
     }
 }
