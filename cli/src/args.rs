@@ -224,7 +224,7 @@ impl Command {
             Self::Failover(args) => Box::pin(failover::run(args, session)),
             Self::Pause(args) => Box::pin(leadership::pause_automation(args, session)),
             Self::Resume(consent) => Box::pin(leadership::resume_automation(consent, session)),
-            Self::Node(command) => Box::pin(leadership::node(command, session)),
+            Self::Node(command) => Box::pin(leadership::run_node_command(command, session)),
             Self::Maintenance(command) => Box::pin(leadership::run_maintenance_command(command, session)),
             Self::History(args) => Box::pin(history::run(args, session)),
             Self::Digest(args) => Box::pin(digest::run(args, session)),

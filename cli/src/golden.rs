@@ -83,7 +83,7 @@ fn check_golden_file(name: &str, actual: &str) {
     assert_eq!(expected, actual, "{name}: differs from its golden file");
 }
 
-fn out(format: Format, lang: Lang, framed: bool) -> Output {
+fn sample_output(format: Format, lang: Lang, framed: bool) -> Output {
     Output { format, lang, style: Style { framed, coloured: false }, quiet: false }
 }
 
@@ -103,7 +103,7 @@ fn render_every_format(report: impl Fn(Lang) -> Report) -> String {
         let local = if matches!(format, Format::Json | Format::Jsonl) { Lang::En } else { lang };
         text.push_str(&format!(
             "== {title}\n{}",
-            out(format, lang, framed).render(&in_language(local, || report(lang)))
+            sample_output(format, lang, framed).render(&in_language(local, || report(lang)))
         ));
     }
     text
@@ -126,13 +126,13 @@ fn reports_match_golden_files() {
     check_golden_file("events.txt", &crate::monitoring::events::samples::sample_output());
     check_report("history.txt", crate::monitoring::history::samples::sample_report);
     check_report("lead-policy.txt", crate::cluster::leadership::samples::paused_report);
-    check_report("failover.txt", crate::cluster::failover::samples::elected);
-    check_report("switchover.txt", crate::cluster::switchover::samples::done);
+    check_report("failover.txt", crate::cluster::failover::samples::sample_report);
+    check_report("switchover.txt", crate::cluster::switchover::samples::sample_report);
     check_report("digest-equal.txt", |_| crate::monitoring::digest::samples::equal_report());
     check_report("digest-differ.txt", |_| crate::monitoring::digest::samples::differing_report());
     check_report("compliance-321-holds.txt", crate::backup::compliance::samples::rule_met_report);
     check_report("compliance-321-does-not-hold.txt", crate::backup::compliance::samples::rule_violated_report);
-    check_report("quorum-lost.txt", crate::cluster::quorum::samples::lost);
+    check_report("quorum-lost.txt", crate::cluster::quorum::samples::lost_quorum_report);
     check_report("quorum-recovered.txt", crate::cluster::quorum::recover::samples::recovered_report);
     check_report("copies.txt", crate::backup::copies::samples::sample_list_report);
     check_report("agenda-list.txt", crate::clinic::agenda::samples::sample_list_report);
@@ -172,7 +172,7 @@ fn reports_match_golden_files() {
     check_report("lock-status.txt", crate::security::lock::samples::sample_status_report);
     check_report("lock-block.txt", crate::security::lock::samples::incomplete_block_report);
     check_report("lock-allow.txt", crate::security::lock::samples::sample_allow_report);
-    check_report("erasure-list.txt", crate::privacy::erasure::view::samples::all);
+    check_report("erasure-list.txt", crate::privacy::erasure::view::samples::sample_list_report);
     check_report("erasure-report.txt", crate::privacy::erasure::view::samples::waiting_report);
     check_report("erasure-save-list.txt", crate::privacy::erasure::view::samples::sample_saved_list_report);
     check_report("erasure-load-list.txt", crate::privacy::erasure::view::samples::sample_unverified_list_report);
@@ -204,7 +204,7 @@ fn reports_match_golden_files() {
     check_report("pki-list.txt", crate::security::pki::samples::sample_list_report);
     check_report("pki-push.txt", crate::security::pki::samples::install_results_sample);
     check_report("import.txt", crate::clinic::import::samples::partly_refused_report);
-    check_report("import-conflicting.txt", crate::clinic::import::samples::conflicting);
+    check_report("import-conflicting.txt", crate::clinic::import::samples::conflicting_report);
     check_golden_file("import-story.txt", &crate::clinic::import::samples::explanation_texts());
     check_report("import-list.txt", crate::clinic::import::samples::import_list_report);
     check_report("import-undo.txt", crate::clinic::import::samples::undo_report);
@@ -276,7 +276,7 @@ fn json_is_the_same_in_every_language() {
         crate::clinic::image::view::samples::sample_put_report,
         crate::clinic::image::view::samples::verify_report,
         crate::monitoring::history::samples::sample_report,
-        crate::cluster::switchover::samples::done,
+        crate::cluster::switchover::samples::sample_report,
         crate::utilities::explain::samples::slot_taken,
         crate::utilities::explain::samples::no_leader,
         crate::cluster::member::samples::sample_diff_report,
@@ -298,7 +298,7 @@ fn json_is_the_same_in_every_language() {
     {
         for format in [Format::Json, Format::Jsonl] {
             let framed = false;
-            let render = |lang| out(format, lang, framed).render(&report(lang));
+            let render = |lang| sample_output(format, lang, framed).render(&report(lang));
             assert_eq!(render(Lang::PtBr), render(Lang::En));
             assert!(render(Lang::En).contains("\"schema_version\""));
         }
@@ -453,7 +453,7 @@ pub(crate) fn extract_commands(page: &str) -> Vec<String> {
 fn every_alert_command_parses() {
     let mut count = 0;
     for alert in ALERTS {
-        for page in [Lang::En, Lang::PtBr].map(|lang| alert.page(lang)) {
+        for page in [Lang::En, Lang::PtBr].map(|lang| alert.markdown(lang)) {
             for command in extract_commands(page) {
                 let parsed = help::help_tree(Cli::command(), Lang::En).try_get_matches_from(shell_words(&command));
                 assert!(parsed.is_ok(), "{}: {command}\n{}", alert.name, parsed.unwrap_err());

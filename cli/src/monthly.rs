@@ -129,7 +129,8 @@ impl MonthlyRoutine {
 async fn overdue_drills(session: &Session) -> Result<Vec<String>, Failure> {
     let (node, _) = NodeArchives::fetch(session).await?.most_up_to_date_unit();
     let scenarios = node.list_drills(ListDrillsRequest {}).await?.scenarios.into_iter();
-    let is_listed = todo::TodoClient::find(session).await?.items(Lang::En).await?.iter().any(|item| item.id == "drill");
+    let is_listed =
+        todo::TodoClient::find(session).await?.fetch_items(Lang::En).await?.iter().any(|item| item.id == "drill");
     let due = scenarios.filter(|due| match due.scenario() {
         DrillScenario::Ransomware => false,
         scenario => due.overdue || (is_listed && scenario == DrillScenario::NetworkLoss),

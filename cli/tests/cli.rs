@@ -32,7 +32,7 @@ fn stderr_of(output: &Output) -> String {
     String::from_utf8(output.stderr.clone()).unwrap()
 }
 
-fn json(output: &Output) -> serde_json::Value {
+fn stdout_json(output: &Output) -> serde_json::Value {
     serde_json::from_slice(&output.stdout).unwrap()
 }
 
@@ -115,7 +115,7 @@ fn help_and_version_go_to_the_standard_output() {
     let english = plantao(home.path()).env("PLANTAO_LANG", "en").args(["agenda", "book", "-h"]).output().unwrap();
     assert!(stdout_of(&english).contains("Exit codes:"));
     assert_eq!(stdout_of(&run(home.path(), &["--version"])).trim(), concat!("plantao ", env!("CARGO_PKG_VERSION")));
-    let version = json(&run(home.path(), &["version", "-o", "json"]));
+    let version = stdout_json(&run(home.path(), &["version", "-o", "json"]));
     assert_eq!(version["version"], env!("CARGO_PKG_VERSION"));
     assert_eq!(version["schema_version"], 1);
 }
@@ -128,12 +128,12 @@ fn flag_overrides_environment_and_environment_overrides_context() {
         command.envs(environment.iter().copied()).args(["context", "show", "-o", "json"]).args(flags);
         command.output().unwrap()
     };
-    assert_eq!(json(&show(&[], &[]))["context"]["name"], "demo");
+    assert_eq!(stdout_json(&show(&[], &[]))["context"]["name"], "demo");
     let environment = [("PLANTAO_CONTEXT", "other")];
     let unknown = show(&environment, &[]);
     assert_eq!(exit_code(&unknown), 2, "the environment names a context that is not there");
     assert!(stderr_of(&unknown).contains("PLT-9002"));
-    assert_eq!(json(&show(&environment, &["--context", "demo"]))["context"]["name"], "demo");
+    assert_eq!(stdout_json(&show(&environment, &["--context", "demo"]))["context"]["name"], "demo");
     let elsewhere = plantao(home.path()).env("PLANTAO_CONFIG", "none.toml").args(["patient", "list"]).output().unwrap();
     assert_eq!(exit_code(&elsewhere), 2);
     assert!(stderr_of(&elsewhere).contains("PLT-9001"), "{}", stderr_of(&elsewhere));
@@ -163,7 +163,7 @@ fn contexts_are_stored_in_a_private_file() {
     let home = unreachable_cluster();
     let path = home.path().join(".config/plantao/config.toml");
     assert_eq!(std::fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
-    let list = json(&run(home.path(), &["context", "list", "-o", "json"]));
+    let list = stdout_json(&run(home.path(), &["context", "list", "-o", "json"]));
     assert_eq!(list["current"], "demo");
     assert_eq!(list["contexts"][0]["label"], "PRODUÇÃO");
     let again =
@@ -268,7 +268,7 @@ fn ca_lists_its_certificates_and_refuses_a_second_init() {
     let node =
         ["pki", "issue", "--dir", "ca", "--out", "n1", "--node", "1", "--host", "127.0.0.1", "--host", "localhost"];
     assert_eq!(exit_code(&run(home.path(), &node)), 0);
-    let list = json(&run(home.path(), &["pki", "list", "--dir", "ca", "-o", "json"]));
+    let list = stdout_json(&run(home.path(), &["pki", "list", "--dir", "ca", "-o", "json"]));
     let identities: Vec<_> = list["certificates"].as_array().unwrap().iter().map(|one| &one["identity"]).collect();
     assert_eq!(identities, ["spiffe://demo/unit/rede/operator/op", "spiffe://demo/node/1"]);
     let key = std::fs::metadata(home.path().join("n1/node-1.key")).unwrap();

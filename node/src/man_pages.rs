@@ -136,7 +136,7 @@ fn format_examples(text: &str) -> String {
 mod tests {
     use super::*;
 
-    fn tree() -> Command {
+    fn sample_command() -> Command {
         Command::new("plantaod").after_help("Examples:\n  plantaod a-b  .one\nExit codes: 0 done").subcommand(
             Command::new("quorum").subcommand(Command::new("show").arg(clap::Arg::new("against").long("against"))),
         )
@@ -144,7 +144,7 @@ mod tests {
 
     #[test]
     fn every_command_has_a_man_page_and_no_text_is_read_as_a_roff_command() {
-        let mut pages = render_man_pages(tree()).unwrap();
+        let mut pages = render_man_pages(sample_command()).unwrap();
         pages.sort_by(|a, b| a.file.cmp(&b.file));
         let files: Vec<&str> = pages.iter().map(|page| page.file.as_str()).collect();
         assert_eq!(files, ["plantaod-quorum-show.1", "plantaod-quorum.1", "plantaod.1"]);
@@ -162,7 +162,7 @@ mod tests {
     #[test]
     fn every_shell_completes_nested_subcommands() {
         for shell in [Shell::Bash, Shell::Zsh, Shell::Fish] {
-            let text = String::from_utf8(completion_script(shell, tree())).unwrap();
+            let text = String::from_utf8(completion_script(shell, sample_command())).unwrap();
             assert!(["quorum", "show", "against"].iter().all(|word| text.contains(word)), "{shell:?}: {text}");
         }
     }
@@ -174,11 +174,12 @@ mod tests {
         let out = directory.path().join("man1");
         std::fs::create_dir(&out).unwrap();
         std::fs::write(out.join("plantaod.1"), "other").unwrap();
-        let refused =
-            write_man_pages(&ManArguments { out: out.clone(), force: false }, tree()).unwrap_err().to_string();
+        let refused = write_man_pages(&ManArguments { out: out.clone(), force: false }, sample_command())
+            .unwrap_err()
+            .to_string();
         assert!(refused.contains("plantaod.1 already exists") && refused.contains("--force"), "{refused}");
         assert_eq!(std::fs::read_dir(&out).unwrap().count(), 1);
-        write_man_pages(&ManArguments { out: out.clone(), force: true }, tree()).unwrap();
+        write_man_pages(&ManArguments { out: out.clone(), force: true }, sample_command()).unwrap();
         assert_eq!(std::fs::read_dir(&out).unwrap().count(), 3);
         assert!(std::fs::read_to_string(out.join("plantaod.1")).unwrap().starts_with(".ie"), "a page");
     }

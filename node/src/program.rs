@@ -184,7 +184,7 @@ mod tests {
     use super::*;
 
     /// Splits a command line into words as a shell does. The examples need no shell syntax other than quotes.
-    fn words(line: &str) -> Vec<String> {
+    fn split_command_line(line: &str) -> Vec<String> {
         let mut words = vec![String::new()];
         let mut quoted = false;
         for letter in line.chars() {
@@ -211,7 +211,7 @@ mod tests {
                 path == "plantaod" || line == path || line.starts_with(&format!("{path} ")),
                 "{line} is no example of {path}"
             );
-            if let Err(error) = Arguments::try_parse_from(words(line)) {
+            if let Err(error) = Arguments::try_parse_from(split_command_line(line)) {
                 panic!("{line}: {error}");
             }
         }

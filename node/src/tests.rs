@@ -94,7 +94,7 @@ async fn node_list_holds_more_than_two_hundred_nodes() {
         assert!(matches!(joined.outcome, Outcome::Confirmed { node: Some(NodeId(id)), .. } if id == n), "{joined:?}");
     }
     let nodes = app.requests().all_nodes().unwrap();
-    assert_eq!(nodes.last().map(|(id, row)| (id.0, row.description.keyed)), Some((201, true)));
+    assert_eq!(nodes.last().map(|(id, row)| (id.get(), row.description.keyed)), Some((201, true)));
     app.stop().await;
 }
 

@@ -222,7 +222,7 @@ fn check_no_key_on_disk(open: &UnlockedKeyStore<'_>) -> anyhow::Result<()> {
 /// The identity in the certificate beside this key, if it is an operator's.
 fn operator_identity_of(key: &Path) -> Option<String> {
     let identity = Leaf::read(&key.with_extension("crt")).ok()?.identity;
-    (identity.kind() == Some(ClientRole::Operator)).then(|| identity.to_string())
+    (identity.role() == Some(ClientRole::Operator)).then(|| identity.to_string())
 }
 
 /// Builds the client that asks the unlock servers. It needs nothing from inside the key store.

@@ -3,7 +3,7 @@
 
 use crate::public::v1;
 use plantao_text::Text;
-use plantao_text::code::advice;
+use plantao_text::code::client_remedy;
 use prost::Message as _;
 use std::fmt::Display;
 use tonic::metadata::MetadataValue;
@@ -25,7 +25,7 @@ pub const HELP_TEXT_KEY: &str = "plantao-help-text-bin";
 
 /// Builds a status with an English message, and with metadata from which a client can render the message in another language.
 pub fn localized_status(grpc: Code, text: impl Display) -> Status {
-    let text = Text::of(&text);
+    let text = Text::from_display(&text);
     let mut status = Status::new(grpc, text.english());
     insert_text(&mut status, TEXT_KEY, &text);
     status
@@ -33,7 +33,7 @@ pub fn localized_status(grpc: Code, text: impl Display) -> Status {
 
 /// The status of a call that certainly had no effect, with its code and that code's advice.
 pub fn refusal_status(grpc: Code, text: impl Display, code: u32) -> Status {
-    refusal_with_help(grpc, text, code, advice(code))
+    refusal_with_help(grpc, text, code, client_remedy(code))
 }
 
 /// Like [`refusal_status`], but with advice for this specific case.
@@ -45,12 +45,12 @@ pub fn refusal_with_help(grpc: Code, text: impl Display, code: u32, help: impl D
 
 /// The status of a failed call that may still have taken effect, with its code and that code's advice.
 pub fn unknown_outcome_status(grpc: Code, text: impl Display, code: u32) -> Status {
-    coded_status(grpc, text, code, advice(code))
+    coded_status(grpc, text, code, client_remedy(code))
 }
 
 fn coded_status(grpc: Code, text: impl Display, code: u32, help: impl Display) -> Status {
     let mut status = localized_status(grpc, text);
-    let help = Text::of(&help);
+    let help = Text::from_display(&help);
     insert_text(&mut status, HELP_TEXT_KEY, &help);
     let metadata = status.metadata_mut();
     metadata.insert(CODE_KEY, MetadataValue::from(code));

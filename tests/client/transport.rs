@@ -5,7 +5,7 @@ use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_net::identity::Slug;
 use plantao_net::pki::{CertificateAuthority, CertificateTerms, LeafSpec};
-use plantao_net::transport::{ALPN_H2, ClientTls, Credentials, CredentialsPaths, TlsVersions, provider};
+use plantao_net::transport::{ALPN_H2, ClientTls, Credentials, CredentialsPaths, TlsVersions, crypto_provider};
 use plantao_proto::public::v1;
 use rustls::ServerConfig;
 use rustls::server::WebPkiClientVerifier;
@@ -43,8 +43,9 @@ impl TestCluster {
     /// Serves `clinic` as node `id`, and returns its address.
     pub async fn serve(&self, id: u64, clinic: &FakeNode) -> String {
         let credentials = self.credentials(&format!("spiffe://demo/node/{id}"), &format!("node-{id}"));
-        let verifier = WebPkiClientVerifier::builder_with_provider(credentials.roots(), provider()).build().unwrap();
-        let mut configuration = ServerConfig::builder_with_provider(provider())
+        let verifier =
+            WebPkiClientVerifier::builder_with_provider(credentials.roots(), crypto_provider()).build().unwrap();
+        let mut configuration = ServerConfig::builder_with_provider(crypto_provider())
             .with_protocol_versions(TlsVersions::Only13.as_rustls())
             .unwrap()
             .with_client_cert_verifier(verifier)

@@ -8,7 +8,7 @@ use std::sync::OnceLock;
 
 static CHOSEN: OnceLock<&Target> = OnceLock::new();
 
-fn choose() {
+fn choose_target() {
     let name = std::env::var("PLANTAO_FUZZ_TARGET").unwrap_or_default();
     let Some(chosen) = target(&name) else {
         let names: Vec<&str> = TARGETS.iter().map(|target| target.name).collect();

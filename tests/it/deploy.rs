@@ -233,7 +233,7 @@ fn service_unit_passes_systemd_verify() {
 }
 
 /// The version of this workspace.
-fn version() -> String {
+fn workspace_version() -> String {
     let manifest: toml::Table = read("Cargo.toml").parse().unwrap();
     manifest["workspace"]["package"]["version"].as_str().unwrap().to_owned()
 }
@@ -249,7 +249,7 @@ fn container_image_has_only_the_programs_and_manifests_use_it() {
     assert!(of("COPY").iter().any(|line| line.ends_with("plantaod plantao plantao-web /usr/bin/")));
     assert!(of("COPY").iter().any(|line| line.ends_with("ca-certificates.crt /etc/ssl/certs/")), "roots for e-mail");
     assert!(read("deploy/container/build.sh").contains("$context/ca-certificates.crt"));
-    let image = format!("image: plantao:{}", version());
+    let image = format!("image: plantao:{}", workspace_version());
     for file in ["deploy/compose/compose.yaml", "deploy/kubernetes/offsite.yaml", "deploy/kubernetes/offsite-join.yaml"]
     {
         let text = read(file);

@@ -173,7 +173,7 @@ fn imports_of(module: &str, code: &str) -> BTreeSet<String> {
 }
 
 /// The two modules of one folder that hold `from` and `to`. There are none if one path contains the other.
-fn siblings(from: &str, to: &str) -> Option<[String; 2]> {
+fn sibling_modules(from: &str, to: &str) -> Option<[String; 2]> {
     let depth = from.split('/').zip(to.split('/')).position(|(one, other)| one != other)?;
     Some([from, to].map(|path| Vec::from_iter(path.split('/').take(depth + 1)).join("/")))
 }
@@ -215,7 +215,7 @@ fn the_modules_of_a_folder_import_each_other_in_no_cycle() {
 
     let (modules, mut imports) = (modules(), Imports::new());
     for (module, code) in &modules {
-        for [from, to] in imports_of(module, code).iter().filter_map(|to| siblings(module, to)) {
+        for [from, to] in imports_of(module, code).iter().filter_map(|to| sibling_modules(module, to)) {
             if modules.contains_key(&to) {
                 imports.entry(from).or_default().insert(to);
             }

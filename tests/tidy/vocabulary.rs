@@ -50,7 +50,7 @@ const IP_NETWORKS: &[&str] = &[
 const OUTER_NAMES: &[&str] = &["door_page", "hubs", "may_destroy_old_paper", "paper_checked_at", "paper_made_at"];
 
 /// The words of identifiers or prose, in lower case, each with a space before and after it.
-fn words(text: &str) -> String {
+fn lowercase_words(text: &str) -> String {
     let (mut words, mut is_in_lower_case) = (String::from(" "), false);
     for c in text.chars() {
         if !c.is_alphabetic() || c.is_uppercase() && is_in_lower_case {
@@ -78,14 +78,14 @@ fn comments(text: &str) -> String {
 
 #[test]
 fn names_and_comments_use_no_retired_term() {
-    assert_eq!(words("OldCopy::STAND_IN"), " old copy stand in ");
+    assert_eq!(lowercase_words("OldCopy::STAND_IN"), " old copy stand in ");
     let texts = texts();
     let contracts =
         String::from_iter(texts.iter().filter(|(path, _)| path.ends_with(".proto")).map(|(_, text)| code_of(text)));
-    let contracts = Vec::from_iter(identifiers(&contracts).into_iter().map(words));
+    let contracts = Vec::from_iter(identifiers(&contracts).into_iter().map(lowercase_words));
     // Prost drops the prefix of an enum's values, and tonic adds a suffix to a service.
     let is_protobuf = |name: &str| {
-        let name = words(name).replace("service client ", "service ").replace("service server ", "service ");
+        let name = lowercase_words(name).replace("service client ", "service ").replace("service server ", "service ");
         contracts.iter().any(|wire| wire.ends_with(&name))
     };
     // Metrics and JSON show the kind of a finding, and its messages have its name in lower case.
@@ -96,8 +96,8 @@ fn names_and_comments_use_no_retired_term() {
 
     let mut violations = Vec::new();
     for (path, text) in texts.iter().filter(|(path, _)| path.ends_with(".rs") && *path != file!()) {
-        let (code, prose) = (code_of(text), words(&format!("{path} , {}", comments(text))));
-        let names = Vec::from_iter(identifiers(&code).into_iter().map(|name| (name, words(name))));
+        let (code, prose) = (code_of(text), lowercase_words(&format!("{path} , {}", comments(text))));
+        let names = Vec::from_iter(identifiers(&code).into_iter().map(|name| (name, lowercase_words(name))));
         for (word, term, other_meanings) in FORMER_WORDS {
             let has_word = |words: &str| words.contains(&format!(" {word} ")) || words.contains(&format!(" {word}s "));
             let is_exempt = |name: &str| other_meanings.iter().any(|other| name.contains(other));

@@ -65,7 +65,7 @@ fn apply_log(store: &dyn StateStore, log: &[Vec<u8>]) -> anyhow::Result<()> {
             chain = digest::extend_chain_digest(&chain, at, entry, &codec::encode_outcome(&done.outcome));
             rows.write(done.changes);
         }
-        let applied = EntryId { term: at.term, node: NODE.0, index: at.index };
+        let applied = EntryId { term: at.term, node: NODE.get(), index: at.index };
         store.apply(StateBatch { changes: rows.into_changes(), applied, chain, ..StateBatch::default() })?;
     }
     store.checkpoint()?;

@@ -102,7 +102,7 @@ struct PopulatedCluster {
     images: Vec<Id>,
 }
 
-async fn make(workspace: &Workspace) -> anyhow::Result<PopulatedCluster> {
+async fn create_populated_cluster(workspace: &Workspace) -> anyhow::Result<PopulatedCluster> {
     let mut options = workspace.clinic_options(Timers::Lan)?;
     // Makes nodes take small snapshots early, and scrub every copy during the run.
     options.settings = ["raft.snapshot_entries=300", "chunks.scrub_interval=5s", "chunks.simulated_media=true"]
@@ -134,7 +134,7 @@ async fn make(workspace: &Workspace) -> anyhow::Result<PopulatedCluster> {
 
 async fn measure(arguments: &BitFlipsArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let started = Instant::now();
-    let mut populated = make(workspace).await?;
+    let mut populated = create_populated_cluster(workspace).await?;
     let before = digests(&populated.cluster).await?;
     populated.check_intact(&before).await?;
     populated.cluster.kill_all().await?;
@@ -157,11 +157,11 @@ async fn measure(arguments: &BitFlipsArgs, workspace: &Workspace) -> anyhow::Res
         restore_data_dir(&populated, &kept, at)?;
     }
     for nth in 0..arguments.count {
-        let at = usize::try_from(rng.below(3))?;
+        let at = usize::try_from(rng.next_below(3))?;
         let Some(flip) = random_bit_flip(&mut rng, populated.cluster.nodes()[at].data_dir())? else {
             bail!("a directory without files")
         };
-        flip.make()?;
+        flip.apply()?;
         let verdicts = figures.stopped.entry(flip.kind.to_owned()).or_default();
         verdicts.flips += 1;
         match run_verify(&populated, workspace, at).await? {
@@ -210,7 +210,7 @@ async fn flip_on_running_cluster(
     figures: &mut BitFlipReport,
     workspace: &Workspace,
 ) -> anyhow::Result<()> {
-    let at = usize::try_from(rng.below(3))?;
+    let at = usize::try_from(rng.next_below(3))?;
     populated.cluster.kill(at).await?;
     let data_dir = populated.cluster.nodes()[at].data_dir().to_owned();
     let log = populated.cluster.nodes()[at].log_file().to_owned();
@@ -218,7 +218,7 @@ async fn flip_on_running_cluster(
     copy_directory(&data_dir, &aside)?;
     let log_offset = fs::read_to_string(&log)?.len();
     let Some(flip) = random_bit_flip(rng, &data_dir)? else { bail!("a directory without files") };
-    flip.make()?;
+    flip.apply()?;
     let started = populated.cluster.start(at).await;
     let refused = match started {
         Ok(_) => None,
@@ -302,7 +302,7 @@ struct BitFlip {
 }
 
 impl BitFlip {
-    fn make(&self) -> anyhow::Result<()> {
+    fn apply(&self) -> anyhow::Result<()> {
         let failure = || format!("cannot change {}", self.path.display());
         let file = fs::OpenOptions::new().read(true).write(true).open(&self.path).with_context(failure)?;
         let mut byte = [0];
@@ -351,8 +351,8 @@ fn random_bit_flip(rng: &mut SeededRng, data: &Path) -> anyhow::Result<Option<Bi
     let bytes = fs::read(&path)?;
     let used = bytes.iter().rposition(|byte| *byte != 0).map_or(length, |last| last as u64 + 1);
     let within = if rng.with_probability(80) { used } else { length };
-    let byte = rng.below(within);
-    Ok(Some(BitFlip { kind, path, byte, bit: u32::try_from(rng.below(8))? }))
+    let byte = rng.next_below(within);
+    Ok(Some(BitFlip { kind, path, byte, bit: u32::try_from(rng.next_below(8))? }))
 }
 
 fn files_below(directory: &Path) -> anyhow::Result<Vec<PathBuf>> {

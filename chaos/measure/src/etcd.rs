@@ -306,11 +306,11 @@ const fn scattered_key_index(nth: u64) -> u64 {
     nth.wrapping_mul(0x9e37_79b9_7f4a_7c15) % KEYS
 }
 
-fn key(nth: u64) -> Bytes {
+fn nth_key(nth: u64) -> Bytes {
     Bytes::from(format!("registro/{nth:016x}"))
 }
 
-fn value() -> Bytes {
+fn benchmark_value() -> Bytes {
     static VALUE: [u8; VALUE_BYTES] = [b'x'; VALUE_BYTES];
     Bytes::from_static(&VALUE)
 }
@@ -328,12 +328,12 @@ where
 }
 
 async fn put(channel: &Channel, nth: u64) -> Result<(), Status> {
-    let request = PutRequest { key: key(nth), value: value() };
+    let request = PutRequest { key: nth_key(nth), value: benchmark_value() };
     call::<_, PutResponse>(channel, "/etcdserverpb.KV/Put", request).await.map(drop)
 }
 
 async fn get(channel: &Channel, nth: u64) -> Result<(), Status> {
-    let request = RangeRequest { key: key(nth) };
+    let request = RangeRequest { key: nth_key(nth) };
     call::<_, RangeResponse>(channel, "/etcdserverpb.KV/Range", request).await.map(drop)
 }
 
@@ -344,7 +344,7 @@ async fn book(channel: &Channel, nth: u64) -> Result<(), Status> {
         compare: vec![Compare { key: slot.clone(), target: Some(wire::Target::Version(0)) }],
         success: vec![
             put(slot.clone(), Bytes::from_static(b"1")),
-            put(Bytes::from(format!("marcacao/{nth:016x}")), value()),
+            put(Bytes::from(format!("marcacao/{nth:016x}")), benchmark_value()),
         ],
         failure: vec![RequestOp { operation: Some(Operation::Range(RangeRequest { key: slot })) }],
     };

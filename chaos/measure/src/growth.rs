@@ -184,7 +184,7 @@ async fn measure(arguments: &GrowthArgs, workspace: &Workspace) -> anyhow::Resul
         )),
         None => print_line("no snapshot took as long as a turn"),
     }
-    let memory = memory(&measured, &[filled, peak_memory_by_node(&large)?]);
+    let memory = combine_memory_peaks(&measured, &[filled, peak_memory_by_node(&large)?]);
     for (node, PeakMemory { most, ever }) in &memory {
         print_line(&format!("{node:<10} at most {:>4} MiB meanwhile, {:>4} MiB ever", most >> 20, ever >> 20));
     }
@@ -296,7 +296,10 @@ fn peak_memory_by_node(cluster: &LocalCluster) -> anyhow::Result<BTreeMap<String
 }
 
 /// Combines each node's peak during the measurement with its peaks before and after.
-fn memory(measured: &BTreeMap<String, u64>, others: &[BTreeMap<String, u64>]) -> BTreeMap<String, PeakMemory> {
+fn combine_memory_peaks(
+    measured: &BTreeMap<String, u64>,
+    others: &[BTreeMap<String, u64>],
+) -> BTreeMap<String, PeakMemory> {
     let nodes = measured.iter().map(|(name, most)| {
         let ever = others.iter().filter_map(|peaks| peaks.get(name)).fold(*most, |ever, peak| ever.max(*peak));
         (name.clone(), PeakMemory { most: *most, ever })

@@ -209,7 +209,7 @@ impl ResizeRun {
         self.cluster.write_node_list()?;
         self.leaders.update_nodes(&self.cluster)?;
         self.wait_for_members(at + 1, VOTERS_FIRST).await?;
-        self.finish(started, format!("{name} joins"), killed, led).await
+        self.finish_step(started, format!("{name} joins"), killed, led).await
     }
 
     /// Requests a membership change through the admin API, and kills a node before the change completes.
@@ -253,7 +253,7 @@ impl ResizeRun {
                 self.gone.insert(at);
             }
         }
-        self.finish(started, what.to_owned(), killed, led).await
+        self.finish_step(started, what.to_owned(), killed, led).await
     }
 
     /// Waits until writes succeed, and returns the step's start time.
@@ -263,7 +263,13 @@ impl ResizeRun {
     }
 
     /// Waits until writes succeed again, restarts the killed node, and records the step.
-    async fn finish(&mut self, started: Instant, what: String, killed: usize, killed_led: bool) -> anyhow::Result<()> {
+    async fn finish_step(
+        &mut self,
+        started: Instant,
+        what: String,
+        killed: usize,
+        killed_led: bool,
+    ) -> anyhow::Result<()> {
         let took_ms = millis(started.elapsed());
         self.load.wait_for_acknowledged(Instant::now(), WRITES_BETWEEN_FAULTS).await?;
         let gap = self.load.ledger().longest_interruption(started).context("no writes around the step")?;

@@ -136,7 +136,7 @@ impl LossyDiskCluster {
     ) -> anyhow::Result<()> {
         self.cluster.kill_all().await?;
         for disk in &mut self.disks {
-            let keep = match rng.below(3) {
+            let keep = match rng.next_below(3) {
                 _ if arguments.lie => "nothing",
                 0 => "nothing",
                 1 => "first",

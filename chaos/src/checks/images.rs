@@ -106,7 +106,7 @@ pub(crate) async fn check_final_images(end: &FinalCheckInput<'_>, findings: &mut
 }
 
 fn random_range(length: usize, rng: &mut SeededRng) -> Range<usize> {
-    let start = usize::try_from(rng.below(length as u64)).unwrap_or(0);
+    let start = usize::try_from(rng.next_below(length as u64)).unwrap_or(0);
     start..length.min(start + RANGE_BYTES)
 }
 

@@ -316,10 +316,10 @@ mod tests {
         for _ in 0..3_000 {
             let calls: Vec<_> = (0..5)
                 .map(|_| {
-                    let from = rng.below(12);
-                    let to = from + rng.below(8);
-                    let value = u8::try_from(rng.below(3)).unwrap_or(0);
-                    match rng.below(5) {
+                    let from = rng.next_below(12);
+                    let to = from + rng.next_below(8);
+                    let value = u8::try_from(rng.next_below(3)).unwrap_or(0);
+                    match rng.next_below(5) {
                         0 => (from, None, Write(value)),
                         1 | 2 => (from, Some(to), Write(value)),
                         _ => (from, Some(to), Read(value)),

@@ -152,9 +152,9 @@ async fn cut_links_randomly(testbed: &mut Testbed, seed: u64, count: &mut u64) -
     loop {
         tokio::time::sleep(rng.duration_between(HEALED_DURATION[0], HEALED_DURATION[1])).await;
         let mut cuts = LinkFaults::default();
-        let one = usize::try_from(rng.below(nodes as u64))?;
-        let other = (one + 1 + usize::try_from(rng.below(nodes as u64 - 1))?) % nodes;
-        match rng.below(3) {
+        let one = usize::try_from(rng.next_below(nodes as u64))?;
+        let other = (one + 1 + usize::try_from(rng.next_below(nodes as u64 - 1))?) % nodes;
+        match rng.next_below(3) {
             0 => cuts.isolate_node(one, nodes),
             1 => cuts.blocked_pairs.extend([(one, other), (other, one)]),
             _ => drop(cuts.blocked_pairs.insert((one, other))),
@@ -178,7 +178,7 @@ struct BookingRaceFixture {
 impl BookingRaceFixture {
     fn from_seed(seed: u64) -> Self {
         let mut rng = SeededRng::new(seed, 0);
-        let mut ids = |count: u64| (0..count).map(|_| rng.id()).collect::<Vec<_>>();
+        let mut ids = |count: u64| (0..count).map(|_| rng.next_id()).collect::<Vec<_>>();
         Self {
             units: ids(2),
             practitioners: ids(CONTENDERS_MAX),
@@ -237,10 +237,10 @@ struct RaceResponses {
 impl Race {
     fn draw_random(arguments: &RacesArgs, resources: &BookingRaceFixture, nth: u64) -> Self {
         let mut rng = SeededRng::new(arguments.seed, (1 << 32) + nth);
-        let count = usize::try_from(2 + rng.below(arguments.clients - 1)).unwrap_or(2);
-        let first = usize::try_from(rng.below(CONTENDERS_MAX)).unwrap_or(0);
+        let count = usize::try_from(2 + rng.next_below(arguments.clients - 1)).unwrap_or(2);
+        let first = usize::try_from(rng.next_below(CONTENDERS_MAX)).unwrap_or(0);
         // Chooses what all contenders share: the professional, the room or the patient.
-        let shared = rng.below(3);
+        let shared = rng.next_below(3);
         let requests = (0..count).map(|contender| {
             let pick_resource = |ids: &[Id], kind: u64| {
                 let index = if kind == shared { first } else { first + contender };
@@ -251,12 +251,12 @@ impl Race {
             let (patient, _) = pick_resource(&resources.patients, 2);
             // Every booking covers minute 30 of the race's hour, so any two of them overlap.
             let hour = AGENDA_START_MS + i64::try_from(nth).unwrap_or(0) * HOUR_MS;
-            let minutes = |rng: &mut SeededRng| i64::try_from(rng.below(30)).unwrap_or(0) * MINUTE_MS;
+            let minutes = |rng: &mut SeededRng| i64::try_from(rng.next_below(30)).unwrap_or(0) * MINUTE_MS;
             let start_ms = hour + minutes(&mut rng);
             let end_ms = hour + 31 * MINUTE_MS + minutes(&mut rng);
             let slot = Slot { unit: resources.nth_unit(of), practitioner, room, start_ms, end_ms };
-            let appointment = rng.id();
-            (rng.id(), Operation::Book { appointment, patient, slot })
+            let appointment = rng.next_id();
+            (rng.next_id(), Operation::Book { appointment, patient, slot })
         });
         Self { nth, requests: requests.collect() }
     }

@@ -220,11 +220,11 @@ impl FileContent {
         if self.synced_length == 0 {
             return Ok(false);
         }
-        let offset = rng.below(self.synced_length);
+        let offset = rng.next_below(self.synced_length);
         let file = OpenOptions::new().read(true).write(true).open(&self.backing_path).map_err(to_errno)?;
         let mut byte = [0];
         file.read_exact_at(&mut byte, offset).map_err(to_errno)?;
-        byte[0] ^= 1 << rng.below(8);
+        byte[0] ^= 1 << rng.next_below(8);
         file.write_all_at(&byte, offset).map_err(to_errno)?;
         Ok(true)
     }
@@ -265,14 +265,14 @@ impl BackingFile {
         rng: &mut SeededRng,
         report: &mut PowerCutReport,
     ) -> Result<(), Errno> {
-        let whole_count = usize::try_from(rng.below(changes.len() as u64 + 1)).unwrap_or(0);
+        let whole_count = usize::try_from(rng.next_below(changes.len() as u64 + 1)).unwrap_or(0);
         for change in &changes[..whole_count] {
             self.apply_change(change)?;
         }
         report.kept += whole_count as u64;
         report.lost += (changes.len() - whole_count) as u64;
         if let Some(ContentChange::Write { offset, bytes }) = changes.get(whole_count) {
-            let end = (offset + rng.below(bytes.len() as u64 + 1)) / SECTOR * SECTOR;
+            let end = (offset + rng.next_below(bytes.len() as u64 + 1)) / SECTOR * SECTOR;
             if let Some(part) = end.checked_sub(*offset).filter(|part| *part > 0) {
                 self.write_at(*offset, &bytes[..usize::try_from(part).map_err(|_| Errno::INVAL)?])?;
                 report.torn += 1;
@@ -297,7 +297,7 @@ impl BackingFile {
         });
         let farthest = ends.max().unwrap_or(0).max(old_length);
         // Appended data survives up to a sector or page boundary, or to its end.
-        let surviving_end = old_length + rng.below(farthest - old_length + unit);
+        let surviving_end = old_length + rng.next_below(farthest - old_length + unit);
         let surviving_end =
             if surviving_end >= farthest { farthest } else { (surviving_end / unit * unit).max(old_length) };
         for change in changes {
@@ -337,7 +337,7 @@ impl BackingFile {
             }
         }
         if self.length < farthest && rng.with_probability(30) {
-            let length = self.length + 1 + rng.below(farthest - self.length);
+            let length = self.length + 1 + rng.next_below(farthest - self.length);
             self.apply_change(&ContentChange::Length(length))?;
         }
         Ok(())

@@ -398,7 +398,7 @@ impl FileTree {
         match policy {
             UnsyncedSurvivalPolicy::Nothing => unsynced.clear(),
             UnsyncedSurvivalPolicy::Prefix => {
-                let count = self.rng.below(all + 1);
+                let count = self.rng.next_below(all + 1);
                 unsynced.truncate(usize::try_from(count).unwrap_or(0));
             }
             UnsyncedSurvivalPolicy::Any | UnsyncedSurvivalPolicy::Holes => {
@@ -455,15 +455,15 @@ impl FileTree {
 
     /// Flips one bit in a read buffer. The stored data stays intact.
     pub(super) fn corrupt_buffer(&mut self, bytes: &mut [u8]) {
-        let offset = self.rng.below(bytes.len() as u64);
+        let offset = self.rng.next_below(bytes.len() as u64);
         if let Some(byte) = usize::try_from(offset).ok().and_then(|offset| bytes.get_mut(offset)) {
-            *byte ^= 1 << self.rng.below(8);
+            *byte ^= 1 << self.rng.next_below(8);
         }
     }
 
     /// Returns a random delay from `least` to `most` milliseconds.
     pub(super) fn draw_delay_ms(&mut self, least: u64, most: u64) -> u64 {
-        least + self.rng.below(most.saturating_sub(least) + 1)
+        least + self.rng.next_below(most.saturating_sub(least) + 1)
     }
 
     /// Exports everything that programs see into `directory` as plain files, and consumes the store.

@@ -382,10 +382,10 @@ fn read_tree(location: &Path) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
 fn change_randomly(location: &Path, rng: &mut SeededRng) {
     let names = ["a", "b", "c", "d/a", "d/b", "e/a", "e/b"];
     let path = location.join(rng.one_of(&names).unwrap());
-    let place = rng.below(9_000);
-    let bytes = vec![1 + rng.below(255) as u8; rng.below(5_000) as usize];
+    let place = rng.next_below(9_000);
+    let bytes = vec![1 + rng.next_below(255) as u8; rng.next_below(5_000) as usize];
     let new_path = location.join(rng.one_of(&names).unwrap());
-    match rng.below(7) {
+    match rng.next_below(7) {
         0 => drop(fs::create_dir(location.join(if place.is_multiple_of(2) { "d" } else { "e" }))),
         1 => drop(fs::remove_file(path)),
         2 => drop(fs::rename(path, new_path)),
@@ -636,7 +636,7 @@ async fn journal_persists_data_of_a_failed_sync_before_appending_more() {
     assert_eq!(journal.record_read(read()).await, Err(JournalWriteError::Broken));
     drop(journal);
     let journal = open();
-    assert_eq!(journal.progress().borrow().written, 2, "it is read from memory");
+    assert_eq!(journal.watch_progress().borrow().written, 2, "it is read from memory");
     journal.record_read(read()).await.unwrap();
     disk.cut_power(UnsyncedSurvivalPolicy::Nothing);
     drop(journal);

@@ -44,15 +44,15 @@ pub(crate) fn has_good_copy_in(directories: &[PathBuf], relative_path: &Path) ->
 pub(crate) fn flip_bit_in_chunk(directory: &Path, others: &[PathBuf], rng: &mut SeededRng) -> io::Result<bool> {
     let mut files = list_chunk_files(directory)?;
     while !files.is_empty() {
-        let path = files.swap_remove(usize::try_from(rng.below(files.len() as u64)).unwrap_or(0));
+        let path = files.swap_remove(usize::try_from(rng.next_below(files.len() as u64)).unwrap_or(0));
         let Ok(relative_path) = path.strip_prefix(directory) else { continue };
         if !has_good_copy_in(others, relative_path) {
             continue;
         }
         let mut bytes = fs::read(&path)?;
-        let offset = usize::try_from(rng.below(bytes.len() as u64)).unwrap_or(0);
+        let offset = usize::try_from(rng.next_below(bytes.len() as u64)).unwrap_or(0);
         let Some(byte) = bytes.get_mut(offset) else { continue };
-        *byte ^= 1 << rng.below(8);
+        *byte ^= 1 << rng.next_below(8);
         fs::write(path, bytes)?;
         return Ok(true);
     }

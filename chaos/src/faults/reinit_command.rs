@@ -20,14 +20,14 @@ impl ReinitCommand {
     fn find_in_help(help: &str, node: &str) -> Option<Self> {
         let begin = help.find(&format!("plantao member reinit {node} "))?;
         // The text after the command is an explanation for people.
-        let words = words(help[begin..].split([';', '\n']).next()?);
+        let words = split_shell_words(help[begin..].split([';', '\n']).next()?);
         let reason = words.iter().skip_while(|word| *word != "--reason").nth(1)?.clone();
         Some(Self { words: words.into_iter().skip(1).collect(), reason })
     }
 }
 
 /// Splits a line into words as a shell does. Supports only double quotes.
-fn words(line: &str) -> Vec<String> {
+fn split_shell_words(line: &str) -> Vec<String> {
     let mut words = Vec::new();
     for (nth, part) in line.split('"').enumerate() {
         if nth % 2 == 1 {

@@ -91,7 +91,7 @@ pub(crate) fn draw_schedule(
         if unused_kinds.is_empty() || at >= length {
             return planned;
         }
-        let kind = unused_kinds.swap_remove(usize::try_from(rng.below(unused_kinds.len() as u64)).unwrap_or(0));
+        let kind = unused_kinds.swap_remove(usize::try_from(rng.next_below(unused_kinds.len() as u64)).unwrap_or(0));
         let fault = kind.draw_fault(&mut rng, nodes);
         let to = (at + rng.duration_between(duration_range[0], duration_range[1])).min(length);
         planned.push(PlannedFault { from_ms: millis(at), to_ms: millis(to), fault });
@@ -101,17 +101,17 @@ pub(crate) fn draw_schedule(
 
 impl FaultKind {
     fn draw_fault(self, rng: &mut SeededRng, nodes: usize) -> Fault {
-        let node = |rng: &mut SeededRng| usize::try_from(rng.below(nodes as u64)).unwrap_or(0);
+        let node = |rng: &mut SeededRng| usize::try_from(rng.next_below(nodes as u64)).unwrap_or(0);
         let whom = |rng: &mut SeededRng| {
             if rng.with_probability(50) { FaultTarget::Leader } else { FaultTarget::Node(node(rng)) }
         };
         let pair = |rng: &mut SeededRng| {
             let one = node(rng);
-            let step = 1 + usize::try_from(rng.below(nodes.saturating_sub(1) as u64)).unwrap_or(0);
+            let step = 1 + usize::try_from(rng.next_below(nodes.saturating_sub(1) as u64)).unwrap_or(0);
             (one, (one + step) % nodes.max(1))
         };
         let number = |rng: &mut SeededRng, least: u32, most: u32| {
-            least + u32::try_from(rng.below(u64::from(most - least) + 1)).unwrap_or(0)
+            least + u32::try_from(rng.next_below(u64::from(most - least) + 1)).unwrap_or(0)
         };
         let surviving = |rng: &mut SeededRng| {
             if rng.with_probability(50) { SurvivingWrites::Nothing } else { SurvivingWrites::First }
@@ -129,7 +129,7 @@ impl FaultKind {
                 let (one, other) = pair(rng);
                 Fault::Cut { one, other }
             }
-            Self::Flap => Fault::Flap { whom: whom(rng), every_ms: 200 + rng.below(1_300) },
+            Self::Flap => Fault::Flap { whom: whom(rng), every_ms: 200 + rng.next_below(1_300) },
             Self::Loss => Fault::Loss { percent: number(rng, 1, 30) },
             Self::Reset => Fault::Reset { per_mille: number(rng, 1, 50) },
             Self::NoConnections => Fault::NoConnections,
@@ -160,18 +160,18 @@ impl FaultKind {
             Self::Torn => Fault::PowerCut { whom: whom(rng), keep: SurvivingWrites::Any },
             Self::SyncError => {
                 let call = if rng.with_probability(70) { FailingDiskCall::Sync } else { FailingDiskCall::Write };
-                Fault::DiskError { whom: whom(rng), call, nth: 1 + rng.below(40) }
+                Fault::DiskError { whom: whom(rng), call, nth: 1 + rng.next_below(40) }
             }
             Self::ReadError => {
-                Fault::DiskError { whom: whom(rng), call: FailingDiskCall::Read, nth: 1 + rng.below(60) }
+                Fault::DiskError { whom: whom(rng), call: FailingDiskCall::Read, nth: 1 + rng.next_below(60) }
             }
             Self::DiskStall => {
                 let whom = whom(rng);
                 let syncs_only = rng.with_probability(50);
-                Fault::DiskStall { whom, syncs_only, most_ms: 500 + rng.below(4_500) }
+                Fault::DiskStall { whom, syncs_only, most_ms: 500 + rng.next_below(4_500) }
             }
             Self::LyingSync => Fault::LyingSync(whom(rng)),
-            Self::BitFlip => Fault::BitFlip { whom: whom(rng), nth: 1 + rng.below(60) },
+            Self::BitFlip => Fault::BitFlip { whom: whom(rng), nth: 1 + rng.next_below(60) },
             Self::ReadOnly => Fault::ReadOnly(whom(rng)),
             Self::RolledBack => Fault::RolledBack(whom(rng)),
             Self::RolledBackPair => {
@@ -191,7 +191,7 @@ impl FaultKind {
                 let (one, other) = pair(rng);
                 Fault::SwappedAddresses { one, other }
             }
-            Self::StalledTransfer => Fault::StalledTransfer { stall_ms: 500 + rng.below(1_000) },
+            Self::StalledTransfer => Fault::StalledTransfer { stall_ms: 500 + rng.next_below(1_000) },
         }
     }
 }

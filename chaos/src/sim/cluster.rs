@@ -103,7 +103,7 @@ impl CallerSuppliedStorage for SimServer {
 
 impl SimServer {
     /// How often the node's log was opened.
-    pub(super) fn starts(&self) -> u64 {
+    pub(super) fn start_count(&self) -> u64 {
         self.starts.load(Ordering::Relaxed)
     }
 
@@ -283,7 +283,7 @@ impl SimOptions {
     }
 
     /// The number of voters. The first nodes vote, and the others are learners (`docs/decisions/replication.md`).
-    pub(super) const fn voters(&self) -> u64 {
+    pub(super) const fn voter_count(&self) -> u64 {
         if self.founders < VOTERS_MAX { self.founders } else { VOTERS_MAX }
     }
 }
@@ -550,7 +550,7 @@ impl SimCluster {
 
     /// Whether a leader lists the node as a member, and as a voter if it is meant to vote.
     pub(super) fn has_intended_role(&self, id: u64) -> bool {
-        let votes = id <= self.options.voters();
+        let votes = id <= self.options.voter_count();
         let running = self.running.borrow();
         running.values().any(|node| {
             let status = node.status_by_own_clock();
@@ -666,7 +666,7 @@ impl SimCluster {
     }
 
     /// Returns an independent random generator for this seed and stream.
-    pub(crate) fn random(&self, stream: u64) -> StdRng {
+    pub(crate) fn seeded_rng(&self, stream: u64) -> StdRng {
         StdRng::seed_from_u64(self.options.seed ^ stream << 32)
     }
 }

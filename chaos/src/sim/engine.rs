@@ -57,7 +57,7 @@ impl EngineDisk {
     }
 
     /// How often the node has synced any of its engines.
-    pub(crate) fn syncs(&self) -> u64 {
+    pub(crate) fn sync_count(&self) -> u64 {
         self.state.syncs.load(Ordering::Relaxed)
     }
 

@@ -90,7 +90,7 @@ impl FaultInjector {
         let mut planned = planned.into_iter();
         let next = planned.next();
         let (cluster, random, rng) =
-            (cluster.clone(), cluster.random(7), SeededRng::new(cluster.options.seed, BIT_ROT_STREAM));
+            (cluster.clone(), cluster.seeded_rng(7), SeededRng::new(cluster.options.seed, BIT_ROT_STREAM));
         Self {
             cluster,
             random,
@@ -163,7 +163,7 @@ impl FaultInjector {
         if !self.is_recovering || !self.is_recovered() || sim.elapsed() < self.recovered_from {
             return;
         }
-        let at_once = usize::try_from(self.cluster.options.voters().saturating_sub(1) / 2).unwrap_or(1);
+        let at_once = usize::try_from(self.cluster.options.voter_count().saturating_sub(1) / 2).unwrap_or(1);
         let count = at_once.min(self.pending_rollbacks.len());
         let nodes: Vec<u64> = self.pending_rollbacks[..count].iter().map(|(id, _)| *id).collect();
         if self.cluster.hold_only_copy_of_an_image(&nodes).expect(FILES_EXPECTATION) {

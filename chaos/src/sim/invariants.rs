@@ -76,7 +76,7 @@ impl Invariants {
         }
         // A relocated node crashes and restarts between two ticks, so only its start counter shows the restart.
         for (id, server) in cluster.servers.iter() {
-            if self.starts.insert(*id, server.starts()) != Some(server.starts()) {
+            if self.starts.insert(*id, server.start_count()) != Some(server.start_count()) {
                 self.compared.remove(id);
                 self.last_statuses.remove(id);
             }
@@ -100,7 +100,7 @@ impl Invariants {
             self.check_checkpoint_synced(
                 id,
                 running[&id].checkpoint_index(),
-                cluster.servers[&id].engine.syncs(),
+                cluster.servers[&id].engine.sync_count(),
                 findings,
             );
             let digests = running[&id].applied_digests();

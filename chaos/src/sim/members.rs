@@ -84,7 +84,7 @@ pub(super) fn run(options: &SimOptions) -> anyhow::Result<Value> {
         sim,
         tasks,
         rng: SeededRng::new(options.seed, STEP_STREAM),
-        random: cluster.random(7),
+        random: cluster.seeded_rng(7),
         clinic: Arc::new(WorkloadClinic::from_seed(options.seed)),
         image_ledger: ImageLedger::default(),
         members: (1..=options.founders).collect(),
@@ -136,7 +136,7 @@ impl MembersScenario {
         let members = Vec::from_iter(self.members.iter().copied());
         let node = *self.rng.one_of(&members).context("no member")?;
         let voters = self.voters();
-        let name = match self.rng.below(8) {
+        let name = match self.rng.next_below(8) {
             0..=2 if voters.len() >= 3 && members.len() > voters.len() => {
                 let voter = *self.rng.one_of(&voters).context("no voter")?;
                 self.cluster.cut_power(&mut self.sim, voter, &mut self.random);
@@ -222,7 +222,7 @@ impl MembersScenario {
             }
         }
         // The rolled-back nodes end behind the others, or ahead of them.
-        for _ in 0..self.rng.below(4) {
+        for _ in 0..self.rng.next_below(4) {
             self.write_once()?;
         }
         others.iter().for_each(|id| self.cluster.restart(&mut self.sim, *id));

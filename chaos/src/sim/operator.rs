@@ -149,8 +149,11 @@ impl SimCluster {
             let operator = self.connect_as(ClientRole::Operator, id)?;
             let admin = operator.admin_nodes().first().context("no node to ask")?.clone();
             let token = loop {
-                let request =
-                    admin::CreateJoinTokenRequest { keyed: true, voter: id <= self.options.voters(), lifetime_ms: 0 };
+                let request = admin::CreateJoinTokenRequest {
+                    keyed: true,
+                    voter: id <= self.options.voter_count(),
+                    lifetime_ms: 0,
+                };
                 match admin.create_join_token(request).await {
                     Ok(answer) => break answer.token,
                     Err(_) => tokio::time::sleep(RETRY_PAUSE).await,
@@ -236,7 +239,7 @@ impl SimCluster {
         };
         let ticket = join::JoinInputs { paths, peer: self.address(self.host_id(peer), PEER_PORT), token, phrase: None };
         let joined = join::join_with_token(config, ticket, platform).await.context("join")?;
-        let node_id = joined.identity.node.0;
+        let node_id = joined.identity.node.get();
         self.issue_certificate(Identity::Node { cluster, id: node_id }, &host_name(id), &"node".parse()?)?;
         Ok(node_id)
     }
@@ -245,7 +248,7 @@ impl SimCluster {
     /// the transfer, because a leader never chooses a silent node. Returns `false` if the cluster has no leader afterwards.
     async fn transfer_to_stalled_node(&self, operator: &Cluster, stall: Duration) -> bool {
         let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-        let until = signed_millis((now + POLICY_PAUSE));
+        let until = signed_millis(now + POLICY_PAUSE);
         if !set_leader_policy(operator, Change::PauseUntilMs(until)).await {
             return true;
         }
@@ -253,7 +256,7 @@ impl SimCluster {
         tokio::time::sleep(RETRY_PAUSE * 4).await;
         let mut leads = true;
         if let Some(leader) = self.leader_with_majority() {
-            let voters = (1..=self.options.voters()).filter(|id| *id != leader);
+            let voters = (1..=self.options.voter_count()).filter(|id| *id != leader);
             let target = voters.max().unwrap_or(leader);
             let others = || self.servers.keys().filter(|id| **id != target).map(|id| host_name(self.host_id(*id)));
             let stalled = host_name(self.host_id(target));

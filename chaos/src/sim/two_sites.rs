@@ -53,7 +53,7 @@ impl TwoSiteImageDurabilityCheck {
             let receipts = rows::receipts(view, PartId { upload: image.upload, part }).unwrap_or_default();
             // A receipt from an earlier deletion epoch guarantees nothing.
             for (node, _) in receipts.into_iter().filter(|(_, receipt)| receipt.gc_epoch >= row.epoch) {
-                self.receipts.extend(row.chunks.iter().map(|entry| (node.0, entry.chunk.to_string())));
+                self.receipts.extend(row.chunks.iter().map(|entry| (node.get(), entry.chunk.to_string())));
             }
         }
     }

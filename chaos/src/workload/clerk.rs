@@ -121,10 +121,10 @@ impl<W: WorkloadWorld> Clerk<W> {
         if self.registered.insert(note) {
             return Operation::AddRecord { record: note, patient, unit, value: self.client.next_document_number() };
         }
-        match self.client.rng.below(100) {
+        match self.client.rng.next_below(100) {
             0..15 => self.draw_amend_or_read(note),
             15..25 => {
-                let record = self.client.rng.id();
+                let record = self.client.rng.next_id();
                 Operation::AddRecord { record, patient, unit, value: self.client.next_document_number() }
             }
             25..40 => {
@@ -171,7 +171,7 @@ impl<W: WorkloadWorld> Clerk<W> {
         let WorkloadClient { clinic, rng, day, .. } = &mut self.client;
         let patient = clinic.random_patient(rng);
         let slot = clinic.random_slot_in_unit(unit, *day, rng);
-        Operation::Book { appointment: rng.id(), patient, slot }
+        Operation::Book { appointment: rng.next_id(), patient, slot }
     }
 
     fn draw_change_or_booking(&mut self) -> Operation {
@@ -190,7 +190,7 @@ impl<W: WorkloadWorld> Clerk<W> {
     /// Makes a call and learns from its response. Returns `false` if the history is full.
     async fn send_and_record(&mut self, operation: &Operation) -> bool {
         let not_after_ms = self.client.world.unix_ms().saturating_add(WRITE_LIFETIME_MS);
-        let header = v1::RequestHeader { request_id: self.client.rng.id().to_wire(), not_after_ms };
+        let header = v1::RequestHeader { request_id: self.client.rng.next_id().to_wire(), not_after_ms };
         let sent =
             (!operation.is_read()).then_some((&header, WriteDeadline { not_after_ms, lifetime_ms: WRITE_LIFETIME_MS }));
         let Some(pending) = self.client.begin_call(operation, sent, Attempt::First) else { return false };

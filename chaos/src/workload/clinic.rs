@@ -62,7 +62,7 @@ impl WorkloadClinic {
     /// Derives the clinic's ids from a seed.
     pub(crate) fn from_seed(seed: u64) -> Self {
         let mut rng = SeededRng::new(seed, CLINIC_IDS_STREAM);
-        let mut ids = |count: usize| (0..count).map(|_| rng.id()).collect::<Vec<_>>();
+        let mut ids = |count: usize| (0..count).map(|_| rng.next_id()).collect::<Vec<_>>();
         let units = ids(2);
         let rooms = ids(4).into_iter().enumerate().map(|(nth, room)| (room, units[nth % 2])).collect();
         let (practitioners, patients) = (ids(4), ids(4));
@@ -79,7 +79,7 @@ impl WorkloadClinic {
         let cluster = world.cluster(SETUP_CLIENT);
         for operation in self.registrations() {
             let lifetime_ms = i64::try_from(REGISTRATION_LIFETIME.as_millis()).unwrap_or(0);
-            let request = rng.id();
+            let request = rng.next_id();
             let not_after_ms = world.unix_ms().saturating_add(lifetime_ms);
             let header = v1::RequestHeader { request_id: request.to_wire(), not_after_ms };
             let pending = recorder.begin_call(Call {
@@ -138,12 +138,12 @@ impl WorkloadClinic {
     /// Returns the ids of the day's new patient in unit `nth`, and of the first note about that patient.
     pub(super) fn new_patient_and_note(&self, day: u64, nth: usize) -> (Id, Id) {
         let mut rng = SeededRng::new(self.seed, NEW_PATIENTS_STREAM + day * self.units.len() as u64 + nth as u64);
-        (rng.id(), rng.id())
+        (rng.next_id(), rng.next_id())
     }
 
     /// The `nth` record of an epoch, with its patient and unit.
     pub(super) fn hot_record(&self, epoch: u64, nth: u64) -> (Id, Id, Id) {
-        let record = SeededRng::new(self.seed, HOT_RECORDS_STREAM + epoch * Self::HOT_RECORDS + nth).id();
+        let record = SeededRng::new(self.seed, HOT_RECORDS_STREAM + epoch * Self::HOT_RECORDS + nth).next_id();
         let index = usize::try_from(nth).unwrap_or(0);
         (record, self.patients[index % self.patients.len()], self.units[index % self.units.len()])
     }
@@ -159,7 +159,7 @@ impl WorkloadClinic {
 
     /// Picks a random patient, and returns the ids of the patient and the consent.
     pub(super) fn random_consent(&self, rng: &mut SeededRng) -> (Id, Id) {
-        let nth = usize::try_from(rng.below(self.patients.len() as u64)).unwrap_or(0);
+        let nth = usize::try_from(rng.next_below(self.patients.len() as u64)).unwrap_or(0);
         (self.patients[nth], self.consents[nth])
     }
 
@@ -172,8 +172,8 @@ impl WorkloadClinic {
         let (room, unit) = rng.one_of(&self.rooms).copied().unwrap_or(self.rooms[0]);
         let practitioner = rng.one_of(&self.practitioners).copied().unwrap_or(self.practitioners[0]);
         let quarter = |n: u64| i64::try_from(n).unwrap_or(0) * QUARTER_MS;
-        let start_ms = Self::day_start_ms(day) + quarter(32 + rng.below(START_TIMES_PER_DAY));
-        Slot { unit, practitioner, room, start_ms, end_ms: start_ms + quarter(1 + rng.below(3)) }
+        let start_ms = Self::day_start_ms(day) + quarter(32 + rng.next_below(START_TIMES_PER_DAY));
+        Slot { unit, practitioner, room, start_ms, end_ms: start_ms + quarter(1 + rng.next_below(3)) }
     }
 
     /// Picks a slot in a room of `random_unit`. Half of these slots are in the afternoon, where few clients book.

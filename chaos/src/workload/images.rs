@@ -149,7 +149,7 @@ impl ImageLedger {
         self.with_state(|state| {
             // Prefer the newest images, because those can still be affected by a bug.
             let among = state.stored_images.len().min(if rng.with_probability(70) { 6 } else { usize::MAX }) as u64;
-            let nth = usize::try_from(rng.below(among)).unwrap_or(0);
+            let nth = usize::try_from(rng.next_below(among)).unwrap_or(0);
             state.stored_images.iter().nth_back(nth).map(|(id, stored)| (*id, *stored))
         })
     }
@@ -383,12 +383,13 @@ impl<W: WorkloadWorld> ImageClient<W> {
         let (number, (patient_id, consent_id)) = match repeated {
             Some(unfinished) => (unfinished.content, (unfinished.patient, unfinished.consent)),
             None if will_abandon => {
-                (CARELESS_CONTENTS + self.rng.below(1 << 16), self.clinic.random_consent(&mut self.rng))
+                (CARELESS_CONTENTS + self.rng.next_below(1 << 16), self.clinic.random_consent(&mut self.rng))
             }
-            None => (self.rng.below(CONTENT_COUNT), self.clinic.random_consent(&mut self.rng)),
+            None => (self.rng.next_below(CONTENT_COUNT), self.clinic.random_consent(&mut self.rng)),
         };
         let resumed = repeated.and_then(|unfinished| unfinished.interrupted);
-        let (image_id, unit_id) = resumed.unwrap_or_else(|| (self.rng.id(), self.clinic.random_unit(&mut self.rng)));
+        let (image_id, unit_id) =
+            resumed.unwrap_or_else(|| (self.rng.next_id(), self.clinic.random_unit(&mut self.rng)));
         let new = new_image(image_id, unit_id, patient_id, consent_id);
         let stored = StoredImage { content: number, acknowledged_ns: None };
         self.image_ledger.with_state(|state| state.stored_images.insert(new.image_id, stored));
@@ -403,7 +404,7 @@ impl<W: WorkloadWorld> ImageClient<W> {
                 Ok(Err(error)) => self.record_if_unexpected(new.image_id, &error),
                 Err(_) => {}
             }
-            match self.rng.below(100) {
+            match self.rng.next_below(100) {
                 _ if is_interrupted => break,
                 // Retry with the same ids, as a restarted client does, unless the run is stopping.
                 0..60 if !will_abandon && !stop.load(Ordering::Relaxed) => {}
@@ -425,7 +426,7 @@ impl<W: WorkloadWorld> ImageClient<W> {
     /// Stores one file of a unit, without retries, for the client `client`, which accepts provisional work.
     pub(super) async fn store_file_without_retry(&mut self, client: u32, unit: Id) {
         let number = self.rng.one_of(&CLERKS_CONTENTS).copied().unwrap_or(0);
-        let image = self.rng.id();
+        let image = self.rng.next_id();
         let (patient, consent) = self.clinic.random_consent(&mut self.rng);
         let new = new_image(image, unit, patient, consent);
         let started_ns = self.world.now_ns();

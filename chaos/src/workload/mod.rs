@@ -218,7 +218,7 @@ impl<W: WorkloadWorld> WorkloadClient<W> {
     }
 
     fn choose_operation(&mut self) -> Operation {
-        match self.rng.below(100) {
+        match self.rng.next_below(100) {
             roll @ 0..31 => {
                 let (record, ..) = self.pick_hot_record();
                 Operation::ReadRecord { record, local: roll >= 25 }
@@ -238,14 +238,14 @@ impl<W: WorkloadWorld> WorkloadClient<W> {
 
     /// Picks one of the records that all clients contend for in this epoch. Returns its id, its patient and its unit.
     fn pick_hot_record(&mut self) -> (Id, Id, Id) {
-        let nth = self.rng.below(WorkloadClinic::HOT_RECORDS);
+        let nth = self.rng.next_below(WorkloadClinic::HOT_RECORDS);
         self.clinic.hot_record(self.epoch, nth)
     }
 
     fn draw_new_record(&mut self) -> Operation {
         let (mut record, patient, unit) = self.pick_hot_record();
         if self.rng.with_probability(30) {
-            record = self.rng.id();
+            record = self.rng.next_id();
         }
         Operation::AddRecord { record, patient, unit, value: self.next_document_number() }
     }
@@ -265,11 +265,11 @@ impl<W: WorkloadWorld> WorkloadClient<W> {
     fn draw_booking(&mut self) -> Operation {
         let patient = self.clinic.random_patient(&mut self.rng);
         let slot = self.clinic.random_slot(self.day, &mut self.rng);
-        Operation::Book { appointment: self.rng.id(), patient, slot }
+        Operation::Book { appointment: self.rng.next_id(), patient, slot }
     }
 
     fn pick_known_booking(&mut self) -> Option<Booking> {
-        let nth = self.rng.below(self.bookings.len() as u64);
+        let nth = self.rng.next_below(self.bookings.len() as u64);
         self.bookings.values().nth(usize::try_from(nth).ok()?).copied()
     }
 
@@ -315,7 +315,7 @@ impl<W: WorkloadWorld> WorkloadClient<W> {
         let is_expired = matches!(outcome, Outcome::Refused { code: refusal::EXPIRED, .. });
         self.end_call(pending, &operation, outcome);
         let retry = RetryAfterDeadline { operation, header, deadline };
-        match self.rng.below(100) {
+        match self.rng.next_below(100) {
             0..4 if is_outcome_stored && !is_expired => return self.repeat_request(&retry).await,
             4..8 if is_outcome_stored => self.late_retries.push_back(retry),
             _ => {}
@@ -345,7 +345,7 @@ impl<W: WorkloadWorld> WorkloadClient<W> {
         let lifetime_ms = i64::try_from(deadline.as_millis()).unwrap_or(0);
         let not_after_ms = self.world.unix_ms().saturating_add(lifetime_ms);
         (
-            v1::RequestHeader { request_id: self.rng.id().to_wire(), not_after_ms },
+            v1::RequestHeader { request_id: self.rng.next_id().to_wire(), not_after_ms },
             WriteDeadline { not_after_ms, lifetime_ms },
         )
     }

@@ -313,7 +313,12 @@ fn proof_report(proof: &Proof, backups: &[ArchiveCopy], reader: &Formatter<'_>) 
     footer.extend(backups.iter().map(|copy| reader.describe_last_checks(copy)));
     footer.push(match offline {
         Some(copy) => {
-            say!(lang, "backup-total-loss", age = format_span(loss_ms(copy)), until = reader.time(until_ms(copy)))
+            say!(
+                lang,
+                "backup-total-loss",
+                age = format_span(loss_ms(copy)),
+                until = reader.format_time(until_ms(copy))
+            )
         }
         None => say!(lang, "backup-total-loss-of-all"),
     });
@@ -356,7 +361,7 @@ fn proof_report(proof: &Proof, backups: &[ArchiveCopy], reader: &Formatter<'_>) 
                     Column::number(Phrase("proved")),
                     Column::number(Phrase("checked")),
                     Column::left(Phrase("same-state")),
-                    Column::left(Phrase("disk")).wide(),
+                    Column::left(Phrase("disk")).only_if_wide(),
                 ],
                 proof.holders.iter().map(|holder| holder_row(holder, lang)).collect(),
             )

@@ -151,7 +151,7 @@ fn copies_report(response: &ListCopiesResponse, lang: Lang) -> Report {
                 Column::left(Phrase("object")),
                 Column::left(Phrase("node")),
                 Column::left(Phrase("site")),
-                Column::left(Phrase("country")).wide(),
+                Column::left(Phrase("country")).only_if_wide(),
                 Column::left(Phrase("medium")),
                 Column::left(Phrase("off-site")),
                 Column::left(Phrase("state")),

@@ -85,7 +85,7 @@ pub(crate) async fn run(command: BackupCommand, session: &Session) -> Result<Exi
 
 /// Whether a copy at this location would be on this computer's own disk.
 pub(crate) fn is_plain_folder(place: &str) -> bool {
-    target::describe_location(place).kind() == v1::CopyKind::Folder
+    target::unrecorded_copy_at(place).kind() == v1::CopyKind::Folder
 }
 
 /// The archive state that each node reported.

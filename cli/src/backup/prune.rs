@@ -98,6 +98,6 @@ pub(crate) fn prune_report(lang: Lang, place: &str, totals: ChunkTotals, is_remo
         kind: "archive_prune",
         head: Object::default(),
         items: Items::One("prune", value),
-        table: Table { footer, ..Table::pairs(lang, vec![(Phrase("backup-place"), place.into())]) },
+        table: Table { footer, ..Table::from_fields(lang, vec![(Phrase("backup-place"), place.into())]) },
     }
 }

@@ -67,7 +67,7 @@ pub(super) async fn record_intact_copy(
     let (node, archive) = archives.most_up_to_date_unit();
     // The check of a clone says nothing about its original.
     let identity =
-        identity::identify_location(place, &super::target::describe_location(&place.to_string()), &archive.copies)
+        identity::identify_location(place, &super::target::unrecorded_copy_at(&place.to_string()), &archive.copies)
             .await;
     let is_this = |copy: &&ArchiveCopy| matches!(identity, Ok(LocationIdentity::Same(id)) if id.to_wire() == copy.id);
     if let Some(copy) = archive.copies.iter().find(is_this).filter(|_| archive.has_leader) {
@@ -82,7 +82,7 @@ pub(super) async fn record_damage(place: &ArchiveLocation, failure: &Failure, se
     let (node, archive) = archives.most_up_to_date_unit();
     for copy in identity::recorded_copies_of_medium(
         place,
-        &super::target::describe_location(&place.to_string()),
+        &super::target::unrecorded_copy_at(&place.to_string()),
         &archive.copies,
     )
     .await

@@ -56,7 +56,7 @@ pub(super) async fn run(args: RestoreImagesArgs, session: &Session) -> Result<Ex
     for place in &places {
         check_copy_of_this_cluster(place, &about.first_network_key).await?;
     }
-    let (chunks, booked) = missing(&node).await?;
+    let (chunks, booked) = fetch_missing_chunks(&node).await?;
     let bar = session.out.progress_bar(
         chunks.iter().map(|chunk| u64::from(chunk.bytes)).sum(),
         "{wide_bar} {bytes}/{total_bytes} {eta}",
@@ -106,7 +106,7 @@ async fn check_copy_of_this_cluster(place: &ArchiveLocation, first_key: &str) ->
 }
 
 /// Returns the distinct missing chunks, the most urgent first, and how many of them belong to booked patients.
-async fn missing(node: &AdminNode) -> Result<(Vec<MissingChunk>, u64), Failure> {
+async fn fetch_missing_chunks(node: &AdminNode) -> Result<(Vec<MissingChunk>, u64), Failure> {
     let mut chunks = Vec::new();
     let mut booked = 0;
     let mut seen = HashSet::new();
@@ -159,6 +159,6 @@ pub(crate) fn restore_report(lang: Lang, node: &str, place: &str, restored: Rest
             "images",
             object! { node: &str = node, chunks: u64 = chunks, bytes: u64 = bytes, missing_chunks: u64 = missing },
         ),
-        table: Table { footer, ..Table::pairs(lang, vec![(Phrase("node"), node.into())]) },
+        table: Table { footer, ..Table::from_fields(lang, vec![(Phrase("node"), node.into())]) },
     }
 }

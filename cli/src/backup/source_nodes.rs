@@ -210,7 +210,7 @@ pub(super) fn restorable_timeline(
     verification: CopyVerification,
     catalog: &Catalog,
 ) -> Result<(RestorableTimeline, Vec<String>), Error> {
-    let series = catalog.head.series();
+    let series = catalog.head.series_folder();
     let is_ours = |one: &&Timeline| one.catalogs.iter().any(|ours| ours.head == catalog.head);
     let lost_head = || Error::Damaged { path: format!("{series}/{}", catalog.head.path()) };
     let ours = verification.timelines.all().iter().find(is_ours).ok_or_else(lost_head)?;

@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 const REMEMBERED_MAX: usize = 100;
 
 /// Describes the location `name` in the form that the cluster records, without id and content.
-pub(super) fn describe_location(name: &str) -> ArchiveCopy {
+pub(super) fn unrecorded_copy_at(name: &str) -> ArchiveCopy {
     if is_bucket_url(name) {
         return ArchiveCopy { place: name.to_owned(), kind: CopyKind::Bucket.into(), ..ArchiveCopy::default() };
     }
@@ -102,7 +102,7 @@ fn path_suggests_disk(target: &ArchiveCopy, known: &[ArchiveCopy], configured: &
     let mut neighbours = disks.filter_map(|copy| {
         let point = if copy.mount_point.is_empty() { &copy.place } else { &copy.mount_point };
         let is_plain_folder =
-            copy.kind() == CopyKind::Unspecified && describe_location(point).kind() == CopyKind::Folder;
+            copy.kind() == CopyKind::Unspecified && unrecorded_copy_at(point).kind() == CopyKind::Folder;
         Path::new(point).parent().filter(|_| !(is_plain_folder && holds_copy(Path::new(point), copy)))
     });
     let is_beside_a_disk =
@@ -199,16 +199,16 @@ mod tests {
             copy(6, CopyKind::Folder, "emptied", ""),
         ];
         for place in ["media/cofre", "media/cofre/plantao", "media/cofre/a/b", "media/cofer", "old-disk", "mnt/stray"] {
-            assert!(check_mounted(&describe_location(&at(place)), &copies).is_err(), "{place}");
+            assert!(check_mounted(&unrecorded_copy_at(&at(place)), &copies).is_err(), "{place}");
         }
         for place in ["old-folder", "old-folder/below", "old-disk2", "emptied", "new"] {
-            assert!(check_mounted(&describe_location(&at(place)), &copies).is_ok(), "{place}");
+            assert!(check_mounted(&unrecorded_copy_at(&at(place)), &copies).is_ok(), "{place}");
         }
         assert!(
             check_mounted(&copy(7, CopyKind::Disk, "media/cofre", "media/cofre"), &copies).is_ok(),
             "a second disk"
         );
         assert!(check_mounted(&copy(7, CopyKind::Disk, "media/cofre", "media"), &copies).is_err(), "the disk below");
-        assert!(path_suggests_disk(&describe_location(&at("fstab/plantao")), &[], &[at("fstab").into()]));
+        assert!(path_suggests_disk(&unrecorded_copy_at(&at("fstab/plantao")), &[], &[at("fstab").into()]));
     }
 }

@@ -1,6 +1,6 @@
 //! The periods that can be restored from a backup copy, as `backup attach` and `backup verify` report them.
 
-use super::view::periods;
+use super::view::periods_json;
 use crate::output::{Formatter, Report};
 use crate::time::rfc3339;
 use plantao_json::{Object, object};
@@ -39,7 +39,12 @@ impl RestorableTimeline {
     /// Returns the sentences about gaps and other timelines.
     pub(super) fn describe_gaps_and_timelines(&self, reader: &Formatter<'_>) -> Vec<String> {
         let gaps = self.gaps.iter().map(|gap| {
-            say!(reader.lang, "backup-gap-line", from = &reader.time(gap.from_ms), to = &reader.time(gap.to_ms))
+            say!(
+                reader.lang,
+                "backup-gap-line",
+                from = &reader.format_time(gap.from_ms),
+                to = &reader.format_time(gap.to_ms)
+            )
         });
         let others = timeline_summaries(text!("backup-others"), &self.others, reader);
         self.remarks.iter().cloned().chain(gaps).chain(others).collect()
@@ -48,8 +53,8 @@ impl RestorableTimeline {
     /// Says when a restore began the timeline. A rehearsal makes an old disk look newest, and only a person knows if it was one.
     pub(super) fn describe_restore_origin(&self, reader: &Formatter<'_>) -> Option<String> {
         let (began_ms, before_ms) = self.origin?;
-        let began = reader.time(began_ms);
-        let before = before_ms.map(|ms| reader.time(ms));
+        let began = reader.format_time(began_ms);
+        let before = before_ms.map(|ms| reader.format_time(ms));
         Some(say!(reader.lang, "backup-restored-line", began, before = before.as_deref()))
     }
 
@@ -57,8 +62,8 @@ impl RestorableTimeline {
     pub(super) fn to_json(&self) -> Object {
         object! {
             history: &str = &self.timeline,
-            periods: Vec<Object> = periods(&self.periods),
-            gaps: Vec<Object> = periods(&self.gaps),
+            periods: Vec<Object> = periods_json(&self.periods),
+            gaps: Vec<Object> = periods_json(&self.gaps),
             other_histories: Vec<Object> = timelines_json(&self.others),
             began_at: Option<String> = self.origin.and_then(|(began_ms, _)| rfc3339(began_ms)),
         }
@@ -83,8 +88,8 @@ pub(super) fn timeline_summaries<'a>(
     reader: &Formatter<'_>,
 ) -> Vec<String> {
     let line = |one: &Timeline| {
-        let began = one.began_ms().map(|ms| reader.time(ms));
-        let last_change = reader.time(one.last_change_ms());
+        let began = one.began_ms().map(|ms| reader.format_time(ms));
+        let last_change = reader.format_time(one.last_change_ms());
         say!(reader.lang, "backup-timeline", id = one.id, began, last_change)
     };
     let lines: Vec<String> = timelines.into_iter().map(line).collect();

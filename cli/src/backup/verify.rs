@@ -4,7 +4,7 @@
 //! none of those rules.
 
 use super::timelines::{RestorableTimeline, timeline_summaries};
-use super::view::periods;
+use super::view::periods_json;
 use super::{LocationArgs, naming, record, timelines};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -188,7 +188,7 @@ impl CopyCheck<'_> {
     fn print_report(&self, session: &Session) -> Result<Exit, Failure> {
         let reader = session.formatter();
         let mut report = self.report(&reader);
-        reader.adapt_footer_to_location(&mut report, &super::target::describe_location(&self.place));
+        reader.adapt_footer_to_location(&mut report, &super::target::unrecorded_copy_at(&self.place));
         session.out.print_report(&report)?;
         Ok(match self.depth {
             _ if !self.verification.damaged.is_empty() || self.missing_chunks() > 0 => Exit::Integrity,
@@ -199,7 +199,7 @@ impl CopyCheck<'_> {
     }
 
     fn missing_chunks(&self) -> u64 {
-        let newest = self.chosen.map(|history| history.catalogs[0].head.series());
+        let newest = self.chosen.map(|history| history.catalogs[0].head.series_folder());
         newest.and_then(|series| self.verification.missing_chunks.get(&series).copied()).unwrap_or_default()
     }
 
@@ -219,7 +219,7 @@ impl CopyCheck<'_> {
             place: &str = &self.place,
             cluster_name: &str = &grant.cluster,
             network_key: String = grant.cluster_key.to_string(),
-            periods: Vec<Object> = periods(held),
+            periods: Vec<Object> = periods_json(held),
             files: u64 = *files,
             damaged: &[String] = damaged,
             missing_chunks: u64 = self.missing_chunks(),
@@ -265,7 +265,7 @@ impl CopyCheck<'_> {
             // The wait for a restore is no gap, but it separates two periods.
             let is_continuous = timeline.gaps.is_empty() && timeline.periods.len() == 1;
             lines.extend(is_continuous.then(|| say!(lang, "backup-continuous")));
-            let time = timeline.periods.last().map(|last| reader.time(last.to_ms));
+            let time = timeline.periods.last().map(|last| reader.format_time(last.to_ms));
             lines.extend(time.map(|time| say!(lang, "backup-gives", time)));
             lines.extend(timeline.describe_restore_origin(reader));
         }

@@ -20,7 +20,7 @@ impl Formatter<'_> {
             .map(|name| (Phrase("name"), name.into()))
             .into_iter()
             .chain([(Phrase("erasure-paper"), recovery_key.into())]);
-        table.rows.splice(1..1, Table::pairs(self.lang, pairs.collect()).rows);
+        table.rows.splice(1..1, Table::from_fields(self.lang, pairs.collect()).rows);
     }
 
     pub(super) fn status_report(&self, nodes: &[&GetArchiveResponse], silent: &[String]) -> Report {
@@ -28,7 +28,7 @@ impl Formatter<'_> {
         for node in nodes {
             let StateLabels { json_key: key, phrase: word, tone } = archive_state_labels(node.state());
             let state = Cell { text: self.lang.localize(word).to_owned(), tone };
-            rows.push(self.row(
+            rows.push(self.archive_row(
                 &node.node_name,
                 node.node_id.to_string(),
                 state,
@@ -41,7 +41,7 @@ impl Formatter<'_> {
                 id: node.node_id.to_string(),
                 place: &node.node_name,
                 state: key,
-                periods: periods(&node.periods),
+                periods: periods_json(&node.periods),
                 bytes: node.bytes,
                 seen_at: rfc3339(node.now_ms),
                 image_backlog_bytes: Some(node.image_backlog_bytes),
@@ -52,7 +52,7 @@ impl Formatter<'_> {
         }
         for address in silent {
             let state = Cell { text: self.lang.localize(Phrase("state-silent")).to_owned(), tone: Tone::Bad };
-            rows.push(self.row(address, String::new(), state, &[], 0, 0));
+            rows.push(self.archive_row(address, String::new(), state, &[], 0, 0));
         }
         let best = nodes.iter().max_by_key(|node| node.applied_index);
         let (copies, now_ms) = best.map_or((&[][..], 0), |node| (&node.copies, node.now_ms));
@@ -62,7 +62,7 @@ impl Formatter<'_> {
             let id = ids::hex(&copy.id).chars().take(8).collect();
             let place =
                 if copy.name.is_empty() { copy.place.clone() } else { format!("{}: {}", copy.name, copy.place) };
-            rows.push(self.row(&place, id, state, copy.period.as_slice(), copy.bytes, now_ms));
+            rows.push(self.archive_row(&place, id, state, copy.period.as_slice(), copy.bytes, now_ms));
             values.push(copy_json(copy));
         }
         footer.extend(copies.iter().map(|copy| self.describe_last_checks(copy)));
@@ -93,7 +93,7 @@ impl Formatter<'_> {
         )
     }
 
-    fn row(
+    fn archive_row(
         &self,
         place: &str,
         id: String,
@@ -104,7 +104,12 @@ impl Formatter<'_> {
     ) -> Vec<Cell> {
         let figures = periods.first().zip(periods.last()).map(|(first, last)| {
             let age_ms = u64::try_from(now_ms - last.to_ms).unwrap_or(0);
-            [self.time(first.from_ms), self.time(last.to_ms), format_span(age_ms), format_size(self.lang, bytes)]
+            [
+                self.format_time(first.from_ms),
+                self.format_time(last.to_ms),
+                format_span(age_ms),
+                format_size(self.lang, bytes),
+            ]
         });
         let figures = figures.unwrap_or_else(|| ["–"; 4].map(str::to_owned));
         [place.into(), id.into(), state].into_iter().chain(figures.map(Cell::from)).collect()
@@ -116,7 +121,7 @@ impl Formatter<'_> {
         let ms = Some(archive.image_backlog_ms).filter(|ms| *ms > 0);
         let gaps = archive.periods.windows(2).filter_map(|pair| {
             let (from_ms, to_ms) = (pair[0].to_ms, pair[1].from_ms);
-            let (from, to) = (&self.time(from_ms), &self.time(to_ms));
+            let (from, to) = (&self.format_time(from_ms), &self.format_time(to_ms));
             let covers = |period: &ArchivePeriod| period.from_ms <= from_ms && to_ms <= period.to_ms;
             let messages = match all.iter().find(|other| other.periods.iter().any(covers)) {
                 Some(other) => text!("backup-gap-held-by", node, from, to, other = other.node_name),
@@ -145,7 +150,7 @@ impl Formatter<'_> {
         let mut footer = Vec::from_iter(self.lang.say(outcome).lines().map(str::to_owned));
         footer.extend(self.folder_warning(copy));
         // The backup service unmounts its disk by itself.
-        if medium(copy) == "disk" && copy.plugged_node_id == 0 {
+        if medium_json_key(copy) == "disk" && copy.plugged_node_id == 0 {
             footer.push(say!(self.lang, "backup-detach-next", place = &shell_word(&copy.place)));
             footer.extend(copy.automatic.then(|| say!(self.lang, "backup-starts-by-itself")));
         }
@@ -211,11 +216,11 @@ impl Formatter<'_> {
         let mut fields = vec![(Phrase("backup-place"), place.into()), (field, value.into())];
         for period in periods {
             fields.extend([
-                (Phrase("valid-from"), self.time(period.from_ms).into()),
-                (Phrase("until"), self.time(period.to_ms).into()),
+                (Phrase("valid-from"), self.format_time(period.from_ms).into()),
+                (Phrase("until"), self.format_time(period.to_ms).into()),
             ]);
         }
-        Table { footer, ..Table::pairs(self.lang, fields) }
+        Table { footer, ..Table::from_fields(self.lang, fields) }
     }
 }
 
@@ -245,7 +250,7 @@ fn copy_state_labels(copy: &ArchiveCopy) -> StateLabels {
     StateLabels { json_key, phrase, tone }
 }
 
-fn medium(copy: &ArchiveCopy) -> &'static str {
+fn medium_json_key(copy: &ArchiveCopy) -> &'static str {
     match copy.kind() {
         CopyKind::Disk | CopyKind::Unspecified => "disk",
         CopyKind::Folder => "folder",
@@ -283,11 +288,11 @@ struct CopyJson<'a> {
 
 pub(crate) fn copy_json(copy: &ArchiveCopy) -> Object {
     Object::new(&CopyJson {
-        medium: medium(copy),
+        medium: medium_json_key(copy),
         id: ids::hex(&copy.id),
         place: &copy.place,
         state: copy_state_labels(copy).json_key,
-        periods: periods(copy.period.as_slice()),
+        periods: periods_json(copy.period.as_slice()),
         bytes: copy.bytes,
         seen_at: rfc3339(copy.seen_ms),
         offline: copy.offline,
@@ -318,7 +323,7 @@ pub(super) fn post_backup_results_json(
     }
 }
 
-pub(super) fn periods(periods: &[ArchivePeriod]) -> Vec<Object> {
+pub(super) fn periods_json(periods: &[ArchivePeriod]) -> Vec<Object> {
     periods
         .iter()
         .map(|period| {
@@ -401,7 +406,7 @@ pub(crate) mod samples {
     fn catalog() -> Catalog {
         let signer = ArchiveSigner::from_seed(&[1; 32]);
         let cluster_id = plantao_client::Id::from_bytes([1; 16]);
-        let key = signer.public();
+        let key = signer.public_key();
         let grant = ArchiveWritePermit {
             cluster: "estetica-sul".into(),
             cluster_id,

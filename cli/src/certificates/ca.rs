@@ -62,7 +62,7 @@ impl CaArgs {
 /// Fails unless `node` trusts the CA. A restore makes a new CA, so the former drive has the right name and the wrong root.
 pub(crate) async fn check_node_trusts_ca(ca: &CertificateAuthority, node: &AdminNode) -> Result<(), Failure> {
     let trusted = node.get_certificate(GetCertificateRequest {}).await?.trusted_roots;
-    if trusted.iter().any(|root| **root == *ca.root().as_bytes()) {
+    if trusted.iter().any(|root| **root == *ca.root_fingerprint().as_bytes()) {
         return Ok(());
     }
     Err(Failure::BadValue { field: "--dir", why: Phrase("cli-ca-belongs-to-another-cluster").to_string() })

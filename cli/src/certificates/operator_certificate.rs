@@ -65,7 +65,7 @@ pub(crate) async fn renew_operator_certificate(
         check_key_is_in_key_store(context_directory(context), name)?;
     }
     let leaf = ca.prepare_operator_leaf(name, context_directory(context), SystemTime::now())?;
-    start_certificate_lease(&session.admin_cluster()?, leaf.record()).await?;
+    start_certificate_lease(&session.admin_cluster()?, leaf.index_entry()).await?;
     leaf.write()?;
     let path = context::contexts_path(&session.global)?;
     let mut contexts = ContextsFile::load(&path).map_err(|error| contexts_file_failure(&error))?;

@@ -150,7 +150,7 @@ pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Ex
             for (path, form_file) in terms {
                 let consent_form = NewDocument {
                     consent_id: Some(object),
-                    ..form_file.document(Some(patient), unit, KIND_CONSENT_FORM)
+                    ..form_file.to_new_document(Some(patient), unit, KIND_CONSENT_FORM)
                 };
                 let stored = Box::pin(file::store_document(
                     session,
@@ -228,7 +228,7 @@ fn to_json(consent: &Consent) -> Object {
     }
 }
 
-fn until(lang: Lang, zone: &Zone, consent: &Consent) -> String {
+fn format_expiry(lang: Lang, zone: &Zone, consent: &Consent) -> String {
     if consent.valid_until_ms == 0 { "–".to_owned() } else { zone.format_minute(consent.valid_until_ms, lang) }
 }
 
@@ -242,7 +242,7 @@ fn list_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, consents: &[Consent]
         vec![
             purposes_text(lang, consent).into(),
             zone.format_minute(consent.valid_from_ms, lang).into(),
-            until(lang, zone, consent).into(),
+            format_expiry(lang, zone, consent).into(),
             revoked_cell(lang, consent),
             Cell::version(consent.version),
             ids::format_id(&consent.id).into(),
@@ -279,7 +279,7 @@ fn consent_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, consent: &Consent
         (Phrase("unit"), names.name_or_id(&consent.unit_id).into()),
         (Phrase("purposes"), purposes_text(lang, consent).into()),
         (Phrase("valid-from"), zone.format_minute(consent.valid_from_ms, lang).into()),
-        (Phrase("until"), until(lang, zone, consent).into()),
+        (Phrase("until"), format_expiry(lang, zone, consent).into()),
         (Phrase("revoked"), revoked_cell(lang, consent)),
         (Phrase("version"), Cell::version(consent.version)),
         (Phrase("document"), document.as_ref().into()),
@@ -288,7 +288,7 @@ fn consent_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, consent: &Consent
         kind: "consent",
         head: report_as_of_fields(as_of),
         items: Items::One("consent", item),
-        table: Table::pairs(lang, fields),
+        table: Table::from_fields(lang, fields),
     }
 }
 

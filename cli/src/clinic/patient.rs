@@ -442,7 +442,7 @@ fn to_json(patient: &Patient) -> Object {
 }
 
 /// Formats a CPF in the Brazilian way, as `529.982.247-25`. Text without exactly 11 digits is unchanged.
-fn cpf(text: &str, lang: Lang) -> String {
+fn format_cpf(text: &str, lang: Lang) -> String {
     let eleven = text.len() == 11 && text.bytes().all(|byte| byte.is_ascii_digit());
     if eleven && lang == Lang::PtBr {
         format!("{}.{}.{}-{}", &text[..3], &text[3..6], &text[6..9], &text[9..])
@@ -466,7 +466,7 @@ fn patient_view(lang: Lang, as_of: Option<&AsOf>, patient: &Patient, names: &Nam
     fields.extend(who.social_name.map(|name| (Phrase("social-name"), name.into())));
     fields.extend([
         (Phrase("name"), who.name.into()),
-        (Phrase("cpf"), cpf(&who.cpf, lang).into()),
+        (Phrase("cpf"), format_cpf(&who.cpf, lang).into()),
         (Phrase("phones"), who.phones.join(", ").into()),
         (Phrase("email"), who.email.into()),
         (Phrase("birth-date"), time::format_birth_date(&who.birth_date, lang).into()),
@@ -476,7 +476,7 @@ fn patient_view(lang: Lang, as_of: Option<&AsOf>, patient: &Patient, names: &Nam
         kind: "patient",
         head: report_as_of_fields(as_of),
         items: Items::One("patient", to_json(patient)),
-        table: Table::pairs(lang, fields),
+        table: Table::from_fields(lang, fields),
     }
 }
 
@@ -491,7 +491,7 @@ fn search_report(lang: Lang, as_of: Option<&AsOf>, patients: &[Patient], more: b
                     |_| format!("{} ({})", display_name(&who), lang.localize(Phrase("death"))),
                 )
                 .into(),
-            cpf(&who.cpf, lang).into(),
+            format_cpf(&who.cpf, lang).into(),
             time::format_birth_date(&who.birth_date, lang).into(),
             who.phones.join(", ").into(),
             ids::format_id(&patient.id).into(),
@@ -507,7 +507,7 @@ fn search_report(lang: Lang, as_of: Option<&AsOf>, patients: &[Patient], more: b
                 Column::left(Phrase("name")),
                 Column::left(Phrase("cpf")),
                 Column::left(Phrase("birth-date")),
-                Column::left(Phrase("phones")).wide(),
+                Column::left(Phrase("phones")).only_if_wide(),
                 Column::left(Phrase("id")),
                 Column {
                     wide: !patients.iter().any(|patient| is_provisional(patient.version)),
@@ -525,7 +525,7 @@ pub(crate) mod samples {
     use super::*;
     use crate::golden::{id, sample_as_of};
 
-    fn ana() -> Patient {
+    fn sample_patient() -> Patient {
         Patient {
             id: id(9),
             unit_id: id(1),
@@ -544,19 +544,19 @@ pub(crate) mod samples {
 
     #[test]
     fn cpf_is_formatted_with_dots_and_dash() {
-        assert_eq!(cpf("52998224725", Lang::PtBr), "529.982.247-25");
-        assert_eq!(cpf("52998224725", Lang::En), "52998224725");
+        assert_eq!(format_cpf("52998224725", Lang::PtBr), "529.982.247-25");
+        assert_eq!(format_cpf("52998224725", Lang::En), "52998224725");
         for other in ["", "529.982.247-25", "5299822472é"] {
-            assert_eq!(cpf(other, Lang::PtBr), other);
+            assert_eq!(format_cpf(other, Lang::PtBr), other);
         }
     }
 
     pub(crate) fn sample_get_report(lang: Lang) -> Report {
-        patient_view(lang, Some(&sample_as_of()), &ana(), &Names::fixed([(1, "Clínica Centro")]))
+        patient_view(lang, Some(&sample_as_of()), &sample_patient(), &Names::sample([(1, "Clínica Centro")]))
     }
 
     pub(crate) fn find_patients(lang: Lang) -> Report {
         let has_more = false;
-        search_report(lang, Some(&sample_as_of()), &[ana()], has_more)
+        search_report(lang, Some(&sample_as_of()), &[sample_patient()], has_more)
     }
 }

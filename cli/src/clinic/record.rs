@@ -254,8 +254,8 @@ fn list_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, records: &[RecordHea
                 Column::left(Phrase("authored")),
                 Column::left(Phrase("kind")),
                 Column::number(Phrase("version")),
-                Column::left(Phrase("written")).wide(),
-                Column::left(Phrase("author")).wide(),
+                Column::left(Phrase("written")).only_if_wide(),
+                Column::left(Phrase("author")).only_if_wide(),
                 Column::left(Phrase("id")),
             ],
             rows.collect(),
@@ -299,7 +299,7 @@ fn record_view(lang: Lang, zone: &Zone, response: &GetRecordResponse, names: &Na
         kind: "record",
         head: report_as_of_fields(response.as_of.as_ref()),
         items: Items::One("record", item),
-        table: Table::pairs(lang, fields),
+        table: Table::from_fields(lang, fields),
     }
 }
 
@@ -335,6 +335,6 @@ pub(crate) mod samples {
             reason: "exame trocado".into(),
             author_name: String::new(),
         };
-        record_view(lang, &zone(), &response, &Names::fixed([(1, "Clínica Centro"), (9, "Ana Souza")]))
+        record_view(lang, &zone(), &response, &Names::sample([(1, "Clínica Centro"), (9, "Ana Souza")]))
     }
 }

@@ -123,7 +123,7 @@ fn failover_report(lang: Lang, result: &FailoverResult) -> Report {
                 leader_silent_ms: Option<u64> = result.leader_silent_ms,
             },
         ),
-        table: Table::pairs(lang, vec![(Phrase("outcome"), lang.say(&say).into())]),
+        table: Table::from_fields(lang, vec![(Phrase("outcome"), lang.say(&say).into())]),
     }
 }
 
@@ -132,7 +132,7 @@ pub(crate) mod samples {
     //! A fixed failover for golden files.
     use super::*;
 
-    pub(crate) fn elected(lang: Lang) -> Report {
+    pub(crate) fn sample_report(lang: Lang) -> Report {
         let result = FailoverResult {
             to: 2,
             name: "jardins".into(),

@@ -97,7 +97,7 @@ pub(crate) enum MaintenanceCommand {
 }
 
 /// Runs a command about one node.
-pub(crate) async fn node(command: NodeCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run_node_command(command: NodeCommand, session: &Session) -> Result<Exit, Failure> {
     let (cluster, label) = session.admin_cluster_and_label()?;
     let status = fetch_status(&cluster).await?;
     let (change, message, consent) = match command {
@@ -339,7 +339,7 @@ impl PolicyChangeSummary {
             kind: "lead_policy",
             head: Object::default(),
             items: Items::One("lead_policy", value),
-            table: Table::pairs(lang, vec![(Phrase("outcome"), lang.localize(word).into())]),
+            table: Table::from_fields(lang, vec![(Phrase("outcome"), lang.localize(word).into())]),
         }
     }
 }

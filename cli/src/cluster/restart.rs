@@ -170,7 +170,7 @@ impl RollingRestart<'_> {
         });
         let mut steps = Vec::new();
         for server in chosen {
-            let processes = server.processes(0, self.lang).await?.into_iter();
+            let processes = server.fetch_processes(0, self.lang).await?.into_iter();
             let was_working = server
                 .answer
                 .as_ref()
@@ -208,7 +208,7 @@ impl RollingRestart<'_> {
         };
         let restarting = async {
             loop {
-                match step.server.node(self.lang)?.restart_process(RestartProcessRequest { run }).await {
+                match step.server.admin_node(self.lang)?.restart_process(RestartProcessRequest { run }).await {
                     Ok(answer) if answer.obstacle.is_empty() => return Ok(self.wait_for_restart(step, run).await),
                     Ok(answer) => return Ok(self.refusal(step, Text::Literal(answer.obstacle))),
                     // The request or its response was lost. Safety is checked again, because another voter may fail before the
@@ -288,7 +288,7 @@ impl RollingRestart<'_> {
     }
 
     async fn fetch_process(&self, step: &RestartStep<'_>) -> Option<Process> {
-        let all = step.server.processes(0, self.lang).await.ok()?;
+        let all = step.server.fetch_processes(0, self.lang).await.ok()?;
         all.into_iter().find(|process| process.page == step.process.page && process.answers)
     }
 

@@ -93,7 +93,7 @@ async fn transfer_leadership(args: SwitchoverArgs, failback: bool, session: &Ses
         "cli-plan",
         from = leader.name,
         to = to.as_ref().map_or_else(|| say!(session.out.lang, "cli-any-voter"), |member| member.name.clone()),
-        behind = to.as_ref().and_then(|member| status_before.lag(member.node_id))
+        behind = to.as_ref().and_then(|member| status_before.lag_entries(member.node_id))
     ));
     session.out.print_note(&estimate_interruption(&cluster).await);
     session.confirm(args.yes, &text!("cli-ask", label))?;
@@ -145,7 +145,7 @@ async fn print_status(
     let status = ClusterStatus::merge(&probes).ok_or_else(|| Failure::Connect { why: status::first_error(&probes) })?;
     if !session.out.format.is_json() && !session.out.quiet {
         let now_ms = time::now_ms();
-        let report = status.view(&StatusFormatter { lang: session.out.lang, zone: &session.zone, label, now_ms });
+        let report = status.report(&StatusFormatter { lang: session.out.lang, zone: &session.zone, label, now_ms });
         session.out.print_note(moment);
         let style = crate::output::Style { coloured: false, ..session.out.style };
         session.out.print_stderr(report.table.render_narrow(session.out.lang, style).trim_end());
@@ -176,7 +176,7 @@ fn switchover_report(lang: Lang, done: &TransferLeadershipResponse, from: &str, 
                 write_gap_ms: u64 = done.gap_ms,
             },
         ),
-        table: Table::pairs(lang, vec![(Phrase("outcome"), lang.say(&say).into())]),
+        table: Table::from_fields(lang, vec![(Phrase("outcome"), lang.say(&say).into())]),
     }
 }
 
@@ -185,7 +185,7 @@ pub(crate) mod samples {
     //! A fixed switchover for golden files.
     use super::*;
 
-    pub(crate) fn done(lang: Lang) -> Report {
+    pub(crate) fn sample_report(lang: Lang) -> Report {
         let done = TransferLeadershipResponse { from_node_id: 1, to_node_id: 2, took_ms: 52, gap_ms: 37, term: 19 };
         switchover_report(lang, &done, "centro", "jardins")
     }

@@ -49,7 +49,7 @@ pub(crate) async fn run(command: TokenCommand, session: &Session) -> Result<Exit
             "join_token",
             object! { token: &str = &created.token, not_after: Option<String> = time::rfc3339(created.not_after_ms) },
         ),
-        table: Table::pairs(
+        table: Table::from_fields(
             session.out.lang,
             vec![
                 (Phrase("token"), created.token.as_str().into()),

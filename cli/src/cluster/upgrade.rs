@@ -229,7 +229,7 @@ fn finalize_report(lang: Lang, old_level: u32, level: u32, requested_level: Opti
                 changed: bool = changed,
             },
         ),
-        table: Table::pairs(
+        table: Table::from_fields(
             lang,
             vec![
                 (Phrase("outcome"), lang.say(say).into()),

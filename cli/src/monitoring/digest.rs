@@ -78,7 +78,7 @@ impl DigestComparison {
         })
     }
 
-    fn view(&self, verdict: &DigestVerdict) -> Report {
+    fn report(&self, verdict: &DigestVerdict) -> Report {
         let shown_digests: Vec<&GetDigestResponse> = match verdict {
             DigestVerdict::Differ(index) | DigestVerdict::Equal { index, .. } => {
                 self.digests.get(index).map(|nodes| nodes.values().collect()).unwrap_or_default()
@@ -166,7 +166,7 @@ pub(crate) async fn run(args: DigestArgs, session: &Session) -> Result<Exit, Fai
         let why = comparison.last.into_values().find_map(Result::err).unwrap_or_default();
         return Err(Failure::Connect { why });
     }
-    session.out.print_report(&comparison.view(&verdict))?;
+    session.out.print_report(&comparison.report(&verdict))?;
     let mut missing = false;
     for say in comparison.silent_endpoints() {
         missing = true;
@@ -212,12 +212,12 @@ pub(crate) mod samples {
     pub(crate) fn equal_report() -> Report {
         let mut comparison = comparison(&[(1, 50, 0xab), (2, 50, 0xab), (3, 50, 0xab)]);
         comparison.names = BTreeMap::from([(1, "centro".to_owned()), (3, "cofre".to_owned())]);
-        comparison.view(&comparison.verdict())
+        comparison.report(&comparison.verdict())
     }
 
     pub(crate) fn differing_report() -> Report {
         let comparison = comparison(&[(1, 50, 0xab), (2, 50, 0xac)]);
-        comparison.view(&comparison.verdict())
+        comparison.report(&comparison.verdict())
     }
 
     /// Nodes that are at different indexes say nothing about each other, and one node alone proves nothing.

@@ -50,7 +50,7 @@ pub(crate) async fn run(args: EndpointArgs, session: &Session) -> Result<Exit, F
     let answers: Vec<_> = probes.iter().filter_map(|probe| Some((probe.address(), probe.answer()?))).collect();
     if answers.is_empty() {
         return Err(Failure::Connect {
-            why: probes.first().map(|probe| probe.error(session.out.lang)).unwrap_or_default(),
+            why: probes.first().map(|probe| probe.error_text(session.out.lang)).unwrap_or_default(),
         });
     }
     let nodes: Vec<&GetHealthResponse> = answers.iter().map(|(_, answer)| *answer).collect();
@@ -74,7 +74,7 @@ pub(crate) async fn run(args: EndpointArgs, session: &Session) -> Result<Exit, F
             kind: "endpoint",
             head: Object::default(),
             items: Items::One("endpoint", object! { address: &str = &address }),
-            table: Table::pairs(session.out.lang, vec![(Phrase("address"), address.into())]),
+            table: Table::from_fields(session.out.lang, vec![(Phrase("address"), address.into())]),
         })?;
     } else {
         session.out.write_raw(format!("{}\n", crate::output::escape::sanitize(&address)).as_bytes())?;

@@ -57,12 +57,12 @@ impl HealthProbe {
         &self.address
     }
 
-    fn healthy(&self) -> bool {
+    fn is_healthy(&self) -> bool {
         self.answer().is_some_and(|answer| answer.healthy)
     }
 
     /// Returns why the node is unhealthy or unreachable. Empty if the node is healthy.
-    pub(crate) fn error(&self, lang: Lang) -> String {
+    pub(crate) fn error_text(&self, lang: Lang) -> String {
         match &self.answer {
             Ok(answer) => {
                 let messages = answer.faults.iter().map(|fault| lang.say(super::status::describe_with_code(fault)));
@@ -77,7 +77,7 @@ impl HealthProbe {
 fn exit_code(probes: &[HealthProbe]) -> Exit {
     if !probes.iter().filter_map(HealthProbe::answer).any(|answer| answer.leader_id != 0) {
         Exit::NoLeader
-    } else if probes.iter().all(HealthProbe::healthy) {
+    } else if probes.iter().all(HealthProbe::is_healthy) {
         Exit::Done
     } else {
         Exit::Degraded
@@ -91,22 +91,22 @@ fn health_report(probes: &[HealthProbe], lang: Lang) -> Report {
             address: &str = &probe.address,
             node_id: Option<u64> = answer.map(|answer| answer.node_id),
             name: Option<String> = answer.map(|answer| answer.node_name.clone()),
-            healthy: bool = probe.healthy(),
+            healthy: bool = probe.is_healthy(),
             took_ms: u64 = millis(probe.latency),
             leader_id: Option<u64> = answer.map(|answer| answer.leader_id).filter(|leader| *leader != 0),
             term: Option<u64> = answer.map(|answer| answer.term),
             applied_index: Option<u64> = answer.map(|answer| answer.applied_index),
-            error: Option<String> = Some(probe.error(Lang::En)).filter(|error| !error.is_empty()),
+            error: Option<String> = Some(probe.error_text(Lang::En)).filter(|error| !error.is_empty()),
         }
     });
     let rows = probes.iter().map(|probe| {
-        let (mark, word, tone) = match (probe.healthy(), &probe.answer) {
+        let (mark, word, tone) = match (probe.is_healthy(), &probe.answer) {
             (true, _) => ('●', Phrase("yes"), Tone::Good),
             (false, Ok(_)) => ('▲', Phrase("no"), Tone::Warn),
             (false, Err(_)) => ('■', Phrase("no"), Tone::Bad),
         };
         let name = probe.answer().map_or("–", |answer| answer.node_name.as_str());
-        let error = probe.error(lang);
+        let error = probe.error_text(lang);
         vec![
             Cell { text: format!("{mark} {}", probe.address), tone },
             name.into(),

@@ -70,7 +70,7 @@ pub(crate) fn median_switchover_gap(history: &GetHistoryResponse) -> Option<(usi
     gaps.get(gaps.len() / 2).map(|gap| (gaps.len(), *gap))
 }
 
-fn name(id: u64, name: &str) -> String {
+fn node_label(id: u64, name: &str) -> String {
     match (id, name) {
         (0, _) => "–".to_owned(),
         (id, "") => id.to_string(),
@@ -187,8 +187,11 @@ fn change_row(change: &LeadershipChange, lang: Lang, zone: &Zone) -> Vec<Cell> {
     let cause = word(leader_change_cause_word(change.cause()));
     let cause = if change.reason.is_empty() { cause } else { format!("{cause}: {}", change.reason) };
     let tone = if change.kind() == LeadKind::Planned { Tone::Plain } else { Tone::Warn };
-    let path =
-        format!("{} → {}", name(change.from_node_id, &change.from_name), name(change.to_node_id, &change.to_name));
+    let path = format!(
+        "{} → {}",
+        node_label(change.from_node_id, &change.from_name),
+        node_label(change.to_node_id, &change.to_name)
+    );
     vec![
         change.term.to_string().into(),
         zone.format_second(change.at_ms, lang).into(),
@@ -248,7 +251,7 @@ fn outage_json(stoppage: &Stoppage) -> Object {
         kind: "outage".to_owned(),
         cause: if from_node_id.is_none() { "no_majority" } else { "cut_off" }.to_owned(),
         from_node_id,
-        from: from_node_id.map(|id| name(id, &stoppage.node_name)),
+        from: from_node_id.map(|id| node_label(id, &stoppage.node_name)),
         write_gap_ms: Some(outage_duration_ms(stoppage)),
         lost_entries: Some(ENTRIES_LOST_BY_ELECTION),
         ..EntryJson::default()
@@ -257,7 +260,7 @@ fn outage_json(stoppage: &Stoppage) -> Object {
 
 fn surviving_nodes(recovery: &QuorumRecovery) -> Vec<String> {
     let names = recovery.kept_names.iter().map(String::as_str).chain(std::iter::repeat(""));
-    recovery.kept_node_ids.iter().zip(names).map(|(id, node_name)| name(*id, node_name)).collect()
+    recovery.kept_node_ids.iter().zip(names).map(|(id, node_name)| node_label(*id, node_name)).collect()
 }
 
 fn recovery_row(recovery: &QuorumRecovery, lang: Lang, zone: &Zone) -> Vec<Cell> {
@@ -294,9 +297,9 @@ fn to_json(change: &LeadershipChange) -> Object {
         cause: change.cause().as_str_name().trim_start_matches("LEAD_CAUSE_").to_lowercase(),
         reason: change.reason.clone(),
         from_node_id,
-        from: from_node_id.map(|id| name(id, &change.from_name)),
+        from: from_node_id.map(|id| node_label(id, &change.from_name)),
         to_node_id: Some(change.to_node_id),
-        to: Some(name(change.to_node_id, &change.to_name)),
+        to: Some(node_label(change.to_node_id, &change.to_name)),
         detected_ms: change.detected_ms,
         write_gap_ms: change.gap_ms,
         lost_entries: Some(ENTRIES_LOST_BY_ELECTION),

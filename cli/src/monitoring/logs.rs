@@ -24,7 +24,7 @@ pub(crate) async fn run(args: LogsArgs, session: &Session) -> Result<Exit, Failu
     let servers = PolledServers::fetch(&session.admin_cluster()?, session).await?;
     let lang = session.out.lang;
     let server = servers.find(&args.node)?;
-    let mut processes = server.processes(args.lines, lang).await?;
+    let mut processes = server.fetch_processes(args.lines, lang).await?;
     processes.retain(|process| process.page.is_empty() != args.page);
     if processes.is_empty() {
         return Err(Failure::NotFoundOnNode { why: say!(lang, "process-no-page", node = server.member.name) });

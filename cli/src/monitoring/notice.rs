@@ -219,6 +219,6 @@ fn mail_settings_report(lang: Lang, GetMailResponse { mail, waiting, monitor }: 
         kind: "mail",
         head: Object::default(),
         items: Items::One("mail", item),
-        table: Table { footer, ..Table::pairs(lang, fields) },
+        table: Table { footer, ..Table::from_fields(lang, fields) },
     }
 }

@@ -45,14 +45,14 @@ impl PolledServers {
 }
 
 impl Server {
-    pub(crate) fn node(&self, lang: Lang) -> Result<&AdminNode, Failure> {
+    pub(crate) fn admin_node(&self, lang: Lang) -> Result<&AdminNode, Failure> {
         let node = self.answer.as_ref().map(|(node, _)| node);
         node.ok_or_else(|| Failure::Other { why: say!(lang, "process-silent", node = self.member.name) })
     }
 
     /// Returns the node's process and then its web apps, each with the last `lines` lines of its log.
-    pub(crate) async fn processes(&self, lines: u32, lang: Lang) -> Result<Vec<Process>, Failure> {
-        let listed = self.node(lang)?.list_processes(ListProcessesRequest { lines }).await;
+    pub(crate) async fn fetch_processes(&self, lines: u32, lang: Lang) -> Result<Vec<Process>, Failure> {
+        let listed = self.admin_node(lang)?.list_processes(ListProcessesRequest { lines }).await;
         Ok(listed.map_err(|error| process_request_failure(error, &self.member.name, lang))?.processes)
     }
 

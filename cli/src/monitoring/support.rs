@@ -37,7 +37,7 @@ pub(crate) async fn run(args: SupportArgs, session: &Session) -> Result<Exit, Fa
         &args.to.unwrap_or_else(|| format!("plantao-support-{:.15}.json", time.replace(['-', ':'], "")).into()),
     )?;
     let servers = PolledServers::fetch(&cluster, session).await?;
-    let mut status = servers.status.view(&StatusFormatter { lang: Lang::En, zone: &session.zone, label: "", now_ms });
+    let mut status = servers.status.report(&StatusFormatter { lang: Lang::En, zone: &session.zone, label: "", now_ms });
     status.head.remove("lead");
 
     let mut missing = Vec::new();
@@ -66,7 +66,7 @@ pub(crate) async fn run(args: SupportArgs, session: &Session) -> Result<Exit, Fa
     let mut footer = vec![say!(lang, "process-support-written")];
     footer.extend((!missing.is_empty()).then(|| say!(lang, "process-support-lacks", parts = missing.join(", "))));
     let items = Items::One("support", object! { file: &str = &path, missing: &[String] = &missing });
-    let table = Table { footer, ..Table::pairs(lang, vec![(Phrase("file"), path.into())]) };
+    let table = Table { footer, ..Table::from_fields(lang, vec![(Phrase("file"), path.into())]) };
     session.out.print_report(&Report { kind: "support", head: Object::default(), items, table })?;
     Ok(if missing.is_empty() { Exit::Done } else { Exit::Partial })
 }
@@ -80,16 +80,16 @@ enum SupportSection {
 }
 
 async fn collect_todo_items(session: &Session) -> Result<Vec<Object>, Failure> {
-    let items = TodoClient::find(session).await?.items(Lang::En).await?.into_iter();
+    let items = TodoClient::find(session).await?.fetch_items(Lang::En).await?.into_iter();
     Ok(items.map(|item| todo::to_json(&TodoItem { accepted_because: String::new(), ..item })).collect())
 }
 
 async fn collect_logs_checks_and_events(server: &Server) -> [(&'static str, Result<Vec<Object>, Failure>); 3] {
-    let logs = server.processes(u32::MAX, Lang::En).await;
+    let logs = server.fetch_processes(u32::MAX, Lang::En).await;
     [
         ("logs", logs.map(|all| all.iter().map(|process| server.to_json(process)).collect())),
-        ("checks", async { collect_checks(server.node(Lang::En)?).await }.await),
-        ("events", async { collect_events(server.node(Lang::En)?).await }.await),
+        ("checks", async { collect_checks(server.admin_node(Lang::En)?).await }.await),
+        ("events", async { collect_events(server.admin_node(Lang::En)?).await }.await),
     ]
 }
 

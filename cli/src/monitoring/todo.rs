@@ -51,7 +51,7 @@ enum TodoCommand {
 pub(crate) async fn run(args: TodoArgs, session: &Session) -> Result<Exit, Failure> {
     let todo_client = TodoClient::find(session).await?;
     let lang = if session.out.format.is_json() { Lang::En } else { session.out.lang };
-    let mut items = todo_client.items(lang).await?;
+    let mut items = todo_client.fetch_items(lang).await?;
     if let Some(command) = args.command {
         let request = build_request(command, &items, lang)?;
         let answer = todo_client.node.settle_todo(request.clone()).await.map_err(Failure::from_admin_error)?;
@@ -62,7 +62,7 @@ pub(crate) async fn run(args: TodoArgs, session: &Session) -> Result<Exit, Failu
             Some(Decision::Done(_)) => session.print_hint(&say!(session.out.lang, "todo-ticked", id = request.id)),
             _ => {}
         }
-        items = todo_client.items(lang).await?;
+        items = todo_client.fetch_items(lang).await?;
     }
     match session.out.format {
         Format::Table | Format::Wide => {
@@ -103,7 +103,7 @@ impl TodoClient {
         Ok(Self { node: node.clone(), name: own.node_name.clone() })
     }
 
-    pub(crate) async fn items(&self, lang: Lang) -> Result<Vec<TodoItem>, Failure> {
+    pub(crate) async fn fetch_items(&self, lang: Lang) -> Result<Vec<TodoItem>, Failure> {
         let listed = self.node.list_todo(ListTodoRequest { portuguese: lang == Lang::PtBr }).await;
         Ok(listed.map_err(|error| super::servers::process_request_failure(error, &self.name, lang))?.items)
     }
@@ -111,7 +111,7 @@ impl TodoClient {
 
 /// Returns the last line of `status`, if the list arrives in time. A healthy cluster may still lack its backup.
 pub(crate) async fn fetch_summary_line(session: &Session) -> Option<String> {
-    let listing = async { TodoClient::find(session).await?.items(Lang::En).await };
+    let listing = async { TodoClient::find(session).await?.fetch_items(Lang::En).await };
     let items = tokio::time::timeout(SUMMARY_WAIT, listing).await.ok()?.ok()?;
     let open = Vec::from_iter(items.iter().filter(|item| is_open(item)));
     let lang = session.out.lang;
@@ -126,7 +126,7 @@ pub(crate) async fn fetch_summary_line(session: &Session) -> Option<String> {
 /// Says who will need a code once the upgrade is finalized. Errors are ignored, because they must not stop the upgrade.
 pub(crate) async fn warn_who_will_need_code(session: &Session) {
     session.print_hint(&say!(session.out.lang, "cli-router-becomes-outside"));
-    let listing = async { TodoClient::find(session).await?.items(session.out.lang).await };
+    let listing = async { TodoClient::find(session).await?.fetch_items(session.out.lang).await };
     let mut items = listing.await.unwrap_or_default();
     items.retain(|item| item.id == say::ROUTER_USERS);
     items.iter().for_each(|item| session.print_hint(&escape::sanitize_lines(&item.what)));
@@ -172,7 +172,7 @@ fn is_open(item: &TodoItem) -> bool {
 }
 
 /// Returns the JSON key, the mark and the heading of an item's urgency.
-fn urgency(item: &TodoItem, lang: Lang) -> (&'static str, char, String) {
+fn urgency_labels(item: &TodoItem, lang: Lang) -> (&'static str, char, String) {
     match item.urgency() {
         _ if is_accepted(item) => ("accepted", '✓', say!(lang, "todo-accepted")),
         Urgency::Stopped => ("stopped", '■', say!(lang, "todo-stopped")),
@@ -190,8 +190,8 @@ fn format_todo_list(items: &[TodoItem], all: bool, reader: &Formatter<'_>) -> St
     let open = items.partition_point(is_open);
     let mut blocks = Vec::from_iter((open == 0).then(|| say!(lang, "todo-nothing")));
     let listed_items = if all { items } else { &items[..open] };
-    for group in listed_items.chunk_by(|one, other| urgency(one, lang) == urgency(other, lang)) {
-        let (_, mark, heading) = urgency(&group[0], lang);
+    for group in listed_items.chunk_by(|one, other| urgency_labels(one, lang) == urgency_labels(other, lang)) {
+        let (_, mark, heading) = urgency_labels(&group[0], lang);
         let mut lines = vec![heading];
         for same in group.chunk_by(|one, other| (&one.id, &one.remedy) == (&other.id, &other.remedy)) {
             lines.extend(same.iter().map(|item| format!("{mark} {}", finding_line(item))));
@@ -229,7 +229,7 @@ pub(crate) fn to_json(item: &TodoItem) -> Object {
         id: &str = &item.id,
         kind: &str = &item.kind,
         fault: bool = item.is_fault,
-        urgency: &str = urgency(item, Lang::En).0,
+        urgency: &str = urgency_labels(item, Lang::En).0,
         nodes: &[String] = &item.nodes,
         what: &str = &item.what,
         remedy: &str = &item.remedy,
@@ -243,7 +243,7 @@ pub(crate) fn to_json(item: &TodoItem) -> Object {
 
 fn report(items: &[TodoItem], lang: Lang) -> Report {
     let row = |item: &TodoItem| {
-        let (.., heading) = urgency(item, lang);
+        let (.., heading) = urgency_labels(item, lang);
         [item.id.clone(), heading, finding_line(item), item.remedy.clone()].map(Cell::from).into()
     };
     let columns = [Phrase("id"), Phrase("state"), Phrase("what"), Phrase("fix")].map(Column::left);

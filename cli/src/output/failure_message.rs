@@ -34,7 +34,7 @@ impl FailureMessage {
     /// Builds the message from the failure's code and details.
     pub(crate) fn new(failure: &Failure, lang: Lang, subject: &RefusalSubject) -> Self {
         let (mut what, mut now) = match codes::find_code(failure.code()) {
-            Some(code) => (code.what(lang).to_owned(), code.fix(lang).to_owned()),
+            Some(code) => (code.description(lang).to_owned(), code.remedy(lang).to_owned()),
             // A newer cluster's refusal has an unknown code, so its own text is used.
             None => (failure.to_string(), say!(lang, "cli-see-status")),
         };

@@ -10,7 +10,7 @@ pub(crate) struct Formatter<'a> {
 }
 
 impl Formatter<'_> {
-    pub(crate) fn time(&self, ms: i64) -> String {
+    pub(crate) fn format_time(&self, ms: i64) -> String {
         self.zone.format_second(ms, self.lang)
     }
 

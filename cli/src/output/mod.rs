@@ -142,7 +142,7 @@ impl Output {
             Format::Jsonl => json::render_item_lines(report),
             Format::Nothing => String::new(),
             Format::Tsv => report.table.render_tsv(self.lang),
-            Format::Table | Format::Wide => report.table.text(self.lang, self.style, self.format == Format::Wide),
+            Format::Table | Format::Wide => report.table.render(self.lang, self.style, self.format == Format::Wide),
         }
     }
 

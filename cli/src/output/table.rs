@@ -83,7 +83,7 @@ impl Column {
     }
 
     /// Shows the column only with `-o wide` and in TSV.
-    pub(crate) const fn wide(self) -> Self {
+    pub(crate) const fn only_if_wide(self) -> Self {
         Self { wide: true, ..self }
     }
 }
@@ -106,7 +106,7 @@ impl Table {
     }
 
     /// Creates a table of one object, with one field per row. The field names are translated to `lang`.
-    pub(crate) fn pairs(lang: Lang, fields: Vec<(Phrase, Cell)>) -> Self {
+    pub(crate) fn from_fields(lang: Lang, fields: Vec<(Phrase, Cell)>) -> Self {
         let rows = fields.into_iter().map(|(word, cell)| vec![lang.localize(word).into(), cell]).collect();
         Self {
             columns: vec![Column::left(Phrase("what")), Column::left(Phrase("value"))],
@@ -126,11 +126,11 @@ impl Table {
     /// Renders the table for people, without the columns of the wide format.
     pub(crate) fn render_narrow(&self, lang: Lang, style: Style) -> String {
         let wide = false;
-        self.text(lang, style, wide)
+        self.render(lang, style, wide)
     }
 
     /// Renders the table for people.
-    pub(crate) fn text(&self, lang: Lang, style: Style, wide: bool) -> String {
+    pub(crate) fn render(&self, lang: Lang, style: Style, wide: bool) -> String {
         let shown_columns: Vec<usize> = (0..self.columns.len()).filter(|&i| wide || !self.columns[i].wide).collect();
         let mut grid = comfy_table::Table::new();
         grid.load_style(NOTHING);

@@ -46,7 +46,7 @@ pub(super) fn to_json(actor: &KnownActor) -> Object {
     }
 }
 
-pub(super) fn roles(lang: Lang, roles: &[String]) -> String {
+pub(super) fn format_roles(lang: Lang, roles: &[String]) -> String {
     roles.iter().map(|role| say!(lang, "audit-key", key = role)).collect::<Vec<_>>().join(", ")
 }
 
@@ -73,7 +73,7 @@ pub(super) fn actor_table(lang: Lang, actors: &[KnownActor]) -> Table {
             lang.localize(actor_kind_word(actor)).into(),
             actor.login.as_str().into(),
             if actor.program { "" } else { &actor.name }.into(),
-            roles(lang, &actor.roles).into(),
+            format_roles(lang, &actor.roles).into(),
             units.into(),
             actor.idle_days.map(|days| days.to_string()).unwrap_or_default().into(),
             if actor.invited {
@@ -94,7 +94,7 @@ pub(super) fn actor_table(lang: Lang, actors: &[KnownActor]) -> Table {
         Column::left(Phrase("unit")),
         Column::number(Phrase("privacy-idle-days")),
         Column::left(Phrase("state")),
-        Column::left(Phrase("id")).wide(),
+        Column::left(Phrase("id")).only_if_wide(),
     ];
     Table::new(columns, actors.iter().map(row).collect())
 }

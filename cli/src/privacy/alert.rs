@@ -98,8 +98,8 @@ pub(super) fn list_report(reader: &Formatter<'_>, at: Option<&AsOf>, alerts: &[A
         Column::left(Phrase("actor")),
         Column::left(Phrase("what")),
         Column::left(Phrase("state")),
-        Column::left(Phrase("privacy-reviewed-by")).wide(),
-        Column::left(Phrase("privacy-explanation")).wide(),
+        Column::left(Phrase("privacy-reviewed-by")).only_if_wide(),
+        Column::left(Phrase("privacy-explanation")).only_if_wide(),
     ];
     let oldest = alerts.iter().rfind(|alert| alert.reviewed_ms == 0);
     let footer = Vec::from_iter(oldest.map(|alert| say!(lang, "privacy-alerts-wait", number = alert.number)));

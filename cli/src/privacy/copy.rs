@@ -184,8 +184,8 @@ pub(super) fn list_report(reader: &Formatter<'_>, as_of: Option<&AsOf>, requests
         Column::left(Phrase("privacy-deadline")),
         Column::left(Phrase("privacy-clinician")),
         Column::left(Phrase("state")),
-        Column::left(Phrase("privacy-permitted-until")).wide(),
-        Column::left(Phrase("end")).wide(),
+        Column::left(Phrase("privacy-permitted-until")).only_if_wide(),
+        Column::left(Phrase("end")).only_if_wide(),
     ];
     Report {
         kind: "copy_requests",
@@ -223,6 +223,6 @@ pub(super) fn export_report(lang: Lang, number: u32, file: &str, summary: &CopyS
         kind: "patient_copy",
         head: Object::default(),
         items: Items::One("copy", value),
-        table: Table { footer: vec![say!(lang, "privacy-copy-exported", number)], ..Table::pairs(lang, fields) },
+        table: Table { footer: vec![say!(lang, "privacy-copy-exported", number)], ..Table::from_fields(lang, fields) },
     }
 }

@@ -38,7 +38,7 @@ fn describe_duty(lang: Lang, duty: &Duty) -> (&'static str, String, String) {
     }
 }
 
-fn state(lang: Lang, duty: &Duty) -> Cell {
+fn state_cell(lang: Lang, duty: &Duty) -> Cell {
     match duty.days_left {
         _ if !duty.due => lang.localize(Phrase("privacy-upcoming")).into(),
         _ if duty.due_day.is_empty() => cell_with_tone(lang.localize(Phrase("privacy-due")), Tone::Warn),
@@ -55,7 +55,7 @@ pub(super) fn duties_report(lang: Lang, duties: &GetDeskResponse) -> Report {
             sentence = format!("{sentence} ({})", lang.localize(Phrase("privacy-practice")));
         }
         let command = if duty.due { format!("plantao privacy {command}") } else { String::new() };
-        vec![sentence.into(), format_day(lang, &duty.due_day).into(), state(lang, duty), command.into()]
+        vec![sentence.into(), format_day(lang, &duty.due_day).into(), state_cell(lang, duty), command.into()]
     };
     let value = |duty: &Duty| {
         object! {

@@ -177,11 +177,11 @@ pub(super) fn inventory_report(lang: Lang, inventory: &GetInventoryResponse, fil
             row("  ", Phrase("privacy-legal-basis"), stated(&class_statement.legal_basis)),
             row("  ", Phrase("privacy-owner"), stated(&class_statement.owner)),
             row("  ", Phrase("privacy-retention"), retention.as_str().into()),
-            row("  ", Phrase("privacy-roles"), actors::roles(lang, &facts.roles).into()),
+            row("  ", Phrase("privacy-roles"), actors::format_roles(lang, &facts.roles).into()),
         ]);
         rows.extend(
             (!facts.term_roles.is_empty())
-                .then(|| row("  ", Phrase("privacy-term-roles"), actors::roles(lang, &facts.term_roles).into())),
+                .then(|| row("  ", Phrase("privacy-term-roles"), actors::format_roles(lang, &facts.term_roles).into())),
         );
         rows.extend(
             (!facts.programs.is_empty())
@@ -203,7 +203,7 @@ pub(super) fn inventory_report(lang: Lang, inventory: &GetInventoryResponse, fil
         rows.push(row(
             "",
             actors::actor_kind_word(actor),
-            format!("{} ({})", actor.name, actors::roles(lang, &actor.roles)).into(),
+            format!("{} ({})", actor.name, actors::format_roles(lang, &actor.roles)).into(),
         ));
     }
     rows.extend(inventory.places.iter().map(|place| residency::inventory_row(lang, place)));
@@ -232,6 +232,6 @@ pub(super) fn inventory_report(lang: Lang, inventory: &GetInventoryResponse, fil
         kind: "inventory",
         head: report_as_of_fields(inventory.as_of.as_ref()),
         items: Items::One("inventory", value),
-        table: Table { rows, footer, ..Table::pairs(lang, Vec::new()) },
+        table: Table { rows, footer, ..Table::from_fields(lang, Vec::new()) },
     }
 }

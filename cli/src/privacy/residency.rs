@@ -83,7 +83,7 @@ fn is_node(place: &Residence) -> bool {
     place.kind() == PlaceKind::Node
 }
 
-fn id(place: &Residence) -> String {
+fn format_place_id(place: &Residence) -> String {
     if is_node(place) { place.node_id.to_string() } else { ids::format_id(&place.copy_id) }
 }
 
@@ -93,14 +93,20 @@ fn to_wire(place: &Residence) -> Place {
 
 /// Finds a node or a copy. Disks that alternate at one mount point have the same name, so only their ids distinguish them.
 fn find_node_or_copy(what: Phrase, text: &str, places: &[Residence]) -> Result<Place, Failure> {
-    let has_id = |place: &Residence| id(place) == text || text.len() >= ID_DIGITS_MIN && id(place).starts_with(text);
+    let has_id = |place: &Residence| {
+        format_place_id(place) == text || text.len() >= ID_DIGITS_MIN && format_place_id(place).starts_with(text)
+    };
     let has_name = |place: &Residence| place.name.trim_end_matches('/') == text.trim_end_matches('/');
     let of_kind = places.iter().filter(|place| is_node(place) == (what == Phrase("node")));
     let matches: Vec<&Residence> = of_kind.filter(|place| has_id(place) || has_name(place)).collect();
     match matches[..] {
         [] => Err(Failure::NotFound { what, text: text.to_owned() }),
         [place] => Ok(to_wire(place)),
-        _ => Err(Failure::AmbiguousId { what, text: text.to_owned(), matches: matches.into_iter().map(id).collect() }),
+        _ => Err(Failure::AmbiguousId {
+            what,
+            text: text.to_owned(),
+            matches: matches.into_iter().map(format_place_id).collect(),
+        }),
     }
 }
 
@@ -108,7 +114,7 @@ fn lacks_legal_basis(place: &Residence) -> bool {
     place.basis.is_empty() && place.country.parse().is_ok_and(|country: Country| country.is_abroad())
 }
 
-fn state(lang: Lang, place: &Residence) -> Cell {
+fn state_cell(lang: Lang, place: &Residence) -> Cell {
     match place.confirmed_ms {
         _ if lacks_legal_basis(place) => cell_with_tone(lang.localize(Phrase("privacy-lacks-basis")), Tone::Bad),
         0 => cell_with_tone(lang.localize(Phrase("privacy-unconfirmed")), Tone::Warn),
@@ -119,7 +125,7 @@ fn state(lang: Lang, place: &Residence) -> Cell {
 pub(super) fn to_json(place: &Residence) -> Object {
     object! {
         kind: &str = place_kind_labels(place.kind()).json_key,
-        id: String = id(place),
+        id: String = format_place_id(place),
         name: &str = &place.name,
         country: Option<&str> = none_if_default(place.country.as_str()),
         confirmed_at: Option<String> = rfc3339_if_set(place.confirmed_ms),
@@ -129,7 +135,7 @@ pub(super) fn to_json(place: &Residence) -> Object {
 
 /// Returns the row of a node or a copy in the inventory.
 pub(super) fn inventory_row(lang: Lang, place: &Residence) -> Vec<Cell> {
-    let state = state(lang, place);
+    let state = state_cell(lang, place);
     let parts: Vec<&str> = [&place.country, &state.text, &place.basis]
         .into_iter()
         .filter_map(|part| none_if_default(part.as_str()))
@@ -148,8 +154,8 @@ pub(super) fn residency_report(lang: Lang, residency: &GetResidencyResponse) -> 
             lang.localize(place_kind_labels(place.kind()).phrase).into(),
             name,
             country,
-            state(lang, place),
-            id(place).into(),
+            state_cell(lang, place),
+            format_place_id(place).into(),
         ]
     };
     let advice = |place: &Residence| match place.confirmed_ms {
@@ -170,7 +176,7 @@ pub(super) fn residency_report(lang: Lang, residency: &GetResidencyResponse) -> 
     let footer = bases.iter().map(|one| say!(lang, "privacy-basis-of", country = one.country, basis = one.basis));
     let footer = footer.chain(places.iter().filter_map(advice)).collect();
     let mut columns = Vec::from([Phrase("kind"), Phrase("name"), Phrase("country"), Phrase("state")].map(Column::left));
-    columns.push(Column::left(Phrase("id")).wide());
+    columns.push(Column::left(Phrase("id")).only_if_wide());
     let bases = bases.iter().map(|one| object! { country: &str = &one.country, basis: &str = &one.basis });
     let head = object! { bases: Vec<Object> = bases.collect(), ..report_as_of_fields(as_of.as_ref()) };
     Report {

@@ -142,8 +142,9 @@ fn retention_report(reader: &Formatter<'_>, chart_years: u32, response: &GetRete
         fields.extend(RETENTION_COLUMNS.into_iter().zip(retention_cells(reader, retention)));
     }
     fields.extend(response.holds.iter().map(|hold| (Phrase("reason"), hold.reason.as_str().into())));
-    fields
-        .extend((response.erased_ms != 0).then(|| (Phrase("erasure-erased"), reader.time(response.erased_ms).into())));
+    fields.extend(
+        (response.erased_ms != 0).then(|| (Phrase("erasure-erased"), reader.format_time(response.erased_ms).into())),
+    );
     let value = object! {
         chart_years: u32 = chart_years,
         term: Option<Object> = response.retention.as_ref().map(retention_json),
@@ -154,7 +155,7 @@ fn retention_report(reader: &Formatter<'_>, chart_years: u32, response: &GetRete
         kind: "retention",
         head: report_as_of_fields(response.as_of.as_ref()),
         items: Items::One("retention", value),
-        table: Table::pairs(reader.lang, fields),
+        table: Table::from_fields(reader.lang, fields),
     }
 }
 
@@ -168,7 +169,7 @@ fn holds_report(reader: &Formatter<'_>, as_of: Option<&AsOf>, all: &[Hold]) -> R
     let columns = vec![
         Column::left(Phrase("patient")),
         Column::left(Phrase("start")),
-        Column::left(Phrase("author")).wide(),
+        Column::left(Phrase("author")).only_if_wide(),
         Column::left(Phrase("reason")),
     ];
     let footer = Vec::from_iter((!all.is_empty()).then(|| say!(reader.lang, "erasure-lift-on-page")));

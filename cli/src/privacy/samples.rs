@@ -36,7 +36,7 @@ pub(crate) const ALL: [(&str, Sample); 17] = [
     ("review-signed", signed_review),
 ];
 
-fn files(name: &str) -> SignedFiles {
+fn signed_files(name: &str) -> SignedFiles {
     SignedFiles { paths: Some(["", ".sig", ".pub"].map(|ending| format!("provas/{name}.json{ending}"))) }
 }
 
@@ -218,7 +218,7 @@ fn incident_file_report(lang: Lang) -> Report {
         theft,
         ..Default::default()
     };
-    incident::file(&Formatter { lang, zone: &zone() }, &answer, Some(&[lost]), &actors(), &files("incident-2"))
+    incident::file(&Formatter { lang, zone: &zone() }, &answer, Some(&[lost]), &actors(), &signed_files("incident-2"))
 }
 
 fn server_with_leftover_keys() -> v1::ComputerLock {
@@ -320,7 +320,7 @@ fn sample_inventory_report(lang: Lang) -> Report {
         partial: false,
         report: None,
     };
-    inventory::inventory_report(lang, &answer, &files("inventory-2026-11-21"))
+    inventory::inventory_report(lang, &answer, &signed_files("inventory-2026-11-21"))
 }
 
 fn sample_residency_report(lang: Lang) -> Report {
@@ -368,5 +368,5 @@ fn sample_review_report(lang: Lang) -> Report {
 
 fn signed_review(lang: Lang) -> Report {
     let answer = v1::GetAccessReviewResponse { review: reviews().reviews.pop(), ..reviews() };
-    review::review_report(&Formatter { lang, zone: &zone() }, &answer, &files("access-review-3"))
+    review::review_report(&Formatter { lang, zone: &zone() }, &answer, &signed_files("access-review-3"))
 }

@@ -112,7 +112,7 @@ pub(super) fn report(lang: Lang, settings: &DeskSettings) -> Report {
         kind: "desk_settings",
         head: Object::default(),
         items: Items::One("settings", value),
-        table: Table::pairs(lang, fields),
+        table: Table::from_fields(lang, fields),
     }
 }
 

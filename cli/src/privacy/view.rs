@@ -72,7 +72,7 @@ impl PrivacyWriteResult {
                 "change",
                 object! { action: &str = action, number: Option<u32> = number, changed: bool = changed },
             ),
-            table: Table { footer: next, ..Table::pairs(lang, fields) },
+            table: Table { footer: next, ..Table::from_fields(lang, fields) },
         }
     }
 }
@@ -84,6 +84,6 @@ pub(super) fn spreadsheet_report(lang: Lang, file: &str, rows: usize, advice: St
         kind: "sheet",
         head: Object::default(),
         items: Items::One("sheet", object! { file: &str = file, rows: usize = rows }),
-        table: Table { footer: vec![advice], ..Table::pairs(lang, fields) },
+        table: Table { footer: vec![advice], ..Table::from_fields(lang, fields) },
     }
 }

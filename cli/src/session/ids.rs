@@ -150,16 +150,20 @@ mod tests {
         vec![(A.parse().unwrap(), "centro-prof-1".into()), (B.parse().unwrap(), "centro-prof-2".into())]
     }
 
-    fn find(text: &str) -> Result<Id, Failure> {
+    fn pick_practitioner(text: &str) -> Result<Id, Failure> {
         pick_candidate(Phrase("practitioner"), LabelKind::Practitioner, text, &candidates())
     }
 
     #[test]
     fn an_id_is_found_by_uuid_label_or_unique_prefix() {
-        assert_eq!(find(A).unwrap().to_string(), A);
-        assert_eq!(find("centro-prof-2").unwrap().to_string(), B);
-        assert_eq!(find("875ac127-ec8a-41b8-bb68-0c2161c61914").unwrap().to_string(), B);
-        assert_eq!(find("875AC127EC8A41B8BB680C2161C6191").map_err(|e| e.exit().code()), Err(7), "begins both");
+        assert_eq!(pick_practitioner(A).unwrap().to_string(), A);
+        assert_eq!(pick_practitioner("centro-prof-2").unwrap().to_string(), B);
+        assert_eq!(pick_practitioner("875ac127-ec8a-41b8-bb68-0c2161c61914").unwrap().to_string(), B);
+        assert_eq!(
+            pick_practitioner("875AC127EC8A41B8BB680C2161C6191").map_err(|e| e.exit().code()),
+            Err(7),
+            "begins both"
+        );
         let one = [(B.parse().unwrap(), String::new())];
         let found = pick_candidate(Phrase("patient"), LabelKind::Patient, "875a", &one).unwrap();
         assert_eq!(found.to_string(), B);
@@ -169,11 +173,11 @@ mod tests {
 
     #[test]
     fn unknown_or_ambiguous_id_is_refused() {
-        assert!(matches!(find("875a"), Err(Failure::AmbiguousId { matches, .. }) if matches.len() == 2));
-        assert!(matches!(find("875"), Err(Failure::NotFound { .. })));
-        assert!(matches!(find("moema-prof-9"), Err(Failure::NotFound { .. })));
+        assert!(matches!(pick_practitioner("875a"), Err(Failure::AmbiguousId { matches, .. }) if matches.len() == 2));
+        assert!(matches!(pick_practitioner("875"), Err(Failure::NotFound { .. })));
+        assert!(matches!(pick_practitioner("moema-prof-9"), Err(Failure::NotFound { .. })));
         for text in ["", " ", "a b", "ação", "x\u{1b}", &"x".repeat(65)] {
-            assert!(matches!(find(text), Err(Failure::BadId { .. })), "{text:?}");
+            assert!(matches!(pick_practitioner(text), Err(Failure::BadId { .. })), "{text:?}");
         }
         let slip = "875ac127-ec8a-41b8-bb68-0c2161c6191";
         assert!(parse_id(Phrase("record"), LabelKind::Record, slip).is_err());

@@ -281,7 +281,7 @@ impl Session {
                 let id = change.object.to_string();
                 let fields = vec![(Phrase("outcome"), outcome.into()), (noun, name.into()), (Phrase("id"), id.into())];
                 self.print_list(&Report {
-                    table: Table::pairs(lang, fields),
+                    table: Table::from_fields(lang, fields),
                     ..write_outcome_view(self, change, header, &written)
                 })
             }
@@ -429,7 +429,7 @@ fn write_outcome_view(
         kind: "write",
         head: Object::default(),
         items: Items::One("write", value),
-        table: Table::pairs(lang, fields),
+        table: Table::from_fields(lang, fields),
     }
 }
 

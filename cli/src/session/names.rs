@@ -37,13 +37,13 @@ pub(crate) struct Names {
 impl Names {
     /// Fixed names, as on a terminal.
     #[cfg(test)]
-    pub(crate) fn fixed<const N: usize>(names: [(u8, &str); N]) -> Self {
+    pub(crate) fn sample<const N: usize>(names: [(u8, &str); N]) -> Self {
         let known = names.into_iter().map(|(byte, name)| (vec![byte; 16], name.to_owned())).collect();
         Self { known, for_people: true }
     }
 
     /// Uses labels instead of names, for output that a program reads.
-    pub(crate) fn labels(known: BTreeMap<Vec<u8>, String>) -> Self {
+    pub(crate) fn from_labels(known: BTreeMap<Vec<u8>, String>) -> Self {
         Self { known, for_people: false }
     }
 
@@ -176,7 +176,7 @@ mod tests {
 
     #[test]
     fn unnamed_id_is_shortened_for_people_but_not_for_programs() {
-        let names = Names::fixed([(5, "Dra. Ana")]);
+        let names = Names::sample([(5, "Dra. Ana")]);
         assert_eq!(
             (names.name_or_id(&[5; 16]).as_str(), names.name_or_id(&[6; 16]).as_str()),
             ("Dra. Ana", "06060606")

@@ -155,7 +155,7 @@ fn bench_report(lang: Lang, report: &BenchReport) -> Report {
         kind: "bench",
         head: Object::default(),
         items: Items::One("bench", Object::new(report)),
-        table: Table::pairs(lang, fields),
+        table: Table::from_fields(lang, fields),
     }
 }
 
@@ -165,17 +165,17 @@ pub(crate) mod samples {
     use super::*;
 
     pub(crate) fn image_put(lang: Lang) -> Report {
-        let mut report = report();
+        let mut report = sample_measurement();
         report.kind = BenchKind::ImagePut;
         (report.image_bytes, report.mb_per_second) = (Some(4_000_000), Some(96.25));
         bench_report(lang, &report)
     }
 
     pub(crate) fn write_bench_report(lang: Lang) -> Report {
-        bench_report(lang, &report())
+        bench_report(lang, &sample_measurement())
     }
 
-    fn report() -> BenchReport {
+    fn sample_measurement() -> BenchReport {
         BenchReport {
             kind: BenchKind::Write,
             clients: 64,

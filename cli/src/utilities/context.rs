@@ -281,7 +281,7 @@ fn list_view(contexts: &ContextsFile) -> Report {
                 Column::left(Phrase("label")),
                 Column::left(Phrase("cluster")),
                 Column::left(Phrase("endpoints")),
-                Column::left(Phrase("admin-endpoints")).wide(),
+                Column::left(Phrase("admin-endpoints")).only_if_wide(),
             ],
             rows.collect(),
         ),
@@ -307,6 +307,6 @@ fn context_view(lang: Lang, name: &str, context: &Context) -> Report {
         kind: "context",
         head: Object::default(),
         items: Items::One("context", to_json(name, context)),
-        table: Table::pairs(lang, fields),
+        table: Table::from_fields(lang, fields),
     }
 }

@@ -26,7 +26,7 @@ pub(crate) fn run(args: &ExplainArgs, session: &Session) -> Result<Exit, Failure
     }
     let alert = alerts::find_alert(&args.code).ok_or_else(|| Failure::UnknownCode { text: args.code.clone() })?;
     match session.out.format {
-        Format::Table | Format::Wide => session.out.write_raw(alert.page(lang).as_bytes())?,
+        Format::Table | Format::Wide => session.out.write_raw(alert.markdown(lang).as_bytes())?,
         _ => session.out.print_report(&alert_report(lang, alert))?,
     }
     Ok(Exit::Done)
@@ -44,12 +44,12 @@ fn parse_code(text: &str) -> Option<Code> {
 fn code_report(lang: Lang, code: Code) -> Report {
     let name = format!("PLT-{:04}", code.number);
     let exit = (!codes::EVENT_CODES.contains(&code.number)).then(|| Exit::from_error_code(code.number));
-    let why = code.why(lang).map(|why| (Phrase("reason"), why.into()));
-    let fields = [(Phrase("code"), name.as_str().into()), (Phrase("what"), code.what(lang).into())];
+    let why = code.cause(lang).map(|why| (Phrase("reason"), why.into()));
+    let fields = [(Phrase("code"), name.as_str().into()), (Phrase("what"), code.description(lang).into())];
     let exits = exit.map(|exit| (Phrase("exit"), format!("{} ({})", exit.code(), exit.meaning(lang)).into()));
     // The Portuguese texts have no extended explanation.
     let footer = code.details().filter(|_| lang == Lang::En).map(str::to_owned).into_iter().collect();
-    let rest = std::iter::once((Phrase("fix"), code.fix(lang).into())).chain(exits);
+    let rest = std::iter::once((Phrase("fix"), code.remedy(lang).into())).chain(exits);
     Report {
         kind: "explanation",
         head: Object::default(),
@@ -57,13 +57,13 @@ fn code_report(lang: Lang, code: Code) -> Report {
             "explanation",
             object! {
                 code: &str = &name,
-                what: &str = code.what(Lang::En),
-                cause: Option<&str> = code.why(Lang::En),
-                help: &str = code.fix(Lang::En),
+                what: &str = code.description(Lang::En),
+                cause: Option<&str> = code.cause(Lang::En),
+                help: &str = code.remedy(Lang::En),
                 exit_code: Option<u8> = exit.map(Exit::code),
             },
         ),
-        table: Table { footer, ..Table::pairs(lang, fields.into_iter().chain(why).chain(rest).collect()) },
+        table: Table { footer, ..Table::from_fields(lang, fields.into_iter().chain(why).chain(rest).collect()) },
     }
 }
 
@@ -82,7 +82,7 @@ fn alert_report(lang: Lang, alert: &AlertPage) -> Report {
                 when_to_call: String = alert.when_to_call(Lang::En),
             },
         ),
-        table: Table::pairs(
+        table: Table::from_fields(
             lang,
             vec![
                 (Phrase("code"), alert.name.into()),
@@ -112,7 +112,7 @@ pub(crate) mod samples {
     fn event_code_has_no_exit_code_and_warning_has_the_exit_code_of_status() {
         let last_row =
             |code| code_report(Lang::En, parse_code(code).unwrap()).table.rows.pop().unwrap().pop().unwrap().text;
-        assert_eq!(last_row("2378"), parse_code("2378").unwrap().fix(Lang::En));
+        assert_eq!(last_row("2378"), parse_code("2378").unwrap().remedy(Lang::En));
         assert!(last_row("2377").starts_with("4 (") && last_row("2101").starts_with("5 ("));
     }
 

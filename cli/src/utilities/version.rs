@@ -13,7 +13,7 @@ pub(crate) fn run(session: &Session) -> Result<Exit, Failure> {
         kind: "version",
         head: Object::default(),
         items: Items::Text("version", version.into()),
-        table: Table::pairs(session.out.lang, vec![(Phrase("version"), version.into())]),
+        table: Table::from_fields(session.out.lang, vec![(Phrase("version"), version.into())]),
     })?;
     Ok(Exit::Done)
 }

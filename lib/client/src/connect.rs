@@ -295,7 +295,7 @@ impl Cluster {
             endpoints,
             admin,
             policy: options.retry.clone(),
-            clock: ClusterClock::with_floor(tls.floor().clone()),
+            clock: ClusterClock::with_floor(tls.time_floor().clone()),
         };
         Ok(Self::from_shared(shared))
     }

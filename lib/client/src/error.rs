@@ -67,8 +67,8 @@ fn status_text(status: &Status) -> Text {
     let mut worded = metadata_text(status, TEXT_KEY).as_ref().map(Text::from);
     // The bound keeps a circular chain of errors from looping for ever.
     for error in std::iter::successors(std::error::Error::source(status), |&error| error.source()).take(8) {
-        let cause =
-            ClockFault::from_tls_error(error).map_or_else(|| plantao_text::error_text(error), |fault| Text::of(&fault));
+        let cause = ClockFault::from_tls_error(error)
+            .map_or_else(|| plantao_text::error_text(error), |fault| Text::from_display(&fault));
         if !english.contains(&cause.english()) {
             english = if english.is_empty() { cause.english() } else { format!("{english}: {}", cause.english()) };
         }

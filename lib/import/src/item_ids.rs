@@ -118,7 +118,7 @@ impl<T> ItemCandidate<T> {
         self.has_number && is_away && stored.is_of_source && !stored.is_same
     }
 
-    fn claim(&self) -> IdAssignment {
+    fn id_assignment(&self) -> IdAssignment {
         let owner = short_digest(&[&[self.kind as u8], self.record_kind.as_bytes(), self.chart.patient.as_bytes()]);
         IdAssignment { position: self.position, owner, content: self.content }
     }
@@ -132,7 +132,7 @@ impl<T> ItemCandidate<T> {
     /// booking or consent in two files more likely means an old export beside a new one, and must not be imported twice.
     fn differs_from(&self, earlier: &IdAssignment) -> bool {
         let is_of_other_table = earlier.position.part != self.position.part && earlier.content != self.content;
-        earlier.owner != self.claim().owner || (self.kind == CountedItemKind::Record && is_of_other_table)
+        earlier.owner != self.id_assignment().owner || (self.kind == CountedItemKind::Record && is_of_other_table)
     }
 }
 
@@ -268,13 +268,13 @@ impl ImportRun<'_> {
             finding.id = candidate.query.id.clone();
         }
         if self.history.may_be_truncated(candidate.position) && !(finding.exists && finding.is_same) {
-            self.assigned_ids.claim(parse_id(&finding.id)?, candidate.claim());
+            self.assigned_ids.claim(parse_id(&finding.id)?, candidate.id_assignment());
             self.refuse_candidate(&candidate, Fault::OpenLine.into());
             return Ok(None);
         }
         let asked = parse_id(&candidate.query.id)?;
         let id = parse_id(&finding.id)?;
-        if let Some(first) = self.assigned_ids.claim(asked, candidate.claim()) {
+        if let Some(first) = self.assigned_ids.claim(asked, candidate.id_assignment()) {
             let is_copy = first.content == candidate.content
                 && (first.position.part != candidate.position.part || !candidate.has_own_id);
             let duplicate = ItemError::ConflictsWith(
@@ -289,7 +289,7 @@ impl ImportRun<'_> {
             return Ok(None);
         }
         // The cluster's id is claimed too, because the holder of a slot is reported under that id.
-        self.assigned_ids.claim(id, candidate.claim());
+        self.assigned_ids.claim(id, candidate.id_assignment());
         if candidate.has_own_id && candidate.kind != CountedItemKind::Record {
             self.assigned_ids.record_changed_id(candidate.id, candidate.chart.patient, id);
         }

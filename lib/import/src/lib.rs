@@ -241,7 +241,7 @@ impl Importer {
         Box::pin(async move {
             let corrections = match self.remembered_corrections().await {
                 Ok(earlier) => Corrections::default().layer_over(earlier),
-                Err(error) => return Ok(ImportReport::unreachable(&self.options, &error)),
+                Err(error) => return Ok(ImportReport::for_unreachable(&self.options, &error)),
             };
             self.run_export(open_export_with(path, corrections).await?, on_progress).await.map_err(
                 |error| match error {

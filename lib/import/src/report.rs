@@ -40,7 +40,7 @@ pub struct Issue {
 impl Issue {
     /// Creates an issue without an error code.
     pub(super) fn new(file: &str, line: u64, what: IssueKind, why: impl Display, help: impl Display) -> Self {
-        let (why, help) = (Text::of(&why), Text::of(&help));
+        let (why, help) = (Text::from_display(&why), Text::from_display(&help));
         Self {
             file: file.to_owned(),
             line,
@@ -352,7 +352,7 @@ pub struct ImportReport {
 
 impl ImportReport {
     /// Builds the report of an import that could not reach the cluster.
-    pub fn unreachable(options: &super::ImportOptions, error: &Error) -> Self {
+    pub fn for_unreachable(options: &super::ImportOptions, error: &Error) -> Self {
         Self {
             is_dry_run: options.is_dry_run,
             stopped: Some(error.to_string()),

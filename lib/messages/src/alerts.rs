@@ -43,7 +43,7 @@ pub fn find_alert(name: &str) -> Option<&'static AlertPage> {
 
 impl AlertPage {
     /// Returns the whole page as Markdown.
-    pub const fn page(&self, lang: Lang) -> &'static str {
+    pub const fn markdown(&self, lang: Lang) -> &'static str {
         match lang {
             Lang::PtBr => self.pt_br,
             Lang::En => self.en,
@@ -57,7 +57,7 @@ impl AlertPage {
 
     /// Returns the section that explains the alert.
     pub fn meaning(&self, lang: Lang) -> String {
-        section_text(self.page(lang), pick_language(lang, "O que significa", "Meaning"))
+        section_text(self.markdown(lang), pick_language(lang, "O que significa", "Meaning"))
     }
 
     /// Returns the commands to run first.
@@ -67,12 +67,12 @@ impl AlertPage {
 
     /// Returns the section with the remedy.
     pub fn remedy(&self, lang: Lang) -> String {
-        section_text(self.page(lang), pick_language(lang, "O que fazer", "Remedy"))
+        section_text(self.markdown(lang), pick_language(lang, "O que fazer", "Remedy"))
     }
 
     /// Returns the section that says when to escalate, and to whom.
     pub fn when_to_call(&self, lang: Lang) -> String {
-        section_text(self.page(lang), pick_language(lang, "Quando chamar", "When to call"))
+        section_text(self.markdown(lang), pick_language(lang, "Quando chamar", "When to call"))
     }
 }
 

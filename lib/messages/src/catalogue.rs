@@ -55,7 +55,7 @@ impl Lang {
 
     /// Renders a [`Text`], an error, or anything else that displays messages.
     pub fn say(self, text: impl std::fmt::Display) -> String {
-        self.render(&Text::of(&text))
+        self.render(&Text::from_display(&text))
     }
 
     /// Renders a phrase.

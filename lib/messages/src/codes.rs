@@ -27,17 +27,17 @@ pub struct Code {
 
 impl Code {
     /// Returns the description of the error.
-    pub fn what(self, lang: Lang) -> &'static str {
+    pub fn description(self, lang: Lang) -> &'static str {
         self.message_part(lang, "").unwrap_or_default()
     }
 
     /// Returns the remedy.
-    pub fn fix(self, lang: Lang) -> &'static str {
+    pub fn remedy(self, lang: Lang) -> &'static str {
         self.message_part(lang, ".fix").unwrap_or_default()
     }
 
     /// Returns the cause of the error, if the catalogue has one.
-    pub fn why(self, lang: Lang) -> Option<&'static str> {
+    pub fn cause(self, lang: Lang) -> Option<&'static str> {
         self.message_part(lang, ".why")
     }
 

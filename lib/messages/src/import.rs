@@ -38,7 +38,7 @@ pub fn remedy(frontend: Frontend, code: u32) -> Option<&'static str> {
     let lang = frontend.lang();
     // The usual remedy may be meant for another command, or need a terminal.
     let in_web_app = || code.message_part(lang, ".page-fix").filter(|_| frontend == Frontend::WebApp);
-    Some(code.message_part(lang, ".import-fix").or_else(in_web_app).unwrap_or_else(|| code.fix(lang)))
+    Some(code.message_part(lang, ".import-fix").or_else(in_web_app).unwrap_or_else(|| code.remedy(lang)))
 }
 
 /// An issue of an import's report. What is not known stays at its default. Nothing here escapes the names of files and columns.
@@ -68,7 +68,7 @@ impl ImportProblem<'_> {
         format!(
             "{}: {} → {}",
             self.location(frontend),
-            self.with_code(self.what(frontend.lang())),
+            self.with_code(self.description(frontend.lang())),
             self.remedy(frontend)
         )
     }
@@ -76,7 +76,7 @@ impl ImportProblem<'_> {
     /// The sentence without the file and the line, for the column of reasons in a file of refused rows.
     pub fn reason(&self, frontend: Frontend) -> String {
         let reason =
-            format!("{}. {}.", self.with_code(self.what(frontend.lang())), capitalised(&self.remedy(frontend)));
+            format!("{}. {}.", self.with_code(self.description(frontend.lang())), capitalised(&self.remedy(frontend)));
         match self.column_phrase(frontend.lang()) {
             Some(column) => capitalised(&format!("{column}: {reason}")),
             None => capitalised(&reason),
@@ -108,7 +108,7 @@ impl ImportProblem<'_> {
     }
 
     /// Describes this problem, without its error code.
-    pub fn what(&self, lang: Lang) -> String {
+    pub fn description(&self, lang: Lang) -> String {
         self.description_with_values(lang).unwrap_or_else(|| match self.fields_and_other_line(lang) {
             Some(particulars) => format!("{}: {particulars}", self.generic_description(lang)),
             None => self.generic_description(lang),
@@ -125,7 +125,7 @@ impl ImportProblem<'_> {
 
     fn generic_description(&self, lang: Lang) -> String {
         match self.code.and_then(codes::find_code) {
-            Some(code) => code.what(lang).to_owned(),
+            Some(code) => code.description(lang).to_owned(),
             None => lang.say(&self.why),
         }
     }
@@ -173,7 +173,10 @@ mod tests {
         assert_eq!(problem.sentence(Frontend::WebApp), format!("agenda.csv, linha 7, {rest}"));
         let reason = "Coluna “Hora”: falta um dado obrigatório (PLT-9208). Preencha e importe de novo.";
         assert_eq!(problem.reason(TERMINAL), reason);
-        assert_eq!(ImportProblem { column: None, ..problem }.what(Lang::PtBr), "falta um dado obrigatório: início");
+        assert_eq!(
+            ImportProblem { column: None, ..problem }.description(Lang::PtBr),
+            "falta um dado obrigatório: início"
+        );
     }
 
     #[test]
@@ -183,7 +186,7 @@ mod tests {
             why: text!("code-ID_SEEN_BEFORE.detail", first = 12),
             ..ImportProblem::default()
         };
-        assert_eq!(problem.what(Lang::PtBr), "este id já apareceu na linha 12");
+        assert_eq!(problem.description(Lang::PtBr), "este id já apareceu na linha 12");
         assert_eq!(problem.cause(Lang::PtBr), "este código já apareceu antes (PLT-9210)");
     }
 

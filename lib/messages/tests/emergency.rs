@@ -21,7 +21,7 @@ fn emergency_index_links_every_status_state() {
     for (lang, index) in INDEXES {
         assert_eq!(
             linked_states(index, "`plantao status`"),
-            states().map(|id| lang.find_phrase(id).unwrap()).collect()
+            state_phrase_ids().map(|id| lang.find_phrase(id).unwrap()).collect()
         );
         let (stopped, unconfirmed) = (say!(lang, "todo-stopped"), say!(lang, "todo-unconfirmed"));
         assert_eq!(linked_states(index, "`plantao todo`"), BTreeSet::from([stopped.as_str(), unconfirmed.as_str()]));
@@ -29,7 +29,7 @@ fn emergency_index_links_every_status_state() {
 }
 
 /// The states have no type of their own, so this reads the `match` that chooses one.
-fn states() -> impl Iterator<Item = &'static str> {
+fn state_phrase_ids() -> impl Iterator<Item = &'static str> {
     let source = include_str!("../../../cli/src/monitoring/status/view.rs");
     let (_, rest) = source.split_once("let word = match").unwrap();
     let (arms, _) = rest.split_once("};").unwrap();

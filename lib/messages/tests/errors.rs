@@ -27,15 +27,15 @@ Without that key, its outcome is unknown (2104), so [retry with the same request
 ";
 
 fn reference_entry(code: Code) -> String {
-    let why = |lang| code.why(lang).unwrap_or_else(|| panic!("PLT-{} has no cause in {lang:?}", code.number));
-    let mut text = format!("\n### PLT-{:04}: {}\n", code.number, code.what(Lang::En));
+    let why = |lang| code.cause(lang).unwrap_or_else(|| panic!("PLT-{} has no cause in {lang:?}", code.number));
+    let mut text = format!("\n### PLT-{:04}: {}\n", code.number, code.description(Lang::En));
     let mut line = |name: &str, value: &str| text.push_str(&format!("- **{name}:** {value}\n"));
     line("Cause", why(Lang::En));
-    line("What to do", code.fix(Lang::En));
+    line("What to do", code.remedy(Lang::En));
     if let Some(more) = code.details() {
         line("More", more);
     }
-    line("Português", &format!("{} → {}", code.what(Lang::PtBr), code.fix(Lang::PtBr)));
+    line("Português", &format!("{} → {}", code.description(Lang::PtBr), code.remedy(Lang::PtBr)));
     line("Causa", why(Lang::PtBr));
     text
 }
@@ -60,7 +60,7 @@ fn error_reference_matches_the_catalogue() {
 fn error_codes_are_sorted_and_have_a_remedy_in_both_languages() {
     assert!(codes::all_codes().is_sorted_by(|one, next| one.number < next.number));
     for (code, lang) in codes::all_codes().flat_map(|code| [(code, Lang::PtBr), (code, Lang::En)]) {
-        let (what, fix) = (code.what(lang), code.fix(lang));
+        let (what, fix) = (code.description(lang), code.remedy(lang));
         assert!(!what.is_empty() && !fix.is_empty() && !what.ends_with('.'), "{} {lang:?}", code.number);
     }
 }

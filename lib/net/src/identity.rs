@@ -254,7 +254,7 @@ impl Identity {
     }
 
     /// The role, for people and programs.
-    pub fn kind(&self) -> Option<ClientRole> {
+    pub fn role(&self) -> Option<ClientRole> {
         match self {
             Self::Unit { kind, .. } => Some(*kind),
             Self::Node { .. } | Self::NewNode { .. } => None,

@@ -25,7 +25,7 @@ macro_rules! codes {
 }
 
 /// The remedy that a node sends with a code. It is [`remedy`], unless that names a flag of the CLI, which other programs lack.
-pub const fn advice(code: u32) -> Phrase {
+pub const fn client_remedy(code: u32) -> Phrase {
     match code {
         SLOT_TAKEN => Phrase("code-SLOT_TAKEN.advice"),
         INVALID_VALUE => Phrase("code-INVALID_VALUE.advice"),

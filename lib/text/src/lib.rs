@@ -86,7 +86,7 @@ thread_local! {
 impl Text {
     /// The text that `value` displays, with each message still an id and values. `Display` is all that an error, its sources and
     /// `anyhow` have in common, so this is the one way to ask any of them.
-    pub fn of(value: &(impl Display + ?Sized)) -> Self {
+    pub fn from_display(value: &(impl Display + ?Sized)) -> Self {
         Self::from_arguments(format_args!("{value}"))
     }
 
@@ -189,13 +189,13 @@ mod tests {
         let (inner, literal) = (text!("inner", count = 2), |text: &str| Text::Literal(text.to_owned()));
         let outer = text!("outer", why = format_args!("7: {inner}"));
         let why = Text::Joined(vec![literal("7: "), inner]);
-        assert_eq!(Text::of(&outer), Text::Message { id: "outer".into(), values: vec![("why".into(), why)] });
+        assert_eq!(Text::from_display(&outer), Text::Message { id: "outer".into(), values: vec![("why".into(), why)] });
         assert_eq!(outer.to_string(), "outer (why: 7: inner (count: 2))");
     }
 
     #[test]
     fn placeholder_character_in_user_text_stays_literal() {
         let typed = format!("{PLACEHOLDER}0{PLACEHOLDER}");
-        assert_eq!(Text::of(&typed), Text::Literal(typed));
+        assert_eq!(Text::from_display(&typed), Text::Literal(typed));
     }
 }

@@ -12,7 +12,7 @@ pub fn error_text(error: &(dyn Error + 'static)) -> Text {
     let of_system = error.downcast_ref::<io::Error>().filter(|error| error.get_ref().is_none());
     match of_system.and_then(|error| error_kind_phrase(error.kind())) {
         Some(phrase) => Text::Received { text: Box::new(phrase.into()), english: error.to_string() },
-        None => Text::of(error),
+        None => Text::from_display(error),
     }
 }
 

@@ -15,7 +15,7 @@ pub trait ViaDisplay {
 
 impl<T: Display + ?Sized> ViaDisplay for &MacroValue<'_, T> {
     fn text(&self) -> Text {
-        Text::of(self.0)
+        Text::from_display(self.0)
     }
 }
 
@@ -48,7 +48,7 @@ impl ToText for std::io::Error {
 
 impl ToText for Path {
     fn to_text(&self) -> Text {
-        Text::of(&self.display())
+        Text::from_display(&self.display())
     }
 }
 
@@ -61,14 +61,14 @@ impl ToText for PathBuf {
 /// `None` is the empty text, which a message can test with `HAS`.
 impl<T: Display> ToText for Option<T> {
     fn to_text(&self) -> Text {
-        self.as_ref().map(Text::of).unwrap_or_default()
+        self.as_ref().map(Text::from_display).unwrap_or_default()
     }
 }
 
 /// The items are separated by commas.
 impl<T: Display> ToText for Vec<T> {
     fn to_text(&self) -> Text {
-        let parts = self.iter().flat_map(|item| [Text::Literal(", ".to_owned()), Text::of(item)]);
+        let parts = self.iter().flat_map(|item| [Text::Literal(", ".to_owned()), Text::from_display(item)]);
         Text::Joined(parts.skip(1).collect())
     }
 }

@@ -128,7 +128,7 @@ impl<'a> RowDecryptor<'a> {
     }
 
     /// Decrypts the texts of a booking. `corrections` are those of the wanted version.
-    pub fn texts(
+    pub fn decrypt_texts(
         &self,
         id: AppointmentId,
         row: &rows::AppointmentRow,
@@ -151,7 +151,8 @@ impl<'a> RowDecryptor<'a> {
 
     /// Returns the unmasked digests that an imported item's origin keeps.
     pub fn imported_digests(&self, subject: ImportSubject, origin: &ImportOrigin) -> Result<Vec<[u8; 32]>, Error> {
-        mask_digests(self.keyring, subject, origin.source_digests.iter().map(|tag| tag.0)).map_err(|_| Error::Damaged)
+        mask_digests(self.keyring, subject, origin.source_digests.iter().map(|tag| tag.to_bytes()))
+            .map_err(|_| Error::Damaged)
     }
 
     /// The passwords of a computer.

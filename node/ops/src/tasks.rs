@@ -204,7 +204,7 @@ impl TaskFailures {
     }
 
     /// Waits until a task fails that the node cannot run without. Cancel safe.
-    pub async fn fatal(&self) -> Task {
+    pub async fn wait_for_fatal(&self) -> Task {
         let mut fatal = self.shared.fatal.subscribe();
         match fatal.wait_for(Option::is_some).await.map(|task| *task) {
             Ok(Some(task)) => task,

@@ -135,7 +135,7 @@ pub(crate) async fn create_cluster_with(
         search_key: keys.search_key,
         tag_key: keys.tag_key,
         first_node: description,
-        level: Some(core.consensus.levels().newest()),
+        level: Some(core.consensus.levels().newest_level()),
     });
     let actor = node_actor(&Identity::Node { cluster: cluster.parse()?, id: 1 });
     let envelope = node_envelope(identity.node, actor, command, clock.now(), entropy);

@@ -53,7 +53,7 @@ impl StoppedNodeDirectory {
     /// Opens the directory. `in_use` is the error message if a node is running on it.
     pub(crate) fn open(config: &Config, in_use: &'static str) -> anyhow::Result<Self> {
         let data_dir = DataDir::new(&config.node.data_dir);
-        let keep_owner = ChownOnDrop::of(&data_dir);
+        let keep_owner = ChownOnDrop::for_directory(&data_dir);
         let lock = data_dir.lock().context(in_use)?;
         let identity = NodeIdentity::load(&data_dir.identity_file()).context(Phrase("server-not-node-directory"))?;
         let key = decrypt_storage_key(config, &data_dir, &identity)?;

@@ -89,7 +89,7 @@ impl SystemUser {
         }
     }
 
-    fn of(metadata: &Metadata) -> Self {
+    fn owner_of(metadata: &Metadata) -> Self {
         Self::find(metadata.uid(), metadata.gid(), &read_passwd())
     }
 
@@ -128,7 +128,7 @@ pub(crate) fn check_user_may_run_node(config: &Config, file: &Path) -> Result<()
         if identity.uid() == 0 || new_file_owner(data_dir.root()).is_ok_and(|owner| owner == identity.uid()) {
             return Ok(());
         }
-        let owner = SystemUser::of(&identity);
+        let owner = SystemUser::owner_of(&identity);
         let program = std::env::current_exe().unwrap_or_else(|_| "plantaod".into());
         let groups = if owner.name.is_some() { "--init-groups" } else { "--clear-groups" };
         let command = format!(
@@ -263,7 +263,7 @@ impl ForeignFiles {
     fn error(&self, first: PathBuf, owner: &Metadata, command: &str) -> OwnerError {
         let us = SystemUser::find(geteuid().as_raw(), rustix::process::getegid().as_raw(), &read_passwd());
         let command = format!("sudo {}", command.replacen("{}", &us.chown_argument(), 1));
-        OwnerError::Foreign { first, owner: SystemUser::of(owner), us, count: self.found.len().max(1), command }
+        OwnerError::Foreign { first, owner: SystemUser::owner_of(owner), us, count: self.found.len().max(1), command }
     }
 }
 
@@ -275,7 +275,7 @@ pub(crate) struct ChownOnDrop {
 
 impl ChownOnDrop {
     /// Creates the guard for a command that opens a stopped node's directory, or fills an empty one.
-    pub(crate) fn of(data: &DataDir) -> Self {
+    pub(crate) fn for_directory(data: &DataDir) -> Self {
         let owner = fs::metadata(data.identity_file()).or_else(|_| fs::metadata(data.root()));
         let owner = owner.ok().filter(|identity| geteuid().is_root() && identity.uid() != 0);
         Self { root_and_owner: owner.map(|identity| (data.root().to_owned(), identity.uid(), identity.gid())) }

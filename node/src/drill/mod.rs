@@ -31,7 +31,7 @@ use plantao_text::{Phrase, Text, text};
 use server::DrillServer;
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, Read as _};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 use tokio::runtime::Handle;
 use zeroize::Zeroizing;
 
@@ -63,7 +63,7 @@ fn describe_failure(error: &anyhow::Error, is_rotated: bool) -> Text {
         Some(ReadError::Loss(lost)) => describe_missing_files(lost),
         Some(ReadError::NoSnapshot(damaged)) => describe_missing_files(damaged),
         Some(ReadError::Foreign { .. }) if is_rotated => Phrase("drill-foreign-or-rotated").into(),
-        _ => Text::of(&format_args!("{error:#}")),
+        _ => Text::from_display(&format_args!("{error:#}")),
     }
 }
 
@@ -167,7 +167,8 @@ fn verify_sampled_backups(
         let Some(FileArrival { file, .. }) = arrival.filter(|arrival| arrival.number == sample.number) else {
             continue;
         };
-        let row = computers::rows::file(view, computer.id, file)?.context(Phrase("server-file-of-backup-no-row"))?;
+        let row =
+            computers::rows::backup_file(view, computer.id, file)?.context(Phrase("server-file-of-backup-no-row"))?;
         let fetch = |chunk| Ok(sources.read_chunk(chunk)?.map(Vec::from));
         let bytes = restic::read_repository_file(&plain, &computer, file, &row, &fetch)?;
         bytes.with_context(|| {

@@ -34,7 +34,7 @@ pub(super) fn write_restic_repository(
         let first_number = if kind == FileKind::Key { first_visible_restic_key(plain.view(), &computer)? } else { 0 };
         let mut after = None;
         loop {
-            let page = rows::files(plain.view(), (computer.id, kind), after, PAGE_ROWS_MAX)?;
+            let page = rows::backup_files(plain.view(), computer.id, kind, after, PAGE_ROWS_MAX)?;
             let Some((last, _)) = page.last() else { break };
             after = Some(last.sha256);
             for (file, row) in page.iter().filter(|(_, row)| row.deleted_at.is_none() && row.number >= first_number) {

@@ -121,7 +121,7 @@ impl ExtractArguments {
         };
         let at = rows::audit_head(&view)?.last_time.unwrap_or_default();
         let mut lists = ErasureLists { until_ms: at.millis(), ..ErasureLists::default() };
-        let key = ArchiveKeys::derive_from_root(&root, node.cluster).signer().public();
+        let key = ArchiveKeys::derive_from_root(&root, node.cluster).signer().public_key();
         erasures::add_erasure_list_files(&mut lists, &self.archive.erasures, node.cluster, &key)?;
         let mut view = Overlay::new(&view);
         let (changes, erased) = privacy::erase_listed_patients(&view, &lists.verified)?;

@@ -111,7 +111,7 @@ fn examine_log(
     let (mut check, last) = split_check_and_value("log", wal);
     let mark = Watermark::open(&data.watermark_file()).ok().map(|watermark| watermark.position());
     let survey = DamageReport::read(&data.log_dir(), mark, &**seal).ok();
-    let entries = survey.as_ref().map(LogInventory::of);
+    let entries = survey.as_ref().map(LogInventory::from_report);
     if let Some(survey) = &survey
         && check.ok
         && !survey.lost_entries().ranges().is_empty()
@@ -128,7 +128,7 @@ fn examine_log(
 fn examine_directory(config: &ConfigArguments) -> anyhow::Result<InspectionReport> {
     let config = config.load()?;
     let data_dir = DataDir::new(&config.node.data_dir);
-    let _owner = ChownOnDrop::of(&data_dir);
+    let _owner = ChownOnDrop::for_directory(&data_dir);
     let _lock = data_dir.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
     let identity = NodeIdentity::load(&data_dir.identity_file()).context(Phrase("server-not-node-directory"))?;
     let key = decrypt_storage_key(&config, &data_dir, &identity)?;
@@ -188,7 +188,7 @@ fn examine_directory(config: &ConfigArguments) -> anyhow::Result<InspectionRepor
         cipher: Box::new(move |id| JournalCipher::new(journal_seal, id)),
     });
     let journal = journal.context(Phrase("server-read-audit-journal-cannot-trusted")).and_then(|journal| {
-        let notes = text!("server-reads-recorded", written = journal.progress().borrow().written).to_string();
+        let notes = text!("server-reads-recorded", written = journal.watch_progress().borrow().written).to_string();
         match journal.truncated_tail() {
             None => Ok(notes),
             Some(cut) if cut.had_complete_note => {
@@ -205,7 +205,7 @@ fn examine_directory(config: &ConfigArguments) -> anyhow::Result<InspectionRepor
         kind: "inspection".to_owned(),
         cluster: identity.cluster_name,
         cluster_id: identity.cluster.to_string(),
-        node: identity.node.0,
+        node: identity.node.get(),
         name: identity.name,
         incarnation: identity.incarnation,
         keyed: identity.keyed,

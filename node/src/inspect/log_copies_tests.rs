@@ -90,7 +90,7 @@ impl Replica {
 
     fn inventory(&self) -> LogInventory {
         let mark = Watermark::open(&self.data_dir().watermark_file()).unwrap().position();
-        LogInventory::of(&DamageReport::read(&self.data_dir().log_dir(), Some(mark), &*self.seal).unwrap())
+        LogInventory::from_report(&DamageReport::read(&self.data_dir().log_dir(), Some(mark), &*self.seal).unwrap())
     }
 }
 

@@ -34,7 +34,7 @@ struct LogInventory {
 }
 
 impl LogInventory {
-    fn of(survey: &DamageReport) -> Self {
+    fn from_report(survey: &DamageReport) -> Self {
         let mut whole: Vec<TermIndexRange> = Vec::new();
         for (index, id) in survey.intact() {
             match whole.last_mut() {

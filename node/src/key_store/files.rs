@@ -44,7 +44,7 @@ pub(crate) struct KeyStoreFile {
 }
 
 impl FileOwnership {
-    pub(crate) fn of(file: &Metadata) -> Self {
+    pub(crate) fn from_metadata(file: &Metadata) -> Self {
         Self { user: file.uid(), group: file.gid(), mode: file.mode() & 0o777 }
     }
 
@@ -117,7 +117,7 @@ impl UnlockedKeyStore<'_> {
             return Ok(());
         }
         let bytes = read(path).with_context(|| text!("server-cannot-moved-into-memory", path))?;
-        self.insert_file(path, FileOwnership::of(&path.metadata()?), &bytes)
+        self.insert_file(path, FileOwnership::from_metadata(&path.metadata()?), &bytes)
     }
 
     /// Writes every file back to the disk, even if its symlink is gone, because the key store may have its only copy.

@@ -53,7 +53,7 @@ impl ServerToLock<'_> {
         let operator =
             LeafSpec::for_operator(Leaf::read(&tls.certificate)?.identity.cluster(), &self.config.node.name.parse()?)
                 .identity;
-        let own = contexts()?
+        let own = load_cli_contexts()?
             .into_iter()
             .find(|context| Leaf::read(&context.cert).is_ok_and(|leaf| leaf.identity == operator));
         let own =
@@ -63,12 +63,13 @@ impl ServerToLock<'_> {
 
     /// Returns the keys of this user's CLI contexts that lie on the disk, outside the key store.
     pub(super) fn cli_keys_on_disk(&self) -> anyhow::Result<BTreeSet<PathBuf>> {
-        let keys = contexts()?.into_iter().flat_map(|context| context.admin_key.into_iter().chain([context.key]));
+        let keys =
+            load_cli_contexts()?.into_iter().flat_map(|context| context.admin_key.into_iter().chain([context.key]));
         Ok(keys.filter(|key| key.exists() && KeyFolder::of_key_file(key).is_none()).collect())
     }
 }
 
-fn contexts() -> anyhow::Result<Vec<Context>> {
+fn load_cli_contexts() -> anyhow::Result<Vec<Context>> {
     let path = std::path::absolute(ContextsFile::default_path()?)?;
     let all = ContextsFile::load_or_empty(&path)?;
     all.contexts.keys().map(|name| Ok(all.get(Some(name), &path).map(|(_, context)| context)?)).collect()

@@ -57,13 +57,14 @@ impl ServerToLock<'_> {
             });
             key_store.unlocked()?.insert_file(
                 &place,
-                FileOwnership::of(&file.metadata()?),
+                FileOwnership::from_metadata(&file.metadata()?),
                 &Zeroizing::new(fs::read(&file)?),
             )?;
             service.allow_read(&keys)?;
             let [old, new] = [&file, &place].map(|path| format!("\"{}\"", path.display()));
             let text = fs::read_to_string(&self.config_file)?.replace(&old, &new);
-            FileOwnership::of(&self.config_file.metadata()?).write_atomically(&self.config_file, text.as_bytes())?;
+            FileOwnership::from_metadata(&self.config_file.metadata()?)
+                .write_atomically(&self.config_file, text.as_bytes())?;
             self.config = load_config(&self.config_file)?;
             ensure!(!self.slot_key_files()?.contains(&file), text!("server-in-configuration", old, new));
             self.console.print_line(text!("lock-destroy-stick", file = file.display()));
@@ -79,11 +80,11 @@ impl ServerToLock<'_> {
         for file in files.iter().filter(|file| !next_key_path(file).exists()) {
             // The secret is hexadecimal, so it is valid both as a key file and as a passphrase.
             let key = Zeroizing::new(data_encoding::HEXLOWER.encode(&random::<32>(&SystemEntropy)));
-            FileOwnership::of(&file.metadata()?).write_atomically(&next_key_path(file), key.as_bytes())?;
+            FileOwnership::from_metadata(&file.metadata()?).write_atomically(&next_key_path(file), key.as_bytes())?;
         }
         open.save()?;
         let slots = &self.config.slots;
-        let _owner = ChownOnDrop::of(&data_dir);
+        let _owner = ChownOnDrop::for_directory(&data_dir);
         for (name, source) in
             [("storage", Some(&slots.storage)), ("root", slots.root.as_ref()), ("root-next", slots.root.as_ref())]
         {

@@ -114,7 +114,7 @@ pub fn run(arguments: &QuorumArguments) -> anyhow::Result<ExitCode> {
 fn print_surviving_node_report(arguments: &ShowArguments) -> anyhow::Result<ExitCode> {
     let config = arguments.config.load()?;
     let data = DataDir::new(&config.node.data_dir);
-    let _owner = ChownOnDrop::of(&data);
+    let _owner = ChownOnDrop::for_directory(&data);
     let _lock = data.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
     let begun = recovery_markers::read_pending_recovery(&data)?.is_some();
     let ours = Survivor::open(&config, &data)?.to_json(begun);
@@ -217,7 +217,7 @@ fn print_survivor(out: &mut impl Write, survivor_json: &SurvivorJson) -> std::io
 fn recover(arguments: &RecoverArguments) -> anyhow::Result<ExitCode> {
     let config = arguments.config.load()?;
     let data_dir = DataDir::new(&config.node.data_dir);
-    let _owner = ChownOnDrop::of(&data_dir);
+    let _owner = ChownOnDrop::for_directory(&data_dir);
     let _lock = data_dir.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
     let identity = NodeIdentity::load(&data_dir.identity_file()).context(Phrase("server-not-node-directory"))?;
     let refused = |error: RecoverError| anyhow!(format_for_terminal(&error));
@@ -260,7 +260,7 @@ fn recover(arguments: &RecoverArguments) -> anyhow::Result<ExitCode> {
 /// As `plantaod quorum recover`: nothing was changed, or the same command finishes what was begun.
 pub(super) fn recover_stopped_node(config: &Config, order: &AcceptedQuorumRecovery) -> anyhow::Result<u32> {
     let data_dir = DataDir::new(&config.node.data_dir);
-    let _owner = ChownOnDrop::of(&data_dir);
+    let _owner = ChownOnDrop::for_directory(&data_dir);
     let _lock = data_dir.lock().context(Phrase("server-directory-in-use-2"))?;
     let refused = |error: RecoverError| anyhow!(format_for_terminal(&error));
     recovery_markers::check_no_recovery_marker(&data_dir).map_err(|mark| refused(mark.into()))?;
@@ -296,7 +296,7 @@ fn check_kept_node(survivor: &Survivor, keep: &[String]) -> Result<(), RecoverEr
     if survivor.membership.is_quorum(&kept) {
         return Err(RecoverError::Majority { voters: names(&survivor.membership.voters()) });
     }
-    if kept != BTreeSet::from([survivor.identity.node.0]) {
+    if kept != BTreeSet::from([survivor.identity.node.get()]) {
         return Err(wrong_kept_node_error(survivor, keep));
     }
     match &survivor.untrusted {
@@ -330,7 +330,7 @@ fn plan_recovery(
         text!("server-reason-must-say-why", reason_bytes_max = REASON_BYTES_MAX)
     );
     let identity = &survivor.identity;
-    let us = identity.node.0;
+    let us = identity.node.get();
     let member = survivor.membership.member(us).context(Phrase("server-node-not-member"))?;
     let terms = [survivor.log.vote.map(|vote| vote.term), survivor.last.map(|last| last.term)];
     let highest = terms.into_iter().flatten().max().unwrap_or_default();
@@ -396,7 +396,7 @@ fn print_recovery_report(identity: &NodeIdentity, plan: &PendingRecovery, output
             kind: "recovered",
             cluster: identity.cluster_name.clone(),
             incarnation: identity.incarnation,
-            node: identity.node.0,
+            node: identity.node.get(),
             name: identity.name.clone(),
             last: plan.base,
             next,

@@ -58,7 +58,7 @@ pub(super) async fn execute_recovery(
     after_step(RecoveryStep::PlanWritten)?;
     let mut identity = NodeIdentity::load(&data.identity_file()).context(Phrase("server-identity-cannot-read"))?;
     ensure!(
-        identity.cluster.to_string() == plan.cluster && identity.node.0 == plan.node,
+        identity.cluster.to_string() == plan.cluster && identity.node.get() == plan.node,
         Phrase("server-recovery-begun-here-another-node")
     );
     if identity.incarnation < plan.incarnation {

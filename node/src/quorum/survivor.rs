@@ -120,7 +120,7 @@ impl Survivor {
         }
         let runtime = tokio::runtime::Builder::new_current_thread().build()?;
         runtime.block_on(survivor.read_unapplied_entries(&wal))?;
-        if survivor.untrusted.is_none() && survivor.membership.member(survivor.identity.node.0).is_none() {
+        if survivor.untrusted.is_none() && survivor.membership.member(survivor.identity.node.get()).is_none() {
             survivor.untrusted = Some(Phrase("server-own-log-shows-not-member").to_string());
         }
         Ok(survivor)
@@ -163,10 +163,10 @@ impl Survivor {
             cluster: self.identity.cluster_name.clone(),
             cluster_id: self.identity.cluster.to_string(),
             incarnation: self.identity.incarnation,
-            node: self.identity.node.0,
+            node: self.identity.node.get(),
             name: self.identity.name.clone(),
             keyed: self.identity.keyed,
-            voter: self.membership.member(self.identity.node.0).is_some_and(|member| member.voter),
+            voter: self.membership.member(self.identity.node.get()).is_some_and(|member| member.voter),
             last: self.last.map(StoredEntryId::from),
             last_written_at: self.last_time.map(rfc3339),
             committed_index: index(self.log.committed.max(self.applied)),

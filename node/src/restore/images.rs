@@ -37,7 +37,7 @@ fn open_directory(config: &Config) -> anyhow::Result<ChunkDirectory> {
 }
 
 fn put_chunk(directory: &ChunkDirectory, sources: &ArchiveSources, chunk: ChunkId) -> anyhow::Result<bool> {
-    if directory.stored(&chunk).is_none() || directory.get(chunk).is_err() {
+    if directory.find_in_index(&chunk).is_none() || directory.get(chunk).is_err() {
         let Some(sealed) = sources.read_chunk(chunk)? else { return Ok(false) };
         directory.put(chunk, &sealed).context(Phrase("server-image-cannot-stored"))?;
     }

@@ -83,7 +83,8 @@ impl ChangesKeptAcrossRestore {
         let newest = create_scratch_store(scratch, sources.cluster()).map_err(anyhow::Error::from_boxed)?;
         let on_file = |files: u64| progress.print_if_due(text!("server-later-revocations", files));
         let newest_at = replay(sources, None, &*newest, &on_file)?.time;
-        let mut later = Self { next_node: rows::cluster(&newest)?.map_or(0, |row| row.next_node.0), ..Self::default() };
+        let mut later =
+            Self { next_node: rows::cluster(&newest)?.map_or(0, |row| row.next_node.get()), ..Self::default() };
         for found in scan_rows::<ConsentRow>(restored, prefix::CONSENT) {
             let (consent, row) = found.map(|(id, row)| (ConsentId::from_bytes(id), row))?;
             if let Some(step) = rows::consent_version(&newest, consent, row.version + 1)?.filter(|step| step.revokes) {
@@ -189,7 +190,7 @@ pub(super) fn begin_incarnation(
     };
     let gap = Interval { start: replayed.time, end: at };
     let lost_outboxes = lost_work_commands(&state, node, gap)?;
-    let us = node_actor(&Identity::Node { cluster: identity.cluster_name.parse()?, id: node.0 });
+    let us = node_actor(&Identity::Node { cluster: identity.cluster_name.parse()?, id: node.get() });
     let (member, description) = describe_first_node(config);
     let cluster = rows::cluster(&state)?.context(Phrase("server-archive-holds-no-cluster"))?;
     let mut rows = Overlay::new(state);
@@ -214,7 +215,7 @@ pub(super) fn begin_incarnation(
     });
     let revocations = later.revocations.len() as u64;
     let mut applied =
-        EntryId { term: replayed.last.term + 1, node: node.0, ..state.meta().applied.unwrap_or_default() };
+        EntryId { term: replayed.last.term + 1, node: node.get(), ..state.meta().applied.unwrap_or_default() };
     let raise = raise_command_for_restore(us, node, level(&rows)?);
     let first = [(us, Command::NoteRecovery(recovery))].into_iter().chain(raise);
     let lost_outboxes = lost_outboxes.into_iter().map(|command| (us, command));

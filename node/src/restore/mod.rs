@@ -96,7 +96,7 @@ pub(super) fn restore_node(
     output: Output,
     runtime: &Handle,
 ) -> anyhow::Result<()> {
-    let _owner = ChownOnDrop::of(&DataDir::new(&config.node.data_dir));
+    let _owner = ChownOnDrop::for_directory(&DataDir::new(&config.node.data_dir));
     let sources = archive.open_archives(recovery_key, runtime)?;
     let mut scan = ChunkScan::default();
     let node = RestoredNode::from_archive(config, &sources, archive.at, choices, |view| {
@@ -159,7 +159,7 @@ fn print_report(
         let report = object! {
             cluster: &str = &identity.cluster_name,
             incarnation: u32 = identity.incarnation,
-            node: u64 = identity.node.0,
+            node: u64 = identity.node.get(),
             last_change_at: &str = &time,
             last_index: u64 = replayed.last.index,
             counts: &ItemCounts = &counts,

@@ -176,7 +176,7 @@ async fn report_fatal_error(config: &Config, error: &anyhow::Error) {
     let reason = match directories.iter().find_map(|directory| Some((directory.display(), disk_fault(directory)?))) {
         Some((directory, fault)) => {
             error!(%directory, what_now = fault.remedy(), "{fault}");
-            Text::of(&fault)
+            Text::from_display(&fault)
         }
         None => error_chain_text(error.as_ref()),
     };

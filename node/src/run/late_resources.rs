@@ -111,7 +111,7 @@ pub(super) async fn wait_for_resources(config: &Config) -> bool {
         }
         let is_report_due = reported_at.is_none_or(|at| at.elapsed() >= REPORT_INTERVAL);
         if is_report_due && let Some(first) = missing.first() {
-            Box::pin(report_start_failure(config, &Text::of(first))).await;
+            Box::pin(report_start_failure(config, &Text::from_display(first))).await;
             reported_at = Some(Instant::now());
         }
         sleep(POLL_INTERVAL).await;

@@ -62,7 +62,7 @@ pub(super) enum ServerRole {
 }
 
 impl ServerRole {
-    pub(super) const fn of(config: &Config) -> Self {
+    pub(super) const fn from_config(config: &Config) -> Self {
         if config.slots.root.is_some() { Self::Unit } else { Self::OffSite }
     }
 }
@@ -339,7 +339,7 @@ impl Installation<'_> {
         create_dir_durably(&self.file.with_file_name("tls"))?;
         self.written.add_paths([config.tls.key.clone()])?;
         self.service.write_key(self.key_store.as_ref(), &config.tls.key, key.key_pem().as_bytes())?;
-        if ServerRole::of(config) == ServerRole::Unit {
+        if ServerRole::from_config(config) == ServerRole::Unit {
             self.written.add_paths([self.web_app().key_file()?, self.web_app().settings_file()])?;
             let hosts = web_app::web_app_hosts(self.arguments.web_app_host.as_ref(), config.listen.public, &self.hosts);
             self.web_app().write_key_and_settings(config.listen.public, &hosts, &web_app_key)?;
@@ -362,7 +362,7 @@ impl Installation<'_> {
     pub(super) fn write_certificates(&mut self, config: &Config, node: &str, web_app: &str) -> anyhow::Result<()> {
         self.written.add_paths([config.tls.certificate.clone()])?;
         write_durably(&config.tls.certificate, node.as_bytes())?;
-        match ServerRole::of(config) {
+        match ServerRole::from_config(config) {
             ServerRole::Unit => self.web_app().write_certificate(web_app, &fs::read_to_string(&config.tls.roots)?),
             ServerRole::OffSite => Ok(()),
         }
@@ -394,7 +394,7 @@ impl Installation<'_> {
         // The command that takes an answer need not repeat `--keys`.
         let storage = config.slots.storage.secret_path().filter(|file| file.ends_with("storage.key"));
         self.keys = storage.and_then(|file| file.parent()).unwrap_or(&self.keys).to_owned();
-        let role = ServerRole::of(config);
+        let role = ServerRole::from_config(config);
         for path in [self.data.clone(), self.file.with_file_name("tls")].into_iter().chain(self.key_files(role)) {
             self.service.chown_tree(&path)?;
         }

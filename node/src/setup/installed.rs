@@ -48,7 +48,7 @@ impl Installation<'_> {
         self.console.print_line(text!(
             "install-already",
             name,
-            node = identity.node.0,
+            node = identity.node.get(),
             cluster = identity.cluster_name
         ));
         print_install_json(&identity, InstallOutcome::None, self.console);
@@ -154,7 +154,7 @@ pub(crate) fn print_install_json(identity: &NodeIdentity, change: InstallOutcome
         changed: bool = change == InstallOutcome::Made,
         cluster: &str = &identity.cluster_name,
         cluster_id: String = identity.cluster.to_string(),
-        node: u64 = identity.node.0,
+        node: u64 = identity.node.get(),
         name: &str = &identity.name,
         ..json_header("installation"),
     });

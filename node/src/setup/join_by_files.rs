@@ -154,10 +154,10 @@ pub(crate) async fn apply_join_answer(
         let own = installed::load_identity(&installation.installed_config()?)?;
         let is_own = answer.joined.as_ref().is_some_and(|joined| {
             // A restore gives out node ids again, in a later incarnation.
-            (joined.node_id == own.node.0 && joined.incarnation <= own.incarnation)
+            (joined.node_id == own.node.get() && joined.incarnation <= own.incarnation)
                 && joined.cluster_id == own.cluster.as_bytes().as_slice()
         });
-        ensure!(is_own, text!("server-answer-for-another-node", name = own.name, node = own.node.0));
+        ensure!(is_own, text!("server-answer-for-another-node", name = own.name, node = own.node.get()));
         return match installation.unfinished {
             Some(_) => join_steps::resume_join(&mut installation, None, &mut None).await,
             None => installation.check_installed_as_requested(&RequestedSettings::default()),

@@ -51,7 +51,7 @@ pub(super) async fn join_through_relay(
     if installation.unfinished.is_some() {
         return join_steps::resume_join(&mut installation, Some(&invitation.name), temporary_relay).await;
     }
-    let fingerprint = invitation.key()?.to_string();
+    let fingerprint = invitation.key_fingerprint()?.to_string();
     if installation.is_installed() && installation.has_origin(&fingerprint) {
         return installation.check_installed_as_requested(&RequestedSettings::default());
     }
@@ -60,7 +60,7 @@ pub(super) async fn join_through_relay(
         Some(temporary_relay) => client_tls_through_relay(temporary_relay, invitation).await?,
         None => client_tls_for(invitation, &mut installation, console)?,
     };
-    let target = invitation.target();
+    let target = invitation.connect_target();
     let options = ChannelOptions { request_timeout: Some(Duration::from_secs(10)), ..ChannelOptions::default() };
     let mut client = JoinServiceClient::new(channel(&tls, &target, &options)?);
     let offer = fetch_invitation_offer(&mut client, invitation).await?;
@@ -107,7 +107,7 @@ pub(super) async fn join_through_relay(
     installation.write_origin(&fingerprint)?;
     let joined = join_steps::install_join_answer(&mut installation, &config, answer, phrase)?;
     if let Some(temporary_relay) = temporary_relay.take() {
-        wait_until_member(&temporary_relay, joined.identity.node.0).await;
+        wait_until_member(&temporary_relay, joined.identity.node.get()).await;
         join_steps::stop_temporary_relay(temporary_relay, &config).await;
     }
     join_steps::start_joined_node(&installation, &config, joined).await
@@ -120,21 +120,21 @@ fn client_tls_for(
     console: Console,
 ) -> anyhow::Result<ClientTls> {
     if !invitation.waits_for_inviter {
-        return Ok(invitation.tls()?);
+        return Ok(invitation.client_tls()?);
     }
     let listener = installation.expect_incoming_connection(
         &NodePorts::from_peer_address(&invitation.address).context(Phrase("server-invitation-no-port"))?,
     )?;
     console.print_line(text!("install-waiting-for-call", address = invitation.address));
-    Ok(invitation.tls()?.with_network(reverse_connection::accepting_dialer(listener)))
+    Ok(invitation.client_tls()?.with_network(reverse_connection::accepting_dialer(listener)))
 }
 
 async fn client_tls_through_relay(
     temporary_relay: &TemporaryRelay,
     invitation: &NodeInvitation,
 ) -> anyhow::Result<ClientTls> {
-    let tls = invitation.tls()?;
-    let expected = invitation.target().expected;
+    let tls = invitation.client_tls()?;
+    let expected = invitation.connect_target().expected;
     let way = temporary_relay.tunnel_network_to_unit(&tls, expected).await;
     Ok(tls.with_network(way.context(Phrase("server-node-made-invitation-not-connected"))?))
 }

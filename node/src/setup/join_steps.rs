@@ -108,7 +108,7 @@ pub(super) async fn resume_join(
 async fn start_services(installation: &Installation<'_>, config: &Config) -> anyhow::Result<()> {
     installation.start_node(config).await.context(NOT_FINISHED)?;
     wait_for_leader_contact(config).await.context(NOT_FINISHED)?;
-    installation.finish(ServerRole::of(config)).await.context(NOT_FINISHED)
+    installation.finish(ServerRole::from_config(config)).await.context(NOT_FINISHED)
 }
 
 /// Waits until the node has a leader's vote on its disk. An answer stays whole when an operator removes its node.
@@ -117,7 +117,7 @@ async fn wait_for_leader_contact(config: &Config) -> anyhow::Result<()> {
     let file = DataDir::new(&config.node.data_dir).watermark_file();
     while !Watermark::open(&file).is_ok_and(|watermark| watermark.position().vote.is_some()) {
         let name = &config.node.name;
-        let node = installed::load_identity(config)?.node.0;
+        let node = installed::load_identity(config)?.node.get();
         ensure!(started_at.elapsed() < CONTACT_TIME_MAX, text!("server-cluster-does-not-call", name, node));
         sleep(Duration::from_millis(100)).await;
     }

@@ -182,7 +182,7 @@ fn is_public_ipv6(host: &SubjectName) -> bool {
 mod tests {
     use super::*;
 
-    fn names(named: Option<&str>, listener: &str, of_node: &str) -> String {
+    fn host_names(named: Option<&str>, listener: &str, of_node: &str) -> String {
         let of_node: Vec<SubjectName> = of_node.split(',').map(|host| host.parse().unwrap()).collect();
         let found =
             web_app_hosts(named.map(|host| host.parse().unwrap()).as_ref(), listener.parse().unwrap(), &of_node);
@@ -192,9 +192,9 @@ mod tests {
     #[test]
     fn web_app_urls_use_the_lan_address_unless_a_host_is_given() {
         let (listener, behind_nat) = ("192.168.0.7:7400", "203.0.113.5,localhost,192.168.0.7");
-        assert_eq!(names(None, listener, behind_nat), "192.168.0.7,203.0.113.5,localhost");
-        assert_eq!(names(Some("centro.example"), listener, behind_nat), format!("centro.example,{behind_nat}"));
-        assert_eq!(names(None, listener, "192.168.0.7,localhost"), "192.168.0.7,localhost");
-        assert_eq!(names(None, "[2001:db8::1]:7400", "2001:db8::1,localhost"), "2001:db8::1,localhost");
+        assert_eq!(host_names(None, listener, behind_nat), "192.168.0.7,203.0.113.5,localhost");
+        assert_eq!(host_names(Some("centro.example"), listener, behind_nat), format!("centro.example,{behind_nat}"));
+        assert_eq!(host_names(None, listener, "192.168.0.7,localhost"), "192.168.0.7,localhost");
+        assert_eq!(host_names(None, "[2001:db8::1]:7400", "2001:db8::1,localhost"), "2001:db8::1,localhost");
     }
 }

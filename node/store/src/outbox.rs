@@ -96,7 +96,7 @@ impl OutboxFiles {
         }
     }
 
-    pub fn mirror(&self) -> MirrorState {
+    pub fn mirror_state(&self) -> MirrorState {
         match self.mirror {
             None => MirrorState::None,
             Some(_) if self.is_mirror_failing.load(Ordering::Relaxed) => MirrorState::Failing,
@@ -344,7 +344,7 @@ mod tests {
         std::fs::write(own_directory.join(request(2).to_string()), b"rotten").unwrap();
         let whole = |bytes: Vec<u8>| (bytes == b"second").then_some(());
         assert_eq!(
-            (files.read(request(2), whole).unwrap(), files.position(), files.mirror()),
+            (files.read(request(2), whole).unwrap(), files.position(), files.mirror_state()),
             (Some(()), 2, MirrorState::InSync)
         );
     }
@@ -371,12 +371,12 @@ mod tests {
         let files = OutboxFiles::new(root.path().join("own"), Some(mirror.clone()), None);
         files.load_file_names().unwrap();
         files.write(request(1), b"first").unwrap();
-        assert_eq!((files.mirror(), mirror.exists()), (MirrorState::Failing, false));
+        assert_eq!((files.mirror_state(), mirror.exists()), (MirrorState::Failing, false));
 
         std::fs::create_dir(root.path().join("disk")).unwrap();
         assert!(!files.resync_mirror());
         assert_eq!(
-            (files.mirror(), read_outbox_file(&mirror, &request(1).to_string()).unwrap()),
+            (files.mirror_state(), read_outbox_file(&mirror, &request(1).to_string()).unwrap()),
             (MirrorState::InSync, b"first".to_vec())
         );
     }

@@ -36,8 +36,8 @@ pub struct Tag(
 );
 
 impl Tag {
-    pub const fn as_bytes(&self) -> &[u8; 32] {
-        &self.0
+    pub const fn to_bytes(self) -> [u8; 32] {
+        self.0
     }
 }
 

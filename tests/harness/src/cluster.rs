@@ -79,7 +79,7 @@ fn eprintln_lines<'a>(name: &str, lines: impl Iterator<Item = &'a str>) {
     }
 }
 
-fn lines(settings: &[&str]) -> Vec<String> {
+fn node_settings(settings: &[&str]) -> Vec<String> {
     settings.iter().copied().chain(["tls.reload_interval=500ms"]).map(ToString::to_string).collect()
 }
 
@@ -92,7 +92,7 @@ impl TestCluster {
             cluster: CLUSTER.parse().unwrap(),
             timers: Timers::Wan,
             nodes: Vec::new(),
-            settings: lines(settings),
+            settings: node_settings(settings),
         };
         let local = LocalCluster::create_empty(&directory.path().join("network"), &options).unwrap();
         let ca = local.ca().unwrap();
@@ -105,7 +105,7 @@ impl TestCluster {
 
     /// Replaces the settings of all nodes, from their next start on.
     pub fn set_settings(&mut self, settings: &[&str]) {
-        self.local.set_settings(lines(settings));
+        self.local.set_settings(node_settings(settings));
     }
 
     /// Adds a node as an operator does, starts it, and waits until it has its intended role.

@@ -20,7 +20,7 @@ impl Default for PlaintextScanner {
     }
 }
 
-fn pair(first: u8, second: u8) -> usize {
+fn byte_pair_index(first: u8, second: u8) -> usize {
     usize::from(first) << 8 | usize::from(second)
 }
 
@@ -35,7 +35,7 @@ impl PlaintextScanner {
         let big: Vec<u8> = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
         for bytes in [text.as_bytes().to_vec(), little, big] {
             if let Some(first) = bytes.first_chunk::<NEEDLE_BYTES_MIN>() {
-                self.begins[pair(first[0], first[1])] = true;
+                self.begins[byte_pair_index(first[0], first[1])] = true;
                 self.needles.entry(*first).or_default().push((bytes.clone(), text.to_owned()));
             }
         }
@@ -50,7 +50,7 @@ impl PlaintextScanner {
     pub fn find_needle(&self, bytes: &[u8]) -> Option<&str> {
         let mut at = 0;
         while let Some(window) = bytes.get(at..at + NEEDLE_BYTES_MIN) {
-            if self.begins[pair(window[0], window[1])]
+            if self.begins[byte_pair_index(window[0], window[1])]
                 && let Some(candidates) = self.needles.get(window)
                 && let Some((_, text)) = candidates.iter().find(|(needle, _)| bytes[at..].starts_with(needle))
             {

@@ -28,30 +28,30 @@ impl SeededRng {
     }
 
     /// Returns a number in `0..below`, or 0 if `below` is 0.
-    pub fn below(&mut self, below: u64) -> u64 {
+    pub fn next_below(&mut self, below: u64) -> u64 {
         // The modulo bias is 2^-50 for the small bounds that callers use.
         self.next_u64().checked_rem(below).unwrap_or(0)
     }
 
     /// Picks a random element; returns `None` if `all` is empty.
     pub fn one_of<'a, T>(&mut self, all: &'a [T]) -> Option<&'a T> {
-        let at = self.below(all.len() as u64);
+        let at = self.next_below(all.len() as u64);
         all.get(usize::try_from(at).unwrap_or(0))
     }
 
     /// Returns true with the given probability in percent.
     pub fn with_probability(&mut self, percent: u64) -> bool {
-        self.below(100) < percent
+        self.next_below(100) < percent
     }
 
     /// Returns a duration from `least` to `most` inclusive, in whole milliseconds.
     pub fn duration_between(&mut self, least: Duration, most: Duration) -> Duration {
         let span = millis(most.saturating_sub(least));
-        least + Duration::from_millis(self.below(span.saturating_add(1)))
+        least + Duration::from_millis(self.next_below(span.saturating_add(1)))
     }
 
     /// Returns a random id, which is never all zeros.
-    pub fn id(&mut self) -> Id {
+    pub fn next_id(&mut self) -> Id {
         let mut bytes = [0; 16];
         bytes[..8].copy_from_slice(&self.next_u64().to_be_bytes());
         bytes[8..].copy_from_slice(&(self.next_u64() | 1).to_be_bytes());
@@ -80,9 +80,9 @@ mod tests {
         let mut seen = std::collections::BTreeSet::new();
         for _ in 0..200 {
             seen.insert(rng.duration_between(least, most).as_millis());
-            assert!(rng.below(3) < 3);
+            assert!(rng.next_below(3) < 3);
         }
         assert_eq!(seen.into_iter().collect::<Vec<_>>(), [5, 6, 7]);
-        assert_eq!((rng.below(0), rng.one_of::<u8>(&[])), (0, None));
+        assert_eq!((rng.next_below(0), rng.one_of::<u8>(&[])), (0, None));
     }
 }

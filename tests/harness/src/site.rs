@@ -276,7 +276,7 @@ impl SimulatedSite {
             [&mut self.unlockers, &mut self.nodes, &mut self.own_web_apps].map(|processes| processes.remove(server));
         self.web_apps.retain(|page| !all.contains(&Some(*page)));
         all.into_iter().flatten().for_each(kill);
-        all.into_iter().flatten().for_each(wait_for_end);
+        all.into_iter().flatten().for_each(wait_for_process_exit);
         delete_memory_keys(&self.path(server));
     }
 
@@ -311,7 +311,7 @@ impl SimulatedSite {
 
     pub fn stop(&mut self, server: &str, signal: Signal) {
         self.signal(server, signal);
-        wait_for_end(self.nodes.remove(server).unwrap());
+        wait_for_process_exit(self.nodes.remove(server).unwrap());
     }
 
     /// Runs each command of a page on the server that its prompt names, and finds the printed lines in the output.
@@ -404,7 +404,7 @@ fn kill(process: i32) {
     let _ = kill_process(Pid::from_raw(process).unwrap(), Signal::KILL);
 }
 
-fn wait_for_end(process: i32) {
+fn wait_for_process_exit(process: i32) {
     eventually(|| match fs::read_to_string(format!("/proc/{process}/status")) {
         Ok(status) if !(status.contains("(zombie)") && status.contains("Threads:\t1\n")) => Err(status),
         _ => Ok(()),

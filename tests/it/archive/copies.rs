@@ -23,7 +23,7 @@ pub(crate) fn backup_manual_page_works_as_printed(clinic: &BackupFixture) {
             clinic.run_expecting(0, &command);
         }
     }
-    let drills = clinic.json(0, "plantao drill list");
+    let drills = clinic.run_json(0, "plantao drill list");
     assert_eq!(drills["drills"].as_array().unwrap().len(), 6, "the backup has run one too");
     for drill in drills["drills"].as_array().unwrap() {
         let figures = |key: &str| [0, 1, 2].map(|module| drill["measures"][module][key].as_u64().unwrap());
@@ -34,7 +34,7 @@ pub(crate) fn backup_manual_page_works_as_printed(clinic: &BackupFixture) {
 
 pub(crate) fn unchanged_backup_writes_little_and_no_plaintext(clinic: &BackupFixture) {
     clinic.run_expecting(0, "plantao backup attach disco");
-    let second = clinic.json(0, "plantao backup attach disco");
+    let second = clinic.run_json(0, "plantao backup attach disco");
     assert!(second["written_bytes"].as_u64().unwrap() * 100 < second["copy"]["bytes"].as_u64().unwrap(), "{second}");
     let mut scanner = PlaintextScanner::default();
     PEOPLE
@@ -48,7 +48,7 @@ pub(crate) fn unchanged_backup_writes_little_and_no_plaintext(clinic: &BackupFix
     let stray = format!("disco/chunks/00/{:064}", 0);
     clinic.run_expecting(0, &format!("mkdir -p disco/chunks/00 && echo x >{stray}"));
     clinic.run_expecting(0, "plantao backup attach disco");
-    let pruned = &clinic.json(0, "plantao backup prune disco --yes")["prune"];
+    let pruned = &clinic.run_json(0, "plantao backup prune disco --yes")["prune"];
     assert!(pruned["used_chunks"] != 0 && pruned["waiting_chunks"] == 1 && pruned["removed"] == false, "{pruned}");
     clinic.run_expecting(0, &format!("rm {stray} disco/chunks/unnamed.json"));
     clinic.run_expecting(0, &format!("plantao backup forget {}", &second["copy"]["id"].as_str().unwrap()[..8]));
@@ -78,11 +78,11 @@ pub(crate) async fn full_backup_disk_keeps_its_previous_backup(clinic: &BackupFi
         Err(why) => return skip(&format!("no small disk can be mounted here: {why}")),
     };
     clinic.run_expecting(0, "plantao backup attach pequeno");
-    let (before, filler) = (clinic.json(0, "plantao backup verify pequeno"), disk.fill_free_space(0).unwrap());
+    let (before, filler) = (clinic.run_json(0, "plantao backup verify pequeno"), disk.fill_free_space(0).unwrap());
     clinic.add_records(20).await;
     clinic.assert_prints(1, "plantao backup attach pequeno --lang en", "No space left");
     clinic.assert_prints(1, &clinic.restore_command("pequeno/dados", "--from disco"), "No space left");
-    assert_eq!(clinic.json(0, "plantao backup verify pequeno")["check"]["restore"], before["check"]["restore"]);
+    assert_eq!(clinic.run_json(0, "plantao backup verify pequeno")["check"]["restore"], before["check"]["restore"]);
     std::fs::remove_file(filler).unwrap();
     clinic.run_expecting(0, "plantao backup attach pequeno");
     clinic.run_expecting(0, &clinic.restore_command("pequeno/dados", "--from disco --set 'chunks.reserve=0 B'"));
@@ -109,7 +109,7 @@ pub(crate) fn verify_reports_what_a_restore_would_give(clinic: &BackupFixture) {
     for words in ["The timeline is continuous", "gives the data of", "Without the recovery key"] {
         clinic.assert_prints(0, verify, words);
     }
-    let replayed = clinic.json(0, "plantao backup verify conferido --recovery-file papel.txt");
+    let replayed = clinic.run_json(0, "plantao backup verify conferido --recovery-file papel.txt");
     assert_eq!(["bookings", "images"].map(|kind| &replayed["check"]["replay"]["counts"][kind]), [6, 1], "{replayed}");
     clinic.assert_prints(1, &format!("echo 0000 >errado.txt; {verify} --recovery-file errado.txt"), "did NOT rebuild");
     for command in ["attach conferido/archive", "attach conferido/chunks/nova", "verify conferido/archive"] {
@@ -124,7 +124,7 @@ pub(crate) fn verify_reports_what_a_restore_would_give(clinic: &BackupFixture) {
     clinic.assert_prints(9, &format!("{verify} --recovery-file papel.txt"), "chunks/");
     clinic.assert_prints(9, "plantaod verify --from conferido --recovery-file papel.txt", "chunks/");
     clinic.run_expecting(0, "plantao backup attach conferido");
-    assert_eq!(clinic.json(0, "plantaod verify --from conferido --recovery-file papel.txt")["counts"]["images"], 1);
+    assert_eq!(clinic.run_json(0, "plantaod verify --from conferido --recovery-file papel.txt")["counts"]["images"], 1);
 }
 
 pub(crate) fn a_node_replaces_a_corrupt_archive_file(clinic: &BackupFixture) {

@@ -12,7 +12,7 @@ use std::fs;
 use std::sync::Arc;
 use tokio::sync::Notify;
 
-fn pdf(seed: u8, bytes: usize) -> Bytes {
+fn sample_pdf(seed: u8, bytes: usize) -> Bytes {
     let mut content = gallery::sample_dicom(seed, bytes).to_vec();
     content[..132].fill(b' ');
     content[..8].copy_from_slice(b"%PDF-1.7");
@@ -35,14 +35,14 @@ impl BackupFixture {
     /// Stores a file from the operator's directory, and returns the document's id.
     fn put_document(&self, name: &str, content: &[u8], flags: &str) -> Id {
         fs::write(self.path(name), content).unwrap();
-        let stored = self.json(0, &self.integration_command(&format!("file put {name} {flags}")));
+        let stored = self.run_json(0, &self.integration_command(&format!("file put {name} {flags}")));
         assert_eq!(stored["file"]["outcome"], "stored", "{stored}");
         stored["file"]["id"].as_str().unwrap().parse().unwrap()
     }
 
     /// Lists the files, and returns the value of the JSON key `key` for each.
     fn listed_values(&self, flags: &str, key: &str) -> Vec<String> {
-        let list = self.json(0, &self.integration_command(&format!("file list {flags}")));
+        let list = self.run_json(0, &self.integration_command(&format!("file list {flags}")));
         list["files"].as_array().unwrap().iter().map(|file| file[key].as_str().unwrap().to_owned()).collect()
     }
 }
@@ -59,9 +59,9 @@ async fn documents_are_stored_withdrawn_and_restored() {
 }
 
 async fn a_patients_document_is_stored_once_and_is_no_image(clinic: &BackupFixture) -> Id {
-    let (of_patient, content) = (format!("--patient {}", clinic.world.patients[0]), pdf(1, 2 * MIB));
+    let (of_patient, content) = (format!("--patient {}", clinic.world.patients[0]), sample_pdf(1, 2 * MIB));
     let report = clinic.put_document("laudo.pdf", &content, &of_patient);
-    let again = clinic.json(0, &clinic.integration_command(&format!("file put laudo.pdf {of_patient}")));
+    let again = clinic.run_json(0, &clinic.integration_command(&format!("file put laudo.pdf {of_patient}")));
     assert_eq!([&again["file"]["outcome"], &again["file"]["id"]], ["unchanged", &report.to_string()]);
     clinic.run_expecting(
         0,
@@ -72,7 +72,7 @@ async fn a_patients_document_is_stored_once_and_is_no_image(clinic: &BackupFixtu
     gallery::wait_for_off_site_copy(&clinic.world, report).await;
     assert_eq!(clinic.listed_values(&of_patient, "name"), ["laudo.pdf"]);
     assert_eq!(
-        clinic.json(0, &clinic.integration_command(&format!("image list {of_patient}")))["images"]
+        clinic.run_json(0, &clinic.integration_command(&format!("image list {of_patient}")))["images"]
             .as_array()
             .unwrap()
             .len(),
@@ -87,8 +87,10 @@ async fn a_patients_document_is_stored_once_and_is_no_image(clinic: &BackupFixtu
 async fn only_a_units_document_is_removed(clinic: &BackupFixture, report: Id) -> Id {
     // Two files that agree in kind, date and size are two documents.
     let flags = "--unit centro --kind contract --date '2026-01-05 09:00'";
-    let (contract, other) =
-        (clinic.put_document("aluguel.pdf", &pdf(2, 900), flags), clinic.put_document("luz.pdf", &pdf(3, 900), flags));
+    let (contract, other) = (
+        clinic.put_document("aluguel.pdf", &sample_pdf(2, 900), flags),
+        clinic.put_document("luz.pdf", &sample_pdf(3, 900), flags),
+    );
     gallery::wait_for_off_site_copy(&clinic.world, contract).await;
     let refused = wire::RemoveFileRequest { header: None, file_id: report.to_wire() };
     assert_eq!(refusal_code(clinic.world.client_of("centro").remove_file(refused).await), 1311);
@@ -104,10 +106,10 @@ async fn only_a_units_document_is_removed(clinic: &BackupFixture, report: Id) ->
 
 async fn reception_opens_only_signed_consent_forms(clinic: &BackupFixture, report: Id) {
     let patient = clinic.world.patients[0];
-    fs::write(clinic.path("termo.pdf"), pdf(4, 100_000)).unwrap();
+    fs::write(clinic.path("termo.pdf"), sample_pdf(4, 100_000)).unwrap();
     let grant =
         clinic.integration_command(&format!("consent grant --patient {patient} --unit centro --purpose treatment"));
-    let consent = clinic.json(0, &format!("{grant} --from '2026-01-05 09:00' --term termo.pdf"));
+    let consent = clinic.run_json(0, &format!("{grant} --from '2026-01-05 09:00' --term termo.pdf"));
 
     let reception = clinic.world.cluster.client("centro/reception/balcao", &["centro"]);
     let request =
@@ -117,7 +119,7 @@ async fn reception_opens_only_signed_consent_forms(clinic: &BackupFixture, repor
     assert_eq!(Id::from_wire(&term.consent_id).unwrap().to_string(), consent["write"]["object_id"]);
     let (_, bytes) =
         gallery::download_image(&reception, gallery::read_request(Id::from_wire(&term.id).unwrap())).await.unwrap();
-    assert!(bytes == pdf(4, 100_000));
+    assert!(bytes == sample_pdf(4, 100_000));
     assert!(gallery::download_image(&reception, gallery::read_request(report)).await.is_err());
 }
 
@@ -125,7 +127,7 @@ fn withdrawn_image_is_unlisted_but_still_stored(clinic: &BackupFixture) {
     let (of_patient, image) = (format!("--patient {}", clinic.world.patients[0]), clinic.image_id);
     clinic.run_expecting(0, &clinic.integration_command(&format!("file withdraw {image} --reason 'paciente errado'")));
     assert_eq!(
-        clinic.json(0, &clinic.integration_command(&format!("image list {of_patient}")))["images"],
+        clinic.run_json(0, &clinic.integration_command(&format!("image list {of_patient}")))["images"],
         serde_json::json!([])
     );
     clinic.assert_prints(8, &clinic.integration_command(&format!("image get {image}")), "PLT-1310");
@@ -142,12 +144,12 @@ async fn documents_are_restored_from_an_archive(clinic: &BackupFixture, report: 
     );
     assert_eq!(fs::read(clinic.path(&format!("tudo/withdrawn/{}.dcm", clinic.image_id))).unwrap(), clinic.image_bytes);
     clinic.assert_prints(0, "cat tudo/withdrawn.csv", "paciente errado");
-    let drill = clinic.json(0, "plantao drill run ransomware --from disco");
+    let drill = clinic.run_json(0, "plantao drill run ransomware --from disco");
     assert!(drill.to_string().contains(r#""compared":3"#), "the report, the contract and the term: {drill}");
 }
 
 async fn document_is_stored_once_if_its_node_is_killed(clinic: &mut BackupFixture) {
-    let (patient, content) = (clinic.world.patients[1], pdf(5, 25 * MIB));
+    let (patient, content) = (clinic.world.patients[1], sample_pdf(5, 25 * MIB));
     let document = NewDocument {
         id: random_id(),
         patient_id: Some(patient),

@@ -9,7 +9,7 @@ use std::time::Duration;
 pub(crate) fn ransomware_drill_needs_a_backup_copy(clinic: &BackupFixture) {
     clinic.assert_prints(7, "plantao drill run ransomware", "PLT-2655");
     clinic.assert_prints(5, "plantao drill run deletion --node cofre", "PLT-2001");
-    assert_eq!(clinic.json(10, "plantao drill list --overdue")["scenarios"].as_array().unwrap().len(), 5);
+    assert_eq!(clinic.run_json(10, "plantao drill list --overdue")["scenarios"].as_array().unwrap().len(), 5);
 }
 
 pub(crate) async fn a_drill_reports_stale_and_damaged_backups(clinic: &BackupFixture) {

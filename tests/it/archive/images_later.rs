@@ -24,7 +24,7 @@ async fn restored_cluster_serves_at_once_and_loads_booked_patients_images_first(
     clinic.world.cluster.kill_all().await;
     clinic.run_expecting(0, "rm -r centro/data jardins/data cofre/data");
     clinic.run_expecting(0, "cp -r disco furado && find furado/chunks -type f -size +1000k -delete");
-    let holed = clinic.json(0, &clinic.restore_command("ensaio", "--from furado --images-later"));
+    let holed = clinic.run_json(0, &clinic.restore_command("ensaio", "--from furado --images-later"));
     assert_eq!(holed["images_not_on_copy"], 1, "{holed}");
     clinic.assert_prints(
         0,
@@ -54,7 +54,7 @@ async fn restored_cluster_serves_at_once_and_loads_booked_patients_images_first(
     let foreign = format!("plantao backup restore-images {} --accept-loss", disk.trim());
     let foreign = clinic.terminal.run(world, &foreign);
     assert!(!foreign.status.success() && output_text(&foreign).contains("PLT-9082"), "{}", output_text(&foreign));
-    let damaged = &clinic.json(9, "plantao backup restore-images ferido")["images"];
+    let damaged = &clinic.run_json(9, "plantao backup restore-images ferido")["images"];
     assert!(damaged["chunks"] == 2 && damaged["missing_chunks"] == 2, "{damaged}");
     gallery::assert_reads_back(world, image.image_id, &bytes, &["centro"]).await;
     let officer = world.cluster.client("rede/dpo/encarregada", &["centro"]);
@@ -67,7 +67,7 @@ async fn restored_cluster_serves_at_once_and_loads_booked_patients_images_first(
     .await;
     clinic.wait_for_status_text("PLT-2339").await;
 
-    let rest = &clinic.json(0, "plantao backup restore-images ferido disco")["images"];
+    let rest = &clinic.run_json(0, "plantao backup restore-images ferido disco")["images"];
     assert!(rest["chunks"] == 2 && rest["missing_chunks"] == 0, "{rest}");
     gallery::assert_reads_back(world, clinic.image_id, &clinic.image_bytes, &["centro"]).await;
     until("the end of the warning", || async {
@@ -75,5 +75,5 @@ async fn restored_cluster_serves_at_once_and_loads_booked_patients_images_first(
         if text.contains("PLT-2339") { Err(text) } else { Ok(()) }
     })
     .await;
-    assert_eq!(clinic.json(0, "plantao backup restore-images disco")["images"]["chunks"], 0);
+    assert_eq!(clinic.run_json(0, "plantao backup restore-images disco")["images"]["chunks"], 0);
 }

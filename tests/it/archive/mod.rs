@@ -102,7 +102,7 @@ impl BackupFixture {
     }
 
     #[track_caller]
-    pub(crate) fn json(&self, code: i32, command: &str) -> Value {
+    pub(crate) fn run_json(&self, code: i32, command: &str) -> Value {
         checked_json(&self.run_expecting(code, &format!("{command} -o json")))
     }
 

@@ -107,7 +107,7 @@ pub(super) struct SeededRng {
 }
 
 impl SeededRng {
-    pub(super) fn below(&mut self, bound: usize) -> usize {
+    pub(super) fn next_below(&mut self, bound: usize) -> usize {
         self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (self.state ^ (self.state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
@@ -132,7 +132,7 @@ pub(super) fn seeds() -> std::ops::RangeInclusive<u64> {
     first.parse().unwrap()..=last.parse().unwrap()
 }
 
-fn now() -> i64 {
+fn distinct_now_ms() -> i64 {
     // Sleep, so that the next write gets a later timestamp than this moment.
     std::thread::sleep(Duration::from_millis(3));
     let now = unix_ms(SystemTime::now());
@@ -140,7 +140,7 @@ fn now() -> i64 {
     now
 }
 
-fn periods(value: &Value) -> Vec<(i64, i64)> {
+fn parse_periods(value: &Value) -> Vec<(i64, i64)> {
     let ms = |time: &Value| parse_rfc3339(time.as_str().unwrap()).unwrap();
     value.as_array().into_iter().flatten().map(|period| (ms(&period["from"]), ms(&period["to"]))).collect()
 }
@@ -161,21 +161,21 @@ impl BackupSequence {
         let mut sequence =
             Self { site, rng: SeededRng { state: seed }, timelines, clusters, disks, names: 0, checks: 0 };
         sequence.install(ClusterRole::Real, "", Timeline::default());
-        sequence.site.run(&sequence.office(ClusterRole::Real), "plantao unit add centro --name Centro");
+        sequence.site.run(&sequence.office_host(ClusterRole::Real), "plantao unit add centro --name Centro");
         sequence.write(ClusterRole::Real);
         sequence
     }
 
     fn random_step(&mut self) -> BackupStep {
         // Favour disk 0, because the interesting failures need several steps on the same disk.
-        let disk = [0, 0, 0, 1, 1, 2][self.rng.below(6)];
-        let role = if self.clusters.contains_key(&ClusterRole::Spare) && self.rng.below(2) == 0 {
+        let disk = [0, 0, 0, 1, 1, 2][self.rng.next_below(6)];
+        let role = if self.clusters.contains_key(&ClusterRole::Spare) && self.rng.next_below(2) == 0 {
             ClusterRole::Spare
         } else {
             ClusterRole::Real
         };
-        let when = [RestorePoint::Newest, RestorePoint::Earlier][self.rng.below(2)];
-        match self.rng.below(24) {
+        let when = [RestorePoint::Newest, RestorePoint::Earlier][self.rng.next_below(2)];
+        match self.rng.next_below(24) {
             0..4 => BackupStep::Write(role),
             4..12 => BackupStep::BackUp(role, disk),
             12 => BackupStep::TakeOver(role, disk),
@@ -216,7 +216,7 @@ impl BackupSequence {
         format!("{kind}{}", self.names)
     }
 
-    fn office(&self, role: ClusterRole) -> String {
+    fn office_host(&self, role: ClusterRole) -> String {
         format!("office{}", self.clusters[&role].timeline_index)
     }
 
@@ -237,14 +237,14 @@ impl BackupSequence {
             .insert(role, ModelCluster { timeline_index, servers: [("centro", server)].into(), off_site_since: None });
         let access = format!("plantao context setup {host} --dir {ca} --name office");
         self.site.run(
-            &self.office(role),
+            &self.office_host(role),
             &format!("{access} && plantao pki issue --name software --role integration --out ."),
         );
     }
 
     /// Registers a patient, and often adds an image if the cluster has the two sites that images need.
     fn write(&mut self, role: ClusterRole) {
-        let (office, timeline_index) = (self.office(role), self.clusters[&role].timeline_index);
+        let (office, timeline_index) = (self.office_host(role), self.clusters[&role].timeline_index);
         let (id, mut state) = (self.unique_name("p"), self.timelines[timeline_index].state_at(i64::MAX));
         let name = format!("Paciente {}", id.bytes().map(|byte| char::from(b'a' + byte % 16)).collect::<String>());
         self.site.repeat_until(
@@ -264,12 +264,12 @@ impl BackupSequence {
             self.site.repeat_until(&office, &image, 0, "");
             state.images += 1;
         }
-        self.timelines[timeline_index].states.push((now(), state));
+        self.timelines[timeline_index].states.push((distinct_now_ms(), state));
     }
 
     fn add_server(&mut self, node: &'static str, command: &str) {
         let server = self.unique_name("machine");
-        let inviting = self.site.spawn(&self.office(ClusterRole::Real), command);
+        let inviting = self.site.spawn(&self.office_host(ClusterRole::Real), command);
         self.site.join(inviting, &server, "");
         self.clusters.get_mut(&ClusterRole::Real).unwrap().servers.insert(node, server);
     }
@@ -278,12 +278,12 @@ impl BackupSequence {
         self.add_server("jardins", "plantao member add jardins");
         self.add_server("cofre", "plantao member add cofre --off-site");
         self.site.repeat_until(
-            &self.office(ClusterRole::Real),
+            &self.office_host(ClusterRole::Real),
             "plantao backup status --lang en | grep -c ' active '",
             0,
             "3",
         );
-        self.clusters.get_mut(&ClusterRole::Real).unwrap().off_site_since = Some(now());
+        self.clusters.get_mut(&ClusterRole::Real).unwrap().off_site_since = Some(distinct_now_ms());
     }
 
     fn replace_unit_servers(&mut self) {
@@ -291,7 +291,7 @@ impl BackupSequence {
             self.write(ClusterRole::Real);
             self.site.stop(&self.clusters[&ClusterRole::Real].servers[node].clone(), Signal::KILL);
             self.site.repeat_until(
-                &self.office(ClusterRole::Real),
+                &self.office_host(ClusterRole::Real),
                 &format!("{SOFTWARE} patient find --name paciente"),
                 0,
                 "",
@@ -301,7 +301,7 @@ impl BackupSequence {
                 &format!("plantao member replace {node} --invite --reason 'queimou' --confirm {node}"),
             );
             self.site.repeat_until(
-                &self.office(ClusterRole::Real),
+                &self.office_host(ClusterRole::Real),
                 "plantao backup status --lang en | grep -c ' active '",
                 0,
                 "3",
@@ -319,37 +319,38 @@ impl BackupSequence {
     fn back_up(&mut self, role: ClusterRole, disk: usize, flags: &str) {
         let (timeline_index, before) = (self.clusters[&role].timeline_index, self.disks[disk].clone());
         self.disks[disk].writers.insert(timeline_index);
-        let report = match self.run_json(&self.office(role), &format!("plantao backup attach /media/{disk} {flags}")) {
-            Ok(report) => report,
-            // No node has the spoiled files any more, so the operator starts a new disk.
-            Err(why) if before.is_corrupt && why.is_empty() => {
-                self.site.repeat_until(LAPTOP, &format!("plantao backup verify /media/{disk}"), 9, "");
-                self.site.run(LAPTOP, &format!("rm -r /media/{disk}"));
-                self.disks[disk] = Disk::default();
-                return;
-            }
-            Err(why) => {
-                let has_others = before.writers.iter().any(|writer| *writer != timeline_index);
-                assert!(
-                    has_others && flags.is_empty() && why.contains("9046"),
-                    "attach refuses without a reason: {why}"
-                );
-                self.disks[disk] = before;
-                return;
-            }
-        };
-        (self.disks[disk].last_backup, self.disks[disk].pulled) = (Some((timeline_index, now())), None);
+        let report =
+            match self.run_json(&self.office_host(role), &format!("plantao backup attach /media/{disk} {flags}")) {
+                Ok(report) => report,
+                // No node has the spoiled files any more, so the operator starts a new disk.
+                Err(why) if before.is_corrupt && why.is_empty() => {
+                    self.site.repeat_until(LAPTOP, &format!("plantao backup verify /media/{disk}"), 9, "");
+                    self.site.run(LAPTOP, &format!("rm -r /media/{disk}"));
+                    self.disks[disk] = Disk::default();
+                    return;
+                }
+                Err(why) => {
+                    let has_others = before.writers.iter().any(|writer| *writer != timeline_index);
+                    assert!(
+                        has_others && flags.is_empty() && why.contains("9046"),
+                        "attach refuses without a reason: {why}"
+                    );
+                    self.disks[disk] = before;
+                    return;
+                }
+            };
+        (self.disks[disk].last_backup, self.disks[disk].pulled) = (Some((timeline_index, distinct_now_ms())), None);
         let timeline = self.timelines[timeline_index].clone();
         assert_eq!(self.read_disk_state(disk, None), Ok(timeline.state_at(i64::MAX)), "attach ended with 0");
 
-        let mut named = periods(&report["restore"]["periods"]);
-        named.extend(periods(&report["copy"]["periods"]));
+        let mut named = parse_periods(&report["restore"]["periods"]);
+        named.extend(parse_periods(&report["copy"]["periods"]));
         // Either the disk covers the time since the last run, or `back_up` reports the gap and no node has that data.
         let since_ms =
             before.last_backup.filter(|(writer, _)| *writer == timeline_index && !before.is_corrupt).map(|(_, ms)| ms);
         let next = timeline.states.iter().map(|(ms, _)| *ms).find(|ms| since_ms.is_some_and(|since| *ms > since));
         let is_lost = |ms: &i64| {
-            periods_cover(&periods(&report["restore"]["gaps"]), *ms)
+            periods_cover(&parse_periods(&report["restore"]["gaps"]), *ms)
                 && self.clusters[&role].off_site_since.is_none_or(|since| *ms < since)
         };
         if let Some(ms) = next.filter(|ms| !is_lost(ms)).or_else(|| self.pick_restore_time(&timeline, &named)) {
@@ -364,15 +365,15 @@ impl BackupSequence {
     fn pick_restore_time(&mut self, timeline: &Timeline, periods: &[(i64, i64)]) -> Option<i64> {
         let held: Vec<i64> =
             timeline.states.iter().map(|(ms, _)| *ms).filter(|ms| periods_cover(periods, *ms)).collect();
-        (!held.is_empty()).then(|| held[self.rng.below(held.len())])
+        (!held.is_empty()).then(|| held[self.rng.next_below(held.len())])
     }
 
     fn unplug_during_backup(&mut self, disk: usize) {
         self.write(ClusterRole::Real);
         let (office, timeline_index) =
-            (self.office(ClusterRole::Real), self.clusters[&ClusterRole::Real].timeline_index);
+            (self.office_host(ClusterRole::Real), self.clusters[&ClusterRole::Real].timeline_index);
         let running = self.site.spawn(&office, &format!("exec plantao backup attach /media/{disk}"));
-        std::thread::sleep(Duration::from_millis(20 + self.rng.below(300) as u64));
+        std::thread::sleep(Duration::from_millis(20 + self.rng.next_below(300) as u64));
         drop(running);
         self.disks[disk].writers.insert(timeline_index);
         self.disks[disk].pulled = Some(timeline_index);
@@ -383,7 +384,7 @@ impl BackupSequence {
         if self.disks[disk].last_backup.is_some()
             && self.disks[disk].writers == [self.clusters[&ClusterRole::Real].timeline_index].into()
         {
-            let how = ["truncate -s 0", "truncate -s 100", "shred -x -n 1"][self.rng.below(3)];
+            let how = ["truncate -s 0", "truncate -s 100", "shred -x -n 1"][self.rng.next_below(3)];
             let files = "$(ls -t archive/*/snapshots/*.plt | head -n 1) $(ls chunks/??/* | head -n 1)";
             self.site.run(LAPTOP, &format!("cd /media/{disk} && {how} {files}"));
             self.disks[disk].is_corrupt = true;
@@ -395,7 +396,7 @@ impl BackupSequence {
         let Disk { last_backup, pulled, is_corrupt, .. } = self.disks[disk].clone();
         let report = self.run_json(LAPTOP, &format!("plantao backup verify /media/{disk}"));
         assert!(report.is_ok() || last_backup.is_none() || is_corrupt, "verify refuses without a reason: {report:?}");
-        let named = periods(&report.ok()?["check"]["periods"]);
+        let named = parse_periods(&report.ok()?["check"]["periods"]);
         let ((_, end_ms), restored) = (*named.last().unwrap(), self.read_disk_state(disk, None));
         let candidates = pulled.into_iter().chain(last_backup.map(|(timeline_index, _)| timeline_index));
         let timeline = candidates
@@ -416,7 +417,7 @@ impl BackupSequence {
         let expected = past.state_at(i64::MAX).patients;
         self.install(role, &format!("--restore /media/{disk} {}", at_flag(at_ms)), past);
         let found = self.site.repeat_until(
-            &self.office(role),
+            &self.office_host(role),
             &format!("{SOFTWARE} patient find --name paciente -o json"),
             0,
             "",
@@ -502,7 +503,7 @@ fn rehearsal_never_silently_replaces_the_real_timeline() {
     for (id, state) in [(ours, real), (aside, rehearsal)] {
         sequence.install(Spare, &format!("--restore /media/0 --history {id}"), Timeline::default());
         let found = sequence.site.repeat_until(
-            &sequence.office(Spare),
+            &sequence.office_host(Spare),
             &format!("{SOFTWARE} patient find --name paciente -o json"),
             0,
             "",
@@ -549,12 +550,12 @@ fn backup_reports_no_period_that_needs_a_corrupt_file_of_an_earlier_timeline() {
     let mut sequence =
         run_sequence(&[Write(Real), BackUp(Real, 0), BackUp(Real, 1), Restore(Real, 1, RestorePoint::Newest)]);
     sequence.site.run(LAPTOP, "shred -x -n 1 /media/0/archive/*/snapshots/*.plt");
-    let office = sequence.office(Real);
+    let office = sequence.office_host(Real);
     sequence.run_json(&office, "plantao backup attach /media/0").unwrap_err();
     let report: Value =
         serde_json::from_slice(&fs::read(sequence.site.path(&office).join("told.json")).unwrap()).unwrap();
     assert!(report["damaged_files"].as_u64() > Some(0) && report["copy"]["state"] == "failing", "{report}");
-    let (named, timeline) = (periods(&report["restore"]["periods"]), sequence.timelines[1].clone());
+    let (named, timeline) = (parse_periods(&report["restore"]["periods"]), sequence.timelines[1].clone());
     for (ms, state) in timeline.states.into_iter().filter(|(ms, _)| periods_cover(&named, *ms)) {
         assert_eq!(sequence.read_disk_state(0, Some(ms)), Ok(state), "attach named {report}");
     }

@@ -95,14 +95,18 @@ pub(crate) async fn without_one_key_exactly_that_patient_is_unreadable(clinic: &
     let newest_keys = *old.files.keys().rfind(|name| name.kind == FileKind::Keys).unwrap();
     old.files.remove(&newest_keys);
     let signer = ArchiveSigner::from_seed(&[7; 32]);
-    let grant = ArchiveWritePermit { node_key: signer.public(), ..ArchiveWritePermit::clone(&old.head.grant) };
+    let grant = ArchiveWritePermit { node_key: signer.public_key(), ..ArchiveWritePermit::clone(&old.head.grant) };
     let head = ArchiveHead {
         grant: grant.sign(ArchiveKeys::derive_from_root(sources.root_key(), sources.cluster()).signer()),
         ..old.head.clone()
     };
     clinic.run_expecting(
         0,
-        &format!("cd apagado && rm -r {0}/heads {0}/spare && mv {0} {1}", old.head.series(), head.series()),
+        &format!(
+            "cd apagado && rm -r {0}/heads {0}/spare && mv {0} {1}",
+            old.head.series_folder(),
+            head.series_folder()
+        ),
     );
     for (path, bytes) in Catalog::sign(head, old.files, &signer).index_files() {
         place.write(&path, bytes).await.unwrap();
@@ -160,7 +164,7 @@ pub(crate) async fn archive_pause_is_reported_and_peers_fill_its_gap(clinic: &mu
         &clinic.restore_command("novo", &format!("--from centro/data --at {in_gap}")),
         "the archive does not hold",
     );
-    let restored =
-        clinic.json(0, &clinic.restore_command("novo", &format!("--from centro/data --from cofre/data --at {in_gap}")));
+    let restored = clinic
+        .run_json(0, &clinic.restore_command("novo", &format!("--from centro/data --from cofre/data --at {in_gap}")));
     assert_eq!(restored["counts"]["records"], 1, "{restored}");
 }

@@ -25,8 +25,8 @@ pub(crate) fn impossible_restore_is_refused_and_leaves_no_files(clinic: &BackupF
             (ArchiveLocation::open_private(&clinic.path("forjado")).unwrap(), ArchiveSigner::from_seed(&[6; 32]));
         let real = SeriesListing::read_from(&place).await.unwrap().catalogs.remove(0);
         let grant = ArchiveWritePermit {
-            cluster_key: forger.public(),
-            node_key: forger.public(),
+            cluster_key: forger.public_key(),
+            node_key: forger.public_key(),
             ..ArchiveWritePermit::clone(&real.head.grant)
         };
         for (path, bytes) in
@@ -66,9 +66,9 @@ pub(crate) fn restore_takes_damaged_files_from_a_second_copy_or_lists_them(clini
         clinic.run_expecting(0, "rm -rf ferido && cp -r disco ferido && rm -r ferido/archive/*/spare");
         let file = clinic.corrupt_file(&format!("ferido/{files}"));
         clinic.assert_prints(9, &clinic.restore_command(&format!("parte-{nth}"), "--from ferido"), &file);
-        let rest = clinic.json(0, &clinic.restore_command(&format!("parte-{nth}"), "--from ferido --accept-loss"));
+        let rest = clinic.run_json(0, &clinic.restore_command(&format!("parte-{nth}"), "--from ferido --accept-loss"));
         assert!(rest["lost"].to_string().contains(&file) && rest["counts"]["bookings"] == 6, "{rest}");
-        let whole = clinic.json(0, &clinic.restore_command(&format!("todo-{nth}"), "--from ferido --from disco"));
+        let whole = clinic.run_json(0, &clinic.restore_command(&format!("todo-{nth}"), "--from ferido --from disco"));
         assert!(whole["damaged"].to_string().contains(&file) && whole["erased_patients"] == 0, "{whole}");
     }
 }
@@ -122,7 +122,7 @@ pub(crate) async fn lost_cluster_is_restored_to_before_the_attack(clinic: &mut B
         "rm -r centro/data jardins/data cofre/data centro/tls/revoked.pem jardins/tls/node.* cofre/tls/node.*",
     );
 
-    let restored = clinic.json(0, &clinic.restore_command("centro/data", &format!("--from disco --at {at}")));
+    let restored = clinic.run_json(0, &clinic.restore_command("centro/data", &format!("--from disco --at {at}")));
     assert_eq!(
         ["incarnation", "consents_revoked_again", "revoked_certificates"].map(|key| &restored[key]),
         [2, 1, 1],
@@ -156,7 +156,7 @@ pub(crate) async fn lost_cluster_is_restored_to_before_the_attack(clinic: &mut B
     };
     let consents: Vec<_> = world.client_of("jardins").consents(request).try_collect().await.unwrap();
     assert!(consents.len() == 1 && consents[0].revoked, "{consents:?}");
-    let list = clinic.json(0, "plantao todo");
+    let list = clinic.run_json(0, "plantao todo");
     let lost = list["items"].as_array().unwrap().iter().filter(|it| it["id"].as_str().unwrap().starts_with("removed-"));
     assert_eq!(lost.count(), 2, "both former units had the root key: {list}");
     clinic.add_records(20).await;

@@ -34,7 +34,7 @@ fn error_codes(answers: &[Result<WriteConfirmation, Error>]) -> Vec<u32> {
     answers.iter().map(|answer| answer.as_ref().map_or_else(|error| error.code().unwrap(), |_| 0)).collect()
 }
 
-fn register(world: &ClinicFixture, patient: Id, name: &str) -> Write {
+fn registration_write(world: &ClinicFixture, patient: Id, name: &str) -> Write {
     Write::RegisterPatient(wire::RegisterPatientRequest {
         header: None,
         patient_id: patient.to_wire(),
@@ -70,7 +70,7 @@ async fn atomic_batch_applies_all_writes_or_none(world: &ClinicFixture) {
         batch(
             BatchMode::AllOrNothing,
             [
-                register(world, patient, "Olegário Pimenta"),
+                registration_write(world, patient, "Olegário Pimenta"),
                 Write::AddRecord(world.record_request(record, patient)),
                 Write::Book(book_request(patient, world.centro.slot(0, start_ms, 30))),
                 Write::AmendRecord(amend),
@@ -140,11 +140,12 @@ async fn write_that_depends_on_a_refused_write_is_refused(world: &ClinicFixture)
 async fn a_short_name_is_found_among_many_longer_ones(world: &ClinicFixture) {
     let software = world.client_of("centro");
     for round in 0..8 {
-        let writes = (0..50).map(|number| register(world, random_id(), &format!("Ana Campos Lima {round}{number}")));
+        let writes =
+            (0..50).map(|number| registration_write(world, random_id(), &format!("Ana Campos Lima {round}{number}")));
         software.write_batch(batch(BatchMode::AllOrNothing, writes)).await.unwrap();
     }
     assert_eq!(count_patients_named(&software, "ana lima").await, 50);
-    software.write_batch(batch(BatchMode::Each, [register(world, random_id(), "Ana Lima")])).await.unwrap();
+    software.write_batch(batch(BatchMode::Each, [registration_write(world, random_id(), "Ana Lima")])).await.unwrap();
     for (typed, is_approximate) in [("ana lima", false), ("Lima, Ana", false), ("ana de lima", true)] {
         let request = wire::FindPatientsRequest { read: Some(LINEARIZABLE), by: Some(By::Text(typed.to_owned())) };
         let answer = software.find_patients(request).await.unwrap();
@@ -179,8 +180,10 @@ async fn two_batches_that_register_one_patient_leave_no_unreadable_record(world:
     for _ in 0..20 {
         let (patient, records) = (random_id(), [random_id(), random_id()]);
         let send = |at: usize| {
-            let writes =
-                [register(world, patient, "Gêmea Tal"), Write::AddRecord(world.record_request(records[at], patient))];
+            let writes = [
+                registration_write(world, patient, "Gêmea Tal"),
+                Write::AddRecord(world.record_request(records[at], patient)),
+            ];
             nodes[at].write_batch(batch(BatchMode::Each, writes))
         };
         let (first, second) = tokio::join!(send(0), send(1));

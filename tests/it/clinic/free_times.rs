@@ -13,16 +13,17 @@ struct TestRng {
 }
 
 impl TestRng {
-    fn below(&mut self, end: usize) -> usize {
+    fn next_below(&mut self, end: usize) -> usize {
         self.state = self.state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (self.state >> 33) as usize % end
     }
 
     /// Draws a slot with any professional, in a room of this unit.
     fn random_slot(&mut self, places: &[UnitFixture], unit: usize, opens_ms: i64) -> Slot {
-        let (start_ms, minutes) = (opens_ms + self.below(14) as i64 * QUARTER, 15 + 15 * self.below(5) as i64);
-        let practitioner_id = places[self.below(3)].practitioners[0].to_wire();
-        Slot { practitioner_id, ..places[unit].slot(self.below(2), start_ms, minutes) }
+        let (start_ms, minutes) =
+            (opens_ms + self.next_below(14) as i64 * QUARTER, 15 + 15 * self.next_below(5) as i64);
+        let practitioner_id = places[self.next_below(3)].practitioners[0].to_wire();
+        Slot { practitioner_id, ..places[unit].slot(self.next_below(2), start_ms, minutes) }
     }
 }
 
@@ -69,16 +70,17 @@ async fn every_offered_time_can_be_booked_and_no_free_time_is_hidden() {
     for seed in 1..=12 {
         let (mut rng, from_ms) = (TestRng { state: seed }, NOON + seed as i64 * DAY);
         for nth in 0..2 * seed {
-            let unit = rng.below(3);
+            let unit = rng.next_below(3);
             let slot = rng.random_slot(&places, unit, from_ms);
             match nth % 5 {
                 3 => add_block(&software, block(ResourceKind::Practitioner, &slot)).await,
                 4 => add_block(&software, block(ResourceKind::Room, &slot)).await,
-                _ => drop(software.book(book_request(world.patients[rng.below(3)], slot)).await),
+                _ => drop(software.book(book_request(world.patients[rng.next_below(3)], slot)).await),
             }
         }
-        let (unit, patient, to_ms) = (rng.below(3), world.patients[rng.below(3)], from_ms + QUARTERS * QUARTER);
-        let (wanted, reception) = (rng.random_slot(&places, unit, from_ms), receptions[[unit, 3][rng.below(2)]]);
+        let (unit, patient, to_ms) =
+            (rng.next_below(3), world.patients[rng.next_below(3)], from_ms + QUARTERS * QUARTER);
+        let (wanted, reception) = (rng.random_slot(&places, unit, from_ms), receptions[[unit, 3][rng.next_below(2)]]);
         let (reception, length_ms) = (world.cluster.client(reception, &["centro"]), wanted.end_ms - wanted.start_ms);
         let request = v1::FindFreeTimesRequest {
             slot: Some(wanted.clone()),

@@ -25,7 +25,7 @@ fn ca_dir(world: &ClinicFixture) -> PathBuf {
     world.cluster.directory().join("network").join("authority")
 }
 
-fn ca(world: &ClinicFixture) -> CertificateAuthority {
+fn open_ca(world: &ClinicFixture) -> CertificateAuthority {
     CertificateAuthority::open(&ca_dir(world)).unwrap()
 }
 
@@ -129,7 +129,7 @@ pub(crate) async fn nightly_renewal_gives_every_node_a_new_certificate(world: &C
         assert!(now.failures.is_empty(), "{:?}", now.failures);
         let key = fs::read(world.cluster.node(node).tls_dir().join("node.key")).unwrap();
         assert_ne!(key, old_key);
-        let ledger = ca(world).issued_certificates().unwrap();
+        let ledger = open_ca(world).issued_certificates().unwrap();
         assert!(ledger.iter().any(|record| record.serial == now.serial && record.identity == now.identity));
     }
     let software = world.client_of("jardins");
@@ -232,7 +232,7 @@ impl RetryingWriter {
         .await;
     }
 
-    fn end(self) -> (Vec<Vec<u8>>, Vec<String>) {
+    fn stop(self) -> (Vec<Vec<u8>>, Vec<String>) {
         self.task.abort();
         let acknowledged = self.acknowledged.lock().unwrap().clone();
         let failed = self.failed.lock().unwrap().clone();
@@ -242,7 +242,7 @@ impl RetryingWriter {
 
 /// Gives people and programs the new root bundle, and certificates signed by the current root, as an operator would.
 fn renew_client_certificates(world: &ClinicFixture) {
-    let ca = ca(world);
+    let ca = open_ca(world);
     let cluster = world.cluster.directory().join("network");
     for directory in [cluster.join("identities"), world.cluster.directory().join("people")] {
         for entry in fs::read_dir(&directory).unwrap() {
@@ -270,7 +270,7 @@ pub(crate) async fn root_certificate_is_rotated_under_load(world: &ClinicFixture
     load.wait_for_progress().await;
     let (code, _, output) = run_pki(world, &["rotate-ca", "switch", "--yes"]).await;
     assert_eq!(code, Some(6), "this tool does not trust the new root yet: {output}");
-    fs::write(world.cluster.roots_file(), ca(world).roots_pem()).unwrap();
+    fs::write(world.cluster.roots_file(), open_ca(world).roots_pem()).unwrap();
     load.reopen(world);
 
     run_pki_until_done(world, &["rotate-ca", "switch", "--yes"]).await;
@@ -286,7 +286,7 @@ pub(crate) async fn root_certificate_is_rotated_under_load(world: &ClinicFixture
 
     // `--leave-behind` is needed: the certificate revoked earlier and the join certificates are under the old root.
     run_pki_until_done(world, &["rotate-ca", "finish", "--yes", "--leave-behind"]).await;
-    fs::write(world.cluster.roots_file(), ca(world).roots_pem()).unwrap();
+    fs::write(world.cluster.roots_file(), open_ca(world).roots_pem()).unwrap();
     for node in ALL {
         let now = certificate_of(world, node).await;
         assert_eq!(now.trusted_roots, std::slice::from_ref(&now.root), "{node}");
@@ -294,7 +294,7 @@ pub(crate) async fn root_certificate_is_rotated_under_load(world: &ClinicFixture
     }
     load.reopen(world);
     load.wait_for_progress().await;
-    let (acknowledged, failed) = load.end();
+    let (acknowledged, failed) = load.stop();
     assert!(failed.is_empty(), "{failed:?}");
     for node in ["centro", "jardins"] {
         let found = patient_ids(world, node).await;
@@ -309,7 +309,7 @@ fn give_short_certificate(world: &ClinicFixture, node: &str) -> i64 {
     let into = world.cluster.directory().join("by-hand").join(random_id().to_string());
     let request =
         LeafSpec { identity, names: Vec::new(), terms: CertificateTerms { lifetime, ..CertificateTerms::default() } };
-    let issued = ca(world).issue(&request, &into, &"node".parse().unwrap(), SystemTime::now()).unwrap();
+    let issued = open_ca(world).issue(&request, &into, &"node".parse().unwrap(), SystemTime::now()).unwrap();
     install_certificate(world, node, &issued.key, &issued.certificate);
     issued.record.not_after
 }

@@ -13,7 +13,7 @@ use std::time::SystemTime;
 const NODES: [&str; 3] = ["centro", "jardins", "cofre"];
 
 /// Stops all nodes and restarts them under the wrapper command `words`.
-async fn restart(world: &mut ClinicFixture, words: &[&str]) {
+async fn restart_all_under(world: &mut ClinicFixture, words: &[&str]) {
     for node in NODES {
         world.cluster.stop(node).await;
         world.cluster.set_wrapper(node, words);
@@ -24,7 +24,7 @@ async fn restart(world: &mut ClinicFixture, words: &[&str]) {
 }
 
 /// Builds a request header as a program does that does not know the cluster's clock.
-fn header() -> Option<RequestHeader> {
+fn local_clock_header() -> Option<RequestHeader> {
     let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap();
     let not_after_ms = i64::try_from(since.as_millis()).unwrap() + 20_000;
     Some(RequestHeader { request_id: Id::random().unwrap().to_wire(), not_after_ms })
@@ -35,7 +35,7 @@ pub(crate) async fn clocks_that_were_hours_ahead_stop_no_write(world: &mut Clini
         return;
     }
     let preload = format!("LD_PRELOAD={FAKETIME}");
-    restart(world, &["env", &preload, "FAKETIME=+8h", "FAKETIME_DONT_FAKE_MONOTONIC=1"]).await;
+    restart_all_under(world, &["env", &preload, "FAKETIME=+8h", "FAKETIME_DONT_FAKE_MONOTONIC=1"]).await;
     // Compared with these nodes, every program's clock is eight hours slow. The client library learns the cluster's time.
     let (slow, record) = (world.client_of("centro"), random_id());
     until("a record by a slow clock", || async {
@@ -44,11 +44,11 @@ pub(crate) async fn clocks_that_were_hours_ahead_stop_no_write(world: &mut Clini
     })
     .await;
 
-    restart(world, &[]).await;
+    restart_all_under(world, &[]).await;
     let through = world.client_of("jardins");
     until("a record by the right clock", || async {
         let request = plantao_proto::public::v1::AddRecordRequest {
-            header: header(),
+            header: local_clock_header(),
             ..world.record_request(random_id(), world.patients[0])
         };
         through.add_record(request).await.map(drop).map_err(|error| error.to_string())

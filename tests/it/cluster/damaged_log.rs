@@ -2,7 +2,7 @@
 //! neither votes, nothing is truncated or invented, and a report names the nodes that have each entry intact. After the bytes are
 //! repaired, all data is there.
 
-use crate::cluster::members::leader;
+use crate::cluster::members::wait_for_leader_name;
 use plantao_client::services::LINEARIZABLE;
 use plantao_proto::public::v1::GetAppointmentRequest;
 use plantao_test_harness::clinic::world::{ClinicFixture, DAY, MINUTE, NOON, SOFTWARE, book_request};
@@ -96,7 +96,7 @@ pub(crate) async fn cluster_survives_one_damaged_log_and_stops_with_two(world: &
     cluster.start_node("centro").await;
     cluster.start_node("cofre").await;
     let request = book_request(patient, centro.slot(0, NOON + 301 * DAY, 30));
-    leader(cluster, &["centro", "cofre"]).await;
+    wait_for_leader_name(cluster, &["centro", "cofre"]).await;
     cluster.client(SOFTWARE, &["centro"]).book(request.clone()).await.unwrap();
     booked.push(request.appointment_id);
     cluster.assert_digests_agree().await;

@@ -22,7 +22,7 @@ fn exit_code(output: &Output) -> i32 {
     output.status.code().unwrap()
 }
 
-fn json(output: &Output) -> serde_json::Value {
+fn parse_document(output: &Output) -> serde_json::Value {
     let document = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {output:?}"));
     plantao_tests::json_tables::assert_matches_schema(&document);
     document
@@ -60,7 +60,7 @@ pub(crate) async fn the_doctor_finds_nothing_bad_in_a_healthy_cluster(world: &Cl
     until("a voter to spare", || async {
         let output = run_cli(cluster, &["doctor", "-o", "json"]).await;
         assert!(matches!(exit_code(&output), 0 | 4), "{output:?}");
-        let checks = json(&output)["checks"].as_array().unwrap().clone();
+        let checks = parse_document(&output)["checks"].as_array().unwrap().clone();
         let is = |id: &str, case: &str| checks.iter().any(|check| check["id"] == id && check["case"] == case);
         // On a single machine, the keys are on the same disk as the data.
         if is("D15", "with-data") && is("D36", "ok") { Ok(()) } else { Err(format!("{checks:?}")) }
@@ -76,7 +76,7 @@ pub(crate) async fn health_and_endpoint_report_working_nodes_and_the_leader(worl
         if exit_code(&printed) == 0 { Ok(printed) } else { Err(format!("{printed:?}")) }
     })
     .await;
-    let endpoints = json(&well)["endpoints"].as_array().unwrap().clone();
+    let endpoints = parse_document(&well)["endpoints"].as_array().unwrap().clone();
     assert!(endpoints.len() == 3 && endpoints.iter().all(|one| one["healthy"] == true), "{endpoints:?}");
     until("the leader's address", || async {
         let admin = run_cli(cluster, &["endpoint", "--role", "leader", "--plane", "admin"]).await;
@@ -127,7 +127,7 @@ pub(crate) async fn stopped_node_is_detected_and_reported(world: &mut ClinicFixt
     world.cluster.kill("cofre").await;
     let cluster = &world.cluster;
     until("the silence to be told as an event", || async {
-        let events = events(cluster, "centro").await?;
+        let events = read_events(cluster, "centro").await?;
         let has_event = |kind, name: &str| events.iter().any(|event| event.kind() == kind && event.node_name == name);
         let silent = has_event(EventKind::NodeSilent, "cofre") && has_event(EventKind::Started, "centro");
         if silent { Ok(()) } else { Err(format!("{events:?}")) }
@@ -135,7 +135,7 @@ pub(crate) async fn stopped_node_is_detected_and_reported(world: &mut ClinicFixt
     .await;
     until("the doctor to find it", || async {
         let output = run_cli(cluster, &["doctor", "-o", "json"]).await;
-        let found = json(&output)["checks"].as_array().unwrap().clone();
+        let found = parse_document(&output)["checks"].as_array().unwrap().clone();
         let is = |id: &str, case: &str| found.iter().any(|check| check["id"] == id && check["case"] == case);
         let all = exit_code(&output) == 4 && is("D33", "admin-silent") && is("D12", "edge");
         if all { Ok(()) } else { Err(format!("{output:?}")) }
@@ -165,7 +165,7 @@ pub(crate) async fn stopped_node_is_detected_and_reported(world: &mut ClinicFixt
     world.cluster.assert_digests_agree().await;
 }
 
-async fn events(cluster: &TestCluster, name: &str) -> Result<Vec<Event>, String> {
+async fn read_events(cluster: &TestCluster, name: &str) -> Result<Vec<Event>, String> {
     let follow = false;
     let mut follower = cluster.admin(name).stream_events(follow);
     let mut events = Vec::new();

@@ -17,7 +17,7 @@ use std::time::Duration;
 
 const NODES: [&str; 3] = ["centro", "jardins", "cofre"];
 
-fn operator(cluster: &TestCluster) -> Cluster {
+fn operator_client(cluster: &TestCluster) -> Cluster {
     cluster.client("rede/operator/plantao", &NODES)
 }
 
@@ -28,7 +28,7 @@ async fn leader_changes(cluster: &TestCluster, node: &str) -> Result<Vec<Leaders
 }
 
 /// Waits until a node's history begins with this term.
-async fn wait_for_change_of_term(cluster: &TestCluster, node: &str, term: u64) -> LeadershipChange {
+async fn wait_for_leadership_change(cluster: &TestCluster, node: &str, term: u64) -> LeadershipChange {
     until("the change in the history", || async {
         let found = leader_changes(cluster, node).await.map_err(|error| error.to_string())?;
         found.iter().find(|change| change.term == term).cloned().ok_or_else(|| format!("{found:?}"))
@@ -42,7 +42,7 @@ async fn node_id(cluster: &TestCluster, node: &str) -> u64 {
 
 /// Transfers leadership to `to`, and retries while a node is not ready.
 async fn transfer_leadership(cluster: &TestCluster, to: &str, reason: &str) -> TransferLeadershipResponse {
-    let operator = operator(cluster);
+    let operator = operator_client(cluster);
     let to_node_id = node_id(cluster, to).await;
     until("a switchover", || async {
         let request = TransferLeadershipRequest { to_node_id, reason: reason.to_owned(), ..Default::default() };
@@ -114,7 +114,7 @@ pub(crate) async fn switchover_under_load_fails_no_write(world: &ClinicFixture) 
         let transfer = transfer_leadership(cluster, to, "troca de nobreak").await;
         assert_ne!(transfer.from_node_id, transfer.to_node_id);
         writer.wait_for_more_writes(5).await;
-        let change = wait_for_change_of_term(cluster, "cofre", transfer.term).await;
+        let change = wait_for_leadership_change(cluster, "cofre", transfer.term).await;
         assert_eq!((change.kind(), change.cause()), (LeadKind::Planned, LeadCause::Switchover), "{change:?}");
         assert_eq!((change.from_node_id, change.to_node_id), (transfer.from_node_id, transfer.to_node_id));
         assert_eq!((change.to_name.as_str(), change.reason.as_str()), (to, "troca de nobreak"));
@@ -149,7 +149,7 @@ fn other_unit(node: &str) -> &'static str {
 /// Whether the nodes have elected a leader by themselves after this term. A plan made in that term then proves nothing.
 async fn has_elected_since(cluster: &TestCluster, term: u64) -> bool {
     let (leader, .., now) = leader_and_term(cluster).await;
-    wait_for_change_of_term(cluster, &leader, now).await;
+    wait_for_leadership_change(cluster, &leader, now).await;
     let changes = leader_changes(cluster, &leader).await.unwrap();
     changes.iter().any(|change| change.term > term && change.kind() == LeadKind::Automatic)
 }
@@ -582,7 +582,7 @@ pub(crate) async fn failover_pause_holds_if_the_leader_freezes_after_confirming_
 }
 
 pub(crate) async fn the_client_waits_for_an_election_before_it_reports_no_leader(world: &mut ClinicFixture) {
-    let (former, operator) = (world.cluster.wait_for_leader().await, operator(&world.cluster));
+    let (former, operator) = (world.cluster.wait_for_leader().await, operator_client(&world.cluster));
     world.cluster.kill(&former).await;
     let (_, status) = operator.find_leader().await.expect("the other two voters elect a leader");
     assert_ne!(status.node_name, former);

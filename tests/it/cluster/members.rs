@@ -82,7 +82,7 @@ async fn leader_and_members(cluster: &TestCluster, nodes: &[&str]) -> Result<(Ad
     newest.ok_or_else(|| format!("none of {nodes:?} leads"))
 }
 
-pub(crate) async fn leader(cluster: &TestCluster, nodes: &[&str]) -> String {
+pub(crate) async fn wait_for_leader_name(cluster: &TestCluster, nodes: &[&str]) -> String {
     let (_, members) = until("a leader", || leader_and_members(cluster, nodes)).await;
     members.nodes.into_iter().find(|node| node.node_id == members.leader_id).unwrap().name
 }
@@ -156,7 +156,7 @@ pub(crate) async fn cluster_grows_to_five_despite_a_leader_crash(
     let both = change_request(&[("jardim-sul", Standing::Voter), ("moema", Standing::Voter)]);
     assert_change_refused(cluster, &FIVE, 1203, &ChangeMembersRequest { layout_version: 99, ..both.clone() }).await;
     commit_change(cluster, &FIVE, &both).await;
-    let fallen = leader(cluster, &FIVE).await;
+    let fallen = wait_for_leader_name(cluster, &FIVE).await;
     world.cluster.kill(&fallen).await;
     let rest: Vec<&str> = FIVE.into_iter().filter(|name| *name != fallen).collect();
     wait_for_voters(&world.cluster, &rest, &FIVE).await;
@@ -179,7 +179,7 @@ async fn join_during_leader_crash(cluster: &mut TestCluster, name: &str) {
     let added = run_cli(cluster, &names, 0, "", &["member", "add", "--yes"]).await;
     let joined = cluster.join(at, added["join_token"]["token"].as_str().unwrap()).await;
     joined.unwrap_or_else(|error| panic!("{name} does not join: {error}"));
-    let fallen = leader(cluster, &names).await;
+    let fallen = wait_for_leader_name(cluster, &names).await;
     cluster.kill(&fallen).await;
     cluster.start_node(name).await;
     let up: Vec<&str> = names.iter().copied().filter(|other| *other != fallen).collect();
@@ -261,7 +261,7 @@ pub(crate) async fn cluster_shrinks_to_three_despite_a_follower_crash(world: &mu
 /// Waits until a unit leads. The off-site node hands leadership on by itself, perhaps to the node that the CLI must not call.
 async fn leading_unit(cluster: &TestCluster, nodes: &[&str]) -> String {
     until("a unit to lead", || async {
-        let leads = leader(cluster, nodes).await;
+        let leads = wait_for_leader_name(cluster, nodes).await;
         if leads == "cofre" { Err(leads) } else { Ok(leads) }
     })
     .await

@@ -2,7 +2,7 @@
 //! names it in `PLANTAO_RELEASED_PROGRAM`. `upgrade.rs` checks the refusals of an upgrade, with today's program alone.
 
 use crate::cluster::members::run_cli;
-use crate::cluster::upgrade::{THREE, assert_no_write_lost, restart, start_load, wait_for_level};
+use crate::cluster::upgrade::{THREE, assert_no_write_lost, restart, start_load, wait_for_format_level};
 use plantao_node_local::local_cluster::load::WriteLoad;
 use plantao_node_rules::ops::upgrade::{LEVEL_NEWEST, LEVEL_SERVED};
 use plantao_proto::admin::v1::TransferLeadershipRequest;
@@ -24,7 +24,7 @@ struct ProgramSymlink {
 }
 
 impl ProgramSymlink {
-    fn set(&self, program: &Path) {
+    fn point_to(&self, program: &Path) {
         let next = self.path.with_extension("next");
         std::os::unix::fs::symlink(program, &next).unwrap();
         std::fs::rename(next, &self.path).unwrap();
@@ -32,7 +32,7 @@ impl ProgramSymlink {
 
     /// Restarts one node with `program`, and checks that its process really is that program.
     async fn restart(&self, cluster: &mut TestCluster, name: &str, program: &Path) {
-        self.set(program);
+        self.point_to(program);
         restart(cluster, name).await;
         assert_eq!(running_program(cluster, name), program.canonicalize().unwrap(), "{name}");
     }
@@ -71,7 +71,7 @@ async fn freeze_and_kill_each_unit(world: &mut ClinicFixture, installed: &Progra
 
         write_under_leader(unit, cluster, load).await;
         let away_since = cluster.status(unit).await.unwrap().applied_index;
-        installed.set(&running_program(cluster, unit));
+        installed.point_to(&running_program(cluster, unit));
         cluster.kill(unit).await;
         write_under_leader(other, cluster, load).await;
         let purged = until("the log to be purged past the killed unit", || async {
@@ -102,7 +102,7 @@ async fn rolling_upgrade_from_the_last_release_survives_faults() {
     };
     let (directory, old, new) = (tempfile::tempdir().unwrap(), Path::new(&old), Path::new(programs::daemon_path()));
     let installed = ProgramSymlink { path: directory.path().join("plantaod") };
-    installed.set(old);
+    installed.point_to(old);
     let mut world =
         ClinicFixture::start_program(installed.path.to_str().unwrap(), &["raft.snapshot_entries=100"]).await;
     let load = start_load(&world).await;
@@ -123,9 +123,9 @@ async fn rolling_upgrade_from_the_last_release_survives_faults() {
         installed.restart(cluster, name, new).await;
     }
     write_under_leader("centro", cluster, &load).await;
-    wait_for_level(cluster, &THREE, LEVEL_SERVED).await;
+    wait_for_format_level(cluster, &THREE, LEVEL_SERVED).await;
     run_cli(cluster, &THREE, 0, "", &["upgrade", "finalize", "--reason", "todos na versão nova", "--confirm", CLUSTER])
         .await;
-    wait_for_level(cluster, &THREE, LEVEL_NEWEST).await;
+    wait_for_format_level(cluster, &THREE, LEVEL_NEWEST).await;
     assert_no_write_lost(&world, load).await;
 }

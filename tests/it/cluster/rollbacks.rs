@@ -2,7 +2,7 @@
 //! write is lost silently, and no healthy node exits.
 
 use crate::clinic::secrecy::copy_directory;
-use crate::cluster::members::{leader, run_cli, wait_for_voters};
+use crate::cluster::members::{run_cli, wait_for_leader_name, wait_for_voters};
 use plantao_client::Id;
 use plantao_client::retry::RetryPolicy;
 use plantao_proto::admin::v1::GetStatusResponse;
@@ -101,7 +101,7 @@ pub(crate) async fn quick_restarts_are_not_refused(world: &mut ClinicFixture) {
             world.cluster.start_node(name).await;
         }
     }
-    leader(&world.cluster, &THREE).await;
+    wait_for_leader_name(&world.cluster, &THREE).await;
     world.cluster.assert_digests_agree().await;
     for name in THREE {
         let log = world.cluster.log(name);

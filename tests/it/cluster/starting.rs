@@ -45,7 +45,7 @@ impl EngineControl {
         self.changed.notify_all();
     }
 
-    fn engines(self: &Arc<Self>) -> EngineOpener {
+    fn engine_opener(self: &Arc<Self>) -> EngineOpener {
         let (slow, open) = (Arc::clone(self), default_engine_opener());
         Arc::new(move |kind, directory| {
             slow.opened.fetch_add(1, Ordering::SeqCst);
@@ -127,7 +127,7 @@ fn config(file: &Path) -> Config {
 /// Starts a stopped node in this process, on blocked engines.
 fn start(world: &ClinicFixture, node: &str) -> (ReleaseOnDrop, JoinHandle<App>) {
     let slow = Arc::new(EngineControl::default());
-    let platform = Platform { storage: StorageBackend::Engines(slow.engines()), ..Platform::default() };
+    let platform = Platform { storage: StorageBackend::Engines(slow.engine_opener()), ..Platform::default() };
     let config = config(world.cluster.node(node).config_file());
     world.cluster.links().set_process(node, std::process::id());
     let name = node.to_owned();
@@ -145,7 +145,7 @@ async fn wait_until_started(starting: JoinHandle<App>) -> App {
 const SERVING: [u8; 2] = [8, 1];
 const NOT_SERVING: [u8; 2] = [8, 2];
 
-async fn health(world: &ClinicFixture, node: &str) -> Vec<u8> {
+async fn health_response(world: &ClinicFixture, node: &str) -> Vec<u8> {
     let (certificate, key) = world.cluster.credentials(SOFTWARE);
     let channel = plantao_test_harness::probes::raw::channel_with_certificate(
         &world.cluster,
@@ -185,7 +185,7 @@ pub(crate) async fn starting_node_forwards_client_requests(world: &mut ClinicFix
     let read = world.client_of("centro").get_record(request).await.unwrap();
     assert_eq!(read.document, record.document);
     // The node reports that it is not ready yet.
-    assert_eq!(health(world, "centro").await, NOT_SERVING);
+    assert_eq!(health_response(world, "centro").await, NOT_SERVING);
     let refusal = world.cluster.admin("centro").get_status().await.unwrap_err();
     assert_eq!(refusal.code(), Some(2106));
     assert!(refusal.to_string().contains(" % done"), "{refusal}");
@@ -204,7 +204,7 @@ pub(crate) async fn starting_node_forwards_client_requests(world: &mut ClinicFix
     let app = wait_until_started(starting).await;
     assert_booking_succeeds(world, "centro", 60).await;
     assert!(slow.written.load(Ordering::SeqCst) > 0, "it applies now");
-    assert_eq!(health(world, "centro").await, SERVING);
+    assert_eq!(health_response(world, "centro").await, SERVING);
     app.stop().await;
     world.cluster.start_node("cofre").await;
     world.cluster.start_node("centro").await;
@@ -295,7 +295,7 @@ async fn child_process_that_verifies_rows_until_killed() {
     let Some(file) = std::env::var_os(TO_KILL) else { return };
     let config = config(Path::new(&file));
     let platform = Platform {
-        storage: StorageBackend::Engines(Arc::new(EngineControl::default()).engines()),
+        storage: StorageBackend::Engines(Arc::new(EngineControl::default()).engine_opener()),
         ..Platform::default()
     };
     let ended = App::start(&config, &platform).await.map(drop);

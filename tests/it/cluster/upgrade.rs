@@ -73,7 +73,7 @@ pub(crate) async fn restart(cluster: &mut TestCluster, name: &str) {
     .await;
 }
 
-pub(crate) async fn wait_for_level(cluster: &TestCluster, nodes: &[&str], level: u32) {
+pub(crate) async fn wait_for_format_level(cluster: &TestCluster, nodes: &[&str], level: u32) {
     for name in nodes {
         until(&format!("level {level} on {name}"), || async {
             let status = cluster.status(name).await.map_err(|error| error.to_string())?;
@@ -110,7 +110,7 @@ pub(crate) async fn every_node_can_downgrade_before_finalization(world: &mut Cli
     }
     // Finalising is refused, because one node still runs the old program, which would stop at the first entry of the new level.
     run_cli(cluster, &THREE, 6, "PLT-2632", &finalize).await;
-    wait_for_level(cluster, &THREE, 7).await;
+    wait_for_format_level(cluster, &THREE, 7).await;
 }
 
 pub(crate) async fn finalization_needs_every_node_to_support_the_level(world: &mut ClinicFixture) {
@@ -124,13 +124,13 @@ pub(crate) async fn finalization_needs_every_node_to_support_the_level(world: &m
     run_cli(cluster, &THREE, 6, "PLT-9052", &[&finalize[..6], &["--confirm", "outra-rede"]].concat()).await;
     let trial = run_cli(cluster, &THREE, 0, "", &[&finalize[..6], &["--dry-run"]].concat()).await;
     assert_eq!(trial["upgrade_finalize"]["changed"], false, "{trial}");
-    wait_for_level(cluster, &THREE, 7).await;
+    wait_for_format_level(cluster, &THREE, 7).await;
     let auditor = cluster.client("rede/auditor/conselho", &["centro"]).admin_nodes()[0].clone();
     let request = admin::FinalizeUpgradeRequest { seen_level: 7, to_level: 8, reason: WHY.into(), dry_run: false };
     assert_eq!(auditor.finalize_upgrade(request).await.unwrap_err().code(), Some(1001));
 
     run_cli(cluster, &THREE, 0, "", &finalize).await;
-    wait_for_level(cluster, &THREE, 8).await;
+    wait_for_format_level(cluster, &THREE, 8).await;
     let shown = run_cli(cluster, &THREE, 0, "", &["upgrade", "status"]).await;
     assert_eq!((&shown["level"], &shown["reason"]), (&8.into(), &WHY.into()), "{shown}");
     let auditor = cluster.client("rede/auditor/auditoria", &["jardins"]);
@@ -181,7 +181,7 @@ pub(crate) async fn joining_node_must_support_the_format_level(world: &mut Clini
     }
     cluster.join(at, &token).await.unwrap_or_else(|error| panic!("the token was spent: {error}"));
     cluster.start_node("moema").await;
-    wait_for_level(cluster, &["moema"], 8).await;
+    wait_for_format_level(cluster, &["moema"], 8).await;
     until("the new node's directory to be marked", || async {
         let identity = fs::read_to_string(cluster.node("moema").data_dir().join("identity")).unwrap();
         if identity.contains("\"format\":2") { Ok(()) } else { Err(identity) }

@@ -1,7 +1,7 @@
 //! One command brings back a member whose disk is lost, under load, whether or not it was the leader. If the operator allows it,
 //! a learner replaces a voter that stays silent.
 
-use crate::cluster::members::{hello_as, leader, member_named, run_cli, wait_for_voters};
+use crate::cluster::members::{hello_as, member_named, run_cli, wait_for_leader_name, wait_for_voters};
 use crate::cluster::upgrade::{assert_no_write_lost, start_load};
 use plantao_node_local::local_cluster::NodeSpec;
 use plantao_proto::admin::v1::Standing;
@@ -71,9 +71,9 @@ async fn rejoin_wiped_node(world: &mut ClinicFixture, name: &str) {
 
 pub(crate) async fn leader_and_follower_rejoin_after_losing_their_disks(world: &mut ClinicFixture) {
     let load = start_load(world).await;
-    let leads = leader(&world.cluster, &THREE).await;
+    let leads = wait_for_leader_name(&world.cluster, &THREE).await;
     rejoin_wiped_node(world, &leads).await;
-    let leads = leader(&world.cluster, &THREE).await;
+    let leads = wait_for_leader_name(&world.cluster, &THREE).await;
     let follows = THREE.into_iter().find(|name| **name != leads).unwrap();
     rejoin_wiped_node(world, follows).await;
     assert_no_write_lost(world, load).await;

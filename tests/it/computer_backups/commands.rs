@@ -115,7 +115,7 @@ impl ResticFixture {
     async fn run_with_manager_answer(&self, people: &People, arguments: &str, answer: PromptAnswer) -> Output {
         let mut command = self.computer_command(&format!("{arguments} --wait 60s"));
         let waiting = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-        let asked = || async { self.list().await.computers.remove(0).handover.ok_or("no handover") };
+        let asked = || async { self.list_computers().await.computers.remove(0).handover.ok_or("no handover") };
         let (name, number) = ("caixa".to_owned(), until("the handover", asked).await.number);
         let manager = people.manager().await;
         let answered = match answer {

@@ -22,7 +22,7 @@ async fn computer_backup_is_restored_from_one_disk_after_losing_all_nodes() {
     let computer = fixture.add_computer("servidor", &restic).await;
     fixture.write_random_file("dados/banco.dump", 5 * MIB);
     computer.run_ok("backup dados");
-    fixture.wait_for_state(&computer, BackupState::Protected).await;
+    fixture.wait_for_backup_state(&computer, BackupState::Protected).await;
     let (clinic, world) = (&fixture.clinic, &fixture.clinic.world);
 
     let proof = until("three copies", || async {
@@ -32,7 +32,7 @@ async fn computer_backup_is_restored_from_one_disk_after_losing_all_nodes() {
     .await;
     assert!(proof.contains(r#""backups""#), "{proof}");
     clinic.run_expecting(0, "plantao backup attach disco && cp -r disco podre");
-    let drill = clinic.json(0, "plantao drill run ransomware --from disco");
+    let drill = clinic.run_json(0, "plantao drill run ransomware --from disco");
     let measure = find_by_field(&drill["drill"]["measures"], "module", "backups");
     assert!(measure["compared"].as_u64() > Some(0) && measure["restored"] == measure["live"], "{drill}");
     // The image has two whole chunks, and the packs have at least five.
@@ -66,7 +66,7 @@ async fn computer_backup_is_restored_from_one_disk_after_losing_all_nodes() {
     );
 
     assert_eq!(
-        clinic.json(0, &clinic.restore_command("centro/data", "--from disco --images-later"))["computers"][0],
+        clinic.run_json(0, &clinic.restore_command("centro/data", "--from disco --images-later"))["computers"][0],
         "servidor"
     );
     fixture.clinic.world.cluster.start_node("centro").await;
@@ -84,5 +84,5 @@ async fn computer_backup_is_restored_from_one_disk_after_losing_all_nodes() {
     let token = cluster.create_join_token(keyed).await;
     cluster.join(1, &token).await.unwrap();
     cluster.start_node("jardins").await;
-    fixture.wait_for_state(&computer, BackupState::Protected).await;
+    fixture.wait_for_backup_state(&computer, BackupState::Protected).await;
 }

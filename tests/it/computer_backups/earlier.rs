@@ -12,7 +12,7 @@ async fn point_in_time_read_restores_the_backup_from_before_ransomware() {
     let computer = fixture.add_computer("servidor", &restic).await;
     fixture.write_random_file("dados/banco.fdb", 2 * MIB);
     computer.run_ok("backup dados");
-    let good_ms = fixture.wait_for_state(&computer, BackupState::Protected).await.last_protected_ms;
+    let good_ms = fixture.wait_for_backup_state(&computer, BackupState::Protected).await.last_protected_ms;
     let earlier = Computer { as_of_ms: Some(good_ms), ..computer.clone() };
 
     // Cut replication, so that none of the attack's writes leave the unit.

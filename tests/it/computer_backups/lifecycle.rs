@@ -42,7 +42,7 @@ async fn a_backup_continues_after_its_node_was_killed(fixture: &mut ResticFixtur
     fixture.clinic.world.cluster.start_node("centro").await;
     assert!(backup.child.wait().unwrap().success(), "restic goes on by itself");
 
-    let protected = fixture.wait_for_state(computer, BackupState::Protected).await;
+    let protected = fixture.wait_for_backup_state(computer, BackupState::Protected).await;
     assert_eq!((protected.last_protected_ms, protected.waiting_bytes), (protected.last_backup_ms, 0));
     // A protected backup can be restored without its unit.
     fixture.clinic.world.cluster.kill("centro").await;

@@ -21,7 +21,7 @@ async fn lost_restic_pack_leaves_backups_unprotected_until_index_repair() {
     back_up_without_replication(&mut fixture, &computer, "dados/terca", &[SMALL_DISK, NO_LINK]).await;
     fixture.clinic.run_expecting(0, "find centro/data/chunks -type f -newer antes -size +1000k | xargs rm");
     fixture.restart(&OTHERS, &[SMALL_DISK]).await;
-    assert!(fixture.wait_for_state(&computer, BackupState::NeedsRepair).await.lost_files > 0);
+    assert!(fixture.wait_for_backup_state(&computer, BackupState::NeedsRepair).await.lost_files > 0);
     computer.run_ok("backup dados");
     let checked = computer.command("check").output().unwrap();
     assert!(!checked.status.success(), "the new snapshot relies on the lost pack: {}", output_text(&checked));
@@ -40,12 +40,12 @@ async fn lost_restic_pack_leaves_backups_unprotected_until_index_repair() {
     let data = fixture.clinic.world.cluster.node("centro").data_dir().to_owned();
     fs::rename(data.join("chunks"), data.join("lost")).unwrap();
     fixture.restart(&OTHERS, &[SMALL_DISK]).await;
-    assert_eq!(fixture.wait_for_state(&computer, BackupState::NeedsRepair).await.last_protected_ms, 0);
+    assert_eq!(fixture.wait_for_backup_state(&computer, BackupState::NeedsRepair).await.last_protected_ms, 0);
     repair_and_a_new_backup_restore_protection(&fixture, &computer).await;
 }
 
 async fn back_up_without_replication(fixture: &mut ResticFixture, computer: &Computer, file: &str, of_others: &[&str]) {
-    let protected = fixture.wait_for_state(computer, BackupState::Protected).await;
+    let protected = fixture.wait_for_backup_state(computer, BackupState::Protected).await;
     fixture.restart(&OTHERS, of_others).await;
     fixture.clinic.run_expecting(0, "touch antes");
     fixture.write_random_file(file, 3 * MIB);
@@ -64,6 +64,6 @@ async fn repair_and_a_new_backup_restore_protection(fixture: &ResticFixture, com
     let repaired = fixture.state_of(computer).await;
     assert_eq!((repaired.state(), repaired.last_protected_ms), (BackupState::NoBackup, 0));
     computer.run_ok("backup dados --force");
-    fixture.wait_for_state(computer, BackupState::Protected).await;
+    fixture.wait_for_backup_state(computer, BackupState::Protected).await;
     fixture.assert_restores(&computer.through_web_app(fixture.web_app("jardins")), "dados");
 }

@@ -68,7 +68,7 @@ impl ResticFixture {
         let mut fixture = Self { _web_apps: Vec::new(), clinic };
         fixture._web_apps = ["centro", "jardins"].map(|node| fixture.start_web_app(node)).into();
         until("both pages to serve restic", || async {
-            let servers = fixture.list().await.servers;
+            let servers = fixture.list_computers().await.servers;
             if servers.len() == 2 { Ok(()) } else { Err(servers) }
         })
         .await;
@@ -95,7 +95,7 @@ impl ResticFixture {
         self.clinic.world.cluster.client("rede/operator/plantao", &["centro", "jardins"])
     }
 
-    async fn list(&self) -> wire::ListComputersResponse {
+    async fn list_computers(&self) -> wire::ListComputersResponse {
         self.operator().list_computers(wire::ListComputersRequest { read: Some(LINEARIZABLE) }).await.unwrap()
     }
 
@@ -122,10 +122,10 @@ impl ResticFixture {
     }
 
     async fn state_of(&self, computer: &Computer) -> wire::Computer {
-        self.list().await.computers.into_iter().find(|one| one.name == computer.name).unwrap()
+        self.list_computers().await.computers.into_iter().find(|one| one.name == computer.name).unwrap()
     }
 
-    async fn wait_for_state(&self, computer: &Computer, state: BackupState) -> wire::Computer {
+    async fn wait_for_backup_state(&self, computer: &Computer, state: BackupState) -> wire::Computer {
         until_within(3 * DEFAULT_TIMEOUT, state.as_str_name(), || async {
             let found = self.state_of(computer).await;
             if found.state() == state { Ok(found) } else { Err(found) }

@@ -107,7 +107,7 @@ impl ResticFixture {
 
     /// Returns the size of each repository, and the chunk files of their node.
     async fn stored_sizes_and_chunks(&self) -> (Vec<u64>, String) {
-        let used = self.list().await.computers.iter().map(|computer| computer.used_bytes).collect();
+        let used = self.list_computers().await.computers.iter().map(|computer| computer.used_bytes).collect();
         (used, output_text(&self.clinic.run_expecting(0, "find centro/data/chunks -type f -size +500k | sort")))
     }
 }

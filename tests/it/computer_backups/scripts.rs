@@ -63,7 +63,7 @@ async fn backup_script_restores_dropped_databases() {
     host.run(0, &format!("cp .my.cnf {CONFIG}/mariadb.cnf && {PROGRAM} backup"));
     assert_eq!(host.run(0, "find raiz -name dump"), "", "no dump stays on the computer");
     until("the backup to be protected", || async {
-        let found = state(&fixture).await;
+        let found = computer_state(&fixture).await;
         if found.state() == BackupState::Protected { Ok(()) } else { Err(found) }
     })
     .await;
@@ -146,7 +146,7 @@ async fn backup_script_reports_failures_and_keeps_its_sources_on_renewal() {
     assert!(host.run(1, &format!("{PROGRAM} backup")).contains("PLT-1901"));
     host.run(0, &format!("sh install.sh && {PROGRAM} backup"));
     assert!(host.run(0, &format!("{PROGRAM} restic ls latest")).contains("exames/2026/a.txt"));
-    assert_eq!(state(&fixture).await.failed_at_ms, 0);
+    assert_eq!(computer_state(&fixture).await.failed_at_ms, 0);
 
     let advice = fixture.computer_json("prune servidor");
     for command in advice["commands"].as_array().unwrap() {
@@ -171,7 +171,7 @@ async fn backup_script_reports_failures_and_keeps_its_sources_on_renewal() {
     let unreadable = r#"printf '#!/bin/sh\ncase "$*" in *--host*) exit 3; esac\n'"#;
     host.run(0, &format!("rm {CONFIG}/restic && {unreadable} > {CONFIG}/restic && chmod +x {CONFIG}/restic"));
     host.run(3, &format!("{PROGRAM} backup"));
-    assert!(state(&fixture).await.failed_at_ms > 0);
+    assert!(computer_state(&fixture).await.failed_at_ms > 0);
 
     if host.has_programs("shellcheck") {
         host.save_cli_output(&fixture, "restore.sh", "restore servidor", &[]);
@@ -201,7 +201,7 @@ async fn a_database_in_use_and_a_second_computer_never_count_as_a_complete_backu
     assert!(old.run(1, &format!("{PROGRAM} backup")).contains("PLT-1913"));
     let complete = host.run(0, "cat raiz/var/lib/plantao-protect/servidor/complete");
     assert!(fixture.computer_json("restore servidor")["snapshot"].as_str().unwrap().starts_with(complete.trim()));
-    assert_eq!(state(&fixture).await.failed_at_ms, 0);
+    assert_eq!(computer_state(&fixture).await.failed_at_ms, 0);
     until("the warning of a second computer", || async {
         let mut codes = Vec::new();
         for node in ["centro", "jardins", "cofre"] {
@@ -277,13 +277,13 @@ async fn the_scripts_for_windows_back_up_and_restore_in_powershell() {
             && output.contains("noted the failed"),
         "{output}"
     );
-    assert!(state(&fixture).await.failed_at_ms > 0);
+    assert!(computer_state(&fixture).await.failed_at_ms > 0);
     host.save_cli_output(&fixture, "restore.ps1", "restore servidor --os windows --lang en", &[]);
     host.run(
         0,
         &format!(r#"printf 'omit %s\n' "$PWD/exames/imagens" 'shadow-copy c:' >> {config}/sources.txt && {backup}"#),
     );
-    assert_eq!(state(&fixture).await.failed_at_ms, 0);
+    assert_eq!(computer_state(&fixture).await.failed_at_ms, 0);
 
     host.postgres("postgres", "drop database clinica");
     host.mariadb("mysql", "drop database clinica");
@@ -328,8 +328,8 @@ END
 chmod +x bin/*.exe bin/windows
 "##;
 
-async fn state(fixture: &ResticFixture) -> wire::Computer {
-    fixture.list().await.computers.remove(0)
+async fn computer_state(fixture: &ResticFixture) -> wire::Computer {
+    fixture.list_computers().await.computers.remove(0)
 }
 
 impl Host {
@@ -394,10 +394,10 @@ impl Host {
     /// Asserts that with these `sources` the backup fails, makes no snapshot, and reports the failure to the cluster.
     async fn assert_backup_fails(&self, fixture: &ResticFixture, sources: &str, why: &str) {
         fs::write(self.file(&format!("{CONFIG}/sources")), sources).unwrap();
-        let before = state(fixture).await;
+        let before = computer_state(fixture).await;
         let output = self.run(1, &format!("{PROGRAM} backup"));
         assert!(output.contains(why) && output.contains("noted the failed backup"), "{sources}: {output}");
-        let after = state(fixture).await;
+        let after = computer_state(fixture).await;
         assert!(after.failed_at_ms > before.failed_at_ms, "{sources}: {after:?}");
         assert_eq!(after.last_backup_ms, before.last_backup_ms, "{sources}");
         assert!(

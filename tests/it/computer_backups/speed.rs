@@ -37,7 +37,7 @@ async fn restic_via_the_web_app_is_at_least_half_as_fast_as_a_local_directory() 
         fixture.clinic.run_expecting(0, "diff -r dados restored/dados && rm -r restored pasta");
         let began = Instant::now();
         fixture.restart(&["jardins", "cofre"], &[SMALL_DISK, NO_MANAGER]).await;
-        fixture.wait_for_state(&computer, BackupState::Protected).await;
+        fixture.wait_for_backup_state(&computer, BackupState::Protected).await;
         println!("protected after {:.1?}; speeds {speeds:.2?}", began.elapsed());
         assert!(speeds.iter().all(|speed| *speed >= 0.5), "{speeds:?}");
     }

@@ -1,9 +1,9 @@
 //! Both sides change the same thing. The first in the log wins, and a person decides about the other.
 
 use super::{
-    CLINICIAN, CUT_OFF_NODE, MANAGER, apply_request, appointment, assert_nothing_pending, assert_results,
-    cut_off_and_wait, cut_off_client, demographics, discard_request, expect_provisional, majority_client, move_request,
-    new_booking, new_patient, note_request, pending_items, reception, reconnect, record, registration, slot,
+    CLINICIAN, CUT_OFF_NODE, MANAGER, apply_request, assert_nothing_pending, assert_results, cut_off_and_wait,
+    cut_off_client, demographics, discard_request, expect_provisional, majority_client, move_request, new_booking,
+    new_patient, note_request, pending_items, read_appointment, read_record, reception, reconnect, registration, slot,
     state_change_request,
 };
 use plantao_client::services::LINEARIZABLE;
@@ -91,7 +91,7 @@ pub(super) async fn only_colliding_provisional_bookings_become_pending_items(wor
         assert_eq!((content.patient_name.as_str(), content.phones.len()), ("Olívia Sarmento", 1));
         assert_eq!(content.wanted.unwrap().slot, booked.slot);
         assert_eq!(content.holder.unwrap().slot, confirmed.slot);
-        assert_eq!(appointment(&centro, confirmed).await.unwrap().version, 1);
+        assert_eq!(read_appointment(&centro, confirmed).await.unwrap().version, 1);
     }
 
     // The slot is still taken, and reception may not make an encaixe.
@@ -101,24 +101,24 @@ pub(super) async fn only_colliding_provisional_bookings_become_pending_items(wor
     assert_eq!(refusal_code(reception.resolve_pending(apply_request(&items[0])).await), 1204);
     assert_eq!(refusal_code(reception.resolve_pending(encaixe.clone()).await), 1001);
     clinician.resolve_pending(encaixe).await.unwrap();
-    assert!(appointment(&centro, &collided[0]).await.unwrap().encaixe);
+    assert!(read_appointment(&centro, &collided[0]).await.unwrap().encaixe);
 
     let later = Some(slot(world, 12, 0));
     reception
         .resolve_pending(wire::ResolvePendingRequest { slot: later.clone(), ..apply_request(&items[1]) })
         .await
         .unwrap();
-    assert_eq!(appointment(&centro, &collided[1]).await.unwrap().slot, later);
+    assert_eq!(read_appointment(&centro, &collided[1]).await.unwrap().slot, later);
 
     centro.change_appointment_state(state_change_request(&holders[2], 1, AppointmentState::Cancelled)).await.unwrap();
     reception.resolve_pending(apply_request(&items[2])).await.unwrap();
-    assert_eq!(appointment(&centro, &collided[2]).await.unwrap().slot, collided[2].slot);
+    assert_eq!(read_appointment(&centro, &collided[2]).await.unwrap().slot, collided[2].slot);
 
     for item in &items[3..] {
         reception.resolve_pending(discard_request(item)).await.unwrap();
     }
     assert_eq!(refusal_code(reception.resolve_pending(apply_request(&items[3])).await), 1822);
-    assert!(matches!(appointment(&centro, &collided[3]).await, Err(Error::NotFound(_))));
+    assert!(matches!(read_appointment(&centro, &collided[3]).await, Err(Error::NotFound(_))));
     assert_results(world, &requests[..3], ResultState::Resolved).await;
     assert_results(world, &requests[3..], ResultState::Discarded).await;
     assert_nothing_pending(world).await;
@@ -138,7 +138,7 @@ pub(super) async fn committed_move_wins_over_a_provisional_move_and_cancellation
     );
     reconnect(world).await;
 
-    let now = appointment(&software, &booked).await.unwrap();
+    let now = read_appointment(&software, &booked).await.unwrap();
     assert_eq!((now.version, now.state(), now.slot), (2, AppointmentState::Booked, Some(slot(world, 20, 1))));
     let [item] = &pending_items(world, RECEPTION).await[..] else { panic!("not one item") };
     let steps: Vec<_> = item.content.as_ref().unwrap().steps.iter().map(wire::PendingStep::action).collect();
@@ -148,7 +148,7 @@ pub(super) async fn committed_move_wins_over_a_provisional_move_and_cancellation
     let half_seen = wire::ResolvePendingRequest { seen_count: 1, ..apply_request(item) };
     assert_eq!(refusal_code(reception.resolve_pending(half_seen).await), 1822);
     reception.resolve_pending(apply_request(item)).await.unwrap();
-    assert_eq!(appointment(&centro, &booked).await.unwrap().state(), AppointmentState::Cancelled);
+    assert_eq!(read_appointment(&centro, &booked).await.unwrap().state(), AppointmentState::Cancelled);
     assert_nothing_pending(world).await;
 }
 
@@ -178,7 +178,7 @@ pub(super) async fn notes_survive_a_patient_who_was_registered_on_both_sides(wor
     reconnect(world).await;
 
     for note in &notes {
-        let found = record(&centro, note).await.unwrap();
+        let found = read_record(&centro, note).await.unwrap();
         let head = found.head.unwrap();
         assert_eq!(found.document, note.document);
         assert!(0 < head.made_ms && head.made_ms <= head.written_ms, "{head:?}");
@@ -186,13 +186,13 @@ pub(super) async fn notes_survive_a_patient_who_was_registered_on_both_sides(wor
     let (items, manager) = (pending_items(world, MANAGER).await, majority_client(world, MANAGER));
     assert_eq!(items.iter().map(wire::Pending::topic).collect::<Vec<_>>(), [PendingTopic::SameCpf; 2]);
     assert_eq!(items[0].content.as_ref().unwrap().existing_patient_id, there.to_wire());
-    assert_eq!(chart(world, here).await.same_cpf_patient_ids, [there.to_wire()]);
-    assert_eq!(chart(world, there).await.same_cpf_patient_ids, [here.to_wire()]);
+    assert_eq!(open_chart(world, here).await.same_cpf_patient_ids, [there.to_wire()]);
+    assert_eq!(open_chart(world, there).await.same_cpf_patient_ids, [here.to_wire()]);
     manager.resolve_pending(apply_request(&items[0])).await.unwrap();
     manager.resolve_pending(discard_request(&items[1])).await.unwrap();
-    assert!(chart(world, there).await.same_cpf_patient_ids.is_empty());
-    assert_eq!(patient(world, here).await.merged_into_id, there.to_wire());
-    assert!(patient(world, second_here).await.merged_into_id.is_empty());
+    assert!(open_chart(world, there).await.same_cpf_patient_ids.is_empty());
+    assert_eq!(read_patient(world, here).await.merged_into_id, there.to_wire());
+    assert!(read_patient(world, second_here).await.merged_into_id.is_empty());
     assert_nothing_pending(world).await;
 }
 
@@ -232,7 +232,7 @@ pub(super) async fn corrections_on_both_sides_are_applied_or_discarded(world: &m
     assert_eq!(items[1].content.as_ref().unwrap().steps[0].document, "texto de jardins");
     assert_eq!(refusal_code(majority_client(world, RECEPTION).resolve_pending(discard_request(&items[1])).await), 1001);
     assert_eq!(items[0].content.clone().unwrap().wanted_patient.unwrap().email, EMAIL);
-    assert!(chart(world, patients[0]).await.has_pending);
+    assert!(open_chart(world, patients[0]).await.has_pending);
     reception_reads_no_note(world).await;
     an_extract_has_the_refused_note(world).await;
     for request in
@@ -241,12 +241,12 @@ pub(super) async fn corrections_on_both_sides_are_applied_or_discarded(world: &m
         clinician.resolve_pending(request).await.unwrap();
     }
     for (nth, side) in [CUT_OFF_NODE, "centro"].into_iter().enumerate() {
-        let who = patient(world, patients[nth]).await.demographics.unwrap();
+        let who = read_patient(world, patients[nth]).await.demographics.unwrap();
         assert_eq!((who.name, who.email.as_str()), (format!("Nome de {side}"), EMAIL));
-        assert!(!chart(world, patients[nth]).await.has_pending);
-        assert_eq!(record(&centro, &notes[nth]).await.unwrap().document, format!("texto de {side}"));
+        assert!(!open_chart(world, patients[nth]).await.has_pending);
+        assert_eq!(read_record(&centro, &notes[nth]).await.unwrap().document, format!("texto de {side}"));
     }
-    let reason = record(&centro, &notes[0]).await.unwrap().reason;
+    let reason = read_record(&centro, &notes[0]).await.unwrap().reason;
     assert!(reason.ends_with("fez sem internet (correção)"), "the text is not the decider's: {reason}");
     assert_nothing_pending(world).await;
 }
@@ -286,22 +286,22 @@ pub(super) async fn pending_item_previews_the_result_of_applying_it(world: &Clin
     let clinician = majority_client(world, CLINICIAN);
     let [arrival, text, twice, cpf] = &pending_items(world, CLINICIAN).await[..] else { panic!("not four items") };
     clinician.resolve_pending(apply_request(arrival)).await.unwrap();
-    let now = appointment(&centro, &booked).await.unwrap();
+    let now = read_appointment(&centro, &booked).await.unwrap();
     assert_eq!((now.state(), now.slot), (AppointmentState::Arrived, booked.slot));
 
     clinician.resolve_pending(apply_request(text)).await.unwrap();
-    let found = record(&centro, &allergy).await.unwrap();
+    let found = read_record(&centro, &allergy).await.unwrap();
     assert_eq!((found.head.unwrap().withdrawn, found.document), (false, "penicilina".into()));
 
     let holder = twice.content.clone().unwrap().holder.unwrap();
     assert_eq!(holder.resource.unwrap().kind(), wire::ResourceKind::Patient);
 
-    assert_eq!(chart(world, namesake).await.same_cpf_patient_ids, [patient.to_wire()]);
-    assert_eq!(chart(world, patient).await.same_cpf_patient_ids, [namesake.to_wire()]);
+    assert_eq!(open_chart(world, namesake).await.same_cpf_patient_ids, [patient.to_wire()]);
+    assert_eq!(open_chart(world, patient).await.same_cpf_patient_ids, [namesake.to_wire()]);
     for item in [twice, cpf] {
         clinician.resolve_pending(discard_request(item)).await.unwrap();
     }
-    assert!(chart(world, namesake).await.same_cpf_patient_ids.is_empty());
+    assert!(open_chart(world, namesake).await.same_cpf_patient_ids.is_empty());
     assert_nothing_pending(world).await;
 }
 
@@ -327,12 +327,12 @@ async fn an_extract_has_the_refused_note(world: &mut ClinicFixture) {
     world.cluster.start_node("cofre").await;
 }
 
-async fn patient(world: &ClinicFixture, patient: Id) -> wire::Patient {
+async fn read_patient(world: &ClinicFixture, patient: Id) -> wire::Patient {
     let request = wire::GetPatientRequest { patient_id: patient.to_wire(), ..Default::default() };
     world.client_of("centro").get_patient(request).await.unwrap().patient.unwrap()
 }
 
-async fn chart(world: &ClinicFixture, patient: Id) -> wire::OpenChartResponse {
+async fn open_chart(world: &ClinicFixture, patient: Id) -> wire::OpenChartResponse {
     let request = wire::OpenChartRequest { patient_id: patient.to_wire(), ..Default::default() };
     world.client_of("centro").open_chart(request).await.unwrap()
 }

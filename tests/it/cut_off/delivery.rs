@@ -1,9 +1,9 @@
 //! Every provisional request is applied once, in order.
 
 use super::{
-    CUT_OFF_NODE, OTHERS, appointment, assert_nothing_pending, assert_results, audit_trail, cut_off_and_wait,
-    expect_provisional, move_request, new_booking, new_patient, note_request, print_measurement, reception, reconnect,
-    record, registration, request_results, set_round_trip, slot, state_change_request,
+    CUT_OFF_NODE, OTHERS, assert_nothing_pending, assert_results, audit_trail, cut_off_and_wait, expect_provisional,
+    move_request, new_booking, new_patient, note_request, print_measurement, read_appointment, read_record, reception,
+    reconnect, registration, request_results, set_round_trip, slot, state_change_request,
 };
 use crate::cluster::server::move_leadership_to;
 use plantao_client::Id;
@@ -42,7 +42,7 @@ pub(super) async fn write_whose_response_is_lost_takes_effect_once(world: &Clini
 
     let result = &request_results(world, &[request]).await[0];
     assert_eq!((result.state(), result.version), (ResultState::Confirmed, 2), "{result:?}");
-    let now = appointment(&centro, &booked).await.unwrap();
+    let now = read_appointment(&centro, &booked).await.unwrap();
     assert_eq!((now.version, now.slot), (3, Some(slot(world, 3, 0))));
     assert_eq!(
         audit_trail(world, patient).await.iter().filter(|entry| entry.request_id == request.to_wire()).count(),
@@ -58,10 +58,10 @@ async fn lose_a_response(world: &ClinicFixture, patient: Id) -> Result<(wire::Bo
     let booked = new_booking(world, patient, slot(world, 3, 1)).await;
     move_leadership_to(&world.cluster, "centro").await;
     set_round_trip(world, Duration::from_millis(400));
-    appointment(&world.client_of(CUT_OFF_NODE), &booked).await.unwrap();
+    read_appointment(&world.client_of(CUT_OFF_NODE), &booked).await.unwrap();
     let cut_after_the_commit = async {
         until("the commit", || async {
-            let version = appointment(&centro, &booked).await.unwrap().version;
+            let version = read_appointment(&centro, &booked).await.unwrap().version;
             if version == 2 { Ok(()) } else { Err(version) }
         })
         .await;
@@ -118,7 +118,7 @@ pub(super) async fn write_whose_stored_outcome_expired_is_not_applied_twice(worl
         assert_eq!((result.state(), result.version), (ResultState::Confirmed, 2), "{result:?}");
     }
     for (nth, booked) in bookings.iter().enumerate() {
-        let now = appointment(&centro, booked).await.unwrap();
+        let now = read_appointment(&centro, booked).await.unwrap();
         assert_eq!((now.version, now.slot), (3, Some(slot(world, 6, nth))));
     }
     assert_nothing_pending(world).await;
@@ -160,9 +160,9 @@ pub(super) async fn mixed_requests_cross_a_slow_link(world: &ClinicFixture) {
         let order: Vec<_> = entries.iter().map(|entry| entry.request_id.clone()).collect();
         assert_eq!(order, requests.map(|request| request.to_wire()), "{entries:?}");
         assert!(entries.iter().all(|entry| entry.made_ms > 0 && entry.refusal == 0), "{entries:?}");
-        let now = appointment(&centro, booked).await.unwrap();
+        let now = read_appointment(&centro, booked).await.unwrap();
         assert_eq!((now.version, now.state()), (3, AppointmentState::Arrived));
-        assert_eq!(record(&centro, noted).await.unwrap().document, noted.document);
+        assert_eq!(read_record(&centro, noted).await.unwrap().document, noted.document);
     }
     assert_nothing_pending(world).await;
 }

@@ -2,9 +2,9 @@
 
 use super::files::queue_photograph;
 use super::{
-    CUT_OFF_NODE, MANAGER, apply_request, appointment, assert_nothing_pending, assert_results, cut_off_and_wait,
-    expect_provisional, majority_client, move_request, new_booking, new_patient, note_request, outbox_directory,
-    pending_items, print_measurement, reception, reconnect, record, restart, set_round_trip, slot,
+    CUT_OFF_NODE, MANAGER, apply_request, assert_nothing_pending, assert_results, cut_off_and_wait, expect_provisional,
+    majority_client, move_request, new_booking, new_patient, note_request, outbox_directory, pending_items,
+    print_measurement, read_appointment, read_record, reception, reconnect, restart, set_round_trip, slot,
     wait_for_provisional_mode,
 };
 use plantao_client::{AdminNode, Id};
@@ -73,7 +73,7 @@ pub(super) async fn outbox_survives_kills_and_its_import_duplicates_nothing(worl
     ));
     assert_results(world, &requests, ResultState::Confirmed).await;
     let centro = world.client_of("centro");
-    let delivered = appointment(&centro, &booked).await.unwrap();
+    let delivered = read_appointment(&centro, &booked).await.unwrap();
     assert_eq!(delivered.version as usize, 1 + requests.len());
     assert_eq!(delivered.slot, Some(slot(world, 1, requests.len())));
 
@@ -81,7 +81,7 @@ pub(super) async fn outbox_survives_kills_and_its_import_duplicates_nothing(worl
         let found = import(&world.cluster.admin(node), &copy).await;
         assert_eq!(found, vec![ImportResult::AlreadyDelivered; requests.len()], "{node}");
     }
-    assert_eq!(appointment(&centro, &booked).await.unwrap(), delivered);
+    assert_eq!(read_appointment(&centro, &booked).await.unwrap(), delivered);
     assert_nothing_pending(world).await;
 }
 
@@ -106,7 +106,7 @@ pub(super) async fn a_rescued_outbox_is_delivered_through_another_unit(world: &m
     // The server is repaired after all, and delivers the same requests again.
     world.cluster.start_node(CUT_OFF_NODE).await;
     reconnect(world).await;
-    let now = appointment(&centro, &booked).await.unwrap();
+    let now = read_appointment(&centro, &booked).await.unwrap();
     assert_eq!((now.version, now.slot), (2, Some(slot(world, 30, 1))));
     assert_nothing_pending(world).await;
 }
@@ -130,7 +130,7 @@ pub(super) async fn the_mirror_replaces_a_lost_outbox(world: &mut ClinicFixture)
     assert_results(world, &requests, ResultState::Waiting).await;
     reconnect(world).await;
     for note in &notes {
-        assert_eq!(record(&world.client_of("centro"), note).await.unwrap().document, note.document);
+        assert_eq!(read_record(&world.client_of("centro"), note).await.unwrap().document, note.document);
     }
     assert_reads_back(world, image, &bytes, &["centro"]).await;
     assert_nothing_pending(world).await;
@@ -153,7 +153,7 @@ pub(super) async fn a_damaged_request_is_reported_and_the_others_are_delivered(w
     reconnect(world).await;
 
     assert_results(world, &[requests[0], requests[2]], ResultState::Confirmed).await;
-    assert!(record(&world.client_of("centro"), &notes[1]).await.is_err());
+    assert!(read_record(&world.client_of("centro"), &notes[1]).await.is_err());
     let item = until("the report of the loss", || async { pending_items(world, MANAGER).await.pop().ok_or(()) }).await;
     assert_eq!((item.topic(), item.node_id), (PendingTopic::Lost, world.cluster.node(CUT_OFF_NODE).id()));
     majority_client(world, MANAGER).resolve_pending(apply_request(&item)).await.unwrap();

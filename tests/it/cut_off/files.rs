@@ -3,7 +3,7 @@
 use super::{
     CLINICIAN, CUT_OFF_NODE, apply_request, assert_nothing_pending, assert_results, audit_trail, cut_off_and_wait,
     cut_off_client, discard_request, expect_provisional, majority_client, new_patient, note_request, outbox_directory,
-    pending_items, reception, reconnect, record, registration,
+    pending_items, read_record, reception, reconnect, registration,
 };
 use bytes::Bytes;
 use plantao_client::images::{NewImage, provisional_request_id, sha256_of};
@@ -35,7 +35,7 @@ pub(super) async fn photographs_wait_encrypted_and_then_reach_two_sites(world: &
     expect_provisional(reception.grant_consent(request).await);
     let noted = note_request(world, patient, SECRET);
     expect_provisional(reception.add_record(noted.clone()).await);
-    assert_eq!(record(&reception, &noted).await.unwrap().document, SECRET);
+    assert_eq!(read_record(&reception, &noted).await.unwrap().document, SECRET);
     let mut photographs = Vec::new();
     for seed in 0..20 {
         let size = if seed == 0 { 2 * MIB + 77 } else { 40_000 };

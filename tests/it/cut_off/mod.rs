@@ -282,12 +282,12 @@ fn state_change_request(
     wire::ChangeAppointmentStateRequest { appointment_id, seen_version, state, ..Default::default() }
 }
 
-async fn appointment(node: &Cluster, booked: &wire::BookRequest) -> Result<wire::Appointment, Error> {
+async fn read_appointment(node: &Cluster, booked: &wire::BookRequest) -> Result<wire::Appointment, Error> {
     let request = wire::GetAppointmentRequest { appointment_id: booked.appointment_id.clone(), ..Default::default() };
     Ok(node.get_appointment(request).await?.appointment.unwrap())
 }
 
-async fn record(node: &Cluster, added: &wire::AddRecordRequest) -> Result<wire::GetRecordResponse, Error> {
+async fn read_record(node: &Cluster, added: &wire::AddRecordRequest) -> Result<wire::GetRecordResponse, Error> {
     node.get_record(wire::GetRecordRequest { record_id: added.record_id.clone(), ..Default::default() }).await
 }
 

@@ -1,8 +1,8 @@
 //! Who notices that a unit is cut off, how soon, and who notices nothing.
 
 use super::{
-    CUT_OFF_NODE, appointment, assert_nothing_pending, assert_results, cut_off_and_wait, cut_off_client,
-    expect_provisional, new_patient, print_measurement, reception, reconnect, slot, with_short_timeout,
+    CUT_OFF_NODE, assert_nothing_pending, assert_results, cut_off_and_wait, cut_off_client, expect_provisional,
+    new_patient, print_measurement, read_appointment, reception, reconnect, slot, with_short_timeout,
 };
 use crate::cluster::faults::remove_root_slot;
 use crate::cluster::server::move_leadership_to;
@@ -32,7 +32,7 @@ pub(super) async fn cut_off_node_takes_writes_and_peers_warn_within_15_seconds(w
         cut_off_and_wait(world).await;
         let booked = book_request(patient, slot(world, day, 0));
         let written = expect_provisional(reception(world).book(booked.clone()).await);
-        let seen = appointment(&cut_off_client(world, "jardins/reception/julia"), &booked).await.unwrap();
+        let seen = read_appointment(&cut_off_client(world, "jardins/reception/julia"), &booked).await.unwrap();
         assert_eq!(seen.version, written.version, "a second desk sees it with its first read");
         let worked = began.elapsed();
 
@@ -50,7 +50,7 @@ pub(super) async fn cut_off_node_takes_writes_and_peers_warn_within_15_seconds(w
         assert_results(world, &[written.request_id], ResultState::Waiting).await;
         reconnect(world).await;
         assert_results(world, &[written.request_id], ResultState::Confirmed).await;
-        assert_eq!(appointment(&other, &booked).await.unwrap().version, 1);
+        assert_eq!(read_appointment(&other, &booked).await.unwrap().version, 1);
     }
     assert_nothing_pending(world).await;
 }

@@ -1,9 +1,9 @@
 //! How operators and scripts see a unit that is cut off: the CLI, status, metrics and e-mail.
 
 use super::{
-    CUT_OFF_NODE, MANAGER, SHORT_OUTBOX_DELAY, appointment, cut_off_and_wait, cut_off_client, expect_provisional,
-    move_request, new_booking, new_patient, note_request, outbox_directory, reception, reconnect, record, restart,
-    slot,
+    CUT_OFF_NODE, MANAGER, SHORT_OUTBOX_DELAY, cut_off_and_wait, cut_off_client, expect_provisional, move_request,
+    new_booking, new_patient, note_request, outbox_directory, read_appointment, read_record, reception, reconnect,
+    restart, slot,
 };
 use crate::clinic::secrecy::fetch_metrics;
 use crate::clinic::undo;
@@ -34,7 +34,7 @@ async fn cli_and_metrics_report_provisional_work_and_pending_items() {
     // This mail server never answers, so `notice show` lists every message.
     let server = TcpListener::bind("127.0.0.1:0").unwrap();
     let mail = format!("--smtp {} --security none --from a@c.example --to b@c.example", server.local_addr().unwrap());
-    operator(&world).json(0, &format!("notice set {mail}")).await;
+    operator_cli(&world).json(0, &format!("notice set {mail}")).await;
 
     a_connected_unit_is_ready_and_its_writes_are_confirmed(&world).await;
     let requests = a_script_works_while_its_unit_is_cut_off(&world).await;
@@ -47,17 +47,17 @@ async fn cli_and_metrics_report_provisional_work_and_pending_items() {
 }
 
 async fn a_connected_unit_is_ready_and_its_writes_are_confirmed(world: &ClinicFixture) {
-    let outbox = operator(world).json(0, "outbox").await;
+    let outbox = operator_cli(world).json(0, "outbox").await;
     assert_eq!(column(&outbox["nodes"], "state"), ["ready", "ready", "sealed"]);
-    operator(world).run_until(0, "status --check", "").await;
-    operator(world).run_until(4, "doctor --all", "this node accepts provisional work for jardins").await;
-    let written = script(world).json(0, "patient register --unit jardins --name Conectada").await;
+    operator_cli(world).run_until(0, "status --check", "").await;
+    operator_cli(world).run_until(4, "doctor --all", "this node accepts provisional work for jardins").await;
+    let written = provisional_cli(world).json(0, "patient register --unit jardins --name Conectada").await;
     assert_eq!(written["write"]["outcome"], "confirmed");
 }
 
 /// Returns the requests of a registration, a photograph, and a booking whose slot another unit takes meanwhile.
 async fn a_script_works_while_its_unit_is_cut_off(world: &ClinicFixture) -> [String; 3] {
-    let (script, operator) = (script(world), operator(world));
+    let (script, operator) = (provisional_cli(world), operator_cli(world));
     fs::write(world.cluster.directory().join("foto.dcm"), sample_dicom(1, 40_000)).unwrap();
     fs::write(world.cluster.directory().join("termo.pdf"), "assinado").unwrap();
     operator.run_expecting(0, "person invite julia --name Júlia --role reception --unit jardins").await;
@@ -115,7 +115,7 @@ async fn a_script_works_while_its_unit_is_cut_off(world: &ClinicFixture) -> [Str
 }
 
 async fn a_conflict_is_reported_until_a_person_resolves_it(world: &ClinicFixture, requests: &[String; 3]) {
-    let (script, operator) = (script(world), operator(world));
+    let (script, operator) = (provisional_cli(world), operator_cli(world));
     let manager = Cli { world, who: MANAGER, node: "centro", flags: "" };
     let ask = format!("outbox result {}", requests.join(" "));
     reconnect(world).await;
@@ -171,20 +171,20 @@ async fn delivered_work_is_undone_and_a_held_booking_becomes_an_encaixe(world: &
 
     let manager = Cli { world, who: MANAGER, node: "centro", flags: "" };
     manager.json(0, &format!("pending apply {item} --encaixe combinado")).await;
-    assert!(appointment(&centro, &held).await.unwrap().encaixe);
+    assert!(read_appointment(&centro, &held).await.unwrap().encaixe);
 
     let restore = format!("undo apply --changed-by {CARELESS} --at {since} --reason engano --yes");
     Cli { who: SOFTWARE, ..manager }.json(0, &restore).await;
-    assert_eq!(appointment(&centro, &moved).await.unwrap().slot, moved.slot);
-    assert_eq!(appointment(&centro, &invented).await.unwrap().state(), AppointmentState::Cancelled);
-    assert_eq!(appointment(&centro, &held).await.unwrap().state(), AppointmentState::Booked);
-    assert_eq!(record(&centro, &noted).await.unwrap().document, "certo");
+    assert_eq!(read_appointment(&centro, &moved).await.unwrap().slot, moved.slot);
+    assert_eq!(read_appointment(&centro, &invented).await.unwrap().state(), AppointmentState::Cancelled);
+    assert_eq!(read_appointment(&centro, &held).await.unwrap().state(), AppointmentState::Booked);
+    assert_eq!(read_record(&centro, &noted).await.unwrap().document, "certo");
 }
 
 async fn wrong_settings_and_an_unreadable_outbox_are_reported(world: &mut ClinicFixture) {
     let no_directory = world.cluster.directory().join("termo.pdf/mirror");
     restart(world, &[NOTICE_SOON, "outbox.unit=jardim", &format!("outbox.mirror={}", no_directory.display())]).await;
-    let operator = operator(world);
+    let operator = operator_cli(world);
     operator.run_until(0, "outbox", "set outbox.unit").await;
     operator.run_until(4, "doctor", "units without a node: jardins").await;
     operator.run_until(4, "status --check", "the mirror of the outbox cannot be written").await;
@@ -196,19 +196,19 @@ async fn wrong_settings_and_an_unreadable_outbox_are_reported(world: &mut Clinic
     fs::write(&outbox, "no directory").unwrap();
     world.cluster.set_settings(&[SHORT_OUTBOX_DELAY, NOTICE_SOON]);
     world.cluster.start_node(CUT_OFF_NODE).await;
-    self::operator(world).run_until(4, "status --check", "PLT-2124").await;
+    self::operator_cli(world).run_until(4, "status --check", "PLT-2124").await;
     fs::remove_file(&outbox).unwrap();
     fs::rename(&aside, &outbox).unwrap();
-    self::operator(world).run_until(0, "status --check", "").await;
+    self::operator_cli(world).run_until(0, "status --check", "").await;
 }
 
 /// The test's last step checks that this node left no pending item.
 async fn removing_a_reachable_node_creates_no_pending_item(world: &mut ClinicFixture) {
     UnitFixture::register(&world.client_of("centro"), "moema").await;
     world.cluster.add_node(NodeSpec::unit("moema")).await;
-    let output = operator(world).run_expecting(0, "member remove moema --reason fechou --confirm moema").await;
+    let output = operator_cli(world).run_expecting(0, "member remove moema --reason fechou --confirm moema").await;
     assert!(!output.contains("outbox import"), "{output}");
-    operator(world).run_until(0, "status --check", "").await;
+    operator_cli(world).run_until(0, "status --check", "").await;
 }
 
 async fn a_rescued_outbox_is_imported_once(world: &mut ClinicFixture) {
@@ -217,10 +217,10 @@ async fn a_rescued_outbox_is_imported_once(world: &mut ClinicFixture) {
     cut_off_and_wait(world).await;
     let noted = note_request(world, patient, "Retorna em um mês");
     expect_provisional(reception(world).add_record(noted.clone()).await);
-    let document = script(world).json(13, &format!("file put laudo.pdf --patient {patient}")).await;
+    let document = provisional_cli(world).json(13, &format!("file put laudo.pdf --patient {patient}")).await;
     world.cluster.kill(CUT_OFF_NODE).await;
 
-    let (operator, outbox) = (operator(world), outbox_directory(world));
+    let (operator, outbox) = (operator_cli(world), outbox_directory(world));
     let import = format!("outbox import {} --node centro", outbox.parent().unwrap().display());
     assert!(operator.run_expecting(7, "outbox import .").await.contains("PLT-9130"));
     Cli { who: MANAGER, ..operator }.run_expecting(8, &import).await;
@@ -242,12 +242,12 @@ async fn a_rescued_outbox_is_imported_once(world: &mut ClinicFixture) {
     centro
         .run_until(0, &format!("outbox result {}", document["file"]["request_id"].as_str().unwrap()), "confirmed")
         .await;
-    assert_eq!(record(&world.client_of("centro"), &noted).await.unwrap().document, noted.document);
+    assert_eq!(read_record(&world.client_of("centro"), &noted).await.unwrap().document, noted.document);
     operator.run_until(0, &import, "already delivered  2").await;
 }
 
 async fn removing_a_silent_node_creates_a_pending_item_for_lost_work(world: &ClinicFixture) {
-    let operator = operator(world);
+    let operator = operator_cli(world);
     let output =
         operator.run_expecting(0, "member remove jardins --reason fogo --confirm jardins --allow-fewer-voters").await;
     assert!(output.contains("plantao outbox import"), "{output}");
@@ -272,11 +272,11 @@ struct Cli<'a> {
     flags: &'a str,
 }
 
-fn operator(world: &ClinicFixture) -> Cli<'_> {
+fn operator_cli(world: &ClinicFixture) -> Cli<'_> {
     Cli { world, who: OPERATOR, node: "centro", flags: "" }
 }
 
-fn script(world: &ClinicFixture) -> Cli<'_> {
+fn provisional_cli(world: &ClinicFixture) -> Cli<'_> {
     Cli { world, who: SOFTWARE, node: CUT_OFF_NODE, flags: "--provisional" }
 }
 

@@ -2,10 +2,10 @@
 
 use super::files::queue_photograph;
 use super::{
-    CLINICIAN, CUT_OFF_NODE, MANAGER, apply_request, appointment, assert_nothing_pending, cut_links, cut_off_and_wait,
+    CLINICIAN, CUT_OFF_NODE, MANAGER, apply_request, assert_nothing_pending, cut_links, cut_off_and_wait,
     cut_off_client, discard_request, expect_provisional, majority_client, new_booking, new_patient, note_request,
-    pending_items, reception, reconnect, record, registration, restart, slot, state_change_request, wait_for_outbox,
-    wait_for_provisional_mode,
+    pending_items, read_appointment, read_record, reception, reconnect, registration, restart, slot,
+    state_change_request, wait_for_outbox, wait_for_provisional_mode,
 };
 use bytes::Bytes;
 use plantao_client::services::{ActingPerson, new_secret};
@@ -40,7 +40,7 @@ pub(super) async fn work_of_those_who_lost_their_access_is_reviewed(world: &Clin
     revoke(world, FORMER_CLINICIAN).await;
     revoke(world, FORMER_MANAGER).await;
 
-    let reception = session(world, &sign_in(world, "julia", PASSWORD).await.unwrap());
+    let reception = session_client(world, &sign_in(world, "julia", PASSWORD).await.unwrap());
     expect_provisional(
         reception.change_appointment_state(state_change_request(&booked, 1, AppointmentState::Cancelled)).await,
     );
@@ -53,10 +53,10 @@ pub(super) async fn work_of_those_who_lost_their_access_is_reviewed(world: &Clin
     reconnect(world).await;
 
     assert!(reception.list_patients(wire::ListPatientsRequest::default()).await.is_err());
-    assert_eq!(appointment(&centro, &booked).await.unwrap().state(), AppointmentState::Booked);
+    assert_eq!(read_appointment(&centro, &booked).await.unwrap().state(), AppointmentState::Booked);
     assert_eq!(person_state(world, &marcos).await, PersonState::Active);
     assert!(download_image(&centro, read_request(image)).await.is_err());
-    assert_eq!(record(&centro, &noted).await.unwrap().document, noted.document);
+    assert_eq!(read_record(&centro, &noted).await.unwrap().document, noted.document);
     assert_eq!(pending_items(world, "jardins/reception/outra").await, []);
 
     let items = pending_items(world, MANAGER).await;
@@ -68,7 +68,7 @@ pub(super) async fn work_of_those_who_lost_their_access_is_reviewed(world: &Clin
     for item in items.iter().filter(|item| item.topic() != PendingTopic::File) {
         manager.resolve_pending(apply_request(item)).await.unwrap();
     }
-    assert_eq!(appointment(&centro, &booked).await.unwrap().state(), AppointmentState::Cancelled);
+    assert_eq!(read_appointment(&centro, &booked).await.unwrap().state(), AppointmentState::Cancelled);
     assert_eq!(person_state(world, &marcos).await, PersonState::Ended);
     let [file] = &pending_items(world, CLINICIAN).await[..] else { panic!("not one item") };
     assert_eq!((file.topic(), file.code), (PendingTopic::File, 1820));
@@ -79,7 +79,7 @@ pub(super) async fn work_of_those_who_lost_their_access_is_reviewed(world: &Clin
 /// The link returns while the patient sits in the waiting room, and their time turns out to be taken.
 pub(super) async fn checked_in_patient_stays_accessible_after_a_booking_conflict(world: &ClinicFixture) {
     create_person(world, "lucia", "clinician").await;
-    let clinician = session(world, &sign_in(world, "lucia", PASSWORD).await.unwrap());
+    let clinician = session_client(world, &sign_in(world, "lucia", PASSWORD).await.unwrap());
     let minute = jiff::Timestamp::now().as_millisecond() / MINUTE * MINUTE;
     let in_hours = |hours: i64| world.jardins.slot(0, minute + hours * 60 * MINUTE, 15);
     let (waiting, own, distant) = (new_patient(world).await, new_patient(world).await, new_patient(world).await);
@@ -107,7 +107,7 @@ pub(super) async fn checked_in_patient_stays_accessible_after_a_booking_conflict
         .resolve_pending(wire::ResolvePendingRequest { slot: Some(in_hours(3)), ..apply_request(&items[0]) })
         .await
         .unwrap();
-    assert_eq!(appointment(&reception, &booked).await.unwrap().state(), AppointmentState::Arrived);
+    assert_eq!(read_appointment(&reception, &booked).await.unwrap().state(), AppointmentState::Arrived);
     for item in &items[1..] {
         reception.resolve_pending(discard_request(item)).await.unwrap();
     }
@@ -118,7 +118,7 @@ pub(super) async fn ten_failed_sign_ins_lock_the_login_across_restarts(world: &m
     let guessed = create_receptionist(world, "paulo").await;
     create_receptionist(world, "sonia").await;
     cut_off_and_wait(world).await;
-    let from_outside = wire::SignInRequest { outside: true, ..credentials("sonia", PASSWORD) };
+    let from_outside = wire::SignInRequest { outside: true, ..sign_in_request("sonia", PASSWORD) };
     assert_eq!(refusal_code(cut_off_client(world, PAGE).sign_in(from_outside).await), 2110);
     let token = sign_in(world, "sonia", PASSWORD).await.unwrap();
     for _ in 0..2 {
@@ -129,7 +129,7 @@ pub(super) async fn ten_failed_sign_ins_lock_the_login_across_restarts(world: &m
         wait_for_provisional_mode(world).await;
     }
     assert_eq!(refusal_code(sign_in(world, "paulo", PASSWORD).await), 1801);
-    session(world, &token).list_patients(wire::ListPatientsRequest::default()).await.unwrap();
+    session_client(world, &token).list_patients(wire::ListPatientsRequest::default()).await.unwrap();
 
     reconnect(world).await;
     until("the lock to reach the network", || async {
@@ -153,7 +153,7 @@ pub(super) async fn powered_off_time_does_not_count_toward_the_outbox_deadline(w
     cut_off_and_wait(world).await;
     restart_with_clock(world, "+780h", &[]).await;
     wait_for_provisional_mode(world).await;
-    let reception = session(world, &sign_in_later(world, "vera", 30 * 24 + 60).await.unwrap());
+    let reception = session_client(world, &sign_in_later(world, "vera", 30 * 24 + 60).await.unwrap());
     let request = wire::RegisterPatientRequest {
         header: header_later(30 * 24 + 60),
         ..registration(world, random_id(), "Telma Rios")
@@ -165,7 +165,7 @@ pub(super) async fn powered_off_time_does_not_count_toward_the_outbox_deadline(w
     expect_provisional(reception.register_patient(request).await);
 
     restart_with_clock(world, "+793h", &[]).await;
-    let reception = session(world, &sign_in_later(world, "vera", 30 * 24 + 73).await.unwrap());
+    let reception = session_client(world, &sign_in_later(world, "vera", 30 * 24 + 73).await.unwrap());
     assert_eq!(refusal_code(reception.get_patient(some_patient(world)).await), 2112);
 }
 
@@ -184,7 +184,7 @@ pub(super) async fn setting_the_clock_back_does_not_extend_the_outbox_deadline(w
         outbox.overdue && outbox.extension_until_ms == 0
     })
     .await;
-    let vera = session(world, &sign_in(world, "vera", PASSWORD).await.unwrap());
+    let vera = session_client(world, &sign_in(world, "vera", PASSWORD).await.unwrap());
     assert_eq!(refusal_code(vera.get_patient(some_patient(world)).await), 2112);
 
     // The node saves its running time every few seconds.
@@ -194,7 +194,7 @@ pub(super) async fn setting_the_clock_back_does_not_extend_the_outbox_deadline(w
     })
     .await;
     restart_with_clock(world, "-60", &SHORT).await;
-    let vera = session(world, &sign_in(world, "vera", PASSWORD).await.unwrap());
+    let vera = session_client(world, &sign_in(world, "vera", PASSWORD).await.unwrap());
     assert_eq!(refusal_code(vera.get_patient(some_patient(world)).await), 2112);
     assert_eq!(
         refusal_code(reception(world).register_patient(registration(world, random_id(), "Telma Rios")).await),
@@ -231,12 +231,12 @@ async fn create_person(world: &ClinicFixture, login: &str, role: &str) -> Bytes 
     invited.person.id
 }
 
-fn credentials(login: &str, password: &str) -> wire::SignInRequest {
+fn sign_in_request(login: &str, password: &str) -> wire::SignInRequest {
     wire::SignInRequest { login: login.to_owned(), password: password.to_owned(), ..Default::default() }
 }
 
 async fn sign_in(world: &ClinicFixture, login: &str, password: &str) -> Result<String, Error> {
-    cut_off_client(world, PAGE).sign_in(credentials(login, password)).await
+    cut_off_client(world, PAGE).sign_in(sign_in_request(login, password)).await
 }
 
 /// Signs in from a web app whose clock is `hours` ahead, like its node's.
@@ -249,7 +249,7 @@ async fn sign_in_later(world: &ClinicFixture, login: &str, hours: i64) -> Result
         &world.cluster.node(CUT_OFF_NODE).public_address(),
     );
     let (header, secret) = (header_later(hours), new_secret().unwrap());
-    let mut request = Request::new(wire::SignInRequest { header, secret, ..credentials(login, PASSWORD) });
+    let mut request = Request::new(wire::SignInRequest { header, secret, ..sign_in_request(login, PASSWORD) });
     request.metadata_mut().insert(KEY, OPT_IN.parse().unwrap());
     Ok(SessionServiceClient::new(channel).sign_in(request).await?.into_inner().token)
 }
@@ -259,7 +259,7 @@ fn header_later(hours: i64) -> Option<wire::RequestHeader> {
     Some(wire::RequestHeader { request_id: random_id().to_wire(), not_after_ms })
 }
 
-fn session(world: &ClinicFixture, token: &str) -> Cluster {
+fn session_client(world: &ClinicFixture, token: &str) -> Cluster {
     cut_off_client(world, PAGE).acting_for(&ActingPerson::Session { token, unit: CUT_OFF_NODE }).unwrap()
 }
 

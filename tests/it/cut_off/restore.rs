@@ -1,8 +1,9 @@
 //! All nodes are lost while pending items are open, and the cluster is restored from its archive.
 
 use super::{
-    CLINICIAN, CUT_OFF_NODE, OTHERS, apply_request, appointment, cut_off_and_wait, expect_provisional, majority_client,
-    new_booking, new_patient, note_request, pending_items, reception, reconnect, record, request_results, slot,
+    CLINICIAN, CUT_OFF_NODE, OTHERS, apply_request, cut_off_and_wait, expect_provisional, majority_client, new_booking,
+    new_patient, note_request, pending_items, read_appointment, read_record, reception, reconnect, request_results,
+    slot,
 };
 use crate::cluster::quorum::OperatorTerminal;
 use plantao_proto::public::v1::{self as wire, PendingTopic, ResultState};
@@ -53,8 +54,8 @@ pub(super) async fn pending_items_and_results_are_restored_from_the_archive(worl
         .await
         .unwrap();
     clinician.resolve_pending(apply_request(&items[1])).await.unwrap();
-    assert_eq!(appointment(&centro, &taken).await.unwrap().slot, later);
-    assert_eq!(record(&centro, &noted).await.unwrap().document, "só na pendência");
+    assert_eq!(read_appointment(&centro, &taken).await.unwrap().slot, later);
+    assert_eq!(read_record(&centro, &noted).await.unwrap().document, "só na pendência");
 }
 
 async fn destroy_and_restore_cluster(world: &mut ClinicFixture) {

@@ -34,7 +34,7 @@ impl GatewayFixture {
     }
 
     /// Creates the servers and the ACME CA, with nothing installed.
-    fn empty(life_seconds: u32, locked: &[&'static str]) -> Option<Self> {
+    fn uninstalled(life_seconds: u32, locked: &[&'static str]) -> Option<Self> {
         if !has_tools("pebble dnsmasq openssl curl") || !has_python("socketserver") {
             return None;
         }
@@ -58,7 +58,7 @@ impl GatewayFixture {
     }
 
     pub(super) fn with_locks(life_seconds: u32, locked: &[&'static str]) -> Option<Self> {
-        let mut fixture = Self::empty(life_seconds, locked)?;
+        let mut fixture = Self::uninstalled(life_seconds, locked)?;
         // The scenarios' browsers reach the second unit through a tunnel, so they have that server's own address.
         fixture.site.environment.push(("PLANTAO_WEB_INSIDE", "local,router".into()));
         fixture.site.follow_manual(super::nat::BEHIND_NAT);
@@ -91,7 +91,7 @@ impl GatewayFixture {
         let (record, _) = rest.split_once('"').unwrap();
         self.publish_dns_records(&format!("--host-record={NAME},203.0.113.3 --caa-record='{NAME},0,issue,{record}'"));
         self.run_long(&format!("{OPEN} {PEBBLE}"));
-        record
+        record.to_owned()
     }
 
     fn run_long(&self, line: &str) -> String {
@@ -113,7 +113,7 @@ impl GatewayFixture {
         )
     }
 
-    fn wait_for_renewal(&self, without: &str) {
+    fn wait_for_new_certificate(&self, without: &str) {
         let (before, deadline) = (self.certificate_serial(), Instant::now() + Duration::from_secs(90));
         while self.certificate_serial() == before {
             assert!(Instant::now() < deadline, "no renewal without {without}");
@@ -173,7 +173,8 @@ fn start_pebble(site: &SimulatedSite, life_seconds: u32) -> RunningCommand {
 #[ignore = "tier long"]
 fn install_guide_sets_up_locks_nat_gateway_backup_and_mail() {
     const UNITS: [&str; 2] = ["centro", "jardins"];
-    let Some(mut fixture) = super::lock::can_lock().then(|| GatewayFixture::empty(86_400, &UNITS)).flatten() else {
+    let Some(mut fixture) = super::lock::can_lock().then(|| GatewayFixture::uninstalled(86_400, &UNITS)).flatten()
+    else {
         return;
     };
     let _mail = fixture.start_mail_servers();
@@ -232,11 +233,11 @@ fn gateway_checks_prerequisites_and_renews_with_either_unit_down() {
     assert!(shown.contains(&record) && shown.contains(&format!("{NAME}:7404")), "{shown}");
 
     fixture.site.run("centro", "ip route add prohibit 203.0.113.5");
-    fixture.wait_for_renewal("centro's way to the authority");
+    fixture.wait_for_new_certificate("centro's way to the authority");
     fixture.site.run("centro", "ip route del prohibit 203.0.113.5");
     for unit in ["centro", "jardins"] {
         fixture.site.stop(unit, Signal::KILL);
-        fixture.wait_for_renewal(unit);
+        fixture.wait_for_new_certificate(unit);
         fixture.site.start(unit);
         fixture.site.repeat_until(OFFICE, "plantao digest", 0, "");
     }

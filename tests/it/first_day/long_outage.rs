@@ -137,7 +137,7 @@ impl OutageFixture {
         assert!(!page.contains("<title>Entrar"), "{page}");
     }
 
-    fn work(&mut self, unit: &str) {
+    fn work_provisionally(&mut self, unit: &str) {
         let patient = random_id().to_string();
         self.wait_for_page_text(unit, "/", "PODE TRABALHAR, PROVISÓRIO");
         self.sign_in(unit);
@@ -146,7 +146,7 @@ impl OutageFixture {
         self.acknowledged.push(patient);
     }
 
-    fn extend(&self, unit: &str, login: &str, code: &str) -> bool {
+    fn request_extension(&self, unit: &str, login: &str, code: &str) -> bool {
         self.fetch_page(unit, "/prorrogar", &[&format!("usuario={login}"), PASSWORD, &format!("codigo={code}")])
             .contains("prorrogado")
     }
@@ -193,7 +193,7 @@ fn single_unit_works_through_a_long_outage_and_its_runbooks_work() {
     chain.suspend_server(&["centro"]);
     for day in 0..=10 {
         chain.set_clocks(&["centro"], day * 24);
-        chain.work("centro");
+        chain.work_provisionally("centro");
     }
     chain.wait_for_page_text("centro", "/", "Não há prazo");
     let back_up = "plantao backup attach /media/backup --folder --country BR --lang en";
@@ -205,7 +205,7 @@ fn single_unit_works_through_a_long_outage_and_its_runbooks_work() {
 
     // The internet link fails, and then the unit's server is destroyed.
     chain.site.stop("cofre2", Signal::KILL);
-    chain.work("centro");
+    chain.work_provisionally("centro");
     chain.site.run("centro", back_up);
     chain.site.cut_power("centro");
     chain.site.start("cofre2");
@@ -251,19 +251,22 @@ fn cut_off_units_warn_of_deadlines_and_managers_can_extend_them() {
                 chain.wait_for_page_text("centro", &format!("/prontuario?paciente={booked}"), "Alergia: Dipirona");
             assert!(sheet.contains("Bia Lins") && !sheet.contains("melasma"));
             assert!(!chain.fetch_page("centro", "/pacientes", &["busca=Caio"]).contains("Caio Reis"));
-            assert!(!chain.extend("centro", "renata", "") && !chain.extend("centro", "renata", &chain.codes[0]));
+            assert!(
+                !chain.request_extension("centro", "renata", "")
+                    && !chain.request_extension("centro", "renata", &chain.codes[0])
+            );
         }
         for unit in UNITS {
             assert!(
-                ![3, 5, 8].contains(&day) || chain.extend(unit, "renata", &chain.codes[day as usize / 2]),
+                ![3, 5, 8].contains(&day) || chain.request_extension(unit, "renata", &chain.codes[day as usize / 2]),
                 "{unit}, day {day}"
             );
-            chain.work(unit);
+            chain.work_provisionally(unit);
         }
     }
     chain.wait_for_mail("um gestor prorrogou o modo provisório de moema");
     chain.site.repeat_until("centro", &format!("{SOFTWARE} --provisional {}", book(visitor, 242)), 13, "");
-    chain.work("centro");
+    chain.work_provisionally("centro");
     let chart = format!("/prontuario?paciente={visitor}");
     chain.wait_for_page_text("centro", &format!("/prontuario?paciente={booked}"), "melasma");
     chain.wait_for_page_text("centro", &chart, "Prontuário fechado");

@@ -45,14 +45,14 @@ const PEOPLE: u64 = 8;
 /// missing. The last person is a child registered with the first person's CPF. A note and a column record the true identity.
 fn generate_source(seed: u64, nth: u64, rng: &mut TestRng) -> ExportFolder {
     let (mut patients, mut notes) = (String::from("Código;Nome;CPF;Data de Nascimento;Marca\n"), String::new());
-    let (first, reference) = (rng.below(PEOPLE), rng.below(4));
-    let has_ids = reference == 0 || rng.below(2) == 0;
+    let (first, reference) = (rng.next_below(PEOPLE), rng.next_below(4));
+    let has_ids = reference == 0 || rng.next_below(2) == 0;
     for id in 1..=5 {
         let person = (first + id * 3) % PEOPLE;
         let name = format!("{} Sorteio {}", ["Maria", "José", "Ana"][(person % 3) as usize], seed_word(seed));
         let own_cpf = cpf_with_check_digits(u32::try_from(710_000_000 + seed * 10 + person % (PEOPLE - 1)).unwrap());
-        let cpf = if rng.below(2) == 0 { own_cpf } else { String::new() };
-        let born = if rng.below(3) == 0 {
+        let cpf = if rng.next_below(2) == 0 { own_cpf } else { String::new() };
+        let born = if rng.next_below(3) == 0 {
             String::new()
         } else {
             format!("{:02}/{:02}/{}", 13 + person, 1 + person, 1950 + person)

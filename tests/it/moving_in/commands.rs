@@ -11,7 +11,7 @@ fn nightly_options(source: &str, unit: &str) -> ImportOptions {
     ImportOptions { is_update: true, missing: MissingBookingPolicy::Cancel, unit, ..source_options(source) }
 }
 
-fn export(names: &[&str], agenda: &str) -> ExportFolder {
+fn export_with_agenda(names: &[&str], agenda: &str) -> ExportFolder {
     let rows = (1..).zip(names).map(|(id, name)| format!("{id};{name};0{id}/03/1971\n")).collect::<String>();
     ExportFolder::with(&[("pacientes.csv", &format!("Código;Nome;Nascimento\n{rows}")), ("agenda.csv", agenda)])
 }
@@ -27,8 +27,12 @@ pub(super) async fn equal_booking_ids_of_two_units_do_not_collide(world: &Clinic
     let software = world.cluster.client("rede/integration/contagem", &["centro"]);
     let names = ["Anacleto Wanderley", "Belarmina Quaresma"];
     let [centro, jardins] = ["centro", "jardins"].map(|unit| nightly_options("contagem", unit));
-    let first = export(&names, &format!("{TITLES}\n1;01/09/2077;09:00;1;Dr. Um\n2;02/09/2077;09:00;1;Dr. Um\n"));
-    let second = export(&names, &format!("{TITLES}\n1;03/09/2077;09:00;1;Dr. Dois\n9;09/09/2077;09:00;2;Dr. Dois\n"));
+    let first =
+        export_with_agenda(&names, &format!("{TITLES}\n1;01/09/2077;09:00;1;Dr. Um\n2;02/09/2077;09:00;1;Dr. Um\n"));
+    let second = export_with_agenda(
+        &names,
+        &format!("{TITLES}\n1;03/09/2077;09:00;1;Dr. Dois\n9;09/09/2077;09:00;2;Dr. Dois\n"),
+    );
     assert!(first.import(&software, &centro).await.is_clean());
     assert_eq!(issue_codes(&second.import(&software, &jardins).await), [9343]);
     assert!(first.import(&software, &centro).await.nothing_changed());
@@ -41,8 +45,9 @@ pub(super) async fn equal_booking_ids_of_two_units_do_not_collide(world: &Clinic
 
     // The patient cancels in one unit, and the other unit's booking at that time happens to have the same number.
     let [centro, jardins] = ["centro", "jardins"].map(|unit| nightly_options("contagem-3", unit));
-    let export_booking =
-        |rest: &str| export(&["Lucrécia Marajoara"], &format!("{TITLES};Status;Unidade\n1;27/09/2077;{rest}\n"));
+    let export_booking = |rest: &str| {
+        export_with_agenda(&["Lucrécia Marajoara"], &format!("{TITLES};Status;Unidade\n1;27/09/2077;{rest}\n"))
+    };
     assert!(export_booking("09:00;1;Dr. Um;Agendado;centro").import(&software, &centro).await.is_clean());
     assert!(
         export_booking("08:00;1;Dr. Dois;Agendado;jardins").import(&software, &jardins).await.is_clean(),
@@ -60,7 +65,7 @@ pub(super) async fn equal_booking_ids_of_two_units_do_not_collide(world: &Clinic
     let export_for = |unit: &str, day: u8, patient: u8| {
         let rows =
             format!("1;1{day}/09/2077;09:00;1;Dr. {unit};{unit}\n2;2{day}/09/2077;09:00;{patient};Dr. {unit};{unit}\n");
-        export(&names, &format!("{TITLES};Unidade\n{rows}"))
+        export_with_agenda(&names, &format!("{TITLES};Unidade\n{rows}"))
     };
     assert!(export_for("centro", 1, 1).import(&software, &options).await.is_clean());
     assert_eq!(issue_codes(&export_for("jardins", 2, 2).import(&software, &options).await), [9343]);
@@ -76,14 +81,17 @@ pub(super) async fn equal_booking_ids_of_two_units_do_not_collide(world: &Clinic
 pub(super) async fn a_transfer_moves_a_booking_or_reports_the_old_one(world: &ClinicFixture) {
     let software = world.cluster.client("rede/integration/mudanca", &["centro"]);
     let options = nightly_options("mudanca", "centro");
-    let folder = export(&["Ermelinda Vilhena"], &format!("{TITLES};Unidade\n1;05/09/2077;09:00;1;Dr. Três;centro\n"));
+    let folder = export_with_agenda(
+        &["Ermelinda Vilhena"],
+        &format!("{TITLES};Unidade\n1;05/09/2077;09:00;1;Dr. Três;centro\n"),
+    );
     assert!(folder.import(&software, &options).await.is_clean());
     folder.replace("agenda.csv", "05/09/2077;09:00;1;Dr. Três;centro", "06/09/2077;09:00;1;Dr. Dois;jardins");
     assert!(folder.import(&software, &options).await.is_clean());
     assert_eq!(booked_days(&software, "Ermelinda").await, [6]);
 
     let [centro, jardins] = ["centro", "jardins"].map(|unit| nightly_options("mudanca-2", unit));
-    let of = |rows: &str| export(&["Florisvaldo Itaparica"], &format!("{TITLES}\n{rows}"));
+    let of = |rows: &str| export_with_agenda(&["Florisvaldo Itaparica"], &format!("{TITLES}\n{rows}"));
     let (moving, staying) = ("1;07/09/2077;09:00;1;Dr. Três\n", "2;08/09/2077;09:00;1;Dr. Três\n");
     assert!(of(&format!("{moving}{staying}")).import(&software, &centro).await.is_clean());
     assert_eq!(issue_codes(&of("1;10/09/2077;09:00;1;Dr. Dois\n").import(&software, &jardins).await), [9343]);
@@ -94,8 +102,10 @@ pub(super) async fn a_transfer_moves_a_booking_or_reports_the_old_one(world: &Cl
 pub(super) async fn agenda_rows_are_held_if_a_former_column_is_missing(world: &ClinicFixture) {
     let (software, options) = (world.client_of("centro"), nightly_options("leiaute", "centro"));
     let titles = format!("{TITLES};Status;Unidade");
-    let folder =
-        export(&["Godofredo Sucupira"], &format!("{titles}\n1;13/09/2077;09:00;1;Dr. Quatro;Agendado;centro\n"));
+    let folder = export_with_agenda(
+        &["Godofredo Sucupira"],
+        &format!("{titles}\n1;13/09/2077;09:00;1;Dr. Quatro;Agendado;centro\n"),
+    );
     assert!(folder.import(&software, &options).await.is_clean());
     let row = "2;14/09/2077;09:00;1;Dr. Quatro;Agendado;centro";
     for (title, value, lost) in

@@ -57,7 +57,7 @@ fn family_name(seed: u64) -> String {
 
 /// Returns the same name, spelled as another person might type it.
 fn respelled(name: &str, rng: &mut TestRng) -> String {
-    match (rng.below(3), &name.split(' ').collect::<Vec<_>>()[..]) {
+    match (rng.next_below(3), &name.split(' ').collect::<Vec<_>>()[..]) {
         (0, [first, middle, rest @ ..]) if !rest.is_empty() => {
             format!("{first} {}. {}", middle.chars().next().unwrap(), rest.join(" "))
         }
@@ -73,7 +73,11 @@ impl GeneratedClinic {
             mark,
             number: 1_000 + seed * 20 + mark as u64,
             name: format!("{given} {}", family_name(seed)),
-            cpf: if rng.below(3) == 0 { String::new() } else { cpf_with_check_digits(720_000_000 + nth * 10 + of_cpf) },
+            cpf: if rng.next_below(3) == 0 {
+                String::new()
+            } else {
+                cpf_with_check_digits(720_000_000 + nth * 10 + of_cpf)
+            },
             born: format!("{}/{:02}/{year}", 13 + year % 15, 1 + year % 11),
             phone: format!("11 97{nth:03}-000{of_phone}"),
         };
@@ -82,12 +86,12 @@ impl GeneratedClinic {
     }
 
     fn random_person(&mut self) -> usize {
-        self.rng.below(self.listed.len() as u64) as usize
+        self.rng.next_below(self.listed.len() as u64) as usize
     }
 
     fn list_patients(&mut self, night: u64, table: &mut String) {
-        if night > 0 && self.rng.below(2) == 0 {
-            let (leaves, comes) = (self.random_person(), self.rng.below(self.to_come.len() as u64) as usize);
+        if night > 0 && self.rng.next_below(2) == 0 {
+            let (leaves, comes) = (self.random_person(), self.rng.next_below(self.to_come.len() as u64) as usize);
             self.listed[leaves] = Person { number: self.listed[leaves].number, ..self.to_come.swap_remove(comes) };
         }
         table.extend(self.listed.iter().map(|person| person.row(&person.name)));
@@ -96,9 +100,10 @@ impl GeneratedClinic {
     /// Writes a note. A wrong number or CPF always comes with contradicting data, because otherwise no importer could detect it.
     fn write_note(&mut self, table: &mut String) {
         let [person, other] = [self.random_person(), self.random_person()].map(|at| self.listed[at].clone());
-        let name = if self.rng.below(3) == 0 { respelled(&person.name, &mut self.rng) } else { person.name.clone() };
+        let name =
+            if self.rng.next_below(3) == 0 { respelled(&person.name, &mut self.rng) } else { person.name.clone() };
         let Person { number, cpf, born, mark, .. } = &person;
-        let who = match self.rng.below(8) {
+        let who = match self.rng.next_below(8) {
             0 => format!("{number};;;"),
             1 => format!("{number};{name};;"),
             2 => format!(";{name};;"),
@@ -170,24 +175,25 @@ const FAMILY: &str = "da Silva,da Silva,da Silva,dos Santos,dos Santos,Oliveira,
 
 pub(super) async fn other_spellings_hold_back_at_most_25_of_5000_patients(world: &ClinicFixture) {
     let (software, mut rng) = (world.client_of("centro"), TestRng { state: 66 });
-    let pick =
-        |list: &'static str, rng: &mut TestRng| list.split(',').nth(rng.below(list.split(',').count() as u64) as usize);
+    let pick = |list: &'static str, rng: &mut TestRng| {
+        list.split(',').nth(rng.next_below(list.split(',').count() as u64) as usize)
+    };
     let (mut first, mut second, mut notes) = (PATIENTS.to_owned(), PATIENTS.to_owned(), NOTES.to_owned());
     for nth in 0..5_000_u32 {
-        let words =
-            [GIVEN, if rng.below(2) == 0 { GIVEN } else { FAMILY }, FAMILY].map(|list| pick(list, &mut rng).unwrap());
+        let words = [GIVEN, if rng.next_below(2) == 0 { GIVEN } else { FAMILY }, FAMILY]
+            .map(|list| pick(list, &mut rng).unwrap());
         let person = Person {
             mark: 0,
             number: nth.into(),
             name: words.join(" "),
-            cpf: if rng.below(4) == 0 { String::new() } else { cpf_with_check_digits(730_000_000 + nth) },
-            born: format!("{:02}/{:02}/{}", 1 + rng.below(28), 1 + rng.below(12), 1935 + rng.below(85)),
+            cpf: if rng.next_below(4) == 0 { String::new() } else { cpf_with_check_digits(730_000_000 + nth) },
+            born: format!("{:02}/{:02}/{}", 1 + rng.next_below(28), 1 + rng.next_below(12), 1935 + rng.next_below(85)),
             phone: format!("11 96000-{nth:04}"),
         };
-        let name = if rng.below(20) == 0 { respelled(&person.name, &mut rng) } else { person.name.clone() };
+        let name = if rng.next_below(20) == 0 { respelled(&person.name, &mut rng) } else { person.name.clone() };
         first += &person.row(&person.name);
         second += &person.row(&name);
-        let who = match rng.below(4) {
+        let who = match rng.next_below(4) {
             0 => format!(";{name};{};{}", person.cpf, person.born),
             _ => format!("{nth};{name};;"),
         };

@@ -41,7 +41,7 @@ fn signed_by_a_stranger(opened: &DecryptedArchive, patients: &[Id]) -> ErasureLi
     let erased = |patient: &Id| ErasedKey { key: *opened.key_of(*patient).id().as_bytes(), at_ms };
     let mut list = ErasureList {
         cluster_id: Id::from_bytes(*opened.cluster.as_bytes()),
-        cluster_key: signer.public(),
+        cluster_key: signer.public_key(),
         until_ms: at_ms,
         keys: patients.iter().map(erased).collect(),
         signature: Vec::new(),

@@ -232,7 +232,7 @@ impl ErasureTrial {
 
         if mail_server.is_some() {
             until("the e-mail with the list", || async {
-                let read = python(&self.clinic).args(["-c", SAVE_ATTACHMENT]).output().unwrap();
+                let read = python_command(&self.clinic).args(["-c", SAVE_ATTACHMENT]).output().unwrap();
                 if read.status.success() { Ok(()) } else { Err(read) }
             })
             .await;
@@ -274,7 +274,7 @@ impl ErasureTrial {
     #[track_caller]
     fn restore(&self, flags: &str) -> (serde_json::Value, usize) {
         self.clinic.run_expecting(0, "rm -rf novo");
-        let report = self.clinic.json(0, &self.clinic.restore_command("novo", flags));
+        let report = self.clinic.run_json(0, &self.clinic.restore_command("novo", flags));
         let finds = self.search.search_node(&self.clinic.path("centro"), &self.clinic.path("novo"));
         (report, finds.iter().map(|find| find.patient).collect::<BTreeSet<_>>().len())
     }
@@ -338,7 +338,7 @@ impl ErasureTrial {
         );
         self.clinic.world.cluster.start_node("centro").await;
         self.people.readmit(|_| true).await;
-        self.wait_for_warning(WarningState::Raised).await;
+        self.wait_for_list_warning(WarningState::Raised).await;
         let (software, officer) = (self.world().client_of("centro"), self.people.officer().await);
         charts::assert_all_read_back(&software, &self.erased).await;
         let unchecked = officer.get_erasure_list(Default::default()).await;
@@ -370,7 +370,7 @@ impl ErasureTrial {
         for patient in &self.erased {
             assert_eq!(refusal_code(read_name(&software, *patient).await), 1212);
         }
-        self.wait_for_warning(WarningState::Cleared).await;
+        self.wait_for_list_warning(WarningState::Cleared).await;
         let former = "centro (computador anterior, former computer)";
         let is_told = |places: Vec<&str>| !places.contains(&"centro") && places.contains(&former);
         wait_for_report(&self.operator(), signed.erasures[0], |signed| is_told(places_awaiting_purge(signed))).await;
@@ -424,7 +424,7 @@ impl ErasureTrial {
         assert_eq!(self.load_from_another_timeline(&self.others[2..4]).await, (1, 1));
     }
 
-    async fn wait_for_warning(&self, state: WarningState) {
+    async fn wait_for_list_warning(&self, state: WarningState) {
         let is_wanted = matches!(state, WarningState::Raised);
         until("the warning about the erasure list to change", || async {
             let warnings = self.world().cluster.status("centro").await.unwrap().warnings;
@@ -445,7 +445,7 @@ fn places_awaiting_purge(signed: &wire::GetErasureReportResponse) -> Vec<&str> {
     waiting.map(|place| place.name.rsplit('/').next().unwrap()).collect()
 }
 
-fn python(clinic: &BackupFixture) -> Command {
+fn python_command(clinic: &BackupFixture) -> Command {
     let mut python = Command::new("python3");
     python.current_dir(&clinic.terminal.directory);
     python
@@ -460,7 +460,11 @@ async fn mail_server(clinic: &BackupFixture) -> Option<ChildProcess> {
     let address = peer.rsplit_once(':').map(|(host, _)| format!("{host}:2525")).unwrap();
     let flags = "--tlscert centro/tls/node.crt --tlskey centro/tls/node.key -c aiosmtpd.handlers.Mailbox box";
     let server = ChildProcess {
-        child: python(clinic).args(["-m", "aiosmtpd", "-n", "-l", &address]).args(flags.split(' ')).spawn().unwrap(),
+        child: python_command(clinic)
+            .args(["-m", "aiosmtpd", "-n", "-l", &address])
+            .args(flags.split(' '))
+            .spawn()
+            .unwrap(),
     };
     until("the mail server", || tokio::net::TcpStream::connect(&address)).await;
     let set = format!(

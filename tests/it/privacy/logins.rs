@@ -59,7 +59,7 @@ async fn logins_lose_access_after_a_restore_reset_or_dismissal() {
 
     // The only manager loses her phone. The invitation that she had made is void, and her new login waits for the recovery key.
     let unused = invite(&people.manager().await, &clinic, "lucia").await;
-    let reset = clinic.json(0, &format!("{person} reset gerente"));
+    let reset = clinic.run_json(0, &format!("{person} reset gerente"));
     let token = reset["link"].as_str().unwrap().rsplit('/').next().unwrap().to_owned();
     let open = || web_app.get_invitation(wire::GetInvitationRequest { token: token.clone() });
     assert_eq!(refusal_code(enrol(web_app, unused).await), NO_LINK);

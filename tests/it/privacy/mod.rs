@@ -197,5 +197,5 @@ pub(crate) async fn wait_for_rotation(
 
 /// Whether `plantao todo` has this item.
 fn is_in_todo(clinic: &BackupFixture, id: &str) -> bool {
-    clinic.json(0, "plantao todo")["items"].as_array().unwrap().iter().any(|item| item["id"] == id)
+    clinic.run_json(0, "plantao todo")["items"].as_array().unwrap().iter().any(|item| item["id"] == id)
 }

@@ -61,7 +61,7 @@ async fn data_of_the_last_release_supports_rotation_erasure_and_restore() {
     let mut rotating =
         site.spawn(HERE, "plantao keys rotate --recovery-file papel.txt --new-recovery-file nova.txt --yes");
     wait_for_rotation(&operator, |_| true).await;
-    let people = people(web_app, &fs::read_to_string(released_data.join("factors")).unwrap());
+    let people = released_people(web_app, &fs::read_to_string(released_data.join("factors")).unwrap());
     people.confirm_rotation().await;
     rotating.expect_success();
 
@@ -94,7 +94,7 @@ async fn data_of_the_last_release_supports_rotation_erasure_and_restore() {
 }
 
 /// The release's officer and manager. Each line of `factors` has a login, an authenticator's key and a recovery code.
-fn people(web_app: Cluster, factors: &str) -> People {
+fn released_people(web_app: Cluster, factors: &str) -> People {
     let [manager, officer] = ["renata", "denise"]
         .map(|login| Vec::from_iter(factors.lines().find(|line| line.starts_with(login)).unwrap().split(' ')));
     let digit = |letter: u8| u64::from(if letter.is_ascii_digit() { letter - b'2' + 26 } else { letter - b'A' });

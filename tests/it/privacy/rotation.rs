@@ -242,7 +242,7 @@ impl RotationTrial {
     fn old_recovery_key_restores_only_data_from_before(&self) {
         let clinic = &self.clinic;
         let records = |code, into, flags: &str| {
-            clinic.json(code, &clinic.restore_command(into, flags))["counts"]["records"].as_u64()
+            clinic.run_json(code, &clinic.restore_command(into, flags))["counts"]["records"].as_u64()
         };
         // The extra record is the one that the clinic started with.
         let old = Some(self.stolen.len() as u64 + 1);
@@ -326,8 +326,10 @@ impl RotationTrial {
                 self.patients.len()
             );
             clinic.run_expecting(0, "diff -r -x trail.ndjson -x people.ndjson como-era extrato");
-            let restored = clinic
-                .json(0, &clinic.restore_command(&format!("de-{disk}"), &from).replace("papel.txt", "terceira.txt"));
+            let restored = clinic.run_json(
+                0,
+                &clinic.restore_command(&format!("de-{disk}"), &from).replace("papel.txt", "terceira.txt"),
+            );
             assert!(restored["lost"] == serde_json::json!([]) && restored["erased_patients"] == 0, "{restored}");
         }
         for recovery_key in ["papel.txt", "segunda.txt"] {
@@ -378,7 +380,7 @@ impl RotationTrial {
         }
         charts::assert_copies_proven(clinic).await;
         assert_eq!(
-            clinic.json(0, &charts::operator_command(self.world(), "keys status"))["keys"]["rotation"]["may_destroy_old_paper"],
+            clinic.run_json(0, &charts::operator_command(self.world(), "keys status"))["keys"]["rotation"]["may_destroy_old_paper"],
             true
         );
     }

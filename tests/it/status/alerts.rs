@@ -1,6 +1,6 @@
 //! Alerts reach each recipient, cover the web apps, and report changes that could hide a takeover.
 
-use super::leader;
+use super::leader_name;
 use plantao_test_harness::site::{OFFICE, RunningCommand, SimulatedSite, issue_program_command};
 use plantao_test_harness::wait::eventually;
 use plantao_test_needs::has_python;
@@ -82,7 +82,7 @@ fn each_recipient_gets_one_email_per_fault_or_sensitive_change() {
     site.repeat_until("jardins", "cat $(find . -name pages)", 0, ":7443");
     site.repeat_until(OFFICE, "plantao notice retire-page jardins", 6, "PLT-2346");
 
-    let next = if leader(&site) == "centro" { "jardins" } else { "centro" };
+    let next = if leader_name(&site) == "centro" { "jardins" } else { "centro" };
     kill_web_app(&mut site);
     site.repeat_until(OFFICE, "plantao status --check", 4, ":7443 parou");
     site.repeat_until(OFFICE, "plantao doctor", 4, "D26");

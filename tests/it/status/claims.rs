@@ -1,7 +1,7 @@
 //! Health claims and their e-mails, with the default `notices.after`. `chaos half-dead` compares them with an outside observer.
 
 use super::alerts::mail_server;
-use super::leader;
+use super::leader_name;
 use plantao_test_harness::clinic::gallery::sample_png;
 use plantao_test_harness::site::{OFFICE, RunningCommand, SimulatedSite, issue_program_command};
 use plantao_test_harness::wait::{DEFAULT_TIMEOUT, eventually};
@@ -32,7 +32,7 @@ fn wait_for_claim(site: &SimulatedSite, claim: &str, states: &[&str]) {
     });
 }
 
-fn mails(site: &SimulatedSite) -> String {
+fn read_mails(site: &SimulatedSite) -> String {
     std::fs::read_to_string(site.path("centro/mails")).unwrap_or_default()
 }
 
@@ -43,9 +43,9 @@ fn routine_restarts_raise_no_alarm_but_a_crash_loop_does() {
     for node in ["centro", "jardins", "cofre"] {
         site.stop(node, Signal::TERM);
         site.start(node);
-        leader(&site);
+        leader_name(&site);
     }
-    let other = if leader(&site) == "centro" { "jardins" } else { "centro" };
+    let other = if leader_name(&site) == "centro" { "jardins" } else { "centro" };
     site.repeat_until(OFFICE, &format!("plantao switchover --to {other} --reason teste --yes"), 0, "");
     site.signal("centro", Signal::STOP);
     sleep(Duration::from_secs(20));
@@ -53,7 +53,7 @@ fn routine_restarts_raise_no_alarm_but_a_crash_loop_does() {
     wait_for_claim(&site, "spare", &["holds"]);
     // An alarm would come within this time.
     sleep(Duration::from_secs(50));
-    assert_eq!(mails(&site), "");
+    assert_eq!(read_mails(&site), "");
 
     for _ in 0..7 {
         site.stop("jardins", Signal::KILL);
@@ -64,7 +64,7 @@ fn routine_restarts_raise_no_alarm_but_a_crash_loop_does() {
     site.repeat_until(OFFICE, "plantao status --check", 4, "jardins: reiniciou");
     site.repeat_until(OFFICE, "plantao todo", 0, "reiniciou");
     wait_for_claim(&site, "spare", &["fails"]);
-    assert!(mails(&site).lines().count() == 1 && mails(&site).contains("jardins"), "{}", mails(&site));
+    assert!(read_mails(&site).lines().count() == 1 && read_mails(&site).contains("jardins"), "{}", read_mails(&site));
     wait_for_claim(&site, "spare", &["holds"]);
     site.repeat_until("centro", "cat mails", 0, "Resolvido: jardins");
 }
@@ -74,9 +74,9 @@ fn routine_restarts_raise_no_alarm_but_a_crash_loop_does() {
 fn unreachable_mail_server_is_a_fault_and_stops_monitor_pings() {
     let Some((mut site, smtp)) = start_clinic_with_mail() else { return };
     let set = format!("plantao notice set --monitor http://{}:3001", site.address("centro"));
-    assert_eq!(mails(&site), "", "the daily check sends no message");
+    assert_eq!(read_mails(&site), "", "the daily check sends no message");
     site.run(OFFICE, "plantao notice test");
-    assert_eq!(mails(&site).matches("Teste de aviso").count(), 3);
+    assert_eq!(read_mails(&site).matches("Teste de aviso").count(), 3);
 
     let monitor = site.spawn(
         "centro",

@@ -1,6 +1,6 @@
 //! E-mail, against a real SMTP server with STARTTLS or implicit TLS.
 
-use super::leader;
+use super::leader_name;
 use plantao_test_harness::machine::clocks::{FAKETIME, has_faketime};
 use plantao_test_harness::site::{OFFICE, RunningCommand, SimulatedSite};
 use plantao_test_harness::wait::eventually;
@@ -139,7 +139,7 @@ fn incident_sends_one_mail_at_start_and_one_at_end() {
     let refused = site.repeat_until(OFFICE, "plantao notice test --node centro", 6, "550");
     assert!(refused.contains("centro: "), "{refused}");
     expect_mails(&site, &["a configuração dos avisos por e-mail foi alterada", "Teste de aviso"]);
-    let dead = leader(&site);
+    let dead = leader_name(&site);
     site.stop(&dead, Signal::KILL);
     assert!(expect_mails(&site, &[&format!("{dead} não responde")]).contains("A clínica pode trabalhar? Sim"));
 
@@ -147,7 +147,7 @@ fn incident_sends_one_mail_at_start_and_one_at_end() {
     drop(smtp);
     site.start(&dead);
     site.repeat_until(OFFICE, "plantao notice show", 0, "Aguardando envio: Resolvido");
-    let author = leader(&site);
+    let author = leader_name(&site);
     site.stop(&author, Signal::KILL);
     site.start(&author);
     let _smtp = start_smtp_server(&site);

@@ -1,7 +1,7 @@
 //! One pair of commands services a server, and silences only that server's absence.
 
 use super::alerts::{expect_recipients, kill_web_app, mail_server, recipients};
-use super::leader;
+use super::leader_name;
 use plantao_test_harness::site::{OFFICE, SimulatedSite};
 use plantao_test_needs::has_python;
 use rustix::process::Signal;
@@ -18,7 +18,7 @@ fn maintenance_on_the_leader_silences_only_that_nodes_alerts() {
     site.run(OFFICE, "plantao notice set --smtp 10.0.0.1:2525 --security none --from a@c.example --to dona@c.example");
     site.repeat_until("jardins", "cat $(find . -name pages)", 0, ":7443");
     site.repeat_until(OFFICE, "plantao switchover --to centro --reason teste --yes", 0, "");
-    assert_eq!(leader(&site), "centro");
+    assert_eq!(leader_name(&site), "centro");
     let start = |node: &str| format!("plantao maintenance start {node} --until 1h --yes");
 
     site.repeat_until(OFFICE, &start("centro"), 0, "pode desligar centro");

@@ -15,7 +15,7 @@ use rustix::process::Signal;
 use serde_json::Value;
 use std::time::{Duration, Instant};
 
-fn leader(site: &SimulatedSite) -> String {
+fn leader_name(site: &SimulatedSite) -> String {
     let status: Value =
         serde_json::from_str(&site.repeat_until(OFFICE, "plantao status --check -o json", 0, "")).unwrap();
     status["nodes"].as_array().unwrap().iter().find(|node| node["role"] == "leader").unwrap()["name"]
@@ -52,7 +52,7 @@ fn status_stays_accurate_during_twenty_kills_and_switchovers() {
     let (mut seen, mut longest_round) = (String::new(), Duration::ZERO);
     for round in 0..20 {
         let began = Instant::now();
-        let dying = leader(&site);
+        let dying = leader_name(&site);
         // A killed leader is replaced within milliseconds. Only a frozen one makes the election visible.
         site.signal(&dying, if round % 5 == 0 { Signal::STOP } else { Signal::KILL });
         let during = site.run(OFFICE, "plantao status -o jsonl");
@@ -60,7 +60,7 @@ fn status_stays_accurate_during_twenty_kills_and_switchovers() {
         seen += &during;
         site.stop(&dying, Signal::KILL);
         site.start(&dying);
-        let other = if leader(&site) == "centro" { "jardins" } else { "centro" };
+        let other = if leader_name(&site) == "centro" { "jardins" } else { "centro" };
         let moved = site.repeat_until(OFFICE, &format!("plantao switchover --to {other} --reason teste --yes"), 0, "");
         assert!(!moved.contains("PLT-2303") && !moved.contains("PLT-2304") && !moved.contains("QUÓRUM"), "{moved}");
         longest_round = longest_round.max(began.elapsed());

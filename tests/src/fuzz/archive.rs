@@ -36,7 +36,7 @@ pub(super) mod erasure_list {
     fn signed_erasure_list(count: u8) -> ErasureList {
         let signer = ArchiveSigner::from_seed(&[7; 32]);
         let keys = (0..count).map(|n| ErasedKey { key: [n; 16], at_ms: 1_797_000_000_250 + i64::from(n) }).collect();
-        let (cluster_id, cluster_key) = (Id::from_bytes([3; 16]), signer.public());
+        let (cluster_id, cluster_key) = (Id::from_bytes([3; 16]), signer.public_key());
         let list = ErasureList { cluster_id, cluster_key, until_ms: 1_798_000_000_000, keys, signature: Vec::new() };
         ErasureList { signature: signer.sign(list.signed_text().as_bytes()), ..list }
     }

@@ -318,7 +318,7 @@ pub(super) mod log_file {
         while !input.is_exhausted() {
             let number = usize::from(input.byte()) % files.len();
             let (_, bytes) = &mut files[number];
-            let at = input.number() % bytes.len();
+            let at = input.next_u16() % bytes.len();
             bytes[at] ^= input.byte();
         }
         let pairs = || files.iter().zip(&base.files).flat_map(|((_, now), (_, before))| now.iter().zip(before));

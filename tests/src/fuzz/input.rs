@@ -18,7 +18,7 @@ impl<'a> Input<'a> {
         array
     }
 
-    pub(super) fn number(&mut self) -> usize {
+    pub(super) fn next_u16(&mut self) -> usize {
         usize::from(u16::from_be_bytes(self.array()))
     }
 
@@ -38,7 +38,7 @@ impl<'a> Input<'a> {
     pub(super) fn damage(mut self, bytes: &mut [u8]) -> bool {
         let before = bytes.to_vec();
         while !self.is_exhausted() && !bytes.is_empty() {
-            let at = self.number() % bytes.len();
+            let at = self.next_u16() % bytes.len();
             bytes[at] ^= self.byte();
         }
         bytes != before

@@ -14,7 +14,7 @@ impl MutationRng {
         z ^ (z >> 31)
     }
 
-    fn below(&mut self, bound: usize) -> usize {
+    fn next_below(&mut self, bound: usize) -> usize {
         usize::try_from(self.next() % bound.max(1) as u64).unwrap_or_default()
     }
 }
@@ -41,22 +41,22 @@ impl Iterator for Mutations<'_> {
     fn next(&mut self) -> Option<Vec<u8>> {
         let draw = &mut self.draw;
         let mut bytes = self.of.to_vec();
-        for _ in 0..=draw.below(3) {
-            let at = draw.below(bytes.len());
-            match draw.below(8) {
-                0 | 1 if !bytes.is_empty() => bytes[at] ^= 1 << draw.below(8),
-                2 if !bytes.is_empty() => bytes[at] = [0, 1, 0x7f, 0x80, 0xff][draw.below(5)],
+        for _ in 0..=draw.next_below(3) {
+            let at = draw.next_below(bytes.len());
+            match draw.next_below(8) {
+                0 | 1 if !bytes.is_empty() => bytes[at] ^= 1 << draw.next_below(8),
+                2 if !bytes.is_empty() => bytes[at] = [0, 1, 0x7f, 0x80, 0xff][draw.next_below(5)],
                 3 if !bytes.is_empty() => drop(bytes.remove(at)),
                 4 => bytes.insert(at, draw.next().to_le_bytes()[0]),
                 5 => bytes.truncate(at),
                 6 if !bytes.is_empty() => {
-                    let end = (at + 1 + draw.below(16)).min(bytes.len());
+                    let end = (at + 1 + draw.next_below(16)).min(bytes.len());
                     let piece = bytes[at..end].to_vec();
-                    let to = draw.below(bytes.len());
+                    let to = draw.next_below(bytes.len());
                     bytes.splice(to..to, piece);
                 }
                 _ => {
-                    let from = draw.below(self.other.len());
+                    let from = draw.next_below(self.other.len());
                     bytes.truncate(at);
                     bytes.extend_from_slice(&self.other[from.min(self.other.len())..]);
                 }

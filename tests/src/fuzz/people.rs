@@ -3,7 +3,7 @@
 use plantao_node::fuzzing;
 
 /// Writes one input to a temporary file, in memory if the machine allows it.
-fn file(text: &[u8]) -> tempfile::NamedTempFile {
+fn write_temp_file(text: &[u8]) -> tempfile::NamedTempFile {
     let memory = std::path::Path::new("/dev/shm");
     let file = if memory.is_dir() { tempfile::NamedTempFile::new_in(memory) } else { tempfile::NamedTempFile::new() };
     let file = file.unwrap();
@@ -30,7 +30,7 @@ pub(super) mod node_configuration {
         let Ok(text) = std::str::from_utf8(data) else { return };
         let (flags, lines): (Vec<&str>, Vec<&str>) = text.lines().partition(|line| line.starts_with("--set "));
         let flags: Vec<String> = flags.iter().map(|line| line["--set ".len()..].to_owned()).collect();
-        let file = file(lines.join("\n").as_bytes());
+        let file = write_temp_file(lines.join("\n").as_bytes());
         let environment = BTreeMap::new();
         let load =
             || config::load_config(&ConfigSources { file: file.path(), environment: &environment, flags: &flags });
@@ -70,7 +70,7 @@ pub(super) mod contexts {
     }
 
     pub(crate) fn run(data: &[u8]) {
-        let file = file(data);
+        let file = write_temp_file(data);
         let Ok(read) = ContextsFile::load(file.path()) else { return };
         let saved = tempfile::tempdir_in(file.path().parent().unwrap()).unwrap();
         let path = saved.path().join("config.toml");

@@ -113,7 +113,7 @@ pub(super) mod row {
             check(value, |bytes| kind.reencode(bytes));
         }
         // A node's journal encodes its notes like rows.
-        check(value, ReencodedValue::of::<ReadNote>);
+        check(value, ReencodedValue::from_bytes::<ReadNote>);
     }
 
     fn check(value: &[u8], reencode: impl Fn(&[u8]) -> Result<ReencodedValue, codec::DecodeError>) {

@@ -62,7 +62,7 @@ pub(super) mod snapshot {
     fn offer_raw_parts(mut input: Input<'_>) {
         let mut parts = Vec::new();
         while !input.is_exhausted() {
-            let length = input.number();
+            let length = input.next_u16();
             parts.push(input.take(length));
         }
         let id = parts.first().and_then(|part| part.get(2..18)?.try_into().ok()).unwrap_or_default();

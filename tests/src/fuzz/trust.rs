@@ -25,7 +25,7 @@ struct TlsFixture {
     credentials: Credentials,
 }
 
-fn trust() -> &'static TlsFixture {
+fn tls_fixture() -> &'static TlsFixture {
     static TRUST: OnceLock<TlsFixture> = OnceLock::new();
     TRUST.get_or_init(|| {
         let directory = tempfile::tempdir().unwrap();
@@ -53,7 +53,7 @@ fn mutate_pem(mut input: Input<'_>, pem: &[u8]) -> Vec<u8> {
     const SIGNS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     let mut changed = pem.to_vec();
     while !input.is_exhausted() {
-        let at = input.number() % changed.len();
+        let at = input.next_u16() % changed.len();
         match input.byte() {
             255 => changed.truncate(at.max(1)),
             254 => changed.insert(at, b'\n'),
@@ -68,8 +68,8 @@ pub(super) mod certificate {
     use super::*;
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
-        let certified = trust().credentials.certified_key();
-        let root = trust().credentials.root_certificates()[0].to_vec();
+        let certified = tls_fixture().credentials.certified_key();
+        let root = tls_fixture().credentials.root_certificates()[0].to_vec();
         let ca_dir = tempfile::tempdir().unwrap();
         let ca = CertificateAuthority::create(&"rede".parse().unwrap(), ca_dir.path(), now()).unwrap();
         let uris: [&[&str]; 3] =
@@ -143,7 +143,7 @@ pub(super) mod credentials {
     }
 
     pub(crate) fn run(data: &[u8]) {
-        let fixture = trust();
+        let fixture = tls_fixture();
         let mut input = Input { rest: data };
         let (mut leaf, mut key, mut roots) = (fixture.leaf.clone(), fixture.key.clone(), fixture.roots.clone());
         match input.byte() % 6 {
@@ -184,7 +184,7 @@ pub(super) mod revocations {
     }
 
     pub(crate) fn run(data: &[u8]) {
-        let fixture = trust();
+        let fixture = tls_fixture();
         let mut input = Input { rest: data };
         let file = if input.byte() == 0 { mutate_pem(input, &fixture.lists) } else { input.rest.to_vec() };
         let roots = fixture.credentials.root_certificates();
@@ -192,9 +192,9 @@ pub(super) mod revocations {
             return assert_ne!(file, fixture.lists, "a good list is refused");
         };
         let certified = fixture.credentials.certified_key();
-        let taken_back = CertificateId::of(&certified.cert[0]).unwrap();
+        let taken_back = CertificateId::from_der(&certified.cert[0]).unwrap();
         assert!(list.is_revoked(&taken_back), "a list that names nobody is taken");
-        assert_eq!((list.len(), list.number()), (1, 1));
+        assert_eq!((list.len(), list.crl_number()), (1, 1));
         assert!(list.check_may_replace(&list, roots).is_ok());
         assert!(RevocationList::from_pem(&file, &[]).is_err(), "a list of a root that nobody trusts counts");
     }
@@ -219,7 +219,7 @@ pub(super) mod identity_name {
         let Ok(text) = std::str::from_utf8(data) else { return };
         let Ok(identity) = text.parse::<Identity>() else { return };
         assert_eq!(identity.to_string(), text, "one identity, one spelling");
-        assert_eq!(identity.is_node(), identity.kind().is_none());
+        assert_eq!(identity.is_node(), identity.role().is_none());
         assert!(identity.node_id() != Some(0));
         assert!(text.is_ascii() && !text.contains([' ', '\n', '%']));
     }

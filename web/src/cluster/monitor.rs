@@ -148,7 +148,9 @@ impl ClusterMonitor {
     /// Fetches new root certificates and a new certificate from the unit's node. A silent node changes nothing.
     async fn refresh_certificates(&self, follower: &mut WebAppTlsUpdater) -> anyhow::Result<()> {
         let current = self.tls.credentials();
-        let Ok(answer) = self.node(0)?.follow_root(follower.request(&current)?).await else { return Ok(()) };
+        let Ok(answer) = self.node_client(0)?.follow_root(follower.next_request(&current)?).await else {
+            return Ok(());
+        };
         if let Some(credentials) = follower.install(&current, &answer, time::now())? {
             crate::log(format_args!(
                 "the root certificate is being rotated: certificate {} is in use",
@@ -269,12 +271,12 @@ impl ClusterMonitor {
     async fn poll_node(&self, index: usize) -> anyhow::Result<GetConditionResponse> {
         let web_app_address = if index == 0 { self.address.clone() } else { String::new() };
         Ok(self
-            .node(index)?
+            .node_client(index)?
             .get_condition(GetConditionRequest { changes_after: self.index, page_address: web_app_address })
             .await?)
     }
 
-    fn node(&self, index: usize) -> anyhow::Result<Cluster> {
+    fn node_client(&self, index: usize) -> anyhow::Result<Cluster> {
         let nodes = self.cluster_view.borrow().nodes.clone();
         // A deadline of zero means a single attempt.
         let once =
@@ -404,7 +406,7 @@ pub(crate) fn load_credentials(paths: &CredentialsPaths) -> anyhow::Result<Arc<C
             error => anyhow::Error::new(error).context(advice),
         })?;
     TIME_FLOOR.set(floor);
-    ensure!(credentials.leaf().identity.kind() == Some(ClientRole::Web), advice);
+    ensure!(credentials.leaf().identity.role() == Some(ClientRole::Web), advice);
     Ok(Arc::new(credentials))
 }
 

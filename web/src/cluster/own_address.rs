@@ -56,12 +56,12 @@ impl AddressChecker {
     /// Records that a request has arrived with this host and port.
     pub(crate) fn record_request_host(&self, authority: &str) {
         if authority == self.address || self.address.strip_suffix(":443") == Some(authority) {
-            self.known().requested_at = Some(Instant::now());
+            self.lock_cache().requested_at = Some(Instant::now());
         }
     }
 
     pub(crate) fn claims(&self) -> Vec<Claim> {
-        self.known().claims.clone()
+        self.lock_cache().claims.clone()
     }
 
     /// Keeps checking the address and reporting it to the node. Never returns.
@@ -75,14 +75,14 @@ impl AddressChecker {
                 };
                 // The monitor logs why a node does not answer.
                 let answer = node.report_address(report).await.unwrap_or_default();
-                self.known().claims = answer.claims;
+                self.lock_cache().claims = answer.claims;
             }
         };
         tokio::join!(self.check_periodically(&app.options), reporting);
     }
 
     fn build_report(&self) -> Option<ReportAddressRequest> {
-        let cache = self.known();
+        let cache = self.lock_cache();
         let (finding, at) = match (cache.checked?, cache.requested_at) {
             ((Finding::Unspecified, _), Some(at)) => (Finding::LeadsHere, at),
             (checked, _) => checked,
@@ -103,7 +103,7 @@ impl AddressChecker {
             let resolved = timeout(STEP_TIME_MAX, tokio::net::lookup_host(&self.address)).await;
             let resolved = Vec::from_iter(resolved.into_iter().flatten().flatten());
             // A new name that does not resolve to this server counts as a mistake, until a request arrives under that name.
-            if last_own.take_if(|own| *own != self.address && self.known().requested_at.is_some()).is_some() {
+            if last_own.take_if(|own| *own != self.address && self.lock_cache().requested_at.is_some()).is_some() {
                 let _ = std::fs::remove_file(&file);
             }
             let finding = match self.try_handshake(&resolved).await {
@@ -116,8 +116,9 @@ impl AddressChecker {
                 // Without the file, a restart leaves the address unchecked, and never confirmed.
                 let _ = std::fs::write(&file, &self.address);
             }
-            self.known().local = resolved.into_iter().chain(UNROUTED_ADDRESS.parse()).find_map(local_address_towards);
-            let former = self.known().checked.replace((finding, Instant::now())).map(|(former, _)| former);
+            self.lock_cache().local =
+                resolved.into_iter().chain(UNROUTED_ADDRESS.parse()).find_map(local_address_towards);
+            let former = self.lock_cache().checked.replace((finding, Instant::now())).map(|(former, _)| former);
             if former != Some(finding) && !matches!(finding, Finding::LeadsHere | Finding::Unspecified) {
                 crate::log(format_args!(
                     "warning: the address {} does not lead to this web app; see plantao status",
@@ -146,7 +147,7 @@ impl AddressChecker {
         finding
     }
 
-    fn known(&self) -> MutexGuard<'_, AddressCache> {
+    fn lock_cache(&self) -> MutexGuard<'_, AddressCache> {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -23,13 +23,13 @@ impl SavedTime {
     /// Sets the time floor from the file. Without the file, a restart trusts the clock until the node answers.
     pub(crate) fn load(options: &Options) -> Self {
         let file = options.dir.join("time");
-        TIME_FLOOR.set(std::fs::read_to_string(&file).ok().and_then(|text| time(text.trim().parse().ok()?)));
+        TIME_FLOOR.set(std::fs::read_to_string(&file).ok().and_then(|text| to_system_time(text.trim().parse().ok()?)));
         Self { file, saved: None, saving: None }
     }
 
     /// Adopts the time floor that a node reported, and saves it when due. A value of 0 is ignored.
     pub(crate) fn update(&mut self, floor_ms: i64) {
-        let Some(floor) = time(floor_ms) else { return };
+        let Some(floor) = to_system_time(floor_ms) else { return };
         TIME_FLOOR.set(Some(floor));
         if let Some(saving) = &mut self.saving {
             let Some(result) = saving.now_or_never() else { return };
@@ -61,6 +61,6 @@ fn save(path: &Path, floor_ms: i64) -> io::Result<()> {
     std::fs::rename(draft, path)
 }
 
-fn time(ms: i64) -> Option<SystemTime> {
+fn to_system_time(ms: i64) -> Option<SystemTime> {
     UNIX_EPOCH.checked_add(Duration::from_millis(u64::try_from(ms).ok().filter(|ms| *ms > 0)?))
 }

@@ -31,13 +31,13 @@ impl FormFields {
         Self { pairs: pairs.collect() }
     }
 
-    pub(crate) fn all(&self, name: &'static str) -> impl Iterator<Item = &str> {
+    pub(crate) fn get_all(&self, name: &'static str) -> impl Iterator<Item = &str> {
         self.pairs.iter().filter(move |(key, _)| key == name).map(|(_, value)| value.as_str())
     }
 
     /// Returns the field's value, or an empty string if the field is missing.
     pub(crate) fn get(&self, name: &'static str) -> &str {
-        self.all(name).next().unwrap_or_default()
+        self.get_all(name).next().unwrap_or_default()
     }
 
     /// Looks up a field whose name is built at run time. Returns `None` if the field is missing.
@@ -50,7 +50,7 @@ impl FormFields {
     }
 
     pub(crate) fn parsed<T: FromStr>(&self, name: &'static str) -> Result<T, Problem> {
-        self.get(name).parse().map_err(|_| Problem::field(name))
+        self.get(name).parse().map_err(|_| Problem::bad_field(name))
     }
 
     pub(crate) fn id(&self, name: &'static str) -> Result<Bytes, Problem> {

@@ -29,7 +29,7 @@ impl Problem {
         Self::new(StatusCode::UNPROCESSABLE_ENTITY, what, "Corrija e tente de novo.")
     }
 
-    pub(crate) fn field(name: &str) -> Self {
+    pub(crate) fn bad_field(name: &str) -> Self {
         Self::invalid(&format!("O campo “{name}” está vazio ou não foi entendido."))
     }
 
@@ -98,13 +98,13 @@ impl From<Error> for Problem {
             (Error::Invalid(answer), _) => Self::invalid(&Lang::PtBr.say(&answer.text)),
             (Error::NotFound(_), _) => Self::not_found(),
             (Error::Refused(_) | Error::Denied(_), Some(code)) if code.number != code::DENIED => {
-                let is_for_operators = ["plantao", "--"].iter().any(|word| code.fix(Lang::PtBr).contains(word));
+                let is_for_operators = ["plantao", "--"].iter().any(|word| code.remedy(Lang::PtBr).contains(word));
                 let fix = if is_for_operators {
                     "Confira os dados. Se continuar, informe o código à TI."
                 } else {
-                    code.fix(Lang::PtBr)
+                    code.remedy(Lang::PtBr)
                 };
-                Self::new(StatusCode::UNPROCESSABLE_ENTITY, code.what(Lang::PtBr), fix)
+                Self::new(StatusCode::UNPROCESSABLE_ENTITY, code.description(Lang::PtBr), fix)
             }
             (Error::Refused(_) | Error::Denied(_), _) => Self::denied(),
             _ => Self::unavailable(),

@@ -106,16 +106,16 @@ impl Zone {
     }
 
     /// Returns the wall-clock minute of `ms` within `day`. Times on other days are clamped to the day's start or end.
-    pub(crate) fn minute(&self, day: Date, ms: i64) -> i64 {
+    pub(crate) fn minute_of_day(&self, day: Date, ms: i64) -> i64 {
         self.civil_time(ms).duration_since(day.into()).as_mins().clamp(0, DAY_MINUTES)
     }
 
     pub(crate) fn to_instant_ms(&self, day: Date, time: Time) -> Result<i64, Problem> {
-        self.0.to_timestamp(day.to_datetime(time)).map(Timestamp::as_millisecond).map_err(|_| Problem::field("dia"))
+        self.0.to_timestamp(day.to_datetime(time)).map(Timestamp::as_millisecond).map_err(|_| Problem::bad_field("dia"))
     }
 
     /// `count` whole days from `first` on.
-    pub(crate) fn days(&self, first: Date, count: i8) -> Result<Range<i64>, Problem> {
+    pub(crate) fn days_range_ms(&self, first: Date, count: i8) -> Result<Range<i64>, Problem> {
         Ok(self.to_instant_ms(first, Time::MIN)?..self.to_instant_ms(add_days(first, count), Time::MIN)?)
     }
 
@@ -157,7 +157,7 @@ pub(crate) fn add_days(day: Date, days: i8) -> Date {
 }
 
 /// "08:30" for a minute of the day.
-pub(crate) fn clock(minute: i64) -> String {
+pub(crate) fn format_minute(minute: i64) -> String {
     format!("{:02}:{:02}", minute / 60, minute % 60)
 }
 

@@ -59,7 +59,7 @@ impl AccessControl {
     ) -> Result<(CallingProgram, QueuePermits), FhirError> {
         let client = nodes.with_token(token).ok_or_else(FhirError::no_token)?;
         let digest = sha256_of(token.as_bytes());
-        let remembered = self.known().get(&digest).cloned();
+        let remembered = self.lock_cache().get(&digest).cloned();
         let mut known = match remembered {
             Some(known) => known,
             None => {
@@ -77,12 +77,12 @@ impl AccessControl {
     async fn fetch_context(&self, client: &Cluster, digest: [u8; 32]) -> Result<CachedAccess, FhirError> {
         let context = match ProgramContext::fetch(client).await {
             Err(issue) if matches!(issue.status, 400 | 401) => {
-                self.known().remove(&digest);
+                self.lock_cache().remove(&digest);
                 return Err(FhirError::no_token());
             }
             fetched_at => Arc::new(fetched_at?),
         };
-        let mut all = self.known();
+        let mut all = self.lock_cache();
         if all.len() >= TOKENS_MAX {
             let oldest = all.values().map(|known| known.fetched_at).min();
             all.retain(|_, known| Some(known.fetched_at) != oldest);
@@ -92,7 +92,7 @@ impl AccessControl {
         Ok(known)
     }
 
-    fn known(&self) -> MutexGuard<'_, HashMap<[u8; 32], CachedAccess>> {
+    fn lock_cache(&self) -> MutexGuard<'_, HashMap<[u8; 32], CachedAccess>> {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -116,7 +116,7 @@ impl ProgramQueues {
     pub(super) async fn acquire(&self, program: &[u8]) -> Result<QueuePermits, FhirError> {
         let busy =
             || FhirError::new(429, "too many of your requests are under way, and this one was not done", self.advice);
-        let Some(queue) = self.queue(program) else {
+        let Some(queue) = self.semaphore_of(program) else {
             // The refusal is delayed, because a client that retries at once would keep the web app busy.
             tokio::time::sleep(Duration::from_millis(200)).await;
             return Err(busy());
@@ -131,7 +131,7 @@ impl ProgramQueues {
     }
 
     /// Returns the program's semaphore, or `None` if its queue is full. Each running or queued request holds one reference.
-    fn queue(&self, program: &[u8]) -> Option<Arc<Semaphore>> {
+    fn semaphore_of(&self, program: &[u8]) -> Option<Arc<Semaphore>> {
         let mut own = self.own.lock().unwrap_or_else(PoisonError::into_inner);
         own.retain(|_, queue| queue.strong_count() > 0);
         if let Some(queue) = own.get(program).and_then(Weak::upgrade) {

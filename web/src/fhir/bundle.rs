@@ -71,7 +71,7 @@ async fn run_batch(program: &CallingProgram, entries: Vec<ResourceMembers>) -> V
                 if is_full {
                     reply.resource.clear();
                 }
-                reply.entry()
+                reply.to_bundle_entry()
             }
             Err(issue) => {
                 is_cluster_lost = issue.status >= 503;
@@ -90,5 +90,5 @@ async fn run_transaction(program: &CallingProgram, entries: Vec<ResourceMembers>
         sent.map(|sent| (full_url, sent)).map_err(|issue| issue.in_bundle_entry(index))
     });
     let sent = sent.collect::<Result<Vec<_>, _>>()?;
-    Ok(write::transaction(program, &sent).await?.iter().map(FhirReply::entry).collect())
+    Ok(write::write_transaction(program, &sent).await?.iter().map(FhirReply::to_bundle_entry).collect())
 }

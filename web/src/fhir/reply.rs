@@ -71,7 +71,7 @@ impl FhirReply {
     }
 
     /// Renders this reply as an entry in the response to a batch or a transaction.
-    pub(super) fn entry(&self) -> String {
+    pub(super) fn to_bundle_entry(&self) -> String {
         let mut response = json!({ "status": self.status.to_string() });
         if let Some((path, version)) = &self.stored {
             (response["etag"], response["location"]) =
@@ -80,7 +80,7 @@ impl FhirReply {
         if let Some(at) = self.last_modified() {
             response["lastModified"] = at.to_string().into();
         }
-        entry(&json!({ "response": response }), &self.resource)
+        bundle_entry(&json!({ "response": response }), &self.resource)
     }
 }
 
@@ -89,7 +89,7 @@ fn etag(version: u32) -> String {
 }
 
 /// An empty `resource` is left out.
-pub(super) fn entry(members: &Value, resource: &str) -> String {
+pub(super) fn bundle_entry(members: &Value, resource: &str) -> String {
     if resource.is_empty() { members.to_string() } else { append_json_member(members, "resource", resource) }
 }
 

@@ -5,7 +5,7 @@ use super::issue::FhirError;
 use super::metadata::{ResourceFamily, ResourceType};
 use super::program::{CallingProgram, StoredObject};
 use super::query::SearchQuery;
-use super::reply::{FhirReply, entry};
+use super::reply::{FhirReply, bundle_entry};
 use super::search_page::SearchPage;
 use plantao_client::Id;
 use plantao_fhir::readable::gap_sentences;
@@ -60,7 +60,7 @@ pub(super) async fn search_history(program: &CallingProgram, query: &SearchQuery
         let (method, status) = if resource.is_empty() { ("DELETE", "204") } else { ("PUT", "200") };
         let address = format!("{}/{path}", program.base);
         let request = json!({ "method": method, "url": path });
-        entry(&json!({ "fullUrl": address, "request": request, "response": { "status": status } }), resource)
+        bundle_entry(&json!({ "fullUrl": address, "request": request, "response": { "status": status } }), resource)
     });
     page.bundle("history", &format!("{}/_history", program.base), query, &Vec::from_iter(entries))
 }
@@ -139,7 +139,7 @@ async fn search_by_id(program: &CallingProgram, kind: &str, query: &SearchQuery)
     objects.retain(|one| one.content.is_some());
     let total = Some(u32::from(!objects.is_empty()));
     objects.truncate(query.page()?.size as usize);
-    Ok(SearchPage { total, resources: resources(program, objects), ..SearchPage::default() })
+    Ok(SearchPage { total, resources: render_resources(program, objects), ..SearchPage::default() })
 }
 
 async fn fetch_search_page(
@@ -182,7 +182,7 @@ async fn fetch_search_page(
             .map(|id| format!("Your copy of the chart of Patient/{id} may be incomplete. Its $everything says why.")),
     );
     Ok(SearchPage {
-        resources: resources(program, page.objects),
+        resources: render_resources(program, page.objects),
         next: page.next_page_token,
         // Stock clients drop the warning, and would take a total of 0 for "no allergy".
         total: page.total.filter(|_| warnings.is_empty()),
@@ -191,7 +191,7 @@ async fn fetch_search_page(
     })
 }
 
-fn resources(program: &CallingProgram, objects: Vec<v1::Selected>) -> Vec<(String, String)> {
+fn render_resources(program: &CallingProgram, objects: Vec<v1::Selected>) -> Vec<(String, String)> {
     let resource = |v1::Selected { r#type: kind, id, changed_ms, content }| {
         let id = Id::from_wire(&id).ok()?;
         let resource = content

@@ -3,7 +3,7 @@
 use crate::fhir::issue::FhirError;
 use crate::fhir::program::CallingProgram;
 use crate::fhir::query::SearchQuery;
-use crate::fhir::reply::{FhirReply, bundle, entry};
+use crate::fhir::reply::{FhirReply, bundle, bundle_entry};
 use axum::body::Bytes;
 use serde_json::json;
 
@@ -25,7 +25,10 @@ impl SearchPage {
         query: &SearchQuery,
     ) -> Result<FhirReply, FhirError> {
         let mut entries = Vec::from_iter(self.resources.iter().map(|(path, resource)| {
-            entry(&json!({ "fullUrl": format!("{}/{path}", program.base), "search": { "mode": "match" } }), resource)
+            bundle_entry(
+                &json!({ "fullUrl": format!("{}/{path}", program.base), "search": { "mode": "match" } }),
+                resource,
+            )
         }));
         entries.extend(
             self.warnings_operation_outcome()

@@ -43,12 +43,12 @@ pub(super) struct TrackedBrowser {
 impl Gateway {
     pub(crate) fn is_unready(&self, cookie: &str) -> bool {
         self.is_enabled() == Some(true)
-            && self.state().devices.get(&sha256_of(cookie.as_bytes())).is_some_and(|device| device.is_unready)
+            && self.lock_state().devices.get(&sha256_of(cookie.as_bytes())).is_some_and(|device| device.is_unready)
     }
 
     /// Drops a device's cached state, so that its next request is reported to the node again.
     pub(crate) fn forget_device(&self, id: &[u8]) {
-        self.state().devices.retain(|known, _| known != id);
+        self.lock_state().devices.retain(|known, _| known != id);
     }
 }
 
@@ -86,11 +86,11 @@ pub(crate) fn track_device(app: &Arc<App>, request_headers: &HeaderMap, answer: 
         token: unlocked.token,
         kind: browser::describe_user_agent(request_headers),
         browser: reached.map(BrowserId::id).unwrap_or_default(),
-        door_mark: app.gateway.state().configuration_id,
+        door_mark: app.gateway.lock_state().configuration_id,
         page_mark: app.address.mark,
     };
     let grace = if worker.is_some() { REACHES_WITHIN } else { INSTALLS_WITHIN };
-    if should_report(&mut app.gateway.state().devices, id, &note, grace) {
+    if should_report(&mut app.gateway.lock_state().devices, id, &note, grace) {
         tokio::spawn(report_device(Arc::clone(app), id, note));
     }
 }
@@ -128,7 +128,7 @@ fn should_report(devices: &mut Devices, id: [u8; 32], note: &NoteDeviceRequest, 
 async fn report_device(app: Arc<App>, id: [u8; 32], note: NoteDeviceRequest) {
     let node = own_node(&app.cluster_view.borrow(), REPORT_TIMEOUT);
     let Ok(answer) = node.note_device(note.clone()).await else { return };
-    if let Some(device) = app.gateway.state().devices.get_mut(&id) {
+    if let Some(device) = app.gateway.lock_state().devices.get_mut(&id) {
         device.is_unready = note.browser.is_empty() && !answer.excused;
         device.last_report = Some((note, Instant::now() + REPORT_INTERVAL));
     }

@@ -88,7 +88,7 @@ impl LastServerReport {
 impl Gateway {
     /// Records `report`, and returns the newest report about this node.
     pub(crate) fn last_heard(&self, node: String, report: LastServerReport) -> LastServerReport {
-        let mut known = self.state();
+        let mut known = self.lock_state();
         let newest = known.work.last_heard.entry(node).or_insert(report);
         // Gateway latency blurs the times. Among near-equal times, a report of waiting changes wins, then one that saw the stop.
         let weight = |heard: &LastServerReport| match heard {
@@ -101,13 +101,13 @@ impl Gateway {
     }
 
     pub(crate) fn record_gateway_save(&self, at_ms: i64) {
-        let work = &mut self.state().work;
+        let work = &mut self.lock_state().work;
         work.gateway_save_ms = work.gateway_save_ms.max(at_ms);
     }
 
     pub(crate) fn missing_work(&self, cluster_view: &ClusterView) -> Option<MissingWork> {
         let is_open = self.is_enabled() != Some(false);
-        let known = self.state();
+        let known = self.lock_state();
         match cluster_view.service_state {
             ServiceState::Works | ServiceState::DisksFull | ServiceState::Down => None,
             _ if known.work.gateway_save_ms > cluster_view.data_ms => Some(MissingWork::Certainly),

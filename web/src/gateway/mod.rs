@@ -72,16 +72,16 @@ pub(crate) enum WebAppAvailability {
 impl Gateway {
     /// Whether the gateway is enabled, so that browsers need a service worker. `None` until the node has answered.
     pub(crate) fn is_enabled(&self) -> Option<bool> {
-        let state = self.state();
+        let state = self.lock_state();
         state.has_node_answered.then_some(state.enabled.is_some())
     }
 
     pub(crate) fn start_rehearsal(&self) {
-        self.state().rehearsal_ends = Some(Instant::now() + REHEARSAL_TIME);
+        self.lock_state().rehearsal_ends = Some(Instant::now() + REHEARSAL_TIME);
     }
 
     pub(crate) fn is_rehearsing(&self) -> bool {
-        self.state().rehearsal_ends.is_some_and(|end| Instant::now() < end)
+        self.lock_state().rehearsal_ends.is_some_and(|end| Instant::now() < end)
     }
 
     pub(crate) fn availability(&self, cluster_view: &ClusterView) -> WebAppAvailability {
@@ -100,20 +100,20 @@ impl Gateway {
     /// Identifies the gateway configuration that a service worker must have reached.
     pub(crate) fn configuration_id(&self) -> Option<HeaderValue> {
         let origin = self.origin()?;
-        format!("{origin} {}", self.state().configuration_id).try_into().ok()
+        format!("{origin} {}", self.lock_state().configuration_id).try_into().ok()
     }
 
     pub(crate) fn enabled(&self) -> Option<Arc<EnabledGateway>> {
-        self.state().enabled.clone()
+        self.lock_state().enabled.clone()
     }
 
     /// Returns the cluster time, because two servers' clocks may differ by more than the lifetime of a gateway token.
     pub(crate) fn now_ms(&self) -> i64 {
-        let time = self.state().time;
+        let time = self.lock_state().time;
         time.map_or(0, |(ms, at)| ms.saturating_add(signed_millis(at.elapsed())))
     }
 
-    fn state(&self) -> MutexGuard<'_, GatewayState> {
+    fn lock_state(&self) -> MutexGuard<'_, GatewayState> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -130,7 +130,7 @@ pub(crate) async fn report_to_node(app: &App, gateway: &watch::Sender<Option<Ope
         let cluster_view = cluster_views.borrow().clone();
         let began = Instant::now();
         let service = app.gateway.availability(&cluster_view);
-        app.gateway.state().work.observe_state(cluster_view.service_state);
+        app.gateway.lock_state().work.observe_state(cluster_view.service_state);
         let request = ReportPageRequest {
             serves_staff: matches!(service, WebAppAvailability::Works | WebAppAvailability::Usable),
             visitor_port: if service == WebAppAvailability::Works { (*port.borrow()).into() } else { 0 },
@@ -138,7 +138,7 @@ pub(crate) async fn report_to_node(app: &App, gateway: &watch::Sender<Option<Ope
         };
         // If the node is silent or runs on another server, the state stays unchanged. The monitor logs a silent node.
         if let Ok(answer) = own_node(&cluster_view, REPORT_EVERY).report_page(request).await {
-            let mut state = app.gateway.state();
+            let mut state = app.gateway.lock_state();
             state.time = Some((answer.now_ms, Instant::now()));
             state.configuration_id = answer.door_mark;
             if answer.revision != revision || !state.has_node_answered {

@@ -67,7 +67,7 @@ async fn show(uri: Uri) -> PageResult {
     // The blocking task holds the permit, because the task continues if the browser disconnects.
     let render = move || {
         let _permit = permit;
-        HelpPage::of(&path, query)
+        HelpPage::for_path(&path, query)
     };
     let screen = spawn_blocking(render).await.map_err(|_| busy_problem())?;
     let status = if screen.page.is_none() && screen.query.is_empty() { StatusCode::NOT_FOUND } else { StatusCode::OK };
@@ -80,7 +80,7 @@ impl HelpPage {
         self.hits.split_at(self.hits.partition_point(|hit| hit.is_for_staff))
     }
 
-    fn of(path: &str, query: String) -> Self {
+    fn for_path(path: &str, query: String) -> Self {
         if query.is_empty() {
             let mut page = MANUAL.page(ROOT, path);
             let contents = page.as_mut().filter(|_| path.is_empty()).map(|page| &mut page.body_html);
@@ -105,9 +105,9 @@ fn files() -> EmbeddedFiles {
 fn build_manual(sources: ManualFiles) -> Manual {
     let explanations = codes::all_codes().map(|code| CodeExplanation {
         number: code.number,
-        what: code.what(Lang::PtBr),
-        why: code.why(Lang::PtBr),
-        fix: code.fix(Lang::PtBr),
+        what: code.description(Lang::PtBr),
+        why: code.cause(Lang::PtBr),
+        fix: code.remedy(Lang::PtBr),
     });
     Manual::new(sources, &explanations.collect::<Vec<_>>())
 }

@@ -131,7 +131,7 @@ impl ImportJob {
         let run = JobRun { job: Arc::clone(self), revision: seen_revision + 1 };
         let runtime = Handle::current();
         let thread = std::thread::Builder::new().name("import".to_owned());
-        if let Err(error) = thread.spawn(move || runtime.block_on(run.work(work))) {
+        if let Err(error) = thread.spawn(move || runtime.block_on(run.execute(work))) {
             crate::log(format_args!("warning: an import cannot start: {error}"));
         }
     }
@@ -144,7 +144,7 @@ struct JobRun {
 }
 
 impl JobRun {
-    async fn work(&self, work: ImportWork) {
+    async fn execute(&self, work: ImportWork) {
         let mut changes = self.job.state.subscribe();
         let working = async {
             let _permit = self.job.permits.acquire().await;

@@ -63,7 +63,7 @@ impl ImportJobs {
         room: UploadedFiles,
     ) -> Result<Arc<ImportJob>, Problem> {
         let id = Id::random().map_err(plantao_client::Error::Randomness)?;
-        let mut jobs = self.jobs();
+        let mut jobs = self.lock_jobs();
         let own = jobs.iter().position(|other| other.session == session);
         if own.is_some_and(|at| jobs[at].state().stage.is_confirmed()) {
             let what = "Você já tem uma importação em andamento.";
@@ -90,7 +90,7 @@ impl ImportJobs {
     }
 
     pub(crate) fn of_session(&self, session: &str) -> Option<Arc<ImportJob>> {
-        self.jobs().iter().find(|job| job.session == session).cloned()
+        self.lock_jobs().iter().find(|job| job.session == session).cloned()
     }
 
     /// Returns the job only to the session that uploaded its file.
@@ -121,10 +121,10 @@ impl ImportJobs {
     }
 
     fn remove_matching(&self, is_over: impl Fn(&ImportJob) -> bool) {
-        self.jobs().extract_if(.., |job| is_over(job)).for_each(|job| job.stop());
+        self.lock_jobs().extract_if(.., |job| is_over(job)).for_each(|job| job.stop());
     }
 
-    fn jobs(&self) -> MutexGuard<'_, Vec<Arc<ImportJob>>> {
+    fn lock_jobs(&self) -> MutexGuard<'_, Vec<Arc<ImportJob>>> {
         self.jobs.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

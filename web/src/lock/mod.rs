@@ -179,11 +179,11 @@ impl ServerLock {
     }
 
     /// Reads the key folder on each call, because `plantaod lock` may change it while the web app runs.
-    fn folder(&self) -> Option<KeyFolder> {
+    fn key_folder(&self) -> Option<KeyFolder> {
         KeyFolder::of_key_file(&self.options.credentials().key)
     }
 
     fn folder_missing_key(&self) -> Option<KeyFolder> {
-        self.folder().filter(|_| !self.options.credentials().key.exists())
+        self.key_folder().filter(|_| !self.options.credentials().key.exists())
     }
 }

@@ -44,7 +44,7 @@ struct LockScreen {
 }
 
 pub(super) async fn show(State((lock, scheme)): State<(Arc<ServerLock>, Scheme)>, head: Parts) -> PageResult {
-    let screen = LockScreen::of(&lock, scheme, &head);
+    let screen = LockScreen::new(&lock, scheme, &head);
     if !head.method.is_safe() {
         let unsaved = Problem::new(
             StatusCode::SERVICE_UNAVAILABLE,
@@ -64,7 +64,7 @@ pub(super) async fn submit_unlock_code(
     head: Parts,
     body: Body,
 ) -> PageResult {
-    let screen = LockScreen::of(&lock, scheme, &head);
+    let screen = LockScreen::new(&lock, scheme, &head);
     let refusal = |what, fix| Problem::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix);
     let problem = match check_unlock_code(&lock, &screen, &head, body).await {
         Ok(UnlockCodeResult::Right) if screen.phase == ServerLockState::Unlocked => {
@@ -102,7 +102,7 @@ async fn check_unlock_code(
         ));
     };
     let folder = lock
-        .folder()
+        .key_folder()
         .ok_or_else(|| unchecked(StatusCode::CONFLICT, "Este computador não usa código de desbloqueio."))?;
     lock.attempts.count_attempt(*peer, &head.headers, Instant::now())?;
     let (bytes_max, time_max) = FORM_LIMITS;
@@ -123,11 +123,11 @@ async fn check_unlock_code(
 }
 
 impl LockScreen {
-    fn of(lock: &ServerLock, scheme: Scheme, head: &Parts) -> Self {
+    fn new(lock: &ServerLock, scheme: Scheme, head: &Parts) -> Self {
         let (name, contact, _) = cached_info(&lock.options);
         Self {
             phase: lock.phase(),
-            has_lock: lock.folder().is_some(),
+            has_lock: lock.key_folder().is_some(),
             is_inside: head.extensions.get::<ConnectionPeer>().is_some_and(|peer| !is_outside(*peer, &head.headers)),
             is_secure: scheme == Scheme::Https,
             address: format!("{}{UNLOCK_CODE_PATH}", lock.options.origin(authority(&head.uri, &head.headers))),

@@ -107,10 +107,10 @@ impl Networks {
     pub(crate) fn classify_peer(&self, address: IpAddr, local_address: IpAddr) -> ConnectionPeer {
         let (address, local_address) = (address.to_canonical(), local_address.to_canonical());
         let may_forward = !address.is_loopback() && (is_default_router(address) || is_own_address(address));
-        ConnectionPeer { address, side: self.side(address, local_address, may_forward) }
+        ConnectionPeer { address, side: self.side_of(address, local_address, may_forward) }
     }
 
-    fn side(&self, address: IpAddr, local_address: IpAddr, may_forward: bool) -> NetworkSide {
+    fn side_of(&self, address: IpAddr, local_address: IpAddr, may_forward: bool) -> NetworkSide {
         let is_in = |networks: &[Network]| networks.iter().any(|network| network.contains(address, local_address));
         let names_router = self.inside.iter().any(|network| matches!(network, Network::Router));
         match (is_in(&self.inside), may_forward) {
@@ -135,7 +135,7 @@ mod tests {
         let networks = Networks { inside: list(inside), proxy: list(proxy), trusts_router: Arc::default() };
         let [address, local_address] =
             [address, local_address].map(|text| text.parse::<IpAddr>().unwrap().to_canonical());
-        networks.side(address, local_address, address == local_address && !address.is_loopback())
+        networks.side_of(address, local_address, address == local_address && !address.is_loopback())
     }
 
     #[test]

@@ -35,7 +35,7 @@ impl UnlockedSessions {
     }
 
     pub(crate) fn unlock(&self, ticket: String, token: String) {
-        let mut all = self.all();
+        let mut all = self.lock_table();
         let others = Vec::from_iter(all.by_ticket.extract_if(|_, session| session.token == token));
         others.into_iter().for_each(|(other, _)| all.record_locked_ticket(other));
         all.insert(
@@ -48,7 +48,7 @@ impl UnlockedSessions {
     /// Accepts an unlocked session that a gateway token has brought from another unit's web app, unless the session was locked
     /// here.
     pub(crate) fn adopt_from_gateway(&self, ticket: &str, session: UnlockedSession) {
-        let mut all = self.all();
+        let mut all = self.lock_table();
         let is_newer = all.by_ticket.get(ticket).is_none_or(|known| known.last_used < session.last_used);
         if is_newer && !all.locked.contains_key(ticket) {
             all.insert(ticket.to_owned(), session, self.idle);
@@ -56,29 +56,29 @@ impl UnlockedSessions {
     }
 
     pub(crate) fn get(&self, ticket: &str) -> Option<UnlockedSession> {
-        self.all().by_ticket.get(ticket).filter(|session| session.last_used.elapsed() < self.idle).cloned()
+        self.lock_table().by_ticket.get(ticket).filter(|session| session.last_used.elapsed() < self.idle).cloned()
     }
 
     pub(crate) fn touch(&self, ticket: &str, unit: &str) {
-        if let Some(session) = self.all().by_ticket.get_mut(ticket) {
+        if let Some(session) = self.lock_table().by_ticket.get_mut(ticket) {
             (session.last_used, session.unit) = (Instant::now(), unit.to_owned());
         }
     }
 
     pub(crate) fn set_reported_for(&self, ticket: &str, reported_for: Option<[u8; 32]>) {
-        if let Some(session) = self.all().by_ticket.get_mut(ticket) {
+        if let Some(session) = self.lock_table().by_ticket.get_mut(ticket) {
             session.reported_for = reported_for;
         }
     }
 
     pub(crate) fn lock(&self, ticket: &str) -> Option<UnlockedSession> {
-        let mut all = self.all();
+        let mut all = self.lock_table();
         let (ticket, session) = all.by_ticket.remove_entry(ticket)?;
         all.record_locked_ticket(ticket);
         Some(session)
     }
 
-    fn all(&self) -> MutexGuard<'_, SessionTable> {
+    fn lock_table(&self) -> MutexGuard<'_, SessionTable> {
         self.all.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -71,8 +71,8 @@ enum NoticeTopic {
 }
 
 impl Banner {
-    pub(crate) fn of(http: &BrowserRequest, req: Option<&StaffRequest>) -> Self {
-        let dormant = Notice::dormant(&http.cluster_view.contact);
+    pub(crate) fn new(http: &BrowserRequest, req: Option<&StaffRequest>) -> Self {
+        let dormant = Notice::hidden_notices(&http.cluster_view.contact);
         let Some(req) = req else { return Self { shown: Vec::new(), dormant } };
         let cluster_view = &http.cluster_view;
         let zone = &req.zone;
@@ -148,7 +148,7 @@ impl Notice {
         Self { topic, tone, title: title.to_owned(), step: step.to_owned(), link: None }
     }
 
-    fn dormant(contact: &str) -> Vec<Self> {
+    fn hidden_notices(contact: &str) -> Vec<Self> {
         const KEEP_TAB: &str = "Não feche nem recarregue esta aba.";
         const UNSENT: &str = "Isto não foi enviado: o computador da unidade não atende.";
         let call_it = format!("{KEEP_TAB} {}", if contact.is_empty() { "Ligue para a TI." } else { contact });

@@ -25,7 +25,7 @@ impl BrowserRequest {
     pub(crate) fn page(&self, req: Option<&StaffRequest>, title: &str, content: &impl Template) -> PageResult {
         let status = self.problem.as_ref().map_or(StatusCode::OK, |problem| problem.status);
         let service_state = req.map_or(self.cluster_view.service_state, StaffRequest::service_state);
-        let banner = Banner::of(self, req);
+        let banner = Banner::new(self, req);
         // A browser would refill a text box for anyone who presses Back. Forbidding that here means no template can forget to.
         let content = content.render()?.replace("<textarea ", r#"<textarea autocomplete="off" "#);
         let page = Frame { http: self, req, title, service_state, banner, content }.render()?;

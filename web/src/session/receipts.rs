@@ -67,7 +67,7 @@ pub(crate) struct Receipts {
 
 impl Receipts {
     pub(crate) fn add(&self, id: Id, person: Bytes, receipt: Receipt) {
-        let mut all = self.all();
+        let mut all = self.lock_unexpired();
         all.push_back(StoredReceipt { id, person, since: Instant::now(), receipt: Arc::new(receipt) });
         let mut items: usize = all.iter().map(|kept| kept.receipt.item_count()).sum();
         while items > ITEMS_MAX
@@ -79,10 +79,13 @@ impl Receipts {
 
     /// Returns a receipt only to the person who made the change.
     pub(crate) fn get(&self, id: Id, person: &[u8]) -> Option<Arc<Receipt>> {
-        self.all().iter().find(|kept| kept.id == id && kept.person == person).map(|kept| Arc::clone(&kept.receipt))
+        self.lock_unexpired()
+            .iter()
+            .find(|kept| kept.id == id && kept.person == person)
+            .map(|kept| Arc::clone(&kept.receipt))
     }
 
-    fn all(&self) -> MutexGuard<'_, VecDeque<StoredReceipt>> {
+    fn lock_unexpired(&self) -> MutexGuard<'_, VecDeque<StoredReceipt>> {
         let mut all = self.queue.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|kept| kept.since.elapsed() < LIFETIME);
         all

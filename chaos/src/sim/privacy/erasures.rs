@@ -149,7 +149,7 @@ impl ErasureWorkload {
 
     /// Registers a patient with an expired chart.
     async fn register_expired_patient(&mut self, clients: &PrivacyClients) -> anyhow::Result<Id> {
-        let (patient, record) = (self.rng.id(), self.rng.id());
+        let (patient, record) = (self.rng.next_id(), self.rng.next_id());
         let patient_id = patient.to_wire();
         let unit_id = self.unit.to_wire();
         let registration = v1::RegisterPatientRequest {

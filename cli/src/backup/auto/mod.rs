@@ -135,7 +135,7 @@ impl BackupService<'_> {
     fn scan_devices(&self, disks: &mut Vec<PluggedDisk>) -> bool {
         let wanted: Vec<PathBuf> = self.args.device.iter().filter_map(|path| path.canonicalize().ok()).collect();
         let mut present = BlockDevice::all();
-        present.retain(|device| self.args.device.is_empty() || wanted.contains(&device.node()));
+        present.retain(|device| self.args.device.is_empty() || wanted.contains(&device.dev_path()));
         let count_before = disks.len();
         disks.retain(|disk| present.contains(&disk.device) && disk.device.plug_in_session_id() == disk.connection);
         let mut has_changed = disks.len() != count_before;
@@ -188,7 +188,7 @@ impl BackupService<'_> {
 
     async fn back_up_if_known(&self, disk: &mut PluggedDisk, cluster_archive: &GetArchiveResponse) -> DiskState {
         let out = &self.session.out;
-        let device = disk.device.node().display().to_string();
+        let device = disk.device.dev_path().display().to_string();
         let known_copies: Vec<&ArchiveCopy> =
             cluster_archive.copies.iter().filter(|copy| disk.may_hold_copy(copy)).collect();
         disk.is_known = !known_copies.is_empty();
@@ -218,7 +218,7 @@ impl BackupService<'_> {
         disk: &mut PluggedDisk,
         cluster_archive: &GetArchiveResponse,
     ) -> Result<DiskState, Failure> {
-        let device = disk.device.node();
+        let device = disk.device.dev_path();
         let at = &self.args.mount_point;
         let (_, kind) = disk.file_system.clone().unwrap_or_default();
         let inspection = async {
@@ -273,7 +273,7 @@ impl BackupService<'_> {
                 return Ok((copy.clone(), folder));
             }
         }
-        Err(archive::Error::Empty { location: disk.device.node().display().to_string() }.into())
+        Err(archive::Error::Empty { location: disk.device.dev_path().display().to_string() }.into())
     }
 
     async fn write_backup(

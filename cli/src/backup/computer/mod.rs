@@ -169,7 +169,7 @@ impl ComputerCommandRunner<'_> {
         if computer.state() == BackupState::NeedsRepair {
             session.print_hint(&say!(lang, "computer-files-were-lost"));
         }
-        match as_of_ms.map(|ms| computers::format_time(&session.formatter(), ms)) {
+        match as_of_ms.map(|ms| computers::format_time_or_never(&session.formatter(), ms)) {
             Some(time) if asked_ms.is_some() => session.print_hint(&say!(lang, "computer-reads-as-of", time)),
             Some(time) => session.print_hint(&say!(lang, "computer-reads-last-protected", time)),
             None if is_stranded => session.print_hint(&say!(lang, "computer-nothing-protected")),

@@ -229,7 +229,7 @@ mod tests {
     use super::super::samples::sample_access;
     use super::*;
 
-    fn folder(path: &str, os: Os) -> Result<String, Failure> {
+    fn folder_source_list(path: &str, os: Os) -> Result<String, Failure> {
         format_source_list(&BackupSources { folder: vec![path.to_owned()], ..BackupSources::default() }, os)
     }
 
@@ -251,17 +251,21 @@ mod tests {
     #[test]
     fn paths_are_copied_into_scripts_verbatim() {
         let path = "/srv/d'Ávila \"$HOME\" 100% `id` @PASSWORD@ {{a|b}}\\";
-        let script = sample_access().install_script(Os::Linux, Lang::En, &folder(path, Os::Linux).unwrap(), 0);
+        let script =
+            sample_access().install_script(Os::Linux, Lang::En, &folder_source_list(path, Os::Linux).unwrap(), 0);
         assert!(script.contains(&format!("<<'END_OF_SOURCES'\nfolder {path}\n\nEND_OF_SOURCES\n")));
     }
 
     #[test]
     fn values_that_a_script_cannot_hold_are_refused() {
         for path in ["", "exames", "C:\\Exames", "/a\nEND_OF_SOURCES", "/a\r", "/a\u{2028}"] {
-            assert!(folder(path, Os::Linux).is_err(), "{path:?}");
+            assert!(folder_source_list(path, Os::Linux).is_err(), "{path:?}");
         }
         let on_windows = ["C:\\Exames", "\\\\nas\\exames", "/srv", "C:", "C:\\\"a"];
-        assert_eq!(on_windows.map(|path| folder(path, Os::Windows).is_ok()), [true, true, false, false, false]);
+        assert_eq!(
+            on_windows.map(|path| folder_source_list(path, Os::Windows).is_ok()),
+            [true, true, false, false, false]
+        );
         for name in ["postgres://ana:senha@host/db", "password=senha", "--help"] {
             assert!(
                 format_source_list(

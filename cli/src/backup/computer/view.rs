@@ -1,7 +1,7 @@
 //! Computers as tables and as JSON, with what to do about each.
 
 use super::script::{RepositoryAccess, ResticSnapshotChoice, short_id};
-use crate::monitoring::status::computers::{backup_state_cell, format_time, to_json};
+use crate::monitoring::status::computers::{backup_state_cell, format_time_or_never, to_json};
 use crate::output::json::report_as_of_fields;
 use crate::output::{Column, Formatter, Items, Report, Table};
 use plantao_json::object;
@@ -118,7 +118,7 @@ pub(super) fn describe_snapshot_choice(reader: &Formatter<'_>, response: &ListSn
             lang,
             "computer-takes-snapshot",
             id = short_id(snapshot),
-            time = format_time(reader, snapshot.arrived_at_ms)
+            time = format_time_or_never(reader, snapshot.arrived_at_ms)
         ),
         None => say!(lang, "computer-nothing-complete"),
     };
@@ -129,7 +129,7 @@ pub(super) fn describe_snapshot_choice(reader: &Formatter<'_>, response: &ListSn
                 lang,
                 "computer-is-incomplete",
                 id = short_id(snapshot),
-                time = format_time(reader, snapshot.arrived_at_ms)
+                time = format_time_or_never(reader, snapshot.arrived_at_ms)
             )
         }))
         .collect()
@@ -157,8 +157,8 @@ fn computer_table(reader: &Formatter<'_>, computers: &[Computer]) -> Table {
             computer.name.as_str().into(),
             computer.unit.as_str().into(),
             backup_state_cell(lang, computer),
-            format_time(reader, computer.last_protected_ms).into(),
-            format_time(reader, computer.last_backup_ms).into(),
+            format_time_or_never(reader, computer.last_protected_ms).into(),
+            format_time_or_never(reader, computer.last_backup_ms).into(),
             if computer.every_ms == 0 { "–".into() } else { format_span(computer.every_ms).into() },
             format!("{} ({percent} %)", format_size(lang, computer.used_bytes)).into(),
             format_size(lang, computer.quota_bytes).into(),
@@ -170,11 +170,11 @@ fn computer_table(reader: &Formatter<'_>, computers: &[Computer]) -> Table {
         Column::left(Phrase("unit")),
         Column::left(Phrase("state")),
         Column::left(Phrase("computer-last-protected-word")),
-        Column::left(Phrase("computer-last-backup")).wide(),
+        Column::left(Phrase("computer-last-backup")).only_if_wide(),
         Column::number(Phrase("computer-every")),
         Column::number(Phrase("computer-used")),
         Column::number(Phrase("computer-quota")),
-        Column::number(Phrase("computer-deleted")).wide(),
+        Column::number(Phrase("computer-deleted")).only_if_wide(),
     ];
     let footer = computers.iter().flat_map(|computer| advice_lines(reader, computer)).collect();
     Table { footer, ..Table::new(columns, computers.iter().map(row).collect()) }
@@ -190,12 +190,12 @@ fn advice_lines(reader: &Formatter<'_>, computer: &Computer) -> Vec<String> {
                 lang,
                 "computer-is-removed",
                 name,
-                time = format_time(reader, computer.restorable_until_ms)
+                time = format_time_or_never(reader, computer.restorable_until_ms)
             )];
         }
         _ if computer.account_expired => Some(say!(lang, "computer-do-renew", name)),
         _ if computer.failed_at_ms != 0 => {
-            Some(say!(lang, "computer-do-read-log", name, time = format_time(reader, computer.failed_at_ms)))
+            Some(say!(lang, "computer-do-read-log", name, time = format_time_or_never(reader, computer.failed_at_ms)))
         }
         _ if computer.needs_script => Some(format!(
             "■ {} → {}",
@@ -216,8 +216,9 @@ fn advice_lines(reader: &Formatter<'_>, computer: &Computer) -> Vec<String> {
         first,
         (computer.used_bytes > computer.quota_bytes / 10 * 9)
             .then(|| say!(lang, "computer-do-raise-quota", name, size = doubled)),
-        (computer.pruning_until_ms != 0)
-            .then(|| say!(lang, "computer-may-prune", name, time = format_time(reader, computer.pruning_until_ms))),
+        (computer.pruning_until_ms != 0).then(|| {
+            say!(lang, "computer-may-prune", name, time = format_time_or_never(reader, computer.pruning_until_ms))
+        }),
         computer.handover.as_ref().map(|open| match open.confirmed {
             true => say!(lang, "computer-handover-confirmed", name),
             false => say!(lang, "computer-handover-waits", name),

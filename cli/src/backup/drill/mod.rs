@@ -62,7 +62,7 @@ pub(crate) async fn run(command: DrillCommand, session: &Session) -> Result<Exit
                 return session.print_list(&view::list_report(&session.formatter(), &response.drills));
             }
             response.scenarios.retain(|scenario| scenario.overdue);
-            session.out.print_report(&view::overdue(&session.formatter(), &response.scenarios))?;
+            session.out.print_report(&view::overdue_drills_report(&session.formatter(), &response.scenarios))?;
             Ok(if response.scenarios.is_empty() { Exit::Done } else { Exit::GoalNotMet })
         }
         DrillCommand::Report { number, out } => save_signed_report(number, &out, session).await,

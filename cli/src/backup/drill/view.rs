@@ -117,7 +117,7 @@ pub(super) fn list_report(reader: &Formatter<'_>, drills: &[Drill]) -> Report {
         let StateLabels { phrase: word, tone, .. } = verdict_labels(drill);
         let about = [
             drill.number.to_string(),
-            reader.time(drill.started_ms),
+            reader.format_time(drill.started_ms),
             scenario_name(drill.scenario()),
             drill.node_name.clone(),
         ];
@@ -140,11 +140,11 @@ pub(super) fn list_report(reader: &Formatter<'_>, drills: &[Drill]) -> Report {
     }
 }
 
-pub(super) fn overdue(reader: &Formatter<'_>, overdue: &[DrillDue]) -> Report {
+pub(super) fn overdue_drills_report(reader: &Formatter<'_>, overdue: &[DrillDue]) -> Report {
     let last = |one: &DrillDue| (one.restored_ms != 0).then_some(one.restored_ms);
     let row = |one: &DrillDue| {
         let last = last(one)
-            .map_or_else(|| reader.lang.localize(Phrase("backup-never-word")).to_owned(), |ms| reader.time(ms));
+            .map_or_else(|| reader.lang.localize(Phrase("backup-never-word")).to_owned(), |ms| reader.format_time(ms));
         vec![scenario_name(one.scenario()).into(), last.into()]
     };
     let value = |one: &DrillDue| {
@@ -173,7 +173,7 @@ pub(crate) fn verify_command_hint(lang: Lang, paths: &[String; 3]) -> String {
 
 pub(super) fn saved_files_report(lang: Lang, paths: &[String; 3]) -> Report {
     let [report, _, key] = paths;
-    let table = Table::pairs(lang, vec![(Phrase("file"), report.into()), (Phrase("public-key"), key.into())]);
+    let table = Table::from_fields(lang, vec![(Phrase("file"), report.into()), (Phrase("public-key"), key.into())]);
     Report {
         kind: "drill_report",
         head: Object::default(),
@@ -237,7 +237,7 @@ pub(crate) mod samples {
     pub(crate) fn overdue_report(lang: Lang) -> Report {
         let due =
             |scenario: DrillScenario, restored_ms| DrillDue { scenario: scenario.into(), restored_ms, overdue: true };
-        overdue(
+        overdue_drills_report(
             &Formatter { lang, zone: &zone() },
             &[due(DrillScenario::Ransomware, 0), due(DrillScenario::NetworkLoss, SAMPLE_TIME_MS)],
         )

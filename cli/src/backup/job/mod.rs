@@ -81,7 +81,7 @@ pub(super) async fn run(args: BackUpArgs, session: &Session) -> Result<Exit, Fai
     let archives = NodeArchives::fetch(session).await?;
     let cluster_archive = archives.newest_response().clone();
     let nodes = archives.retain_node(args.node.as_deref())?.nodes;
-    let target = target::describe_location(&args.to.place);
+    let target = target::unrecorded_copy_at(&args.to.place);
     let remembered = RememberedDisks::load(session);
     target::check_copy_not_nested(&target)?;
     if !args.folder {

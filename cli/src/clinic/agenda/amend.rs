@@ -1,6 +1,6 @@
 //! `plantao agenda amend`: the service of a booking, and whether its patient has confirmed.
 
-use super::appointment;
+use super::parse_appointment_id;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::options::WriteOptions;
@@ -34,7 +34,7 @@ struct AmendmentArgs {
 
 pub(super) async fn run(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
-    let object = appointment(&args.appointment)?;
+    let object = parse_appointment_id(&args.appointment)?;
     let header = session.write_header(&args.write)?;
     let amendment = match args.detail {
         AmendmentArgs { service: Some(service), .. } => Amendment::Service(service),

@@ -1,6 +1,6 @@
 //! `plantao agenda history`: every version of one booking, and why it changed.
 
-use super::{BookingFormatter, appointment, author_name, load_directory_names, slot_json};
+use super::{BookingFormatter, author_name, load_directory_names, parse_appointment_id, slot_json};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::json::report_as_of_fields;
@@ -22,7 +22,7 @@ pub(crate) struct HistoryArgs {
 
 pub(super) async fn run(args: HistoryArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
-    let id = appointment(&args.appointment)?;
+    let id = parse_appointment_id(&args.appointment)?;
     let response = cluster.appointment_versions(id).await?;
     let names = load_directory_names(session, &cluster).await;
     let formatter =
@@ -65,7 +65,7 @@ fn history_report(formatter: &BookingFormatter<'_>, id: &str, response: &ListApp
             zone.format_minute_with_zone(slot.start_ms, formatter.lang).into(),
             formatter.names.name_or_id(&slot.practitioner_id).into(),
             formatter.names.name_or_id(&slot.room_id).into(),
-            formatter.state(&version_to_booking(one)),
+            formatter.state_cell(&version_to_booking(one)),
             Cell::yes_or_no(formatter.lang, one.encaixe),
             reason.join(": ").into(),
             author_name(&one.author, &one.author_id).into(),
@@ -86,11 +86,11 @@ fn history_report(formatter: &BookingFormatter<'_>, id: &str, response: &ListApp
         Column::left(Phrase("practitioner")),
         Column::left(Phrase("room")),
         Column::left(Phrase("state")),
-        Column::left(Phrase("encaixe")).wide(),
+        Column::left(Phrase("encaixe")).only_if_wide(),
         Column::left(Phrase("reason")),
         Column::left(Phrase("author")),
-        Column::left(Phrase("confirmed")).wide(),
-        Column::left(Phrase("service")).wide(),
+        Column::left(Phrase("confirmed")).only_if_wide(),
+        Column::left(Phrase("service")).only_if_wide(),
     ];
     let zones: BTreeSet<String> =
         response.versions.iter().map(|one| zone_of(one).name_with_abbreviation(one.at_ms)).collect();
@@ -146,7 +146,7 @@ pub(crate) mod samples {
             older_missing: true,
         };
         let zone = zone();
-        let names = Names::fixed([(5, "Ana Souza")]);
+        let names = Names::sample([(5, "Ana Souza")]);
         history_report(&BookingFormatter { lang, zone: &zone, names: &names }, &ids::format_id(&[2; 16]), &response)
     }
 }

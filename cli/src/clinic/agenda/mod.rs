@@ -123,7 +123,7 @@ struct SlotArgs {
 }
 
 impl SlotArgs {
-    async fn slot(&self, cluster: &ClusterCalls, session: &Session) -> Result<Slot, Failure> {
+    async fn resolve_slot(&self, cluster: &ClusterCalls, session: &Session) -> Result<Slot, Failure> {
         // Reports a mistyped time before contacting the cluster.
         session.zone.parse(&self.start).and(session.zone.parse(&self.end))?;
         let unit_id = ids::resolve_unit(cluster, &self.unit).await?.to_wire();
@@ -230,7 +230,7 @@ pub(super) async fn load_directory_names(session: &Session, cluster: &ClusterCal
     if names.are_shown_at_terminal() || session.out.format.is_json() {
         return names;
     }
-    Names::labels(load_labels(cluster).await)
+    Names::from_labels(load_labels(cluster).await)
 }
 
 /// Returns the labels of professionals and rooms by id. Errors are ignored, because the table is usable without labels.
@@ -248,7 +248,7 @@ async fn load_labels(cluster: &ClusterCalls) -> BTreeMap<Vec<u8>, String> {
 
 async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
-    let id = appointment(&args.appointment)?;
+    let id = parse_appointment_id(&args.appointment)?;
     let (as_of, booking) = cluster.appointment(id, args.content || args.raw).await?;
     if args.raw {
         return session.print_document(as_of.as_ref(), &booking.document);
@@ -260,7 +260,7 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
     session.print_list(&booking_view(&formatter, as_of.as_ref(), &booking, args.content))
 }
 
-fn appointment(text: &str) -> Result<Id, Failure> {
+fn parse_appointment_id(text: &str) -> Result<Id, Failure> {
     ids::parse_id(Phrase("appointment"), LabelKind::Appointment, text)
 }
 
@@ -270,7 +270,7 @@ async fn book(args: BookArgs, session: &Session) -> Result<Exit, Failure> {
         Some(path) => input::read_file(path, DOCUMENT_BYTES_MAX)?,
         None => Vec::new(),
     };
-    let slot = args.slot.slot(&cluster, session).await?;
+    let slot = args.slot.resolve_slot(&cluster, session).await?;
     let patient = ids::resolve_patient(&cluster, &args.patient).await?;
     let header = session.write_header(&args.write)?;
     let object = header.new_object_id(Phrase("appointment"), LabelKind::Appointment, args.id.as_deref())?;
@@ -288,8 +288,8 @@ async fn book(args: BookArgs, session: &Session) -> Result<Exit, Failure> {
 
 async fn move_booking(args: MoveArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
-    let object = appointment(&args.appointment)?;
-    let slot = args.slot.slot(&cluster, session).await?;
+    let object = parse_appointment_id(&args.appointment)?;
+    let slot = args.slot.resolve_slot(&cluster, session).await?;
     let header = session.write_header(&args.write)?;
     let request = MoveAppointmentRequest {
         header: None,
@@ -309,7 +309,7 @@ async fn change_state(
     session: &Session,
 ) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
-    let object = appointment(&args.appointment)?;
+    let object = parse_appointment_id(&args.appointment)?;
     let header = session.write_header(&args.write)?;
     let request = ChangeAppointmentStateRequest {
         header: None,
@@ -330,7 +330,7 @@ pub(super) struct BookingFormatter<'a> {
 }
 
 impl BookingFormatter<'_> {
-    pub(crate) fn state(&self, appointment: &Appointment) -> Cell {
+    pub(crate) fn state_cell(&self, appointment: &Appointment) -> Cell {
         let (word, tone) = match appointment.state() {
             AppointmentState::Unspecified => return "?".into(),
             AppointmentState::Booked => (Phrase("booked"), Tone::Plain),
@@ -396,7 +396,7 @@ fn list_view(formatter: &BookingFormatter<'_>, as_of: Option<&AsOf>, appointment
             formatter.names.name_or_id(&slot.practitioner_id).into(),
             formatter.names.name_or_id(&slot.room_id).into(),
             formatter.names.name_or_id(&booking.patient_id).into(),
-            formatter.state(booking),
+            formatter.state_cell(booking),
             Cell::yes_or_no(formatter.lang, booking.encaixe),
             ids::format_id(&booking.id).into(),
             Cell::version(booking.version),
@@ -415,7 +415,7 @@ fn list_view(formatter: &BookingFormatter<'_>, as_of: Option<&AsOf>, appointment
                 // An id of 36 characters is for wide tables only.
                 Column { wide: !formatter.names.are_shown_at_terminal(), ..Column::left(Phrase("patient")) },
                 Column::left(Phrase("state")),
-                Column::left(Phrase("encaixe")).wide(),
+                Column::left(Phrase("encaixe")).only_if_wide(),
                 Column::left(Phrase("id")),
                 Column::number(Phrase("version")),
             ],
@@ -440,7 +440,7 @@ fn booking_view(
         (Phrase("room"), formatter.names.name_or_id(&slot.room_id).into()),
         (Phrase("start"), formatter.zone.unit_zone(&slot.unit_id).format_minute(slot.start_ms, formatter.lang).into()),
         (Phrase("end"), formatter.zone.unit_zone(&slot.unit_id).format_minute(slot.end_ms, formatter.lang).into()),
-        (Phrase("state"), formatter.state(booking)),
+        (Phrase("state"), formatter.state_cell(booking)),
         (Phrase("encaixe"), Cell::yes_or_no(formatter.lang, booking.encaixe)),
         (Phrase("confirmed"), Cell::yes_or_no(formatter.lang, booking.confirmed)),
         (Phrase("version"), Cell::version(booking.version)),
@@ -455,7 +455,7 @@ fn booking_view(
         kind: "appointment",
         head: report_as_of_fields(as_of),
         items: Items::One("appointment", item),
-        table: Table::pairs(formatter.lang, fields),
+        table: Table::from_fields(formatter.lang, fields),
     }
 }
 
@@ -468,12 +468,12 @@ pub(crate) mod samples {
     /// The list as a program gets it.
     pub(crate) fn sample_list_report(lang: Lang) -> Report {
         let labels = BTreeMap::from([(vec![5; 16], "centro-prof-1".to_owned())]);
-        list_with_names(lang, &Names::labels(labels))
+        list_with_names(lang, &Names::from_labels(labels))
     }
 
     /// The list at a terminal, for a user who may not read every patient.
     pub(crate) fn named_list_report(lang: Lang) -> Report {
-        list_with_names(lang, &Names::fixed([(5, "Dra. Ana Lima"), (6, "Sala 1")]))
+        list_with_names(lang, &Names::sample([(5, "Dra. Ana Lima"), (6, "Sala 1")]))
     }
 
     /// The list with a provisional booking of a unit that is cut off.
@@ -494,7 +494,7 @@ pub(crate) mod samples {
             ..Appointment::default()
         };
         let formatter =
-            BookingFormatter { lang, zone: &zone(), names: &Names::fixed([(5, "Dra. Ana Lima"), (6, "Sala 1")]) };
+            BookingFormatter { lang, zone: &zone(), names: &Names::sample([(5, "Dra. Ana Lima"), (6, "Sala 1")]) };
         let as_of = AsOf {
             provisional: true,
             consistency: plantao_proto::public::v1::Consistency::Local.into(),

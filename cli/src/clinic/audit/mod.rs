@@ -239,10 +239,10 @@ fn list_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, entries: &[AuditEntr
                 Column::left(Phrase("object")),
                 Column::left(Phrase("access-role")),
                 Column::left(Phrase("refusal")),
-                Column::left(Phrase("actor")).wide(),
-                Column::number(Phrase("node")).wide(),
-                Column::left(Phrase("patient")).wide(),
-                Column::left(Phrase("request")).wide(),
+                Column::left(Phrase("actor")).only_if_wide(),
+                Column::number(Phrase("node")).only_if_wide(),
+                Column::left(Phrase("patient")).only_if_wide(),
+                Column::left(Phrase("request")).only_if_wide(),
                 Column { wide: entries.iter().all(|entry| entry.made_ms == 0), ..Column::left(Phrase("outbox-made")) },
             ],
             rows.collect(),
@@ -265,7 +265,7 @@ fn verify_view(lang: Lang, response: &VerifyTrailResponse) -> Report {
                 head: String = ids::hex(&response.head),
             },
         ),
-        table: Table::pairs(
+        table: Table::from_fields(
             lang,
             vec![
                 (Phrase("whole"), Cell { text: lang.localize(word).to_owned(), tone }),
@@ -330,7 +330,7 @@ pub(crate) mod samples {
             previous: vec![0xbb; 32].into(),
             ..AuditEntry::default()
         };
-        list_view(lang, &zone(), Some(&sample_as_of()), &[node, read], &Names::fixed([(9, "Ana Souza")]))
+        list_view(lang, &zone(), Some(&sample_as_of()), &[node, read], &Names::sample([(9, "Ana Souza")]))
     }
 
     pub(crate) fn verify_report(lang: Lang) -> Report {

@@ -155,7 +155,11 @@ fn unit_view(zone: &Zone, as_of: Option<&AsOf>, units: &[Unit], lang: Lang) -> R
         table: Table {
             footer,
             ..Table::new(
-                vec![Column::left(Phrase("slug")), Column::left(Phrase("name")), Column::left(Phrase("id")).wide()],
+                vec![
+                    Column::left(Phrase("slug")),
+                    Column::left(Phrase("name")),
+                    Column::left(Phrase("id")).only_if_wide(),
+                ],
                 rows.collect(),
             )
         },
@@ -272,7 +276,7 @@ fn labelled_entries_report(
                 Column::left(Phrase("label")),
                 Column::left(Phrase("name")),
                 Column::left(Phrase("id")),
-                Column::left(Phrase("unit")).wide(),
+                Column::left(Phrase("unit")).only_if_wide(),
             ],
             cells.collect(),
         ),
@@ -319,7 +323,7 @@ pub(crate) mod samples {
             "rooms",
             Some(&sample_as_of()),
             &rows,
-            &Names::fixed([(1, "Clínica Centro")]),
+            &Names::sample([(1, "Clínica Centro")]),
             lang,
         )
     }

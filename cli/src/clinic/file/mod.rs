@@ -168,7 +168,13 @@ async fn download_file(args: GetArgs, session: &Session) -> Result<Exit, Failure
     let directory = out.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let replace = if args.force { OverwritePolicy::Always } else { OverwritePolicy::Never };
     let bar = TransferProgress::new(session, 0);
-    let saving = calls.client().save_image(request, directory, |_| name.to_owned(), replace, |bytes| bar.set(0, bytes));
+    let saving = calls.client().save_image(
+        request,
+        directory,
+        |_| name.to_owned(),
+        replace,
+        |bytes| bar.set_file_bytes(0, bytes),
+    );
     let saved = Box::pin(saving).await;
     bar.clear();
     let (_, header) = saved.map_err(failure)?;

@@ -73,7 +73,7 @@ impl DocumentFile {
     }
 
     /// Describes the document for this file. [`store_document`] assigns the id.
-    pub(crate) fn document(&self, patient_id: Option<Id>, unit_id: Id, kind: &str) -> NewDocument {
+    pub(crate) fn to_new_document(&self, patient_id: Option<Id>, unit_id: Id, kind: &str) -> NewDocument {
         NewDocument {
             id: Id::from_bytes([0; 16]),
             patient_id,
@@ -119,7 +119,7 @@ pub(super) async fn run(args: PutArgs, session: &Session) -> Result<Exit, Failur
         (Some(patient), None) => fetch_patient_unit(&calls, patient).await?,
         (_, unit) => ids::resolve_unit(&calls, unit.as_deref().unwrap_or_default()).await?,
     };
-    let mut document = file.document(patient, unit, kind);
+    let mut document = file.to_new_document(patient, unit, kind);
     document.date_ms = date_ms.unwrap_or(document.date_ms);
     document.remarks = args.remarks.unwrap_or_default();
     if let Some((consent, patient)) = args.consent.as_deref().zip(patient) {

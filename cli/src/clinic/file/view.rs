@@ -47,7 +47,7 @@ pub(super) fn list_report(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, files: 
         Column::left(Phrase("name")),
         Column::number(Phrase("size")),
         Column::number(Phrase("copies")),
-        Column::left(Phrase("consent")).wide(),
+        Column::left(Phrase("consent")).only_if_wide(),
         Column::left(Phrase("id")),
     ];
     if files.iter().any(|file| file.withdrawal.is_some()) {
@@ -107,7 +107,7 @@ pub(super) fn put_report(lang: Lang, path: &Path, committed: &ImageCommitted) ->
         kind: "file_put",
         head: Object::default(),
         items: Items::One("file", item),
-        table: Table::pairs(lang, fields),
+        table: Table::from_fields(lang, fields),
     }
 }
 
@@ -117,7 +117,7 @@ pub(super) fn get_report(lang: Lang, path: &Path, stored: &Image) -> Report {
         kind: "file_get",
         head: Object::default(),
         items: Items::One("file", item),
-        table: Table::pairs(lang, fields),
+        table: Table::from_fields(lang, fields),
     }
 }
 

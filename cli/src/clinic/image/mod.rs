@@ -172,7 +172,7 @@ impl TransferProgress {
         match progress {
             UploadProgress::Sent { bytes } | UploadProgress::Resumed { bytes } => {
                 self.bar.set_message("");
-                self.set(file, *bytes);
+                self.set_file_bytes(file, *bytes);
             }
             UploadProgress::Waiting { .. } => self.bar.set_message(session.out.lang.localize(Phrase("awaits-site"))),
         }
@@ -182,7 +182,7 @@ impl TransferProgress {
         self.bar.finish_and_clear();
     }
 
-    pub(crate) fn set(&self, file: usize, bytes: u64) {
+    pub(crate) fn set_file_bytes(&self, file: usize, bytes: u64) {
         let mut by_file = self.by_file.lock().unwrap_or_else(PoisonError::into_inner);
         by_file.insert(file, bytes);
         self.bar.set_position(by_file.values().sum());
@@ -254,7 +254,7 @@ async fn upload_images(args: PutArgs, session: &Session) -> Result<Exit, Failure
             Some(id) => series.use_given_id(id, dates),
             None => series.assign_id(file, dates).await?,
         };
-        images.push(common.image(file, placed, args.keep_names));
+        images.push(common.to_new_image(file, placed, args.keep_names));
     }
     let cluster = calls.client();
     let (common, bar) = (&common, &bar);
@@ -307,7 +307,7 @@ fn report_uploads(
     session: &Session,
 ) -> Result<Exit, Failure> {
     let totals = UploadTotals::new(&puts, skipped, elapsed);
-    session.out.print_report(&view::put(session.out.lang, time::now_ms(), &puts, &totals))?;
+    session.out.print_report(&view::put_report(session.out.lang, time::now_ms(), &puts, &totals))?;
     for path in skipped {
         session.out.print_note(&text!("cli-no-image", path = path.display().to_string()));
     }
@@ -334,7 +334,7 @@ fn report_uploads(
     for put in &puts {
         if let Err(error) = &put.result {
             let code = error.code().map(|code| format!(" (PLT-{code:04})")).unwrap_or_default();
-            session.out.print_note(&Text::of(&format_args!(
+            session.out.print_note(&Text::from_display(&format_args!(
                 "▲ {}: {error}{code} → {}",
                 put.file.display(),
                 error.help()
@@ -357,7 +357,7 @@ async fn upload_image(
 }
 
 impl SharedImageFields {
-    fn image(&self, file: &InputFile, placed: ImageIdAndDate, keep_names: bool) -> NewImage {
+    fn to_new_image(&self, file: &InputFile, placed: ImageIdAndDate, keep_names: bool) -> NewImage {
         let ImageIdAndDate { id: image_id, taken_ms } = placed;
         let name = file.path.file_name().filter(|_| keep_names).map(|name| name.to_string_lossy().into_owned());
         NewImage {
@@ -428,7 +428,7 @@ async fn download_images(args: GetArgs, session: &Session) -> Result<Exit, Failu
         let name = |header: &v1::ImageHeader| file_name(id, header, args.thumbnail);
         let replace = if args.force { OverwritePolicy::Always } else { OverwritePolicy::Never };
         let saved = Box::pin(cluster.save_image(request(id), &args.out, name, replace, |bytes| {
-            bar.set(nth, bytes);
+            bar.set_file_bytes(nth, bytes);
         }));
         match saved.await {
             Ok((path, header)) => got.push((id, path, header)),

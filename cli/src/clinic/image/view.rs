@@ -186,8 +186,8 @@ pub(super) fn list_report(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, now_ms:
         Column::number(Phrase("size")),
         Column::left(Phrase("state")),
         Column::number(Phrase("copies")),
-        Column::number(Phrase("sites")).wide(),
-        Column::left(Phrase("visit")).wide(),
+        Column::number(Phrase("sites")).only_if_wide(),
+        Column::left(Phrase("visit")).only_if_wide(),
         Column::left(Phrase("id")),
     ];
     Report {
@@ -236,7 +236,7 @@ pub(super) fn image_report(shown: &ImageFormatter<'_>, as_of: Option<&AsOf>, ima
         (Phrase("remarks"), image.remarks.as_str().into()),
     ];
     fields.retain(|(_, cell)| !cell.text.is_empty());
-    let table = with_restriction_footnote(Table::pairs(lang, fields), lang, std::iter::once(image));
+    let table = with_restriction_footnote(Table::from_fields(lang, fields), lang, std::iter::once(image));
     Report { kind: "image", head: report_as_of_fields(as_of), items: Items::One("image", item), table }
 }
 
@@ -278,7 +278,7 @@ fn upload_json(put: &UploadResult) -> Object {
     }
 }
 
-pub(super) fn put(lang: Lang, now_ms: i64, puts: &[UploadResult], totals: &UploadTotals) -> Report {
+pub(super) fn put_report(lang: Lang, now_ms: i64, puts: &[UploadResult], totals: &UploadTotals) -> Report {
     let row = |put: &UploadResult| {
         let (outcome, state, copies) = match &put.result {
             Ok(committed) => {
@@ -327,7 +327,7 @@ pub(super) fn put(lang: Lang, now_ms: i64, puts: &[UploadResult], totals: &Uploa
         Column::left(Phrase("file")),
         Column::left(Phrase("outcome")),
         Column::left(Phrase("state")),
-        Column::number(Phrase("copies")).wide(),
+        Column::number(Phrase("copies")).only_if_wide(),
         Column::number(Phrase("size")),
         Column::left(Phrase("id")),
     ];
@@ -408,11 +408,11 @@ pub(super) fn verify_report(lang: Lang, now_ms: i64, answer: &VerifyImageRespons
     let mut table = Table::new(
         vec![
             Column::left(Phrase("site")),
-            Column::left(Phrase("country")).wide(),
+            Column::left(Phrase("country")).only_if_wide(),
             Column::left(Phrase("medium")),
             Column::left(Phrase("off-site")),
-            Column::left(Phrase("placed")).wide(),
-            Column::left(Phrase("receipt")).wide(),
+            Column::left(Phrase("placed")).only_if_wide(),
+            Column::left(Phrase("receipt")).only_if_wide(),
             Column::number(Phrase("chunks")),
             Column::number(Phrase("proven")),
             Column::number(Phrase("damaged")),
@@ -488,7 +488,7 @@ pub(crate) mod samples {
             &shown,
             Some(&sample_as_of()),
             &image_with_metadata(),
-            &Names::fixed([(1, "Clínica Centro"), (9, "Ana Souza")]),
+            &Names::sample([(1, "Clínica Centro"), (9, "Ana Souza")]),
         )
     }
 
@@ -527,7 +527,7 @@ pub(crate) mod samples {
             put("fotos/3.jpg", 6, Err(PutError::Waiting { message: "waiting for off-site".into() })),
         ];
         let totals = UploadTotals::new(&puts, &["fotos/notas.txt".into()], Duration::from_millis(250));
-        super::put(lang, SAMPLE_TIME_MS, &puts, &totals)
+        super::put_report(lang, SAMPLE_TIME_MS, &puts, &totals)
     }
 
     pub(crate) fn sample_get_report(lang: Lang) -> Report {

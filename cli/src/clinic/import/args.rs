@@ -97,7 +97,7 @@ impl ImportArgs {
 }
 
 impl FileArgs {
-    pub(super) fn options(&self) -> Result<ImportOptions, Failure> {
+    pub(super) fn import_options(&self) -> Result<ImportOptions, Failure> {
         if self.same_person.iter().any(|key| self.other_person.contains(key)) {
             let why = Phrase("cli-one-patient-cannot-both-same").to_string();
             return Err(Failure::BadValue { field: "--other-person", why });

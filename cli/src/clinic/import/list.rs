@@ -97,7 +97,7 @@ pub(super) fn import_list_report(lang: Lang, zone: &Zone, response: &ListImports
         Column::number(Phrase("import-updated")),
         Column::number(Phrase("import-problems-word")),
         Column::left(Phrase("state")),
-        Column::left(Phrase("author")).wide(),
+        Column::left(Phrase("author")).only_if_wide(),
     ];
     let row = |import: &Import| {
         let (state, tone) = match import {

@@ -65,7 +65,7 @@ pub(crate) async fn run(args: ImportArgs, session: &Session) -> Result<Exit, Fai
 }
 
 async fn import(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
-    let mut options = args.options()?;
+    let mut options = args.import_options()?;
     // Without the flag, each unit's own zone counts.
     options.zone = session.global.zone.as_deref().and_then(SourceZone::from_iana_name);
     let calls = session.cluster_without_provisional()?;
@@ -83,7 +83,7 @@ async fn import(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
         let on_progress = |progress| meter.show(progress);
         let report = match &earlier {
             Ok(_) => Box::pin(importer.run_export(Arc::clone(&export), &on_progress)).await,
-            Err(error) => Ok(ImportReport::unreachable(&options, error)),
+            Err(error) => Ok(ImportReport::for_unreachable(&options, error)),
         };
         let report = report.map_err(|error| failures::import_failure(error, args, lang))?;
         // The imported data is reported even if a proof or an output file fails afterwards.

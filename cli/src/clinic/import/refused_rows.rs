@@ -211,7 +211,7 @@ mod tests {
     use super::*;
     use crate::exit::Exit;
 
-    fn put(folder: &RefusedRowsFolder, stem: &str) -> PathBuf {
+    fn write_csv(folder: &RefusedRowsFolder, stem: &str) -> PathBuf {
         folder.create_tracked_file(stem, "csv", &|out| out.write_all(b"Nome\nAna\n")).unwrap()
     }
 
@@ -221,14 +221,17 @@ mod tests {
         let path = place.path().join("recusados");
         let folder = RefusedRowsFolder::prepare(&path, &[]).unwrap();
         fs::write(path.join("foreign.csv"), "mine").unwrap();
-        let [untouched, corrected, imported] = ["a", "b", "c"].map(|stem| put(&folder, stem));
+        let [untouched, corrected, imported] = ["a", "b", "c"].map(|stem| write_csv(&folder, stem));
         assert_eq!(untouched.metadata().unwrap().mode() & 0o777, 0o600);
         fs::write(&corrected, "Nome\nAna Souza\n").unwrap();
 
         let folder = RefusedRowsFolder::prepare(&path, std::slice::from_ref(&imported)).unwrap();
         folder.remove_earlier_output().unwrap();
         assert!(!untouched.exists() && imported.exists());
-        assert_eq!([put(&folder, "b"), put(&folder, "foreign")], [path.join("b-2.csv"), path.join("foreign-2.csv")]);
+        assert_eq!(
+            [write_csv(&folder, "b"), write_csv(&folder, "foreign")],
+            [path.join("b-2.csv"), path.join("foreign-2.csv")]
+        );
         assert_eq!(fs::read_to_string(corrected).unwrap(), "Nome\nAna Souza\n");
         assert_eq!(fs::read_to_string(path.join("foreign.csv")).unwrap(), "mine");
     }

@@ -34,7 +34,7 @@ fn file(name: &str, format: PartFormat, entries: u64) -> FileReport {
     }
 }
 
-fn unread(name: &str, format: PartFormat, fault: Fault) -> FileReport {
+fn unread_file(name: &str, format: PartFormat, fault: Fault) -> FileReport {
     let (code, why, needs_attention) = (Some(fault.number()), Some(fault.to_string()), fault != Fault::NoClinicalData);
     FileReport { is_read: false, needs_attention, code, why, ..file(name, format, 0) }
 }
@@ -51,7 +51,7 @@ fn issue(file: &str, line: u64, what: IssueKind, fault: Fault) -> Issue {
         code,
         fields: Vec::new(),
         other: None,
-        texts: [Text::of(&fault), fault.advice().into()],
+        texts: [Text::from_display(&fault), fault.advice().into()],
     }
 }
 
@@ -88,7 +88,7 @@ fn small_report() -> ImportReport {
         files: vec![
             patients_table(),
             file("records.ndjson", PartFormat::Fhir, 14_592),
-            unread("Thumbs.db", PartFormat::Other, Fault::NoClinicalData),
+            unread_file("Thumbs.db", PartFormat::Other, Fault::NoClinicalData),
         ],
         causes: vec![cause(&taken), cause(&phone)],
         issues: vec![taken],
@@ -115,8 +115,8 @@ fn large_report() -> ImportReport {
     report.files.extend((0..2_000).map(|number| file(&format!("fotos/{number}.jpg"), PartFormat::Image, 1)));
     report
         .files
-        .extend((0..22).map(|number| unread(&format!("soltas/{number}.jpg"), PartFormat::Image, Fault::NoOwner)));
-    report.files.extend(["a.sql", "b\n▲ c.sql"].map(|name| unread(name, PartFormat::Other, Fault::DatabaseDump)));
+        .extend((0..22).map(|number| unread_file(&format!("soltas/{number}.jpg"), PartFormat::Image, Fault::NoOwner)));
+    report.files.extend(["a.sql", "b\n▲ c.sql"].map(|name| unread_file(name, PartFormat::Other, Fault::DatabaseDump)));
     let missing = Fault::Missing { field: "start" };
     let rows =
         (2..9).map(|line| Issue { fields: vec!["start"], ..issue("agenda.csv", line, IssueKind::Invalid, missing) });
@@ -137,7 +137,7 @@ pub(crate) fn partly_refused_report(lang: Lang) -> Report {
     view::import_report(lang, &small_report(), &ImportChecks::default())
 }
 
-pub(crate) fn conflicting(lang: Lang) -> Report {
+pub(crate) fn conflicting_report(lang: Lang) -> Report {
     let conflicting = Some(ConflictReport { submitted: 300, refused: 299, accepted: 1, ..Default::default() });
     view::import_report(lang, &ImportReport::default(), &ImportChecks { conflicting, ..ImportChecks::default() })
 }

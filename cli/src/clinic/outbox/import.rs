@@ -191,7 +191,7 @@ pub(super) fn import_report(lang: Lang, node: &str, counts: &ImportCounts) -> Re
         (Phrase("outbox-already-delivered"), counts.already_delivered.to_string().into()),
         (Phrase("failed"), counts.failures.len().to_string().into()),
     ];
-    let mut table = Table::pairs(lang, fields);
+    let mut table = Table::from_fields(lang, fields);
     for (file, why) in &counts.failures {
         table.footer.push(say!(lang, "outbox-not-imported", file = file.display(), why));
     }

@@ -79,7 +79,7 @@ pub(super) fn results_report(lang: Lang, zone: &Zone, results: &[RequestResult])
         Column::number(Phrase("version")),
         Column::left(Phrase("refusal")),
         Column::left(Phrase("outbox-made")),
-        Column::left(Phrase("outbox-decided")).wide(),
+        Column::left(Phrase("outbox-decided")).only_if_wide(),
         Column { wide: !has(ResultState::Pending), ..Column::left(Phrase("outbox-pending")) },
     ];
     let mut table = Table::new(columns, results.iter().map(row).collect());

@@ -45,12 +45,12 @@ impl OutboxFormatter<'_> {
             let mirror = match outbox.mirror() {
                 MirrorState::Unspecified => "–".into(),
                 MirrorState::Whole => self.lang.localize(Phrase("state-up-to-date")).into(),
-                MirrorState::Failing => self.cell(Phrase("failing"), Tone::Warn),
+                MirrorState::Failing => self.phrase_cell(Phrase("failing"), Tone::Warn),
             };
             vec![
                 outbox.node_name.as_str().into(),
                 outbox.unit.as_str().into(),
-                self.state(outbox),
+                self.state_cell(outbox),
                 outbox.requests.to_string().into(),
                 outbox.files.to_string().into(),
                 format_size(self.lang, outbox.file_bytes).into(),
@@ -67,7 +67,7 @@ impl OutboxFormatter<'_> {
             Column::number(Phrase("outbox-files")),
             Column::number(Phrase("size")),
             Column::left(Phrase("outbox-mirror")),
-            Column::number(Phrase("outbox-sign-ins")).wide(),
+            Column::number(Phrase("outbox-sign-ins")).only_if_wide(),
             Column {
                 wide: outboxes.iter().all(|one| one.held_files == 0),
                 ..Column::number(Phrase("outbox-held-files"))
@@ -116,20 +116,20 @@ impl OutboxFormatter<'_> {
         ]
     }
 
-    fn state(&self, outbox: &GetOutboxResponse) -> Cell {
+    fn state_cell(&self, outbox: &GetOutboxResponse) -> Cell {
         match outbox.state() {
             OutboxState::Unspecified | OutboxState::LevelTooLow => "?".into(),
             OutboxState::Ready if has_provisional_work(outbox) => {
-                self.cell(Phrase("outbox-delivering-word"), Tone::Warn)
+                self.phrase_cell(Phrase("outbox-delivering-word"), Tone::Warn)
             }
-            OutboxState::Ready => self.cell(Phrase("outbox-ready"), Tone::Plain),
-            OutboxState::Accepting => self.cell(Phrase("outbox-accepting-word"), Tone::Warn),
-            OutboxState::TurnedOff => self.cell(Phrase("outbox-turned-off-word"), Tone::Plain),
-            OutboxState::NoUnit => self.cell(Phrase("outbox-no-unit-word"), Tone::Plain),
-            OutboxState::Sealed => self.cell(Phrase("outbox-sealed-word"), Tone::Plain),
-            OutboxState::OldCopy => self.cell(Phrase("outbox-old-copy-word"), Tone::Bad),
-            OutboxState::CutOffTooLong => self.cell(Phrase("outbox-cut-off-too-long-word"), Tone::Bad),
-            OutboxState::Full => self.cell(Phrase("outbox-full-word"), Tone::Bad),
+            OutboxState::Ready => self.phrase_cell(Phrase("outbox-ready"), Tone::Plain),
+            OutboxState::Accepting => self.phrase_cell(Phrase("outbox-accepting-word"), Tone::Warn),
+            OutboxState::TurnedOff => self.phrase_cell(Phrase("outbox-turned-off-word"), Tone::Plain),
+            OutboxState::NoUnit => self.phrase_cell(Phrase("outbox-no-unit-word"), Tone::Plain),
+            OutboxState::Sealed => self.phrase_cell(Phrase("outbox-sealed-word"), Tone::Plain),
+            OutboxState::OldCopy => self.phrase_cell(Phrase("outbox-old-copy-word"), Tone::Bad),
+            OutboxState::CutOffTooLong => self.phrase_cell(Phrase("outbox-cut-off-too-long-word"), Tone::Bad),
+            OutboxState::Full => self.phrase_cell(Phrase("outbox-full-word"), Tone::Bad),
         }
     }
 
@@ -162,7 +162,7 @@ impl OutboxFormatter<'_> {
             .chain((outbox.mirror() == MirrorState::Failing).then(|| say!(lang, "outbox-mirror-fails", node)))
     }
 
-    fn cell(&self, word: Phrase, tone: Tone) -> Cell {
+    fn phrase_cell(&self, word: Phrase, tone: Tone) -> Cell {
         Cell { text: self.lang.localize(word).to_owned(), tone }
     }
 }

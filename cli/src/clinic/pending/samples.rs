@@ -73,7 +73,7 @@ pub(crate) fn sample_list_report(lang: Lang) -> Report {
 }
 
 pub(crate) fn sample_show_report(lang: Lang) -> Report {
-    let names = Names::fixed([(5, "Dra. Ana Lima"), (6, "Sala 1"), (7, "Sala 3")]);
+    let names = Names::sample([(5, "Dra. Ana Lima"), (6, "Sala 1"), (7, "Sala 3")]);
     view::item_report(
         &BookingFormatter { lang, zone: &zone(), names: &names },
         &sample_slot_conflict_item(),

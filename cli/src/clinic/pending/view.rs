@@ -49,8 +49,8 @@ pub(super) fn list_report(lang: Lang, zone: &Zone, items: &[PendingSummary]) -> 
         Column::number(Phrase("count")),
         Column::left(Phrase("refusal")),
         Column::left(Phrase("id")),
-        Column::left(Phrase("outbox-opened")).wide(),
-        Column::number(Phrase("outbox-node")).wide(),
+        Column::left(Phrase("outbox-opened")).only_if_wide(),
+        Column::number(Phrase("outbox-node")).only_if_wide(),
     ];
     let lost = items.iter().filter(|item| item.topic == "lost");
     let footer = lost.flat_map(|item| {
@@ -92,7 +92,7 @@ pub(super) fn item_report(formatter: &BookingFormatter<'_>, item: &Pending, unit
         kind: "pending",
         head: Object::default(),
         items: Items::One("item", value),
-        table: Table { footer: advice_lines(formatter, item), ..Table::pairs(lang, fields.collect()) },
+        table: Table { footer: advice_lines(formatter, item), ..Table::from_fields(lang, fields.collect()) },
     }
 }
 
@@ -102,7 +102,7 @@ fn format_error_code(number: u32) -> Option<String> {
 
 fn refusal_text(lang: Lang, number: u32) -> String {
     let code = format_error_code(number).unwrap_or_default();
-    codes::find_code(number).map_or_else(|| code.clone(), |known| format!("{} ({code})", known.what(lang)))
+    codes::find_code(number).map_or_else(|| code.clone(), |known| format!("{} ({code})", known.description(lang)))
 }
 
 fn format_lost_period(lang: Lang, zone: &Zone, from_ms: i64, to_ms: i64) -> String {
@@ -133,7 +133,7 @@ fn advice_lines(formatter: &BookingFormatter<'_>, item: &Pending) -> Vec<String>
 fn content_fields(formatter: &BookingFormatter<'_>, content: &PendingContent) -> Vec<(Phrase, String)> {
     let booking = |one: &Appointment| {
         let slot = slot_text(formatter, &one.slot.clone().unwrap_or_default());
-        join_parts(&[slot, formatter.state(one).text, one.service.clone()])
+        join_parts(&[slot, formatter.state_cell(one).text, one.service.clone()])
     };
     let mut fields = vec![
         (Phrase("author"), content.author_name.clone()),

@@ -26,7 +26,7 @@ pub(super) async fn people_report(
     let mut footer = Vec::new();
     if let (Some(token), [person]) = (token, people) {
         let mut web_apps = web_app_addresses::fetch_web_app_addresses(calls.client()).await;
-        let units = words.slugs(&person.unit_ids);
+        let units = words.unit_slugs(&person.unit_ids);
         web_apps.sort_by_key(|web_app| !units.contains(&web_app.node));
         let address = web_apps.first().map_or("", |web_app| web_app.address.as_str());
         footer = words.invitation_lines(person, link.insert(format!("https://{address}/convite/{token}")), &web_apps);
@@ -58,7 +58,7 @@ struct PersonFormatter {
 impl PersonFormatter {
     fn person_json(&self, person: &Person) -> Object {
         let proposed = person.proposed.as_ref().map(|duties| {
-            object! { roles: &[String] = &duties.roles, units: Vec<String> = self.slugs(&duties.unit_ids) }
+            object! { roles: &[String] = &duties.roles, units: Vec<String> = self.unit_slugs(&duties.unit_ids) }
         });
         object! {
             id: String = ids::format_id(&person.id),
@@ -66,8 +66,8 @@ impl PersonFormatter {
             name: &str = &person.name,
             role: &str = &person.role,
             roles: &[String] = roles_of(person),
-            units: Vec<String> = self.slugs(&person.unit_ids),
-            state: String = state(person),
+            units: Vec<String> = self.unit_slugs(&person.unit_ids),
+            state: String = account_state_text(person),
             proposed: Option<Object> = proposed,
             practitioner_id: Option<String> = (!person.practitioner_id.is_empty())
                 .then(|| ids::format_id(&person.practitioner_id)),
@@ -79,11 +79,11 @@ impl PersonFormatter {
     }
 
     fn row(&self, person: &Person) -> Vec<Cell> {
-        let state = say!(self.lang, "audit-key", key = &state(person)).to_owned();
+        let state = say!(self.lang, "audit-key", key = &account_state_text(person)).to_owned();
         let texts = [
             person.name.clone(),
             person.login.clone(),
-            self.roles(roles_of(person)),
+            self.format_roles(roles_of(person)),
             self.unit_names(&person.unit_ids),
             state,
         ];
@@ -124,20 +124,20 @@ impl PersonFormatter {
             self.lang,
             "cli-proposed",
             login = person.login,
-            roles = self.roles(&duties.roles),
+            roles = self.format_roles(&duties.roles),
             units = self.unit_names(&duties.unit_ids)
         ))
     }
 
-    fn roles(&self, roles: &[String]) -> String {
+    fn format_roles(&self, roles: &[String]) -> String {
         roles.iter().map(|role| say!(self.lang, "audit-key", key = role)).collect::<Vec<_>>().join(", ")
     }
 
     fn unit_names(&self, unit_ids: &[impl AsRef<[u8]>]) -> String {
-        if unit_ids.is_empty() { say!(self.lang, "cli-whole-network") } else { self.slugs(unit_ids).join(", ") }
+        if unit_ids.is_empty() { say!(self.lang, "cli-whole-network") } else { self.unit_slugs(unit_ids).join(", ") }
     }
 
-    fn slugs(&self, unit_ids: &[impl AsRef<[u8]>]) -> Vec<String> {
+    fn unit_slugs(&self, unit_ids: &[impl AsRef<[u8]>]) -> Vec<String> {
         let slug = |id: &[u8]| {
             self.units.iter().find(|unit| unit.id == id).map_or_else(|| ids::format_id(id), |unit| unit.slug.clone())
         };
@@ -145,6 +145,6 @@ impl PersonFormatter {
     }
 }
 
-fn state(person: &Person) -> String {
+fn account_state_text(person: &Person) -> String {
     person.state().as_str_name().trim_start_matches("PERSON_STATE_").to_lowercase()
 }

@@ -85,13 +85,13 @@ async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
     let total = shown.plan.summary.returns + shown.plan.summary.cancels;
     if total == 0 {
         session.out.print_report(&shown.done_report(&formatter, Default::default()))?;
-        return Ok(shown.exit());
+        return Ok(shown.exit_code());
     }
     if !args.yes && !session.out.quiet {
         // A user who gives the plan's number has already seen the plan, so a summary is enough.
         let table = shown.confirmation_table(&formatter, args.plan.is_none());
         let wide = session.out.format == Format::Wide;
-        session.out.print_stderr(table.text(session.out.lang, session.out.style, wide).trim_end());
+        session.out.print_stderr(table.render(session.out.lang, session.out.style, wide).trim_end());
     }
     let settings = context::resolve_context(&session.global)?.context;
     let label = if settings.label.is_empty() { settings.cluster } else { settings.label };
@@ -119,7 +119,7 @@ async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
     bar.finish_and_clear();
     let left = UndoPlan { plan: left?, ..shown };
     session.out.print_report(&left.done_report(&formatter, undo_progress))?;
-    Ok(left.exit())
+    Ok(left.exit_code())
 }
 
 /// Asks for a plan, for the zones of the units, and for the names of professionals and rooms.
@@ -131,5 +131,5 @@ async fn fetch_plan(args: &ScopeArgs, session: &Session) -> Result<(UndoPlan, Zo
     let request = PlanRestoreRequest { scope: Some(resolved.scope.clone()), at_ms: resolved.at_ms };
     let plan = Box::pin(cluster.plan_restore(request)).await?;
     let names = agenda::load_directory_names(session, &cluster).await;
-    Ok((UndoPlan { scope: resolved, plan, command: args.command(&session.global) }, zones, names))
+    Ok((UndoPlan { scope: resolved, plan, command: args.undo_command_line(&session.global) }, zones, names))
 }

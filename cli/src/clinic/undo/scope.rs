@@ -63,14 +63,14 @@ pub(super) struct ResolvedScope {
 }
 
 impl ScopeArgs {
-    fn time(&self) -> &str {
+    fn time_argument(&self) -> &str {
         self.at.as_deref().or(self.since.as_deref()).expect("clap requires one of them")
     }
 
     /// Refuses a mistyped time before contacting the cluster.
     pub(super) fn check_times(&self, zone: &Zone) -> Result<(), Failure> {
         self.of.day.as_deref().map(|day| zone.parse_day_range(day)).transpose()?;
-        zone.parse(self.time()).map(drop)
+        zone.parse(self.time_argument()).map(drop)
     }
 
     /// Has the cluster resolve the names, and parses the times in the time zone of the unit that the names belong to.
@@ -97,7 +97,7 @@ impl ScopeArgs {
             let concerned = duplicates.iter().filter(|one| [*one, main].contains(&&scope.patient_id));
             concerned.map(|duplicate| (ids::format_id(duplicate), ids::format_id(main))).collect()
         });
-        Ok(ResolvedScope { scope, at_ms: zone.parse(self.time())?, zone, merges })
+        Ok(ResolvedScope { scope, at_ms: zone.parse(self.time_argument())?, zone, merges })
     }
 
     /// The scope without its day and its author.
@@ -132,7 +132,7 @@ impl ScopeArgs {
     }
 
     /// Returns the command that undoes the same scope, without its reason.
-    pub(super) fn command(&self, global: &GlobalOptions) -> String {
+    pub(super) fn undo_command_line(&self, global: &GlobalOptions) -> String {
         let filter = &self.of;
         let module = filter.module.and_then(|module| Some(module.to_possible_value()?.get_name().to_owned()));
         let options = [
@@ -151,7 +151,7 @@ impl ScopeArgs {
                 command.push_str(&format!(" {option} {}", shell_word(value)));
             }
         }
-        command.push_str(&format!(" --at {}", shell_word(self.time())));
+        command.push_str(&format!(" --at {}", shell_word(self.time_argument())));
         if self.cancel_new {
             command.push_str(" --cancel-new");
         }

@@ -27,12 +27,12 @@ impl UndoProgress {
     /// Counts a batch of restored items, and returns its size.
     pub(super) fn add(&mut self, restored: &Restored) -> u64 {
         let count = restored.ids.len() as u64;
-        add(&mut self.counts, restored.module(), count);
+        add_to_counts(&mut self.counts, restored.module(), count);
         count
     }
 }
 
-fn add(counts: &mut ItemCounts, module: Module, count: u64) {
+fn add_to_counts(counts: &mut ItemCounts, module: Module, count: u64) {
     match module {
         Module::Agenda => counts.appointments += count,
         Module::Patients => counts.patients += count,
@@ -60,7 +60,7 @@ struct ItemCounts {
 
 impl ItemCounts {
     /// Returns a text such as "357 appointments, 3 patients and 1 record".
-    fn text(self) -> Text {
+    fn describe(self) -> Text {
         let counted = [
             (self.appointments > 0).then(|| text!("undo-appointments", count = self.appointments)),
             (self.patients > 0).then(|| text!("undo-patients", count = self.patients)),
@@ -77,7 +77,7 @@ impl ItemCounts {
 
 impl UndoPlan {
     /// Succeeds if the whole scope is restored. Items that were created later always stay, and do not count as failures.
-    pub(super) fn exit(&self) -> Exit {
+    pub(super) fn exit_code(&self) -> Exit {
         let stays = |item: &RestoreItem| item.obstacle() == RestoreObstacle::MadeSince;
         let is_complete = self.plan.items.iter().all(stays) && self.plan.summary.denied.is_empty();
         if is_complete { Exit::Done } else { Exit::Partial }
@@ -105,7 +105,7 @@ impl UndoPlan {
     /// The table before a confirmation: the whole plan, or only its summary.
     pub(super) fn confirmation_table(&self, formatter: &BookingFormatter<'_>, whole: bool) -> Table {
         let footer = self.describe_planned_changes(formatter.lang);
-        if whole { Table { footer, ..self.table(formatter) } } else { self.summary(formatter.lang, footer) }
+        if whole { Table { footer, ..self.items_table(formatter) } } else { self.summary_table(formatter.lang, footer) }
     }
 
     /// The report of `undo apply`.
@@ -115,7 +115,7 @@ impl UndoPlan {
         if done.counts == ItemCounts::default() && self.plan.items.is_empty() && self.plan.summary.denied.is_empty() {
             footer.push(say!(lang, "undo-nothing-to-do"));
         } else {
-            footer.push(say!(lang, "undo-returned", what = done.counts.text()));
+            footer.push(say!(lang, "undo-returned", what = done.counts.describe()));
             if self.plan.items.is_empty() && self.plan.summary.denied.is_empty() {
                 footer.push(say!(lang, "undo-nothing-left"));
             }
@@ -131,11 +131,11 @@ impl UndoPlan {
     fn describe_planned_changes(&self, lang: Lang) -> Vec<String> {
         let mut back = ItemCounts::default();
         for item in self.plan.items.iter().filter(|item| item.action() == RestoreAction::Return) {
-            add(&mut back, item.module(), 1);
+            add_to_counts(&mut back, item.module(), 1);
         }
         let summary = &self.plan.summary;
         let lines = [
-            (back != ItemCounts::default()).then_some(text!("undo-would-return", what = back.text())),
+            (back != ItemCounts::default()).then_some(text!("undo-would-return", what = back.describe())),
             (summary.cancels > 0).then_some(text!("undo-would-cancel", count = summary.cancels)),
             (summary.returns + summary.cancels == 0).then_some(text!("undo-nothing-to-do")),
             (summary.left > 0).then_some(text!("undo-stays", count = summary.left)),
@@ -148,7 +148,7 @@ impl UndoPlan {
         let summary = &self.plan.summary;
         let mut by_roles: BTreeMap<Vec<String>, ItemCounts> = BTreeMap::new();
         for denied in &summary.denied {
-            add(by_roles.entry(denied.roles.clone()).or_default(), denied.module(), denied.count);
+            add_to_counts(by_roles.entry(denied.roles.clone()).or_default(), denied.module(), denied.count);
         }
         let mut lines: Vec<String> = by_roles
             .into_iter()
@@ -156,7 +156,7 @@ impl UndoPlan {
                 say!(
                     lang,
                     "undo-denied",
-                    what = what.text(),
+                    what = what.describe(),
                     roles = roles.into_iter().reduce(|alternatives, other| say!(
                         lang,
                         "cli-either",
@@ -183,7 +183,7 @@ impl UndoPlan {
     }
 
     /// The table of a plan without items. It still shows the time, because a wrong time zone is one reason to find nothing.
-    fn summary(&self, lang: Lang, footer: Vec<String>) -> Table {
+    fn summary_table(&self, lang: Lang, footer: Vec<String>) -> Table {
         Table { pairs: true, footer: [vec![self.title(lang)], footer].concat(), ..Table::default() }
     }
 
@@ -218,15 +218,15 @@ impl UndoPlan {
             ..report_as_of_fields(summary.as_of.as_ref()),
         };
         let table = match self.plan.items.as_slice() {
-            [] => self.summary(formatter.lang, footer),
-            _ => Table { footer, ..self.table(formatter) },
+            [] => self.summary_table(formatter.lang, footer),
+            _ => Table { footer, ..self.items_table(formatter) },
         };
         let items = Items::Many("items", self.plan.items.iter().map(to_json).collect());
         Report { kind, head, items, table }
     }
 
     /// Lists the items to restore first, then the items that stay.
-    fn table(&self, formatter: &BookingFormatter<'_>) -> Table {
+    fn items_table(&self, formatter: &BookingFormatter<'_>) -> Table {
         // A patient whose own data is restored is shown under the earlier name, because the name may be what was overwritten.
         let own = self.plan.items.iter().filter(|item| !item.patient_name_then.is_empty());
         let names: BTreeMap<&[u8], &str> =
@@ -250,9 +250,9 @@ impl UndoPlan {
             Column::left(Phrase("patient")),
             Column::left(Phrase("now")),
             Column::left(Phrase("then")),
-            Column::left(Phrase("at")).wide(),
-            Column::left(Phrase("author")).wide(),
-            Column::left(Phrase("id")).wide(),
+            Column::left(Phrase("at")).only_if_wide(),
+            Column::left(Phrase("author")).only_if_wide(),
+            Column::left(Phrase("id")).only_if_wide(),
         ];
         let title = self.title(formatter.lang);
         Table { title: Some(title), ..Table::new(columns, to_do.into_iter().chain(stays).map(row).collect()) }
@@ -308,7 +308,7 @@ fn format_booking(formatter: &BookingFormatter<'_>, booking: &Appointment, other
     let mut text = format!(
         "{} {}",
         formatter.zone.unit_zone(&slot.unit_id).format_minute_with_zone(slot.start_ms, formatter.lang),
-        formatter.state(booking).text
+        formatter.state_cell(booking).text
     );
     for (mine, others) in [(&slot.practitioner_id, &other_slot.practitioner_id), (&slot.room_id, &other_slot.room_id)] {
         if mine != others {
@@ -437,7 +437,7 @@ pub(crate) mod samples {
         ]
     }
 
-    fn report(
+    fn render_sample_plan(
         lang: Lang,
         show: impl Fn(&UndoPlan, &BookingFormatter<'_>) -> Report,
         items: Vec<RestoreItem>,
@@ -453,7 +453,7 @@ pub(crate) mod samples {
             ..RestoreSummary::default()
         };
         let zone = zone();
-        let names = Names::fixed([(5, "Ana Souza")]);
+        let names = Names::sample([(5, "Ana Souza")]);
         let formatter = BookingFormatter { lang, zone: &zone, names: &names };
         let command = "plantao undo apply --unit centro --at '21/11/2026 14:32'".to_owned();
         let plan = RestorePlan { items, summary };
@@ -467,16 +467,16 @@ pub(crate) mod samples {
     }
 
     pub(crate) fn sample_plan_report(lang: Lang) -> Report {
-        report(lang, UndoPlan::plan_report, items())
+        render_sample_plan(lang, UndoPlan::plan_report, items())
     }
 
     pub(crate) fn empty_plan_report(lang: Lang) -> Report {
-        report(lang, UndoPlan::plan_report, Vec::new())
+        render_sample_plan(lang, UndoPlan::plan_report, Vec::new())
     }
 
     pub(crate) fn applied_report(lang: Lang) -> Report {
         let done = UndoProgress { counts: ItemCounts { appointments: 357, patients: 1, records: 50 } };
         let left = items().into_iter().filter(|item| item.action() == RestoreAction::Leave).collect();
-        report(lang, |shown, formatter| shown.done_report(formatter, done), left)
+        render_sample_plan(lang, |shown, formatter| shown.done_report(formatter, done), left)
     }
 }

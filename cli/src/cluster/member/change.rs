@@ -189,7 +189,7 @@ fn completion_report(
                 may_lose: usize = may_lose,
             },
         ),
-        table: Table::pairs(
+        table: Table::from_fields(
             lang,
             vec![(Phrase("outcome"), lang.say(&say).into()), (Phrase("nodes"), names.join(", ").into())],
         ),

@@ -76,7 +76,7 @@ pub(super) async fn run(
         JoinKind::New { .. } => (String::new(), Object::default()),
         JoinKind::Replacement { old, verdicts, .. } => (old.site.clone(), verdicts.clone()),
     };
-    let key = invitation.key()?.as_bytes().to_vec().into();
+    let key = invitation.key_fingerprint()?.as_bytes().to_vec().into();
     let keyed = admission.gets_root_key();
     let call_address = call.address().unwrap_or_default();
     let request = InviteRequest { key, name: name.to_string(), keyed, site, call_address, ..InviteRequest::default() };

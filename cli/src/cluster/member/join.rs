@@ -474,6 +474,6 @@ fn token_report(session: &Session, token: &str, not_after_ms: i64, members: &Get
                 command: &str = &command,
             },
         ),
-        table: Table::pairs(lang, fields),
+        table: Table::from_fields(lang, fields),
     }
 }

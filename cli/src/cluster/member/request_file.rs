@@ -128,7 +128,7 @@ pub(super) async fn run(
     }
     let started = member.filter(|member| member.voter || is_reachable(&members, member));
     let (id, has_changed, answer) = match started {
-        None => answer(admission, &files, answered_node, lifetime).await?,
+        None => ensure_answer(admission, &files, answered_node, lifetime).await?,
         Some(member) => {
             if !is_reachable(&members, member) {
                 catch_up::wait_for_existing_member(member, session).await?;
@@ -153,7 +153,7 @@ pub(super) async fn run(
 }
 
 /// Makes sure that a server that has not started has a node id and a valid answer. Also returns whether that changed anything.
-async fn answer(
+async fn ensure_answer(
     admission: &NodeAdmission<'_>,
     files: &RequestFile,
     answered_node: Option<u64>,
@@ -236,7 +236,7 @@ fn check_matches_request(
     // The new server trusts every root of its request, so a retired one must not be among them.
     let [trusted, current] = [request.roots_pem.as_str(), admission.ca.roots_pem()]
         .map(|pem| root_fingerprints(pem.as_bytes()).unwrap_or_default());
-    if !trusted.contains(&admission.ca.root()) || !trusted.iter().all(|root| current.contains(root)) {
+    if !trusted.contains(&admission.ca.root_fingerprint()) || !trusted.iter().all(|root| current.contains(root)) {
         differences.add(text!("install-other-ca", file = "--ca"));
     }
     differences.add_if_different("--name", &node.name, &admission.name);

@@ -103,9 +103,9 @@ impl MembershipOverview {
             Column::left(Phrase("site")),
             Column::left(Phrase("medium")),
             Column::number(Phrase("copies")),
-            Column::left(Phrase("country")).wide(),
-            Column::left(Phrase("version")).wide(),
-            Column::left(Phrase("address")).wide(),
+            Column::left(Phrase("country")).only_if_wide(),
+            Column::left(Phrase("version")).only_if_wide(),
+            Column::left(Phrase("address")).only_if_wide(),
         ];
         let rows = nodes.iter().map(|node| self.row(node, formatter)).collect();
         let table = Table {
@@ -120,21 +120,21 @@ impl MembershipOverview {
     pub(super) fn member_report(&self, formatter: &MemberFormatter<'_>, id: u64) -> Report {
         let lang = formatter.lang;
         let node = self.members.nodes.iter().find(|node| node.node_id == id).cloned().unwrap_or_default();
-        let (state, tone) = self.state(&node, lang);
+        let (state, tone) = self.state_and_tone(&node, lang);
         let dash = || "–".to_owned();
         let moment = |ms: i64| if ms == 0 { dash() } else { formatter.zone.format_minute(ms, lang) };
         let mut fields: Vec<(Phrase, Cell)> = vec![
             (Phrase("node"), node.name.as_str().into()),
             (Phrase("id"), node.node_id.to_string().into()),
-            (Phrase("role"), self.role(&node, lang).into()),
+            (Phrase("role"), self.role_text(&node, lang).into()),
             (Phrase("state"), Cell { text: state, tone }),
-            (Phrase("lag"), self.lag(&node, lang).into()),
+            (Phrase("lag"), self.lag_text(&node, lang).into()),
             (Phrase("contact"), format_last_contact(&node).into()),
             (Phrase("site"), node.site.as_str().into()),
             (Phrase("country"), node.country.as_str().into()),
             (Phrase("medium"), node.medium.as_str().into()),
             (Phrase("copies"), format_copies(&node).into()),
-            (Phrase("version"), self.version(&node).into()),
+            (Phrase("version"), self.version_text(&node).into()),
             (Phrase("address"), node.peer_address.as_str().into()),
             (Phrase("start"), moment(node.joined_ms).into()),
         ];
@@ -147,7 +147,7 @@ impl MembershipOverview {
             kind: "member",
             head: self.json_head(),
             items: Items::One("member", self.member_json(&node)),
-            table: Table { footer: self.footer(lang), ..Table::pairs(lang, fields) },
+            table: Table { footer: self.footer(lang), ..Table::from_fields(lang, fields) },
         }
     }
 
@@ -169,7 +169,7 @@ impl MembershipOverview {
             } else {
                 (format!("→ {}", lang.localize(then)), if then == Phrase("removed") { Tone::Bad } else { Tone::Warn })
             };
-            let (state, _) = self.state(node, lang);
+            let (state, _) = self.state_and_tone(node, lang);
             vec![
                 node.node_id.to_string().into(),
                 node.name.as_str().into(),
@@ -235,12 +235,12 @@ impl MembershipOverview {
         )
     }
 
-    fn voters(&self) -> usize {
+    fn voter_count(&self) -> usize {
         self.members.nodes.iter().filter(|node| node.voter).count()
     }
 
     fn footer(&self, lang: Lang) -> Vec<String> {
-        let voters = self.voters();
+        let voters = self.voter_count();
         let version = self.members.layout_version;
         let mut footer = vec![say!(lang, "member-voters", voters, may_lose = self.may_lose, version)];
         let after = self.members.replace_silent_after_ms;
@@ -261,7 +261,7 @@ impl MembershipOverview {
                 files: u64 = step.files,
             }
         };
-        let voters = self.voters();
+        let voters = self.voter_count();
         object! {
             cluster_name: &str = &self.members.cluster_name,
             cluster_id: String = ids::hex(&self.members.cluster_id),
@@ -307,7 +307,7 @@ impl MembershipOverview {
         }
     }
 
-    fn role(&self, node: &NodeStanding, lang: Lang) -> String {
+    fn role_text(&self, node: &NodeStanding, lang: Lang) -> String {
         match (node.member, node.voter) {
             (true, _) if node.node_id == self.members.leader_id => lang.localize(Phrase("role-leader")).to_owned(),
             (true, true) => lang.localize(Phrase("role-voter")).to_owned(),
@@ -317,7 +317,7 @@ impl MembershipOverview {
     }
 
     /// Returns the node's pending step, or else its state.
-    fn state(&self, node: &NodeStanding, lang: Lang) -> (String, Tone) {
+    fn state_and_tone(&self, node: &NodeStanding, lang: Lang) -> (String, Tone) {
         if let Some(step) = self.members.steps.iter().find(|step| step.node_id == node.node_id) {
             let waits = text!("member-waits", to = role_word(step.to()), waits = step_wait_reason(step));
             return (lang.say(waits), Tone::Warn);
@@ -337,7 +337,7 @@ impl MembershipOverview {
         }
     }
 
-    fn lag(&self, node: &NodeStanding, lang: Lang) -> String {
+    fn lag_text(&self, node: &NodeStanding, lang: Lang) -> String {
         match (node.lag_entries, node.lag_ms) {
             _ if node.node_id == self.members.leader_id => "–".to_owned(),
             (Some(entries @ 1..), Some(ms @ 1_000..)) => {
@@ -348,12 +348,12 @@ impl MembershipOverview {
         }
     }
 
-    fn version(&self, node: &NodeStanding) -> String {
+    fn version_text(&self, node: &NodeStanding) -> String {
         self.versions.get(&node.node_id).cloned().unwrap_or_else(|| "–".to_owned())
     }
 
     fn row(&self, node: &NodeStanding, formatter: &MemberFormatter<'_>) -> Vec<Cell> {
-        let (state, tone) = self.state(node, formatter.lang);
+        let (state, tone) = self.state_and_tone(node, formatter.lang);
         let mark = match tone {
             Tone::Good | Tone::Plain => '●',
             Tone::Warn | Tone::Provisional => '▲',
@@ -362,15 +362,15 @@ impl MembershipOverview {
         vec![
             node.node_id.to_string().into(),
             Cell { text: format!("{mark} {}", node.name), tone },
-            self.role(node, formatter.lang).into(),
+            self.role_text(node, formatter.lang).into(),
             state.into(),
-            self.lag(node, formatter.lang).into(),
+            self.lag_text(node, formatter.lang).into(),
             format_last_contact(node).into(),
             node.site.as_str().into(),
             node.medium.as_str().into(),
             format_copies(node).into(),
             node.country.as_str().into(),
-            self.version(node).into(),
+            self.version_text(node).into(),
             node.peer_address.as_str().into(),
         ]
     }

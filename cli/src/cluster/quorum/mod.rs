@@ -73,7 +73,7 @@ impl QuorumOverview {
         })
     }
 
-    fn voters(&self) -> usize {
+    fn voter_count(&self) -> usize {
         self.nodes.values().filter(|node| node.voter).count()
     }
 
@@ -82,7 +82,7 @@ impl QuorumOverview {
     }
 
     fn has_quorum(&self) -> bool {
-        self.answering_voters() * 2 > self.voters()
+        self.answering_voters() * 2 > self.voter_count()
     }
 
     /// Returns the reachable node with the latest entry, from which a quorum recovery would start.
@@ -124,7 +124,7 @@ impl QuorumOverview {
                 incarnation: u32 = self.incarnation,
                 leader: Option<&str> = self.leader.as_deref(),
                 has_quorum: bool = self.has_quorum(),
-                voters: usize = self.voters(),
+                voters: usize = self.voter_count(),
                 voters_answering: usize = self.answering_voters(),
                 last_known_index: u64 = self.highest_known_index,
                 latest_node: Option<&String> = self.most_up_to_date_survivor().map(|node| &node.name),
@@ -145,7 +145,7 @@ impl QuorumOverview {
 
     fn summary(&self) -> Text {
         let answering = self.answering_voters();
-        let voters = self.voters();
+        let voters = self.voter_count();
         if self.has_quorum() {
             text!("cli-quorum-there", answering, voters)
         } else {
@@ -181,7 +181,7 @@ pub(crate) mod samples {
     use plantao_proto::admin::v1::Member;
     use plantao_proto::admin::v1::NodeRole::{Candidate, Leader};
 
-    fn answer(node_id: u64, last_log_index: u64, role: NodeRole) -> StatusProbe {
+    fn answering_probe(node_id: u64, last_log_index: u64, role: NodeRole) -> StatusProbe {
         let members = [(1, "centro"), (2, "jardins"), (3, "cofre"), (4, "leitura")].map(|(id, name)| Member {
             node_id: id,
             name: name.into(),
@@ -207,12 +207,12 @@ pub(crate) mod samples {
         StatusProbe { address: "127.0.0.1:7201".into(), answer: Err("connection refused".into()) }
     }
 
-    pub(crate) fn lost(lang: Lang) -> Report {
+    pub(crate) fn lost_quorum_report(lang: Lang) -> Report {
         QuorumOverview::merge(&[
             silent_probe(),
             silent_probe(),
-            answer(3, 918_204, Candidate),
-            answer(4, 918_190, Candidate),
+            answering_probe(3, 918_204, Candidate),
+            answering_probe(4, 918_190, Candidate),
         ])
         .unwrap()
         .report(lang)
@@ -221,14 +221,16 @@ pub(crate) mod samples {
     #[test]
     fn quorum_is_a_majority_of_voters_not_of_nodes() {
         let all = QuorumOverview::merge(&[
-            answer(1, 918_211, Leader),
-            answer(2, 918_211, Candidate),
-            answer(3, 918_204, Candidate),
+            answering_probe(1, 918_211, Leader),
+            answering_probe(2, 918_211, Candidate),
+            answering_probe(3, 918_204, Candidate),
         ])
         .unwrap();
         assert!(all.has_quorum() && all.summary() == text!("cli-quorum-there", answering = 3, voters = 3));
         assert_eq!((all.nodes[&3].lost, all.nodes[&4].lost), (Some(7), None));
-        let two = QuorumOverview::merge(&[answer(3, 918_204, Candidate), answer(4, 918_190, Candidate)]).unwrap();
+        let two =
+            QuorumOverview::merge(&[answering_probe(3, 918_204, Candidate), answering_probe(4, 918_190, Candidate)])
+                .unwrap();
         assert!(!two.has_quorum(), "a learner does not vote");
         assert_eq!(two.summary(), text!("cli-quorum-lost", answering = 1, voters = 3, latest = "cofre"));
         assert!(QuorumOverview::merge(&[silent_probe()]).is_none());
@@ -237,9 +239,9 @@ pub(crate) mod samples {
     /// A member of an earlier incarnation is ignored even if it has the longer log.
     #[test]
     fn quorum_overview_counts_only_the_newest_incarnation() {
-        let mut recovered = answer(3, 12, Leader);
+        let mut recovered = answering_probe(3, 12, Leader);
         recovered.answer.as_mut().unwrap().incarnation = 2;
-        let overview = QuorumOverview::merge(&[answer(1, 918_211, Leader), recovered]).unwrap();
+        let overview = QuorumOverview::merge(&[answering_probe(1, 918_211, Leader), recovered]).unwrap();
         assert_eq!((overview.incarnation, overview.leader.as_deref()), (2, Some("cofre")));
         assert!(overview.nodes[&1].last_log_index.is_none());
     }

@@ -143,7 +143,7 @@ fn report(lang: Lang, node: &GetStatusResponse, response: &RecoverQuorumResponse
                 voters: Vec<Object> = voters.collect(),
             },
         ),
-        table: Table::pairs(
+        table: Table::from_fields(
             lang,
             vec![
                 (Phrase("outcome"), lang.say(&say).into()),

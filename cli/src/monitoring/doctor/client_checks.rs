@@ -74,7 +74,7 @@ fn client_finding(case: &str, verdict: CheckVerdict, about: &str, seen: Text, he
 use CheckVerdict::{Attention, Bad, Ok as Fine};
 
 pub(super) fn client_findings(diagnostics: &Diagnostics) -> Vec<Finding> {
-    [credentials, check_clocks, check_endpoints, check_cluster_ids, check_versions, keys_outside_key_store]
+    [certificate_findings, check_clocks, check_endpoints, check_cluster_ids, check_versions, key_store_findings]
         .iter()
         .flat_map(|check| check(diagnostics))
         .collect()
@@ -86,7 +86,7 @@ pub(super) fn gateway_state(diagnostics: &Diagnostics) -> Option<&Door> {
     answers.max_by_key(|status| status.role() == NodeRole::Leader)?.door.as_ref()
 }
 
-fn credentials(diagnostics: &Diagnostics) -> Vec<Finding> {
+fn certificate_findings(diagnostics: &Diagnostics) -> Vec<Finding> {
     let now = diagnostics.now_ms / 1_000;
     let of = |credential: &CallerCertificate| {
         let days = credential.not_after.saturating_sub(now).div_euclid(DAY_SECONDS);
@@ -116,7 +116,7 @@ fn credentials(diagnostics: &Diagnostics) -> Vec<Finding> {
     diagnostics.credentials.iter().map(of).collect()
 }
 
-fn keys_outside_key_store(diagnostics: &Diagnostics) -> Vec<Finding> {
+fn key_store_findings(diagnostics: &Diagnostics) -> Vec<Finding> {
     match diagnostics.keys_outside_key_store.as_deref() {
         None => Vec::new(),
         Some([]) => vec![client_finding("D39 ok", Fine, "", text!("health-d39-ok"), None)],

@@ -76,7 +76,7 @@ pub(crate) async fn run(args: DoctorArgs, session: &Session) -> Result<Exit, Fai
         )
     }));
     session.out.print_report(&report)?;
-    let has_alarm = status(&diagnostics).is_some_and(|status| status.has_alarm() || !status.faults.is_empty());
+    let has_alarm = merge_status(&diagnostics).is_some_and(|status| status.has_alarm() || !status.faults.is_empty());
     Ok(if has_alarm { Exit::Degraded } else { exit_code(&findings) })
 }
 
@@ -213,7 +213,7 @@ impl Finding {
 }
 
 fn all_findings(diagnostics: &Diagnostics) -> Vec<Finding> {
-    let status = status(diagnostics);
+    let status = merge_status(diagnostics);
     let source = status.as_ref().map(ClusterStatus::view_source_node_id);
     let mut findings = client_checks::client_findings(diagnostics);
     for answer in diagnostics.nodes.iter().filter_map(|node| node.answer.as_ref().ok()) {
@@ -279,7 +279,7 @@ fn advice_lines(findings: &[Finding], lang: Lang) -> Vec<Text> {
 
 fn report(diagnostics: &Diagnostics, findings: &[Finding], all: bool, lang: Lang) -> Report {
     let mut report = findings_report(findings, all, lang);
-    let status = status(diagnostics);
+    let status = merge_status(diagnostics);
     add_node_pairs(&mut report, &status.as_ref().map(ClusterStatus::node_pairs).unwrap_or_default(), all, lang);
     report
         .head
@@ -293,7 +293,7 @@ fn report(diagnostics: &Diagnostics, findings: &[Finding], all: bool, lang: Lang
     report
 }
 
-fn status(diagnostics: &Diagnostics) -> Option<ClusterStatus> {
+fn merge_status(diagnostics: &Diagnostics) -> Option<ClusterStatus> {
     let probes = |node: &NodeDiagnosis| StatusProbe {
         address: node.address.clone(),
         answer: node.status.clone().ok_or_else(String::new),
@@ -303,7 +303,7 @@ fn status(diagnostics: &Diagnostics) -> Option<ClusterStatus> {
 
 /// Adds how each pair of nodes is connected. In a large cluster, the direct links are listed only with `all`.
 fn add_node_pairs(report: &mut Report, pairs: &[NodePair], all: bool, lang: Lang) {
-    report.head.extend(object! { pairs: Vec<Object> = pairs.iter().map(NodePair::json).collect() });
+    report.head.extend(object! { pairs: Vec<Object> = pairs.iter().map(NodePair::to_json).collect() });
     let shown = pairs.iter().filter(|pair| all || pairs.len() <= PAIRS_SHOWN_MAX || !pair.is_direct());
     let lines: Vec<(String, String)> = shown.map(|pair| (pair.ends.join(" ⇄ "), pair.describe(lang))).collect();
     let Some(width) = lines.iter().map(|(ends, _)| ends.chars().count()).max() else { return };

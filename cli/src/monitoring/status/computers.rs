@@ -19,13 +19,13 @@ pub(crate) fn add_computers_to_report(report: &mut Report, reader: &Formatter<'_
             reader.lang,
             "computer-last-protected",
             name = computer.name,
-            time = format_time(reader, computer.last_protected_ms),
+            time = format_time_or_never(reader, computer.last_protected_ms),
             state = backup_state_cell(reader.lang, computer).text
         )
     }));
 }
 
-pub(crate) fn format_time(reader: &Formatter<'_>, ms: i64) -> String {
+pub(crate) fn format_time_or_never(reader: &Formatter<'_>, ms: i64) -> String {
     if ms == 0 {
         reader.lang.localize(Phrase("computer-never")).to_owned()
     } else {

@@ -42,7 +42,7 @@ impl ClusterStatus {
         let is_down = self.node(fault.node_id).is_some_and(|node| !node.alive);
         let mark = if fault.stops_work() || is_down { '■' } else { '▲' };
         let place = fault.node_name().map(|name| format!("{name}: ")).unwrap_or_default();
-        Text::of(&format_args!("{mark} {place}{} → {}", describe_with_code(fault), fault.fix()))
+        Text::from_display(&format_args!("{mark} {place}{} → {}", describe_with_code(fault), fault.fix()))
     }
 
     fn describe_missing_leader(&self) -> Option<Text> {

@@ -88,7 +88,7 @@ pub(crate) async fn run(
         status.stale = session.global.stale;
         let now_ms = time::now_ms();
         let mut report =
-            status.view(&StatusFormatter { lang: session.out.lang, zone: &session.zone, label: &label, now_ms });
+            status.report(&StatusFormatter { lang: session.out.lang, zone: &session.zone, label: &label, now_ms });
         if let Some(relay) = status.find_lost_relay(&known_nodes).filter(|_| status.leader.is_none()) {
             report
                 .table
@@ -262,11 +262,11 @@ impl ClusterStatus {
             nodes,
             claims: claims::merge_claims(source, &answers),
             faults: faults::merge_faults(source, &answers),
-            links: links(&answers),
+            links: merge_links(&answers),
             images: source.images.clone(),
             leadership: source.lead.clone().unwrap_or_default(),
             gateway: source.door.clone(),
-            copies: copies(&answers),
+            copies: merge_copies(&answers),
             unmatched_endpoints,
             source: ViewSource {
                 id: source.node_id,
@@ -350,12 +350,12 @@ impl ClusterStatus {
     }
 
     /// Returns how many entries a node lacks.
-    pub(crate) fn lag(&self, node_id: u64) -> Option<u64> {
+    pub(crate) fn lag_entries(&self, node_id: u64) -> Option<u64> {
         self.nodes.iter().find(|node| node.member.node_id == node_id)?.lag
     }
 
     /// Returns each node's name, and how many entries it lacks.
-    pub(crate) fn lags(&self) -> Vec<(String, Option<u64>)> {
+    pub(crate) fn lags_by_node(&self) -> Vec<(String, Option<u64>)> {
         self.nodes.iter().map(|node| (node.name(), node.lag)).collect()
     }
 
@@ -373,7 +373,7 @@ impl ClusterStatus {
             let is_complete = copies.received_chunks >= copies.expected_chunks;
             text!(
                 "cli-copies",
-                node = self.name(copies.node_id),
+                node = self.node_name(copies.node_id),
                 medium = copies.medium,
                 received = copies.received_chunks,
                 expected = copies.expected_chunks,
@@ -387,7 +387,7 @@ impl ClusterStatus {
 
     /// Describes the operators' current leadership settings: pause, maintenance, schedule, drained and preferred nodes.
     fn leadership_notes(&self, moment: &dyn Fn(i64) -> String) -> Vec<Text> {
-        let name = |id: u64| self.name(id);
+        let name = |id: u64| self.node_name(id);
         let mut notes = Vec::new();
         notes.extend(self.leadership.pause.iter().map(|pause| text!("lead-paused", until = moment(pause.until_ms))));
         notes.extend(
@@ -476,7 +476,7 @@ fn assign_silence_reasons(nodes: &mut [NodeStatus], probes: &[StatusProbe]) -> V
 }
 
 /// Merges the links of all responses. A node knows its own calls best. A cut needs both ends, and any response may have them.
-fn links(answers: &[&GetStatusResponse]) -> BTreeMap<(u64, u64), Link> {
+fn merge_links(answers: &[&GetStatusResponse]) -> BTreeMap<(u64, u64), Link> {
     let mut links: BTreeMap<(u64, u64), Link> = BTreeMap::new();
     let reported = answers.iter().flat_map(|answer| answer.links.iter().map(|link| (answer.node_id, *link)));
     for (by, link) in reported {
@@ -492,7 +492,7 @@ fn links(answers: &[&GetStatusResponse]) -> BTreeMap<(u64, u64), Link> {
 }
 
 /// Merges the image copies of all responses. A node's report about itself wins.
-fn copies(answers: &[&GetStatusResponse]) -> BTreeMap<u64, NodeCopies> {
+fn merge_copies(answers: &[&GetStatusResponse]) -> BTreeMap<u64, NodeCopies> {
     let mut copies = BTreeMap::new();
     for answer in answers {
         for reported in answer.images.iter().flat_map(|images| &images.nodes) {

@@ -47,7 +47,7 @@ enum PairRoute {
 }
 
 impl NodePair {
-    pub(crate) fn works(&self) -> bool {
+    pub(crate) fn is_connected(&self) -> bool {
         !matches!(self.route, PairRoute::Cut { .. } | PairRoute::EndDown)
     }
 
@@ -66,7 +66,7 @@ impl NodePair {
         }
     }
 
-    pub(crate) fn json(&self) -> Object {
+    pub(crate) fn to_json(&self) -> Object {
         let (way, caller, relay) = match &self.route {
             PairRoute::Direct => ("direct", None, None),
             PairRoute::OneSided { caller } => ("one_sided", Some(caller), None),
@@ -90,17 +90,20 @@ impl ClusterStatus {
         let pair = |(one, other): (u64, u64)| {
             let links: Vec<&Link> =
                 [(one, other), (other, one)].iter().filter_map(|ends| self.links.get(ends)).collect();
-            NodePair { ends: [self.name(one), self.name(other)], route: self.route(&links) }
+            NodePair { ends: [self.node_name(one), self.node_name(other)], route: self.pair_route(&links) }
         };
         ends.into_iter().map(pair).collect()
     }
 
     /// The nodes whose failure would cut others off.
     pub(crate) fn critical_relays(&self) -> Vec<CriticalRelay> {
-        let names = |nodes: Vec<u64>| nodes.into_iter().map(|node| self.name(node)).collect();
+        let names = |nodes: Vec<u64>| nodes.into_iter().map(|node| self.node_name(node)).collect();
         let relays = self.topology().critical_relays().into_iter();
         relays
-            .map(|relay| CriticalRelay { name: self.name(relay.node), dependent_nodes: relay.cut_off_nodes.map(names) })
+            .map(|relay| CriticalRelay {
+                name: self.node_name(relay.node),
+                dependent_nodes: relay.cut_off_nodes.map(names),
+            })
             .collect()
     }
 
@@ -131,19 +134,19 @@ impl ClusterStatus {
         self.lacks_leader_contact(node) && !own.any(|link| link.reachable || link.relay_node_id != 0)
     }
 
-    pub(super) fn name(&self, id: u64) -> String {
+    pub(super) fn node_name(&self, id: u64) -> String {
         self.node(id).map_or_else(|| id.to_string(), NodeStatus::name)
     }
 
     /// Classifies a pair's connection from its one or two directed links.
-    fn route(&self, links: &[&Link]) -> PairRoute {
-        let relay = links.iter().find(|link| link.relay_node_id != 0).map(|link| self.name(link.relay_node_id));
+    fn pair_route(&self, links: &[&Link]) -> PairRoute {
+        let relay = links.iter().find(|link| link.relay_node_id != 0).map(|link| self.node_name(link.relay_node_id));
         if links.iter().any(|link| link.cut) {
             PairRoute::Cut { relay }
         } else if links.iter().any(|link| !link.reachable) {
             PairRoute::EndDown
         } else if let Some(reverse) = links.iter().find(|link| link.reverse) {
-            PairRoute::OneSided { caller: self.name(reverse.to_node_id) }
+            PairRoute::OneSided { caller: self.node_name(reverse.to_node_id) }
         } else {
             relay.map_or(PairRoute::Direct, |relay| PairRoute::Relayed { relay })
         }

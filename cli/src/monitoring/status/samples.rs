@@ -37,7 +37,7 @@ fn members() -> Vec<Member> {
     ]
 }
 
-fn own(node_id: u64, role: NodeRole, applied_index: u64) -> GetStatusResponse {
+fn node_response(node_id: u64, role: NodeRole, applied_index: u64) -> GetStatusResponse {
     let members = members();
     let name = members.iter().find(|member| member.node_id == node_id).unwrap().name.clone();
     GetStatusResponse {
@@ -96,9 +96,9 @@ fn probes(answers: Vec<Result<GetStatusResponse, &str>>) -> Vec<StatusProbe> {
     asked.collect()
 }
 
-fn view(lang: Lang, asked: &[StatusProbe]) -> Report {
+fn sample_report(lang: Lang, asked: &[StatusProbe]) -> Report {
     let zone = zone();
-    ClusterStatus::merge(asked).unwrap().view(&StatusFormatter {
+    ClusterStatus::merge(asked).unwrap().report(&StatusFormatter {
         lang,
         zone: &zone,
         label: "PRODUÇÃO",
@@ -108,14 +108,14 @@ fn view(lang: Lang, asked: &[StatusProbe]) -> Report {
 
 fn healthy_probes() -> Vec<StatusProbe> {
     probes(vec![
-        Ok(own(1, NodeRole::Leader, 918_204)),
-        Ok(own(2, NodeRole::Voter, 918_204)),
-        Ok(own(3, NodeRole::Voter, 918_201)),
+        Ok(node_response(1, NodeRole::Leader, 918_204)),
+        Ok(node_response(2, NodeRole::Voter, 918_204)),
+        Ok(node_response(3, NodeRole::Voter, 918_201)),
     ])
 }
 
 fn degraded_probes() -> Vec<StatusProbe> {
-    let mut leader = own(1, NodeRole::Leader, 918_204);
+    let mut leader = node_response(1, NodeRole::Leader, 918_204);
     leader.members[2].last_contact_ms = Some(41_000);
     leader.members[2].matched_index = 917_392;
     leader.members[2].behind_ms = Some(41_000);
@@ -151,7 +151,7 @@ fn degraded_probes() -> Vec<StatusProbe> {
     }];
     let silent = [text!("finding-member-silent", name = "cofre"), text!("finding-member-silent.fix", name = "cofre")];
     leader.warnings.push(fault(2303, Scope::Leader, 3, silent));
-    let mut sealed = own(2, NodeRole::Voter, 918_204);
+    let mut sealed = node_response(2, NodeRole::Voter, 918_204);
     sealed.unsealed = false;
     sealed.certificate_not_after_ms = SAMPLE_TIME_MS + 9 * DAY_MS + 1;
     sealed.warnings = vec![
@@ -191,24 +191,24 @@ fn cut_link_probes() -> Vec<StatusProbe> {
 }
 
 fn lost_quorum_probes() -> Vec<StatusProbe> {
-    let alone = GetStatusResponse { leader_contact_ms: 41_000, ..own(2, NodeRole::Candidate, 918_204) };
+    let alone = GetStatusResponse { leader_contact_ms: 41_000, ..node_response(2, NodeRole::Candidate, 918_204) };
     probes(vec![Err(&connection_refused_cause()), Ok(alone), Err(&connection_refused_cause())])
 }
 
 pub(crate) fn healthy_report(lang: Lang) -> Report {
-    view(lang, &healthy_probes())
+    sample_report(lang, &healthy_probes())
 }
 
 pub(crate) fn degraded_report(lang: Lang) -> Report {
-    view(lang, &degraded_probes())
+    sample_report(lang, &degraded_probes())
 }
 
 pub(crate) fn link_cut(lang: Lang) -> Report {
-    view(lang, &cut_link_probes())
+    sample_report(lang, &cut_link_probes())
 }
 
 pub(crate) fn no_quorum(lang: Lang) -> Report {
-    view(lang, &lost_quorum_probes())
+    sample_report(lang, &lost_quorum_probes())
 }
 
 #[test]
@@ -256,7 +256,7 @@ fn node_that_the_leader_hears_is_not_reported_as_silent() {
 fn silent_nodes_are_not_listed_again_by_their_addresses() {
     let asked = probes(vec![
         Err(&connection_refused_cause()),
-        Ok(own(2, NodeRole::Candidate, 918_204)),
+        Ok(node_response(2, NodeRole::Candidate, 918_204)),
         Err(&connection_refused_cause()),
     ]);
     let warnings = ClusterStatus::merge(&asked).unwrap().warnings();
@@ -269,7 +269,7 @@ fn silent_nodes_are_not_listed_again_by_their_addresses() {
 #[test]
 fn paused_leaderless_status_names_the_electable_node() {
     let report_after = |change: &dyn Fn(&mut [GetStatusResponse; 2])| {
-        let mut own = [own(2, NodeRole::Candidate, 918_204), own(3, NodeRole::Candidate, 918_204)];
+        let mut own = [node_response(2, NodeRole::Candidate, 918_204), node_response(3, NodeRole::Candidate, 918_204)];
         for one in &mut own {
             (one.leader_id, one.leader_contact_ms) = (0, 41_000);
             let pause = LeadPause { until_ms: SAMPLE_TIME_MS + 3_600_000, ..LeadPause::default() };
@@ -296,7 +296,7 @@ fn paused_leaderless_status_names_the_electable_node() {
 #[test]
 fn merged_status_ignores_a_deposed_leader() {
     let mut node_probes = healthy_probes();
-    let mut deposed = own(3, NodeRole::Leader, 918_000);
+    let mut deposed = node_response(3, NodeRole::Leader, 918_000);
     deposed.term = 17;
     node_probes[2].answer = Ok(deposed);
     let status = ClusterStatus::merge(&node_probes).unwrap();
@@ -347,7 +347,7 @@ fn without_a_leader_only_a_slow_disk_reduces_the_failure_margin() {
     let spare = |cause: &str| {
         let claim = Claim { kind: "saves".into(), node_id: 3, state: 2, cause: cause.into(), ..Default::default() };
         let answer = |id| {
-            let mut own = GetStatusResponse { leader_id: 0, ..own(id, NodeRole::Candidate, 918_204) };
+            let mut own = GetStatusResponse { leader_id: 0, ..node_response(id, NodeRole::Candidate, 918_204) };
             own.members.iter_mut().for_each(|member| member.lacks_evidence = true);
             Ok(GetStatusResponse { claims: vec![claim.clone()], ..own })
         };

@@ -19,7 +19,7 @@ pub(crate) struct StatusFormatter<'a> {
 }
 
 impl ClusterStatus {
-    pub(crate) fn view(&self, view: &StatusFormatter<'_>) -> Report {
+    pub(crate) fn report(&self, view: &StatusFormatter<'_>) -> Report {
         let warnings = self.warnings();
         let word = match self.exit_code() {
             // Nothing is broken, so `--check` passes. Scripts use `--check` to wait for their first node.
@@ -76,20 +76,20 @@ impl ClusterStatus {
                     Column::number(Phrase("clock")),
                     Column::number(Phrase("certificate-left")),
                     Column::left(Phrase("site")),
-                    Column::left(Phrase("country")).wide(),
+                    Column::left(Phrase("country")).only_if_wide(),
                     Column::left(Phrase("medium")),
-                    Column::number(Phrase("contact")).wide(),
-                    Column::number(Phrase("term")).wide(),
-                    Column::number(Phrase("applied")).wide(),
-                    Column::number(Phrase("committed")).wide(),
-                    Column::left(Phrase("engine")).wide(),
-                    Column::left(Phrase("version")).wide(),
-                    Column::left(Phrase("address")).wide(),
+                    Column::number(Phrase("contact")).only_if_wide(),
+                    Column::number(Phrase("term")).only_if_wide(),
+                    Column::number(Phrase("applied")).only_if_wide(),
+                    Column::number(Phrase("committed")).only_if_wide(),
+                    Column::left(Phrase("engine")).only_if_wide(),
+                    Column::left(Phrase("version")).only_if_wide(),
+                    Column::left(Phrase("address")).only_if_wide(),
                 ],
                 self.nodes.iter().map(|node| node.row(self, view)).collect(),
             )
         };
-        Report { kind: "status", head: self.json_head(word), items: self.items(view.now_ms), table }
+        Report { kind: "status", head: self.json_head(word), items: self.json_items(view.now_ms), table }
     }
 
     fn json_head(&self, word: Phrase) -> Object {
@@ -172,7 +172,7 @@ impl ClusterStatus {
         }
     }
 
-    fn items(&self, now_ms: i64) -> Items {
+    fn json_items(&self, now_ms: i64) -> Items {
         let nodes = self.nodes.iter().map(|node| {
             let own = node.own_status.as_ref();
             object! {
@@ -204,7 +204,7 @@ impl ClusterStatus {
                 version: Option<String> = own.map(|own| own.version.clone()),
                 uptime_ms: Option<u64> = own.map(|own| own.uptime_ms),
                 journal_backlog: Option<u64> = own.map(|own| own.journal_backlog),
-                image_copies: Option<Object> = self.copies.get(&node.member.node_id).map(copies),
+                image_copies: Option<Object> = self.copies.get(&node.member.node_id).map(copies_json),
                 peer_address: &str = &node.member.peer_address,
             }
         });
@@ -213,7 +213,7 @@ impl ClusterStatus {
 }
 
 impl NodeStatus {
-    fn state(&self, status: &ClusterStatus) -> (Phrase, Tone) {
+    fn state_and_tone(&self, status: &ClusterStatus) -> (Phrase, Tone) {
         match &self.own_status {
             None if !self.alive => (Phrase("state-silent"), Tone::Bad),
             _ if self.member.disk_fails => (Phrase("state-disk-fails"), Tone::Bad),
@@ -227,7 +227,7 @@ impl NodeStatus {
     }
 
     fn row(&self, status: &ClusterStatus, view: &StatusFormatter<'_>) -> Vec<Cell> {
-        let (state, tone) = self.state(status);
+        let (state, tone) = self.state_and_tone(status);
         let mark = match tone {
             Tone::Good | Tone::Plain => '●',
             Tone::Warn | Tone::Provisional => '▲',
@@ -286,7 +286,7 @@ fn format_image_share(copies: &NodeCopies, lang: Lang) -> Option<String> {
     })
 }
 
-fn copies(copies: &NodeCopies) -> Object {
+fn copies_json(copies: &NodeCopies) -> Object {
     let held = copies.held.as_ref();
     object! {
         medium: &str = &copies.medium,

@@ -112,11 +112,12 @@ fn update_model(model: &mut ScreenModel, round: &PollRound, session: &Session, l
         return model.handle_no_answer(lost.collect());
     };
     status.stale = session.global.stale;
-    let report = status.view(&StatusFormatter { lang, zone: &session.zone, label, now_ms: time::now_ms() });
+    let report = status.report(&StatusFormatter { lang, zone: &session.zone, label, now_ms: time::now_ms() });
     let answers = round.probes.iter().filter_map(health::HealthProbe::answer);
     let requests = answers.map(|answer| (answer.node_name.clone(), answer.public_requests_total)).collect();
-    let links = status.node_pairs().into_iter().map(|pair| (pair.ends[0].clone(), pair.ends[1].clone(), pair.works()));
-    let poll_data = PollData { table: &report.table, lags: status.lags(), links: links.collect(), requests };
+    let links =
+        status.node_pairs().into_iter().map(|pair| (pair.ends[0].clone(), pair.ends[1].clone(), pair.is_connected()));
+    let poll_data = PollData { table: &report.table, lags: status.lags_by_node(), links: links.collect(), requests };
     model.update(&poll_data, round.at);
 }
 

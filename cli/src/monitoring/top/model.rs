@@ -154,7 +154,7 @@ impl ScreenModel {
     }
 
     /// Returns the rows that match the filter.
-    pub(super) fn rows(&self) -> Vec<&NodeRow> {
+    pub(super) fn visible_rows(&self) -> Vec<&NodeRow> {
         self.rows.iter().filter(|row| row.cells.first().is_some_and(|name| self.matches_filter(name))).collect()
     }
 
@@ -164,12 +164,12 @@ impl ScreenModel {
     }
 
     /// Each node's lag over time, oldest first.
-    pub(super) fn lags(&self) -> Vec<(&str, Vec<Option<u64>>)> {
+    pub(super) fn lag_series(&self) -> Vec<(&str, Vec<Option<u64>>)> {
         self.time_series(|history| &history.lags)
     }
 
     /// Each node's requests per second over time, oldest first.
-    pub(super) fn rates(&self) -> Vec<(&str, Vec<Option<u64>>)> {
+    pub(super) fn request_rate_series(&self) -> Vec<(&str, Vec<Option<u64>>)> {
         self.time_series(|history| &history.rates)
     }
 
@@ -238,9 +238,13 @@ pub(super) mod tests {
     #[test]
     fn request_rates_come_from_count_deltas_and_history_is_bounded() {
         let mut model = model(Lang::En);
-        assert_eq!(model.rates()[0], ("centro", vec![None, Some(100)]));
-        assert_eq!(model.rates()[2], ("jardins", vec![None, None]), "a silent node has no rate, not none at all");
-        assert_eq!(model.lags()[1], ("cofre", vec![Some(0), Some(812)]));
+        assert_eq!(model.request_rate_series()[0], ("centro", vec![None, Some(100)]));
+        assert_eq!(
+            model.request_rate_series()[2],
+            ("jardins", vec![None, None]),
+            "a silent node has no rate, not none at all"
+        );
+        assert_eq!(model.lag_series()[1], ("cofre", vec![Some(0), Some(812)]));
         let table = samples::degraded_report(Lang::En).table;
         let now = Instant::now() + Duration::from_secs(60);
         let mut poll_data =
@@ -249,13 +253,13 @@ pub(super) mod tests {
             poll_data.requests = [("centro".to_owned(), count)].into();
             model.update(&poll_data, now + Duration::from_secs(count));
         }
-        let (_, rates) = model.rates()[0].clone();
+        let (_, rates) = model.request_rate_series()[0].clone();
         assert_eq!(rates[2..], [None, Some(0), Some(1)], "a count that fell is no rate");
         for _ in 0..500 {
             model.update(&poll_data, now);
         }
-        assert_eq!(model.lags(), [("centro", vec![Some(3); POINTS_MAX])], "and who has left is gone");
-        assert_eq!(model.rates()[0].1.len(), POINTS_MAX);
+        assert_eq!(model.lag_series(), [("centro", vec![Some(3); POINTS_MAX])], "and who has left is gone");
+        assert_eq!(model.request_rate_series()[0].1.len(), POINTS_MAX);
     }
 
     #[test]
@@ -266,16 +270,20 @@ pub(super) mod tests {
                 && model.handle_key(InputKey::Char('q'))
                 && model.handle_key(InputKey::Char('\u{7}'))
         );
-        assert_eq!((model.rows().len(), model.filter.as_str()), (0, "q"), "a letter of the filter ends nothing");
+        assert_eq!(
+            (model.visible_rows().len(), model.filter.as_str()),
+            (0, "q"),
+            "a letter of the filter ends nothing"
+        );
         assert!(
             model.handle_key(InputKey::Backspace)
                 && model.handle_key(InputKey::Char('C'))
                 && model.handle_key(InputKey::Char('o'))
         );
         assert!(model.handle_key(InputKey::Enter));
-        assert_eq!((model.rows().len(), model.links().len()), (1, 1));
+        assert_eq!((model.visible_rows().len(), model.links().len()), (1, 1));
         assert!(model.handle_key(InputKey::Escape) && model.handle_key(InputKey::Resized));
-        assert_eq!(model.rows().len(), 3);
+        assert_eq!(model.visible_rows().len(), 3);
         for shown in [true, false] {
             assert!(model.handle_key(InputKey::Char('?')));
             assert_eq!(model.help, shown);
@@ -294,6 +302,6 @@ pub(super) mod tests {
         assert!(model.alerts[0].starts_with('■') && model.alerts[1].starts_with('▲'), "{:?}", model.alerts);
         assert_eq!(model.links()[0].1, "cofre\\u{1b}");
         model.handle_no_answer(vec!["gone\u{1b}".to_owned()]);
-        assert_eq!((model.alerts.as_slice(), model.rows().len()), (["gone\\u{1b}".to_owned()].as_slice(), 3));
+        assert_eq!((model.alerts.as_slice(), model.visible_rows().len()), (["gone\\u{1b}".to_owned()].as_slice(), 3));
     }
 }

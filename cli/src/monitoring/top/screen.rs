@@ -30,7 +30,7 @@ const COLUMN_GAP: u16 = 2;
 const NAME_CHARACTERS: usize = 10;
 
 pub(super) fn draw(frame: &mut Frame<'_>, model: &ScreenModel) {
-    let rows = model.rows();
+    let rows = model.visible_rows();
     let count = u16::try_from(rows.len()).unwrap_or(u16::MAX);
     // On a small screen, alerts get space first, then the nodes, then their histories.
     let room = frame.area().height.saturating_sub(ALERT_ROWS_MIN + 2);
@@ -50,8 +50,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, model: &ScreenModel) {
     let [lag, rate, links] =
         Layout::horizontal([Constraint::Percentage(35), Constraint::Percentage(35), Constraint::Percentage(30)])
             .areas(middle);
-    draw_time_series(frame, &panel_title(model, Phrase("lag")), &model.lags(), lag);
-    draw_time_series(frame, &panel_title(model, Phrase("ops-per-second")), &model.rates(), rate);
+    draw_time_series(frame, &panel_title(model, Phrase("lag")), &model.lag_series(), lag);
+    draw_time_series(frame, &panel_title(model, Phrase("ops-per-second")), &model.request_rate_series(), rate);
     draw_links(frame, model, links);
     let lines: Vec<Line<'_>> = model.alerts.iter().map(|line| Line::styled(line.as_str(), line_style(line))).collect();
     let text = Paragraph::new(lines).wrap(Wrap { trim: false });

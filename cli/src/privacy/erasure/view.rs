@@ -157,7 +157,7 @@ pub(super) fn erasure_report(
     let columns = vec![
         Column::left(Phrase("kind")),
         Column::left(Phrase("name")),
-        Column::left(Phrase("id")).wide(),
+        Column::left(Phrase("id")).only_if_wide(),
         Column::left(Phrase("erasure-in-use")),
         Column::left(Phrase("state")),
         Column::left(Phrase("valid-from")),
@@ -207,7 +207,7 @@ fn next_steps(reader: &Formatter<'_>, signed: &GetErasureReportResponse) -> Vec<
         lines.push(match (place.in_use, is_node) {
             (true, true) => say!(lang, "erasure-node-waits", name = place.name),
             (true, false) if place.updated_ms != 0 => {
-                say!(lang, "erasure-copy-updated", name = place.label, at = reader.time(place.updated_ms))
+                say!(lang, "erasure-copy-updated", name = place.label, at = reader.format_time(place.updated_ms))
             }
             (true, false) => say!(lang, "erasure-copy-waits", name = place.label),
             (false, _) => {
@@ -222,7 +222,7 @@ fn next_steps(reader: &Formatter<'_>, signed: &GetErasureReportResponse) -> Vec<
         });
     }
     lines.extend(
-        (signed.restored_ms != 0).then(|| say!(lang, "erasure-restored", at = reader.time(signed.restored_ms))),
+        (signed.restored_ms != 0).then(|| say!(lang, "erasure-restored", at = reader.format_time(signed.restored_ms))),
     );
     lines.extend((signed.pending_items > 0).then(|| say!(lang, "erasure-pending-items", count = signed.pending_items)));
     let name = |source: String| if source.is_empty() { say!(lang, "erasure-unnamed-source") } else { source };
@@ -238,7 +238,7 @@ pub(super) fn erasure_list_saved_report(lang: Lang, file: &str) -> Report {
         items: Items::One("list", object! { file: &str = file }),
         table: Table {
             footer: vec![say!(lang, "erasure-keep-list")],
-            ..Table::pairs(lang, vec![(Phrase("file"), file.into())])
+            ..Table::from_fields(lang, vec![(Phrase("file"), file.into())])
         },
     }
 }
@@ -248,7 +248,7 @@ pub(super) fn erasure_list_loaded_report(reader: &Formatter<'_>, loaded: &LoadEr
     let mut fields = vec![(Phrase("outcome"), lang.localize(Phrase("confirmed")).into())];
     if *until_ms != 0 {
         fields.push((Phrase("erasure-verified"), Cell::yes_or_no(lang, *verified)));
-        fields.push((Phrase("until"), reader.time(*until_ms).into()));
+        fields.push((Phrase("until"), reader.format_time(*until_ms).into()));
     }
     fields.push((Phrase("registrations"), patients.to_string().into()));
     fields.extend(erasures.iter().map(|number| (Phrase("erasure-erasure"), number.to_string().into())));
@@ -268,7 +268,7 @@ pub(super) fn erasure_list_loaded_report(reader: &Formatter<'_>, loaded: &LoadEr
                 hidden: u32 = *hidden,
             },
         ),
-        table: Table { footer, ..Table::pairs(lang, fields) },
+        table: Table { footer, ..Table::from_fields(lang, fields) },
     }
 }
 
@@ -279,7 +279,7 @@ pub(crate) fn change_report(lang: Lang, action: &str, changed: bool) -> Report {
         kind: "privacy_change",
         head: Object::default(),
         items: Items::One("change", object! { action: &str = action, changed: bool = changed }),
-        table: Table::pairs(lang, vec![(Phrase("outcome"), outcome.into())]),
+        table: Table::from_fields(lang, vec![(Phrase("outcome"), outcome.into())]),
     }
 }
 
@@ -302,11 +302,11 @@ pub(crate) mod samples {
         }
     }
 
-    fn erased() -> Erasure {
+    fn finished_erasure() -> Erasure {
         Erasure { ended_ms: SAMPLE_TIME_MS, sources: vec!["agenda-antiga".into()], ..erasure(1, ErasureStage::Erased) }
     }
 
-    pub(crate) fn all(lang: Lang) -> Report {
+    pub(crate) fn sample_list_report(lang: Lang) -> Report {
         let waiting =
             Erasure { minutes_left: 5_760, confirmed_ms: SAMPLE_TIME_MS, ..erasure(3, ErasureStage::Waiting) };
         let interruption = ErasureInterruption::Hold.into();
@@ -316,7 +316,7 @@ pub(crate) mod samples {
             &Formatter { lang, zone: &zone() },
             Some(&sample_as_of()),
             &privacy,
-            &[waiting, cancelled, erased()],
+            &[waiting, cancelled, finished_erasure()],
         )
     }
 
@@ -341,7 +341,7 @@ pub(crate) mod samples {
             },
         ];
         let as_of = Some(sample_as_of());
-        let erasure = Some(erased());
+        let erasure = Some(finished_erasure());
         let signed =
             GetErasureReportResponse { as_of, erasure, places, restored_ms: SAMPLE_TIME_MS, ..Default::default() };
         let files = ["", ".sig", ".pub"].map(|ending| format!("provas/erasure-1.json{ending}"));

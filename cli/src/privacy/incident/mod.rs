@@ -171,7 +171,7 @@ pub(super) enum RecipientArg {
 }
 
 impl IncidentPhaseArg {
-    fn step(self) -> Step {
+    fn into_step(self) -> Step {
         let phase = match self {
             Self::Identification => IncidentPhase::Identification,
             Self::Assessment => IncidentPhase::Assessment,
@@ -185,7 +185,7 @@ impl IncidentPhaseArg {
 }
 
 impl IncidentDecisionArg {
-    fn step(self) -> Step {
+    fn into_step(self) -> Step {
         let decision = match self {
             Self::RegulatorNotified => IncidentDecision::AuthorityTold,
             Self::RegulatorPartlyNotified => IncidentDecision::AuthorityToldInPart,
@@ -233,12 +233,14 @@ pub(super) async fn run(command: IncidentCommand, session: &Session) -> Result<E
                 session,
             );
         }
-        IncidentCommand::Note { entry, phase } => ("incident.note", entry, phase.step()),
-        IncidentCommand::Scope { entry, scope } => ("incident.scope", entry, scope.step(cluster, session).await?),
+        IncidentCommand::Note { entry, phase } => ("incident.note", entry, phase.into_step()),
+        IncidentCommand::Scope { entry, scope } => {
+            ("incident.scope", entry, scope.resolve_step(cluster, session).await?)
+        }
         IncidentCommand::Known { entry, time } => {
             ("incident.known", entry, Step::KnownMs(session.zone.parse_past(&time)?))
         }
-        IncidentCommand::Decide { entry, decision, .. } => ("incident.decide", entry, decision.step()),
+        IncidentCommand::Decide { entry, decision, .. } => ("incident.decide", entry, decision.into_step()),
         IncidentCommand::Close { entry, yes } => {
             if !yes && session.may_prompt() {
                 view::describe_missing_entries(session.out.lang, &fetch_incident(entry.number, cluster).await?)
@@ -315,7 +317,7 @@ async fn print_change_report(
 }
 
 impl ScopeArgs {
-    async fn step(self, cluster: &ClusterCalls, session: &Session) -> Result<Step, Failure> {
+    async fn resolve_step(self, cluster: &ClusterCalls, session: &Session) -> Result<Step, Failure> {
         let zone = &session.zone;
         let end =
             |text: String| zone.parse_day_range(&text).map(|(_, end_ms)| end_ms).or_else(|_| zone.parse_past(&text));

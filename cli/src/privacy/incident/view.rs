@@ -47,7 +47,7 @@ fn incident_decision_labels(wire: i32) -> ValueLabels {
     ValueLabels { json_key, phrase }
 }
 
-fn state(lang: Lang, incident: &Incident) -> Cell {
+fn state_cell(lang: Lang, incident: &Incident) -> Cell {
     match incident.closed_ms {
         0 => cell_with_tone(
             format!(
@@ -178,7 +178,7 @@ pub(in crate::privacy) fn list_report(reader: &Formatter<'_>, as_of: Option<&AsO
             reader.zone.format_minute_if_set(incident.known_ms, lang).into(),
             format_day(lang, &incident.due_day).into(),
             incident.affected.map(|count| count.patients.to_string()).unwrap_or_default().into(),
-            state(lang, incident),
+            state_cell(lang, incident),
         ]
     };
     let columns = vec![
@@ -269,7 +269,7 @@ pub(in crate::privacy) fn file(
     ];
     let given = texts.into_iter().filter(|(_, text)| !text.is_empty());
     let mut fields: Vec<(Phrase, Cell)> = given.map(|(word, text)| (word, text.into())).collect();
-    fields.push((Phrase("state"), state(lang, incident)));
+    fields.push((Phrase("state"), state_cell(lang, incident)));
     let history: Vec<String> = file.entries.iter().flat_map(|entry| entry_lines(reader, entry, known)).collect();
     let advice: Vec<String> = next_steps(lang, file).into_iter().chain(files.verify_hint(lang)).collect();
     let findings = file.theft.iter().flat_map(|theft| theft_view::theft_lines(reader, theft, lost)).collect();
@@ -291,7 +291,7 @@ pub(in crate::privacy) fn file(
                 files: Option<Object> = files.to_json(),
             },
         ),
-        table: Table { footer, ..Table::pairs(lang, fields) },
+        table: Table { footer, ..Table::from_fields(lang, fields) },
     }
 }
 
@@ -323,7 +323,7 @@ pub(in crate::privacy) fn affected_patients_report(lang: Lang, patients: &[Affec
     let mut columns =
         Vec::from([Phrase("name"), Phrase("birth-date"), Phrase("phones"), Phrase("email")].map(Column::left));
     // Scripts find the id in the fifth column.
-    columns.extend([Column::left(Phrase("id")).wide(), Column::left(Phrase("privacy-civil-name"))]);
+    columns.extend([Column::left(Phrase("id")).only_if_wide(), Column::left(Phrase("privacy-civil-name"))]);
     Report {
         kind: "affected_patients",
         head: Object::default(),
@@ -357,6 +357,6 @@ pub(in crate::privacy) fn notice_drafts_report(lang: Lang, drafts: &[NoticeDraft
         kind: "incident_drafts",
         head: object! { files: Option<Object> = files.to_json() },
         items: Items::Many("drafts", drafts.iter().map(value).collect()),
-        table: Table { footer, ..Table::pairs(lang, written.collect()) },
+        table: Table { footer, ..Table::from_fields(lang, written.collect()) },
     }
 }

@@ -152,7 +152,7 @@ impl RotationRun<'_> {
         }
         if args.not_exposed {
             // Warns of removed servers that left with the root key, because they contradict `--not-exposed`.
-            let items = todo::TodoClient::find(session).await?.items(lang).await.unwrap_or_default();
+            let items = todo::TodoClient::find(session).await?.fetch_items(lang).await.unwrap_or_default();
             for item in items.iter().filter(|item| item.id.starts_with("removed-")) {
                 session.print_hint(&format!("{}: {}", item.what, item.remedy));
             }

@@ -86,7 +86,7 @@ pub(super) fn status_report(
         kind: "keys",
         head: object! { authority: Option<&str> = ca, computers_to_renew: &[String] = expired },
         items: Items::One("keys", to_json(keys, ca_drive)),
-        table: Table { footer, ..Table::pairs(lang, fields) },
+        table: Table { footer, ..Table::from_fields(lang, fields) },
     }
 }
 

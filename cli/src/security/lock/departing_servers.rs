@@ -75,7 +75,7 @@ impl DepartingServers {
     }
 
     pub(crate) fn unlock_verdict_lines(&self, session: &Session) -> Vec<String> {
-        self.servers.iter().flat_map(|server| LockFormatter::new(session).verdict(server)).collect()
+        self.servers.iter().flat_map(|server| LockFormatter::new(session).verdict_lines(server)).collect()
     }
 
     pub(crate) fn add_to_report(&self, session: &Session, mut report: Report) -> Report {

@@ -20,7 +20,7 @@ fn event(hours_ago: i64, kind: LockEventKind, address: &str) -> LockEvent {
     LockEvent { at_ms: SAMPLE_TIME_MS - hours_ago * HOUR_MS, kind: kind.into(), address: address.into() }
 }
 
-fn silent(node_id: u64, name: &str) -> ComputerLock {
+fn silent_server(node_id: u64, name: &str) -> ComputerLock {
     ComputerLock {
         node_id,
         name: name.into(),
@@ -36,15 +36,15 @@ fn silent(node_id: u64, name: &str) -> ComputerLock {
 
 fn servers() -> Vec<ComputerLock> {
     let running =
-        |node_id, name| ComputerLock { is_running: true, last_open_ms: SAMPLE_TIME_MS, ..silent(node_id, name) };
+        |node_id, name| ComputerLock { is_running: true, last_open_ms: SAMPLE_TIME_MS, ..silent_server(node_id, name) };
     let mut stolen =
-        ComputerLock { is_removed: true, state: LockState::OldKeysMayRemain.into(), ..silent(2, "jardins") };
+        ComputerLock { is_removed: true, state: LockState::OldKeysMayRemain.into(), ..silent_server(2, "jardins") };
     stolen.events.insert(0, event(9, LockEventKind::Refused, "203.0.113.9"));
     let events = vec![event(2, LockEventKind::OpenedByKeeper, "203.0.113.9")];
     vec![
         running(1, "centro"),
         stolen,
-        ComputerLock { verdict: LockVerdict::Opened.into(), events, ..silent(4, "moema") },
+        ComputerLock { verdict: LockVerdict::Opened.into(), events, ..silent_server(4, "moema") },
         ComputerLock { has_router: false, ..running(5, "jardins") },
         ComputerLock { node_id: 6, name: "lapa".into(), state: LockState::NotLocked.into(), ..ComputerLock::default() },
     ]
@@ -58,7 +58,7 @@ fn lock_with_one_answer(unlock_server_id: u64) -> ComputerLock {
         is_blocked: true,
         keepers: unlock_servers,
         verdict: LockVerdict::Unknown.into(),
-        ..silent(2, "jardins")
+        ..silent_server(2, "jardins")
     }
 }
 
@@ -73,7 +73,7 @@ pub(crate) fn incomplete_block_report(lang: Lang) -> Report {
 
 pub(crate) fn sample_allow_report(lang: Lang) -> Report {
     LockFormatter { lang, zone: &zone() }
-        .action_report(&LockActionResult { server: silent(2, "jardins"), is_logged: true }, LockAction::Allow)
+        .action_report(&LockActionResult { server: silent_server(2, "jardins"), is_logged: true }, LockAction::Allow)
 }
 
 #[test]

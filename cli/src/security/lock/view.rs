@@ -31,7 +31,7 @@ impl<'a> LockFormatter<'a> {
             if since_ms.is_some() {
                 footer.extend(self.describe_if_unlocked_since(server));
             } else if label != Phrase("lock-running-word") && !server.keys_replaced {
-                footer.extend(self.verdict(server));
+                footer.extend(self.verdict_lines(server));
             }
             match server {
                 ComputerLock { is_removed: true, .. } => {}
@@ -70,7 +70,7 @@ impl<'a> LockFormatter<'a> {
             LockAction::Block if server.is_running => {
                 footer.push(say!(self.lang, "lock-still-open", name = server.name))
             }
-            LockAction::Block => footer.extend(self.verdict(server)),
+            LockAction::Block => footer.extend(self.verdict_lines(server)),
             LockAction::Allow => {}
         }
         let order = if order == LockAction::Block { "block" } else { "allow" };
@@ -101,7 +101,7 @@ impl<'a> LockFormatter<'a> {
     }
 
     /// The verdict without a time of theft, in which the unlock after an earlier, ordinary power cut counts too.
-    pub(super) fn verdict(&self, server: &ComputerLock) -> Vec<String> {
+    pub(super) fn verdict_lines(&self, server: &ComputerLock) -> Vec<String> {
         let mut lines = self.describe_if_unlocked_since(server);
         lines.extend((server.verdict() == LockVerdict::Opened).then(|| say!(self.lang, "lock-name-the-time")));
         lines

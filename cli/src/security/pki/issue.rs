@@ -62,7 +62,7 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failu
     let ca = args.ca.open_for_signing(session)?;
     let lang = session.out.lang;
     let now = SystemTime::now();
-    let (request, file) = request(args, &ca)?;
+    let (request, file) = build_leaf_spec(args, &ca)?;
     let is_managed = ca.is_protected() || request.terms.marks.leased;
     let leader = if is_managed { find_leader(&ca, session).await } else { None };
     if let Some(leader) = &leader {
@@ -84,10 +84,10 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failu
         }
     };
     if let Some(cluster) = cluster {
-        start_certificate_lease(&cluster, leaf.record()).await?;
+        start_certificate_lease(&cluster, leaf.index_entry()).await?;
         session.out.print_translated_note(&say!(lang, "install-leased"));
     } else if ca.is_protected() && args.whom.name.is_some() {
-        let is_recorded = leader.is_some() && record_in_cluster(leaf.record(), session).await;
+        let is_recorded = leader.is_some() && record_in_cluster(leaf.index_entry(), session).await;
         if !is_recorded {
             session.out.print_translated_note(&say!(lang, "install-not-recorded"));
         }
@@ -145,7 +145,7 @@ async fn record_in_cluster(issued: &IssuedCertificate, session: &Session) -> boo
 }
 
 /// Returns the certificate request, and the name for its files.
-fn request(args: &IssueArgs, ca: &CertificateAuthority) -> Result<(LeafSpec, Slug), Failure> {
+fn build_leaf_spec(args: &IssueArgs, ca: &CertificateAuthority) -> Result<(LeafSpec, Slug), Failure> {
     let cluster = ca.cluster().clone();
     let (identity, file) = match (&args.whom.node, &args.whom.new_node, &args.whom.name) {
         (Some(id), ..) => (Identity::Node { cluster, id: *id }, format!("node-{id}")),

@@ -82,7 +82,7 @@ pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit, 
                         roots: PathBuf = dir.join("ca.crt"),
                     },
                 ),
-                table: Table::pairs(
+                table: Table::from_fields(
                     session.out.lang,
                     vec![
                         (Phrase("cluster"), ca.cluster().as_str().into()),
@@ -108,7 +108,7 @@ pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit, 
                 kind: "report_key",
                 head: Object::default(),
                 items: Items::One("report_key", object! { key: &Path = &file, public: &Path = &public }),
-                table: Table::pairs(
+                table: Table::from_fields(
                     session.out.lang,
                     vec![
                         (Phrase("key"), file.display().to_string().into()),
@@ -169,7 +169,7 @@ fn issued_certificate_report(lang: Lang, zone: &Zone, issued: &IssuedLeaf) -> Re
         kind: "certificate",
         head: Object::default(),
         items: Items::One("certificate", item),
-        table: Table::pairs(
+        table: Table::from_fields(
             lang,
             vec![
                 (Phrase("identity"), issued.record.identity.as_str().into()),
@@ -205,10 +205,10 @@ fn list_view(lang: Lang, zone: &Zone, issued: &[IssuedCertificate]) -> Report {
             vec![
                 Column::left(Phrase("identity")),
                 Column::left(Phrase("not-after")),
-                Column::left(Phrase("name")).wide(),
+                Column::left(Phrase("name")).only_if_wide(),
                 Column::left(Phrase("serial")),
                 Column::left(Phrase("revoked")),
-                Column::left(Phrase("fingerprint")).wide(),
+                Column::left(Phrase("fingerprint")).only_if_wide(),
             ],
             rows.collect(),
         ),

@@ -80,13 +80,13 @@ impl HourWindow {
 pub(crate) async fn run(args: RenewArgs, session: &Session) -> Result<Exit, Failure> {
     let ca = args.ca.open_for_signing(session)?;
     let (Some(out), Some(name)) = (&args.out, &args.name) else {
-        return nodes(&args, &ca, session).await;
+        return renew_nodes(&args, &ca, session).await;
     };
     let when = if args.now { RenewWhen::Now } else { RenewWhen::Due };
     match ca.prepare_renewal(out, &parse("NAME", name)?, when, SystemTime::now())? {
         Renewal::Renewed(leaf) => {
-            if leaf.record().marks().leased {
-                start_certificate_lease(&session.admin_cluster()?, leaf.record()).await?;
+            if leaf.index_entry().marks().leased {
+                start_certificate_lease(&session.admin_cluster()?, leaf.index_entry()).await?;
             }
             session.out.print_report(&issued_certificate_report(session.out.lang, &session.zone, &leaf.write()?))?;
         }
@@ -98,7 +98,7 @@ pub(crate) async fn run(args: RenewArgs, session: &Session) -> Result<Exit, Fail
     Ok(Exit::Done)
 }
 
-async fn nodes(args: &RenewArgs, ca: &CertificateAuthority, session: &Session) -> Result<Exit, Failure> {
+async fn renew_nodes(args: &RenewArgs, ca: &CertificateAuthority, session: &Session) -> Result<Exit, Failure> {
     if let Some(window) = &args.window {
         let minute = session.zone.format_minute(time::now_ms(), Lang::En);
         if !minute.get(11..).is_some_and(|minute| window.contains(minute)) {

@@ -173,7 +173,7 @@ pub(crate) async fn run_crl_command(args: CrlArgs, session: &Session) -> Result<
         kind: "revocation_list",
         head: Object::default(),
         items: Items::One("revocation_list", head),
-        table: Table::pairs(
+        table: Table::from_fields(
             session.out.lang,
             vec![
                 (Phrase("version"), number.into()),

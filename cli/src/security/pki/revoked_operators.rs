@@ -19,7 +19,7 @@ pub(super) async fn cancel_work_of_revoked_operators(
 ) -> Result<(), Failure> {
     let who = |one: &Certificate| one.identity.parse::<Identity>().ok();
     let operators =
-        Vec::from_iter(revoked.iter().filter_map(who).filter(|who| who.kind() == Some(ClientRole::Operator)));
+        Vec::from_iter(revoked.iter().filter_map(who).filter(|who| who.role() == Some(ClientRole::Operator)));
     if operators.is_empty() {
         return Ok(());
     }
@@ -30,7 +30,7 @@ pub(super) async fn cancel_work_of_revoked_operators(
     let mut known = session.admin_cluster()?.certificates().await?;
     // Nodes and web apps generate their own keys, so the operator cannot have kept a copy.
     let is_portable =
-        |who: Identity| who.kind().is_some_and(|kind| kind != ClientRole::Web) && !operators.contains(&who);
+        |who: Identity| who.role().is_some_and(|kind| kind != ClientRole::Web) && !operators.contains(&who);
     known.retain(|one| one.revoked_ms.is_none() && who(&leases::to_certificate(one)).is_some_and(is_portable));
     let [keys, unknown] = [&is_theirs as &dyn Fn(&[u8]) -> bool, &<[u8]>::is_empty]
         .map(|fits| Vec::from_iter(known.iter().filter(|one| fits(&one.admitted_by)).map(leases::to_certificate)));

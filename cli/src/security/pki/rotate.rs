@@ -80,7 +80,7 @@ async fn start_rotation(args: &RotationStepArgs, session: &Session) -> Result<Ex
 async fn switch_signing_root(args: &RotationStepArgs, session: &Session) -> Result<Exit, Failure> {
     let (mut ca, nodes) = open_ca_and_nodes(args, session).await?;
     // If an interrupted switch is repeated, the signing root is already the new root.
-    let root = ca.next_root().unwrap_or(ca.root());
+    let root = ca.next_root().unwrap_or(ca.root_fingerprint());
     if let Some(one) = nodes
         .responding
         .iter()
@@ -132,7 +132,7 @@ async fn finish_rotation(args: &FinishArgs, session: &Session) -> Result<Exit, F
         let why = Phrase("cli-new-root-not-sign").to_string();
         return Err(Failure::RotationStepOutOfOrder { why });
     }
-    let root = ca.root();
+    let root = ca.root_fingerprint();
     if let Some(one) = nodes.responding.iter().find(|one| !is_root_fingerprint(&one.certificate.root, &root)) {
         let name = &one.status.node_name;
         let why = text!("cli-shows-certificate-under-old-root", name).to_string();
@@ -225,7 +225,7 @@ async fn renew_own_certificate(session: &Session, ca: &CertificateAuthority) -> 
     else {
         return Ok(());
     };
-    let root = Some(ca.root().to_string());
+    let root = Some(ca.root_fingerprint().to_string());
     let is_new = ca.issued_certificates()?.iter().any(|record| record.serial == own.serial && record.root == root);
     if let (Identity::Unit { name, .. }, false, true) = (&own.identity, is_new, own.marks.leased) {
         operator_certificate::renew_operator_certificate(session, ca, &context, name).await?;
@@ -316,7 +316,7 @@ fn print_operator_access_hint(session: &Session, left: &[String]) {
 /// this.
 async fn revoke_old_root_certificates(session: &Session, ca: &CertificateAuthority) -> Result<(), Failure> {
     let issued = ca.issued_certificates()?;
-    let root = Some(ca.root().to_string());
+    let root = Some(ca.root_fingerprint().to_string());
     let is_old = |serial: &str| issued.iter().any(|record| record.serial == serial && record.root != root);
     if operator_certificate::own_certificate(session).is_none_or(|own| is_old(&own.serial)) {
         return Ok(());

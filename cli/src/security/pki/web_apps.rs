@@ -88,7 +88,7 @@ pub(super) async fn renew_web_app_certificates(
     ca: &CertificateAuthority,
 ) -> Result<Vec<InstallResult>, Failure> {
     let until = Instant::now() + RENEWAL_TIME_MAX;
-    let root = ca.root();
+    let root = ca.root_fingerprint();
     let name = |node: &RespondingNode| say!(session.out.lang, "pki-page-of", node = node.status.node_name);
     // Keyed by the serial number of the old certificate.
     let mut results: BTreeMap<String, InstallResult> = BTreeMap::new();

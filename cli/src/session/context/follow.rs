@@ -26,7 +26,7 @@ pub(crate) async fn sync_context_with_members(global: &GlobalOptions) -> Option<
         return None;
     }
     let context = known_nodes::add_known_nodes(context, &name, &path);
-    let status = current_status(&context).await?;
+    let status = fetch_up_to_date_status(&context).await?;
     let members = members_with_addresses(&status, &context.nodes);
     if matches_members(&context, &members) {
         return None;
@@ -49,7 +49,7 @@ pub(crate) async fn sync_context_with_members(global: &GlobalOptions) -> Option<
     contexts.save(&path).ok()
 }
 
-async fn current_status(context: &Context) -> Option<GetStatusResponse> {
+async fn fetch_up_to_date_status(context: &Context) -> Option<GetStatusResponse> {
     let cluster = Cluster::open(context, &ConnectOptions::default()).ok()?;
     let requests = cluster.admin_nodes().iter().map(|node| {
         Box::pin(async move {
@@ -136,7 +136,7 @@ fn choose_endpoints(
 mod tests {
     use super::*;
 
-    fn endpoints(addresses: [&str; 3], answers: &[(&str, u64)]) -> Vec<String> {
+    fn followed_endpoints(addresses: [&str; 3], answers: &[(&str, u64)]) -> Vec<String> {
         let member = |(node_id, (name, host)): (u64, (&str, &str))| Member {
             node_id,
             name: name.to_owned(),
@@ -153,10 +153,10 @@ mod tests {
     #[test]
     fn context_keeps_a_working_address_for_each_member() {
         let public = ["centro.example", "jardins.example", "cofre.example"];
-        assert_eq!(endpoints(public, &[("127.0.0.1", 1), ("centro.example", 1)]), public);
-        assert_eq!(endpoints(public, &[("127.0.0.1", 1)])[0], "127.0.0.1", "no NAT loopback");
+        assert_eq!(followed_endpoints(public, &[("127.0.0.1", 1), ("centro.example", 1)]), public);
+        assert_eq!(followed_endpoints(public, &[("127.0.0.1", 1)])[0], "127.0.0.1", "no NAT loopback");
         let same = ["192.168.0.10", "192.168.0.10", "cofre.example"];
-        assert_eq!(endpoints(same, &[])[..2], ["192.168.0.10", "jardins-2.relay"]);
-        assert_eq!(endpoints(same, &[("192.168.0.10", 2)])[..2], ["centro-1.relay", "192.168.0.10"]);
+        assert_eq!(followed_endpoints(same, &[])[..2], ["192.168.0.10", "jardins-2.relay"]);
+        assert_eq!(followed_endpoints(same, &[("192.168.0.10", 2)])[..2], ["centro-1.relay", "192.168.0.10"]);
     }
 }

@@ -43,7 +43,7 @@ pub(crate) struct RunbookArgs {
 }
 
 pub(crate) async fn run(args: RunbookArgs, session: &Session) -> Result<Exit, Failure> {
-    let contacts = args.contact.iter().map(|text| contact(text)).collect::<Result<Vec<_>, _>>()?;
+    let contacts = args.contact.iter().map(|text| validate_contact(text)).collect::<Result<Vec<_>, _>>()?;
     if contacts.len() > CONTACTS_MAX {
         let why = text!("cli-at-most-contacts-fit", contacts_max = CONTACTS_MAX).to_string();
         return Err(Failure::BadValue { field: "--contact", why });
@@ -124,7 +124,7 @@ fn delete_stale_pages(directory: &Path, pages: &[RunbookPage], cluster: &str) ->
 }
 
 /// Validates a contact: one line of bounded length, so that it cannot break a page.
-fn contact(text: &str) -> Result<String, Failure> {
+fn validate_contact(text: &str) -> Result<String, Failure> {
     let why = if text.trim().is_empty() {
         Phrase("cli-empty").local()
     } else if text.len() > CONTACT_BYTES_MAX {

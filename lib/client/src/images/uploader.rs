@@ -422,7 +422,7 @@ impl<'a> Uploader<'a> {
             Err(error) => return Err(error.into()),
         }
         match answer.finished.and_then(|finished| finished.result) {
-            Some(Finish::Committed(committed)) => Ok(Some(self.done(committed)?)),
+            Some(Finish::Committed(committed)) => Ok(Some(self.accept_commit(committed)?)),
             // The image is waiting, or was refused for a reason that the resumable upload will meet again.
             _ => Ok(None),
         }
@@ -514,7 +514,7 @@ impl<'a> Uploader<'a> {
             let status = match answered {
                 Ok(Ok(response)) => match response.into_inner().response_to::<v1::FinishUploadRequest>().result {
                     Some(Finish::Committed(committed)) => {
-                        return Ok(UploadFinishOutcome::Done(Box::new(self.done(committed)?)));
+                        return Ok(UploadFinishOutcome::Done(Box::new(self.accept_commit(committed)?)));
                     }
                     Some(Finish::Waiting(waiting)) => {
                         self.wait_for_second_site(waiting).await?;
@@ -551,7 +551,7 @@ impl<'a> Uploader<'a> {
         Ok(())
     }
 
-    fn done(&mut self, committed: v1::ImageCommitted) -> Result<v1::ImageCommitted, PutError> {
+    fn accept_commit(&mut self, committed: v1::ImageCommitted) -> Result<v1::ImageCommitted, PutError> {
         self.cluster.record_written_index(committed.outcome.as_ref());
         parse_outcome(committed.outcome.clone(), self.upload, 1)?;
         let image = committed.image.as_ref().ok_or(Error::Protocol(Phrase("client-image-missing").local()))?;

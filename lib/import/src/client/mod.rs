@@ -128,7 +128,7 @@ impl ImportClient {
     }
 
     /// Returns the handle for writes, or `None` in a dry run. The first call announces the import.
-    pub(super) async fn writer(&self) -> Result<Option<&Cluster>, ItemError> {
+    pub(super) async fn cluster_for_writes(&self) -> Result<Option<&Cluster>, ItemError> {
         if self.options.is_dry_run {
             return Ok(None);
         }
@@ -146,7 +146,7 @@ impl ImportClient {
         &'a self,
         call: impl FnOnce(&'a Cluster) -> BoxFuture<'a, Result<WriteConfirmation, Error>> + Send,
     ) -> Result<Option<WriteConfirmation>, ItemError> {
-        match self.writer().await? {
+        match self.cluster_for_writes().await? {
             Some(writer) => self.call_cluster(call(writer)).await.map(Some),
             None => Ok(None),
         }
@@ -162,7 +162,7 @@ impl ImportClient {
 
     /// As [`Self::write`], in one batch with the writes of other items.
     pub(super) async fn write_batched(&self, write: Write) -> Result<Option<WriteConfirmation>, ItemError> {
-        let Some(writer) = self.writer().await? else { return Ok(None) };
+        let Some(writer) = self.cluster_for_writes().await? else { return Ok(None) };
         if let Some(answer) = self.batcher.write(write.clone()).await {
             self.track_unanswered_calls(answer.as_ref().err());
             return Ok(Some(answer?));
@@ -277,7 +277,7 @@ impl ImportClient {
 
     /// Records in this cluster the sources from which the extracted cluster had got the imported items.
     pub(super) async fn record_origins(&self, request: v1::NoteOriginsRequest) -> Result<(), ItemError> {
-        if self.writer().await?.is_some() {
+        if self.cluster_for_writes().await?.is_some() {
             self.call_cluster(
                 self.cluster.note_origins(v1::NoteOriginsRequest { import_id: self.id.to_wire(), ..request }),
             )
@@ -288,7 +288,7 @@ impl ImportClient {
 
     /// Stores held items in the cluster, for a person to decide.
     pub(super) async fn store_held_items(&self, items: Vec<v1::HeldItem>) -> Result<(), Error> {
-        match self.writer().await {
+        match self.cluster_for_writes().await {
             Ok(Some(_)) => {
                 self.cluster.hold_items(v1::HoldItemsRequest { import_id: self.id.to_wire(), items }).await.map(drop)
             }

@@ -56,7 +56,7 @@ pub fn match_header(header: &PatientRef, person: &PatientRef) -> HeaderMatch {
         return HeaderMatch::Same;
     }
     let (header_key, person_row_key) = (values::comparison_key(&header.name), values::comparison_key(&person.name));
-    let (typed, known) = (words(&header_key), words(&person_row_key));
+    let (typed, known) = (name_words(&header_key), name_words(&person_row_key));
     // Devices cut names off and keep initials, and they disagree about the order of the parts.
     let is_among = |word: &str, all: &[&str]| all.iter().any(|one| one.starts_with(word) || word.starts_with(one));
     let shared = typed.iter().filter(|word| is_among(word, &known)).count();
@@ -81,11 +81,11 @@ pub fn match_header(header: &PatientRef, person: &PatientRef) -> HeaderMatch {
 /// Whether two headers name different codes. Two full names do not count, because a name may be spelt in two ways.
 pub fn have_different_patient_codes(one: &PatientRef, other: &PatientRef) -> bool {
     let (one, other) = (values::comparison_key(&one.name), values::comparison_key(&other.name));
-    let are_names = is_full_name(&words(&one)) && is_full_name(&words(&other));
+    let are_names = is_full_name(&name_words(&one)) && is_full_name(&name_words(&other));
     !are_names && !one.is_empty() && !other.is_empty() && one != other
 }
 
-fn words(key: &str) -> Vec<&str> {
+fn name_words(key: &str) -> Vec<&str> {
     key.split_whitespace().filter(|word| !PARTICLES.contains(word)).collect()
 }
 

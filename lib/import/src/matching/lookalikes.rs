@@ -23,7 +23,7 @@ impl ImportRun<'_> {
         &self,
         newcomers: &mut [(IncomingPatient, v1::ItemFinding)],
     ) -> Result<(), ItemError> {
-        let present = if newcomers.is_empty() { HashSet::new() } else { self.patient_index.registrations() };
+        let present = if newcomers.is_empty() { HashSet::new() } else { self.patient_index.registration_ids() };
         for (incoming, _) in newcomers {
             let identity = PersonIdentity::from_values(&incoming.demographics);
             let like = v1::Demographics { document: bytes::Bytes::new(), ..incoming.demographics.clone() };

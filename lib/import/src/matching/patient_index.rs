@@ -172,7 +172,7 @@ impl PatientIndex {
             };
             let namesake = self.namesakes(&patient.name).filter(|other| !has_other_cpf(other)).find(is_alike);
             twin = self
-                .get(PatientIndexKeyKind::Cpf, &patient.cpf)
+                .by_key(PatientIndexKeyKind::Cpf, &patient.cpf)
                 .filter(is_alike)
                 .or(namesake)
                 .map(|other| other.position);
@@ -224,12 +224,12 @@ impl PatientIndex {
         }
     }
 
-    fn get(&self, by: PatientIndexKeyKind, text: &str) -> Option<&IndexedPatient> {
+    fn by_key(&self, by: PatientIndexKeyKind, text: &str) -> Option<&IndexedPatient> {
         self.members.get(*self.index.get(&index_key(by, text))? as usize)
     }
 
     fn namesakes(&self, name: &str) -> impl Iterator<Item = &IndexedPatient> {
-        let last = self.get(PatientIndexKeyKind::Name, &comparison_key(name));
+        let last = self.by_key(PatientIndexKeyKind::Name, &comparison_key(name));
         std::iter::successors(last, |member| self.members.get(member.earlier_namesake as usize)).take(NAMESAKES_MAX)
     }
 
@@ -284,7 +284,7 @@ impl PatientIndex {
     }
 
     pub(crate) fn by_label(&self, label: &str) -> Option<&IndexedPatient> {
-        self.get(PatientIndexKeyKind::Label, label)
+        self.by_key(PatientIndexKeyKind::Label, label)
     }
 
     /// Records that a line of this patient is being imported. Returns the patient if an earlier line already was.
@@ -318,7 +318,7 @@ impl PatientIndex {
     }
 
     /// The registrations that the patients of the files have, or may have.
-    pub(super) fn registrations(&self) -> HashSet<Id> {
+    pub(super) fn registration_ids(&self) -> HashSet<Id> {
         self.members.iter().filter_map(|member| Some(member.possible_chart()?.patient)).collect()
     }
 
@@ -344,10 +344,10 @@ impl PatientIndex {
     ) -> Result<Option<&IndexedPatient>, UncertainPatient> {
         let reference = PersonIdentity::from_reference(who);
         let numbered = match who.id.as_str() {
-            "" => self.get(PatientIndexKeyKind::Alias, &who.alias),
+            "" => self.by_key(PatientIndexKeyKind::Alias, &who.alias),
             // A row has one patient number. If patients have two kinds of number, the column's title says which kind it is.
             _ if self.index.contains_key(&alias_system_index_key(&who.alias)) => Some(
-                self.get(PatientIndexKeyKind::Alias, &who.alias)
+                self.by_key(PatientIndexKeyKind::Alias, &who.alias)
                     .ok_or(UncertainPatient::new(Fault::PatientNotListed, None))?,
             ),
             id => self.by_label(id),
@@ -364,7 +364,7 @@ impl PatientIndex {
         let by_id = self.find_patient(who, Phones::default());
         let reference = PersonIdentity::from_reference(who);
         let by_chart =
-            self.get(PatientIndexKeyKind::Alias, &chart_number_alias(&who.id)).filter(|_| !who.id.is_empty());
+            self.by_key(PatientIndexKeyKind::Alias, &chart_number_alias(&who.id)).filter(|_| !who.id.is_empty());
         match (by_id, by_chart.map(|holder| self.verify_id_holder(who, &reference, holder))) {
             (Ok(Some(one)), Some(Ok(other))) if one.position != other.position => {
                 Err(uncertain_patient_among(&[one, other]))
@@ -407,7 +407,7 @@ impl PatientIndex {
         uncertain.add_possible_charts(
             others
                 .into_iter()
-                .chain(self.get(PatientIndexKeyKind::Cpf, &who.cpf))
+                .chain(self.by_key(PatientIndexKeyKind::Cpf, &who.cpf))
                 .filter_map(IndexedPatient::possible_chart),
         );
         Err(uncertain)
@@ -419,7 +419,7 @@ impl PatientIndex {
         reference: &PersonIdentity<'_>,
         seen: Phones,
     ) -> Result<Option<&IndexedPatient>, UncertainPatient> {
-        let cpf_holder = self.get(PatientIndexKeyKind::Cpf, &who.cpf);
+        let cpf_holder = self.by_key(PatientIndexKeyKind::Cpf, &who.cpf);
         let by_cpf = cpf_holder.map(|holder| self.verify_id_holder(who, reference, holder));
         if let Some(Ok(holder)) = by_cpf {
             return Ok(Some(holder));
@@ -445,7 +445,7 @@ impl PatientIndex {
             NameMatch::Nobody => {
                 // A shared CPF may be a parent's, so a different CPF does not prove a different person.
                 let is_borrowed = |at: usize| {
-                    self.get(PatientIndexKeyKind::Cpf, &format!("{:011}", similar_names[at].numbers.cpf)).is_none()
+                    self.by_key(PatientIndexKeyKind::Cpf, &format!("{:011}", similar_names[at].numbers.cpf)).is_none()
                 };
                 let is_namesake = |at: usize| {
                     let evidence = reference.compare(&personas[at]);

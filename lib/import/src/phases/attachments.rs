@@ -442,7 +442,7 @@ impl Upload {
             AttachmentBody::Memory(bytes) => Arc::new(bytes),
             AttachmentBody::File(file) => Arc::new(FileSource::new(file).map_err(|_| Fault::NoFile)?),
         };
-        let Some(writer) = client.writer().await? else { return Ok(ItemChange::New) };
+        let Some(writer) = client.cluster_for_writes().await? else { return Ok(ItemChange::New) };
         let options = PutOptions {
             sha256: Some(self.content.sha256),
             is_already_stored: self.earlier_upload.is_some(),

@@ -223,7 +223,7 @@ impl SourceConsent {
     /// Stores a consent as revoked, which occupies its id so that a program cannot revive it by sending it again. The grant and
     /// the revocation share one log entry, so the consent is never valid here.
     async fn store_revoked_consent(&self, client: &ImportClient) -> ItemOutcome {
-        let Some(writer) = client.writer().await? else { return Ok(ItemChange::New) };
+        let Some(writer) = client.cluster_for_writes().await? else { return Ok(ItemChange::New) };
         // A consent that was revoked before it began has an empty period, which a grant may not have.
         let mut grant = self.request.clone();
         grant.valid_until_ms += i64::from(grant.valid_until_ms == grant.valid_from_ms);

@@ -21,7 +21,7 @@ const ID_TITLE: &str = "Código";
 async fn check_booking_columns(client: &ImportClient, columns: &[Column], item: &BookingItem) -> Result<(), ItemError> {
     let stored = bookings::read_stored_booking(client, &item.finding.id).await?;
     let lacks = |meaning| !columns.iter().any(|it| [Some(meaning), Some(ColumnMeaning::Title)].contains(&it.meaning));
-    let ours = item.booking();
+    let ours = item.wire_booking();
     let has_status = match stored.state() {
         AppointmentState::Booked => stored.confirmed,
         // The import itself cancels a booking that has vanished, and then leaves its document as it is.

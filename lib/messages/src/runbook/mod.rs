@@ -94,7 +94,7 @@ pub fn runbook_pages(cluster: &RunbookCluster) -> Vec<RunbookPage> {
     };
     pages.extend(cluster.nodes.iter().map(lost_pages));
     pages.extend([
-        majority(cluster),
+        lost_majority_page(cluster),
         restore::undo_page(cluster),
         restore::total_loss_page(cluster),
         restore::ransomware_page(cluster),
@@ -429,7 +429,7 @@ fn lost_node_page(cluster: &RunbookCluster, node: &RunbookNode) -> RunbookPage {
     new_page(format!("queda-{}.md", node.name), format!("O nó {} parou", node.name), cluster, &body)
 }
 
-fn majority(cluster: &RunbookCluster) -> RunbookPage {
+fn lost_majority_page(cluster: &RunbookCluster) -> RunbookPage {
     let voters: Vec<&RunbookNode> = cluster.nodes.iter().filter(|node| node.votes).collect();
     let list: String = voters.iter().map(|node| format!("- {} ({})\n", node.name, node.site)).collect();
     let survivor = voters.first().map_or("NÓ", |node| node.name.as_str());

@@ -198,9 +198,10 @@ impl ArchiveCopy {
     pub fn check_same_timeline(&self, catalog: &Catalog, others: OtherTimelinePolicy) -> Result<(), Error> {
         self.check_cluster(catalog)?;
         let location = self.location.to_string();
-        let series = catalog.head.series();
+        let series = catalog.head.series_folder();
         let timelines = Timelines::from_catalogs(self.survey.catalogs.iter().cloned());
-        let is_ahead = |ours: &Catalog| ours.head.series() == series && ours.head.sequence > catalog.head.sequence;
+        let is_ahead =
+            |ours: &Catalog| ours.head.series_folder() == series && ours.head.sequence > catalog.head.sequence;
         let differs = |ours: &Timeline| Some(ours.id) == catalog.head.timeline() && ours.contradicts(catalog);
         if self.survey.catalogs.iter().any(is_ahead) || timelines.all().iter().any(differs) {
             return Err(Error::Rewound { location });
@@ -228,8 +229,8 @@ impl ArchiveCopy {
 
     /// Returns the timelines on this copy that the timeline of `catalog` does not continue.
     fn other_timelines(&self, catalog: &Catalog) -> Vec<Timeline> {
-        let series = catalog.head.series();
-        let rest = self.survey.catalogs.iter().filter(|ours| ours.head.series() != series);
+        let series = catalog.head.series_folder();
+        let rest = self.survey.catalogs.iter().filter(|ours| ours.head.series_folder() != series);
         let timelines = Timelines::from_catalogs(rest.chain([catalog]).cloned());
         let others = timelines.of_series(&series).map(|ours| timelines.not_continued_by(ours));
         others.into_iter().flatten().cloned().collect()
@@ -376,7 +377,7 @@ impl ArchiveCopy {
     /// The disk or bucket fails or has lost a written file, or the node sent a different head under an existing head's name.
     pub async fn commit(&mut self, catalog: &Catalog, on_bytes: ByteProgress<'_>) -> Result<BackupProgress, Error> {
         self.location.backend.verify_written_files(on_bytes).await?;
-        let series = catalog.head.series();
+        let series = catalog.head.series_folder();
         let head = catalog.head.path();
         if Catalog::load(&self.location, &series, &head).await.is_ok_and(|ours| !ours.has_same_head(catalog)) {
             return Err(Error::Damaged { path: format!("{series}/{head}") });
@@ -390,7 +391,7 @@ impl ArchiveCopy {
                 self.progress.record_transfer(&TransferOutcome::Written(bytes));
             }
         }
-        self.survey.catalogs.retain(|ours| ours.head.series() != series);
+        self.survey.catalogs.retain(|ours| ours.head.series_folder() != series);
         self.survey.catalogs.push(catalog.clone());
         Ok(self.progress)
     }
@@ -465,12 +466,13 @@ impl ArchiveCopy {
             .survey
             .catalogs
             .iter()
-            .filter(|ours| !entries.contains_key(&format!("{}/{}", ours.head.series(), ours.head.path())));
+            .filter(|ours| !entries.contains_key(&format!("{}/{}", ours.head.series_folder(), ours.head.path())));
         for path in committed.chain([current]).flat_map(Catalog::paths) {
             unused.remove(path.as_str());
         }
         let others = self.other_timelines(current);
-        let others: Vec<String> = others.iter().flat_map(|one| &one.catalogs).map(|one| one.head.series()).collect();
+        let others: Vec<String> =
+            others.iter().flat_map(|one| &one.catalogs).map(|one| one.head.series_folder()).collect();
         unused.retain(|path| {
             split_series_path(path).is_none_or(|(series, _)| !others.iter().any(|other| other == series))
         });

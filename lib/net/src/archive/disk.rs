@@ -43,7 +43,7 @@ impl DiskBackend {
         self.root.display().to_string()
     }
 
-    fn written(&self) -> MutexGuard<'_, Option<WrittenFiles>> {
+    fn lock_written(&self) -> MutexGuard<'_, Option<WrittenFiles>> {
         self.written.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -149,7 +149,7 @@ impl ArchiveSource for DiskBackend {
 #[tonic::async_trait]
 impl ArchiveBackend for DiskBackend {
     async fn write(&self, path: &str, bytes: Bytes) -> Result<(), Error> {
-        if let Some(written) = &mut *self.written() {
+        if let Some(written) = &mut *self.lock_written() {
             written.insert(path.to_owned(), (blake3::hash(&bytes), bytes.len() as u64));
         }
         self.run_on_path(path, move |disk, path| {
@@ -160,7 +160,7 @@ impl ArchiveBackend for DiskBackend {
     }
 
     async fn remove(&self, path: &str) -> Result<(), Error> {
-        if let Some(written) = &mut *self.written() {
+        if let Some(written) = &mut *self.lock_written() {
             written.remove(path);
         }
         self.run_on_path(path, |_, path| none_if_missing(fs::remove_file(path)).map(drop)).await
@@ -179,7 +179,7 @@ impl ArchiveBackend for DiskBackend {
             return Err(Error::UnsuitableLocation { location: self.name(), why: UnsuitableLocation::Fat });
         }
         let root = self.run_on_path("", |_, root| File::open(root)).await?;
-        *self.written() = Some(WrittenFiles::new());
+        *self.lock_written() = Some(WrittenFiles::new());
         match root.try_lock() {
             Err(TryLockError::WouldBlock) => Err(Error::InUse { location: self.name() }),
             // Some network file systems have no locks.
@@ -188,7 +188,7 @@ impl ArchiveBackend for DiskBackend {
     }
 
     async fn verify_written_files(&self, on_bytes: ByteProgress<'_>) -> Result<(), Error> {
-        let written = self.written().as_mut().map(std::mem::take).unwrap_or_default();
+        let written = self.lock_written().as_mut().map(std::mem::take).unwrap_or_default();
         let total = written.values().map(|(_, bytes)| bytes).sum();
         let mut verified_bytes = 0;
         for (path, (digest, bytes)) in written {

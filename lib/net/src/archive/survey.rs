@@ -32,7 +32,7 @@ impl SeriesListing {
         let mut survey = Self::default();
         let heads: BTreeSet<(&str, &str)> = entries.keys().filter_map(|path| split_head_path(path)).collect();
         for (series, path) in heads.into_iter().rev() {
-            if survey.catalogs.last().is_some_and(|catalog| catalog.head.series() == series) {
+            if survey.catalogs.last().is_some_and(|catalog| catalog.head.series_folder() == series) {
                 continue;
             }
             match Catalog::load(location, series, path).await {

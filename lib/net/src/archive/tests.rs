@@ -31,10 +31,10 @@ fn archive(seed: u8, from: u64, to: u64) -> TestArchive {
     let grant = ArchiveWritePermit {
         cluster: "rede".to_owned(),
         cluster_id: crate::id::Id::from_bytes([seed; 16]),
-        cluster_key: cluster.public(),
+        cluster_key: cluster.public_key(),
         recipient: [0; 32],
         node: 1,
-        node_key: signer.public(),
+        node_key: signer.public_key(),
     };
     let head = ArchiveHead {
         grant: grant.sign(&cluster),
@@ -54,7 +54,7 @@ fn archive(seed: u8, from: u64, to: u64) -> TestArchive {
         let bytes = Bytes::from(format!("{name:?}"));
         digests.insert(name, sha256(&bytes));
         files.insert(chunk_path(blake3::hash(&bytes).as_bytes()), bytes.clone());
-        files.insert(format!("{}/{}", head.series(), name.path(&sha256(&bytes))), bytes);
+        files.insert(format!("{}/{}", head.series_folder(), name.path(&sha256(&bytes))), bytes);
     }
     let lengths = digests.keys().map(|name| (*name, format!("{name:?}").len() as u64)).collect();
     TestArchive { catalog: Catalog::sign_with_lengths(head, digests, lengths, &signer), files }
@@ -259,7 +259,10 @@ async fn chunks_lost_with_their_lists_or_never_copied_are_detected() {
     archive.files.insert(chunk_path(&[9; 32]), "not that chunk".into());
     back_up(&location, &archive, RecheckDepth::Names, 0).await.unwrap();
     let verification = verify_content(&location).await;
-    assert_eq!((verification.damaged.len(), verification.missing_chunks[&archive.catalog.head.series()]), (0, 1));
+    assert_eq!(
+        (verification.damaged.len(), verification.missing_chunks[&archive.catalog.head.series_folder()]),
+        (0, 1)
+    );
 }
 
 #[tokio::test]

@@ -9,10 +9,10 @@ fn series(node: u64, key: u8, incarnation: u32, lineage: &[Fork], at: RangeInclu
     let grant = ArchiveWritePermit {
         cluster: "rede".to_owned(),
         cluster_id: crate::id::Id::from_bytes([1; 16]),
-        cluster_key: signer.public(),
+        cluster_key: signer.public_key(),
         recipient: [0; 32],
         node,
-        node_key: signer.public(),
+        node_key: signer.public_key(),
     };
     let file = |(last, time_ms)| match last == *at.start() {
         true => FileName { kind: FileKind::Snapshot, first: 0, last, time_ms, part: 0 },
@@ -45,7 +45,7 @@ fn fork(incarnation: u32, index: u64, at_ms: i64) -> Fork {
 }
 
 /// The time of the last change of each branch.
-fn branches(catalogs: &[&Catalog]) -> Vec<i64> {
+fn branch_end_times(catalogs: &[&Catalog]) -> Vec<i64> {
     let timelines = Timelines::from_catalogs(catalogs.iter().copied().cloned());
     timelines.restorable_branches().iter().map(|one| one.last_change_ms()).collect()
 }
@@ -56,28 +56,28 @@ fn restored_timeline_replaces_its_parent_unless_the_parent_got_new_entries() {
     let child = series(1, 3, 2, &[fork(2, 10, 100)], 12..=15, 100);
     let sibling = series(1, 4, 2, &[fork(2, 10, 200)], 12..=15, 200);
     let grandchild = series(1, 5, 3, &[fork(2, 10, 100), fork(3, 15, 300)], 17..=18, 300);
-    assert_eq!(branches(&[&first, &longer]), [11]);
-    assert_eq!(branches(&[&first, &child]), [103]);
-    assert_eq!(branches(&[&first, &grandchild]), [301]);
-    assert_eq!(branches(&[&first, &child, &grandchild]), [301]);
-    assert_eq!(branches(&[&longer, &child]), [103, 11]);
+    assert_eq!(branch_end_times(&[&first, &longer]), [11]);
+    assert_eq!(branch_end_times(&[&first, &child]), [103]);
+    assert_eq!(branch_end_times(&[&first, &grandchild]), [301]);
+    assert_eq!(branch_end_times(&[&first, &child, &grandchild]), [301]);
+    assert_eq!(branch_end_times(&[&longer, &child]), [103, 11]);
     for (known, expected) in [(Some(10), &[103][..]), (Some(9), &[103, 10]), (None, &[103])] {
         let earlier = series(1, 3, 2, &[Fork { parent_last_index: known, ..fork(2, 5, 100) }], 7..=10, 100);
-        assert_eq!(branches(&[&first, &earlier]), expected, "restored to entry 5, knowing {known:?}");
+        assert_eq!(branch_end_times(&[&first, &earlier]), expected, "restored to entry 5, knowing {known:?}");
     }
-    assert_eq!(branches(&[&first, &child, &sibling]), [203, 103]);
-    assert_eq!(branches(&[&child, &sibling, &grandchild]), [301, 203]);
+    assert_eq!(branch_end_times(&[&first, &child, &sibling]), [203, 103]);
+    assert_eq!(branch_end_times(&[&child, &sibling, &grandchild]), [301, 203]);
 }
 
 #[test]
 fn series_of_older_programs_are_one_timeline_unless_they_contradict_each_other() {
     let (first, went_on) = (series(1, 1, 1, &[], 1..=10, 1), series(1, 1, 1, &[], 1..=150, 1));
     let (restored, joined) = (series(1, 3, 2, &[], 12..=20, 100), series(4, 4, 2, &[], 18..=30, 106));
-    assert_eq!(branches(&[&first, &restored, &joined]), [118]);
-    assert_eq!(branches(&[&went_on, &restored]), [108, 150], "the real network outlived a rehearsal");
-    assert_eq!(branches(&[&restored, &series(1, 5, 2, &[], 40..=41, 200)]), [201, 108], "two nodes 1");
-    assert_eq!(branches(&[&restored, &series(4, 5, 2, &[], 15..=16, 200)]), [201, 108], "entry 15 twice");
-    assert_eq!(branches(&[&restored, &series(4, 4, 2, &[fork(2, 10, 100)], 18..=30, 106)]), [118], "upgraded");
+    assert_eq!(branch_end_times(&[&first, &restored, &joined]), [118]);
+    assert_eq!(branch_end_times(&[&went_on, &restored]), [108, 150], "the real network outlived a rehearsal");
+    assert_eq!(branch_end_times(&[&restored, &series(1, 5, 2, &[], 40..=41, 200)]), [201, 108], "two nodes 1");
+    assert_eq!(branch_end_times(&[&restored, &series(4, 5, 2, &[], 15..=16, 200)]), [201, 108], "entry 15 twice");
+    assert_eq!(branch_end_times(&[&restored, &series(4, 4, 2, &[fork(2, 10, 100)], 18..=30, 106)]), [118], "upgraded");
 }
 
 #[test]
@@ -100,7 +100,7 @@ async fn new_timeline_prunes_nothing_of_its_parent_for_thirty_days() {
     let directory = tempfile::tempdir().unwrap();
     let (location, now_ms) =
         (ArchiveLocation::open_private(directory.path()).unwrap(), crate::time::unix_ms(std::time::SystemTime::now()));
-    let expired = format!("{}/grant.txt", series(1, 1, 1, &[], 1..=9, 0).head.series());
+    let expired = format!("{}/grant.txt", series(1, 1, 1, &[], 1..=9, 0).head.series_folder());
     location.write(&expired, "x".into()).await.unwrap();
     let began_ms = now_ms + 20 * DAY_MS;
     let restored = series(1, 2, 2, &[fork(2, 9, began_ms)], 9..=12, began_ms);

@@ -74,7 +74,7 @@ pub(super) async fn verify_files(
             let count = count.unwrap_or_default();
             // The newest catalog comes last, so its count wins. An older count may include chunks that a repair could not relist.
             chunks_min = count.listed;
-            missing_chunks.insert(catalog.head.series(), count.missing);
+            missing_chunks.insert(catalog.head.series_folder(), count.missing);
         } else if catalog.head.images > chunks_min && !location.is_data_directory().await? {
             // The copy was written without a count, or the count is lost too. Each image has at least one chunk of its own.
             chunks_min = catalog.head.images;

@@ -4,7 +4,7 @@
 //! The root is constrained to the web app's names. It signs one certificate for each of 30 years and its key is never stored, so
 //! a computer that trusts the root trusts this web app and nothing else.
 
-use super::{Error, KeyUsage, LeafSigner, SubjectName, UncheckedLeaf, date, rcgen_params, serial};
+use super::{Error, KeyUsage, LeafSigner, SubjectName, UncheckedLeaf, date_from_unix, random_serial, rcgen_params};
 use crate::system::files;
 use crate::system::files::FileReadPermission;
 use crate::transport::{CertificateProperties, unix_seconds};
@@ -106,7 +106,7 @@ impl BrowserCertificates {
                 usages: vec![KeyUsage::Server],
                 signer: LeafSigner::Root,
             };
-            let mut params = rcgen_params(&leaf, &CertificateProperties::default(), &serial()?)?;
+            let mut params = rcgen_params(&leaf, &CertificateProperties::default(), &random_serial()?)?;
             params.distinguished_name.push(DnType::OrganizationName, "Plantao");
             Ok(params.signed_by(&key, &issuer).map_err(Error::Sign)?.pem())
         });
@@ -129,7 +129,7 @@ fn root_params(names: &[SubjectName], now: i64) -> Result<CertificateParams, Err
     params.name_constraints =
         Some(NameConstraints { permitted_subtrees: permitted.collect(), excluded_subtrees: Vec::new() });
     (params.not_before, params.not_after) =
-        (date(now - MARGIN_SECONDS)?, date(now + ROOT_YEARS * YEAR_SECONDS + MARGIN_SECONDS)?);
+        (date_from_unix(now - MARGIN_SECONDS)?, date_from_unix(now + ROOT_YEARS * YEAR_SECONDS + MARGIN_SECONDS)?);
     params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
     params.distinguished_name = DistinguishedName::new();

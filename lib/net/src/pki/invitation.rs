@@ -47,12 +47,12 @@ impl NodeInvitation {
     }
 
     /// Returns the fingerprint of the public key by which the node recognises the new server.
-    pub fn key(&self) -> Result<Fingerprint, Error> {
-        Ok(self.tls()?.credentials().leaf().key)
+    pub fn key_fingerprint(&self) -> Result<Fingerprint, Error> {
+        Ok(self.client_tls()?.credentials().leaf().key)
     }
 
     /// Returns the TLS credentials with which the new server connects.
-    pub fn tls(&self) -> Result<ClientTls, Error> {
+    pub fn client_tls(&self) -> Result<ClientTls, Error> {
         let seed = blake3::derive_key("plantao 2026-12 invitation", &self.secret);
         let credentials = self_signed(&seed, "invited", self.name.as_str())?;
         Ok(ClientTls::new(Arc::new(credentials), TlsVersions::Only13))
@@ -60,7 +60,7 @@ impl NodeInvitation {
 
     /// Returns the address and the pinned certificate of the node to which the new server connects.
     #[must_use]
-    pub fn target(&self) -> ConnectTarget {
+    pub fn connect_target(&self) -> ConnectTarget {
         ConnectTarget { address: self.address.clone(), expected: ExpectedServer::Pinned(self.pin) }
     }
 
@@ -140,7 +140,10 @@ mod tests {
     fn parsed_invitation_yields_the_same_key_and_any_typo_is_refused() {
         let made = NodeInvitation::new("jardins".parse().unwrap(), "[fd00::1]:7402".into()).unwrap();
         let text = made.to_string();
-        assert_eq!(text.to_lowercase().parse::<NodeInvitation>().unwrap().key().unwrap(), made.key().unwrap());
+        assert_eq!(
+            text.to_lowercase().parse::<NodeInvitation>().unwrap().key_fingerprint().unwrap(),
+            made.key_fingerprint().unwrap()
+        );
         let wrapped = format!("\u{200e}J{}\r\n {}.", &text[1..40], &text[40..]);
         assert!(wrapped.parse::<NodeInvitation>().unwrap() == made);
         let called = NodeInvitation { waits_for_inviter: true, ..made.clone() };

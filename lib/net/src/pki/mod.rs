@@ -154,7 +154,7 @@ impl CertificateAuthority {
         let bundle = read_bundle(directory)?;
         let current = parse_root_bundle(&bundle)?
             .into_iter()
-            .find(|root| Fingerprint::of(root) == index.root)
+            .find(|root| Fingerprint::of_der(root) == index.root)
             .ok_or(Error::RootMissing)?;
         let (_, parsed) = x509_parser::parse_x509_certificate(&current).map_err(|_| Error::RootMissing)?;
         let root_not_after = parsed.validity().not_after.timestamp();
@@ -200,7 +200,7 @@ impl CertificateAuthority {
     }
 
     /// Returns the fingerprint of the root that currently signs.
-    pub fn root(&self) -> Fingerprint {
+    pub fn root_fingerprint(&self) -> Fingerprint {
         self.root
     }
 
@@ -311,7 +311,7 @@ impl CertificateAuthority {
         };
         let old = read_bundle(&self.directory)?;
         let is_new =
-            |block: &Vec<u8>| CertificateDer::from_pem_slice(block).is_ok_and(|der| Fingerprint::of(&der) == root);
+            |block: &Vec<u8>| CertificateDer::from_pem_slice(block).is_ok_and(|der| Fingerprint::of_der(&der) == root);
         let (first, rest): (Vec<_>, Vec<_>) = pem_blocks(&old).partition(is_new);
         if first.is_empty() {
             return Err(Error::RootMissing);
@@ -338,7 +338,9 @@ impl CertificateAuthority {
         let index = CertificateIndex::read(&self.directory)?;
         let old = read_bundle(&self.directory)?;
         let current = pem_blocks(&old)
-            .find(|block| CertificateDer::from_pem_slice(block).is_ok_and(|der| Fingerprint::of(&der) == index.root))
+            .find(|block| {
+                CertificateDer::from_pem_slice(block).is_ok_and(|der| Fingerprint::of_der(&der) == index.root)
+            })
             .ok_or(Error::RootMissing)?;
         write_bundle(&self.directory, &current)?;
         *self = Self::open_with_passphrase(&self.directory, self.passphrase.clone())?;
@@ -353,7 +355,7 @@ impl CertificateAuthority {
     }
 
     fn sign(&self, leaf: &UncheckedLeaf, marks: &CertificateProperties) -> Result<SignedLeaf, Error> {
-        let serial = serial()?;
+        let serial = random_serial()?;
         let params = rcgen_params(leaf, marks, &serial)?;
         let key = KeyPair::generate().map_err(Error::Sign)?;
         let certificate = match leaf.signer {
@@ -365,7 +367,7 @@ impl CertificateAuthority {
             certificate_pem: certificate.pem(),
             key_pem: Zeroizing::new(key.serialize_pem()),
             serial: HEXLOWER.encode(&serial),
-            fingerprint: Fingerprint::of(certificate.der()),
+            fingerprint: Fingerprint::of_der(certificate.der()),
         })
     }
 
@@ -378,7 +380,7 @@ impl CertificateAuthority {
     ) -> Result<PreparedLeaf, Error> {
         let leaf = self.describe_leaf(request, now)?;
         let signed = self.sign(&leaf, &request.terms.marks)?;
-        let record = self.record(request, &leaf, signed.serial.clone(), signed.fingerprint);
+        let record = self.index_entry(request, &leaf, signed.serial.clone(), signed.fingerprint);
         files::create_directory(into).map_err(Error::write(into))?;
         self.add_to_index(&record, now)?;
         let issued = IssuedLeaf {
@@ -391,7 +393,7 @@ impl CertificateAuthority {
         Ok(PreparedLeaf { issued, roots_pem: self.roots_pem.clone(), key_pem: Some(key_pem), certificate_pem })
     }
 
-    pub fn record(
+    pub fn index_entry(
         &self,
         request: &LeafSpec,
         leaf: &UncheckedLeaf,
@@ -437,14 +439,14 @@ impl CertificateAuthority {
         }
         let now = unix_seconds(now);
         let not_after =
-            if request.terms.marks.leased { self.root_not_after } else { now.saturating_add(seconds(lifetime)) };
+            if request.terms.marks.leased { self.root_not_after } else { now.saturating_add(whole_seconds(lifetime)) };
         if not_after > self.root_not_after {
             return Err(Error::OutlivesRoot { root_not_after: self.root_not_after });
         }
         Ok(UncheckedLeaf {
             uris: vec![request.identity.to_string()],
             names: request.names.clone(),
-            not_before: now.saturating_sub(seconds(BACKDATED)),
+            not_before: now.saturating_sub(whole_seconds(BACKDATED)),
             not_after,
             // Programs get both usages too, as SPIFFE requires (X509-SVID, 4.4). The identity decides who may act as a server.
             usages: vec![KeyUsage::Server, KeyUsage::Client],
@@ -461,8 +463,8 @@ fn rcgen_params(
 ) -> Result<CertificateParams, Error> {
     let mut params = CertificateParams::default();
     params.serial_number = Some(SerialNumber::from_slice(serial));
-    params.not_before = date(leaf.not_before)?;
-    params.not_after = date(leaf.not_after)?;
+    params.not_before = date_from_unix(leaf.not_before)?;
+    params.not_after = date_from_unix(leaf.not_after)?;
     params.is_ca = IsCa::ExplicitNoCa;
     params.use_authority_key_identifier_extension = true;
     params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
@@ -514,18 +516,18 @@ fn lock_ca_directory(directory: &Path) -> Result<File, Error> {
 }
 
 /// Returns a serial number with 126 random bits. The two fixed bits keep it positive and its first byte nonzero.
-fn serial() -> Result<[u8; 16], Error> {
+fn random_serial() -> Result<[u8; 16], Error> {
     let mut bytes = [0; 16];
     getrandom::fill(&mut bytes).map_err(|_| Error::Entropy)?;
     bytes[0] = (bytes[0] & 0x7f) | 0x40;
     Ok(bytes)
 }
 
-fn seconds(duration: Duration) -> i64 {
+fn whole_seconds(duration: Duration) -> i64 {
     i64::try_from(duration.as_secs()).unwrap_or(i64::MAX)
 }
 
-fn date(unix_seconds: i64) -> Result<OffsetDateTime, Error> {
+fn date_from_unix(unix_seconds: i64) -> Result<OffsetDateTime, Error> {
     OffsetDateTime::from_unix_timestamp(unix_seconds).map_err(|_| Error::Date)
 }
 

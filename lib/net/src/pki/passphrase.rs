@@ -37,20 +37,20 @@ impl Passphrase {
         let mut salt = [0; 32];
         getrandom::fill(&mut salt).map_err(|_| Error::Entropy)?;
         let mut body = plain.to_vec();
-        let tag = self.key(&salt)?.seal_in_place_separate_tag(nonce(), Aad::from(MAGIC), &mut body);
+        let tag = self.derive_key(&salt)?.seal_in_place_separate_tag(nonce(), Aad::from(MAGIC), &mut body);
         Ok([MAGIC, &salt, &body, tag.map_err(|_| Error::RootKey)?.as_ref()].concat())
     }
 
     pub(super) fn decrypt(&self, file: &[u8]) -> Result<Zeroizing<Vec<u8>>, Error> {
         let (salt, body) = file.strip_prefix(MAGIC).and_then(<[u8]>::split_first_chunk).ok_or(Error::RootKey)?;
         let mut body = Zeroizing::new(body.to_vec());
-        let plain = self.key(salt)?.open_in_place(nonce(), Aad::from(MAGIC), &mut body);
+        let plain = self.derive_key(salt)?.open_in_place(nonce(), Aad::from(MAGIC), &mut body);
         let length = plain.map_err(|_| Error::WrongPassphrase)?.len();
         body.truncate(length);
         Ok(body)
     }
 
-    fn key(&self, salt: &[u8; 32]) -> Result<LessSafeKey, Error> {
+    fn derive_key(&self, salt: &[u8; 32]) -> Result<LessSafeKey, Error> {
         let material = Zeroizing::new([salt, self.0.as_bytes()].concat());
         let key = Zeroizing::new(blake3::derive_key("plantao 2026-12 root key at rest", &material));
         UnboundKey::new(&AES_256_GCM, &*key).map(LessSafeKey::new).map_err(|_| Error::RootKey)

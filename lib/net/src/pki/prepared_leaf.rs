@@ -17,7 +17,7 @@ pub struct PreparedLeaf {
 
 impl PreparedLeaf {
     /// Returns the certificate's entry in the CA's index.
-    pub const fn record(&self) -> &IssuedCertificate {
+    pub const fn index_entry(&self) -> &IssuedCertificate {
         &self.issued.record
     }
 

@@ -4,8 +4,8 @@
 use super::IssuedLeaf;
 use super::index::IssuedCertificate;
 use super::{
-    BUNDLE_BYTES_MAX, CertificateAuthority, CertificateTerms, Error, LeafSpec, PreparedLeaf, SubjectName, rcgen_params,
-    serial,
+    BUNDLE_BYTES_MAX, CertificateAuthority, CertificateTerms, Error, LeafSpec, PreparedLeaf, SubjectName,
+    random_serial, rcgen_params,
 };
 use crate::identity::Identity;
 use crate::identity::Slug;
@@ -94,7 +94,7 @@ pub struct SignedCertificate {
 pub fn certificate_matches_csr(certificate_pem: &[u8], request_pem: &str) -> bool {
     let leaf = CertificateDer::from_pem_slice(certificate_pem).ok().and_then(|der| Leaf::from_der(&der).ok());
     let csr = CertificateSigningRequestParams::from_pem(request_pem).ok();
-    leaf.zip(csr).is_some_and(|(leaf, csr)| leaf.key == Fingerprint::of(csr.public_key.der_bytes()))
+    leaf.zip(csr).is_some_and(|(leaf, csr)| leaf.key == Fingerprint::of_der(csr.public_key.der_bytes()))
 }
 
 /// Returns how the serial number of each certificate for the key of a certificate request ends. The cluster knows only serial
@@ -105,7 +105,7 @@ pub fn serial_suffix_for_csr(request_pem: &str) -> Option<String> {
 }
 
 fn serial_suffix_bytes(csr: &CertificateSigningRequestParams) -> [u8; 16 - RANDOM_SERIAL_BYTES] {
-    let digest = Fingerprint::of(csr.public_key.der_bytes());
+    let digest = Fingerprint::of_der(csr.public_key.der_bytes());
     std::array::from_fn(|at| digest.as_bytes()[at])
 }
 
@@ -130,7 +130,7 @@ impl CertificateAuthority {
     /// Returns the index entry of a certificate that this CA has issued and not revoked.
     pub fn find_index_entry(&self, certificate_pem: &[u8]) -> Result<Option<IssuedCertificate>, Error> {
         let Ok(der) = CertificateDer::from_pem_slice(certificate_pem) else { return Ok(None) };
-        let fingerprint = Fingerprint::of(&der).to_string();
+        let fingerprint = Fingerprint::of_der(&der).to_string();
         Ok(self
             .issued_certificates()?
             .into_iter()
@@ -174,11 +174,11 @@ impl CertificateAuthority {
     ) -> Result<SignedCertificate, Error> {
         let mut csr = parse_csr(request_pem, wanted)?;
         let leaf = self.describe_leaf(wanted, now)?;
-        let mut number = serial()?;
+        let mut number = random_serial()?;
         number[RANDOM_SERIAL_BYTES..].copy_from_slice(&serial_suffix_bytes(&csr));
         csr.params = rcgen_params(&leaf, &wanted.terms.marks, &number)?;
         let certificate = csr.signed_by(self.issuer()?).map_err(Error::Sign)?;
-        let record = self.record(wanted, &leaf, HEXLOWER.encode(&number), Fingerprint::of(certificate.der()));
+        let record = self.index_entry(wanted, &leaf, HEXLOWER.encode(&number), Fingerprint::of_der(certificate.der()));
         self.add_to_index(&record, now)?;
         Ok(SignedCertificate { record, certificate_pem: certificate.pem() })
     }

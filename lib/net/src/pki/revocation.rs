@@ -5,8 +5,8 @@
 use super::index::{CertificateIndex, IssuedCertificate};
 use super::revocation_reason::{RevocationDetails, RevocationReason};
 use super::{
-    BACKDATED, CertificateAuthority, Error, date, load_signing_root, lock_ca_directory, parse_root_bundle, read_bundle,
-    seconds,
+    BACKDATED, CertificateAuthority, Error, date_from_unix, load_signing_root, lock_ca_directory, parse_root_bundle,
+    read_bundle, whole_seconds,
 };
 use crate::transport::{Fingerprint, unix_seconds};
 use data_encoding::HEXLOWER_PERMISSIVE;
@@ -94,7 +94,7 @@ impl CertificateAuthority {
         let now = unix_seconds(now);
         let bundle = read_bundle(&self.directory)?;
         let number = index.list_number.saturating_add(1);
-        let next_update = now.saturating_add(seconds(lifetime));
+        let next_update = now.saturating_add(whole_seconds(lifetime));
         let mut revoked = Vec::new();
         for record in &index.issued {
             if let (Some(taken), true) = (record.revoked, record.not_after >= now) {
@@ -104,21 +104,21 @@ impl CertificateAuthority {
         let (mut pem, mut without_key) = (String::new(), Vec::new());
         for root in parse_root_bundle(&bundle)? {
             let Some(issuer) = load_signing_root(&self.directory, &root, self.passphrase.as_ref())? else {
-                without_key.push(Fingerprint::of(&root));
+                without_key.push(Fingerprint::of_der(&root));
                 continue;
             };
             // Serial numbers are random, so every root's list can include all of them, whichever root signed each certificate.
             let entries = revoked.iter().map(|(serial, taken)| {
                 Ok(RevokedCertParams {
                     serial_number: SerialNumber::from_slice(serial),
-                    revocation_time: date(taken.at)?,
-                    reason_code: Some(taken.reason.code()),
+                    revocation_time: date_from_unix(taken.at)?,
+                    reason_code: Some(taken.reason.to_rcgen()),
                     invalidity_date: None,
                 })
             });
             let list = CertificateRevocationListParams {
-                this_update: date(now.saturating_sub(seconds(BACKDATED)))?,
-                next_update: date(next_update)?,
+                this_update: date_from_unix(now.saturating_sub(whole_seconds(BACKDATED)))?,
+                next_update: date_from_unix(next_update)?,
                 crl_number: SerialNumber::from(number),
                 issuing_distribution_point: None,
                 revoked_certs: entries.collect::<Result<_, Error>>()?,

@@ -41,7 +41,7 @@ impl RevocationReason {
         }
     }
 
-    pub(super) const fn code(self) -> rcgen::RevocationReason {
+    pub(super) const fn to_rcgen(self) -> rcgen::RevocationReason {
         match self {
             Self::KeyCompromise => rcgen::RevocationReason::KeyCompromise,
             Self::Superseded => rcgen::RevocationReason::Superseded,

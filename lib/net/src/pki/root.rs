@@ -1,7 +1,7 @@
 //! Roots: their certificates in a bundle, and their keys in the CA's directory.
 
 use super::passphrase::Passphrase;
-use super::{BACKDATED, BUNDLE_BYTES_MAX, DAY, Error, date, passphrase, seconds, serial};
+use super::{BACKDATED, BUNDLE_BYTES_MAX, DAY, Error, date_from_unix, passphrase, random_serial, whole_seconds};
 use crate::identity::Slug;
 use crate::system::files;
 use crate::system::files::FileReadPermission;
@@ -26,7 +26,7 @@ pub(super) fn load_signing_root(
     root: &CertificateDer<'_>,
     passphrase: Option<&Passphrase>,
 ) -> Result<Option<Issuer<'static, KeyPair>>, Error> {
-    let key_path = root_key_path(directory, &Fingerprint::of(root));
+    let key_path = root_key_path(directory, &Fingerprint::of_der(root));
     if !key_path.try_exists().map_err(Error::read(&key_path))? {
         return Ok(None);
     }
@@ -55,10 +55,10 @@ pub(super) fn make_root(
 ) -> Result<NewRoot, Error> {
     let now = unix_seconds(now);
     let mut params = CertificateParams::default();
-    let serial = serial()?;
+    let serial = random_serial()?;
     params.serial_number = Some(SerialNumber::from_slice(&serial));
-    params.not_before = date(now.saturating_sub(seconds(BACKDATED)))?;
-    params.not_after = date(now.saturating_add(seconds(ROOT_LIFETIME)))?;
+    params.not_before = date_from_unix(now.saturating_sub(whole_seconds(BACKDATED)))?;
+    params.not_after = date_from_unix(now.saturating_add(whole_seconds(ROOT_LIFETIME)))?;
     // A path length of 0 forbids intermediate CAs.
     params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
@@ -69,7 +69,7 @@ pub(super) fn make_root(
     params.distinguished_name.push(DnType::CommonName, format!("{cluster} root {tag}"));
     let key = KeyPair::generate().map_err(Error::Sign)?;
     let certificate = params.self_signed(&key).map_err(Error::Sign)?;
-    let fingerprint = Fingerprint::of(certificate.der());
+    let fingerprint = Fingerprint::of_der(certificate.der());
     let path = root_key_path(directory, &fingerprint);
     let pem = Zeroizing::new(key.serialize_pem());
     let sealed = passphrase.map(|passphrase| passphrase.encrypt(pem.as_bytes())).transpose()?;
@@ -88,7 +88,7 @@ pub(super) fn root_key_path(directory: &Path, root: &Fingerprint) -> PathBuf {
 /// # Errors
 /// [`Error::Bundle`] if the bundle is not valid PEM.
 pub fn root_fingerprints(bundle: &[u8]) -> Result<Vec<Fingerprint>, Error> {
-    Ok(parse_root_bundle(bundle)?.iter().map(|root| Fingerprint::of(root)).collect())
+    Ok(parse_root_bundle(bundle)?.iter().map(|root| Fingerprint::of_der(root)).collect())
 }
 
 pub(super) fn parse_root_bundle(bundle: &[u8]) -> Result<Vec<CertificateDer<'static>>, Error> {

@@ -39,7 +39,7 @@ impl WebAppTlsUpdater {
     }
 
     /// Builds the next request to the node. It includes a certificate request if the node uses another root.
-    pub fn request(&self, current: &Credentials) -> Result<FollowRootRequest, TlsFileUpdateError> {
+    pub fn next_request(&self, current: &Credentials) -> Result<FollowRootRequest, TlsFileUpdateError> {
         let trusted_roots = trusted_fingerprints(current).iter().map(|root| root.as_bytes().to_vec().into()).collect();
         let mut request = FollowRootRequest { trusted_roots, request_pem: String::new() };
         if self.node_root.is_some_and(|root| current.issuing_root().is_some_and(|own| own != root)) {
@@ -58,10 +58,10 @@ impl WebAppTlsUpdater {
         now: SystemTime,
     ) -> Result<Option<Credentials>, TlsFileUpdateError> {
         self.node_root = Fingerprint::from_bytes(&answer.root);
-        let offered: BTreeSet<Fingerprint> = answer.roots.iter().map(|root| Fingerprint::of(root)).collect();
+        let offered: BTreeSet<Fingerprint> = answer.roots.iter().map(|root| Fingerprint::of_der(root)).collect();
         let CredentialsPaths { certificate, key, roots } = &self.paths;
         let (path, text) = if offered != trusted_fingerprints(current) {
-            (roots, answer.roots.iter().map(|root| pem(root)).collect::<String>())
+            (roots, answer.roots.iter().map(|root| certificate_pem_from_der(root)).collect::<String>())
         } else if answer.certificate_pem.is_empty() {
             return Ok(None);
         } else {
@@ -78,15 +78,15 @@ impl WebAppTlsUpdater {
 }
 
 fn trusted_fingerprints(credentials: &Credentials) -> BTreeSet<Fingerprint> {
-    credentials.root_certificates().iter().map(|root| Fingerprint::of(root)).collect()
+    credentials.root_certificates().iter().map(|root| Fingerprint::of_der(root)).collect()
 }
 
 fn read(path: &Path) -> Result<Zeroizing<Vec<u8>>, Error> {
     files::read_limited(path, BUNDLE_BYTES_MAX).map(Zeroizing::new).map_err(Error::read(path))
 }
 
-fn pem(der: &[u8]) -> String {
-    crate::system::files::pem("CERTIFICATE", der)
+fn certificate_pem_from_der(der: &[u8]) -> String {
+    crate::system::files::encode_pem("CERTIFICATE", der)
 }
 
 #[cfg(test)]
@@ -110,15 +110,15 @@ mod tests {
                 .iter()
                 .map(|der| der.to_vec().into())
                 .collect(),
-            root: ca.root().as_bytes().to_vec().into(),
+            root: ca.root_fingerprint().as_bytes().to_vec().into(),
             certificate_pem,
         };
         assert!(follower.install(&load(), &answer(&ca, String::new()), now).unwrap().is_none());
-        assert_eq!(follower.request(&load()).unwrap().request_pem, "");
+        assert_eq!(follower.next_request(&load()).unwrap().request_pem, "");
 
         ca.rotate_root(now).unwrap();
         follower.install(&load(), &answer(&ca, String::new()), now).unwrap().unwrap();
-        let (before, request) = (load(), follower.request(&load()).unwrap());
+        let (before, request) = (load(), follower.next_request(&load()).unwrap());
         assert_eq!(request.trusted_roots.len(), 2);
         let sign =
             |pem: &str, wanted: &LeafSpec| answer(&ca, ca.sign_request(pem, wanted, now).unwrap().certificate_pem);
@@ -132,6 +132,6 @@ mod tests {
         }
         follower.install(&before, &good, now).unwrap().unwrap();
         follower.install(&load(), &only_new_root, now).unwrap().unwrap();
-        assert_eq!((load().issuing_root(), load().root_certificates().len()), (Some(ca.root()), 1));
+        assert_eq!((load().issuing_root(), load().root_certificates().len()), (Some(ca.root_fingerprint()), 1));
     }
 }

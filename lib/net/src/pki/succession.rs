@@ -134,7 +134,7 @@ mod tests {
     use super::super::{LIST_LIFETIME, LeafSpec};
     use super::*;
 
-    fn protected(directory: &Path, recovery_key: &str) -> CertificateAuthority {
+    fn protected_ca(directory: &Path, recovery_key: &str) -> CertificateAuthority {
         let cluster = "clinica".parse().unwrap();
         CertificateAuthority::create_with_passphrase(
             &cluster,
@@ -149,9 +149,9 @@ mod tests {
     fn passphrase_change_resumes_after_a_crash_and_refuses_a_wrong_recovery_key() {
         let (place, now) = (tempfile::tempdir().unwrap(), SystemTime::now());
         let [old, new, other] = ["AAAA", "BBBB", "CCCC"].map(Passphrase::new);
-        let mut ca = protected(place.path(), "AAAA");
+        let mut ca = protected_ca(place.path(), "AAAA");
         ca.add_root(now).unwrap();
-        let first = root_key_path(place.path(), &ca.root());
+        let first = root_key_path(place.path(), &ca.root_fingerprint());
         let before = std::fs::read(&first).unwrap();
         assert!(matches!(ca.change_passphrase(Some(&other), &new), Err(Error::WrongPassphrase)));
         assert_eq!(ca.change_passphrase(Some(&old), &new).unwrap(), 2);
@@ -176,21 +176,23 @@ mod tests {
     #[test]
     fn successor_ca_trusts_the_clusters_roots_until_it_retires_them() {
         let (place, now) = (tempfile::tempdir().unwrap(), SystemTime::now());
-        let (lost, stranger) = (protected(&place.path().join("a"), "AAAA"), protected(&place.path().join("b"), "AAAA"));
+        let (lost, stranger) =
+            (protected_ca(&place.path().join("a"), "AAAA"), protected_ca(&place.path().join("b"), "AAAA"));
         let former = FormerCa {
             cluster: lost.cluster().clone(),
             roots_pem: [stranger.roots_pem(), lost.roots_pem().trim_end()].concat().into_bytes(),
-            trusted: vec![lost.root()],
+            trusted: vec![lost.root_fingerprint()],
             list_number: 7,
         };
         let create_successor =
             |directory: &Path| CertificateAuthority::create_successor(&former, directory, Passphrase::new("BBBB"), now);
         assert!(matches!(create_successor(lost.directory()), Err(Error::AlreadyExists { .. })));
         let mut new = create_successor(&place.path().join("c")).unwrap();
-        let (root, roots) =
-            (new.root(), |new: &CertificateAuthority| root_fingerprints(new.roots_pem().as_bytes()).unwrap());
+        let (root, roots) = (new.root_fingerprint(), |new: &CertificateAuthority| {
+            root_fingerprints(new.roots_pem().as_bytes()).unwrap()
+        });
         assert_eq!(new.add_root(now).unwrap(), root);
-        assert!(new.is_pending_successor_ca() && roots(&new) == [lost.root(), root]);
+        assert!(new.is_pending_successor_ca() && roots(&new) == [lost.root_fingerprint(), root]);
 
         let page = LeafSpec::for_web_app(lost.cluster(), 1);
         let record = lost.issue(&page, place.path(), &"web".parse().unwrap(), now).unwrap().record;

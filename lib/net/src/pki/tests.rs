@@ -6,7 +6,7 @@ use crate::transport::{Credentials, CredentialsPaths, LeafError, RevocationError
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
-fn node(cluster: &str, id: u64) -> Identity {
+fn node_identity(cluster: &str, id: u64) -> Identity {
     format!("spiffe://{cluster}/node/{id}").parse().unwrap()
 }
 
@@ -14,7 +14,7 @@ fn slug(text: &str) -> Slug {
     text.parse().unwrap()
 }
 
-fn mode(path: &Path) -> u32 {
+fn file_mode(path: &Path) -> u32 {
     fs::metadata(path).unwrap().permissions().mode() & 0o777
 }
 
@@ -25,12 +25,12 @@ fn issued_certificate_loads_and_is_listed_after_reopening_the_ca() {
     let now = SystemTime::now();
     let ca = CertificateAuthority::create(&slug("clinica"), &pki, now).unwrap();
     let names = ["centro.clinica.example", "127.0.0.1", "::1"].map(|name| name.parse().unwrap()).to_vec();
-    let request = LeafSpec { identity: node("clinica", 1), names, terms: CertificateTerms::default() };
+    let request = LeafSpec { identity: node_identity("clinica", 1), names, terms: CertificateTerms::default() };
     let issued = ca.issue(&request, &into, &slug("centro"), now).unwrap();
     drop(ca);
 
     let credentials = Credentials::load(&CredentialsPaths::in_directory(&into, "centro"), now).unwrap();
-    assert_eq!(credentials.leaf().identity, node("clinica", 1));
+    assert_eq!(credentials.leaf().identity, node_identity("clinica", 1));
     assert_eq!(credentials.leaf().not_after, unix_seconds(now) + 90 * 24 * 3600);
     let ca = CertificateAuthority::open(&pki).unwrap();
     assert_eq!(ca.cluster().as_str(), "clinica");
@@ -39,12 +39,12 @@ fn issued_certificate_loads_and_is_listed_after_reopening_the_ca() {
     assert_eq!(issued.record.names, ["centro.clinica.example", "127.0.0.1", "::1"]);
 
     // Only the owner may read a key, in any directory.
-    assert_eq!(mode(&issued.key), 0o600);
-    assert_eq!(mode(&pki), 0o700);
+    assert_eq!(file_mode(&issued.key), 0o600);
+    assert_eq!(file_mode(&pki), 0o700);
     let keys: Vec<_> = fs::read_dir(&pki).unwrap().map(|entry| entry.unwrap().path()).collect();
     let keys: Vec<_> = keys.iter().filter(|path| path.extension().is_some_and(|end| end == "key")).collect();
     assert_eq!(keys.len(), 1);
-    assert_eq!(mode(keys[0]), 0o600);
+    assert_eq!(file_mode(keys[0]), 0o600);
 
     // A program's certificate has the default lifetime of thirty days.
     let identity: Identity = "spiffe://clinica/unit/rede/operator/o".parse().unwrap();
@@ -62,7 +62,7 @@ fn certificate_is_renewed_only_after_two_thirds_of_its_lifetime() {
     let now = SystemTime::now();
     let ca = CertificateAuthority::create(&slug("clinica"), &pki, now).unwrap();
     let request = LeafSpec {
-        identity: node("clinica", 7),
+        identity: node_identity("clinica", 7),
         names: vec!["localhost".parse().unwrap()],
         terms: CertificateTerms::default(),
     };
@@ -101,13 +101,13 @@ fn invalid_certificate_request_is_refused_and_leaves_nothing_behind() {
         terms: CertificateTerms { lifetime, ..CertificateTerms::default() },
     };
     let issue = |request: &LeafSpec, name: &str, at| ca.issue(request, &into, &slug(name), at).unwrap_err();
-    let good = request(node("clinica", 1), Vec::new(), None);
-    assert!(matches!(issue(&request(node("outra", 1), Vec::new(), None), "n", now), Error::OtherCluster));
+    let good = request(node_identity("clinica", 1), Vec::new(), None);
+    assert!(matches!(issue(&request(node_identity("outra", 1), Vec::new(), None), "n", now), Error::OtherCluster));
     assert!(matches!(issue(&request(program, vec![localhost.clone()], None), "n", now), Error::NamesOfAProgram));
     let many = vec![localhost; NAMES_MAX + 1];
-    assert!(matches!(issue(&request(node("clinica", 1), many, None), "n", now), Error::TooManyNames));
+    assert!(matches!(issue(&request(node_identity("clinica", 1), many, None), "n", now), Error::TooManyNames));
     for lifetime in [Duration::ZERO, LIFETIME_MAX + Duration::from_secs(1)] {
-        let request = request(node("clinica", 1), Vec::new(), Some(lifetime));
+        let request = request(node_identity("clinica", 1), Vec::new(), Some(lifetime));
         assert!(matches!(issue(&request, "n", now), Error::Lifetime));
     }
     assert!(matches!(issue(&good, "ca", now), Error::ReservedName));
@@ -174,7 +174,7 @@ fn concurrent_issuing_loses_no_index_entry() {
                 for number in 0..4 {
                     let id = thread * 4 + number + 1;
                     let request = LeafSpec {
-                        identity: node("clinica", id),
+                        identity: node_identity("clinica", id),
                         names: Vec::new(),
                         terms: CertificateTerms::default(),
                     };
@@ -196,15 +196,15 @@ fn partial_revocation_list_is_refused() {
     let issuer = load_signing_root(directory.path(), &roots[0], None).unwrap().unwrap();
     let list = |part: Option<rcgen::CrlIssuingDistributionPoint>| {
         let list = rcgen::CertificateRevocationListParams {
-            this_update: date(unix_seconds(now) - 60).unwrap(),
-            next_update: date(unix_seconds(now) + 3_600).unwrap(),
+            this_update: date_from_unix(unix_seconds(now) - 60).unwrap(),
+            next_update: date_from_unix(unix_seconds(now) + 3_600).unwrap(),
             crl_number: SerialNumber::from(2_u64),
             issuing_distribution_point: part,
             revoked_certs: Vec::new(),
             key_identifier_method: rcgen::KeyIdMethod::Sha256,
         };
         let pem = list.signed_by(&issuer).unwrap().pem().unwrap();
-        RevocationList::from_pem(pem.as_bytes(), &roots).map(|list| list.number())
+        RevocationList::from_pem(pem.as_bytes(), &roots).map(|list| list.crl_number())
     };
     assert_eq!(list(None), Ok(2));
     let distribution_point = rcgen::CrlDistributionPoint { uris: vec!["http://clinica.example/lista".to_owned()] };
@@ -217,7 +217,7 @@ fn leaf_has_spiffe_key_usages_and_a_ca_certificate_is_refused_as_a_leaf() {
     let directory = tempfile::tempdir().unwrap();
     let now = SystemTime::now();
     let ca = CertificateAuthority::create(&slug("clinica"), &directory.path().join("pki"), now).unwrap();
-    for identity in [node("clinica", 1), "spiffe://clinica/unit/centro/integration/agenda".parse().unwrap()] {
+    for identity in [node_identity("clinica", 1), "spiffe://clinica/unit/centro/integration/agenda".parse().unwrap()] {
         let request = LeafSpec { identity, names: Vec::new(), terms: CertificateTerms::default() };
         let usages = ca.describe_leaf(&request, now).unwrap().usages;
         assert!(usages.contains(&KeyUsage::Server) && usages.contains(&KeyUsage::Client));

@@ -75,6 +75,6 @@ fn temporary_path(path: &Path) -> PathBuf {
 }
 
 /// Returns the content of a PEM file with one block.
-pub(crate) fn pem(label: &str, der: &[u8]) -> String {
+pub(crate) fn encode_pem(label: &str, der: &[u8]) -> String {
     pem::encode_config(&pem::Pem::new(label, der), pem::EncodeConfig::new().set_line_ending(pem::LineEnding::LF))
 }

@@ -71,7 +71,7 @@ impl Volume {
     }
 
     fn find_in_mounts(mounts: &[Mount], path: &Path) -> Self {
-        let path = resolve(path);
+        let path = resolve_links(path);
         let number = device_number_at(&path);
         let mount =
             Mount::find_in_mounts(mounts, &path).unwrap_or_else(|| Mount { point: "/".into(), ..Mount::default() });
@@ -139,7 +139,7 @@ impl BlockDevice {
     }
 
     /// Returns the device's file in `/dev`.
-    pub fn node(&self) -> PathBuf {
+    pub fn dev_path(&self) -> PathBuf {
         Path::new("/dev").join(self.sysfs_path.file_name().unwrap_or_default())
     }
 
@@ -174,7 +174,7 @@ impl BlockDevice {
 
     /// Whether the device is mounted, even in another mount namespace. The result is reliable only for root.
     pub fn is_in_use(&self) -> bool {
-        let opened = fs::File::options().read(true).custom_flags(libc::O_EXCL).open(self.node());
+        let opened = fs::File::options().read(true).custom_flags(libc::O_EXCL).open(self.dev_path());
         opened.is_err_and(|error| error.kind() == std::io::ErrorKind::ResourceBusy)
     }
 
@@ -197,7 +197,8 @@ impl BlockDevice {
 
     fn probe(&self) -> Option<String> {
         // Only root can probe the disk. Other users get the values that udev has stored.
-        let output = Command::new("/sbin/blkid").args(["--probe", "--output", "udev"]).arg(self.node()).output().ok();
+        let output =
+            Command::new("/sbin/blkid").args(["--probe", "--output", "udev"]).arg(self.dev_path()).output().ok();
         match output.filter(|output| output.status.success()) {
             Some(output) => String::from_utf8(output.stdout).ok(),
             None => fs::read_to_string(format!("/run/udev/data/b{}", self.attribute("dev")?)).ok(),
@@ -255,7 +256,7 @@ pub struct Mount {
 impl Mount {
     /// The mount that holds `path`, or would hold it. `None` without `/proc`.
     pub fn containing(path: &Path) -> Option<Self> {
-        Self::find_in_mounts(&Self::all(), &resolve(path))
+        Self::find_in_mounts(&Self::all(), &resolve_links(path))
     }
 
     /// Lists the mounts that this process sees.
@@ -302,7 +303,7 @@ fn device_number(device: u64) -> String {
 }
 
 /// Follows the links in the part of `path` that exists.
-fn resolve(path: &Path) -> PathBuf {
+fn resolve_links(path: &Path) -> PathBuf {
     let mut resolved = PathBuf::new();
     for part in std::path::absolute(path).unwrap_or_else(|_| path.to_owned()).components() {
         if part == Component::ParentDir {

@@ -35,7 +35,7 @@ pub struct Fingerprint([u8; 32]);
 
 impl Fingerprint {
     /// Computes the fingerprint of `der`.
-    pub fn of(der: &[u8]) -> Self {
+    pub fn of_der(der: &[u8]) -> Self {
         Self(Sha256::digest(der).into())
     }
 
@@ -127,9 +127,9 @@ impl Leaf {
             identity,
             not_before: validity.not_before.timestamp(),
             not_after: validity.not_after.timestamp(),
-            fingerprint: Fingerprint::of(der),
+            fingerprint: Fingerprint::of_der(der),
             serial: data_encoding::HEXLOWER.encode(&certificate.tbs_certificate.serial.to_bytes_be()),
-            key: Fingerprint::of(&certificate.public_key().subject_public_key.data),
+            key: Fingerprint::of_der(&certificate.public_key().subject_public_key.data),
             marks: description.and_then(|it| it.as_str().ok()).map(CertificateProperties::parse).unwrap_or_default(),
         })
     }

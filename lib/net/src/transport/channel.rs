@@ -10,7 +10,7 @@ use super::revocation::Revocations;
 use super::socket::{BoxedFuture, Network, Stream};
 use super::time_floor::TimeFloor;
 use super::verify::{ExpectedServer, NodeVerifier};
-use super::{ALPN_H2, FRAME_BYTES_MAX, HEADER_BYTES_MAX, TlsVersions, provider};
+use super::{ALPN_H2, FRAME_BYTES_MAX, HEADER_BYTES_MAX, TlsVersions, crypto_provider};
 use http::Uri;
 use http::uri::Authority;
 use hyper_util::rt::TokioIo;
@@ -75,7 +75,7 @@ impl ClientTls {
     }
 
     /// Returns the lower bound of the time against which certificates are checked.
-    pub fn floor(&self) -> &TimeFloor {
+    pub fn time_floor(&self) -> &TimeFloor {
         &self.floor
     }
 
@@ -136,7 +136,7 @@ impl ClientTls {
         expected: ExpectedServer,
         protocol: &[u8],
     ) -> Result<ClientConnection, ConnectError> {
-        let configuration = self.configuration(expected, protocol).map_err(ConnectError::Configuration)?;
+        let configuration = self.rustls_config(expected, protocol).map_err(ConnectError::Configuration)?;
         // The server name is a placeholder that is neither sent nor compared. The verifier checks the identity instead.
         let name = ServerName::from(stream.peer_addr().map_err(ConnectError::Tcp)?.ip());
         let connecting = TlsConnector::from(Arc::new(configuration)).connect(name, stream);
@@ -181,12 +181,12 @@ impl ClientTls {
     }
 
     /// The configuration for one connection to `expected`.
-    fn configuration(&self, expected: ExpectedServer, protocol: &[u8]) -> Result<ClientConfig, rustls::Error> {
+    fn rustls_config(&self, expected: ExpectedServer, protocol: &[u8]) -> Result<ClientConfig, rustls::Error> {
         let credentials = self.credentials();
         let cluster = credentials.leaf().identity.cluster().clone();
         let verifier =
             NodeVerifier::new(credentials.roots(), self.revocations.clone(), self.floor.clone(), cluster, expected);
-        let mut configuration = ClientConfig::builder_with_provider(provider())
+        let mut configuration = ClientConfig::builder_with_provider(crypto_provider())
             .with_protocol_versions(self.versions.as_rustls())?
             .dangerous()
             .with_custom_certificate_verifier(Arc::new(verifier))

@@ -4,7 +4,7 @@
 
 use super::certificate::{Fingerprint, Leaf, LeafError};
 use super::clock::format_time;
-use super::{provider, unix_seconds};
+use super::{crypto_provider, unix_seconds};
 use plantao_text::{Phrase, text};
 use rustls::pki_types::pem::{self, SectionKind};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs1KeyDer, PrivatePkcs8KeyDer};
@@ -202,8 +202,9 @@ impl Credentials {
         let chain = parse_certificates(CredentialsFile::Certificate, certificate, CHAIN_CERTIFICATES_MAX)?;
         let key = parse_private_key(key)?;
         let (roots, root_certificates) = root_store(roots, seconds)?;
-        let fingerprints: Vec<u8> = root_certificates.iter().flat_map(|der| *Fingerprint::of(der).as_bytes()).collect();
-        let roots_digest = *Fingerprint::of(&fingerprints).as_bytes();
+        let fingerprints: Vec<u8> =
+            root_certificates.iter().flat_map(|der| *Fingerprint::of_der(der).as_bytes()).collect();
+        let roots_digest = *Fingerprint::of_der(&fingerprints).as_bytes();
         let first = chain.first().ok_or(CredentialsError::Empty(CredentialsFile::Certificate))?;
         let leaf = Leaf::from_der(first).map_err(CredentialsError::Leaf)?;
         if leaf.is_expired(seconds) {
@@ -212,7 +213,7 @@ impl Credentials {
         if seconds < leaf.not_before {
             return Err(CredentialsError::NotYetValid { not_before: leaf.not_before, now: seconds });
         }
-        let certified = CertifiedKey::from_der(chain, key, &provider()).map_err(|error| match error {
+        let certified = CertifiedKey::from_der(chain, key, &crypto_provider()).map_err(|error| match error {
             rustls::Error::InconsistentKeys(InconsistentKeys::KeyMismatch) => CredentialsError::KeyOfAnotherCertificate,
             _ => CredentialsError::UnsupportedKey,
         })?;
@@ -223,7 +224,7 @@ impl Credentials {
     /// Builds credentials from the self-signed certificate of an invitation. They trust no root.
     pub(crate) fn self_signed(certificate: CertificateDer<'static>, key: PrivateKeyDer<'static>) -> Option<Self> {
         let leaf = Leaf::from_der(&certificate).ok()?;
-        let certified = Arc::new(CertifiedKey::from_der(vec![certificate], key, &provider()).ok()?);
+        let certified = Arc::new(CertifiedKey::from_der(vec![certificate], key, &crypto_provider()).ok()?);
         let roots = Arc::new(RootCertStore::empty());
         Some(Self { leaf, certified, roots, root_certificates: Vec::new(), roots_digest: [0; 32] })
     }
@@ -262,7 +263,7 @@ impl Credentials {
             x509_parser::parse_x509_certificate(root)
                 .is_ok_and(|(_, root)| root.subject().as_raw() == leaf.issuer().as_raw())
         };
-        self.root_certificates.iter().find(issued).map(|root| Fingerprint::of(root))
+        self.root_certificates.iter().find(issued).map(|root| Fingerprint::of_der(root))
     }
 
     /// SHA-256 over the fingerprints of the trusted roots, in file order: equal roots, equal digest.
@@ -273,7 +274,7 @@ impl Credentials {
 
 fn check_chain(certified: &CertifiedKey, roots: &Arc<RootCertStore>, now: SystemTime) -> Result<(), CredentialsError> {
     let since = now.duration_since(SystemTime::UNIX_EPOCH).unwrap_or(Duration::ZERO);
-    let verifier = WebPkiClientVerifier::builder_with_provider(Arc::clone(roots), provider())
+    let verifier = WebPkiClientVerifier::builder_with_provider(Arc::clone(roots), crypto_provider())
         .build()
         .map_err(|_| CredentialsError::Empty(CredentialsFile::Roots))?;
     let (leaf, intermediates) =

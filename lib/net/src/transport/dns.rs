@@ -68,25 +68,25 @@ pub(super) async fn wait_until_resolved(address: &str) {
 pub async fn measure_lookup(address: &str, time_max: Duration) -> Option<LookupStatus> {
     address.parse::<SocketAddr>().err()?;
     let _ = timeout(time_max, start_lookup(address, system_resolver).changed()).await;
-    let names = names();
+    let names = lock_dns_cache();
     let name = names.get(address)?;
     name.running_lookup.as_ref().map(|(began, _)| LookupStatus::Waiting(began.elapsed())).or(name.last)
 }
 
 /// Whether the last lookup of `host:port` gave no address.
 pub fn has_lookup_failed(address: &str) -> bool {
-    names().get(address).is_some_and(|name| name.last == Some(LookupStatus::Failed))
+    lock_dns_cache().get(address).is_some_and(|name| name.last == Some(LookupStatus::Failed))
 }
 
 /// Returns the last working address of each name, so that a program can save them across a restart.
 pub fn working_addresses() -> BTreeMap<String, SocketAddr> {
-    names().iter().filter_map(|(address, name)| Some((address.clone(), name.last_working?))).collect()
+    lock_dns_cache().iter().filter_map(|(address, name)| Some((address.clone(), name.last_working?))).collect()
 }
 
 /// Records that `last_working` has accepted a connection for `host:port`, now or before a restart.
 pub fn record_working_address(address: &str, last_working: SocketAddr) {
     if address.parse::<SocketAddr>().is_err() {
-        entry(&mut names(), address).last_working = Some(last_working);
+        entry(&mut lock_dns_cache(), address).last_working = Some(last_working);
     }
 }
 
@@ -97,14 +97,14 @@ async fn addresses_with_resolver(address: &str, resolve: ResolveFn) -> Vec<Socke
 }
 
 fn known_addresses(address: &str) -> Vec<SocketAddr> {
-    let names = names();
+    let names = lock_dns_cache();
     let Some(DnsEntry { found, last_working, .. }) = names.get(address) else { return Vec::new() };
     found.iter().copied().chain(last_working.filter(|last_working| !found.contains(last_working))).collect()
 }
 
 /// Starts a lookup unless one is running. It uses a plain thread, because a Tokio runtime would wait for it at shutdown.
 fn start_lookup(address: &str, resolve: ResolveFn) -> watch::Receiver<()> {
-    let mut table = names();
+    let mut table = lock_dns_cache();
     let name = entry(&mut table, address);
     if let Some((_, ended)) = &name.running_lookup {
         return ended.clone();
@@ -115,7 +115,7 @@ fn start_lookup(address: &str, resolve: ResolveFn) -> watch::Receiver<()> {
     let lookup = move || {
         let mut addresses = resolve(&asked).unwrap_or_default();
         addresses.truncate(ADDRESSES_MAX);
-        if let Some(name) = names().get_mut(&asked) {
+        if let Some(name) = lock_dns_cache().get_mut(&asked) {
             name.running_lookup = None;
             name.last =
                 Some(if addresses.is_empty() { LookupStatus::Failed } else { LookupStatus::Answered(began.elapsed()) });
@@ -142,7 +142,7 @@ fn entry<'a>(names: &'a mut BTreeMap<String, DnsEntry>, address: &str) -> &'a mu
     names.entry(address.to_owned()).or_default()
 }
 
-fn names() -> MutexGuard<'static, BTreeMap<String, DnsEntry>> {
+fn lock_dns_cache() -> MutexGuard<'static, BTreeMap<String, DnsEntry>> {
     DNS_CACHE.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -151,7 +151,7 @@ mod tests {
     use super::*;
     use std::sync::Barrier;
 
-    fn at(last: u8) -> SocketAddr {
+    fn test_address(last: u8) -> SocketAddr {
         SocketAddr::from(([127, 0, 0, last], 7402))
     }
 
@@ -160,15 +160,15 @@ mod tests {
         static ANSWER: Barrier = Barrier::new(2);
         let slow: ResolveFn = |_| {
             ANSWER.wait();
-            Ok(vec![at(2)])
+            Ok(vec![test_address(2)])
         };
         let name = "late.example:7402";
-        record_working_address(name, at(1));
-        assert_eq!(addresses_with_resolver(name, slow).await, [at(1)]);
+        record_working_address(name, test_address(1));
+        assert_eq!(addresses_with_resolver(name, slow).await, [test_address(1)]);
         let mut ended = start_lookup(name, slow);
         ANSWER.wait();
         let _ = ended.changed().await;
-        assert_eq!(known_addresses(name), [at(2), at(1)]);
+        assert_eq!(known_addresses(name), [test_address(2), test_address(1)]);
     }
 
     #[tokio::test]
@@ -176,8 +176,8 @@ mod tests {
         let (name, failing): (_, ResolveFn) = ("failing.example:7402", |_| Err(io::ErrorKind::NotFound.into()));
         assert_eq!(addresses_with_resolver(name, failing).await, []);
         assert!(has_lookup_failed(name));
-        assert_eq!(addresses_with_resolver(name, |_| Ok(vec![at(3)])).await, [at(3)]);
+        assert_eq!(addresses_with_resolver(name, |_| Ok(vec![test_address(3)])).await, [test_address(3)]);
         let _ = start_lookup(name, failing).changed().await;
-        assert_eq!((known_addresses(name), has_lookup_failed(name)), (vec![at(3)], true));
+        assert_eq!((known_addresses(name), has_lookup_failed(name)), (vec![test_address(3)], true));
     }
 }

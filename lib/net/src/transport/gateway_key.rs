@@ -1,6 +1,6 @@
 //! The gateway's certificate. It comes from a public CA, so it has a DNS name and no Plantão identity.
 
-use super::{Network, provider};
+use super::{Network, crypto_provider};
 use plantao_text::Phrase;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{verify_tls12_signature, verify_tls13_signature};
@@ -54,12 +54,12 @@ impl GatewayCertificate {
         let wanted = ServerName::try_from(name);
         rustls::client::verify_server_name(&parsed, &wanted.or(Err(Name))?).or(Err(Name))?;
         let key = PrivateKeyDer::from_pem_slice(key.as_bytes()).or(Err(Key))?;
-        let certified = Arc::new(CertifiedKey::from_der(chain, key, &provider()).or(Err(Key))?);
+        let certified = Arc::new(CertifiedKey::from_der(chain, key, &crypto_provider()).or(Err(Key))?);
         Ok(Self { name: name.to_owned(), certified, validity })
     }
 
     /// Returns the gateway's leaf certificate, in DER.
-    pub fn leaf(&self) -> &[u8] {
+    pub fn leaf_der(&self) -> &[u8] {
         self.certified.cert.first().map_or(&[], AsRef::as_ref)
     }
 }
@@ -69,7 +69,7 @@ impl GatewayCertificate {
 /// # Errors
 /// No server completes a TLS handshake at that address.
 pub async fn fetch_certificate(name: &str, port: u16) -> io::Result<Vec<u8>> {
-    let config = ClientConfig::builder_with_provider(provider())
+    let config = ClientConfig::builder_with_provider(crypto_provider())
         .with_safe_default_protocol_versions()
         .map_err(io::Error::other)?
         .dangerous()
@@ -118,7 +118,7 @@ impl ServerCertVerifier for AcceptAnyCertificate {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        verify_tls12_signature(message, certificate, signed, &provider().signature_verification_algorithms)
+        verify_tls12_signature(message, certificate, signed, &crypto_provider().signature_verification_algorithms)
     }
 
     fn verify_tls13_signature(
@@ -127,10 +127,10 @@ impl ServerCertVerifier for AcceptAnyCertificate {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        verify_tls13_signature(message, certificate, signed, &provider().signature_verification_algorithms)
+        verify_tls13_signature(message, certificate, signed, &crypto_provider().signature_verification_algorithms)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        provider().signature_verification_algorithms.supported_schemes()
+        crypto_provider().signature_verification_algorithms.supported_schemes()
     }
 }

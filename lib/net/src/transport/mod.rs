@@ -97,7 +97,7 @@ impl TlsVersions {
 
 /// The one crypto provider (ring). Passed explicitly everywhere, so that no process-wide default can differ.
 #[expect(deprecated, reason = "rustls prefers providers with post-quantum key exchange; ring has none")]
-pub fn provider() -> Arc<CryptoProvider> {
+pub fn crypto_provider() -> Arc<CryptoProvider> {
     static PROVIDER: LazyLock<Arc<CryptoProvider>> =
         LazyLock::new(|| Arc::new(rustls::crypto::ring::default_provider()));
     Arc::clone(&PROVIDER)

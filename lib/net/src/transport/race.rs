@@ -38,7 +38,7 @@ mod tests {
     use tokio::time::Instant;
 
     /// Races attempts, each given as its duration in milliseconds and whether it succeeds. Returns the outcome and its time.
-    async fn run(attempts: &[(u64, bool)]) -> (Result<usize, Option<usize>>, u128) {
+    async fn race_attempts(attempts: &[(u64, bool)]) -> (Result<usize, Option<usize>>, u128) {
         let attempt = |(rank, &(ms, succeeds)): (usize, &(u64, bool))| -> BoxFuture<'static, _> {
             Box::pin(async move {
                 sleep(Duration::from_millis(ms)).await;
@@ -53,11 +53,11 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_later_attempt_wins_only_if_the_earlier_ones_are_slow_or_fail() {
-        assert_eq!(run(&[(90, true), (1, true)]).await, (Ok(0), 90));
-        assert_eq!(run(&[(150, true), (60, true)]).await, (Ok(0), 150), "the first one keeps running");
-        assert_eq!(run(&[(5_000, true), (10, true)]).await, (Ok(1), 110));
-        assert_eq!(run(&[(5, false), (5, false), (5, true)]).await, (Ok(2), 15));
-        assert_eq!(run(&[(500, false), (5, false)]).await, (Err(Some(0)), 500));
-        assert_eq!(run(&[]).await, (Err(None), 0));
+        assert_eq!(race_attempts(&[(90, true), (1, true)]).await, (Ok(0), 90));
+        assert_eq!(race_attempts(&[(150, true), (60, true)]).await, (Ok(0), 150), "the first one keeps running");
+        assert_eq!(race_attempts(&[(5_000, true), (10, true)]).await, (Ok(1), 110));
+        assert_eq!(race_attempts(&[(5, false), (5, false), (5, true)]).await, (Ok(2), 15));
+        assert_eq!(race_attempts(&[(500, false), (5, false)]).await, (Err(Some(0)), 500));
+        assert_eq!(race_attempts(&[]).await, (Err(None), 0));
     }
 }

@@ -29,7 +29,7 @@ impl<S> fmt::Debug for RevocableStream<S> {
 impl<S> RevocableStream<S> {
     /// Guards a connection whose peer presented the certificate `leaf`.
     pub fn new(stream: S, leaf: Option<&CertificateDer<'_>>, revocations: &Revocations) -> Self {
-        let revoked = Box::pin(revocations.clone().revoked(leaf.and_then(CertificateId::of)));
+        let revoked = Box::pin(revocations.clone().revoked(leaf.and_then(CertificateId::from_der)));
         Self { stream, revoked, is_revoked: false }
     }
 

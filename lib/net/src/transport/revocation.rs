@@ -8,7 +8,7 @@
 //! One file holds one list for each root, so that a rotation of the root forgets nothing. A certificate that no list names
 //! is good: without a list nothing is revoked. Nothing here reads a file or decides when a list replaces another.
 
-use super::provider;
+use super::crypto_provider;
 use data_encoding::HEXLOWER;
 use plantao_text::{Phrase, text};
 use rustls::pki_types::pem::PemObject;
@@ -80,7 +80,7 @@ pub struct CertificateId {
 
 impl CertificateId {
     /// Parses the id from a certificate in DER. Returns `None` if the certificate is malformed.
-    pub fn of(certificate: &CertificateDer<'_>) -> Option<Self> {
+    pub fn from_der(certificate: &CertificateDer<'_>) -> Option<Self> {
         let (_, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
         Some(Self {
             issuer: issuer_digest(parsed.issuer().as_raw()),
@@ -112,7 +112,7 @@ pub struct RevocationList {
 impl fmt::Debug for RevocationList {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("RevocationList")
-            .field("number", &self.number())
+            .field("number", &self.crl_number())
             .field("revoked", &self.revoked.len())
             .finish_non_exhaustive()
     }
@@ -155,7 +155,7 @@ impl RevocationList {
             }
             is_issuer_known = true;
             let key = &root.public_key().subject_public_key.data;
-            let algorithms = provider().signature_verification_algorithms.all;
+            let algorithms = crypto_provider().signature_verification_algorithms.all;
             signed = signed
                 || algorithms.iter().any(|algorithm| {
                     algorithm.verify_signature(key, list.tbs_cert_list.as_ref(), &list.signature_value.data).is_ok()
@@ -229,7 +229,7 @@ impl RevocationList {
     }
 
     /// Returns the highest CRL number in the file, or 0 if there is no list.
-    pub fn number(&self) -> u64 {
+    pub fn crl_number(&self) -> u64 {
         self.numbers.values().copied().max().unwrap_or(0)
     }
 
@@ -304,7 +304,7 @@ impl Revocations {
 
     /// Whether the certificate is revoked. A malformed certificate is not on any list, but chain verification refuses it.
     pub fn is_revoked(&self, certificate: &CertificateDer<'_>) -> bool {
-        CertificateId::of(certificate).is_some_and(|id| self.revoked.borrow().is_revoked(&id))
+        CertificateId::from_der(certificate).is_some_and(|id| self.revoked.borrow().is_revoked(&id))
     }
 
     /// Completes when the certificate is revoked, and otherwise waits for ever.

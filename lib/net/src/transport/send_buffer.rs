@@ -288,13 +288,13 @@ mod tests {
         arrived
     }
 
-    fn connected() -> (SendBuffer, Instant) {
+    fn connected_buffer() -> (SendBuffer, Instant) {
         (SendBuffer { round_trip: Some(ROUND_TRIP), ..SendBuffer::new(BYTES_MAX) }, Instant::now())
     }
 
     #[test]
     fn link_of_any_speed_is_used_fully_and_its_queue_stays_short() {
-        let (mut buffer, mut now) = connected();
+        let (mut buffer, mut now) = connected_buffer();
         for rate in [250_000, 25_000_000, 70_000, 6_000_000] {
             send(&mut buffer, &mut now, 40, rate, Duration::ZERO);
             let arrived = send(&mut buffer, &mut now, 10, rate, Duration::ZERO);
@@ -306,7 +306,7 @@ mod tests {
     #[test]
     fn competing_traffic_does_not_starve_an_upload_and_has_no_lasting_effect() {
         for foreign_ms in [50, 100, 200, 500] {
-            let (mut buffer, mut now) = connected();
+            let (mut buffer, mut now) = connected_buffer();
             let arrived = send(&mut buffer, &mut now, 100, 1_000_000, Duration::from_millis(foreign_ms));
             assert!(arrived > 80_000_000, "behind {foreign_ms} ms: {arrived} bytes in 100 s");
             send(&mut buffer, &mut now, 35, 1_000_000, Duration::ZERO);
@@ -338,7 +338,7 @@ mod tests {
 
     #[test]
     fn writer_pause_does_not_count_as_a_slow_link() {
-        let (mut buffer, mut now) = connected();
+        let (mut buffer, mut now) = connected_buffer();
         send(&mut buffer, &mut now, 10, 6_000_000, Duration::ZERO);
         let before = buffer.bytes;
         for _ in 0..5 {

@@ -22,7 +22,7 @@ pub fn ca(directory: &Path) -> CertificateAuthority {
     CertificateAuthority::create(&"clinica".parse().unwrap(), directory, SystemTime::now()).unwrap()
 }
 
-pub fn load(signed: &SignedLeaf, roots: &str) -> Result<Credentials, CredentialsError> {
+pub fn load_credentials(signed: &SignedLeaf, roots: &str) -> Result<Credentials, CredentialsError> {
     let (certificate, key) = (signed.certificate_pem.as_bytes(), signed.key_pem.as_bytes());
     Credentials::from_pem(certificate, key, roots.as_bytes(), SystemTime::now())
 }
@@ -32,7 +32,7 @@ fn valid_credentials_expose_their_identity_but_not_their_key() {
     let directory = tempfile::tempdir().unwrap();
     let ca = ca(directory.path());
     let signed = ca.sign_unchecked(&leaf()).unwrap();
-    let credentials = load(&signed, ca.roots_pem()).unwrap();
+    let credentials = load_credentials(&signed, ca.roots_pem()).unwrap();
     assert_eq!(credentials.leaf().identity.to_string(), "spiffe://clinica/node/1");
     assert_eq!(credentials.leaf().fingerprint, signed.fingerprint);
     assert_eq!(credentials.leaf().not_after, leaf().not_after);
@@ -104,12 +104,12 @@ fn old_and_new_roots_are_trusted_together() {
     let old_roots = ca.roots_pem().to_owned();
     ca.rotate_root(SystemTime::now()).unwrap();
     let new = ca.sign_unchecked(&leaf()).unwrap();
-    load(&old, ca.roots_pem()).unwrap();
-    load(&new, ca.roots_pem()).unwrap();
-    load(&new, &old_roots).unwrap_err();
+    load_credentials(&old, ca.roots_pem()).unwrap();
+    load_credentials(&new, ca.roots_pem()).unwrap();
+    load_credentials(&new, &old_roots).unwrap_err();
     ca.retire_old_roots().unwrap();
-    load(&new, ca.roots_pem()).unwrap();
-    load(&old, ca.roots_pem()).unwrap_err();
+    load_credentials(&new, ca.roots_pem()).unwrap();
+    load_credentials(&old, ca.roots_pem()).unwrap_err();
 }
 
 /// No file content causes a panic, and a truncated or corrupted file never loads as different credentials.
@@ -176,7 +176,7 @@ fn parsing_a_leaf_from_arbitrary_bytes_never_panics() {
 async fn channel_refuses_an_address_that_is_not_host_and_port() {
     let directory = tempfile::tempdir().unwrap();
     let ca = ca(directory.path());
-    let credentials = load(&ca.sign_unchecked(&leaf()).unwrap(), ca.roots_pem()).unwrap();
+    let credentials = load_credentials(&ca.sign_unchecked(&leaf()).unwrap(), ca.roots_pem()).unwrap();
     let tls = ClientTls::new(Arc::new(credentials), TlsVersions::Only13);
     let make = |address: &str| {
         let target = ConnectTarget { address: address.to_owned(), expected: ExpectedServer::AnyNode };

@@ -2,7 +2,7 @@
 //! A check of the identity replaces the usual check of the host name.
 
 use super::certificate::{Leaf, LeafError};
-use super::provider;
+use super::crypto_provider;
 use super::revocation::Revocations;
 use super::time_floor::TimeFloor;
 use crate::identity::{Identity, Slug};
@@ -70,7 +70,14 @@ impl NodeVerifier {
         cluster: Slug,
         expected: ExpectedServer,
     ) -> Self {
-        Self { roots, revocations, floor, algorithms: provider().signature_verification_algorithms, cluster, expected }
+        Self {
+            roots,
+            revocations,
+            floor,
+            algorithms: crypto_provider().signature_verification_algorithms,
+            cluster,
+            expected,
+        }
     }
 
     fn check_identity(&self, leaf: &CertificateDer<'_>) -> Result<(), ServerRefused> {
@@ -101,7 +108,7 @@ impl ServerCertVerifier for NodeVerifier {
     ) -> Result<ServerCertVerified, Error> {
         let refuse = |refused| Error::InvalidCertificate(CertificateError::Other(OtherError(Arc::new(refused))));
         if let ExpectedServer::Pinned(pin) = self.expected {
-            let is_pinned = super::Fingerprint::of(end_entity).as_bytes().starts_with(&pin);
+            let is_pinned = super::Fingerprint::of_der(end_entity).as_bytes().starts_with(&pin);
             return is_pinned.then(ServerCertVerified::assertion).ok_or_else(|| refuse(ServerRefused::NotPinned));
         }
         let parsed = ParsedCertificate::try_from(end_entity)?;

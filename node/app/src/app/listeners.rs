@@ -53,7 +53,7 @@ impl Listeners {
     }
 
     /// Returns the token that is cancelled when the node stops.
-    pub(super) fn stopping(&self) -> &CancellationToken {
+    pub(super) fn stop_token(&self) -> &CancellationToken {
         &self.stopping
     }
 

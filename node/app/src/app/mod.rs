@@ -232,7 +232,7 @@ impl App {
         drop(verification_phase);
         app.start_tasks(config, started)?;
         info!(
-            node = app.core.identity.node.0,
+            node = app.core.identity.node.get(),
             name = app.core.identity.name,
             version = env!("CARGO_PKG_VERSION"),
             sealed = app.core.keyring.is_sealed(),
@@ -274,7 +274,7 @@ impl App {
     pub fn wait_for_fatal_error(&self) -> impl Future<Output = RaftStopped> + Send + use<> {
         let raft = self.core.consensus.wait_for_fatal_error();
         let log = self.core.log.clone();
-        let mut journal = self.requests.journal().progress();
+        let mut journal = self.requests.journal().watch_progress();
         let data_dir = self.core.data.clone();
         let own_incarnation = self.core.identity.incarnation;
         let mut newest = self.core.consensus.incarnations().watch();
@@ -292,7 +292,7 @@ impl App {
                 Ok(_) = journal.wait_for(|backlog| backlog.broken) => {
                     RaftStopped { reason: Phrase("server-read-audit-journal-cannot-written").to_string() }
                 }
-                task = report.fatal() => RaftStopped { reason: format!("the background task {} failed", task.name()) },
+                task = report.wait_for_fatal() => RaftStopped { reason: format!("the background task {} failed", task.name()) },
             }
         }
     }

@@ -254,7 +254,8 @@ impl NodeCore {
             None => open_rollback_detector(&data_dir, &identity, config, &log, &state, &entropy).await?,
         };
         dns_cache::load_cache(&data_dir.resolved_names_file());
-        announce_start(&data_dir, &state, &log, local_identity, levels.newest(), &rollback_detector, &channels).await?;
+        announce_start(&data_dir, &state, &log, local_identity, levels.newest_level(), &rollback_detector, &channels)
+            .await?;
         let preferred = config.raft.prefer_leader && identity.keyed;
         let consensus = Consensus::start_node(ConsensusParts {
             state_machine: &ClinicRules,

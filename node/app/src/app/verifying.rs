@@ -78,7 +78,7 @@ pub(super) async fn open_and_verify(
                 Some(_) => return Err(stopped.into()),
                 None => verification.await,
             },
-            task = report.fatal() => bail!(text!("startup-task-failed", task = task.name())),
+            task = report.wait_for_fatal() => bail!(text!("startup-task-failed", task = task.name())),
         };
         rows = match verified.context(Phrase("startup-verifying-interrupted"))? {
             Ok(()) => {
@@ -148,7 +148,7 @@ impl ServicesWhileVerifying {
     fn start_serving(config: &Config, core: &NodeCore, listeners: &mut Listeners, health: HealthReporter) -> Self {
         let local_identity = core.cluster_identity();
         let verification = core.state.verification();
-        let stopping = listeners.stopping().child_token();
+        let stopping = listeners.stop_token().child_token();
         let mut tasks = Supervisor::new(listeners.task_report().clone(), stopping.clone());
         start_peer_tasks(&mut tasks, core, config);
         let mut target_search = JoinSet::new();

@@ -65,14 +65,14 @@ impl Agenda<'_> {
         }
         self.authorize_read(actor, Module::Agenda, Some(unit), Object::Many, None).await?;
         let mut read = Ok(Default::default());
-        let made_at = self.read_consistently(&mut |view| read = bookings(view, unit, days));
+        let made_at = self.read_consistently(&mut |view| read = unit_bookings(view, unit, days));
         let (bookings, decided_at) = read?;
         let as_of = decided_at.max(made_at);
         let shows_names = sees_agenda_texts(actor, unit);
         if shows_names && !bookings.is_empty() {
             self.audit_read(actor, Object::Agenda { unit, days, as_of }, None, Some(0)).await?;
         }
-        let blocks = self.blocks(actor, unit, days)?;
+        let blocks = self.decrypt_blocks(actor, unit, days)?;
         let gaps = OutboxRequests::new(self).gaps_of_cluster(Some(unit))?;
         let mut open = AgendaDays { has_more: bookings.len() >= BOOKINGS_MAX, blocks, gaps, ..AgendaDays::default() };
         for (id, row) in bookings {
@@ -119,10 +119,15 @@ impl Agenda<'_> {
         days: Interval,
     ) -> Result<Vec<(Resource, Block, String)>, Error> {
         self.authorize_read(actor, Module::Agenda, Some(unit), Object::Many, None).await?;
-        self.blocks(actor, unit, days)
+        self.decrypt_blocks(actor, unit, days)
     }
 
-    fn blocks(&self, actor: &Actor, unit: UnitId, days: Interval) -> Result<Vec<(Resource, Block, String)>, Error> {
+    fn decrypt_blocks(
+        &self,
+        actor: &Actor,
+        unit: UnitId,
+        days: Interval,
+    ) -> Result<Vec<(Resource, Block, String)>, Error> {
         let view = self.view();
         let mut blocks = Vec::new();
         let people = rows::practitioners(view, Some(unit), None, PAGE_ROWS_MAX)?
@@ -200,7 +205,7 @@ impl Agenda<'_> {
 }
 
 /// Returns a unit's bookings in `days`, and the cluster time of the last audit trail entry.
-fn bookings(view: &dyn View, unit: UnitId, days: Interval) -> Result<(Vec<Booking>, ClusterTime), ViewFault> {
+fn unit_bookings(view: &dyn View, unit: UnitId, days: Interval) -> Result<(Vec<Booking>, ClusterTime), ViewFault> {
     let mut bookings: Vec<Booking> = Vec::new();
     for full_pages in 1..=BOOKINGS_MAX / PAGE_ROWS_MAX {
         let after = bookings.last().map(|(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id });

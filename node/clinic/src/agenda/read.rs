@@ -85,7 +85,7 @@ impl Agenda<'_> {
             let held = rows::agenda_bookings(view, owner, interval, AgendaFilter::Held, after, limit)?;
             tokio::time::sleep(std::time::Duration::from_millis(20)).await;
             page = rows::agenda_bookings(view, owner, interval, AgendaFilter::All, after, limit).map(|mut all| {
-                all.retain(|(_, row)| rows::Occupancy::of(row.state) == rows::Occupancy::Freed);
+                all.retain(|(_, row)| rows::Occupancy::for_state(row.state) == rows::Occupancy::Freed);
                 all.extend(held);
                 all
             });

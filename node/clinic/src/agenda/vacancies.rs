@@ -79,7 +79,7 @@ impl Agenda<'_> {
         }
         ranked.sort_by_key(|(rank, _)| *rank);
         let own = moved.map(|id| rows::appointment(view, id)).transpose()?.flatten();
-        let own = own.filter(|row| row.slot.unit == slot.unit && Occupancy::of(row.state) == Occupancy::Held);
+        let own = own.filter(|row| row.slot.unit == slot.unit && Occupancy::for_state(row.state) == Occupancy::Held);
         Ok((ranked.into_iter().map(|(_, room)| room).collect(), own.map(|row| row.slot)))
     }
 

@@ -152,7 +152,7 @@ impl Batches<'_> {
                     _ => {}
                 }
             }
-            parts.push(BatchPart::write(single, base));
+            parts.push(BatchPart::write_from(single, base));
         }
         self.propose_batch(outer, Batch { grouping, parts }).await
     }

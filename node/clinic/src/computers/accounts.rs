@@ -49,7 +49,7 @@ fn password_digest(password: &str) -> Tag {
 
 /// Whether this is the password of the computer's account. The timing of the check reveals nothing about the password.
 pub(crate) fn is_password_of(computer: &ComputerRow, password: &str) -> bool {
-    blake3::Hash::from(password_digest(password).0) == blake3::Hash::from(computer.account.digest.0)
+    blake3::Hash::from(password_digest(password).to_bytes()) == blake3::Hash::from(computer.account.digest.to_bytes())
 }
 
 impl ComputerAccounts<'_> {

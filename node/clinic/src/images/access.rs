@@ -61,7 +61,7 @@ impl Files<'_> {
         match check_access(actor, row.category().module(), action, Some(row.unit)) {
             AccessDecision::Allowed => Ok(()),
             AccessDecision::Denied => {
-                self.audit_read(actor, row.category().object(row.image), row.patient, None).await?;
+                self.audit_read(actor, row.category().audit_object(row.image), row.patient, None).await?;
                 Err(Error::Denied)
             }
         }
@@ -83,12 +83,12 @@ impl Files<'_> {
         let category = row.as_ref().map_or(FileCategory::Images, ImageRow::category);
         let is_for_reception = self.actor_in_role(actor, clinic::images::is_limited_to_consent_forms)?;
         if !row.as_ref().is_some_and(|row| clinic::images::may_read_consent_form(&is_for_reception, row)) {
-            self.authorize_read(actor, category.module(), unit, category.object(id), patient).await?;
+            self.authorize_read(actor, category.module(), unit, category.audit_object(id), patient).await?;
         }
         let row = row.ok_or(Error::NotFound(ObjectKind::Image))?;
         let blocked = clinic::images::file_read_rejection(self.view(), &row, self.consensus().applied_progress().time)?;
         if blocked.is_some() {
-            self.audit_read(actor, category.object(id), row.patient, None).await?;
+            self.audit_read(actor, category.audit_object(id), row.patient, None).await?;
         }
         Ok((row, blocked))
     }
@@ -98,7 +98,7 @@ impl Files<'_> {
     /// # Errors
     /// The audit entry cannot be written.
     pub(crate) async fn audit_image_read(&self, actor: &Actor, id: ImageId, row: &ImageRow) -> Result<(), Error> {
-        self.audit_read(actor, row.category().object(id), row.patient, Some(1)).await
+        self.audit_read(actor, row.category().audit_object(id), row.patient, Some(1)).await
     }
 
     /// Returns a page of a patient's images, including withdrawn ones, without their encrypted fields.
@@ -133,7 +133,7 @@ impl Files<'_> {
         let (actor, people) = self.authorize_patient_copy(actor, number).await?;
         let row = rows::image(self.view(), id)?.ok_or(Error::NotFound(ObjectKind::Image))?;
         if row.withdrawal.is_some() || row.patient.is_none_or(|patient| !people.contains(&patient)) {
-            self.audit_read(&actor, row.category().object(id), row.patient, None).await?;
+            self.audit_read(&actor, row.category().audit_object(id), row.patient, None).await?;
             return Err(Error::Denied);
         }
         Ok(row)

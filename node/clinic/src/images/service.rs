@@ -97,13 +97,13 @@ impl rpc::public::ImageService for ImageServices {
             }));
         };
         let upload = convert::parse_upload_id(&first.upload_id).map_err(request_error_status)?;
-        let mut receiver = self.images.receive(&actor, upload).await.map_err(to_status)?;
+        let mut receiver = self.images.begin_receiving(&actor, upload).await.map_err(to_status)?;
         let mut message = Some(first);
         while let Some(v1::UploadRequest { upload_id, sequence, data }) = message {
             if !upload_id.is_empty() && upload_id != upload.as_bytes().as_slice() {
                 return Err(wrong_upload_error());
             }
-            if !receiver.receive(sequence, data).await.map_err(to_status)? {
+            if !receiver.receive_chunk(sequence, data).await.map_err(to_status)? {
                 break;
             }
             message = next_message(&mut stream, &mut receiver).await?;
@@ -178,7 +178,7 @@ impl rpc::public::ImageService for ImageServices {
             Some(end) => end,
             None if view.next == view.chunks => discard_chunks(&mut stream, view).await?,
             None => {
-                let receiver = self.images.receive(&actor, upload).await.map_err(to_status)?;
+                let receiver = self.images.begin_receiving(&actor, upload).await.map_err(to_status)?;
                 store_chunks(&mut stream, upload, receiver).await?
             }
         };
@@ -297,7 +297,7 @@ async fn store_chunks(
                 if !upload_id.is_empty() && upload_id != upload.as_bytes().as_slice() {
                     return Err(wrong_upload_error());
                 }
-                if !receiver.receive(sequence, data).await.map_err(to_status)? {
+                if !receiver.receive_chunk(sequence, data).await.map_err(to_status)? {
                     break;
                 }
             }

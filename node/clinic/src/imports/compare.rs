@@ -201,7 +201,7 @@ impl ItemComparer {
         match (subject, &query.wanted) {
             (ImportSubject::Patient(id), ItemToCompare::Patient { cpf, phone, name, birth_date }) => {
                 finding.has_phone = default_if_erased(self.has_phone(id, now.version, phone))?;
-                self.patient(id, &now, query, &mut finding)?;
+                self.compare_patient(id, &now, query, &mut finding)?;
                 finding.is_same |= was_brought;
                 finding.named = label_registrations(self.view(), id)?;
                 finding.cpf_holder = self.cpf_holder(id, cpf)?;
@@ -224,7 +224,7 @@ impl ItemComparer {
             }
             (ImportSubject::Record(item), ItemToCompare::Record { patient, nameless }) => {
                 match nameless {
-                    _ if now.version != 0 => self.record(item, &now, query, &mut finding)?,
+                    _ if now.version != 0 => self.compare_record(item, &now, query, &mut finding)?,
                     Some(nameless) => finding.similar_records = self.similar_records(nameless)?,
                     None => {}
                 }
@@ -274,7 +274,7 @@ impl ItemComparer {
         Ok(ItemComparison { id: *patient.as_bytes(), exists, patient: Some(patient), ..ItemComparison::default() })
     }
 
-    fn patient(
+    fn compare_patient(
         &self,
         id: PatientId,
         now: &VersionAndMark,
@@ -315,7 +315,7 @@ impl ItemComparer {
         Ok(others.min_by_key(|(_, token)| !token.unique).map(|(holder, _)| holder))
     }
 
-    fn record(
+    fn compare_record(
         &self,
         id: RecordId,
         now: &VersionAndMark,

@@ -234,7 +234,8 @@ impl Imports<'_> {
 }
 
 fn derive_held_version_id(record: RecordId, text: Tag) -> RecordId {
-    let digest = blake3::derive_key("plantao 2026-12 held version", &[&record.as_bytes()[..], &text.0].concat());
+    let digest =
+        blake3::derive_key("plantao 2026-12 held version", &[&record.as_bytes()[..], &text.to_bytes()].concat());
     RecordId::from_bytes(digest.first_chunk().copied().unwrap_or_default())
 }
 

@@ -124,8 +124,9 @@ impl Imports<'_> {
         let Some(origin) = now.mark.origin.as_ref().filter(|origin| !origin.source_digests.is_empty()) else {
             return Ok(false);
         };
-        let brought =
-            self.with_keys(|| mask_digests(self.keyring(), subject, origin.source_digests.iter().map(|tag| tag.0)))?;
+        let brought = self.with_keys(|| {
+            mask_digests(self.keyring(), subject, origin.source_digests.iter().map(|tag| tag.to_bytes()))
+        })?;
         Ok(brought.iter().any(|brought| brought == digest))
     }
 }
@@ -145,7 +146,7 @@ pub(crate) fn mask_digests(
 ) -> Result<Vec<[u8; 32]>, KeyError> {
     let mask = |(digest, nth): ([u8; 32], u8)| {
         let pad = keyring.content_tag(&[&b"brought"[..], &subject.id(), &[nth]].concat())?;
-        Ok(std::array::from_fn(|at| digest[at] ^ pad.0[at]))
+        Ok(std::array::from_fn(|at| digest[at] ^ pad.to_bytes()[at]))
     };
     digests.zip(0..=u8::MAX).map(mask).collect()
 }

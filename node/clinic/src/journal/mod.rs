@@ -59,7 +59,7 @@ pub struct JournalProgress {
 
 impl JournalProgress {
     /// Returns the number of entries that the audit trail does not have yet.
-    pub const fn unsubmitted(&self) -> u64 {
+    pub const fn unsubmitted_count(&self) -> u64 {
         self.written.saturating_sub(self.submitted)
     }
 }
@@ -128,7 +128,7 @@ impl Journal {
     }
 
     /// Subscribes to the journal's progress.
-    pub fn progress(&self) -> watch::Receiver<JournalProgress> {
+    pub fn watch_progress(&self) -> watch::Receiver<JournalProgress> {
         self.progress.clone()
     }
 
@@ -137,7 +137,7 @@ impl Journal {
     /// # Errors
     /// See [`JournalError`].
     pub fn entries_after(&self, sequence: u64, limit: usize) -> Result<Vec<ReadNote>, JournalError> {
-        self.shared.lock().unwrap_or_else(PoisonError::into_inner).after(sequence, limit)
+        self.shared.lock().unwrap_or_else(PoisonError::into_inner).entries_after(sequence, limit)
     }
 
     /// Records that the audit trail has every entry up to `sequence`, and deletes the segments that it fully covers.

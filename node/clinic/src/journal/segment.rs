@@ -318,7 +318,7 @@ impl Segments {
         let mut renumbered = Vec::new();
         let mut from = self.last_at_open;
         loop {
-            let notes = self.after(from, usize::MAX)?;
+            let notes = self.entries_after(from, usize::MAX)?;
             let Some(last) = notes.last() else { break };
             from = last.sequence;
             renumbered.extend(notes);
@@ -426,7 +426,7 @@ impl Segments {
         Ok(())
     }
 
-    pub(super) fn after(&mut self, sequence: u64, limit: usize) -> Result<Vec<ReadNote>, JournalError> {
+    pub(super) fn entries_after(&mut self, sequence: u64, limit: usize) -> Result<Vec<ReadNote>, JournalError> {
         let remembered = self.recent.front().map_or(self.last_sequence + 1, |note| note.sequence);
         if sequence + 1 >= remembered {
             let skip = usize::try_from(sequence + 1 - remembered).unwrap_or(usize::MAX);

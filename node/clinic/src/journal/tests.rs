@@ -58,7 +58,7 @@ async fn journal_entries_survive_a_restart_in_order() {
     assert_eq!(notes.iter().map(|note| note.sequence).collect::<Vec<_>>(), (6..16).collect::<Vec<_>>());
     assert!(notes.iter().all(|note| note.allowed && note.version == Some(note.sequence as u32 - 1)));
     journal.record_read(read_event(1)).await.unwrap();
-    assert_eq!(journal.progress().borrow().written, 21);
+    assert_eq!(journal.watch_progress().borrow().written, 21);
 }
 
 #[tokio::test]
@@ -131,11 +131,11 @@ async fn entries_written_after_data_loss_are_renumbered_past_the_audit_trail() {
     assert_eq!(versions_after(&journal, 4), [(5, Some(0)), (6, Some(1)), (7, Some(2))]);
     // Nothing is renumbered if the disk had every note that the audit trail has.
     journal.reconcile_with_audit_trail(4).unwrap();
-    assert_eq!(journal.progress().borrow().written, 7);
+    assert_eq!(journal.watch_progress().borrow().written, 7);
     journal.reconcile_with_audit_trail(10).unwrap();
     let moved = [(11, Some(0)), (12, Some(1)), (13, Some(2))];
     assert_eq!(versions_after(&journal, 10), moved);
-    assert_eq!(journal.progress().borrow().unsubmitted(), 3);
+    assert_eq!(journal.watch_progress().borrow().unsubmitted_count(), 3);
     journal.record_read(read_event(9)).await.unwrap();
     drop(journal);
     assert_eq!(versions_after(&Journal::open(options(dir.path(), 1 << 30)).unwrap(), 10)[..3], moved);
@@ -165,7 +165,7 @@ async fn preallocated_space_grows_and_is_ignored_on_reopening() {
     let dir = tempfile::tempdir().unwrap();
     for start in 1..=3_u64 {
         let journal = Journal::open(options(dir.path(), 1 << 30)).unwrap();
-        assert_eq!((journal.truncated_tail(), journal.progress().borrow().written), (None, (start - 1) * 2_000));
+        assert_eq!((journal.truncated_tail(), journal.watch_progress().borrow().written), (None, (start - 1) * 2_000));
         let notes: Vec<_> = (0..2_000).map(|_| journal.record_read(read_event(7))).collect();
         for noted in futures_util::future::join_all(notes).await {
             noted.unwrap();
@@ -180,7 +180,7 @@ async fn preallocated_space_grows_and_is_ignored_on_reopening() {
     *flipped.last_mut().unwrap() ^= 1;
     std::fs::write(&last, flipped).unwrap();
     let journal = Journal::open(options(dir.path(), 1 << 30)).unwrap();
-    assert_eq!(journal.progress().borrow().written, 6_000);
+    assert_eq!(journal.watch_progress().borrow().written, 6_000);
     assert!(journal.truncated_tail().is_some_and(|cut| cut.after == 6_000 && !cut.had_complete_note));
 }
 
@@ -197,10 +197,10 @@ async fn full_journal_refuses_reads_until_the_audit_trail_catches_up() {
         assert!(noted < 100, "the bound is not kept");
     };
     assert_eq!(refused, JournalWriteError::Full);
-    assert_eq!(journal.progress().borrow().unsubmitted(), noted);
+    assert_eq!(journal.watch_progress().borrow().unsubmitted_count(), noted);
     journal.mark_submitted_through(noted).unwrap();
     journal.record_read(read_event(2)).await.unwrap();
-    assert_eq!(journal.progress().borrow().unsubmitted(), 1);
+    assert_eq!(journal.watch_progress().borrow().unsubmitted_count(), 1);
     assert_eq!(journal.entries_after(noted, 10).unwrap().len(), 1);
 }
 
@@ -214,8 +214,8 @@ async fn failed_write_or_sync_breaks_the_journal_permanently() {
         for n in 0..3 {
             assert_eq!(journal.record_read(read_event(n)).await, Err(JournalWriteError::Broken), "{liar}");
         }
-        let backlog = *journal.progress().borrow();
-        assert!(backlog.broken && backlog.unsubmitted() == 0, "{liar}: {backlog:?}");
+        let backlog = *journal.watch_progress().borrow();
+        assert!(backlog.broken && backlog.unsubmitted_count() == 0, "{liar}: {backlog:?}");
         assert!(journal.entries_after(0, 10).unwrap().is_empty(), "{liar}");
     }
 }

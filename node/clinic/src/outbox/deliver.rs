@@ -141,7 +141,7 @@ impl OutboxDeliverer {
             self.rebuild_at = Instant::now() + FORECAST_AGE_MIN.max(began.elapsed() * 10);
         }
         if has_ended {
-            let round = self.requests.outbox().contact().round;
+            let round = self.requests.outbox().majority_contact().round;
             info!(confirmed = round.confirmed, held = round.held, "the waiting requests are delivered");
         }
         Ok(())
@@ -171,7 +171,8 @@ impl OutboxDeliverer {
         let now = requests.consensus().cluster_time();
         let entropy = requests.entropy();
         let outer = node_envelope(requests.node(), first.actor, first.command.clone(), now, entropy);
-        let batch = Batch { grouping: BatchGrouping::Each, parts: run.into_iter().map(BatchPart::request).collect() };
+        let batch =
+            Batch { grouping: BatchGrouping::Each, parts: run.into_iter().map(BatchPart::request_from).collect() };
         let answer = requests.propose_batch(&outer, batch).await?.pop().ok_or(Error::Unknown)?;
         requests.wait_until_applied(answer).await.map(drop)
     }
@@ -337,7 +338,7 @@ impl OutboxRequests<'_> {
 
     pub(crate) fn count_delivered(&self, entry: &OutboxEntry) -> Result<(), Error> {
         let result = rows::delivery_result(&**self.state(), entry.origin.request)?.ok_or(Error::Unknown)?;
-        let round = &mut self.outbox().contact().round;
+        let round = &mut self.outbox().majority_contact().round;
         match result.state {
             DeliveryState::Confirmed { .. } if entry.is_change() => round.confirmed += 1,
             DeliveryState::Held { .. } => round.held += 1,

@@ -116,7 +116,7 @@ impl OutboxRequests<'_> {
         let mut gaps = Vec::new();
         let is_asked = |unit: &UnitId| of_unit.is_none_or(|asked| asked == *unit);
         for (unit, lasting) in silent.iter().filter(|(unit, _)| is_asked(unit)) {
-            let since = ago(signed_millis(lasting));
+            let since = ago(signed_millis(*lasting));
             gaps.push(ResponseGap::SilentUnit { unit: *unit, name: self.unit_name(*unit)?, since });
         }
         let mut nodes = self.consensus().reachability().nodes_with_undelivered_work();

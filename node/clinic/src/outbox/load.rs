@@ -122,8 +122,8 @@ impl OutboxRequests<'_> {
 
     /// Loads the files that could not be loaded at the start, repairs the mirror, and drops abandoned files.
     pub(super) async fn maintain_outbox_files(&self) -> Result<(), Error> {
-        let is_failing =
-            self.outbox().files.mirror() == MirrorState::Failing && self.outbox().queue().take_mirror_retry_turn();
+        let is_failing = self.outbox().files.mirror_state() == MirrorState::Failing
+            && self.outbox().queue().take_mirror_retry_turn();
         let has_more = is_failing && self.outbox().with_files_blocking(OutboxFiles::resync_mirror).await?;
         let is_loaded = self.outbox().queue().is_loaded;
         if self.drop_idle_uploads() || has_more || !is_loaded {

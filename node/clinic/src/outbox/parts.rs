@@ -93,7 +93,7 @@ impl OutboxRequests<'_> {
             };
         };
         if !self.is_same_file(image, &row, sha256)? {
-            return refused(exists_rejection(image.category().object(image.image)));
+            return refused(exists_rejection(image.category().audit_object(image.image)));
         }
         if row.withdrawal.is_some() {
             return refused(Rejection::FileWithdrawn);

@@ -87,7 +87,7 @@ impl OutboxRequests<'_> {
     /// The state cannot be read.
     pub fn outbox_report(&self) -> Result<OutboxReport, Error> {
         let (state, unit) = self.outbox_state()?;
-        let round = self.outbox().contact().round;
+        let round = self.outbox().majority_contact().round;
         let now_ms = self.consensus().cluster_time().millis();
         let age_ms = MajorityStatus::new(self).data_age_ms();
         let since_ms = MajorityStatus::new(self).is_cut_off().then_some(now_ms.saturating_sub(age_ms));
@@ -125,7 +125,7 @@ impl OutboxRequests<'_> {
                 .chain(queue.unheld_files().next())
                 .map(|one| one.entry.origin.made_at)
                 .min(),
-            mirror: self.outbox().files.mirror(),
+            mirror: self.outbox().files.mirror_state(),
             revision: queue.revision,
             round,
         })

@@ -95,7 +95,7 @@ impl OutboxRequests<'_> {
         };
         let holds = match draft {
             Draft::Move { id, slot, .. } => {
-                booking(*id, &|row| row.slot == *slot && rows::Occupancy::of(row.state) == rows::Occupancy::Held)
+                booking(*id, &|row| row.slot == *slot && rows::Occupancy::for_state(row.state) == rows::Occupancy::Held)
             }
             Draft::ChangeState { id, state, .. } => booking(*id, &|row| {
                 row.state == *state || (*state, row.state) == (AppointmentState::Arrived, AppointmentState::Closed)
@@ -158,7 +158,7 @@ impl OutboxRequests<'_> {
         if rows::delivery_result(&**self.state(), request)?.is_none_or(|result| result.tag == tag) {
             return Ok(Cow::Borrowed(entry));
         }
-        let request = derived_request_id("reused", &[request.as_bytes(), &tag.0]);
+        let request = derived_request_id("reused", &[request.as_bytes(), &tag.to_bytes()]);
         Ok(Cow::Owned(OutboxEntry { origin: RequestOrigin { request, ..entry.origin.clone() }, ..entry.clone() }))
     }
 
@@ -226,7 +226,7 @@ pub fn lost_work_commands(view: &dyn View, restored: NodeId, gap: Interval) -> R
         // A lone voter always has its majority, so it accepts no provisional work.
         let Some(unit) = rows::effective_served_unit(view, node)?.filter(|_| !is_lone_voter(node)) else { continue };
         // A unit already silent at the backup has worked alone for longer. Only a cluster with e-mail alerts has this row.
-        let silence = rows::incident(view, &format!("silent-{}", node.0))?.filter(|one| one.ended.is_none());
+        let silence = rows::incident(view, &format!("silent-{}", node.get()))?.filter(|one| one.ended.is_none());
         let period = Interval { start: silence.map_or(gap.start, |one| one.since.min(gap.start)), ..gap };
         // The restored node keeps its id and may be lost again, so its item's id includes the time.
         let request = if node == restored {

@@ -63,7 +63,7 @@ impl PatientRegistry<'_> {
 
     /// Returns the name and the encrypted form of another cluster's erasure key.
     pub(crate) fn encrypt_erasure_key(&self, key: Tag) -> Result<(Tag, Sealed), Error> {
-        let name = self.with_keys(|| self.keyring().account_digest("foreign erasure key", &key.0))?;
+        let name = self.with_keys(|| self.keyring().account_digest("foreign erasure key", &key.to_bytes()))?;
         Ok((name, Profiles::new(self).encrypt_with_people_key(NO_PERSON, FOREIGN_KEY, &key)?))
     }
 }
@@ -117,7 +117,7 @@ fn own_erasure_key(keyring: &Keyring) -> Result<Tag, KeyError> {
 }
 
 fn erasure_token(key: &Tag, text: &str) -> Tag {
-    Tag(digest::of_bytes(&[&key.0, text.as_bytes()].concat()))
+    Tag(digest::of_bytes(&[&key.to_bytes(), text.as_bytes()].concat()))
 }
 
 /// Returns the texts to tokenize: each identifier with the whole name, and with the first name and the birth date. An identifier

@@ -85,6 +85,6 @@ impl People<'_> {
 
     /// The key with which a person's browser encrypts unsaved text. It outlives sessions, so that a lock loses nothing.
     pub fn unsaved_text_encryption_key(&self, person: ActorId) -> Result<[u8; 32], Error> {
-        Ok(self.with_keys(|| self.keyring().account_digest("drafts", person.as_bytes()))?.0)
+        Ok(self.with_keys(|| self.keyring().account_digest("drafts", person.as_bytes()))?.to_bytes())
     }
 }

@@ -72,7 +72,7 @@ impl Requests {
         if group.len() == 1 {
             return Ok(vec![self.propose_for_outcome(first).await?]);
         }
-        let parts = group.into_iter().map(|single| BatchPart::write(single, None)).collect();
+        let parts = group.into_iter().map(|single| BatchPart::write_from(single, None)).collect();
         self.propose_batch(&first, Batch { grouping: BatchGrouping::Each, parts }).await
     }
 

@@ -147,13 +147,13 @@ impl DecidedRequests {
     }
 
     /// Whether this set is valid for a request with this limit at the current cluster time.
-    fn covers(&self, times: ClusterAndWallTime, not_after: ClusterTime) -> bool {
+    fn is_valid_for(&self, times: ClusterAndWallTime, not_after: ClusterTime) -> bool {
         self.cluster_time == times.cluster_time && self.from <= not_after
     }
 
     /// Whether the request was certainly not decided before.
     fn is_new(&self, times: ClusterAndWallTime, request: RequestId, not_after: ClusterTime, now: Instant) -> bool {
-        if !self.covers(times, not_after) || self.requests.contains(&request) {
+        if !self.is_valid_for(times, not_after) || self.requests.contains(&request) {
             return false;
         }
         let left_ms = not_after.millis().saturating_sub(times.time_of_day.millis());
@@ -189,7 +189,7 @@ impl DecidedRequestsCache {
     ) -> Result<bool, ViewFault> {
         let mut earlier = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
         let is_due = earlier.as_ref().is_none_or(|known| {
-            !known.covers(times, not_after) && now.saturating_duration_since(known.read_at) > REREAD_INTERVAL
+            !known.is_valid_for(times, not_after) && now.saturating_duration_since(known.read_at) > REREAD_INTERVAL
         });
         if is_due {
             *earlier = Some(DecidedRequests::read(view, times, now, ENTRIES_MAX)?);

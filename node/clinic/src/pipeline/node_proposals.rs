@@ -66,16 +66,16 @@ pub async fn submit_journal_entries(requests: Requests, identity: Identity, is_r
         }
     }
     let journal = requests.journal().clone();
-    let mut backlog = journal.progress();
+    let mut backlog = journal.watch_progress();
     loop {
-        if backlog.borrow_and_update().unsubmitted() == 0 && backlog.changed().await.is_err() {
+        if backlog.borrow_and_update().unsubmitted_count() == 0 && backlog.changed().await.is_err() {
             return;
         }
         // Each batch is a log entry on every node, so a small batch waits for more reads.
-        if backlog.borrow_and_update().unsubmitted() < BATCH_MAX as u64 {
+        if backlog.borrow_and_update().unsubmitted_count() < BATCH_MAX as u64 {
             sleep(BATCH_DELAY).await;
         }
-        if backlog.borrow_and_update().unsubmitted() == 0 {
+        if backlog.borrow_and_update().unsubmitted_count() == 0 {
             continue;
         }
         if let Err(error) = submit_journal_batch(&requests, &identity).await {
@@ -99,7 +99,7 @@ async fn submit_journal_batch(requests: &Requests, identity: &Identity) -> Resul
     let journal = requests.journal();
     // Entries that this node's copy of the audit trail already has need not be sent.
     let last_sequence = rows::last_journal_sequence(&**requests.state(), requests.node(), journal.id())?;
-    let from = last_sequence.max(journal.progress().borrow().submitted);
+    let from = last_sequence.max(journal.watch_progress().borrow().submitted);
     let reads = run_blocking(journal, move |journal| journal.entries_after(from, BATCH_MAX)).await?;
     let Some(last) = reads.last().map(|note| note.sequence) else {
         return run_blocking(journal, move |journal| journal.mark_submitted_through(from)).await;

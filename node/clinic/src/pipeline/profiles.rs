@@ -43,7 +43,7 @@ impl Profiles<'_> {
 
     pub(crate) fn derive_person_id(&self, purpose: &str, text: &str) -> Result<ActorId, Error> {
         let digest = self.with_keys(|| self.keyring().account_digest(purpose, text.as_bytes()))?;
-        Ok(ActorId::from_bytes(*digest.0.first_chunk().expect("a digest has 32 bytes")))
+        Ok(ActorId::from_bytes(*digest.to_bytes().first_chunk().expect("a digest has 32 bytes")))
     }
 
     pub(crate) fn encrypt_with_people_key(
@@ -107,7 +107,7 @@ impl Profiles<'_> {
 /// Returns the key that encrypts profiles and secrets.
 pub(crate) fn people_key(keyring: &Keyring) -> Result<DataKey, KeyError> {
     let material = keyring.account_digest("key", &[])?;
-    keyring.derive_newest_version(DataKey::from_material(Zeroizing::new(material.0), DataKey::FIRST_VERSION))
+    keyring.derive_newest_version(DataKey::from_material(Zeroizing::new(material.to_bytes()), DataKey::FIRST_VERSION))
 }
 
 pub(crate) fn person_binding(id: &ActorId, version: u32) -> FrameBinding<'_> {

@@ -116,7 +116,7 @@ impl Privacy<'_> {
                 };
                 let id = ActorId::from_bytes(identity.actor_id());
                 let name = short_name(&identity);
-                let roles = Vec::from_iter(identity.kind().map(|kind| kind.as_str()));
+                let roles = Vec::from_iter(identity.role().map(|kind| kind.as_str()));
                 ActorDescription { id, login: name.clone(), name, roles, units }
             }
         })

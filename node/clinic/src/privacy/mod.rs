@@ -155,7 +155,7 @@ impl Privacy<'_> {
     /// This node has no root key.
     pub fn sign_erasure_list(&self, until: ClusterTime) -> Result<ErasureList, Error> {
         let keys = self.signing_keys()?;
-        let mut list = self.unsigned_erasure_list(keys.signer().public(), until)?;
+        let mut list = self.unsigned_erasure_list(keys.signer().public_key(), until)?;
         list.signature = keys.signer().sign(list.signed_text().as_bytes());
         Ok(list)
     }
@@ -199,7 +199,7 @@ impl Privacy<'_> {
                 return Err(invalid(Phrase("request-read-foreign-erasure-list")));
             }
             (loaded.is_verified, loaded.until_ms) =
-                (list.is_signed_by(&self.signing_keys()?.signer().public()), list.until_ms);
+                (list.is_signed_by(&self.signing_keys()?.signer().public_key()), list.until_ms);
             let state = self.state().clone();
             let keys = erasure_times_by_key(&list.keys);
             lines =

@@ -111,7 +111,7 @@ impl CopyItem {
             Self::Booking(id, row, ..) => (Object::Appointment(*id), Some(row.patient), row.version),
             Self::Consent(id, row, _) => (Object::Consent(*id), Some(row.patient), row.version),
             Self::Record(ChartRecord { open, .. }) => (Object::Record(open.id), Some(open.row.patient), open.version),
-            Self::File(id, row, _) => (row.category().object(*id), row.patient, 1),
+            Self::File(id, row, _) => (row.category().audit_object(*id), row.patient, 1),
         })
     }
 }

@@ -45,7 +45,7 @@ pub(super) struct CandidateBatch {
 impl CandidateBatch {
     pub(super) fn whole_list(objects: impl IntoIterator<Item = (i64, Object)>) -> Self {
         let candidates =
-            objects.into_iter().map(|(rank, object)| (SelectionCursor::of(rank, object), Candidate::Object(object)));
+            objects.into_iter().map(|(rank, object)| (SelectionCursor::new(rank, object), Candidate::Object(object)));
         Self { candidates: candidates.collect(), is_last: true }
     }
 
@@ -97,7 +97,8 @@ pub(super) fn files_with_identifiers(
     let mut files = Vec::new();
     for id in ids_with_identifiers(requests, identifiers)?.into_iter().map(ImageId::from_bytes) {
         files.extend(
-            rows::image(requests.view(), id)?.map(|row| (Some((row.taken_at, row.unit)), row.category().object(id))),
+            rows::image(requests.view(), id)?
+                .map(|row| (Some((row.taken_at, row.unit)), row.category().audit_object(id))),
         );
     }
     Ok(files)
@@ -113,7 +114,7 @@ fn next_bookings(
         start: ClusterTime::saturating_from_millis(rank),
         appointment: AppointmentId::from_bytes(id),
     });
-    let is_only = |occupancy| query.states.iter().all(|state| rows::Occupancy::of(*state) == occupancy);
+    let is_only = |occupancy| query.states.iter().all(|state| rows::Occupancy::for_state(*state) == occupancy);
     let show = match (is_only(rows::Occupancy::Held), is_only(rows::Occupancy::Freed)) {
         (true, false) => AgendaFilter::Held,
         (false, true) => AgendaFilter::Freed,
@@ -121,7 +122,7 @@ fn next_bookings(
     };
     let list = |of| rows::agenda_bookings(view, of, query.start, show, after, BATCH_ROWS);
     let place = |(id, row): &(AppointmentId, AppointmentRow)| {
-        SelectionCursor::of(row.slot.interval.start.millis(), Object::Appointment(*id))
+        SelectionCursor::new(row.slot.interval.start.millis(), Object::Appointment(*id))
     };
     let bookings = match (
         query.patient,
@@ -164,7 +165,7 @@ fn next_bookings(
     for resource in queried_resources(query).filter(|_| query.patient.is_none() && has_state(AppointmentState::Booked))
     {
         for block in overlapping_blocks(view, resource, query.start)? {
-            let place = SelectionCursor::of(block.during.start.millis(), Object::Appointment(block.id));
+            let place = SelectionCursor::new(block.during.start.millis(), Object::Appointment(block.id));
             candidates.extend(end.is_none_or(|end| place < end).then_some((place, Candidate::Block(resource, block))));
         }
     }
@@ -202,7 +203,7 @@ pub(super) fn chart_objects(
         }
         if wants(ResourceType::Document) {
             for (id, row) in files_of(view, id)? {
-                add(row.taken_at, row.unit, row.category().object(id));
+                add(row.taken_at, row.unit, row.category().audit_object(id));
             }
         }
         if matches!(only, None | Some(ResourceType::Document | ResourceType::Record(_))) {

@@ -44,13 +44,13 @@ pub(super) fn next_changes(
             let mut changed = objects_changed_by(view, actor, &entry)?;
             if let Object::Image(file) | Object::Document(file) = entry.object {
                 for former in SearchTokens::new(requests).files_replaced_by(file)? {
-                    changed.extend(rows::image(view, former)?.map(|row| row.category().object(former)));
+                    changed.extend(rows::image(view, former)?.map(|row| row.category().audit_object(former)));
                 }
             }
             for object in changed {
                 let is_own = entry.module == Module::Agenda && entry.unit == actor.unit && object == entry.object;
                 let candidate = if is_own { Candidate::OwnBooking(object) } else { Candidate::Object(object) };
-                batch.candidates.push((SelectionCursor::of(rank, object), candidate));
+                batch.candidates.push((SelectionCursor::new(rank, object), candidate));
                 objects += 1;
             }
         }

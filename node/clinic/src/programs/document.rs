@@ -2,7 +2,7 @@
 
 use super::selection::{ChartQuery, PatientQuery, ResourceType, SearchToken};
 use crate::pipeline::DemographicsContent;
-use crate::pipeline::content::documents::identifiers;
+use crate::pipeline::content::documents::parse_identifiers;
 use plantao_net::normalize::fold_case_and_accents;
 use plantao_net::time::{format_rfc3339, parse_rfc3339};
 use plantao_proto::fhir::RECORD_TYPES;
@@ -25,7 +25,7 @@ impl SearchToken {
     }
 
     pub(super) fn matches_identifier_in(&self, document: &[u8]) -> bool {
-        identifiers(document).iter().any(|one| self.matches(&one.system, &one.value))
+        parse_identifiers(document).iter().any(|one| self.matches(&one.system, &one.value))
     }
 
     /// Whether a code, a `Coding`, a `CodeableConcept` or a list of them contains this token.

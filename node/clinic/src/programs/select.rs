@@ -59,7 +59,9 @@ impl Programs<'_> {
             ResourceType::Patient => Object::Patient(PatientId::from_bytes(id)),
             ResourceType::Appointment => Object::Appointment(AppointmentId::from_bytes(id)),
             ResourceType::Consent => Object::Consent(ConsentId::from_bytes(id)),
-            ResourceType::Document => rows::image(self.view(), file)?.map_or(record, |row| row.category().object(file)),
+            ResourceType::Document => {
+                rows::image(self.view(), file)?.map_or(record, |row| row.category().audit_object(file))
+            }
             ResourceType::Record(_) => record,
         };
         let (_, what) = kind.module_and_kind();

@@ -106,7 +106,7 @@ pub struct SelectionCursor {
 }
 
 impl SelectionCursor {
-    pub(super) fn of(rank: i64, object: Object) -> Self {
+    pub(super) fn new(rank: i64, object: Object) -> Self {
         Self { rank, id: id_of(object) }
     }
 }

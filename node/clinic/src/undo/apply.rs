@@ -70,7 +70,8 @@ impl Undo<'_> {
         let mut until = None;
         for round in 0_u32.. {
             let (actor, position) = Calls::new(self).begin_read(caller, Consistency::Linearizable).await?;
-            let began = rows::restore(&**self.state(), restore.id)?.filter(|row| row.by == actor.id).map(|row| row.at);
+            let began =
+                rows::booking_restore(&**self.state(), restore.id)?.filter(|row| row.by == actor.id).map(|row| row.at);
             if began.is_some() {
                 // The restore has already begun, so the plan that the caller saw cannot match any more.
                 seen_digest = None;

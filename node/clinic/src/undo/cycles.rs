@@ -242,7 +242,7 @@ mod tests {
             for at in entry {
                 let (_, then) = bookings[*at];
                 let meets = |other: &usize| *other != *at && conflicts([*at, *other], &then, &places[*other]);
-                if let Some(other) = (0..of.len()).find(meets) {
+                if let Some(other) = (0..bookings.len()).find(meets) {
                     return Err(format!("{at} meets {other}"));
                 }
                 places[*at] = then;

@@ -97,7 +97,7 @@ impl Undo<'_> {
     }
 
     fn reason_of_restore(&self, id: RestoreId) -> Result<Vec<u8>, Error> {
-        let restore = rows::restore(&**self.state(), id)?.ok_or(Error::Damaged)?;
+        let restore = rows::booking_restore(&**self.state(), id)?.ok_or(Error::Damaged)?;
         let key = self.data_key_of(KeyOwner::Unit(restore.unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
         Ok(self.decrypt(&key, restore_reason_binding(&id, restore.unit), &restore.reason)?.to_vec())
     }

@@ -27,7 +27,7 @@ pub struct BookingState {
 impl BookingState {
     /// Whether the slot is occupied.
     pub(super) fn holds_slot(&self) -> bool {
-        Occupancy::of(self.state) == Occupancy::Held
+        Occupancy::for_state(self.state) == Occupancy::Held
     }
 }
 

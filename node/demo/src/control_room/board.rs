@@ -146,14 +146,14 @@ impl Dashboard {
         self.leader()
     }
 
-    pub(super) fn order(&self) -> Option<FaultOrder> {
+    pub(super) fn pending_order(&self) -> Option<FaultOrder> {
         self.state().order
     }
 
     /// Queues a fault, or with `None` the repair of the last fault. Returns `false` if that is not a valid next step.
     pub(super) fn queue_fault_or_repair(&self, fault: Option<(Fault, usize)>) -> bool {
         let mut state = self.state();
-        state.order = match (state.order, state.fault(), fault) {
+        state.order = match (state.order, state.active_fault(), fault) {
             (None, None, Some((fault, at))) if at < state.nodes.len() => Some(FaultOrder { fault, at, mends: false }),
             (None, Some(open), None) => Some(FaultOrder { mends: true, ..open }),
             _ => return false,
@@ -195,7 +195,7 @@ impl Dashboard {
             leader: Option<usize> = state.leader(),
             confirmed: usize = self.load.get().map_or(0, WriteLoad::acknowledged_count),
             order: &Option<FaultOrder> = &state.order,
-            fault: Option<FaultOrder> = state.fault(),
+            fault: Option<FaultOrder> = state.active_fault(),
             events: &VecDeque<FaultEvent> = &state.events,
         }
     }
@@ -215,7 +215,7 @@ impl DashboardState {
         self.nodes.iter().position(|seen| leads(seen) && followers(seen.id) * 2 > self.nodes.len())
     }
 
-    fn fault(&self) -> Option<FaultOrder> {
+    fn active_fault(&self) -> Option<FaultOrder> {
         // A damaged photograph whose repair failed does not block the next fault.
         let is_open = |event: &&FaultEvent| match event.outcome {
             Ok(_) => !event.order.mends,

@@ -71,7 +71,7 @@ impl ControlRoom {
 
     /// Carries out the waiting order. The load runs only while a browser watches, so a forgotten demo does not fill the disk.
     pub(super) async fn run_pending_order(&self, cluster: &mut LocalCluster, stage: &mut DemoParts, printer: &Printer) {
-        let order = self.board.order();
+        let order = self.board.pending_order();
         let is_needed = order.is_some() || self.board.has_viewer();
         // The load cannot start without a majority. The next call tries again.
         if is_needed

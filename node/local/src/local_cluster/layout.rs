@@ -158,7 +158,7 @@ pub(super) struct NodeFiles {
 }
 
 impl NodeFiles {
-    pub(super) fn of(cluster_dir: &Path, name: &str) -> Self {
+    pub(super) fn in_cluster(cluster_dir: &Path, name: &str) -> Self {
         let directory = cluster_dir.join("nodes").join(name);
         Self {
             config: directory.join("config.toml"),
@@ -175,7 +175,7 @@ impl NodeFiles {
     pub(super) fn write(&self, spec: &NodeSpec, endpoints: &Endpoints, timers: Timers) -> Result<(), Error> {
         for directory in [&self.tls, &self.keys] {
             let made = DirBuilder::new().recursive(true).mode(0o700).create(directory);
-            made.map_err(Error::file("make", directory))?;
+            made.map_err(Error::for_file("make", directory))?;
         }
         let storage = self.keys.join("storage.key");
         write_random_key(&storage)?;
@@ -282,7 +282,7 @@ fn write_random_key(path: &Path) -> Result<(), Error> {
 /// Writes a new file that only its owner can read.
 pub(super) fn write_private_file(path: &Path, bytes: &[u8]) -> Result<(), Error> {
     let file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
-    file.and_then(|mut file| file.write_all(bytes)).map_err(Error::file("write", path))
+    file.and_then(|mut file| file.write_all(bytes)).map_err(Error::for_file("write", path))
 }
 
 /// The content of `network.json`.
@@ -313,7 +313,7 @@ impl ClusterDescription {
         if metadata.len() > DESCRIPTION_BYTES_MAX {
             return Err(Error::NotACluster { path: cluster_dir.to_owned() });
         }
-        let bytes = fs::read(&path).map_err(Error::file("read", &path))?;
+        let bytes = fs::read(&path).map_err(Error::for_file("read", &path))?;
         let description: Self = serde_json::from_slice(&bytes).map_err(|source| Error::Description { path, source })?;
         // Node names become paths, so a tampered file must not be able to point outside the directory.
         let plain = |node: &DescribedNode| node.spec.name.parse::<plantao_net::identity::Slug>().is_ok();
@@ -330,7 +330,7 @@ impl ClusterDescription {
             serde_json::to_vec_pretty(self).map_err(|source| Error::Description { path: path.clone(), source })?;
         let temporary = cluster_dir.join("network.json.new");
         write_private_file(&temporary, &bytes)?;
-        fs::rename(&temporary, &path).map_err(Error::file("write", &path))
+        fs::rename(&temporary, &path).map_err(Error::for_file("write", &path))
     }
 }
 
@@ -363,7 +363,7 @@ mod tests {
     fn keys_are_private_and_an_off_site_node_gets_no_root_slot() {
         let dir = tempfile::tempdir().unwrap();
         for (spec, root) in [(NodeSpec::unit("centro"), true), (NodeSpec::off_site("cofre"), false)] {
-            let files = NodeFiles::of(dir.path(), &spec.name);
+            let files = NodeFiles::in_cluster(dir.path(), &spec.name);
             files.write(&spec, &endpoints(), Timers::Lan).unwrap();
             let text = fs::read_to_string(&files.config).unwrap();
             assert!(text.contains("timers = \"lan\"") && text.contains("peer_address = \"127.0.0.1:5\""), "{text}");

@@ -36,7 +36,7 @@ impl LocalCluster {
 
     /// Creates the directory, keys and configuration of a node that is not a member yet, and returns its position.
     pub fn prepare_node(&mut self, spec: NodeSpec, endpoints: Endpoints) -> Result<usize, Error> {
-        let files = NodeFiles::of(&self.directory, &spec.name);
+        let files = NodeFiles::in_cluster(&self.directory, &spec.name);
         files.write(&spec, &endpoints, self.timers)?;
         self.nodes.push(Node { spec, id: 0, endpoints, files, wrapper: Vec::new(), has_proxy: false, running: None });
         Ok(self.nodes.len() - 1)
@@ -135,7 +135,7 @@ impl LocalCluster {
         arguments.extend(self.relay_node.map(|_| "--call-later"));
         let output = process::run_to_completion(&program, &node.spec.name, &node.files, "join", &arguments).await;
         // Spent or refused, the token has no further use.
-        fs::remove_file(&node.files.token).map_err(Error::file("remove", &node.files.token))?;
+        fs::remove_file(&node.files.token).map_err(Error::for_file("remove", &node.files.token))?;
         let output = output?;
         node.id = output
             .iter()
@@ -197,10 +197,10 @@ impl LocalCluster {
 
 /// Creates the directory or accepts an empty one, and returns its absolute path.
 fn prepare_node(directory: &Path) -> Result<PathBuf, Error> {
-    DirBuilder::new().recursive(true).mode(0o700).create(directory).map_err(Error::file("make", directory))?;
-    let directory = fs::canonicalize(directory).map_err(Error::file("find", directory))?;
+    DirBuilder::new().recursive(true).mode(0o700).create(directory).map_err(Error::for_file("make", directory))?;
+    let directory = fs::canonicalize(directory).map_err(Error::for_file("find", directory))?;
     path_as_str(&directory)?;
-    let mut entries = fs::read_dir(&directory).map_err(Error::file("list", &directory))?;
+    let mut entries = fs::read_dir(&directory).map_err(Error::for_file("list", &directory))?;
     if entries.next().is_some() {
         return Err(Error::NotACluster { path: directory });
     }

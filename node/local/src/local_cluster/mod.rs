@@ -140,10 +140,10 @@ impl LocalCluster {
     /// # Errors
     /// [`Error::NotACluster`] if the directory holds no finished cluster.
     pub fn open(directory: &Path, program: PathBuf, settings: Vec<String>) -> Result<Self, Error> {
-        let directory = fs::canonicalize(directory).map_err(Error::file("find", directory))?;
+        let directory = fs::canonicalize(directory).map_err(Error::for_file("find", directory))?;
         let description = ClusterDescription::read(&directory)?;
         let nodes = description.nodes.into_iter().map(|node| Node {
-            files: NodeFiles::of(&directory, &node.spec.name),
+            files: NodeFiles::in_cluster(&directory, &node.spec.name),
             spec: node.spec,
             id: node.id,
             endpoints: node.endpoints,

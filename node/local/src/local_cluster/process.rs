@@ -122,7 +122,7 @@ impl Program {
 
 fn command(program: &Program, files: &NodeFiles, command: &'static str) -> Result<Command, Error> {
     let log = OpenOptions::new().create(true).append(true).mode(0o600).open(&files.log);
-    let log = log.map_err(Error::file("open", &files.log))?;
+    let log = log.map_err(Error::for_file("open", &files.log))?;
     let mut process = program.command();
     process.arg(command).arg("--config").arg(&files.config);
     // This matches the systemd unit file.
@@ -323,7 +323,7 @@ mod tests {
     fn fake_program(dir: &Path, script: &str) -> (Program, NodeFiles) {
         let program = dir.join("program");
         std::fs::write(&program, format!("{script}\n")).unwrap();
-        let files = NodeFiles::of(dir, "centro");
+        let files = NodeFiles::in_cluster(dir, "centro");
         std::fs::create_dir_all(&files.directory).unwrap();
         (Program { path: program, wrapper: vec!["sh".to_owned()] }, files)
     }

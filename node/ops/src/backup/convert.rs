@@ -48,7 +48,7 @@ pub(super) fn archive_status(
     let backlog = images.nodes.iter().find(|one| one.node == requests.node()).map(|one| &one.backlog);
     let backlog_time = backlog.and_then(|backlog| backlog.estimated_time).unwrap_or_default();
     Ok(v1::GetArchiveResponse {
-        node_id: requests.node().0,
+        node_id: requests.node().get(),
         node_name: node.name.clone(),
         unsealed: !requests.keyring().is_sealed(),
         now_ms: now.millis(),
@@ -115,7 +115,7 @@ fn copy_to_wire(backup: &BackupCopy) -> v1::ArchiveCopy {
         connection: medium.map_or(0, |medium| medium.connection),
         failure_code: backup.row.failure.unwrap_or(0),
         automatic: backup.is_automatic(),
-        plugged_node_id: backup.plugged_into().map_or(0, |node| node.0),
+        plugged_node_id: backup.plugged_into().map_or(0, |node| node.get()),
         stays_plugged: backup.plugged_too_long_ms().is_some(),
         name: backup.row.name().unwrap_or_default().to_owned(),
         paper: medium.and_then(|medium| medium.recovery_key_number).unwrap_or(0),

@@ -93,7 +93,7 @@ impl rpc::admin::ArchiveService for ArchiveServices {
         self.authorize_archive_copy(&request)?;
         let complete = self.archiver.flush(FLUSH_TIME_MAX).await;
         let status = self.archiver.status();
-        let (series, head) = status.head.map(|head| (head.series(), head.path())).unwrap_or_default();
+        let (series, head) = status.head.map(|head| (head.series_folder(), head.path())).unwrap_or_default();
         respond(Ok(v1::FlushArchiveResponse {
             series,
             head,

@@ -128,7 +128,7 @@ fn certificate_of_leaf(leaf: &Leaf) -> Certificate {
 
 /// The kind of lease of a leased certificate.
 pub(crate) fn lease_of(identity: &Identity) -> Lease {
-    match identity.kind() {
+    match identity.role() {
         None => Lease::Node,
         Some(ClientRole::Operator) => Lease::Operator,
         Some(_) => Lease::Program,

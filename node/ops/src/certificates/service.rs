@@ -59,7 +59,7 @@ impl CertificateServices {
         done.map_err(|_| Status::internal("the installation was interrupted; check the node's log"))?.map_err(to_status)
     }
 
-    pub(super) fn request(&self) -> Result<Arc<KeyWithCsr>, InstallError> {
+    pub(super) fn pending_key_request(&self) -> Result<Arc<KeyWithCsr>, InstallError> {
         let mut pending = self.pending.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((key_request, request)) = pending.as_ref()
             && key_request.elapsed() < REQUEST_TTL
@@ -104,7 +104,7 @@ impl rpc::admin::CertificateService for CertificateServices {
         let leaf = credentials.leaf();
         let list = self.tls.revocations().current();
         let certified = credentials.certified_key();
-        let id = certified.cert.first().and_then(CertificateId::of);
+        let id = certified.cert.first().and_then(CertificateId::from_der);
         let status = self.tls.status().borrow().clone();
         let failures = [&status.failure, &status.list_failure].into_iter().flatten();
         let ms = |seconds: i64| seconds.saturating_mul(1000);
@@ -118,9 +118,9 @@ impl rpc::admin::CertificateService for CertificateServices {
             renewal_due_ms: ms(leaf.renewal_due()),
             root: credentials.issuing_root().map(|root| root.as_bytes().to_vec()).unwrap_or_default().into(),
             trusted_roots: trusted
-                .map(|root| plantao_net::transport::Fingerprint::of(root).as_bytes().to_vec().into())
+                .map(|root| plantao_net::transport::Fingerprint::of_der(root).as_bytes().to_vec().into())
                 .collect(),
-            revocation_number: list.number(),
+            revocation_number: list.crl_number(),
             revoked_count: u32::try_from(list.len()).unwrap_or(u32::MAX),
             revocation_next_update_ms: ms(list.next_update()),
             revoked: status.revoked,
@@ -133,7 +133,7 @@ impl rpc::admin::CertificateService for CertificateServices {
         request: Request<v1::RequestCertificateRequest>,
     ) -> Result<Response<v1::RequestCertificateResponse>, Status> {
         self.authorize_operator(&request)?;
-        let key_request = self.request().map_err(to_status)?;
+        let key_request = self.pending_key_request().map_err(to_status)?;
         Ok(Response::new(v1::RequestCertificateResponse { request_pem: key_request.request_pem().to_owned() }))
     }
 
@@ -148,7 +148,7 @@ impl rpc::admin::CertificateService for CertificateServices {
         let leaf = self.run_blocking_install(move |tls| tls.install_certificate(&key, pem.as_bytes())).await?;
         self.clear_pending_request(&pending);
         let credentials = self.tls.client().credentials();
-        let id = credentials.certified_key().cert.first().and_then(CertificateId::of);
+        let id = credentials.certified_key().cert.first().and_then(CertificateId::from_der);
         let serial = id.map(|id| id.serial()).unwrap_or_default();
         tracing::info!(serial, not_after = leaf.not_after, "a new certificate was installed");
         let not_after_ms = leaf.not_after.saturating_mul(1000);
@@ -173,9 +173,9 @@ impl rpc::admin::CertificateService for CertificateServices {
         self.authorize_operator(&request)?;
         let pem = request.into_inner().lists_pem;
         let list = self.run_blocking_install(move |tls| tls.install_revocations(pem.as_bytes())).await?;
-        tracing::info!(number = list.number(), revoked = list.len(), "a revocation list was installed");
+        tracing::info!(number = list.crl_number(), revoked = list.len(), "a revocation list was installed");
         let revoked_count = u32::try_from(list.len()).unwrap_or(u32::MAX);
-        Ok(Response::new(v1::InstallRevocationsResponse { number: list.number(), revoked_count }))
+        Ok(Response::new(v1::InstallRevocationsResponse { number: list.crl_number(), revoked_count }))
     }
 
     async fn list_certificates(
@@ -225,7 +225,7 @@ impl rpc::admin::CertificateService for CertificateServices {
 impl rpc::public::PageService for CertificateServices {
     async fn follow_root(&self, request: Request<FollowRootRequest>) -> Result<Response<FollowRootResponse>, Status> {
         let leaf = Arc::clone(&peer_identity(&request)?.leaf);
-        if leaf.identity.kind() != Some(ClientRole::Web) {
+        if leaf.identity.role() != Some(ClientRole::Web) {
             return Err(status_of(&Error::Denied));
         }
         let credentials = self.tls.client().credentials();

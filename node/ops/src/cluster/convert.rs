@@ -55,7 +55,7 @@ pub(crate) fn member_to_wire(
 
 pub(crate) fn image_copies_to_wire(report: &ImagesReport) -> admin::ImageCopies {
     let nodes = report.nodes.iter().map(|copies| admin::NodeCopies {
-        node_id: copies.node.0,
+        node_id: copies.node.get(),
         medium: copies.medium.clone(),
         expected_chunks: copies.expected.chunks,
         expected_bytes: copies.expected.bytes,

@@ -64,7 +64,7 @@ impl rpc::admin::ClusterService for AdminServices {
             claims.iter().any(|one| one.node_id == *node && one.kind == Claim::Saves.name() && !one.cause.is_empty())
         });
         let members = status.members.iter().map(|member| {
-            let described = described.iter().find(|(id, _)| id.0 == member.id).map(|(_, row)| &row.description);
+            let described = described.iter().find(|(id, _)| id.get() == member.id).map(|(_, row)| &row.description);
             let behind = member.matched.map(|matched| self.log_ages.age_of_entry_after(matched, Instant::now()));
             let disk_fails = self.requests.consensus().disk_fault(member.id).is_some();
             let lock = self.components.locks.may_hold_old_keys(member.id).ok().flatten();
@@ -113,7 +113,7 @@ impl rpc::admin::ClusterService for AdminServices {
             engine: self.components.engine.to_string(),
             uptime_ms: millis(self.components.started_at.elapsed()),
             leader_contact_ms: contact.map_or(u64::MAX, millis),
-            journal_backlog: self.requests.journal().progress().borrow().unsubmitted(),
+            journal_backlog: self.requests.journal().watch_progress().borrow().unsubmitted_count(),
             warnings: self.findings.unaccepted_faults(&report).into_iter().map(Finding::to_wire).collect(),
             claims,
             accepted_risks: Vec::from_iter(accepted_risk_ids(&self.requests)),
@@ -121,19 +121,19 @@ impl rpc::admin::ClusterService for AdminServices {
             images: Some(convert::image_copies_to_wire(&images)),
             lead: Some(lead),
             door: Some(
-                crate::gateway::admin_service::convert::gateway(&self.components.gateway)
+                crate::gateway::admin_service::convert::gateway_to_wire(&self.components.gateway)
                     .map_err(|error| status_of(&error))?,
             ),
             lost_hub_node_id: self.requests.consensus().reachability().lost_relay().unwrap_or(0),
             format_level: self.requests.format_level().map_err(|error| status_of(&error))?,
-            format_level_max: self.requests.consensus().levels().newest(),
+            format_level_max: self.requests.consensus().levels().newest_level(),
         }))
     }
 
     async fn get_digest(&self, _: Request<v1::GetDigestRequest>) -> Result<Response<v1::GetDigestResponse>, Status> {
         let meta = self.requests.state().meta();
         Ok(Response::new(v1::GetDigestResponse {
-            node_id: self.components.node.node.0,
+            node_id: self.components.node.node.get(),
             applied_index: meta.applied.map_or(0, |id| id.index),
             content: meta.content.to_vec().into(),
             chain: meta.chain.to_vec().into(),

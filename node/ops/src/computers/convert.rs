@@ -127,7 +127,7 @@ pub(super) async fn list_computers(
     }
     let status = requests.consensus().status();
     for (node, server) in plantao_node_rules::security::computers::rows::restic_servers(view)? {
-        let Some(member) = status.member(node.0) else { continue };
+        let Some(member) = status.member(node.get()) else { continue };
         list.servers.push(v1::RepositoryServer {
             node: member.member.name.clone(),
             unit_id: unit_of(requests, node)?,

@@ -43,7 +43,7 @@ pub(crate) fn copy_time_left_ms(
         RECENT_FILES as usize + 1,
     )?;
     for file in recent.iter().filter(|file| file.number <= first.number) {
-        let Some(row) = computers::rows::file(view, computer.id, file.file)? else { continue };
+        let Some(row) = computers::rows::backup_file(view, computer.id, file.file)? else { continue };
         since = since.max(row.stored_at);
         let receipts = rows::receipts(view, PartId { upload: file.upload, part: 0 })?;
         let copied_at = receipts.iter().map(|(_, receipt)| receipt.at).filter(|at| *at > row.stored_at).min();

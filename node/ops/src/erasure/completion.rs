@@ -77,7 +77,7 @@ impl ErasureDriver {
         let current = wait_clock::current_minute(self.view())?;
         let (_, since) = counting.take().filter(|(from, _)| *from == current).unwrap_or((current, Instant::now()));
         *counting = Some((current, since));
-        let minutes = since.elapsed().as_nanos().checked_div(self.minute().as_nanos()).unwrap_or(u128::MAX);
+        let minutes = since.elapsed().as_nanos().checked_div(self.minute_length().as_nanos()).unwrap_or(u128::MAX);
         let minutes = u64::try_from(minutes).unwrap_or(u64::MAX).min(DAY_MINUTES);
         if minutes >= STEP_MINUTES {
             // Counting continues from here only if this proposal moves the wait clock; otherwise the next round starts over.
@@ -89,7 +89,7 @@ impl ErasureDriver {
 
     /// Returns the length of a minute. One node's setting must not shorten a real cluster's waits, because that node may be
     /// stolen.
-    fn minute(&self) -> Duration {
+    fn minute_length(&self) -> Duration {
         if self.is_trial || super::is_on_one_server(&self.requests) { self.minute } else { MINUTE }
     }
 

@@ -162,7 +162,7 @@ impl ErasureReport {
             "schema_version": 1,
             "kind": "signed_erasure",
             "cluster": rows::cluster(view)?.map(|row| row.name),
-            "network_key": keys.signer().public().to_string(),
+            "network_key": keys.signer().public_key().to_string(),
             "signed_at": time(requests.consensus().cluster_time()),
             "number": erasure.number,
             "basis": basis,
@@ -181,7 +181,7 @@ impl ErasureReport {
         });
         let report = format!("{report:#}\n");
         let signature = keys.signer().sign(report.as_bytes());
-        Ok((report, signature, keys.signer().public()))
+        Ok((report, signature, keys.signer().public_key()))
     }
 }
 

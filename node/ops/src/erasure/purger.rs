@@ -66,12 +66,12 @@ impl KeyPurger {
         let view = &**self.requests.state();
         let last_purge = purge::last_purge(view, self.requests.node())?.number;
         // Without a leader the node could not report, and would do the work again.
-        if purge::requested(view)?.requested <= last_purge || self.requests.catch_up().await.is_err() {
+        if purge::purge_counters(view)?.requested <= last_purge || self.requests.catch_up().await.is_err() {
             return Ok(());
         }
         Privacy::new(&self.requests).wipe_patients_from_memory().await?;
         self.wait_until(STEP_TIME_MAX, || Ok(!self.waits_for_lower_id_purge()?)).await?;
-        let wanted = purge::requested(view)?;
+        let wanted = purge::purge_counters(view)?;
         self.purge_destroyed_keys(wanted, last_purge).await?;
         self.report_purge(wanted.requested).await?;
         info!(purge = wanted.requested, "no file of this node holds a destroyed key");
@@ -136,7 +136,7 @@ impl KeyPurger {
         let view = &**self.requests.state();
         let consensus = self.requests.consensus();
         for member in consensus.status().members.iter().filter(|member| member.id < consensus.node()) {
-            if purge::last_purge(view, NodeId(member.id))?.number < purge::requested(view)?.requested
+            if purge::last_purge(view, NodeId(member.id))?.number < purge::purge_counters(view)?.requested
                 && links::is_reachable(consensus, member.id)
             {
                 return Ok(true);

@@ -120,7 +120,7 @@ impl AcmeSession {
 }
 
 fn certificate_identifier(key: &GatewayCertificate) -> Option<CertificateIdentifier<'static>> {
-    CertificateIdentifier::try_from(&key.leaf().into()).ok()
+    CertificateIdentifier::try_from(&key.leaf_der().into()).ok()
 }
 
 /// Requests a challenge from the gateway, as the CA will. This uses up none of the few failed validations that a CA allows.
@@ -145,7 +145,7 @@ struct AcmeHttpClient {
 
 impl AcmeHttpClient {
     fn new(roots_pem: &str) -> anyhow::Result<Self> {
-        let builder = transport::http::client(REQUEST_TIME_MAX).user_agent("plantao");
+        let builder = transport::http::client_builder(REQUEST_TIME_MAX).user_agent("plantao");
         Ok(Self {
             client: builder.tls_certs_merge(reqwest::Certificate::from_pem_bundle(roots_pem.as_bytes())?).build()?,
         })

@@ -77,7 +77,7 @@ impl UnitOutages {
 }
 
 impl Gateway {
-    pub(crate) fn browser(&self, id: &Tag) -> Result<Option<(Browser, BrowserStatus)>, Error> {
+    pub(crate) fn browser_with_status(&self, id: &Tag) -> Result<Option<(Browser, BrowserStatus)>, Error> {
         let view = &**self.requests().state();
         let now = self.requests().time_of_day()?;
         let Some(browser) = rows::browser(view, id)? else { return Ok(None) };
@@ -106,7 +106,7 @@ impl Gateway {
             known.node == requests.node() && now.millis() - known.signed_in_at.millis() < SIGN_IN_NOTED_EVERY_MS
         };
         let view = requests.view();
-        if !self.browser(&id)?.is_some_and(|(known, _)| is_fresh(&known))
+        if !self.browser_with_status(&id)?.is_some_and(|(known, _)| is_fresh(&known))
             || !plantao_node_rules::ops::gateway::rows::has_signed_in_at_clinic(view, &id, person)?
         {
             self.propose_as_node(Command::NoteBrowser(NoteBrowser::new(view, id, kind, person)?)).await?;
@@ -121,12 +121,12 @@ impl Gateway {
         person: Option<ActorId>,
         reason: AdmissionRequestReason<'_>,
     ) -> Result<BrowserAdmissionVerdict, Error> {
-        let browser = match self.browser(&id)? {
+        let browser = match self.browser_with_status(&id)? {
             None => return Ok(BrowserAdmissionVerdict::Unknown),
             Some((_, BrowserStatus::Suspended)) => return Ok(BrowserAdmissionVerdict::Suspended),
             Some((browser, _)) => browser,
         };
-        let home = browser.node.0;
+        let home = browser.node.get();
         let offers = match reason {
             AdmissionRequestReason::Ordinary => {
                 self.self_checks_reported_by(&self.requests().consensus().status(), home)

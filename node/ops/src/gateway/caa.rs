@@ -11,7 +11,7 @@ use hickory_resolver::proto::rr::{RData, RecordType};
 type CaaProperty = (String, String);
 
 /// Returns the CAA record in zone file syntax, without the name.
-pub(super) fn record(ca: &str, account: &str) -> String {
+pub(super) fn caa_record_text(ca: &str, account: &str) -> String {
     format!("0 issue \"{}; accounturi={account}\"", ca.to_ascii_lowercase())
 }
 
@@ -44,7 +44,7 @@ fn allows_only_account(properties: &[CaaProperty], ours: &str) -> bool {
     let is_ours = |value: &String| {
         let mut parameters = value.split(';').skip(1).filter_map(|parameter| parameter.split_once('='));
         let ca = value.split(';').next().unwrap_or_default().trim();
-        parameters.any(|(key, account)| key.trim() == "accounturi" && record(ca, account.trim()) == ours)
+        parameters.any(|(key, account)| key.trim() == "accounturi" && caa_record_text(ca, account.trim()) == ours)
     };
     allowed.peek().is_some() && allowed.all(is_ours)
 }
@@ -58,7 +58,7 @@ mod tests {
         let binds = |records: &[(&str, &str)]| {
             let properties =
                 Vec::from_iter(records.iter().map(|(tag, value)| ((*tag).to_owned(), (*value).to_owned())));
-            allows_only_account(&properties, &record("ca.example", "https://ca.example/7"))
+            allows_only_account(&properties, &caa_record_text("ca.example", "https://ca.example/7"))
         };
         let ours = ("issue", "ca.example; validationmethods=http-01;accounturi=https://ca.example/7");
         assert!(binds(&[ours]) && binds(&[ours, ("iodef", "mailto:ti@clinica.example"), ("issue", ";")]));

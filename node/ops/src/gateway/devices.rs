@@ -50,7 +50,7 @@ impl Gateway {
         let mut followed = None;
         loop {
             sleep(POLL_INTERVAL).await;
-            let mark = self.shared.parts.web_apps.own_web_app_fingerprint(self.requests().node().0);
+            let mark = self.shared.parts.web_apps.own_web_app_fingerprint(self.requests().node().get());
             if let Some(new) = mark.filter(|_| mark != followed)
                 && self.invalidate_failover_evidence(new).await.is_ok()
             {

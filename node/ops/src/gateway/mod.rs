@@ -147,7 +147,7 @@ impl Gateway {
     }
 
     /// Reads the gateway's current row, whether the gateway is open or closed.
-    pub(crate) fn row(&self) -> Result<Option<GatewayConfig>, Error> {
+    pub(crate) fn config_row(&self) -> Result<Option<GatewayConfig>, Error> {
         Ok(rules::rows::gateway_config(&**self.requests().state())?)
     }
 
@@ -162,7 +162,7 @@ impl Gateway {
 
     /// Refreshes the cached row. Ignores a read error, because unreadable rows stop the node.
     fn refresh_cached_row(&self) {
-        let Ok(row) = self.row() else { return };
+        let Ok(row) = self.config_row() else { return };
         let cached = self.open_state();
         let row = row.filter(|row| row.is_open);
         let secrets = |row: &GatewayConfig| {

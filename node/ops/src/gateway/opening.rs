@@ -83,7 +83,7 @@ struct AcmeOrderAccount {
 }
 
 impl GatewayDraft {
-    fn key(&self) -> Option<GatewayCertificate> {
+    fn gateway_certificate(&self) -> Option<GatewayCertificate> {
         GatewayCertificate::from_pem(&self.row.name, &self.secrets.certificate_pem, &self.secrets.key_pem).ok()
     }
 
@@ -126,14 +126,17 @@ impl Gateway {
             self.activate_gateway(operator, &previous, &mut next, account.as_ref().map(|it| &it.session)).await
         {
             // Keep a first certificate despite the failure, because CAs issue only a few for one name.
-            let is_first = previous.key().is_none() && next.key().is_some();
+            let is_first = previous.gateway_certificate().is_none() && next.gateway_certificate().is_some();
             self.store_draft(operator, &if is_first { next.into_closed() } else { previous }).await?;
             return Err(obstacle);
         }
         let Some(exposed) = &exposed else { return Ok(None) };
-        let key = previous.key();
+        let key = previous.gateway_certificate();
         let retiring = async {
-            AcmeSession::open(exposed).await?.revoke_and_deactivate(key.as_ref().map(GatewayCertificate::leaf)).await
+            AcmeSession::open(exposed)
+                .await?
+                .revoke_and_deactivate(key.as_ref().map(GatewayCertificate::leaf_der))
+                .await
         };
         Ok(retiring.await.err().map(|error| format!("{error:#}")))
     }
@@ -141,7 +144,7 @@ impl Gateway {
     pub(crate) async fn close_gateway(&self, operator: Actor) -> Result<(), Error> {
         let _turn = self.shared.operator_lock.lock().await;
         self.requests().catch_up().await?;
-        let Some(row) = self.row()?.filter(|row| row.is_open) else { return Ok(()) };
+        let Some(row) = self.config_row()?.filter(|row| row.is_open) else { return Ok(()) };
         self.propose_config_row(operator, GatewayConfig { is_open: false, ..row }).await
     }
 
@@ -159,7 +162,7 @@ impl Gateway {
         if !matches!(lookup, Ok(Ok(_))) {
             return Err(OpenGatewayError::Name(request.name.clone()));
         }
-        let Some(row) = self.row()? else {
+        let Some(row) = self.config_row()? else {
             let row = GatewayConfig {
                 is_open: false,
                 name: request.name.clone(),
@@ -197,7 +200,7 @@ impl Gateway {
             };
             let session = AcmeSession::open(&stored).await?;
             Ok(AcmeOrderAccount {
-                caa_record: caa::record(&session.caa_identity().await?, session.account_url()),
+                caa_record: caa::caa_record_text(&session.caa_identity().await?, session.account_url()),
                 stored,
                 session,
             })
@@ -205,7 +208,7 @@ impl Gateway {
         let account = opening.await.map_err(OpenGatewayError::CertificateAuthority)?;
         if existing.is_none() {
             gateway.secrets.next_account = Some(account.stored.clone());
-            if gateway.key().is_none() && gateway.secrets.account.is_none() {
+            if gateway.gateway_certificate().is_none() && gateway.secrets.account.is_none() {
                 gateway.use_account(&account);
             }
             self.store_draft(operator, gateway).await?;
@@ -258,7 +261,7 @@ impl Gateway {
             }
         };
         let key = GatewayCertificate::from_pem(&name, &certificate_pem, &key_pem)
-            .map_err(|error| OpenGatewayError::Certificate(Text::of(&error)))?;
+            .map_err(|error| OpenGatewayError::Certificate(Text::from_display(&error)))?;
         let (from, until) = certificate_validity(&key);
         if !(from..until).contains(&self.requests().consensus().corrected_clock_time()) {
             return Err(OpenGatewayError::Certificate(Phrase("service-not-valid-today").into()));
@@ -297,7 +300,7 @@ impl Gateway {
                 acme::probe_http_challenge(&name, ports.challenge, session.thumbprint())
             })
             .await?;
-            let own = gateway.row.validity.and(gateway.key());
+            let own = gateway.row.validity.and(gateway.gateway_certificate());
             let now = self.requests().consensus().corrected_clock_time();
             let advice = async { session.suggested_renewal_time(own.as_ref()?).await }.await.map(|(from, _)| from);
             if gateway.row.validity.is_none_or(|validity| renewal_time(validity, advice) <= now) {
@@ -307,7 +310,7 @@ impl Gateway {
                     .map_err(OpenGatewayError::CertificateAuthority)?;
             }
         }
-        let key = gateway.key().ok_or_else(|| {
+        let key = gateway.gateway_certificate().ok_or_else(|| {
             OpenGatewayError::CertificateAuthority(anyhow::anyhow!(Phrase("service-certificate-for-another-name")))
         })?;
         (gateway.row.validity, gateway.row.generation) =
@@ -324,7 +327,7 @@ impl Gateway {
             let open = self.open_state();
             // A unit may have renewed the certificate already, if the CA advised that.
             let current = open.as_ref().and_then(|open| open.secrets.as_ref()).map_or(&key, |(_, current)| current);
-            anyhow::ensure!(shown == current.leaf(), Phrase("service-another-server-answers"));
+            anyhow::ensure!(shown == current.leaf_der(), Phrase("service-another-server-answers"));
             Ok(())
         };
         retry_until_reachable(&name, ports.browsers, probe).await

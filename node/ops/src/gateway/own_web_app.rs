@@ -62,7 +62,7 @@ impl Gateway {
     }
 
     /// Returns the origin of the visitor whose bytes reach the web app from the local `port`.
-    pub(crate) fn origin(&self, port: u16) -> VisitorOrigin {
+    pub(crate) fn visitor_origin(&self, port: u16) -> VisitorOrigin {
         self.observations().origins.get(&port).cloned().unwrap_or_default()
     }
 }

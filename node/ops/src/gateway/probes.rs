@@ -99,7 +99,7 @@ impl ProbeResult {
 
 async fn probe_once(OpenGateway { row, .. }: &OpenGateway, key: &GatewayCertificate) -> Result<(), ProbeFault> {
     let shown = timeout(PROBE_TIME_MAX, fetch_certificate(&row.name, row.ports.browsers)).await;
-    if shown.ok().and_then(Result::ok).ok_or(ProbeFault::Unreachable)? != key.leaf() {
+    if shown.ok().and_then(Result::ok).ok_or(ProbeFault::Unreachable)? != key.leaf_der() {
         return Err(ProbeFault::ForeignCertificate);
     }
     // A failed DNS lookup does not mean that the CAA record is missing.

@@ -114,7 +114,7 @@ impl Gateway {
             links::topology(consensus, &status, &links::known_links(consensus, &status)).with_storage_faults(unfit)
         });
         let judge = |device: ClinicDevice| {
-            let is_ready = device.is_ready_for_failover(view, mark, now)? && status.member(device.node.0).is_some();
+            let is_ready = device.is_ready_for_failover(view, mark, now)? && status.member(device.node.get()).is_some();
             Ok::<_, Error>((device, is_ready))
         };
         let every_node = plantao_node_rules::rows::every_node(view)?;
@@ -130,7 +130,7 @@ impl Gateway {
             let offers = |offer| self.self_checks_reported_by(&status, node).is_some_and(|offers| offers.has(offer));
             let browsers = browsers
                 .iter()
-                .filter(|(one, standing)| one.node.0 == node && *standing == BrowserStatus::Allowed)
+                .filter(|(one, standing)| one.node.get() == node && *standing == BrowserStatus::Allowed)
                 .count();
             // A replacement server takes over the name and the staff of the lost one, so browsers are matched by node name.
             let namesakes =

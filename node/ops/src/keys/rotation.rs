@@ -179,7 +179,7 @@ impl KeyRotationDriver {
             let mut is_ready = true;
             for unit in layout::members_with_root_key(view)? {
                 is_ready &= rows::newest_root_key_of(view, unit)? == Some(row.root)
-                    || !links::is_reachable(self.requests.consensus(), unit.0);
+                    || !links::is_reachable(self.requests.consensus(), unit.get());
             }
             if is_ready {
                 return Ok(Some(RotationStep::Switch(row.root)));

@@ -65,12 +65,12 @@ fn recovery_to_wire(
     Ok(v1::QuorumRecovery {
         incarnation: recorded.incarnation,
         at_ms: row.at.millis(),
-        kept_node_ids: recorded.kept.iter().map(|node| node.0).collect(),
+        kept_node_ids: recorded.kept.iter().map(|node| node.get()).collect(),
         kept_names: recorded.kept.iter().map(|node| node_name(*node, nodes)).collect(),
         last_term: recorded.last_term,
         last_index: recorded.last_index,
         last_write_ms: last_write.first().map(|(_, entry)| entry.at.millis()),
-        dropped_voter_ids: recorded.dropped_voters.iter().map(|node| node.0).collect(),
+        dropped_voter_ids: recorded.dropped_voters.iter().map(|node| node.get()).collect(),
     })
 }
 
@@ -88,9 +88,9 @@ fn leader_change_to_wire(row: &LeaderChangeRow, nodes: &[(NodeId, NodeRow)]) -> 
         kind: change_kind_to_wire(recorded.kind).into(),
         cause: change_cause_to_wire(recorded.cause).into(),
         reason: row.reason.clone(),
-        from_node_id: recorded.from.map_or(0, |node| node.0),
+        from_node_id: recorded.from.map_or(0, |node| node.get()),
         from_name: recorded.from.map(name).unwrap_or_default(),
-        to_node_id: recorded.to.0,
+        to_node_id: recorded.to.get(),
         to_name: name(recorded.to),
         detected_ms: recorded.detected_ms,
         gap_ms: recorded.gap_ms,
@@ -182,19 +182,19 @@ pub(crate) fn policy_to_wire(policy: &LeadershipPolicy, now: ClusterTime, stands
         })
     };
     v1::LeadPolicy {
-        preferred_node_id: policy.preferred.map_or(0, |node| node.0),
+        preferred_node_id: policy.preferred.map_or(0, |node| node.get()),
         pause: pause(policy.pause.as_ref()),
         maintenance: pause(policy.maintenance.as_ref()),
-        maintained_node_id: policy.node_in_maintenance(now).map_or(0, |node| node.0),
+        maintained_node_id: policy.node_in_maintenance(now).map_or(0, |node| node.get()),
         node_maintenance: pause(policy.node_maintenance.as_ref().map(|it| &it.window)),
         schedule: policy.schedule.as_ref().map(|schedule| v1::LeadSchedule {
             at_ms: schedule.at.millis(),
-            to_node_id: schedule.to.map_or(0, |node| node.0),
+            to_node_id: schedule.to.map_or(0, |node| node.get()),
             reason: schedule.reason.clone(),
             missed: schedule.is_missed(now),
         }),
         stands_for_election,
-        drained_node_ids: policy.drained_nodes(now).iter().map(|node| node.0).collect(),
+        drained_node_ids: policy.drained_nodes(now).iter().map(|node| node.get()).collect(),
     }
 }
 
@@ -210,7 +210,7 @@ pub(super) fn list_stoppages(
     let wire = found.into_iter().map(|stoppage| v1::Stoppage {
         start_ms: stoppage.during.start.millis(),
         end_ms: stoppage.during.end.millis(),
-        node_id: stoppage.node.map_or(0, |node| node.0),
+        node_id: stoppage.node.map_or(0, |node| node.get()),
         node_name: nodes
             .iter()
             .find(|(id, _)| Some(*id) == stoppage.node)

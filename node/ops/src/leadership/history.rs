@@ -63,7 +63,7 @@ pub async fn record_leader_changes(
         }
         info!(
             term = change.term,
-            from = change.from.map_or(0, |node| node.0),
+            from = change.from.map_or(0, |node| node.get()),
             cause = ?change.cause,
             detected_ms = change.detected_ms,
             gap_ms = change.gap_ms,

@@ -21,9 +21,9 @@ pub async fn change_policy(
         let policy =
             rows::leadership_policy(&**requests.state()).map_err(plantao_node_clinic::pipeline::Error::from)?;
         let members = requests.consensus().status().members;
-        let stays = |id: u64| id != node.0 && !policy.is_drained(NodeId(id), requests.consensus().cluster_time());
+        let stays = |id: u64| id != node.get() && !policy.is_drained(NodeId(id), requests.consensus().cluster_time());
         if !members.iter().any(|member| member.voter && stays(member.id)) {
-            return Err(Error::LastVoter { node: node.0 });
+            return Err(Error::LastVoter { node: node.get() });
         }
     }
     let outcome = requests

@@ -89,8 +89,8 @@ fn is_pause_in_force(pause: &PauseWindow, now: ClusterTime, seen_for: Duration) 
 
 fn leader_preference(policy: &LeadershipPolicy, now: ClusterTime) -> LeaderPreference {
     LeaderPreference {
-        preferred: policy.preferred.map(|node| node.0),
-        drained: policy.drained_nodes(now).iter().map(|node| node.0).collect(),
+        preferred: policy.preferred.map(|node| node.get()),
+        drained: policy.drained_nodes(now).iter().map(|node| node.get()).collect(),
     }
 }
 
@@ -115,7 +115,7 @@ impl HandoverDriver for LeadershipPolicyDriver {
                 .schedule
                 .as_ref()
                 .filter(|schedule| schedule.is_due(now))
-                .map(|schedule| DueSwitchover { to: schedule.to.map(|node| node.0) }),
+                .map(|schedule| DueSwitchover { to: schedule.to.map(|node| node.get()) }),
             automatic_transfers_paused: paused || policy.is_in_maintenance(now),
         }
     }

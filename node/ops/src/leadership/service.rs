@@ -81,7 +81,7 @@ impl rpc::admin::LeadService for LeadershipServices {
         let recoveries =
             convert::list_quorum_recoveries(&**state, &nodes, request.since_ms).map_err(|error| status_of(&error))?;
         Ok(Response::new(v1::GetHistoryResponse {
-            node_id: self.requests.node().0,
+            node_id: self.requests.node().get(),
             applied_index,
             leader_id: self.requests.consensus().status().leader.unwrap_or(0),
             changes,
@@ -115,7 +115,7 @@ impl rpc::admin::LeadService for LeadershipServices {
         let actor =
             self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
         let request = request.into_inner();
-        let node = self.requests.node().0;
+        let node = self.requests.node().get();
         if request.node_id != node {
             return Err(to_status(&leadership::Error::OtherNode { node, wanted: request.node_id }));
         }

@@ -5,7 +5,7 @@ use crate::signals::finding::{Finding, kinds};
 use plantao_messages::lock::LockReason;
 use plantao_net::identity::{ClientRole, Identity};
 use plantao_node_raft::consensus::RaftStatus;
-use plantao_node_rules::ops::lock::rows::lock;
+use plantao_node_rules::ops::lock::rows::server_lock;
 use plantao_node_rules::{NodeId, ViewFault, rows};
 
 /// The unlock code should be checked every six months, like the recovery key.
@@ -45,7 +45,7 @@ impl ServerLocks {
         for member in &status.members {
             let unit = NodeId(member.id);
             let name = &member.member.name;
-            let Some(row) = lock(self.view(), unit)? else { continue };
+            let Some(row) = server_lock(self.view(), unit)? else { continue };
             let orders = self.unlock_orders_of(unit)?;
             let refusal = self
                 .shared
@@ -71,7 +71,7 @@ impl ServerLocks {
     fn has_operator_outside_key_store(&self, stored_operators: &[String]) -> Result<bool, ViewFault> {
         let valid = rows::certificates(self.view())?.into_iter().filter(|row| row.revoked_at.is_none());
         Ok(valid.map(|row| row.certificate).any(|one| {
-            let is_operator = one.identity.parse().is_ok_and(|who: Identity| who.kind() == Some(ClientRole::Operator));
+            let is_operator = one.identity.parse().is_ok_and(|who: Identity| who.role() == Some(ClientRole::Operator));
             is_operator && one.not_after.millis() > self.now_ms() && !stored_operators.contains(&one.identity)
         }))
     }

@@ -23,8 +23,8 @@ impl ServerLocks {
     pub const REQUEST_BYTES_MAX: usize = 64 << 10;
 
     pub(super) fn peer_channel(&self, node: NodeId) -> anyhow::Result<Channel> {
-        let member = self.requests().consensus().member(node.0).context("that node is not a member")?;
-        Ok(self.shared.parts.channels.channel(node.0, &member.peer_address, Lane::Forward)?)
+        let member = self.requests().consensus().member(node.get()).context("that node is not a member")?;
+        Ok(self.shared.parts.channels.channel(node.get(), &member.peer_address, Lane::Forward)?)
     }
 
     pub(super) async fn send_unlock_orders(
@@ -34,7 +34,7 @@ impl ServerLocks {
         orders: &BTreeMap<NodeId, UnlockOrders>,
     ) -> anyhow::Result<Ledgers> {
         let request = v1::ShareLedgersRequest {
-            header: Some(self.shared.parts.local_identity.header(to.0)),
+            header: Some(self.shared.parts.local_identity.header(to.get())),
             orders: minicbor::to_vec(orders)?.into(),
         };
         Ok(minicbor::decode(&rpc::call(channel, Request::new(request)).await?.ledgers)?)
@@ -57,7 +57,7 @@ impl ServerLocks {
 
     pub(super) async fn send_deposit(&self, to: NodeId, deposit: &DepositedUnlockSecret) -> anyhow::Result<()> {
         let request = v1::DepositRequest {
-            header: Some(self.shared.parts.local_identity.header(to.0)),
+            header: Some(self.shared.parts.local_identity.header(to.get())),
             report: minicbor::to_vec(deposit)?.into(),
         };
         rpc::call(self.peer_channel(to)?, Request::new(request)).await?;
@@ -84,7 +84,7 @@ impl rpc::peer::KeeperService for ServerLocks {
             .answer_removal_query(key, request.get_ref().has_closed)
             .await
             .map_err(|error| internal_error(error.into()))?;
-        let removed_node_id = removed.map_or(0, |node| node.0);
+        let removed_node_id = removed.map_or(0, |node| node.get());
         let cluster_id = local_identity.cluster.as_bytes().to_vec().into();
         Ok(Response::new(v1::FarewellResponse { removed_node_id, cluster_id, incarnation: local_identity.incarnation }))
     }

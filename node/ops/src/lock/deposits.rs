@@ -15,7 +15,7 @@ use plantao_node_base::work::{blocking, run_possibly_blocking};
 use plantao_node_clinic::pipeline::board::ReplicatedFactTopic;
 use plantao_node_clinic::pipeline::propose_as_node;
 use plantao_node_rules::command::Tag;
-use plantao_node_rules::ops::lock::rows::lock;
+use plantao_node_rules::ops::lock::rows::server_lock;
 use plantao_node_rules::ops::lock::{LockReport, NoteLock};
 use plantao_node_rules::{Command, NodeId, rows};
 use plantao_text::Text;
@@ -153,13 +153,13 @@ impl ServerLocks {
                 (own.fault, own.unlock_code_checked_ms) =
                     (state.fault.clone().map(Text::Literal), Some(state.unlock_code_checked_ms))
             }
-            Err(error) => own.fault = Some(Text::of(error)),
+            Err(error) => own.fault = Some(Text::from_display(error)),
         });
         state
     }
 
     async fn propose_own_lock_report(&self, own: Option<LockReport>) -> anyhow::Result<()> {
-        if lock(self.view(), self.requests().node())?.map(|row| row.lock) != own {
+        if server_lock(self.view(), self.requests().node())?.map(|row| row.lock) != own {
             propose_as_node(self.requests(), &self.shared.parts.tls.identity(), Command::NoteLock(NoteLock(own)))
                 .await?
                 .confirmed_version()?;

@@ -43,7 +43,7 @@ impl UnlockServer {
         answer.err()
     }
 
-    fn order(&mut self, blocks: bool) {
+    fn give_order(&mut self, blocks: bool) {
         self.ledger.merge_orders(self.ledger.orders.with_new_order(blocks, self.now.now_ms), self.now.now_ms);
     }
 
@@ -81,7 +81,7 @@ fn unlock_code_clears_a_router_block_but_not_a_block_ordered_by_a_person() {
     unlock_server.refusal(&["new"]);
     unlock_server.deposit_after_unlock_code();
     assert_eq!(unlock_server.refusal(HOME), None);
-    unlock_server.order(BLOCK);
+    unlock_server.give_order(BLOCK);
     unlock_server.deposit_after_unlock_code();
     assert_eq!(unlock_server.refusal(HOME), Some(LockReason::Blocked));
 }
@@ -102,10 +102,10 @@ fn unlock_requests_and_clock_changes_do_not_reduce_offline_time() {
 fn allow_order_permits_one_repeatable_unlock_within_an_hour() {
     let mut unlock_server = UnlockServer::new();
     unlock_server.now.now_ms += 9 * DAY_MS;
-    unlock_server.order(ALLOW);
+    unlock_server.give_order(ALLOW);
     unlock_server.now.now_ms += HOUR_MS + 1;
     assert_eq!(unlock_server.refusal(&["new"]), Some(LockReason::OtherRouter));
-    unlock_server.order(ALLOW);
+    unlock_server.give_order(ALLOW);
     assert_eq!(unlock_server.refusal(&["new"]), None);
     unlock_server.attempt -= 1;
     assert_eq!([unlock_server.refusal(&["new"]), unlock_server.refusal(HOME)], [None, Some(LockReason::SilentTooLong)]);
@@ -120,7 +120,7 @@ fn allow_order_never_unlocks_a_clone_or_a_removed_or_code_only_server() {
         (UnlockDecisionFacts { open_within_ms: Some(0), ..now }, LockReason::UnlockCodeOnly),
     ] {
         let mut unlock_server = UnlockServer { now, ..UnlockServer::new() };
-        unlock_server.order(ALLOW);
+        unlock_server.give_order(ALLOW);
         assert_eq!(unlock_server.refusal(HOME), Some(refusal));
     }
 }
@@ -144,7 +144,7 @@ fn refusal_events_never_push_an_unlock_event_out_of_the_ledger() {
 #[test]
 fn block_does_not_apply_to_another_key_store_with_the_same_node_id() {
     let mut unlock_server = UnlockServer::new();
-    unlock_server.order(BLOCK);
+    unlock_server.give_order(BLOCK);
     let of_stolen = unlock_server.ledger.orders;
     unlock_server.ledger.adopt_logged_order([9; 32], UnlockOrder::default());
     unlock_server.ledger.merge_orders(of_stolen, START_MS);

@@ -126,7 +126,7 @@ impl ServerLocks {
 
     /// Whether the server of `node` may still hold old keys. Returns `None` if that server has no lock.
     pub(crate) fn may_hold_old_keys(&self, node: u64) -> Result<Option<bool>, ViewFault> {
-        Ok(lock::rows::lock(self.view(), NodeId(node))?.map(|row| row.lock.may_hold_old_keys))
+        Ok(lock::rows::server_lock(self.view(), NodeId(node))?.map(|row| row.lock.may_hold_old_keys))
     }
 
     pub(crate) fn identity(&self) -> Identity {

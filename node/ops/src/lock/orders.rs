@@ -5,7 +5,7 @@ use super::ledger::{UnlockEvent, UnlockLedger, UnlockOrders, UnlockedByThiefVerd
 use futures_util::future::join_all;
 use plantao_node_clinic::pipeline::{Error, node_actor};
 use plantao_node_rules::ops::lock::OrderLock;
-use plantao_node_rules::ops::lock::rows::lock;
+use plantao_node_rules::ops::lock::rows::server_lock;
 use plantao_node_rules::{Actor, Command, NodeId, ViewFault};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -111,7 +111,7 @@ impl ServerLocks {
     pub(super) async fn retry_unlogged_orders(&self) -> Result<(), Error> {
         for unit in self.shared.state_file.with_state(|book| Vec::from_iter(book.ledgers.keys().copied())) {
             let orders = self.unlock_orders_of(unit)?;
-            if lock(self.view(), unit)?.is_some_and(|row| row.order < orders.order) {
+            if server_lock(self.view(), unit)?.is_some_and(|row| row.order < orders.order) {
                 self.exchange_orders(&[unit], self.unlock_servers_of(unit)?.into_iter().collect()).await?;
                 self.propose_order(node_actor(&self.shared.parts.tls.identity()), unit, orders).await;
             }
@@ -171,10 +171,10 @@ impl ServerLocks {
 
     /// Returns the orders about `unit`, merged from this node's stored state and the replicated rows.
     pub(crate) fn unlock_orders_of(&self, unit: NodeId) -> Result<UnlockOrders, ViewFault> {
-        if let Some(row) = lock(self.view(), unit)? {
-            self.shared
-                .state_file
-                .with_state(|book| book.ledgers.entry(unit).or_default().adopt_logged_order(row.lock.key.0, row.order));
+        if let Some(row) = server_lock(self.view(), unit)? {
+            self.shared.state_file.with_state(|book| {
+                book.ledgers.entry(unit).or_default().adopt_logged_order(row.lock.key.to_bytes(), row.order)
+            });
         }
         Ok(self
             .shared
@@ -191,6 +191,6 @@ impl ServerLocks {
     }
 
     pub(super) fn unlock_servers_of(&self, unit: NodeId) -> Result<Vec<NodeId>, ViewFault> {
-        Ok(lock(self.view(), unit)?.map(|row| row.lock.unlock_servers).unwrap_or_default())
+        Ok(server_lock(self.view(), unit)?.map(|row| row.lock.unlock_servers).unwrap_or_default())
     }
 }

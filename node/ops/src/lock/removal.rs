@@ -40,7 +40,7 @@ pub(crate) fn removed_node_locked_at(view: &dyn View, node: NodeId) -> Result<Op
     Ok(ReplicatedFactTopic::LockConfirmed(node)
         .read(view)?
         .map(|(_, at)| at)
-        .filter(|at| is_removed(view, node.0) && Some(*at) > joined_at))
+        .filter(|at| is_removed(view, node.get()) && Some(*at) > joined_at))
 }
 
 /// The state that a node needs to shut down and confirm, once it has learned of its removal.
@@ -113,7 +113,7 @@ impl ServerLocks {
     async fn check_removal(&self) -> anyhow::Result<Option<RemovalShutdown>> {
         let parts = &self.shared.parts;
         let own = self.requests().node();
-        let is_well = self.are_rows_current() && !is_removed(self.view(), own.0);
+        let is_well = self.are_rows_current() && !is_removed(self.view(), own.get());
         let identity = parts.tls.identity();
         if is_well && self.shared.posted_key_generation.load(Ordering::Relaxed) == parts.tls.server().generation() {
             return Ok(None);
@@ -138,19 +138,19 @@ impl ServerLocks {
             return Ok(None);
         }
         let others = self.requests().consensus().status().members.into_iter();
-        let others = others.filter(|one| one.id != own.0 && !is_removed(self.view(), one.id));
+        let others = others.filter(|one| one.id != own.get() && !is_removed(self.view(), one.id));
         let members = others.map(|one| UnlockServerAddress {
             node: one.id,
             name: one.member.name,
             address: one.member.peer_address,
         });
-        let next_node = rows::cluster(self.view())?.map_or(u64::MAX, |cluster| cluster.next_node.0);
+        let next_node = rows::cluster(self.view())?.map_or(u64::MAX, |cluster| cluster.next_node.get());
         let farewell = RemovalShutdown { locks: self.clone(), tls, members: members.collect(), next_node };
         if ReplicatedFactTopic::FarewellKey(own).read(self.view())?.is_none() {
             // No member answers a node that was removed before it had posted its key, so its own rows must do.
             let status = self.requests().consensus().status();
-            let may_vote = status.member(own.0).is_some_and(|member| member.voter || status.is_membership_changing);
-            let has_left = is_removed(self.view(), own.0) && !may_vote;
+            let may_vote = status.member(own.get()).is_some_and(|member| member.voter || status.is_membership_changing);
+            let has_left = is_removed(self.view(), own.get()) && !may_vote;
             return Ok(has_left.then_some(RemovalShutdown { members: Vec::new(), ..farewell }));
         }
         let has_locked = false;
@@ -175,7 +175,7 @@ impl ServerLocks {
     pub(super) async fn answer_removal_query(&self, key: &[u8; 32], has_locked: bool) -> Result<Option<NodeId>, Error> {
         let status = self.requests().consensus().status();
         let has_left = |node: &NodeId| {
-            is_removed(self.view(), node.0) && !status.is_membership_changing && status.member(node.0).is_none()
+            is_removed(self.view(), node.get()) && !status.is_membership_changing && status.member(node.get()).is_none()
         };
         let node = self
             .removal_confirmation_keys()?

@@ -69,7 +69,7 @@ async fn list_server_locks(locks: &ServerLocks, stolen_ms: Option<i64>) -> Resul
 }
 
 fn lock_state(locks: &ServerLocks, unit: NodeId) -> Result<v1::LockState, Error> {
-    Ok(match locks.may_hold_old_keys(unit.0)? {
+    Ok(match locks.may_hold_old_keys(unit.get())? {
         None => v1::LockState::NotLocked,
         Some(true) => v1::LockState::OldKeysMayRemain,
         Some(false) => v1::LockState::Locked,
@@ -85,10 +85,10 @@ fn server_lock_to_wire(
     let left = node_left_at(view, unit)?;
     let rotated = exposure_ended_at(view)?;
     let plain = v1::ComputerLock {
-        node_id: unit.0,
+        node_id: unit.get(),
         name: locks.name_of(unit),
         state: lock_state(locks, unit)?.into(),
-        is_removed: is_removed(view, unit.0),
+        is_removed: is_removed(view, unit.get()),
         closed_ms: crate::lock::removed_node_locked_at(view, unit)?.map_or(0, |at| at.millis()),
         has_portable_router: ReplicatedFactTopic::PortableRouter(unit).read(view)?.is_some(),
         keys_replaced: left.is_some() && left <= rotated,
@@ -110,7 +110,7 @@ fn server_lock_to_wire(
         return Ok(plain);
     };
     let unlock_servers = unlock_servers.into_iter().map(|(node, answers)| v1::LockKeeper {
-        node_id: node.0,
+        node_id: node.get(),
         name: locks.name_of(node),
         answers,
     });

@@ -7,7 +7,7 @@ use anyhow::ensure;
 use plantao_messages::lock::{LockReason, mail};
 use plantao_net::time::signed_millis;
 use plantao_node_clinic::state_machine::is_removed;
-use plantao_node_rules::ops::lock::rows::lock;
+use plantao_node_rules::ops::lock::rows::server_lock;
 use plantao_node_rules::ops::notices::Notice;
 use plantao_node_rules::{ClusterTime, NodeId, ViewFault};
 use std::sync::PoisonError;
@@ -57,7 +57,7 @@ impl ServerLocks {
         let of_unit = self.shared.state_file.with_state(|state| state.deposits.get(&unit)?.open_within_ms);
         let within_ms =
             of_unit.into_iter().chain(self.shared.parts.settings.open_within_ms()).min().unwrap_or(UNLOCK_WITHIN_MS);
-        Ok(lock(self.view(), unit)?.filter(|row| !row.lock.unlock_servers.is_empty()).map(|_| within_ms))
+        Ok(server_lock(self.view(), unit)?.filter(|row| !row.lock.unlock_servers.is_empty()).map(|_| within_ms))
     }
 
     /// Destroys the secrets of units that were removed or no longer use this unlock server. Returns whether there were any.
@@ -66,7 +66,7 @@ impl ServerLocks {
         unwanted.retain(|unit, deposit| {
             let is_over =
                 || self.are_rows_current() && self.is_unlock_server_of(*unit, deposit).is_ok_and(|keeps| !keeps);
-            deposit.secret.is_some() && (is_removed(self.view(), unit.0) || is_over())
+            deposit.secret.is_some() && (is_removed(self.view(), unit.get()) || is_over())
         });
         self.shared.state_file.with_state(|state| {
             let same = state.deposits.iter_mut().filter(|(unit, deposit)| unwanted.get(unit) == Some(deposit));
@@ -76,9 +76,9 @@ impl ServerLocks {
     }
 
     fn is_unlock_server_of(&self, unit: NodeId, deposit: &DepositedUnlockSecret) -> anyhow::Result<bool> {
-        let row = lock(self.view(), unit)?;
+        let row = server_lock(self.view(), unit)?;
         Ok(row.is_some_and(|row| {
-            row.lock.key.0 == deposit.key && row.lock.unlock_servers.contains(&self.requests().node())
+            row.lock.key.to_bytes() == deposit.key && row.lock.unlock_servers.contains(&self.requests().node())
         }))
     }
 
@@ -150,7 +150,7 @@ impl ServerLocks {
         }
         let now = UnlockDecisionFacts {
             now_ms: self.now_ms(),
-            is_member: !is_removed(self.view(), unit.0) && self.requests().consensus().member(unit.0).is_some(),
+            is_member: !is_removed(self.view(), unit.get()) && self.requests().consensus().member(unit.get()).is_some(),
             is_running: answers.contains_key(&unit),
             open_within_ms: self.shared.parts.settings.open_within_ms(),
         };
@@ -177,7 +177,7 @@ impl ServerLocks {
         let (answer, is_new_event) = deciding.await?;
         if is_new_event {
             info!(
-                unit = unit.0,
+                unit = unit.get(),
                 refusal = answer.err().map(LockReason::wire_name),
                 "a locked server asked to be unlocked"
             );

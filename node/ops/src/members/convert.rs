@@ -17,7 +17,6 @@ use plantao_node_rules::{ClusterTime, Command, NodeId, Outcome, View, layout, ro
 use plantao_proto::admin::v1;
 use plantao_proto::refusal::refusal_status;
 use plantao_text::Phrase;
-use std::time::Duration;
 use tonic::{Code, Status};
 
 pub(crate) fn layout_version(view: &dyn View) -> Result<u32, Error> {
@@ -166,29 +165,29 @@ pub(crate) fn list_joined_nodes(
     let mut nodes = Vec::new();
     for (id, row) in rows::every_node(view)? {
         let decided = rows::desired_role(view, id)?;
-        let store = rows::store(view, id)?.filter(|store| store.retired_at.is_none());
-        let member = seen.member(id.0);
+        let store = rows::chunk_store(view, id)?.filter(|store| store.retired_at.is_none());
+        let member = seen.member(id.get());
         let address = peer_address(seen, id, &row.description);
         let about = row.description;
         nodes.push(v1::NodeStanding {
             closed_ms: crate::lock::removed_node_locked_at(view, id)?.map_or(0, |at| at.millis()),
-            node_id: id.0,
+            node_id: id.get(),
             name: about.name,
             site: about.site,
             country: about.country,
-            medium: crate::members::declared_medium(view, id.0)?,
+            medium: crate::members::declared_medium(view, id.get())?,
             peer_address: address,
             keyed: about.keyed,
             standing: role_to_wire(standings.get(&id).copied().unwrap_or(DesiredRole::Learner)),
             member: member.is_some(),
             voter: member.is_some_and(|member| member.voter),
-            lag_entries: seen.entries_behind(id.0),
+            lag_entries: seen.entries_behind(id.get()),
             lag_ms: member.and_then(|member| members.lag_time(member.matched?)).map(millis),
             last_contact_ms: member.and_then(|member| member.silent_for).map(millis),
             joined_ms: row.joined_at.millis(),
             decided_ms: decided.as_ref().map_or(0, |row| row.changed_at.millis()),
             decided_by: decided.as_ref().map(|row| row.by.as_bytes().to_vec().into()).unwrap_or_default(),
-            replaces_node_id: decided.as_ref().and_then(|row| row.replaces).map_or(0, |node| node.0),
+            replaces_node_id: decided.as_ref().and_then(|row| row.replaces).map_or(0, |node| node.get()),
             reason: decided.map(|row| row.reason).unwrap_or_default(),
             expected_chunks: store.as_ref().map_or(0, |store| store.expected.chunks),
             received_chunks: store.as_ref().map_or(0, |store| store.received.chunks),

@@ -83,7 +83,7 @@ impl Departures {
             }
             // A node that has been silent since it began to leave cannot supply files, so the cluster does not wait for it.
             let leaving_for = u64::try_from(consensus.cluster_time().millis() - since.millis()).unwrap_or(0);
-            let is_lost = silence(node.0) >= LOST_AFTER.max(Duration::from_millis(leaving_for));
+            let is_lost = silence(node.get()) >= LOST_AFTER.max(Duration::from_millis(leaving_for));
             let files = FilesOnLeavingNodes {
                 reliance,
                 urgency: if is_lost { RemovalUrgency::AtOnce } else { RemovalUrgency::AfterCopying },

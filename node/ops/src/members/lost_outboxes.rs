@@ -79,7 +79,7 @@ impl LostOutboxWatcher {
             let period = Interval { start: start.max(row.joined_at).max(since), end };
             if period.start < period.end && !OutboxRequests::new(&requests).is_lost_outbox_reported(node)? {
                 OutboxRequests::new(&requests).report_lost_outbox(&self.identity, node, unit, period).await?;
-                info!(node = node.0, "an unresponsive node has left the cluster; its provisional work may be lost");
+                info!(node = node.get(), "an unresponsive node has left the cluster; its provisional work may be lost");
             }
         }
         Ok(())
@@ -90,8 +90,8 @@ impl LostOutboxWatcher {
     fn record_leader_contact(&mut self, leader: u64, node: NodeId) {
         let consensus = self.requests.consensus();
         let links = links::known_links(consensus, &consensus.status());
-        let contact = match links.iter().find(|link| (link.from, link.to) == (leader, node.0)) {
-            _ if node.0 == leader => LastMemberContact::Responding,
+        let contact = match links.iter().find(|link| (link.from, link.to) == (leader, node.get())) {
+            _ if node.get() == leader => LastMemberContact::Responding,
             Some(link) if link.reachable => LastMemberContact::Responding,
             Some(link) => {
                 let since = subtract_duration(consensus.cluster_time(), link.state_age);
@@ -111,7 +111,7 @@ impl LostOutboxWatcher {
         let view = &**self.requests.state();
         let (DepartureKind::Removed(end) | DepartureKind::LeftOutByRecovery(end)) = departure;
         // This row survives restarts, but exists only in a cluster that sends e-mail.
-        let incident = rows::incident(view, &format!("silent-{}", node.0))?;
+        let incident = rows::incident(view, &format!("silent-{}", node.get()))?;
         let incident = incident.filter(|one| one.since < end && one.ended.is_none_or(|ended| ended >= end));
         let reported = incident.as_ref().map(|one| one.since);
         let since = match (departure, self.contacts.get(&node)) {

@@ -31,12 +31,12 @@ use plantao_node_rules::{NodeId, View, ViewFault, rows};
 
 /// Returns a node's current peer address. Raft's membership follows a node that moves; its row keeps the original address.
 pub fn peer_address(status: &RaftStatus, node: NodeId, joined: &NodeDescription) -> String {
-    let member = status.member(node.0).map(|member| &member.member.peer_address);
+    let member = status.member(node.get()).map(|member| &member.member.peer_address);
     member.unwrap_or(&joined.peer_address).clone()
 }
 
 /// Returns the kind of disk that a node has declared last. It declares one when it joins, and again with its image directory.
 pub(crate) fn declared_medium(view: &dyn View, node: u64) -> Result<String, ViewFault> {
-    let registered = rows::store(view, NodeId(node))?.map(|store| store.medium);
+    let registered = rows::chunk_store(view, NodeId(node))?.map(|store| store.medium);
     Ok(registered.or(rows::node(view, NodeId(node))?.map(|row| row.description.medium)).unwrap_or_default())
 }

@@ -45,14 +45,14 @@ pub(super) fn read_desired_membership(
         let is_by_node = |by: ActorId| standings.keys().any(|node| actor_of(*node) == by);
         let desired = DesiredMember {
             role,
-            replaces: decided.as_ref().and_then(|row| row.replaces).map(|node| node.0),
+            replaces: decided.as_ref().and_then(|row| row.replaces).map(|node| node.get()),
             member: Member { name: about.name, peer_address: about.peer_address, keyed: about.keyed },
             site: about.site,
             is_by_operator: role == DesiredRole::Learner && decided.is_some_and(|row| !is_by_node(row.by)),
             role_after_replacement,
             departure: departure_of(id),
         };
-        wanted.insert(id.0, desired);
+        wanted.insert(id.get(), desired);
     }
     Ok(wanted)
 }
@@ -253,7 +253,7 @@ const fn role_change(node: u64, to: DesiredRole) -> MemberChange {
 fn wait_reason_for(desired: &DesiredMembership, status: &RaftStatus, changes: &[MemberChange]) -> WaitReason {
     let removed = changes.iter().find(|change| change.to == DesiredRole::Removed);
     let files = removed
-        .map_or(Some(FilesOnLeavingNodes::default()), |change| Some(desired.get(&change.node.0)?.departure?.files));
+        .map_or(Some(FilesOnLeavingNodes::default()), |change| Some(desired.get(&change.node.get())?.departure?.files));
     match files.map(|files| check_membership_change(desired, status, changes, files)) {
         Some(Ok(verdict)) if verdict.awaited_files == 0 => WaitReason::Next,
         Some(Ok(verdict)) => WaitReason::Copying { files: verdict.awaited_files },
@@ -331,7 +331,7 @@ fn find_vote_to_move(
         for (new, want) in desired.iter().filter(|_| is_silent || crowding_now > 0) {
             let is_free = want.role == DesiredRole::Learner && promotion_wait_reason(status, *new) == WaitReason::Next;
             if is_free
-                && replacement_policy.node_in_maintenance.is_none_or(|node| ![old.id, *new].contains(&node.0))
+                && replacement_policy.node_in_maintenance.is_none_or(|node| ![old.id, *new].contains(&node.get()))
                 && (want.member.keyed || may_be_off_site)
                 && let Some(votes) =
                     crowding(&[role_change(*new, DesiredRole::Voter), role_change(old.id, DesiredRole::Learner)])

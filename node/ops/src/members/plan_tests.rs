@@ -96,7 +96,7 @@ fn file_count(id: u64, unsafe_files: u64, lost_files: u64, urgency: RemovalUrgen
     Some(Departure { files, release: ReleaseMember { node: NodeId(id), version: 1, received: Default::default() } })
 }
 
-fn step(roles: &[DesiredRole], nodes: &[Peer]) -> (Option<MembershipStep>, Vec<(u64, WaitReason)>) {
+fn next_step_and_waits(roles: &[DesiredRole], nodes: &[Peer]) -> (Option<MembershipStep>, Vec<(u64, WaitReason)>) {
     let plan = plan_membership(&desired_membership(roles), &leader_status(nodes), NEVER);
     (plan.next, plan.pending.iter().map(|pending| (pending.node, pending.wait)).collect())
 }
@@ -109,41 +109,47 @@ const FIVE: [Peer; 5] = [Peer::voter(1), Peer::voter(2), Peer::voter(3), Peer::l
 
 #[test]
 fn plan_takes_one_step_at_a_time_and_none_once_membership_matches() {
-    assert_eq!(step(&[V, V, V, L, L], &FIVE), (None, vec![]));
+    assert_eq!(next_step_and_waits(&[V, V, V, L, L], &FIVE), (None, vec![]));
     assert_eq!(
-        step(&[V, V, V, V, V], &FIVE),
+        next_step_and_waits(&[V, V, V, V, V], &FIVE),
         (Some(MembershipStep::Promote { node: 4 }), vec![(4, WaitReason::Next), (5, WaitReason::Later)])
     );
     let add = MembershipStep::Add { node: 6, member: member(6) };
-    assert_eq!(step(&[V, V, V, L, L, V], &FIVE), (Some(add), vec![(6, WaitReason::Next)]));
+    assert_eq!(next_step_and_waits(&[V, V, V, L, L, V], &FIVE), (Some(add), vec![(6, WaitReason::Next)]));
     let mut changing = leader_status(&FIVE);
     changing.is_membership_changing = true;
     assert_eq!(plan_membership(&desired_membership(&[V, V, V, V, V]), &changing, NEVER).next, None);
-    assert_eq!(step(&[V, V, V, L, R], &FIVE), (Some(MembershipStep::Remove { node: 5 }), vec![(5, WaitReason::Next)]));
-    assert_eq!(step(&[V, V, V, L, R], &FIVE[..4]), (None, vec![]), "gone");
+    assert_eq!(
+        next_step_and_waits(&[V, V, V, L, R], &FIVE),
+        (Some(MembershipStep::Remove { node: 5 }), vec![(5, WaitReason::Next)])
+    );
+    assert_eq!(next_step_and_waits(&[V, V, V, L, R], &FIVE[..4]), (None, vec![]), "gone");
 }
 
 #[test]
 fn promotion_and_demotion_happen_in_one_joint_change() {
-    let (next, pending) = step(&[V, V, R, V, L], &FIVE);
+    let (next, pending) = next_step_and_waits(&[V, V, R, V, L], &FIVE);
     assert_eq!(next, Some(MembershipStep::Swap { promoted: 4, demoted: 3 }));
     assert_eq!(pending, [(4, WaitReason::Next), (3, WaitReason::Next)]);
     // No voter is demoted before its successor can be promoted.
     let mut lagging = FIVE;
     lagging[3].lag = 5_000;
     assert_eq!(
-        step(&[V, V, R, V, L], &lagging),
+        next_step_and_waits(&[V, V, R, V, L], &lagging),
         (None, vec![(4, WaitReason::CatchingUp { lag: 5_000 }), (3, WaitReason::Later)])
     );
     lagging[3] = Peer::learner(4).silent();
-    assert_eq!(step(&[V, V, R, V, L], &lagging), (None, vec![(4, WaitReason::Silent), (3, WaitReason::Later)]));
+    assert_eq!(
+        next_step_and_waits(&[V, V, R, V, L], &lagging),
+        (None, vec![(4, WaitReason::Silent), (3, WaitReason::Later)])
+    );
 }
 
 #[test]
 fn no_demotion_if_the_remaining_voters_lack_a_responding_majority() {
     let five = [Peer::voter(1), Peer::voter(2), Peer::voter(3).silent(), Peer::voter(4).silent(), Peer::voter(5)];
     // Without node 5, only two of the voters 1 to 4 respond.
-    assert_eq!(step(&[V, V, V, V, L], &five), (None, vec![(5, WaitReason::Unsafe)]));
+    assert_eq!(next_step_and_waits(&[V, V, V, V, L], &five), (None, vec![(5, WaitReason::Unsafe)]));
     // Silent voters may be demoted, starting with the first.
     assert_eq!(next_step(&[V, V, L, L, V], &five), Some(MembershipStep::Demote { node: 3 }));
     let two = [Peer::voter(1), Peer::voter(2).silent(), Peer::learner(3)];
@@ -154,14 +160,17 @@ fn no_demotion_if_the_remaining_voters_lack_a_responding_majority() {
 fn departing_leader_hands_over_to_a_remaining_voter() {
     let hand_over = |to: &[u64]| Some(MembershipStep::HandOver { to: to.iter().copied().collect() });
     assert_eq!(next_step(&[R, V, V, V, L], &FIVE), hand_over(&[2, 3]));
-    assert_eq!(step(&[L, V, V], &FIVE[..3]), (hand_over(&[2, 3]), vec![(1, WaitReason::Next)]));
+    assert_eq!(next_step_and_waits(&[L, V, V], &FIVE[..3]), (hand_over(&[2, 3]), vec![(1, WaitReason::Next)]));
     let mut behind = FIVE;
     (behind[1].lag, behind[2].lag) = (5_000, 5_000);
-    assert_eq!(step(&[R, V, V], &behind[..3]), (None, vec![(1, WaitReason::NoSuccessor)]));
+    assert_eq!(next_step_and_waits(&[R, V, V], &behind[..3]), (None, vec![(1, WaitReason::NoSuccessor)]));
     // The leader was elected while it was being demoted.
     let without_vote = [Peer::learner(1), Peer::voter(2), Peer::voter(3).silent(), Peer::voter(4)];
     for role in [L, R] {
-        assert_eq!(step(&[role, V, V, V], &without_vote), (hand_over(&[2, 4]), vec![(1, WaitReason::Next)]));
+        assert_eq!(
+            next_step_and_waits(&[role, V, V, V], &without_vote),
+            (hand_over(&[2, 4]), vec![(1, WaitReason::Next)])
+        );
     }
     assert_eq!(next_step(&[V, V, V, V], &without_vote), Some(MembershipStep::Promote { node: 1 }));
     // Other voters are demoted before the leader.
@@ -377,7 +386,7 @@ fn silent_voter_is_not_replaced_during_a_pause_or_maintenance() {
 struct Rng(u64);
 
 impl Rng {
-    fn below(&mut self, end: usize) -> usize {
+    fn number_below(&mut self, end: usize) -> usize {
         // splitmix64
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (self.0 ^ self.0 >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -386,7 +395,7 @@ impl Rng {
     }
 
     fn take(&mut self, from: &mut Vec<u64>, count: usize) -> BTreeSet<u64> {
-        (0..count).map(|_| from.swap_remove(self.below(from.len()))).collect()
+        (0..count).map(|_| from.swap_remove(self.number_below(from.len()))).collect()
     }
 }
 
@@ -404,13 +413,13 @@ impl SimulatedCluster {
 
     fn new(numbers: &mut Rng, is_healthy: bool) -> Self {
         let mut free: Vec<u64> = (1..=Self::NODES).collect();
-        let count = 3 + 2 * numbers.below(3);
+        let count = 3 + 2 * numbers.number_below(3);
         let voters = numbers.take(&mut free, count);
         let new = numbers.take(&mut free, 10);
         let members = (1..=Self::NODES).filter(|id| !new.contains(id)).map(|id| (id, voters.contains(&id))).collect();
         let mut free: Vec<u64> = (1..=Self::NODES).collect();
         let removed = numbers.take(&mut free, 12);
-        let count = 3 + numbers.below(5);
+        let count = 3 + numbers.number_below(5);
         let vote = numbers.take(&mut free, count);
         let replacing = numbers.take(&mut free, 3);
         let mut replaced: Vec<u64> = vote.iter().chain(&free).copied().collect();
@@ -425,14 +434,14 @@ impl SimulatedCluster {
             })
             .collect();
         for id in replacing {
-            let old = replaced.swap_remove(numbers.below(replaced.len()));
+            let old = replaced.swap_remove(numbers.number_below(replaced.len()));
             wanted.get_mut(&id).unwrap().replaces = Some(old);
         }
         let leader = *voters.first().unwrap();
         let mut silent = BTreeSet::new();
         if !is_healthy {
             let mut others: Vec<u64> = voters.iter().copied().filter(|id| *id != leader).collect();
-            let count = numbers.below(voters.len() / 2 + 1);
+            let count = numbers.number_below(voters.len() / 2 + 1);
             silent = numbers.take(&mut others, count);
             let mut learners: Vec<u64> = (1..=Self::NODES).filter(|id| !voters.contains(id)).collect();
             silent.extend(numbers.take(&mut learners, 10));
@@ -457,7 +466,7 @@ impl SimulatedCluster {
     /// Simulates an election, because another responding voter may become the leader at any time.
     fn elect(&mut self, among: &BTreeSet<u64>, numbers: &mut Rng) {
         let able: Vec<u64> = among.iter().copied().filter(|id| !self.silent.contains(id)).collect();
-        self.leader = able[numbers.below(able.len())];
+        self.leader = able[numbers.number_below(able.len())];
     }
 
     fn apply_step(&mut self, step: MembershipStep, numbers: &mut Rng) {
@@ -499,7 +508,7 @@ fn every_intermediate_membership_of_fifty_nodes_is_safe() {
             SilentVoterReplacement { after: (seed % 4 == 3).then_some(SECOND * 30), leading_for: SECOND, ..NEVER };
         let mut steps = 0;
         loop {
-            if numbers.below(4) == 0 {
+            if numbers.number_below(4) == 0 {
                 cluster.elect(&cluster.voters(), numbers);
             }
             let MembershipPlan { next: Some(step), .. } =

@@ -291,7 +291,7 @@ impl MembershipReconciler {
                         .map_err(Error::from)? => {}
             MembershipStep::Release(release) => {
                 self.propose(Command::ReleaseMember(release)).await?;
-                info!(node = release.node.0, "no file relies on a node that is leaving, so it is removed");
+                info!(node = release.node.get(), "no file relies on a node that is leaving, so it is removed");
             }
         }
         Ok(())

@@ -109,7 +109,7 @@ pub(super) fn check_membership_change(
     changes: &[MemberChange],
     FilesOnLeavingNodes { reliance, urgency }: FilesOnLeavingNodes,
 ) -> Result<MembershipChangeEffect, MembershipRefusal> {
-    let change_of = |id: u64| changes.iter().rfind(|change| change.node.0 == id).map(|change| change.to);
+    let change_of = |id: u64| changes.iter().rfind(|change| change.node.get() == id).map(|change| change.to);
     let (mut had, mut voters) = (BTreeSet::new(), BTreeSet::new());
     for (id, want) in wanted {
         had.extend((want.role == DesiredRole::Voter).then_some(*id));

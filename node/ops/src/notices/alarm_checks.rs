@@ -93,7 +93,7 @@ impl Notices {
                     .status()
                     .members
                     .into_iter()
-                    .filter(|one| one.id < self.requests.node().0);
+                    .filter(|one| one.id < self.requests.node().get());
                 sleep(earlier.map(|_| NODE_STAGGER).sum()).await;
                 let probed = Box::pin(smtp::probe_mail_server(&mail, self.identity.cluster().as_str())).await;
                 let outcome = probed.err().map_or(MailAttempt::Accepted, |unsent| {
@@ -174,7 +174,7 @@ pub(crate) fn monitor_origin(url: &str) -> Option<String> {
 }
 
 async fn call_monitor_url(url: &str) -> anyhow::Result<()> {
-    let mut answer = transport::http::client(CALL_TIME_MAX).build()?.get(url).send().await?;
+    let mut answer = transport::http::client_builder(CALL_TIME_MAX).build()?.get(url).send().await?;
     ensure!(answer.status().is_success());
     // healthchecks.io refuses an unknown check with status 200 and "OK (not found)".
     ensure!(!answer.chunk().await?.is_some_and(|body| body.starts_with(b"OK (")));

@@ -213,7 +213,7 @@ mod tests {
     }
 
     /// Makes every attempt that is due, and returns them. `answer` gives `None` for one that hangs.
-    fn round(
+    fn run_due_attempts(
         attempts: &mut DeliverySchedule,
         outbox: &[Notice],
         now: Instant,
@@ -248,19 +248,19 @@ mod tests {
     #[test]
     fn full_mailbox_is_retried_for_five_days_without_delaying_others() {
         let (mut attempts, now, outbox) = (DeliverySchedule::default(), Instant::now(), [notice("a"), notice("b")]);
-        assert_eq!(round(&mut attempts, &outbox, now, only_ti(FULL)), ["a ti", "a dona", "b ti", "b dona"]);
-        assert_eq!(round(&mut attempts, &outbox, now + PAUSE / 2, only_ti(FULL)), [""; 0]);
+        assert_eq!(run_due_attempts(&mut attempts, &outbox, now, only_ti(FULL)), ["a ti", "a dona", "b ti", "b dona"]);
+        assert_eq!(run_due_attempts(&mut attempts, &outbox, now + PAUSE / 2, only_ti(FULL)), [""; 0]);
         assert!(!is_done(&attempts, &outbox[0], 0) && is_done(&attempts, &outbox[0], GIVE_UP_AFTER_MS + 1));
-        assert_eq!(round(&mut attempts, &outbox, now + PAUSE, |_| Some(Ok(()))), ["a ti", "b ti"]);
+        assert_eq!(run_due_attempts(&mut attempts, &outbox, now + PAUSE, |_| Some(Ok(()))), ["a ti", "b ti"]);
         assert!(outbox.iter().all(|notice| is_done(&attempts, notice, 0)));
     }
 
     #[test]
     fn permanently_refused_recipient_is_dropped_only_if_another_accepts() {
         let (mut attempts, now, outbox) = (DeliverySchedule::default(), Instant::now(), [notice("a")]);
-        round(&mut attempts, &outbox, now, |_| Some(Err(CLOSED)));
+        run_due_attempts(&mut attempts, &outbox, now, |_| Some(Err(CLOSED)));
         assert!(!is_done(&attempts, &outbox[0], GIVE_UP_AFTER_MS + 1));
-        round(&mut attempts, &outbox, now + PAUSE, only_ti(CLOSED));
+        run_due_attempts(&mut attempts, &outbox, now + PAUSE, only_ti(CLOSED));
         assert!(is_done(&attempts, &outbox[0], 0));
     }
 
@@ -268,16 +268,19 @@ mod tests {
     fn slow_attempt_does_not_block_later_notices() {
         let (mut attempts, now, outbox) = (DeliverySchedule::default(), Instant::now(), [notice("a"), notice("b")]);
         let answer = |name: &str| (name != "a ti").then_some(Ok(()));
-        assert_eq!(round(&mut attempts, &outbox, now, answer), ["a ti", "a dona", "b dona"]);
-        assert_eq!(round(&mut attempts, &outbox, now + 10 * PAUSE, answer), ["b ti"]);
+        assert_eq!(run_due_attempts(&mut attempts, &outbox, now, answer), ["a ti", "a dona", "b dona"]);
+        assert_eq!(run_due_attempts(&mut attempts, &outbox, now + 10 * PAUSE, answer), ["b ti"]);
     }
 
     #[test]
     fn unreachable_mail_server_is_retried_with_oldest_notice_first() {
         let (mut attempts, now, outbox) = (DeliverySchedule::default(), Instant::now(), [notice("a"), notice("b")]);
-        assert_eq!(round(&mut attempts, &outbox[..1], now, |_| Some(Err(SERVER_DOWN))), ["a ti", "a dona"]);
-        assert_eq!(round(&mut attempts, &outbox, now, |_| Some(Err(SERVER_DOWN))), ["a ti", "a dona"]);
-        assert_eq!(round(&mut attempts, &outbox, now + PAUSE, |_| Some(Ok(()))), ["a ti", "a dona", "b ti", "b dona"]);
+        assert_eq!(run_due_attempts(&mut attempts, &outbox[..1], now, |_| Some(Err(SERVER_DOWN))), ["a ti", "a dona"]);
+        assert_eq!(run_due_attempts(&mut attempts, &outbox, now, |_| Some(Err(SERVER_DOWN))), ["a ti", "a dona"]);
+        assert_eq!(
+            run_due_attempts(&mut attempts, &outbox, now + PAUSE, |_| Some(Ok(()))),
+            ["a ti", "a dona", "b ti", "b dona"]
+        );
     }
 
     #[test]
@@ -286,7 +289,7 @@ mod tests {
         for (refusal, is_dropped) in [(SERVER_DOWN, false), (CLOSED, false), (BAD_LOGIN, true)] {
             let mut attempts = DeliverySchedule::default();
             let answer = |name: &str| Some(if name.starts_with('a') { Err(refusal) } else { Ok(()) });
-            round(&mut attempts, &outbox, Instant::now(), answer);
+            run_due_attempts(&mut attempts, &outbox, Instant::now(), answer);
             assert_eq!([is_done(&attempts, &outbox[0], 0), is_done(&attempts, &outbox[1], 0)], [is_dropped, true]);
         }
     }

@@ -104,7 +104,9 @@ impl Notices {
         let is_unit = |node| rows::effective_served_unit(self.requests.view(), node);
         let all = match (topic.split('-').next(), super::nodes_of_topic(topic).next().map(NodeId)) {
             // A node that the cluster confirms has another fault, and does not work provisionally.
-            (Some("silent"), Some(node)) if self.claims.has_majority_confirmed_read(node.0) => return Ok(String::new()),
+            (Some("silent"), Some(node)) if self.claims.has_majority_confirmed_read(node.get()) => {
+                return Ok(String::new());
+            }
             (Some("silent"), Some(node)) => deadlines.silent_unit_deadlines(PtBr, node, since)?,
             (Some("alone"), Some(node)) if is_unit(node)?.is_none() => deadlines.all_silent_unit_deadlines(PtBr)?,
             // It may not take provisional work yet.

@@ -91,26 +91,30 @@ mod tests {
         mails
     }
 
-    fn down(is_down: bool) -> TopicHealth {
+    fn health_if_down(is_down: bool) -> TopicHealth {
         if is_down { TopicHealth::Trouble(Duration::ZERO) } else { TopicHealth::Healthy }
     }
 
     #[test]
     fn flapping_link_sends_one_alarm_and_one_all_clear() {
-        assert_eq!(mail_times(|second| down(second < 680 && second % 34 < 30)), [49, 721]);
-        assert_eq!(mail_times(|second| down(second < 3_000 && second % 150 < 30)), [165, 3_120]);
+        assert_eq!(mail_times(|second| health_if_down(second < 680 && second % 34 < 30)), [49, 721]);
+        assert_eq!(mail_times(|second| health_if_down(second < 3_000 && second % 150 < 30)), [165, 3_120]);
     }
 
     #[test]
     fn short_outages_and_resolved_incidents_do_not_count_towards_an_alarm() {
-        assert_eq!(mail_times(|second| down(second % 900 < 30)), [0; 0]);
-        assert_eq!(mail_times(|second| down(second < 100 || (200..210).contains(&second))), [45, 145]);
+        assert_eq!(mail_times(|second| health_if_down(second % 900 < 30)), [0; 0]);
+        assert_eq!(mail_times(|second| health_if_down(second < 100 || (200..210).contains(&second))), [45, 145]);
     }
 
     #[test]
     fn muted_observation_does_not_end_an_incident() {
         assert_eq!(
-            mail_times(|second| if (100..1_000).contains(&second) { TopicHealth::Muted } else { down(second < 100) }),
+            mail_times(|second| if (100..1_000).contains(&second) {
+                TopicHealth::Muted
+            } else {
+                health_if_down(second < 100)
+            }),
             [45, 1_045]
         );
     }

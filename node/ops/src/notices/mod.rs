@@ -175,7 +175,7 @@ impl Notices {
         ReplicatedFactTopic::OutboxTimeLimit(node).post(term, requests, &self.identity).await?;
         let (posted, _) = ReplicatedFactTopic::WebAppAddress(node).read(requests.view())?.unwrap_or_default();
         let former = posted.split(' ').next().unwrap_or_default();
-        let Some(address) = self.web_apps.own_address(node.0).filter(|address| address != former) else {
+        let Some(address) = self.web_apps.own_address(node.get()).filter(|address| address != former) else {
             return Ok(());
         };
         ReplicatedFactTopic::WebAppAddress(node)

@@ -74,7 +74,7 @@ impl<'a> ProblemScan<'a> {
             None => {}
         }
         if let Some(node) = policy.node_in_maintenance(notices.now()) {
-            scan.mute_topics_of_offline_node(node.0);
+            scan.mute_topics_of_offline_node(node.get());
         }
         Ok(scan)
     }

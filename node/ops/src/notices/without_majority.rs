@@ -116,7 +116,7 @@ fn problem_to_report(notices: &Notices, lasting: Duration) -> Result<Option<Prob
     let status = notices.requests.consensus().status();
     let (silent, reached): (Vec<_>, Vec<_>) =
         status.members.iter().partition(|one| consensus.reachability().silent_for(one.id).is_some());
-    let maintained = notices.requests.leadership_policy()?.node_in_maintenance(notices.now()).map(|node| node.0);
+    let maintained = notices.requests.leadership_policy()?.node_in_maintenance(notices.now()).map(|node| node.get());
     // A unit under maintenance expects to be cut off, for example while its router is replaced.
     if matches!(reached[..], [own] if own.member.keyed && maintained == Some(own.id)) {
         return Ok(None);

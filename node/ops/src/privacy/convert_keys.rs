@@ -33,9 +33,9 @@ pub(super) fn key_status(requests: &Requests) -> ApiResult<v1::Keys> {
     let mut units = Vec::new();
     for node in layout::members_with_root_key(view)? {
         units.push(v1::KeyHolder {
-            node_id: node.0,
+            node_id: node.get(),
             name: node_name(view, node)?,
-            answers: links::is_reachable(consensus, node.0),
+            answers: links::is_reachable(consensus, node.get()),
             has_new_root: newest.is_some() && rows::newest_root_key_of(view, node)? == newest,
         });
     }

@@ -44,11 +44,11 @@ impl rpc::public::PageProcessService for ProcessControl {
         request: Request<ReportProcessRequest>,
     ) -> Result<Response<ReportProcessResponse>, Status> {
         let caller = peer_identity(&request)?.identity.clone();
-        if caller.kind() != Some(ClientRole::Web) {
+        if caller.role() != Some(ClientRole::Web) {
             return Err(error_to_status(&Error::Denied));
         }
         let mut answer = self.record_report(request.into_inner());
-        if crate::signals::web_apps::is_web_app_of_node(&caller.to_string(), self.requests.node().0) {
+        if crate::signals::web_apps::is_web_app_of_node(&caller.to_string(), self.requests.node().get()) {
             answer.settings.extend(self.web_settings.borrow().clone());
         }
         Ok(Response::new(answer))

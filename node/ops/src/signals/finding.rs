@@ -202,7 +202,7 @@ pub(crate) struct Finding {
 
 impl Finding {
     fn new(kind: &'static FindingKind, values: &[&dyn Display]) -> Self {
-        let values = values.iter().map(Text::of).collect();
+        let values = values.iter().map(Text::from_display).collect();
         let severity = kind.severity;
         Self { kind, values, severity, node: 0, subject: String::new(), lasting: Duration::ZERO, is_hidden: false }
     }

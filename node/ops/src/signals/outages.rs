@@ -173,7 +173,7 @@ impl OutageTracker {
         let status = self.requests.consensus().status();
         let voters = status.members.iter().filter(|member| member.voter).count();
         let majority =
-            u32::try_from(voters / 2 + 1).ok().filter(|_| status.member(node.0).is_some_and(|own| own.voter));
+            u32::try_from(voters / 2 + 1).ok().filter(|_| status.member(node.get()).is_some_and(|own| own.voter));
         (start < subtract_duration(end, OUTAGE_MIN)).then_some(Outage {
             node,
             during: Interval { start, end },

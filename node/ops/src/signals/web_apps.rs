@@ -104,24 +104,24 @@ impl WebAppMonitor {
 
     /// Notes a call of the web app at `address`, which showed a certificate for `identity`.
     pub(crate) fn record_call(&self, address: &str, identity: &str) {
-        self.known().record_call(address, identity);
+        self.known_apps().record_call(address, identity);
     }
 
     pub(crate) fn record_address_report(&self, report: ReportAddressRequest) {
-        if let Some(web_app) = self.known().web_apps.get_mut(&report.page_address) {
+        if let Some(web_app) = self.known_apps().web_apps.get_mut(&report.page_address) {
             (web_app.report, web_app.unreported) = (Some(report), Duration::ZERO);
         }
     }
 
     pub(crate) fn record_start_check(&self, address: &str, would_not_start: bool) {
-        if let Some(web_app) = self.known().web_apps.get_mut(address) {
+        if let Some(web_app) = self.known_apps().web_apps.get_mut(address) {
             web_app.would_not_start = would_not_start;
         }
     }
 
     /// Returns the addresses of the web apps that run, and would not start again.
     pub(crate) fn unstartable_addresses(&self) -> Vec<String> {
-        let known = self.known();
+        let known = self.known_apps();
         let failing = known
             .web_apps
             .iter()
@@ -130,7 +130,7 @@ impl WebAppMonitor {
     }
 
     pub(crate) fn reachability(&self) -> Vec<(String, Reachability)> {
-        let known = self.known();
+        let known = self.known_apps();
         known
             .web_apps
             .iter()
@@ -139,23 +139,23 @@ impl WebAppMonitor {
     }
 
     pub(crate) fn silence_max(&self) -> Duration {
-        self.known().silence_max
+        self.known_apps().silence_max
     }
 
     /// Returns a hash of the address and the root certificate of the web app of this node's own unit.
     pub(crate) fn own_web_app_fingerprint(&self, node: u64) -> Option<u64> {
-        let known = self.known();
+        let known = self.known_apps();
         Some(known.web_apps.get(&known.own_address(node)?)?.report.as_ref()?.page_mark)
     }
 
     /// Returns the state of each web app, by address.
     pub(crate) fn states(&self) -> Vec<(String, WebAppState)> {
-        self.known().states()
+        self.known_apps().states()
     }
 
     /// The address of the web app of this node's own unit.
     pub(crate) fn own_address(&self, node: u64) -> Option<String> {
-        self.known().own_address(node)
+        self.known_apps().own_address(node)
     }
 
     /// The addresses of the web apps that are down.
@@ -167,11 +167,11 @@ impl WebAppMonitor {
     /// Returns when each web app that is running has called again, and has had time to act on the answer.
     pub(crate) async fn wait_for_web_app_calls(&self) {
         let (before, running) = {
-            let known = self.known();
+            let known = self.known_apps();
             (known.calls, known.states())
         };
         for (address, _) in running.iter().filter(|(_, state)| *state == WebAppState::Calling) {
-            while self.known().web_apps.get(address).is_some_and(|web_app| web_app.last_call <= before) {
+            while self.known_apps().web_apps.get(address).is_some_and(|web_app| web_app.last_call <= before) {
                 sleep(TICK).await;
             }
         }
@@ -180,9 +180,9 @@ impl WebAppMonitor {
 
     /// Forgets the web apps that do not call, and returns their addresses.
     pub(crate) async fn forget_silent(&self) -> anyhow::Result<Vec<String>> {
-        let before = self.known().calls;
+        let before = self.known_apps().calls;
         sleep(CALLS_WITHIN).await;
-        let retired = self.known().forget_silent(before);
+        let retired = self.known_apps().forget_silent(before);
         self.save().await?;
         retired.iter().for_each(|address| info!(address, "an operator retired a page"));
         Ok(retired)
@@ -191,7 +191,7 @@ impl WebAppMonitor {
     pub(crate) async fn run(&self) {
         loop {
             sleep(TICK).await;
-            self.known().tick();
+            self.known_apps().tick();
             metrics::gauge!(PAGES_SILENT)
                 .set(f64::from(u32::try_from(self.silent_addresses().len()).unwrap_or(u32::MAX)));
             // Other tasks report a failing disk, and the next tick tries again.
@@ -203,7 +203,7 @@ impl WebAppMonitor {
         let this = self.clone();
         let write = move || {
             let mut saved = this.saved.lock().unwrap_or_else(PoisonError::into_inner);
-            let text = this.known().to_file_text();
+            let text = this.known_apps().to_file_text();
             if text != *saved {
                 write_durably(&this.file, text.as_bytes())?;
                 *saved = text;
@@ -213,7 +213,7 @@ impl WebAppMonitor {
         work::blocking(write).await?
     }
 
-    fn known(&self) -> MutexGuard<'_, KnownWebApps> {
+    fn known_apps(&self) -> MutexGuard<'_, KnownWebApps> {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -42,7 +42,7 @@ async fn restart_delay_of_a_failing_task_grows_up_to_one_minute() {
         }
         let failed: Vec<(Task, u64)> = report.recent_failures().iter().map(|(task, of)| (*task, of.times)).collect();
         assert_eq!(failed, [(Task::Tls, 9)]);
-        assert!(is_pending(report.fatal()).await);
+        assert!(is_pending(report.wait_for_fatal()).await);
     }
 }
 
@@ -69,7 +69,7 @@ async fn failure_of_an_essential_task_stops_the_node() {
     for task in [Task::PublicPort, Task::Members] {
         let (mut tasks, report, _stopping) = supervisor();
         tasks.run_once(task, async {});
-        assert_eq!(report.fatal().await, task);
+        assert_eq!(report.wait_for_fatal().await, task);
         assert_eq!(report.recent_failures().len(), 1);
     }
 }
@@ -83,7 +83,7 @@ async fn task_that_may_end_is_reported_only_if_it_panics() {
     tasks.run_once(Task::Unseal, async { panic!("as the test wants") });
     tasks.wait_until_all_ended().await;
     assert_eq!(report.recent_failures().len(), 1);
-    assert!(is_pending(report.fatal()).await);
+    assert!(is_pending(report.wait_for_fatal()).await);
 }
 
 #[tokio::test(start_paused = true)]
@@ -96,7 +96,7 @@ async fn tasks_that_end_during_shutdown_are_not_failures() {
     stopping.cancel();
     tasks.wait_until_all_ended().await;
     assert!(report.recent_failures().is_empty());
-    assert!(is_pending(report.fatal()).await);
+    assert!(is_pending(report.wait_for_fatal()).await);
 }
 
 #[test]

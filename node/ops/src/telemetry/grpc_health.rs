@@ -100,7 +100,7 @@ impl GrpcHealthPublisher {
             if let Ok(read) = tokio::time::timeout(POLL_INTERVAL, read).await {
                 (drained, reading) = (read.unwrap_or(drained), None);
             }
-            let has_bad_disk = requests.consensus().disk_fault(requests.node().0).is_some();
+            let has_bad_disk = requests.consensus().disk_fault(requests.node().get()).is_some();
             let is_served = requests.consensus().levels().is_level_served();
             let should_avoid = drained || has_bad_disk || !is_served || self.is_stopping.load(Ordering::Relaxed);
             let now = ServingStatusInputs { should_avoid, sealed: requests.keyring().is_sealed() };
@@ -139,7 +139,7 @@ mod tests {
     use tonic_health::pb::health_server::Health;
     use tonic_health::server::HealthService;
 
-    fn about(service: &str) -> tonic::Request<HealthCheckRequest> {
+    fn health_request(service: &str) -> tonic::Request<HealthCheckRequest> {
         tonic::Request::new(HealthCheckRequest { service: service.to_owned() })
     }
 
@@ -148,7 +148,8 @@ mod tests {
         let reporter = HealthReporter::new();
         let (serving, health) =
             (GrpcHealthPublisher::new(reporter.clone()), HealthService::from_health_reporter(reporter));
-        let check = async |service: &str| health.check(about(service)).await.map(|answer| answer.get_ref().status);
+        let check =
+            async |service: &str| health.check(health_request(service)).await.map(|answer| answer.get_ref().status);
         let (open, closed) = (ServingStatus::Serving as i32, ServingStatus::NotServing as i32);
         let published = async |condition| {
             serving.publish(condition).await;
@@ -174,7 +175,7 @@ mod tests {
         let reporter = HealthReporter::new();
         let (serving, health) =
             (GrpcHealthPublisher::new(reporter.clone()), HealthService::from_health_reporter(reporter));
-        let mut stream = health.watch(about(WHOLE_SERVER)).await.unwrap().into_inner();
+        let mut stream = health.watch(health_request(WHOLE_SERVER)).await.unwrap().into_inner();
         assert_eq!(stream.next().await.unwrap().unwrap().status, ServingStatus::Serving as i32);
         serving.publish_stopping().await;
         assert_eq!(stream.next().await.unwrap().unwrap().status, ServingStatus::NotServing as i32);

@@ -20,7 +20,7 @@ pub async fn run_image_copy_gauges(chunk_maintenance: ChunkMaintenance) {
     let mut tick = tokio::time::interval(Duration::from_secs(2));
     loop {
         tick.tick().await;
-        let (chunks, bytes) = chunk_maintenance.counters().fetched();
+        let (chunks, bytes) = chunk_maintenance.counters().fetch_totals();
         counter!(COPIES_FETCHED).absolute(chunks);
         counter!(COPIES_FETCHED_BYTES).absolute(bytes);
         counter!(COPIES_UNLINKED).absolute(chunk_maintenance.counters().unlinked_count());
@@ -86,7 +86,7 @@ pub async fn run_node_gauges(requests: Requests, certificate: watch::Receiver<Re
         let contact = requests.consensus().time_since_leader_contact().unwrap_or_else(|| started.elapsed());
         gauge!(RAFT_LEADER_CONTACT).set(contact.as_secs_f64());
         gauge!(STATE_ROWS).set(as_gauge(requests.state().row_count()));
-        gauge!(JOURNAL_BACKLOG).set(as_gauge(requests.journal().progress().borrow().unsubmitted()));
+        gauge!(JOURNAL_BACKLOG).set(as_gauge(requests.journal().watch_progress().borrow().unsubmitted_count()));
         gauge!(KEYRING_UNSEALED).set(f64::from(u8::from(!requests.keyring().is_sealed())));
         let now = requests.clock().now().millis() / 1000;
         let left = certificate.borrow().not_after.saturating_sub(now);

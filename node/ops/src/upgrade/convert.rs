@@ -32,7 +32,7 @@ fn node_program_to_wire(node_program: NodeProgram) -> v1::NodeProgram {
     let answers = node_program.program.is_some();
     let program = node_program.program.as_ref();
     v1::NodeProgram {
-        node_id: node_program.node.0,
+        node_id: node_program.node.get(),
         name: node_program.name,
         voter: node_program.voter,
         answers,

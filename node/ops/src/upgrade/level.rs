@@ -113,13 +113,13 @@ impl Upgrades {
     /// The state cannot be read.
     pub async fn survey_node_programs(&self) -> Result<UpgradeStatus, Error> {
         let view = &**self.requests.state();
-        let newest = self.requests.consensus().levels().newest();
+        let newest = self.requests.consensus().levels().newest_level();
         let standings = layout::effective_roles(view)?;
         let here = |node: &NodeId| standings.get(node).is_some_and(|standing| *standing != DesiredRole::Removed);
         let nodes: Vec<_> = self.requests.all_nodes()?.into_iter().filter(|(node, _)| here(node)).collect();
         let raised = rows::level(view)?;
         let seen = self.requests.consensus().status();
-        let address = |(node, row): &(NodeId, NodeRow)| (node.0, peer_address(&seen, *node, &row.description));
+        let address = |(node, row): &(NodeId, NodeRow)| (node.get(), peer_address(&seen, *node, &row.description));
         let addresses = nodes.iter().map(address).collect();
         let mut versions = fetch_versions(addresses, self.local_identity, newest, &self.channels).await;
         versions.insert(
@@ -136,7 +136,7 @@ impl Upgrades {
             node,
             name: row.description.name,
             voter: standings.get(&node) == Some(&DesiredRole::Voter),
-            program: versions.remove(&node.0),
+            program: versions.remove(&node.get()),
         });
         Ok(UpgradeStatus {
             level: raised.as_ref().map_or(upgrade::LEVEL_FIRST, |row| row.level),

@@ -128,7 +128,7 @@ pub(super) fn wire_log_id(id: &LogId) -> wire::EntryId {
     wire::EntryId { term: id.leader_id.term, leader_id: id.leader_id.node_id, index: id.index }
 }
 
-pub(super) fn vote(vote: Option<wire::VoteState>, field: &'static str) -> Result<Vote, ConvertError> {
+pub(super) fn parse_vote(vote: Option<wire::VoteState>, field: &'static str) -> Result<Vote, ConvertError> {
     let wire::VoteState { term, node_id, committed } = vote.ok_or(ConvertError::Missing { field })?;
     Ok(Vote { leader_id: LeaderId { term, node_id }, committed })
 }
@@ -142,7 +142,7 @@ pub(super) fn wire_entry(entry: &Entry) -> io::Result<wire::Entry> {
     Ok(wire::Entry { id, payload: log_store::encode_payload(&entry.payload)? })
 }
 
-fn entry(entry: wire::Entry) -> Result<Entry, ConvertError> {
+fn parse_entry(entry: wire::Entry) -> Result<Entry, ConvertError> {
     let log_id = log_id(entry.id.ok_or(ConvertError::Missing { field: "entries.id" })?);
     let payload = log_store::decode_payload(&entry.payload)
         .map_err(|source| ConvertError::Entry { index: log_id.index, source })?;
@@ -175,7 +175,7 @@ pub(super) fn parse_append_request(
         return Err(ConvertError::TooManyEntries { count: request.entries.len() });
     }
     let prev_log_id = request.previous.map(log_id);
-    let entries = request.entries.into_iter().map(entry).collect::<Result<Vec<_>, _>>()?;
+    let entries = request.entries.into_iter().map(parse_entry).collect::<Result<Vec<_>, _>>()?;
     let mut previous_index = prev_log_id.as_ref().map(|id| id.index);
     for index in entries.iter().map(|entry| entry.log_id.index) {
         if previous_index.is_some_and(|previous_index| previous_index.checked_add(1) != Some(index)) {
@@ -184,7 +184,7 @@ pub(super) fn parse_append_request(
         previous_index = Some(index);
     }
     Ok(AppendEntriesRequest {
-        vote: vote(request.vote, "vote")?,
+        vote: parse_vote(request.vote, "vote")?,
         prev_log_id,
         entries,
         leader_commit: request.committed.map(log_id),
@@ -222,7 +222,7 @@ pub(super) fn parse_append_result(
             log_id: previous.ok_or(ConvertError::Missing { field: "previous" })?,
             hint: None,
         }),
-        Result::HigherVote(higher) => Err(AppendError::HigherVote(vote(Some(higher), "higher_vote")?)),
+        Result::HigherVote(higher) => Err(AppendError::HigherVote(parse_vote(Some(higher), "higher_vote")?)),
     })
 }
 
@@ -241,7 +241,7 @@ pub(super) fn parse_vote_request(
     request: wire::VoteRequest,
     leader: u64,
 ) -> Result<VoteRequest<TypeConfig>, ConvertError> {
-    let vote = vote(request.vote, "vote")?;
+    let vote = parse_vote(request.vote, "vote")?;
     let handed_over_in = vote.leader_id.term.checked_sub(1).filter(|_| request.leadership_transfer);
     let leadership_transfer_from = handed_over_in.map(|term| Vote::new_committed(term, leader));
     Ok(VoteRequest { vote, last_log_id: request.last.map(log_id), leadership_transfer_from })
@@ -257,7 +257,7 @@ pub(super) fn wire_vote_response(response: &VoteResponse<TypeConfig>) -> wire::V
 }
 
 pub(super) fn parse_vote_response(response: wire::VoteResponse) -> Result<VoteResponse<TypeConfig>, ConvertError> {
-    let granted_by = vote(response.vote, "vote")?;
+    let granted_by = parse_vote(response.vote, "vote")?;
     Ok(VoteResponse::new(granted_by, response.last.map(log_id), response.granted))
 }
 
@@ -276,7 +276,7 @@ pub(super) fn wire_transfer_request(
 pub(super) fn parse_transfer_request(
     request: wire::TransferLeaderRequest,
 ) -> Result<TransferLeaderRequest<TypeConfig>, ConvertError> {
-    let from = vote(request.from_leader, "from_leader")?;
+    let from = parse_vote(request.from_leader, "from_leader")?;
     Ok(TransferLeaderRequest::new(from, request.to_node_id, request.last.map(log_id)))
 }
 
@@ -303,8 +303,8 @@ pub(super) fn parse_transfer_response(
     Ok(match response.result.ok_or(ConvertError::Missing { field: "result" })? {
         Result::Accepted(_) => Ok(()),
         Result::VoteChanged(changed) => Err(TransferLeaderError::VoteChanged {
-            expected: vote(changed.expected, "expected")?,
-            actual: vote(changed.actual, "actual")?,
+            expected: parse_vote(changed.expected, "expected")?,
+            actual: parse_vote(changed.actual, "actual")?,
         }),
         Result::LogNotFlushed(behind) => Err(TransferLeaderError::LogNotFlushed {
             expected: behind.expected.map(log_id),
@@ -320,7 +320,7 @@ pub(super) fn wire_install_response(response: &SnapshotResponse<TypeConfig>) -> 
 pub(super) fn parse_install_response(
     response: wire::InstallSnapshotResponse,
 ) -> Result<SnapshotResponse<TypeConfig>, ConvertError> {
-    Ok(SnapshotResponse::new(vote(response.vote, "vote")?))
+    Ok(SnapshotResponse::new(parse_vote(response.vote, "vote")?))
 }
 
 pub(super) fn parse_stored_entry_id(id: wire::EntryId) -> EntryId {

@@ -209,7 +209,7 @@ impl PeerClient {
     }
 
     /// Captures what this node knows of the peer, before it sends a request under `vote`.
-    fn baseline(&self, vote: &Vote) -> RequestBaseline {
+    fn request_baseline(&self, vote: &Vote) -> RequestBaseline {
         self.network.rollback_detector.peer_state_before_request(self.target, Some(to_stored_vote(vote)))
     }
 
@@ -319,7 +319,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
             self.network.channels.channel_with_state::<CallPool<RaftClient>>(self.target, &self.address, self.lane);
         let (channel, calls) = channel.map_err(|error| unreachable_error(&error))?;
         let sent_at = Instant::now();
-        let baseline = self.baseline(&request.vote);
+        let baseline = self.request_baseline(&request.vote);
         let response = with_timeout(call_timeout, calls.send_request(client(channel), message)).await;
 
         // Measure the link and the clock.
@@ -371,7 +371,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
         let message = convert::wire_vote_request(&request, self.header());
         let mut client = self.client(Lane::Heartbeat)?;
-        let baseline = self.baseline(&request.vote);
+        let baseline = self.request_baseline(&request.vote);
         // Wait a whole election timeout, because the voter syncs its log and its watermark before it responds.
         let mut response =
             response_with_timeout(self.timeout_with_round_trips(option.hard_ttl()), client.vote(message)).await?;
@@ -387,7 +387,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
         let message = convert::wire_vote_request(&request, self.header());
         let mut client = self.client(Lane::Heartbeat)?;
-        let baseline = self.baseline(&request.vote);
+        let baseline = self.request_baseline(&request.vote);
         let mut response =
             response_with_timeout(self.timeout_with_round_trips(option.soft_ttl()), client.pre_vote(message)).await?;
         self.check_peer_not_rolled_back(&baseline, response.standing.take()).await?;

@@ -70,7 +70,7 @@ impl PeerAuthorizer {
 
     /// Builds the refusal. A caller of another incarnation is sent this node's incarnation, and a newer incarnation is recorded.
     fn refuse_header(&self, caller: CallerNode, error: HeaderError) -> Status {
-        let mut status = refusal(error);
+        let mut status = header_refusal(error);
         if let HeaderError::Incarnation { theirs, ours } = error {
             incarnations::attach_incarnation(&mut status, ours);
             if theirs > ours {
@@ -131,7 +131,7 @@ impl CallerNode {
     }
 }
 
-fn refusal(error: HeaderError) -> Status {
+fn header_refusal(error: HeaderError) -> Status {
     let help = match error {
         HeaderError::Missing => "use a node of this version",
         HeaderError::Cluster => "check the peer addresses of both nodes",

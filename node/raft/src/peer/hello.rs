@@ -42,7 +42,7 @@ pub(super) async fn respond_to_hello(
     wire::HelloResponse {
         node_id: consensus.node(),
         format_min: LEVEL_FIRST,
-        format_max: consensus.levels().newest(),
+        format_max: consensus.levels().newest_level(),
         now_ms: consensus.clocks().now_ms(),
         leader_id: consensus.leader().unwrap_or(0),
         applied_index: consensus.applied_progress().index,

@@ -91,7 +91,7 @@ fn parse_snapshot_id(description: &[u8]) -> Result<SnapshotId, Status> {
 }
 
 /// Runs disk work on a blocking thread.
-async fn blocking<T: Send + 'static>(
+async fn run_disk_work<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, snapshot::Error> + Send + 'static,
 ) -> Result<T, Status> {
     plantao_node_base::work::blocking(work)
@@ -161,10 +161,11 @@ impl RaftService for PeerRaftService {
         let id = parse_snapshot_id(&header.description)?;
         let _guard = self.snapshot_receive_lock()?;
         let snapshots = Arc::clone(&self.snapshots);
-        let receiver = blocking(move || snapshots.start_receiving(id)).await?;
+        let receiver = run_disk_work(move || snapshots.start_receiving(id)).await?;
         let received = receive_parts(receiver, &mut parts).await?;
         let snapshots = Arc::clone(&self.snapshots);
-        let verified: Arc<VerifiedSnapshot> = blocking(move || snapshots.finish_and_make_current(received)).await?;
+        let verified: Arc<VerifiedSnapshot> =
+            run_disk_work(move || snapshots.finish_and_make_current(received)).await?;
         let result = self.consensus.on_snapshot(from, header.vote, verified).await;
         result.map(Response::new).map_err(status_for_inbound_error)
     }
@@ -179,7 +180,7 @@ impl RaftService for PeerRaftService {
         let id = parse_snapshot_id(&request.description)?;
         let _guard = self.snapshot_receive_lock()?;
         let snapshots = Arc::clone(&self.snapshots);
-        let next_part = blocking(move || Ok(snapshots.start_receiving(id)?.next_part())).await?;
+        let next_part = run_disk_work(move || Ok(snapshots.start_receiving(id)?.next_part())).await?;
         Ok(Response::new(wire::SnapshotProgressResponse { next_part: u64::from(next_part) }))
     }
 }
@@ -194,7 +195,7 @@ async fn receive_parts(
             Some(Part::Data(data)) => {
                 let number =
                     u32::try_from(data.part).map_err(|_| Status::invalid_argument("no snapshot has so many parts"))?;
-                receiver = blocking(move || {
+                receiver = run_disk_work(move || {
                     receiver.accept_part(number, &data.rows)?;
                     Ok(receiver)
                 })

@@ -40,10 +40,10 @@ impl Plane {
     /// only the join service.
     pub fn admits(self, identity: &Identity) -> bool {
         match self {
-            Self::Public => identity.kind().is_some(),
+            Self::Public => identity.role().is_some(),
             Self::Admin => {
                 matches!(
-                    identity.kind(),
+                    identity.role(),
                     Some(ClientRole::Operator | ClientRole::Auditor | ClientRole::Dpo | ClientRole::Manager)
                 )
             }

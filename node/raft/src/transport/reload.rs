@@ -205,7 +205,7 @@ impl TlsReloader {
 
     /// Returns the time floor. Certificates are never checked against an earlier time.
     pub fn time_floor(&self) -> &TimeFloor {
-        self.client.floor()
+        self.client.time_floor()
     }
 
     /// Sets the time floor to `now`, which a majority agrees on. A time outside this node's certificate's lifetime is wrong, and
@@ -286,7 +286,7 @@ impl TlsReloader {
     }
 
     fn reload_credentials(&self, history: &mut ReloadHistory) -> Result<ReloadOutcome, Arc<ReloadError>> {
-        match self.prepare() {
+        match self.load_if_changed() {
             Err(error) => {
                 let error = Arc::new(error);
                 if record_failure_if_new(&mut history.failure, &error) {
@@ -346,7 +346,7 @@ impl TlsReloader {
     fn load_revocation_list(&self) -> Result<ReloadOutcome, ReloadError> {
         let current = self.revocations.current();
         let Some(bytes) = read_revocation_file(&self.revoked)? else {
-            return if current.number() == 0 {
+            return if current.crl_number() == 0 {
                 Ok(ReloadOutcome::Unchanged)
             } else {
                 Err(ReloadError::RevocationsGone)
@@ -360,7 +360,7 @@ impl TlsReloader {
             return Ok(ReloadOutcome::Unchanged);
         }
         list.check_may_replace(&current, roots).map_err(ReloadError::Revocations)?;
-        info!(number = list.number(), revoked = list.len(), "revocation list in force");
+        info!(number = list.crl_number(), revoked = list.len(), "revocation list in force");
         self.revocations.replace(Arc::new(list));
         Ok(ReloadOutcome::Swapped)
     }
@@ -378,7 +378,7 @@ impl TlsReloader {
         }
     }
 
-    fn prepare(&self) -> Result<Option<(Credentials, PreparedServerTls)>, ReloadError> {
+    fn load_if_changed(&self) -> Result<Option<(Credentials, PreparedServerTls)>, ReloadError> {
         let now = self.now();
         let credentials = Credentials::load(&self.paths, now).map_err(ReloadError::Credentials)?;
         let current = self.client.credentials();

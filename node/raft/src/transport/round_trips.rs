@@ -30,14 +30,14 @@ pub struct RoundTrips {
 impl RoundTrips {
     /// Records the duration of a call to `peer`.
     pub fn record_round_trip(&self, peer: u64, duration: Duration) {
-        self.change(peer, |trips| {
+        self.update_peer(peer, |trips| {
             (trips.own, trips.latest) = (duration.min(trips.latest), duration.min(ROUND_TRIP_MAX))
         });
     }
 
     /// Records the [`Self::longest_measured_ms`] that `peer` reported.
     pub fn record_reported_longest(&self, peer: u64, longest_ms: u32) {
-        self.change(peer, |trips| trips.reported = Duration::from_millis(longest_ms.into()).min(ROUND_TRIP_MAX));
+        self.update_peer(peer, |trips| trips.reported = Duration::from_millis(longest_ms.into()).min(ROUND_TRIP_MAX));
     }
 
     /// The longest round trip that this node has measured itself.
@@ -62,7 +62,7 @@ impl RoundTrips {
         zero_if_negligible(self.table().values().map(|(trips, _)| trips.own.max(trips.reported)).max())
     }
 
-    fn change(&self, peer: u64, change: impl FnOnce(&mut PeerRoundTrips)) {
+    fn update_peer(&self, peer: u64, change: impl FnOnce(&mut PeerRoundTrips)) {
         let mut table = self.table();
         let now = Instant::now();
         table.retain(|_, (_, at)| now < *at + MEASUREMENT_TTL);

@@ -7,7 +7,7 @@ use plantao_net::pki::{
 };
 use plantao_net::transport::{
     ChannelOptions, ClientTls, ConnectTarget, Credentials, CredentialsError, CredentialsPaths, ExpectedServer,
-    Fingerprint, Revocations, TlsVersions, channel, provider, unix_seconds,
+    Fingerprint, Revocations, TlsVersions, channel, crypto_provider, unix_seconds,
 };
 use plantao_node_base::clock::{Clock, ScriptedClock, SharedClock, SystemClock};
 use rustls::pki_types::pem::PemObject;
@@ -150,7 +150,7 @@ fn dial(tls: &ClientTls, address: SocketAddr, expected: ExpectedServer) -> Chann
     channel(tls, &ConnectTarget { address: address.to_string(), expected }, &options).unwrap()
 }
 
-async fn check(channel: Channel) -> Result<(), Status> {
+async fn call_health_check(channel: Channel) -> Result<(), Status> {
     let request = HealthCheckRequest { service: String::new() };
     let call = async move { HealthClient::new(channel).check(request).await.map(|_| ()) };
     tokio::time::timeout(DEADLINE, call).await.expect("an answer within the deadline")
@@ -171,7 +171,7 @@ async fn raw_handshake(
         TlsVersions::Only13 => &rustls::version::TLS13,
         TlsVersions::From12 => &rustls::version::TLS12,
     };
-    let builder = ClientConfig::builder_with_provider(provider())
+    let builder = ClientConfig::builder_with_provider(crypto_provider())
         .with_protocol_versions(&[version])
         .unwrap()
         .with_root_certificates(roots);
@@ -201,8 +201,8 @@ async fn a_good_certificate_reaches_the_service_under_its_identity() {
     let pki = TestPki::new();
     let served = serve(pki.reloader("node/1").server(), Plane::Public).await;
     let client = pki.client("unit/centro/reception/balcao-1");
-    check(dial(&client, served.address, ExpectedServer::AnyNode)).await.unwrap();
-    check(dial(&client, served.address, ExpectedServer::Node(1))).await.unwrap();
+    call_health_check(dial(&client, served.address, ExpectedServer::AnyNode)).await.unwrap();
+    call_health_check(dial(&client, served.address, ExpectedServer::Node(1))).await.unwrap();
     let (identity, fingerprint) = served.callers.lock().unwrap().last().unwrap().clone();
     assert_eq!(identity.to_string(), "spiffe://clinica/unit/centro/reception/balcao-1");
     assert_eq!(fingerprint, client.credentials().leaf().fingerprint);
@@ -287,7 +287,9 @@ async fn silent_caller_times_out_without_blocking_other_callers() {
     let tls = pki.reloader("node/1").server();
     let served = serve_with(tls, Plane::Public, options, Arc::new(SystemClock)).await;
     let mut silent = TcpStream::connect(served.address).await.unwrap();
-    check(dial(&pki.client("unit/centro/reception/b"), served.address, ExpectedServer::AnyNode)).await.unwrap();
+    call_health_check(dial(&pki.client("unit/centro/reception/b"), served.address, ExpectedServer::AnyNode))
+        .await
+        .unwrap();
     let read = tokio::time::timeout(DEADLINE, silent.read(&mut [0; 1])).await.expect("dropped within the deadline");
     assert!(matches!(read, Ok(0) | Err(_)));
     served.wait_for(|counts| counts.timed_out == 1).await;
@@ -306,7 +308,7 @@ async fn connection_past_its_maximum_age_is_drained_and_closed() {
     let moving = async {
         while served.meter.counts().accepted == 1 {
             // A call that meets the announcement may fail unprocessed.
-            let _ = check(channel.clone()).await;
+            let _ = call_health_check(channel.clone()).await;
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
     };
@@ -326,10 +328,12 @@ async fn connections_are_limited_per_address_and_per_identity() {
     let served = serve_with(tls.clone(), Plane::Public, limited, Arc::new(SystemClock)).await;
     let reception = pki.client("unit/centro/reception/b");
     let first = dial(&reception, served.address, ExpectedServer::AnyNode);
-    check(first.clone()).await.unwrap();
-    check(dial(&reception, served.address, ExpectedServer::AnyNode)).await.unwrap_err();
-    check(dial(&pki.client("unit/centro/finance/f"), served.address, ExpectedServer::AnyNode)).await.unwrap();
-    check(first).await.unwrap();
+    call_health_check(first.clone()).await.unwrap();
+    call_health_check(dial(&reception, served.address, ExpectedServer::AnyNode)).await.unwrap_err();
+    call_health_check(dial(&pki.client("unit/centro/finance/f"), served.address, ExpectedServer::AnyNode))
+        .await
+        .unwrap();
+    call_health_check(first).await.unwrap();
     assert!(served.meter.counts().over_limit >= 1);
 
     let limited = AcceptorOptions { handshakes_per_address_max: 1, ..options(Plane::Public) };
@@ -360,7 +364,7 @@ async fn each_plane_admits_only_its_own_roles_and_explains_refusals() {
         (Plane::Peer, "node/new/cofre", Some("only ask to join")),
     ] {
         let served = serve(tls.clone(), plane).await;
-        let result = check(dial(&pki.client(path), served.address, ExpectedServer::Node(1))).await;
+        let result = call_health_check(dial(&pki.client(path), served.address, ExpectedServer::Node(1))).await;
         match refusal {
             None => result.unwrap(),
             Some(words) => {
@@ -382,8 +386,8 @@ async fn dialer_accepts_only_the_expected_node() {
     let pki = TestPki::new();
     let served = serve(pki.reloader("node/2").server(), Plane::Peer).await;
     let caller = pki.client("node/1");
-    check(dial(&caller, served.address, ExpectedServer::Node(2))).await.unwrap();
-    let status = check(dial(&caller, served.address, ExpectedServer::Node(3))).await.unwrap_err();
+    call_health_check(dial(&caller, served.address, ExpectedServer::Node(2))).await.unwrap();
+    let status = call_health_check(dial(&caller, served.address, ExpectedServer::Node(3))).await.unwrap_err();
     assert_eq!(status.code(), Code::Unavailable);
     assert!(format!("{status:?}").contains("UnexpectedNode"), "{status:?}");
 
@@ -397,13 +401,13 @@ async fn dialer_accepts_only_the_expected_node() {
     for (uri, why) in [("spiffe://outra/node/2", "OtherCluster"), ("spiffe://clinica/node/new/n", "NotANode")] {
         let tls = ServerTls::new(&server_of(uri, both()), TlsVersions::Only13, Revocations::default(), now).unwrap();
         let served = serve(tls, Plane::Peer).await;
-        let status = check(dial(&caller, served.address, ExpectedServer::AnyNode)).await.unwrap_err();
+        let status = call_health_check(dial(&caller, served.address, ExpectedServer::AnyNode)).await.unwrap_err();
         assert!(format!("{status:?}").contains(why), "{uri}: {status:?}");
     }
     // The right identity is still refused under a foreign root.
     let foreign = TestPki::new();
     let served = serve(foreign.reloader("node/2").server(), Plane::Peer).await;
-    let status = check(dial(&caller, served.address, ExpectedServer::Node(2))).await.unwrap_err();
+    let status = call_health_check(dial(&caller, served.address, ExpectedServer::Node(2))).await.unwrap_err();
     assert!(format!("{status:?}").contains("UnknownIssuer"), "{status:?}");
 
     let program = server_of("spiffe://clinica/unit/centro/integration/x", both());
@@ -423,9 +427,9 @@ async fn a_certificate_that_expires_while_connected_is_refused_at_the_next_reque
     let channel = dial(&client, served.address, ExpectedServer::AnyNode);
     let last_second = client.credentials().leaf().not_after;
     clock.set(last_second * 1000 + 999);
-    check(channel.clone()).await.unwrap();
+    call_health_check(channel.clone()).await.unwrap();
     clock.set((last_second + 1) * 1000);
-    let status = check(channel.clone()).await.unwrap_err();
+    let status = call_health_check(channel.clone()).await.unwrap_err();
     assert_eq!(status.code(), Code::Unauthenticated);
     assert!(status.message().contains("expired-while-connected"), "{}", status.message());
     assert_eq!(served.meter.counts().accepted, 1, "it was one connection");
@@ -439,27 +443,31 @@ async fn withdrawing_a_root_after_rotation_ends_its_open_connections() {
     let served = serve(reloader.server(), Plane::Public).await;
     let old_client = pki.client("unit/centro/reception/antiga");
     let old_channel = dial(&old_client, served.address, ExpectedServer::Node(1));
-    check(old_channel.clone()).await.unwrap();
+    call_health_check(old_channel.clone()).await.unwrap();
 
     pki.ca.rotate_root(SystemTime::now()).unwrap();
     let new_client = pki.client("unit/centro/reception/nova");
-    check(dial(&new_client, served.address, ExpectedServer::Node(1))).await.expect_err("its root is not known yet");
+    call_health_check(dial(&new_client, served.address, ExpectedServer::Node(1)))
+        .await
+        .expect_err("its root is not known yet");
     fs::write(&paths.roots, pki.ca.roots_pem()).unwrap();
     assert_eq!(reloader.reload().unwrap(), ReloadOutcome::Swapped);
-    check(dial(&new_client, served.address, ExpectedServer::Node(1))).await.unwrap();
-    check(old_channel.clone()).await.unwrap();
-    check(dial(&old_client, served.address, ExpectedServer::Node(1))).await.unwrap();
+    call_health_check(dial(&new_client, served.address, ExpectedServer::Node(1))).await.unwrap();
+    call_health_check(old_channel.clone()).await.unwrap();
+    call_health_check(dial(&old_client, served.address, ExpectedServer::Node(1))).await.unwrap();
 
     let directory = paths.certificate.parent().unwrap();
     pki.ca.renew(directory, &"leaf".parse().unwrap(), RenewWhen::Now, SystemTime::now()).unwrap();
     pki.ca.retire_old_roots().unwrap();
     fs::write(&paths.roots, pki.ca.roots_pem()).unwrap();
     assert_eq!(reloader.reload().unwrap(), ReloadOutcome::Swapped);
-    check(dial(&new_client, served.address, ExpectedServer::Node(1))).await.unwrap();
-    let status = check(old_channel).await.unwrap_err();
+    call_health_check(dial(&new_client, served.address, ExpectedServer::Node(1))).await.unwrap();
+    let status = call_health_check(old_channel).await.unwrap_err();
     assert_eq!(status.code(), Code::Unauthenticated);
     assert!(status.message().contains("no longer trusted"), "{}", status.message());
-    check(dial(&old_client, served.address, ExpectedServer::Node(1))).await.expect_err("its root was withdrawn");
+    call_health_check(dial(&old_client, served.address, ExpectedServer::Node(1)))
+        .await
+        .expect_err("its root was withdrawn");
 }
 
 #[tokio::test]
@@ -502,7 +510,7 @@ async fn failed_reload_keeps_the_old_credentials_and_is_reported_until_fixed() {
         assert!(format!("{refused:?}").contains(error), "{error}: {refused:?}");
         assert!(status.borrow().failure.is_some());
         assert_eq!((status.borrow().failures, status.borrow().generation), (index as u64 + 1, 0));
-        check(dial(&client, served.address, ExpectedServer::Node(1))).await.unwrap();
+        call_health_check(dial(&client, served.address, ExpectedServer::Node(1))).await.unwrap();
         restore();
         assert_eq!(reloader.reload().unwrap(), ReloadOutcome::Unchanged);
         assert!(status.borrow().failure.is_none());
@@ -520,7 +528,7 @@ async fn renewed_certificate_is_reloaded_automatically_and_new_channels_present_
     task.spawn(Arc::clone(&reloader).run(Duration::from_millis(20)));
     let peers = PeerChannels::new(reloader.client());
     let address = served.address.to_string();
-    let call = |lane| check(peers.channel(2, &address, lane).unwrap());
+    let call = |lane| call_health_check(peers.channel(2, &address, lane).unwrap());
     call(Lane::Heartbeat).await.unwrap();
     let before = served.fingerprint();
     let kept = |lane| {
@@ -549,7 +557,7 @@ async fn each_lane_has_its_own_connection_and_reconnects_at_a_new_address() {
     let address = first.address.to_string();
     for _ in 0..2 {
         for lane in Lane::ALL {
-            check(peers.channel(2, &address, lane).unwrap()).await.unwrap();
+            call_health_check(peers.channel(2, &address, lane).unwrap()).await.unwrap();
         }
     }
     assert_eq!(first.meter.counts().accepted, Lane::ALL.len() as u64);
@@ -557,11 +565,12 @@ async fn each_lane_has_its_own_connection_and_reconnects_at_a_new_address() {
     // The node moved, and its old address is another node's now.
     let tls = pki.reloader("node/3").server();
     let moved = serve(tls, Plane::Peer).await;
-    let status = check(peers.channel(2, &moved.address.to_string(), Lane::Entries).unwrap()).await.unwrap_err();
+    let status =
+        call_health_check(peers.channel(2, &moved.address.to_string(), Lane::Entries).unwrap()).await.unwrap_err();
     assert!(format!("{status:?}").contains("UnexpectedNode"), "{status:?}");
-    check(peers.channel(2, &address, Lane::Entries).unwrap()).await.unwrap();
+    call_health_check(peers.channel(2, &address, Lane::Entries).unwrap()).await.unwrap();
     peers.forget_node(2);
-    check(peers.channel(2, &address, Lane::Entries).unwrap()).await.unwrap();
+    call_health_check(peers.channel(2, &address, Lane::Entries).unwrap()).await.unwrap();
     assert!(peers.channel(2, "no-port", Lane::Entries).is_err());
 }
 

@@ -7,7 +7,7 @@ use super::identity::{PeerIdentity, PresentedChain};
 use plantao_net::identity::Slug;
 use plantao_net::transport::tunnel::ALPN_TUNNEL;
 use plantao_net::transport::{
-    ALPN_H2, Credentials, GatewayCertificate, Leaf, LeafError, Revocations, TlsVersions, provider,
+    ALPN_H2, Credentials, GatewayCertificate, Leaf, LeafError, Revocations, TlsVersions, crypto_provider,
 };
 use rustls::client::danger::HandshakeSignatureValid;
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
@@ -179,13 +179,13 @@ pub(super) fn prepare_server_tls(
     }
     let certified = credentials.certified_key();
     check_valid_for_server(credentials, &certified.cert, now).map_err(ServerTlsError::NotForServers)?;
-    let webpki = WebPkiClientVerifier::builder_with_provider(credentials.roots(), provider())
+    let webpki = WebPkiClientVerifier::builder_with_provider(credentials.roots(), crypto_provider())
         .build()
         .map_err(ServerTlsError::Roots)?;
     let cluster = credentials.leaf().identity.cluster().clone();
     let verifier: Arc<dyn ClientCertVerifier> =
         Arc::new(CallerVerifier { webpki, revocations: revocations.clone(), admissions: admissions.clone(), cluster });
-    let mut configuration = ServerConfig::builder_with_provider(provider())
+    let mut configuration = ServerConfig::builder_with_provider(crypto_provider())
         .with_protocol_versions(versions.as_rustls())
         .map_err(ServerTlsError::Configuration)?
         .with_client_cert_verifier(Arc::clone(&verifier))
@@ -225,7 +225,7 @@ fn check_valid_for_server(
     now: SystemTime,
 ) -> Result<(), Error> {
     let (leaf, intermediates) = chain.split_first().ok_or(Error::NoCertificatesPresented)?;
-    let algorithms = provider().signature_verification_algorithms.all;
+    let algorithms = crypto_provider().signature_verification_algorithms.all;
     let parsed = ParsedCertificate::try_from(leaf)?;
     verify_server_cert_signed_by_trust_anchor(&parsed, &credentials.roots(), intermediates, unix_time(now), algorithms)
 }

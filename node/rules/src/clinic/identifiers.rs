@@ -41,7 +41,7 @@ pub(crate) fn index_tokens(
 
 /// The objects that have had this token, at most [`PAGE_ROWS_MAX`].
 pub fn objects_with_token(view: &dyn View, token: Tag) -> Result<Vec<[u8; 16]>, ViewFault> {
-    let range = KeyRange::with_prefix(key(prefix::IDENTIFIER, &[&token.0]));
+    let range = KeyRange::with_prefix(key(prefix::IDENTIFIER, &[&token.to_bytes()]));
     view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?
         .iter()
         .map(|(key, _)| trailing_id(key))

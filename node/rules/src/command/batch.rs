@@ -96,12 +96,12 @@ impl Batch {
 
 impl BatchPart {
     /// Makes a `Write` part from the envelope's command and role.
-    pub fn write(envelope: Envelope, builds_on: Option<u16>) -> Self {
+    pub fn write_from(envelope: Envelope, builds_on: Option<u16>) -> Self {
         Self::Write { role: envelope.actor.role, builds_on, command: Box::new(envelope.command) }
     }
 
     /// Makes a `Request` part, which keeps the envelope's request id and actor.
-    pub fn request(envelope: Envelope) -> Self {
+    pub fn request_from(envelope: Envelope) -> Self {
         let Envelope { request_id, content_tag, actor, not_after, command, .. } = envelope;
         Self::Request { request_id, content_tag, actor, not_after, command: Box::new(command) }
     }

@@ -109,7 +109,7 @@ mod tests {
         Action::Extend,
     ];
 
-    fn print() -> String {
+    fn rights_table() -> String {
         let mut text = String::from("role module action = reach; what is not listed is denied\n");
         for role in ROLES {
             for module in MODULES {
@@ -128,7 +128,7 @@ mod tests {
     #[test]
     fn access_table_matches_the_golden_file() {
         let golden = include_str!("../../tests/access.golden");
-        assert_eq!(print(), golden, "the table now:\n{}", print());
+        assert_eq!(rights_table(), golden, "the table now:\n{}", rights_table());
     }
 
     #[test]

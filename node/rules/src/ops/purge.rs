@@ -45,7 +45,7 @@ pub(crate) fn purge_row_key() -> Vec<u8> {
 }
 
 /// Returns the counters, which are all zero in a cluster that has never erased a patient or rotated its keys.
-pub fn requested(view: &dyn View) -> Result<PurgeRow, ViewFault> {
+pub fn purge_counters(view: &dyn View) -> Result<PurgeRow, ViewFault> {
     Ok(read(view, &purge_row_key())?.unwrap_or_default())
 }
 
@@ -60,14 +60,14 @@ pub fn last_purge(view: &dyn View, node: NodeId) -> Result<LastPurge, ViewFault>
 
 /// Makes each archive replace its set of keys.
 pub(crate) fn record_key_change(edit: &mut Edit<'_>, at: ClusterTime) -> Result<(), ViewFault> {
-    let row = requested(edit)?;
+    let row = purge_counters(edit)?;
     edit.put(purge_row_key(), &PurgeRow { key_changes: row.key_changes.saturating_add(1), keys_changed_at: at, ..row });
     Ok(())
 }
 
 /// Requests a purge on every node, and returns the purge's number.
 pub(crate) fn request_purge(edit: &mut Edit<'_>) -> Result<u64, ViewFault> {
-    let mut row = requested(edit)?;
+    let mut row = purge_counters(edit)?;
     row.requested = row.requested.saturating_add(1);
     edit.put(purge_row_key(), &row);
     Ok(row.requested)
@@ -92,7 +92,7 @@ impl Rule for NotePurged {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        if self.0 > requested(context.view)?.requested {
+        if self.0 > purge_counters(context.view)?.requested {
             return Err(Rejection::WrongStage.into());
         }
         if self.0 <= last_purge(context.view, context.via)?.number {

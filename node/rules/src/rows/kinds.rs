@@ -93,7 +93,7 @@ const _: () = {
 
 impl RowKind {
     /// The kind of the row with this key.
-    pub fn of(key: &[u8]) -> Option<&'static Self> {
+    pub fn for_key(key: &[u8]) -> Option<&'static Self> {
         Self::with_prefix(*key.first()?).find(|kind| kind.second.is_none_or(|second| key.get(1) == Some(&second)))
     }
 
@@ -133,7 +133,7 @@ impl ReencodedValue {
     ///
     /// # Errors
     /// The bytes are not a `T`.
-    pub fn of<T: PartialEq + Encode<()> + for<'b> Decode<'b, ()>>(bytes: &[u8]) -> Result<Self, DecodeError> {
+    pub fn from_bytes<T: PartialEq + Encode<()> + for<'b> Decode<'b, ()>>(bytes: &[u8]) -> Result<Self, DecodeError> {
         let value: T = decode_row(bytes)?;
         let bytes = encode_row(&value);
         Ok(Self { is_same_value: decode_row(&bytes) == Ok(value), bytes })
@@ -151,7 +151,7 @@ impl<T: PartialEq + Encode<()> + for<'b> Decode<'b, ()>> RowValue for T {
     const IS_MARK: bool = false;
 
     fn reencode(bytes: &[u8]) -> Result<ReencodedValue, DecodeError> {
-        ReencodedValue::of::<T>(bytes)
+        ReencodedValue::from_bytes::<T>(bytes)
     }
 }
 

@@ -205,10 +205,10 @@ impl Extractor<'_> {
         let tokens = plantao_node_rules::security::privacy::tokens_of_erased_patients(self.plain.view())?;
         let keys = if tokens.is_empty() { Vec::new() } else { self.plain.erasure_keys()? };
         keys.iter().try_for_each(|key| {
-            self.write_import_state(&ExtractedStateLine::ErasureKey { key: HEXLOWER.encode(&key.0) })
+            self.write_import_state(&ExtractedStateLine::ErasureKey { key: HEXLOWER.encode(&key.to_bytes()) })
         })?;
         tokens.iter().try_for_each(|token| {
-            self.write_import_state(&ExtractedStateLine::ErasureToken { token: HEXLOWER.encode(&token.0) })
+            self.write_import_state(&ExtractedStateLine::ErasureToken { token: HEXLOWER.encode(&token.to_bytes()) })
         })
     }
 

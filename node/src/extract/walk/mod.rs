@@ -370,13 +370,13 @@ impl<'a> Extractor<'a> {
             &uuid(id),
             zone.iana_name().unwrap_or_default(),
         ];
-        let texts = self.plain.texts(appointment, row, &row.corrections)?;
+        let texts = self.plain.decrypt_texts(appointment, row, &row.corrections)?;
         self.out
             .append_row(AGENDA_TABLE, &Vec::from_iter(cells.into_iter().chain(texts.0.iter().map(String::as_str))))?;
         if let Some(imported) = self.import_status(ImportSubject::Booking(appointment))?
             && let Some(then) = rows::appointment_version(view, appointment, imported.now.imported_version())?
         {
-            let texts = self.plain.texts(appointment, row, &then.corrections)?;
+            let texts = self.plain.decrypt_texts(appointment, row, &then.corrections)?;
             let details = BookingDetails { texts, is_confirmed: then.confirmed_at.is_some() };
             let imported_digests = ImportedBooking { patient, slot: then.slot, state: then.state, details }.digest();
             self.write_origin(ImportSubject::Booking(appointment), imported, None, &[imported_digests])?;

@@ -34,7 +34,7 @@ impl Extractor<'_> {
             patient: Option<String> = row.patient.map(|patient| patient.to_string()),
             made_at: String = convert::format_time(row.made_at),
             last_made_at: String = convert::format_time(row.last_made_at),
-            node: u64 = row.node.0,
+            node: u64 = row.node.get(),
             requests: Vec<Object> = requests.iter().map(|entry| self.write_request(entry)).collect::<Result<Vec<_>>>()?,
         };
         Ok(self.out.append_line("pending.ndjson", line)?)

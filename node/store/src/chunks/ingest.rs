@@ -108,7 +108,7 @@ impl Chunker {
     }
 
     /// Returns the number of bytes received so far, which is the offset of the next piece.
-    pub fn bytes(&self) -> u64 {
+    pub fn received_bytes(&self) -> u64 {
         self.bytes
     }
 

@@ -140,7 +140,7 @@ fn copies_are_balanced_and_only_a_leaving_nodes_copies_move() {
     let mut moved = 0;
     for image in &images {
         let before = place_copies(image, &nodes, &rules).unwrap();
-        assert!(before.iter().any(|node| node.0 > 10), "no copy is off-site: {before:?}");
+        assert!(before.iter().any(|node| node.get() > 10), "no copy is off-site: {before:?}");
         before.iter().for_each(|node| *counts.entry(*node).or_default() += 1);
         let after = place_copies(image, &rest, &rules).unwrap();
         moved += set_of(&after).difference(&set_of(&before)).count();

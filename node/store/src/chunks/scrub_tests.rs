@@ -26,7 +26,7 @@ fn scrub_all_due(scrub: &mut Scrubber) -> Vec<(ChunkId, Option<ChunkFault>)> {
     looked_at
 }
 
-fn directory(home: &Path, clock: &Arc<ScriptedClock>) -> Arc<ChunkDirectory> {
+fn open_directory(home: &Path, clock: &Arc<ScriptedClock>) -> Arc<ChunkDirectory> {
     Arc::new(testing::open_at(home, Arc::<ScriptedClock>::clone(clock)))
 }
 
@@ -34,7 +34,7 @@ fn directory(home: &Path, clock: &Arc<ScriptedClock>) -> Arc<ChunkDirectory> {
 fn every_copy_is_checked_once_per_interval_and_bit_rot_is_found() {
     let home = tempfile::tempdir().unwrap();
     let clock = Arc::new(ScriptedClock::new(testing::NOW));
-    let directory = directory(home.path(), &clock);
+    let directory = open_directory(home.path(), &clock);
     let ids = put_chunks(&directory, 60);
     let mut scrub = Scrubber::new(Arc::clone(&directory), OPTIONS, Instant::now());
     assert_eq!(scrub_all_due(&mut scrub), [], "what was just written is not due");
@@ -56,7 +56,7 @@ fn a_scrub_resumes_after_a_restart() {
     let home = tempfile::tempdir().unwrap();
     let clock = Arc::new(ScriptedClock::new(testing::NOW));
     let ids = {
-        let directory = directory(home.path(), &clock);
+        let directory = open_directory(home.path(), &clock);
         let ids = put_chunks(&directory, 100);
         clock.set(testing::NOW + 2 * 86_400_000);
         let mut scrub = Scrubber::new(Arc::clone(&directory), OPTIONS, Instant::now());
@@ -66,7 +66,7 @@ fn a_scrub_resumes_after_a_restart() {
         scrub.save_check_times();
         ids
     };
-    let directory = directory(home.path(), &clock);
+    let directory = open_directory(home.path(), &clock);
     assert_eq!(directory.open_findings().unusable_check_files, 0);
     let rest = scrub_all_due(&mut Scrubber::new(Arc::clone(&directory), OPTIONS, Instant::now()));
     assert_eq!(rest.len(), ids.len() - 40);
@@ -78,7 +78,7 @@ fn a_scrub_resumes_after_a_restart() {
     drop((scrub, directory));
     let partition = ids[0].as_bytes()[0];
     std::fs::write(home.path().join(format!("chunks/checks/{partition:02x}")), b"rotten").unwrap();
-    let directory = self::directory(home.path(), &clock);
+    let directory = self::open_directory(home.path(), &clock);
     assert_eq!(directory.open_findings().unusable_check_files, 1);
     let due = scrub_all_due(&mut Scrubber::new(Arc::clone(&directory), OPTIONS, Instant::now()));
     let of_partition = ids.iter().filter(|id| id.as_bytes()[0] == partition).count();
@@ -89,7 +89,7 @@ fn a_scrub_resumes_after_a_restart() {
 fn the_scrub_reads_no_faster_than_its_budget() {
     let home = tempfile::tempdir().unwrap();
     let clock = Arc::new(ScriptedClock::new(testing::NOW));
-    let directory = directory(home.path(), &clock);
+    let directory = open_directory(home.path(), &clock);
     for byte in 0..6_u8 {
         let bytes = vec![byte; 1 << 20];
         directory.put(chunk_id(&bytes), &bytes).unwrap();
@@ -115,7 +115,7 @@ fn the_scrub_reads_no_faster_than_its_budget() {
 async fn the_scrub_task_reports_bad_copies_and_stops_when_cancelled() {
     let home = tempfile::tempdir().unwrap();
     let clock = Arc::new(ScriptedClock::new(testing::NOW));
-    let directory = directory(home.path(), &clock);
+    let directory = open_directory(home.path(), &clock);
     let ids = put_chunks(&directory, 20);
     clock.set(testing::NOW + 2 * 86_400_000);
     std::fs::remove_file(testing::chunk_path(home.path(), &ids[3])).unwrap();

@@ -12,7 +12,7 @@ fn key(byte: u8) -> DataKey {
     DataKey::from_material(Zeroizing::new([byte; 32]), 1)
 }
 
-fn ascending() -> DataKey {
+fn ascending_bytes_key() -> DataKey {
     let material: Vec<u8> = (0..32).collect();
     DataKey::from_material(Zeroizing::new(material.try_into().unwrap()), 1)
 }
@@ -88,10 +88,10 @@ fn encrypted_chunks_match_the_published_vectors() {
             .step_by(2)
             .map(|at| u8::from_str_radix(&vector["plaintext"][at..at + 2], 16).unwrap())
             .collect();
-        let chunk = encrypt_chunk(CLUSTER, PATIENT, &ascending(), &plaintext);
+        let chunk = encrypt_chunk(CLUSTER, PATIENT, &ascending_bytes_key(), &plaintext);
         assert_eq!(hex(&chunk.frame), vector["frame"]);
         assert_eq!(hex(chunk.id.as_bytes()), vector["chunk id"]);
-        assert_eq!(hex(&chunk_uniq(&ascending(), &plaintext)), vector["uniq"]);
+        assert_eq!(hex(&chunk_uniq(&ascending_bytes_key(), &plaintext)), vector["uniq"]);
     }
 }
 
@@ -100,7 +100,7 @@ fn encrypted_chunks_match_the_published_vectors() {
 #[allow(clippy::print_stdout)]
 fn chunk_test_vectors_are_printed_for_the_docs() {
     for plaintext in [b"\xff\xd8\xff\xe0 a small image".as_slice(), b""] {
-        let key = ascending();
+        let key = ascending_bytes_key();
         let chunk = encrypt_chunk(CLUSTER, PATIENT, &key, plaintext);
         let material: Vec<u8> = (0..32).collect();
         println!("```plt1-vector\nkey            = {}\nkey version    = 1", hex(&material));

@@ -19,7 +19,7 @@ fn keyring(new: &NewClusterKeys, recent_keys_max: usize) -> Keyring {
     keyring
 }
 
-fn copy(root: &RootKey) -> RootKey {
+fn copy_root_key(root: &RootKey) -> RootKey {
     RootKey::from_bytes(&root.to_bytes())
 }
 
@@ -27,7 +27,7 @@ fn copy(root: &RootKey) -> RootKey {
 fn no_key_is_available_until_the_root_key_is_installed() {
     let new = NewClusterKeys::generate(CLUSTER, &SystemEntropy);
     let unit = keyring(&new, 100);
-    unit.unseal(copy(&new.root)).unwrap();
+    unit.unseal(copy_root_key(&new.root)).unwrap();
     let (key, wrapped) = unit.new_data_key(patient(1)).unwrap();
 
     let node = keyring(&new, 100);
@@ -61,7 +61,7 @@ fn another_clusters_root_key_is_refused_and_leaves_the_node_sealed() {
 fn a_cached_key_is_returned_only_to_its_owner() {
     let new = NewClusterKeys::generate(CLUSTER, &SystemEntropy);
     let node = keyring(&new, 100);
-    node.unseal(copy(&new.root)).unwrap();
+    node.unseal(copy_root_key(&new.root)).unwrap();
     let (_, wrapped) = node.new_data_key(patient(1)).unwrap();
     assert!(node.data_key(patient(1), &wrapped).is_ok());
     let elsewhere = KeyOwner::Unit(UnitId::from_bytes([1; 16]));
@@ -75,7 +75,7 @@ fn a_cached_key_is_returned_only_to_its_owner() {
 fn the_key_cache_is_bounded_and_evicted_keys_unwrap_again() {
     let new = NewClusterKeys::generate(CLUSTER, &SystemEntropy);
     let node = keyring(&new, 2 * SHARDS);
-    node.unseal(copy(&new.root)).unwrap();
+    node.unseal(copy_root_key(&new.root)).unwrap();
     let all: Vec<_> = (0..200).map(|i| (patient(i), node.new_data_key(patient(i)).unwrap())).collect();
     let held = |node: &Keyring| node.key_cache.iter().map(|shard| read_lock(shard).keys.len()).sum::<usize>();
     assert!(held(&node) <= 2 * SHARDS, "{}", held(&node));
@@ -94,7 +94,7 @@ fn the_key_cache_is_bounded_and_evicted_keys_unwrap_again() {
 fn keys_of_old_epochs_unwrap_and_new_keys_use_the_newest() {
     let new = NewClusterKeys::generate(CLUSTER, &SystemEntropy);
     let node = keyring(&new, 100);
-    node.unseal(copy(&new.root)).unwrap();
+    node.unseal(copy_root_key(&new.root)).unwrap();
     let (_, old) = node.new_data_key(patient(1)).unwrap();
     let (number, frame) = node.generate_epoch_key().unwrap();
     assert_eq!(number, FIRST_EPOCH + 1);
@@ -103,7 +103,7 @@ fn keys_of_old_epochs_unwrap_and_new_keys_use_the_newest() {
     assert_eq!((old.epoch, young.epoch), (FIRST_EPOCH, number));
 
     let late = keyring(&new, 100);
-    late.unseal(copy(&new.root)).unwrap();
+    late.unseal(copy_root_key(&new.root)).unwrap();
     assert!(late.data_key(patient(1), &old).is_ok());
     assert_eq!(late.data_key(patient(2), &young).err(), Some(KeyError::UnknownEpoch(number)));
     late.install_epoch_key(number, frame);
@@ -123,8 +123,8 @@ fn content_tags_and_search_tokens_differ_by_input_and_by_cluster() {
     let (new, other) =
         (NewClusterKeys::generate(CLUSTER, &SystemEntropy), NewClusterKeys::generate(CLUSTER, &SystemEntropy));
     let (node, foreign) = (keyring(&new, 100), keyring(&other, 100));
-    node.unseal(copy(&new.root)).unwrap();
-    foreign.unseal(copy(&other.root)).unwrap();
+    node.unseal(copy_root_key(&new.root)).unwrap();
+    foreign.unseal(copy_root_key(&other.root)).unwrap();
     let cpf = node.search_token(SearchTerm::Cpf, "12345678909").unwrap();
     assert_eq!(cpf, node.search_token(SearchTerm::Cpf, "12345678909").unwrap());
     let all = [
@@ -144,7 +144,7 @@ fn content_tags_and_search_tokens_differ_by_input_and_by_cluster() {
     assert_eq!(id, node.derive_patient_id("12345678909").unwrap());
     assert_ne!(id, foreign.derive_patient_id("12345678909").unwrap());
     assert_ne!(id, node.derive_patient_id("12345678908").unwrap());
-    assert!(all.iter().all(|tag| tag.0[..16] != id));
+    assert!(all.iter().all(|tag| tag.to_bytes()[..16] != id));
     for text in ["", "123.456.789-09", "1234567890123456", "１２３"] {
         assert_eq!(node.search_token(SearchTerm::Phone, text), Err(KeyError::NotDigits), "{text}");
     }
@@ -154,7 +154,7 @@ fn content_tags_and_search_tokens_differ_by_input_and_by_cluster() {
 fn concurrent_readers_get_valid_keys_while_epochs_are_installed() {
     let new = NewClusterKeys::generate(CLUSTER, &SystemEntropy);
     let node = keyring(&new, 100);
-    node.unseal(copy(&new.root)).unwrap();
+    node.unseal(copy_root_key(&new.root)).unwrap();
     let (_, wrapped) = node.new_data_key(patient(1)).unwrap();
     let context = FrameContext {
         cluster: CLUSTER,
@@ -186,7 +186,7 @@ fn concurrent_readers_get_valid_keys_while_epochs_are_installed() {
 fn keys_from_before_a_rotation_decrypt_only_old_content() {
     let new = NewClusterKeys::generate(CLUSTER, &SystemEntropy);
     let [unit, thief, absent] = [(); 3].map(|()| keyring(&new, 100));
-    [&unit, &thief, &absent].iter().for_each(|ring| ring.unseal(copy(&new.root)).unwrap());
+    [&unit, &thief, &absent].iter().for_each(|ring| ring.unseal(copy_root_key(&new.root)).unwrap());
     let (owner, next) = (patient(1), RootKey::generate(&SystemEntropy));
     let context = FrameContext {
         cluster: CLUSTER,
@@ -199,7 +199,7 @@ fn keys_from_before_a_rotation_decrypt_only_old_content() {
     let (key, wrapped) = unit.new_data_key(owner).unwrap();
     let before = unit.encrypt(&key, &context, b"before");
 
-    unit.add_root_key(copy(&next));
+    unit.add_root_key(copy_root_key(&next));
     let switch = unit.prepare_root_switch(next.id()).unwrap();
     let mut keys = BTreeMap::from([
         (KeyOwner::FormerEpoch, switch.former_epoch),

@@ -33,7 +33,7 @@ pub struct LoginSecrets {
 impl LoginSecrets {
     /// Hashes the password. Blocks for tens of milliseconds, like [`Self::matches_password`].
     pub fn new(password: &str, salt: [u8; 16], totp_key: Vec<u8>) -> Self {
-        Self { salt, hash: hash(&Zeroizing::new(compose_accents(password)), &salt), totp_key }
+        Self { salt, hash: argon2_hash(&Zeroizing::new(compose_accents(password)), &salt), totp_key }
     }
 
     /// Replaces the password and keeps the authenticator. Blocks like [`Self::new`].
@@ -45,7 +45,7 @@ impl LoginSecrets {
     /// Checks a password. Some stored hashes were made without joining accents, so the password is also tried as typed.
     /// The number of hashes depends only on the input, so the timing reveals nothing about the account.
     pub fn matches_password(&self, password: &str) -> bool {
-        let matches_hash = |form: &str| bool::from(hash(form, &self.salt).ct_eq(&self.hash));
+        let matches_hash = |form: &str| bool::from(argon2_hash(form, &self.salt).ct_eq(&self.hash));
         let composed = Zeroizing::new(compose_accents(password));
         matches_hash(&composed) | (*composed != password && matches_hash(password))
     }
@@ -56,7 +56,7 @@ impl LoginSecrets {
     }
 }
 
-fn hash(password: &str, salt: &[u8; 16]) -> [u8; 32] {
+fn argon2_hash(password: &str, salt: &[u8; 16]) -> [u8; 32] {
     let parameters = Params::new(MEMORY_KIB, ARGON2_PASSES, 1, None).expect("the constants are valid");
     let mut hash = [0; 32];
     Argon2::new(Algorithm::Argon2id, Version::V0x13, parameters)
@@ -120,7 +120,7 @@ mod tests {
                 forms.iter().all(|typed| secrets.matches_password(typed))
                     && !secrets.matches_password("maca verde na janela")
             );
-            let older = LoginSecrets { salt: [1; 16], hash: hash(chosen, &[1; 16]), totp_key: Vec::new() };
+            let older = LoginSecrets { salt: [1; 16], hash: argon2_hash(chosen, &[1; 16]), totp_key: Vec::new() };
             assert!(older.matches_password(chosen));
         }
     }

@@ -17,7 +17,7 @@ fn slot(serial: u64) -> KeySlot {
     KeySlot::wrap_root_key(&root, place, &secret, PassphraseCost::cheap_for_tests(), &SystemEntropy).unwrap()
 }
 
-fn loaded(file: &KeySlotFile) -> (u64, UnusedSlotCopyState) {
+fn load_slot_state(file: &KeySlotFile) -> (u64, UnusedSlotCopyState) {
     let LoadedSlot { slot, other } = file.load().ok().unwrap();
     (slot.owner().serial, other)
 }
@@ -29,9 +29,9 @@ fn stored_slot_is_read_back_and_has_owner_only_permissions() {
     assert!(matches!(file.load().err(), Some(SlotFileError::Missing { .. })));
     assert!(!file.exists());
     file.store(&slot(1)).unwrap();
-    assert_eq!(loaded(&file), (1, UnusedSlotCopyState::Same));
+    assert_eq!(load_slot_state(&file), (1, UnusedSlotCopyState::Same));
     file.store(&slot(2)).unwrap();
-    assert_eq!(loaded(&file), (2, UnusedSlotCopyState::Same));
+    assert_eq!(load_slot_state(&file), (2, UnusedSlotCopyState::Same));
     for path in [&file.first, &file.second] {
         assert_eq!(fs::metadata(path).unwrap().permissions().mode() & 0o077, 0);
     }
@@ -44,11 +44,11 @@ fn the_newer_of_two_valid_copies_is_loaded() {
     let file = KeySlotFile::new(directory.path(), "root");
     file.store(&slot(1)).unwrap();
     fs::write(&file.second, slot(2).encode()).unwrap();
-    assert_eq!(loaded(&file), (2, UnusedSlotCopyState::Older));
+    assert_eq!(load_slot_state(&file), (2, UnusedSlotCopyState::Older));
     fs::write(&file.first, slot(3).encode()).unwrap();
-    assert_eq!(loaded(&file), (3, UnusedSlotCopyState::Older));
+    assert_eq!(load_slot_state(&file), (3, UnusedSlotCopyState::Older));
     fs::remove_file(&file.second).unwrap();
-    assert_eq!(loaded(&file), (3, UnusedSlotCopyState::Missing));
+    assert_eq!(load_slot_state(&file), (3, UnusedSlotCopyState::Missing));
 }
 
 #[test]
@@ -67,13 +67,13 @@ fn a_slot_survives_any_damage_to_one_copy() {
     for damaged in truncated.chain(flipped).chain([vec![0; 1 << 20]]) {
         for path in [&file.first, &file.second] {
             fs::write(path, &damaged).unwrap();
-            assert_eq!(loaded(&file), (7, UnusedSlotCopyState::Damaged));
+            assert_eq!(load_slot_state(&file), (7, UnusedSlotCopyState::Damaged));
             fs::write(path, &bytes).unwrap();
         }
     }
     fs::remove_file(&file.first).unwrap();
     fs::create_dir(&file.first).unwrap();
-    assert_eq!(loaded(&file), (7, UnusedSlotCopyState::Damaged));
+    assert_eq!(load_slot_state(&file), (7, UnusedSlotCopyState::Damaged));
 }
 
 #[test]
@@ -96,7 +96,7 @@ fn replacing_or_removing_a_slot_overwrites_its_disk_blocks() {
     fs::hard_link(&file.first, &blocks.first).unwrap();
     fs::hard_link(&file.second, &blocks.second).unwrap();
     file.store(&slot(2)).unwrap();
-    assert_eq!(loaded(&blocks), (2, UnusedSlotCopyState::Same));
+    assert_eq!(load_slot_state(&blocks), (2, UnusedSlotCopyState::Same));
     file.remove().unwrap();
     assert!(blocks.load().is_err() && !file.exists());
 }

@@ -29,7 +29,7 @@ impl RawTlsClient {
     /// # Errors
     /// The server did not respond. The error describes what it did instead.
     pub async fn wait_for_first_bytes(&self, address: &str) -> Result<(), String> {
-        let provider = plantao_net::transport::provider();
+        let provider = plantao_net::transport::crypto_provider();
         let builder = ClientConfig::builder_with_provider(provider.clone())
             .with_protocol_versions(&[&rustls::version::TLS13])
             .unwrap()

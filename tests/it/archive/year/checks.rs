@@ -1,7 +1,7 @@
 //! Compares the restored data with the ledger.
 
 use super::work::{ON_COMPUTER, SOFTWARE};
-use super::{Disk, ServerDisk, Year};
+use super::{Disk, RelayDisk, Year};
 use plantao_client::Id;
 use plantao_test_harness::wait::eventually;
 use serde_json::Value;
@@ -72,22 +72,22 @@ impl Year {
     }
 
     /// Loses all nodes and restores a disk. The restore reports the disk's last change, and need not have later writes.
-    pub(super) fn lose_all_nodes_and_restore(&mut self, number: usize, server_disk: ServerDisk) {
+    pub(super) fn lose_all_nodes_and_restore(&mut self, number: usize, relay: RelayDisk) {
         let Some(disk) = self.disks[number].clone() else { return };
         self.power_all_off();
         self.remount_disks();
         let data_dir = self.site.path(&self.servers["centro"]).join("data").display().to_string();
         let mut flags = format!("--restore /media/{number} --manager gerente");
-        match server_disk {
-            ServerDisk::Readable => flags += &format!(" --restore {data_dir}"),
-            ServerDisk::Lost => self.current_recovery_key = disk.recovery_key,
+        match relay {
+            RelayDisk::Readable => flags += &format!(" --restore {data_dir}"),
+            RelayDisk::Lost => self.current_recovery_key = disk.recovery_key,
         }
         self.site.run(LAPTOP, &format!("cp /media/paper{} papel.txt", self.current_recovery_key));
         let output = self.install(&flags);
         (self.ledger, self.is_restored) = (disk.ledger, true);
         self.erasing.clear();
         let mut provisional = std::mem::take(&mut self.provisional);
-        if server_disk == ServerDisk::Readable && !provisional.is_empty() {
+        if relay == RelayDisk::Readable && !provisional.is_empty() {
             assert!(output.contains("plantao outbox import"), "the restore does not name the outbox: {output}");
             self.site.run(&self.office, &format!("plantao outbox import {data_dir}"));
             self.ledger.patients.append(&mut provisional);

@@ -61,11 +61,11 @@ enum Event {
     /// All servers lose power for three weeks.
     Blackout,
     /// All nodes are lost, and the disk is restored.
-    LoseAll(usize, ServerDisk),
+    LoseAll(usize, RelayDisk),
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum ServerDisk {
+enum RelayDisk {
     Lost,
     Readable,
 }
@@ -172,7 +172,7 @@ impl Year {
         year
     }
 
-    fn conditions(&self) -> impl Iterator<Item = &'static str> + use<> {
+    fn active_conditions(&self) -> impl Iterator<Item = &'static str> + use<> {
         let conditions = [
             ("the units are locked", self.keys == KeyStorage::Locked),
             ("there is one unit", self.others.is_empty()),
@@ -208,7 +208,7 @@ impl Year {
             _ => self.reconnect(&["cofre", "moema", "santos"]),
         }
         let kind = name.split('(').next().unwrap();
-        self.pairs.extend(self.conditions().map(|condition| (condition, kind.to_owned())));
+        self.pairs.extend(self.active_conditions().map(|condition| (condition, kind.to_owned())));
         match event {
             Event::Write => self.write(),
             Event::Import => self.import(),
@@ -248,7 +248,7 @@ impl Year {
 
 fn random_event(rng: &mut SeededRng) -> Event {
     use Event::*;
-    let (disk, relay) = (rng.below(DISKS), [ServerDisk::Lost, ServerDisk::Readable][rng.below(2)]);
+    let (disk, relay) = (rng.next_below(DISKS), [RelayDisk::Lost, RelayDisk::Readable][rng.next_below(2)]);
     let work = [
         Write,
         Import,
@@ -263,7 +263,7 @@ fn random_event(rng: &mut SeededRng) -> Event {
     ];
     let trouble = [Rotate, Absence, CutOff, Theft, LoseRelay, PowerCut, Blackout, LoseAll(disk, relay)];
     let all = [&work[..], &trouble, &[Rot(disk), DropWrites(disk), Swap]].concat();
-    all[rng.below(all.len())]
+    all[rng.next_below(all.len())]
 }
 
 #[test]
@@ -280,7 +280,7 @@ fn random_year_restores_or_reports_every_entry() {
         let mut rng = SeededRng { state: seed };
         let drawn = Vec::from_iter((0..EVENTS).map(|_| random_event(&mut rng)));
         let keys = if seed % 2 == 1 { KeyStorage::Locked } else { KeyStorage::OnDisk };
-        let end = [BackUpToDisk(0), Check, LoseAll(0, ServerDisk::Lost)];
+        let end = [BackUpToDisk(0), Check, LoseAll(0, RelayDisk::Lost)];
         pairs.append(
             &mut Year::with_units(
                 [4, 2, 1][(seed % 3) as usize],
@@ -304,7 +304,7 @@ fn faulty_disks_are_detected_and_still_restore() {
         Year::with_units(
             1,
             KeyStorage::OnDisk,
-            &[Format, Rot(0), DropWrites(0), Swap, BackUpToDisk(1), LoseAll(1, ServerDisk::Lost)],
+            &[Format, Rot(0), DropWrites(0), Swap, BackUpToDisk(1), LoseAll(1, RelayDisk::Lost)],
         );
     }
 }
@@ -320,8 +320,8 @@ fn a_former_recovery_key_is_not_approved_for_a_newer_disk() {
 #[ignore = "tier long"]
 fn restore_reports_provisional_work_of_a_cut_off_relay_node() {
     use Event::*;
-    Year::with_units(1, KeyStorage::OnDisk, &[Write, CutOff, BackUpToDisk(0), LoseAll(0, ServerDisk::Lost)]);
-    Year::simulate(KeyStorage::OnDisk, &[BackUpToDisk(0), CutOff, LoseAll(0, ServerDisk::Readable)]);
+    Year::with_units(1, KeyStorage::OnDisk, &[Write, CutOff, BackUpToDisk(0), LoseAll(0, RelayDisk::Lost)]);
+    Year::simulate(KeyStorage::OnDisk, &[BackUpToDisk(0), CutOff, LoseAll(0, RelayDisk::Readable)]);
 }
 
 #[test]
@@ -329,7 +329,7 @@ fn restore_reports_provisional_work_of_a_cut_off_relay_node() {
 fn locked_units_lose_no_data_in_power_cuts_rotation_and_theft() {
     use Event::*;
     if has_faketime() {
-        let end = LoseAll(0, ServerDisk::Readable);
+        let end = LoseAll(0, RelayDisk::Readable);
         Year::simulate(KeyStorage::Locked, &[Write, Theft, PowerCut, Blackout, BackUpToDisk(0), CutOff, PowerCut, end]);
     }
 }

@@ -32,7 +32,7 @@ pub(super) async fn plan_booking_writes(planning: &PlanInputs<'_>, submitted: Bo
         ));
     }
     let patient = patient_id(submitted.patient.as_ref().ok_or_else(other_participants_error)?)?;
-    let slot = slot(planning, &submitted).await?;
+    let slot = requested_slot(planning, &submitted).await?;
     let mut steps = match planning.current {
         Some(Content::Appointment(stored)) => BookingPlan { booking: stored.clone(), writes: Vec::new() },
         _ => BookingPlan::book(v1::Appointment {
@@ -99,7 +99,7 @@ fn other_participants_error() -> FhirError {
     )
 }
 
-async fn slot(planning: &PlanInputs<'_>, submitted: &Booking) -> Result<v1::Slot, FhirError> {
+async fn requested_slot(planning: &PlanInputs<'_>, submitted: &Booking) -> Result<v1::Slot, FhirError> {
     let sent = &planning.sent.members;
     // A second professional would not be protected against double booking.
     let (Some(DirectoryRef::Id(practitioner)), Some(DirectoryRef::Id(room)), Some(3)) =

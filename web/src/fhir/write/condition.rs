@@ -59,7 +59,7 @@ pub(super) async fn unconditional_create_target(
 ) -> Result<WriteTarget, FhirError> {
     let person = submitted_demographics(sent)?;
     refuse_copy_of_erased(program, sent).await?;
-    let Some(first) = identifiers(sent, &person).into_iter().next() else { return WriteTarget::with_new_id() };
+    let Some(first) = all_identifiers(sent, &person).into_iter().next() else { return WriteTarget::with_new_id() };
     let id = derive_unused_id(program, sent, &person, derived_id_label(program, &first, Some(&person), 0)).await?;
     id.map_or_else(WriteTarget::with_new_id, |id| Ok(WriteTarget { id, stored: None }))
 }
@@ -80,10 +80,10 @@ fn submitted_demographics(sent: &SubmittedResource) -> Result<v1::Demographics, 
     let Item::Patient(submitted) = submitted::parse_import_item(sent.members.to_json().as_bytes())? else {
         return Err(FhirError::not_found());
     };
-    Ok(patient::demographics(submitted, Default::default()))
+    Ok(patient::to_demographics(submitted, Default::default()))
 }
 
-fn identifiers(sent: &SubmittedResource, person: &v1::Demographics) -> Vec<Value> {
+fn all_identifiers(sent: &SubmittedResource, person: &v1::Demographics) -> Vec<Value> {
     let listed = sent.members.get("identifier");
     let listed = listed.as_array().into_iter().flatten().take(IDENTIFIERS_MAX);
     let own = listed
@@ -114,7 +114,7 @@ async fn derive_unused_id(
         json!({ "resourceType": "Patient", "identifier": sent.members.get("identifier") }).to_string().into();
     let by = Some(v1::find_patients_request::By::Erased(v1::Demographics { document, ..person.clone() }));
     program.client.find_patients(v1::FindPatientsRequest { read: Some(LINEARIZABLE), by }).await?;
-    let all = identifiers(sent, person);
+    let all = all_identifiers(sent, person);
     // Only the first identifier and the CPF count without name and birth date. Any other may have been a relative's.
     let personal = all
         .iter()

@@ -32,14 +32,14 @@ pub(super) async fn write_document_reference(
     };
     let patient = patient_id(&submitted.patient)?;
     let target = WriteTarget::resolve(program, &sent).await?;
-    sent.check_version(target.current())?;
+    sent.check_version(target.stored_content())?;
     let is_withdrawn = submitted.is_entered_in_error || sent.members.get("docStatus") == "entered-in-error";
-    if let Some(current) = target.current().filter(|_| is_withdrawn) {
+    if let Some(current) = target.stored_content().filter(|_| is_withdrawn) {
         sent.require_version()?;
         return withdraw_file(program, patient, current).await;
     }
     sent.members.set("content", &content);
-    if let Some(current) = target.current() {
+    if let Some(current) = target.stored_content() {
         tokio::task::block_in_place(|| check_file_unchanged(program, &sent, &submitted, encoded, current))?;
         return Ok(target.reply(program, &sent, current.clone(), &[]));
     }

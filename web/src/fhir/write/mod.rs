@@ -16,7 +16,7 @@ mod submitted;
 pub(super) mod transaction;
 
 pub(super) use submitted::SubmittedResource;
-pub(super) use transaction::transaction;
+pub(super) use transaction::write_transaction;
 
 use super::issue::FhirError;
 use super::metadata::ResourceFamily;
@@ -130,7 +130,7 @@ impl WriteTarget {
         Ok(Self { id: Id::new_time_ordered(time::now()).map_err(Error::Randomness)?, stored: None })
     }
 
-    fn current(&self) -> Option<&Content> {
+    fn stored_content(&self) -> Option<&Content> {
         self.stored.as_ref().map(|stored| &stored.content)
     }
 
@@ -142,7 +142,7 @@ impl WriteTarget {
         new_patients: &'a [v1::Patient],
     ) -> BoxFuture<'a, Result<WritePlan, FhirError>> {
         Box::pin(async move {
-            let current = self.current();
+            let current = self.stored_content();
             let unchanged = |current: &Content| WritePlan { writes: Vec::new(), after: current.clone() };
             if let Some(found) = current.filter(|_| sent.condition.is_some()) {
                 return Ok(unchanged(found));

@@ -32,7 +32,7 @@ pub(super) fn plan_patient_writes(planning: &PlanInputs<'_>, mut submitted: Pati
         Some(DirectoryRef::Named { .. }) => return Err(no_unit()),
         None => None,
     };
-    let mut person = demographics(submitted, planning.document.clone());
+    let mut person = to_demographics(submitted, planning.document.clone());
     let Some(Content::Patient(stored)) = planning.current else {
         let unit_id = unit.or(planning.program.unit()).ok_or_else(no_unit)?;
         let demographics = Some(person);
@@ -66,7 +66,7 @@ pub(super) fn plan_patient_writes(planning: &PlanInputs<'_>, mut submitted: Pati
     Ok(planning.plan_unless_stored(Write::AmendPatient(amend), after))
 }
 
-pub(super) fn demographics(submitted: Patient, document: Bytes) -> v1::Demographics {
+pub(super) fn to_demographics(submitted: Patient, document: Bytes) -> v1::Demographics {
     let Patient { name, social_name, cpf, birth_date, phones, email, .. } = submitted;
     let social_name = Some(social_name).filter(|name| !name.is_empty());
     v1::Demographics { name, cpf, phones, email, birth_date, document, social_name, death: None }

@@ -13,7 +13,7 @@ use serde_json::json;
 /// The `fullUrl` by which other entries refer to a resource, and the resource.
 type TransactionEntry = (Option<String>, SubmittedResource);
 
-pub(in crate::fhir) async fn transaction(
+pub(in crate::fhir) async fn write_transaction(
     program: &CallingProgram,
     entries: &[TransactionEntry],
 ) -> Result<Vec<FhirReply>, FhirError> {

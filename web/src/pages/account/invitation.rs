@@ -43,7 +43,7 @@ pub(crate) async fn show_form(http: BrowserRequest) -> PageResult {
         None => new_secret()?,
     };
     let code = QrCode::new(format!("otpauth://totp/Plantao:{}?secret={key}&issuer=Plantao", person.login))
-        .map_err(|_| Problem::field("chave"))?;
+        .map_err(|_| Problem::bad_field("chave"))?;
     let picture = code.render::<svg::Color<'_>>().module_dimensions(4, 4).build();
     let picture = &picture[picture.find("<svg").unwrap_or(0)..];
     let form = InvitationForm { person, needs_code: invitation.needs_second_factor, key: &key, picture };
@@ -79,7 +79,7 @@ async fn enrol_account(http: &BrowserRequest) -> Result<Vec<String>, Problem> {
     };
     if fields.has("codigo") {
         request.authenticator_key =
-            BASE32_NOPAD.decode(fields.get("chave").as_bytes()).map_err(|_| Problem::field("chave"))?.into();
+            BASE32_NOPAD.decode(fields.get("chave").as_bytes()).map_err(|_| Problem::bad_field("chave"))?.into();
         request.recovery_codes = (0..RECOVERY_CODES)
             .map(|_| new_secret().map(|text| format!("{}-{}", &text[..5], &text[5..10])))
             .collect::<Result<_, _>>()?;

@@ -75,7 +75,7 @@ async fn read_change_list(req: &StaffRequest) -> Result<ChangeList, Problem> {
     let patient_ids = latest_changes.iter().map(|last| last.patient_id.clone()).collect();
     let patients = PatientList::read(req, patient_ids).await?;
     let histories = read_booking_histories(req, &latest_changes).await?;
-    let mut directory = Directory::of(req).await?;
+    let mut directory = Directory::read(req).await?;
     let slots: Vec<&v1::Slot> = histories.values().flat_map(BookingHistory::slots).collect();
     directory.add_guests_and_retired(req, &slots).await?;
 
@@ -165,9 +165,10 @@ fn booking_change_row(
     let Some(history) = history else {
         return ChangeRow { action: "Agendamento transferido para outra unidade".to_owned(), ..ChangeRow::default() };
     };
-    let now = booking_history::summary(req, directory, &history.now);
+    let now = booking_history::version_summary(req, directory, &history.now);
     let previous = history.earlier.iter().find(|version| version.version == change.version_before);
-    let (action, mut details) = match previous.map(|version| booking_history::summary(req, directory, version)) {
+    let (action, mut details) = match previous.map(|version| booking_history::version_summary(req, directory, version))
+    {
         None if change.version_before == 0 && history.now.state() == v1::AppointmentState::Cancelled => {
             ("Criado e cancelado: não precisa copiar", vec![now])
         }

@@ -42,7 +42,7 @@ pub(super) fn lay_out_cards(cards: impl Iterator<Item = Range<i64>>) -> Vec<Card
 
 /// The minutes of `day` in which somebody can still be booked. Today they begin with the present quarter of an hour.
 pub(super) fn bookable_minutes(zone: &Zone, day: Date) -> Range<i64> {
-    let now = zone.minute(day, time::now_ms());
+    let now = zone.minute_of_day(day, time::now_ms());
     (HOURS.start * 60).max(now - now % CARD_MINUTES_MIN)..HOURS.end * 60
 }
 

@@ -43,7 +43,7 @@ pub(super) async fn describe_conflict(
     };
     let blocks = list_blocks(req, during).await.unwrap_or_default();
     let is_closed = |directory| whole_unit_block_ids(&blocks, &directory).contains(&holder_id);
-    let busy = if Directory::of(req).await.is_ok_and(is_closed) { "A unidade está fechada" } else { busy };
+    let busy = if Directory::read(req).await.is_ok_and(is_closed) { "A unidade está fechada" } else { busy };
     format!("{busy} neste horário: {}", describe_slot_occupant(req, holder_id, &blocks).await)
 }
 
@@ -60,7 +60,7 @@ pub(super) async fn describe_slot_occupant(req: &StaffRequest, appointment_id: B
         let request = v1::GetAppointmentRequest { read: Some(FRESHEST), appointment_id, content: false };
         let booking = req.client.get_appointment(request).await?.appointment.unwrap_or_default();
         let slot = booking.slot.unwrap_or_default();
-        let mut directory = Directory::of(req).await?;
+        let mut directory = Directory::read(req).await?;
         directory.add_guests_and_retired(req, &[&slot]).await?;
         let patient = patients::read_patient(req, booking.patient_id).await?;
         Ok::<_, Problem>(format!("{}, {}", patient.name, booking_history::format_slot(req, &directory, &slot)))

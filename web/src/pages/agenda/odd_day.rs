@@ -22,7 +22,9 @@ pub(crate) fn check_day_confirmed(req: &StaffRequest, day: Date) -> Result<(), P
     if day.year() < YEAR_MIN {
         return Err(Problem::invalid(&format!("O ano {} não pode estar certo.", day.year())));
     }
-    let Some(UnusualDayConfirmation { long_date, is_confirmed: false, .. }) = detect(req, day) else { return Ok(()) };
+    let Some(UnusualDayConfirmation { long_date, is_confirmed: false, .. }) = detect_unusual_day(req, day) else {
+        return Ok(());
+    };
     let why = if day < req.zone.today() { "já passou" } else { "é daqui a mais de um ano" };
     Err(Problem::new(
         StatusCode::CONFLICT,
@@ -31,7 +33,7 @@ pub(crate) fn check_day_confirmed(req: &StaffRequest, day: Date) -> Result<(), P
     ))
 }
 
-pub(crate) fn detect(req: &StaffRequest, day: Date) -> Option<UnusualDayConfirmation> {
+pub(crate) fn detect_unusual_day(req: &StaffRequest, day: Date) -> Option<UnusualDayConfirmation> {
     let today = req.zone.today();
     let is_usual = (today..=today.saturating_add(Span::new().years(1))).contains(&day);
     (!is_usual && day.year() >= YEAR_MIN).then(|| UnusualDayConfirmation {

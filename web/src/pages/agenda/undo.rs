@@ -39,7 +39,7 @@ pub(super) async fn undo_last_change(req: &StaffRequest) -> Result<String, Probl
         }
     };
     let detail = receipt.map(|receipt| receipt.detail.clone()).unwrap_or_default();
-    let view = AgendaView::of(&req.http.fields, req.http.fields.parsed("dia")?);
+    let view = AgendaView::from_fields(&req.http.fields, req.http.fields.parsed("dia")?);
     view.url_with_receipt(req, Receipt { action, detail, undo: Some(undo), ..Receipt::default() })
 }
 
@@ -92,7 +92,7 @@ pub(crate) async fn undo_booking_steps(req: &StaffRequest, steps: &[UndoStep]) -
     if !left.is_empty() {
         receipt.caveat = format!("Sessões que ficaram como estavam: {}.", left.join(", "));
     }
-    AgendaView::of(&req.http.fields, req.zone.day(slot.start_ms)).url_with_receipt(req, receipt)
+    AgendaView::from_fields(&req.http.fields, req.zone.day(slot.start_ms)).url_with_receipt(req, receipt)
 }
 
 /// Applies one undo step, and returns the resulting booking.
@@ -205,7 +205,7 @@ pub(crate) fn obstacle_text(item: &v1::RestoreItem) -> &'static str {
 }
 
 fn changed_later_problem(current: &v1::AppointmentVersion) -> Problem {
-    let what = format!("{} mudou este agendamento depois", booking_history::author(current));
+    let what = format!("{} mudou este agendamento depois", booking_history::author_name(current));
     Problem::new(StatusCode::CONFLICT, &what, "Nada foi desfeito. Abra o agendamento e veja o histórico.")
 }
 

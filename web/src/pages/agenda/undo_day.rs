@@ -79,7 +79,7 @@ pub(crate) async fn plan(mut req: StaffRequest) -> PageResult {
         req.http.fields.set_if_empty("momento", req.zone.clock_time(at_ms));
     }
     // Errors are ignored, because the person can still type a time, for example when there are too many changes to list.
-    let latest = latest(&req, day).await.unwrap_or_default();
+    let latest = recent_changes(&req, day).await.unwrap_or_default();
     req.page("Agenda", &UndoDayPage { req: &req, fields: &req.http.fields, day, at_ms, plan, latest })
 }
 
@@ -95,8 +95,9 @@ async fn apply_day_undo_plan(req: &StaffRequest) -> Result<String, Problem> {
     let (day, at_ms) = (fields.parsed("dia")?, fields.parsed("instante")?);
     // Without a digest, the node would accept any plan.
     let digest = HEXLOWER.decode(fields.get("plano").as_bytes()).ok().filter(|digest| !digest.is_empty());
-    let plan_digest = digest.ok_or_else(|| Problem::field("plano"))?.into();
-    let reason = Some(fields.get("motivo")).filter(|text| !text.is_empty()).ok_or_else(|| Problem::field("motivo"))?;
+    let plan_digest = digest.ok_or_else(|| Problem::bad_field("plano"))?.into();
+    let reason =
+        Some(fields.get("motivo")).filter(|text| !text.is_empty()).ok_or_else(|| Problem::bad_field("motivo"))?;
     let before_ms = fetch_plan(req, day, at_ms).await?.summary.as_of.unwrap_or_default().time_ms;
     let scope = Some(day_restore_scope(req, day)?);
     let restore_id = fields.id("novo")?;
@@ -114,7 +115,7 @@ async fn apply_day_undo_plan(req: &StaffRequest) -> Result<String, Problem> {
     if stuck > 0 {
         receipt.caveat = format!("Não puderam voltar: {stuck}. Veja quais em “Desfazer mudanças deste dia”.");
     }
-    AgendaView::of(fields, day).url_with_receipt(req, receipt)
+    AgendaView::from_fields(fields, day).url_with_receipt(req, receipt)
 }
 
 async fn read_day_undo_plan(req: &StaffRequest, day: Date) -> Result<(i64, UndoPlan), Problem> {
@@ -127,14 +128,14 @@ async fn read_day_undo_plan(req: &StaffRequest, day: Date) -> Result<(i64, UndoP
         (time::now_ms() / 60_000 - LOOK_BACK_MINUTES) * 60_000
     };
     let RestorePlan { items, summary } = fetch_plan(req, day, at_ms).await?;
-    let mut directory = Directory::of(req).await?;
+    let mut directory = Directory::read(req).await?;
     let bookings = items.iter().flat_map(|item| [&item.now, &item.then]).flatten();
     let slots: Vec<&v1::Slot> = bookings.filter_map(|booking| booking.slot.as_ref()).collect();
     directory.add_guests_and_retired(req, &slots).await?;
     let patient_ids = items.iter().map(|item| item.patient_id.clone()).collect();
     let patients = PatientList::read(req, patient_ids).await?;
     let plan = UndoPlan {
-        items: items.iter().map(|item| PlanItem::of(item, req, &directory, &patients)).collect(),
+        items: items.iter().map(|item| PlanItem::new(item, req, &directory, &patients)).collect(),
         to_do: summary.returns + summary.cancels,
         denied: summary.denied.iter().map(|denied| denied.count).sum(),
         digest: HEXLOWER.encode(&summary.plan_digest),
@@ -143,12 +144,12 @@ async fn read_day_undo_plan(req: &StaffRequest, day: Date) -> Result<(i64, UndoP
 }
 
 /// Returns the recent changes, newest first. Few people know the minute of a mistake, but they recognise it in this list.
-async fn latest(req: &StaffRequest, day: Date) -> Result<Vec<RecentChange>, Problem> {
+async fn recent_changes(req: &StaffRequest, day: Date) -> Result<Vec<RecentChange>, Problem> {
     let unit_id = req.unit.id.clone();
     let since_ms = time::now_ms() - LATEST_MS;
     let request = v1::ListUnitChangesRequest { read: Some(LOCAL), unit_id, since_ms };
     let changes = req.client.list_unit_changes(request).await?.changes;
-    let during = req.zone.days(day, 1)?;
+    let during = req.zone.days_range_ms(day, 1)?;
     let bookings = occupancy::list_bookings(req, during.clone()).await?;
     let lasts = changes.into_iter().rev().map(|change| (change.last.unwrap_or_default(), change.author_name));
     let lasts: Vec<(v1::Change, String)> = lasts.filter(|(last, _)| last.object_kind == "appointment").collect();
@@ -180,7 +181,9 @@ async fn latest(req: &StaffRequest, day: Date) -> Result<Vec<RecentChange>, Prob
         latest.push(line(last.at_ms, state, author));
         // List earlier changes too: after two wrong changes, the person must go back to before the first.
         let earlier = histories.get(&last.object_id).into_iter().flat_map(|found| found.earlier_changes(since_ms));
-        latest.extend(earlier.map(|(version, action)| line(version.at_ms, action, booking_history::author(version))));
+        latest.extend(
+            earlier.map(|(version, action)| line(version.at_ms, action, booking_history::author_name(version))),
+        );
     }
     latest.sort_by_key(|one| Reverse(one.before_ms));
     Ok(latest)
@@ -194,7 +197,7 @@ async fn fetch_plan(req: &StaffRequest, day: Date, at_ms: i64) -> Result<Restore
 }
 
 fn day_restore_scope(req: &StaffRequest, day: Date) -> Result<v1::RestoreScope, Problem> {
-    let during = req.zone.days(day, 1)?;
+    let during = req.zone.days_range_ms(day, 1)?;
     Ok(v1::RestoreScope {
         unit_id: req.unit.id.clone(),
         day_from_ms: during.start,
@@ -205,7 +208,7 @@ fn day_restore_scope(req: &StaffRequest, day: Date) -> Result<v1::RestoreScope, 
 }
 
 impl PlanItem {
-    fn of(item: &v1::RestoreItem, req: &StaffRequest, directory: &Directory, patients: &PatientList) -> Self {
+    fn new(item: &v1::RestoreItem, req: &StaffRequest, directory: &Directory, patients: &PatientList) -> Self {
         let described = |booking: &Option<v1::Appointment>| {
             let booking = booking.clone().unwrap_or_default();
             let place = booking_history::format_slot(req, directory, &booking.slot.clone().unwrap_or_default());

@@ -68,7 +68,7 @@ pub(super) fn summarize_by_day(accesses: &[v1::Access], zone: &Zone) -> Vec<DayS
 }
 
 impl AccessCategory {
-    fn of(entry: &v1::AuditEntry) -> Self {
+    fn from_entry(entry: &v1::AuditEntry) -> Self {
         match entry.module() {
             Module::Privacy if entry.refusal == 0 => Self::Privacy,
             _ if entry.role == "node" => Self::Copies,
@@ -109,7 +109,7 @@ impl ActorSummary {
         Self {
             actor: id_text(&entry.actor_id),
             name: actor_name(access, entry),
-            weight: AccessCategory::of(entry),
+            weight: AccessCategory::from_entry(entry),
             is_program: entry.program_id.is_empty(),
             roles: BTreeSet::new(),
             units: BTreeSet::new(),
@@ -121,7 +121,7 @@ impl ActorSummary {
     }
 
     fn add_access(&mut self, access: &v1::Access, entry: &v1::AuditEntry) {
-        let weight = AccessCategory::of(entry);
+        let weight = AccessCategory::from_entry(entry);
         self.weight = self.weight.min(weight);
         // Reads enter the audit trail in batches, so the trail is not strictly in time order.
         (self.first_ms, self.last_ms) =
@@ -136,7 +136,7 @@ impl ActorSummary {
 
     /// "recepção · centro · 08:02–17:40"
     pub(super) fn details_line(&self) -> String {
-        let roles = words::roles(&Vec::from_iter(self.roles.clone()));
+        let roles = words::format_roles(&Vec::from_iter(self.roles.clone()));
         let units = self.units.iter().filter(|unit| !unit.is_empty()).cloned();
         std::iter::once(roles).chain(units).chain([self.time.clone()]).collect::<Vec<_>>().join(" · ")
     }

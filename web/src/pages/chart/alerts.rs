@@ -55,7 +55,7 @@ pub(crate) struct DuplicateChart {
 }
 
 impl ChartAlerts {
-    pub(crate) fn of(
+    pub(crate) fn new(
         req: &StaffRequest,
         chart: &v1::OpenChartResponse,
         pinned: Vec<RecordView>,
@@ -70,11 +70,11 @@ impl ChartAlerts {
             &Vec::from_iter(chart.gaps.iter().filter(|gap| !has_own_line(gap)).cloned()),
         );
         let mut top = Self {
-            duplicates: duplicates(chart),
+            duplicates: duplicate_charts(chart),
             digest: if chart.more_pinned {
                 String::new()
             } else {
-                digest(pinned.iter().map(|it| &it.head), &chart.gaps)
+                alerts_digest(pinned.iter().map(|it| &it.head), &chart.gaps)
             },
             has_more: chart.more_pinned,
             has_pending: chart.has_pending,
@@ -140,7 +140,7 @@ impl ChartAlerts {
 }
 
 /// The digest changes with the pinned records, and when records start or stop waiting outside the chart, but not on an outage.
-fn digest<'a>(heads: impl Iterator<Item = &'a v1::RecordHead>, gaps: &[v1::Gap]) -> String {
+fn alerts_digest<'a>(heads: impl Iterator<Item = &'a v1::RecordHead>, gaps: &[v1::Gap]) -> String {
     use GapKind::{AwaitsClinician, HeldImport, Pending, SameCpf};
     let pinned = heads.filter(|head| PINNED_KINDS.iter().any(|(kind, _)| *kind == head.kind));
     let versions =
@@ -163,7 +163,7 @@ pub(crate) async fn current_alerts_digest(req: &StaffRequest) -> Result<String, 
         all.gaps.extend(response.gaps);
         all.next_page_token = response.next_page_token;
         if all.next_page_token.is_empty() {
-            return Ok(digest(all.records.iter(), &all.gaps));
+            return Ok(alerts_digest(all.records.iter(), &all.gaps));
         }
     }
 }
@@ -174,7 +174,7 @@ pub(super) fn is_routine_allergy_fact(entry: &RecordView, fact: &Fact) -> bool {
     is_named && matches!((&*fact.label, &*fact.value), ("Tipo", "alergia") | ("Categoria" | "Início" | "Registro", _))
 }
 
-fn duplicates(chart: &v1::OpenChartResponse) -> Vec<DuplicateChart> {
+fn duplicate_charts(chart: &v1::OpenChartResponse) -> Vec<DuplicateChart> {
     let duplicate = |one: &v1::ProbableDuplicate| DuplicateChart {
         id: id_text(&one.patient_id),
         has_same_cpf: chart.same_cpf_patient_ids.contains(&one.patient_id),

@@ -41,7 +41,10 @@ struct NewestFiles {
 }
 
 impl<'a> ChartCards<'a> {
-    pub(crate) async fn of(req: &'a StaffRequest, patient_view: &crate::pages::shared::patients::PatientView) -> Self {
+    pub(crate) async fn read(
+        req: &'a StaffRequest,
+        patient_view: &crate::pages::shared::patients::PatientView,
+    ) -> Self {
         let patient = &patient_view.stored.id;
         let duplicates = patient_view.merged_ids();
         let consents =

@@ -14,7 +14,7 @@ pub(crate) async fn decide_held_item(req: StaffRequest) -> PageResult {
         let verdict = match fields.get("decisao") {
             "incluir" => HeldVerdict::Approved,
             "descartar" => HeldVerdict::Dismissed,
-            _ => return Err(Problem::field("decisao")),
+            _ => return Err(Problem::bad_field("decisao")),
         };
         let item = v1::HeldItem { id: fields.id("item")?, patient_id: fields.id("cadastro")?, ..Default::default() };
         req.client.settle_held(v1::SettleHeldRequest { verdict: verdict.into(), items: vec![item] }).await?;

@@ -30,7 +30,7 @@ pub(crate) async fn finish_booking(req: &StaffRequest) -> Result<String, Problem
         },
         (closed, false) => closed?,
     };
-    AgendaView::of(fields, req.zone.today()).url_with_receipt(req, receipt)
+    AgendaView::from_fields(fields, req.zone.today()).url_with_receipt(req, receipt)
 }
 
 /// Closes the booking from its current version, because reception may have checked the patient in while the chart was open.

@@ -30,21 +30,21 @@ pub(crate) struct HeldItemView {
 }
 
 impl HeldItems {
-    pub(crate) fn of(
+    pub(crate) fn new(
         req: &StaffRequest,
         places: &UnitDirectory,
         patient: &str,
         chart: &mut v1::OpenChartResponse,
     ) -> Self {
         let items: Vec<HeldItemView> =
-            std::mem::take(&mut chart.held).into_iter().map(|item| HeldItemView::of(places, item)).collect();
+            std::mem::take(&mut chart.held).into_iter().map(|item| HeldItemView::new(places, item)).collect();
         let unlisted = (chart.held_count as usize).saturating_sub(items.len());
         Self { patient: patient.to_owned(), items, unlisted, may_decide: req.works_fully() }
     }
 }
 
 impl HeldItemView {
-    fn of(places: &UnitDirectory, item: v1::HeldItem) -> Self {
+    fn new(places: &UnitDirectory, item: v1::HeldItem) -> Self {
         let why = match (item.reason(), item.has_record) {
             (HeldReason::Identity, _) => {
                 "Um registro ou arquivo pode ser deste paciente ou de outro. Quem importa precisa corrigir o arquivo ou decidir de quem ele é."

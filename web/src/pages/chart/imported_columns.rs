@@ -65,7 +65,7 @@ impl ImportedColumns {
         Vec::from_iter(texts.map(|Fact { label, value }| format!("{label}: {value}"))).join(" · ")
     }
 
-    pub(crate) async fn of(
+    pub(crate) async fn read(
         req: &StaffRequest,
         patient: &PatientView,
         visits: &PatientBookings,

@@ -29,7 +29,7 @@ impl NoteKind {
         }
     }
 
-    pub(crate) const fn kind(self) -> &'static str {
+    pub(crate) const fn resource_type(self) -> &'static str {
         match self {
             Self::Progress => "ClinicalImpression",
             Self::Allergy => "AllergyIntolerance",
@@ -38,7 +38,7 @@ impl NoteKind {
     }
 
     /// `time` is in RFC 3339.
-    pub(crate) fn document(self, patient: &str, time: &str, text: &str) -> Vec<u8> {
+    pub(crate) fn to_document(self, patient: &str, time: &str, text: &str) -> Vec<u8> {
         let patient = json!({ "reference": format!("Patient/{patient}") });
         let mut resource = match self {
             Self::Progress => json!({ "status": "completed", "subject": patient, "date": time }),
@@ -47,12 +47,14 @@ impl NoteKind {
             }
             Self::Medicine => json!({ "status": "active", "subject": patient, "dateAsserted": time }),
         };
-        resource["resourceType"] = self.kind().into();
+        resource["resourceType"] = self.resource_type().into();
         replace_fields(resource.to_string().as_bytes(), self.text_fields(text))
     }
 
     fn from_resource(resource: &Value) -> Option<Self> {
-        [Self::Progress, Self::Allergy, Self::Medicine].into_iter().find(|note| resource["resourceType"] == note.kind())
+        [Self::Progress, Self::Allergy, Self::Medicine]
+            .into_iter()
+            .find(|note| resource["resourceType"] == note.resource_type())
     }
 
     /// Returns the names of the FHIR fields for the note's first line and for its other lines.
@@ -76,7 +78,7 @@ impl NoteKind {
 /// The record of a patient who has no known allergy.
 pub(super) fn no_known_allergy_document(patient: &str, time: &str) -> Vec<u8> {
     let code = json!({ "coding": [{ "system": SNOMED, "code": NO_KNOWN_ALLERGY }], "text": "Nega alergias" });
-    replace_fields(&NoteKind::Allergy.document(patient, time, ""), vec![("code", code)])
+    replace_fields(&NoteKind::Allergy.to_document(patient, time, ""), vec![("code", code)])
 }
 
 /// The text that a correction may change. `None` if the document has more structure than a text box can keep.
@@ -138,7 +140,7 @@ mod tests {
     #[test]
     fn notes_written_by_the_web_app_can_be_corrected() {
         for note in [NoteKind::Progress, NoteKind::Allergy, NoteKind::Medicine] {
-            let written = note.document("7", "2026-12-04T13:00:00Z", "Látex \"<b>\"\nurticária\n\ngrave");
+            let written = note.to_document("7", "2026-12-04T13:00:00Z", "Látex \"<b>\"\nurticária\n\ngrave");
             assert_eq!(editable_text(&written).unwrap(), "Látex \"<b>\"\nurticária\n\ngrave", "{note:?}");
             assert_eq!(editable_text(&with_text(&written, "Iodo").unwrap()).unwrap(), "Iodo", "{note:?}");
             assert_eq!(with_ended_status(&written, true).is_some(), note != NoteKind::Progress);

@@ -93,18 +93,18 @@ async fn show_open_chart(req: &StaffRequest) -> PageResult {
         }
         other => other?,
     };
-    let places = UnitDirectory::of(req).await?;
+    let places = UnitDirectory::read(req).await?;
     let id = &patient.stored.id;
     let (visits, cards) = tokio::join!(
-        Box::pin(PatientBookings::of(req, &places, id, BOOKING_LIMITS)),
-        Box::pin(ChartCards::of(req, &patient))
+        Box::pin(PatientBookings::read(req, &places, id, BOOKING_LIMITS)),
+        Box::pin(ChartCards::read(req, &patient))
     );
     let mut visits = visits?;
-    let other_data = Box::pin(ImportedColumns::of(req, &patient, &visits)).await?;
+    let other_data = Box::pin(ImportedColumns::read(req, &patient, &visits)).await?;
     let today = visits.take_todays_booking(req).await;
 
-    let held = HeldItems::of(req, &places, &patient.id, &mut chart);
-    let entry = |record| RecordView::of(req, &places, record);
+    let held = HeldItems::new(req, &places, &patient.id, &mut chart);
+    let entry = |record| RecordView::new(req, &places, record);
     let pinned = std::mem::take(&mut chart.pinned).into_iter().map(entry).collect();
     let page = ChartPage {
         fields,
@@ -112,7 +112,7 @@ async fn show_open_chart(req: &StaffRequest) -> PageResult {
         unfinished: today.as_ref().and_then(|today| today.unfinished.as_deref()),
         patient: &patient,
         warns_of_merge: separation::has_wrong_merge_warning(&chart.gaps),
-        top: ChartAlerts::of(req, &chart, pinned, &held, &other_data),
+        top: ChartAlerts::new(req, &chart, pinned, &held, &other_data),
         version: req.http.cluster_view.chart_version(id),
         new_denial: id_text(&fields.nth_new_id(u8::MAX)?),
         held,
@@ -127,7 +127,7 @@ async fn show_open_chart(req: &StaffRequest) -> PageResult {
 
 /// Saves a note or a denial of allergies from an open chart, or the reason for emergency access from a closed chart.
 pub(crate) async fn save(mut req: StaffRequest) -> PageResult {
-    let is_note = req.http.fields.all("texto").next().is_some() || req.http.fields.has("nega");
+    let is_note = req.http.fields.get_all("texto").next().is_some() || req.http.fields.has("nega");
     let changed = if is_note {
         req.run_change(save_chart_form(&req)).await
     } else {
@@ -160,7 +160,7 @@ async fn save_chart_form(req: &StaffRequest) -> Result<String, Problem> {
     }
     let mut next = format!("/prontuario?paciente={}&salvo=1", fields.parsed::<Id>("paciente")?);
     if let Ok(booking) = fields.parsed::<Id>("agendamento") {
-        next += &format!("&agendamento={booking}&vista={}", AgendaView::of(fields, req.zone.today()).token());
+        next += &format!("&agendamento={booking}&vista={}", AgendaView::from_fields(fields, req.zone.today()).token());
     }
     Ok(next)
 }
@@ -173,13 +173,13 @@ fn new_record(
     document: impl Fn(&str, &str) -> Vec<u8>,
 ) -> Result<v1::AddRecordRequest, Problem> {
     let (patient, authored_ms): (Id, _) = (req.http.fields.parsed("paciente")?, authored_ms(req)?);
-    let time = format_rfc3339(authored_ms).ok_or_else(|| Problem::field("data"))?;
+    let time = format_rfc3339(authored_ms).ok_or_else(|| Problem::bad_field("data"))?;
     Ok(v1::AddRecordRequest {
         header: None,
         record_id,
         patient_id: patient.to_wire(),
         unit_id: req.unit.id.clone(),
-        kind: note.kind().to_owned(),
+        kind: note.resource_type().to_owned(),
         authored_ms,
         document: record::check_document_size(document(&patient.to_string(), &time))?,
     })
@@ -203,7 +203,7 @@ async fn add_note(req: &StaffRequest) -> Result<(), Problem> {
     let (patient, record_id): (Id, _) = (fields.parsed("paciente")?, fields.id("novo")?);
     let note = NoteKind::from_form_value(fields.get("tipo"));
     let text = record::typed_text(fields)?;
-    let request = new_record(req, record_id.clone(), note, |patient, time| note.document(patient, time, text))?;
+    let request = new_record(req, record_id.clone(), note, |patient, time| note.to_document(patient, time, text))?;
     let written = notes::editable_text(&request.document);
     match req.client.add_record(request).await.map(|written| req.track_write(written)) {
         Ok(done) if done.changed => return Ok(()),
@@ -213,7 +213,8 @@ async fn add_note(req: &StaffRequest) -> Result<(), Problem> {
     // The form was submitted before. The retry counts as a success only if the stored note has exactly this text.
     req.wait_for_confirmed_writes().await;
     let first = req.client.get_record(v1::GetRecordRequest { read: Some(LOCAL), record_id, version: 1 }).await?;
-    let is_same_kind = first.head.is_some_and(|head| head.kind == note.kind() && head.patient_id == patient.to_wire());
+    let is_same_kind =
+        first.head.is_some_and(|head| head.kind == note.resource_type() && head.patient_id == patient.to_wire());
     if is_same_kind && notes::editable_text(&first.document) == written {
         return Ok(());
     }

@@ -44,7 +44,7 @@ pub(crate) struct RecordView {
 }
 
 impl RecordView {
-    pub(crate) fn of(req: &StaffRequest, places: &UnitDirectory, record: v1::ChartRecord) -> Self {
+    pub(crate) fn new(req: &StaffRequest, places: &UnitDirectory, record: v1::ChartRecord) -> Self {
         let head = record.head.unwrap_or_default();
         let zone = places.zone(&head.unit_id);
         // An import gives this time to records whose source has no date.
@@ -60,7 +60,7 @@ impl RecordView {
         let is_by_person = writer == record.first_author_name;
         // A version from a unit that was cut off reached the cluster later than it was written.
         let written_ms = if head.made_ms == 0 { head.written_ms } else { head.made_ms };
-        let is_late = is_by_person && number(&head) == 1 && written_ms > head.authored_ms + LATE_MS;
+        let is_late = is_by_person && version_number(&head) == 1 && written_ms > head.authored_ms + LATE_MS;
         // The document's author is only the source's claim, so the byline also names who imported the record.
         let byline = match (summary.author.as_str(), is_late) {
             ("", false) => format!("{time} · {writer} · {unit}"),
@@ -73,7 +73,7 @@ impl RecordView {
         }
         Self {
             id: id_text(&head.id),
-            number: number(&head),
+            number: version_number(&head),
             summary,
             own_unit: req.units.iter().find(|unit| unit.id == head.unit_id).cloned(),
             document: record.document,
@@ -107,7 +107,7 @@ impl RecordView {
     }
 }
 
-const fn number(head: &v1::RecordHead) -> u32 {
+const fn version_number(head: &v1::RecordHead) -> u32 {
     if is_provisional(head.version) { head.number } else { head.version }
 }
 
@@ -150,15 +150,15 @@ async fn read_record_versions(
 ) -> Result<(patients::PatientView, RecordView, Vec<RecordView>), Problem> {
     let current = read_version(req, 0).await?;
     let head = current.head.clone().unwrap_or_default();
-    let newest = number(&head);
+    let newest = version_number(&head);
     let numbers = (1..newest).rev().filter(|number| *number == 1 || newest - number <= VERSIONS_SHOWN);
     let earlier = try_join_all(numbers.map(|number| read_version(req, number)).collect::<Vec<_>>()).await?;
     let first_author = earlier.last().unwrap_or(&current).author_name.clone();
     let patient = patients::read_patient(req, head.patient_id).await?;
-    let places = UnitDirectory::of(req).await?;
+    let places = UnitDirectory::read(req).await?;
     let entry = |v1::GetRecordResponse { head, document, reason, author_name, .. }| {
         let first_author_name = first_author.clone();
-        RecordView::of(req, &places, v1::ChartRecord { head, document, reason, author_name, first_author_name })
+        RecordView::new(req, &places, v1::ChartRecord { head, document, reason, author_name, first_author_name })
     };
     Ok((patient, entry(current), earlier.into_iter().map(entry).collect()))
 }

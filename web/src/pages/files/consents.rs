@@ -91,7 +91,7 @@ impl ConsentsPage<'_> {
 }
 
 /// Returns the label and CSS class of the consent's state.
-fn state(consent: &v1::Consent) -> (&'static str, &'static str) {
+fn state_badge(consent: &v1::Consent) -> (&'static str, &'static str) {
     match now_ms() {
         _ if consent.revoked => ("Revogado", "bad"),
         now if now < consent.valid_from_ms => ("Ainda não vale", "mute"),
@@ -100,7 +100,7 @@ fn state(consent: &v1::Consent) -> (&'static str, &'static str) {
     }
 }
 
-fn captions(consent: &v1::Consent) -> String {
+fn purpose_captions(consent: &v1::Consent) -> String {
     let named = PURPOSES.iter().filter(|(purpose, ..)| consent.purposes().any(|given| given == *purpose));
     Vec::from_iter(named.map(|(.., caption)| *caption)).join(" · ")
 }
@@ -110,7 +110,7 @@ fn has_images_purpose(consent: &v1::Consent) -> bool {
 }
 
 pub(crate) fn is_valid_for_images(consent: &v1::Consent) -> bool {
-    state(consent) == VALID_BADGE && has_images_purpose(consent)
+    state_badge(consent) == VALID_BADGE && has_images_purpose(consent)
 }
 
 impl ConsentRow {
@@ -126,7 +126,7 @@ impl ConsentRow {
         is_valid_for_images(&self.consent)
     }
 
-    fn of(req: &StaffRequest, consent: v1::Consent, documents: &[v1::File]) -> Self {
+    fn new(req: &StaffRequest, consent: v1::Consent, documents: &[v1::File]) -> Self {
         let mut period = format!("Desde {}", req.zone.date(consent.valid_from_ms));
         if consent.valid_until_ms != 0 {
             period += &format!(" até {}", req.zone.date(consent.valid_until_ms - 1));
@@ -140,14 +140,14 @@ impl ConsentRow {
                 .as_ref()
                 .is_some_and(|it| it.consent_id == consent.id || source.is_some_and(|id| it.id == id.to_wire()))
         };
-        let (state, tone) = state(&consent);
+        let (state, tone) = state_badge(&consent);
         Self {
             id: id_text(&consent.id),
-            purposes: captions(&consent),
+            purposes: purpose_captions(&consent),
             consent_forms: documents
                 .iter()
                 .filter(is_its_consent_form)
-                .map(|file| FileView::of(req, file.clone()))
+                .map(|file| FileView::new(req, file.clone()))
                 .collect(),
             inline_consent_forms: RecordSummary::from_document("", &consent.document, 0, &req.zone)
                 .files
@@ -199,7 +199,7 @@ pub(super) async fn find_image_consent(req: &StaffRequest, patient_id: Bytes) ->
 }
 
 pub(crate) fn ticked_purposes(fields: &FormFields) -> BTreeSet<Purpose> {
-    let is_ticked = |value: &str| fields.all("finalidade").any(|ticked| ticked == value);
+    let is_ticked = |value: &str| fields.get_all("finalidade").any(|ticked| ticked == value);
     PURPOSES.iter().filter(|(_, value, _)| is_ticked(value)).map(|(purpose, ..)| *purpose).collect()
 }
 
@@ -221,7 +221,7 @@ pub(super) async fn mention_saved_consent(req: &StaffRequest, consent: Id, probl
     let Ok(Some(stored)) = req.client.get_consent(request).await.map(|found| found.consent) else { return problem };
     let saved = format!(
         "Este termo já foi registrado, e vale para: {}. Se saiu errado, revogue-o em Termos e registre outro.",
-        captions(&stored)
+        purpose_captions(&stored)
     );
     match problem.code {
         Some(code::ALREADY_EXISTS) => Problem::new(problem.status, "As novas opções não foram salvas.", &saved),
@@ -302,7 +302,7 @@ async fn render_page(req: &StaffRequest) -> PageResult {
         header: PatientHeader::new(req, &patient, PatientTab::Consents).render()?,
         address: format!("/termos?paciente={}", patient.id),
         duplicates: patient.merged_ids(),
-        rows: consents.into_iter().map(|consent| ConsentRow::of(req, consent, &documents)).collect(),
+        rows: consents.into_iter().map(|consent| ConsentRow::new(req, consent, &documents)).collect(),
     };
     req.page("Pacientes", &page)
 }
@@ -313,7 +313,7 @@ async fn read_consents_and_forms(
 ) -> Result<(Vec<v1::Consent>, Vec<v1::File>), Problem> {
     let mut consents = list_consents(req, patient_id.clone(), LOCAL, ListPurpose::Read).await?;
     for consent in &mut consents {
-        match document(req, consent.id.clone()).await {
+        match read_consent_document(req, consent.id.clone()).await {
             // Another unit owns the consent, so its document is left out.
             Err(problem) if problem.status == StatusCode::FORBIDDEN => {}
             found => consent.document = found?,
@@ -324,13 +324,13 @@ async fn read_consents_and_forms(
     Ok((consents, req.client.files(request).try_collect().await?))
 }
 
-async fn document(req: &StaffRequest, consent_id: Bytes) -> Result<Bytes, Problem> {
+async fn read_consent_document(req: &StaffRequest, consent_id: Bytes) -> Result<Bytes, Problem> {
     let response = req.client.get_consent(v1::GetConsentRequest { read: Some(LOCAL), consent_id }).await?;
     Ok(response.consent.unwrap_or_default().document)
 }
 
 pub(crate) async fn inline_consent_form(req: StaffRequest) -> PageResult {
-    super::download::send_attachment(&req, &document(&req, req.http.fields.id("id")?).await?)
+    super::download::send_attachment(&req, &read_consent_document(&req, req.http.fields.id("id")?).await?)
 }
 
 /// Records a new consent or, if the form names an existing consent, attaches its signed form.

@@ -99,7 +99,7 @@ async fn store_documents(req: &StaffRequest, sent: &UploadedFiles) -> Result<Str
     let uploads = sent.in_field("arquivo");
     let patient_id: Option<Id> = fields.has("paciente").then(|| fields.parsed("paciente")).transpose()?;
     let (kind, _) =
-        KINDS.into_iter().find(|(key, _)| *key == fields.get("tipo")).ok_or_else(|| Problem::field("tipo"))?;
+        KINDS.into_iter().find(|(key, _)| *key == fields.get("tipo")).ok_or_else(|| Problem::bad_field("tipo"))?;
     let date_ms = list::form_date_ms(req)?;
     if uploads.is_empty() {
         return Err(Problem::invalid("Nenhum arquivo foi escolhido."));

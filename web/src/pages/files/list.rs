@@ -39,7 +39,7 @@ pub(crate) struct FileView {
 }
 
 impl FileView {
-    pub(crate) fn of(req: &StaffRequest, file: v1::File) -> Self {
+    pub(crate) fn new(req: &StaffRequest, file: v1::File) -> Self {
         let stored = file.stored.unwrap_or_default();
         let is_allowed = match (stored.patient_id.is_empty(), &file.withdrawal) {
             (true, _) => true,
@@ -154,7 +154,7 @@ impl FileList {
             token if token.is_empty() => token,
             token => format!("&antes={token}{}", if withdrawn { "&retirados=1" } else { "" }),
         };
-        let files = list.files.into_iter().map(|file| FileView::of(req, file)).collect();
+        let files = list.files.into_iter().map(|file| FileView::new(req, file)).collect();
         Ok(Self { files, are_withdrawn: withdrawn, older })
     }
 }
@@ -248,7 +248,7 @@ async fn apply_file_change(req: &StaffRequest) -> Result<String, Problem> {
         }
         "remover" => client.remove_file(v1::RemoveFileRequest { header: None, file_id }).await?,
         "restaurar" => client.restore_file(v1::RestoreFileRequest { header: None, file_id }).await?,
-        _ => return Err(Problem::field("motivo")),
+        _ => return Err(Problem::bad_field("motivo")),
     };
     Ok(format!("{list}feito={action}"))
 }

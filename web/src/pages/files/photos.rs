@@ -145,7 +145,7 @@ async fn store_photos(req: &StaffRequest, sent: &UploadedFiles) -> Result<String
     let (patient_id, opened_ms): (Id, i64) = (fields.parsed("paciente")?, fields.parsed("agora")?);
     let typed_ms = fields.has("data").then(|| list::form_date_ms(req)).transpose()?;
     let (kind, _) =
-        KINDS.into_iter().find(|(key, _)| *key == fields.get("tipo")).ok_or_else(|| Problem::field("tipo"))?;
+        KINDS.into_iter().find(|(key, _)| *key == fields.get("tipo")).ok_or_else(|| Problem::bad_field("tipo"))?;
     if photos.is_empty() {
         return Err(Problem::invalid("Nenhuma foto foi escolhida."));
     }

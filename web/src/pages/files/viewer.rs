@@ -36,7 +36,7 @@ impl FileViewerPage {
 
 pub(crate) async fn show(req: StaffRequest) -> PageResult {
     let fields = &req.http.fields;
-    let ids = fields.all("id").map(str::parse).collect::<Result<Vec<Id>, _>>().map_err(|_| Problem::not_found())?;
+    let ids = fields.get_all("id").map(str::parse).collect::<Result<Vec<Id>, _>>().map_err(|_| Problem::not_found())?;
     // A request that names the patient comes from the form "Comparar", which needs exactly two photographs.
     if fields.has("paciente") && ids.len() != 2 {
         let gallery = format!("/fotos?paciente={}&marque=2", fields.parsed::<Id>("paciente")?);
@@ -71,7 +71,7 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
     let request = v1::ListFilesRequest { read: Some(LOCAL), of: Some(of), ..Default::default() };
     let listed: Vec<v1::File> = req.client.files(request).try_collect().await?;
     let all: Vec<FileView> =
-        listed.into_iter().map(|file| FileView::of(&req, file)).filter(|file| file.may_open).collect();
+        listed.into_iter().map(|file| FileView::new(&req, file)).filter(|file| file.may_open).collect();
     let place = all.iter().position(|file| file.stored.id == first.id).filter(|_| opened.len() == 1 && !is_document);
     let neighbour = |step| Some(all.get(place?.checked_add_signed(step)?)?.id.clone());
     let earlier = neighbour(-1);

@@ -49,7 +49,7 @@ enum DuplicateOf {
 }
 
 impl<'a> ImportFindings<'a> {
-    pub(super) fn of(req: &StaffRequest, job: &ImportJob, report: &'a ImportReport) -> Self {
+    pub(super) fn new(req: &StaffRequest, job: &ImportJob, report: &'a ImportReport) -> Self {
         Self { report, job_id: job.id, is_clinician: req.is_clinician() }
     }
 
@@ -129,7 +129,7 @@ impl<'a> ImportFindings<'a> {
             .filter(|cause| !is_told(cause))
             .partition(|cause| cause.what == IssueKind::SetAside);
         let groups =
-            |causes: Vec<&IssueCause>, issues| causes.into_iter().map(|cause| IssueGroup::of(cause, issues)).collect();
+            |causes: Vec<&IssueCause>, issues| causes.into_iter().map(|cause| IssueGroup::new(cause, issues)).collect();
         let mut lists: Vec<(_, Vec<IssueGroup>)> = vec![
             (
                 if self.report.is_dry_run { "O que fica de fora" } else { "O que ficou de fora" },
@@ -171,7 +171,7 @@ impl<'a> ImportFindings<'a> {
 }
 
 impl IssueGroup {
-    fn of(cause: &IssueCause, issues: &[Issue]) -> Self {
+    fn new(cause: &IssueCause, issues: &[Issue]) -> Self {
         let own = issues.iter().filter(|issue| (issue.what, issue.code) == (cause.what, cause.code));
         let mut own: Vec<&Issue> = own.collect();
         own.sort_by_key(|issue| (&issue.file, issue.line));

@@ -7,7 +7,7 @@ use super::words;
 use crate::common::fields::FormFields;
 use crate::common::problem::Problem;
 use crate::import_jobs::ImportChoices;
-use crate::pages::shared::words::phones;
+use crate::pages::shared::words::format_phones;
 use plantao_fhir::readable::format_cpf;
 use plantao_import::{FileReport, HeldPatient, ImportReport, MissingBookingPolicy, PatientDecision, PersonDetails};
 use plantao_import_read::{BookingStatus, ColumnMeaning, NoteOrStrikeAnswer, PartFormat, TableKind, TableLayout};
@@ -250,7 +250,7 @@ impl FileOrSheet<'_> {
             let is_asked = layout.questions.columns.contains(&at);
             let offer = |meaning: ColumnMeaning| SelectOption {
                 value: meaning.name(),
-                caption: words::meaning(meaning),
+                caption: words::meaning_label(meaning),
                 is_chosen: !is_asked && Some(meaning) == column.meaning,
             };
             let kept = SelectOption {
@@ -287,7 +287,7 @@ impl FileOrSheet<'_> {
         match (self.file.is_read, self.file.needs_attention) {
             (true, _) => words::item_count(self.file.entries),
             (false, true) => problem.reason(Frontend::WebApp),
-            (false, false) => problem.what(Lang::PtBr),
+            (false, false) => problem.description(Lang::PtBr),
         }
     }
 }
@@ -302,7 +302,7 @@ impl PossibleMatch<'_> {
         let values = |who: &PersonDetails| {
             let born = who.birth_date.rsplit('-').collect::<Vec<_>>().join("/");
             let numbers: Vec<_> = who.phones.iter().map(|one| one.replace(|c: char| !c.is_ascii_digit(), "")).collect();
-            [who.name.clone(), born, format_cpf(&who.cpf), phones(&numbers)]
+            [who.name.clone(), born, format_cpf(&who.cpf), format_phones(&numbers)]
         };
         let sides = values(&self.held.in_source).into_iter().zip(values(&self.held.in_cluster));
         let labels = ["Nome", "Nascimento", "CPF", "Telefones"].into_iter();

@@ -75,14 +75,14 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
             let has_changed = *has_changed;
             let earlier_sources = super::recent_sources(&req).await;
             let preview =
-                PreviewPage { has_changed, earlier_sources, ..PreviewPage::of(&req, &job, &state, Some(report)) };
+                PreviewPage { has_changed, earlier_sources, ..PreviewPage::new(&req, &job, &state, Some(report)) };
             req.page(TITLE, &preview)
         }
         JobStage::Failed(problem) => req
-            .page(TITLE, &PreviewPage { failure: Some(problem.clone()), ..PreviewPage::of(&req, &job, &state, None) }),
+            .page(TITLE, &PreviewPage { failure: Some(problem.clone()), ..PreviewPage::new(&req, &job, &state, None) }),
         JobStage::Done(report) => {
             req.wait_for_confirmed_writes().await;
-            let findings = ImportFindings::of(&req, &job, report);
+            let findings = ImportFindings::new(&req, &job, report);
             req.page(TITLE, &ResultPage { job: &job, revision: state.revision, findings })
         }
     }
@@ -190,13 +190,13 @@ fn import_client(req: &StaffRequest, choices: &ImportChoices) -> Result<Cluster,
 }
 
 impl<'a> PreviewPage<'a> {
-    fn of(req: &'a StaffRequest, job: &'a ImportJob, state: &'a JobState, report: Option<&'a ImportReport>) -> Self {
+    fn new(req: &'a StaffRequest, job: &'a ImportJob, state: &'a JobState, report: Option<&'a ImportReport>) -> Self {
         Self {
             req,
             job,
             revision: state.revision,
             choices: &state.choices,
-            findings: report.map(|report| ImportFindings::of(req, job, report)),
+            findings: report.map(|report| ImportFindings::new(req, job, report)),
             parts: report.map(form::files_and_sheets).unwrap_or_default(),
             doubts: report.map(|report| form::possible_matches(&state.choices, report)).unwrap_or_default(),
             has_changed: false,

@@ -49,7 +49,8 @@ pub(super) async fn show(req: StaffRequest) -> PageResult {
         Ok(()) => (list_imports(&req, LISTED_IMPORTS_MAX, token.into()).await?, None),
         Err(obstacle) => (v1::ListImportsResponse::default(), Some(obstacle)),
     };
-    let tasks = if obstacle.is_none() { Box::pin(tasks::ClinicianTasks::of(&req)).await? } else { Default::default() };
+    let tasks =
+        if obstacle.is_none() { Box::pin(tasks::ClinicianTasks::read(&req)).await? } else { Default::default() };
     let open = req.http.app.imports.of_session(req.token());
     req.page(TITLE, &ImportPage { req: &req, fields: &req.http.fields, obstacle, open, imports, tasks })
 }

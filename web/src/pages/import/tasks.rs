@@ -32,7 +32,7 @@ pub(super) struct ClinicianTasks {
 }
 
 impl ClinicianTasks {
-    pub(super) async fn of(req: &StaffRequest) -> Result<Self, Problem> {
+    pub(super) async fn read(req: &StaffRequest) -> Result<Self, Problem> {
         if !req.is_clinician() {
             return Ok(Self::default());
         }

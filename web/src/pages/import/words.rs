@@ -12,7 +12,7 @@ pub(super) fn table_kind_label(kind: TableKind) -> String {
     say!(PtBr, "import-table-kind", key = kind.name())
 }
 
-pub(super) fn meaning(meaning: ColumnMeaning) -> String {
+pub(super) fn meaning_label(meaning: ColumnMeaning) -> String {
     say!(PtBr, "import-meaning", key = meaning.name())
 }
 

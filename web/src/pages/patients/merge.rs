@@ -42,7 +42,7 @@ impl RegistrationComparison {
             row("Nome social", |who| who.social_name.clone().unwrap_or_default()),
             row("Nascimento", words::birth_date),
             row("CPF", |who| readable::format_cpf(&who.cpf)),
-            row("Telefones", |who| words::phones(&who.phones)),
+            row("Telefones", |who| words::format_phones(&who.phones)),
             row("E-mail", |who| who.email.clone()),
             row("Óbito", |who| plantao_fhir::readable::describe_death(who).unwrap_or_default()),
         ]

@@ -80,8 +80,9 @@ pub(crate) async fn form(mut req: StaffRequest) -> PageResult {
     req.http.fields.set_if_empty("versao", edited.stored.version);
     let mut visits = None;
     if req.offers_page("/agenda") {
-        visits =
-            Some(PatientBookings::of(&req, &UnitDirectory::of(&req).await?, &patient.stored.id, BOOKING_LIMITS).await?);
+        visits = Some(
+            PatientBookings::read(&req, &UnitDirectory::read(&req).await?, &patient.stored.id, BOOKING_LIMITS).await?,
+        );
     }
     let header = PatientHeader::new(&req, &patient, PatientTab::Registration);
     let fields = &req.http.fields;
@@ -186,7 +187,7 @@ async fn amend_patient(req: &StaffRequest) -> Result<String, Problem> {
     let stored = patients::read_registration(req, patient_id.clone(), 0).await?.own_demographics();
     let mut who = demographics_from_form(fields);
     check_for_typos(&who, &stored, req.zone.today())?;
-    if stored.social_name.is_some() && fields.all("social").next().is_some() {
+    if stored.social_name.is_some() && fields.get_all("social").next().is_some() {
         who.social_name.get_or_insert_default();
     }
     let is_as_stored = form_values(&who) == form_values(&stored);
@@ -245,7 +246,7 @@ fn form_values(who: &v1::Demographics) -> [String; FIELDS.len()] {
         who.social_name.clone().unwrap_or_default(),
         who.birth_date.clone(),
         readable::format_cpf(&digits(&who.cpf)),
-        words::phones(&phones),
+        words::format_phones(&phones),
         who.email.clone(),
     ]
 }

@@ -2,7 +2,7 @@
 
 use super::{privacy_problem, words};
 use crate::common::problem::Problem;
-use crate::pages::shared::words::roles;
+use crate::pages::shared::words::format_roles;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use plantao_client::services::LOCAL;
@@ -68,7 +68,8 @@ fn actor_row(actor: &v1::KnownActor) -> ActorRow {
         ),
     };
     // Label the web app's own certificate, because an officer who does not recognise it would ask to have it revoked.
-    let roles = if actor.roles == ["web"] { "página do próprio Plantão".to_owned() } else { roles(&actor.roles) };
+    let roles =
+        if actor.roles == ["web"] { "página do próprio Plantão".to_owned() } else { format_roles(&actor.roles) };
     let country =
         if actor.country.is_empty() { String::new() } else { format!(" · país dos dados: {}", actor.country) };
     ActorRow {

@@ -1,7 +1,7 @@
 //! *Alertas*: unusual use that waits for an explanation, or for an incident.
 
 use super::{
-    acts_as_officer, check_role, check_text_length, privacy_problem, refusal, render_page, requested_page,
+    acts_as_officer, check_role, check_text_length, privacy_problem, refusal_problem, render_page, requested_page,
     run_privacy_change,
 };
 use crate::common::problem::{PageResult, Problem};
@@ -60,7 +60,7 @@ fn alert_review_problem(error: plantao_client::Error) -> Problem {
     match error.code() {
         code @ Some(code::NEEDS_SECOND_PERSON) => Problem {
             code,
-            ..refusal(
+            ..refusal_problem(
                 "Este alerta é sobre você.",
                 "Nada foi alterado. Peça a revisão a um gestor ou a outro encarregado de dados.",
             )

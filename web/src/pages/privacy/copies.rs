@@ -47,7 +47,7 @@ pub(super) async fn show(req: StaffRequest) -> PageResult {
     check_role(&req)?;
     let request = v1::ListCopyRequestsRequest { read: Some(LOCAL), page: Some(requested_page(&req, PAGE_SIZE)?) };
     let answer = req.client.list_copy_requests(request).await.map_err(privacy_problem)?;
-    let mut lines = lines(&req, &answer.requests).await?;
+    let mut lines = request_rows(&req, &answer.requests).await?;
     lines.sort_by_key(|line| !line.is_open);
     render_page(
         &req,
@@ -91,7 +91,7 @@ pub(super) async fn open_copy_request(req: &StaffRequest) -> Result<String, Prob
         header: None,
         id: fields.id("novo")?,
         patient_id: fields.id("id")?,
-        clinician_id: fields.id("exporta").map_err(|_| Problem::field("Quem prepara a cópia"))?,
+        clinician_id: fields.id("exporta").map_err(|_| Problem::bad_field("Quem prepara a cópia"))?,
         // Noon is the same day in every zone of the country.
         received_ms: req.zone.to_instant_ms(received, time(12, 0, 0, 0))?,
     };
@@ -99,7 +99,10 @@ pub(super) async fn open_copy_request(req: &StaffRequest) -> Result<String, Prob
     Ok(format!("{PATH}?salvo=1"))
 }
 
-pub(super) async fn lines(req: &StaffRequest, requests: &[v1::CopyRequest]) -> Result<Vec<CopyRequestRow>, Problem> {
+pub(super) async fn request_rows(
+    req: &StaffRequest,
+    requests: &[v1::CopyRequest],
+) -> Result<Vec<CopyRequestRow>, Problem> {
     let patients = PatientList::read(req, requests.iter().map(|one| one.patient_id.clone()).collect()).await?;
     // A clinician may not list people, and sees only their own requests.
     let is_known = !req.is_clinician() || req.offers_page("/privacidade");
@@ -109,18 +112,18 @@ pub(super) async fn lines(req: &StaffRequest, requests: &[v1::CopyRequest]) -> R
         let has_left = people.iter().any(|person| person.id == one.clinician_id && person.ended);
         let (name, about) = patient_list::name_and_birth(&patients, &one.patient_id);
         let received = zone.date(one.received_ms);
-        let due = words::day(zone, &one.due_day);
+        let due = words::format_day(zone, &one.due_day);
         CopyRequestRow {
             number: one.number,
             patient_id: id_text(&one.patient_id),
             name,
             about,
             dates: format!("Pedido nº {}, recebido em {received} · prazo: {due}", one.number),
-            progress: progress(zone, one, has_left),
+            progress: progress_text(zone, one, has_left),
             state: match one.stage() {
                 CopyRequestStage::Delivered => ("Entregue".to_owned(), "good"),
                 CopyRequestStage::Cancelled => ("Cancelado".to_owned(), "mute"),
-                _ => words::deadline(zone, &one.due_day),
+                _ => words::deadline_badge(zone, &one.due_day),
             },
             is_open: is_open(one),
             is_exported: one.stage() == CopyRequestStage::AwaitsDelivery,
@@ -129,7 +132,7 @@ pub(super) async fn lines(req: &StaffRequest, requests: &[v1::CopyRequest]) -> R
     Ok(requests.iter().map(line).collect())
 }
 
-fn progress(zone: &Zone, request: &v1::CopyRequest, has_left: bool) -> String {
+fn progress_text(zone: &Zone, request: &v1::CopyRequest, has_left: bool) -> String {
     let clinician = &request.clinician;
     match request.stage() {
         CopyRequestStage::AwaitsExport if has_left => {

@@ -63,13 +63,16 @@ pub(super) fn describe_duty(zone: &Zone, duty: &v1::Duty) -> DutyText {
             (HOME.into(), "Tarefa que esta página não conhece".into(), "Peça à TI que conclua a atualização")
         }
     };
-    let until =
-        if duty.due_day.is_empty() { String::new() } else { format!(" · até {}", words::day(zone, &duty.due_day)) };
+    let until = if duty.due_day.is_empty() {
+        String::new()
+    } else {
+        format!(" · até {}", words::format_day(zone, &duty.due_day))
+    };
     DutyText { href, title, detail: format!("{detail}{until}") }
 }
 
 /// Returns the label and CSS class of the duty's state.
-pub(super) fn state(duty: &v1::Duty) -> (String, &'static str) {
+pub(super) fn state_badge(duty: &v1::Duty) -> (String, &'static str) {
     match (duty.due_day.is_empty(), duty.due) {
         (true, true) => ("A fazer".to_owned(), "warn"),
         (true, false) => ("Em dia".to_owned(), "good"),

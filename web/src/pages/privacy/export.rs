@@ -50,7 +50,7 @@ pub(super) async fn show(mut req: StaffRequest) -> PageResult {
     if req.works_fully() {
         req.copy_tasks = copy_tasks::count_and_cache(&req, &own);
     }
-    let lines = copies::lines(&req, &own).await?;
+    let lines = copies::request_rows(&req, &own).await?;
     req.page("Cópias", &CopyExportPage { req: &req, lines })
 }
 

@@ -100,9 +100,9 @@ pub(super) fn parties_to_notify(incident: &v1::Incident) -> &'static str {
 
 /// Returns the label and CSS class of the incident's state.
 pub(super) fn state_badge(zone: &Zone, incident: &v1::Incident) -> (String, &'static str) {
-    let until = |verb: &str, day: &str| match words::deadline(zone, day) {
+    let until = |verb: &str, day: &str| match words::deadline_badge(zone, day) {
         (word, "bad") => (format!("{verb}: {}", word.to_lowercase()), "bad"),
-        (_, tone) => (format!("{verb} até {}", words::day(zone, day)), tone),
+        (_, tone) => (format!("{verb} até {}", words::format_day(zone, day)), tone),
     };
     if !incident.declaration_due_day.is_empty() && parties_to_notify(incident).is_empty() {
         until("Declarar", &incident.declaration_due_day)

@@ -47,7 +47,7 @@ pub(super) async fn save(req: StaffRequest) -> PageResult {
 /// The form names the rotation that the person saw, so it never confirms a later one.
 async fn decide_rotation(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
-    let rotation_id = HEXLOWER.decode(fields.get("troca").as_bytes()).map_err(|_| Problem::field("troca"))?.into();
+    let rotation_id = HEXLOWER.decode(fields.get("troca").as_bytes()).map_err(|_| Problem::bad_field("troca"))?.into();
     match fields.get("acao") {
         "confirmar" => {
             check_acknowledged(req)?;

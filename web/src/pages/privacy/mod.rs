@@ -177,7 +177,7 @@ fn time_from_form(req: &StaffRequest, name: &'static str) -> Result<i64, Problem
 /// Like [`time_from_form`], for a time that must not be in the future.
 fn past_time_from_form(req: &StaffRequest, name: &'static str) -> Result<i64, Problem> {
     match time_from_form(req, name)? {
-        ..=0 => Err(Problem::field(name)),
+        ..=0 => Err(Problem::bad_field(name)),
         ms if ms > time::now_ms() => Err(Problem::invalid("A data e a hora não podem estar no futuro.")),
         ms => Ok(ms),
     }
@@ -187,7 +187,7 @@ fn past_time_from_form(req: &StaffRequest, name: &'static str) -> Result<i64, Pr
 fn check_text_length(text: &str, caption: &str, lengths: RangeInclusive<usize>) -> Result<String, Problem> {
     match text.chars().count() {
         length if lengths.contains(&length) => Ok(text.to_owned()),
-        0 => Err(Problem::field(caption)),
+        0 => Err(Problem::bad_field(caption)),
         length => Err(Problem::invalid(&format!(
             "O campo “{caption}” tem {length} caracteres, e aceita até {}.",
             lengths.end()
@@ -221,10 +221,13 @@ pub(super) fn check_acknowledged(req: &StaffRequest) -> Result<(), Problem> {
     if req.http.fields.has("ciente") {
         return Ok(());
     }
-    Err(refusal("Falta marcar a caixa de confirmação.", "Nada foi alterado. Leia o aviso, marque a caixa e repita."))
+    Err(refusal_problem(
+        "Falta marcar a caixa de confirmação.",
+        "Nada foi alterado. Leia o aviso, marque a caixa e repita.",
+    ))
 }
 
-fn refusal(what: &str, fix: &str) -> Problem {
+fn refusal_problem(what: &str, fix: &str) -> Problem {
     Problem::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix)
 }
 
@@ -246,7 +249,7 @@ pub(super) fn privacy_problem(error: Error) -> Problem {
         }
         _ => return error.into(),
     };
-    Problem { code, ..refusal(what, fix) }
+    Problem { code, ..refusal_problem(what, fix) }
 }
 
 /// The page of a long list that the field `depois` names.

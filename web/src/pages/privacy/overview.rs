@@ -102,7 +102,7 @@ fn duty_item(req: &StaffRequest, duty: &v1::Duty) -> OverviewItem {
         href,
         title,
         detail,
-        state: duties::state(duty),
+        state: duties::state_badge(duty),
         is_task: duty_awaits_person(req, duty),
         action: "Abrir",
     }

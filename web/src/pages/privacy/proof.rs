@@ -32,7 +32,7 @@ impl SignedFiles {
     }
 
     /// Returns `None` in a unit that is cut off, because its report may be incomplete.
-    pub(super) fn of(req: &StaffRequest, stem: String, report: Option<&v1::SignedReport>) -> Option<Self> {
+    pub(super) fn from_report(req: &StaffRequest, stem: String, report: Option<&v1::SignedReport>) -> Option<Self> {
         let report = report.filter(|_| req.works_fully())?;
         Some(Self::new(stem, &report.json, &report.signature, &report.public_key_pem))
     }

@@ -34,13 +34,13 @@ pub(super) fn days_left(days: i32) -> (String, &'static str) {
 }
 
 /// Like [`days_left`], for a date in the node's format.
-pub(super) fn deadline(zone: &Zone, day: &str) -> (String, &'static str) {
+pub(super) fn deadline_badge(zone: &Zone, day: &str) -> (String, &'static str) {
     let days = day.parse::<Date>().ok().and_then(|day| day.since(zone.today()).ok());
     days.map_or_else(|| ("Sem informação".to_owned(), "mute"), |span| days_left(span.get_days()))
 }
 
 /// Formats a date from the node as "sexta, 23 de abril".
-pub(super) fn day(zone: &Zone, day: &str) -> String {
+pub(super) fn format_day(zone: &Zone, day: &str) -> String {
     day.parse().map_or_else(|_| day.to_owned(), |day| zone.long_date(day))
 }
 
@@ -54,7 +54,7 @@ pub(super) fn last_entry(zone: &Zone, has_chart: bool, ms: i64) -> String {
     format!("{what} em {}", zone.date(ms))
 }
 
-pub(super) const fn basis(basis: ErasureBasis) -> &'static str {
+pub(super) const fn basis_label(basis: ErasureBasis) -> &'static str {
     match basis {
         ErasureBasis::Expired => "Fim do prazo de guarda",
         ErasureBasis::Request => "Pedido do paciente (LGPD, art. 18)",
@@ -88,7 +88,7 @@ pub(super) fn stage_badge(erasure: &v1::Erasure) -> (String, &'static str) {
 /// "3 cadastros · Fim do prazo de guarda · aberta em 22/12/2026"
 pub(super) fn erasure_summary(zone: &Zone, erasure: &v1::Erasure) -> String {
     let patients = pluralize(erasure.patients.len(), "cadastro", "cadastros");
-    format!("{patients} · {} · aberta em {}", basis(erasure.basis()), zone.date(erasure.opened_ms))
+    format!("{patients} · {} · aberta em {}", basis_label(erasure.basis()), zone.date(erasure.opened_ms))
 }
 
 /// Explains why an erasure was cancelled. `person` is who cancelled it, if a person did.

@@ -21,7 +21,8 @@ pub(super) struct AvailabilityBar {
 
 /// Returns the time range of each day, oldest first. Today's range ends at `now_ms`.
 fn day_ranges(zone: &Zone, now_ms: i64) -> impl Iterator<Item = Range<i64>> {
-    let days = (1 - DAYS_SHOWN..=0).filter_map(move |back| zone.days(time::add_days(zone.day(now_ms), back), 1).ok());
+    let days =
+        (1 - DAYS_SHOWN..=0).filter_map(move |back| zone.days_range_ms(time::add_days(zone.day(now_ms), back), 1).ok());
     days.map(move |day| day.start..day.end.min(now_ms))
 }
 
@@ -35,7 +36,7 @@ pub(super) fn restorable_days(zone: &Zone, report: &v1::GetProtectionResponse) -
 }
 
 impl AvailabilityBar {
-    pub(super) fn of(place: &v1::ProtectionPlace, zone: &Zone, now_ms: i64) -> Self {
+    pub(super) fn new(place: &v1::ProtectionPlace, zone: &Zone, now_ms: i64) -> Self {
         let mut days = Vec::new();
         let mut total_ms = 0;
         let mut last = None;
@@ -78,7 +79,7 @@ mod tests {
             known_to_ms: at(-1, 600),
             ..Default::default()
         };
-        let bar = AvailabilityBar::of(&place, &Zone::from_name("America/Sao_Paulo"), at(0, 600));
+        let bar = AvailabilityBar::new(&place, &Zone::from_name("America/Sao_Paulo"), at(0, 600));
         let tones = Vec::from_iter(bar.days.iter().map(|(tone, _)| *tone));
         assert_eq!(tones[23..], ["mute", "good", "warn", "bad", "good", "mute", "mute"]);
         assert!(bar.summary.starts_with("1 h 35 min fora; última vez em 16 abr"), "{}", bar.summary);

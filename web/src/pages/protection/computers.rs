@@ -18,14 +18,14 @@ pub(super) struct ComputerCard {
 }
 
 impl ComputerCard {
-    pub(super) fn of(computer: &v1::Computer, unit: &str, zone: &Zone) -> Self {
-        let (word, tone, advice) = verdict(computer);
+    pub(super) fn new(computer: &v1::Computer, unit: &str, zone: &Zone) -> Self {
+        let (word, tone, advice) = backup_verdict(computer);
         Self {
             name: computer.name.clone(),
             unit: unit.to_owned(),
             word,
             tone,
-            facts: facts(computer, zone),
+            facts: backup_facts(computer, zone),
             advice,
             handover: computer.handover.clone(),
         }
@@ -33,7 +33,7 @@ impl ComputerCard {
 }
 
 /// Returns the state's label, CSS class and advice. A late backup is explained by its cause, if that has its own remedy.
-fn verdict(computer: &v1::Computer) -> (&'static str, &'static str, String) {
+fn backup_verdict(computer: &v1::Computer) -> (&'static str, &'static str, String) {
     match computer.state() {
         BackupState::Removed => ("Retirado", "mute", "Se foi engano, avise a TI antes dessa data.".to_owned()),
         BackupState::NeedsRepair => {
@@ -63,7 +63,7 @@ fn verdict(computer: &v1::Computer) -> (&'static str, &'static str, String) {
     }
 }
 
-fn facts(computer: &v1::Computer, zone: &Zone) -> Vec<String> {
+fn backup_facts(computer: &v1::Computer, zone: &Zone) -> Vec<String> {
     if computer.state() == BackupState::Removed {
         return vec![format!("Os backups dele serão apagados em {}.", zone.date(computer.restorable_until_ms))];
     }
@@ -98,7 +98,7 @@ mod tests {
     use super::*;
 
     fn card(computer: &v1::Computer) -> ComputerCard {
-        ComputerCard::of(computer, "Centro", &Zone::from_name("America/Sao_Paulo"))
+        ComputerCard::new(computer, "Centro", &Zone::from_name("America/Sao_Paulo"))
     }
 
     fn in_state(state: BackupState) -> v1::Computer {

@@ -22,7 +22,7 @@ pub(super) struct GatewaySection<'a> {
 
 impl<'a> GatewaySection<'a> {
     /// Returns `None` if the node does not answer.
-    pub(super) async fn of(req: &'a StaffRequest) -> Option<Self> {
+    pub(super) async fn read(req: &'a StaffRequest) -> Option<Self> {
         let v1::ListBrowsersResponse { units, mut browsers, devices } =
             req.client.list_browsers(v1::ListBrowsersRequest {}).await.ok()?;
         browsers.sort_by(|one, other| {
@@ -70,7 +70,7 @@ pub(super) async fn handle_gateway_form(req: &StaffRequest) -> Option<Result<Str
 }
 
 async fn start_rehearsal(req: &StaffRequest) -> Result<String, Problem> {
-    if !GatewaySection::of(req).await.is_some_and(|section| section.can_rehearse()) {
+    if !GatewaySection::read(req).await.is_some_and(|section| section.can_rehearse()) {
         return Err(Problem::new(
             StatusCode::CONFLICT,
             "O ensaio não pode começar agora.",
@@ -83,7 +83,7 @@ async fn start_rehearsal(req: &StaffRequest) -> Result<String, Problem> {
 
 async fn excuse_device(req: &StaffRequest) -> Result<String, Problem> {
     let (fields, gateway) = (&req.http.fields, &req.http.app.gateway);
-    let id = HEXLOWER.decode(fields.get("aparelho").as_bytes()).map_err(|_| Problem::field("aparelho"))?;
+    let id = HEXLOWER.decode(fields.get("aparelho").as_bytes()).map_err(|_| Problem::bad_field("aparelho"))?;
     let excused = fields.get("acao") == "dispensar";
     req.client.excuse_device(v1::ExcuseDeviceRequest { header: None, device: id.clone().into(), excused }).await?;
     gateway.forget_device(&id);
@@ -91,8 +91,8 @@ async fn excuse_device(req: &StaffRequest) -> Result<String, Problem> {
 }
 
 async fn readmit_or_end_browsers(req: &StaffRequest) -> Result<String, Problem> {
-    let ids = req.http.fields.all("navegador").map(|id| HEXLOWER.decode(id.as_bytes()).ok().map(Into::into));
-    let browsers: Vec<_> = ids.collect::<Option<_>>().ok_or_else(|| Problem::field("navegador"))?;
+    let ids = req.http.fields.get_all("navegador").map(|id| HEXLOWER.decode(id.as_bytes()).ok().map(Into::into));
+    let browsers: Vec<_> = ids.collect::<Option<_>>().ok_or_else(|| Problem::bad_field("navegador"))?;
     if browsers.is_empty() {
         return Err(Problem::invalid("Marque pelo menos um navegador."));
     }

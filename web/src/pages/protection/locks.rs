@@ -53,10 +53,10 @@ pub(super) enum UnlockPermissionOrder {
 }
 
 impl LocksSection {
-    pub(super) async fn of(req: &StaffRequest) -> Self {
+    pub(super) async fn read(req: &StaffRequest) -> Self {
         let answer = with_lock_timeouts(&req.client).list_locks(v1::ListLocksRequest { since_ms: 0 }).await;
         let tiles = |all: v1::ListLocksResponse| {
-            all.computers.iter().filter(|one| !one.is_removed).map(|one| LockTile::of(req, one)).collect()
+            all.computers.iter().filter(|one| !one.is_removed).map(|one| LockTile::new(req, one)).collect()
         };
         Self { tiles: answer.ok().map(tiles), is_through_gateway: req.http.gateway_client().is_some() }
     }
@@ -77,7 +77,7 @@ impl LocksSection {
 }
 
 impl LockTile {
-    fn of(req: &StaffRequest, server: &v1::ComputerLock) -> Self {
+    fn new(req: &StaffRequest, server: &v1::ComputerLock) -> Self {
         let state = server.state();
         let (word, meaning) = lock_state_texts(Lang::PtBr, server.state());
         let has_lock = matches!(state, LockState::Locked | LockState::OldKeysMayRemain);
@@ -138,7 +138,7 @@ fn describe_lock_state(req: &StaffRequest, server: &v1::ComputerLock) -> Vec<Str
 
 impl UnlockPermissionOrder {
     /// Parses this section's forms. Returns `None` if the form belongs to another section.
-    pub(super) fn of(fields: &FormFields) -> Option<Self> {
+    pub(super) fn from_fields(fields: &FormFields) -> Option<Self> {
         match fields.get("acao") {
             "bloquear" => Some(Self::Block),
             "liberar" => Some(Self::Allow),
@@ -150,11 +150,11 @@ impl UnlockPermissionOrder {
     pub(super) async fn submit(self, req: StaffRequest) -> PageResult {
         match self.send(&req).await {
             Ok(answer) => {
-                let tiles = Some(answer.computer.iter().map(|one| LockTile::of(&req, one)).collect());
+                let tiles = Some(answer.computer.iter().map(|one| LockTile::new(&req, one)).collect());
                 LocksSection { tiles, is_through_gateway: req.http.gateway_client().is_some() }
                     .render_as_page(&req, Some(self.outcome(&answer)))
             }
-            Err(problem) => LocksSection::of(&req).await.render_as_page(&req.with_problem(problem), None),
+            Err(problem) => LocksSection::read(&req).await.render_as_page(&req.with_problem(problem), None),
         }
     }
 

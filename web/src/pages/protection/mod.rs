@@ -62,7 +62,7 @@ pub(super) async fn show(mut req: StaffRequest) -> PageResult {
         let protection = patient.get_protection(v1::GetProtectionRequest {}).await?;
         Ok::<_, Problem>((protection, handover_tasks::list_computers(&req).await?))
     };
-    let (report, locks) = tokio::join!(report, locks::LocksSection::of(&req));
+    let (report, locks) = tokio::join!(report, locks::LocksSection::read(&req));
     let (report, all) = match report {
         Ok(report) => report,
         // Show the locks even without the report: a theft may have cost the majority, and blocking a server needs none.
@@ -73,24 +73,24 @@ pub(super) async fn show(mut req: StaffRequest) -> PageResult {
     req.http.cluster_view = req.http.app.cluster_view.borrow().clone();
     req.handover_tasks = handover_tasks::count_and_cache(&req, &all);
     let mut computers: Vec<ComputerCard> =
-        all.iter().map(|one| ComputerCard::of(one, unit_name(&req, one), &req.zone)).collect();
+        all.iter().map(|one| ComputerCard::new(one, unit_name(&req, one), &req.zone)).collect();
     computers.sort_by_key(|card| card.advice.is_empty());
     let decides = handover_tasks::can_decide_handover(&req);
-    let gateway = gateway::GatewaySection::of(&req).await;
-    let (report, tasks) = (&report, tasks::ManagerTasks::of(&report));
+    let gateway = gateway::GatewaySection::read(&req).await;
+    let (report, tasks) = (&report, tasks::ManagerTasks::from_report(&report));
     let rows = rows::ServerRow::all(report, &req.zone, &locks, gateway.as_ref());
     req.page("Proteção", &ProtectionPage { req: &req, report, rows, tasks, computers, decides, locks, gateway })
 }
 
 impl ProtectionPage<'_> {
     fn verdict(&self) -> verdict::ProtectionVerdict {
-        verdict::ProtectionVerdict::of(self.report, self.tasks.open.len())
+        verdict::ProtectionVerdict::new(self.report, self.tasks.open.len())
     }
 
     /// The claims about the whole cluster. Each backup has a row of its own.
     fn cluster_claims(&self) -> Vec<ClaimView> {
         let is_shown = |claim: &&v1::Claim| claim.node_id == 0 && claim.kind != Claim::Restorable.name();
-        self.report.claims.iter().filter(is_shown).filter_map(ClaimView::of).collect()
+        self.report.claims.iter().filter(is_shown).filter_map(ClaimView::from_claim).collect()
     }
 
     fn checks(&self) -> Vec<&v1::ProtectionLine> {
@@ -119,7 +119,7 @@ pub(super) async fn save(req: StaffRequest) -> PageResult {
     if !req.has_role(ClientRole::Manager) {
         return Err(Problem::denied());
     }
-    if let Some(order) = locks::UnlockPermissionOrder::of(&req.http.fields) {
+    if let Some(order) = locks::UnlockPermissionOrder::from_fields(&req.http.fields) {
         return order.submit(req).await;
     }
     let answer = req.run_majority_change(decide_handover(&req)).await;

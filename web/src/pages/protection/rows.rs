@@ -25,7 +25,7 @@ impl<'a> ServerRow<'a> {
         let row = |place: &'a v1::ProtectionPlace| {
             // The lock's own cell also says whether its automatic unlocking is blocked.
             let is_shown = |claim: &&v1::Claim| claim.node_id == place.node_id && claim.kind != Claim::Locked.name();
-            let mut cells = Vec::from_iter(report.claims.iter().filter(is_shown).filter_map(ClaimView::of));
+            let mut cells = Vec::from_iter(report.claims.iter().filter(is_shown).filter_map(ClaimView::from_claim));
             let failing = cells.iter().filter(|cell| cell.tone == "warn");
             let mut remarks = Vec::from_iter(failing.map(|cell| format!("{}? {}.", cell.title, cell.answer)));
             let needed =
@@ -48,7 +48,7 @@ impl<'a> ServerRow<'a> {
             cells.sort_by_key(|cell| {
                 ![Claim::Saves.label(), Claim::Mail.label(), "Dados", "Imagens"].contains(&cell.label)
             });
-            Self { place, cells, days: availability::AvailabilityBar::of(place, zone, report.now_ms), remarks }
+            Self { place, cells, days: availability::AvailabilityBar::new(place, zone, report.now_ms), remarks }
         };
         report.places.iter().map(row).collect()
     }

@@ -23,12 +23,12 @@ pub(super) struct ManagerTask {
 
 impl ManagerTasks {
     /// Items that the manager could not tell apart become one task.
-    pub(super) fn of(report: &v1::GetProtectionResponse) -> Self {
+    pub(super) fn from_report(report: &v1::GetProtectionResponse) -> Self {
         let mut tasks = Self::default();
         for item in &report.todo {
             let is_risk = matches!(item.urgency(), Urgency::Risk | Urgency::Limit | Urgency::Accepted);
             let list = if is_risk { &mut tasks.risks } else { &mut tasks.open };
-            let task = ManagerTask::of(item);
+            let task = ManagerTask::from_line(item);
             match list.iter_mut().find(|known| (&known.title, &known.step) == (&task.title, &task.step)) {
                 Some(known) => {
                     known.nodes.extend(task.nodes);
@@ -43,7 +43,7 @@ impl ManagerTasks {
 }
 
 impl ManagerTask {
-    fn of(item: &v1::ProtectionLine) -> Self {
+    fn from_line(item: &v1::ProtectionLine) -> Self {
         let (tone, step) = match item.urgency() {
             Urgency::Stopped => ("bad", item.step.clone()),
             Urgency::Today | Urgency::Unspecified => ("warn", item.step.clone()),

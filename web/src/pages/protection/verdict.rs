@@ -10,7 +10,7 @@ pub(super) struct ProtectionVerdict {
 
 impl ProtectionVerdict {
     /// `count` is the number of open tasks.
-    pub(super) fn of(report: &v1::GetProtectionResponse, count: usize) -> Self {
+    pub(super) fn new(report: &v1::GetProtectionResponse, count: usize) -> Self {
         let is_out =
             |place: &&v1::ProtectionPlace| matches!(place.state(), State::Silent | State::CutOff | State::Unfit);
         let out = Vec::from_iter(report.places.iter().filter(is_out).map(|place| place.name.as_str()));
@@ -63,7 +63,7 @@ mod tests {
                 todo: vec![v1::ProtectionLine { id: risk.into(), ..Default::default() }],
                 ..Default::default()
             };
-            ProtectionVerdict::of(&report, count).tone
+            ProtectionVerdict::new(&report, count).tone
         };
         assert_eq!(
             [

@@ -41,7 +41,10 @@ impl StatusPage<'_> {
         let is_shown =
             self.cluster_view.works_fully() && self.http.gateway_client().is_none() && !self.http.is_outside();
         let all = self.http.app.address.claims();
-        all.iter().filter(|claim| is_shown && claim.kind != Claim::Mail.name()).filter_map(ClaimView::of).collect()
+        all.iter()
+            .filter(|claim| is_shown && claim.kind != Claim::Mail.name())
+            .filter_map(ClaimView::from_claim)
+            .collect()
     }
 
     /// Describes the progress of the running backup.
@@ -85,12 +88,12 @@ pub(crate) async fn show(http: BrowserRequest) -> PageResult {
     http.page(
         None,
         "Posso atender?",
-        &StatusPage { http: &http, cluster_view: &http.cluster_view, readiness: readiness(&http).await },
+        &StatusPage { http: &http, cluster_view: &http.cluster_view, readiness: failover_readiness(&http).await },
     )
 }
 
 /// Says whether this browser could fail over. A navigation lacks the service worker's secret, so `live.js` refetches the page.
-async fn readiness(http: &BrowserRequest) -> String {
+async fn failover_readiness(http: &BrowserRequest) -> String {
     const NOT_READY: &str = "Se o computador do Plantão parar, este navegador não continua";
     if let Some(gateway_client) = http.gateway_client() {
         return format!("Este navegador ({}) está usando outra unidade, pela internet.", gateway_client.code);
@@ -150,7 +153,7 @@ pub(crate) async fn answer_signed_in_heartbeat(http: BrowserRequest) -> PageResu
     let version = req.http.cluster_view.current_page_version(Some(&req.unit.id), req.http.fields.get("versao"));
     let mut heartbeat_body = heartbeat_body(&req.http, &version, req.service_state());
     if req.service_state() != ServiceState::Down {
-        let banner = Banner::of(&req.http, Some(&req)).shown.iter().map(Template::render).collect::<Result<_, _>>()?;
+        let banner = Banner::new(&req.http, Some(&req)).shown.iter().map(Template::render).collect::<Result<_, _>>()?;
         heartbeat_body["banner"] = unit_links::add_unit_to_page(banner, &req.unit.slug).into();
         heartbeat_body["pending"] = req.pending_count().into();
         heartbeat_body["privacy"] = req.privacy_tasks.into();

@@ -20,7 +20,7 @@ pub(crate) struct AgendaView {
 
 impl AgendaView {
     /// The agenda's address has three fields for a view. Other pages pass it on in one, `vista`.
-    pub(crate) fn of(fields: &FormFields, day: Date) -> Self {
+    pub(crate) fn from_fields(fields: &FormFields, day: Date) -> Self {
         let mut parts = fields.get("vista").split('_');
         let [span, by, only] = [(); 3].map(|()| parts.next().unwrap_or_default());
         Self { day, is_week: span == "semana", by_room: by == "sala", only: only.parse().ok() }
@@ -28,7 +28,7 @@ impl AgendaView {
 
     pub(crate) fn from_agenda_query(fields: &FormFields, day: Date) -> Self {
         if fields.has("vista") {
-            return Self::of(fields, day);
+            return Self::from_fields(fields, day);
         }
         let (is_week, by_room) = (fields.get("ver") == "semana", fields.get("por") == "sala");
         Self { day, is_week, by_room, only: fields.get("de").parse().ok() }

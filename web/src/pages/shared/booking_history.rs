@@ -66,12 +66,12 @@ impl BookingHistory {
     }
 
     pub(crate) fn version_rows(&self, req: &StaffRequest, directory: &Directory) -> Vec<VersionRow> {
-        let now = summary(req, directory, &self.now);
+        let now = version_summary(req, directory, &self.now);
         let lines = self.versions().enumerate().map(|(at, version)| {
-            let summary = summary(req, directory, version);
+            let summary = version_summary(req, directory, version);
             VersionRow {
                 version: version.version,
-                author: author(version).to_owned(),
+                author: author_name(version).to_owned(),
                 action: describe_change(version, self.earlier.get(at)),
                 moment: req.zone.date_time(version.at_ms),
                 differs_from_now: summary != now,
@@ -84,7 +84,7 @@ impl BookingHistory {
     }
 }
 
-pub(crate) fn author(version: &v1::AppointmentVersion) -> &str {
+pub(crate) fn author_name(version: &v1::AppointmentVersion) -> &str {
     [&version.author_name, &version.author].into_iter().find(|name| !name.is_empty()).map_or("Alguém", String::as_str)
 }
 
@@ -112,7 +112,7 @@ fn describe_change(version: &v1::AppointmentVersion, previous: Option<&v1::Appoi
 }
 
 /// "terça, 22 de dezembro, 11:00–11:30 · Eduardo Rocha · Sala 1 · Retorno · Chegou"
-pub(crate) fn summary(req: &StaffRequest, directory: &Directory, version: &v1::AppointmentVersion) -> String {
+pub(crate) fn version_summary(req: &StaffRequest, directory: &Directory, version: &v1::AppointmentVersion) -> String {
     let place = format_slot(req, directory, &version.slot.clone().unwrap_or_default());
     let state =
         if version.confirmed && version.state() == Booked { "Confirmou" } else { words::state_label(version.state()) };

@@ -16,7 +16,7 @@ pub(crate) struct ClaimView {
 
 impl ClaimView {
     /// Returns `None` for a kind of claim that only a newer release knows.
-    pub(crate) fn of(claim: &v1::Claim) -> Option<Self> {
+    pub(crate) fn from_claim(claim: &v1::Claim) -> Option<Self> {
         let kind = Claim::from_name(&claim.kind)?;
         let why = Lang::PtBr.say(claim.cause_text());
         let (tone, brief) = match claim.status() {

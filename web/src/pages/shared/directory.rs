@@ -31,7 +31,7 @@ pub(crate) struct Directory {
 }
 
 impl Directory {
-    pub(crate) async fn of(req: &StaffRequest) -> Result<Self, Error> {
+    pub(crate) async fn read(req: &StaffRequest) -> Result<Self, Error> {
         let read = Some(LOCAL);
         let unit_id = req.unit.id.clone();
         let professionals =

@@ -74,7 +74,7 @@ pub(crate) struct BookingRow {
 }
 
 impl PatientBookings {
-    pub(crate) async fn of(
+    pub(crate) async fn read(
         req: &StaffRequest,
         places: &UnitDirectory,
         patient: &Bytes,
@@ -97,7 +97,7 @@ impl PatientBookings {
             professionals = req.client.practitioners(request).try_collect().await?;
         }
         let rows =
-            listed_bookings.into_iter().map(|booking| BookingRow::of(req, places, &professionals, booking, coming));
+            listed_bookings.into_iter().map(|booking| BookingRow::read(req, places, &professionals, booking, coming));
         let mut rows = try_join_all(rows.collect::<Vec<_>>()).await?;
         let own_units = || req.units.iter().map(|unit| unit.name.as_str()).collect::<Vec<_>>().join(", ");
         Ok(Self {
@@ -153,7 +153,7 @@ impl BookingRow {
         is_provisional(self.booking.version)
     }
 
-    async fn of(
+    async fn read(
         req: &StaffRequest,
         places: &UnitDirectory,
         professionals: &[v1::Practitioner],

@@ -17,7 +17,7 @@ pub(crate) struct UnitDirectory {
 }
 
 impl UnitDirectory {
-    pub(crate) async fn of(req: &StaffRequest) -> Result<Self, Error> {
+    pub(crate) async fn read(req: &StaffRequest) -> Result<Self, Error> {
         let page = Some(v1::Page { size: UNITS_MAX, token: Bytes::new() });
         let all = req.client.list_units(v1::ListUnitsRequest { read: Some(LOCAL), page }).await?;
         Ok(Self {

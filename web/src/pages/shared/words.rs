@@ -10,14 +10,14 @@ pub(crate) fn translate_audit_key(key: &str) -> String {
 }
 
 /// "gestor, recepção e financeiro"
-pub(crate) fn roles(roles: &[String]) -> String {
+pub(crate) fn format_roles(roles: &[String]) -> String {
     let mut words: Vec<String> = roles.iter().map(|role| translate_audit_key(role)).collect();
     let last = words.pop().unwrap_or_default();
     if words.is_empty() { last.to_owned() } else { format!("{} e {last}", words.join(", ")) }
 }
 
 pub(crate) fn roles_of(person: &Person) -> String {
-    roles(plantao_client::services::roles_of(person))
+    format_roles(plantao_client::services::roles_of(person))
 }
 
 /// Returns the label and CSS class of a booking's state.
@@ -48,7 +48,7 @@ pub(crate) fn format_count(count: u64) -> String {
     }
 }
 
-pub(crate) fn phones(numbers: &[String]) -> String {
+pub(crate) fn format_phones(numbers: &[String]) -> String {
     numbers.iter().map(|digits| format_phone(digits)).collect::<Vec<_>>().join(", ")
 }
 
@@ -67,8 +67,11 @@ pub(crate) fn birth_date(who: &Demographics) -> String {
 
 /// Returns the details that tell namesakes apart.
 pub(crate) fn identifying_details(who: &Demographics) -> String {
-    let mut parts =
-        vec![plantao_fhir::readable::describe_death(who).unwrap_or_default(), birth_date(who), phones(&who.phones)];
+    let mut parts = vec![
+        plantao_fhir::readable::describe_death(who).unwrap_or_default(),
+        birth_date(who),
+        format_phones(&who.phones),
+    ];
     parts.retain(|part| !part.is_empty());
     parts.join(" · ")
 }

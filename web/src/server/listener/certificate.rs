@@ -4,7 +4,7 @@ use crate::common::time;
 use crate::server::options::Options;
 use anyhow::Context as _;
 use plantao_net::pki::BrowserCertificates;
-use plantao_net::transport::provider;
+use plantao_net::transport::crypto_provider;
 use rustls::ServerConfig;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -76,7 +76,7 @@ impl CertificateSource {
                 PrivateKeyDer::from_pem_slice(own.key_pem.as_bytes())?,
             ),
         };
-        let mut config = ServerConfig::builder_with_provider(provider())
+        let mut config = ServerConfig::builder_with_provider(crypto_provider())
             .with_safe_default_protocol_versions()?
             .with_no_client_auth()
             .with_single_cert(chain, key)?;

@@ -74,20 +74,20 @@ impl OpenPrivacyMatters {
 impl PrivacyTaskCache {
     /// Clears the cache after a change, so that the next page reads from the node.
     pub(crate) fn clear(&self) {
-        *self.slot() = None;
+        *self.lock_cached() = None;
     }
 
     fn get_unexpired(&self) -> Option<Arc<OpenPrivacyMatters>> {
-        self.slot().as_ref().filter(|(since, _)| since.elapsed() < LIFETIME).map(|(_, open)| Arc::clone(open))
+        self.lock_cached().as_ref().filter(|(since, _)| since.elapsed() < LIFETIME).map(|(_, open)| Arc::clone(open))
     }
 
     fn store(&self, open: OpenPrivacyMatters) -> Arc<OpenPrivacyMatters> {
         let open = Arc::new(open);
-        *self.slot() = Some((Instant::now(), Arc::clone(&open)));
+        *self.lock_cached() = Some((Instant::now(), Arc::clone(&open)));
         open
     }
 
-    fn slot(&self) -> MutexGuard<'_, Option<(Instant, Arc<OpenPrivacyMatters>)>> {
+    fn lock_cached(&self) -> MutexGuard<'_, Option<(Instant, Arc<OpenPrivacyMatters>)>> {
         self.cached.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -48,7 +48,7 @@ pub(super) fn describe_cause(cause: &IssueCause, report: &ImportReport, lang: La
 fn describe_location(problem: &ImportProblem<'_>, lang: Lang) -> String {
     let place = problem.location(Frontend::Terminal(lang));
     // Problems without a code have nothing else in common, so each line says what went wrong.
-    let detail = if problem.code.is_some() { problem.detail(lang) } else { Some(problem.what(lang)) };
+    let detail = if problem.code.is_some() { problem.detail(lang) } else { Some(problem.description(lang)) };
     detail.map_or_else(|| place.clone(), |detail| format!("{place}: {detail}"))
 }
 

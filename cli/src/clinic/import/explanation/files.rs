@@ -36,7 +36,7 @@ pub(in crate::clinic::import) fn files(report: &ImportReport, lang: Lang) -> Vec
     }
     let ignored = report.files.iter().filter(|file| !file.is_read && !file.needs_attention).collect();
     for files in group_by_key(ignored, |file| file.code) {
-        let why = files[0].code.and_then(codes::find_code).map(|code| code.what(lang)).unwrap_or_default();
+        let why = files[0].code.and_then(codes::find_code).map(|code| code.description(lang)).unwrap_or_default();
         lines.push(say!(lang, "import-files-ignored", why, names = join_file_names(&files, lang)));
     }
     if report.is_dry_run && !tables.is_empty() {

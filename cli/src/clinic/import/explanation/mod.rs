@@ -35,21 +35,21 @@ impl ImportExplanation<'_> {
     /// Returns paragraphs, each after an empty line. The last line says whether anything needs attention.
     pub(super) fn lines(&self) -> Vec<String> {
         let paragraphs = [
-            self.remarks(),
+            self.remark_lines(),
             self.new_name_lines(),
             self.set_aside_lines(),
             self.duplicate_lines(),
             self.problem_lines(),
             self.held_patient_lines(),
             self.rows_with_doubtful_patient(),
-            self.proofs(),
+            self.check_lines(),
             self.closing_lines(),
         ];
         let paragraphs = paragraphs.into_iter().filter(|lines| !lines.is_empty());
         paragraphs.flat_map(|lines| std::iter::once(String::new()).chain(lines)).map(|line| sanitize(&line)).collect()
     }
 
-    fn remarks(&self) -> Vec<String> {
+    fn remark_lines(&self) -> Vec<String> {
         let Self { report, lang, .. } = *self;
         let erased: Vec<&str> = report.erased_places.iter().take(ERASED_SHOWN).map(String::as_str).collect();
         let remarks = [
@@ -138,7 +138,7 @@ impl ImportExplanation<'_> {
         with_title(say!(lang, "import-held", count = report.held.len()), choices.chain(more))
     }
 
-    fn proofs(&self) -> Vec<String> {
+    fn check_lines(&self) -> Vec<String> {
         let Self { proofs, lang, .. } = *self;
         let issues = proofs.issues().take(PROOF_ISSUES_SHOWN);
         let issues = issues.map(|issue| format!("▲ {}", issue_to_problem(issue).sentence(Frontend::Terminal(lang))));
@@ -164,7 +164,8 @@ impl ImportExplanation<'_> {
         }
         if let Some(why) = &report.stopped {
             let known = report.stopped_code.and_then(codes::find_code);
-            let why = known.map_or_else(|| why.clone(), |code| format!("{} (PLT-{:04})", code.what(lang), code.number));
+            let why = known
+                .map_or_else(|| why.clone(), |code| format!("{} (PLT-{:04})", code.description(lang), code.number));
             let is_denied = report.stopped_code == Some(code::DENIED);
             lines.push(if is_denied {
                 say!(lang, "import-denied", why)
@@ -180,7 +181,7 @@ impl ImportExplanation<'_> {
 
     fn verdict_line(&self) -> String {
         let Self { report, proofs, lang, .. } = *self;
-        let has_remarks = report.set_aside_count + report.duplicate_count > 0 || !self.remarks().is_empty();
+        let has_remarks = report.set_aside_count + report.duplicate_count > 0 || !self.remark_lines().is_empty();
         match (report.change_count(), report.issue_count) {
             (changes, 0) if report.is_dry_run => say!(lang, "import-dry-run-clean", changes),
             (changes, problems) if report.is_dry_run => {

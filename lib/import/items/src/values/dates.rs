@@ -50,7 +50,7 @@ pub fn proven_date_order(text: &str) -> Option<DateOrder> {
 
 /// Parses a date from 1900 on, which may be followed by a time. A five-digit number is an Excel day number.
 pub fn parse_date(text: &str, order: DateOrder) -> Option<Date> {
-    ParsedDate::read(text, order).map(|written| written.clock.date())
+    ParsedDate::parse(text, order).map(|written| written.clock.date())
 }
 
 /// A time of day: `14:30`, `14:30:15.5`, `14h30`, `14h` or `2:30 PM`.
@@ -81,7 +81,7 @@ pub fn parse_time(text: &str) -> Option<Time> {
 
 /// Parses a date with or without a time. The result is an instant only if the text has a UTC offset.
 pub fn parse_moment(text: &str, order: DateOrder) -> Option<Moment> {
-    let written = ParsedDate::read(text, order)?;
+    let written = ParsedDate::parse(text, order)?;
     let Some(offset) = written.offset else { return Some(Moment::Local(written.clock)) };
     let since_1970 = written.clock.duration_since(civil::date(1970, 1, 1).at(0, 0, 0, 0)) - offset;
     let ms = i64::try_from(since_1970.as_nanos().div_euclid(1_000_000)).ok()?;
@@ -98,7 +98,7 @@ pub fn parse_birth_date(text: &str, order: DateOrder) -> Result<String, Fault> {
     if !text.contains(char::is_alphanumeric) {
         return Ok(String::new());
     }
-    let written = ParsedDate::read(text, order).ok_or(Fault::BadBirthDate)?;
+    let written = ParsedDate::parse(text, order).ok_or(Fault::BadBirthDate)?;
     let today = today();
     let mut day = written.clock.date();
     if day > today && written.has_short_year {
@@ -131,7 +131,7 @@ struct ParsedDate {
 }
 
 impl ParsedDate {
-    fn read(text: &str, order: DateOrder) -> Option<Self> {
+    fn parse(text: &str, order: DateOrder) -> Option<Self> {
         let text = text.trim();
         if text.len() > TEXT_BYTES_MAX {
             return None;

@@ -68,17 +68,17 @@ impl Event {
         self.properties.iter().filter(move |property| property.name == name)
     }
 
-    pub(super) fn get(&self, name: &'static str) -> Option<&Property> {
+    pub(super) fn property(&self, name: &'static str) -> Option<&Property> {
         self.properties_named(name).next()
     }
 
     /// Returns the empty string if the property is missing.
-    pub(super) fn text(&self, name: &'static str) -> &str {
-        self.get(name).map_or("", |property| &property.value)
+    pub(super) fn property_text(&self, name: &'static str) -> &str {
+        self.property(name).map_or("", |property| &property.value)
     }
 
     pub(super) fn has_value(&self, name: &'static str, value: &str) -> bool {
-        self.text(name).eq_ignore_ascii_case(value)
+        self.property_text(name).eq_ignore_ascii_case(value)
     }
 
     fn add_property(&mut self, property: Result<Property, Fault>, bytes: usize) {

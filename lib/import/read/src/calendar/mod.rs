@@ -42,7 +42,7 @@ const BLOCK_LENGTH_MAX: SignedDuration = SignedDuration::from_hours(24);
 const BLOCK_DAYS_MAX: i32 = 400;
 
 /// Reads a calendar. The inner error is a fault of the whole file, with its line number.
-pub(crate) fn read(
+pub(crate) fn read_calendar(
     part: u32,
     file_stem: &str,
     text: &mut dyn BufRead,
@@ -52,7 +52,7 @@ pub(crate) fn read(
     let (namings, overridden) = Default::default();
     let mut reader =
         CalendarReader { part, file_stem, sink, horizon, namings, overridden, entries: 0, exhausted_rules: 0 };
-    match reader.read(EventReader::new(text))? {
+    match reader.read_events(EventReader::new(text))? {
         ControlFlow::Continue(()) | ControlFlow::Break(StopReason::SinkStopped) => Ok(Ok(())),
         ControlFlow::Break(StopReason::TooLarge { line }) => Ok(Err((Fault::TooLarge, line))),
     }
@@ -77,17 +77,18 @@ struct CalendarReader<'a, 'b> {
 }
 
 impl CalendarReader<'_, '_> {
-    fn read(&mut self, mut events: EventReader<'_>) -> io::Result<ControlFlow<StopReason>> {
+    fn read_events(&mut self, mut events: EventReader<'_>) -> io::Result<ControlFlow<StopReason>> {
         let mut waiting = Vec::new();
         let mut waiting_bytes = 0;
         while let Some(event) = events.next()? {
             let (line, header) = (event.line, &events.header);
             if is_series(&event)
-                && let Some(first) = event.get("DTSTART").and_then(|start| EventTime::parse_from(start, header))
+                && let Some(first) = event.property("DTSTART").and_then(|start| EventTime::parse_from(start, header))
             {
-                self.namings.insert(event.text("UID").to_owned(), OccurrenceNamer::parse_from(&event, &first, header));
+                self.namings
+                    .insert(event.property_text("UID").to_owned(), OccurrenceNamer::parse_from(&event, &first, header));
             }
-            if is_series(&event) || event.get("RECURRENCE-ID").is_some() {
+            if is_series(&event) || event.property("RECURRENCE-ID").is_some() {
                 waiting_bytes += event.bytes + header.name.len() + header.zone.len() + 2 * values::ID_BYTES_MAX;
                 waiting.push((event, header.clone()));
             } else if let stop @ ControlFlow::Break(_) = self.emit_entries(&event, header) {
@@ -115,7 +116,7 @@ impl CalendarReader<'_, '_> {
         // A value that is set aside is listed once for the whole series.
         let mut set_aside = draft.subject.set_aside.as_slice();
         for Occurrence { id, start, status } in occurrences {
-            for booking in draft.bookings(&id, &start) {
+            for booking in draft.build_bookings(&id, &start) {
                 let booking = booking.map(|booking| Booking { status, ..booking });
                 self.emit_booking(event.line, booking, std::mem::take(&mut set_aside))?;
             }
@@ -129,13 +130,13 @@ impl CalendarReader<'_, '_> {
         event: &Event,
         header: &CalendarHeader,
     ) -> Result<Option<(EventTemplate, Vec<Occurrence>)>, Fault> {
-        let uid = event.text("UID");
+        let uid = event.property_text("UID");
         let id_at = |naming: &OccurrenceNamer, start: &EventTime| match uid {
             "" => String::new(),
             uid => values::id_or_hash(&format!("{uid}-{}", naming.name(start))),
         };
         let mut id = values::id_or_hash(uid);
-        if let Some(original) = event.get("RECURRENCE-ID") {
+        if let Some(original) = event.property("RECURRENCE-ID") {
             let original = EventTime::parse_from(original, header).ok_or(Fault::BadTime { field: "RECURRENCE-ID" })?;
             let without_series = OccurrenceNamer::parse_from(event, &original, header);
             id = id_at(self.namings.get(uid).unwrap_or(&without_series), &original);
@@ -190,7 +191,8 @@ struct Occurrence {
 }
 
 fn is_series(event: &Event) -> bool {
-    event.get("RECURRENCE-ID").is_none() && (event.get("RRULE").is_some() || event.get("RDATE").is_some())
+    event.property("RECURRENCE-ID").is_none()
+        && (event.property("RRULE").is_some() || event.property("RDATE").is_some())
 }
 
 /// The values that all occurrences of an event share.
@@ -217,15 +219,15 @@ impl EventTemplate {
             if is_free && !subject.is_absence {
                 return Ok(None);
             }
-            subject = EventSubject::block(event.text("SUMMARY"));
+            subject = EventSubject::for_block(event.property_text("SUMMARY"));
         }
         // Calendars mark every event `CONFIRMED`, so that status does not mean that the patient has confirmed.
         let status =
             if event.has_value("STATUS", "CANCELLED") { Some(BookingStatus::Cancelled) } else { subject.status };
-        let place = values::single_line(event.text("LOCATION"), NAME_CHARS_MAX);
+        let place = values::single_line(event.property_text("LOCATION"), NAME_CHARS_MAX);
         let appointment_document = appointment_document(event, &place, &mut subject);
         let room = values::is_room_name(&place).then(|| directory_ref_by_name(place));
-        let is_incomplete = event.get("RECURRENCE-ID").is_some_and(|it| !it.parameter("RANGE").is_empty());
+        let is_incomplete = event.property("RECURRENCE-ID").is_some_and(|it| !it.parameter("RANGE").is_empty());
         Ok(Some(Self {
             period,
             subject,
@@ -238,9 +240,9 @@ impl EventTemplate {
     }
 
     /// Returns one booking, or one block per day.
-    fn bookings(&self, id: &str, start: &EventTime) -> Vec<Result<Booking, Fault>> {
+    fn build_bookings(&self, id: &str, start: &EventTime) -> Vec<Result<Booking, Fault>> {
         if self.subject.patient.is_some() {
-            return vec![self.booking(id.to_owned(), start, SignedDuration::ZERO, self.period.length)];
+            return vec![self.build_booking(id.to_owned(), start, SignedDuration::ZERO, self.period.length)];
         }
         if self.period.length > BLOCK_LENGTH_MAX * BLOCK_DAYS_MAX {
             return vec![Err(Fault::BadTime { field: "end" })];
@@ -250,12 +252,12 @@ impl EventTemplate {
             // A meeting has the same `UID` in every participant's calendar.
             let own = values::id_or_hash(&format!("{id}-{day}-{}", values::comparison_key(&self.practitioner_name)));
             let id = if id.is_empty() { String::new() } else { own };
-            self.booking(id, start, from, self.period.length.min(from + BLOCK_LENGTH_MAX))
+            self.build_booking(id, start, from, self.period.length.min(from + BLOCK_LENGTH_MAX))
         });
         blocks.collect()
     }
 
-    fn booking(
+    fn build_booking(
         &self,
         id: String,
         start: &EventTime,
@@ -289,7 +291,7 @@ fn directory_ref_by_name(name: String) -> DirectoryRef {
 /// Picks the professional's name: the calendar's name, else the organiser's, else the file's. An e-mail address, which Google
 /// uses as a calendar's name, is the last resort.
 fn practitioner_name(event: &Event, header: &CalendarHeader, file_stem: &str) -> String {
-    let organiser = event.get("ORGANIZER").map_or("", |organiser| organiser.parameter("CN"));
+    let organiser = event.property("ORGANIZER").map_or("", |organiser| organiser.parameter("CN"));
     let names = [header.name.as_str(), organiser, file_stem].map(without_calendar_words);
     let best = names.into_iter().filter(|name| !name.is_empty()).min_by_key(|name| name.contains('@'));
     best.unwrap_or_else(|| values::single_line(file_stem, NAME_CHARS_MAX))
@@ -325,8 +327,8 @@ fn appointment_document(event: &Event, place: &str, subject: &mut EventSubject) 
     let mut appointment = Appointment {
         resource_type: "Appointment",
         service_type: [serde_json::json!({ "text": subject.service })],
-        description: event.text("SUMMARY"),
-        comment: event.text("DESCRIPTION"),
+        description: event.property_text("SUMMARY"),
+        comment: event.property_text("DESCRIPTION"),
         supporting_information: (!place.is_empty()).then(|| [serde_json::json!({ "display": place })]),
     };
     let write = |appointment: &Appointment<'_>| serde_json::to_vec(appointment).unwrap_or_default();

@@ -76,8 +76,8 @@ pub(crate) struct EventSubject {
 impl EventSubject {
     pub(super) fn from_event(event: &Event, practitioner: &str) -> Self {
         Self::from_texts(
-            event.text("SUMMARY"),
-            event.text("DESCRIPTION"),
+            event.property_text("SUMMARY"),
+            event.property_text("DESCRIPTION"),
             practitioner,
             only_attendee(event, practitioner),
         )
@@ -97,7 +97,7 @@ impl EventSubject {
         });
         let is_errand =
             parts.first().is_some_and(|part| list_contains(ERRAND_WORDS, part.split(' ').next().unwrap_or_default()));
-        let mut contact = PatientDetails::read(&summary, &description);
+        let mut contact = PatientDetails::parse(&summary, &description);
         let is_for_patient = !contact.who.cpf.is_empty() || !contact.who.phone.is_empty() || has_service(&summary);
         let in_summary = || {
             let found = best_name(&parts, practitioner);
@@ -116,7 +116,7 @@ impl EventSubject {
             }),
         };
         let Some(name) = in_description.or_else(|| if is_absence || is_errand { None } else { in_summary() }) else {
-            return Self { is_absence, title, ..Self::block(&summary) };
+            return Self { is_absence, title, ..Self::for_block(&summary) };
         };
         title.names_a_person |= attendee.as_ref() == Some(&name) || looks_like_a_name(&name);
         let status =
@@ -126,7 +126,7 @@ impl EventSubject {
         Self { patient: Some(contact.who), service, status, title, is_absence: false, set_aside: contact.set_aside }
     }
 
-    pub(super) fn block(summary: &str) -> Self {
+    pub(super) fn for_block(summary: &str) -> Self {
         let title = EventTitle { text: String::new(), names_a_person: false, possible_allergy: None };
         let service = values::single_line(summary, SERVICE_CHARS_MAX);
         Self { patient: None, service, status: None, title, is_absence: false, set_aside: Vec::new() }
@@ -273,7 +273,7 @@ struct PatientDetails {
 }
 
 impl PatientDetails {
-    fn read(summary: &str, description: &[String]) -> Self {
+    fn parse(summary: &str, description: &[String]) -> Self {
         let mut contact = Self::default();
         for line in std::iter::once(summary).chain(description.iter().map(String::as_str)) {
             contact.read_line(line);

@@ -16,22 +16,22 @@ fn read_all(text: &[u8]) -> Vec<Result<Booking, (Fault, u32)>> {
         });
         ControlFlow::Continue(())
     };
-    let result = read(0, "Agenda Dr. Rui", &mut io::BufReader::with_capacity(3, text), &mut keep).unwrap();
+    let result = read_calendar(0, "Agenda Dr. Rui", &mut io::BufReader::with_capacity(3, text), &mut keep).unwrap();
     outcomes.extend(result.err().map(Err));
     outcomes
 }
 
-fn calendar(header: &str, events: &[&str]) -> Vec<u8> {
+fn build_calendar(header: &str, events: &[&str]) -> Vec<u8> {
     let events: String = events.iter().map(|lines| format!("BEGIN:VEVENT\n{lines}\nEND:VEVENT\n")).collect();
     format!("BEGIN:VCALENDAR\n{header}\n{events}END:VCALENDAR\n").replace('\n', "\r\n").into_bytes()
 }
 
-fn bookings(header: &str, events: &[&str]) -> Vec<Booking> {
-    read_all(&calendar(header, events)).into_iter().map(Result::unwrap).collect()
+fn read_bookings(header: &str, events: &[&str]) -> Vec<Booking> {
+    read_all(&build_calendar(header, events)).into_iter().map(Result::unwrap).collect()
 }
 
 fn single_booking(lines: &str) -> Booking {
-    bookings("", &[&format!("{lines}\n{AT_NINE}")]).remove(0)
+    read_bookings("", &[&format!("{lines}\n{AT_NINE}")]).remove(0)
 }
 
 fn instant(text: &str) -> Moment {
@@ -99,7 +99,7 @@ fn patient_is_taken_from_the_description_or_the_only_guest() {
 #[test]
 fn the_professionals_name_comes_from_calendar_then_organiser_then_file_name() {
     let practitioner_of =
-        |header, lines| bookings(header, &[&format!("{AT_NINE}\n{lines}")]).remove(0).practitioner.unwrap();
+        |header, lines| read_bookings(header, &[&format!("{AT_NINE}\n{lines}")]).remove(0).practitioner.unwrap();
     assert_eq!(
         practitioner_of("X-WR-CALNAME:Agenda da Dra. Ana", "ORGANIZER;CN=Bia:mailto:b"),
         directory_ref_by_name("Dra. Ana".into())
@@ -134,7 +134,7 @@ fn every_way_to_write_a_zone_gives_the_same_instant() {
         ("", "DTSTART;TZID=\"(UTC-04:00) Georgetown, La Paz, Manaus\":20240304T090000"),
         ("X-WR-TIMEZONE:America/Manaus", AT_NINE),
     ] {
-        let booking = bookings(header, &[&format!("{start}\nDURATION:PT1H15M")]).remove(0);
+        let booking = read_bookings(header, &[&format!("{start}\nDURATION:PT1H15M")]).remove(0);
         assert_eq!([booking.start, booking.end], ["2024-03-04T13:00Z", "2024-03-04T14:15Z"].map(instant), "{start}");
     }
     assert_eq!(single_booking("").end, Moment::Local(date(2024, 3, 4).at(9, 30, 0, 0)));
@@ -151,9 +151,9 @@ fn a_zone_defined_in_the_calendar_is_used_and_an_unknown_zone_refuses_the_event(
     let header = format!("BEGIN:VTIMEZONE\nTZID:Customized Time Zone\n{standard}\n{daylight}\nEND:VTIMEZONE");
     let event = |day| format!("UID:u\nSUMMARY:Ana Reis\nDTSTART;TZID=Customized Time Zone:2024{day}T090000");
     for (day, expected) in [("0330", "2024-03-30T12:30Z"), ("0401", "2024-04-01T11:30Z")] {
-        assert_eq!(bookings(&header, &[&event(day)])[0].start, instant(expected));
+        assert_eq!(read_bookings(&header, &[&event(day)])[0].start, instant(expected));
     }
-    assert!(matches!(read_all(&calendar("", &[&event("0330")]))[..], [Err((Fault::UnknownZone, _))]));
+    assert!(matches!(read_all(&build_calendar("", &[&event("0330")]))[..], [Err((Fault::UnknownZone, _))]));
 }
 
 #[test]
@@ -161,12 +161,15 @@ fn all_day_vacation_blocks_each_day_and_a_birthday_blocks_none() {
     let all_day = |rest| format!("UID:u\nDTSTART;VALUE=DATE:20240304\nDTEND;VALUE=DATE:20240306\n{rest}");
     let midnight = |day| Moment::Local(date(2024, 3, day).into());
     for lines in ["SUMMARY:Férias\nTRANSP:TRANSPARENT", "SUMMARY:São Paulo"] {
-        let days = bookings("X-WR-TIMEZONE:UTC", &[&all_day(lines)]);
+        let days = read_bookings("X-WR-TIMEZONE:UTC", &[&all_day(lines)]);
         let found = Vec::from_iter(days.iter().map(|day| (day.start, day.end, day.patient.is_none())));
         assert_eq!(found, [(midnight(4), midnight(5), true), (midnight(5), midnight(6), true)]);
         assert_ne!(days[0].id, days[1].id);
     }
-    assert_eq!(bookings("", &[&all_day("SUMMARY:Aniversário de Ana Reis\nTRANSP:TRANSPARENT\nRRULE:FREQ=YEARLY")]), []);
+    assert_eq!(
+        read_bookings("", &[&all_day("SUMMARY:Aniversário de Ana Reis\nTRANSP:TRANSPARENT\nRRULE:FREQ=YEARLY")]),
+        []
+    );
 }
 
 #[test]
@@ -176,7 +179,7 @@ fn a_moved_occurrence_keeps_its_id_wherever_its_event_is_in_the_file() {
                   RRULE:FREQ=WEEKLY;BYDAY=MO;UNTIL=20181112T110000Z\nEXDATE;TZID=America/Sao_Paulo:20181029T090000";
     let moved = "UID:u\nSUMMARY:Ana Reis\nRECURRENCE-ID:20181105T110000Z\nDTSTART:20181106T150000Z";
     let starts = |events: &[&str]| {
-        let mut all = Vec::from_iter(bookings("", events).into_iter().map(|booking| (booking.id, booking.start)));
+        let mut all = Vec::from_iter(read_bookings("", events).into_iter().map(|booking| (booking.id, booking.start)));
         all.sort_by(|(id, _), (other_id, _)| id.cmp(other_id));
         all
     };
@@ -196,7 +199,7 @@ fn a_series_keeps_its_ids_at_another_hour_and_cancels_a_deleted_occurrence() {
         )
     };
     let read = |events: &[&str]| {
-        Vec::from_iter(bookings("", events).into_iter().map(|it| format!("{} {:?}", it.id, it.status)))
+        Vec::from_iter(read_bookings("", events).into_iter().map(|it| format!("{} {:?}", it.id, it.status)))
     };
     assert_eq!(read(&[&series("09", "")]), ["u-20240304 Booked", "u-20240305 Booked", "u-20240306 Booked"]);
     // 22:00 in Manaus is on the next day in UTC.
@@ -210,19 +213,22 @@ fn a_series_keeps_its_ids_at_another_hour_and_cancels_a_deleted_occurrence() {
 #[test]
 fn a_long_series_is_truncated_and_keeps_its_future_occurrences() {
     let series = |rule: &str| format!("UID:{}\nSUMMARY:Ana Reis\n{AT_NINE}\nRRULE:{rule}", "u".repeat(200));
-    let mut daily = read_all(&calendar("", &[&series("FREQ=DAILY")]));
+    let mut daily = read_all(&build_calendar("", &[&series("FREQ=DAILY")]));
     assert_eq!(daily.remove(0), Err((Fault::SeriesInPart, 3)));
     let daily: Vec<Booking> = daily.into_iter().map(Result::unwrap).collect();
     let last = Moment::Local(values::today().saturating_add(2.years()).at(9, 0, 0, 0));
     assert_eq!((daily.len(), daily[999].start), (1000, last));
     assert!(daily.iter().all(|booking| booking.id.len() <= values::ID_BYTES_MAX));
-    assert_eq!(bookings("", &[&series("FREQ=MONTHLY;COUNT=3;BYDAY=1MO")]).len(), 3);
-    assert_eq!(read_all(&calendar("", &[&series("FREQ=SECONDLY")])), [Err((Fault::BadTime { field: "RRULE" }, 3))]);
+    assert_eq!(read_bookings("", &[&series("FREQ=MONTHLY;COUNT=3;BYDAY=1MO")]).len(), 3);
+    assert_eq!(
+        read_all(&build_calendar("", &[&series("FREQ=SECONDLY")])),
+        [Err((Fault::BadTime { field: "RRULE" }, 3))]
+    );
 }
 
 #[test]
 fn the_document_has_the_events_texts_and_is_the_same_in_every_export() {
-    let mut text = calendar(
+    let mut text = build_calendar(
         "",
         &[&format!(
             "{AT_NINE}\nDTSTAMP:20250101T000000Z\nSUMMARY:Jo#o Reis\nDESCRIPTION:a\\nb\nBEGIN:VALARM\nSUMMARY:x\nEND:VALARM"
@@ -240,7 +246,7 @@ fn the_document_has_the_events_texts_and_is_the_same_in_every_export() {
 
 #[test]
 fn a_bad_event_does_not_affect_others_and_a_missing_end_is_reported() {
-    let text = calendar("", &["DTSTART:amanhã", AT_NINE]);
+    let text = build_calendar("", &["DTSTART:amanhã", AT_NINE]);
     let faults = |text: &[u8]| Vec::from_iter(read_all(text).into_iter().map(Result::err));
     let bad = Some((Fault::BadTime { field: "start" }, 3));
     assert_eq!(faults(&text), [bad, None]);
@@ -258,7 +264,7 @@ proptest! {
         rule in "FREQ=(WEEKLY|MONTHLY|YEARLY);COUNT=3(;(INTERVAL|BYMONTHDAY|BYSETPOS|BYWEEKNO|BYYEARDAY)=-?[0-9]{1,2}|;BYDAY=-?[0-9]MO){0,2}",
     ) {
         let event = format!("UID:{words}\nSUMMARY:{words}\nATTENDEE;{words}\nDTSTART:{start}\nRRULE:{rule}");
-        for booking in read_all(&calendar("", &[&event])).into_iter().flatten() {
+        for booking in read_all(&build_calendar("", &[&event])).into_iter().flatten() {
             prop_assert!(booking.id.len() <= values::ID_BYTES_MAX);
             prop_assert_eq!(&values::single_line(&booking.service, values::SERVICE_CHARS_MAX), &booking.service);
         }

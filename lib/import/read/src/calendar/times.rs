@@ -70,10 +70,10 @@ pub(super) struct EventTime {
 
 impl EventTime {
     pub(super) fn parse_from(property: &Property, header: &CalendarHeader) -> Option<Self> {
-        Self::read(&property.value, property.parameter("TZID"), header)
+        Self::parse(&property.value, property.parameter("TZID"), header)
     }
 
-    fn read(text: &str, zone_name: &str, header: &CalendarHeader) -> Option<Self> {
+    fn parse(text: &str, zone_name: &str, header: &CalendarHeader) -> Option<Self> {
         let is_date = !text.contains(['T', 't']);
         let calendars_zone = || zone_named(&header.zone, header);
         let (clock, zone) = match values::parse_moment(text, DateOrder::DayFirst)? {
@@ -145,14 +145,14 @@ pub(super) struct EventPeriod {
 
 impl EventPeriod {
     pub(super) fn parse_from(event: &Event, header: &CalendarHeader) -> Result<Self, Fault> {
-        let start = event.get("DTSTART").ok_or(Fault::Missing { field: "start" })?;
+        let start = event.property("DTSTART").ok_or(Fault::Missing { field: "start" })?;
         let is_time = values::parse_moment(&start.value, DateOrder::DayFirst).is_some();
         let start = EventTime::parse_from(start, header).ok_or(if is_time {
             Fault::UnknownZone
         } else {
             Fault::BadTime { field: "start" }
         })?;
-        let length = match (event.get("DTEND"), event.get("DURATION")) {
+        let length = match (event.property("DTEND"), event.property("DURATION")) {
             (Some(end), _) => {
                 EventTime::parse_from(end, header).map(|end| end.in_zone_of(&start).duration_since(start.clock))
             }
@@ -186,8 +186,8 @@ impl Series {
     ) -> Result<Self, Fault> {
         let mut starts = BTreeSet::from([first.clock]);
         let mut is_exhausted = false;
-        if let Some(rule) = event.get("RRULE") {
-            let rule = RecurrenceRule::read(&rule.value, first, header).ok_or(Fault::BadTime { field: "RRULE" })?;
+        if let Some(rule) = event.property("RRULE") {
+            let rule = RecurrenceRule::parse(&rule.value, first, header).ok_or(Fault::BadTime { field: "RRULE" })?;
             is_exhausted = rule.add_occurrence_starts(&mut starts, horizon);
         }
         let on_clock = |when: &EventTime| when.in_series_zone(first);
@@ -207,7 +207,7 @@ fn listed_times(event: &Event, field: &'static str, header: &CalendarHeader) -> 
     for property in event.properties_named(field) {
         for text in property.value.split(',').filter(|text| !text.is_empty()) {
             let start = text.split_once('/').map_or(text, |(start, _)| start);
-            all.push(EventTime::read(start, property.parameter("TZID"), header).ok_or(Fault::BadTime { field })?);
+            all.push(EventTime::parse(start, property.parameter("TZID"), header).ok_or(Fault::BadTime { field })?);
         }
     }
     Ok(all)
@@ -221,7 +221,7 @@ struct RecurrenceRule {
 }
 
 impl RecurrenceRule {
-    fn read(text: &str, first: &EventTime, header: &CalendarHeader) -> Option<Self> {
+    fn parse(text: &str, first: &EventTime, header: &CalendarHeader) -> Option<Self> {
         // The library slices weekday names at fixed byte offsets, and panics inside a multi-byte character.
         let text = text.is_ascii().then(|| text.to_ascii_uppercase())?;
         let mut kept = Vec::new();
@@ -231,7 +231,7 @@ impl RecurrenceRule {
             match part.split_once('=')? {
                 ("COUNT", number) => count = count.min(number.parse().ok()?),
                 ("UNTIL", last) => {
-                    let last = EventTime::read(last, "", header)?;
+                    let last = EventTime::parse(last, "", header)?;
                     until = if last.is_date { last.clock.end_of_day() } else { last.in_zone_of(first) };
                 }
                 // No agenda repeats within a day, and such a rule can yield millions of occurrences.

@@ -61,7 +61,7 @@ impl<'a> PlantaoExportFolders<'a> {
 fn standalone_ignore_reason(file: &InventoryFile) -> Option<Fault> {
     let name = file.address.file_name();
     let small_text = || {
-        let source = file.source.as_ref().filter(|source| source.bytes() <= SMALL_BYTES_MAX)?;
+        let source = file.source.as_ref().filter(|source| source.size_bytes() <= SMALL_BYTES_MAX)?;
         Some(encoding::decode_sample(&source.read_head(SMALL_BYTES_MAX).ok()?))
     };
     let is_companion = match file.file_type {

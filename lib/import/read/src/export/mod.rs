@@ -220,7 +220,7 @@ impl Export {
                 self.parts.get(*part as usize).and_then(|part| part.source.clone()).ok_or(Fault::NoFile)?
             }
         };
-        if attachment.bytes.is_some_and(|bytes| bytes != source.bytes()) {
+        if attachment.bytes.is_some_and(|bytes| bytes != source.size_bytes()) {
             return Err(Fault::OtherFile);
         }
         match media::open_media(&source)? {
@@ -269,12 +269,13 @@ impl Export {
                 .map_err(whole_file),
             PartReader::Calendar { file_stem } => {
                 let mut text = opener.open_text(source).map_err(whole_file)?;
-                crate::calendar::read(part, file_stem, &mut text, sink).map_err(whole_file)?
+                crate::calendar::read_calendar(part, file_stem, &mut text, sink).map_err(whole_file)?
             }
             PartReader::Table(listing) => {
                 let files =
                     |written: &str| self.paths.find(&listing.address, written).map(|file| self.first_parts[file]);
-                let mut read = |rows: &mut dyn crate::table::RowSource| listing.table.read(part, rows, &files, sink);
+                let mut read =
+                    |rows: &mut dyn crate::table::RowSource| listing.table.read_entries(part, rows, &files, sink);
                 opener.with_rows(source, listing.sheet, &mut read).map_err(whole_file)
             }
             PartReader::Attachment(attachment) => {

@@ -166,7 +166,7 @@ impl SurveyedSheet {
         };
         // An error is ignored here, because it occurs again when the rows are counted.
         let _ = opener.with_rows(source, self.index, &mut |rows| {
-            table.read(0, rows, visit, &mut |_, _| ControlFlow::Continue(()))
+            table.read_entries(0, rows, visit, &mut |_, _| ControlFlow::Continue(()))
         });
     }
 }

@@ -10,7 +10,7 @@ use proptest::prelude::*;
 const JPEG: &[u8] = b"\xff\xd8\xff\xe0";
 
 /// The candidates of each attachment, such as `1042+Maria Silva or Ana Lima`.
-fn owners(export: &Export) -> Vec<String> {
+fn attachment_owners(export: &Export) -> Vec<String> {
     let describe = |who: &PatientRef| {
         let fields = [&who.id, &who.cpf, &who.name, &who.birth_date].map(String::as_str);
         fields.into_iter().filter(|field| !field.is_empty()).collect::<Vec<_>>().join("+")
@@ -23,7 +23,7 @@ fn owners(export: &Export) -> Vec<String> {
 }
 
 fn owner_of(path: &str, bytes: &[u8]) -> String {
-    owners(&ExportFolder::with(&[(path, bytes)]).open()).concat()
+    attachment_owners(&ExportFolder::with_files(&[(path, bytes)]).open()).concat()
 }
 
 #[test]
@@ -98,7 +98,7 @@ fn an_ambiguous_number_identifies_no_patient() {
     for file in ["1.jpg", "0412.jpg", "IMG_1042.jpg", "P1010042.jpg", "20240315_102030.jpg", "2024/1042.jpg"] {
         assert_eq!(owner_of(file, JPEG), "", "{file}");
     }
-    assert_eq!(owners(&ExportFolder::with(&[("99.jpg", JPEG), ("100.jpg", JPEG)]).open()), [""; 0]);
+    assert_eq!(attachment_owners(&ExportFolder::with_files(&[("99.jpg", JPEG), ("100.jpg", JPEG)]).open()), [""; 0]);
 }
 
 #[test]
@@ -108,22 +108,22 @@ fn series_numbers_on_a_cd_are_not_patients_and_the_dicom_header_is_the_last_reso
         assert_eq!(owner_of(path, &image), "JOAO SOUZA+1981-01-25", "{path}");
     }
     assert_eq!(owner_of("1/IM1", &dicom_of("Anonymous")), "");
-    let disc = ExportFolder::with(&[("7/DICOMDIR", b"x"), ("7/4711/4712/IM1", &image)]);
-    assert_eq!(owners(&disc.open()), ["7"]);
+    let disc = ExportFolder::with_files(&[("7/DICOMDIR", b"x"), ("7/4711/4712/IM1", &image)]);
+    assert_eq!(attachment_owners(&disc.open()), ["7"]);
     assert_eq!(
-        owners(&open(&[&disc.path().join("7/DICOMDIR"), &disc.path().join("7/4711")])),
+        attachment_owners(&open(&[&disc.path().join("7/DICOMDIR"), &disc.path().join("7/4711")])),
         ["JOAO SOUZA+1981-01-25"]
     );
 }
 
 #[test]
 fn root_folder_name_identifies_a_patient_unless_it_holds_a_patient_list() {
-    let folder = ExportFolder::with(&[("Ana Lima/12/a.jpg", JPEG)]);
+    let folder = ExportFolder::with_files(&[("Ana Lima/12/a.jpg", JPEG)]);
     let root = folder.path().join("Ana Lima");
-    assert_eq!(owners(&open(&[&root])), ["Ana Lima"]);
-    assert_eq!(owners(&open(&[&root.join("12")])), [""; 0]);
+    assert_eq!(attachment_owners(&open(&[&root])), ["Ana Lima"]);
+    assert_eq!(attachment_owners(&open(&[&root.join("12")])), [""; 0]);
     std::fs::write(root.join("p.csv"), "Código;Nome;CPF\n12;Maria Silva;\n").unwrap();
-    assert_eq!(owners(&open(&[&root])), ["12"]);
+    assert_eq!(attachment_owners(&open(&[&root])), ["12"]);
 }
 
 #[test]
@@ -135,7 +135,11 @@ fn image_kind_comes_from_the_innermost_name_in_the_path() {
         ("exames/1042/termo assinado.jpg", "term"),
         ("exames/1042/a.jpg", "exam"),
     ] {
-        assert_eq!(attachments(&ExportFolder::with(&[(path, JPEG)]).open()).remove(0).unwrap().kind, wanted, "{path}");
+        assert_eq!(
+            attachments(&ExportFolder::with_files(&[(path, JPEG)]).open()).remove(0).unwrap().kind,
+            wanted,
+            "{path}"
+        );
     }
 }
 

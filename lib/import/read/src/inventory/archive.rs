@@ -105,7 +105,7 @@ impl ZipMember {
 
 /// Returns the content of a gzip file. The file does not state its size, so this expands it once, up to `bytes_left`.
 pub(super) fn gunzip(packed: &ByteSource, bytes_left: &mut u64, limits: &ExportLimits) -> Result<ByteSource, Fault> {
-    let allowed = limits.expanded_bytes_allowed(packed.bytes()).min(*bytes_left);
+    let allowed = limits.expanded_bytes_allowed(packed.size_bytes()).min(*bytes_left);
     let mut unpacked = MultiGzDecoder::new(CountingReader { inner: packed.open_stream().map_err(fault_of)?, bytes: 0 });
     let mut buffer = vec![0; 64 << 10];
     let mut bytes = 0;

@@ -110,7 +110,7 @@ impl<'a> Inventory<'a> {
         source: ByteSource,
         stamp: &FileStamp,
     ) -> Result<(), OpenError> {
-        let bytes_left = self.limits.expanded_bytes_allowed(source.bytes());
+        let bytes_left = self.limits.expanded_bytes_allowed(source.size_bytes());
         self.add_file(address, source, &mut OutermostArchive { modified_ms: stamp.modified_ms(), bytes_left }, 0)
     }
 
@@ -154,7 +154,7 @@ impl<'a> Inventory<'a> {
             *source = archive::gunzip(source, &mut outer.bytes_left, self.limits)?;
             head = source.read_head(recognise::SAMPLE_BYTES).map_err(fault_of)?;
         }
-        let file_type = recognise::detect_type(&head, source.bytes());
+        let file_type = recognise::detect_type(&head, source.size_bytes());
         if file_type != FileType::Archive {
             return Ok(file_type);
         }

@@ -66,7 +66,7 @@ pub(crate) enum ByteSource {
 }
 
 impl ByteSource {
-    pub(crate) fn bytes(&self) -> u64 {
+    pub(crate) fn size_bytes(&self) -> u64 {
         match self {
             Self::Disk { stamp, .. } => stamp.bytes,
             Self::Open(window) => window.bytes,
@@ -76,7 +76,7 @@ impl ByteSource {
     }
 
     /// Returns the file's modification time. A ZIP archive stores it in the local time of the computer that made the archive.
-    pub(crate) fn modified(&self) -> Option<Moment> {
+    pub(crate) fn modified_at(&self) -> Option<Moment> {
         let of_stamp = |stamp: &FileStamp| {
             let until_the_year_9999 = 0..253_370_000_000_000;
             Some(stamp.modified_ms()).filter(|ms| until_the_year_9999.contains(ms)).map(Moment::Instant)
@@ -87,8 +87,8 @@ impl ByteSource {
                 WindowStorage::File(_, Some(stamp)) => of_stamp(stamp),
                 _ => None,
             },
-            Self::Member { archive, entry, .. } => entry_time(entry).map(Moment::Local).or_else(|| archive.modified()),
-            Self::Gzip { packed, .. } => packed.modified(),
+            Self::Member { archive, entry, .. } => entry_time(entry).map(Moment::Local).or_else(|| archive.modified_at()),
+            Self::Gzip { packed, .. } => packed.modified_at(),
         }
     }
 
@@ -102,7 +102,7 @@ impl ByteSource {
 
     /// Reads the file's first bytes.
     pub(crate) fn read_head(&self, bytes_max: u64) -> io::Result<Vec<u8>> {
-        let mut head = Vec::with_capacity(self.bytes().min(bytes_max) as usize);
+        let mut head = Vec::with_capacity(self.size_bytes().min(bytes_max) as usize);
         self.open_stream()?.take(bytes_max).read_to_end(&mut head)?;
         Ok(head)
     }
@@ -267,8 +267,8 @@ impl ScratchSpace {
     }
 
     pub(crate) fn copy(&mut self, source: &ByteSource) -> io::Result<FileWindow> {
-        if let Some(left) = self.memory_bytes_left.checked_sub(source.bytes()) {
-            let mut memory = Vec::with_capacity(source.bytes() as usize);
+        if let Some(left) = self.memory_bytes_left.checked_sub(source.size_bytes()) {
+            let mut memory = Vec::with_capacity(source.size_bytes() as usize);
             source.write_to(&mut memory)?;
             self.memory_bytes_left = left;
             return Ok(FileWindow::from_memory(memory.into()));

@@ -41,7 +41,7 @@ pub fn read_image_file(name: &str, file: File) -> Result<AttachmentContent, Faul
 
 /// Reads a whole file for its type, digest, date and patient.
 pub(crate) fn open_media(source: &ByteSource) -> Result<(FileType, AttachmentContent), Fault> {
-    match source.bytes() {
+    match source.size_bytes() {
         0 => Err(Fault::Empty),
         1..=FILE_BYTES_MAX => read_media(source).map_err(fault_of),
         _ => Err(Fault::TooLarge),
@@ -72,7 +72,7 @@ fn read_media(source: &ByteSource) -> io::Result<(FileType, AttachmentContent)> 
             sha256,
             is_image,
             taken: taken_at,
-            modified: source.modified(),
+            modified: source.modified_at(),
             patient,
         },
     ))

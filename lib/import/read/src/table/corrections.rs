@@ -105,13 +105,13 @@ impl Corrections {
     /// The first fault in the file.
     pub fn parse(text: &str) -> Result<Self, CorrectionsError> {
         let text = text.trim_start_matches('\u{feff}');
-        Self::read(text).map_err(|(fault, span)| {
+        Self::parse_with_spans(text).map_err(|(fault, span)| {
             let line_ends = text.bytes().take(span.start).filter(|byte| *byte == b'\n').count();
             CorrectionsError { line: u32::try_from(line_ends + 1).unwrap_or(u32::MAX), fault }
         })
     }
 
-    fn read(text: &str) -> Result<Self, FaultWithSpan> {
+    fn parse_with_spans(text: &str) -> Result<Self, FaultWithSpan> {
         let file =
             DeTable::parse(text).map_err(|error| (CorrectionsFault::Syntax, error.span().unwrap_or_default()))?;
         let mut corrections = Self::default();
@@ -286,7 +286,7 @@ impl TableCorrections {
         self.columns.iter().any(|(name, _)| !name.starts_with('#') && comparison_key(name) == comparison_key(title))
     }
 
-    pub(super) fn status(&self, word: &str) -> Option<BookingStatus> {
+    pub(super) fn status_for_word(&self, word: &str) -> Option<BookingStatus> {
         self.statuses.get(word).copied()
     }
 

@@ -112,7 +112,13 @@ impl Table {
     }
 
     /// Passes the entries of all rows to the sink. One row may give several, such as a patient and an allergy.
-    pub(crate) fn read(&self, part: u32, rows: &mut dyn RowSource, files: FindFile, sink: EntrySink) -> io::Result<()> {
+    pub(crate) fn read_entries(
+        &self,
+        part: u32,
+        rows: &mut dyn RowSource,
+        files: FindFile,
+        sink: EntrySink,
+    ) -> io::Result<()> {
         let phase = match self.kind {
             TableKind::Patients => Phase::Patients,
             TableKind::Practitioners => Phase::Practitioners,

@@ -90,16 +90,16 @@ impl BookingImportState {
 }
 
 impl BookingItem {
-    pub(crate) fn booking(&self) -> v1::Booking {
+    pub(crate) fn wire_booking(&self) -> v1::Booking {
         self.query.booking.clone().unwrap_or_default()
     }
 
     pub(crate) fn slot(&self) -> v1::Slot {
-        self.booking().slot.unwrap_or_default()
+        self.wire_booking().slot.unwrap_or_default()
     }
 
     pub(super) fn occupies_slot(&self) -> bool {
-        !matches!(self.booking().state(), AppointmentState::Cancelled | AppointmentState::NoShow)
+        !matches!(self.wire_booking().state(), AppointmentState::Cancelled | AppointmentState::NoShow)
     }
 
     /// Whether the booking needs a slot that it does not hold yet.

@@ -59,7 +59,7 @@ impl SlotOccupancy {
     }
 
     pub(super) fn occupy(&mut self, item: &BookingItem) {
-        let booking = item.booking();
+        let booking = item.wire_booking();
         let slot = item.slot();
         if item.needs_slot() {
             for id in [&slot.practitioner_id, &slot.room_id, &booking.patient_id] {
@@ -79,7 +79,9 @@ impl SlotOccupancy {
     /// Whether this import has assigned a part of the slot.
     fn collides_with_import(&self, item: &BookingItem) -> bool {
         let slot = item.slot();
-        [&slot.practitioner_id, &slot.room_id, &item.booking().patient_id].iter().any(|id| self.is_occupied(id, &slot))
+        [&slot.practitioner_id, &slot.room_id, &item.wire_booking().patient_id]
+            .iter()
+            .any(|id| self.is_occupied(id, &slot))
     }
 
     /// Returns the stored bookings that block the slot.
@@ -165,7 +167,7 @@ impl ImportRun<'_> {
         {
             return Some(about(Fault::PatientOverlap, holder));
         }
-        if occupancy.is_occupied(&item.booking().patient_id, &item.slot()) {
+        if occupancy.is_occupied(&item.wire_booking().patient_id, &item.slot()) {
             return Some(Fault::PatientOverlap.into());
         }
         if let Some(holder) = occupancy.blocking_bookings(item).find(|holder| !is_ours(holder)) {

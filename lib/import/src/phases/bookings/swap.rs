@@ -26,7 +26,7 @@ impl ImportRun<'_> {
     }
 
     async fn write_atomically(&self, writes: Vec<v1::BatchWrite>) -> Result<bool, ItemError> {
-        let Some(writer) = self.client.writer().await? else { return Ok(true) };
+        let Some(writer) = self.client.cluster_for_writes().await? else { return Ok(true) };
         let request = v1::WriteBatchRequest { header: None, mode: v1::BatchMode::AllOrNothing.into(), writes };
         Ok(self.client.call_cluster(writer.write_batch(request)).await?.iter().all(Result::is_ok))
     }
@@ -78,13 +78,13 @@ fn swap_writes(group: &[BookingItem]) -> Vec<v1::BatchWrite> {
         put(
             item,
             item.finding.version,
-            bookings::cancelled_booking(&item.finding, item.booking().service),
+            bookings::cancelled_booking(&item.finding, item.wire_booking().service),
             Bytes::new(),
         )
     });
     let moving = group.iter().map(|item| {
         let seen_version = item.finding.version + u32::from(in_the_way.contains(&item.finding.id));
-        put(item, seen_version, item.booking(), item.item.clone())
+        put(item, seen_version, item.wire_booking(), item.item.clone())
     });
     parking.chain(moving).collect()
 }

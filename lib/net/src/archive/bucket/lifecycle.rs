@@ -21,14 +21,17 @@ fn lifecycle_warnings(rules: &str, prefix: &str) -> Vec<BucketWarning> {
     let mut warnings = Vec::new();
     for (nth, body) in xml::elements(rules, "Rule").enumerate() {
         // A rule with a tag filter is harmless, because no backup file has a tag. A size filter may match any file.
-        if xml::text(&body, "Status").as_deref() != Some("Enabled") || xml::text(&body, "Key").is_some() {
+        if xml::element_text(&body, "Status").as_deref() != Some("Enabled") || xml::element_text(&body, "Key").is_some()
+        {
             continue;
         }
         let rule = || xml::display_text(&body, "ID").map_or_else(|| format!("#{}", nth + 1), |id| format!("\"{id}\""));
-        let filter = xml::text(&body, "Prefix").unwrap_or_default();
+        let filter = xml::element_text(&body, "Prefix").unwrap_or_default();
         let covers = |folder: &str| folder.starts_with(&filter) || filter.starts_with(folder);
-        let expires = xml::elements(&body, "Expiration")
-            .any(|when| xml::number(&when, "Days").is_some_and(|days| days > 0) || xml::text(&when, "Date").is_some());
+        let expires = xml::elements(&body, "Expiration").any(|when| {
+            xml::element_number(&when, "Days").is_some_and(|days| days > 0)
+                || xml::element_text(&when, "Date").is_some()
+        });
         if expires && (covers(&archive) || covers(&images)) {
             warnings.push(BucketWarning::RuleExpiresFiles { rule: rule() });
         }
@@ -40,7 +43,7 @@ fn lifecycle_warnings(rules: &str, prefix: &str) -> Vec<BucketWarning> {
         if covers(&images) {
             warnings.push(BucketWarning::RuleExpiresImages { rule: rule(), prefix: archive.clone() });
         }
-        if covers(&archive) && xml::number(&noncurrent, "NoncurrentDays").unwrap_or(0) < KEPT_DAYS_MIN {
+        if covers(&archive) && xml::element_number(&noncurrent, "NoncurrentDays").unwrap_or(0) < KEPT_DAYS_MIN {
             warnings.push(BucketWarning::RuleExpiresEarly { rule: rule() });
         }
     }
@@ -51,11 +54,11 @@ fn lifecycle_warnings(rules: &str, prefix: &str) -> Vec<BucketWarning> {
 mod tests {
     use super::*;
 
-    fn warnings(filter: &str, action: &str) -> Vec<BucketWarning> {
+    fn rule_warnings(filter: &str, action: &str) -> Vec<BucketWarning> {
         lifecycle_warnings(&format!("<Rule><Status>Enabled</Status><Filter>{filter}</Filter>{action}</Rule>"), "rede/")
     }
 
-    fn noncurrent(days: u32) -> String {
+    fn noncurrent_expiration(days: u32) -> String {
         format!("<NoncurrentVersionExpiration><NoncurrentDays>{days}</NoncurrentDays></NoncurrentVersionExpiration>")
     }
 
@@ -64,11 +67,14 @@ mod tests {
         let rule = || "#1".to_owned();
         let images = || BucketWarning::RuleExpiresImages { rule: rule(), prefix: "rede/archive/".to_owned() };
         for filter in ["", "<Prefix/>", "<Prefix>re</Prefix>", "<And><Prefix>rede/chunks/3f</Prefix></And>"] {
-            assert_eq!(warnings(filter, &noncurrent(365)), [images()], "{filter}");
+            assert_eq!(rule_warnings(filter, &noncurrent_expiration(365)), [images()], "{filter}");
         }
-        assert_eq!(warnings("", &noncurrent(29)), [images(), BucketWarning::RuleExpiresEarly { rule: rule() }]);
+        assert_eq!(
+            rule_warnings("", &noncurrent_expiration(29)),
+            [images(), BucketWarning::RuleExpiresEarly { rule: rule() }]
+        );
         for when in ["<Days>400</Days>", "<Date>2030-01-01T00:00:00Z</Date>"] {
-            let found = warnings("<Prefix>rede/archive/</Prefix>", &format!("<Expiration>{when}</Expiration>"));
+            let found = rule_warnings("<Prefix>rede/archive/</Prefix>", &format!("<Expiration>{when}</Expiration>"));
             assert_eq!(found, [BucketWarning::RuleExpiresFiles { rule: rule() }]);
         }
     }
@@ -76,7 +82,7 @@ mod tests {
     #[test]
     fn warns_of_rule_that_moves_files_to_cold_storage() {
         let moves = |action: &str, class: &str| {
-            warnings(
+            rule_warnings(
                 "<Prefix>rede/chunks/</Prefix>",
                 &format!("<{action}><StorageClass>{class}</StorageClass></{action}>"),
             )
@@ -90,9 +96,15 @@ mod tests {
     #[test]
     fn recommended_rule_and_rules_for_other_files_cause_no_warning() {
         let markers = "<Expiration><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration>";
-        assert_eq!(warnings("<Prefix>rede/archive/</Prefix>", &format!("{markers}{}", noncurrent(30))), []);
-        assert_eq!(warnings("<Prefix>rede-2/</Prefix>", &noncurrent(1)), []);
-        assert_eq!(warnings("<Tag><Key>a</Key><Value>b</Value></Tag>", &noncurrent(1)), []);
-        assert_eq!(lifecycle_warnings(&format!("<Rule><Status>Disabled</Status>{}</Rule>", noncurrent(1)), ""), []);
+        assert_eq!(
+            rule_warnings("<Prefix>rede/archive/</Prefix>", &format!("{markers}{}", noncurrent_expiration(30))),
+            []
+        );
+        assert_eq!(rule_warnings("<Prefix>rede-2/</Prefix>", &noncurrent_expiration(1)), []);
+        assert_eq!(rule_warnings("<Tag><Key>a</Key><Value>b</Value></Tag>", &noncurrent_expiration(1)), []);
+        assert_eq!(
+            lifecycle_warnings(&format!("<Rule><Status>Disabled</Status>{}</Rule>", noncurrent_expiration(1)), ""),
+            []
+        );
     }
 }

@@ -43,7 +43,7 @@ impl Bucket {
             Err(error) if error.code_contains("ObjectLock") => String::new(),
             answer => answer?,
         };
-        let number = |name| xml::number(&answer, name).unwrap_or(0);
+        let number = |name| xml::element_number(&answer, name).unwrap_or(0);
         let mode = xml::display_text(&answer, "Mode").unwrap_or_else(|| "?".to_owned()).to_uppercase();
         Ok(DefaultRetention { days: number("Days").max(number("Years").saturating_mul(365)), mode })
     }
@@ -115,7 +115,7 @@ impl Bucket {
             Err(error) if error.code_contains("ObjectLock") => return Ok(None),
             answer => answer?,
         };
-        let until_ms = xml::text(&answer, "RetainUntilDate").and_then(|date| parse_rfc3339(&date).ok());
+        let until_ms = xml::element_text(&answer, "RetainUntilDate").and_then(|date| parse_rfc3339(&date).ok());
         Ok(xml::display_text(&answer, "Mode").zip(until_ms))
     }
 

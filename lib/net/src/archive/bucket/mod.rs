@@ -68,7 +68,7 @@ impl Bucket {
         http::HeaderValue::try_from(format!("{key}{region}")).map_err(|error| invalid(error.into()))?;
 
         // The HTTP client uses the process-wide crypto provider. An error means that an earlier call installed the provider.
-        let _ = (*crate::transport::provider()).clone().install_default();
+        let _ = (*crate::transport::crypto_provider()).clone().install_default();
         let options = ClientOptions::new().with_allow_http(url.starts_with("http://")).with_timeout(REQUEST_TIME_MAX);
         let mut builder = AmazonS3Builder::new()
             .with_endpoint(endpoint)
@@ -88,7 +88,7 @@ impl Bucket {
         Ok(Self { store, name, prefix, api, is_claimed: AtomicBool::new(false), read_problems: Mutex::default() })
     }
 
-    fn key(&self, path: &str) -> Result<Path, Error> {
+    fn object_key(&self, path: &str) -> Result<Path, Error> {
         Path::parse(format!("{}{path}", self.prefix)).map_err(|error| self.io_error(path, error))
     }
 
@@ -111,7 +111,7 @@ impl Bucket {
 
     /// Downloads the given version of a file, or the current version if `version` is `None`.
     async fn get(&self, path: &str, version: Option<String>) -> Result<Option<Bytes>, Error> {
-        match self.store.get_opts(&self.key(path)?, GetOptions { version, ..GetOptions::default() }).await {
+        match self.store.get_opts(&self.object_key(path)?, GetOptions { version, ..GetOptions::default() }).await {
             Ok(found) if found.meta.size > FILE_BYTES_MAX => Ok(None),
             Ok(found) => found.bytes().await.map(Some).map_err(|error| self.io_error(path, error)),
             Err(object_store::Error::NotFound { .. }) => Ok(None),
@@ -145,11 +145,15 @@ impl ArchiveSource for Bucket {
 #[tonic::async_trait]
 impl ArchiveBackend for Bucket {
     async fn write(&self, path: &str, bytes: Bytes) -> Result<(), Error> {
-        self.store.put(&self.key(path)?, bytes.into()).await.map(drop).map_err(|error| self.io_error(path, error))
+        self.store
+            .put(&self.object_key(path)?, bytes.into())
+            .await
+            .map(drop)
+            .map_err(|error| self.io_error(path, error))
     }
 
     async fn remove(&self, path: &str) -> Result<(), Error> {
-        self.store.delete(&self.key(path)?).await.map_err(|error| self.io_error(path, error))
+        self.store.delete(&self.object_key(path)?).await.map_err(|error| self.io_error(path, error))
     }
 
     async fn list(&self, folder: &str) -> Result<BTreeMap<String, FileMetadata>, Error> {
@@ -159,7 +163,7 @@ impl ArchiveBackend for Bucket {
             return Ok(files);
         }
         let mut files = BTreeMap::new();
-        let mut objects = self.store.list(Some(&self.key(folder)?));
+        let mut objects = self.store.list(Some(&self.object_key(folder)?));
         while let Some(object) = objects.try_next().await.map_err(|error| self.io_error(folder, error))? {
             if let Some(path) = object.location.as_ref().strip_prefix(&self.prefix) {
                 let written_ms = object.last_modified.timestamp_millis();

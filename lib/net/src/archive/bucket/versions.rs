@@ -58,7 +58,7 @@ impl ObjectVersions {
 
 /// Whether an XML element names a storage class whose files must be thawed before a read.
 pub(super) fn mentions_cold_storage_class(element: &str) -> bool {
-    matches!(xml::text(element, "StorageClass").as_deref(), Some("GLACIER" | "DEEP_ARCHIVE"))
+    matches!(xml::element_text(element, "StorageClass").as_deref(), Some("GLACIER" | "DEEP_ARCHIVE"))
 }
 
 /// Problems that reads of the bucket have met so far.
@@ -156,10 +156,11 @@ impl Bucket {
             query.extend(markers.into_iter().filter(|(_, marker)| !marker.is_empty()));
             let page = self.api.get("", &query).await?;
             parse_versions_page(&page, &self.prefix, &mut by_path);
-            if xml::text(&page, "IsTruncated").as_deref() != Some("true") {
+            if xml::element_text(&page, "IsTruncated").as_deref() != Some("true") {
                 return Ok(by_path);
             }
-            let next = ["NextKeyMarker", "NextVersionIdMarker"].map(|name| xml::text(&page, name).unwrap_or_default());
+            let next =
+                ["NextKeyMarker", "NextVersionIdMarker"].map(|name| xml::element_text(&page, name).unwrap_or_default());
             if next == after {
                 break;
             }
@@ -176,14 +177,15 @@ fn is_denied(error: &Error) -> bool {
 
 fn parse_versions_page(page: &str, prefix: &str, by_path: &mut BTreeMap<String, ObjectVersions>) {
     let path_and_time = |element: &str| {
-        let path = xml::text(element, "Key")?.strip_prefix(prefix)?.to_owned();
-        Some((path, parse_rfc3339(&xml::text(element, "LastModified")?).ok()?))
+        let path = xml::element_text(element, "Key")?.strip_prefix(prefix)?.to_owned();
+        Some((path, parse_rfc3339(&xml::element_text(element, "LastModified")?).ok()?))
     };
     for element in xml::elements(page, "Version") {
-        let (Some((path, written_ms)), Some(id)) = (path_and_time(&element), xml::text(&element, "VersionId")) else {
+        let (Some((path, written_ms)), Some(id)) = (path_and_time(&element), xml::element_text(&element, "VersionId"))
+        else {
             continue;
         };
-        let bytes = xml::text(&element, "Size").and_then(|size| size.parse().ok()).unwrap_or(0);
+        let bytes = xml::element_text(&element, "Size").and_then(|size| size.parse().ok()).unwrap_or(0);
         let version = ObjectVersion {
             id,
             entry: FileMetadata { bytes, written_ms },
@@ -195,7 +197,7 @@ fn parse_versions_page(page: &str, prefix: &str, by_path: &mut BTreeMap<String, 
         let Some((path, deleted_ms)) = path_and_time(&element) else { continue };
         let object_versions = by_path.entry(path).or_default();
         object_versions.deleted_ms = Some(object_versions.deleted_ms.map_or(deleted_ms, |first| first.min(deleted_ms)));
-        object_versions.is_hidden |= xml::text(&element, "IsLatest").as_deref() == Some("true");
+        object_versions.is_hidden |= xml::element_text(&element, "IsLatest").as_deref() == Some("true");
     }
 }
 
@@ -254,7 +256,7 @@ mod tests {
     use crate::time::format_rfc3339;
 
     /// Returns the files that a reader sees. Each input is a path, its upload day and the days of its delete markers.
-    fn seen(files: &[(&str, i64, &[i64])]) -> Vec<String> {
+    fn visible_files(files: &[(&str, i64, &[i64])]) -> Vec<String> {
         let mut page = String::new();
         for (path, written, deleted) in files {
             let mut add = |kind: &str, day: i64, is_latest: bool| {
@@ -277,7 +279,7 @@ mod tests {
     #[test]
     fn listing_includes_files_deleted_by_a_thief_but_not_pruned_heads() {
         // Node 1 was replaced, and its series was pruned on day 31. The thief came on day 40.
-        let attacked = seen(&[
+        let attacked = visible_files(&[
             ("1-aaaaaaaa/heads/0000000001-20261222T175501.250Z.sha256", 0, &[31, 40]),
             ("1-aaaaaaaa/spare/heads/0000000001-20261222T175501.250Z.sha256", 0, &[31]),
             ("4-bbbbbbbb/heads/0000000001-20261222T175501.250Z.sha256", 20, &[40]),
@@ -296,9 +298,9 @@ mod tests {
 
     #[test]
     fn newest_deleted_head_is_listed_despite_its_age_or_later_forged_heads() {
-        assert_eq!(seen(&[("1-aaaaaaaa/heads/0000000001-20261222T175501.250Z.sha256", 0, &[90])]).len(), 1);
+        assert_eq!(visible_files(&[("1-aaaaaaaa/heads/0000000001-20261222T175501.250Z.sha256", 0, &[90])]).len(), 1);
         assert_eq!(
-            seen(&[
+            visible_files(&[
                 ("1-aaaaaaaa/heads/0000000001-20261222T175501.250Z.sha256", 0, &[1, 30]),
                 ("1-aaaaaaaa/heads/0000000009-20261222T175501.250Z.sha256", 30, &[])
             ])

@@ -23,20 +23,21 @@ pub(super) fn elements<'a>(xml: &'a str, name: &'a str) -> impl Iterator<Item = 
 }
 
 /// The text of the first element of this name.
-pub(super) fn text(xml: &str, name: &str) -> Option<String> {
+pub(super) fn element_text(xml: &str, name: &str) -> Option<String> {
     let content = elements(xml, name).next()?;
     unescape(&content).ok().map(Cow::into_owned)
 }
 
 /// Parses the text of the first element `name` as a number.
-pub(super) fn number(xml: &str, name: &str) -> Option<u32> {
-    text(xml, name)?.trim().parse().ok()
+pub(super) fn element_number(xml: &str, name: &str) -> Option<u32> {
+    element_text(xml, name)?.trim().parse().ok()
 }
 
 /// Returns the text of the first element `name` for display: truncated, and without control characters.
 pub(super) fn display_text(xml: &str, name: &str) -> Option<String> {
     const CHARACTERS_MAX: usize = 80;
-    let label: String = text(xml, name)?.trim().chars().filter(|one| !one.is_control()).take(CHARACTERS_MAX).collect();
+    let label: String =
+        element_text(xml, name)?.trim().chars().filter(|one| !one.is_control()).take(CHARACTERS_MAX).collect();
     (!label.is_empty()).then_some(label)
 }
 
@@ -55,8 +56,8 @@ mod tests {
     fn elements_are_found_by_their_whole_name_and_entities_are_read() {
         let xml = "<R><KeyMarker>no</KeyMarker><Key>a&amp;b&#39;&#xe7;</Key><Key>c</Key><ID>\u{1b}x\n</ID><Key>open";
         assert_eq!(elements(xml, "Key").count(), 2);
-        assert_eq!(text(xml, "Key").as_deref(), Some("a&b'ç"));
+        assert_eq!(element_text(xml, "Key").as_deref(), Some("a&b'ç"));
         assert_eq!(display_text(xml, "ID").as_deref(), Some("x"));
-        assert_eq!((text("<Key>&#xffffffff;</Key>", "Key"), number(xml, "Days")), (None, None));
+        assert_eq!((element_text("<Key>&#xffffffff;</Key>", "Key"), element_number(xml, "Days")), (None, None));
     }
 }

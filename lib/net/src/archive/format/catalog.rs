@@ -98,7 +98,7 @@ impl Catalog {
             let [from, to] = [pair[0].to_ms, pair[1].from_ms].map(|ms| format_rfc3339(ms).unwrap_or_default());
             text.push_str(&format!("# gap {from} {to}\n"));
         }
-        text.extend(head.grant.files().map(|(path, bytes)| sums::checksum_line(&sha256(&bytes), path)));
+        text.extend(head.grant.openssl_files().map(|(path, bytes)| sums::checksum_line(&sha256(&bytes), path)));
         let mut index = Vec::new();
         let sorted: Vec<_> = files.iter().collect();
         let span = |name: &FileName| (name.kind, name.time_ms / LIST_SPAN_MS);
@@ -111,7 +111,7 @@ impl Catalog {
             lines.collect::<String>()
         });
         // `sha256sum` refuses a list that has only comments, so each erasure list also has a line for the grant file.
-        let [(grant_path, grant), ..] = head.grant.files();
+        let [(grant_path, grant), ..] = head.grant.openssl_files();
         let of_erasures = head.erased.chunks(LIST_FILES_MAX).map(|keys| {
             keys.iter()
                 .map(ErasedKey::line)
@@ -138,7 +138,7 @@ impl Catalog {
             let at = format!("{series}/{folder}{path}");
             if let (Some(text), Some(signature)) = (from.read(&at).await?, from.read(&signature_path(&at)).await?)
                 && let Some(head) = ArchiveHead::parse(&text, &signature)
-                && (head.series() == series && head.path() == path)
+                && (head.series_folder() == series && head.path() == path)
             {
                 signed_head = Some((head, text, signature));
                 break;
@@ -197,7 +197,7 @@ impl Catalog {
 
     /// Like `content_files`, and also yields each file's length if its list has one.
     pub(crate) fn content_files_with_lengths(&self) -> impl Iterator<Item = (String, Digest, Option<u64>)> {
-        let series = self.head.series();
+        let series = self.head.series_folder();
         self.files.iter().map(move |(name, digest)| {
             (format!("{series}/{}", name.path(digest)), *digest, self.lengths.get(name).copied())
         })
@@ -210,7 +210,7 @@ impl Catalog {
 
     /// Removes these files from the catalog, and with them the other parts of their snapshots.
     pub(crate) fn forget_files(&mut self, paths: &[String]) {
-        let series = format!("{}/", self.head.series());
+        let series = format!("{}/", self.head.series_folder());
         let names = paths.iter().filter_map(|path| FileName::parse(path.strip_prefix(&series)?));
         let forgotten: BTreeSet<_> = names.map(|name| (name.kind, name.first, name.last)).collect();
         self.files.retain(|name, _| !forgotten.contains(&(name.kind, name.first, name.last)));
@@ -218,9 +218,9 @@ impl Catalog {
 
     /// Returns the path in the location and the bytes of each unencrypted file, in write order. The head comes last.
     pub fn index_files(&self) -> Vec<(String, Bytes)> {
-        let series = self.head.series();
+        let series = self.head.series_folder();
         let mut files =
-            self.head.grant.files().map(|(path, bytes)| (format!("{series}/{path}"), bytes.into())).to_vec();
+            self.head.grant.openssl_files().map(|(path, bytes)| (format!("{series}/{path}"), bytes.into())).to_vec();
         for (path, bytes) in &self.index {
             files.extend(FOLDERS.map(|folder| (format!("{series}/{folder}{path}"), bytes.clone())));
         }

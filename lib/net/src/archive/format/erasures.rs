@@ -101,7 +101,7 @@ mod tests {
     fn erasure_list_verifies_in_any_encoding_but_not_after_an_edit() {
         let signer = ArchiveSigner::from_seed(&[7; 32]);
         let keys = vec![ErasedKey { key: [1; 16], at_ms: 1_500 }, ErasedKey { key: [2; 16], at_ms: 2_000 }];
-        let (cluster_id, cluster_key) = (Id::from_bytes([3; 16]), signer.public());
+        let (cluster_id, cluster_key) = (Id::from_bytes([3; 16]), signer.public_key());
         let mut list = ErasureList { cluster_id, cluster_key, until_ms: 9_000, keys, signature: Vec::new() };
         list.signature = signer.sign(list.signed_text().as_bytes());
         let text = list.text();

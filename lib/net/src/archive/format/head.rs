@@ -93,7 +93,7 @@ impl SignedArchivePermit {
     }
 
     /// Returns the grant as separate files for `openssl`. A restore needs none of these files.
-    pub(crate) fn files(&self) -> [(&'static str, Vec<u8>); 4] {
+    pub(crate) fn openssl_files(&self) -> [(&'static str, Vec<u8>); 4] {
         [
             ("grant.txt", self.grant.text().into_bytes()),
             ("grant.sig", self.signature.clone()),
@@ -138,7 +138,7 @@ impl ArchiveHead {
     }
 
     /// Returns the folder of the head's series.
-    pub fn series(&self) -> String {
+    pub fn series_folder(&self) -> String {
         ArchiveWritePermit::series_folder(self.grant.node, &self.grant.node_key)
     }
 
@@ -155,12 +155,12 @@ impl ArchiveHead {
 
     /// Returns the path of the file that counts a copy's chunks as of this head.
     pub(crate) fn chunk_count_path(&self) -> String {
-        format!("{}/{}", self.series(), self.path().replace(".sha256", ".images"))
+        format!("{}/{}", self.series_folder(), self.path().replace(".sha256", ".images"))
     }
 
     /// Returns the path of the marker file that sets this head aside. The marker does not affect later heads of the series.
     pub(crate) fn set_aside_marker_path(&self) -> String {
-        format!("{}/{}", self.series(), self.path().replace(".sha256", ".aside"))
+        format!("{}/{}", self.series_folder(), self.path().replace(".sha256", ".aside"))
     }
 
     /// The extension of a head or of a file beside it, by its path in a series; `None` for any other path.

@@ -17,7 +17,7 @@ impl ArchiveSigner {
     }
 
     /// Returns the public key that verifies this signer's signatures.
-    pub fn public(&self) -> PublicKey {
+    pub fn public_key(&self) -> PublicKey {
         PublicKey(self.0.public_key().as_ref().try_into().expect("an Ed25519 key has 32 bytes"))
     }
 
@@ -48,7 +48,7 @@ impl PublicKey {
 
     /// The content of a `.pub` file.
     pub fn pem(&self) -> String {
-        crate::system::files::pem("PUBLIC KEY", &[SPKI_PREFIX.as_slice(), &self.0].concat())
+        crate::system::files::encode_pem("PUBLIC KEY", &[SPKI_PREFIX.as_slice(), &self.0].concat())
     }
 }
 

@@ -158,7 +158,11 @@ impl Timelines {
         let mut catalogs: Vec<Catalog> = catalogs.into_iter().collect();
         // Catalogs with a timeline id come first, so that the others can join them. Otherwise the oldest series supplies the id.
         catalogs.sort_by_cached_key(|one| {
-            (one.head.timeline().is_none(), one.timeline_files().map(|file| file.time_ms).min(), one.head.series())
+            (
+                one.head.timeline().is_none(),
+                one.timeline_files().map(|file| file.time_ms).min(),
+                one.head.series_folder(),
+            )
         });
         let mut all: Vec<Timeline> = Vec::new();
         for catalog in catalogs {
@@ -172,7 +176,7 @@ impl Timelines {
                 Some(timeline) => timeline.catalogs.push(catalog),
                 None => {
                     let derived =
-                        || TimelineId::derive_from(format!("{} {}", head.series(), head.incarnation).as_bytes());
+                        || TimelineId::derive_from(format!("{} {}", head.series_folder(), head.incarnation).as_bytes());
                     let id = named.unwrap_or_else(derived);
                     all.push(Timeline { id, has_stated_id: named.is_some(), catalogs: vec![catalog] });
                 }
@@ -215,7 +219,7 @@ impl Timelines {
 
     /// The timeline that holds a series.
     pub(crate) fn of_series(&self, series: &str) -> Option<&Timeline> {
-        self.all.iter().find(|timeline| timeline.catalogs.iter().any(|catalog| catalog.head.series() == series))
+        self.all.iter().find(|timeline| timeline.catalogs.iter().any(|catalog| catalog.head.series_folder() == series))
     }
 
     /// The timelines that `chosen` does not continue.

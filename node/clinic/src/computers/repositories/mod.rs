@@ -110,7 +110,7 @@ impl Repositories {
             ComputerAccounts::new(self.requests()).audit_repository_open(&computer).await?;
             first_number = computers::first_visible_restic_key(self.requests().view(), &computer)?;
         }
-        let page = computers::rows::files(self.requests().view(), computer.id, kind, after, PAGE_ROWS_MAX)?;
+        let page = computers::rows::backup_files(self.requests().view(), computer.id, kind, after, PAGE_ROWS_MAX)?;
         let next = page.last().filter(|_| page.len() == PAGE_ROWS_MAX).map(|(file, _)| file.sha256);
         let in_use = page.into_iter().filter(|(_, row)| row.is_visible(access.as_of) && row.number >= first_number);
         Ok(FileListing { files: in_use.map(|(file, row)| (file.sha256, row.bytes)).collect(), next })
@@ -158,7 +158,7 @@ impl Repositories {
         let computer = self.authenticate_writer(access).await?;
         let may_prune = computer.may_prune(self.requests().consensus().cluster_time()) && file.kind != FileKind::Config;
         // restic deletes the file after each failed upload. That is not an attack on the backups.
-        let row = computers::rows::file(self.requests().view(), computer.id, file)?;
+        let row = computers::rows::backup_file(self.requests().view(), computer.id, file)?;
         if row.is_none_or(|row| row.deleted_at.is_some()) {
             return Ok(());
         }
@@ -217,7 +217,7 @@ impl Repositories {
         file: FileName,
     ) -> Result<(ComputerRow, FileRow), RepositoryError> {
         let computer = self.authenticate(access)?;
-        let row = computers::rows::file(self.requests().view(), computer.id, file)?;
+        let row = computers::rows::backup_file(self.requests().view(), computer.id, file)?;
         Ok((computer, row.filter(|row| row.is_visible(access.as_of)).ok_or(RepositoryError::NoSuchFile)?))
     }
 
@@ -242,7 +242,7 @@ impl Repositories {
                 // This node is listed as a holder only if it has the chunk. Otherwise a restore would store each fetched chunk
                 // here, and fill the disk past its reserve.
                 let is_here =
-                    self.images.chunks().store().is_some_and(|store| store.directory().stored(&chunk).is_some());
+                    self.images.chunks().store().is_some_and(|store| store.directory().find_in_index(&chunk).is_some());
                 let mut holders = self.other_nodes_receipts_first(*upload)?;
                 holders.extend(is_here.then_some(self.images.node()));
                 Ok(self.images.fetch_and_decrypt(owner, &key, chunk, &holders).await?)

@@ -51,7 +51,7 @@ pub fn error_to_status(error: &Error) -> Status {
 
 /// Formats a rejection with its code and remedy, for a response that has room for only one sentence.
 pub fn rejection_text(rejection: &Rejection) -> Text {
-    Text::of(&format_args!("{rejection} (PLT-{}): {}", rejection.code(), code::remedy(rejection.code())))
+    Text::from_display(&format_args!("{rejection} (PLT-{}): {}", rejection.code(), code::remedy(rejection.code())))
 }
 
 pub(crate) fn parse_id_bytes(field: &'static str, bytes: &[u8]) -> ApiResult<[u8; 16]> {
@@ -236,11 +236,11 @@ pub(crate) fn compared_outcome_to_wire(
 }
 
 pub(crate) fn rejection_to_wire(rejection: &Rejection) -> v1::Rejection {
-    let text = Text::of(rejection);
+    let text = Text::from_display(rejection);
     let mut message = v1::Rejection {
         code: rejection.code(),
         message: text.english(),
-        help: Text::from(code::advice(rejection.code())).english(),
+        help: Text::from(code::client_remedy(rejection.code())).english(),
         text: Some((&text).into()),
         ..v1::Rejection::default()
     };

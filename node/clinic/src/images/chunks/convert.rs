@@ -130,7 +130,7 @@ pub(crate) fn parse_upload_position(bytes: &[u8], sequence: u32) -> Result<Optio
     if bytes.is_empty() { Ok(None) } else { Ok(Some((parse_upload_id(bytes)?, sequence))) }
 }
 
-fn incarnation(bytes: &[u8]) -> Result<StoreIncarnation, MalformedMessage> {
+fn parse_incarnation(bytes: &[u8]) -> Result<StoreIncarnation, MalformedMessage> {
     <[u8; 16]>::try_from(bytes).map(StoreIncarnation::from_bytes).map_err(|_| MalformedMessage("a store incarnation"))
 }
 
@@ -150,7 +150,7 @@ pub(super) fn receipt_to_wire(receipt: ChunkReceipt) -> wire::ChunkReceipt {
 }
 
 fn parse_receipt(receipt: &wire::ChunkReceipt) -> Result<ChunkReceipt, MalformedMessage> {
-    Ok(ChunkReceipt { incarnation: incarnation(&receipt.store_incarnation)?, gc_epoch: receipt.gc_epoch })
+    Ok(ChunkReceipt { incarnation: parse_incarnation(&receipt.store_incarnation)?, gc_epoch: receipt.gc_epoch })
 }
 
 fn refusal_to_wire(refusal: ChunkRefusal) -> i32 {
@@ -367,7 +367,7 @@ pub(super) fn parse_inventory(response: wire::HeldResponse) -> Result<ChunkInven
         })
     });
     Ok(ChunkInventory {
-        incarnation: incarnation(&response.store_incarnation)?,
+        incarnation: parse_incarnation(&response.store_incarnation)?,
         disk: DiskId::from_bytes(disk),
         applied_index: response.applied_index,
         partitions: partitions.collect::<Result<_, _>>()?,

@@ -137,7 +137,9 @@ impl LocalChunks {
             return Err(StoreChunkError::NoStore);
         }
         if let Some((upload, sequence)) = upload_position {
-            self.shared.upload_notes.note(upload, UploadChunkNote { sequence, chunk: id, stored_bytes: stored.bytes });
+            self.shared
+                .upload_notes
+                .record_chunk(upload, UploadChunkNote { sequence, chunk: id, stored_bytes: stored.bytes });
         }
         Ok(ChunkReceipt { incarnation, gc_epoch })
     }

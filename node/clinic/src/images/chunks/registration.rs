@@ -96,11 +96,11 @@ impl DirectoryRegistration {
         let view = self.requests.view();
         let node = self.chunks.node();
         if !self.run_blocking(|this| Ok(this.is_directory_present())).await? {
-            if rows::store(view, node)?.is_none() {
+            if rows::chunk_store(view, node)?.is_none() {
                 // Rows that are being rebuilt may still lack the directory that this node had.
                 self.requests.catch_up().await?;
             }
-            if rows::store(view, node)?.is_some() {
+            if rows::chunk_store(view, node)?.is_some() {
                 self.chunks.set_missing_path(Some(self.options.path.clone()));
                 return Err(RegistrationError::Missing);
             }
@@ -110,7 +110,7 @@ impl DirectoryRegistration {
             .run_blocking(|this| disk_identity::disk_id_of(&this.options.path).map_err(|_| RegistrationError::Inspect))
             .await?;
         let incarnation = store.directory().incarnation();
-        let row = rows::store(view, node)?;
+        let row = rows::chunk_store(view, node)?;
         if row
             .as_ref()
             .is_some_and(|row| row.incarnation == incarnation && row.disk == disk && row.medium == self.medium)
@@ -129,7 +129,7 @@ impl DirectoryRegistration {
             }
             Outcome::Rejected(rejection) => Err(RegistrationError::Refused(rejection)),
             _ => {
-                info!(node = node.0, "the chunk directory counts");
+                info!(node = node.get(), "the chunk directory counts");
                 Ok(())
             }
         }

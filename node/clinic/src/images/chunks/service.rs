@@ -75,7 +75,7 @@ impl ChunkService for PeerChunkService {
         let wire::GetChunkRequest { header, chunk_id, can_wait } = request.into_inner();
         let from = self.authorizer.authorize_call(caller, header.as_ref())?;
         let id = convert::parse_chunk_id(&chunk_id).map_err(malformed_status)?;
-        let held = self.chunks.store().and_then(|store| store.directory().stored(&id));
+        let held = self.chunks.store().and_then(|store| store.directory().find_in_index(&id));
         let bytes = held.map_or(0, |held| u64::from(held.bytes));
         let _transfer = self.bandwidth.acquire_to_serve(from, bytes, can_wait).await.ok_or_else(busy_status)?;
         let _permit = self.in_flight.try_acquire().map_err(|_| busy_status())?;
@@ -91,7 +91,7 @@ impl ChunkService for PeerChunkService {
         self.authorizer.authorize_call(caller, header.as_ref())?;
         let ids = convert::parse_chunk_ids(&chunk_ids, HAVE_MAX).map_err(malformed_status)?;
         let directory = self.chunks.store().ok_or_else(no_store_status)?.directory();
-        let stored = ids.iter().map(|id| directory.stored(id).map_or(0, |held| held.bytes)).collect();
+        let stored = ids.iter().map(|id| directory.find_in_index(id).map_or(0, |held| held.bytes)).collect();
         Ok(Response::new(convert::have_response(stored, directory.incarnation())))
     }
 

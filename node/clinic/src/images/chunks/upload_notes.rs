@@ -38,7 +38,7 @@ impl UploadNotes {
     }
 
     /// Records that this node has a chunk of an upload. A later note with the same sequence number replaces it.
-    pub fn note(&self, upload: UploadId, note: UploadChunkNote) {
+    pub fn record_chunk(&self, upload: UploadId, note: UploadChunkNote) {
         if usize::try_from(note.sequence).map_or(true, |sequence| sequence >= NOTES_MAX) {
             return;
         }
@@ -94,20 +94,20 @@ mod tests {
     fn chunk_notes_are_sorted_by_sequence_and_limited_in_number() {
         let notes = UploadNotes::default();
         for sequence in [2, 0, 2, 1] {
-            notes.note(upload(1), note(sequence, 7));
+            notes.record_chunk(upload(1), note(sequence, 7));
         }
-        notes.note(upload(1), note(1, 8));
+        notes.record_chunk(upload(1), note(1, 8));
         // No image has this many chunks, so the note is ignored.
-        notes.note(upload(1), note(2_048, 7));
+        notes.record_chunk(upload(1), note(2_048, 7));
         assert_eq!(notes.chunks_of(upload(1)), [note(0, 7), note(1, 8), note(2, 7)]);
         for n in 2..=256 {
-            notes.note(upload(n), note(0, 1));
+            notes.record_chunk(upload(n), note(0, 1));
         }
         assert_eq!(notes.chunks_of(upload(1)).len(), 3);
-        notes.note(upload(257), note(0, 1));
+        notes.record_chunk(upload(257), note(0, 1));
         assert!(notes.chunks_of(upload(1)).is_empty() && !notes.chunks_of(upload(2)).is_empty(), "the first goes");
         notes.remove_upload(upload(3));
-        notes.note(upload(258), note(0, 1));
+        notes.record_chunk(upload(258), note(0, 1));
         assert!(!notes.chunks_of(upload(2)).is_empty() && notes.chunks_of(upload(3)).is_empty());
     }
 }

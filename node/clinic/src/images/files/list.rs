@@ -78,7 +78,7 @@ impl Files<'_> {
     ///
     /// # Errors
     /// See [`Error`].
-    pub(crate) async fn files(&self, actor: &Actor, query: FilesQuery) -> Result<FilesPage, Error> {
+    pub(crate) async fn read_page(&self, actor: &Actor, query: FilesQuery) -> Result<FilesPage, Error> {
         let is_chart = matches!(query.owner, FileOwner::Documents(_));
         // A professional who also works at reception keeps reception's view of a chart that is closed to them.
         let is_closed = match query.owner {

@@ -20,7 +20,7 @@ writes! {
     ) -> Result<Response<v1::ListFilesResponse>, Status> {
         let (requests, (actor, position)) = self.begin_read_with_view(&request, request.get_ref().read.as_ref()).await?;
         let query = parse_query(request.get_ref()).map_err(to_status)?;
-        let page = Files::new(&requests).files(&actor, query).await.map_err(to_status)?;
+        let page = Files::new(&requests).read_page(&actor, query).await.map_err(to_status)?;
         let files = page.files.into_iter().map(|file| file_to_wire(file, &requests));
         let next = page.next.map(|next| convert::encode_page_token(next.at, next.image.as_bytes()));
         Ok(Response::new(v1::ListFilesResponse {

@@ -165,7 +165,7 @@ async fn unlink_due_chunks(maintenance: &ChunkMaintenance, epochs: &GcEpochLastS
     let mut finished = Vec::new();
     for (chunk, row) in tombstones {
         let tombstone_id = ChunkWithTombstoneEpoch { chunk, epoch: row.epoch };
-        if store.directory().stored(&chunk).is_none() {
+        if store.directory().find_in_index(&chunk).is_none() {
             finished.push(tombstone_id);
             continue;
         }

@@ -17,25 +17,32 @@ fn own_store() -> ChunkDirectoryRef {
 fn minimum_chunk_age_for_unlink_counts_from_the_previous_gc_epoch() {
     let start = Instant::now();
     let second = |n| start + Duration::from_secs(n);
-    let mut epochs = GcEpochLastSeen::default();
-    assert_eq!(epochs.last_instant_before_epoch(3), None, "nothing is known of the time before the start");
-    epochs.record_epoch(2, second(0));
-    epochs.record_epoch(2, second(10));
-    epochs.record_epoch(4, second(11));
-    epochs.record_epoch(5, second(20));
-    assert_eq!((epochs.last_instant_before_epoch(2), epochs.last_instant_before_epoch(3)), (None, Some(second(10))));
+    let mut last_seen = GcEpochLastSeen::default();
+    assert_eq!(last_seen.last_instant_before_epoch(3), None, "nothing is known of the time before the start");
+    last_seen.record_epoch(2, second(0));
+    last_seen.record_epoch(2, second(10));
+    last_seen.record_epoch(4, second(11));
+    last_seen.record_epoch(5, second(20));
     assert_eq!(
-        (epochs.last_instant_before_epoch(4), epochs.last_instant_before_epoch(5), epochs.last_instant_before_epoch(9)),
+        (last_seen.last_instant_before_epoch(2), last_seen.last_instant_before_epoch(3)),
+        (None, Some(second(10)))
+    );
+    assert_eq!(
+        (
+            last_seen.last_instant_before_epoch(4),
+            last_seen.last_instant_before_epoch(5),
+            last_seen.last_instant_before_epoch(9)
+        ),
         (Some(second(10)), Some(second(11)), Some(second(20)))
     );
     // A put at second 10 is 90 s ago at second 100; the epoch came between 10 and 11.
-    assert_eq!(epochs.put_age_min(4, second(100)), Duration::from_secs(92));
-    assert_eq!(epochs.put_age_min(2, second(100)), UPLOAD_TIME_MAX);
-    assert_eq!(epochs.put_age_min(4, second(100_000_000)), UPLOAD_TIME_MAX, "no receipt counts for so long");
+    assert_eq!(last_seen.put_age_min(4, second(100)), Duration::from_secs(92));
+    assert_eq!(last_seen.put_age_min(2, second(100)), UPLOAD_TIME_MAX);
+    assert_eq!(last_seen.put_age_min(4, second(100_000_000)), UPLOAD_TIME_MAX, "no receipt counts for so long");
     for epoch in 6..20_000 {
-        epochs.record_epoch(epoch, second(epoch));
+        last_seen.record_epoch(epoch, second(epoch));
     }
-    assert_eq!(epochs.0.len(), EPOCHS_MAX);
+    assert_eq!(last_seen.epochs.len(), EPOCHS_MAX);
 }
 
 #[test]

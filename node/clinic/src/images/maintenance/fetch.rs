@@ -82,7 +82,7 @@ pub(super) enum ChunkSource {
 impl ChunkMaintenance {
     /// Chooses where to get a chunk from.
     pub(super) fn choose_source(&self, backoff_by_peer: &PeerBackoff, id: ChunkId) -> Result<ChunkSource, FetchError> {
-        let here = self.chunks.store().and_then(|store| store.directory().stored(&id));
+        let here = self.chunks.store().and_then(|store| store.directory().find_in_index(&id));
         if here.is_some() {
             return Ok(ChunkSource::Local);
         }

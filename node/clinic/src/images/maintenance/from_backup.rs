@@ -63,7 +63,7 @@ impl ChunkMaintenance {
                 || CopyCounts::read_for(view, &holders, id)?.nodes.iter().all(|one| *one == node)
             {
                 let entries = rows::parts(view, id, None, PAGE_ROWS_MAX)?.into_iter().flat_map(|(_, part)| part.chunks);
-                let missing = entries.filter(|entry| directory.stored(&entry.chunk).is_none());
+                let missing = entries.filter(|entry| directory.find_in_index(&entry.chunk).is_none());
                 chunks.extend(missing.map(|entry| (entry.chunk, entry.stored_bytes)));
             }
             if chunks.len() >= PAGE_CHUNKS {

@@ -83,7 +83,7 @@ pub struct MaintenanceCounters {
 
 impl MaintenanceCounters {
     /// Chunks that were fetched from other nodes, and their bytes.
-    pub fn fetched(&self) -> (u64, u64) {
+    pub fn fetch_totals(&self) -> (u64, u64) {
         (self.fetched.load(Ordering::Relaxed), self.fetched_bytes.load(Ordering::Relaxed))
     }
 

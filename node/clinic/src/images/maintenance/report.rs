@@ -101,7 +101,7 @@ impl ChunkMaintenance {
     fn report_from_rows(&self, wanted: impl Fn(NodeId) -> bool) -> Result<ImagesReport, Error> {
         let state = &**self.chunks.state();
         let head = rows::image_counters(state)?;
-        let stores = plantao_node_rules::ops::members::rows::stores(state, None, PAGE_ROWS_MAX)?;
+        let stores = plantao_node_rules::ops::members::rows::chunk_stores(state, None, PAGE_ROWS_MAX)?;
         let live: Vec<_> = stores.into_iter().filter(|(_, row)| row.retired_at.is_none()).collect();
         let us = self.chunks.node();
         let bandwidth = self.peers.bandwidth();

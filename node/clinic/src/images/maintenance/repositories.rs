@@ -141,7 +141,7 @@ async fn find_lost_files(maintenance: &ChunkMaintenance, files: &[FileArrival]) 
 async fn chunks_on_node(maintenance: &ChunkMaintenance, node: NodeId, chunks: &[ChunkId]) -> Option<BTreeSet<ChunkId>> {
     if node == maintenance.chunks.node() {
         let directory = maintenance.chunks.store()?.directory();
-        return Some(chunks.iter().copied().filter(|chunk| directory.stored(chunk).is_some()).collect());
+        return Some(chunks.iter().copied().filter(|chunk| directory.find_in_index(chunk).is_some()).collect());
     }
     if !maintenance.peers.is_reachable(node) {
         return None;

@@ -146,7 +146,7 @@ pub(super) fn lost_chunks(
     let mut expected = ExpectedChunks::of_partition(node, partition);
     while let Some(page) = expected.next_page(view, PAGE_ROWS_MAX)? {
         for (chunk, bytes) in page {
-            if directory.stored(&chunk).is_none() && has_receipt(view, node, registered, chunk)? {
+            if directory.find_in_index(&chunk).is_none() && has_receipt(view, node, registered, chunk)? {
                 lost_chunks.push((chunk, bytes));
             }
         }

@@ -139,10 +139,10 @@ impl Images {
             if !MajorityStatus::new(requests).has_majority() {
                 return Err(pipeline::Error::Unavailable { why: Phrase("request-node-cut-off-again") }.into());
             }
-            let mut taking = self.receive(&actor, upload).await?;
+            let mut taking = self.begin_receiving(&actor, upload).await?;
             while next < file.chunk_count()
                 && Instant::now() < taking.deadline()
-                && taking.receive(next, OutboxRequests::new(requests).read_part(&parts, next).await?).await?
+                && taking.receive_chunk(next, OutboxRequests::new(requests).read_part(&parts, next).await?).await?
             {
                 next += 1;
             }

@@ -130,7 +130,7 @@ impl Images {
         };
         let chunker = hash_chunk(chunker, data.clone()).await?.map_err(|error| ingest_error(error, sequence))?;
         OutboxRequests::new(requests).write_part(&parts, sequence, &data).await?;
-        if chunker.bytes() < image.bytes {
+        if chunker.received_bytes() < image.bytes {
             *intake = Some((chunker, sha256));
             return Ok(OutboxUploadProgress::Next(sequence + 1));
         }

@@ -260,7 +260,7 @@ impl UploadCopies {
     }
 
     /// Returns the nodes that currently fail to accept chunks.
-    pub(crate) fn failing(&self) -> BTreeSet<NodeId> {
+    pub(crate) fn failing_nodes(&self) -> BTreeSet<NodeId> {
         self.targets.iter().filter(|(_, target)| target.failing).map(|(node, _)| *node).collect()
     }
 

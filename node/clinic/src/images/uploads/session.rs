@@ -304,7 +304,7 @@ impl UploadSession {
         };
         let result = work::blocking(work).await.map_err(|_| Error::Busy)?;
         let (chunker, sealed) = result.map_err(|error| ingest_error(error, sequence))?;
-        if chunker.bytes() == self.row.bytes {
+        if chunker.received_bytes() == self.row.bytes {
             intake.whole = Some(chunker.finish(None).map_err(|error| ingest_error(error, sequence))?);
         } else {
             intake.chunker = Some(chunker);
@@ -491,7 +491,7 @@ async fn send_chunk(
         Ok(receipt) => SendResult::Stored(position, receipt),
         Err(error) => {
             if let PeerError::Refused { .. } | PeerError::Malformed { .. } = &error {
-                tracing::debug!(node = node.0, %error, "a chunk was not taken");
+                tracing::debug!(node = node.get(), %error, "a chunk was not taken");
             }
             SendResult::Failed(position, None)
         }

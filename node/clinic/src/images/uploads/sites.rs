@@ -59,7 +59,7 @@ impl Images {
 
     /// Proposes replacements for the nodes that accept no chunks, if replacements exist.
     async fn replace_failing_nodes(&self, session: &Arc<UploadSession>, every: Duration) {
-        let failing = session.with_copies(UploadCopies::failing);
+        let failing = session.with_copies(UploadCopies::failing_nodes);
         if failing.is_empty() || !session.take_node_replacement_turn(every) {
             return;
         }

@@ -122,7 +122,7 @@ impl ChunkSendPermit {
     ///
     /// # Errors
     /// See [`Error`]. After an error about the file's content, the call is over.
-    pub async fn receive(&mut self, sequence: u32, data: Bytes) -> Result<bool, Error> {
+    pub async fn receive_chunk(&mut self, sequence: u32, data: Bytes) -> Result<bool, Error> {
         let Some(mut intake) = self.intake.take() else { return Err(Error::Superseded) };
         let images = self.images.clone();
         let session = Arc::clone(&self.session);
@@ -371,7 +371,7 @@ impl Images {
     ///
     /// # Errors
     /// The upload is unknown or not open, the caller may not send it, or too many uploads are in progress.
-    pub async fn receive(&self, actor: &Actor, upload: UploadId) -> Result<ChunkSendPermit, Error> {
+    pub async fn begin_receiving(&self, actor: &Actor, upload: UploadId) -> Result<ChunkSendPermit, Error> {
         let row = self.authorized_upload(actor, upload, Action::Create).await?;
         if row.state != UploadState::Open {
             return Err(Error::Refused(Rejection::UploadClosed));

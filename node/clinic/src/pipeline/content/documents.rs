@@ -12,7 +12,7 @@ pub(crate) struct Identifier {
     pub(crate) value: String,
 }
 
-pub(crate) fn identifiers(document: &[u8]) -> Vec<Identifier> {
+pub(crate) fn parse_identifiers(document: &[u8]) -> Vec<Identifier> {
     /// A few FHIR types have a single identifier instead of a list.
     #[derive(Deserialize)]
     #[serde(untagged)]
@@ -36,7 +36,7 @@ pub(crate) fn identifiers(document: &[u8]) -> Vec<Identifier> {
 
 /// The values by which a search finds a booking or a file.
 pub(crate) fn identifier_values(document: &[u8]) -> impl Iterator<Item = String> {
-    identifiers(document).into_iter().map(|one| one.value).filter(|value| !value.is_empty()).take(IDENTIFIERS_MAX)
+    parse_identifiers(document).into_iter().map(|one| one.value).filter(|value| !value.is_empty()).take(IDENTIFIERS_MAX)
 }
 
 /// Whether this member of a booking holds or names a part of a chart.
@@ -59,5 +59,5 @@ pub(crate) fn replaced_files(document: &[u8]) -> Vec<[u8; 16]> {
 pub(crate) fn indexed_identifiers(document: &[u8], cpf: &str) -> impl Iterator<Item = String> {
     let is_indexed =
         move |value: &String| value != cpf && value.len() <= IDENTIFIER_BYTES_MAX && !value.contains(char::is_control);
-    identifiers(document).into_iter().map(|one| one.value).filter(is_indexed).take(IDENTIFIERS_MAX)
+    parse_identifiers(document).into_iter().map(|one| one.value).filter(is_indexed).take(IDENTIFIERS_MAX)
 }

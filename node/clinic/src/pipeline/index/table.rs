@@ -37,7 +37,7 @@ const fn word_and_bit(at: usize) -> (usize, u64) {
 }
 
 /// Returns the slots of a block whose bits are set.
-fn slots(bits: PatientBits) -> impl Iterator<Item = usize> {
+fn marked_slots(bits: PatientBits) -> impl Iterator<Item = usize> {
     bits.into_iter().enumerate().flat_map(|(word, mut left)| {
         std::iter::from_fn(move || {
             let bit = (left != 0).then(|| left.trailing_zeros())?;
@@ -98,7 +98,7 @@ impl PatientSearchTable {
         filter: &'a TermFilter,
     ) -> impl Iterator<Item = (PatientId, &'a PackedSearchFields)> {
         self.blocks.iter().flat_map(|block| {
-            let slots = slots(filter.apply(&block.columns, [u64::MAX; BLOCK_WORDS]));
+            let slots = marked_slots(filter.apply(&block.columns, [u64::MAX; BLOCK_WORDS]));
             slots.filter_map(|at| block.patients[at].as_ref()).map(|(id, traits)| (*id, traits))
         })
     }

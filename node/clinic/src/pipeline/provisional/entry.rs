@@ -105,7 +105,7 @@ impl OutboxEntry {
     pub fn object(&self) -> Object {
         match &self.work {
             OutboxWork::Request(draft) => draft.action_and_object().map_or(Object::Many, |(_, object)| object),
-            OutboxWork::File(file) => file.image.category().object(file.image.image),
+            OutboxWork::File(file) => file.image.category().audit_object(file.image.image),
         }
     }
 

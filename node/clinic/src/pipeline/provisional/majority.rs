@@ -59,19 +59,19 @@ handle! {
 impl MajorityStatus<'_> {
     /// Restores the state of an earlier run of this node: its last confirmation, and how long it then ran without another.
     pub fn restore_contact(&self, confirmed_at: ClusterTime, waited: Duration) {
-        let mut contact = self.outbox().contact();
+        let mut contact = self.outbox().majority_contact();
         (contact.confirmed_at, contact.waited_before) = (Some(confirmed_at), waited);
     }
 
     /// Records that a read has been waiting for a majority since `since`.
     pub fn mark_read_awaiting_majority(&self, since: Instant) {
-        self.outbox().contact().waiting_since = Some(since);
+        self.outbox().majority_contact().waiting_since = Some(since);
     }
 
     /// Records that a majority has confirmed a read.
     pub fn record_read_confirmed(&self, at: ClusterTime) {
         let has_work = self.outbox().queue().has_changes();
-        let mut contact = self.outbox().contact();
+        let mut contact = self.outbox().majority_contact();
         if contact.time_waiting() >= self.outbox().settings.after || (has_work && !contact.was_confirmed) {
             contact.round = DeliveriesSinceReconnect { back_at: Some(at), ..DeliveriesSinceReconnect::default() };
         }
@@ -84,7 +84,7 @@ impl MajorityStatus<'_> {
 
     /// Returns how long this node has run since a majority last confirmed a read, summed over restarts.
     pub fn uptime_since_confirmation(&self) -> Duration {
-        let contact = self.outbox().contact();
+        let contact = self.outbox().majority_contact();
         contact.waited_before + contact.time_waiting()
     }
 
@@ -103,7 +103,7 @@ impl MajorityStatus<'_> {
 
     /// Whether the date rests only on this server's clock. A clock that stood still while the server was off looks right.
     pub fn is_date_unchecked(&self) -> bool {
-        let was_confirmed = self.outbox().contact().was_confirmed;
+        let was_confirmed = self.outbox().majority_contact().was_confirmed;
         // If cluster time is ahead of clocks that agree, the clocks were once ahead, or all of them were reset.
         let may_be_reset =
             || self.consensus().status().members.len() == 1 || self.consensus().local_clock_lag().is_some();
@@ -113,7 +113,7 @@ impl MajorityStatus<'_> {
     }
 
     pub(crate) fn confirmed_at(&self) -> ClusterTime {
-        let confirmed_at = self.outbox().contact().confirmed_at;
+        let confirmed_at = self.outbox().majority_contact().confirmed_at;
         confirmed_at.unwrap_or_default().max(self.consensus().applied_progress().time)
     }
 
@@ -126,7 +126,7 @@ impl MajorityStatus<'_> {
     /// days ahead, so the request has expired only if the last time that a majority agreed on says so too.
     pub(crate) fn time_for_expiry_check(&self, not_after: ClusterTime) -> ClusterTime {
         let now = self.provisional_timestamp();
-        let was_confirmed = self.outbox().contact().was_confirmed;
+        let was_confirmed = self.outbox().majority_contact().was_confirmed;
         let certain_ms = self.consensus().time_floor_ms().unwrap_or(i64::MIN).max(self.confirmed_at().millis());
         let is_clock_far_ahead = now.millis().saturating_sub(not_after.millis()) >= WRONG_BY_MS_MIN;
         if !was_confirmed && is_clock_far_ahead && not_after.millis() >= certain_ms { not_after } else { now }
@@ -136,13 +136,13 @@ impl MajorityStatus<'_> {
     /// immediately after a start.
     pub(crate) fn is_cut_off(&self) -> bool {
         let has_requests = !self.outbox().queue().requests.is_empty();
-        let was_confirmed = self.outbox().contact().was_confirmed;
+        let was_confirmed = self.outbox().majority_contact().was_confirmed;
         self.uptime_since_confirmation() >= self.outbox().settings.after || (has_requests && !was_confirmed)
     }
 
     /// Whether a delivery is worth trying.
     pub(crate) fn has_majority(&self) -> bool {
-        let contact = self.outbox().contact();
+        let contact = self.outbox().majority_contact();
         contact.was_confirmed
             && contact.time_waiting() < CONFIRMED_WITHIN + self.consensus().round_trips().longest() * 3
     }

@@ -51,7 +51,7 @@ impl Outbox {
         self.queue.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn contact(&self) -> MutexGuard<'_, majority::MajorityContact> {
+    pub(crate) fn majority_contact(&self) -> MutexGuard<'_, majority::MajorityContact> {
         self.contact.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

@@ -72,7 +72,7 @@ impl RequestedBooking {
     }
 
     pub(crate) fn holds_slot(&self) -> bool {
-        Occupancy::of(self.state) == Occupancy::Held
+        Occupancy::for_state(self.state) == Occupancy::Held
     }
 
     /// Whether the wanted state is tied to its slot. An arrival, a no-show and a confirmation refer to one time, so they never
@@ -100,8 +100,8 @@ impl RequestedBooking {
 
     /// Returns the requests that turn the cluster's booking into this one. Their versions are filled in as they are sent.
     pub(crate) fn into_drafts(self, item: RequestId, current: Option<&AppointmentRow>) -> Vec<Draft> {
-        let is_live =
-            current.is_some_and(|row| row.patient == self.patient && Occupancy::of(row.state) == Occupancy::Held);
+        let is_live = current
+            .is_some_and(|row| row.patient == self.patient && Occupancy::for_state(row.state) == Occupancy::Held);
         if !is_live && !self.holds_slot() {
             return Vec::new();
         }

@@ -36,7 +36,7 @@ pub(crate) enum OutageTimeLimitState {
 impl MajorityStatus<'_> {
     /// Returns this node's `outbox.accept_for` setting.
     pub fn accept_for_ms(&self) -> Option<i64> {
-        self.outbox().settings.accept_for.map(millis)
+        self.outbox().settings.accept_for.map(signed_millis)
     }
 
     /// Returns the time limit for a unit with this setting. By default a cluster's only unit has none, because no other unit can

@@ -19,7 +19,7 @@ const GATEWAY_USES_SHOWN_MAX: usize = 200;
 /// Lists the units' servers that are in use.
 pub(super) fn unit_servers(view: &dyn View) -> ApiResult<Vec<v1::ComputerLock>> {
     let server = |node: NodeId| {
-        let state = match lock::rows::lock(view, node)? {
+        let state = match lock::rows::server_lock(view, node)? {
             None => LockState::NotLocked,
             Some(row) if row.lock.may_hold_old_keys => LockState::OldKeysMayRemain,
             Some(_) => LockState::Locked,
@@ -80,7 +80,7 @@ fn gateway_use_to_wire(
     services: &PrivacyOfficerServices,
     GatewayUse { browser, person, first_at, last_at }: GatewayUse,
 ) -> ApiResult<v1::DoorVisit> {
-    let [a, b, c, ..] = browser.id.0;
+    let [a, b, c, ..] = browser.id.to_bytes();
     Ok(v1::DoorVisit {
         actor_id: person.map(|id| id_to_wire(id.as_bytes())).unwrap_or_default(),
         person: person.map(|id| actor_name(services, id)).transpose()?.unwrap_or_default(),

@@ -61,11 +61,11 @@ impl PrivacyOfficerServices {
         report["schema_version"] = json!(1);
         report["kind"] = json!(kind);
         report["cluster"] = json!(convert_duties::cluster_name(self.requests())?);
-        report["network_key"] = json!(signer.public().to_string());
+        report["network_key"] = json!(signer.public_key().to_string());
         report["signed_at"] = json_time(self.requests().consensus().cluster_time().millis());
         let json = format!("{report:#}\n");
         let signature = signer.sign(json.as_bytes()).into();
-        Ok(Some(v1::SignedReport { json, signature, public_key_pem: signer.public().pem() }))
+        Ok(Some(v1::SignedReport { json, signature, public_key_pem: signer.public_key().pem() }))
     }
 }
 

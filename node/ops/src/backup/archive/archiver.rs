@@ -196,15 +196,15 @@ impl Archiver {
     pub(super) fn series_folder(&self) -> String {
         let rotations = rows::cluster_signing_keys(&*self.shared.input.state).unwrap_or_default();
         ArchiveWritePermit::series_folder(
-            self.shared.identity.node.0,
-            &self.signer_after_rotations(&rotations).public(),
+            self.shared.identity.node.get(),
+            &self.signer_after_rotations(&rotations).public_key(),
         )
     }
 
     /// Each key rotation gives the node a new signing key, and with it a new series.
     fn signer_after_rotations(&self, rotations: &[ClusterSigningKeys]) -> Arc<ArchiveSigner> {
         let first = &self.shared.target.signer;
-        rotations.last().map_or_else(|| Arc::clone(first), |last| Arc::new(first.derive(&last.after.0)))
+        rotations.last().map_or_else(|| Arc::clone(first), |last| Arc::new(first.derive(&last.after.to_bytes())))
     }
 
     /// Runs the archiver, and returns whether all key files are then from after key change number `key_changes`.
@@ -277,7 +277,7 @@ impl Archiver {
         let known = writer.map(|writer| writer.key_changes);
         async move {
             sleep(START_RETRY_DELAY).await;
-            while purge::requested(&*state).ok().is_none_or(|wake| Some(wake.key_changes) == known) {
+            while purge::purge_counters(&*state).ok().is_none_or(|wake| Some(wake.key_changes) == known) {
                 sleep(START_RETRY_DELAY).await;
             }
         }
@@ -298,12 +298,12 @@ impl Archiver {
             // The log must keep the entries that follow the first snapshot until they are archived.
             self.shared.snapshots.log_hold().keep_entries_after(0);
         }
-        if let Some(cluster) = rows::cluster(&*self.shared.input.state).map_err(ArchiveWriteError::input)? {
+        if let Some(cluster) = rows::cluster(&*self.shared.input.state).map_err(ArchiveWriteError::from_input)? {
             writer.series.set_lineage(lineage::lineage_of(&cluster, self.shared.identity.incarnation));
         }
-        writer
-            .series
-            .set_image_count(rows::image_counters(&*self.shared.input.state).map_err(ArchiveWriteError::input)?.images);
+        writer.series.set_image_count(
+            rows::image_counters(&*self.shared.input.state).map_err(ArchiveWriteError::from_input)?.images,
+        );
         let pending_input = std::mem::take(&mut *self.pending_input());
         for name in &pending_input.damaged {
             writer.series.verify_reported_file(name).await?;
@@ -333,14 +333,14 @@ impl Archiver {
     async fn open_writer(&self) -> Result<Option<ArchiveWriter>, ArchiveWriteError> {
         let ArchiverShared { input, target, identity, peers, policy, .. } = &*self.shared;
         // The order matters: if a rotation comes between the two reads, the first run notices it before it writes a head.
-        let rotations = rows::cluster_signing_keys(&*input.state).map_err(ArchiveWriteError::input)?;
-        let Some(recovery_slot) = rows::recovery_slot(&*input.state).map_err(ArchiveWriteError::input)? else {
+        let rotations = rows::cluster_signing_keys(&*input.state).map_err(ArchiveWriteError::from_input)?;
+        let Some(recovery_slot) = rows::recovery_slot(&*input.state).map_err(ArchiveWriteError::from_input)? else {
             return Ok(None);
         };
         let location = self.open_location()?;
         let target = SeriesWriteOptions { signer: self.signer_after_rotations(&rotations), ..target.clone() };
         let survey = SeriesListing::read_from(&location).await?;
-        let key = target.signer.public();
+        let key = target.signer.public_key();
         // After a power cut the rows may be behind the archive until the node has applied its log again.
         if survey.catalogs.iter().any(|catalog| catalog.head.former_keys.len() > rotations.len()) {
             return Ok(None);
@@ -351,7 +351,8 @@ impl Archiver {
             Some(grant) => Some(grant.clone()),
             None => peers.obtain_signing_grant(key, rotations.len()).await,
         };
-        let is_current = |cluster_key: PublicKey| rotations.last().is_none_or(|last| last.after.0 == cluster_key.0);
+        let is_current =
+            |cluster_key: PublicKey| rotations.last().is_none_or(|last| last.after.to_bytes() == cluster_key.0);
         let Some(grant) = grant.filter(|grant| is_current(grant.cluster_key)) else { return Ok(None) };
         let mark = ArchiveMark::read(&target.directory).await;
         self.shared.status.send_modify(|status| status.mark = mark);
@@ -367,7 +368,7 @@ impl Archiver {
             images: 0,
             sequence: if is_lost { mark.sequence } else { 0 },
             until_ms: 0,
-            former_keys: rotations.iter().map(|row| PublicKey(row.before.0)).collect(),
+            former_keys: rotations.iter().map(|row| PublicKey(row.before.to_bytes())).collect(),
             erased: Vec::new(),
         };
         let mut series = ArchiveSeries::open(target, location, head, &survey);

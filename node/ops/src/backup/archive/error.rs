@@ -20,7 +20,7 @@ pub(super) enum ArchiveWriteError {
 }
 
 impl ArchiveWriteError {
-    pub(super) fn input(error: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> Self {
+    pub(super) fn from_input(error: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> Self {
         Self::Input(error.into())
     }
 }

@@ -20,7 +20,8 @@ fn fork_of(RecoveryRow { recovery, at, .. }: &RecoveryRow) -> Fork {
     let incarnation = recovery.incarnation;
     let index = recovery.last_index;
     let at_ms = at.millis();
-    let unique = [&recovery.reason.0[..], &incarnation.to_be_bytes(), &index.to_be_bytes(), &at_ms.to_be_bytes()];
+    let unique =
+        [&recovery.reason.to_bytes()[..], &incarnation.to_be_bytes(), &index.to_be_bytes(), &at_ms.to_be_bytes()];
     Fork {
         timeline: TimelineId::derive_from(&unique.concat()),
         incarnation,

@@ -82,7 +82,7 @@ mod tests {
     use plantao_node_rules::command::{Batch, BatchGrouping, BatchPart};
     use plantao_node_rules::{Actor, ActorId, ClusterTime, Envelope, ImportId, KeyId, NodeId, PatientId, Role, UnitId};
 
-    fn envelope(command: Command) -> Envelope {
+    fn test_envelope(command: Command) -> Envelope {
         let actor = Actor { id: ActorId::default(), role: Role::Reception, unit: None, via_program: None };
         node_envelope(NodeId(1), actor, command, ClusterTime::default(), &SystemEntropy)
     }
@@ -96,7 +96,8 @@ mod tests {
                 Command::RewrapKeys(rewrap) => rewrap.0.iter().all(|(owner, _)| !owner.is_destroyable()),
                 _ => false,
             };
-            let (_, taken) = extract_keys_from_envelope(&codec::encode_envelope(&envelope(command.clone()))).unwrap();
+            let (_, taken) =
+                extract_keys_from_envelope(&codec::encode_envelope(&test_envelope(command.clone()))).unwrap();
             assert_eq!(taken.is_empty(), has_only_lasting_keys, "{command:?}");
             carriers += 1;
         }
@@ -115,11 +116,12 @@ mod tests {
             })
         };
         let parts = vec![
-            BatchPart::write(envelope(register(1)), None),
-            BatchPart::write(envelope(register(2).wrap_if_import_write(Some(ImportId::default()))), None),
-            BatchPart::request(envelope(register(3))),
+            BatchPart::write_from(test_envelope(register(1)), None),
+            BatchPart::write_from(test_envelope(register(2).wrap_if_import_write(Some(ImportId::default()))), None),
+            BatchPart::request_from(test_envelope(register(3))),
         ];
-        let entry = codec::encode_envelope(&envelope(Command::Batch(Batch { grouping: BatchGrouping::Each, parts })));
+        let entry =
+            codec::encode_envelope(&test_envelope(Command::Batch(Batch { grouping: BatchGrouping::Each, parts })));
         let (archived, keys) = extract_keys_from_envelope(&entry).unwrap();
         let secrets = |bytes: &[u8]| bytes.windows(6).filter(|bytes| bytes == b"secret").count();
         assert_eq!((secrets(&entry), secrets(&archived), keys.len()), (3, 0, 3));

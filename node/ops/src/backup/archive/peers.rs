@@ -81,11 +81,11 @@ impl ArchivePeers {
     /// Signs a grant for `node_key`. Also returns the number of rotations that led to the signing key.
     pub(super) fn sign_grant(&self, node: u64, node_key: PublicKey) -> Option<(SignedArchivePermit, u32)> {
         let keys = Privacy::new(&self.requests).signing_keys().ok()?;
-        let rotations = Privacy::new(&self.requests).rotation_count_of(&keys.signer().public()).ok()?;
+        let rotations = Privacy::new(&self.requests).rotation_count_of(&keys.signer().public_key()).ok()?;
         let grant = ArchiveWritePermit {
             cluster: self.cluster_name.clone(),
             cluster_id: Id::from_bytes(*self.own_identity.cluster.as_bytes()),
-            cluster_key: keys.signer().public(),
+            cluster_key: keys.signer().public_key(),
             recipient: keys.recipient(),
             node,
             node_key,

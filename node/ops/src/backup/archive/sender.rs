@@ -52,7 +52,7 @@ impl ArchiveSender {
             async move {
                 let can_wait = true;
                 let permit =
-                    bandwidth.acquire_to_serve(to.unwrap_or(ARCHIVE_LINK.0), piece.len() as u64, can_wait).await;
+                    bandwidth.acquire_to_serve(to.unwrap_or(ARCHIVE_LINK.get()), piece.len() as u64, can_wait).await;
                 permit.map(|_| piece).ok_or_else(|| {
                     localized_status(tonic::Code::Unavailable, Phrase("request-links-bulk-allows-no-transfer"))
                 })
@@ -164,7 +164,7 @@ impl ArchiveService for PeerArchiveService {
         self.sender.archiver().flush(FLUSH_TIME_MAX).await;
         let head =
             self.sender.archiver().status().head.ok_or_else(|| Status::unavailable("this node has no archive"))?;
-        Ok(Response::new(wire::GetHeadResponse { series: head.series(), head: head.path() }))
+        Ok(Response::new(wire::GetHeadResponse { series: head.series_folder(), head: head.path() }))
     }
 
     type ReadFileStream = BoxStream<'static, Result<wire::ReadFileResponse, Status>>;

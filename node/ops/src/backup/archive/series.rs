@@ -67,7 +67,7 @@ impl ArchiveSeries {
         mut head: ArchiveHead,
         survey: &SeriesListing,
     ) -> Self {
-        let folder = format!("{}/", head.series());
+        let folder = format!("{}/", head.series_folder());
         let ours = || survey.entries.keys().filter_map(|path| Some((path, path.strip_prefix(&folder)?)));
         // Damaged heads count too, because the next head must sort last.
         let numbers = ours().filter_map(|(_, path)| path.split_once("heads/")?.1.split('-').next()?.parse().ok());
@@ -114,7 +114,7 @@ impl ArchiveSeries {
     /// Takes over the snapshots and entries that this node archived before a key rotation. Once this series has a head, the
     /// former series is deleted, with its recovery slot and keys.
     pub(super) async fn adopt_previous_series(&mut self, survey: &SeriesListing) -> Result<(), ArchiveWriteError> {
-        let folder = format!("{}/", self.head.series());
+        let folder = format!("{}/", self.head.series_folder());
         let rotations = self.head.former_keys.len();
         if rotations == 0 {
             return Ok(());
@@ -126,14 +126,14 @@ impl ArchiveSeries {
         for (name, digest) in
             former.files.iter().filter(|(name, _)| matches!(name.kind, FileKind::Snapshot | FileKind::Log))
         {
-            let path = format!("{}/{}", former.head.series(), name.path(digest));
+            let path = format!("{}/{}", former.head.series_folder(), name.path(digest));
             let Some(entry) = survey.entries.get(&path) else { continue };
             links.push([path, self.path(name, digest)].map(|path| self.target.directory.join(path)));
             files.push(StagedFile { name: *name, digest: *digest, bytes: entry.bytes });
         }
         blocking(move || hard_link_or_copy_all(&links))
             .await
-            .map_err(ArchiveWriteError::input)?
+            .map_err(ArchiveWriteError::from_input)?
             .map_err(ArchiveWriteError::Input)?;
         self.add_files(files);
         Ok(())
@@ -191,7 +191,7 @@ impl ArchiveSeries {
             let file = encrypt_file(cluster, &recipient, &plaintext, &*entropy);
             (sha256(&file), file)
         });
-        let (digest, file) = sealing.await.map_err(ArchiveWriteError::input)?;
+        let (digest, file) = sealing.await.map_err(ArchiveWriteError::from_input)?;
         let bytes = file.len() as u64;
         if !self.has_space(bytes).await {
             return Err(ArchiveWriteError::NoSpace);
@@ -276,7 +276,7 @@ impl ArchiveSeries {
         // A set of keys is in use until the next snapshot.
         let cutoff_ms =
             retention::retention_cutoff_ms(&self.sizes, KEPT_DAYS_MIN + retention::SNAPSHOT_EVERY_DAYS, now_ms);
-        let folder = self.head.series();
+        let folder = self.head.series_folder();
         for path in self.location.list(&folder).await?.into_keys() {
             let Some(name) = path.get(folder.len() + 1..).and_then(FileName::parse) else { continue };
             if name.time_ms < cutoff_ms && !self.sizes.contains_key(&name) {
@@ -288,7 +288,7 @@ impl ArchiveSeries {
 
     /// Deletes the key files up to `until_ms` that the last head does not list.
     pub(super) async fn delete_unlisted_key_files(&self, until_ms: i64) -> Result<(), ArchiveWriteError> {
-        let folder = self.head.series();
+        let folder = self.head.series_folder();
         let keys = self.digests.iter().filter(|(name, _)| name.kind == FileKind::Keys);
         let listed: BTreeSet<String> = keys.map(|(name, digest)| self.path(name, digest)).collect();
         for path in self.location.list(&format!("{folder}/{}", FileKind::Keys.folder())).await?.into_keys() {
@@ -311,7 +311,7 @@ impl ArchiveSeries {
         let (files, sizes, signer) = (self.digests.clone(), self.sizes.clone(), Arc::clone(&self.target.signer));
         let catalog = blocking(move || Catalog::sign_with_lengths(head, files, sizes, &signer))
             .await
-            .map_err(ArchiveWriteError::input)?;
+            .map_err(ArchiveWriteError::from_input)?;
         let mut paths = BTreeSet::new();
         for (path, bytes) in catalog.index_files() {
             if self.indexes.back().is_none_or(|last| !last.contains(&path)) {
@@ -332,7 +332,7 @@ impl ArchiveSeries {
     }
 
     fn path(&self, name: &FileName, digest: &Digest) -> String {
-        format!("{}/{}", self.head.series(), name.path(digest))
+        format!("{}/{}", self.head.series_folder(), name.path(digest))
     }
 }
 

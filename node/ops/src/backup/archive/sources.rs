@@ -123,7 +123,8 @@ impl ArchiveSources {
             }
         };
         let keys = ArchiveKeys::derive_from_root(&root, cluster_of(newest_head));
-        let SeriesByTrust { trusted, erasures, rotated_until_ms } = SeriesByTrust::new(found, keys.signer().public())?;
+        let SeriesByTrust { trusted, erasures, rotated_until_ms } =
+            SeriesByTrust::new(found, keys.signer().public_key())?;
         let timelines = Timelines::from_catalogs(trusted);
         let chosen = timelines.choose(wanted).cloned().map_err(|why| match why {
             TimelineChoiceError::Forked => {
@@ -282,7 +283,7 @@ impl ArchiveSources {
     pub fn record_loss(&self, lost: impl IntoIterator<Item = impl Display>) {
         self.damage_report()
             .lost
-            .extend(lost.into_iter().map(|item| Text::of(&item)).map(|item| (item.english(), item)));
+            .extend(lost.into_iter().map(|item| Text::from_display(&item)).map(|item| (item.english(), item)));
     }
 
     /// Returns the items that were recorded as lost so far.
@@ -377,7 +378,7 @@ impl ArchiveSources {
                     None => keys.unreadable.push(file.path()),
                 }
             }
-            if catalog.head.grant.cluster_key == self.keys.signer().public() {
+            if catalog.head.grant.cluster_key == self.keys.signer().public_key() {
                 keys.add_cluster_keys(&cluster);
             }
             if keys.unreadable.len() == before {
@@ -434,7 +435,7 @@ impl SeriesByTrust {
             let Some(newest_head) =
                 newest_head.as_ref().filter(|newest| newest.original_cluster_key() == head.original_cluster_key())
             else {
-                return Err(ReadError::Foreign { series: format!("{place}/{}", head.series()) });
+                return Err(ReadError::Foreign { series: format!("{place}/{}", head.series_folder()) });
             };
             if head.grant.cluster_key == key {
                 sorted.erasures.add_verified_list(&head.erased, head.until_ms);
@@ -461,7 +462,7 @@ impl DamageReport {
         let lists = catalogs.iter().flat_map(|one| one.lost_lists.iter().map(|path| (one.head.until_ms, path.clone())));
         let mut damage = Self::default();
         for (until_ms, path) in heads.chain(lists) {
-            damage.lost.extend((Some(until_ms) > whole_ms).then(|| (path.clone(), Text::of(&path))));
+            damage.lost.extend((Some(until_ms) > whole_ms).then(|| (path.clone(), Text::from_display(&path))));
             damage.damaged_files.insert(path);
         }
         damage
@@ -484,7 +485,7 @@ impl<'a> ListedArchiveFile<'a> {
     }
 
     pub(super) fn path(&self) -> String {
-        format!("{}/{}", self.head.series(), self.name.path(self.digest))
+        format!("{}/{}", self.head.series_folder(), self.name.path(self.digest))
     }
 }
 

@@ -71,7 +71,7 @@ impl ArchiveWriter {
     /// Archives the applied entries. `complete_ms` is a time up to which the caller knows that no other entry was committed.
     pub(super) async fn run(&mut self, now_ms: i64, complete_ms: Option<i64>) -> Result<(), ArchiveWriteError> {
         // The key changes are read before the rows, so that the rows include them.
-        let wanted = purge::requested(&*self.input.state).map_err(ArchiveWriteError::input)?;
+        let wanted = purge::purge_counters(&*self.input.state).map_err(ArchiveWriteError::from_input)?;
         let stale_ms = (wanted.key_changes != self.key_changes).then_some(wanted.keys_changed_at.millis());
         let written = self.write_pending_files(now_ms, stale_ms, complete_ms).await;
         if matches!(written, Err(ArchiveWriteError::Rotated)) {
@@ -115,7 +115,7 @@ impl ArchiveWriter {
         let fresh_bytes = self.series.files().values().sum::<u64>().saturating_sub(bytes_before);
         let is_worthwhile = !is_awaited && is_snapshot_worthwhile(self.series.files(), fresh_bytes);
         let purged = purge::last_purge(&*self.input.state, NodeId(self.series.head().grant.node))
-            .map_err(ArchiveWriteError::input)?;
+            .map_err(ArchiveWriteError::from_input)?;
         let purged_ms = (purged.number > 0 && !is_awaited).then(|| purged.at.millis());
         let has_gap = self.last_period().is_none_or(|last_period| last_period.last < applied_index_of(&meta));
         if has_gap || is_worthwhile || is_snapshot_due(self.series.files(), meta.last_time, purged_ms) {
@@ -133,17 +133,17 @@ impl ArchiveWriter {
 
     /// Fails if the keys were rotated. Call it after reading rows: no post-rotation data may be encrypted to the former key.
     fn check_keys_not_rotated(&self) -> Result<(), ArchiveWriteError> {
-        let rotations = rows::cluster_signing_keys(&*self.input.state).map_err(ArchiveWriteError::input)?.len();
+        let rotations = rows::cluster_signing_keys(&*self.input.state).map_err(ArchiveWriteError::from_input)?.len();
         if rotations == self.series.head().former_keys.len() { Ok(()) } else { Err(ArchiveWriteError::Rotated) }
     }
 
     /// Publishes a head. The erasure list is read after the keys, so it names every key that the key files lack.
     async fn publish_head(&mut self, until_ms: Option<i64>) -> Result<(), ArchiveWriteError> {
         let state = &*self.input.state;
-        if rows::privacy_head(state).map_err(ArchiveWriteError::input)?.list_length
+        if rows::privacy_head(state).map_err(ArchiveWriteError::from_input)?.list_length
             > self.series.head().erased.len() as u64
         {
-            self.series.set_erasure_list(erased_keys(state).map_err(ArchiveWriteError::input)?);
+            self.series.set_erasure_list(erased_keys(state).map_err(ArchiveWriteError::from_input)?);
         }
         self.series.publish_head(until_ms).await
     }
@@ -170,7 +170,7 @@ impl ArchiveWriter {
             let entries = self.read_entries(first, applied.index).await?;
             let Some(last) = entries.last().map(|entry| entry.id.index) else { break };
             let (entries, keys, stamped_ms) =
-                blocking(move || split_keys_from_entries(&entries)).await.map_err(ArchiveWriteError::input)??;
+                blocking(move || split_keys_from_entries(&entries)).await.map_err(ArchiveWriteError::from_input)??;
             time_ms = time_ms.max(stamped_ms);
             let name = FileName { kind: FileKind::Log, first, last, time_ms, part: 0 };
             let totals = (last == applied.index).then_some(RowTotals { rows: meta.rows, content: meta.content });
@@ -184,8 +184,12 @@ impl ArchiveWriter {
 
     /// Reads the entries for one file. Returns no entries if the log does not have `first`.
     async fn read_entries(&self, first: u64, last: u64) -> Result<Vec<LogEntry>, ArchiveWriteError> {
-        let entries =
-            self.input.log.read(first..last + 1, Some(FILE_CONTENT_BYTES)).await.map_err(ArchiveWriteError::input)?;
+        let entries = self
+            .input
+            .log
+            .read(first..last + 1, Some(FILE_CONTENT_BYTES))
+            .await
+            .map_err(ArchiveWriteError::from_input)?;
         Ok(if entries.first().is_some_and(|entry| entry.id.index == first) { entries } else { Vec::new() })
     }
 
@@ -195,7 +199,7 @@ impl ArchiveWriter {
             return Err(if backoff.lacked_space {
                 ArchiveWriteError::NoSpace
             } else {
-                ArchiveWriteError::input("the last snapshot failed")
+                ArchiveWriteError::from_input("the last snapshot failed")
             });
         }
         let mut parts = Vec::new();
@@ -221,8 +225,8 @@ impl ArchiveWriter {
         let state = Arc::clone(&self.input.state);
         let frozen = blocking(move || state.freeze())
             .await
-            .map_err(ArchiveWriteError::input)?
-            .map_err(ArchiveWriteError::input)?;
+            .map_err(ArchiveWriteError::from_input)?
+            .map_err(ArchiveWriteError::from_input)?;
         self.check_keys_not_rotated()?;
         let meta = Arc::clone(frozen.meta());
         let mut view = ThrottledScan::new(frozen, plantao_node_base::work::sleep_blocking);
@@ -232,11 +236,12 @@ impl ArchiveWriter {
         let mut rows_left = meta.rows;
         for part in 0.. {
             let rows;
-            (rows, view) =
-                blocking(move || (view.next_part(FILE_CONTENT_BYTES), view)).await.map_err(ArchiveWriteError::input)?;
-            let mut rows = rows.map_err(ArchiveWriteError::input)?;
+            (rows, view) = blocking(move || (view.next_part(FILE_CONTENT_BYTES), view))
+                .await
+                .map_err(ArchiveWriteError::from_input)?;
+            let mut rows = rows.map_err(ArchiveWriteError::from_input)?;
             for row in &mut rows {
-                if let Some(key) = patient_keys::extract_key_from_row(row).map_err(ArchiveWriteError::input)? {
+                if let Some(key) = patient_keys::extract_key_from_row(row).map_err(ArchiveWriteError::from_input)? {
                     let (row_key, stripped) = &*row;
                     digest::remove_row(&mut totals.content, row_key, &key);
                     digest::add_row(&mut totals.content, row_key, stripped);
@@ -263,8 +268,9 @@ impl ArchiveWriter {
             return Ok(());
         }
         let is_rotated = !self.series.head().former_keys.is_empty();
-        let reading = blocking(move || read_key_set(&*state, is_rotated)).await.map_err(ArchiveWriteError::input)?;
-        let keys = reading.map_err(ArchiveWriteError::input)?;
+        let reading =
+            blocking(move || read_key_set(&*state, is_rotated)).await.map_err(ArchiveWriteError::from_input)?;
+        let keys = reading.map_err(ArchiveWriteError::from_input)?;
         self.check_keys_not_rotated()?;
         let files = self.write_key_files(name, keys).await?;
         self.series.unlist_files(|name| name.kind == FileKind::Keys);
@@ -312,12 +318,12 @@ impl ArchiveWriter {
 /// rotation ended meanwhile: it would lack the former epoch of its first keys.
 fn read_key_set(state: &dyn StateStore, is_rotated: bool) -> Result<Vec<Row>, plantao_node_rules::ViewFault> {
     loop {
-        let before = purge::requested(state)?;
+        let before = purge::purge_counters(state)?;
         let mut keys = rows::key_rows(state)?;
         if !is_rotated {
             keys.retain(|(row, _)| row.starts_with(&rows::PATIENT_KEYS));
         }
-        if !is_rotated || purge::requested(state)?.key_changes == before.key_changes {
+        if !is_rotated || purge::purge_counters(state)?.key_changes == before.key_changes {
             return Ok(keys);
         }
     }
@@ -339,11 +345,12 @@ fn split_keys_from_entries(log: &[LogEntry]) -> Result<(Vec<ArchivedEntry>, Vec<
     let mut time_ms = i64::MIN;
     for entry in log {
         let mut envelope = Vec::new();
-        if let Some(proposal) = proposal_in_payload(&entry.payload).map_err(ArchiveWriteError::input)? {
-            time_ms = time_ms.max(codec::envelope_timestamp(&proposal).map_err(ArchiveWriteError::input)?.millis());
+        if let Some(proposal) = proposal_in_payload(&entry.payload).map_err(ArchiveWriteError::from_input)? {
+            time_ms =
+                time_ms.max(codec::envelope_timestamp(&proposal).map_err(ArchiveWriteError::from_input)?.millis());
             let taken;
             (envelope, taken) =
-                patient_keys::extract_keys_from_envelope(&proposal).map_err(ArchiveWriteError::input)?;
+                patient_keys::extract_keys_from_envelope(&proposal).map_err(ArchiveWriteError::from_input)?;
             keys.extend(taken);
         }
         entries.push(ArchivedEntry { term: entry.id.term, envelope });

@@ -74,8 +74,10 @@ impl Disaster<'_> {
             _ => {
                 archiver.flush(FLUSH_TIME_MAX).await;
                 if let Some(head) = archiver.status().head.filter(|_| scenario == DrillScenario::Corruption) {
-                    self.stage_corrupt_snapshot(&Catalog::load(self.sender, &head.series(), &head.path()).await?)
-                        .await?;
+                    self.stage_corrupt_snapshot(
+                        &Catalog::load(self.sender, &head.series_folder(), &head.path()).await?,
+                    )
+                    .await?;
                 }
                 Ok(vec![stage, archiver.open_location()?.to_string()])
             }

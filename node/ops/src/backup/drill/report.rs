@@ -37,7 +37,7 @@ pub fn signed_drill_report(requests: &Requests, number: u32) -> Result<(String, 
         "schema_version": 1,
         "kind": "signed_drill",
         "cluster": rows::cluster(view)?.map(|row| row.name),
-        "network_key": keys.signer().public().to_string(),
+        "network_key": keys.signer().public_key().to_string(),
         "number": number,
         "scenario": drill.scenario.name(),
         "source": if drill.scenario.reads_a_backup() { "backup" } else { "node_archive" },
@@ -52,7 +52,7 @@ pub fn signed_drill_report(requests: &Requests, number: u32) -> Result<(String, 
     });
     let report = format!("{report:#}\n");
     let signature = keys.signer().sign(report.as_bytes());
-    Ok((report, signature, keys.signer().public()))
+    Ok((report, signature, keys.signer().public_key()))
 }
 
 /// Returns a module's name in the report. Drills measure four modules.

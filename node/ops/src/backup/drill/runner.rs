@@ -252,7 +252,7 @@ impl Drills {
             let requests = images.requests();
             let store = images.chunks().store();
             let is_reachable = |id: &ChunkId| {
-                let is_held = || store.is_some_and(|store| store.directory().stored(id).is_some());
+                let is_held = || store.is_some_and(|store| store.directory().find_in_index(id).is_some());
                 rows::is_chunk_lost(requests.state(), *id).is_ok_and(|is_lost| !is_lost)
                     && (scenario != DrillScenario::NetworkLoss || is_held())
             };

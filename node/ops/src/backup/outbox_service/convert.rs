@@ -26,7 +26,7 @@ pub(super) fn outbox_response(requests: &Requests, node: &NodeIdentity) -> Resul
     let may_have_work = |node| links.silent_for(node).is_some() || links.nodes_with_undelivered_work().contains(&node);
     let elsewhere = members.into_iter().filter(|one| one.member.keyed && may_have_work(one.id));
     Ok(v1::GetOutboxResponse {
-        node_id: node.node.0,
+        node_id: node.node.get(),
         node_name: node.name.clone(),
         unit: report.unit.map(|unit| units::unit_slug(view, unit)).transpose()?.unwrap_or_default(),
         // The off-site node has no unit, which is no fault there, so it reports `Sealed` instead.
@@ -79,7 +79,7 @@ fn pending_item_to_wire(view: &dyn View, item: &PendingRow) -> Result<v1::Pendin
         last_made_ms: item.last_made_at.millis(),
         opened_ms: item.opened_at.millis(),
         count: item.count,
-        node_id: item.node.0,
+        node_id: item.node.get(),
     })
 }
 

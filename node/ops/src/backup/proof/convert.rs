@@ -101,7 +101,7 @@ pub(super) fn proof_report_to_wire(
     let proof = wire::Proof {
         cluster_id: Bytes::copy_from_slice(node.cluster.as_bytes()),
         cluster_name: node.cluster_name.clone(),
-        node_id: node.node.0,
+        node_id: node.node.get(),
         node_name: node.name.clone(),
         made_ms: made_at.millis(),
         applied_index: report.applied_index,
@@ -120,7 +120,7 @@ pub(super) fn proof_report_to_wire(
 
 fn holder_to_wire(holder: &HolderReport) -> wire::ProofHolder {
     wire::ProofHolder {
-        node_id: holder.location.node.0,
+        node_id: holder.location.node.get(),
         name: holder.name.clone(),
         site: holder.site.clone(),
         country: holder.country.clone(),
@@ -173,7 +173,7 @@ fn finding_to_wire(finding: &ProofFinding) -> wire::ProofFinding {
     };
     wire::ProofFinding {
         kind: kind.into(),
-        node_id: finding.node.0,
+        node_id: finding.node.get(),
         image_id: finding.image.map(|id| Bytes::copy_from_slice(id.as_bytes())).unwrap_or_default(),
         chunk_id: finding.chunk.map(|id| Bytes::copy_from_slice(id.as_bytes())).unwrap_or_default(),
     }
@@ -203,7 +203,7 @@ fn object_copies_to_wire(object: &ObjectCopies) -> wire::ObjectCopies {
 
 fn copy_to_wire(copy: &ObjectCopy) -> wire::Copy {
     wire::Copy {
-        node_id: copy.location.node.0,
+        node_id: copy.location.node.get(),
         name: copy.name.clone(),
         site: copy.site.clone(),
         country: copy.country.clone(),

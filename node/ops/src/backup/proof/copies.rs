@@ -152,7 +152,7 @@ impl Prover {
     ///
     /// # Errors
     /// As [`Self::prove`].
-    pub async fn copies(&self, query: CopiesQuery) -> Result<CopiesPage, ProveError> {
+    pub async fn list_copies(&self, query: CopiesQuery) -> Result<CopiesPage, ProveError> {
         collect_copies(self, query).await
     }
 }
@@ -257,5 +257,12 @@ fn judge_object_copies(
     let errors = u32::try_from(copies.len() - places.len()).unwrap_or(u32::MAX);
     let safety = CopyCounts::declared(places.iter().copied());
     let found = CopyCounts::detected(places.iter().copied());
-    ObjectCopies { image, bytes, safety, errors, verdict: ProofVerdict::of(found, safety, errors.into()), copies }
+    ObjectCopies {
+        image,
+        bytes,
+        safety,
+        errors,
+        verdict: ProofVerdict::from_counts(found, safety, errors.into()),
+        copies,
+    }
 }

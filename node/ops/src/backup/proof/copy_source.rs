@@ -103,6 +103,6 @@ impl ChunkHolderClient for ClusterChunkHolders {
             return self.peers.stored_sizes(node, ids).await;
         }
         let directory = self.local_chunks.store().ok_or_else(|| self.no_store_error())?.directory();
-        Ok(ids.iter().map(|id| directory.stored(id).map(|held| held.bytes)).collect())
+        Ok(ids.iter().map(|id| directory.find_in_index(id).map(|held| held.bytes)).collect())
     }
 }

@@ -247,7 +247,7 @@ impl ProofFixture {
                 disk: DiskId::from_bytes([fake.disk; 32]),
                 medium: NODES
                     .iter()
-                    .find(|(id, ..)| *id == node.0)
+                    .find(|(id, ..)| *id == node.get())
                     .map(|(_, _, medium, ..)| (*medium).to_owned())
                     .unwrap(),
                 simulated: self.simulated,
@@ -261,7 +261,7 @@ impl ProofFixture {
 }
 
 fn finding_kinds(report: &ProofReport) -> Vec<(FindingKind, u64)> {
-    report.findings.iter().map(|finding| (finding.kind, finding.node.0)).collect()
+    report.findings.iter().map(|finding| (finding.kind, finding.node.get())).collect()
 }
 
 #[tokio::test]
@@ -327,7 +327,7 @@ async fn a_node_that_claims_chunks_it_lacks_is_refuted_and_counts_as_no_copy() {
     assert_eq!(finding_kinds(&report), [(FindingKind::Refuted, 2); 10]);
     assert_eq!(report.objects[0].lacking_three_copies, 40);
     assert_eq!(report.verdict(), ProofVerdict::DoesNotHold);
-    assert!(report.holders.iter().filter(|holder| holder.location.node.0 != 2).all(|holder| holder.proved == 10));
+    assert!(report.holders.iter().filter(|holder| holder.location.node.get() != 2).all(|holder| holder.proved == 10));
     // The lie is also caught if two of three nodes lie alike, and if no other node answers.
     world.change_node(1, |fake| fake.claims = std::mem::take(&mut fake.chunks).into_keys().collect());
     let report = world.prove_images().await;

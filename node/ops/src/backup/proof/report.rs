@@ -139,7 +139,7 @@ impl ObjectKindReport {
 
     /// Returns the verdict for these objects, given the number of errors. A report without objects lacks no copies.
     pub fn verdict(&self, errors: u64) -> ProofVerdict {
-        ProofVerdict::of(self.lowest_detected, self.lowest_declared, errors)
+        ProofVerdict::from_counts(self.lowest_detected, self.lowest_declared, errors)
     }
 }
 

@@ -119,7 +119,7 @@ pub enum ProofVerdict {
 
 impl ProofVerdict {
     /// Derives the verdict from the counts for detected disks, the counts for declared disks, and the number of errors.
-    pub fn of(found: CopyCounts, declared: CopyCounts, errors: u64) -> Self {
+    pub fn from_counts(found: CopyCounts, declared: CopyCounts, errors: u64) -> Self {
         if errors > 0 || !declared.satisfies_3_2_1() {
             Self::DoesNotHold
         } else if found.satisfies_3_2_1() {
@@ -143,7 +143,7 @@ mod tests {
         CopyLocation { off_site: true, ..on_site(node, disk, medium) }
     }
 
-    fn of(locations: &[CopyLocation]) -> (u32, u32, u32) {
+    fn declared_counts(locations: &[CopyLocation]) -> (u32, u32, u32) {
         let CopyCounts { copies, media, off_site } = CopyCounts::declared(locations);
         (copies, media, off_site)
     }
@@ -151,21 +151,21 @@ mod tests {
     #[test]
     fn copies_on_one_disk_are_one_copy() {
         let apart = [on_site(1, 1, "ssd"), on_site(2, 2, "ssd"), off_site(3, 3, "hdd")];
-        assert_eq!(of(&apart), (3, 2, 1));
+        assert_eq!(declared_counts(&apart), (3, 2, 1));
         let shared = [on_site(1, 1, "ssd"), on_site(2, 1, "hdd"), off_site(3, 3, "hdd")];
-        assert_eq!(of(&shared), (2, 2, 1));
+        assert_eq!(declared_counts(&shared), (2, 2, 1));
         // A copy that is declared off-site but is on a unit's disk is not off-site.
         let nearby = [on_site(1, 1, "ssd"), on_site(2, 2, "hdd"), off_site(3, 1, "tape")];
-        assert_eq!(of(&nearby), (2, 2, 0));
-        assert_eq!(of(&[apart[2].clone(), apart[2].clone()]), (1, 1, 1));
-        assert_eq!(of(&[]), (0, 0, 0));
+        assert_eq!(declared_counts(&nearby), (2, 2, 0));
+        assert_eq!(declared_counts(&[apart[2].clone(), apart[2].clone()]), (1, 1, 1));
+        assert_eq!(declared_counts(&[]), (0, 0, 0));
     }
 
     #[test]
     fn rule_met_only_by_simulated_media_gets_the_simulated_verdict() {
         let mut locations = vec![on_site(1, 1, "ssd"), on_site(2, 1, "ssd"), off_site(3, 1, "hdd")];
         let verdict = |locations: &[CopyLocation], errors| {
-            ProofVerdict::of(CopyCounts::detected(locations), CopyCounts::declared(locations), errors)
+            ProofVerdict::from_counts(CopyCounts::detected(locations), CopyCounts::declared(locations), errors)
         };
         assert_eq!(verdict(&locations, 0), ProofVerdict::DoesNotHold);
         locations.iter_mut().for_each(|place| place.simulated = true);

@@ -140,7 +140,7 @@ impl rpc::admin::ProofService for ProofServices {
         let _permit = self.lists.try_acquire().map_err(|_| {
             localized_status(tonic::Code::ResourceExhausted, Phrase("service-too-many-lists-of-copies"))
         })?;
-        let page = self.prover.copies(of).await.map_err(to_status)?;
+        let page = self.prover.list_copies(of).await.map_err(to_status)?;
         if let super::CopiesQuery::Image(id) = of
             && page.objects.is_empty()
         {

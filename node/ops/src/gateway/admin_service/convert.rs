@@ -54,7 +54,7 @@ fn is_dns_name(name: &str) -> bool {
     name.len() <= NAME_BYTES_MAX && name.split('.').all(is_label) && name.parse::<std::net::IpAddr>().is_err()
 }
 
-pub(crate) fn gateway(gateway: &Gateway) -> Result<v1::Door, Error> {
+pub(crate) fn gateway_to_wire(gateway: &Gateway) -> Result<v1::Door, Error> {
     let unit = |unit: FailoverReadiness| v1::DoorUnit {
         node_name: unit.name,
         lack: unit.problem.map_or("", FailoverProblem::finding_case_name).to_owned(),
@@ -62,7 +62,7 @@ pub(crate) fn gateway(gateway: &Gateway) -> Result<v1::Door, Error> {
     };
     let units = gateway.failover_readiness()?.into_iter().map(unit).collect();
     let is_accepted = accepted_risk_ids(gateway.requests()).contains("door-closed");
-    let Some(row) = gateway.row()? else {
+    let Some(row) = gateway.config_row()? else {
         return Ok(v1::Door { units, risk_accepted: is_accepted, ..Default::default() });
     };
     let account =

@@ -28,7 +28,7 @@ impl rpc::admin::DoorService for Gateway {
             .await
             .map_err(|_| localized_status(tonic::Code::Internal, Phrase("service-command-interrupted")))?;
         let not_revoked = opened.map_err(to_status)?.unwrap_or_default();
-        let gateway = Some(convert::gateway(self).map_err(|error| error_to_status(&error))?);
+        let gateway = Some(convert::gateway_to_wire(self).map_err(|error| error_to_status(&error))?);
         Ok(Response::new(v1::OpenDoorResponse { door: gateway, not_revoked }))
     }
 
@@ -42,7 +42,7 @@ impl rpc::admin::DoorService for Gateway {
             .map_err(|error| error_to_status(&error))?;
         self.close_gateway(operator).await.map_err(|error| error_to_status(&error))?;
         Ok(Response::new(v1::CloseDoorResponse {
-            door: Some(convert::gateway(self).map_err(|error| error_to_status(&error))?),
+            door: Some(convert::gateway_to_wire(self).map_err(|error| error_to_status(&error))?),
         }))
     }
 }

@@ -22,7 +22,7 @@ pub(super) fn gateway_config_for_web_app(
     let now_ms = gateway.requests().consensus().corrected_clock_time().millis();
     let Some(open) = gateway.open_state() else {
         // Just after a start, the row is not cached yet. Reporting "closed" would make the web app remove its service workers.
-        let is_open = gateway.row()?.is_some_and(|row| row.is_open);
+        let is_open = gateway.config_row()?.is_some_and(|row| row.is_open);
         return if is_open { Err(Error::Busy) } else { Ok(v1::ReportPageResponse { now_ms, ..Default::default() }) };
     };
     let row = &open.row;
@@ -44,9 +44,10 @@ pub(super) fn gateway_config_for_web_app(
 
 pub(super) fn check_browser_response(gateway: &Gateway, browser: &[u8]) -> Result<v1::CheckBrowserResponse, Error> {
     let own = gateway.requests().node();
-    let known = gateway.browser(&parse_browser_id(browser)?)?.is_some_and(|(browser, _)| browser.node == own);
+    let known =
+        gateway.browser_with_status(&parse_browser_id(browser)?)?.is_some_and(|(browser, _)| browser.node == own);
     let problem =
-        gateway.failover_readiness()?.into_iter().find(|unit| unit.node == own.0).and_then(|unit| unit.problem);
+        gateway.failover_readiness()?.into_iter().find(|unit| unit.node == own.get()).and_then(|unit| unit.problem);
     // Problems of the unit's other browsers do not count against this browser.
     Ok(v1::CheckBrowserResponse {
         known,
@@ -77,7 +78,7 @@ pub(super) fn admission_to_wire(
                 unit: served.map_or_else(|| node_name.clone(), |unit| unit.slug),
                 node_removed: layout::is_removed(view, node)?,
                 node_name,
-                node_id: node.0,
+                node_id: node.get(),
                 ..only(if has_moved { v1::Admission::PageMoved } else { v1::Admission::Granted })
             }
         }
@@ -88,7 +89,7 @@ pub(super) fn list_browsers_response(gateway: &Gateway) -> Result<v1::ListBrowse
     let unit = |unit: FailoverReadiness| v1::StaffedUnit { node_name: unit.name, lack: problem_name(unit.problem) };
     let browser = |(browser, standing): (Browser, BrowserStatus)| {
         Ok(v1::Browser {
-            id: browser.id.0.to_vec().into(),
+            id: browser.id.to_bytes().to_vec().into(),
             node_name: node_name(gateway, browser.node)?,
             kind: browser.kind,
             signed_in_ms: browser.signed_in_at.millis(),
@@ -99,7 +100,7 @@ pub(super) fn list_browsers_response(gateway: &Gateway) -> Result<v1::ListBrowse
     let units = gateway.failover_readiness()?;
     let devices = units.iter().flat_map(|unit| {
         unit.devices.iter().map(|(device, is_ready)| v1::Device {
-            id: device.last_use.id.0.to_vec().into(),
+            id: device.last_use.id.to_bytes().to_vec().into(),
             node_name: unit.name.clone(),
             kind: device.last_use.kind.clone(),
             last_user: gateway.last_user_name(device, Lang::PtBr),

@@ -72,7 +72,7 @@ impl rpc::public::DoorPageService for Gateway {
         request: Request<v1::LocateVisitorRequest>,
     ) -> Result<Response<v1::LocateVisitorResponse>, Status> {
         check_is_own_web_app(&request)?;
-        let origin = self.origin(request.get_ref().port.try_into().unwrap_or(0));
+        let origin = self.visitor_origin(request.get_ref().port.try_into().unwrap_or(0));
         Ok(Response::new(v1::LocateVisitorResponse { beside_node_ids: origin.co_located }))
     }
 

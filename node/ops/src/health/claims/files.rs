@@ -33,7 +33,7 @@ impl Claims {
         let mut rest = Duration::ZERO;
         loop {
             // A read error can be ignored here, because unreadable rows stop the node.
-            let holders = self.holders().unwrap_or_default();
+            let holders = self.working_holders().unwrap_or_default();
             let age_max = match self.shared.files.last() {
                 Some((_, last)) if last.holders != holders => Duration::ZERO,
                 Some((_, last)) if last.at_risk > 0 => rest,
@@ -57,7 +57,7 @@ impl Claims {
     pub(super) fn judge_files_at_two_sites(&self) -> Result<ClaimState, ViewFault> {
         let sites =
             BTreeSet::from_iter(ChunkHolders::read(self.requests().view())?.by_node.into_values().map(|one| one.site));
-        let holders = self.holders()?;
+        let holders = self.working_holders()?;
         Ok(match self.shared.files.last().filter(|(_, count)| count.holders == holders) {
             _ if sites.len() < SITES_MIN as usize => Fails(causes::ONE_SITE.finding_with([])),
             Some((_, count)) if count.at_risk > 0 => Fails(causes::FILES_AT_RISK.finding_with([&count.at_risk])),
@@ -68,10 +68,11 @@ impl Claims {
 
     /// Returns the image directories whose copies count. A node that is switched off still has its copies.
     /// A node whose image directory fails may not.
-    fn holders(&self) -> Result<ChunkHolders, ViewFault> {
+    fn working_holders(&self) -> Result<ChunkHolders, ViewFault> {
         let status = self.consensus().status();
-        let fails = |node: u64| self.signs(&status, node).is_some_and(|checks| checks.has(SelfCheck::RefusesImages));
-        Ok(ChunkHolders::read(self.requests().view())?.filtered(|node| !fails(node.0)))
+        let fails =
+            |node: u64| self.self_checks_of(&status, node).is_some_and(|checks| checks.has(SelfCheck::RefusesImages));
+        Ok(ChunkHolders::read(self.requests().view())?.filtered(|node| !fails(node.get())))
     }
 }
 

@@ -176,19 +176,19 @@ impl Claims {
 
     /// Whether the last contact of `node` with the mail server failed.
     pub(crate) fn lacks_mail_server(&self, status: &RaftStatus, node: u64) -> bool {
-        self.signs(status, node)
+        self.self_checks_of(status, node)
             .is_some_and(|checks| checks.has(SelfCheck::MailRetried) || checks.has(SelfCheck::MailFails))
     }
 
     /// Whether a majority has just confirmed a read of `node`.
     pub(crate) fn has_majority_confirmed_read(&self, node: u64) -> bool {
-        self.signs(&self.consensus().status(), node).is_some_and(|checks| checks.has(SelfCheck::Confirmed))
+        self.self_checks_of(&self.consensus().status(), node).is_some_and(|checks| checks.has(SelfCheck::Confirmed))
     }
 
     /// Returns the first node that could send the queued notices.
     pub(crate) fn first_mail_sender(&self, status: &RaftStatus) -> Option<u64> {
         let can_send = |checks: SelfCheckFlags| checks.has(SelfCheck::MailAccepted) && checks.has(SelfCheck::Confirmed);
-        status.members.iter().map(|one| one.id).find(|node| self.signs(status, *node).is_some_and(can_send))
+        status.members.iter().map(|one| one.id).find(|node| self.self_checks_of(status, *node).is_some_and(can_send))
     }
 
     /// Returns the members that do not count towards the cluster's fault tolerance.
@@ -213,7 +213,7 @@ impl Claims {
 
     /// Returns the topology in which only the voters with evidence count.
     pub(crate) fn topology(&self, status: &RaftStatus, links: &[Link]) -> Result<Topology, Error> {
-        let sites = self.requests().all_nodes()?.into_iter().map(|(node, row)| (node.0, row.description.site));
+        let sites = self.requests().all_nodes()?.into_iter().map(|(node, row)| (node.get(), row.description.site));
         Ok(links::topology(self.consensus(), status, links)
             .with_sites(sites)
             .with_storage_faults(self.members_without_evidence(status)?))
@@ -237,12 +237,12 @@ impl Claims {
     /// Returns the site that holds a majority of the voters, if there is one.
     pub(crate) fn site_with_voter_majority(&self, status: &RaftStatus) -> Result<Option<String>, Error> {
         let mut voters = self.requests().all_nodes()?;
-        voters.retain(|(node, _)| status.member(node.0).is_some_and(|member| member.voter));
+        voters.retain(|(node, _)| status.member(node.get()).is_some_and(|member| member.voter));
         Ok(majority_site(voters.iter().map(|(_, row)| row.description.site.as_str())).map(|(site, _)| site.to_owned()))
     }
 
     /// Returns the self-checks that a node has just reported, or `None` if it is silent.
-    pub(crate) fn signs(&self, status: &RaftStatus, node: u64) -> Option<SelfCheckFlags> {
+    pub(crate) fn self_checks_of(&self, status: &RaftStatus, node: u64) -> Option<SelfCheckFlags> {
         let heard = SelfCheckFlags::reported_by(self.consensus(), status, node, SILENCE_MAX);
         heard.or((node == status.node).then(SelfCheckFlags::default))
     }
@@ -268,7 +268,7 @@ impl Claims {
         );
         let has_elections = status.members.iter().filter(|member| member.voter).count() > 1;
         let of = |member: &MemberStatus| {
-            let self_checks = self.signs(status, member.id).filter(|_| !silent.contains(&member.id));
+            let self_checks = self.self_checks_of(status, member.id).filter(|_| !silent.contains(&member.id));
             ServerEvidence {
                 is_unit: member.member.keyed,
                 name: member.member.name.clone(),
@@ -383,7 +383,7 @@ impl Claims {
     fn judge_lock(&self, status: &RaftStatus, unit: &MemberStatus) -> Result<ClaimState, Error> {
         let view = self.requests().view();
         let node = NodeId(unit.id);
-        if lock::rows::lock(view, node)?.is_none() {
+        if lock::rows::server_lock(view, node)?.is_none() {
             let unlocked = causes::UNLOCKED.finding_with([&unit.member.name]).about_subject(unit.id, &unit.member.name);
             let joined_at = rows::node(view, node)?.map(|row| row.joined_at).unwrap_or_default();
             let is_encrypted = is_step_done_since(view, &unlocked.id(), joined_at)?;
@@ -394,7 +394,7 @@ impl Claims {
             }));
         }
         let is_in_memory = if unit.id == status.node { (self.shared.parts.has_keys_in_memory)() } else { Some(true) };
-        Ok(match (is_in_memory, self.signs(status, unit.id)) {
+        Ok(match (is_in_memory, self.self_checks_of(status, unit.id)) {
             (Some(false), _) => ClaimState::Fails(causes::KEYS_ON_DISK.finding_with([])),
             (Some(true), Some(checks)) => ClaimState::from_evidence(Claim::Locked, checks.age),
             _ => ClaimState::without_evidence(),

@@ -39,7 +39,7 @@ impl RecentOutages {
     pub(super) fn flapping_finding(&self, node: u64) -> Option<Finding> {
         let topic = format!("silent-{node}");
         let closed = self.incident_closed_at(|known| known == topic);
-        let own = || self.outages.iter().filter(|one| one.node.0 == node && Some(one.during.start) > closed);
+        let own = || self.outages.iter().filter(|one| one.node.get() == node && Some(one.during.start) > closed);
         let starts = Vec::from_iter(own().filter(|one| one.was_stopped).map(|one| one.during));
         let alone = Vec::from_iter(
             own().filter(|one| !one.is_explained_by(&self.stoppages)).map(|one| one.during).filter(is_noticeable),

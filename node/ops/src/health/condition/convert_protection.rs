@@ -113,17 +113,19 @@ fn site_reports(
     let place = |heard: &MemberFindings| {
         let node = NodeId(heard.node);
         let leads = leader == Some(heard.node);
-        let saves = report.claims.iter().find(|one| (one.kind.as_str(), one.node_id) == (Claim::Saves.name(), node.0));
-        let state = saves.map_or(State::Unspecified, |saves| state(saves, condition));
+        let saves =
+            report.claims.iter().find(|one| (one.kind.as_str(), one.node_id) == (Claim::Saves.name(), node.get()));
+        let state = saves.map_or(State::Unspecified, |saves| saving_state(saves, condition));
         let silence =
-            known_links.iter().find(|link| (link.from, link.to, link.reachable) == (status.node, node.0, false));
+            known_links.iter().find(|link| (link.from, link.to, link.reachable) == (status.node, node.get(), false));
         let is_seen_whole =
             |link: &&Link| link.state_age + STARTUP_SILENCE_WINDOW < todo.collector.components().started_at.elapsed();
         let since = match state {
             State::Works => None,
-            State::CutOff if node.0 == status.node => condition.confirmed_at,
+            State::CutOff if node.get() == status.node => condition.confirmed_at,
             _ => {
-                let reported = rows::incident(view, &format!("silent-{}", node.0))?.filter(|row| row.ended.is_none());
+                let reported =
+                    rows::incident(view, &format!("silent-{}", node.get()))?.filter(|row| row.ended.is_none());
                 silence
                     .filter(is_seen_whole)
                     .map(|link| subtract_duration(now, link.state_age))
@@ -136,7 +138,7 @@ fn site_reports(
         let (own, known_to) = outage_history(outages.iter().filter(is_own), state, since, now);
         let mut holders = report.proof.iter().flat_map(|proof| &proof.holders);
         Ok(v1::ProtectionPlace {
-            node_id: node.0,
+            node_id: node.get(),
             name: heard.name.clone(),
             off_site: !heard.is_unit,
             state: state.into(),
@@ -147,7 +149,7 @@ fn site_reports(
                 && heard.is_voter
                 && state == State::Works
                 && !policy.is_drained(node, now),
-            needed: state == State::Works && !topology.survives_loss_of(node.0),
+            needed: state == State::Works && !topology.survives_loss_of(node.get()),
             outages: own,
             known_from_ms: rows::node(view, node)?.map_or(now, |row| row.joined_at).max(measured_since).millis(),
             known_to_ms: known_to,
@@ -159,7 +161,7 @@ fn site_reports(
     report.members_findings.iter().map(place).collect()
 }
 
-fn state(saves: &v1::Claim, own: Availability) -> State {
+fn saving_state(saves: &v1::Claim, own: Availability) -> State {
     match saves.state() {
         v1::claim::State::Unspecified => State::Unspecified,
         v1::claim::State::Holds if own.is_confirmed => State::Works,

@@ -42,7 +42,7 @@ impl rpc::public::ConditionService for ConditionServices {
         let condition = self.outages.availability();
         let consensus = self.requests.consensus();
         let others =
-            consensus.status().members.into_iter().filter(|one| one.member.keyed && one.id != self.node.node.0);
+            consensus.status().members.into_iter().filter(|one| one.member.keyed && one.id != self.node.node.get());
         let after = request.get_ref().changes_after;
         let index = consensus.applied_progress().index;
         let follows = (1..index).contains(&after) && caller_of(&request)?.check_is_web_app().is_ok();
@@ -57,7 +57,7 @@ impl rpc::public::ConditionService for ConditionServices {
             hours: hours.into_iter().collect(),
         });
         let is_forwarded = self.web_apps.is_none();
-        let own_disk = consensus.disk_fault(self.node.node.0);
+        let own_disk = consensus.disk_fault(self.node.node.get());
         let removed = !is_forwarded && self.todo.deadlines.locks.knows_of_own_removal();
         let mut outbox = plantao_node_clinic::pending::convert::outbox_condition(&self.requests).map_err(to_status)?;
         // A forwarded call comes from another unit, whose provisional work this node does not accept.
@@ -90,7 +90,7 @@ impl rpc::public::ConditionService for ConditionServices {
             page_address: self
                 .web_apps
                 .as_ref()
-                .and_then(|web_apps| web_apps.own_address(self.node.node.0))
+                .and_then(|web_apps| web_apps.own_address(self.node.node.get()))
                 .unwrap_or_default(),
             changed_hours: changed_hours.collect(),
             changed_unit_ids: outdated
@@ -100,7 +100,7 @@ impl rpc::public::ConditionService for ConditionServices {
                 .collect(),
             changed_charts: outdated.charts.into_iter().collect(),
             data_age_ms: u64::try_from(MajorityStatus::new(&self.requests).data_age_ms()).unwrap_or(0),
-            node_id: self.node.node.0,
+            node_id: self.node.node.get(),
             node_name: self.node.name.clone(),
             network: self.node.cluster_name.clone(),
             confirmed: condition.is_confirmed,

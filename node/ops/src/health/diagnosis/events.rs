@@ -60,7 +60,7 @@ impl EventRing {
         }
     }
 
-    fn seen(&self) -> MutexGuard<'_, Option<ClusterObservation>> {
+    fn last_observation(&self) -> MutexGuard<'_, Option<ClusterObservation>> {
         self.shared.seen.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -95,7 +95,7 @@ impl EventRing {
     }
 
     /// Subscribes to the sequence number of the newest event.
-    pub(super) fn last(&self) -> watch::Receiver<u64> {
+    pub(super) fn watch_sequence(&self) -> watch::Receiver<u64> {
         self.shared.last.subscribe()
     }
 }
@@ -107,7 +107,7 @@ pub async fn watch_events(findings: Findings, log_ages: LogAges, ring: EventRing
     tick.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
         tick.tick().await;
-        let before = ring.seen().clone();
+        let before = ring.last_observation().clone();
         let last_leader = before.as_ref().and_then(|before| before.leader_last);
         let now = observe_cluster(&findings, &log_ages, last_leader);
         let at_ms = requests.clock().now().millis();
@@ -119,7 +119,7 @@ pub async fn watch_events(findings: Findings, log_ages: LogAges, ring: EventRing
                 ring.push(at_ms, event);
             }),
         }
-        *ring.seen() = Some(now);
+        *ring.last_observation() = Some(now);
     }
 }
 
@@ -134,7 +134,7 @@ fn log_reachability_change(event: &Event) {
 }
 
 fn own_id_and_name(components: &NodeComponents) -> NamedNode {
-    NamedNode { id: components.node.node.0, name: components.node.name.clone() }
+    NamedNode { id: components.node.node.get(), name: components.node.name.clone() }
 }
 
 fn observe_cluster(findings: &Findings, log_ages: &LogAges, leader_last: Option<u64>) -> ClusterObservation {
@@ -198,7 +198,7 @@ mod tests {
         for count in 1..=1_250 {
             ring.push(0, event(count));
         }
-        assert_eq!((ring.oldest_sequence(), *ring.last().borrow(), ring.started_ms()), (251, 1_250, 7));
+        assert_eq!((ring.oldest_sequence(), *ring.watch_sequence().borrow(), ring.started_ms()), (251, 1_250, 7));
         let all = ring.events_after(0, usize::MAX);
         assert_eq!(all.len(), EVENTS_MAX);
         assert!(all.iter().all(|stored| stored.sequence == stored.event.count));

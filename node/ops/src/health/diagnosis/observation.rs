@@ -184,7 +184,7 @@ mod tests {
         derive_events(before, now).into_iter().map(|event| (event.kind, event.node.name, event.other.name)).collect()
     }
 
-    fn one(kind: EventKind, node: &str, other: &str) -> Vec<(EventKind, String, String)> {
+    fn single_event(kind: EventKind, node: &str, other: &str) -> Vec<(EventKind, String, String)> {
         vec![(kind, node.to_owned(), other.to_owned())]
     }
 
@@ -193,39 +193,51 @@ mod tests {
         assert_eq!(events_between(&healthy_cluster(), &healthy_cluster()), []);
         let mut now = healthy_cluster();
         now.members.get_mut(&3).into_iter().for_each(|member| member.voter = false);
-        assert_eq!(events_between(&healthy_cluster(), &now), one(EventKind::MemberRole, "cofre", ""));
+        assert_eq!(events_between(&healthy_cluster(), &now), single_event(EventKind::MemberRole, "cofre", ""));
         let mut now = healthy_cluster();
         now.members.insert(4, ObservedMember { name: "moema".to_owned(), voter: false });
-        assert_eq!(events_between(&healthy_cluster(), &now), one(EventKind::MemberJoined, "moema", ""));
-        assert_eq!(events_between(&now, &healthy_cluster()), one(EventKind::MemberLeft, "moema", ""));
+        assert_eq!(events_between(&healthy_cluster(), &now), single_event(EventKind::MemberJoined, "moema", ""));
+        assert_eq!(events_between(&now, &healthy_cluster()), single_event(EventKind::MemberLeft, "moema", ""));
         let mut now = healthy_cluster();
         now.silent.insert(2);
-        assert_eq!(events_between(&healthy_cluster(), &now), one(EventKind::NodeSilent, "jardins", ""));
-        assert_eq!(events_between(&now, &healthy_cluster()), one(EventKind::NodeBack, "jardins", ""));
+        assert_eq!(events_between(&healthy_cluster(), &now), single_event(EventKind::NodeSilent, "jardins", ""));
+        assert_eq!(events_between(&now, &healthy_cluster()), single_event(EventKind::NodeBack, "jardins", ""));
         let mut now = healthy_cluster();
         now.cut.insert((1, 2));
-        assert_eq!(events_between(&healthy_cluster(), &now), one(EventKind::LinkCut, "centro", "jardins"));
-        assert_eq!(events_between(&now, &healthy_cluster()), one(EventKind::LinkRestored, "centro", "jardins"));
+        assert_eq!(events_between(&healthy_cluster(), &now), single_event(EventKind::LinkCut, "centro", "jardins"));
+        assert_eq!(
+            events_between(&now, &healthy_cluster()),
+            single_event(EventKind::LinkRestored, "centro", "jardins")
+        );
         let now = ClusterObservation { sealed: Some(true), ..healthy_cluster() };
-        assert_eq!(events_between(&healthy_cluster(), &now), one(EventKind::Sealed, "centro", ""));
-        assert_eq!(events_between(&now, &healthy_cluster()), one(EventKind::Unsealed, "centro", ""));
+        assert_eq!(events_between(&healthy_cluster(), &now), single_event(EventKind::Sealed, "centro", ""));
+        assert_eq!(events_between(&now, &healthy_cluster()), single_event(EventKind::Unsealed, "centro", ""));
         let now = ClusterObservation { certificate_reloads: 1, ..healthy_cluster() };
-        assert_eq!(events_between(&healthy_cluster(), &now), one(EventKind::CertificateReloaded, "centro", ""));
+        assert_eq!(
+            events_between(&healthy_cluster(), &now),
+            single_event(EventKind::CertificateReloaded, "centro", "")
+        );
         let now = ClusterObservation { bad_copies: 3, ..healthy_cluster() };
-        assert_eq!(events_between(&healthy_cluster(), &now), one(EventKind::CopiesBad, "centro", ""));
+        assert_eq!(events_between(&healthy_cluster(), &now), single_event(EventKind::CopiesBad, "centro", ""));
         assert_eq!(events_between(&now, &healthy_cluster()), [], "a count that fell is a new process");
     }
 
     #[test]
     fn leader_change_event_names_the_lost_leader() {
         let lost = ClusterObservation { leader: None, term: 5, ..healthy_cluster() };
-        assert_eq!(events_between(&healthy_cluster(), &lost), one(EventKind::LeaderLost, "", "centro"));
+        assert_eq!(events_between(&healthy_cluster(), &lost), single_event(EventKind::LeaderLost, "", "centro"));
         let next = ClusterObservation { leader: Some(2), leader_last: Some(2), term: 6, ..healthy_cluster() };
-        assert_eq!(events_between(&lost, &next), one(EventKind::LeaderChanged, "jardins", "centro"));
-        assert_eq!(events_between(&healthy_cluster(), &next), one(EventKind::LeaderChanged, "jardins", "centro"));
+        assert_eq!(events_between(&lost, &next), single_event(EventKind::LeaderChanged, "jardins", "centro"));
+        assert_eq!(
+            events_between(&healthy_cluster(), &next),
+            single_event(EventKind::LeaderChanged, "jardins", "centro")
+        );
         // The same one, elected again.
         let again = ClusterObservation { term: 6, ..healthy_cluster() };
-        assert_eq!(events_between(&healthy_cluster(), &again), one(EventKind::LeaderChanged, "centro", "centro"));
+        assert_eq!(
+            events_between(&healthy_cluster(), &again),
+            single_event(EventKind::LeaderChanged, "centro", "centro")
+        );
     }
 
     #[test]
@@ -238,8 +250,8 @@ mod tests {
             }
         };
         let (first, later) = (with("cofre is 1200 entries behind"), with("cofre is 900 entries behind"));
-        assert_eq!(events_between(&healthy_cluster(), &first), one(EventKind::WarningRaised, "centro", ""));
+        assert_eq!(events_between(&healthy_cluster(), &first), single_event(EventKind::WarningRaised, "centro", ""));
         assert_eq!(events_between(&first, &later), []);
-        assert_eq!(events_between(&later, &healthy_cluster()), one(EventKind::WarningCleared, "centro", ""));
+        assert_eq!(events_between(&later, &healthy_cluster()), single_event(EventKind::WarningCleared, "centro", ""));
     }
 }

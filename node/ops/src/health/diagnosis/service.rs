@@ -56,7 +56,7 @@ impl HealthServices {
 
     fn event_source(&self) -> v1::EventsOf {
         v1::EventsOf {
-            node_id: self.parts.findings.parts.components.node.node.0,
+            node_id: self.parts.findings.parts.components.node.node.get(),
             node_name: self.parts.findings.parts.components.node.name.clone(),
             started_ms: self.parts.ring.started_ms(),
             first_sequence: self.parts.ring.oldest_sequence(),
@@ -70,7 +70,7 @@ impl HealthServices {
         _permit: OwnedSemaphorePermit,
     ) {
         let ring = &self.parts.ring;
-        let mut last = ring.last();
+        let mut last = ring.watch_sequence();
         let same = request.started_ms == 0 || request.started_ms == ring.started_ms();
         let mut sent_until = if same { request.after_sequence } else { 0 };
         let hello = || Ok(v1::WatchEventsResponse { of: Some(self.event_source()), event: None });
@@ -139,11 +139,11 @@ impl rpc::admin::HealthService for HealthServices {
         let report = self.parts.findings.report().map_err(|error| status_of(&error))?;
         let staff = parts.components.gateway.check_failover().map_err(|error| status_of(&error))?;
         Ok(Response::new(v1::DiagnoseResponse {
-            node_id: parts.components.node.node.0,
+            node_id: parts.components.node.node.get(),
             node_name: parts.components.node.name.clone(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
             now_ms: self.now_ms(),
-            checks: report.checks(parts.components.node.node.0, &staff),
+            checks: report.doctor_checks(parts.components.node.node.get(), &staff),
             took_ms: millis(started_at.elapsed()),
         }))
     }

@@ -114,9 +114,9 @@ pub(super) fn check_cluster(cluster: &ClusterFacts, findings: &mut Vec<Finding>)
     for check in [
         check_work_stopped,
         check_quorum,
-        voters,
+        check_voters,
         check_sites,
-        members,
+        check_members,
         check_reachability,
         check_cut_links,
         check_clocks,
@@ -165,7 +165,7 @@ fn check_quorum(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
     });
 }
 
-fn voters(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
+fn check_voters(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
     let count = cluster.voters().count();
     let spare = cluster.spare.unwrap_or(0);
     let is_well = |voter: &MemberFacts| voter.is_healthy && voter.is_heard;
@@ -189,7 +189,7 @@ fn check_sites(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
     }
 }
 
-fn members(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
+fn check_members(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
     for member in &cluster.members {
         let name = &member.name;
         let disk = member.disk.map(|fault| causes::disk_finding(fault, name));

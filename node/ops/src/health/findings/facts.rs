@@ -102,14 +102,14 @@ impl NodeFacts {
         let consensus = requests.consensus();
         let now_ms = requests.clock().now().millis();
         let outbox = OutboxRequests::new(requests).outbox_report()?;
-        let journal = *requests.journal().progress().borrow();
+        let journal = *requests.journal().watch_progress().borrow();
         let archive = components.archiver.status();
-        let mut stores = plantao_node_rules::ops::members::rows::stores(view, None, PAGE_ROWS_MAX)?;
+        let mut stores = plantao_node_rules::ops::members::rows::chunk_stores(view, None, PAGE_ROWS_MAX)?;
         stores.retain(|(_, row)| row.retired_at.is_none());
-        let own_store = stores.iter().find(|(node, _)| node.0 == status.node).map(|(_, row)| row);
+        let own_store = stores.iter().find(|(node, _)| node.get() == status.node).map(|(_, row)| row);
         let shared = stores
             .iter()
-            .filter(|(node, row)| node.0 != status.node && own_store.is_some_and(|own| own.disk == row.disk));
+            .filter(|(node, row)| node.get() != status.node && own_store.is_some_and(|own| own.disk == row.disk));
         // While its disk is bad, this node forwards its web app's calls, so it cannot tell whether the web app is silent.
         let hears_web_apps = consensus.disk_fault(status.node).is_none();
         Ok(Self {
@@ -128,7 +128,7 @@ impl NodeFacts {
                 found_bad_lately: chunk_maintenance.counters().found_bad_copy_recently(),
                 without_source: chunk_maintenance.counters().sourceless_chunk_count(),
                 registered_medium: own_store.map(|own| own.medium.clone()),
-                shared_with: shared.map(|(node, _)| links::member_name(status, node.0)).collect(),
+                shared_with: shared.map(|(node, _)| links::member_name(status, node.get())).collect(),
             },
             outbox: OutboxFacts {
                 state: outbox.state,
@@ -141,7 +141,7 @@ impl NodeFacts {
                     _ => Vec::new(),
                 },
             },
-            journal_waiting: journal.unsubmitted(),
+            journal_waiting: journal.unsubmitted_count(),
             is_journal_broken: journal.broken,
             log: LogFacts {
                 entries_since_snapshot: status.applied_index.saturating_sub(status.snapshot_index),
@@ -241,8 +241,8 @@ impl ClusterFacts {
         let low_disks =
             BTreeSet::from_iter(consensus.disk_space().nodes_low_on_space(status.node, ids, Instant::now()));
         let member = |one: &MemberStatus| {
-            let description = nodes.iter().find(|(node, _)| node.0 == one.id).map(|(_, row)| &row.description);
-            let checks = claims.signs(status, one.id);
+            let description = nodes.iter().find(|(node, _)| node.get() == one.id).map(|(_, row)| &row.description);
+            let checks = claims.self_checks_of(status, one.id);
             let is_silent = consensus.reachability().silent_for(one.id).is_some();
             let answers = one.id == status.node
                 || links.iter().any(|link| (link.from, link.to, link.reachable) == (status.node, one.id, true));

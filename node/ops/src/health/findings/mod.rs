@@ -75,9 +75,9 @@ impl Findings {
     pub(crate) fn report(&self) -> Result<Arc<FindingsReport>, Error> {
         let components = &self.parts.components;
         let claims = self.parts.components.claims.judge_all()?;
-        let mut all = if self.parts.has_explanations { self.checks()? } else { Vec::new() };
+        let mut all = if self.parts.has_explanations { self.run_checks()? } else { Vec::new() };
         for one in all.iter_mut().filter(|one| one.kind.scope == Scope::Unspecified && one.node == 0) {
-            (one.node, one.subject) = (components.node.node.0, components.node.name.clone());
+            (one.node, one.subject) = (components.node.node.get(), components.node.name.clone());
         }
         for cause in claims.iter().filter_map(JudgedClaim::finding).filter(|cause| cause.urgency().is_some()) {
             let is_same = |one: &&mut Finding| one.is_of_kind(cause.kind) && one.subject == cause.subject;
@@ -108,7 +108,7 @@ impl Findings {
             && accepted_risk_ids(&self.parts.requests).contains(&finding.id())
     }
 
-    fn checks(&self) -> Result<Vec<Finding>, Error> {
+    fn run_checks(&self) -> Result<Vec<Finding>, Error> {
         let FindingParts { requests, components, survey, .. } = &*self.parts;
         let mut findings = Vec::new();
         let status = requests.consensus().status();
@@ -131,7 +131,7 @@ impl FindingsReport {
     }
 
     /// Returns the results for `doctor` on `node`.
-    pub(crate) fn checks(&self, node: u64, more: &[Finding]) -> Vec<Check> {
+    pub(crate) fn doctor_checks(&self, node: u64, more: &[Finding]) -> Vec<Check> {
         let is_ours = |one: &&Finding| one.kind.scope != Scope::Unspecified || one.node == node;
         let mut checks = Vec::from_iter(
             without_contradicted_passes(self.all.iter().chain(more).filter(is_ours)).filter_map(Finding::check),

@@ -107,7 +107,7 @@ pub(super) fn check_node(node: &NodeFacts, findings: &mut Vec<Finding>) {
         check_audit_journal(node),
         check_snapshot_lag(node),
     ]);
-    for check in [check_certificate_files, check_root_key, check_media, images, outbox, archive] {
+    for check in [check_certificate_files, check_root_key, check_media, check_images, check_outbox, check_archive] {
         check(node, findings);
     }
     findings.extend(node.log.is_snapshot_damaged.then(|| SNAPSHOT_DAMAGED.finding_with([])));
@@ -184,7 +184,7 @@ fn check_media(NodeFacts { settings: setup, images, .. }: &NodeFacts, findings: 
     });
 }
 
-fn images(NodeFacts { settings: setup, images, .. }: &NodeFacts, findings: &mut Vec<Finding>) {
+fn check_images(NodeFacts { settings: setup, images, .. }: &NodeFacts, findings: &mut Vec<Finding>) {
     findings.push(match (&images.missing, images.directory) {
         (Some(path), _) => CHUNK_DIRECTORY_MISSING.finding_with([&path.display()]),
         (None, None) => NO_CHUNK_DIRECTORY.finding_with([]),
@@ -218,7 +218,7 @@ fn check_snapshot_lag(NodeFacts { log, .. }: &NodeFacts) -> Finding {
     SNAPSHOT_OK.finding_with([&log.entries_since_snapshot, &log.entries_kept])
 }
 
-fn outbox(node: &NodeFacts, findings: &mut Vec<Finding>) {
+fn check_outbox(node: &NodeFacts, findings: &mut Vec<Finding>) {
     let outbox = &node.outbox;
     // A node that is alone is never cut off, and a spare node is no fault while every unit has one.
     let is_needed = !node.is_alone && !outbox.units_without_node.is_empty();
@@ -239,7 +239,7 @@ fn outbox(node: &NodeFacts, findings: &mut Vec<Finding>) {
     );
 }
 
-fn archive(NodeFacts { archive, .. }: &NodeFacts, findings: &mut Vec<Finding>) {
+fn check_archive(NodeFacts { archive, .. }: &NodeFacts, findings: &mut Vec<Finding>) {
     match archive.state {
         Archive::Paused => findings.push(ARCHIVE_PAUSED.finding_with([])),
         Archive::Failing => findings.push(ARCHIVE_FAILS.finding_with([])),

@@ -87,7 +87,7 @@ pub(super) fn check_replicated_state(requests: &Requests, findings: &mut Vec<Fin
 fn is_purge_overdue(requests: &Requests) -> Result<bool, ViewFault> {
     let view = requests.view();
     let now = requests.consensus().cluster_time();
-    let wanted = purge::requested(view)?;
+    let wanted = purge::purge_counters(view)?;
     let joined_at = rows::node(view, requests.node())?.map_or(now, |row| row.joined_at);
     let is_overdue = now.millis().saturating_sub(wanted.keys_changed_at.max(joined_at).millis()) > PURGE_OVERDUE_MS;
     Ok(is_overdue && purge::last_purge(view, requests.node())?.number < wanted.requested)

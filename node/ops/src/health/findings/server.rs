@@ -93,7 +93,7 @@ pub(super) fn check_server(facts: &ServerFacts, findings: &mut Vec<Finding>) {
         check_memory(server),
         check_open_files_limit(server),
     ]);
-    roots(facts, findings);
+    check_roots(facts, findings);
     check_key_files(facts, findings);
     check_key_leaks(server, findings);
     check_encryption(facts, findings);
@@ -177,7 +177,7 @@ fn check_dns(probes: &LatencyProbes, findings: &mut Vec<Finding>) {
     }));
 }
 
-fn roots(facts: &ServerFacts, findings: &mut Vec<Finding>) {
+fn check_roots(facts: &ServerFacts, findings: &mut Vec<Finding>) {
     let roots = match &facts.server.roots {
         Ok(roots) => roots,
         Err(why) => return findings.push(ROOTS_UNKNOWN.finding_with([why])),

@@ -38,16 +38,16 @@ fn volume(available_bytes: u64) -> Result<Volume, String> {
     Ok(Volume { available_bytes, total_bytes: 100 * GIB, read_only: false, kind: VolumeKind::Disk })
 }
 
-fn key(mode: u32) -> Vec<KeySource> {
+fn key_sources(mode: u32) -> Vec<KeySource> {
     vec![KeySource { slot: "storage", file: Some(KeyFile { mode, is_on_data_volume: false }), is_in_key_store: false }]
 }
 
-fn server() -> ServerFacts {
+fn healthy_server() -> ServerFacts {
     let server = HostFacts {
         data: volume(60 * GIB),
         images: volume(60 * GIB),
         roots: Ok(RootCertificates { count: 1, last_not_after: NOW + 3_000 * DAY_SECONDS }),
-        keys: key(0o600),
+        keys: key_sources(0o600),
         memory_available: Some(40),
         insufficient_memory_limit: None,
         files_max: Some(65_536),
@@ -96,7 +96,7 @@ fn each_fault_of_the_server_is_found_and_nothing_else() {
         ("ROOTS_UNKNOWN", |it| it.server.roots = Err("gone".to_owned())),
         ("KEYS_MISSING", |it| it.server.keys[0].file = None),
         ("KEYS_CLOSED", |it| it.server.keys = vec![KeySource { slot: "root", file: None, is_in_key_store: true }]),
-        ("KEYS_EXPOSED", |it| it.server.keys = key(0o644)),
+        ("KEYS_EXPOSED", |it| it.server.keys = key_sources(0o644)),
         ("KEYS_WITH_DATA VOLUME_PLAIN", use_unencrypted_disk),
         ("VOLUME_UNKNOWN", |it| it.server.encryption = data_volume(Encryption::Unknown("zfs".to_owned()))),
         ("MEMORY_LOW", |it| it.server.memory_available = Some(2)),
@@ -109,13 +109,13 @@ fn each_fault_of_the_server_is_found_and_nothing_else() {
         ("NAMES_SLOW", |it| set_lookup(it, LookupStatus::Waiting(Duration::from_secs(2)))),
         ("NAMES_FAIL", |it| set_lookup(it, LookupStatus::Failed)),
     ];
-    assert_findings_per_fault(server, server::check_server, faults);
+    assert_findings_per_fault(healthy_server, server::check_server, faults);
 }
 
 #[test]
 fn unencrypted_disk_is_no_fault_on_locked_unit_or_off_site_node() {
     for is_unit in [true, false] {
-        let (mut facts, mut found) = (ServerFacts { is_unit, ..server() }, Vec::new());
+        let (mut facts, mut found) = (ServerFacts { is_unit, ..healthy_server() }, Vec::new());
         use_unencrypted_disk(&mut facts);
         facts.server.keys[0].is_in_key_store = is_unit;
         server::check_server(&facts, &mut found);
@@ -124,7 +124,7 @@ fn unencrypted_disk_is_no_fault_on_locked_unit_or_off_site_node() {
     }
 }
 
-fn node() -> NodeFacts {
+fn healthy_node() -> NodeFacts {
     let setup = CheckedSettings {
         data_dir: "data".into(),
         chunk_dir: "chunks".into(),
@@ -191,7 +191,7 @@ fn certificate(life_days: i64, left_days: i64) -> ReloadStatus {
     }
 }
 
-fn setup(it: &mut NodeFacts) -> &mut CheckedSettings {
+fn settings_mut(it: &mut NodeFacts) -> &mut CheckedSettings {
     Arc::make_mut(&mut it.settings)
 }
 
@@ -200,14 +200,14 @@ fn each_fault_of_the_node_is_found_and_nothing_else() {
     let faults: &[Fault<NodeFacts>] = &[
         ("CLOCK_BEHIND", |it| it.clock_behind = Some(Duration::from_secs(3_600))),
         ("CERTIFICATE_REVOKED", |it| it.certificate.revoked = true),
-        ("LISTEN_LOOPBACK", |it| setup(it).peer_listen = "127.0.0.1:7402".parse().unwrap()),
-        ("LISTEN_PORT", |it| setup(it).peer_listen = "0.0.0.0:7500".parse().unwrap()),
+        ("LISTEN_LOOPBACK", |it| settings_mut(it).peer_listen = "127.0.0.1:7402".parse().unwrap()),
+        ("LISTEN_PORT", |it| settings_mut(it).peer_listen = "0.0.0.0:7500".parse().unwrap()),
         ("SEALED", |it| it.is_sealed = true),
         ("", |it| (it.is_unit, it.is_sealed) = (false, true)),
         ("MISSED_ROTATION", |it| (it.is_sealed, it.has_missed_rotation) = (true, true)),
         ("MEDIA_SHARED", |it| it.images.shared_with.push("jardins".to_owned())),
-        ("MEDIA_SIMULATED", |it| setup(it).simulated_media = true),
-        ("MEDIA_OTHER", |it| setup(it).medium = "hdd".to_owned()),
+        ("MEDIA_SIMULATED", |it| settings_mut(it).simulated_media = true),
+        ("MEDIA_OTHER", |it| settings_mut(it).medium = "hdd".to_owned()),
         ("MEDIA_UNKNOWN", |it| it.images.registered_medium = None),
         ("NO_CHUNK_DIRECTORY", |it| it.images.directory = None),
         ("SCRUB_LATE", |it| it.images.directory.as_mut().unwrap().oldest_check_age *= 46),
@@ -228,7 +228,7 @@ fn each_fault_of_the_node_is_found_and_nothing_else() {
         ("UNDELIVERED_WORK", |it| it.outbox.files = 1),
         ("ARCHIVE_FAILS", |it| it.archive.state = archive::ArchiveState::Failing),
     ];
-    assert_findings_per_fault(node, node::check_node, faults);
+    assert_findings_per_fault(healthy_node, node::check_node, faults);
 }
 
 /// The finding must leave the operator time to renew, and must not come while there is plenty of time left.
@@ -242,13 +242,13 @@ fn certificate_renewal_is_due_with_a_third_of_its_lifetime_left() {
         ("", |it| it.certificate = certificate(6, 3)),
         ("CERTIFICATE_ENDS", |it| it.certificate = certificate(6, 2)),
     ];
-    assert_findings_per_fault(node, node::check_node, faults);
+    assert_findings_per_fault(healthy_node, node::check_node, faults);
     let shares = [91, 90, 45, 0, -1].map(|left_days| certificate(90, left_days).remaining_lifetime_share(NOW));
     assert_eq!(shares, [1.0, 1.0, 0.5, 0.0, 0.0]);
 }
 
 /// Node 1 leads and checks. The links are 1 → 2, 1 → 3, 2 → 1, 2 → 3, 3 → 1 and 3 → 2.
-fn cluster() -> ClusterFacts {
+fn healthy_cluster() -> ClusterFacts {
     let member = |(id, name): (u64, &str)| MemberFacts {
         id,
         name: name.to_owned(),
@@ -324,11 +324,11 @@ fn each_fault_of_the_cluster_is_found_and_nothing_else() {
         ("TWIN_RUNS", |it| it.suspension = Some(Suspension::Twice { address: "b:7402".to_owned() })),
         ("OUTVOTED", |it| it.suspension = Some(Suspension::Outvoted)),
     ];
-    assert_findings_per_fault(cluster, cluster::check_cluster, faults);
+    assert_findings_per_fault(healthy_cluster, cluster::check_cluster, faults);
 }
 
 fn finding_after(change: fn(&mut ClusterFacts), kind: &crate::signals::finding::FindingKind) -> Option<Warning> {
-    let (mut facts, mut found) = (cluster(), Vec::new());
+    let (mut facts, mut found) = (healthy_cluster(), Vec::new());
     change(&mut facts);
     cluster::check_cluster(&facts, &mut found);
     found.iter().find(|one| one.is_of_kind(kind)).map(Finding::to_wire)

@@ -58,7 +58,7 @@ fn add_orphaned_keys(findings: &mut Vec<Finding>, view: &dyn View) -> Result<(),
         all.iter().partition(|row| row.validity(&clock) == CertificateValidity::Valid);
     let mut gone = rows::every_node(view)?;
     gone.retain(|(node, _)| !staying.contains_key(node));
-    let kind = |row: &CertificateRow| row.certificate.identity.parse::<Identity>().ok()?.kind();
+    let kind = |row: &CertificateRow| row.certificate.identity.parse::<Identity>().ok()?.role();
     let short = |row: &CertificateRow| row.certificate.identity.splitn(5, '/').last().unwrap_or_default().to_owned();
     for maker in ended.into_iter().filter(|row| kind(row) == Some(ClientRole::Operator)) {
         let name = maker.certificate.identity.rsplit('/').next();

@@ -96,7 +96,7 @@ pub(crate) fn runbook_inventory(requests: &Requests) -> Result<Vec<String>, Erro
             if member.member.keyed { "internet e roteador de" } else { "servidor" }
         ));
         all.extend(
-            lock::rows::lock(view, node)?
+            lock::rows::server_lock(view, node)?
                 .map(|_| format!("Objeto: código de desbloqueio de {name}, com todas as cópias")),
         );
     }
@@ -120,7 +120,7 @@ pub(crate) fn runbook_inventory(requests: &Requests) -> Result<Vec<String>, Erro
             .certificate
             .identity
             .parse()
-            .is_ok_and(|who: Identity| who.kind().is_some_and(|kind| kind != ClientRole::Web));
+            .is_ok_and(|who: Identity| who.role().is_some_and(|kind| kind != ClientRole::Web));
         all.extend(
             row.certificate.identity.splitn(5, '/').last().filter(|_| is_held).map(|name| format!("Chave: {name}")),
         );

@@ -189,7 +189,7 @@ impl FindingsCollector {
                 .filter(|one| one.node == self.consensus().node())
                 .map(JudgedClaim::to_wire)
                 .collect(),
-            format_level_max: self.consensus().levels().newest(),
+            format_level_max: self.consensus().levels().newest_level(),
             checks: Vec::new(),
             unchecked: !is_surveyed || processes.is_err(),
             outdated: processes.iter().flatten().any(|process| process.answers && process.outdated),

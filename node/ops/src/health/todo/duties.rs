@@ -153,7 +153,7 @@ pub(super) fn add_deadline_tasks(
 pub(super) fn add_gateway_tasks(findings: &mut Vec<Finding>, gateway: &Gateway, lang: Lang) -> Result<(), Error> {
     for unit in gateway.failover_readiness()?.iter().filter(|unit| unit.problem != Some(FailoverProblem::SecondUnit)) {
         for (device, _) in unit.devices.iter().filter(|(device, is_ready)| !is_ready && !device.is_excused) {
-            let id = data_encoding::HEXLOWER.encode(&device.last_use.id.0[..3]);
+            let id = data_encoding::HEXLOWER.encode(&device.last_use.id.to_bytes()[..3]);
             let unready =
                 UNREADY_BROWSER.finding_with([&id, &gateway.last_user_name(device, lang), &device.last_use.kind]);
             findings.push(unready.about_subject(unit.node, &unit.name));
@@ -220,7 +220,7 @@ fn add_removed_unit_tasks(findings: &mut Vec<Finding>, view: &dyn View) -> Resul
     for (node, row) in rows::every_node(view)?.into_iter().filter(|(_, row)| row.description.keyed) {
         let Some(left_at) = node_left_at(view, node)?.filter(|at| *at > since) else { continue };
         let is_stolen = rows::declared_stolen_at(view, KeyHolder::Node(node))?.is_some();
-        let was_locked = lock::rows::lock(view, node)?.is_some_and(|row| !row.lock.may_hold_old_keys);
+        let was_locked = lock::rows::server_lock(view, node)?.is_some_and(|row| !row.lock.may_hold_old_keys);
         // The unlock servers' notes of its unlocks are in no backup.
         let kind =
             if was_locked && last_restored_at(view)? < Some(left_at) { REMOVED_LOCKED_UNIT } else { REMOVED_UNIT };

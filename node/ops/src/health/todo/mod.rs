@@ -29,7 +29,7 @@ use crate::signals::cached::Cached;
 use crate::signals::finding::{Finding, Urgency};
 use crate::signals::outages::OutageTracker;
 use plantao_messages::claims::Claim;
-use plantao_messages::protection::{ProtectionFacts, ReportLine, UNKNOWN, todo_line};
+use plantao_messages::protection::{ProtectionFacts, ReportLine, UNKNOWN_ANSWER, todo_line};
 use plantao_messages::{Lang, claims};
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_rules::{Interval, NodeId};
@@ -109,7 +109,7 @@ impl TodoList {
         findings.extend(duties.iter().map(Finding::to_wire));
         let items = convert::todo_entries(lang, &findings, &self.requests)?;
         facts.certificates.ending = items.iter().filter(|item| item.is_about_a_certificate()).count();
-        Ok(TodoReport { items, claims: self.claims(&members_findings)?, facts, members_findings, proof })
+        Ok(TodoReport { items, claims: self.merged_claims(&members_findings)?, facts, members_findings, proof })
     }
 
     /// Waits for a proof of 3-2-1 that is fresh enough for `reader`. Returns false if that reader cannot wait for one.
@@ -151,7 +151,7 @@ impl TodoList {
         changes::add_move_tasks(findings, &self.requests)
     }
 
-    fn claims(&self, members_findings: &[MemberFindings]) -> Result<Vec<WireClaim>, Error> {
+    fn merged_claims(&self, members_findings: &[MemberFindings]) -> Result<Vec<WireClaim>, Error> {
         let mut all = Vec::from_iter(self.collector.findings.recent_report()?.claims.iter().map(JudgedClaim::to_wire));
         for (node, findings) in members_findings.iter().filter_map(|one| Some((one.node, one.response()?))) {
             WireClaim::merge_own_claims(&mut all, node, &findings.claims);
@@ -204,7 +204,7 @@ impl TodoReport {
         let (answer, detail, advice) = match worst.status() {
             "holds" => (said, String::new(), None),
             "fails" => ("Não".to_owned(), detail, Some("A página Proteção mostra cada computador.")),
-            _ => (UNKNOWN.to_owned(), detail, None),
+            _ => (UNKNOWN_ANSWER.to_owned(), detail, None),
         };
         Some(ReportLine { topic: claim.title(Lang::PtBr), answer, detail, advice, items: Vec::new() })
     }

@@ -88,7 +88,7 @@ pub(super) fn is_token_unspent(view: &dyn View, token: &str) -> Result<bool, Vie
 /// The rows cannot be read.
 pub(super) fn replaced_node(view: &dyn View, request: &v1::JoinRequest) -> Result<Option<u64>, ViewFault> {
     let row = rows::join_token(view, &token_digest(&request.token))?;
-    Ok(row.and_then(|row| row.replaces).map(|replaces| replaces.node.0))
+    Ok(row.and_then(|row| row.replaces).map(|replaces| replaces.node.get()))
 }
 
 /// Builds the error for a name that a running node already has.
@@ -160,12 +160,12 @@ pub(crate) fn join_response(
         cluster_id: local_identity.cluster.as_bytes().to_vec().into(),
         cluster_name: local_identity.cluster_name.clone(),
         incarnation: local_identity.incarnation,
-        node_id: node_id.0,
+        node_id: node_id.get(),
         keyed: row.description.keyed,
         voter: row.description.voter,
         members: others
             .map(|(id, row)| v1::join_response::Seed {
-                node_id: id.0,
+                node_id: id.get(),
                 peer_address: peer_address(seen, *id, &row.description),
             })
             .collect(),

@@ -76,7 +76,7 @@ impl JoinServer {
         self.check_name_available(&message).await?;
         let written =
             propose_as_node(&self.requests, &self.identity, command).await.map_err(|e| error_to_status(&e))?;
-        let number = convert::assigned_node_id(&written)?.0;
+        let number = convert::assigned_node_id(&written)?.get();
         tracing::info!(node = number, "a node joins");
         self.join_response(number).await
     }
@@ -176,7 +176,7 @@ impl rpc::peer::JoinService for JoinServer {
         }
         self.requests.wait_for_consistency(Consistency::Linearizable).await.map_err(|e| error_to_status(&e))?;
         let nodes = self.requests.all_nodes().map_err(|e| error_to_status(&e))?;
-        let Some((_, row)) = nodes.into_iter().find(|(id, _)| id.0 == caller) else {
+        let Some((_, row)) = nodes.into_iter().find(|(id, _)| id.get() == caller) else {
             return refused("this node is not known to the cluster");
         };
         if self.requests.consensus().member(caller).is_none() {

@@ -175,7 +175,7 @@ impl QuorumRecoverer {
         let voters = consensus.status().members.into_iter().filter(|member| member.voter);
         let addresses = voters.map(|member| (member.id, member.member.peer_address)).collect();
         let responses =
-            fetch_versions(addresses, self.local_identity, consensus.levels().newest(), &self.channels).await;
+            fetch_versions(addresses, self.local_identity, consensus.levels().newest_level(), &self.channels).await;
         // A suspended node does not vote, so its response does not count.
         let votes = responses.into_iter().filter(|(_, program)| !program.suspended);
         applied_by_voter.extend(votes.map(|(node, program)| (node, program.applied_index)));

@@ -134,7 +134,7 @@ pub(in crate::consensus) fn to_stored_vote(vote: &Vote) -> StoredVote {
     StoredVote { term: vote.leader_id.term, node: vote.leader_id.node_id, committed: vote.committed }
 }
 
-fn vote(ballot: StoredVote) -> Vote {
+fn to_raft_vote(ballot: StoredVote) -> Vote {
     Vote { leader_id: LeaderId { term: ballot.term, node_id: ballot.node }, committed: ballot.committed }
 }
 
@@ -190,7 +190,7 @@ impl RaftLogReader<TypeConfig> for LogStore {
     }
 
     async fn read_vote(&mut self) -> io::Result<Option<Vote>> {
-        Ok(self.log.state().vote.map(vote).filter(|_| !planted(Bug::VoteForgotten)))
+        Ok(self.log.state().vote.map(to_raft_vote).filter(|_| !planted(Bug::VoteForgotten)))
     }
 
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<Entry>> {

@@ -210,7 +210,7 @@ impl Forwarder {
         let Some(member) = consensus.member(node) else { return false };
         let targets = vec![(node, member.peer_address)];
         node == identity.node
-            || !fetch_versions(targets, *identity, consensus.levels().newest(), channels).await.is_empty()
+            || !fetch_versions(targets, *identity, consensus.levels().newest_level(), channels).await.is_empty()
     }
 
     /// Proposes an encoded envelope on the leader, wherever that is, and waits for the outcome. Retries through elections until

@@ -112,7 +112,7 @@ impl Consensus {
             .as_ref()
             .and_then(|position_report| position_report.held)
             .map(convert::parse_stored_entry_id);
-        let own_committed = self.rollback_detector.committed();
+        let own_committed = self.rollback_detector.last_committed();
         if self.rollback_detector.conflicts_with_committed(own_committed, caller_committed.into_iter()).await {
             return Err(InboundError::LogConflict { from });
         }
@@ -133,7 +133,8 @@ impl Consensus {
             (metrics.vote, metrics.local_committed.as_ref().map(entry_id))
         };
         // While rows are verified, openraft does not know yet what this node had committed.
-        let committed = std::cmp::max_by_key(committed, self.rollback_detector.committed(), |id| id.map(|id| id.index));
+        let committed =
+            std::cmp::max_by_key(committed, self.rollback_detector.last_committed(), |id| id.map(|id| id.index));
         // A deposed leader's entries may have been overwritten legitimately. openraft refuses that leader itself.
         if *vote < own_vote || !self.rollback_detector.conflicts_with_committed(committed, entry_ids).await {
             return Ok(());
@@ -288,7 +289,7 @@ impl Consensus {
     /// See [`InboundError`].
     pub async fn check_snapshot_header(&self, from: u64, header: &wire::SnapshotHeader) -> Result<(), InboundError> {
         self.rollback_detector.check_not_suspended()?;
-        let vote = convert::vote(header.vote, "vote")?;
+        let vote = convert::parse_vote(header.vote, "vote")?;
         check_vote_is_senders(from, &vote)?;
         self.suspend_if_leader_conflicts(from, &vote, header.last.map(convert::parse_stored_entry_id).into_iter())
             .await?;
@@ -309,7 +310,7 @@ impl Consensus {
         vote: Option<wire::VoteState>,
         snapshot: Arc<VerifiedSnapshot>,
     ) -> Result<wire::InstallSnapshotResponse, InboundError> {
-        let vote = convert::vote(vote, "vote")?;
+        let vote = convert::parse_vote(vote, "vote")?;
         check_vote_is_senders(from, &vote)?;
         let meta = snapshot_meta(snapshot.meta()).map_err(InboundError::Snapshot)?;
         let result = self.raft.install_full_snapshot(vote, Snapshot { meta, snapshot }).await;

@@ -196,7 +196,7 @@ pub async fn announce_stop(consensus: &Consensus, identity: LocalIdentity, chann
     let rollback_detector = consensus.rollback_detector();
     let address = |id| Some((id, status.member(id)?.member.peer_address.clone()));
     let members: Vec<(u64, String)> = hello_targets(&status).into_iter().filter_map(address).collect();
-    let newest_level = consensus.levels().newest();
+    let newest_level = consensus.levels().newest_level();
     let announcement = HelloAnnouncer {
         members: &members,
         identity,

@@ -177,7 +177,7 @@ async fn probe_peer(
         .prepare_hello_with_digest(consensus.digest_comparer(), peer, hears_leader())
         .await;
     let sent_at = Instant::now();
-    let newest = consensus.levels().newest();
+    let newest = consensus.levels().newest_level();
     let payload =
         || HelloPayload::from_exchange(&exchange, convert::wire_link_reports(links.reports_for_peer(peer, sent_at)));
     let deadline = tokio::time::Instant::now() + CALL_TIME_MAX;

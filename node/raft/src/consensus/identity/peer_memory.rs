@@ -443,7 +443,7 @@ impl PeerMemory {
     }
 
     /// Returns the id of a recently refused start of `node`, and the objection to that start.
-    pub fn objection(&self, node: u64, now: Instant) -> Option<(u32, Objection)> {
+    pub fn recent_objection(&self, node: u64, now: Instant) -> Option<(u32, Objection)> {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         let refused = peers.get(&node)?.refused.as_ref()?;
         let is_fresh = now.saturating_duration_since(refused.last) <= REFUSED_TTL;
@@ -451,7 +451,7 @@ impl PeerMemory {
     }
 
     /// Returns the running servers that this node refuses.
-    pub fn refused(&self, now: Instant) -> Vec<RefusedServer> {
+    pub fn refused_servers(&self, now: Instant) -> Vec<RefusedServer> {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         let running = peers.iter().filter_map(|(node, peer_state)| {
             let refused = peer_state.refused.as_ref()?;
@@ -530,7 +530,7 @@ impl PeerMemory {
     /// Writes the file. The blocking task owns the lock, so a hanging disk blocks only one thread, however many callers give up.
     async fn write_peers_file(&self, mut open: OwnedMutexGuard<OpenPeersFile>) {
         let memory = self.clone();
-        let record = self.record();
+        let record = self.to_record();
         if !open.is_failing && open.file.content() == Some(&record) {
             return self.set_save_state(&record, SaveState::Done);
         }
@@ -557,7 +557,7 @@ impl PeerMemory {
         }
     }
 
-    fn record(&self) -> PeersRecord {
+    fn to_record(&self) -> PeersRecord {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         PeersRecord {
             cluster: self.identity.cluster.to_string(),

@@ -10,7 +10,7 @@ const LOCAL_IDENTITY: LocalIdentity =
 struct Random(u64);
 
 impl Random {
-    fn below(&mut self, end: u64) -> u64 {
+    fn next_below(&mut self, end: u64) -> u64 {
         self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (self.0 >> 33) % end
     }
@@ -95,18 +95,18 @@ fn restarts_and_reordered_messages_never_cause_a_refusal() {
         let (memory, mut random, begin) = (PeerMemory::new(LOCAL_IDENTITY), Random(seed), Instant::now());
         let (mut disk, mut now, mut on_the_way) = (disk(), 0, Vec::new());
         for _ in 0..300 {
-            now += random.below(2_000);
+            now += random.next_below(2_000);
             let asked = memory.peer_history(2);
-            match random.below(10) {
+            match random.next_below(10) {
                 0 => {
                     // The process restarts, and its messages in flight are lost.
                     on_the_way.clear();
-                    disk.start(random.below(u64::from(u32::MAX)) as u32);
+                    disk.start(random.next_below(u64::from(u32::MAX)) as u32);
                 }
-                1 => disk.vote(random.below(3) + 1),
-                _ => disk.write(random.below(50)),
+                1 => disk.vote(random.next_below(3) + 1),
+                _ => disk.write(random.next_below(50)),
             }
-            on_the_way.push((now + random.below(60_000), disk.progress()));
+            on_the_way.push((now + random.next_below(60_000), disk.progress()));
             on_the_way.sort_by_key(|(arrives, _)| *arrives);
             while on_the_way.first().is_some_and(|(arrives, _)| *arrives <= now) {
                 let (_, report) = on_the_way.remove(0);
@@ -125,14 +125,14 @@ fn rolled_back_peer_stays_refused_after_it_restarts() {
         let mut disk = disk();
         deliver_report(&memory, &disk.progress(), None, now).unwrap();
         let mut copy = disk.clone();
-        let change = random.below(3);
+        let change = random.next_below(3);
         match change {
             0 => disk.start(12),
             1 => disk.vote(3),
-            _ => disk.write(random.below(50) + 3),
+            _ => disk.write(random.next_below(50) + 3),
         }
         deliver_report(&memory, &disk.progress(), None, now).unwrap();
-        for start in 0..random.below(6) as u32 + 1 {
+        for start in 0..random.next_below(6) as u32 + 1 {
             copy.start(100 + start);
             let refused = deliver_report(&memory, &copy.progress(), None, now);
             let expected = match change {
@@ -246,11 +246,11 @@ fn connected_peer_stays_accepted_and_its_running_clone_is_reported() {
             let refused = deliver_report(&memory, &clone.progress(), Some(&second), now);
             assert_eq!(refused, Err(Objection::Twice { address: "b:7402 (calls from 10.0.0.2)".to_owned() }));
         }
-        let refused = memory.refused(after_millis(begin, 3_000));
+        let refused = memory.refused_servers(after_millis(begin, 3_000));
         assert_eq!(refused.len(), 1);
         assert_eq!((refused[0].node, refused[0].address.as_str()), (2, "b:7402 (calls from 10.0.0.9)"));
-        assert_eq!(memory.objection(2, after_millis(begin, 3_000)).map(|(start, _)| start), Some(id));
-        assert_eq!(memory.refused(after_millis(begin, 9_000)), [], "nobody runs any more");
+        assert_eq!(memory.recent_objection(2, after_millis(begin, 3_000)).map(|(start, _)| start), Some(id));
+        assert_eq!(memory.refused_servers(after_millis(begin, 9_000)), [], "nobody runs any more");
     }
     // A restart: the former process ended, and its connections with it.
     let mut next = disk.clone();
@@ -261,7 +261,7 @@ fn connected_peer_stays_accepted_and_its_running_clone_is_reported() {
         deliver_report(&memory, &disk.progress(), None, after_millis(begin, 3_020)).is_err(),
         "a late message of the former process"
     );
-    assert_eq!(memory.refused(after_millis(begin, 3_030)), [], "which is no second machine");
+    assert_eq!(memory.refused_servers(after_millis(begin, 3_030)), [], "which is no second machine");
 }
 
 #[test]
@@ -357,7 +357,7 @@ fn forged_node_ids_cannot_fill_the_memory() {
     for node in 2..1_000 {
         memory.check_and_remember(node, &disk().progress(), None, None, after_millis(begin, node)).unwrap();
     }
-    assert_eq!(memory.record().peers.len(), PEERS_MAX);
+    assert_eq!(memory.to_record().peers.len(), PEERS_MAX);
 }
 
 /// Hello and Raft use separate connections, and a Hello that searches at another address closes its connection at once.

@@ -113,19 +113,19 @@ impl LocalProgress {
         *withheld = Some(committed).max(*withheld);
     }
 
-    fn withheld(&self) -> Option<EntryId> {
+    fn withheld_commit(&self) -> Option<EntryId> {
         *self.withheld.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// The last entry that is committed here, on disk or not.
-    pub(in crate::consensus) fn committed(&self) -> Option<EntryId> {
+    pub(in crate::consensus) fn last_committed(&self) -> Option<EntryId> {
         let (_, _, committed) = self.raft.get().map_or((None, None, None), |read_progress| read_progress());
-        committed.max(self.withheld()).max(self.at_start.committed_entry)
+        committed.max(self.withheld_commit()).max(self.at_start.committed_entry)
     }
 
     pub(in crate::consensus) fn current_progress(&self) -> DiskProgress {
         let (synced, vote, committed) = self.raft.get().map_or((None, None, None), |read_progress| read_progress());
-        let committed = committed.max(self.withheld());
+        let committed = committed.max(self.withheld_commit());
         let mut committed_entry = self.committed_entry.lock().unwrap_or_else(PoisonError::into_inner);
         // A leader commits what a majority has on disk, and that majority may not include itself. A node that has an
         // entry on disk also has every committed entry of an earlier leader or index.

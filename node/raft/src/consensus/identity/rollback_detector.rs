@@ -241,7 +241,7 @@ impl RollbackDetector {
 
     /// Returns the running servers that claim a node id of this cluster and that this node refuses.
     pub fn refused_servers(&self) -> Vec<RefusedServer> {
-        self.peers.refused(Instant::now())
+        self.peers.refused_servers(Instant::now())
     }
 
     /// # Errors
@@ -313,7 +313,7 @@ impl RollbackDetector {
         RequestBaseline {
             node,
             peer_history: self.peers.peer_history(node),
-            acknowledged: self.acknowledged(node, vote),
+            acknowledged: self.last_acknowledged(node, vote),
         }
     }
 
@@ -335,7 +335,7 @@ impl RollbackDetector {
         let position_report = self.hello_progress_report(hears_leader);
         let own_committed =
             position_report.as_ref().and_then(|position_report| position_report.held).map(parse_stored_entry_id);
-        let objection = self.peers.objection(node, Instant::now()).filter(|_| {
+        let objection = self.peers.recent_objection(node, Instant::now()).filter(|_| {
             let is_diverged = self.forked_peers.lock().unwrap_or_else(PoisonError::into_inner).contains(&node);
             self.check_not_suspended().is_ok() && (hears_leader || !is_diverged)
         });
@@ -506,7 +506,7 @@ impl RollbackDetector {
         committed_pair: Option<(EntryId, EntryId)>,
     ) -> bool {
         let is_diverged = committed_pair.is_some_and(|(ours, theirs)| ours != theirs)
-            || self.conflicts_with_committed(self.committed(), report.progress.committed_entry.into_iter()).await;
+            || self.conflicts_with_committed(self.last_committed(), report.progress.committed_entry.into_iter()).await;
         let mut forked_peers = self.forked_peers.lock().unwrap_or_else(PoisonError::into_inner);
         match (is_diverged, committed_pair) {
             (true, _) => drop(forked_peers.insert(node)),
@@ -552,8 +552,8 @@ impl RollbackDetector {
     }
 
     /// The last entry that is committed here.
-    pub(in crate::consensus) fn committed(&self) -> Option<EntryId> {
-        self.progress.committed()
+    pub(in crate::consensus) fn last_committed(&self) -> Option<EntryId> {
+        self.progress.last_committed()
     }
 
     /// Whether one of these entries contradicts what is committed here up to `committed`.
@@ -575,7 +575,7 @@ impl RollbackDetector {
         }
     }
 
-    fn acknowledged(&self, node: u64, vote: Option<StoredVote>) -> Option<EntryId> {
+    fn last_acknowledged(&self, node: u64, vote: Option<StoredVote>) -> Option<EntryId> {
         let acknowledged = self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
         acknowledged.get(&node).filter(|(under, _)| Some(*under) == vote).map(|(_, last)| *last)
     }
@@ -600,7 +600,7 @@ impl RollbackDetector {
         previous: Option<EntryId>,
     ) -> Result<(), AcknowledgedEntryLost> {
         let index = previous.map_or(0, |previous| previous.index);
-        let Some(last) = self.acknowledged(baseline.node, Some(vote)).filter(|last| index <= last.index) else {
+        let Some(last) = self.last_acknowledged(baseline.node, Some(vote)).filter(|last| index <= last.index) else {
             return Ok(());
         };
         // Only an acknowledgement from before the request proves a rollback. A later one may have overtaken this response.

@@ -73,7 +73,7 @@ fn open_connection() -> CallerConnection {
 type TestNode<'a> = (&'a RollbackDetector, u64, bool);
 
 /// Exchanges one Hello from `caller` to `callee`, in wire messages.
-async fn hello(caller: TestNode<'_>, callee: TestNode<'_>) {
+async fn exchange_hello(caller: TestNode<'_>, callee: TestNode<'_>) {
     hello_over(&connection(), caller, callee).await;
 }
 
@@ -135,7 +135,7 @@ async fn rolled_back_node_is_suspended_and_stays_so_after_a_restart() {
     let now = DiskProgress { last: Some(id(2, 2, 14)), committed_entry: Some(id(2, 2, 12)), vote: None };
     let centro = start(directory.path(), 1, 1, &log, now);
     let jardins = start(directory.path(), 2, 2, &log, now);
-    hello((&jardins, 2, NO_LEADER), (&centro, 1, HEARS_LEADER)).await;
+    exchange_hello((&jardins, 2, NO_LEADER), (&centro, 1, HEARS_LEADER)).await;
     assert_eq!((jardins.suspension(), centro.refused_servers()), (None, Vec::new()));
 
     std::fs::remove_file(directory.path().join("node-2/starts")).unwrap();
@@ -151,12 +151,12 @@ async fn rolled_back_node_is_suspended_and_stays_so_after_a_restart() {
         None
     );
     assert_eq!(copy.check_not_suspended(), Ok(()), "told to the start before this one");
-    hello((&copy, 2, NO_LEADER), (&centro, 1, HEARS_LEADER)).await;
+    exchange_hello((&copy, 2, NO_LEADER), (&centro, 1, HEARS_LEADER)).await;
     assert_eq!(copy.check_not_suspended(), Err(NodeSuspended));
 
     // The first response shows what the copy lacks, and the second Hello carries the objection.
-    hello((&centro, 1, HEARS_LEADER), (&copy, 2, NO_LEADER)).await;
-    hello((&centro, 1, HEARS_LEADER), (&copy, 2, NO_LEADER)).await;
+    exchange_hello((&centro, 1, HEARS_LEADER), (&copy, 2, NO_LEADER)).await;
+    exchange_hello((&centro, 1, HEARS_LEADER), (&copy, 2, NO_LEADER)).await;
     let restarted = start(directory.path(), 2, 4, &log, before);
     let lacks = LostData::Entries { had: 12, has: 9 };
     assert_eq!(restarted.suspension(), Some(Suspension::RolledBack(RollbackEvidence { lacks, told_by: 1 })));
@@ -183,10 +183,10 @@ async fn outvoted_node_is_suspended_and_does_not_block_the_majority() {
     std::fs::remove_file(directory.path().join("node-2/starts")).unwrap();
     let old = start(directory.path(), 2, 3, &theirs, their_progress);
     // For a moment the other side has no leader.
-    hello((&centro, 1, NO_LEADER), (&old, 2, NO_LEADER)).await;
-    hello((&old, 2, NO_LEADER), (&centro, 1, NO_LEADER)).await;
+    exchange_hello((&centro, 1, NO_LEADER), (&old, 2, NO_LEADER)).await;
+    exchange_hello((&old, 2, NO_LEADER), (&centro, 1, NO_LEADER)).await;
     assert_eq!((centro.suspension(), old.suspension()), (None, None));
-    hello((&centro, 1, NO_LEADER), (&old, 2, HEARS_LEADER)).await;
+    exchange_hello((&centro, 1, NO_LEADER), (&old, 2, HEARS_LEADER)).await;
     assert_eq!((centro.suspension(), old.suspension()), (Some(Suspension::Outvoted), None));
 
     // After its restart, the other nodes may mistake `centro` for a rolled-back node.
@@ -292,9 +292,9 @@ async fn leader_keeps_a_clone_heard_first_without_marking_the_original_rolled_ba
 async fn original_is_not_marked_rolled_back_because_a_clone_was_heard_first() {
     let directory = tempfile::tempdir().unwrap();
     let ([centro, jardins, cofre], clone) = three_nodes_and_a_clone(directory.path()).await;
-    hello((&clone, 2, NO_LEADER), (&cofre, 3, NO_LEADER)).await;
-    hello((&jardins, 2, NO_LEADER), (&cofre, 3, NO_LEADER)).await;
-    hello((&cofre, 3, NO_LEADER), (&jardins, 2, NO_LEADER)).await;
+    exchange_hello((&clone, 2, NO_LEADER), (&cofre, 3, NO_LEADER)).await;
+    exchange_hello((&jardins, 2, NO_LEADER), (&cofre, 3, NO_LEADER)).await;
+    exchange_hello((&cofre, 3, NO_LEADER), (&jardins, 2, NO_LEADER)).await;
     let lacks = RollbackEvidence { lacks: LostData::Start, told_by: 3 };
     assert_eq!(
         jardins.suspension(),
@@ -326,7 +326,7 @@ async fn node_refused_as_a_clone_still_detects_that_the_majority_lost_its_entrie
         .record_peer_verdict(PeerVerdict { peer: 3, objection: twice, vote: None, hears_leader: true }, Instant::now())
         .unwrap();
     assert_eq!(centro.check_not_suspended(), Err(NodeSuspended));
-    hello((&centro, 1, NO_LEADER), (&jardins, 2, HEARS_LEADER)).await;
+    exchange_hello((&centro, 1, NO_LEADER), (&jardins, 2, HEARS_LEADER)).await;
     assert_eq!(centro.suspension(), Some(Suspension::Outvoted));
 }
 
@@ -342,7 +342,7 @@ async fn returning_node_accepts_a_rolled_back_peer_that_has_caught_up() {
     std::fs::remove_file(directory.path().join("node-2/starts")).unwrap();
     let copy = start(directory.path(), 2, 3, &log, our_progress);
     assert!(centro.check_request_report(2, copy.position_report()).is_err());
-    hello((&centro, 1, NO_LEADER), (&copy, 2, HEARS_LEADER)).await;
+    exchange_hello((&centro, 1, NO_LEADER), (&copy, 2, HEARS_LEADER)).await;
     assert_eq!((centro.suspension(), copy.suspension()), (None, None));
     assert_eq!(centro.check_request_report(2, copy.position_report()), Ok(()));
 }
@@ -358,15 +358,15 @@ async fn peer_killed_after_confirming_a_start_still_detects_a_later_rollback() {
     let cofre = start(directory.path(), 3, 3, &log, progress);
     let first = start(directory.path(), 2, 1, &log, progress);
     // Only `cofre` has sent a Hello, so it has no incoming connection whose closing would show that this start ended.
-    hello((&cofre, 3, HEARS_LEADER), (&first, 2, HEARS_LEADER)).await;
+    exchange_hello((&cofre, 3, HEARS_LEADER), (&first, 2, HEARS_LEADER)).await;
     let starts = directory.path().join("node-2/starts");
     let copy = std::fs::read(&starts).unwrap();
 
     let second = start(directory.path(), 2, 2, &log, progress);
-    hello((&second, 2, NO_LEADER), (&cofre, 3, HEARS_LEADER)).await;
+    exchange_hello((&second, 2, NO_LEADER), (&cofre, 3, HEARS_LEADER)).await;
     assert!(!cofre.confirm_start_saved(2, start_id(&second)).await, "it takes the restart for another machine");
     tokio::time::advance(Duration::from_millis(3_100)).await;
-    hello((&second, 2, NO_LEADER), (&cofre, 3, HEARS_LEADER)).await;
+    exchange_hello((&second, 2, NO_LEADER), (&cofre, 3, HEARS_LEADER)).await;
     assert!(cofre.confirm_start_saved(2, start_id(&second)).await);
 
     let cofre = start(directory.path(), 3, 4, &log, progress);
@@ -382,7 +382,7 @@ async fn reopening_the_log_does_not_count_as_a_new_start() {
     let progress = DiskProgress { last: Some(id(2, 2, 14)), committed_entry: Some(id(2, 2, 12)), vote: None };
     let centro = start(directory.path(), 1, 1, &log, progress);
     let jardins = start(directory.path(), 2, 2, &log, progress);
-    hello((&jardins, 2, NO_LEADER), (&centro, 1, HEARS_LEADER)).await;
+    exchange_hello((&jardins, 2, NO_LEADER), (&centro, 1, HEARS_LEADER)).await;
     let again = RollbackDetector::resume(jardins.start_state(), &log, None);
     let start = |of: &RollbackDetector| of.position_report().map(|told| (told.starts, told.start_ids));
     assert_eq!(start(&again), start(&jardins));

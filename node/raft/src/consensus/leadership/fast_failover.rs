@@ -175,7 +175,8 @@ impl FastFailover {
         let consensus = &self.consensus;
         let leader = vote.leader_id.node_id;
         let last_election_at = *self.last_election_at.lock().unwrap_or_else(PoisonError::into_inner);
-        if last_election_at.is_some_and(|at| at.elapsed() < ELECTION_INTERVAL_MIN) || !consensus.candidate().may_lead {
+        if last_election_at.is_some_and(|at| at.elapsed() < ELECTION_INTERVAL_MIN) || !consensus.as_candidate().may_lead
+        {
             return;
         }
         let voters = consensus.voter_ids();
@@ -315,14 +316,15 @@ impl FastFailover {
     /// Responds to another voter that asks whether this node has also lost the leader.
     pub async fn confirm_leader_gone(&self, leader: Option<wire::VoteState>) -> wire::ConfirmLeaderGoneResponse {
         let not_gone = wire::ConfirmLeaderGoneResponse::default();
-        let (Ok(vote), Ok(_permit)) = (convert::vote(leader, "leader"), self.confirm_permits.try_acquire()) else {
+        let (Ok(vote), Ok(_permit)) = (convert::parse_vote(leader, "leader"), self.confirm_permits.try_acquire())
+        else {
             return not_gone;
         };
         let is_active = self.consensus.rollback_detector().check_not_suspended().is_ok();
         if !is_active || !self.still_follows(&vote) || !self.has_lost_leader(&vote).await {
             return not_gone;
         }
-        let own_candidacy = self.consensus.candidate();
+        let own_candidacy = self.consensus.as_candidate();
         wire::ConfirmLeaderGoneResponse {
             gone: true,
             last: own_candidacy.last_log_id.as_ref().map(convert::wire_log_id),
@@ -368,7 +370,7 @@ impl FastFailover {
         // An `Err` makes `try_join` stop early, so the other voters are not awaited if this node still hears the leader.
         let own_check = async { self.has_lost_leader(vote).await.then_some(()).ok_or(()) };
         let ((), responses) = try_join(own_check, join_all(others.iter().copied().map(witness)).map(Ok)).await.ok()?;
-        Some(responses.into_iter().flatten().chain([consensus.candidate()]).collect())
+        Some(responses.into_iter().flatten().chain([consensus.as_candidate()]).collect())
     }
 }
 
@@ -378,7 +380,7 @@ impl Consensus {
     }
 
     /// Describes this node as a candidate for the next leader.
-    fn candidate(&self) -> ElectionCandidate {
+    fn as_candidate(&self) -> ElectionCandidate {
         let node = self.node();
         let last_log_id = self.raft.data_metrics().borrow_watched().last_log;
         let holds_root_key = self.member(node).is_some_and(|member| member.keyed);
@@ -397,7 +399,7 @@ impl Consensus {
         from: u64,
         candidate_last_log_id: Option<LogId>,
     ) -> bool {
-        let own_candidacy = self.candidate();
+        let own_candidacy = self.as_candidate();
         let priority_window = self.timers().leader_silence_max() + self.timers().heartbeat();
         let is_better = own_candidacy.holds_root_key
             && own_candidacy.may_lead
@@ -419,7 +421,7 @@ mod tests {
         ElectionCandidate { node, last_log_id, holds_root_key: true, may_lead: true }
     }
 
-    fn order(
+    fn election_order(
         voters_without_leader: &[ElectionCandidate],
         voters: usize,
         leader_preference: &LeaderPreference,
@@ -434,29 +436,37 @@ mod tests {
     #[test]
     fn no_election_starts_before_a_majority_has_lost_the_leader() {
         let none = LeaderPreference::default();
-        assert_eq!(order(&[ask_voter(2, 9)], 3, &none), [0; 0]);
-        assert_eq!(order(&[ask_voter(2, 9)], 2, &none), [0; 0], "one of two is no majority");
-        assert_eq!(order(&[ask_voter(2, 9), ask_voter(3, 9)], 3, &none), [2, 3]);
-        assert_eq!(order(&[ask_voter(2, 9), ask_voter(3, 9)], 5, &none), [0; 0]);
-        assert_eq!(order(&[ask_voter(2, 9), ask_voter(3, 9), ask_voter(4, 9)], 5, &none), [2, 3, 4]);
+        assert_eq!(election_order(&[ask_voter(2, 9)], 3, &none), [0; 0]);
+        assert_eq!(election_order(&[ask_voter(2, 9)], 2, &none), [0; 0], "one of two is no majority");
+        assert_eq!(election_order(&[ask_voter(2, 9), ask_voter(3, 9)], 3, &none), [2, 3]);
+        assert_eq!(election_order(&[ask_voter(2, 9), ask_voter(3, 9)], 5, &none), [0; 0]);
+        assert_eq!(election_order(&[ask_voter(2, 9), ask_voter(3, 9), ask_voter(4, 9)], 5, &none), [2, 3, 4]);
     }
 
     #[test]
     fn candidates_that_can_win_are_ranked_by_leader_preference() {
         let none = LeaderPreference::default();
         let keyless = ElectionCandidate { holds_root_key: false, ..ask_voter(2, 9) };
-        assert_eq!(order(&[keyless.clone(), ask_voter(3, 9)], 3, &none), [3, 2]);
-        assert_eq!(order(&[keyless.clone(), ask_voter(3, 8)], 3, &none), [2], "nobody votes for a node that has less");
+        assert_eq!(election_order(&[keyless.clone(), ask_voter(3, 9)], 3, &none), [3, 2]);
         assert_eq!(
-            order(&[ask_voter(2, 7), ask_voter(3, 9), ask_voter(4, 8)], 5, &none),
+            election_order(&[keyless.clone(), ask_voter(3, 8)], 3, &none),
+            [2],
+            "nobody votes for a node that has less"
+        );
+        assert_eq!(
+            election_order(&[ask_voter(2, 7), ask_voter(3, 9), ask_voter(4, 8)], 5, &none),
             [3],
             "of five, three must vote"
         );
         let paused = ElectionCandidate { may_lead: false, ..ask_voter(2, 9) };
-        assert_eq!(order(&[paused, ask_voter(3, 9)], 3, &none), [3]);
+        assert_eq!(election_order(&[paused, ask_voter(3, 9)], 3, &none), [3]);
         let leader_preference = LeaderPreference { preferred: Some(3), drained: BTreeSet::new() };
-        assert_eq!(order(&[ask_voter(2, 9), ask_voter(3, 9)], 3, &leader_preference), [3, 2]);
+        assert_eq!(election_order(&[ask_voter(2, 9), ask_voter(3, 9)], 3, &leader_preference), [3, 2]);
         let leader_preference = LeaderPreference { preferred: None, drained: BTreeSet::from([3]) };
-        assert_eq!(order(&[keyless, ask_voter(3, 9)], 3, &leader_preference), [2, 3], "drained: after all others");
+        assert_eq!(
+            election_order(&[keyless, ask_voter(3, 9)], 3, &leader_preference),
+            [2, 3],
+            "drained: after all others"
+        );
     }
 }

@@ -297,7 +297,11 @@ mod tests {
         }
     }
 
-    fn to(status: &RaftStatus, verdict: &ClockVerdict, eligible: &[u64]) -> Option<(u64, LeaderChangeCause)> {
+    fn successor_among(
+        status: &RaftStatus,
+        verdict: &ClockVerdict,
+        eligible: &[u64],
+    ) -> Option<(u64, LeaderChangeCause)> {
         choose_successor(
             status,
             verdict,
@@ -310,14 +314,14 @@ mod tests {
     #[test]
     fn leader_without_root_key_hands_over_only_to_a_node_with_it() {
         let keyless = status([false, false, true]);
-        assert_eq!(to(&keyless, &ClockVerdict::Agrees, &[2, 3]), Some((3, LeaderChangeCause::Preferred)));
-        assert_eq!(to(&keyless, &ClockVerdict::Agrees, &[2]), None);
+        assert_eq!(successor_among(&keyless, &ClockVerdict::Agrees, &[2, 3]), Some((3, LeaderChangeCause::Preferred)));
+        assert_eq!(successor_among(&keyless, &ClockVerdict::Agrees, &[2]), None);
         let keyed = status([true, true, true]);
-        assert_eq!(to(&keyed, &ClockVerdict::Agrees, &[2, 3]), None);
+        assert_eq!(successor_among(&keyed, &ClockVerdict::Agrees, &[2, 3]), None);
         let off = ClockVerdict::Off { offset_ms: 9, correct_nodes: vec![3] };
-        assert_eq!(to(&keyed, &off, &[2, 3]), Some((3, LeaderChangeCause::Clock)));
-        assert_eq!(to(&keyed, &off, &[2]), None);
-        assert_eq!(to(&keyed, &ClockVerdict::Disputed { offset_ms: -9 }, &[2, 3]), None);
+        assert_eq!(successor_among(&keyed, &off, &[2, 3]), Some((3, LeaderChangeCause::Clock)));
+        assert_eq!(successor_among(&keyed, &off, &[2]), None);
+        assert_eq!(successor_among(&keyed, &ClockVerdict::Disputed { offset_ms: -9 }, &[2, 3]), None);
     }
 
     fn leader_preference(preferred: Option<u64>, drained: &[u64]) -> LeaderPreference {

@@ -141,7 +141,7 @@ impl TestCluster {
         }
         cluster.nodes[&1].consensus.initialize(cluster.members()).await.unwrap();
         // A first write waits until the cluster has a leader.
-        cluster.write(1, u32::MAX).await;
+        cluster.write_number(1, u32::MAX).await;
         (cluster, proxies)
     }
 
@@ -251,7 +251,7 @@ impl TestCluster {
         &self.persistent_nodes[&node].tls
     }
 
-    pub(super) fn data(&self, node: u64) -> &DataDir {
+    pub(super) fn data_dir(&self, node: u64) -> &DataDir {
         &self.persistent_nodes[&node].data
     }
 
@@ -260,19 +260,19 @@ impl TestCluster {
     }
 
     /// Adds `number` through node `at`, and returns the log index.
-    pub(super) async fn write(&self, at: u64, number: u32) -> u64 {
+    pub(super) async fn write_number(&self, at: u64, number: u32) -> u64 {
         self.nodes[&at].forwarder.propose(add_number(number), deadline()).await.unwrap().index
     }
 
     /// Whether a linearizable read on node `at` finds `number`.
-    pub(super) async fn read(&self, at: u64, number: u32) -> bool {
+    pub(super) async fn finds_number(&self, at: u64, number: u32) -> bool {
         let node = &self.nodes[&at];
         node.forwarder.wait_until_linearizable(deadline()).await.unwrap();
         node.store.get(&number_key(number)).unwrap().is_some()
     }
 
     /// Waits until a running node reports that it leads, and returns its id.
-    pub(super) async fn leader(&self) -> u64 {
+    pub(super) async fn wait_for_leader(&self) -> u64 {
         let end = deadline();
         loop {
             // Check only once, because the node may lose leadership before a second check.
@@ -293,7 +293,7 @@ impl TestCluster {
     pub(super) async fn make_leader(&self, node: u64) {
         let end = deadline();
         loop {
-            let leader = self.leader().await;
+            let leader = self.wait_for_leader().await;
             if leader == node {
                 return;
             }
@@ -308,7 +308,7 @@ impl TestCluster {
 
     /// Disables elections and makes `node` the leader known to all, so that it leads until the test transfers leadership.
     pub(super) async fn make_leader_without_elections(&self, node: u64) {
-        self.leader().await;
+        self.wait_for_leader().await;
         self.nodes.values().for_each(|node| node.consensus.set_elections_enabled(false));
         self.settle_on_leader(node).await;
     }

@@ -24,7 +24,7 @@ async fn a_leader_whose_process_ended_is_replaced_before_its_lease_is_over() {
         eventually("equal logs", || last(2) == last(1) && last(3) == last(1)).await;
         let died = Instant::now();
         cluster.stop(1).await;
-        let (next, took) = (cluster.leader().await, died.elapsed());
+        let (next, took) = (cluster.wait_for_leader().await, died.elapsed());
         cluster.stop_all().await;
         if next == 2 && took < Timers::Wan.election_min() {
             return;
@@ -103,7 +103,7 @@ async fn a_follower_applies_its_own_write_without_another_message_of_the_leader(
     cluster.stop(3).await;
     for number in 1..=5 {
         let pace = &cluster.nodes[&1].consensus.pacer;
-        let index = cluster.write(2, number).await;
+        let index = cluster.write_number(2, number).await;
         pace.pause_appends(cluster.term(), deadline());
         cluster.nodes[&2].consensus.wait_until_applied(index, deadline()).await.unwrap();
         pace.pause_appends(0, Instant::now());
@@ -161,7 +161,7 @@ async fn failed_handover_ends_with_a_leader_even_when_elections_are_paused() {
         link.restore();
         cluster.nodes.values().for_each(|node| node.consensus.set_elections_enabled(true));
     }
-    cluster.write(3, 1).await;
+    cluster.write_number(3, 1).await;
     link.restore();
     cluster.assert_replicas_equal().await;
     cluster.stop_all().await;

@@ -50,7 +50,7 @@ async fn demoted_or_swapped_voter_stays_a_member() {
         .await;
     assert!(consensus.status().member(first).is_some(), "it stays");
     assert_eq!(consensus.demote_voter(first, deadline()).await, Ok(()), "it has none");
-    cluster.write(first, 1).await;
+    cluster.write_number(first, 1).await;
     cluster.assert_replicas_equal().await;
 
     eventually("the learner to have caught up", || consensus.status().entries_behind(first) == Some(0)).await;
@@ -62,7 +62,7 @@ async fn demoted_or_swapped_voter_stays_a_member() {
     })
     .await;
     assert!(consensus.status().member(second).is_some(), "it stays");
-    cluster.write(second, 2).await;
+    cluster.write_number(second, 2).await;
     cluster.assert_replicas_equal().await;
 
     consensus.demote_voter(first, deadline()).await.unwrap();
@@ -82,7 +82,7 @@ async fn leader_that_is_not_a_voter_can_transfer_leadership() {
     let consensus = cluster.nodes[&1].consensus.clone();
     eventually("a membership that stands", || !consensus.status().is_membership_changing).await;
     consensus.raft.change_membership(ChangeMembers::RemoveVoters(BTreeSet::from([1])), true).await.unwrap();
-    cluster.write(1, 1).await;
+    cluster.write_number(1, 1).await;
     assert_eq!((voters(&consensus), consensus.is_leader()), (vec![2, 3], true));
     let end = deadline();
     while consensus.is_leader() {
@@ -92,8 +92,8 @@ async fn leader_that_is_not_a_voter_can_transfer_leadership() {
         sleep(Duration::from_millis(10)).await;
     }
     cluster.nodes.values().for_each(|node| node.consensus.set_elections_enabled(true));
-    cluster.write(2, 2).await;
-    assert_ne!(cluster.leader().await, 1);
+    cluster.write_number(2, 2).await;
+    assert_ne!(cluster.wait_for_leader().await, 1);
     cluster.stop_all().await;
 }
 
@@ -111,7 +111,7 @@ fn is_joint_committed(consensus: &Consensus) -> bool {
 async fn begin_joint_change(cluster: &TestCluster, change: &ChangeMembers<u64, Member>) -> u64 {
     let end = deadline();
     loop {
-        let leader = cluster.leader().await;
+        let leader = cluster.wait_for_leader().await;
         if leader >= DEMOTED_NODE {
             cluster.make_leader(1).await;
             continue;
@@ -149,7 +149,7 @@ async fn begin_joint_change(cluster: &TestCluster, change: &ChangeMembers<u64, M
 async fn finish_joint_change(cluster: &TestCluster, wanted: &[u64]) {
     let end = deadline();
     loop {
-        let leader = cluster.leader().await;
+        let leader = cluster.wait_for_leader().await;
         let consensus = &cluster.nodes[&leader].consensus;
         if !consensus.status().is_membership_changing && voters(consensus) == wanted {
             return;
@@ -176,17 +176,17 @@ async fn joint_membership_abandoned_by_a_failed_leader_is_finished_by_the_next()
     let refused = consensus.demote_voter(1, deadline()).await;
     assert!(refused.is_err(), "one change at a time");
     finish_joint_change(&cluster, &[1, 2, 3]).await;
-    let leader = cluster.leader().await;
+    let leader = cluster.wait_for_leader().await;
     assert!(!going.contains(&leader));
     assert!(cluster.nodes[&leader].consensus.status().member(DEMOTED_NODE).is_some(), "it stays, without a vote");
-    cluster.write(DEMOTED_NODE, 1).await;
+    cluster.write_number(DEMOTED_NODE, 1).await;
     cluster.restart(fallen).await;
     cluster.assert_replicas_equal().await;
 
     // A leader that gave up waiting for its own change finishes it as well.
     begin_joint_change(&cluster, &ChangeMembers::AddVoterIds(going.clone())).await;
     finish_joint_change(&cluster, &[1, 2, 3, 4, 5]).await;
-    cluster.write(fallen, 2).await;
+    cluster.write_number(fallen, 2).await;
     cluster.assert_replicas_equal().await;
 
     // An unfinished change also survives a stop of all nodes, and is finished after the restart.
@@ -198,7 +198,7 @@ async fn joint_membership_abandoned_by_a_failed_leader_is_finished_by_the_next()
         cluster.restart(node).await;
     }
     finish_joint_change(&cluster, &[1, 2, 3]).await;
-    cluster.write(1, 3).await;
+    cluster.write_number(1, 3).await;
     cluster.assert_replicas_equal().await;
     cluster.stop_all().await;
 }
@@ -211,7 +211,7 @@ async fn nine_voters_shrink_to_three_and_grow_back() {
     let changes = (4..=9).map(|node| (node, false)).chain((4..=9).map(|node| (node, true)));
     for (nth, (node, votes)) in (0..).zip(changes) {
         loop {
-            let leader = cluster.leader().await;
+            let leader = cluster.wait_for_leader().await;
             let consensus = &cluster.nodes[&leader].consensus;
             let status = consensus.status();
             let until = Instant::now() + Duration::from_secs(5);
@@ -226,7 +226,7 @@ async fn nine_voters_shrink_to_three_and_grow_back() {
             assert!(Instant::now() < end, "not within the deadline: {status:?}");
             sleep(Duration::from_millis(10)).await;
         }
-        cluster.write(node, nth).await;
+        cluster.write_number(node, nth).await;
     }
     cluster.assert_replicas_equal().await;
     cluster.stop_all().await;

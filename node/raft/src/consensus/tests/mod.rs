@@ -71,23 +71,23 @@ async fn acknowledged_writes_survive_leader_failure_and_replicas_match_on_both_e
     for number in 0..30 {
         // Write through each node in rotation, so that two of three writes are forwarded.
         let at = u64::from(number % 3) + 1;
-        let index = cluster.write(at, number).await;
+        let index = cluster.write_number(at, number).await;
         assert!(index > 0);
-        assert!(cluster.read(u64::from((number + 1) % 3) + 1, number).await);
+        assert!(cluster.finds_number(u64::from((number + 1) % 3) + 1, number).await);
     }
     cluster.assert_replicas_equal().await;
 
-    let leader = cluster.leader().await;
+    let leader = cluster.wait_for_leader().await;
     cluster.stop(leader).await;
     let survivor = *cluster.nodes.keys().next().unwrap();
     for number in 0..60 {
         if number >= 30 {
-            cluster.write(survivor, number).await;
+            cluster.write_number(survivor, number).await;
         }
-        assert!(cluster.read(survivor, number).await, "number {number} was acknowledged");
+        assert!(cluster.finds_number(survivor, number).await, "number {number} was acknowledged");
     }
     cluster.restart(leader).await;
-    assert!(cluster.read(leader, 59).await, "the old leader catches up");
+    assert!(cluster.finds_number(leader, 59).await, "the old leader catches up");
     cluster.assert_replicas_equal().await;
 
     // Restart all nodes, so that they must recover everything from disk.
@@ -98,7 +98,7 @@ async fn acknowledged_writes_survive_leader_failure_and_replicas_match_on_both_e
         cluster.restart(node).await;
     }
     for number in 0..60 {
-        assert!(cluster.read(u64::from(number % 3) + 1, number).await);
+        assert!(cluster.finds_number(u64::from(number % 3) + 1, number).await);
     }
     cluster.assert_replicas_equal().await;
     cluster.stop_all().await;
@@ -109,7 +109,7 @@ async fn acknowledged_writes_survive_leader_failure_and_replicas_match_on_both_e
 #[tokio::test(flavor = "multi_thread")]
 async fn raft_panic_is_a_fatal_error_and_an_orderly_stop_is_not() {
     let cluster = TestCluster::start(&MIXED_ENGINES).await;
-    let leader = cluster.leader().await;
+    let leader = cluster.wait_for_leader().await;
     let follower = leader % 3 + 1;
     let [panicked, stopped] = [leader, follower].map(|node| cluster.nodes[&node].consensus.wait_for_fatal_error());
     let asked = cluster.nodes[&leader].consensus.raft.external_request(|_| panic!("on purpose")).await;
@@ -129,12 +129,12 @@ async fn raft_panic_is_a_fatal_error_and_an_orderly_stop_is_not() {
 #[tokio::test(flavor = "multi_thread")]
 async fn follower_behind_the_purged_log_gets_a_snapshot() {
     let mut cluster = TestCluster::start(&MIXED_ENGINES).await;
-    let leader = cluster.leader().await;
+    let leader = cluster.wait_for_leader().await;
     // Prefer the off-site node, so that a sled store installs a snapshot that a fjall store wrote.
     let away = if leader == 3 { 1 } else { 3 };
     cluster.stop(away).await;
     for number in 0..40 {
-        cluster.write(leader, number).await;
+        cluster.write_number(leader, number).await;
     }
     for node in cluster.nodes.values() {
         let raft = &node.consensus.raft;
@@ -149,11 +149,11 @@ async fn follower_behind_the_purged_log_gets_a_snapshot() {
         eventually("a purge", || node.consensus.status().purged_index >= index).await;
     }
     for number in 40..50 {
-        cluster.write(leader, number).await;
+        cluster.write_number(leader, number).await;
     }
     cluster.restart(away).await;
     for number in 0..50 {
-        assert!(cluster.read(away, number).await, "number {number}");
+        assert!(cluster.finds_number(away, number).await, "number {number}");
     }
     assert!(cluster.nodes[&away].snapshots.current().is_some(), "it came as a snapshot");
     cluster.assert_replicas_equal().await;
@@ -163,12 +163,12 @@ async fn follower_behind_the_purged_log_gets_a_snapshot() {
 #[tokio::test(flavor = "multi_thread")]
 async fn failed_snapshot_write_keeps_the_node_running_and_is_retried() {
     let cluster = TestCluster::start(&MIXED_ENGINES).await;
-    let leader = cluster.leader().await;
-    let (node, folder) = (&cluster.nodes[&leader], cluster.data(leader).snapshots_dir());
+    let leader = cluster.wait_for_leader().await;
+    let (node, folder) = (&cluster.nodes[&leader], cluster.data_dir(leader).snapshots_dir());
     std::fs::remove_dir(&folder).unwrap();
     node.consensus.trigger_snapshot().await.unwrap();
     for number in 0..40 {
-        cluster.write(leader, number).await;
+        cluster.write_number(leader, number).await;
     }
     assert!(node.consensus.status().is_running && node.snapshots.current().is_none());
     std::fs::create_dir(&folder).unwrap();
@@ -179,7 +179,7 @@ async fn failed_snapshot_write_keeps_the_node_running_and_is_retried() {
 #[tokio::test(flavor = "multi_thread")]
 async fn leader_reports_reads_as_possible_only_while_a_majority_responds() {
     let mut cluster = TestCluster::start(&MIXED_ENGINES).await;
-    let leader = cluster.leader().await;
+    let leader = cluster.wait_for_leader().await;
     let consensus = cluster.nodes[&leader].consensus.clone();
     eventually("assurance", || consensus.could_serve_linearizable_read()).await;
     for node in (1..=3).filter(|node| *node != leader) {
@@ -201,7 +201,7 @@ async fn leadership_is_transferred_only_to_an_eligible_voter() {
     assert_eq!(transfer_while_leading(&handle(&cluster, leader), 9).await, Err(TransferError::NotVoter { node: 9 }));
 
     cluster.make_leader(first).await;
-    cluster.write(leader, 1).await;
+    cluster.write_number(leader, 1).await;
 
     cluster.stop(second).await;
     eventually("the dead one to be noticed", || {
@@ -282,11 +282,11 @@ async fn another_voter_forwards_when_the_link_to_the_leader_is_cut() {
     let (leader, follower) = (1, 2);
     let (cluster, [proxy]) = TestCluster::start_with_proxies(&MIXED_ENGINES, [(follower, leader)]).await;
     cluster.make_leader_without_elections(leader).await;
-    cluster.write(follower, 1).await;
+    cluster.write_number(follower, 1).await;
     proxy.cut();
     for number in 2..12 {
-        cluster.write(follower, number).await;
-        assert!(cluster.read(follower, number).await);
+        cluster.write_number(follower, number).await;
+        assert!(cluster.finds_number(follower, number).await);
     }
     assert_eq!(cluster.nodes[&follower].consensus.leader(), Some(leader));
     cluster.assert_replicas_equal().await;
@@ -317,7 +317,7 @@ async fn malformed_proposal_is_refused_before_it_enters_the_log() {
     let cluster = TestCluster::start(&MIXED_ENGINES).await;
     let mut calm = false;
     for attempt in 0..10 {
-        let before = cluster.write(1, 2 * attempt).await;
+        let before = cluster.write_number(1, 2 * attempt).await;
         for bytes in [vec![], vec![1; 40], vec![0xFF; 64 * 1024 + 1]] {
             for node in cluster.nodes.values() {
                 let refused = node.forwarder.propose(bytes.clone().into(), deadline()).await;
@@ -326,7 +326,7 @@ async fn malformed_proposal_is_refused_before_it_enters_the_log() {
             }
         }
         // An election in the meantime, as on a stalled machine, appends an entry. Retry in that case.
-        calm = cluster.write(2, 2 * attempt + 1).await == before + 1;
+        calm = cluster.write_number(2, 2 * attempt + 1).await == before + 1;
         if calm {
             break;
         }
@@ -341,10 +341,10 @@ async fn proposals_beyond_the_in_flight_limit_are_refused_at_once() {
     let room = u32::try_from(IN_FLIGHT_MAX).unwrap();
     let mut calm = false;
     for attempt in 0..10 {
-        let leader = cluster.leader().await;
+        let leader = cluster.wait_for_leader().await;
         let term = cluster.term();
         let in_flight = cluster.nodes[&leader].consensus.in_flight.clone();
-        let before = cluster.write(leader, 10 * attempt).await;
+        let before = cluster.write_number(leader, 10 * attempt).await;
         let all = in_flight.acquire_many_owned(room).await.unwrap();
         let mut answers = Vec::new();
         for (nth, node) in (1..).zip(cluster.nodes.values()) {
@@ -352,7 +352,7 @@ async fn proposals_beyond_the_in_flight_limit_are_refused_at_once() {
             answers.push(node.forwarder.propose(envelope, deadline()).await);
         }
         drop(all);
-        let after = cluster.write(leader, 10 * attempt + 9).await;
+        let after = cluster.write_number(leader, 10 * attempt + 9).await;
         // A leader elected in the meantime, as on a stalled machine, still has free permits. Retry in that case.
         calm = cluster.term() == term;
         if calm {
@@ -370,7 +370,7 @@ async fn outcome_stays_unknown_if_a_busy_leader_refuses_only_the_second_copy() {
     let (cluster, [to_2, to_3, direct]) =
         TestCluster::start_with_proxies(&MIXED_ENGINES, [(1, 2), (1, 3), (2, 1)]).await;
     cluster.make_leader_without_elections(1).await;
-    cluster.write(2, 1).await;
+    cluster.write_number(2, 1).await;
     let in_flight = cluster.nodes[&1].consensus.in_flight.clone();
     let other_permits = in_flight.acquire_many(u32::try_from(IN_FLIGHT_MAX - 1).unwrap()).await.unwrap();
 

@@ -10,10 +10,10 @@ use tokio_rustls::client::TlsStream;
 impl TestPki {
     fn revoke(&self, identity: &str) -> String {
         self.ca.revoke(identity, RevocationReason::KeyCompromise, SystemTime::now()).unwrap();
-        self.lists()
+        self.revocation_lists()
     }
 
-    fn lists(&self) -> String {
+    fn revocation_lists(&self) -> String {
         self.ca.sign_revocation_lists(LIST_LIFETIME, SystemTime::now()).unwrap().pem
     }
 
@@ -32,7 +32,7 @@ async fn open_idle_connection(address: SocketAddr, pki: &TestPki, paths: &Creden
     let mut roots = RootCertStore::empty();
     pki.roots().into_iter().for_each(|root| roots.add(root).unwrap());
     let chain = vec![CertificateDer::from_pem_file(&paths.certificate).unwrap()];
-    let mut configuration = ClientConfig::builder_with_provider(provider())
+    let mut configuration = ClientConfig::builder_with_provider(crypto_provider())
         .with_protocol_versions(&[&rustls::version::TLS13])
         .unwrap()
         .with_root_certificates(roots)
@@ -61,24 +61,24 @@ async fn a_revoked_caller_loses_its_connections_and_gets_no_new_one() {
     let (bad, good) = (pki.issue("unit/centro/reception/perdida"), pki.issue("unit/centro/reception/boa"));
     let listening = open_idle_connection(served.address, &pki, &bad).await;
     let kept = dial(&tls_of(&good), served.address, ExpectedServer::AnyNode);
-    check(kept.clone()).await.unwrap();
-    check(dial(&tls_of(&bad), served.address, ExpectedServer::AnyNode)).await.unwrap();
+    call_health_check(kept.clone()).await.unwrap();
+    call_health_check(dial(&tls_of(&bad), served.address, ExpectedServer::AnyNode)).await.unwrap();
 
     let list = reloader.install_revocations(pki.revoke("unit/centro/reception/perdida").as_bytes()).unwrap();
-    assert_eq!((list.number(), list.len()), (1, 1));
+    assert_eq!((list.crl_number(), list.len()), (1, 1));
     wait_until_closed(listening).await;
-    let status = check(dial(&tls_of(&bad), served.address, ExpectedServer::AnyNode)).await.unwrap_err();
+    let status = call_health_check(dial(&tls_of(&bad), served.address, ExpectedServer::AnyNode)).await.unwrap_err();
     assert!(format!("{status:?}").contains("CertificateRevoked"), "{status:?}");
     // The caller that was not revoked keeps its connection, and can open new ones.
     let before = served.meter.counts().accepted;
-    check(kept).await.unwrap();
+    call_health_check(kept).await.unwrap();
     assert_eq!(served.meter.counts().accepted, before);
-    check(dial(&tls_of(&good), served.address, ExpectedServer::AnyNode)).await.unwrap();
+    call_health_check(dial(&tls_of(&good), served.address, ExpectedServer::AnyNode)).await.unwrap();
     // The revocation does not affect a new certificate for the same identity.
     let again =
         pki.ca.renew(bad.certificate.parent().unwrap(), &"leaf".parse().unwrap(), RenewWhen::Now, SystemTime::now());
     again.unwrap();
-    check(dial(&tls_of(&bad), served.address, ExpectedServer::AnyNode)).await.unwrap();
+    call_health_check(dial(&tls_of(&bad), served.address, ExpectedServer::AnyNode)).await.unwrap();
 }
 
 #[tokio::test]
@@ -87,7 +87,7 @@ async fn calls_to_a_revoked_node_fail_and_it_reports_its_own_revocation() {
     let (first, second) = (pki.reloader("node/1"), pki.reloader("node/2"));
     let served = serve(second.server(), Plane::Peer).await;
     let peers = PeerChannels::new(first.client());
-    let call = || check(peers.channel(2, &served.address.to_string(), Lane::Heartbeat).unwrap());
+    let call = || call_health_check(peers.channel(2, &served.address.to_string(), Lane::Heartbeat).unwrap());
     call().await.unwrap();
     let lists = pki.revoke("node/2");
     first.install_revocations(lists.as_bytes()).unwrap();
@@ -122,7 +122,7 @@ async fn revocation_file_is_loaded_automatically_and_at_startup() {
     let anew = TlsReloader::start(paths, TlsVersions::Only13, Arc::new(SystemClock)).unwrap();
     assert_eq!(anew.revocations().current().len(), 1);
     let served = serve(anew.server(), Plane::Public).await;
-    check(dial(&tls_of(&bad), served.address, ExpectedServer::AnyNode)).await.unwrap_err();
+    call_health_check(dial(&tls_of(&bad), served.address, ExpectedServer::AnyNode)).await.unwrap_err();
 }
 
 /// An attacker who can write the file, or who hides newer ones, must not bring a revoked certificate back.
@@ -137,11 +137,11 @@ fn invalid_revocation_list_is_reported_and_the_current_one_stays() {
     let clock = Arc::new(ScriptedClock::new(SystemClock.now().millis()));
     let shared: SharedClock = Arc::<ScriptedClock>::clone(&clock);
     let reloader = TlsReloader::start(paths.clone(), TlsVersions::Only13, shared.clone()).unwrap();
-    let (older, current) = (pki.lists(), pki.revoke("node/2"));
+    let (older, current) = (pki.revocation_lists(), pki.revoke("node/2"));
     reloader.install_revocations(current.as_bytes()).unwrap();
     let status = reloader.status();
     let half = current.len() / 2;
-    let foreign_lists = foreign.lists();
+    let foreign_lists = foreign.revocation_lists();
     let cases: [(&str, &[u8]); 6] = [
         ("Damaged", &current.as_bytes()[..half]),
         ("Damaged", b"lixo"),
@@ -179,11 +179,11 @@ fn invalid_revocation_list_is_reported_and_the_current_one_stays() {
     // While two roots are trusted, the file must hold the lists of both.
     pki.ca.rotate_root(SystemTime::now()).unwrap();
     fs::write(&paths.roots, pki.ca.roots_pem()).unwrap();
-    let both = pki.lists();
+    let both = pki.revocation_lists();
     reloader.reload().unwrap();
     reloader.install_revocations(both.as_bytes()).unwrap();
     let one = both.split_inclusive("-----END X509 CRL-----\n").next().unwrap();
-    let next = pki.lists();
+    let next = pki.revocation_lists();
     let of_one = next.split_inclusive("-----END X509 CRL-----\n").next().unwrap();
     assert_ne!(one, of_one);
     let refused = reloader.install_revocations(of_one.as_bytes()).unwrap_err();
@@ -283,7 +283,7 @@ async fn node_installs_a_certificate_for_its_own_generated_key() {
     assert_eq!(leaf.fingerprint.to_string(), answered.record.fingerprint);
     assert_eq!(reloader.status().borrow().generation, 1);
     assert_eq!(fs::metadata(&paths.key).unwrap().permissions().mode() & 0o777, 0o600);
-    check(dial(&client, served.address, ExpectedServer::Node(1))).await.unwrap();
+    call_health_check(dial(&client, served.address, ExpectedServer::Node(1))).await.unwrap();
     let after = files(&paths);
 
     // A crash between the two renames: the key is the new one, the certificate still the old one.
@@ -308,7 +308,7 @@ async fn roots_that_would_invalidate_this_node_or_a_connected_peer_are_refused()
     let (first, second) = (start(&first_paths), start(&second_paths));
     let served = serve(first.server(), Plane::Peer).await;
     let peers = PeerChannels::new(second.client());
-    let call = || check(peers.channel(1, &served.address.to_string(), Lane::Heartbeat).unwrap());
+    let call = || call_health_check(peers.channel(1, &served.address.to_string(), Lane::Heartbeat).unwrap());
     call().await.unwrap();
     let old = pki.ca.roots_pem().to_owned();
     pki.ca.add_root(SystemTime::now()).unwrap();

@@ -153,7 +153,7 @@ fn authorize(
 ) -> Result<(), &'static str> {
     // Two units often have the same private address, so a node may call itself.
     let is_peer = caller.node_id().is_some_and(|node| is_member(node) && Some(node) != own_node);
-    let is_operator = caller.kind() == Some(ClientRole::Operator);
+    let is_operator = caller.role() == Some(ClientRole::Operator);
     let is_permitted = match purpose {
         Purpose::Listen(_) | Purpose::Answer(_) => is_peer,
         Purpose::Open(_) if !is_peer && !is_operator => false,

@@ -15,12 +15,12 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 pub async fn splice(one: Stream, other: Stream, on_use: impl Fn()) -> io::Result<()> {
     let ((from_one, to_one), (from_other, to_other)) = (tokio::io::split(one), tokio::io::split(other));
     tokio::select! {
-        ended = copy(from_one, to_other, on_use) => ended,
-        ended = copy(from_other, to_one, || {}) => ended,
+        ended = copy_one_way(from_one, to_other, on_use) => ended,
+        ended = copy_one_way(from_other, to_one, || {}) => ended,
     }
 }
 
-async fn copy(mut from: ReadHalf<Stream>, mut to: WriteHalf<Stream>, on_use: impl Fn()) -> io::Result<()> {
+async fn copy_one_way(mut from: ReadHalf<Stream>, mut to: WriteHalf<Stream>, on_use: impl Fn()) -> io::Result<()> {
     let mut buffer = vec![0; BUFFER_BYTES];
     loop {
         let step = async {

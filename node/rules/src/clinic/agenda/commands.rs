@@ -62,7 +62,7 @@ impl Rule for Book {
             let is_same = row.patient == patient
                 && row.slot == self.slot
                 && row.encaixe.is_some() == self.overlap.reason().is_some()
-                && Occupancy::of(row.state) == Occupancy::Held;
+                && Occupancy::for_state(row.state) == Occupancy::Held;
             let exists = Rejection::Exists { what: ObjectKind::Appointment };
             return if is_same { Ok(Effects::unchanged(row.version)) } else { Err(exists.into()) };
         }

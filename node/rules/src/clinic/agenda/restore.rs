@@ -174,7 +174,7 @@ impl Rule for ReturnAppointments {
                 changed_by: context.actor.id,
                 ..before.clone()
             };
-            if Occupancy::of(row.state) == Occupancy::Held {
+            if Occupancy::for_state(row.state) == Occupancy::Held {
                 check_directory_entries(&overlay, &row.slot)?;
                 patients::check_patient_active(context.view, row.patient)?;
                 if let Some((resource, holder)) =
@@ -212,7 +212,7 @@ impl ReturnAppointments {
         let by = context.actor.id;
         let to = self.at;
         let unit = self.unit;
-        match rows::restore(context.view, self.restore)? {
+        match rows::booking_restore(context.view, self.restore)? {
             Some(row) if row.by == by && row.to == to => Ok(None),
             Some(_) => Err(Rejection::Invalid { field: Field::Id }.into()),
             None if directory::rows::unit(context.view, unit)?.is_none() => {

@@ -202,6 +202,6 @@ pub fn booking_restore_conflicts(
 
 /// Whether the change makes the booking hold a slot that it does not hold yet. Only then must the slot be free.
 pub fn needs_free_slot(before: Option<&AppointmentRow>, slot: &Slot, state: AppointmentState) -> bool {
-    let holds_it = before.is_some_and(|row| row.slot == *slot && Occupancy::of(row.state) == Occupancy::Held);
-    Occupancy::of(state) == Occupancy::Held && !holds_it
+    let holds_it = before.is_some_and(|row| row.slot == *slot && Occupancy::for_state(row.state) == Occupancy::Held);
+    Occupancy::for_state(state) == Occupancy::Held && !holds_it
 }

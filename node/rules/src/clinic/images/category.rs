@@ -47,7 +47,7 @@ impl FileCategory {
     }
 
     /// Returns the audit trail's object for a file of this category.
-    pub const fn object(self, id: ImageId) -> Object {
+    pub const fn audit_object(self, id: ImageId) -> Object {
         match self {
             Self::Images => Object::Image(id),
             Self::Documents | Self::UnitDocuments => Object::Document(id),

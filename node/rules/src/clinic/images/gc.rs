@@ -15,7 +15,7 @@ use crate::model::limits::require;
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{PAGE_ROWS_MAX, delete, put};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
-use crate::ops::members::rows::{store, stores};
+use crate::ops::members::rows::{chunk_store, chunk_stores};
 use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -60,7 +60,7 @@ impl TombstoneBatch {
     fn new(context: &RuleContext<'_>, patient: Option<PatientId>) -> Result<Self, ViewFault> {
         let mut head = rows::image_counters(context.view)?;
         head.epoch = head.epoch.saturating_add(1);
-        let stores = stores(context.view, None, PAGE_ROWS_MAX)?;
+        let stores = chunk_stores(context.view, None, PAGE_ROWS_MAX)?;
         let live = stores.into_iter().filter(|(_, row)| row.retired_at.is_none());
         let waiting = live.map(|(node, row)| ChunkDirectoryRef { node, incarnation: row.incarnation }).collect();
         Ok(Self { at: context.now, patient, waiting, head, changes: Changes::new() })
@@ -190,7 +190,7 @@ impl Rule for FinishGc {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let node = self.node;
         check_sender_owns_store(context, node)?;
-        let stores: BTreeMap<NodeId, _> = stores(context.view, None, PAGE_ROWS_MAX)?.into_iter().collect();
+        let stores: BTreeMap<NodeId, _> = chunk_stores(context.view, None, PAGE_ROWS_MAX)?.into_iter().collect();
         let waits = |item: &ChunkDirectoryRef| {
             let current = stores.get(&item.node).filter(|row| row.retired_at.is_none());
             item.node != node && current.is_some_and(|row| row.incarnation == item.incarnation)
@@ -232,6 +232,6 @@ fn check_sender_owns_store(context: &RuleContext<'_>, node: NodeId) -> Result<()
     if node != context.via {
         return Err(Rejection::Invalid { field: Field::Node }.into());
     }
-    store(context.view, node)?.ok_or(Rejection::Unknown { what: ObjectKind::Store })?;
+    chunk_store(context.view, node)?.ok_or(Rejection::Unknown { what: ObjectKind::Store })?;
     Ok(())
 }

@@ -100,7 +100,7 @@ impl<'a> StoreAccounting<'a> {
 
     fn cached_store(&mut self, node: NodeId) -> Result<Option<&mut StoreRow>, ViewFault> {
         if !self.stores.contains_key(&node)
-            && let Some(row) = members::rows::store(self.view, node)?
+            && let Some(row) = members::rows::chunk_store(self.view, node)?
         {
             self.stores.insert(node, row);
         }

@@ -57,7 +57,7 @@ pub(super) fn right_on_file(
     unit: UnitId,
     action: Action,
 ) -> Right {
-    Right { unit: Some(unit), patient, ..Right::new(category.module(), action, category.object(id)) }
+    Right { unit: Some(unit), patient, ..Right::new(category.module(), action, category.audit_object(id)) }
 }
 
 /// An action on an upload needs the same right as that action on the resulting image.

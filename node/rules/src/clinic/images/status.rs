@@ -49,7 +49,7 @@ impl ChunkHolders {
     /// Reads the current holders, at most [`PAGE_ROWS_MAX`].
     pub fn read(view: &dyn View) -> Result<Self, ViewFault> {
         let mut holders = BTreeMap::new();
-        for (node, _) in members::rows::stores(view, None, PAGE_ROWS_MAX)? {
+        for (node, _) in members::rows::chunk_stores(view, None, PAGE_ROWS_MAX)? {
             if let Some(holder) = ChunkHolder::read_for(view, node)? {
                 holders.insert(node, holder);
             }

@@ -332,7 +332,7 @@ impl Rule for ExpireIntents {
         let mut affected = Vec::new();
         for (id, row) in expired {
             affected.push(AffectedObject {
-                object: row.category().object(row.image),
+                object: row.category().audit_object(row.image),
                 patient: row.patient,
                 unit: Some(row.unit),
                 version: None,

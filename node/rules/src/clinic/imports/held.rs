@@ -157,7 +157,7 @@ impl Rule for HoldItem {
         }
         let mut changes = delete_held_item(context.view, self.key)?;
         put(&mut changes, held_item_row_key(self.key), &self.row);
-        put(&mut changes, undecided_item_index_key(self.row.list(), &import.source, self.key), &self.row.import);
+        put(&mut changes, undecided_item_index_key(self.row.category(), &import.source, self.key), &self.row.import);
         Ok(Effects::changed(0, changes))
     }
 }
@@ -242,7 +242,7 @@ impl HeldItemRow {
         self.is_dismissed && self.text_digest == text_digest
     }
 
-    const fn list(&self) -> HeldItemCategory {
+    const fn category(&self) -> HeldItemCategory {
         if self.record.is_some() { HeldItemCategory::Records } else { HeldItemCategory::Markers }
     }
 }
@@ -252,7 +252,7 @@ pub(super) fn delete_held_item(view: &dyn View, key: HeldItemKey) -> Result<Chan
     let mut changes = Changes::new();
     if let Some(row) = held_item(view, key)? {
         delete(&mut changes, held_item_row_key(key));
-        delete(&mut changes, undecided_item_index_key(row.list(), &source_name(view, &row)?, key));
+        delete(&mut changes, undecided_item_index_key(row.category(), &source_name(view, &row)?, key));
     }
     Ok(changes)
 }

@@ -216,7 +216,7 @@ impl UndoPlanner<'_> {
             if !units.into_iter().flatten().all(|unit| (self.has_right)(Module::Agenda, Action::Restore, Some(unit))) {
                 return leave(UndoSkipReason::Denied);
             }
-            if let Some(earlier) = earlier.filter(|earlier| Occupancy::of(earlier.state) == Occupancy::Held) {
+            if let Some(earlier) = earlier.filter(|earlier| Occupancy::for_state(earlier.state) == Occupancy::Held) {
                 if agenda::is_slot_retired(self.view, &earlier.slot)?
                     || patients::rows::is_withdrawn(self.view, row.patient)?
                 {

@@ -76,7 +76,7 @@ impl RegisterPatient {
         let row = PatientRow { unit, version: 1, registered_at: context.now, withdrawn_at: None, erased_at: None };
         let mut changes = Changes::new();
         put(&mut changes, rows::patient_row_key(id), &row);
-        put(&mut changes, rows::patient_version_key(id, 1), &version(context, tokens, &self.content));
+        put(&mut changes, rows::patient_version_key(id, 1), &version_row(context, tokens, &self.content));
         keys::store_data_key(context.view, &mut changes, KeyOwner::Patient(id), &self.key)?;
         replace_search_tokens(&mut changes, id, &[], tokens);
         Ok(Effects::changed(1, changes))
@@ -130,7 +130,7 @@ impl Rule for AmendPatient {
         let mut changes = Changes::new();
         put(&mut changes, rows::patient_row_key(id), &PatientRow { version: next, ..row });
         let version =
-            PatientVersionRow { reason: self.reason.clone(), ..version(context, &self.tokens, &self.content) };
+            PatientVersionRow { reason: self.reason.clone(), ..version_row(context, &self.tokens, &self.content) };
         put(&mut changes, rows::patient_version_key(id, next), &version);
         replace_search_tokens(&mut changes, id, before.as_ref().map_or(&[], |row| &row.tokens), &self.tokens);
         Ok(Effects::changed(next, changes))
@@ -170,7 +170,7 @@ fn right_on_patient(action: Action, id: PatientId) -> Right {
     Right { patient: Some(id), ..Right::new(Module::Patients, action, Object::Patient(id)) }
 }
 
-fn version(context: &RuleContext<'_>, tokens: &[Tag], content: &Sealed) -> PatientVersionRow {
+fn version_row(context: &RuleContext<'_>, tokens: &[Tag], content: &Sealed) -> PatientVersionRow {
     PatientVersionRow {
         at: context.now,
         by: context.actor.id,

@@ -117,7 +117,7 @@ pub fn all_patient_ids(view: &dyn View, after: Option<PatientId>, limit: usize) 
 }
 
 pub fn patient_token_row_key(token: &Tag, id: PatientId) -> Vec<u8> {
-    key(prefix::PATIENT_TOKEN, &[&token.0, id.as_bytes()])
+    key(prefix::PATIENT_TOKEN, &[&token.to_bytes(), id.as_bytes()])
 }
 
 /// Patients who hold a token now, in order of their id, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -127,7 +127,7 @@ pub fn patients_by_token(
     after: Option<PatientId>,
     limit: usize,
 ) -> Result<Vec<(PatientId, PatientTokenRow)>, ViewFault> {
-    let mut range = KeyRange::with_prefix(key(prefix::PATIENT_TOKEN, &[&token.0]));
+    let mut range = KeyRange::with_prefix(key(prefix::PATIENT_TOKEN, &[&token.to_bytes()]));
     if let Some(after) = after {
         range = range.after(&patient_token_row_key(token, after));
     }

@@ -242,7 +242,7 @@ impl AuthStep {
     fn credentials_after_delivery(&self, row: &PersonRow, made_at: ClusterTime) -> Option<Credentials> {
         let Self::SignIn { checked, factor, session } = *self else { return None };
         let mut access = Credentials { failures: 0, ..row.access.clone() };
-        if access.secrets.as_bytes().is_empty() || checked.0 != digest::of_bytes(access.secrets.as_bytes()) {
+        if access.secrets.as_bytes().is_empty() || checked.to_bytes() != digest::of_bytes(access.secrets.as_bytes()) {
             return None;
         }
         // A code that was also used in the rest of the cluster may have been copied. Such a session works only inside the clinic.
@@ -270,7 +270,7 @@ impl AuthStep {
         let mut access = row.access.clone();
         let is_password_current = |checked: Tag| {
             let secrets = row.access.secrets.as_bytes();
-            !row.is_locked(now) && !secrets.is_empty() && checked.0 == digest::of_bytes(secrets)
+            !row.is_locked(now) && !secrets.is_empty() && checked.to_bytes() == digest::of_bytes(secrets)
         };
         match self.clone() {
             Self::Enrol { invitation, secrets, recovery_codes, step } if row.accepts_invitation(&invitation, now) => {

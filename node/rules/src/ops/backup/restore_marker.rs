@@ -23,5 +23,5 @@ pub fn restore_reason_tag(random: [u8; 16]) -> Tag {
 /// The rows cannot be read.
 pub fn last_restored_at(view: &dyn View) -> Result<Option<ClusterTime>, ViewFault> {
     let recoveries = rows::cluster(view)?.and_then(|cluster| cluster.recoveries).unwrap_or_default();
-    Ok(recoveries.iter().rfind(|row| row.recovery.reason.0.starts_with(&restore_marker())).map(|row| row.at))
+    Ok(recoveries.iter().rfind(|row| row.recovery.reason.to_bytes().starts_with(&restore_marker())).map(|row| row.at))
 }

@@ -87,7 +87,7 @@ impl Rule for RenewGateway {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let gateway = rows::gateway_config(context.view)?
-            .filter(|gateway| digest::of_bytes(gateway.secrets.as_bytes()) == self.seen.0);
+            .filter(|gateway| digest::of_bytes(gateway.secrets.as_bytes()) == self.seen.to_bytes());
         let renewed = gateway.map(|gateway| GatewayConfig {
             validity: Some(self.validity),
             secrets: self.secrets.clone(),

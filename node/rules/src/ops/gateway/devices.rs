@@ -231,7 +231,7 @@ impl Rule for ExcuseDevice {
 }
 
 fn device_row_key(id: &Tag) -> Vec<u8> {
-    key(prefix::DEVICE, &[&id.0])
+    key(prefix::DEVICE, &[&id.to_bytes()])
 }
 
 pub fn device(view: &dyn View, id: &Tag) -> Result<Option<ClinicDevice>, ViewFault> {

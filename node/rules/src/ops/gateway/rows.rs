@@ -125,7 +125,10 @@ pub struct GatewayUse {
 impl GatewayUse {
     pub(super) fn key(&self) -> Vec<u8> {
         let person = self.person.as_ref().map_or(&[][..], |id| id.as_bytes());
-        key(prefix::GATEWAY_USE, &[&(self.first_at.millis() / DAY_MS).to_be_bytes(), &self.browser.id.0, person])
+        key(
+            prefix::GATEWAY_USE,
+            &[&(self.first_at.millis() / DAY_MS).to_be_bytes(), &self.browser.id.to_bytes(), person],
+        )
     }
 }
 
@@ -168,7 +171,7 @@ pub fn gateway_config(view: &dyn View) -> Result<Option<GatewayConfig>, ViewFaul
 }
 
 pub(super) fn browser_row_key(id: &Tag) -> Vec<u8> {
-    key(prefix::BROWSER, &[&id.0])
+    key(prefix::BROWSER, &[&id.to_bytes()])
 }
 
 /// Returns a browser's row, even if the browser has lapsed.

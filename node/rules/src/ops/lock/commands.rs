@@ -42,7 +42,7 @@ impl Rule for NoteLock {
             return Ok(Effects::changed(0, changes));
         };
         // After a restore, a new server may have the node id of a stolen one.
-        let same_key_row = rows::lock(context.view, context.via)?.filter(|row| row.lock.key == lock.key);
+        let same_key_row = rows::server_lock(context.view, context.via)?.filter(|row| row.lock.key == lock.key);
         Ok(Effects::row(
             rows::lock_row_key(context.via),
             &LockRow { lock, order: same_key_row.map(|row| row.order).unwrap_or_default() },
@@ -85,7 +85,7 @@ impl Rule for OrderLock {
         if context.actor.role != self.by {
             return Err(Rejection::Denied.into());
         }
-        let row = rows::lock(context.view, self.node)?.ok_or(Rejection::Invalid { field: Field::Node })?;
+        let row = rows::server_lock(context.view, self.node)?.ok_or(Rejection::Invalid { field: Field::Node })?;
         if row.order >= self.order {
             return Ok(Effects::unchanged(0));
         }

@@ -53,11 +53,11 @@ pub(super) fn lock_row_key(node: NodeId) -> Vec<u8> {
 }
 
 /// Returns `None` for a server that has no lock.
-pub fn lock(view: &dyn View, node: NodeId) -> Result<Option<LockRow>, ViewFault> {
+pub fn server_lock(view: &dyn View, node: NodeId) -> Result<Option<LockRow>, ViewFault> {
     read(view, &lock_row_key(node))
 }
 
 /// Returns the latest order to block or allow this server.
 pub fn unlock_order(view: &dyn View, node: NodeId) -> Result<UnlockOrder, ViewFault> {
-    Ok(lock(view, node)?.map(|row| row.order).unwrap_or_default())
+    Ok(server_lock(view, node)?.map(|row| row.order).unwrap_or_default())
 }

@@ -54,7 +54,7 @@ impl Rule for RegisterStore {
         if is_removed(context.view, node)? {
             return Err(Rejection::StoreRefused.into());
         }
-        let before = rows::store(context.view, node)?;
+        let before = rows::chunk_store(context.view, node)?;
         let mut changes = Changes::new();
         let row = match before {
             Some(row) if row.incarnation == incarnation => {
@@ -108,7 +108,7 @@ impl Rule for RetireStore {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let row = rows::store(context.view, self.node)?.ok_or(Rejection::Unknown { what: ObjectKind::Store })?;
+        let row = rows::chunk_store(context.view, self.node)?.ok_or(Rejection::Unknown { what: ObjectKind::Store })?;
         if row.incarnation != self.incarnation {
             return Err(Rejection::StoreRefused.into());
         }

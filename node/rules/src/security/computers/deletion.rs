@@ -128,7 +128,8 @@ impl Rule for DeleteBackupFile {
         if kind == FileKind::Config || is_pruning_without_permission {
             return Err(Rejection::AppendOnly.into());
         }
-        let Some(row) = rows::file(context.view, computer.id, self.file)?.filter(|row| row.deleted_at.is_none()) else {
+        let Some(row) = rows::backup_file(context.view, computer.id, self.file)?.filter(|row| row.deleted_at.is_none())
+        else {
             return Ok(Effects::unaudited(edit.into_changes()));
         };
         if kind == FileKind::Lock {
@@ -184,7 +185,7 @@ fn undelete_files_since(edit: &mut Edit<'_>, computer: &mut ComputerRow, since: 
     for file in
         rows::deleted_files_during(edit, computer.id, since..ClusterTime::MAX, Order::Descending, UNDELETED_FILES_MAX)?
     {
-        let row = rows::file(edit, computer.id, file)?;
+        let row = rows::backup_file(edit, computer.id, file)?;
         undelete_file(edit, computer, file, row.ok_or(ViewFault::Row { prefix: prefix::REPOSITORY_DELETED.byte() })?);
         restored += 1;
     }
@@ -236,7 +237,7 @@ pub(super) fn delete_file_permanently(
     computer: &mut ComputerRow,
     file: FileName,
 ) -> Result<(), ViewFault> {
-    let Some(row) = rows::file(edit, computer.id, file)? else { return Ok(()) };
+    let Some(row) = rows::backup_file(edit, computer.id, file)? else { return Ok(()) };
     if let FileContent::Chunks(upload) = row.content {
         edit.write(images::discard_upload(edit, upload)?);
         edit.delete(rows::arrival_row_key(computer.id, row.number));
@@ -318,7 +319,7 @@ fn expired_files(
     let mut files = Vec::new();
     for kind in FileKind::ALL {
         if files.len() < limit {
-            let page = rows::files(view, computer.id, kind, None, limit - files.len())?;
+            let page = rows::backup_files(view, computer.id, kind, None, limit - files.len())?;
             files.extend(page.into_iter().map(|(file, _)| file));
         }
     }

@@ -55,7 +55,7 @@ pub fn check_file_admission(
     file: FileName,
     bytes: u64,
 ) -> Result<Result<FileAdmission, Rejection>, ViewFault> {
-    if let Some(row) = rows::file(view, computer.id, file)? {
+    if let Some(row) = rows::backup_file(view, computer.id, file)? {
         return Ok(Ok(FileAdmission::Known(row)));
     }
     let count_max = match file.kind {
@@ -181,8 +181,8 @@ fn accepts_key_files(context: &RuleContext<'_>, computer: &ComputerRow) -> Resul
 /// The rows cannot be read.
 pub fn first_visible_restic_key(view: &dyn View, computer: &ComputerRow) -> Result<u64, ViewFault> {
     let config = FileName { kind: FileKind::Config, sha256: [0; 32] };
-    let Some(config) = rows::file(view, computer.id, config)? else { return Ok(u64::MAX) };
-    let keys = rows::files(view, computer.id, FileKind::Key, None, PAGE_ROWS_MAX)?;
+    let Some(config) = rows::backup_file(view, computer.id, config)? else { return Ok(u64::MAX) };
+    let keys = rows::backup_files(view, computer.id, FileKind::Key, None, PAGE_ROWS_MAX)?;
     Ok(keys.iter().map(|(_, key)| key.number).filter(|number| *number < config.number).max().unwrap_or(0))
 }
 

@@ -342,12 +342,12 @@ pub(super) fn file_row_key(computer: ComputerId, file: FileName) -> Vec<u8> {
 }
 
 /// Returns a file's row, even if the file is deleted.
-pub fn file(view: &dyn View, computer: ComputerId, file: FileName) -> Result<Option<FileRow>, ViewFault> {
+pub fn backup_file(view: &dyn View, computer: ComputerId, file: FileName) -> Result<Option<FileRow>, ViewFault> {
     read(view, &file_row_key(computer, file))
 }
 
 /// Files of one kind by name, deleted ones too, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
-pub fn files(
+pub fn backup_files(
     view: &dyn View,
     computer: ComputerId,
     kind: FileKind,

@@ -63,7 +63,9 @@ pub fn snapshots(
 ) -> Result<Vec<ResticSnapshot>, ViewFault> {
     let mut all = Vec::new();
     let mut after = None;
-    while let page @ [.., (last, _)] = &rows::files(view, computer.id, FileKind::Snapshot, after, PAGE_ROWS_MAX)?[..] {
+    while let page @ [.., (last, _)] =
+        &rows::backup_files(view, computer.id, FileKind::Snapshot, after, PAGE_ROWS_MAX)?[..]
+    {
         for (file, row) in page.iter().filter(|(_, row)| row.is_visible(as_of)) {
             all.push(ResticSnapshot::from_file(view, computer, file.sha256, row)?);
         }
@@ -83,7 +85,7 @@ pub(super) fn last_complete_snapshot(
         &rows::undeleted_file_arrivals(view, computer.id, FileKind::Snapshot, numbers.clone(), SNAPSHOTS_PER_SCAN)?[..]
     {
         for arrival in page {
-            let Some(row) = rows::file(view, computer.id, arrival.file)? else { continue };
+            let Some(row) = rows::backup_file(view, computer.id, arrival.file)? else { continue };
             let snapshot = ResticSnapshot::from_file(view, computer, arrival.file.sha256, &row)?;
             if snapshot.is_complete {
                 return Ok(Some(snapshot));
@@ -120,8 +122,8 @@ impl Rule for ReportBackupComplete {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let computer = load_calling_computer(context, &self.computer)?;
         let mut edit = Edit::new(context.view);
-        let row =
-            rows::file(context.view, computer.id, self.snapshot)?.ok_or(Rejection::Invalid { field: Field::Id })?;
+        let row = rows::backup_file(context.view, computer.id, self.snapshot)?
+            .ok_or(Rejection::Invalid { field: Field::Id })?;
         if row.flaw == Some(SnapshotFlaw::Unreported) {
             edit.put(rows::file_row_key(computer.id, self.snapshot), &FileRow { flaw: None, ..row });
             edit.put(rows::computer_row_key(&computer.name), &ComputerRow { failed_at: None, ..computer.clone() });
@@ -158,7 +160,7 @@ impl Rule for ReportBackupFailure {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let row = load_calling_computer(context, &self.computer)?;
         let failed = ComputerRow { failed_at: Some(context.now), ..row.clone() };
-        let left = self.snapshot.map(|file| rows::file(context.view, row.id, file)).transpose()?.flatten();
+        let left = self.snapshot.map(|file| rows::backup_file(context.view, row.id, file)).transpose()?.flatten();
         let Some((file, left)) = self.snapshot.zip(left) else { return Ok(save_computer(&row, &failed)) };
         let mut edit = Edit::new(context.view);
         edit.put(rows::file_row_key(row.id, file), &FileRow { flaw: Some(SnapshotFlaw::Failed), ..left });

@@ -144,7 +144,7 @@ fn record_former_server(
     let purged = purge::last_purge(known, node)?;
     let is_sweeping =
         erasure_rows::open_erasures(known)?.iter().any(|row| matches!(row.stage, ErasureProgress::Erased { .. }));
-    let is_clean = purged.number > 0 && purged.number == purge::requested(known)?.requested && !is_sweeping;
+    let is_clean = purged.number > 0 && purged.number == purge::purge_counters(known)?.requested && !is_sweeping;
     let medium = is_clean.then(|| CopyMedium {
         kind: CopyKind::Disk,
         mount_point: String::new(),

@@ -134,7 +134,7 @@ impl LatestActivity {
             for (id, row) in &page {
                 let start = row.slot.interval.start;
                 self.booking = self.booking.max(Some(start));
-                if Occupancy::of(row.state) == Occupancy::Held {
+                if Occupancy::for_state(row.state) == Occupancy::Held {
                     self.last_held = self.last_held.max(Some((start, *id)));
                 }
                 if matches!(row.state, AppointmentState::Arrived | AppointmentState::Closed) {

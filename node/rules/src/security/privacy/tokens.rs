@@ -162,12 +162,16 @@ pub fn matches_erased_patient(view: &dyn View, tokens: &[Tag], label: Option<Pat
 pub fn tokens_of_erased_patients(view: &dyn View) -> Result<Vec<Tag>, ViewFault> {
     let range = KeyRange::with_prefix(key(prefix::ERASURE_TOKEN, &[]));
     let mut tokens = Vec::new();
-    for_each_row(view, range.after_prefix(&key(prefix::ERASURE_TOKEN, &[&RELEASED_TOKEN.0])), &mut |key, _| {
-        if is_erased(view, PatientId::from_bytes(trailing_id(key)?))? {
-            tokens.extend(key.get(1..).and_then(<[u8]>::first_chunk).copied().map(Tag));
-        }
-        Ok(())
-    })?;
+    for_each_row(
+        view,
+        range.after_prefix(&key(prefix::ERASURE_TOKEN, &[&RELEASED_TOKEN.to_bytes()])),
+        &mut |key, _| {
+            if is_erased(view, PatientId::from_bytes(trailing_id(key)?))? {
+                tokens.extend(key.get(1..).and_then(<[u8]>::first_chunk).copied().map(Tag));
+            }
+            Ok(())
+        },
+    )?;
     Ok(tokens)
 }
 
@@ -203,7 +207,7 @@ fn erasure_token_row_key(Tag(token): Tag, patient: PatientId) -> Vec<u8> {
 /// # Errors
 /// The rows cannot be read.
 pub fn patients_with_erasure_token(view: &dyn View, token: Tag) -> Result<Vec<PatientId>, ViewFault> {
-    let range = KeyRange::with_prefix(key(prefix::ERASURE_TOKEN, &[&token.0]));
+    let range = KeyRange::with_prefix(key(prefix::ERASURE_TOKEN, &[&token.to_bytes()]));
     let rows = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
     rows.iter().map(|(key, _)| trailing_id(key).map(PatientId::from_bytes)).collect()
 }

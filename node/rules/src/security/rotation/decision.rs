@@ -111,7 +111,7 @@ impl Rule for NoteRecoveryKeyCheck {
             None => Effects::row(rows::recovery_check_row_key(), &context.now),
             Some(root) => Effects::row(
                 rows::rotation_row_key(),
-                &RotationRow { is_recovery_key_typed: true, ..proposed(context.view, root)? },
+                &RotationRow { is_recovery_key_typed: true, ..load_proposed(context.view, root)? },
             ),
         })
     }
@@ -136,7 +136,7 @@ impl Rule for ConfirmRotation {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         people::check_signed_in_person(context.view, &context.actor)?;
-        let row = proposed(context.view, self.0)?;
+        let row = load_proposed(context.view, self.0)?;
         if !row.is_recovery_key_typed {
             return Err(Rejection::WrongStage.into());
         }
@@ -174,7 +174,7 @@ impl Rule for CancelRotation {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let row = proposed(context.view, self.0)?;
+        let row = load_proposed(context.view, self.0)?;
         let mut edit = Edit::new(context.view);
         cancel_rotation(context, &mut edit, &row)?;
         Ok(Effects::changed(row.epoch, edit.into_changes()))
@@ -225,7 +225,7 @@ impl Rule for NoteRoot {
 }
 
 /// Loads the rotation with this root key, and rejects one that has switched or was cancelled.
-pub(super) fn proposed(view: &dyn View, root: KeyId) -> Result<RotationRow, RuleError> {
+pub(super) fn load_proposed(view: &dyn View, root: KeyId) -> Result<RotationRow, RuleError> {
     let row = rows::rotation(view)?.filter(|row| row.root == root && row.stage == RotationStage::Proposed);
     Ok(row.ok_or(Rejection::WrongStage)?)
 }

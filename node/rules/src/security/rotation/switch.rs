@@ -1,6 +1,6 @@
 //! The entry that switches to the new keys, and the batches that rewrap every data key.
 
-use super::decision::proposed;
+use super::decision::load_proposed;
 use super::rows::{self, RotationCause, RotationRow, RotationStage};
 use crate::base::planted::{Bug, planted};
 use crate::base::view::{View, ViewFault};
@@ -38,7 +38,7 @@ impl Rule for SwitchKeys {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let row = proposed(context.view, self.root)?;
+        let row = load_proposed(context.view, self.root)?;
         match row.minutes_left(context.view)? {
             None => return Err(Rejection::WrongStage.into()),
             Some(1..) => return Err(Rejection::StillWaiting.into()),

@@ -258,7 +258,7 @@ fn overlap_is_found_behind_a_day_long_booking_or_a_full_scan_page() {
     let resource = Resource::Practitioner(practitioner(1));
     let taken = |holder| rejected(Rejection::SlotTaken { resource, holder: appointment(holder) });
     assert_eq!(world.send(book(2, 2, slot(1, 1, 2, last), Overlap::Refuse)), taken(1));
-    assert_eq!(world.send(state(1, 1, State::Cancelled)), confirmed(2));
+    assert_eq!(world.send(change_state(1, 1, State::Cancelled)), confirmed(2));
     for n in 10..210_u8 {
         let start = START + i64::from(n) * 60_000;
         let interval = Interval { start: time(start), end: time(start + 60_000) };
@@ -276,7 +276,7 @@ fn repeated_booking_is_confirmed_only_while_it_holds_its_slot() {
     let same = || book(1, 1, slot(1, 1, 1, hours(9, 10)), Overlap::Refuse);
     assert_eq!(world.send(same()), confirmed(1));
     assert_eq!(world.send(same()), unchanged(1));
-    assert_eq!(world.send(state(1, 1, State::NoShow)), confirmed(2));
+    assert_eq!(world.send(change_state(1, 1, State::NoShow)), confirmed(2));
     assert_eq!(world.send(same()), rejected(Rejection::Exists { what: ObjectKind::Appointment }));
 }
 

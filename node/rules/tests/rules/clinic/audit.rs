@@ -59,7 +59,7 @@ fn audit_entries_read_the_same_whether_or_not_they_share_a_row() {
         let read = |n: u64| ReadNote {
             patient: (!n.is_multiple_of(3)).then(|| patient(n as u8 % 3)),
             allowed: !n.is_multiple_of(5),
-            ..note(n)
+            ..read_note(n)
         };
         let mut reported = Vec::new();
         for sequences in [1..71, 71..72, 72..104] {
@@ -148,7 +148,7 @@ fn move_between_units_is_audited_in_both() {
 fn reads_are_audited_once_in_order_and_without_gaps() {
     let mut world = World::new();
     let report = |sequences: &[u64]| {
-        let reads = sequences.iter().map(|n| note(*n)).collect();
+        let reads = sequences.iter().map(|n| read_note(*n)).collect();
         Command::NoteReads(NoteReads { node: NodeId(1), journal: journal(1), reads })
     };
     let mut send = |sequences: &[u64]| {
@@ -171,9 +171,9 @@ fn reads_are_audited_once_in_order_and_without_gaps() {
 fn read_audit_entry_records_the_version_shown() {
     let mut world = World::new();
     let reads = vec![
-        ReadNote { version: Some(3), ..note(1) },
-        ReadNote { allowed: false, ..note(2) },
-        ReadNote { version: Some(u32::MAX), ..note(3) },
+        ReadNote { version: Some(3), ..read_note(1) },
+        ReadNote { allowed: false, ..read_note(2) },
+        ReadNote { version: Some(u32::MAX), ..read_note(3) },
     ];
     let envelope = world.envelope(Command::NoteReads(NoteReads { node: NodeId(1), journal: journal(1), reads }));
     let entries = world.apply(&envelope).audit;

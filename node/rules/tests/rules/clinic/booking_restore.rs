@@ -153,7 +153,7 @@ impl VersionModel {
         for (id, (patient, versions)) in &self.bookings {
             let now = versions.last().unwrap();
             let Slot { unit, practitioner, room, interval } = now.slot;
-            let (occupancy, class) = (Occupancy::of(now.state), LengthClass::of(interval));
+            let (occupancy, class) = (Occupancy::for_state(now.state), LengthClass::for_interval(interval));
             for of in [
                 AgendaOwner::Unit(unit),
                 AgendaOwner::Practitioner(practitioner),
@@ -201,7 +201,7 @@ proptest! {
             }
             let command = memory.random_restore(raw);
             let mut next = memory.clone();
-            if !memory.0.is_empty() {
+            if !memory.bookings.is_empty() {
                 next.apply_command(&command);
             }
             let rows = world.object_rows();
@@ -211,13 +211,13 @@ proptest! {
                     memory = next;
                 }
                 refused => {
-                    prop_assert!(memory.0.is_empty() || !next.has_no_double_booking(), "{:?}: {:?}", command, refused);
+                    prop_assert!(memory.bookings.is_empty() || !next.has_no_double_booking(), "{:?}: {:?}", command, refused);
                     prop_assert_eq!(world.object_rows(), rows, "all or nothing");
                 }
             }
         }
         prop_assert!(memory.has_no_double_booking());
-        for (id, (_, versions)) in &memory.0 {
+        for (id, (_, versions)) in &memory.bookings {
             prop_assert_eq!(rows::appointment(&world.rows, *id).unwrap().unwrap().version as usize, versions.len());
             for (n, then) in versions.iter().enumerate() {
                 let row = rows::appointment_version(&world.rows, *id, n as u32 + 1).unwrap().unwrap();
@@ -247,14 +247,14 @@ fn bookings_with_swapped_slots_are_restored_in_one_entry() {
         let version = version_of(&world, n, row.version).unwrap();
         assert_eq!((version.restore, version.from_version), (Some(restore(1)), Some(1)));
     }
-    let row = rows::restore(&world.rows, restore(1)).unwrap().unwrap();
+    let row = rows::booking_restore(&world.rows, restore(1)).unwrap().unwrap();
     assert_eq!((row.to, row.unit, row.reason), (time(START), unit(1), sealed("wrong day")));
 }
 
 #[test]
 fn one_conflicting_booking_blocks_the_whole_restore() {
     let mut world = world_with_rotated_slots();
-    world.send(state(1, 3, State::Cancelled));
+    world.send(change_state(1, 3, State::Cancelled));
     world.send(book(4, 4, slot_at_hour(11), Overlap::Refuse));
     let before = world.object_rows();
     let items = vec![restore_to_version(1, 4, 1), restore_to_version(2, 2, 1), restore_to_version(3, 2, 1)];
@@ -296,7 +296,7 @@ fn restoring_a_finished_booking_restores_its_earlier_reason() {
     assert_eq!((row.state, row.slot, row.state_reason), (State::Arrived, slot_at_hour(10), Some(sealed("early"))));
     let version = version_of(&world, 1, 5).unwrap();
     assert_eq!(version.reason_version, 2, "its frame opens as that of the version that wrote it");
-    assert_eq!(world.send(state(1, 5, State::Closed)), confirmed(6), "and life goes on");
+    assert_eq!(world.send(change_state(1, 5, State::Closed)), confirmed(6), "and life goes on");
     assert_eq!(version_of(&world, 1, 6).unwrap().reason_version, 0);
 }
 
@@ -373,14 +373,14 @@ fn first_change_after_a_level_raise_stores_the_previous_version() {
     let mut world = World::new();
     world.send(book(1, 1, slot_at_hour(9), Overlap::Refuse));
     world.send(move_to(1, 1, slot_at_hour(10)));
-    world.send(state(1, 2, State::Arrived));
+    world.send(change_state(1, 2, State::Arrived));
     assert!(!has_rows_with_prefix(&world, prefix::APPOINTMENT_VERSION), "older programs write none");
     let early = Rejection::LevelTooLow { needs: 3, level: 1 };
     assert_eq!(world.send(restore_bookings(1, vec![restore_to_version(1, 3, 3)])), rejected(early));
     assert_eq!(world.send(raise_to_3()), confirmed(3));
     let now = version_of(&world, 1, 3).unwrap();
     assert_eq!((now.slot, now.state), (slot_at_hour(10), State::Arrived), "the current version needs no row");
-    world.send(state(1, 3, State::NoShow));
+    world.send(change_state(1, 3, State::NoShow));
     assert_eq!(version_of(&world, 1, 3).as_ref(), Some(&now));
     assert_eq!(version_of(&world, 1, 2), None, "it is in archives only");
     assert_eq!(world.send(restore_bookings(1, vec![restore_to_version(1, 4, 3)])), confirmed(0));
@@ -395,7 +395,7 @@ fn restore_accepts_an_archived_version_and_cancels_a_booking_made_later() {
     let mut world = World::with_booking_versions();
     world.send(book(1, 1, slot_at_hour(9), Overlap::Refuse));
     world.send(book(2, 2, slot_at_hour(10), Overlap::Refuse));
-    world.send(state(2, 1, State::Arrived));
+    world.send(change_state(2, 1, State::Arrived));
     let given = |slot| {
         let reason = Some(sealed("ill"));
         RestoreTarget::Archived(Box::new(ArchivedBookingVersion {
@@ -422,7 +422,7 @@ fn restore_accepts_an_archived_version_and_cancels_a_booking_made_later() {
 fn restore_by_another_caller_or_with_too_many_bookings_is_refused() {
     let mut world = world_with_rotated_slots();
     let first = restore_bookings(1, vec![restore_to_version(3, 2, 1)]);
-    world.send(state(1, 3, State::Cancelled));
+    world.send(change_state(1, 3, State::Cancelled));
     assert_eq!(world.send(first), confirmed(0));
     let next = || restore_bookings(1, vec![restore_to_version(2, 2, 1)]);
     let other = Actor { id: actor(2), ..actor_with_role(Role::Clinician, None) };

@@ -109,7 +109,7 @@ fn both_charts_warn_of_a_wrong_merge_until_a_professional_reviews_them() {
         for command in [register_patient(7, 1, vec![]), register_patient(8, 1, vec![]), add_record(1, 7, 1)] {
             world.send(command);
         }
-        world.send(crate::clinic::directory_and_duties::invite(9, &[Role::Clinician], &[1]));
+        world.send(crate::clinic::directory_and_duties::invite_person(9, &[Role::Clinician], &[1]));
         world.send(merge_patients(8, 7));
         let merged_at = time(world.now);
         for (actor, command) in steps {
@@ -144,11 +144,11 @@ fn long_audit_trail_keeps_the_wrong_merge_warning() {
     {
         world.send(command);
     }
-    world.send(crate::clinic::directory_and_duties::invite(9, &[Role::Clinician], &[1]));
+    world.send(crate::clinic::directory_and_duties::invite_person(9, &[Role::Clinician], &[1]));
     world.send_as(doctor, add_record(2, 7, 1));
     world.send(undo_of(merge_patients(8, 7)));
     for sequence in 1..=1_100 {
-        let reads = vec![ReadNote { patient: Some(patient(7)), ..note(sequence) }];
+        let reads = vec![ReadNote { patient: Some(patient(7)), ..read_note(sequence) }];
         assert_eq!(
             error_code(world.send(Command::NoteReads(NoteReads { node: NodeId(1), journal: journal(1), reads }))),
             0
@@ -170,7 +170,7 @@ pub(crate) fn tell_apart() -> Command {
 
 #[test]
 fn registrations_stay_marked_as_distinct_until_an_undo_or_an_erasure() {
-    use crate::security::erasure::{clinic_at, erase_up_to_key_destruction, send_all, sweep};
+    use crate::security::erasure::{clinic_at, erase_up_to_key_destruction, send_all, sweep_until_done};
     assert_eq!(clinic_at(6).send(tell_apart()), rejected(Rejection::LevelTooLow { needs: 7, level: 6 }));
     let others = |world: &World| {
         [1, 2].map(|n| clinic::patients::distinct_registrations(&world.rows, patient(n)).unwrap()).concat()
@@ -181,6 +181,6 @@ fn registrations_stay_marked_as_distinct_until_an_undo_or_an_erasure() {
     send_all(&mut world, [tell_apart()]);
     assert_eq!(others(&world), [patient(2), patient(1)]);
     let number = erase_up_to_key_destruction(&mut world, &[1]);
-    sweep(&mut world, number);
+    sweep_until_done(&mut world, number);
     assert_eq!(others(&world), []);
 }

@@ -77,7 +77,7 @@ fn duplicate_cpf_is_found_among_many_equal_phone_tokens() {
 #[test]
 fn consent_covers_its_purposes_over_a_half_open_interval() {
     let mut world = World::new();
-    assert_eq!(world.send(grant(7, 1, 1)), confirmed(1));
+    assert_eq!(world.send(grant_consent(7, 1, 1)), confirmed(1));
     let row = rows::consent(&world.rows, consent(7)).unwrap().unwrap();
     let end = START + 1000 * HOUR;
     let covers =
@@ -154,7 +154,7 @@ proptest! {
                     Some(_) => rejected(Rejection::Exists { what: ObjectKind::Consent }),
                 };
                 naive.entry(n).or_insert((patient_number, false, 1));
-                (grant(n, patient_number, 1), expected)
+                (grant_consent(n, patient_number, 1), expected)
             } else {
                 let expected = match known {
                     None => rejected(Rejection::Unknown { what: ObjectKind::Consent }),

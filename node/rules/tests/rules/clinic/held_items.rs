@@ -1,7 +1,7 @@
 //! Held import items, which a person must decide; the cluster's memory of an import's source; and the consents of level 6.
 
-use crate::clinic::imports::{import, note};
-use crate::security::erasure::{clinic_at, erase_up_to_key_destruction, send_all, sweep};
+use crate::clinic::imports::{import_id, import_note};
+use crate::security::erasure::{clinic_at, erase_up_to_key_destruction, send_all, sweep_until_done};
 use crate::world::*;
 use plantao_node_rules::clinic::consents::{GrantConsent, RevokeConsent};
 use plantao_node_rules::clinic::imports::{BeginUndo, HeldVerdict, HoldItem, NoteSource, SettleHeld};
@@ -12,7 +12,7 @@ use plantao_node_rules::rows::{
 };
 use plantao_node_rules::*;
 
-fn key(item: u8, patient_number: u8) -> HeldItemKey {
+fn held_key(item: u8, patient_number: u8) -> HeldItemKey {
     HeldItemKey { patient: patient(patient_number), item: record(item) }
 }
 
@@ -24,7 +24,14 @@ fn hold_item(key: HeldItemKey, reason: HeldReason, text: Option<&str>) -> Comman
     });
     Command::HoldItem(HoldItem {
         key,
-        row: HeldItemRow { import: import(1), unit: unit(1), reason, record, is_dismissed: false, text_digest: None },
+        row: HeldItemRow {
+            import: import_id(1),
+            unit: unit(1),
+            reason,
+            record,
+            is_dismissed: false,
+            text_digest: None,
+        },
     })
 }
 
@@ -37,7 +44,7 @@ fn declare_non_clinical(titles: impl IntoIterator<Item = String>) -> NoteSource 
 }
 
 fn grant_for(purpose: Purpose) -> Command {
-    let mut command = grant(9, 1, 1);
+    let mut command = grant_consent(9, 1, 1);
     if let Command::GrantConsent(GrantConsent { purposes, .. }) = &mut command {
         *purposes = vec![purpose];
     }
@@ -48,13 +55,13 @@ pub(crate) fn samples() -> Vec<Command> {
     let notes = Some(SourceNotes { unit: unit(1), content: sealed("notes") });
     let shortfall = Some(ImportOmissionCounts { problems: 3, stopped_tables: 1 });
     vec![
-        Command::NoteImport(note(1)),
-        hold_item(key(1, 1), HeldReason::Identity, None),
-        hold_item(key(2, 1), HeldReason::Meaning, Some("látex")),
-        hold_item(key(3, 1), HeldReason::Clinician, Some("iodo")),
-        settle_item(key(1, 1), HeldVerdict::Cleared),
-        settle_item(key(2, 1), HeldVerdict::Dismissed),
-        settle_item(key(3, 1), HeldVerdict::Approved),
+        Command::NoteImport(import_note(1)),
+        hold_item(held_key(1, 1), HeldReason::Identity, None),
+        hold_item(held_key(2, 1), HeldReason::Meaning, Some("látex")),
+        hold_item(held_key(3, 1), HeldReason::Clinician, Some("iodo")),
+        settle_item(held_key(1, 1), HeldVerdict::Cleared),
+        settle_item(held_key(2, 1), HeldVerdict::Dismissed),
+        settle_item(held_key(3, 1), HeldVerdict::Approved),
         Command::NoteSource(NoteSource {
             notes,
             shortfall,
@@ -67,7 +74,7 @@ pub(crate) fn samples() -> Vec<Command> {
 
 fn world_with_import() -> World {
     let mut world = clinic_at(6);
-    send_all(&mut world, [Command::NoteImport(note(1))]);
+    send_all(&mut world, [Command::NoteImport(import_note(1))]);
     world
 }
 
@@ -81,7 +88,7 @@ fn undecided_items(world: &World) -> [Vec<HeldItemKey>; 2] {
 #[test]
 fn held_items_need_level_6() {
     let mut world = clinic_at(5);
-    send_all(&mut world, [Command::NoteImport(note(1))]);
+    send_all(&mut world, [Command::NoteImport(import_note(1))]);
     for command in samples().into_iter().skip(1) {
         let outcome = world.send(command.clone());
         assert!(matches!(outcome, Outcome::Rejected { .. }), "{command:?}: {outcome:?}");
@@ -92,12 +99,13 @@ fn held_items_need_level_6() {
 #[test]
 fn only_a_clinician_decides_a_held_item_and_no_later_import_asks_again() {
     let mut world = world_with_import();
-    let holds = [2, 3].map(|item| hold_item(key(item, 1), HeldReason::Clinician, Some("iodo")));
+    let holds = [2, 3].map(|item| hold_item(held_key(item, 1), HeldReason::Clinician, Some("iodo")));
     for command in holds.clone() {
         assert_eq!(world.send_as(actor_with_role(Role::Manager, None), command), confirmed(0));
     }
-    assert_eq!(undecided_items(&world), [vec![], vec![key(2, 1), key(3, 1)]]);
-    let verdicts = [settle_item(key(2, 1), HeldVerdict::Dismissed), settle_item(key(3, 1), HeldVerdict::Approved)];
+    assert_eq!(undecided_items(&world), [vec![], vec![held_key(2, 1), held_key(3, 1)]]);
+    let verdicts =
+        [settle_item(held_key(2, 1), HeldVerdict::Dismissed), settle_item(held_key(3, 1), HeldVerdict::Approved)];
     for stranger in [
         actor_with_role(Role::Manager, None),
         actor_with_role(Role::Reception, None),
@@ -110,8 +118,12 @@ fn only_a_clinician_decides_a_held_item_and_no_later_import_asks_again() {
     send_all(&mut world, verdicts);
     let is_record = |item| rows::record(&world.rows, record(item)).unwrap().is_some();
     assert_eq!([2, 3].map(is_record), [false, true]);
-    assert_eq!(rows::held_item(&world.rows, key(2, 1)).unwrap().unwrap().record, None, "what was dismissed is gone");
-    for command in holds.into_iter().chain([settle_item(key(2, 1), HeldVerdict::Cleared)]) {
+    assert_eq!(
+        rows::held_item(&world.rows, held_key(2, 1)).unwrap().unwrap().record,
+        None,
+        "what was dismissed is gone"
+    );
+    for command in holds.into_iter().chain([settle_item(held_key(2, 1), HeldVerdict::Cleared)]) {
         assert_eq!(world.send(command), unchanged(0));
     }
     assert_eq!(undecided_items(&world), [vec![], vec![]]);
@@ -121,15 +133,21 @@ fn only_a_clinician_decides_a_held_item_and_no_later_import_asks_again() {
 fn held_item_of_an_uncertain_patient_has_no_content() {
     let mut world = world_with_import();
     for reason in [HeldReason::Identity, HeldReason::Number, HeldReason::Unread] {
-        let outcome = world.send(hold_item(key(1, 1), reason, Some("iodo")));
+        let outcome = world.send(hold_item(held_key(1, 1), reason, Some("iodo")));
         assert_eq!(outcome, rejected(Rejection::Invalid { field: Field::Kind }));
     }
-    send_all(&mut world, [1, 2].map(|patient_number| hold_item(key(1, patient_number), HeldReason::Identity, None)));
-    let approval = world.send(settle_item(key(1, 1), HeldVerdict::Approved));
+    send_all(
+        &mut world,
+        [1, 2].map(|patient_number| hold_item(held_key(1, patient_number), HeldReason::Identity, None)),
+    );
+    let approval = world.send(settle_item(held_key(1, 1), HeldVerdict::Approved));
     assert_eq!(approval, rejected(Rejection::Unknown { what: ObjectKind::Record }));
-    send_all(&mut world, [settle_item(key(1, 1), HeldVerdict::Cleared), Command::BeginUndo(BeginUndo(import(1)))]);
-    assert_eq!(undecided_items(&world), [vec![key(1, 2)], vec![]]);
-    assert_eq!(world.send(hold_item(key(4, 1), HeldReason::Identity, None)), rejected(Rejection::ImportClosed));
+    send_all(
+        &mut world,
+        [settle_item(held_key(1, 1), HeldVerdict::Cleared), Command::BeginUndo(BeginUndo(import_id(1)))],
+    );
+    assert_eq!(undecided_items(&world), [vec![held_key(1, 2)], vec![]]);
+    assert_eq!(world.send(hold_item(held_key(4, 1), HeldReason::Identity, None)), rejected(Rejection::ImportClosed));
 }
 
 #[test]
@@ -137,12 +155,14 @@ fn held_items_are_erased_with_their_patient() {
     let mut world = world_with_import();
     send_all(
         &mut world,
-        [1, 2].map(|patient_number| hold_item(key(patient_number, patient_number), HeldReason::Meaning, Some("látex"))),
+        [1, 2].map(|patient_number| {
+            hold_item(held_key(patient_number, patient_number), HeldReason::Meaning, Some("látex"))
+        }),
     );
-    send_all(&mut world, [hold_item(key(3, 1), HeldReason::Identity, None)]);
+    send_all(&mut world, [hold_item(held_key(3, 1), HeldReason::Identity, None)]);
     let number = erase_up_to_key_destruction(&mut world, &[1]);
-    sweep(&mut world, number);
-    assert_eq!(undecided_items(&world), [vec![], vec![key(2, 2)]]);
+    sweep_until_done(&mut world, number);
+    assert_eq!(undecided_items(&world), [vec![], vec![held_key(2, 2)]]);
     assert_eq!(rows::held_items_of_patient(&world.rows, patient(1), None, 10).unwrap(), []);
 }
 

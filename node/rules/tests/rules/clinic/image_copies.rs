@@ -249,7 +249,7 @@ fn check_counters(view: &MemView) {
     let holders = ChunkHolders::read(view).unwrap();
     for n in NODES {
         let node = NodeId(n.into());
-        let store: StoreRow = rows::store(view, node).unwrap().unwrap();
+        let store: StoreRow = rows::chunk_store(view, node).unwrap().unwrap();
         let (mut expected, mut received, mut chunks) =
             (ChunkTotals::default(), ChunkTotals::default(), BTreeMap::new());
         for (id, row) in &uploads {

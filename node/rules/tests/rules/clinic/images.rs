@@ -95,7 +95,7 @@ fn losing_a_chunk_directory_invalidates_its_receipts() {
         let holders = ChunkHolders::read(&world.rows).unwrap();
         CopyCounts::read_for(&world.rows, &holders, upload(1)).unwrap().status(&holders)
     };
-    let store = |world: &World, n| rows::store(&world.rows, NodeId(n)).unwrap().unwrap();
+    let store = |world: &World, n| rows::chunk_store(&world.rows, NodeId(n)).unwrap().unwrap();
     let whole = ChunkTotals { parts: 1, chunks: 2, bytes: 1_048_577 + 212 };
     assert_eq!(status(&world), ImageStatus::Committed);
     assert_eq!((store(&world, 2).expected, store(&world, 2).received), (whole, whole));
@@ -357,7 +357,7 @@ fn expected_copies_follow_a_change_of_placement() {
         Command::RePlace(RePlace { upload: upload(1), placement: nodes.iter().copied().map(NodeId).collect() })
     };
     let backlog = |world: &World| -> Vec<(u64, u64)> {
-        let stores = plantao_node_rules::ops::members::rows::stores(&world.rows, None, 9).unwrap();
+        let stores = plantao_node_rules::ops::members::rows::chunk_stores(&world.rows, None, 9).unwrap();
         stores.iter().map(|(_, row)| (row.expected.chunks, row.received.chunks)).collect()
     };
     assert_eq!(backlog(&world), [(2, 2), (2, 2), (2, 0), (0, 0)]);
@@ -416,13 +416,13 @@ fn revoked_consent_blocks_reading_an_image_until_a_new_consent_is_granted() {
         Command::RevokeConsent(RevokeConsent { consent: consent(1), seen_version: 1, reason: sealed("") }),
     );
     assert_eq!((read_rejection(&world, 9), read_rejection(&world, 11)), (None, Some(Rejection::Revoked)));
-    let mut other = grant(8, 1, 2);
+    let mut other = grant_consent(8, 1, 2);
     if let Command::GrantConsent(GrantConsent { purposes, .. }) = &mut other {
         *purposes = vec![Purpose::Treatment];
     }
     send_all(&mut world, other);
     assert_eq!(read_rejection(&world, 11), Some(Rejection::Revoked), "another purpose");
-    send_all(&mut world, grant(9, 1, 2));
+    send_all(&mut world, grant_consent(9, 1, 2));
     assert_eq!(read_rejection(&world, 11), None);
     assert_eq!(read_rejection(&world, 2000), Some(Rejection::Revoked), "the later one ran out");
 }

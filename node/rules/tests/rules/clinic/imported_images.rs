@@ -12,7 +12,7 @@ const IMPORT: ImportId = ImportId::from_bytes([1; 16]);
 const LATER_IMPORT: ImportId = ImportId::from_bytes([2; 16]);
 
 /// One program sends everything, because only the actor that announced an import may write in it.
-fn send(world: &mut World, command: Command) -> Outcome {
+fn send_as_program(world: &mut World, command: Command) -> Outcome {
     world.send_as(
         Actor { role: Role::Integration, unit: None, id: ActorId::from_bytes([7; 16]), via_program: None },
         command,
@@ -21,7 +21,7 @@ fn send(world: &mut World, command: Command) -> Outcome {
 
 #[track_caller]
 fn send_all(world: &mut World, command: Command) {
-    let outcome = send(world, command);
+    let outcome = send_as_program(world, command);
     assert!(matches!(outcome, Outcome::Confirmed { changed: true, .. }), "{outcome:?}");
 }
 
@@ -73,7 +73,7 @@ fn is_read_blocked(world: &World) -> bool {
     file_read_rejection(&world.rows, &row, time(world.now + HOUR)).unwrap().is_some()
 }
 
-fn revoke(n: u8) -> Command {
+fn revoke_consent(n: u8) -> Command {
     Command::RevokeConsent(RevokeConsent { consent: consent(n), seen_version: 1, reason: sealed("") })
 }
 
@@ -86,24 +86,24 @@ fn only_an_import_stores_an_image_without_a_consent() {
     let mut world = world_with_photograph();
     assert!(!is_read_blocked(&world));
     assert_eq!(
-        send(&mut world, open_image_upload(2)),
+        send_as_program(&mut world, open_image_upload(2)),
         rejected(Rejection::Invalid { field: model::outcome::Field::Id })
     );
 }
 
 #[test]
 fn revocation_or_objection_of_any_registration_blocks_the_upload() {
-    for refusal in [revoke(1), revoke(9), note_objection(1), note_objection(9)] {
+    for refusal in [revoke_consent(1), revoke_consent(9), note_objection(1), note_objection(9)] {
         let mut world = world_with_import();
         send_all(&mut world, register_patient(9, 1, vec![model::limits::NO_TOKEN]));
-        send_all(&mut world, grant(9, 9, 1));
+        send_all(&mut world, grant_consent(9, 9, 1));
         let merge = clinic::patients::MergePatients { duplicate: patient(9), main: patient(1), undo: false };
         assert!(matches!(world.send(Command::MergePatients(merge)), Outcome::Confirmed { .. }));
         upload_in_import(&mut world, 1);
         send_all(&mut world, refusal);
-        assert_eq!(send(&mut world, commit_upload(1)), rejected(Rejection::NoImageConsent));
+        assert_eq!(send_as_program(&mut world, commit_upload(1)), rejected(Rejection::NoImageConsent));
         assert_eq!(
-            send(&mut world, open_image_upload(2).wrap_if_import_write(Some(IMPORT))),
+            send_as_program(&mut world, open_image_upload(2).wrap_if_import_write(Some(IMPORT))),
             rejected(Rejection::NoImageConsent)
         );
     }
@@ -112,9 +112,9 @@ fn revocation_or_objection_of_any_registration_blocks_the_upload() {
 #[test]
 fn revoked_image_consent_blocks_the_image_until_there_is_another() {
     let mut world = world_with_photograph();
-    send_all(&mut world, revoke(1));
+    send_all(&mut world, revoke_consent(1));
     assert!(is_read_blocked(&world));
-    send_all(&mut world, grant(9, 1, 1));
+    send_all(&mut world, grant_consent(9, 1, 1));
     assert!(!is_read_blocked(&world));
 }
 
@@ -122,12 +122,12 @@ fn revoked_image_consent_blocks_the_image_until_there_is_another() {
 fn objection_blocks_the_image_and_an_unrelated_revocation_does_not() {
     let mut world = world_with_photograph();
     world.now = START + 2_000 * HOUR;
-    let mut marketing = grant(8, 1, 1);
+    let mut marketing = grant_consent(8, 1, 1);
     if let Command::GrantConsent(GrantConsent { purposes, .. }) = &mut marketing {
         *purposes = vec![Purpose::Marketing];
     }
     send_all(&mut world, marketing);
-    send_all(&mut world, revoke(8));
+    send_all(&mut world, revoke_consent(8));
     assert!(!is_read_blocked(&world), "consent 1 has only run out");
     send_all(&mut world, note_objection(1));
     assert!(is_read_blocked(&world));
@@ -137,9 +137,9 @@ fn objection_blocks_the_image_and_an_unrelated_revocation_does_not() {
 fn consent_revoked_by_an_undo_does_not_count_as_the_patients_refusal() {
     let mut world = world_with_photograph();
     world.now = START + 2_000 * HOUR;
-    send_all(&mut world, grant(9, 1, 1).wrap_if_import_write(Some(LATER_IMPORT)));
+    send_all(&mut world, grant_consent(9, 1, 1).wrap_if_import_write(Some(LATER_IMPORT)));
     send_all(&mut world, Command::BeginUndo(BeginUndo(LATER_IMPORT)));
-    send_all(&mut world, revoke(9).wrap_in_import(LATER_IMPORT, ImportAction::Undo));
+    send_all(&mut world, revoke_consent(9).wrap_in_import(LATER_IMPORT, ImportAction::Undo));
     assert!(!is_read_blocked(&world));
     send_all(&mut world, open_image_upload(2).wrap_if_import_write(Some(IMPORT)));
 }

@@ -7,7 +7,7 @@ use plantao_node_rules::command::{AppointmentState, ViaProgram};
 use plantao_node_rules::model::outcome::Resource;
 use plantao_node_rules::*;
 
-pub(crate) fn invite(n: u8, role: Role, units: &[u8]) -> Command {
+pub(crate) fn invite_person(n: u8, role: Role, units: &[u8]) -> Command {
     Command::InvitePerson(InvitePerson {
         id: person(n),
         role,
@@ -26,7 +26,7 @@ pub(crate) fn auth_step(n: u8, step: AuthStep) -> Command {
     Command::Authenticate(Authenticate(person(n), step, None))
 }
 
-pub(crate) fn enrol(n: u8) -> Command {
+pub(crate) fn enrol_person(n: u8) -> Command {
     auth_step(
         n,
         AuthStep::Enrol { invitation: tag(n), secrets: sealed("hash"), recovery_codes: vec![tag(50)], step: 5 },
@@ -53,8 +53,8 @@ fn error_code(outcome: Outcome) -> u32 {
 
 pub(crate) fn samples() -> Vec<Command> {
     vec![
-        invite(1, Role::Manager, &[1]),
-        enrol(1),
+        invite_person(1, Role::Manager, &[1]),
+        enrol_person(1),
         sign_in(1, SecondFactor::Code(6)),
         auth_step(1, AuthStep::Fail),
         manage_person(1, AccessChange::Keep),
@@ -75,44 +75,47 @@ fn invitation_needs_a_second_person_except_for_own_staff_or_a_first_manager() {
     );
     let asserted = Actor { via_program: Some(ViaProgram { program: person(0), is_asserted: true }), ..manager };
     let table = [
-        (operator, invite(1, Role::Manager, &[1]), 0),
-        (node, enrol(1), 0),
-        (node, enrol(1), 1801),
-        (asserted, invite(2, Role::Reception, &[1]), 1001),
-        (manager, invite(2, Role::Reception, &[1, 2]), 1001),
-        (manager, invite(2, Role::Reception, &[1]), 0),
-        (node, enrol(2), 0),
-        (signed_in(2, Role::Reception), invite(3, Role::Clinician, &[1]), 1001),
-        (manager, invite(3, Role::Dpo, &[1]), 0),
+        (operator, invite_person(1, Role::Manager, &[1]), 0),
+        (node, enrol_person(1), 0),
+        (node, enrol_person(1), 1801),
+        (asserted, invite_person(2, Role::Reception, &[1]), 1001),
+        (manager, invite_person(2, Role::Reception, &[1, 2]), 1001),
+        (manager, invite_person(2, Role::Reception, &[1]), 0),
+        (node, enrol_person(2), 0),
+        (signed_in(2, Role::Reception), invite_person(3, Role::Clinician, &[1]), 1001),
+        (manager, invite_person(3, Role::Dpo, &[1]), 0),
         (manager, manage_person(3, AccessChange::Confirm), 1802),
-        (node, enrol(3), 1801),
+        (node, enrol_person(3), 1801),
         (operator, manage_person(3, AccessChange::Confirm), 0),
-        (node, enrol(3), 0),
-        (operator, invite(4, Role::Clinician, &[1]), 0),
+        (node, enrol_person(3), 0),
+        (operator, invite_person(4, Role::Clinician, &[1]), 0),
         (actor_with_role(Role::Manager, None), manage_person(4, AccessChange::Confirm), 1802),
-        (manager, invite(5, Role::Operator, &[1]), 0),
+        (manager, invite_person(5, Role::Operator, &[1]), 0),
         (signed_in(5, Role::Operator), manage_person(4, AccessChange::Confirm), 1802),
-        (node, enrol(4), 1801),
+        (node, enrol_person(4), 1801),
         (manager, manage_person(2, AccessChange::Reset(tag(2))), 0),
         (node, sign_in(2, SecondFactor::None), 1801),
         (manager, manage_person(2, AccessChange::End), 0),
-        (node, enrol(2), 1801),
-        (manager, invite(6, Role::Manager, &[1]), 0),
+        (node, enrol_person(2), 1801),
+        (manager, invite_person(6, Role::Manager, &[1]), 0),
         (operator, manage_person(6, AccessChange::Confirm), 0),
         (operator, manage_person(6, AccessChange::Reset(tag(6))), 0),
         (operator, manage_person(1, AccessChange::Reset(tag(1))), 0),
-        (node, enrol(1), 1801),
+        (node, enrol_person(1), 1801),
     ];
     for (line, (actor, command, expected)) in table.into_iter().enumerate() {
         assert_eq!(error_code(world.send_as(actor, command)), expected, "line {line}");
     }
-    assert_eq!(error_code(World::with_booking_versions().send(invite(1, Role::Manager, &[]))), 1731);
+    assert_eq!(error_code(World::with_booking_versions().send(invite_person(1, Role::Manager, &[]))), 1731);
 }
 
 #[test]
 fn second_factor_codes_work_once_and_ten_failures_lock_the_login() {
     let mut world = World::at_level_4();
-    assert_eq!([invite(1, Role::Manager, &[]), enrol(1)].map(|command| error_code(world.send(command))), [0, 0]);
+    assert_eq!(
+        [invite_person(1, Role::Manager, &[]), enrol_person(1)].map(|command| error_code(world.send(command))),
+        [0, 0]
+    );
     let factors = [
         SecondFactor::None,
         SecondFactor::Code(5),
@@ -144,7 +147,7 @@ fn a_restore_revives_no_session_code_or_password() {
         commands.iter().for_each(|command| assert_eq!(error_code(world.send(command.clone())), 0));
         rows::person(&world.rows, person(1)).unwrap().unwrap()
     };
-    let then = after(&[invite(1, Role::Manager, &[]), enrol(1), sign_in(1, SecondFactor::Code(6))]);
+    let then = after(&[invite_person(1, Role::Manager, &[]), enrol_person(1), sign_in(1, SecondFactor::Code(6))]);
     assert_eq!(then.clone().merge_for_restore(then.clone()), then);
     let used = then
         .clone()
@@ -177,7 +180,7 @@ fn clinicians_own_actions_grant_no_chart_access_except_emergency_access() {
     };
     let table = [
         (reader, book_at(1, 1), false),
-        (reception, state(1, 1, AppointmentState::Arrived), false),
+        (reception, change_state(1, 1, AppointmentState::Arrived), false),
         (reader, add_record(1, 1, 1), false),
         (reception, book_at(2, 2_000), false),
         (reader, moved(2, 1, 3), false),
@@ -186,7 +189,7 @@ fn clinicians_own_actions_grant_no_chart_access_except_emergency_access() {
         (reader, moved(5, 2, 9), false),
         (reception, book(3, 1, slot(2, 3, 3, hours(5, 6)), Overlap::Refuse), false),
         (reception, book_at(4, 7), true),
-        (reception, state(4, 1, AppointmentState::Cancelled), false),
+        (reception, change_state(4, 1, AppointmentState::Cancelled), false),
         (reader, Command::BreakGlass(BreakGlass(patient(1), sealed("motivo"))), true),
     ];
     for (line, (actor, command, expected)) in table.into_iter().enumerate() {

@@ -20,7 +20,7 @@ fn sign_in(secret: u8) -> Command {
     Command::IssueToken(IssueToken { program: person(70), secret: tag(secret), token: tag(9) })
 }
 
-fn row(world: &World) -> ProgramRow {
+fn program_row(world: &World) -> ProgramRow {
     program(&world.rows, person(70)).unwrap().unwrap()
 }
 
@@ -43,15 +43,17 @@ fn secret_that_a_former_manager_saw_keeps_working_but_is_marked_exposed() {
     let mut world = clinic_at(8);
     send_all(
         &mut world,
-        samples().into_iter().chain([crate::clinic::directory_and_duties::invite(4, &[Role::Manager], &[]), end(4)]),
+        samples()
+            .into_iter()
+            .chain([crate::clinic::directory_and_duties::invite_person(4, &[Role::Manager], &[]), end(4)]),
     );
-    assert_eq!(row(&world).is_exposed, None, "manager 4 has not seen it");
+    assert_eq!(program_row(&world).is_exposed, None, "manager 4 has not seen it");
     send_all(&mut world, [program_step(NewSecret(tag(2))), end(1), sign_in(1)]);
-    assert_eq!((row(&world).is_exposed, row(&world).proposal), (Some(true), None));
+    assert_eq!((program_row(&world).is_exposed, program_row(&world).proposal), (Some(true), None));
     assert_eq!(world.send_as(signed_in(3, Role::Manager), program_step(NewSecret(tag(3)))), confirmed(1));
-    let version = row(&world).version;
+    let version = program_row(&world).version;
     send_all(&mut world, [program_step(Confirm(version))]);
-    assert_eq!(row(&world).is_exposed, None);
+    assert_eq!(program_row(&world).is_exposed, None);
 }
 
 #[test]
@@ -63,9 +65,9 @@ fn widening_a_programs_grant_needs_a_second_person_who_saw_the_proposal() {
     for certificate in [Role::Operator, Role::Manager] {
         world.send_as(actor_with_role(certificate, None), program_step(Confirm(4)));
     }
-    assert_eq!(row(&world).grant, NARROW);
+    assert_eq!(program_row(&world).grant, NARROW);
     send_all(&mut world, [program_step(Confirm(4))]);
-    assert_eq!(row(&world).grant, WIDE);
+    assert_eq!(program_row(&world).grant, WIDE);
 }
 
 #[test]
@@ -75,14 +77,14 @@ fn narrowing_a_grant_applies_before_the_widening_is_confirmed() {
         &mut world,
         [program_step(Regrant(ProgramGrant { is_read_only: true, ..WIDE })), program_step(Regrant(NARROW))],
     );
-    assert_eq!(row(&world).grant, ProgramGrant { is_read_only: true, ..NARROW });
+    assert_eq!(program_row(&world).grant, ProgramGrant { is_read_only: true, ..NARROW });
     send_all(&mut world, [program_step(Confirm(4))]);
-    assert_eq!(row(&world).grant, NARROW);
+    assert_eq!(program_row(&world).grant, NARROW);
 }
 
 #[test]
 fn a_token_lasts_an_hour_and_a_secret_ninety_idle_days() {
-    let row = row(&world_with_confirmed_program());
+    let row = program_row(&world_with_confirmed_program());
     let after = |ms| time(row.used_at.millis() + ms);
     assert_eq!([TOKEN_MS - 1, TOKEN_MS].map(|ms| row.accepts_token(tag(9), after(ms))), [true, false]);
     assert_eq!([89, 90].map(|days| row.accepts_secret(tag(1), after(days * 86_400_000))), [true, false]);
@@ -93,7 +95,7 @@ fn after_a_restore_a_program_needs_a_new_secret() {
     let mut world = world_with_confirmed_program();
     let changes = clear_program_secrets(&world.rows).unwrap();
     world.rows.write(&changes);
-    assert!(row(&world).tokens.is_empty());
+    assert!(program_row(&world).tokens.is_empty());
     assert_eq!(world.send(sign_in(1)), rejected(Rejection::SignInRefused));
     send_all(&mut world, [program_step(NewSecret(tag(2))), program_step(Confirm(3)), sign_in(2)]);
 }

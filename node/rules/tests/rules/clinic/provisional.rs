@@ -23,16 +23,16 @@ fn id_of(n: u64) -> RequestId {
     request(1_000 + n)
 }
 
-fn origin(n: u64) -> RequestOrigin {
+fn request_origin(n: u64) -> RequestOrigin {
     RequestOrigin { request: id_of(n), tag: tag(7), unit: unit(1), made_at: time(MADE_AT), certificate: "0a".into() }
 }
 
-fn deliver(n: u64, command: Command) -> Command {
-    Command::Deliver(Deliver { origin: origin(n), command: Box::new(command) })
+fn deliver_request(n: u64, command: Command) -> Command {
+    Command::Deliver(Deliver { origin: request_origin(n), command: Box::new(command) })
 }
 
 fn note_delivery(n: u64, verdict: DeliveryVerdict) -> Command {
-    Command::NoteDelivery(NoteDelivery { origin: origin(n), verdict, is_after_approval: false })
+    Command::NoteDelivery(NoteDelivery { origin: request_origin(n), verdict, is_after_approval: false })
 }
 
 fn held_verdict(topic: PendingItemTopic, error_code: u32, joins: Option<u64>) -> DeliveryVerdict {
@@ -56,7 +56,7 @@ fn apply_pending(n: u64, seen_count: u32) -> Command {
     Command::ResolvePending(Resolve { id: id_of(n), seen_count, discard: false })
 }
 
-fn booking() -> Command {
+fn book_sample() -> Command {
     book(1, 1, slot(1, 1, 1, hours(1, 2)), Overlap::Refuse)
 }
 
@@ -84,9 +84,9 @@ fn invite_clinician() -> Command {
 
 pub(crate) fn samples() -> Vec<Command> {
     vec![
-        deliver(1, booking()),
-        deliver(2, add_record(1, 1, 1)),
-        deliver(3, register_patient(9, 1, vec![tag(1)])),
+        deliver_request(1, book_sample()),
+        deliver_request(2, add_record(1, 1, 1)),
+        deliver_request(3, register_patient(9, 1, vec![tag(1)])),
         note_delivery(4, held_verdict(PendingItemTopic::Booking, 1204, None)),
         note_delivery(5, DeliveryVerdict::Confirmed(2)),
         note_delivery(6, DeliveryVerdict::Refused(1801)),
@@ -109,7 +109,7 @@ fn request_is_delivered_once_even_after_its_stored_outcome_expires() {
         })
     };
     world.send(add_record(1, 1, 1));
-    let envelope = world.envelope(deliver(1, amend(1)));
+    let envelope = world.envelope(deliver_request(1, amend(1)));
     let applied = world.apply(&envelope);
     assert_eq!(
         (applied.outcome, delivery_state(&world, 1)),
@@ -119,7 +119,7 @@ fn request_is_delivered_once_even_after_its_stored_outcome_expires() {
     assert_eq!(rows::record_version(&world.rows, record(1), 2).unwrap().unwrap().made_at, Some(time(MADE_AT)));
 
     world.now += 400 * 24 * HOUR;
-    assert_eq!(world.send(deliver(1, amend(2))), rejected(Rejection::Delivered));
+    assert_eq!(world.send(deliver_request(1, amend(2))), rejected(Rejection::Delivered));
     world.send(note_delivery(1, held_verdict(PendingItemTopic::Chart, 1203, None)));
     assert_eq!(
         (delivery_state(&world, 1), pending_item_counts(&world)),
@@ -132,14 +132,14 @@ fn provisional_booking_for_a_taken_slot_is_rejected_and_changes_no_object() {
     let mut world = World::at_level(5);
     world.send(book(2, 2, slot(1, 1, 2, hours(1, 2)), Overlap::Refuse));
     let before = world.object_rows();
-    assert!(matches!(world.send(deliver(1, booking())), Outcome::Rejected(Rejection::SlotTaken { .. })));
+    assert!(matches!(world.send(deliver_request(1, book_sample())), Outcome::Rejected(Rejection::SlotTaken { .. })));
     assert_eq!(world.object_rows(), before);
 }
 
 #[test]
 fn delivery_needs_level_5_and_a_command_that_may_be_provisional() {
     assert_eq!(
-        World::at_level_4().send(deliver(1, booking())),
+        World::at_level_4().send(deliver_request(1, book_sample())),
         rejected(Rejection::LevelTooLow { needs: 5, level: 4 })
     );
     let merge = Command::MergePatients(clinic::patients::MergePatients {
@@ -147,17 +147,17 @@ fn delivery_needs_level_5_and_a_command_that_may_be_provisional() {
         main: patient(3),
         undo: false,
     });
-    let refused = World::at_level(5).send(deliver(1, merge));
+    let refused = World::at_level(5).send(deliver_request(1, merge));
     assert_eq!(refused, rejected(Rejection::Invalid { field: model::outcome::Field::Kind }));
 
-    let nested = World::empty().envelope(deliver(1, deliver(2, booking())));
+    let nested = World::empty().envelope(deliver_request(1, deliver_request(2, book_sample())));
     assert!(codec::decode_envelope(&codec::encode_envelope(&nested)).is_err());
 }
 
 #[test]
 fn patient_with_a_taken_cpf_is_registered_and_can_be_merged() {
     let mut world = World::at_level(5);
-    assert_eq!(world.send(deliver(1, register_patient(9, 1, vec![tag(1), tag(200)]))), confirmed(1));
+    assert_eq!(world.send(deliver_request(1, register_patient(9, 1, vec![tag(1), tag(200)]))), confirmed(1));
     let item = rows::pending_item(&world.rows, id_of(1)).unwrap().unwrap();
     assert_eq!(
         (item.topic, item.patient, item.other_patient),
@@ -182,14 +182,14 @@ fn patient_with_a_taken_cpf_is_registered_and_can_be_merged() {
 fn dismissed_authors_additions_are_applied_but_changes_need_approval() {
     let (mut world, author) = (World::at_level(5), signed_in(9, Role::Clinician));
     world.send(invite_clinician());
-    assert_eq!(world.send_as(author, deliver(1, booking())), confirmed(1));
+    assert_eq!(world.send_as(author, deliver_request(1, book_sample())), confirmed(1));
     assert_eq!(pending_item_counts(&world), []);
 
     world.send(Command::ManagePerson(ManagePerson(person(9), AccessChange::End)));
-    let cancel = deliver(2, state(1, 1, AppointmentState::Cancelled));
+    let cancel = deliver_request(2, change_state(1, 1, AppointmentState::Cancelled));
     assert_eq!(world.send_as(author, cancel), rejected(Rejection::NeedsApproval));
-    assert_eq!(world.send_as(author, deliver(3, add_record(1, 1, 1))), confirmed(1));
-    assert_eq!(world.send_as(author, deliver(4, add_record(2, 1, 1))), confirmed(1));
+    assert_eq!(world.send_as(author, deliver_request(3, add_record(1, 1, 1))), confirmed(1));
+    assert_eq!(world.send_as(author, deliver_request(4, add_record(2, 1, 1))), confirmed(1));
     assert_eq!(pending_item_counts(&world), [(PendingItemTopic::Review, 2)]);
 }
 
@@ -198,7 +198,7 @@ fn delivered_emergency_access_and_failed_sign_in_keep_their_original_time() {
     let (mut world, author) = (World::at_level(5), signed_in(9, Role::Clinician));
     world.send(invite_clinician());
     for n in 1..=2 {
-        world.send_as(author, deliver(n, Command::BreakGlass(BreakGlass(patient(1), sealed("why")))));
+        world.send_as(author, deliver_request(n, Command::BreakGlass(BreakGlass(patient(1), sealed("why")))));
     }
     let times =
         Vec::from_iter(rows::emergency_accesses(&world.rows, time(0)).unwrap().iter().map(|row| row.at.millis()));
@@ -206,7 +206,7 @@ fn delivered_emergency_access_and_failed_sign_in_keep_their_original_time() {
     assert!(!clinic::people::may_open_chart(&world.rows, &author, patient(1), time(world.now), HOUR).unwrap());
 
     for n in 3..13 {
-        world.send(deliver(n, Command::Authenticate(Authenticate(person(9), AuthStep::Fail, None))));
+        world.send(deliver_request(n, Command::Authenticate(Authenticate(person(9), AuthStep::Fail, None))));
     }
     let row = rows::person(&world.rows, person(9)).unwrap().unwrap();
     assert!(row.is_locked(time(MADE_AT)) && !row.is_locked(time(world.now)));
@@ -228,12 +228,12 @@ fn delivered_provisional_sign_in_never_counts_as_a_failed_sign_in() {
     world.send(step(AuthStep::Enrol { invitation: tag(9), secrets: sealed("hash"), recovery_codes: vec![], step: 5 }));
     world.send(sign_in(20, 60));
 
-    assert_eq!(world.send(deliver(1, sign_in(10, 61))), confirmed(1));
+    assert_eq!(world.send(deliver_request(1, sign_in(10, 61))), confirmed(1));
     let sessions = Vec::from_iter(access(&world).sessions.iter().map(|one| (one.digest, one.has_second_factor)));
     assert_eq!((sessions, access(&world).last_totp_step), (vec![(tag(60), true), (tag(61), false)], 20));
 
     world.send(Command::ManagePerson(ManagePerson(person(9), AccessChange::End)));
-    assert_eq!(world.send(deliver(2, sign_in(30, 62))), unchanged(1));
+    assert_eq!(world.send(deliver_request(2, sign_in(30, 62))), unchanged(1));
     assert_eq!(access(&world), rows::Credentials::default());
 }
 

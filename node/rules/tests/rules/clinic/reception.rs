@@ -33,12 +33,14 @@ fn amending_from_another_unit_and_reverting_a_no_show_need_level_4() {
         });
         let amended = world.send_as(actor_with_role(Role::Reception, Some(2)), amend);
         let place = slot(1, 1, 1, hours(1, 2));
-        for command in [book(1, 1, place, Overlap::Refuse), state(1, 1, NoShow), book(2, 2, place, Overlap::Refuse)] {
+        for command in
+            [book(1, 1, place, Overlap::Refuse), change_state(1, 1, NoShow), book(2, 2, place, Overlap::Refuse)]
+        {
             assert_eq!(error_code(world.send(command)), 0);
         }
-        let while_taken = world.send(state(1, 2, Booked));
-        world.send(state(2, 1, Cancelled));
-        assert_eq!([amended, while_taken, world.send(state(1, 2, Booked))].map(error_code), expected);
+        let while_taken = world.send(change_state(1, 2, Booked));
+        world.send(change_state(2, 1, Cancelled));
+        assert_eq!([amended, while_taken, world.send(change_state(1, 2, Booked))].map(error_code), expected);
     }
 }
 

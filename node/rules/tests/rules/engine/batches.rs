@@ -27,7 +27,7 @@ fn batch(grouping: BatchGrouping, parts: Vec<BatchPart>) -> Command {
 pub(crate) fn samples() -> Vec<Command> {
     let parts = vec![
         write_part(add_record(1, 1, 1)),
-        dependent_write_part(0, grant(1, 1, 1)),
+        dependent_write_part(0, grant_consent(1, 1, 1)),
         BatchPart::Refused(Rejection::PatientErased),
     ];
     vec![batch(BatchGrouping::Each, parts), Command::EndImageWait(EndImageWait)]
@@ -52,9 +52,9 @@ fn command_of([kind, n, patient_number, hour]: [u8; 4]) -> Command {
     match kind % 5 {
         0 => register_patient(patient_number, 1, vec![tag(100 + n)]),
         1 => book(n, patient_number, slot(1, 1, 1, hours(hour, hour + 1)), Overlap::Refuse),
-        2 => state(n, 1, command::AppointmentState::Cancelled),
+        2 => change_state(n, 1, command::AppointmentState::Cancelled),
         3 => add_record(n, patient_number, 1),
-        _ => grant(n, patient_number, 1),
+        _ => grant_consent(n, patient_number, 1),
     }
 }
 
@@ -112,7 +112,7 @@ fn batched_write_is_refused_if_the_write_it_depends_on_changed_nothing() {
     let parts = vec![
         write_part(register_patient(9, 1, vec![tag(9)])),
         dependent_write_part(0, add_record(1, 9, 1)),
-        dependent_write_part(2, grant(1, 9, 1)),
+        dependent_write_part(2, grant_consent(1, 9, 1)),
     ];
     let got = part_outcomes(World::at_level(5).send(batch(BatchGrouping::Each, parts)));
     assert_eq!(got, [confirmed(1), confirmed(1), rejected(Rejection::BatchBroken)]);
@@ -140,7 +140,7 @@ fn batched_request_applies_once_and_an_expired_one_stops_the_batch() {
     let [early, late, mut expired, last] = [1, 2, 3, 4].map(|n| world.envelope(booking(n)));
     expired.not_after = time(START);
     assert_eq!(world.apply(&early).outcome, confirmed(1));
-    let parts = [&early, &late, &expired, &last].map(|envelope| BatchPart::request(envelope.clone()));
+    let parts = [&early, &late, &expired, &last].map(|envelope| BatchPart::request_from(envelope.clone()));
     let index = world.index;
     let got = part_outcomes(world.send(batch(BatchGrouping::Each, parts.into())));
     assert_eq!(got, [confirmed(1), confirmed(1), rejected(Rejection::Expired), rejected(Rejection::BatchBroken)]);
@@ -154,7 +154,7 @@ fn batched_request_applies_once_and_an_expired_one_stops_the_batch() {
 fn batch_accepts_only_clinic_commands_and_no_nested_batch() {
     let invalid = rejected(Rejection::Invalid { field: Field::Kind });
     let mut world = World::at_level(5);
-    let own = BatchPart::request(world.envelope(add_record(1, 1, 1)));
+    let own = BatchPart::request_from(world.envelope(add_record(1, 1, 1)));
     for (grouping, parts) in [
         (BatchGrouping::Each, Vec::new()),
         (BatchGrouping::Each, vec![write_part(add_record(1, 1, 1)); Batch::PARTS_MAX + 1]),
@@ -176,10 +176,10 @@ fn batch_accepts_only_clinic_commands_and_no_nested_batch() {
 #[test]
 fn batch_and_image_wait_commands_match_the_golden_file() {
     let mut world = World::at_level(5);
-    let own = BatchPart::request(world.envelope(add_record(2, 1, 1)));
+    let own = BatchPart::request_from(world.envelope(add_record(2, 1, 1)));
     let parts = vec![
         write_part(add_record(1, 1, 1)),
-        dependent_write_part(0, grant(1, 1, 1)),
+        dependent_write_part(0, grant_consent(1, 1, 1)),
         BatchPart::Refused(Rejection::PatientErased),
         own,
     ];

@@ -38,31 +38,31 @@ impl SeededRng {
         z ^ (z >> 31)
     }
 
-    fn below(&mut self, end: u64) -> u64 {
+    fn next_below(&mut self, end: u64) -> u64 {
         self.next() % end
     }
 
     fn is_one_in(&mut self, count: u64) -> bool {
-        self.below(count) == 0
+        self.next_below(count) == 0
     }
 
     fn pick<T: Clone>(&mut self, all: &[T]) -> T {
-        all[self.below(all.len() as u64) as usize].clone()
+        all[self.next_below(all.len() as u64) as usize].clone()
     }
 }
 
 /// Generates a command of an operator or a node about the cluster itself or the directory.
 fn cluster_command(rng: &mut SeededRng, now: i64) -> Command {
-    let node = NodeId(1 + rng.below(7));
-    let other_node = NodeId(1 + rng.below(7));
+    let node = NodeId(1 + rng.next_below(7));
+    let other_node = NodeId(1 + rng.next_below(7));
     let content = sealed("content");
     let reason = rng.pick(&["troca", "", " ", "a\u{7}"]).to_owned();
     let at = time(now + rng.pick(&[-1, 1000, HOUR, 30 * HOUR, 800 * HOUR]));
     let to = rng.pick(&[DesiredRole::Voter, DesiredRole::Voter, DesiredRole::Learner, DesiredRole::Removed]);
-    let changes = vec![MemberChange { node, to }; rng.below(3) as usize];
-    let n = rng.below(12) as u8;
-    let number = rng.below(6);
-    match rng.below(18) {
+    let changes = vec![MemberChange { node, to }; rng.next_below(3) as usize];
+    let n = rng.next_below(12) as u8;
+    let number = rng.next_below(6);
+    match rng.next_below(18) {
         0 | 1 => {
             let allow_fewer_voters = rng.is_one_in(2);
             Command::ChangeMembers(ChangeMembers { changes, version: number as u32, reason, allow_fewer_voters })
@@ -71,7 +71,7 @@ fn cluster_command(rng: &mut SeededRng, now: i64) -> Command {
         4 => Command::PlanReplacement(PlanReplacement { token: tag(n), not_after: at, node, reason }),
         5 => Command::SucceedMember(SucceedMember { old: node, new: other_node, keep_old: rng.is_one_in(2) }),
         6 | 7 => Command::NoteLeadership(LeaderChangeReport {
-            term: rng.below(40),
+            term: rng.next_below(40),
             from: Some(other_node),
             to: node,
             kind: rng.pick(&[
@@ -86,12 +86,12 @@ fn cluster_command(rng: &mut SeededRng, now: i64) -> Command {
         }),
         8 => Command::BeginHandover(BeginHandover {
             to: node,
-            term: rng.below(40),
+            term: rng.next_below(40),
             cause: LeaderChangeCause::Switchover,
             reason,
         }),
         9 | 10 => {
-            let change = match rng.below(9) {
+            let change = match rng.next_below(9) {
                 0 => LeadershipPolicyChange::Prefer { node: Some(node) },
                 1 => LeadershipPolicyChange::Pause { until: at },
                 2 => LeadershipPolicyChange::Resume,
@@ -139,7 +139,7 @@ fn cluster_command(rng: &mut SeededRng, now: i64) -> Command {
 /// Returns the envelope with one bit flipped, if the binaries that wrote the golden file would still decode it.
 fn with_flipped_bit(rng: &mut SeededRng, envelope: &Envelope) -> Option<Envelope> {
     let mut bytes = encode_envelope(envelope);
-    let bit = 72 + rng.below(bytes.len() as u64 * 8 - 72) as usize;
+    let bit = 72 + rng.next_below(bytes.len() as u64 * 8 - 72) as usize;
     bytes[bit / 8] ^= 1 << (bit % 8);
     decode_envelope(&bytes).ok().filter(|envelope| match &envelope.command {
         Command::NoteReads(NoteReads { reads, .. }) => {
@@ -193,7 +193,7 @@ fn same_log_gives_the_golden_outcomes_and_rows() {
         let mut reached = BTreeSet::new();
         for _ in 0..ENTRIES {
             world.now += rng.pick(&[0, 1000, 1000, 30_000, 120_000]);
-            world.index += rng.below(2);
+            world.index += rng.next_below(2);
             let envelope = random_envelope(&mut rng, &mut world, &sent);
             let ApplyOutput { outcome, changes, audit } = world.apply(&envelope);
             match &outcome {

@@ -62,8 +62,8 @@ fn populated_world() -> World {
     for command in [
         book(1, 1, slot(1, 1, 1, hours(9, 10)), Overlap::Refuse),
         add_record(1, 1, 1),
-        grant(1, 1, 1),
-        grant(2, 1, 1),
+        grant_consent(1, 1, 1),
+        grant_consent(2, 1, 1),
         Command::RevokeConsent(RevokeConsent { consent: consent(2), seen_version: 1, reason: sealed("") }),
     ] {
         assert!(matches!(world.send(command), Outcome::Confirmed { .. }));
@@ -87,7 +87,7 @@ fn every_rejection_can_be_provoked_and_changes_no_object() {
         *authored_at = out_of_range_time();
     }
     let with_consent = |change: &dyn Fn(&mut Vec<Purpose>, &mut Option<ClusterTime>)| {
-        let mut command = grant(7, 1, 1);
+        let mut command = grant_consent(7, 1, 1);
         if let Command::GrantConsent(GrantConsent { purposes, valid_until, .. }) = &mut command {
             change(purposes, valid_until);
         }
@@ -134,10 +134,10 @@ fn every_rejection_can_be_provoked_and_changes_no_object() {
             book(2, 1, at(9, 10), refuse()),
             SlotTaken { resource: Resource::Patient(patient(1)), holder: appointment(1) },
         ),
-        (state(9, 1, AppointmentState::Arrived), Unknown { what: ObjectKind::Appointment }),
-        (state(1, 2, AppointmentState::Arrived), StaleVersion { current: 1 }),
+        (change_state(9, 1, AppointmentState::Arrived), Unknown { what: ObjectKind::Appointment }),
+        (change_state(1, 2, AppointmentState::Arrived), StaleVersion { current: 1 }),
         (
-            state(1, 1, AppointmentState::Closed),
+            change_state(1, 1, AppointmentState::Closed),
             InvalidTransition { from: AppointmentState::Booked, to: AppointmentState::Closed },
         ),
         (add_record(2, 9, 1), Unknown { what: ObjectKind::Patient }),
@@ -198,7 +198,7 @@ fn every_rejection_can_be_provoked_and_changes_no_object() {
             invalid(Field::Slug),
         ),
         (
-            Command::NoteReads(NoteReads { node: NodeId(1), journal: journal(1), reads: vec![note(1); 257] }),
+            Command::NoteReads(NoteReads { node: NodeId(1), journal: journal(1), reads: vec![read_note(1); 257] }),
             invalid(Field::Reads),
         ),
         (Command::NoteRootHanded(NoteRootHanded { node: NodeId(9) }), Unknown { what: ObjectKind::Node }),
@@ -273,7 +273,7 @@ fn every_rejection_can_be_provoked_and_changes_no_object() {
     reached.extend(crate::security::computers::refusals().iter().map(Rejection::code));
     reached.insert(crate::engine::batches::batch_broken_rejection().code());
     reached.extend(
-        [crate::security::approvals::lapsed_invitation(), crate::clinic::takeover::refusal()]
+        [crate::security::approvals::lapsed_invitation(), crate::clinic::takeover::takeover_refusal()]
             .iter()
             .map(Rejection::code),
     );
@@ -304,7 +304,7 @@ fn rights_are_checked_for_each_action_and_unit() {
     assert_eq!(world.send_as(actor_with_role(Role::Reception, None), away), confirmed(2));
     assert_eq!(world.send_as(actor_with_role(Role::Clinician, Some(2)), add_record(9, 1, 1)), denied);
     assert_eq!(world.send_as(actor_with_role(Role::Reception, Some(1)), add_record(9, 1, 1)), denied);
-    let unknown = state(200, 1, AppointmentState::Arrived);
+    let unknown = change_state(200, 1, AppointmentState::Arrived);
     assert_eq!(
         world.send_as(actor_with_role(Role::Auditor, None), unknown.clone()),
         denied,

@@ -37,7 +37,7 @@ proptest! {
                 prop_assert_eq!(applied.outcome, rejected(Rejection::Expired));
                 prop_assert_eq!(applied.audit.len(), 1);
             } else if let Some((first_tag, outcome)) = known.get(&number) {
-                if i64::from(content_tag.0[0]) == *first_tag {
+                if i64::from(content_tag.to_bytes()[0]) == *first_tag {
                     prop_assert_eq!(&applied.outcome, outcome);
                     prop_assert!(applied.audit.is_empty() && applied.changes.is_empty());
                 } else {
@@ -46,7 +46,7 @@ proptest! {
                 }
             } else {
                 applied_books += u8::from(matches!(applied.outcome, Outcome::Confirmed { changed: true, .. }));
-                known.insert(number, (i64::from(content_tag.0[0]), applied.outcome));
+                known.insert(number, (i64::from(content_tag.to_bytes()[0]), applied.outcome));
             }
         }
         prop_assert!(applied_books <= 6, "six slots");
@@ -80,14 +80,14 @@ fn stored_outcomes_are_deleted_a_few_at_a_time() {
     let mut world = World::new();
     let kept = |world: &World| world.rows.rows().keys().filter(|key| key[0] == rows::prefix::OUTCOME).count();
     for n in 0..200_u8 {
-        world.send(state(1 + n % 16, 1, command::AppointmentState::Arrived));
+        world.send(change_state(1 + n % 16, 1, command::AppointmentState::Arrived));
     }
     let before = kept(&world);
     assert!(before > 200);
     world.now += LIFETIME + 1000;
     for n in 0..100 {
         let was = kept(&world);
-        world.send(state(1, 1 + n, command::AppointmentState::Arrived));
+        world.send(change_state(1, 1 + n, command::AppointmentState::Arrived));
         assert!(kept(&world) + 64 > was, "more than 64 at once");
     }
     assert!(kept(&world) <= 101 + before.saturating_sub(3 * 64), "{} of {before}", kept(&world));
@@ -105,7 +105,7 @@ fn retry_with_a_later_deadline_keeps_the_outcome_longer() {
     assert_eq!(world.apply(&later).outcome, confirmed(1));
     world.now += 5000;
     for _ in 0..40 {
-        world.send(state(9, 1, command::AppointmentState::Arrived));
+        world.send(change_state(9, 1, command::AppointmentState::Arrived));
     }
     let again = Envelope { proposed_at: time(world.now), ..later };
     assert_eq!(world.apply(&again).outcome, confirmed(1), "not changed: false, as a new request would get");

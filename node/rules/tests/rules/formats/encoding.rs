@@ -15,7 +15,7 @@ use plantao_node_rules::*;
 use proptest::prelude::*;
 use std::fmt::Write;
 
-pub(crate) fn outcomes() -> Vec<Outcome> {
+pub(crate) fn sample_outcomes() -> Vec<Outcome> {
     use Rejection::*;
     let mut all = vec![
         confirmed(3),
@@ -67,7 +67,7 @@ fn envelopes_of(commands: Vec<Command>) -> Vec<Envelope> {
     commands.into_iter().map(|command| world.envelope(command)).collect()
 }
 
-fn envelopes() -> Vec<Envelope> {
+fn sample_envelopes() -> Vec<Envelope> {
     envelopes_of(samples())
 }
 
@@ -107,11 +107,11 @@ pub(crate) fn assert_strict_decoding<T: PartialEq + std::fmt::Debug>(
 #[test]
 fn envelopes_and_outcomes_decode_strictly() {
     for envelope in
-        envelopes().into_iter().chain(envelopes_of(image_samples())).chain(envelopes_of(leadership_samples()))
+        sample_envelopes().into_iter().chain(envelopes_of(image_samples())).chain(envelopes_of(leadership_samples()))
     {
         assert_strict_decoding(&encode_envelope(&envelope), &envelope, decode_envelope);
     }
-    for outcome in outcomes() {
+    for outcome in sample_outcomes() {
         assert_strict_decoding(&encode_outcome(&outcome), &outcome, decode_outcome);
     }
 }
@@ -119,8 +119,8 @@ fn envelopes_and_outcomes_decode_strictly() {
 /// Read notes wait in the nodes' journals, so older notes without a version must still decode.
 #[test]
 fn read_note_decodes_with_and_without_a_version() {
-    let old = note(7);
-    let new = ReadNote { version: Some(2), ..note(7) };
+    let old = read_note(7);
+    let new = ReadNote { version: Some(2), ..read_note(7) };
     assert_eq!(encode_row(&old).len() + 1, encode_row(&new).len(), "absent, not null");
     for note in [old, new] {
         assert_strict_decoding(&encode_row(&note), &note, decode_row::<ReadNote>);
@@ -165,7 +165,7 @@ fn rows_decode_strictly() {
 
 #[test]
 fn leader_stamps_its_time_into_the_encoded_envelope() {
-    let [envelope, ..] = &envelopes()[..] else { panic!() };
+    let [envelope, ..] = &sample_envelopes()[..] else { panic!() };
     let mut bytes = encode_envelope(envelope);
     for millis in [ClusterTime::MIN.millis(), -1, 0, START, ClusterTime::MAX.millis()] {
         stamp_envelope(&mut bytes, time(millis)).unwrap();
@@ -378,8 +378,8 @@ const HEADING: &str = "bytes of one of each, in hexadecimal; lines may only be a
 
 fn print_core_formats() -> String {
     let mut text = String::from(HEADING);
-    print_envelopes(&mut text, &envelopes());
-    for (n, outcome) in outcomes().iter().enumerate() {
+    print_envelopes(&mut text, &sample_envelopes());
+    for (n, outcome) in sample_outcomes().iter().enumerate() {
         push_golden_line(&mut text, &format!("outcome {n}"), &encode_outcome(outcome));
     }
     let world = world_after(World::new(), samples());

@@ -2,7 +2,7 @@
 //! has one per line: `command CBOR`, `outcome BYTES`, `row PREFIX VALUE`. Lines are only ever added.
 
 use crate::clinic::booking_restore;
-use crate::formats::encoding::{check_row, outcomes};
+use crate::formats::encoding::{check_row, sample_outcomes};
 use crate::ops::{layout, leadership, recovery, upgrade};
 use crate::world::*;
 use minicbor::{Decode, Encode};
@@ -118,7 +118,7 @@ fn released_scenarios() -> Vec<(World, Vec<Command>)> {
         (World::at_level(6), crate::ops::todo::samples()),
         (
             crate::security::erasure::clinic_at(6),
-            crate::security::rotation::steps(2, security::rotation::RotationCause::NotExposed).into(),
+            crate::security::rotation::rotation_steps(2, security::rotation::RotationCause::NotExposed).into(),
         ),
         (crate::security::erasure::clinic_at(6), crate::clinic::programs::samples()),
     ]
@@ -178,7 +178,7 @@ fn current_golden_lines() -> BTreeSet<String> {
             }
         }
     }
-    let all = outcomes().into_iter().chain(more_outcomes());
+    let all = sample_outcomes().into_iter().chain(more_outcomes());
     items.extend(all.map(|outcome| format!("outcome {}", hexadecimal(&encode_outcome(&outcome)))));
     items.extend(rows.iter().map(|((prefix, _), value)| format!("row {prefix:02x} {}", hexadecimal(value))));
     items

@@ -39,11 +39,11 @@ fn with_rare_rows() -> World {
         problems: 0,
     };
     let revoke = Command::RevokeConsent(RevokeConsent { consent: consent(9), seen_version: 1, reason: sealed("why") });
-    send_all(&mut world, [Command::NoteImport(begin), grant(9, 4, 1).wrap_if_import_write(Some(import))]);
+    send_all(&mut world, [Command::NoteImport(begin), grant_consent(9, 4, 1).wrap_if_import_write(Some(import))]);
     send_all(&mut world, [Command::BeginUndo(BeginUndo(import)), revoke.wrap_in_import(import, ImportAction::Undo)]);
 
     let object = Object::Agenda { unit: unit(1), days: hours(0, 24), as_of: time(START) };
-    let reads = vec![ReadNote { object, patient: None, ..note(1) }];
+    let reads = vec![ReadNote { object, patient: None, ..read_note(1) }];
     send_all(&mut world, [Command::NoteReads(NoteReads { node: NodeId(1), journal: journal(1), reads })]);
     crate::clinic::documents::store_for_unit(&mut world);
     for n in [1, 2] {
@@ -58,7 +58,7 @@ fn every_row_kind_is_written_with_its_declared_type() {
     let rows: BTreeSet<_> = sample_worlds().iter().flat_map(|world| world.rows.rows().clone()).collect();
     let mut unwritten: BTreeSet<String> = ROW_KINDS.iter().map(ToString::to_string).collect();
     for (key, value) in rows {
-        let kind = RowKind::of(&key).unwrap();
+        let kind = RowKind::for_key(&key).unwrap();
         assert!(is_value_of(kind, &value), "{kind} has another type: {value:02x?}");
         unwritten.remove(&kind.to_string());
     }
@@ -68,7 +68,7 @@ fn every_row_kind_is_written_with_its_declared_type() {
 #[test]
 fn undeclared_key_has_no_row_kind() {
     for key in [&[][..], &[0x0f], &[0xf0, 0], &[prefix::DPO], &[prefix::DPO, 0xff]] {
-        assert!(RowKind::of(key).is_none(), "{key:?}");
+        assert!(RowKind::for_key(key).is_none(), "{key:?}");
     }
 }
 

@@ -21,7 +21,7 @@ fn note_copy(n: u8, place: Option<&str>) -> Command {
     Command::NoteCopy(NoteCopy { copy: CopyId::from_bytes(id(0x1c, n)), content })
 }
 
-fn result(verdict: DrillVerdict) -> DrillResult {
+fn drill_result(verdict: DrillVerdict) -> DrillResult {
     let measure = DrillMeasurement {
         module: clinic::audit::Module::Agenda,
         restored: 1,
@@ -36,7 +36,7 @@ fn result(verdict: DrillVerdict) -> DrillResult {
 }
 
 fn end_drill(number: u32, verdict: DrillVerdict) -> Command {
-    Command::EndDrill(EndDrill { number, result: result(verdict) })
+    Command::EndDrill(EndDrill { number, result: drill_result(verdict) })
 }
 
 pub(crate) fn samples() -> Vec<Command> {
@@ -63,7 +63,7 @@ fn drill_result_accepts_a_long_finding_and_stores_its_message_from_level_8() {
         let mut world = World::at_level(level);
         assert_eq!(world.send(BEGIN), confirmed(1));
         let (finding, message) = ("é".repeat(bytes), Some(vec![1; bytes].into()));
-        let result = DrillResult { finding, message, ..result(DrillVerdict::Failed) };
+        let result = DrillResult { finding, message, ..drill_result(DrillVerdict::Failed) };
         if !is_kept {
             assert_ne!(world.send(Command::EndDrill(EndDrill { number: 1, result: result.clone() })), confirmed(1));
         }
@@ -245,7 +245,7 @@ fn restored_cluster_starts_with_any_node_id_and_no_old_join_token() {
             .into_iter()
             .filter(|(_, standing)| *standing != DesiredRole::Removed);
         assert_eq!(members.collect::<Vec<_>>(), [(node, DesiredRole::Voter)]);
-        assert_eq!(rows::cluster(&world.rows).unwrap().unwrap().next_node, NodeId(6.max(node.0 + 1)));
+        assert_eq!(rows::cluster(&world.rows).unwrap().unwrap().next_node, NodeId(6.max(node.get() + 1)));
         assert_eq!(rows::join_tokens(&world.rows, 10).unwrap(), []);
     }
 }

@@ -18,7 +18,7 @@ fn certificate(n: usize) -> Certificate {
     }
 }
 
-fn admit(n: usize) -> Command {
+fn admit_certificate(n: usize) -> Command {
     Command::AdmitCertificate(AdmitCertificate(certificate(n)))
 }
 
@@ -26,12 +26,12 @@ fn note_use(n: usize) -> Command {
     Command::NoteCertificateUse(NoteCertificateUse(vec![certificate(n)]))
 }
 
-fn revoke(n: usize) -> Command {
+fn revoke_certificate(n: usize) -> Command {
     Command::RevokeCertificates(RevokeCertificates(vec![certificate(n)]))
 }
 
 pub(crate) fn samples() -> Vec<Command> {
-    vec![admit(0), revoke(1), note_use(0)]
+    vec![admit_certificate(0), revoke_certificate(1), note_use(0)]
 }
 
 fn validities(world: &World) -> Vec<CertificateValidity> {
@@ -41,7 +41,7 @@ fn validities(world: &World) -> Vec<CertificateValidity> {
 
 fn world_with_certificates() -> World {
     let mut world = World::at_level_4();
-    (0..4).for_each(|n| assert_eq!(world.send(admit(n)), confirmed(0)));
+    (0..4).for_each(|n| assert_eq!(world.send(admit_certificate(n)), confirmed(0)));
     world
 }
 
@@ -56,9 +56,9 @@ fn use_extends_a_certificate_lease_and_only_an_operator_restarts_it() {
     }
     world.send(note_use(1));
     assert_eq!(validities(&world), [Valid, Lapsed, Lapsed, Valid]);
-    assert_eq!(world.send_as(actor_with_role(Role::Node, None), admit(1)), rejected(Rejection::Denied));
-    assert_eq!(world.send(admit(2)), rejected(Rejection::CertificateEnded));
-    world.send(admit(1));
+    assert_eq!(world.send_as(actor_with_role(Role::Node, None), admit_certificate(1)), rejected(Rejection::Denied));
+    assert_eq!(world.send(admit_certificate(2)), rejected(Rejection::CertificateEnded));
+    world.send(admit_certificate(1));
     assert_eq!(validities(&world), [Valid, Valid, Lapsed, Valid]);
 }
 
@@ -73,10 +73,10 @@ fn clock_jump_of_years_ends_no_certificate_lease() {
 #[test]
 fn using_a_certificate_neither_admits_it_nor_undoes_its_revocation() {
     let mut world = World::at_level_4();
-    for command in [note_use(0), note_use(2), revoke(1), note_use(1)] {
+    for command in [note_use(0), note_use(2), revoke_certificate(1), note_use(1)] {
         world.send(command);
     }
-    assert_eq!(world.send(admit(1)), rejected(Rejection::CertificateEnded));
+    assert_eq!(world.send(admit_certificate(1)), rejected(Rejection::CertificateEnded));
     assert_eq!(validities(&world), [CertificateValidity::Revoked]);
 }
 

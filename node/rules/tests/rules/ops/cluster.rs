@@ -16,7 +16,7 @@ fn create_join_token(n: u8, hour: i64, keyed: bool, voter: bool) -> Command {
     Command::CreateJoinToken(CreateJoinToken { token: tag(n), not_after: time(START + hour * HOUR), keyed, voter })
 }
 
-fn redeem(n: u8) -> Command {
+fn redeem_token(n: u8) -> Command {
     Command::RedeemJoinToken(RedeemJoinToken { token: tag(n), node: node_description("novo"), level: None })
 }
 
@@ -51,20 +51,20 @@ fn commands_write_nothing_before_the_cluster_is_created() {
 fn join_token_admits_one_node_with_no_more_rights_than_it_grants() {
     let mut world = World::new();
     let refused = rejected(Rejection::TokenRefused);
-    assert_eq!(world.send(redeem(1)), refused, "unknown");
+    assert_eq!(world.send(redeem_token(1)), refused, "unknown");
     assert_eq!(world.send(create_join_token(1, 1, KEYED, LEARNER)), confirmed(0));
     assert_eq!(world.send(create_join_token(1, 1, KEYED, LEARNER)), unchanged(0));
     assert_eq!(world.send(create_join_token(1, 2, KEYED, VOTER)), refused, "the same with another content");
     assert_eq!(world.send(create_join_token(2, 1, KEYLESS, VOTER)), confirmed(0));
-    assert_eq!(world.send(redeem(1)), joined_outcome(2));
-    assert_eq!(world.send(redeem(1)), refused, "spent");
-    assert_eq!(world.send(redeem(2)), joined_outcome(3));
+    assert_eq!(world.send(redeem_token(1)), joined_outcome(2));
+    assert_eq!(world.send(redeem_token(1)), refused, "spent");
+    assert_eq!(world.send(redeem_token(2)), joined_outcome(3));
     let nodes = rows::nodes(&world.rows, Some(NodeId(1)), 9).unwrap();
     let rights: Vec<_> = nodes.iter().map(|(NodeId(id), n)| (*id, n.description.keyed, n.description.voter)).collect();
     assert_eq!(rights, [(2, true, false), (3, false, true)]);
     assert_eq!(world.send(create_join_token(3, 1, KEYED, VOTER)), confirmed(0));
     world.now += 2 * HOUR;
-    assert_eq!(world.send(redeem(3)), refused, "too old");
+    assert_eq!(world.send(redeem_token(3)), refused, "too old");
     assert_eq!(world.send(create_join_token(4, 1, KEYED, VOTER)), refused, "too old from the start");
     assert_eq!(world.send(create_join_token(5, 9, KEYED, VOTER)), confirmed(0));
     assert_eq!(rows::join_tokens(&world.rows, 99).unwrap().len(), 1, "outdated ones go");
@@ -80,8 +80,8 @@ fn root_key_is_sent_once_and_never_to_an_off_site_node() {
     let note_root_handed = |n| Command::NoteRootHanded(NoteRootHanded { node: NodeId(n) });
     world.send(create_join_token(1, 1, KEYED, VOTER));
     world.send(create_join_token(2, 1, KEYLESS, VOTER));
-    world.send(redeem(1));
-    world.send(redeem(2));
+    world.send(redeem_token(1));
+    world.send(redeem_token(2));
     assert_eq!(world.send(note_root_handed(2)), confirmed(0));
     assert_eq!(world.send(note_root_handed(2)), unchanged(0));
     assert_eq!(world.send(note_root_handed(3)), rejected(Rejection::Invalid { field: Field::Node }));

@@ -18,12 +18,12 @@ fn note_device(kind: &str) -> Command {
     Command::NoteDevice(NoteDevice { id: tag(9), kind: kind.into(), person: ActorId::default(), evidence: reach })
 }
 
-fn excuse() -> Command {
+fn excuse_device() -> Command {
     Command::ExcuseDevice(ExcuseDevice { id: tag(9), is_excused: true })
 }
 
 pub(crate) fn samples() -> Vec<Command> {
-    vec![note_device("Firefox"), Command::NoteWebAppFingerprint(NoteWebAppFingerprint(1)), excuse()]
+    vec![note_device("Firefox"), Command::NoteWebAppFingerprint(NoteWebAppFingerprint(1)), excuse_device()]
 }
 
 fn world_with_device(kind: &str) -> World {
@@ -34,18 +34,19 @@ fn world_with_device(kind: &str) -> World {
     world
 }
 
-fn row(world: &World) -> ClinicDevice {
+fn device_row(world: &World) -> ClinicDevice {
     device(&world.rows, &tag(9)).unwrap().unwrap()
 }
 
 fn is_ready(world: &World, gateway: u64, days_later: i64) -> bool {
-    row(world).is_ready_for_failover(&world.rows, gateway, time(world.now + days_later * DAY_MS)).unwrap()
+    device_row(world).is_ready_for_failover(&world.rows, gateway, time(world.now + days_later * DAY_MS)).unwrap()
 }
 
 #[test]
 fn device_counts_as_in_use_for_a_shift_or_if_used_on_3_of_14_days() {
     let mut world = world_with_device("Firefox");
-    let counts = |world: &World| [0, 1, 11, 12].map(|days| row(world).is_in_use(time(world.now + days * DAY_MS)));
+    let counts =
+        |world: &World| [0, 1, 11, 12].map(|days| device_row(world).is_in_use(time(world.now + days * DAY_MS)));
     for _ in 0..2 {
         assert_eq!(counts(&world), [true, false, false, false]);
         world.now += DAY_MS;
@@ -70,8 +71,8 @@ fn device_stops_being_failover_ready_once_its_evidence_is_outdated() {
 #[test]
 fn only_a_manager_exempts_a_device_from_failover_and_later_use_keeps_that() {
     let mut world = world_with_device("Firefox");
-    assert_eq!(world.send_as(actor_with_role(Role::Manager, None), excuse()), rejected(Rejection::Denied));
-    world.send(excuse());
+    assert_eq!(world.send_as(actor_with_role(Role::Manager, None), excuse_device()), rejected(Rejection::Denied));
+    world.send(excuse_device());
     world.send(note_device("Firefox"));
-    assert!(row(&world).is_excused);
+    assert!(device_row(&world).is_excused);
 }

@@ -30,7 +30,7 @@ pub(crate) fn set_gateway_open(is_open: bool) -> Command {
     })
 }
 
-fn renew(seen: &str, next: &str) -> Command {
+fn renew_gateway(seen: &str, next: &str) -> Command {
     let (seen, validity) = (secrets_digest(seen), (time(START), time(START + 150 * DAY_MS)));
     Command::RenewGateway(RenewGateway { seen, validity, secrets: sealed(next), thumbprint: None })
 }
@@ -54,7 +54,7 @@ pub(crate) fn revoke_browser(n: u8) -> Command {
 pub(crate) fn samples() -> Vec<Command> {
     vec![
         set_gateway_open(true),
-        renew("first", "second"),
+        renew_gateway("first", "second"),
         note_browser(tag(1)),
         note_gateway_use(1, FIRST_USE),
         revoke_browser(1),
@@ -142,7 +142,7 @@ fn daily_gateway_use_rows_outlast_the_browser_and_the_gateway() {
 #[test]
 fn stale_certificate_renewal_does_not_restore_replaced_secrets() {
     let mut world = world_with_gateway();
-    world.send(renew("first", "second"));
-    assert_eq!(world.send(renew("first", "third")), unchanged(1));
+    world.send(renew_gateway("first", "second"));
+    assert_eq!(world.send(renew_gateway("first", "third")), unchanged(1));
     assert_eq!(ops::gateway::rows::gateway_config(&world.rows).unwrap().unwrap().secrets, sealed("second"));
 }

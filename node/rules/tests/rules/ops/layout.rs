@@ -52,7 +52,7 @@ fn plan_replacement(token: u8, node: u64) -> Command {
     })
 }
 
-fn redeem(token: u8) -> Command {
+fn redeem_token(token: u8) -> Command {
     Command::RedeemJoinToken(RedeemJoinToken { token: tag(token), node: node_description("novo"), level: None })
 }
 
@@ -62,7 +62,7 @@ pub(crate) fn world_with_voters(voters: u8) -> World {
     for n in 2..=voters + 1 {
         let (not_after, voter) = (time(START + HOUR), n <= voters);
         world.send(Command::CreateJoinToken(CreateJoinToken { token: tag(n), not_after, keyed: true, voter }));
-        world.send(redeem(n));
+        world.send(redeem_token(n));
     }
     world
 }
@@ -132,8 +132,8 @@ fn replacement_node_takes_the_vote_and_the_old_chunk_store_is_retired() {
     assert_eq!(world.send(register_store(2, 2)), confirmed(0));
     assert_eq!(world.send(plan_replacement(7, 2)), confirmed(0));
     assert_eq!(world.send(plan_replacement(8, 2)), confirmed(0));
-    assert_eq!(world.send(redeem(7)), rejected(Rejection::TokenRefused), "the later token is the one");
-    assert!(matches!(world.send(redeem(8)), Outcome::Confirmed { node: Some(NodeId(5)), .. }));
+    assert_eq!(world.send(redeem_token(7)), rejected(Rejection::TokenRefused), "the later token is the one");
+    assert!(matches!(world.send(redeem_token(8)), Outcome::Confirmed { node: Some(NodeId(5)), .. }));
     assert_eq!(current_roles(&world), [V, V, V, L, L], "a learner until it has caught up");
     assert_eq!(rows::desired_role(&world.rows, NodeId(5)).unwrap().unwrap().replaces, Some(NodeId(2)));
     assert_eq!(world.send(plan_replacement(9, 2)), rejected(Rejection::ReplacementUnderWay));
@@ -142,7 +142,7 @@ fn replacement_node_takes_the_vote_and_the_old_chunk_store_is_retired() {
     assert_eq!(world.send(succeed.clone()), confirmed(1));
     assert_eq!(current_roles(&world), [V, R, V, L, V]);
     assert_eq!(world.send(succeed), unchanged(1));
-    assert!(rows::store(&world.rows, NodeId(2)).unwrap().unwrap().retired_at.is_some());
+    assert!(rows::chunk_store(&world.rows, NodeId(2)).unwrap().unwrap().retired_at.is_some());
     assert_eq!(world.send(register_store(2, 3)), rejected(Rejection::StoreRefused), "nor does a new one of it");
     assert_eq!(world.send(plan_replacement(9, 2)), rejected(Rejection::NodeRemoved));
     // A voter that may come back keeps its node id and its directory.
@@ -180,7 +180,7 @@ pub(crate) fn refusals() -> Vec<Rejection> {
     let mut world = world_with_voters(3);
     world.send(change_members(&[role_change(4, R)], 0));
     world.send(plan_replacement(8, 2));
-    world.send(redeem(8));
+    world.send(redeem_token(8));
     let cases = [
         change_members(&[role_change(1, L)], 0),
         change_members(&[role_change(4, V)], 0),

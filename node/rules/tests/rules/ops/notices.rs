@@ -41,7 +41,7 @@ pub(crate) fn samples() -> Vec<Command> {
     ]
 }
 
-fn mail(to: &[&str]) -> MailSettings {
+fn mail_settings(to: &[&str]) -> MailSettings {
     MailSettings {
         server: "smtp:587".into(),
         to: to.iter().map(ToString::to_string).collect(),
@@ -55,7 +55,7 @@ fn note_served(to: &str) -> Command {
 
 pub(crate) fn samples_of_level_5() -> Vec<Command> {
     vec![
-        Command::SetMail(mail(&["a@b", "c@d"])),
+        Command::SetMail(mail_settings(&["a@b", "c@d"])),
         queue_incident_notice("x", "a"),
         note_served("a@b"),
         Command::SetMail(MailSettings::default()),
@@ -66,7 +66,7 @@ pub(crate) fn samples_of_level_5() -> Vec<Command> {
 fn unsent_notice_records_which_recipients_have_already_been_mailed() {
     let mut world = World::at_level(5);
     for command in [
-        Command::SetMail(mail(&["a", "b", "c"])),
+        Command::SetMail(mail_settings(&["a", "b", "c"])),
         queue_incident_notice("x", "a"),
         note_served("c"),
         note_served("a"),
@@ -96,15 +96,15 @@ fn notices_after_takeover(level: u32) -> Vec<(SensitiveKind, String)> {
     };
     let manage = |n, change| Command::ManagePerson(ManagePerson(person(n), change));
     let commands = [
-        Command::SetMail(mail(&["dona"])),
-        Command::SetMail(MailSettings { contact: "TI".into(), ..mail(&["dona"]) }),
+        Command::SetMail(mail_settings(&["dona"])),
+        Command::SetMail(MailSettings { contact: "TI".into(), ..mail_settings(&["dona"]) }),
         invite(1, Role::Manager),
         invite(2, Role::Manager),
         invite(3, Role::Reception),
         manage(3, AccessChange::End),
         manage(1, AccessChange::End),
         manage(2, AccessChange::Reset(tag(9))),
-        Command::SetMail(mail(&["outro"])),
+        Command::SetMail(mail_settings(&["outro"])),
     ];
     for command in commands {
         let outcome = world.send_as(actor_with_role(Role::Operator, None), command);
@@ -132,7 +132,7 @@ fn mail_settings_change_cannot_hide_a_takeover_from_former_recipients() {
 fn stored_sensitive_changes_and_their_notices_are_limited_in_number() {
     let mut world = World::at_level(5);
     for round in 0..520 {
-        world.send(Command::SetMail(mail(&[&round.to_string()])));
+        world.send(Command::SetMail(mail_settings(&[&round.to_string()])));
     }
     let count = |prefix| world.object_rows().iter().filter(|(key, _)| key[0] == prefix).count();
     assert_eq!([rows::prefix::NOTICE, rows::prefix::SENSITIVE_CHANGE].map(count), [500, 100]);

@@ -46,7 +46,7 @@ fn recovery_removes_every_existing_node_that_it_does_not_keep() {
     assert_eq!([1, 2, 3, 4].map(removed), [false, true, true, true]);
     assert_eq!([1, 2, 5].map(|node| layout::is_removed(&world.rows, NodeId(node)).unwrap()), [false, true, false]);
     // Their directories are retired, or an image would seem to have copies that nobody can read.
-    let retired = |node| rows::store(&world.rows, NodeId(node)).unwrap().unwrap().retired_at.is_some();
+    let retired = |node| rows::chunk_store(&world.rows, NodeId(node)).unwrap().unwrap().retired_at.is_some();
     assert_eq!([1, 2, 3, 4].map(retired), [false, true, true, true]);
 }
 

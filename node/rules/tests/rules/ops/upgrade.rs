@@ -17,7 +17,7 @@ pub(crate) fn three_node_world() -> World {
     for n in 2..=3 {
         let not_after = time(START + HOUR);
         world.send(Command::CreateJoinToken(CreateJoinToken { token: tag(n), not_after, keyed: true, voter: false }));
-        world.send(redeem(n, None));
+        world.send(redeem_token(n, None));
     }
     let changes = vec![MemberChange { node: NodeId(3), to: DesiredRole::Removed }];
     let gone =
@@ -26,7 +26,7 @@ pub(crate) fn three_node_world() -> World {
     world
 }
 
-fn redeem(token: u8, level: Option<u32>) -> Command {
+fn redeem_token(token: u8, level: Option<u32>) -> Command {
     Command::RedeemJoinToken(RedeemJoinToken { token: tag(token), node: node_description("novo"), level })
 }
 
@@ -40,7 +40,7 @@ fn member_too_old_outcome(node: u64, newest: u32) -> Outcome {
     rejected(Rejection::MemberTooOld { node: NodeId(node), newest })
 }
 
-fn token(world: &mut World, n: u8) {
+fn create_join_token(world: &mut World, n: u8) {
     let not_after = time(START + HOUR);
     world.send(Command::CreateJoinToken(CreateJoinToken { token: tag(n), not_after, keyed: true, voter: true }));
 }
@@ -57,8 +57,8 @@ fn level_rises_once_every_remaining_node_supports_it_and_never_falls() {
         "one that was removed is none"
     );
     // A node that joined meanwhile, and is not a member yet, was not asked either.
-    token(&mut world, 8);
-    assert!(matches!(world.send(redeem(8, None)), Outcome::Confirmed { node: Some(NodeId(4)), .. }));
+    create_join_token(&mut world, 8);
+    assert!(matches!(world.send(redeem_token(8, None)), Outcome::Confirmed { node: Some(NodeId(4)), .. }));
     assert_eq!(world.send(raise_level(1, 2, &[(1, 2), (2, 2)])), member_too_old_outcome(4, 0));
     let all = [(1, 2), (2, 2), (4, 3)];
     assert_eq!(world.send(raise_level(2, 2, &all)), rejected(Rejection::StaleVersion { current: 1 }));
@@ -77,10 +77,10 @@ fn level_rises_once_every_remaining_node_supports_it_and_never_falls() {
 #[test]
 fn newer_commands_need_the_level_and_older_binaries_cannot_join_afterwards() {
     let mut world = three_node_world();
-    token(&mut world, 8);
+    create_join_token(&mut world, 8);
     let early = Rejection::LevelTooLow { needs: 2, level: 1 };
-    assert_eq!(upgrade::check_level(&world.rows, &redeem(8, Some(2))).unwrap(), Err(early.clone()));
-    assert_eq!(world.send(redeem(8, Some(2))), rejected(early));
+    assert_eq!(upgrade::check_level(&world.rows, &redeem_token(8, Some(2))).unwrap(), Err(early.clone()));
+    assert_eq!(world.send(redeem_token(8, Some(2))), rejected(early));
     assert_eq!(
         upgrade::check_level(&world.rows, &raise_level(1, 2, &[])).unwrap(),
         Ok(()),
@@ -88,9 +88,9 @@ fn newer_commands_need_the_level_and_older_binaries_cannot_join_afterwards() {
     );
     assert_eq!(world.send(raise_level(1, 2, &[(1, 2), (2, 2)])), confirmed(2));
     let too_old = rejected(Rejection::ProgramTooOld { needs: 2 });
-    assert_eq!(world.send(redeem(8, None)), too_old, "asked for before the level was raised, applied after it");
-    assert_eq!(world.send(redeem(8, Some(1))), too_old);
-    assert!(matches!(world.send(redeem(8, Some(2))), Outcome::Confirmed { node: Some(NodeId(4)), .. }));
+    assert_eq!(world.send(redeem_token(8, None)), too_old, "asked for before the level was raised, applied after it");
+    assert_eq!(world.send(redeem_token(8, Some(1))), too_old);
+    assert!(matches!(world.send(redeem_token(8, Some(2))), Outcome::Confirmed { node: Some(NodeId(4)), .. }));
 }
 
 /// The audit trail records the level as the version, so that an auditor sees since when older binaries are shut out.
@@ -134,7 +134,7 @@ fn golden_levels(kind: &str) -> Vec<Vec<u32>> {
 /// A joining node writes its newest level into the log, and the cluster's older binaries must be able to read that entry.
 #[test]
 fn join_entry_of_a_newer_binary_is_readable_by_older_binaries() {
-    assert_eq!(upgrade::level_needed_to_read(&redeem(8, Some(LEVEL_NEWEST))), 2);
+    assert_eq!(upgrade::level_needed_to_read(&redeem_token(8, Some(LEVEL_NEWEST))), 2);
 }
 
 /// A binary stops at a command that was introduced after its level.
@@ -170,7 +170,7 @@ fn new_format_level_needs_a_new_release_version() {
 }
 
 /// Raises the level of a cluster of up to four nodes.
-pub(crate) fn finalize(world: &mut World, to: u32) {
+pub(crate) fn finalize_level(world: &mut World, to: u32) {
     let seen = upgrade::level(&world.rows).unwrap();
     assert_eq!(world.send(raise_level(seen, to, &[1, 2, 3, 4].map(|node| (node, to)))), confirmed(to));
 }
@@ -180,32 +180,36 @@ fn a_later_upgrade_keeps_the_time_at_which_a_level_was_reached() {
     let reached = |world: &World| [5, 6].map(|level| upgrade::level_reached_at(&world.rows, level).unwrap());
     let (mut stepwise, mut at_once) = (World::at_level(4), World::at_level(4));
     assert_eq!(reached(&stepwise), [None, None]);
-    finalize(&mut stepwise, 5);
+    finalize_level(&mut stepwise, 5);
     let first = Some(time(stepwise.now));
     assert_eq!(reached(&stepwise), [first, None]);
     assert_eq!(stepwise.rows.rows().keys().filter(|key| key[0] == prefix::LEVEL).count(), 1, "as 0.2.0 writes it");
-    finalize(&mut stepwise, 6);
+    finalize_level(&mut stepwise, 6);
     assert_eq!(reached(&stepwise), [first, Some(time(stepwise.now))]);
-    finalize(&mut at_once, 6);
+    finalize_level(&mut at_once, 6);
     assert_eq!(reached(&at_once), [Some(time(at_once.now)); 2]);
     for mut world in [stepwise, at_once] {
         let before = reached(&world);
-        finalize(&mut world, 7);
+        finalize_level(&mut world, 7);
         assert_eq!(reached(&world), before);
         assert_eq!(upgrade::level_reached_at(&world.rows, 7).unwrap(), Some(time(world.now)));
     }
 }
 
 pub(crate) fn samples_of_level() -> Vec<Command> {
-    vec![raise_level(1, 2, &[(1, 2), (2, 2)]), redeem(8, Some(2)), redeem(8, None)]
+    vec![raise_level(1, 2, &[(1, 2), (2, 2)]), redeem_token(8, Some(2)), redeem_token(8, None)]
 }
 
 /// Returns one sample of each rejection that is specific to format levels.
 pub(crate) fn refusals() -> Vec<Rejection> {
     let mut world = three_node_world();
-    token(&mut world, 8);
-    let cases =
-        [redeem(8, Some(2)), raise_level(1, 2, &[(1, 2)]), raise_level(1, 2, &[(1, 2), (2, 2)]), redeem(8, None)];
+    create_join_token(&mut world, 8);
+    let cases = [
+        redeem_token(8, Some(2)),
+        raise_level(1, 2, &[(1, 2)]),
+        raise_level(1, 2, &[(1, 2), (2, 2)]),
+        redeem_token(8, None),
+    ];
     let outcomes = cases.map(|command| world.send(command));
     let refused = outcomes.into_iter().filter_map(|outcome| match outcome {
         Outcome::Rejected(rejection) => Some(rejection),

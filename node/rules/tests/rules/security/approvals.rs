@@ -1,7 +1,7 @@
 //! Checks every two-person approval, from one table.
 
-use crate::clinic::directory_and_duties::{assign_duties, confirm_duties, invite, manage_person};
-use crate::ops::upgrade::finalize;
+use crate::clinic::directory_and_duties::{assign_duties, confirm_duties, invite_person, manage_person};
+use crate::ops::upgrade::finalize_level;
 use crate::security::erasure::{manager, officer, send_all};
 use crate::security::{computers, dpo, erasure, rotation};
 use crate::world::*;
@@ -30,15 +30,15 @@ struct Approval {
     lapses_from: Option<u32>,
 }
 
-fn clinic(level: u32) -> World {
+fn staffed_clinic(level: u32) -> World {
     let mut world = computers::world_with_computer();
-    let people = [invite(OWNER, &[Manager, Dpo, Clinician], &[]), invite(OPERATOR, &[Operator], &[])];
-    send_all(&mut world, people.into_iter().chain([erasure::hold(1), dpo::raise_alert(1, OWNER, START)]));
+    let people = [invite_person(OWNER, &[Manager, Dpo, Clinician], &[]), invite_person(OPERATOR, &[Operator], &[])];
+    send_all(&mut world, people.into_iter().chain([erasure::set_hold(1), dpo::raise_alert(1, OWNER, START)]));
     // Erasure 1 is a doubted erasure.
     let (hidden, _) = privacy::hide_listed_patients(&world.rows, &[(key(3), time(START))].into(), time(START)).unwrap();
     world.rows.write(&hidden);
     if level > 5 {
-        finalize(&mut world, level);
+        finalize_level(&mut world, level);
     }
     world
 }
@@ -48,12 +48,12 @@ fn lift_hold() -> Command {
 }
 
 fn approvals(level: u32) -> Vec<Approval> {
-    let clinic = clinic(level);
+    let clinic = staffed_clinic(level);
     let glass = Command::BreakGlass(BreakGlass(patient(2), sealed("motivo")));
     let review_glass = Command::ReviewEmergency(ReviewEmergency(time(clinic.now + 1000), person(OWNER)));
-    let new_keys = vec![rotation::propose(2, RotationCause::Exposed), rotation::type_recovery_key(2)];
+    let new_keys = vec![rotation::propose_rotation(2, RotationCause::Exposed), rotation::type_recovery_key(2)];
     let table = [
-        (Manager, vec![invite(9, &[Dpo], &[])], manage_person(9, AccessChange::Confirm), Some(6)),
+        (Manager, vec![invite_person(9, &[Dpo], &[])], manage_person(9, AccessChange::Confirm), Some(6)),
         (
             Manager,
             vec![manage_person(2, AccessChange::Reset(tag(9)))],
@@ -62,13 +62,13 @@ fn approvals(level: u32) -> Vec<Approval> {
         ),
         (Manager, vec![assign_duties(2, &[Manager], &[])], confirm_duties(2, &[Manager], &[]), Some(5)),
         (Dpo, vec![lift_hold()], lift_hold(), Some(6)),
-        (Dpo, vec![erasure::request_erasure(&[4], ErasureReason::Request)], erasure::confirm(2), Some(5)),
-        (Dpo, vec![erasure::confirm(1)], erasure::confirm(1), Some(5)),
-        (Dpo, vec![erasure::cancel(1)], erasure::cancel(1), None),
+        (Dpo, vec![erasure::request_erasure(&[4], ErasureReason::Request)], erasure::confirm_erasure(2), Some(5)),
+        (Dpo, vec![erasure::confirm_erasure(1)], erasure::confirm_erasure(1), Some(5)),
+        (Dpo, vec![erasure::cancel_erasure(1)], erasure::cancel_erasure(1), None),
         (Manager, vec![], manage_person(OWNER, AccessChange::Keep), Some(5)),
         (Clinician, vec![glass], review_glass, None),
         (Clinician, vec![], Command::ReviewAlert(ReviewAlert(1, sealed("motivo"))), None),
-        (Operator, new_keys, rotation::confirm(2), Some(6)),
+        (Operator, new_keys, rotation::confirm_rotation(2), Some(6)),
         (Operator, vec![computers::request_handover()], computers::confirm_handover(1), None),
     ];
     let begun = table.map(|(role, first_steps, second_step, lapses_from)| {
@@ -82,7 +82,7 @@ fn approvals(level: u32) -> Vec<Approval> {
     begun.into()
 }
 
-fn dismiss(world: &mut World, actor: Actor) {
+fn end_access(world: &mut World, actor: Actor) {
     send_all(world, [Command::ManagePerson(ManagePerson(actor.id, AccessChange::End))]);
 }
 
@@ -100,7 +100,7 @@ fn every_approval_needs_another_person() {
 #[test]
 fn dismissed_person_cannot_give_the_second_approval() {
     for Approval { mut world, second_step, .. } in LEVELS.into_iter().flat_map(approvals) {
-        dismiss(&mut world, manager());
+        end_access(&mut world, manager());
         // For the review of an alert, the node does this check: it refuses the ended session.
         let is_checked = !matches!(second_step, Command::ReviewAlert(_));
         let outcome = world.send_as(manager(), second_step.clone());
@@ -113,7 +113,7 @@ fn first_approval_lapses_when_its_author_is_dismissed() {
     for level in LEVELS {
         for Approval { mut world, first, second_step, lapses_from } in approvals(level) {
             let approved = world.clone().send_as(manager(), second_step.clone());
-            dismiss(&mut world, first);
+            end_access(&mut world, first);
             let has_lapsed = world.send_as(manager(), second_step.clone()) != approved;
             assert_eq!(has_lapsed, lapses_from.is_some_and(|from| level >= from), "level {level}: {second_step:?}");
         }
@@ -159,7 +159,7 @@ fn from_level_8_a_first_approval_is_cancelled_when_its_author_loses_the_right() 
 
 #[test]
 fn revoking_an_operator_cancels_only_that_operators_pending_actions() {
-    let mut world = clinic(8);
+    let mut world = staffed_clinic(8);
     let certificate = |name: &str| rows::Certificate {
         serial: format!("{:x}", name.len()),
         identity: format!("spiffe://rede/unit/rede/operator/{name}"),
@@ -179,7 +179,7 @@ fn revoking_an_operator_cancels_only_that_operators_pending_actions() {
             voter: false,
         });
         if n == 8 {
-            world.send_as(operator, rotation::propose(2, RotationCause::Exposed));
+            world.send_as(operator, rotation::propose_rotation(2, RotationCause::Exposed));
             world.send_as(operator, computers::allow_pruning(60_000));
             let until = time(START + HOUR);
             for change in [
@@ -194,13 +194,13 @@ fn revoking_an_operator_cancels_only_that_operators_pending_actions() {
                 );
             }
         }
-        for command in [invite(n, &[Reception], &[1]), token] {
+        for command in [invite_person(n, &[Reception], &[1]), token] {
             assert!(matches!(world.send_as(operator, command), Outcome::Confirmed { changed: true, .. }));
         }
     }
     assert!(rows::rotation(&world.rows).unwrap().unwrap().is_under_way());
     let orders = |world: &World| {
-        let (lead, computer) = (rows::leadership_policy(&world.rows).unwrap(), computers::row(world));
+        let (lead, computer) = (rows::leadership_policy(&world.rows).unwrap(), computers::computer_row(world));
         [
             computer.pruning_until.is_some(),
             lead.schedule.is_some(),
@@ -223,9 +223,9 @@ fn revoking_an_operator_cancels_only_that_operators_pending_actions() {
 
 /// Returns the rejection for confirming an invitation whose author was dismissed.
 pub(crate) fn lapsed_invitation() -> Rejection {
-    let (mut world, inviter) = (clinic(6), signed_in(OWNER, Manager));
-    assert_eq!(world.send_as(inviter, invite(9, &[Dpo], &[])), confirmed(1));
-    dismiss(&mut world, inviter);
+    let (mut world, inviter) = (staffed_clinic(6), signed_in(OWNER, Manager));
+    assert_eq!(world.send_as(inviter, invite_person(9, &[Dpo], &[])), confirmed(1));
+    end_access(&mut world, inviter);
     assert_eq!(
         world.send_as(manager(), manage_person(9, AccessChange::Confirm)),
         rejected(Rejection::FirstApproverLeft)
@@ -248,16 +248,16 @@ fn from_level_6_lifting_a_hold_ignores_approvers_who_lost_their_role() {
         (vec![], vec![reset.clone()], false),
         (vec![], vec![end.clone(), reset], false),
         (vec![end.clone()], vec![], false),
-        (vec![end], vec![invite(2, &[Dpo], &[])], false),
+        (vec![end], vec![invite_person(2, &[Dpo], &[])], false),
     ] {
         let first_approver = |world: &World| {
             privacy::first_lift_approver(&world.rows, &rows::legal_hold(&world.rows, patient(1)).unwrap().unwrap())
                 .unwrap()
         };
-        let (mut world, case) = (clinic(5), format!("{before:?}, then {after:?}"));
+        let (mut world, case) = (staffed_clinic(5), format!("{before:?}, then {after:?}"));
         send_all(&mut world, [lift_hold()].into_iter().chain(before));
         assert_eq!(first_approver(&world), Some(officer()), "{case}");
-        finalize(&mut world, 6);
+        finalize_level(&mut world, 6);
         for (by, command) in [1, 3].into_iter().zip(after) {
             assert_eq!(world.send_as(signed_in(by, Manager), command), confirmed(1), "{case}");
         }

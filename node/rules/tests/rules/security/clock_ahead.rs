@@ -1,6 +1,6 @@
 //! Expiries follow the time of day while cluster time is ten years ahead and stands still.
 
-use crate::clinic::people::{auth_step, enrol, invite, sign_in};
+use crate::clinic::people::{auth_step, enrol_person, invite_person, sign_in};
 use crate::world::*;
 use plantao_node_rules::clinic::consents::GrantConsent;
 use plantao_node_rules::clinic::images::OpenUpload;
@@ -30,7 +30,7 @@ fn send_with_clock_ahead(world: &mut World, command: Command) -> u32 {
 #[test]
 fn consent_stays_valid_while_cluster_time_is_ahead() {
     let mut world = with_stores(World::at_level(6));
-    let mut consent = grant(7, 1, 1);
+    let mut consent = grant_consent(7, 1, 1);
     if let Command::GrantConsent(GrantConsent { valid_until, .. }) = &mut consent {
         *valid_until = Some(time(START + 365 * DAY_MS));
     }
@@ -51,7 +51,7 @@ fn consent_stays_valid_while_cluster_time_is_ahead() {
 #[test]
 fn lockout_and_session_begun_under_wrong_clocks_expire_after_their_usual_time() {
     let mut world = World::at_level(6);
-    for command in [invite(1, Role::Manager, &[]), enrol(1), sign_in(1, SecondFactor::Code(6))] {
+    for command in [invite_person(1, Role::Manager, &[]), enrol_person(1), sign_in(1, SecondFactor::Code(6))] {
         assert_eq!(send_with_clock_ahead(&mut world, command), 0);
     }
     for _ in 0..10 {

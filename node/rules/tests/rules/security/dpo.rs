@@ -17,17 +17,17 @@ const DAY: i64 = 86_400_000;
 pub(crate) const REFUSALS: [Rejection; 3] =
     [Rejection::IncidentIncomplete, Rejection::NoTransferBasis, Rejection::NoClinician];
 
-fn matter_id(n: u8) -> MatterId {
+fn case_id(n: u8) -> MatterId {
     MatterId::from_bytes(id(0xa8, n))
 }
 
 fn open_copy(n: u8, clinician: ActorId) -> Command {
-    Command::OpenCopy(OpenCopy { id: matter_id(n), patient: patient(1), clinician, received_at: ClusterTime::MAX })
+    Command::OpenCopy(OpenCopy { id: case_id(n), patient: patient(1), clinician, received_at: ClusterTime::MAX })
 }
 
 pub(crate) fn raise_alert(n: u8, who: u8, at: i64) -> Command {
     let found = UnusualUse { kind: AlertKind::ManyCharts, actor: Some(person(who)), at: time(at), count: 51 };
-    let alert = Some(NewAlert { id: matter_id(n), usage: found, mail: ("assunto".into(), "texto".into()) });
+    let alert = Some(NewAlert { id: case_id(n), usage: found, mail: ("assunto".into(), "texto".into()) });
     Command::NoteUse(NoteUse {
         from: 7,
         peaks: vec![ProgramBusiestHour { program: actor(1), day: 100, charts: 9 }],
@@ -37,11 +37,11 @@ pub(crate) fn raise_alert(n: u8, who: u8, at: i64) -> Command {
 
 fn open_incident(n: u8, alert: Option<u32>) -> Command {
     let (title, known_at) = (sealed("furto"), time(START));
-    Command::OpenIncident(OpenIncident { id: matter_id(n), title, known_at, is_practice: false, alert })
+    Command::OpenIncident(OpenIncident { id: case_id(n), title, known_at, is_practice: false, alert })
 }
 
-fn entry(n: u8, step: IncidentStep) -> Command {
-    Command::AddIncidentEntry(AddIncidentEntry { id: matter_id(n), number: 1, step, text: sealed("texto") })
+fn add_incident_entry(n: u8, step: IncidentStep) -> Command {
+    Command::AddIncidentEntry(AddIncidentEntry { id: case_id(n), number: 1, step, text: sealed("texto") })
 }
 
 fn lost_server_scope() -> IncidentStep {
@@ -71,15 +71,15 @@ pub(crate) fn samples() -> Vec<Command> {
         raise_alert(2, 9, START),
         Command::ReviewAlert(ReviewAlert(1, sealed("mutirão"))),
         open_incident(3, Some(1)),
-        entry(4, IncidentStep::Note(ResponsePhase::Containment)),
-        entry(
+        add_incident_entry(4, IncidentStep::Note(ResponsePhase::Containment)),
+        add_incident_entry(
             5,
             IncidentStep::Scope(AffectedScope::Actors { ids: vec![person(9)], period }, AffectedCounts::default()),
         ),
-        entry(6, lost_server_scope()),
-        entry(7, IncidentStep::Known(time(START))),
-        entry(8, IncidentStep::Decide(IncidentDutyStep::NoNotice)),
-        Command::SignReview(SignReview { id: matter_id(9), remarks: sealed("ok") }),
+        add_incident_entry(6, lost_server_scope()),
+        add_incident_entry(7, IncidentStep::Known(time(START))),
+        add_incident_entry(8, IncidentStep::Decide(IncidentDutyStep::NoNotice)),
+        Command::SignReview(SignReview { id: case_id(9), remarks: sealed("ok") }),
         set_transfer_basis("PT", "Resolução 32/2026"),
         declare_country("PT"),
     ]
@@ -89,8 +89,11 @@ pub(crate) fn samples() -> Vec<Command> {
 pub(crate) fn provoke_rejections() -> [Rejection; 3] {
     let mut world = clinic();
     send_all(&mut world, [open_incident(1, None)]);
-    let commands =
-        [entry(2, IncidentStep::Decide(IncidentDutyStep::Closed)), declare_country("US"), open_copy(3, manager().id)];
+    let commands = [
+        add_incident_entry(2, IncidentStep::Decide(IncidentDutyStep::Closed)),
+        declare_country("US"),
+        open_copy(3, manager().id),
+    ];
     assert_eq!(commands.map(|command| world.send(command)), REFUSALS.map(rejected));
     REFUSALS
 }
@@ -162,9 +165,9 @@ fn incident_closes_only_when_no_notice_is_owed_and_then_accepts_only_notes() {
         (IncidentStep::Note(ResponsePhase::Recovery), None),
     ] {
         n += 1;
-        assert_eq!(world.send(entry(n, step.clone())), refusal.map_or(confirmed(1), rejected), "{step:?}");
+        assert_eq!(world.send(add_incident_entry(n, step.clone())), refusal.map_or(confirmed(1), rejected), "{step:?}");
     }
-    assert_eq!(world.send(entry(n, IncidentStep::Note(ResponsePhase::Recovery))), unchanged(1));
+    assert_eq!(world.send(add_incident_entry(n, IncidentStep::Note(ResponsePhase::Recovery))), unchanged(1));
     assert_eq!(incident_entries(&world.rows, 1).unwrap().len(), 9);
 }
 
@@ -196,8 +199,8 @@ fn wider_incident_scope_requires_a_new_notice_to_patients() {
         let told = [IncidentDutyStep::RegulatorNotified, IncidentDutyStep::PatientsNotified].map(IncidentStep::Decide);
         let steps = [first].into_iter().chain(told).chain([next.clone()]);
         send_all(&mut world, [open_incident(1, None)]);
-        (11..).zip(steps).for_each(|(n, step)| send_all(&mut world, [entry(n, step)]));
-        let closed = world.send(entry(20, IncidentStep::Decide(IncidentDutyStep::Closed)));
+        (11..).zip(steps).for_each(|(n, step)| send_all(&mut world, [add_incident_entry(n, step)]));
+        let closed = world.send(add_incident_entry(20, IncidentStep::Decide(IncidentDutyStep::Closed)));
         assert_eq!(closed == rejected(Rejection::IncidentIncomplete), is_owed, "{next:?}");
         let row: IncidentRow = privacy_case(&world.rows, 1).unwrap().unwrap();
         let found = (row.owes_notices(), row.owes_supplement_since().is_some(), row.settings_at_close.is_none());
@@ -228,26 +231,36 @@ fn first_incident_scope_makes_notices_due_again_and_declaration_may_follow_closi
         &mut world,
         [
             open_incident(1, None),
-            entry(2, IncidentStep::Decide(RegulatorNotified)),
-            entry(3, IncidentStep::Decide(PatientsNotified)),
+            add_incident_entry(2, IncidentStep::Decide(RegulatorNotified)),
+            add_incident_entry(3, IncidentStep::Decide(PatientsNotified)),
         ],
     );
     send_all(
         &mut world,
-        [entry(4, IncidentStep::Scope(scope, AffectedCounts { patients: 9, ..AffectedCounts::default() }))],
+        [add_incident_entry(
+            4,
+            IncidentStep::Scope(scope, AffectedCounts { patients: 9, ..AffectedCounts::default() }),
+        )],
     );
     assert!(row(&world).owes_notices());
-    assert_eq!(world.send(entry(5, IncidentStep::Decide(DeclarationSent))), rejected(Rejection::WrongStage));
+    assert_eq!(
+        world.send(add_incident_entry(5, IncidentStep::Decide(DeclarationSent))),
+        rejected(Rejection::WrongStage)
+    );
     let told = IncidentStep::Decided(PatientsNotified, time(START - DAY));
     send_all(
         &mut world,
-        [entry(6, told), entry(7, IncidentStep::Decide(SupplementSent)), entry(8, IncidentStep::Decide(Closed))],
+        [
+            add_incident_entry(6, told),
+            add_incident_entry(7, IncidentStep::Decide(SupplementSent)),
+            add_incident_entry(8, IncidentStep::Decide(Closed)),
+        ],
     );
     assert_eq!(
         (row(&world).decided_at(PatientsNotified), row(&world).owes_anpd_declaration()),
         (Some(time(START - DAY)), true)
     );
-    send_all(&mut world, [entry(9, IncidentStep::Decide(DeclarationSent))]);
+    send_all(&mut world, [add_incident_entry(9, IncidentStep::Decide(DeclarationSent))]);
     assert!(!row(&world).owes_anpd_declaration());
 }
 
@@ -257,7 +270,7 @@ fn incident_scope_includes_patients_shown_in_an_opened_agenda() {
     let booked = |n, hour| book(n, n, slot(1, 1, 1, hours(hour, hour + 1)), Overlap::Refuse);
     send_all(&mut world, [booked(1, 9), booked(2, 30)]);
     let object = Object::Agenda { unit: unit(1), days: hours(0, 24), as_of: time(world.now) };
-    let read = ReadNote { actor: reader, at: time(world.now), object, patient: None, allowed: true, ..note(1) };
+    let read = ReadNote { actor: reader, at: time(world.now), object, patient: None, allowed: true, ..read_note(1) };
     let refused = ReadNote { sequence: 2, object: Object::Many, patient: Some(patient(2)), allowed: false, ..read };
     let journal = plantao_node_rules::JournalId::from_bytes(id(0x73, 1));
     let moved = |n, hour| {
@@ -294,7 +307,7 @@ fn incident_scope_includes_patients_shown_in_an_opened_agenda() {
 fn overdue_access_review_records_every_grantee() {
     let mut world = clinic();
     world.now += 92 * DAY;
-    send_all(&mut world, [Command::SignReview(SignReview { id: matter_id(1), remarks: sealed("") })]);
+    send_all(&mut world, [Command::SignReview(SignReview { id: case_id(1), remarks: sealed("") })]);
     let recorded = reviewed_grantees(&world.rows, 1).unwrap();
     assert_eq!(recorded.len(), rows::people(&world.rows).unwrap().len());
     assert!(recorded.iter().all(|one| matches!(one, Grantee::Person { is_unreviewed: true, .. })), "{recorded:?}");

@@ -15,35 +15,40 @@ use plantao_node_rules::*;
 use proptest::prelude::*;
 
 /// The root key of the rotation to an epoch.
-fn root(epoch: u8) -> KeyId {
+fn root_key_id(epoch: u8) -> KeyId {
     key(200 + epoch)
 }
 
-pub(crate) fn propose(epoch: u8, cause: RotationCause) -> Command {
+pub(crate) fn propose_rotation(epoch: u8, cause: RotationCause) -> Command {
     let units = [1, 2, 4].map(NodeId).into();
-    Command::ProposeRotation(ProposeRotation { root: root(epoch), recovery_slot: sealed("new slot"), cause, units })
+    Command::ProposeRotation(ProposeRotation {
+        root: root_key_id(epoch),
+        recovery_slot: sealed("new slot"),
+        cause,
+        units,
+    })
 }
 
 pub(crate) fn type_recovery_key(epoch: u8) -> Command {
-    Command::NoteRecoveryKeyCheck(NoteRecoveryKeyCheck { proposed: Some(root(epoch)) })
+    Command::NoteRecoveryKeyCheck(NoteRecoveryKeyCheck { proposed: Some(root_key_id(epoch)) })
 }
 
-pub(crate) fn confirm(epoch: u8) -> Command {
-    Command::ConfirmRotation(ConfirmRotation(root(epoch)))
+pub(crate) fn confirm_rotation(epoch: u8) -> Command {
+    Command::ConfirmRotation(ConfirmRotation(root_key_id(epoch)))
 }
 
-fn cancel(epoch: u8) -> Command {
-    Command::CancelRotation(CancelRotation(root(epoch)))
+fn cancel_rotation(epoch: u8) -> Command {
+    Command::CancelRotation(CancelRotation(root_key_id(epoch)))
 }
 
 fn note_root(epoch: u8) -> Command {
-    Command::NoteRoot(NoteRoot(root(epoch)))
+    Command::NoteRoot(NoteRoot(root_key_id(epoch)))
 }
 
-fn switch(epoch: u8) -> Command {
+fn switch_keys(epoch: u8) -> Command {
     let under_it = |n| WrappedKey { epoch: epoch.into(), ..wrapped_key(n) };
     Command::SwitchKeys(Box::new(SwitchKeys {
-        root: root(epoch),
+        root: root_key_id(epoch),
         epoch_key: sealed("new epoch"),
         former_epoch: under_it(210),
         generation: under_it(211),
@@ -52,21 +57,27 @@ fn switch(epoch: u8) -> Command {
     }))
 }
 
-pub(crate) fn steps(epoch: u8, cause: RotationCause) -> [Command; 5] {
-    [propose(epoch, cause), type_recovery_key(epoch), note_root(epoch), confirm(epoch), switch(epoch)]
+pub(crate) fn rotation_steps(epoch: u8, cause: RotationCause) -> [Command; 5] {
+    [
+        propose_rotation(epoch, cause),
+        type_recovery_key(epoch),
+        note_root(epoch),
+        confirm_rotation(epoch),
+        switch_keys(epoch),
+    ]
 }
 
 pub(crate) fn switch_to(world: &mut World, epoch: u8) {
-    send_all(world, steps(epoch, RotationCause::Exposed));
+    send_all(world, rotation_steps(epoch, RotationCause::Exposed));
 }
 
-fn epoch(world: &World) -> u32 {
+fn current_epoch(world: &World) -> u32 {
     rows::cluster(&world.rows).unwrap().unwrap().epoch
 }
 
 /// Returns the batch of rewrapped keys that a unit would send now.
 fn next_rewrap_batch(world: &World) -> Option<Vec<(KeyOwner, WrappedKey)>> {
-    let anew = |(owner, key)| (owner, WrappedKey { epoch: epoch(world), frame: sealed("anew"), ..key });
+    let anew = |(owner, key)| (owner, WrappedKey { epoch: current_epoch(world), frame: sealed("anew"), ..key });
     Some(keys_to_rewrap(&world.rows).unwrap()?.into_iter().map(anew).collect())
 }
 
@@ -96,14 +107,14 @@ fn has_former_epoch(world: &World) -> bool {
 
 #[track_caller]
 fn assert_no_key_is_lost(world: &World) {
-    let (epoch, has_former) = (epoch(world), has_former_epoch(world));
+    let (epoch, has_former) = (current_epoch(world), has_former_epoch(world));
     for (owner, key) in data_keys(world) {
         assert!(key.is_erased() || key.epoch == epoch || has_former && key.epoch + 1 == epoch, "{owner:?} {key:?}");
     }
 }
 
 /// Registers a patient whose id sorts by `n`, with a key under this epoch.
-fn register(n: u16, epoch: u32) -> Command {
+fn register_in_epoch(n: u16, epoch: u32) -> Command {
     let mut bytes = id(4, 0);
     bytes[8..10].copy_from_slice(&n.to_be_bytes());
     let key = WrappedKey { key_id: KeyId::from_bytes(bytes), epoch, frame: sealed("frame") };
@@ -122,12 +133,18 @@ pub(crate) fn samples() -> Vec<Command> {
     let check = Command::NoteRecoveryKeyCheck(NoteRecoveryKeyCheck { proposed: None });
     let cancelled = [
         check,
-        propose(9, RotationCause::RecoveryKeyLost),
-        cancel(9),
-        propose(8, RotationCause::CaDriveLost),
-        cancel(8),
+        propose_rotation(9, RotationCause::RecoveryKeyLost),
+        cancel_rotation(9),
+        propose_rotation(8, RotationCause::CaDriveLost),
+        cancel_rotation(8),
     ];
-    let switched = [propose(2, RotationCause::Exposed), type_recovery_key(2), note_root(2), confirm(2), switch(2)];
+    let switched = [
+        propose_rotation(2, RotationCause::Exposed),
+        type_recovery_key(2),
+        note_root(2),
+        confirm_rotation(2),
+        switch_keys(2),
+    ];
     cancelled.into_iter().chain(switched).chain([Command::RewrapKeys(RewrapKeys(vec![first]))]).collect()
 }
 
@@ -135,31 +152,31 @@ pub(crate) fn samples() -> Vec<Command> {
 fn key_switch_needs_the_recovery_key_a_manager_and_a_unit_with_the_new_key() {
     let (mut world, operator, node) =
         (clinic(), actor_with_role(Role::Operator, None), actor_with_role(Role::Node, None));
-    let mut two_units = propose(2, RotationCause::Exposed);
+    let mut two_units = propose_rotation(2, RotationCause::Exposed);
     if let Command::ProposeRotation(proposal) = &mut two_units {
         proposal.units.pop();
     }
     for (actor, command, refusal) in [
-        (manager(), propose(2, RotationCause::Exposed), Some(Rejection::Denied)),
+        (manager(), propose_rotation(2, RotationCause::Exposed), Some(Rejection::Denied)),
         (operator, two_units, Some(Rejection::OtherUnits)),
-        (operator, propose(2, RotationCause::Exposed), None),
-        (operator, propose(3, RotationCause::Exposed), Some(Rejection::RotationUnderWay)),
-        (manager(), confirm(2), Some(Rejection::WrongStage)),
+        (operator, propose_rotation(2, RotationCause::Exposed), None),
+        (operator, propose_rotation(3, RotationCause::Exposed), Some(Rejection::RotationUnderWay)),
+        (manager(), confirm_rotation(2), Some(Rejection::WrongStage)),
         (operator, type_recovery_key(3), Some(Rejection::WrongStage)),
         (operator, type_recovery_key(2), None),
-        (node, switch(2), Some(Rejection::WrongStage)),
-        (operator, confirm(2), Some(Rejection::Denied)),
-        (officer(), confirm(2), Some(Rejection::Denied)),
-        (actor_with_role(Role::Manager, None), confirm(2), Some(Rejection::NeedsOwnSession)),
-        (manager(), confirm(3), Some(Rejection::WrongStage)),
-        (manager(), confirm(2), None),
-        (node, switch(2), Some(Rejection::Invalid { field: Field::Node })),
+        (node, switch_keys(2), Some(Rejection::WrongStage)),
+        (operator, confirm_rotation(2), Some(Rejection::Denied)),
+        (officer(), confirm_rotation(2), Some(Rejection::Denied)),
+        (actor_with_role(Role::Manager, None), confirm_rotation(2), Some(Rejection::NeedsOwnSession)),
+        (manager(), confirm_rotation(3), Some(Rejection::WrongStage)),
+        (manager(), confirm_rotation(2), None),
+        (node, switch_keys(2), Some(Rejection::Invalid { field: Field::Node })),
         (node, note_root(2), None),
-        (operator, switch(2), Some(Rejection::Denied)),
-        (node, switch(2), None),
-        (node, switch(2), Some(Rejection::WrongStage)),
-        (operator, cancel(2), Some(Rejection::WrongStage)),
-        (operator, propose(3, RotationCause::Exposed), Some(Rejection::RotationUnderWay)),
+        (operator, switch_keys(2), Some(Rejection::Denied)),
+        (node, switch_keys(2), None),
+        (node, switch_keys(2), Some(Rejection::WrongStage)),
+        (operator, cancel_rotation(2), Some(Rejection::WrongStage)),
+        (operator, propose_rotation(3, RotationCause::Exposed), Some(Rejection::RotationUnderWay)),
     ] {
         let outcome = world.send_as(actor, command.clone());
         assert_eq!(
@@ -168,7 +185,7 @@ fn key_switch_needs_the_recovery_key_a_manager_and_a_unit_with_the_new_key() {
             "{command:?}"
         );
     }
-    assert_eq!((epoch(&world), rows::recovery_slot(&world.rows).unwrap()), (2, Some(sealed("new slot"))));
+    assert_eq!((current_epoch(&world), rows::recovery_slot(&world.rows).unwrap()), (2, Some(sealed("new slot"))));
     assert_eq!([1, 2].map(|n| rows::epoch_key(&world.rows, n).unwrap()), [None, Some(sealed("new epoch"))]);
 }
 
@@ -176,20 +193,20 @@ fn key_switch_needs_the_recovery_key_a_manager_and_a_unit_with_the_new_key() {
 fn rotation_after_a_key_loss_waits_three_days_and_can_be_cancelled() {
     for cause in [RotationCause::RecoveryKeyLost, RotationCause::CaDriveLost] {
         let mut world = clinic();
-        send_all(&mut world, [propose(2, cause), type_recovery_key(2), note_root(2)]);
+        send_all(&mut world, [propose_rotation(2, cause), type_recovery_key(2), note_root(2)]);
         advance_wait_clock(&mut world, 9 * DAY_MINUTES);
-        send_all(&mut world, [confirm(2)]);
+        send_all(&mut world, [confirm_rotation(2)]);
         world.now += 365 * 24 * HOUR;
         advance_wait_clock(&mut world, model::wait_clock::ANNOUNCED_DAYS * DAY_MINUTES + STEP_MINUTES - 1);
-        assert_eq!(world.send(switch(2)), rejected(Rejection::StillWaiting));
+        assert_eq!(world.send(switch_keys(2)), rejected(Rejection::StillWaiting));
         advance_wait_clock(&mut world, 1);
         for actor in [actor_with_role(Role::Operator, None), manager(), officer()] {
             let mut world = world.clone();
-            assert_eq!(world.send_as(actor, cancel(2)), confirmed(2));
-            assert_eq!(world.send(switch(2)), rejected(Rejection::WrongStage));
+            assert_eq!(world.send_as(actor, cancel_rotation(2)), confirmed(2));
+            assert_eq!(world.send(switch_keys(2)), rejected(Rejection::WrongStage));
         }
-        assert_eq!(send_via(&mut world, 2, switch(2)), rejected(Rejection::Invalid { field: Field::Node }));
-        send_all(&mut world, [switch(2)]);
+        assert_eq!(send_via(&mut world, 2, switch_keys(2)), rejected(Rejection::Invalid { field: Field::Node }));
+        send_all(&mut world, [switch_keys(2)]);
     }
 }
 
@@ -220,7 +237,7 @@ fn a_rotation_ends_join_tokens_sessions_invitations_and_the_trust_in_authenticat
 
 #[test]
 fn replacing_only_the_recovery_key_leaves_authenticator_trust_unchanged() {
-    assert!(matches!(clinic().send(propose(2, RotationCause::NotExposed)), Outcome::Rejected(_)), "level 5");
+    assert!(matches!(clinic().send(propose_rotation(2, RotationCause::NotExposed)), Outcome::Rejected(_)), "level 5");
     let mut world = crate::security::erasure::clinic_at(6);
     let enrol = AuthStep::Enrol { invitation: tag(1), secrets: sealed("hash"), recovery_codes: vec![], step: 5 };
     send_all(&mut world, [Command::Authenticate(Authenticate(person(1), enrol, None))]);
@@ -229,7 +246,7 @@ fn replacing_only_the_recovery_key_leaves_authenticator_trust_unchanged() {
         (3, RotationCause::Exposed, Some(true)),
         (4, RotationCause::NotExposed, Some(true)),
     ] {
-        send_all(&mut world, steps(epoch, cause));
+        send_all(&mut world, rotation_steps(epoch, cause));
         rewrap_all(&mut world);
         assert_eq!(rows::person(&world.rows, person(1)).unwrap().unwrap().access.is_exposed, is_exposed, "{epoch}");
     }
@@ -238,37 +255,40 @@ fn replacing_only_the_recovery_key_leaves_authenticator_trust_unchanged() {
 #[test]
 fn rewrap_finds_a_key_added_behind_its_cursor() {
     let mut world = clinic();
-    send_all(&mut world, (2..2_200).map(|n| register(n, 1)));
+    send_all(&mut world, (2..2_200).map(|n| register_in_epoch(n, 1)));
     switch_to(&mut world, 2);
     for _ in 0..8 {
         let keys = next_rewrap_batch(&world).unwrap();
         send_all(&mut world, [Command::RewrapKeys(RewrapKeys(keys))]);
     }
-    send_all(&mut world, [register(1, 1)]);
-    assert_eq!(ops::purge::requested(&world.rows).unwrap().requested, 0);
+    send_all(&mut world, [register_in_epoch(1, 1)]);
+    assert_eq!(ops::purge::purge_counters(&world.rows).unwrap().requested, 0);
     assert!(rewrap_all(&mut world) > 2);
-    assert!(!has_former_epoch(&world) && ops::purge::requested(&world.rows).unwrap().requested == 1);
-    assert_eq!(world.send(register(3_000, 1)), rejected(Rejection::Invalid { field: Field::Content }));
+    assert!(!has_former_epoch(&world) && ops::purge::purge_counters(&world.rows).unwrap().requested == 1);
+    assert_eq!(world.send(register_in_epoch(3_000, 1)), rejected(Rejection::Invalid { field: Field::Content }));
     assert_eq!(world.send(Command::RewrapKeys(RewrapKeys(vec![]))), rejected(Rejection::WrongStage));
 }
 
 #[test]
 fn a_restore_cancels_a_proposal_and_finishes_a_rewrapping_before_the_next_rotation() {
     let mut world = clinic();
-    send_all(&mut world, [propose(2, RotationCause::Exposed), type_recovery_key(2), note_root(2), confirm(2)]);
+    send_all(
+        &mut world,
+        [propose_rotation(2, RotationCause::Exposed), type_recovery_key(2), note_root(2), confirm_rotation(2)],
+    );
     let (then, at) = (world.clone(), time(world.now));
     let mut same = then.clone();
     same.rows.write(&security::rotation::adjust_restored_rotation_rows(&same.rows, 1, at).unwrap());
     assert_eq!(rows::rotation(&same.rows).unwrap().unwrap().stage, RotationStage::Cancelled(at));
 
     // Combine the rows from before the switch with the newest keys.
-    send_all(&mut world, [switch(2)]);
+    send_all(&mut world, [switch_keys(2)]);
     let keys = rows::key_rows(&world.rows).unwrap().into_iter().map(|(key, value)| (key, Some(value)));
     world.rows = then.rows;
     world.rows.write(&keys.chain([(rows::epoch_key_row_key(1), None)]).collect());
     world.rows.write(&security::rotation::adjust_restored_rotation_rows(&world.rows, 2, at).unwrap());
     assert_no_key_is_lost(&world);
-    assert_eq!(world.send(propose(3, RotationCause::Exposed)), rejected(Rejection::RotationUnderWay));
+    assert_eq!(world.send(propose_rotation(3, RotationCause::Exposed)), rejected(Rejection::RotationUnderWay));
     rewrap_all(&mut world);
     switch_to(&mut world, 3);
     rewrap_all(&mut world);
@@ -284,7 +304,7 @@ proptest! {
         let (mut world, mut batches, mut erased) = (clinic(), vec![Vec::new()], Vec::new());
         switch_to(&mut world, 2);
         for (kind, n) in steps {
-            let now = epoch(&world);
+            let now = current_epoch(&world);
             match kind % 8 {
                 0 | 1 => batches.extend(next_rewrap_batch(&world)),
                 2..=4 => {
@@ -294,7 +314,7 @@ proptest! {
                     }
                     world.send(Command::RewrapKeys(RewrapKeys(keys)));
                 }
-                5 => drop(world.send(register(n.into(), now - u32::from(n % 4 != 0)))),
+                5 => drop(world.send(register_in_epoch(n.into(), now - u32::from(n % 4 != 0)))),
                 6 if !erased.contains(&(1 + n % 4)) => {
                     erase_up_to_key_destruction(&mut world, &[1 + n % 4]);
                     erased.push(1 + n % 4);

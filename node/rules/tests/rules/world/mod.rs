@@ -145,7 +145,7 @@ pub(crate) fn add_record(n: u8, patient_number: u8, at: u8) -> Command {
     })
 }
 
-pub(crate) fn grant(n: u8, patient_number: u8, at: u8) -> Command {
+pub(crate) fn grant_consent(n: u8, patient_number: u8, at: u8) -> Command {
     Command::GrantConsent(GrantConsent {
         consent: consent(n),
         patient: patient(patient_number),
@@ -184,7 +184,7 @@ pub(crate) fn undo_of(mut command: Command) -> Command {
     command
 }
 
-pub(crate) fn state(n: u8, seen_version: u32, state: AppointmentState) -> Command {
+pub(crate) fn change_state(n: u8, seen_version: u32, state: AppointmentState) -> Command {
     Command::ChangeAppointmentState(ChangeAppointmentState {
         appointment: appointment(n),
         seen_version,
@@ -193,7 +193,7 @@ pub(crate) fn state(n: u8, seen_version: u32, state: AppointmentState) -> Comman
     })
 }
 
-pub(crate) fn note(sequence: u64) -> ReadNote {
+pub(crate) fn read_note(sequence: u64) -> ReadNote {
     ReadNote {
         sequence,
         actor: actor_with_role(Role::Clinician, Some(1)),
@@ -388,7 +388,7 @@ impl World {
         self.rows.write(&applied.changes);
         let level = ops::upgrade::level(&self.rows).unwrap();
         for (key, _) in applied.changes.iter().filter(|(_, value)| value.is_some()) {
-            let kind = rows::RowKind::of(key).unwrap_or_else(|| panic!("no kind is declared for {key:02x?}"));
+            let kind = rows::RowKind::for_key(key).unwrap_or_else(|| panic!("no kind is declared for {key:02x?}"));
             assert!(kind.level <= level, "{kind} is written at level {level}");
         }
         applied
@@ -469,7 +469,7 @@ pub(crate) fn random_command(raw: [u8; 8]) -> Command {
         8..=10 => {
             use AppointmentState::*;
             let to = [Booked, Arrived, Closed, Cancelled, NoShow][usize::from(c % 5)];
-            state(a % 16, version, to)
+            change_state(a % 16, version, to)
         }
         11 => add_record(a % 8, 1 + b % 5, 1 + c % 3),
         12 => Command::AmendRecord(AmendRecord {
@@ -479,7 +479,7 @@ pub(crate) fn random_command(raw: [u8; 8]) -> Command {
             content: sealed("corrected"),
             authored_at: None,
         }),
-        13 => grant(a % 8, 1 + b % 5, 1 + c % 2),
+        13 => grant_consent(a % 8, 1 + b % 5, 1 + c % 2),
         14 => {
             Command::RevokeConsent(RevokeConsent { consent: consent(a % 8), seen_version: version, reason: sealed("") })
         }
@@ -494,7 +494,7 @@ pub(crate) fn random_command(raw: [u8; 8]) -> Command {
         17 => Command::NoteReads(NoteReads {
             node: NodeId(1),
             journal: journal(1 + a % 2),
-            reads: (0..b % 4).map(|n| note(u64::from(1 + c % 8 + n))).collect(),
+            reads: (0..b % 4).map(|n| read_note(u64::from(1 + c % 8 + n))).collect(),
         }),
         18 => Command::CreateJoinToken(CreateJoinToken {
             token: tag(a % 4),
@@ -563,7 +563,7 @@ pub(crate) fn samples() -> Vec<Command> {
             slot: slot(2, 1, 3, hours(3, 4)),
             overlap: Overlap::Refuse,
         }),
-        state(1, 2, AppointmentState::Arrived),
+        change_state(1, 2, AppointmentState::Arrived),
         add_record(1, 1, 1),
         Command::AmendRecord(AmendRecord {
             record: record(1),
@@ -572,9 +572,9 @@ pub(crate) fn samples() -> Vec<Command> {
             content: content.clone(),
             authored_at: None,
         }),
-        grant(1, 1, 1),
+        grant_consent(1, 1, 1),
         Command::RevokeConsent(RevokeConsent { consent: consent(1), seen_version: 1, reason: sealed("") }),
-        Command::NoteReads(NoteReads { node: NodeId(1), journal: journal(1), reads: vec![note(1), note(2)] }),
+        Command::NoteReads(NoteReads { node: NodeId(1), journal: journal(1), reads: vec![read_note(1), read_note(2)] }),
         // This booking is long enough to count as a long booking.
         book(2, 2, slot(2, 2, 3, hours(60, 63)), Overlap::Refuse),
     ]

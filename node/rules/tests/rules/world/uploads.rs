@@ -31,7 +31,7 @@ pub(crate) fn with_stores(mut world: World) -> World {
         assert_eq!(world.send(register_store(n, n)), confirmed(0));
     }
     for n in 1..=3 {
-        assert_eq!(world.send(grant(n, n, 1)), confirmed(1));
+        assert_eq!(world.send(grant_consent(n, n, 1)), confirmed(1));
     }
     world
 }

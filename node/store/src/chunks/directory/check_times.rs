@@ -70,7 +70,7 @@ pub fn reencode_check_times(partition: u8, bytes: &[u8]) -> Option<Vec<u8>> {
 mod tests {
     use super::*;
 
-    fn sample() -> Vec<(ChunkId, UnixSeconds)> {
+    fn sample_entries() -> Vec<(ChunkId, UnixSeconds)> {
         let id = |last: u8| {
             let mut bytes = [7; 32];
             bytes[31] = last;
@@ -81,8 +81,8 @@ mod tests {
 
     #[test]
     fn a_check_file_round_trips_and_damage_is_rejected() {
-        let bytes = encode_check_times(7, &sample());
-        assert!(decode_check_times(7, &bytes).unwrap() == sample());
+        let bytes = encode_check_times(7, &sample_entries());
+        assert!(decode_check_times(7, &bytes).unwrap() == sample_entries());
         assert!(decode_check_times(7, &encode_check_times(7, &[])).unwrap().is_empty());
         assert!(decode_check_times(8, &bytes).is_none(), "of another partition");
         for length in 0..bytes.len() {
@@ -98,12 +98,12 @@ mod tests {
     /// The digest alone would accept a file with a valid checksum but invalid entries.
     #[test]
     fn entries_out_of_order_or_of_another_partition_are_refused() {
-        let mut swapped = sample();
+        let mut swapped = sample_entries();
         swapped.swap(0, 1);
         assert!(decode_check_times(7, &encode_check_times(7, &swapped)).is_none());
-        let mut twice = sample();
+        let mut twice = sample_entries();
         twice[1] = twice[0];
         assert!(decode_check_times(7, &encode_check_times(7, &twice)).is_none());
-        assert!(decode_check_times(8, &encode_check_times(8, &sample())).is_none());
+        assert!(decode_check_times(8, &encode_check_times(8, &sample_entries())).is_none());
     }
 }

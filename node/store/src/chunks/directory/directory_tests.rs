@@ -10,12 +10,12 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::sync::Arc;
 use std::sync::atomic::AtomicU32;
 
-fn bytes(seed: u8) -> Vec<u8> {
+fn chunk_bytes(seed: u8) -> Vec<u8> {
     (0..10_000_u32).map(|at| u8::try_from(at % 241).unwrap() ^ seed).collect()
 }
 
-fn put(directory: &ChunkDirectory, seed: u8) -> ChunkId {
-    directory.put(chunk_id(&bytes(seed)), &bytes(seed)).unwrap().id
+fn put_chunk(directory: &ChunkDirectory, seed: u8) -> ChunkId {
+    directory.put(chunk_id(&chunk_bytes(seed)), &chunk_bytes(seed)).unwrap().id
 }
 
 fn bad_copy_count(directory: &ChunkDirectory) -> u64 {
@@ -39,16 +39,16 @@ fn stored_chunk_is_readable_listed_and_has_owner_only_permissions() {
     let home = tempfile::tempdir().unwrap();
     let directory = testing::open(home.path());
     assert!(directory.open_findings().is_new);
-    let receipt = directory.put(chunk_id(&bytes(1)), &bytes(1)).unwrap();
+    let receipt = directory.put(chunk_id(&chunk_bytes(1)), &chunk_bytes(1)).unwrap();
     let expected = PutReceipt {
-        id: chunk_id(&bytes(1)),
+        id: chunk_id(&chunk_bytes(1)),
         bytes: 10_000,
         incarnation: directory.incarnation(),
         already_stored: false,
     };
     assert_eq!(receipt, expected);
-    assert_eq!(directory.get(receipt.id).unwrap(), bytes(1));
-    assert_eq!(directory.put(receipt.id, &bytes(1)).unwrap(), PutReceipt { already_stored: true, ..expected });
+    assert_eq!(directory.get(receipt.id).unwrap(), chunk_bytes(1));
+    assert_eq!(directory.put(receipt.id, &chunk_bytes(1)).unwrap(), PutReceipt { already_stored: true, ..expected });
     let path = testing::chunk_path(home.path(), &receipt.id);
     assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
     assert_eq!(fs::metadata(path.parent().unwrap()).unwrap().permissions().mode() & 0o777, 0o700);
@@ -58,7 +58,7 @@ fn stored_chunk_is_readable_listed_and_has_owner_only_permissions() {
         checked_at: plantao_node_types::ClusterTime::from_millis(testing::NOW).unwrap(),
     };
     assert_eq!(directory.list(None, 10), [held]);
-    assert_eq!(directory.stored(&receipt.id), Some(held));
+    assert_eq!(directory.find_in_index(&receipt.id), Some(held));
     let figures = directory.stats();
     assert_eq!((figures.written, figures.already_stored, figures.read), (1, 1, 1));
     assert_consistent(home.path(), &directory);
@@ -68,8 +68,8 @@ fn stored_chunk_is_readable_listed_and_has_owner_only_permissions() {
 fn a_put_with_wrong_digest_or_size_is_refused_and_leaves_no_file() {
     let home = tempfile::tempdir().unwrap();
     let directory = testing::open(home.path());
-    let id = chunk_id(&bytes(1));
-    assert!(matches!(directory.put(id, &bytes(2)), Err(PutError::DigestMismatch { .. })));
+    let id = chunk_id(&chunk_bytes(1));
+    assert!(matches!(directory.put(id, &chunk_bytes(2)), Err(PutError::DigestMismatch { .. })));
     assert!(matches!(directory.put(id, b""), Err(PutError::Size { bytes: 0, .. })));
     let long = vec![0; CHUNK_BYTES_MAX + 1];
     assert!(matches!(directory.put(chunk_id(&long), &long), Err(PutError::Size { .. })));
@@ -86,12 +86,14 @@ fn a_put_with_wrong_digest_or_size_is_refused_and_leaves_no_file() {
 fn damaged_chunk_is_detected_quarantined_and_replaced() {
     type Damage = fn(&Path, &Path);
     let damages: [(&str, ChunkFault, Damage); 9] = [
-        ("truncated", ChunkFault::Digest, |path, _| fs::write(path, &bytes(1)[..5_000]).unwrap()),
+        ("truncated", ChunkFault::Digest, |path, _| fs::write(path, &chunk_bytes(1)[..5_000]).unwrap()),
         ("emptied", ChunkFault::Length, |path, _| fs::write(path, b"").unwrap()),
-        ("lengthened", ChunkFault::Digest, |path, _| fs::write(path, [bytes(1).as_slice(), b"x"].concat()).unwrap()),
+        ("lengthened", ChunkFault::Digest, |path, _| {
+            fs::write(path, [chunk_bytes(1).as_slice(), b"x"].concat()).unwrap()
+        }),
         ("overlong", ChunkFault::Length, |path, _| fs::write(path, vec![1; CHUNK_BYTES_MAX + 1]).unwrap()),
         ("one bit", ChunkFault::Digest, |path, _| {
-            let mut rotten = bytes(1);
+            let mut rotten = chunk_bytes(1);
             rotten[4_321] ^= 0x10;
             fs::write(path, rotten).unwrap();
         }),
@@ -126,7 +128,7 @@ fn damaged_chunk_is_detected_quarantined_and_replaced() {
         ("check", |directory, id| fault_of(directory.verify_on_disk(id))),
         ("put", |directory, id| {
             let before = directory.stats().bad;
-            assert!(!directory.put(id, &bytes(1)).unwrap().already_stored);
+            assert!(!directory.put(id, &chunk_bytes(1)).unwrap().already_stored);
             let at = directory.stats().bad.iter().zip(before).position(|(now, before)| *now > before);
             at.map(|at| ChunkFault::ALL[at])
         }),
@@ -138,7 +140,7 @@ fn damaged_chunk_is_detected_quarantined_and_replaced() {
         let directory = testing::open(home.path());
         for (finder, find) in finders {
             let name = format!("{damage}, found by {finder}");
-            let (id, other) = (put(&directory, 1), put(&directory, 2));
+            let (id, other) = (put_chunk(&directory, 1), put_chunk(&directory, 2));
             let (bad_before, aside_before) = (bad_copy_count(&directory), testing::file_names(&quarantine).len());
             inflict(&testing::chunk_path(home.path(), &id), &testing::chunk_path(home.path(), &other));
             assert_eq!(find(&directory, id), Some(fault), "{name}");
@@ -146,15 +148,15 @@ fn damaged_chunk_is_detected_quarantined_and_replaced() {
             assert_eq!(testing::file_names(&quarantine).len(), aside_before + 1, "{name}");
             if finder != "put" {
                 assert!(directory.get(id).unwrap_err().needs_other_copy(), "{name}");
-                assert_eq!(directory.stored(&id), None, "{name}");
-                assert!(!directory.put(id, &bytes(1)).unwrap().already_stored, "{name}");
+                assert_eq!(directory.find_in_index(&id), None, "{name}");
+                assert!(!directory.put(id, &chunk_bytes(1)).unwrap().already_stored, "{name}");
             }
-            assert_eq!(directory.get(id).unwrap(), bytes(1), "{name}");
-            assert_eq!(directory.get(other).unwrap(), bytes(2), "{name}: another chunk suffered");
+            assert_eq!(directory.get(id).unwrap(), chunk_bytes(1), "{name}");
+            assert_eq!(directory.get(other).unwrap(), chunk_bytes(2), "{name}: another chunk suffered");
         }
         drop(directory);
         let directory = testing::open(home.path());
-        assert_eq!(directory.get(chunk_id(&bytes(1))).unwrap(), bytes(1), "{damage}");
+        assert_eq!(directory.get(chunk_id(&chunk_bytes(1))).unwrap(), chunk_bytes(1), "{damage}");
         assert_eq!(directory.stats().stored.count, 2, "{damage}");
     }
 }
@@ -164,22 +166,22 @@ fn damaged_chunk_is_detected_quarantined_and_replaced() {
 fn io_errors_mark_a_copy_bad_but_resource_exhaustion_does_not() {
     let home = tempfile::tempdir().unwrap();
     let directory = testing::open(home.path());
-    let id = put(&directory, 1);
+    let id = put_chunk(&directory, 1);
     for call in [Syscall::Open, Syscall::Read] {
         for errno in [Errno::MFILE, Errno::NFILE, Errno::NOMEM] {
             directory.faults().inject(call, 0, errno);
             assert!(matches!(directory.get(id), Err(GetError::Read { .. })));
         }
     }
-    assert_eq!(directory.get(id).unwrap(), bytes(1));
+    assert_eq!(directory.get(id).unwrap(), chunk_bytes(1));
     for (call, errno) in [(Syscall::Open, Errno::ACCESS), (Syscall::Read, Errno::IO)] {
         // A single failure is harmless, because the read is retried under the lock.
         directory.faults().inject(call, 0, errno);
-        assert_eq!(directory.get(id).unwrap(), bytes(1));
+        assert_eq!(directory.get(id).unwrap(), chunk_bytes(1));
         directory.faults().inject(call, 0, errno);
         directory.faults().inject(call, 0, errno);
         assert!(matches!(directory.get(id), Err(GetError::Quarantined { fault: ChunkFault::Unreadable, .. })));
-        assert!(!directory.put(id, &bytes(1)).unwrap().already_stored);
+        assert!(!directory.put(id, &chunk_bytes(1)).unwrap().already_stored);
     }
     assert!(directory.faults().all_injected_failures_fired());
     assert_eq!(bad_copy_count(&directory), 2);
@@ -197,16 +199,16 @@ fn a_full_disk_fails_only_the_current_put() {
     ] {
         let home = tempfile::tempdir().unwrap();
         let directory = testing::open(home.path());
-        let before = put(&directory, 1);
+        let before = put_chunk(&directory, 1);
         directory.faults().inject(call, 0, errno);
-        let refused = directory.put(chunk_id(&bytes(2)), &bytes(2));
+        let refused = directory.put(chunk_id(&chunk_bytes(2)), &chunk_bytes(2));
         assert!(matches!(refused, Err(PutError::Full { .. })), "{call:?}: {refused:?}");
-        assert!(matches!(directory.get(chunk_id(&bytes(2))), Err(GetError::Missing { .. })), "{call:?}");
+        assert!(matches!(directory.get(chunk_id(&chunk_bytes(2))), Err(GetError::Missing { .. })), "{call:?}");
         assert_consistent(home.path(), &directory);
         assert_eq!(directory.stats().full, 1);
-        assert_eq!(directory.get(before).unwrap(), bytes(1));
+        assert_eq!(directory.get(before).unwrap(), chunk_bytes(1));
         assert!(
-            !directory.put(chunk_id(&bytes(2)), &bytes(2)).unwrap().already_stored,
+            !directory.put(chunk_id(&chunk_bytes(2)), &chunk_bytes(2)).unwrap().already_stored,
             "{call:?}: there is room again"
         );
     }
@@ -217,7 +219,7 @@ fn a_put_never_uses_the_reserved_disk_space() {
     let home = tempfile::tempdir().unwrap();
     let options = ChunkDirectoryOptions { path: home.path().join("chunks"), reserve_bytes: u64::MAX };
     let directory = ChunkDirectory::open(options, Arc::new(ScriptedClock::new(1)), Arc::new(SystemEntropy)).unwrap();
-    match directory.put(chunk_id(&bytes(1)), &bytes(1)) {
+    match directory.put(chunk_id(&chunk_bytes(1)), &chunk_bytes(1)) {
         Err(PutError::Full { free_bytes, reserve_bytes: u64::MAX }) => assert!(free_bytes > 0),
         other => panic!("{other:?}"),
     }
@@ -279,22 +281,22 @@ fn a_failed_sync_poisons_the_store_until_it_is_opened_again() {
     for call in [Syscall::SyncFile, Syscall::SyncDirectory] {
         let home = tempfile::tempdir().unwrap();
         let directory = testing::open(home.path());
-        let before = put(&directory, 1);
+        let before = put_chunk(&directory, 1);
         directory.faults().inject(call, 0, Errno::IO);
-        let failed = directory.put(chunk_id(&bytes(2)), &bytes(2));
+        let failed = directory.put(chunk_id(&chunk_bytes(2)), &chunk_bytes(2));
         assert!(matches!(failed, Err(PutError::Sync(_))), "{call:?}: {failed:?}");
         for seed in [1, 2, 3] {
-            let refused = directory.put(chunk_id(&bytes(seed)), &bytes(seed));
+            let refused = directory.put(chunk_id(&chunk_bytes(seed)), &chunk_bytes(seed));
             assert!(matches!(refused, Err(PutError::Poisoned)), "{call:?}: {refused:?}");
         }
         assert!(matches!(directory.remove(before, |_| true), Err(RemoveError::Poisoned)));
         assert!(directory.stats().poisoned);
-        assert_eq!(directory.get(before).unwrap(), bytes(1), "{call:?}: reads go on");
+        assert_eq!(directory.get(before).unwrap(), chunk_bytes(1), "{call:?}: reads go on");
         assert_consistent(home.path(), &directory);
         drop(directory);
         let directory = testing::open(home.path());
         for seed in [1, 2, 3] {
-            put(&directory, seed);
+            put_chunk(&directory, seed);
         }
     }
 }
@@ -306,16 +308,16 @@ fn an_interrupted_put_leaves_the_chunk_whole_or_absent() {
     let incoming = home.path().join("chunks/incoming");
     testing::open(home.path());
     // A killed process can leave an empty file, half a file, or a whole file that was not renamed.
-    for (name, content) in [("0", &b""[..]), ("1", &bytes(1)[..99]), ("2", &bytes(1)[..])] {
+    for (name, content) in [("0", &b""[..]), ("1", &chunk_bytes(1)[..99]), ("2", &chunk_bytes(1)[..])] {
         fs::write(incoming.join(name), content).unwrap();
     }
     let directory = testing::open(home.path());
     assert_eq!(directory.open_findings().leftovers, 3);
     assert!(!directory.open_findings().is_new);
-    assert!(matches!(directory.get(chunk_id(&bytes(1))), Err(GetError::Missing { .. })));
+    assert!(matches!(directory.get(chunk_id(&chunk_bytes(1))), Err(GetError::Missing { .. })));
     for call in [Syscall::Open, Syscall::Free, Syscall::Create, Syscall::Write, Syscall::SyncFile, Syscall::Rename] {
         directory.faults().inject(call, 0, Errno::NOMEM);
-        let failed = directory.put(chunk_id(&bytes(1)), &bytes(1));
+        let failed = directory.put(chunk_id(&chunk_bytes(1)), &chunk_bytes(1));
         assert!(failed.is_err(), "{call:?}");
         assert_consistent(home.path(), &directory);
         assert_eq!(directory.stats().stored.count, 0, "{call:?}");
@@ -330,7 +332,7 @@ fn opening_the_directory_indexes_chunks_and_ignores_foreign_files() {
     let home = tempfile::tempdir().unwrap();
     let (ids, incarnation) = {
         let directory = testing::open(home.path());
-        ((1..=20).map(|seed| put(&directory, seed)).collect::<Vec<_>>(), directory.incarnation())
+        ((1..=20).map(|seed| put_chunk(&directory, seed)).collect::<Vec<_>>(), directory.incarnation())
     };
     for name in ["README", &"0".repeat(63), &"A".repeat(64)] {
         fs::write(home.path().join("chunks/00").join(name), b"x").unwrap();
@@ -352,7 +354,7 @@ fn a_lost_directory_is_reported_and_recreated_with_a_new_incarnation() {
     let home = tempfile::tempdir().unwrap();
     let chunks = home.path().join("chunks");
     let directory = testing::open(home.path());
-    let id = put(&directory, 1);
+    let id = put_chunk(&directory, 1);
     let first = directory.incarnation();
     assert_eq!(directory.reopen().unwrap(), first, "nothing is lost");
     for lose in [
@@ -367,12 +369,12 @@ fn a_lost_directory_is_reported_and_recreated_with_a_new_incarnation() {
         lose(&chunks);
         assert!(!directory.is_intact());
         assert!(matches!(directory.get(id), Err(GetError::Missing { .. })));
-        let lost = directory.put(id, &bytes(1));
+        let lost = directory.put(id, &chunk_bytes(1));
         assert!(matches!(lost, Err(PutError::DirectoryLost)), "{lost:?}");
         assert!(directory.reopen().unwrap() != before);
         assert!(directory.is_intact());
         assert_eq!(directory.stats().stored.count, 0);
-        let receipt = directory.put(id, &bytes(1)).unwrap();
+        let receipt = directory.put(id, &chunk_bytes(1)).unwrap();
         assert!(receipt.incarnation == directory.incarnation() && receipt.incarnation != before);
         assert_consistent(home.path(), &directory);
     }
@@ -382,7 +384,7 @@ fn a_lost_directory_is_reported_and_recreated_with_a_new_incarnation() {
 fn removal_asks_its_caller_again_under_the_chunk_lock_and_frees_the_space() {
     let home = tempfile::tempdir().unwrap();
     let directory = testing::open(home.path());
-    let (id, other) = (put(&directory, 1), put(&directory, 2));
+    let (id, other) = (put_chunk(&directory, 1), put_chunk(&directory, 2));
     let mut asked_about = None;
     let kept = directory.remove(id, |presence| {
         asked_about = Some(*presence);
@@ -391,11 +393,11 @@ fn removal_asks_its_caller_again_under_the_chunk_lock_and_frees_the_space() {
     assert_eq!(kept.unwrap(), RemovalOutcome::Kept);
     let presence = asked_about.unwrap();
     assert!(presence.chunk.id == id && presence.time_since_receipt < Duration::from_secs(60));
-    assert_eq!(directory.get(id).unwrap(), bytes(1));
+    assert_eq!(directory.get(id).unwrap(), chunk_bytes(1));
     assert_eq!(directory.remove(id, |_| true).unwrap(), RemovalOutcome::Removed { bytes: 10_000 });
     assert_eq!(directory.remove(id, |_| panic!("there is nothing to ask about")).unwrap(), RemovalOutcome::NotFound);
     assert!(matches!(directory.get(id), Err(GetError::Missing { .. })));
-    assert_eq!(directory.get(other).unwrap(), bytes(2));
+    assert_eq!(directory.get(other).unwrap(), chunk_bytes(2));
     fs::remove_file(testing::chunk_path(home.path(), &other)).unwrap();
     assert_eq!(directory.remove(other, |_| true).unwrap(), RemovalOutcome::NotFound);
     assert_consistent(home.path(), &directory);
@@ -409,13 +411,13 @@ fn racing_put_and_removal_never_yield_a_receipt_for_a_deleted_chunk() {
     let home = tempfile::tempdir().unwrap();
     let mut directory = testing::open(home.path());
     directory.opened_at = Instant::now().checked_sub(2 * HOLD).unwrap();
-    let id = chunk_id(&bytes(1));
+    let id = chunk_id(&chunk_bytes(1));
     let mut removed = 0;
     for turn in 0..200 {
-        fs::write(testing::chunk_path(home.path(), &id), bytes(1)).unwrap();
+        fs::write(testing::chunk_path(home.path(), &id), chunk_bytes(1)).unwrap();
         directory.index.record_put(id, 10_000, UnixSeconds(0), 0);
         std::thread::scope(|scope| {
-            let putting = scope.spawn(|| directory.put(id, &bytes(1)).unwrap());
+            let putting = scope.spawn(|| directory.put(id, &chunk_bytes(1)).unwrap());
             // The put and the removal race, except in the last round, where the put always wins.
             (0..turn * 20).for_each(|_| std::hint::spin_loop());
             while turn == 199 && !putting.is_finished() {
@@ -423,7 +425,7 @@ fn racing_put_and_removal_never_yield_a_receipt_for_a_deleted_chunk() {
             }
             let removal = directory.remove(id, |presence| presence.time_since_receipt >= HOLD).unwrap();
             let receipt = putting.join().unwrap();
-            assert_eq!(directory.get(id).unwrap(), bytes(1), "{removal:?}, then {receipt:?}");
+            assert_eq!(directory.get(id).unwrap(), chunk_bytes(1), "{removal:?}, then {receipt:?}");
             removed += u32::from(matches!(removal, RemovalOutcome::Removed { .. }));
         });
     }
@@ -445,7 +447,7 @@ fn the_quarantine_is_bounded_and_never_deletes_a_directory() {
     }
     assert_eq!(bad_copy_count(&directory), rounds);
     assert_eq!(testing::file_names(&quarantine).len() as u64, QUARANTINE_COUNT_MAX);
-    let id = put(&directory, 1);
+    let id = put_chunk(&directory, 1);
     let path = testing::chunk_path(home.path(), &id);
     fs::remove_file(&path).unwrap();
     fs::create_dir(&path).unwrap();
@@ -477,12 +479,12 @@ fn concurrent_operations_never_return_wrong_bytes() {
                     let mut dice = [0; 2];
                     random.fill(&mut dice);
                     let seed = dice[0] % 12;
-                    let id = chunk_id(&bytes(seed));
+                    let id = chunk_id(&chunk_bytes(seed));
                     match dice[1] % 16 {
-                        0..=5 => assert_eq!(directory.put(id, &bytes(seed)).unwrap().id, id),
+                        0..=5 => assert_eq!(directory.put(id, &chunk_bytes(seed)).unwrap().id, id),
                         6..=10 => {
                             if let Ok(got) = directory.get(id) {
-                                assert_eq!(got, bytes(seed));
+                                assert_eq!(got, chunk_bytes(seed));
                                 read.fetch_add(1, Ordering::Relaxed);
                             }
                         }
@@ -503,8 +505,8 @@ fn concurrent_operations_never_return_wrong_bytes() {
     assert!(read.load(Ordering::Relaxed) > 50 && rotted.load(Ordering::Relaxed) > 20, "seed {SEED:x}: too quiet");
     assert_consistent(home.path(), &directory);
     for seed in 0..12 {
-        put(&directory, seed);
-        assert_eq!(directory.get(chunk_id(&bytes(seed))).unwrap(), bytes(seed), "seed {SEED:x}");
+        put_chunk(&directory, seed);
+        assert_eq!(directory.get(chunk_id(&chunk_bytes(seed))).unwrap(), chunk_bytes(seed), "seed {SEED:x}");
     }
 }
 
@@ -535,7 +537,7 @@ fn chunk_file_deleted_by_hand_is_dropped_from_the_index_without_a_read() {
     fs::remove_file(testing::chunk_path(home.path(), &ids[9])).unwrap();
     let vanished: usize = (0..=u8::MAX).map(|partition| directory.forget_vanished_files(partition).unwrap()).sum();
     assert_eq!(vanished, 2);
-    assert!(directory.stored(&ids[3]).is_none() && directory.stored(&ids[4]).is_some());
+    assert!(directory.find_in_index(&ids[3]).is_none() && directory.find_in_index(&ids[4]).is_some());
     assert_eq!(directory.stats().stored.count, 38);
     assert!(directory.file_modified_at(&ids[4]).unwrap() > ClusterTime::from_millis(1_700_000_000_000).unwrap());
     assert_eq!(directory.file_modified_at(&ids[3]), None);

@@ -472,7 +472,7 @@ impl ChunkDirectory {
     }
 
     /// Looks up chunk `id` in the in-memory index, without reading its file.
-    pub fn stored(&self, id: &ChunkId) -> Option<StoredChunk> {
+    pub fn find_in_index(&self, id: &ChunkId) -> Option<StoredChunk> {
         self.index.get(id)
     }
 

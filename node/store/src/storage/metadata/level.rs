@@ -75,7 +75,7 @@ impl FormatLevels {
     }
 
     /// The newest level that this node reads and writes.
-    pub fn newest(&self) -> u32 {
+    pub fn newest_level(&self) -> u32 {
         self.newest
     }
 
@@ -174,7 +174,7 @@ mod tests {
         assert!(matches!(levels(1).mark_reached(2), Err(LevelError::ProgramTooOld { level: 2, newest: 1, .. })));
         assert_eq!(std::fs::read(&path).unwrap(), before, "nothing is marked that cannot be read here");
         levels(u32::MAX).mark_reached(2).unwrap();
-        assert_eq!((levels(2).newest(), levels(u32::MAX).newest()), (2, LEVEL_NEWEST));
+        assert_eq!((levels(2).newest_level(), levels(u32::MAX).newest_level()), (2, LEVEL_NEWEST));
         levels(2).check_marked_level().unwrap();
         let refused = levels(1).check_marked_level().unwrap_err();
         assert!(refused.to_string().contains(&format!("as plantaod {PROGRAM_VERSION} writes it")), "{refused}");

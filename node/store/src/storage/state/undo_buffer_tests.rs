@@ -21,7 +21,7 @@ impl Table {
         UndoBuffer::begin(&self.raw, &*self.cipher, used_bytes_max).unwrap()
     }
 
-    fn step(&self, undo_buffer: &mut UndoBuffer) -> Result<Vec<Row>, Error> {
+    fn read_next_rows(&self, undo_buffer: &mut UndoBuffer) -> Result<Vec<Row>, Error> {
         undo_buffer.read_next_rows(&self.raw, &*self.cipher)
     }
 
@@ -60,22 +60,23 @@ fn a_frozen_view_is_unaffected_by_concurrent_changes() {
             .filter(|first| (0x10..0xF0).contains(first))
             .collect();
         let mut table = Table::new();
-        let some_key = |random: &mut Random| key(firsts[random.below(firsts.len())], random.below(200) as u32);
+        let some_key =
+            |random: &mut Random| key(firsts[random.next_below(firsts.len())], random.next_below(200) as u32);
         let some_value = |random: &mut Random| {
-            let length = [0, 20, 300, 5_000, 50_000][random.below(5)];
-            (random.below(3) > 0).then(|| vec![random.next() as u8; length])
+            let length = [0, 20, 300, 5_000, 50_000][random.next_below(5)];
+            (random.next_below(3) > 0).then(|| vec![random.next() as u8; length])
         };
-        for _ in 0..random.below(1_500) {
+        for _ in 0..random.next_below(1_500) {
             let (key, value) = (some_key(&mut random), some_value(&mut random));
             table.change(&key, value.as_deref(), None);
         }
         let (before, mut undo_buffer, mut seen) = (table.rows(), table.begin(usize::MAX), Vec::new());
         loop {
-            for _ in 0..random.below(40) {
+            for _ in 0..random.next_below(40) {
                 let (key, value) = (some_key(&mut random), some_value(&mut random));
                 table.change(&key, value.as_deref(), Some(&mut undo_buffer));
             }
-            let rows = table.step(&mut undo_buffer).unwrap();
+            let rows = table.read_next_rows(&mut undo_buffer).unwrap();
             if rows.is_empty() {
                 break;
             }
@@ -104,17 +105,17 @@ fn undo_buffer_keeps_only_rows_that_the_view_has_yet_to_read() {
         table.change(&key(0x60, n), Some(&[1; 500]), Some(&mut undo_buffer));
     }
     assert_eq!(undo_buffer.used_bytes, 0);
-    assert_eq!(table.step(&mut undo_buffer).unwrap().len(), STEP_ROWS);
+    assert_eq!(table.read_next_rows(&mut undo_buffer).unwrap().len(), STEP_ROWS);
     table.change(&key(0x52, 3), None, Some(&mut undo_buffer));
     assert_eq!(undo_buffer.used_bytes, 0);
     table.change(&key(0x52, 400), None, Some(&mut undo_buffer));
     assert_eq!(undo_buffer.used_bytes, 505);
     let mut seen = STEP_ROWS;
     while undo_buffer.read_up_to < key(0x52, 499) {
-        seen += table.step(&mut undo_buffer).unwrap().len();
+        seen += table.read_next_rows(&mut undo_buffer).unwrap().len();
     }
     assert_eq!((seen, undo_buffer.used_bytes), (500, 0));
-    assert!(table.step(&mut undo_buffer).unwrap().is_empty());
+    assert!(table.read_next_rows(&mut undo_buffer).unwrap().is_empty());
 }
 
 /// A patient's rows sort between others, and a busy cluster adds them faster than a view of a million rows is read.
@@ -139,7 +140,7 @@ fn undo_buffer_stores_only_a_key_digest_for_a_newly_inserted_row() {
         undo_buffer.used_bytes_max
     );
     let mut seen = Vec::new();
-    while let Some(rows) = Some(table.step(&mut undo_buffer).unwrap()).filter(|rows| !rows.is_empty()) {
+    while let Some(rows) = Some(table.read_next_rows(&mut undo_buffer).unwrap()).filter(|rows| !rows.is_empty()) {
         seen.extend(rows);
     }
     assert!(seen == before);
@@ -160,8 +161,8 @@ fn undo_buffer_overflow_ends_the_view_but_not_the_applies() {
             next.save_old_value(&key(0x20, n), Some(&[1; 1_000]));
         }
     }
-    assert!(matches!(table.step(&mut slow), Err(Error::FreezeOverflow)));
+    assert!(matches!(table.read_next_rows(&mut slow), Err(Error::FreezeOverflow)));
     assert_eq!(slow.old_values.len(), 0);
-    let seen = table.step(&mut next).unwrap();
+    let seen = table.read_next_rows(&mut next).unwrap();
     assert_eq!((seen[8].1[0], seen[9].1[0]), (1, 2));
 }

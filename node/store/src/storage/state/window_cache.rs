@@ -206,13 +206,13 @@ mod tests {
         (key.len() >= 10).then_some(10)
     }
 
-    fn bound(room: u32, minute: i64) -> Vec<u8> {
+    fn range_bound_key(room: u32, minute: i64) -> Vec<u8> {
         let start = ClusterTime::saturating_from_millis(minute * MINUTE_MS);
         [&[0x41][..], &room.to_be_bytes(), &start.to_key()].concat()
     }
 
-    fn booked(room: u32, start_min: i64, id: u32) -> Vec<u8> {
-        [bound(room, start_min).as_slice(), &id.to_be_bytes()].concat()
+    fn booking_key(room: u32, start_min: i64, id: u32) -> Vec<u8> {
+        [range_bound_key(room, start_min).as_slice(), &id.to_be_bytes()].concat()
     }
 
     /// Searches the cache, or the engine if the cache declines. Returns the rows and the number of window loads.
@@ -238,11 +238,11 @@ mod tests {
     #[test]
     fn cached_key_window_is_loaded_once_and_then_updated_by_writes() {
         let (cache, mut engine) = (KeyWindowCache::new(window_bytes), MemView::default());
-        let near = bound(1, 540)..bound(1, 615);
+        let near = range_bound_key(1, 540)..range_bound_key(1, 615);
         let bounds = || near.start.as_slice()..near.end.as_slice();
         let (rows, loads) = search(&cache, &engine, bounds(), Order::Ascending, 9);
         assert!(rows.is_empty() && loads > 0);
-        let key = booked(1, 600, 1);
+        let key = booking_key(1, 600, 1);
         for value in [Some(Vec::new()), None] {
             let changes = Changes::from([(key.clone(), value.clone())]);
             engine.write(&changes);
@@ -258,18 +258,18 @@ mod tests {
     fn window_cache_declines_large_windows_and_ranges_and_stays_bounded() {
         let (cache, mut engine) = (KeyWindowCache::new(window_bytes), MemView::default());
         let load = |_: Range<&[u8]>, limit| engine.range(&[0x41], &[0x42], Order::Ascending, limit);
-        let month = bound(1, 0)..bound(1, 30 * 24 * 60);
+        let month = range_bound_key(1, 0)..range_bound_key(1, 30 * 24 * 60);
         assert!(cache.search_range(&month.start..&month.end, Order::Ascending, 9, load).is_none());
         assert!(cache.search_range(&[0x41]..&[0x42], Order::Ascending, 9, load).is_none());
-        let crowd: Changes = (0..=KEYS_MAX as u32).map(|id| (booked(1, 600, id), Some(Vec::new()))).collect();
-        let near = bound(1, 540)..bound(1, 615);
+        let crowd: Changes = (0..=KEYS_MAX as u32).map(|id| (booking_key(1, 600, id), Some(Vec::new()))).collect();
+        let near = range_bound_key(1, 540)..range_bound_key(1, 615);
         assert!(search(&cache, &engine, &near.start..&near.end, Order::Ascending, 9).0.is_empty());
         engine.write(&crowd);
         cache.apply_changes(&crowd);
         let (rows, loads) = search(&cache, &engine, &near.start..&near.end, Order::Ascending, 1_000);
         assert_eq!((rows.len(), loads), (KEYS_MAX + 1, 1), "it was dropped, asked for, and not kept");
         for room in 0..100_000 {
-            let near = bound(room, 540)..bound(room, 615);
+            let near = range_bound_key(room, 540)..range_bound_key(room, 615);
             drop(search(&cache, &MemView::default(), &near.start..&near.end, Order::Ascending, 9));
         }
         assert!(cache.cached.weight() <= CACHE_BYTES);
@@ -321,7 +321,7 @@ mod tests {
                         let freed = freed.iter().filter(|_| !all.is_empty()).map(|one| (one.get(&all).clone(), None));
                         let mut changes: Changes = freed.collect();
                         changes.extend(new.into_iter().map(|(of, start, _, id)| {
-                            (booked(of.into(), start, id.into()), Some(Vec::new()))
+                            (booking_key(of.into(), start, id.into()), Some(Vec::new()))
                         }));
                         for (key, value) in &changes {
                             if value.is_some() { held.insert(key.clone()) } else { held.remove(key) };
@@ -331,7 +331,7 @@ mod tests {
                     }
                     Operation::Search { of, start_min, length_min, limit, order } => {
                         for lookback_min in [60, 240, 1_440] {
-                            let near = bound(of.into(), start_min - lookback_min)..bound(of.into(), start_min + length_min);
+                            let near = range_bound_key(of.into(), start_min - lookback_min)..range_bound_key(of.into(), start_min + length_min);
                             let (rows, _) = search(&cache, &engine, &near.start..&near.end, order, limit);
                             prop_assert_eq!(rows, engine.range(&near.start, &near.end, order, limit).unwrap());
                         }

@@ -195,13 +195,16 @@ mod tests {
             let mut checksum = StoredRowsChecksum::new(&*cipher, TEST_SCHEMA);
             for round in 0..60_u32 {
                 let key = |random: &mut Random| {
-                    let number =
-                        if random.below(3) > 0 { round + random.below(4) as u32 } else { random.below(60) as u32 };
-                    [&[0x20 + random.below(3) as u8][..], &number.to_be_bytes()].concat()
+                    let number = if random.next_below(3) > 0 {
+                        round + random.next_below(4) as u32
+                    } else {
+                        random.next_below(60) as u32
+                    };
+                    [&[0x20 + random.next_below(3) as u8][..], &number.to_be_bytes()].concat()
                 };
-                for _ in 0..random.below(6) {
-                    let (key, length) = (key(&mut random), [0, 9, 5_000, 20_000][random.below(4)]);
-                    let value = (random.below(4) > 0).then(|| vec![round as u8; length]);
+                for _ in 0..random.next_below(6) {
+                    let (key, length) = (key(&mut random), [0, 9, 5_000, 20_000][random.next_below(4)]);
+                    let value = (random.next_below(4) > 0).then(|| vec![round as u8; length]);
                     let old = model.get(&key).unwrap();
                     model.write(&Changes::from([(key.clone(), value.clone())]));
                     waiting.buffer_change(key, value, old.map(|old| old.len()));
@@ -209,7 +212,7 @@ mod tests {
                     waiting.mark_meta_changed(has_membership);
                 }
                 // The first rounds give the engine existing rows, of which the buffer knows nothing.
-                if random.below(4) == 0 || round < 8 {
+                if random.next_below(4) == 0 || round < 8 {
                     let writes = waiting.encrypt_batch(&raw, &*cipher, &StateMeta::default(), &mut checksum).unwrap();
                     waiting.load_highest_keys(&raw).unwrap();
                     raw.write(writes);

@@ -227,21 +227,21 @@ fn decode_slot_content(mut bytes: &[u8]) -> Option<SlotContent> {
         *bytes = rest;
         Some(*head)
     }
-    fn number(bytes: &mut &[u8]) -> Option<u64> {
+    fn take_u64(bytes: &mut &[u8]) -> Option<u64> {
         take::<8>(bytes).map(u64::from_be_bytes)
     }
     fn entry(bytes: &mut &[u8]) -> Option<EntryId> {
-        Some(EntryId { term: number(bytes)?, node: number(bytes)?, index: number(bytes)? })
+        Some(EntryId { term: take_u64(bytes)?, node: take_u64(bytes)?, index: take_u64(bytes)? })
     }
     let bytes = &mut bytes;
     if take::<8>(bytes)? != MAGIC {
         return None;
     }
-    let identity = LogIdentity { cluster: ClusterId::from_bytes(take::<16>(bytes)?), node: NodeId(number(bytes)?) };
-    let sequence = number(bytes)?;
+    let identity = LogIdentity { cluster: ClusterId::from_bytes(take::<16>(bytes)?), node: NodeId(take_u64(bytes)?) };
+    let sequence = take_u64(bytes)?;
     let [flags] = take::<1>(bytes)?;
     let (last, purged) = (entry(bytes)?, entry(bytes)?);
-    let vote = StoredVote { term: number(bytes)?, node: number(bytes)?, committed: flags & 8 != 0 };
+    let vote = StoredVote { term: take_u64(bytes)?, node: take_u64(bytes)?, committed: flags & 8 != 0 };
     let position = SyncedPosition {
         last: (flags & 1 != 0).then_some(last),
         purged: (flags & 2 != 0).then_some(purged),

@@ -260,13 +260,13 @@ impl WatermarkWriter {
         Self { file: Mutex::new(watermark), pending: Mutex::new(pending), wake: Condvar::new() }
     }
 
-    fn pending(&self) -> MutexGuard<'_, PendingWatermark> {
+    fn lock_pending(&self) -> MutexGuard<'_, PendingWatermark> {
         self.pending.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Records the log's synced position, which the watermark's thread will write soon.
     fn record_synced_position(&self, position: SyncedPosition) {
-        let mut pending = self.pending();
+        let mut pending = self.lock_pending();
         if pending.position != position {
             pending.position = position;
             // Wake the thread only at the first change. It then waits for its timer, because a wake-up per sync costs more than
@@ -295,7 +295,7 @@ impl WatermarkWriter {
     fn update_and_write(&self, update: impl FnOnce(&mut PendingWatermark)) -> Result<(), WalError> {
         let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
         let (position, is_dirty) = {
-            let mut pending = self.pending();
+            let mut pending = self.lock_pending();
             update(&mut pending);
             (pending.position, std::mem::take(&mut pending.is_dirty))
         };
@@ -306,7 +306,7 @@ impl WatermarkWriter {
     }
 
     fn close(&self) {
-        self.pending().is_closing = true;
+        self.lock_pending().is_closing = true;
         self.wake.notify_one();
     }
 
@@ -316,7 +316,7 @@ impl WatermarkWriter {
         // commit index.
         let mut awaits_commit = true;
         loop {
-            let pending = self.pending();
+            let pending = self.lock_pending();
             let pending =
                 self.wake.wait_while(pending, |pending| !pending.is_dirty && !pending.is_closing && !awaits_commit);
             let pending = pending.unwrap_or_else(PoisonError::into_inner);

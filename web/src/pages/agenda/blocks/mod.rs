@@ -76,7 +76,7 @@ pub(crate) async fn form(mut req: StaffRequest) -> PageResult {
     }
     fields.suggest_new_id()?;
     let fields = &req.http.fields;
-    let directory = Directory::of(&req).await?;
+    let directory = Directory::read(&req).await?;
     let mut existing = None;
     let mut conflicting = Vec::new();
     let mut unseen = 0;
@@ -88,14 +88,14 @@ pub(crate) async fn form(mut req: StaffRequest) -> PageResult {
     }
     let is_conflict = req.http.problem.as_ref().is_some_and(|problem| problem.status == StatusCode::CONFLICT);
     let odd_day = find_likely_mistyped_day(&req)
-        .and_then(|day| odd_day::detect(&req, day))
+        .and_then(|day| odd_day::detect_unusual_day(&req, day))
         .filter(|_| req.http.problem.is_some());
     let offers_to_keep = is_conflict && odd_day.as_ref().is_none_or(|day| day.is_confirmed) && existing.is_none();
     if offers_to_keep {
         let (seen, count) = overlapping_bookings(&req, &blocks_from_form(&req, &directory)?).await?;
         (conflicting, unseen) = (describe_conflicting_bookings(&req, &seen).await?, count.saturating_sub(seen.len()));
     }
-    let back = AgendaView::of(fields, fields.parsed("dia").unwrap_or_else(|_| req.zone.today())).href();
+    let back = AgendaView::from_fields(fields, fields.parsed("dia").unwrap_or_else(|_| req.zone.today())).href();
     req.page(
         "Agenda",
         &BlockForm { req: &req, fields, directory, existing, odd_day, conflicting, unseen, offers_to_keep, back },
@@ -117,7 +117,7 @@ async fn add_blocks_from_form(req: &StaffRequest) -> Result<String, Problem> {
     if let Some(day) = find_likely_mistyped_day(req) {
         odd_day::check_day_confirmed(req, day)?;
     }
-    let directory = Directory::of(req).await?;
+    let directory = Directory::read(req).await?;
     let blocks = blocks_from_form(req, &directory)?;
     let (_, count) = overlapping_bookings(req, &blocks).await?;
     let bookings = if fields.has("manter") { OverlapPolicy::Keep } else { OverlapPolicy::Refuse };
@@ -130,7 +130,7 @@ async fn add_blocks_from_form(req: &StaffRequest) -> Result<String, Problem> {
     }
     add_blocks(req, &blocks, bookings).await?;
 
-    let mut view = AgendaView::of(fields, req.zone.day(blocks[0].start_ms));
+    let mut view = AgendaView::from_fields(fields, req.zone.day(blocks[0].start_ms));
     let is_one_room = directory.rooms.iter().any(|room| room.has_id(fields.get("de")));
     if fields.get("de") != WHOLE_UNIT && is_one_room != view.by_room {
         view = view.with_other_grouping();
@@ -150,18 +150,18 @@ async fn release_blocks(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let (one_day, series) = find_block_series(req).await?;
     let blocks = if fields.has("todos") { series } else { one_day };
-    let detail = describe_blocks(req, &Directory::of(req).await?, &blocks);
+    let detail = describe_blocks(req, &Directory::read(req).await?, &blocks);
     remove_blocks(req, &blocks).await?;
     let receipt = Receipt { action: "Liberado", detail, undo: Some(Undo::AddBlocks(blocks)), ..Receipt::default() };
-    AgendaView::of(fields, fields.parsed("dia")?).url_with_receipt(req, receipt)
+    AgendaView::from_fields(fields, fields.parsed("dia")?).url_with_receipt(req, receipt)
 }
 
 /// Returns the form's first or last day if it is probably a typo.
 fn find_likely_mistyped_day(req: &StaffRequest) -> Option<Date> {
     let (first, last) = periods::first_and_last_day(&req.http.fields).ok()?;
-    [first, last]
-        .into_iter()
-        .find(|day| odd_day::detect(req, *day).is_some() || odd_day::check_day_confirmed(req, *day).is_err())
+    [first, last].into_iter().find(|day| {
+        odd_day::detect_unusual_day(req, *day).is_some() || odd_day::check_day_confirmed(req, *day).is_err()
+    })
 }
 
 /// Returns the blocks that the form asks for, in time order. There is at least one.
@@ -173,7 +173,7 @@ fn blocks_from_form(req: &StaffRequest, directory: &Directory) -> Result<Vec<v1:
     };
     let periods = periods::periods_from_form(fields, &req.zone)?;
     if entries.is_empty() {
-        return Err(Problem::field("de"));
+        return Err(Problem::bad_field("de"));
     }
     if entries.len() * periods.len() > BLOCKS_MAX {
         return Err(Problem::invalid("São horários demais de uma vez. Escolha um período mais curto."));
@@ -192,7 +192,7 @@ fn blocks_from_form(req: &StaffRequest, directory: &Directory) -> Result<Vec<v1:
 /// Returns the blocks with the id in the URL, of which there is at least one, and all blocks of their series.
 async fn find_block_series(req: &StaffRequest) -> Result<(Vec<v1::Block>, Vec<v1::Block>), Problem> {
     let id = req.http.fields.id("id")?;
-    let day = req.zone.days(req.http.fields.parsed("dia")?, 1)?;
+    let day = req.zone.days_range_ms(req.http.fields.parsed("dia")?, 1)?;
     // The address may name any day of the week in which the block was shown.
     let reach_ms = (periods::DAYS_MAX as i64 + 7) * 86_400_000;
     let mut series = occupancy::list_blocks(req, day.start - reach_ms..day.end + reach_ms).await?;
@@ -231,7 +231,7 @@ pub(super) async fn describe_conflicting_bookings(
     if bookings.is_empty() {
         return Ok(Vec::new());
     }
-    let mut directory = Directory::of(req).await?;
+    let mut directory = Directory::read(req).await?;
     let slots: Vec<&v1::Slot> = bookings.iter().filter_map(|booking| booking.slot.as_ref()).collect();
     directory.add_guests_and_retired(req, &slots).await?;
     let shown = &bookings[..bookings.len().min(NAMES_MAX)];
@@ -240,7 +240,7 @@ pub(super) async fn describe_conflicting_bookings(
     let named = shown.iter().map(|booking| ConflictingBooking {
         id: id_text(&booking.id),
         patient: patients.name(&booking.patient_id),
-        phones: patients.get(&booking.patient_id).map(|one| words::phones(&one.who.phones)).unwrap_or_default(),
+        phones: patients.get(&booking.patient_id).map(|one| words::format_phones(&one.who.phones)).unwrap_or_default(),
         place: booking_history::format_slot(req, &directory, &booking.slot.clone().unwrap_or_default()),
     });
     Ok(named.collect())
@@ -283,7 +283,7 @@ fn format_booking_count(count: usize) -> String {
 impl BlockForm<'_> {
     /// Returns each weekday's form value, its name, and whether it is ticked.
     fn weekdays(&self) -> Vec<(usize, &'static str, bool)> {
-        let is_ticked = |nth: usize| self.fields.all("semana").any(|chosen| chosen.parse() == Ok(nth));
+        let is_ticked = |nth: usize| self.fields.get_all("semana").any(|chosen| chosen.parse() == Ok(nth));
         WEEKDAYS.into_iter().enumerate().map(|(nth, name)| (nth, name, is_ticked(nth))).collect()
     }
 

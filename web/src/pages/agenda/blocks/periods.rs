@@ -29,7 +29,9 @@ pub(super) fn periods_from_form(fields: &FormFields, zone: &Zone) -> Result<Vec<
         if period.is_empty() { Err(Problem::invalid("O término precisa vir depois do início.")) } else { Ok(period) }
     };
     match fields.get("modo") {
-        "inteiro" => Ok(std::iter::once(zone.days(first, 1)?.start..zone.days(last, 1)?.end).collect()),
+        "inteiro" => {
+            Ok(std::iter::once(zone.days_range_ms(first, 1)?.start..zone.days_range_ms(last, 1)?.end).collect())
+        }
         "horas" if first != last => {
             chosen_days(fields, first, last)?.into_iter().map(|day| between(day, day)).collect()
         }
@@ -43,7 +45,9 @@ fn chosen_days(fields: &FormFields, first: Date, last: Date) -> Result<Vec<Date>
     if days.len() > DAYS_MAX {
         return Err(Problem::invalid("Um bloqueio diário cobre até seis meses de cada vez."));
     }
-    days.retain(|day| fields.all("semana").any(|chosen| chosen.parse() == Ok(day.weekday().to_monday_zero_offset())));
+    days.retain(|day| {
+        fields.get_all("semana").any(|chosen| chosen.parse() == Ok(day.weekday().to_monday_zero_offset()))
+    });
     if days.is_empty() {
         return Err(Problem::invalid("Nenhum dos dias da semana marcados cai nesse período."));
     }

@@ -49,14 +49,14 @@ fn booking_id_and_start(booking: &v1::Appointment) -> String {
 
 fn is_chosen(fields: &FormFields, booking: &v1::Appointment) -> bool {
     let own = booking_id_and_start(booking);
-    fields.all("horario").any(|chosen| chosen == own)
+    fields.get_all("horario").any(|chosen| chosen == own)
 }
 
 pub(in crate::pages) async fn form(req: StaffRequest) -> PageResult {
     let patient = patients::read_patient(&req, req.http.fields.id("paciente")?).await?;
     let wanted = BookingListLimits { coming: SHOWN_MAX, past: 0, has_cancelled: false };
     let PatientBookings { coming: mut rows, more_coming, .. } =
-        PatientBookings::of(&req, &UnitDirectory::of(&req).await?, &patient.stored.id, wanted).await?;
+        PatientBookings::read(&req, &UnitDirectory::read(&req).await?, &patient.stored.id, wanted).await?;
     rows.retain(|row| row.booking.state() == AppointmentState::Booked);
     let left_out = more_coming + rows.extract_if(.., |row| row.slot.unit_id != req.unit.id).count();
     req.page("Agenda", &CancelPage { req: &req, fields: &req.http.fields, patient, rows, left_out })
@@ -80,7 +80,7 @@ async fn cancel_chosen_bookings(req: &StaffRequest) -> Result<String, Problem> {
     chosen.retain(|one| {
         is_chosen(fields, one) && matches!(one.state(), AppointmentState::Booked | AppointmentState::Cancelled)
     });
-    if chosen.len() != fields.all("horario").count() {
+    if chosen.len() != fields.get_all("horario").count() {
         return Err(Problem::new(
             StatusCode::CONFLICT,
             "Um colega mudou um destes horários",
@@ -123,5 +123,5 @@ async fn cancel_chosen_bookings(req: &StaffRequest) -> Result<String, Problem> {
         undo: (!steps.is_empty()).then_some(Undo::Bookings(steps)),
         ..Receipt::default()
     };
-    AgendaView::of(fields, req.zone.day(slot.start_ms)).url_with_receipt(req, receipt)
+    AgendaView::from_fields(fields, req.zone.day(slot.start_ms)).url_with_receipt(req, receipt)
 }

@@ -35,7 +35,7 @@ impl BookingChoices {
         day: Date,
         subject: &VacancySearchSubject,
     ) -> Result<Self, Problem> {
-        let mut choices = Self { guests: guests(req).await?, ..Self::default() };
+        let mut choices = Self { guests: guest_practitioners(req).await?, ..Self::default() };
         if let [only] = directory.professionals.as_slice()
             && !req.http.fields.has("profissional")
         {
@@ -93,8 +93,8 @@ fn conflict_advice(rooms: &[(String, String)], times: &[String]) -> String {
     }
 }
 
-async fn guests(req: &StaffRequest) -> Result<Vec<DirectoryEntry>, Problem> {
-    let places = UnitDirectory::of(req).await?;
+async fn guest_practitioners(req: &StaffRequest) -> Result<Vec<DirectoryEntry>, Problem> {
+    let places = UnitDirectory::read(req).await?;
     let request = v1::ListPractitionersRequest { read: Some(LOCAL), ..Default::default() };
     let all: Vec<v1::Practitioner> = req.client.practitioners(request).try_collect().await?;
     let mut guests = Vec::new();

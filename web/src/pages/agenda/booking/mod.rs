@@ -81,7 +81,7 @@ async fn show(mut req: StaffRequest, series: Option<BookingSeries>) -> PageResul
     let follows_registration = req.http.fields.has("salvo");
     prefill_defaults(&mut req)?;
     let day: Date = req.http.fields.parsed("dia").unwrap_or_else(|_| req.zone.today());
-    let mut directory = Directory::of(&req).await?;
+    let mut directory = Directory::read(&req).await?;
     let patient_id =
         history.as_ref().map_or_else(|| req.http.fields.id("paciente"), |one| Ok(one.patient_id.clone()))?;
     let subject =
@@ -98,9 +98,9 @@ async fn show(mut req: StaffRequest, series: Option<BookingSeries>) -> PageResul
     let mut booking = None;
     if let Some(history) = &history {
         // The form offers only what can be booked, but the history names whoever it was.
-        let mut names = Directory::of(&req).await?;
+        let mut names = Directory::read(&req).await?;
         names.add_guests_and_retired(&req, &history.slots()).await?;
-        booking = Some(BookingView::of(history, &req, &names));
+        booking = Some(BookingView::new(history, &req, &names));
     }
     directory.professionals.sort_by_key(|entry| entry.resource.id != req.person.practitioner_id);
     let page = BookingPage {
@@ -111,10 +111,10 @@ async fn show(mut req: StaffRequest, series: Option<BookingSeries>) -> PageResul
         patient,
         booking,
         series,
-        odd_day: odd_day::detect(&req, day).filter(|_| is_sent && own_day != Some(day)),
+        odd_day: odd_day::detect_unusual_day(&req, day).filter(|_| is_sent && own_day != Some(day)),
         silent,
         is_new_patient,
-        back: AgendaView::of(&req.http.fields, own_day.unwrap_or(day)).href(),
+        back: AgendaView::from_fields(&req.http.fields, own_day.unwrap_or(day)).href(),
     };
     req.page("Agenda", &page)
 }
@@ -172,7 +172,8 @@ fn prefill_from_booking(history: &BookingHistory, req: &mut StaffRequest) {
     let is_delivered = |seen| is_provisional(seen) && !is_provisional(history.now.version) && !is_stale;
     if fields.parsed::<u32>("versao").is_ok_and(|seen| seen != history.now.version && !is_delivered(seen)) {
         BOOKING_FIELDS.into_iter().chain(texts.map(|(name, _)| name)).for_each(|name| fields.remove(name));
-        let what = format!("{} mudou este agendamento depois que você abriu", booking_history::author(&history.now));
+        let what =
+            format!("{} mudou este agendamento depois que você abriu", booking_history::author_name(&history.now));
         let fix = "Veja abaixo como ele está agora, e repita a sua mudança se ela ainda fizer sentido.";
         // Do not replace an error with an unknown outcome: the new version may be this person's own write.
         if req.http.problem.as_ref().is_none_or(|problem| problem.status.is_client_error()) {
@@ -203,7 +204,7 @@ fn prefill_defaults(req: &mut StaffRequest) -> Result<(), Problem> {
 }
 
 impl BookingView {
-    fn of(history: &BookingHistory, req: &StaffRequest, names: &Directory) -> Self {
+    fn new(history: &BookingHistory, req: &StaffRequest, names: &Directory) -> Self {
         let slot = history.slot();
         let (patient, professional) = (id_text(&history.patient_id), id_text(&slot.practitioner_id));
         Self {

@@ -46,7 +46,7 @@ impl BookingSeries {
     pub(super) async fn plan(req: &StaffRequest) -> Result<Self, Problem> {
         let fields = &req.http.fields;
         let days = session_days(req)?;
-        let directory = Directory::of(req).await?;
+        let directory = Directory::read(req).await?;
         let mut preview_text = ["hora", "minutos", "profissional"].map(|name| fields.get(name)).join(" ");
         let mut sessions = Vec::new();
         for (nth, day) in (0..=u8::MAX).zip(days.iter().copied()) {

@@ -31,7 +31,7 @@ impl DayVacancies {
         subject: &VacancySearchSubject,
     ) -> Result<Self, Problem> {
         let day = req.zone.day(wanted.start_ms);
-        let midnight_ms = req.zone.days(day, 1)?.start;
+        let midnight_ms = req.zone.days_range_ms(day, 1)?.start;
         let hours = grid::bookable_minutes(&req.zone, day);
         let [from_ms, to_ms] = [hours.start.min(hours.end), hours.end].map(|minute| midnight_ms + minute * 60_000);
         let request = v1::FindFreeTimesRequest {
@@ -55,7 +55,7 @@ impl DayVacancies {
     /// The room for the wanted time: `preferred` if it is free or all are taken, and else the best one.
     pub(super) fn choose_room(&self, preferred: &Bytes) -> Result<&v1::FreeRoom, Problem> {
         let best = self.rooms.iter().min_by_key(|room| (!is_free(room), room.room_id != preferred));
-        best.ok_or_else(|| Problem::field("sala"))
+        best.ok_or_else(|| Problem::bad_field("sala"))
     }
 }
 

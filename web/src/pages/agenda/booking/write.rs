@@ -70,7 +70,7 @@ pub(super) async fn book_series(req: &StaffRequest, series: &BookingSeries) -> R
         }
     }
     let Some(first) = booked.first() else {
-        return Err(conflicts.into_iter().next().map_or_else(|| Problem::field("vezes"), |(_, problem)| problem));
+        return Err(conflicts.into_iter().next().map_or_else(|| Problem::bad_field("vezes"), |(_, problem)| problem));
     };
     let receipt = Receipt {
         action: "Agendado",
@@ -80,7 +80,7 @@ pub(super) async fn book_series(req: &StaffRequest, series: &BookingSeries) -> R
         undo: Some(Undo::Bookings(undo_steps)),
         ..Receipt::default()
     };
-    AgendaView::of(fields, req.zone.day(first.slot.start_ms)).url_with_receipt(req, receipt)
+    AgendaView::from_fields(fields, req.zone.day(first.slot.start_ms)).url_with_receipt(req, receipt)
 }
 
 /// Makes the change that the pressed button asks for: an undo, a new state, an amendment or a new time. Returns the next URL.
@@ -126,7 +126,7 @@ pub(super) async fn change_booking(req: &StaffRequest) -> Result<String, Problem
         }),
         ..Receipt::default()
     };
-    AgendaView::of(fields, req.zone.day(slot.start_ms)).url_with_receipt(req, receipt)
+    AgendaView::from_fields(fields, req.zone.day(slot.start_ms)).url_with_receipt(req, receipt)
 }
 
 /// A change that was sent to the cluster.

@@ -89,8 +89,8 @@ impl AgendaCard {
     }
 
     /// Returns the minutes of `day` that the card covers.
-    pub(super) fn minutes(&self, day: Date, req: &StaffRequest) -> Range<i64> {
-        req.zone.minute(day, self.during.start)..req.zone.minute(day, self.during.end)
+    pub(super) fn minute_range(&self, day: Date, req: &StaffRequest) -> Range<i64> {
+        req.zone.minute_of_day(day, self.during.start)..req.zone.minute_of_day(day, self.during.end)
     }
 
     fn of_booking(item: v1::AgendaItem, CardContext { req, directory, view }: &CardContext<'_>) -> Self {
@@ -127,7 +127,7 @@ impl AgendaCard {
             phones: item
                 .phones
                 .iter()
-                .map(|phone| (phone.clone(), words::phones(std::slice::from_ref(phone))))
+                .map(|phone| (phone.clone(), words::format_phones(std::slice::from_ref(phone))))
                 .collect(),
             place: [directory.name(&slot.practitioner_id), directory.name(&slot.room_id)].join(" · "),
             professional: slot.practitioner_id,

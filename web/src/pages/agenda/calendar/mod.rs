@@ -81,12 +81,12 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     // The banner already says that the unit is cut off, and a printout shows the age of the data.
     read_agenda.gaps.retain(|gap| gap.kind() != v1::GapKind::CutOff);
     req.agenda_gaps = crate::session::gaps::describe_gaps_for_staff(&req, &read_agenda.gaps);
-    let days = req.zone.days(view.first_day(), view.length_days())?;
+    let days = req.zone.days_range_ms(view.first_day(), view.length_days())?;
     let undecided =
         crate::pages::shared::pending_bookings::list_pending_bookings(&req, |_, slot| days.contains(&slot.start_ms))
             .await;
     req.agenda_days = Some(days);
-    let mut directory = Directory::of(&req).await?;
+    let mut directory = Directory::read(&req).await?;
     let closures = crate::pages::agenda::occupancy::whole_unit_block_ids(&read_agenda.blocks, &directory);
     let slots: Vec<_> = read_agenda.items.iter().filter_map(|item| item.appointment.as_ref()?.slot.as_ref()).collect();
     directory.add_guests_and_retired(&req, &slots).await?;
@@ -108,7 +108,7 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     let changed = cards.iter().find(|card| card.id == receipt_id).map(|card| (card.id.clone(), card.title.clone()));
     cards.retain(|card| chosen.is_none_or(|entry| card.belongs_to(entry)));
 
-    let column = |entry, day| AgendaColumn::of(entry, AgendaView { day, ..view }, &cards, &req);
+    let column = |entry, day| AgendaColumn::new(entry, AgendaView { day, ..view }, &cards, &req);
     let columns: Vec<AgendaColumn<'_>> = match chosen {
         Some(entry) if view.is_week => (0..7).map(|nth| column(entry, time::add_days(view.first_day(), nth))).collect(),
         Some(entry) => vec![column(entry, day)],
@@ -143,7 +143,7 @@ pub(crate) async fn undo_last_change(req: StaffRequest) -> PageResult {
 
 /// Reads the view's days from the node in one audited read.
 async fn read_agenda(req: &StaffRequest, view: AgendaView) -> Result<v1::OpenAgendaResponse, Problem> {
-    let Range { start: from_ms, end: to_ms } = req.zone.days(view.first_day(), view.length_days())?;
+    let Range { start: from_ms, end: to_ms } = req.zone.days_range_ms(view.first_day(), view.length_days())?;
     let request = v1::OpenAgendaRequest { read: Some(LOCAL), unit_id: req.unit.id.clone(), from_ms, to_ms };
     Ok(req.client.open_agenda(request).await?)
 }
@@ -215,7 +215,7 @@ impl<'a> Agenda<'a> {
 
     /// Returns the list's rows: the cards and, if the list shows one professional or room, the free times between them.
     fn list_rows(&self) -> Vec<AgendaRow<'a>> {
-        let minute = |card: &AgendaCard| self.req.zone.minute(self.view.day, card.during.start);
+        let minute = |card: &AgendaCard| self.req.zone.minute_of_day(self.view.day, card.during.start);
         let mut rows: Vec<(i64, AgendaRow<'a>)> =
             self.cards.iter().map(|card| (minute(card), AgendaRow::Card(card))).collect();
         if let [column] = self.columns.as_slice()
@@ -225,9 +225,9 @@ impl<'a> Agenda<'a> {
                 .cards
                 .iter()
                 .filter(|(card, _)| card.is_held)
-                .map(|(card, _)| card.minutes(self.view.day, self.req));
+                .map(|(card, _)| card.minute_range(self.view.day, self.req));
             for gap in grid::free_ranges(grid::bookable_minutes(&self.req.zone, self.view.day), busy.collect()) {
-                let (from, to) = (time::clock(gap.start), time::clock(gap.end));
+                let (from, to) = (time::format_minute(gap.start), time::format_minute(gap.end));
                 let href = format!("{}&hora={from}", column.href_of_slot());
                 rows.push((gap.start, AgendaRow::Free { from, to, href }));
             }
@@ -257,10 +257,11 @@ impl<'a> Agenda<'a> {
 }
 
 impl<'a> AgendaColumn<'a> {
-    fn of(entry: &DirectoryEntry, view: AgendaView, all: &'a [AgendaCard], req: &StaffRequest) -> Self {
+    fn new(entry: &DirectoryEntry, view: AgendaView, all: &'a [AgendaCard], req: &StaffRequest) -> Self {
         let day: Date = view.day;
-        let is_shown =
-            |card: &&AgendaCard| card.belongs_to(entry) && !card.is_cancelled && !card.minutes(day, req).is_empty();
+        let is_shown = |card: &&AgendaCard| {
+            card.belongs_to(entry) && !card.is_cancelled && !card.minute_range(day, req).is_empty()
+        };
         let cards: Vec<&AgendaCard> = all.iter().filter(is_shown).collect();
         // In a professional's column, a room is chosen automatically. In a room's column, the form asks for the professional.
         let (professional, room) =
@@ -272,9 +273,9 @@ impl<'a> AgendaColumn<'a> {
             cards: cards
                 .iter()
                 .copied()
-                .zip(grid::lay_out_cards(cards.iter().map(|card| card.minutes(day, req))))
+                .zip(grid::lay_out_cards(cards.iter().map(|card| card.minute_range(day, req))))
                 .collect(),
-            now: (day == req.zone.today()).then(|| req.zone.minute(day, time::now_ms())),
+            now: (day == req.zone.today()).then(|| req.zone.minute_of_day(day, time::now_ms())),
         }
     }
 

@@ -23,7 +23,7 @@ struct DaySheet<'a> {
 }
 
 pub(super) async fn show(req: &StaffRequest, cards: Vec<AgendaCard>) -> PageResult {
-    let places = UnitDirectory::of(req).await?;
+    let places = UnitDirectory::read(req).await?;
     let mut rows = Vec::new();
     for card in cards.into_iter().filter(|card| !card.is_cancelled) {
         let lines = if req.is_clinician() && !card.is_block {
@@ -45,11 +45,11 @@ async fn allergy_lines(req: &StaffRequest, places: &UnitDirectory, card: &Agenda
     let pinned_kinds = vec![ALLERGY.to_owned()];
     let request = v1::OpenChartRequest { read: Some(LOCAL), patient_id, pinned_kinds, ..Default::default() };
     let mut chart = req.client.open_chart(request).await?;
-    let held_items = HeldItems::of(req, places, &patient.id, &mut chart);
-    let columns = ImportedColumns::of(req, &patient, &PatientBookings::default()).await?;
+    let held_items = HeldItems::new(req, places, &patient.id, &mut chart);
+    let columns = ImportedColumns::read(req, &patient, &PatientBookings::default()).await?;
     let pinned =
-        std::mem::take(&mut chart.pinned).into_iter().map(|record| RecordView::of(req, places, record)).collect();
-    let top = ChartAlerts::of(req, &chart, pinned, &held_items, &columns);
+        std::mem::take(&mut chart.pinned).into_iter().map(|record| RecordView::new(req, places, record)).collect();
+    let top = ChartAlerts::new(req, &chart, pinned, &held_items, &columns);
     let named = |RecordView { summary, .. }: &RecordView| {
         let facts = summary.facts.iter().map(|fact| format!(" · {}{}", fact.label_prefix(), fact.value));
         format!("Alergia: {}{}", summary.title, String::from_iter(facts))

@@ -21,7 +21,7 @@ pub(super) async fn booking_card(case: &PendingCase<'_>) -> Result<PendingCard, 
     let PendingCase { req, content, .. } = *case;
     let wanted = content.wanted.clone().unwrap_or_default();
     let slot = wanted.slot.clone().unwrap_or_default();
-    let mut names = Directory::of(req).await?;
+    let mut names = Directory::read(req).await?;
     let current_slot = content.current.as_ref().and_then(|current| current.slot.as_ref());
     names.add_guests_and_retired(req, &Vec::from_iter(current_slot.into_iter().chain([&slot]))).await?;
 
@@ -168,8 +168,8 @@ fn title(case: &PendingCase<'_>, holder: Option<&v1::SlotHolder>, slot: &v1::Slo
 fn provisional_side(case: &PendingCase<'_>, wanted: &v1::Appointment, names: &Directory) -> ConflictSide {
     let state = if wanted.state() == Booked { "" } else { words::state_label(wanted.state()) };
     let details = match case.content.current {
-        Some(_) => vec![describe_booking(case.req, wanted, names), case.signature("alterado")],
-        None => vec![booking_history::join_parts(&[&wanted.service, state, &case.signature("marcado")])],
+        Some(_) => vec![describe_booking(case.req, wanted, names), case.byline("alterado")],
+        None => vec![booking_history::join_parts(&[&wanted.service, state, &case.byline("marcado")])],
     };
     ConflictSide { details, ..case.provisional_side() }
 }
@@ -231,7 +231,7 @@ async fn suggested_times(
     let first = wanted_day.max(req.zone.today());
     let mut times = Vec::new();
     for (day, count) in [(first, SAME_DAY_MAX), (next_working_day(first), 1)] {
-        let shift_ms = req.zone.days(day, 1)?.start - req.zone.days(wanted_day, 1)?.start;
+        let shift_ms = req.zone.days_range_ms(day, 1)?.start - req.zone.days_range_ms(wanted_day, 1)?.start;
         let wanted = v1::Slot { start_ms: slot.start_ms + shift_ms, end_ms: slot.end_ms + shift_ms, ..slot.clone() };
         let free = DayVacancies::fetch(req, &wanted, subject)
             .await

@@ -97,7 +97,7 @@ impl PendingCase<'_> {
     }
 
     /// "marcado aqui às 10:31, por Júlia Prado"
-    pub(super) fn signature(&self, action: &str) -> String {
+    pub(super) fn byline(&self, action: &str) -> String {
         format!("{action} aqui {}, por {}", self.format_time(self.item.made_ms), self.author())
     }
 
@@ -126,7 +126,7 @@ impl PendingCase<'_> {
         if self.needs_approval() {
             return format!("{} perdeu o acesso enquanto a unidade estava sem internet.", self.author());
         }
-        let describe = |code: codes::Code| format!("Motivo: {}.", code.what(Lang::PtBr).trim_end_matches('.'));
+        let describe = |code: codes::Code| format!("Motivo: {}.", code.description(Lang::PtBr).trim_end_matches('.'));
         codes::find_code(self.item.code).map(describe).unwrap_or_default()
     }
 }

@@ -69,7 +69,7 @@ pub(crate) async fn list(req: StaffRequest) -> PageResult {
     let (own, others): (Vec<_>, Vec<_>) = response.items.iter().partition(|item| item.content.is_some());
     let mut cards = Vec::new();
     for item in own {
-        cards.push(PendingCard::of(&req, item).await?);
+        cards.push(PendingCard::fetch(&req, item).await?);
     }
     let is_elsewhere = |unit: &&v1::SessionUnit| unit.pending > 0 && unit.id != req.unit.id && req.works_in_a_unit();
     let page = PendingListPage {
@@ -101,17 +101,17 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
         return list(req).await;
     };
     let content = item.content.as_ref().ok_or_else(Problem::denied)?;
-    let card = PendingCard::of(&req, item).await?;
+    let card = PendingCard::fetch(&req, item).await?;
     let form = card.offered_form(req.http.fields.get("ver")).filter(|_| req.works_fully()).unwrap_or_default();
     let (mut directory, mut choices) = (Directory::default(), BookingChoices::default());
     let (mut odd_day, mut silent) = (None, None);
     if form == card::OTHER_TIME {
         booking::prefill_rebooking_form(&mut req, content);
         let day = req.http.fields.parsed("dia").unwrap_or_else(|_| req.zone.today());
-        directory = Directory::of(&req).await?;
+        directory = Directory::read(&req).await?;
         choices =
             BookingChoices::load_and_prefill(&mut req, &directory, day, &booking::booking_subject(content)).await?;
-        odd_day = odd_day::detect(&req, day).filter(|_| req.http.head.method == Method::POST);
+        odd_day = odd_day::detect_unusual_day(&req, day).filter(|_| req.http.head.method == Method::POST);
         silent = SilentUnitWarning::for_form(&req).await;
     }
     let page = PendingItemPage { req: &req, fields: &req.http.fields, card, form, directory, choices, odd_day, silent };
@@ -197,7 +197,7 @@ impl PendingItemPage<'_> {
 }
 
 impl PendingCard {
-    async fn of(req: &StaffRequest, item: &v1::Pending) -> Result<Self, Problem> {
+    async fn fetch(req: &StaffRequest, item: &v1::Pending) -> Result<Self, Problem> {
         let case = PendingCase { req, item, content: item.content.as_ref().ok_or_else(Problem::denied)? };
         let mut card = match item.topic() {
             PendingTopic::Booking => Box::pin(booking::booking_card(&case)).await?,

@@ -27,7 +27,7 @@ pub(super) async fn patient_card(case: &PendingCase<'_>) -> PendingCard {
     let as_typed = || content.steps.iter().rev().find_map(|step| step.demographics.clone());
     let wanted = content.wanted_patient.clone().or_else(as_typed).unwrap_or_default();
     let mut own = demographics_conflict_side(&wanted);
-    own.details.push(case.signature("salvo"));
+    own.details.push(case.byline("salvo"));
     let mut sides = vec![own];
     sides.extend(registration_conflict_side(case, &content.patient_id).await);
     if !content.existing_patient_id.is_empty() {
@@ -78,7 +78,7 @@ fn cpf_taken_card(case: &PendingCase<'_>, sides: Vec<ConflictSide>) -> PendingCa
 pub(super) async fn same_cpf_card(case: &PendingCase<'_>) -> PendingCard {
     let mut own =
         registration_conflict_side(case, &case.content.patient_id).await.unwrap_or_else(|| case.provisional_side());
-    own.details.push(case.signature("cadastrado"));
+    own.details.push(case.byline("cadastrado"));
     let mut sides = vec![ConflictSide { is_confirmed: false, label: Some("Feito sem internet"), ..own }];
     let existing = registration_conflict_side(case, &case.content.existing_patient_id).await;
     sides.extend(existing.map(|side| ConflictSide { label: Some("Já existia"), ..side }));
@@ -115,7 +115,7 @@ pub(super) async fn chart_card(case: &PendingCase<'_>) -> PendingCard {
     let own = ConflictSide {
         href: format!("/prontuario?paciente={}", id_text(&content.patient_id)),
         texts: content.steps.iter().map(|step| describe_step(case, step, authored_ms, status_change)).collect(),
-        details: vec![case.signature("salvo")],
+        details: vec![case.byline("salvo")],
         ..case.provisional_side()
     };
     let mut sides = vec![own];
@@ -162,7 +162,7 @@ pub(super) async fn file_card(case: &PendingCase<'_>) -> PendingCard {
         texts: Vec::from_iter(Some(file.remarks.clone()).filter(|remarks| !remarks.is_empty())),
         details: vec![
             booking_history::join_parts(&[&file.name, &words::translate_audit_key(&file.kind), &size]),
-            case.signature("salvo"),
+            case.byline("salvo"),
         ],
         ..case.provisional_side()
     };
@@ -209,7 +209,7 @@ pub(super) async fn access_card(case: &PendingCase<'_>) -> PendingCard {
     };
     PendingCard {
         title: format!("O acesso de {name} ainda não foi encerrado"),
-        subtitle: case.signature("encerrado"),
+        subtitle: case.byline("encerrado"),
         advice: case.reason(),
         apply: Some((APPLY, "Encerrar o acesso")),
         discard: Some(discard),

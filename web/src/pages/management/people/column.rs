@@ -81,7 +81,8 @@ async fn find_or_add_professional(req: &StaffRequest, person: &v1::Person, name:
         return Ok(own.id);
     }
     let mut units = std::iter::once(&req.unit).chain(&req.units);
-    let home = units.find(|unit| unit.retired_ms == 0 && works_in(&unit.id)).ok_or_else(|| Problem::field("coluna"))?;
+    let home =
+        units.find(|unit| unit.retired_ms == 0 && works_in(&unit.id)).ok_or_else(|| Problem::bad_field("coluna"))?;
     let id = Id::random().map_err(Error::Randomness)?.to_wire();
     let practitioner = Some(v1::Practitioner {
         id: id.clone(),

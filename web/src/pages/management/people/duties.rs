@@ -51,12 +51,12 @@ impl DutiesForm {
 }
 
 pub(super) fn duties_from_form(fields: &FormFields) -> Result<v1::Duties, Problem> {
-    let roles: Vec<String> = fields.all("perfil").map(str::to_owned).collect();
+    let roles: Vec<String> = fields.get_all("perfil").map(str::to_owned).collect();
     if roles.is_empty() {
         return Err(Problem::invalid("Marque pelo menos um perfil."));
     }
-    let unit_ids: Result<_, _> = fields.all("unidades").map(|id| id.parse().map(Id::to_wire)).collect();
-    Ok(v1::Duties { roles, unit_ids: unit_ids.map_err(|_| Problem::field("unidades"))? })
+    let unit_ids: Result<_, _> = fields.get_all("unidades").map(|id| id.parse().map(Id::to_wire)).collect();
+    Ok(v1::Duties { roles, unit_ids: unit_ids.map_err(|_| Problem::bad_field("unidades"))? })
 }
 
 pub(super) fn duties_of(person: &v1::Person) -> v1::Duties {
@@ -72,7 +72,7 @@ pub(super) fn in_words(req: &StaffRequest, duties: &v1::Duties) -> String {
     };
     let names: Vec<String> = duties.unit_ids.iter().map(name).collect();
     let units = if names.is_empty() { "toda a rede".to_owned() } else { names.join(", ") };
-    format!("{} · {units}", words::roles(&duties.roles))
+    format!("{} · {units}", words::format_roles(&duties.roles))
 }
 
 /// As [`in_words`], for the duties that the person holds.

@@ -55,7 +55,7 @@ pub(crate) async fn list(req: StaffRequest) -> PageResult {
     let fields = &req.http.fields;
     let (ended, people): (Vec<_>, Vec<_>) =
         list_people(&req).await?.into_iter().partition(|one| one.state() == PersonState::Ended);
-    let exposed = exposed(&req).await;
+    let exposed = read_exposed_people(&req).await;
     let programs = req.client.list_programs(v1::ListProgramsRequest { read: Some(LOCAL) }).await.unwrap_or_default();
     let exposed_programs =
         programs.programs.into_iter().filter(|one| one.needs_new_secret).map(|one| one.name).collect();
@@ -100,7 +100,7 @@ async fn list_people(req: &StaffRequest) -> Result<Vec<v1::Person>, Error> {
 }
 
 /// Returns the people whose authenticator predates the last key rotation. Errors are ignored: the page is useful without them.
-async fn exposed(req: &StaffRequest) -> Vec<Bytes> {
+async fn read_exposed_people(req: &StaffRequest) -> Vec<Bytes> {
     let privacy = req.client.get_privacy(v1::GetPrivacyRequest { read: Some(LOCAL) }).await;
     privacy.unwrap_or_default().keys.unwrap_or_default().exposed_person_ids
 }
@@ -159,7 +159,7 @@ async fn change_person(req: &StaffRequest, person_id: Bytes, change: PersonChang
 
 /// Confirms the ticked people after a restore, which also counts as their review.
 async fn readmit_people(req: &StaffRequest) -> Result<String, Problem> {
-    let ticked = Vec::from_iter(req.http.fields.all("pessoa"));
+    let ticked = Vec::from_iter(req.http.fields.get_all("pessoa"));
     if ticked.is_empty() {
         return Err(Problem::invalid("Marque quem ainda trabalha na clínica."));
     }

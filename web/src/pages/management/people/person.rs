@@ -76,7 +76,7 @@ async fn amend_person(req: &StaffRequest) -> PageResult {
     let mut request = v1::AmendPersonRequest::default();
     match fields.get("acao") {
         "perfis" => request.duties = Some(duties::duties_from_form(fields)?),
-        "nome" if !fields.has("nome") => return Err(Problem::field("nome")),
+        "nome" if !fields.has("nome") => return Err(Problem::bad_field("nome")),
         "nome" => {
             fields.get("nome").clone_into(&mut request.name);
             match column::chosen_professional(req, &stored, fields.get("nome")).await? {

@@ -1,6 +1,6 @@
 //! The changes that the page *Unidade* sends.
 
-use super::{entries, show};
+use super::{read_entry_rows, show};
 use crate::common::fields::id_text;
 use crate::common::problem::{PageResult, Problem};
 use crate::common::time;
@@ -41,7 +41,7 @@ async fn apply_unit_action(req: &StaffRequest) -> Result<String, Problem> {
         "unidade" => EntryKind::Unit,
         "profissional" => EntryKind::Practitioner,
         "sala" => EntryKind::Room,
-        _ => return Err(Problem::field("tipo")),
+        _ => return Err(Problem::bad_field("tipo")),
     };
     let mut slug = req.unit.slug.clone();
     match fields.get("acao") {
@@ -154,7 +154,7 @@ async fn describe_future_bookings(req: &StaffRequest, kind: EntryKind, id: Bytes
 async fn unique_name_from_form(req: &StaffRequest, kind: EntryKind, id: &[u8]) -> Result<String, Problem> {
     let name = req.http.fields.get("nome");
     if name.is_empty() {
-        return Err(Problem::field("nome"));
+        return Err(Problem::bad_field("nome"));
     }
     let is_namesake = |other: &str| {
         fold_case_and_accents(other).split_whitespace().eq(fold_case_and_accents(name).split_whitespace())
@@ -162,7 +162,7 @@ async fn unique_name_from_form(req: &StaffRequest, kind: EntryKind, id: &[u8]) -
     let is_taken = if kind == EntryKind::Unit {
         req.units.iter().any(|unit| unit.id != id && unit.retired_ms == 0 && is_namesake(&unit.name))
     } else {
-        let others = entries(req, kind).await?;
+        let others = read_entry_rows(req, kind).await?;
         others.iter().any(|other| other.id != id_text(id) && other.retired_ms == 0 && is_namesake(&other.name))
     };
     if is_taken { Err(Problem::invalid("Este nome já está em uso.")) } else { Ok(name.to_owned()) }

@@ -60,14 +60,14 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
             title: "Profissionais",
             new_label: "Nome do novo profissional",
             add_label: "Adicionar profissional",
-            entries: entries(&req, EntryKind::Practitioner).await?,
+            entries: read_entry_rows(&req, EntryKind::Practitioner).await?,
         },
         EntrySection {
             kind: "sala",
             title: "Salas",
             new_label: "Nome da nova sala",
             add_label: "Adicionar sala",
-            entries: entries(&req, EntryKind::Room).await?,
+            entries: read_entry_rows(&req, EntryKind::Room).await?,
         },
     ];
     let can_write = req.works_fully();
@@ -75,7 +75,7 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
 }
 
 /// Returns the unit's professionals or rooms by name, with the retired ones last.
-async fn entries(req: &StaffRequest, kind: EntryKind) -> Result<Vec<EntryRow>, Problem> {
+async fn read_entry_rows(req: &StaffRequest, kind: EntryKind) -> Result<Vec<EntryRow>, Problem> {
     let read = Some(LOCAL);
     let unit_id = req.unit.id.clone();
     let entry =

@@ -143,7 +143,7 @@ impl IncidentPage<'_> {
 
     /// Returns the parts that the incident's file still lacks, each with the phase whose note would supply it.
     fn missing_parts(&self) -> Vec<(&'static str, &'static str)> {
-        self.answer.missing().map(|phase| (words::missing_note_description(phase), words::phase(phase))).collect()
+        self.answer.missing().map(|phase| (words::missing_note_description(phase), words::phase_label(phase))).collect()
     }
 
     /// Whether the form for `action` is being shown again after a refusal.
@@ -184,7 +184,7 @@ impl IncidentPage<'_> {
             ("A clínica soube em", zone.date_time(incident.known_ms)),
             ("Prazo para comunicar", format_date(&incident.due_day)),
             match incident.closed_ms {
-                0 => ("Fase", words::phase(incident.phase()).to_owned()),
+                0 => ("Fase", words::phase_label(incident.phase()).to_owned()),
                 ms => ("Encerrado em", zone.date_time(ms)),
             },
             ("Comunicação à ANPD", describe_notice(incident.authority_told_ms)),
@@ -205,7 +205,7 @@ impl IncidentPage<'_> {
     }
 
     fn scope_text(&self) -> Option<String> {
-        Some(words::scope(&self.req.zone, &self.actors, self.incident.scope.as_ref()?))
+        Some(words::describe_scope(&self.req.zone, &self.actors, self.incident.scope.as_ref()?))
     }
 
     fn affected_counts(&self) -> [(&'static str, String); 4] {
@@ -225,7 +225,7 @@ impl IncidentPage<'_> {
             let value = id_text(&actor.id);
             let about = if actor.program { "programa" } else { &actor.login };
             let caption = format!("{} ({about}{})", actor.name, if actor.ended { ", encerrado" } else { "" });
-            FormOption { is_chosen: self.fields.all("quem").any(|id| id == value), value, caption }
+            FormOption { is_chosen: self.fields.get_all("quem").any(|id| id == value), value, caption }
         };
         let mut all: Vec<FormOption> = self.actors.iter().map(choice).collect();
         all.sort_by_key(|one| !one.is_chosen);
@@ -236,7 +236,7 @@ impl IncidentPage<'_> {
         let chosen = self.fields.get("fase").parse().unwrap_or(self.incident.phase);
         let choice = |phase: v1::IncidentPhase| FormOption {
             value: i32::from(phase).to_string(),
-            caption: format!("{}: {}", words::phase(phase), words::incident_stage_hint(phase)),
+            caption: format!("{}: {}", words::phase_label(phase), words::incident_stage_hint(phase)),
             is_chosen: chosen == i32::from(phase),
         };
         words::PHASES.map(choice).into()
@@ -259,7 +259,7 @@ impl IncidentPage<'_> {
             FormOption {
                 is_chosen: self.fields.get("decisao") == value,
                 value,
-                caption: words::decision(decision).to_owned(),
+                caption: words::decision_label(decision).to_owned(),
             }
         };
         all.into_iter().filter(|(_, can_follow)| *can_follow).map(choice).collect()
@@ -286,6 +286,6 @@ impl IncidentPage<'_> {
     }
 
     fn signed_files(&self) -> Option<SignedFiles> {
-        SignedFiles::of(self.req, format!("incidente-{}", self.incident.number), self.answer.report.as_ref())
+        SignedFiles::from_report(self.req, format!("incidente-{}", self.incident.number), self.answer.report.as_ref())
     }
 }

@@ -25,7 +25,7 @@ pub(super) struct EntryRow<'a> {
     pub(super) text: &'a str,
 }
 
-pub(super) const fn phase(phase: IncidentPhase) -> &'static str {
+pub(super) const fn phase_label(phase: IncidentPhase) -> &'static str {
     match phase {
         IncidentPhase::Unspecified | IncidentPhase::Identification => "Identificação",
         IncidentPhase::Assessment => "Avaliação",
@@ -57,7 +57,7 @@ pub(super) const fn missing_note_description(phase: IncidentPhase) -> &'static s
     }
 }
 
-pub(super) const fn decision(decision: IncidentDecision) -> &'static str {
+pub(super) const fn decision_label(decision: IncidentDecision) -> &'static str {
     match decision {
         IncidentDecision::AuthorityTold => "A ANPD recebeu a comunicação completa",
         IncidentDecision::AuthorityToldInPart => "A ANPD recebeu uma comunicação preliminar",
@@ -70,7 +70,7 @@ pub(super) const fn decision(decision: IncidentDecision) -> &'static str {
     }
 }
 
-pub(super) fn scope(zone: &Zone, actors: &[v1::KnownActor], scope: &v1::IncidentScope) -> String {
+pub(super) fn describe_scope(zone: &Zone, actors: &[v1::KnownActor], scope: &v1::IncidentScope) -> String {
     let last = zone.date_time(scope.to_ms - 1);
     if !scope.lost_place.is_empty() {
         let keys = if scope.keys_lost {
@@ -92,15 +92,15 @@ pub(super) fn scope(zone: &Zone, actors: &[v1::KnownActor], scope: &v1::Incident
 
 pub(super) fn entry_row<'a>(zone: &Zone, actors: &[v1::KnownActor], entry: &'a v1::IncidentEntry) -> EntryRow<'a> {
     let (title, value) = match &entry.step {
-        Some(Step::Phase(number)) => (phase(IncidentPhase::try_from(*number).unwrap_or_default()), String::new()),
+        Some(Step::Phase(number)) => (phase_label(IncidentPhase::try_from(*number).unwrap_or_default()), String::new()),
         Some(Step::Decision(number)) => {
             let done =
                 if entry.done_ms == 0 { String::new() } else { format!("Em {}.", zone.date_time(entry.done_ms)) };
-            (decision(IncidentDecision::try_from(*number).unwrap_or_default()), done)
+            (decision_label(IncidentDecision::try_from(*number).unwrap_or_default()), done)
         }
         Some(Step::Scope(set)) => {
             let patients = pluralize(entry.affected.unwrap_or_default().patients as usize, "paciente", "pacientes");
-            ("Alcance definido", format!("{} Total: {patients}.", scope(zone, actors, set)))
+            ("Alcance definido", format!("{} Total: {patients}.", describe_scope(zone, actors, set)))
         }
         Some(Step::KnownMs(ms)) => ("Data corrigida", format!("A clínica soube em {}.", zone.date_time(*ms))),
         None => ("Anotação", String::new()),

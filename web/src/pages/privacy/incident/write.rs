@@ -48,8 +48,8 @@ pub(super) async fn add_entry(req: &StaffRequest) -> Result<String, Problem> {
 }
 
 fn actor_scope_from_form(req: &StaffRequest) -> Result<v1::IncidentScope, Problem> {
-    let ids: Result<Vec<_>, _> = req.http.fields.all("quem").map(|id| id.parse().map(Id::to_wire)).collect();
-    let actor_ids = ids.map_err(|_| Problem::field("quem"))?;
+    let ids: Result<Vec<_>, _> = req.http.fields.get_all("quem").map(|id| id.parse().map(Id::to_wire)).collect();
+    let actor_ids = ids.map_err(|_| Problem::bad_field("quem"))?;
     if !(1..=ACTORS_MAX).contains(&actor_ids.len()) {
         return Err(Problem::invalid(&format!("Marque de 1 a {ACTORS_MAX} pessoas ou programas.")));
     }

@@ -49,7 +49,7 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     };
     let mut facts = vec![("Assinada por", review.signed_by), ("Assinada em", req.zone.date_time(review.signed_ms))];
     facts.extend((!review.remarks.is_empty()).then_some(("Observações", review.remarks)));
-    let proof = SignedFiles::of(&req, format!("revisao-{number}"), answer.report.as_ref());
+    let proof = SignedFiles::from_report(&req, format!("revisao-{number}"), answer.report.as_ref());
     render_page(&req, PATH, &SignedReviewPage { number, facts, actors, proof })
 }
 

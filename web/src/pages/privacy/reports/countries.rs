@@ -62,20 +62,20 @@ async fn save_country_or_basis(req: &StaffRequest) -> Result<String, Problem> {
     match fields.get("acao") {
         "confirmar" => {
             let place = Some(parse_node_or_copy_id(fields.get("lugar"))?);
-            let country = country(fields.get("pais"))?;
+            let country = parse_country(fields.get("pais"))?;
             client.declare_country(v1::DeclareCountryRequest { header: None, place, country }).await
         }
-        "registrar" => match (country(fields.get("destino"))?, fields.get("base")) {
+        "registrar" => match (parse_country(fields.get("destino"))?, fields.get("base")) {
             (country, _) if country == HOME_COUNTRY => {
                 return Err(Problem::invalid("Dados guardados no Brasil não precisam de base para transferência."));
             }
-            (_, "") => return Err(Problem::field("Base legal")),
+            (_, "") => return Err(Problem::bad_field("Base legal")),
             (_, basis) if basis.len() > BASIS_BYTES_MAX => {
                 return Err(Problem::invalid("A base legal está longa demais. Use até 180 caracteres."));
             }
             (country, basis) => set_basis(country, basis).await,
         },
-        "retirar" => set_basis(country(fields.get("pais"))?, "").await,
+        "retirar" => set_basis(parse_country(fields.get("pais"))?, "").await,
         _ => return Err(Problem::not_found()),
     }
     .map_err(privacy_problem)?;
@@ -87,10 +87,10 @@ fn parse_node_or_copy_id(key: &str) -> Result<Place, Problem> {
         Some(id) => id.parse().ok().map(Place::NodeId),
         None => HEXLOWER.decode(key.as_bytes()).ok().map(|id| Place::CopyId(id.into())),
     }
-    .ok_or_else(|| Problem::field("lugar"))
+    .ok_or_else(|| Problem::bad_field("lugar"))
 }
 
-fn country(typed: &str) -> Result<String, Problem> {
+fn parse_country(typed: &str) -> Result<String, Problem> {
     if typed.len() == 2 && typed.bytes().all(|letter| letter.is_ascii_alphabetic()) {
         return Ok(typed.to_ascii_uppercase());
     }

@@ -6,7 +6,7 @@ use crate::common::time;
 use crate::pages::privacy::actors::ActorList;
 use crate::pages::privacy::proof::SignedFiles;
 use crate::pages::privacy::{acts_as_officer, check_role, freshest_read_options, privacy_problem, render_page, words};
-use crate::pages::shared::words::roles;
+use crate::pages::shared::words::format_roles;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use plantao_messages::Lang;
@@ -53,7 +53,7 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
         places: answer.places.iter().map(|place| countries::country_row(&req.zone, place)).collect(),
         computers: answer.computers,
         actors: ActorList::new(&answer.actors, answer.partial),
-        proof: SignedFiles::of(&req, format!("inventario-{}", req.zone.today()), answer.report.as_ref()),
+        proof: SignedFiles::from_report(&req, format!("inventario-{}", req.zone.today()), answer.report.as_ref()),
         is_officer: acts_as_officer(&req),
     };
     render_page(&req, PATH, &inventory)
@@ -71,7 +71,7 @@ fn data_class_row(statements: &[v1::ClassStatement], known: &v1::ClassFacts) -> 
     let of_terms = if known.term_roles.is_empty() {
         String::new()
     } else {
-        format!(". Só os termos assinados: {}", roles(&known.term_roles))
+        format!(". Só os termos assinados: {}", format_roles(&known.term_roles))
     };
     let (name, one, many) = data_class_names(known.class());
     DataClassRow {
@@ -81,7 +81,7 @@ fn data_class_row(statements: &[v1::ClassStatement], known: &v1::ClassFacts) -> 
             ("Finalidade", stated.purpose),
             ("Base legal", stated.legal_basis),
             ("Responsável", stated.owner),
-            ("Perfis que leem", or_none(roles(&known.roles)) + &of_terms),
+            ("Perfis que leem", or_none(format_roles(&known.roles)) + &of_terms),
             ("Programas que leem", or_none(known.programs.join(", "))),
             ("Prazo de guarda", known.retention.clone()),
         ],

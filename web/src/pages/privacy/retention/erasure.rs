@@ -68,8 +68,8 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
     check_role(&req)?;
     let erasure = &find_erasure(&req, req.http.fields.parsed("id")?).await?;
     let staff = &StaffNames::read(&req).await?;
-    let facts = facts(&req, staff, erasure);
-    let lines = lines(&req, erasure).await?;
+    let facts = erasure_facts(&req, staff, erasure);
+    let lines = patient_rows(&req, erasure).await?;
     render_page(&req, LIST_PATH, &ErasurePage { req: &req, erasure, staff, facts, lines })
 }
 
@@ -92,9 +92,13 @@ pub(crate) async fn find_erasure(req: &StaffRequest, number: u32) -> Result<v1::
 }
 
 /// Returns the erasure's basis, and the person and time of each step.
-pub(crate) fn facts(req: &StaffRequest, staff: &StaffNames, erasure: &v1::Erasure) -> Vec<(&'static str, String)> {
+pub(crate) fn erasure_facts(
+    req: &StaffRequest,
+    staff: &StaffNames,
+    erasure: &v1::Erasure,
+) -> Vec<(&'static str, String)> {
     let mut facts = vec![
-        ("Motivo", words::basis(erasure.basis()).to_owned()),
+        ("Motivo", words::basis_label(erasure.basis()).to_owned()),
         ("Aberta em", req.zone.date_time(erasure.opened_ms)),
     ];
     if !erasure.requested_by.is_empty() {
@@ -114,7 +118,7 @@ pub(crate) fn facts(req: &StaffRequest, staff: &StaffNames, erasure: &v1::Erasur
     facts
 }
 
-async fn lines(req: &StaffRequest, erasure: &v1::Erasure) -> Result<Vec<ErasedPatientRow>, Problem> {
+async fn patient_rows(req: &StaffRequest, erasure: &v1::Erasure) -> Result<Vec<ErasedPatientRow>, Problem> {
     let is_erased = erasure.stage() == ErasureStage::Erased;
     let readable = erasure.patients.iter().filter(|_| !is_erased).map(|one| one.patient_id.clone());
     let patients = PatientList::read(req, readable.collect()).await?;

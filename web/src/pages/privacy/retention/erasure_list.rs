@@ -2,7 +2,8 @@
 
 use crate::common::problem::{PageResult, Problem};
 use crate::pages::privacy::{
-    acts_as_officer, check_acknowledged, check_role, privacy_problem, refusal, render_page, run_privacy_change, words,
+    acts_as_officer, check_acknowledged, check_role, privacy_problem, refusal_problem, render_page, run_privacy_change,
+    words,
 };
 use crate::session::staff_request::StaffRequest;
 use crate::upload::{self, UnreadBody, Upload};
@@ -108,7 +109,7 @@ async fn load_uploaded_list(
 }
 
 fn invalid_list_problem() -> Problem {
-    refusal(
+    refusal_problem(
         "Este arquivo não é uma lista de eliminações desta rede.",
         "Nada foi alterado. Escolha o anexo do e-mail, ou o arquivo baixado desta página, sem editá-lo.",
     )

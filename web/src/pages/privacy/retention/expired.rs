@@ -54,13 +54,16 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
             break;
         }
     }
-    let mut lines = lines(&req, &retentions).await?;
+    let mut lines = retention_rows(&req, &retentions).await?;
     lines.sort_by_cached_key(|line| plantao_net::normalize::fold_case_and_accents(&line.name));
     let chooses = acts_as_officer(&req) && lines.iter().any(RetentionRow::is_free);
     render_page(&req, PATH, &ExpiredRetentionPage { lines, chooses, next: HEXLOWER.encode(&token), is_first_page })
 }
 
-pub(crate) async fn lines(req: &StaffRequest, retentions: &[v1::Retention]) -> Result<Vec<RetentionRow>, Problem> {
+pub(crate) async fn retention_rows(
+    req: &StaffRequest,
+    retentions: &[v1::Retention],
+) -> Result<Vec<RetentionRow>, Problem> {
     let main = |retention: &v1::Retention| retention.patient_ids.first().cloned().unwrap_or_default();
     let patients = PatientList::read(req, retentions.iter().map(main).collect()).await?;
     let line = |retention: &v1::Retention| {

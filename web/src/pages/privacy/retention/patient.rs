@@ -7,8 +7,8 @@ use crate::common::problem::{PageResult, Problem};
 use crate::common::time;
 use crate::pages::privacy::staff::StaffNames;
 use crate::pages::privacy::{
-    acts_as_officer, change_as_officer, check_role, copies, privacy_problem, refusal, render_page, run_privacy_change,
-    words,
+    acts_as_officer, change_as_officer, check_role, copies, privacy_problem, refusal_problem, render_page,
+    run_privacy_change, words,
 };
 use crate::pages::shared::patient_list::PatientList;
 use crate::pages::shared::patients::PatientMatches;
@@ -131,7 +131,7 @@ async fn apply_retention_action(req: &StaffRequest) -> Result<String, Problem> {
     let patient_id = fields.id("id")?;
     let next = page_href(&fields.id("id")?);
     match fields.get("acao") {
-        "reter" if !fields.has("razao") => return Err(Problem::field("motivo")),
+        "reter" if !fields.has("razao") => return Err(Problem::bad_field("motivo")),
         "reter" => {
             client
                 .set_hold(v1::SetHoldRequest { header: None, patient_id, reason: fields.get("razao").to_owned() })
@@ -149,13 +149,13 @@ async fn apply_retention_action(req: &StaffRequest) -> Result<String, Problem> {
 async fn release_erased_label(req: &StaffRequest) -> Result<String, Problem> {
     let label = req.http.fields.get("numero");
     if label.is_empty() {
-        return Err(Problem::field("número"));
+        return Err(Problem::bad_field("número"));
     }
     let found = req.client.patient_ids_for_labels(&[label.to_owned()], LOCAL).await?.pop();
     let patient_id = found.ok_or_else(Problem::not_found)?.to_wire();
     match req.client.release_patient(v1::ReleasePatientRequest { header: None, patient_id }).await {
         Ok(_) => Ok(format!("{PATH}?salvo=1")),
-        Err(error) if error.code() == Some(code::NOT_THIS_STEP) => Err(refusal(
+        Err(error) if error.code() == Some(code::NOT_THIS_STEP) => Err(refusal_problem(
             "Nenhum paciente eliminado tinha este número, ou ele já foi liberado.",
             "Nada foi alterado. Digite o número como ele aparece no arquivo da importação.",
         )),

@@ -32,7 +32,7 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
     let request = v1::GetErasureReportRequest { read: Some(LINEARIZABLE), number };
     let answer = &req.client.get_erasure_report(request).await.map_err(privacy_problem)?;
     let erasure = &answer.erasure.clone().unwrap_or_default();
-    let mut facts = erasure::facts(&req, &StaffNames::read(&req).await?, erasure);
+    let mut facts = erasure::erasure_facts(&req, &StaffNames::read(&req).await?, erasure);
     facts.push(("Relatório emitido em", req.zone.date_time(time::now_ms())));
     render_page(&req, erasure::LIST_PATH, &ErasureReportPage { req: &req, erasure, answer, facts })
 }

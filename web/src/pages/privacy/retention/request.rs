@@ -3,7 +3,7 @@
 use super::expired::{PEOPLE_MAX, RetentionRow};
 use super::{erasure, expired, patient};
 use crate::common::problem::{PageResult, Problem};
-use crate::pages::privacy::{check_role, privacy_problem, refusal, render_page, run_privacy_change, words};
+use crate::pages::privacy::{check_role, privacy_problem, refusal_problem, render_page, run_privacy_change, words};
 use crate::pages::shared::patient_list::READS_AT_ONCE;
 use crate::pages::shared::patients;
 use crate::session::staff_request::StaffRequest;
@@ -46,8 +46,8 @@ pub(crate) async fn save(req: StaffRequest) -> PageResult {
 fn chosen_patient_ids(req: &StaffRequest) -> Result<Vec<Bytes>, Problem> {
     let fields = &req.http.fields;
     let field = if fields.get("acao") == "todos" { "listado" } else { "escolhido" };
-    let ids: Result<BTreeSet<Bytes>, _> = fields.all(field).map(|id| id.parse().map(Id::to_wire)).collect();
-    let ids = ids.map_err(|_| Problem::field("paciente"))?;
+    let ids: Result<BTreeSet<Bytes>, _> = fields.get_all(field).map(|id| id.parse().map(Id::to_wire)).collect();
+    let ids = ids.map_err(|_| Problem::bad_field("paciente"))?;
     if !(1..=PEOPLE_MAX).contains(&ids.len()) {
         return Err(Problem::invalid(&format!("Marque de 1 a {PEOPLE_MAX} pessoas.")));
     }
@@ -55,7 +55,7 @@ fn chosen_patient_ids(req: &StaffRequest) -> Result<Vec<Bytes>, Problem> {
 }
 
 /// The value of the field `motivo`, and its meaning.
-fn basis(req: &StaffRequest) -> (&'static str, ErasureBasis) {
+fn chosen_basis(req: &StaffRequest) -> (&'static str, ErasureBasis) {
     match req.http.fields.get("motivo") {
         "pedido" => ("pedido", ErasureBasis::Request),
         _ => ("prazo", ErasureBasis::Expired),
@@ -68,15 +68,15 @@ async fn show_review(req: StaffRequest, ids: &[Bytes]) -> PageResult {
         let answers = try_join_all(some.iter().map(|id| patient::fetch_retention(&req, id.clone()))).await?;
         retentions.extend(answers.into_iter().filter_map(|answer| answer.retention));
     }
-    let mut lines = expired::lines(&req, &retentions).await?;
+    let mut lines = expired::retention_rows(&req, &retentions).await?;
     lines.sort_by_cached_key(|line| plantao_net::normalize::fold_case_and_accents(&line.name));
-    let (reason, basis) = basis(&req);
+    let (reason, basis) = chosen_basis(&req);
     let tab = if basis == ErasureBasis::Request { patient::PATH } else { expired::PATH };
-    render_page(&req, tab, &ErasureReviewPage { lines, reason, basis: words::basis(basis) })
+    render_page(&req, tab, &ErasureReviewPage { lines, reason, basis: words::basis_label(basis) })
 }
 
 async fn request_erasure(req: &StaffRequest, ids: &[Bytes]) -> Result<String, Problem> {
-    let (_, basis) = basis(req);
+    let (_, basis) = chosen_basis(req);
     let request = v1::RequestErasureRequest { header: None, patient_ids: ids.to_vec(), basis: basis.into() };
     let error = match req.client.request_erasure(request).await {
         Ok(written) => return Ok(erasure::page_href(written.version)),
@@ -118,5 +118,5 @@ async fn explain_refusal(req: &StaffRequest, error: Error) -> Problem {
     {
         title = format!("{title} para {}", found.name);
     }
-    Problem { code: error.code(), ..refusal(&title, &format!("Nada foi pedido. {fix}")) }
+    Problem { code: error.code(), ..refusal_problem(&title, &format!("Nada foi pedido. {fix}")) }
 }

@@ -25,7 +25,7 @@ impl ForgedEntry {
     }
 
     /// Returns the fields that the local header and the central directory share.
-    fn fields(&self) -> Vec<u8> {
+    fn header_fields(&self) -> Vec<u8> {
         let shorts = [20, self.flags, self.method, 0, 0x21].map(u16::to_le_bytes).concat();
         let longs = [self.crc, self.data.len() as u32, self.bytes].map(u32::to_le_bytes).concat();
         [shorts, longs, [self.name.len() as u16, 0].map(u16::to_le_bytes).concat()].concat()
@@ -35,7 +35,7 @@ impl ForgedEntry {
 fn forge_zip(entries: &[ForgedEntry]) -> Vec<u8> {
     let (mut archive, mut directory) = (Vec::new(), Vec::new());
     for entry in entries {
-        let (start, fields) = (if entry.overlaps { 0 } else { archive.len() as u32 }, entry.fields());
+        let (start, fields) = (if entry.overlaps { 0 } else { archive.len() as u32 }, entry.header_fields());
         if !entry.overlaps {
             archive.extend([b"PK\x03\x04".as_slice(), &fields, &entry.name, &entry.data].concat());
         }
@@ -50,7 +50,7 @@ fn forge_zip(entries: &[ForgedEntry]) -> Vec<u8> {
 }
 
 fn read_statuses_of(name: &str, bytes: &[u8]) -> Vec<String> {
-    read_statuses(&ExportFolder::with(&[(name, bytes)]).open())
+    read_statuses(&ExportFolder::with_files(&[(name, bytes)]).open())
 }
 
 #[test]
@@ -58,7 +58,7 @@ fn zip_and_a_zip_nested_in_it_are_read_like_folders() {
     let third = zip(&[("x.ndjson", PATIENT.as_bytes())]);
     let inner = zip(&[("alergias.ndjson.gz", &gzip(ALLERGY.as_bytes())), ("mais.zip", &third)]);
     let outer = zip(&[("z/pacientes.csv", PATIENTS.as_bytes()), ("__MACOSX/z/a", b"x"), ("dentro.zip", &inner)]);
-    let folder = ExportFolder::with(&[("a.zip", &outer)]);
+    let folder = ExportFolder::with_files(&[("a.zip", &outer)]);
     // With no memory to spare, the inner archive goes into a temporary file.
     for memory_bytes_max in [0, 1 << 20] {
         let export = folder.open_with(ExportLimits { memory_bytes_max, ..ExportLimits::default() }).unwrap();
@@ -71,7 +71,7 @@ fn zip_and_a_zip_nested_in_it_are_read_like_folders() {
             "a.zip/z/pacientes.csv: 2",
         ];
         assert_eq!(read_statuses(&export), wanted);
-        assert_eq!((entries(&export, Phase::Patients).len(), entries(&export, Phase::Records).len()), (2, 1));
+        assert_eq!((read_entries(&export, Phase::Patients).len(), read_entries(&export, Phase::Records).len()), (2, 1));
     }
 }
 
@@ -153,8 +153,10 @@ fn gzip_bombs_in_one_archive_share_one_expansion_limit() {
     let mebibyte = gzip(&vec![b'\n'; 1 << 20]);
     let limits = ExportLimits { expanded_bytes_free: 3 << 20, expansion_max: 10, ..ExportLimits::default() };
     let two = mebibyte.repeat(2);
-    let folder =
-        ExportFolder::with(&[("a.gz", &mebibyte.repeat(10_000)), ("b.zip", &zip(&[("1.gz", &two), ("2.gz", &two)]))]);
+    let folder = ExportFolder::with_files(&[
+        ("a.gz", &mebibyte.repeat(10_000)),
+        ("b.zip", &zip(&[("1.gz", &two), ("2.gz", &two)])),
+    ]);
     let verdicts = read_statuses(&folder.open_with(limits).unwrap());
     assert_eq!([&verdicts[0], &verdicts[3]], ["a.gz: unread TooLarge", "b.zip/2.gz: unread TooLarge"]);
     assert_ne!(verdicts[2], "b.zip/1.gz: unread TooLarge");
@@ -163,7 +165,7 @@ fn gzip_bombs_in_one_archive_share_one_expansion_limit() {
 #[test]
 fn a_small_member_is_opened_in_memory_and_a_large_one_in_a_file() {
     let large = [JPEG, &[7; 2_000]].concat();
-    let folder = ExportFolder::with(&[("a.zip", &zip(&[("1042/a.jpg", JPEG), ("1042/b.jpg", &large)]))]);
+    let folder = ExportFolder::with_files(&[("a.zip", &zip(&[("1042/a.jpg", JPEG), ("1042/b.jpg", &large)]))]);
     let export = folder.open_with(ExportLimits { memory_bytes_max: 1_000, ..ExportLimits::default() }).unwrap();
     let bodies: Vec<AttachmentBody> =
         attachments(&export).iter().flatten().map(|file| export.open_attachment(file).unwrap().body).collect();
@@ -186,7 +188,8 @@ fn an_upload_is_read_without_a_path_and_progress_counts_up() {
         assert!(bytes >= last.replace(bytes));
         calls.set(calls.get() + 1);
     };
-    Export::open(&[ExportFolder::with(&[("a", lines.as_bytes())]).path()], ExportOptions::default(), &on_read).unwrap();
+    Export::open(&[ExportFolder::with_files(&[("a", lines.as_bytes())]).path()], ExportOptions::default(), &on_read)
+        .unwrap();
     assert!(last.get() >= lines.len() as u64 && calls.get() > 3);
 }
 
@@ -201,8 +204,8 @@ proptest! {
             let at = 4 + at.index(archive.len() - 4);
             archive[at] ^= bits;
         }
-        let folder = ExportFolder::with(&[("a.zip", &archive)]);
-        for entry in entries(&folder.open(), Phase::Patients) {
+        let folder = ExportFolder::with_files(&[("a.zip", &archive)]);
+        for entry in read_entries(&folder.open(), Phase::Patients) {
             prop_assert!(matches!(entry.item, Ok(Item::Patient(patient)) if patient.document == PATIENT.as_bytes()));
         }
     }

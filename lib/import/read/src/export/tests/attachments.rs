@@ -37,7 +37,7 @@ fn a_row_finds_its_file_but_never_one_in_another_patients_folder() {
         "listas/sub/c/a.jpg",
         "listas/sub/Joa\u{303}o.jpg",
     ];
-    let folder = ExportFolder::with(&files.map(|name| (name, JPEG)));
+    let folder = ExportFolder::with_files(&files.map(|name| (name, JPEG)));
     let rows: String = cases.iter().map(|(path, _)| format!("{path},1042\n")).collect();
     folder.write("listas/arquivos.csv", format!("path,patient_id\n{rows}").as_bytes());
     assert_eq!(attached_part_names(&folder.open()), cases.map(|(_, target)| target));
@@ -46,8 +46,12 @@ fn a_row_finds_its_file_but_never_one_in_another_patients_folder() {
 #[test]
 fn a_table_given_without_its_folder_still_finds_the_files_below_it() {
     let table = b"path,patient_id\nsub/a.jpg,1\n../b.jpg,1\n";
-    let folder =
-        ExportFolder::with(&[("t/images.csv", table), ("t/sub/a.jpg", JPEG), ("t/sub/c.jpg", JPEG), ("b.jpg", JPEG)]);
+    let folder = ExportFolder::with_files(&[
+        ("t/images.csv", table),
+        ("t/sub/a.jpg", JPEG),
+        ("t/sub/c.jpg", JPEG),
+        ("b.jpg", JPEG),
+    ]);
     let export = open(&[&folder.path().join("t/images.csv")]);
     assert_eq!(read_statuses(&export), ["images.csv: 2", "sub/a.jpg: 0"]);
     assert_eq!(attached_part_names(&export), [Ok("sub/a.jpg"), Err(Fault::Outside)]);
@@ -57,7 +61,7 @@ fn a_table_given_without_its_folder_still_finds_the_files_below_it() {
 fn an_image_that_the_text_of_a_record_names_belongs_to_that_row() {
     let pack = r#"json::{"block":[{"name":"Foto","kind":"db","value":[{"image":"a.jpg"}]}]}"#.replace('"', "\"\"");
     let table = format!("patient_id,date,eventblock_pack\n1,2024-03-15,\"{pack}\"\n");
-    let folder = ExportFolder::with(&[("attachment/a.jpg", JPEG), ("event_record.csv", table.as_bytes())]);
+    let folder = ExportFolder::with_files(&[("attachment/a.jpg", JPEG), ("event_record.csv", table.as_bytes())]);
     let export = folder.open();
     assert_eq!(
         (read_statuses(&export)[0].as_str(), attached_part_names(&export)),
@@ -68,7 +72,7 @@ fn an_image_that_the_text_of_a_record_names_belongs_to_that_row() {
 #[test]
 fn file_of_a_refused_row_is_not_attached_by_its_folder_name() {
     let folder =
-        ExportFolder::with(&[("1042/a.jpg", JPEG), ("images.csv", b"path,patient_id,sha256\n1042/a.jpg,,xyz\n")]);
+        ExportFolder::with_files(&[("1042/a.jpg", JPEG), ("images.csv", b"path,patient_id,sha256\n1042/a.jpg,,xyz\n")]);
     let export = folder.open();
     assert_eq!(read_statuses(&export), ["1042/a.jpg: 0", "images.csv: 1"]);
     assert!(attachments(&export)[0].is_err());
@@ -77,7 +81,7 @@ fn file_of_a_refused_row_is_not_attached_by_its_folder_name() {
 #[test]
 fn a_file_that_a_row_names_is_kept_as_it_is_stored_and_never_read_as_data() {
     let stored = [gzip(PATIENT.as_bytes()), zip(&[("p.csv", PATIENTS.as_bytes())])];
-    let folder = ExportFolder::with(&[
+    let folder = ExportFolder::with_files(&[
         ("a.gz", &stored[0]),
         ("b.zip", &stored[1]),
         ("t.csv", b"path,patient_id\na.gz,1\nb.zip,1\n"),
@@ -96,7 +100,7 @@ fn a_file_that_a_row_names_is_kept_as_it_is_stored_and_never_read_as_data() {
 #[test]
 fn unlisted_documents_are_attached_only_inside_a_patients_folder() {
     let (letter, prices) = (zip(&[("[Content_Types].xml", b"")]), b"item;valor\nresina;200\n");
-    let folder = ExportFolder::with(&[
+    let folder = ExportFolder::with_files(&[
         ("1042/carta.docx", &letter),
         ("1042/precos.csv", prices),
         ("Maria Silva/nota.txt", b"Voltou sem dor."),
@@ -112,7 +116,7 @@ fn unlisted_documents_are_attached_only_inside_a_patients_folder() {
 
 #[test]
 fn text_note_that_begins_like_a_table_is_attached_as_a_document() {
-    let folder = ExportFolder::with(&[
+    let folder = ExportFolder::with_files(&[
         ("1042/a.txt", "Evolução\nPaciente, 40 anos, relata dor.\nRetorno, data a combinar\n".as_bytes()),
         ("1042/b.txt", b"Paciente\nrelata dor\nvoltou bem\n"),
         ("1042/c.txt", b"Nome: Maria Silva\nData: 15/03/2024\nQueixa: dor, febre\n"),
@@ -131,7 +135,7 @@ fn text_note_that_begins_like_a_table_is_attached_as_a_document() {
 
 #[test]
 fn images_on_a_dicom_cd_name_their_patients_and_the_viewer_is_skipped() {
-    let folder = ExportFolder::with(&[
+    let folder = ExportFolder::with_files(&[
         ("Maria Silva/CD/DICOM/1/1", &dicom_of("SILVA^MARIA")),
         ("Maria Silva/CD/DICOM/2/1", &dicom_of("SOUZA^JOAO")),
         ("Maria Silva/CD/DICOMDIR", &dicom_of("SILVA^MARIA")),

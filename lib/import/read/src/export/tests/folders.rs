@@ -6,8 +6,10 @@ use std::os::unix::fs::{FileExt, symlink};
 
 #[test]
 fn symlinks_and_sockets_are_reported_and_no_file_is_read_twice() {
-    let (folder, other) =
-        (ExportFolder::with(&[("b/p.csv", PATIENTS.as_bytes())]), ExportFolder::with(&[("x", PATIENT.as_bytes())]));
+    let (folder, other) = (
+        ExportFolder::with_files(&[("b/p.csv", PATIENTS.as_bytes())]),
+        ExportFolder::with_files(&[("x", PATIENT.as_bytes())]),
+    );
     let root = folder.path();
     symlink("b/p.csv", root.join("a")).unwrap();
     symlink("..", root.join("b/up")).unwrap();
@@ -36,14 +38,14 @@ fn symlinks_and_sockets_are_reported_and_no_file_is_read_twice() {
 
 #[test]
 fn parts_from_several_paths_get_unique_names() {
-    let [a, b] = [(); 2].map(|()| ExportFolder::with(&[("p.csv", PATIENTS.as_bytes())]));
+    let [a, b] = [(); 2].map(|()| ExportFolder::with_files(&[("p.csv", PATIENTS.as_bytes())]));
     assert_eq!(read_statuses(&open(&[&a.path(), &b.path()])), ["export/p.csv: 2", "export (2)/p.csv: 2"]);
     assert_eq!(read_statuses(&open(&[&a.path().join("p.csv"), &b.path().join("p.csv")])), ["p.csv: 2", "p.csv (2): 2"]);
 }
 
 #[test]
 fn depth_and_number_of_files_are_bounded() {
-    let folder = ExportFolder::with(&[("a/b/c/p", PATIENT.as_bytes()), ("a/b/p", PATIENT.as_bytes())]);
+    let folder = ExportFolder::with_files(&[("a/b/c/p", PATIENT.as_bytes()), ("a/b/p", PATIENT.as_bytes())]);
     let shallow = folder.open_with(ExportLimits { depth_max: 2, ..ExportLimits::default() }).unwrap();
     assert_eq!(read_statuses(&shallow), ["a/b/c: unread TooLarge", "a/b/p: 1"]);
     assert!(folder.open_with(ExportLimits { files_max: 6, ..ExportLimits::default() }).is_ok());
@@ -54,7 +56,7 @@ fn depth_and_number_of_files_are_bounded() {
 #[test]
 fn no_entry_comes_from_a_file_that_changes_while_it_is_read() {
     let lines = patient_lines(5_000);
-    let folder = ExportFolder::with(&[("a.ndjson", lines.as_bytes())]);
+    let folder = ExportFolder::with_files(&[("a.ndjson", lines.as_bytes())]);
     let file = std::fs::File::options().write(true).open(folder.path().join("a.ndjson")).unwrap();
     let long_ago = std::time::UNIX_EPOCH + std::time::Duration::from_secs(1_700_000_000);
     file.set_modified(long_ago).unwrap();
@@ -75,7 +77,7 @@ fn no_entry_comes_from_a_file_that_changes_while_it_is_read() {
 
 #[test]
 fn a_file_replaced_or_removed_after_the_first_pass_is_not_read() {
-    let folder = ExportFolder::with(&[("1042/a.jpg", JPEG), ("p.zip", &zip(&[("p.csv", PATIENTS.as_bytes())]))]);
+    let folder = ExportFolder::with_files(&[("1042/a.jpg", JPEG), ("p.zip", &zip(&[("p.csv", PATIENTS.as_bytes())]))]);
     let export = folder.open();
     let photo = attachments(&export).remove(0).unwrap();
     folder.write("new", JPEG);
@@ -88,7 +90,7 @@ fn a_file_replaced_or_removed_after_the_first_pass_is_not_read() {
 
 #[test]
 fn files_that_grow_or_appear_during_the_first_pass_are_reported() {
-    let folder = ExportFolder::with(&[("a", PATIENT.as_bytes()), ("b", PATIENT.as_bytes())]);
+    let folder = ExportFolder::with_files(&[("a", PATIENT.as_bytes()), ("b", PATIENT.as_bytes())]);
     std::fs::File::open(folder.path()).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
     let calls = Cell::new(0);
     let on_read = |_| {
@@ -104,7 +106,7 @@ fn files_that_grow_or_appear_during_the_first_pass_are_reported() {
 
 #[test]
 fn reading_stops_when_the_callback_breaks() {
-    let folder = ExportFolder::with(&[("a", patient_lines(3).as_bytes()), ("b", PATIENTS.as_bytes())]);
+    let folder = ExportFolder::with_files(&[("a", patient_lines(3).as_bytes()), ("b", PATIENTS.as_bytes())]);
     let mut seen = 0;
     let outcome = folder.open().read_phase(Phase::Patients, &mut |_| {
         seen += 1;
@@ -138,7 +140,7 @@ fn extract_output_files() -> Vec<(&'static str, &'static [u8])> {
 
 #[test]
 fn extract_output_is_read_once_whichever_of_its_paths_are_given() {
-    let folder = ExportFolder::with(&extract_output_files());
+    let folder = ExportFolder::with_files(&extract_output_files());
     let wanted = [
         "agenda.csv: ignored SecondView",
         "appointments.ndjson: ignored NoClinicalData",
@@ -154,7 +156,7 @@ fn extract_output_is_read_once_whichever_of_its_paths_are_given() {
     assert_eq!(read_statuses(&folder.open()), wanted);
 
     let each: Vec<PathBuf> = folder.path().read_dir().unwrap().map(|entry| entry.unwrap().path()).collect();
-    let packed = ExportFolder::with(&[("a.zip", &zip(&extract_output_files()))]);
+    let packed = ExportFolder::with_files(&[("a.zip", &zip(&extract_output_files()))]);
     for export in [Export::open(&each, ExportOptions::default(), &|_| ()).unwrap(), packed.open()] {
         assert_eq!((export.entry_count(Phase::Patients), export.entry_count(Phase::Images)), (1, 1));
         assert!(!read_statuses(&export).concat().contains("unread"));
@@ -163,17 +165,19 @@ fn extract_output_is_read_once_whichever_of_its_paths_are_given() {
 
 #[test]
 fn a_clinics_own_table_is_never_ignored_as_a_duplicate_view() {
-    let folder = ExportFolder::with(&extract_output_files());
+    let folder = ExportFolder::with_files(&extract_output_files());
     folder.write("pacientes.csv", PATIENTS.as_bytes());
     assert!(read_statuses(&folder.open()).contains(&"pacientes.csv: 2".to_owned()));
-    let alone =
-        ExportFolder::with(&[("pacientes.csv", VIEW_OF_PATIENTS.as_bytes()), ("patients.ndjson", PATIENT.as_bytes())]);
+    let alone = ExportFolder::with_files(&[
+        ("pacientes.csv", VIEW_OF_PATIENTS.as_bytes()),
+        ("patients.ndjson", PATIENT.as_bytes()),
+    ]);
     assert_eq!(read_statuses(&alone.open()), ["pacientes.csv: 1", "patients.ndjson: 1"]);
 }
 
 #[test]
 fn the_file_of_conflicting_bookings_is_ignored_only_in_a_standard_layout() {
-    let folder = ExportFolder::with(&[("a-conflicting.ndjson", ALLERGY.as_bytes())]);
+    let folder = ExportFolder::with_files(&[("a-conflicting.ndjson", ALLERGY.as_bytes())]);
     assert_eq!(read_statuses(&folder.open()), ["a-conflicting.ndjson: 1"]);
     folder.write("patients.ndjson", PATIENT.as_bytes());
     assert_eq!(read_statuses(&folder.open())[0], "a-conflicting.ndjson: ignored SecondView");

@@ -3,7 +3,7 @@
 use super::*;
 
 fn format_and_status(name: &str, bytes: &[u8]) -> (PartFormat, String) {
-    let folder = ExportFolder::with(&[(name, bytes)]);
+    let folder = ExportFolder::with_files(&[(name, bytes)]);
     let export = folder.open();
     let status = read_statuses(&export)[0].rsplit_once(": ").map(|(_, status)| status.to_owned());
     (export.outlines()[0].format, status.unwrap())
@@ -51,16 +51,16 @@ fn a_file_in_the_code_page_of_dos_or_macintosh_is_refused_whole() {
         }
     }
     // A document is stored as its bytes, and so is never garbled.
-    let folder = ExportFolder::with(&[("1042 - Maria Silva/receita.txt", &encode_dos("Não usar dipirona"))]);
+    let folder = ExportFolder::with_files(&[("1042 - Maria Silva/receita.txt", &encode_dos("Não usar dipirona"))]);
     assert_eq!(read_statuses(&folder.open()), ["1042 - Maria Silva/receita.txt: 1"]);
 }
 
 #[test]
 fn fhir_resources_are_read_after_a_damaged_first_line() {
     for first in [PATIENT[30..].to_owned(), PATIENT[..30].to_owned(), "\0".repeat(40_000), "a,b;c ".repeat(9_000)] {
-        let folder = ExportFolder::with(&[("x", format!("{first}\n{PATIENT}\n").as_bytes())]);
+        let folder = ExportFolder::with_files(&[("x", format!("{first}\n{PATIENT}\n").as_bytes())]);
         let export = folder.open();
-        let all: Vec<ExportEntry> = Phase::ALL.into_iter().flat_map(|phase| entries(&export, phase)).collect();
+        let all: Vec<ExportEntry> = Phase::ALL.into_iter().flat_map(|phase| read_entries(&export, phase)).collect();
         let lines =
             |is_ok| all.iter().filter(|entry| entry.item.is_ok() == is_ok).map(|entry| entry.position.line).collect();
         assert_eq!((lines(false), lines(true)), (vec![1], vec![2]), "{:?}", &first[..9]);
@@ -119,7 +119,7 @@ fn each_unread_file_gets_a_helpful_reason() {
 fn files_that_only_accompany_an_export_are_ignored() {
     let checksums = format!("{}  a.csv\n{} *b c.csv\n", "ab".repeat(32), "0f".repeat(32));
     let corrections =
-        Corrections::default().to_toml(ExportFolder::with(&[("p.csv", PATIENTS.as_bytes())]).open().outlines());
+        Corrections::default().to_toml(ExportFolder::with_files(&[("p.csv", PATIENTS.as_bytes())]).open().outlines());
     for (name, text) in [
         ("._a.csv", PATIENTS),
         ("~$a.xlsx", "x"),
@@ -141,7 +141,7 @@ fn files_that_only_accompany_an_export_are_ignored() {
 
 #[test]
 fn refused_rows_can_be_written_only_for_a_table() {
-    let folder = ExportFolder::with(&[("a", PATIENT.as_bytes()), ("b", &gzip(PATIENTS.as_bytes()))]);
+    let folder = ExportFolder::with_files(&[("a", PATIENT.as_bytes()), ("b", &gzip(PATIENTS.as_bytes()))]);
     let (export, rows, mut out) = (folder.open(), [(3, "sem CPF".to_owned())], Vec::new());
     assert!(
         export.write_refused_rows(0, &rows, &mut out).is_err()

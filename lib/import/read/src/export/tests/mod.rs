@@ -32,7 +32,7 @@ pub(crate) struct ExportFolder {
 }
 
 impl ExportFolder {
-    pub(crate) fn with(files: &[(&str, &[u8])]) -> Self {
+    pub(crate) fn with_files(files: &[(&str, &[u8])]) -> Self {
         let folder = Self { parent: tempfile::Builder::new().prefix("clinica ").tempdir().unwrap() };
         std::fs::create_dir(folder.path()).unwrap();
         for (name, bytes) in files {
@@ -75,7 +75,7 @@ fn read_statuses(export: &Export) -> Vec<String> {
     export.outlines().iter().map(describe).collect()
 }
 
-fn entries(export: &Export, phase: Phase) -> Vec<ExportEntry> {
+fn read_entries(export: &Export, phase: Phase) -> Vec<ExportEntry> {
     let mut entries = Vec::new();
     let outcome = export.read_phase(phase, &mut |entry| {
         entries.push(entry);
@@ -91,7 +91,7 @@ pub(crate) fn attachments(export: &Export) -> Vec<Result<Attachment, Fault>> {
         Ok(other) => panic!("{other:?} is no attachment"),
         Err(problem) => Err(problem.fault),
     };
-    entries(export, Phase::Images).into_iter().map(attachment).collect()
+    read_entries(export, Phase::Images).into_iter().map(attachment).collect()
 }
 
 fn zip(members: &[(&str, &[u8])]) -> Vec<u8> {

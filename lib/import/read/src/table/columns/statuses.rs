@@ -39,5 +39,5 @@ pub(crate) fn status_of(table: &Table, text: &str) -> Option<BookingStatus> {
         "checkout" => Some(BookingStatus::Closed),
         _ => None,
     };
-    table.corrections.status(&words).or_else(of_program).or_else(|| values::parse_status(text))
+    table.corrections.status_for_word(&words).or_else(of_program).or_else(|| values::parse_status(text))
 }

@@ -67,12 +67,12 @@ impl ColumnStats {
         if value.len() > VALUE_BYTES_MAX || cells::is_affirmative(&value) {
             self.filled += 1;
             if self.filled <= CLASSIFIED_MAX && value.len() <= VALUE_BYTES_MAX {
-                self.classify(&value);
+                self.count_pattern(&value);
             }
         }
     }
 
-    fn classify(&mut self, value: &str) {
+    fn count_pattern(&mut self, value: &str) {
         if cells::is_yes_or_symbol(value) {
             self.marks += 1;
         } else if value.len() == 1 {

@@ -70,7 +70,7 @@ pub(crate) fn read_agenda_row(fields: &mut RowFields) -> Result<(), SourceProble
         return Ok(());
     }
     if who.is_some()
-        && fields.table.corrections.status(&status_words).is_none()
+        && fields.table.corrections.status_for_word(&status_words).is_none()
         && values::is_outcome_in_future(status, start)
     {
         let column = fields.missing_value_problem(&[ColumnMeaning::Status], "status").column;

@@ -54,21 +54,21 @@ fn a_column_is_matched_only_by_its_whole_title() {
 
 #[test]
 fn a_table_is_skipped_silently_only_if_it_surely_has_no_clinical_data() {
-    assert_eq!(read("Produto;Estoque\nLuva;3").entries, Err(ReadStatus::Ignored(Fault::NoClinicalData.into())));
-    assert_eq!(read("Paciente;Data;Valor\nAna;1/1/2024;3").entries, unread_result(Fault::UnknownTable, None, 1));
-    assert_eq!(read("Ana Souza;12\nBia Lima;13").entries, unread_result(Fault::UnknownTable, None, 1));
+    assert_eq!(read_table("Produto;Estoque\nLuva;3").entries, Err(ReadStatus::Ignored(Fault::NoClinicalData.into())));
+    assert_eq!(read_table("Paciente;Data;Valor\nAna;1/1/2024;3").entries, unread_result(Fault::UnknownTable, None, 1));
+    assert_eq!(read_table("Ana Souza;12\nBia Lima;13").entries, unread_result(Fault::UnknownTable, None, 1));
 }
 
 #[test]
 fn table_with_month_first_dates_is_not_read_without_a_correction() {
     let table = |dates: [&str; 2]| format!("Nome;Nascimento\nAna;{}\nBia;{}\n", dates[0], dates[1]);
-    assert_eq!(read(&table(["15/03/1985", "03/15/1985"])).entries, unread_result(Fault::MixedDates, Some(1), 3));
+    assert_eq!(read_table(&table(["15/03/1985", "03/15/1985"])).entries, unread_result(Fault::MixedDates, Some(1), 3));
     let american = table(["03/04/85", "03/15/1985"]);
-    assert_eq!(read(&american).entries, unread_result(Fault::MonthFirst, Some(1), 3));
+    assert_eq!(read_table(&american).entries, unread_result(Fault::MonthFirst, Some(1), 3));
     let items = read_corrected("a.csv", &american, &Corrections::parse("datas = 'mês'").unwrap()).items();
     assert!(matches!(&items[0], Item::Patient(ana) if ana.birth_date == "1985-03-04"));
     let with_witness = "Nome;Nascimento;Cadastro\nAna;03/04/1985;12/31/2020\n";
-    assert_eq!(read(with_witness).entries, unread_result(Fault::MonthFirst, Some(2), 2));
+    assert_eq!(read_table(with_witness).entries, unread_result(Fault::MonthFirst, Some(2), 2));
 }
 
 fn outline(name: &str, layout: Option<TableLayout>) -> PartOutline {

@@ -49,7 +49,7 @@ fn a_possible_allergy_raises_a_question_and_a_denial_does_not() {
         ("Observações", "nega alergias", false),
         ("Indicação", "Instagram", false),
     ] {
-        let found = doubts(read(&format!("Nome;Nascimento;{titles}\nMaria Silva;15/03/1985;{values}\n")));
+        let found = doubts(read_table(&format!("Nome;Nascimento;{titles}\nMaria Silva;15/03/1985;{values}\n")));
         assert_eq!(found[1..], ["AllergyIntolerance?"][..usize::from(is_question)], "{titles}: {values}");
     }
     let form = "Nome;Nascimento;Tem alergia a algo?\nMaria Silva;15/03/1985;Dipirona\n";
@@ -83,16 +83,20 @@ fn an_ambiguous_booking_row_is_held() {
         ("Data da sessão", "10/05/2077", "RivalColumns", r##"colunas = { "#1" = "guardar" }"##, "Booked"),
     ] {
         let text = format!("{AGENDA};{titles}\n{BOOKING};{values}\n");
-        assert_eq!(doubts(read(&text)), [format!("waits: {fault}")]);
+        assert_eq!(doubts(read_table(&text)), [format!("waits: {fault}")]);
         assert_eq!(doubts_after_corrections(&text, correction), [answered], "{correction}");
     }
-    assert_eq!(doubts(read(&format!("{AGENDA};Data da sessão\n{BOOKING};2077-05-03\n"))), ["Booked"], "they agree");
+    assert_eq!(
+        doubts(read_table(&format!("{AGENDA};Data da sessão\n{BOOKING};2077-05-03\n"))),
+        ["Booked"],
+        "they agree"
+    );
 }
 
 #[test]
 fn empty_agenda_row_is_a_free_slot_and_one_with_a_reason_is_a_block() {
     let text = format!("{AGENDA}\n{BOOKING}\n03/05/2077;10:00;;Ana Lima\n03/05/2077;12:00;Almoço;Ana Lima\n");
-    assert_eq!(doubts(read(&text)), ["Booked", "block"]);
+    assert_eq!(doubts(read_table(&text)), ["Booked", "block"]);
 }
 
 #[test]
@@ -158,7 +162,11 @@ fn any_cancellation_mark_cancels_or_holds_the_booking() {
         ("Xpto", "●", "waits: DoubtfulColumn"),
         ("Xpto", "Desmarcou", "waits: DoubtfulColumn"),
     ] {
-        assert_eq!(doubts(read(&format!("{AGENDA};{title}\n{BOOKING};{value}\n"))), [expected], "{title}: {value}");
+        assert_eq!(
+            doubts(read_table(&format!("{AGENDA};{title}\n{BOOKING};{value}\n"))),
+            [expected],
+            "{title}: {value}"
+        );
     }
 }
 

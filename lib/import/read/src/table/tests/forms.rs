@@ -72,7 +72,7 @@ impl SaveFormat {
         }
     }
 
-    fn read(&self, titles: &str, rows: &[Vec<Value>]) -> Vec<Item> {
+    fn save_and_read(&self, titles: &str, rows: &[Vec<Value>]) -> Vec<Item> {
         let titles = if self.has_capitals { titles.to_uppercase() } else { titles.to_owned() };
         let mut grid: Vec<Vec<String>> = vec![titles.split(';').map(|title| self.text(title)).collect()];
         grid.extend(rows.iter().map(|row| row.iter().map(|value| self.cell(value)).collect()));
@@ -97,7 +97,7 @@ impl SaveFormat {
                 false => cell.clone(),
             };
         let lines = grid.iter().map(|row| row.iter().map(quote).collect::<Vec<_>>().join(separator));
-        read(&lines.map(|line| line + ["\n", "\r\n", "\r"][self.line_end]).collect::<String>()).items()
+        read_table(&lines.map(|line| line + ["\n", "\r\n", "\r"][self.line_end]).collect::<String>()).items()
     }
 }
 
@@ -144,8 +144,8 @@ proptest! {
                 row[7] = Value::Text("Sem dor.\nAlta, com \"retorno\".".into());
             }
         }
-        let plain = SaveFormat::default().read(titles, &rows);
+        let plain = SaveFormat::default().save_and_read(titles, &rows);
         prop_assert_eq!(plain.len(), rows.len());
-        prop_assert_eq!(form.read(titles, &rows), plain);
+        prop_assert_eq!(form.save_and_read(titles, &rows), plain);
     }
 }

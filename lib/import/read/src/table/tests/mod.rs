@@ -36,7 +36,7 @@ fn read_rows(name: &str, rows: &mut dyn RowSource, corrections: &Corrections) ->
             entries.push(entry);
             ControlFlow::Continue(())
         };
-        table.read(0, rows, &find_file, &mut sink).unwrap();
+        table.read_entries(0, rows, &find_file, &mut sink).unwrap();
         entries
     });
     TableResult { layout, entries }
@@ -50,7 +50,7 @@ fn read_corrected(name: &str, text: &str, corrections: &Corrections) -> TableRes
     with_csv(text.as_bytes(), |rows| read_rows(name, rows, corrections))
 }
 
-fn read(text: &str) -> TableResult {
+fn read_table(text: &str) -> TableResult {
     read_corrected("dados.csv", text, &Corrections::default())
 }
 

@@ -8,7 +8,7 @@ use proptest::prelude::*;
 fn table_item_reports_the_line_number_on_which_its_row_begins() {
     let text = "sep=;\nClínica Sol\n\nNome;Obs\nAna; \"a;\n\nb\" \n;\nNOME;OBS\nBia;x\nTotal de pacientes: 2;\n";
     for end in ["\n", "\r\n", "\r"] {
-        assert_eq!(read(&text.replace('\n', end)).summary(), ["5 Ana", "10 Bia"], "{end:?}");
+        assert_eq!(read_table(&text.replace('\n', end)).summary(), ["5 Ana", "10 Bia"], "{end:?}");
     }
 }
 
@@ -23,15 +23,15 @@ fn an_open_quote_is_reported_and_swallows_no_row() {
         ("Ana;\"x\nresto do texto\nCid;z\n", ["2 OpenQuote", "3 OpenQuote", "4 Cid"]),
         ("\"Ana;\"x\"\nBia;5\" de fita\nCid;z\n", ["2 OpenQuote", "3 Bia", "4 Cid"]),
     ] {
-        assert_eq!(read(&format!("Paciente;Obs\n{rows}")).summary(), expected, "{rows}");
+        assert_eq!(read_table(&format!("Paciente;Obs\n{rows}")).summary(), expected, "{rows}");
     }
-    assert_eq!(read("Nome,Obs\nAna,\"um, dois\ntrês, quatro\"\n").summary(), ["2 Ana"]);
+    assert_eq!(read_table("Nome,Obs\nAna,\"um, dois\ntrês, quatro\"\n").summary(), ["2 Ana"]);
 }
 
 #[test]
 fn a_note_with_an_unquoted_line_break_is_refused_whole() {
     let refused = |text: &str| {
-        let lines = read(text).summary().into_iter().filter(|line| line.ends_with("UnquotedBreak"));
+        let lines = read_table(text).summary().into_iter().filter(|line| line.ends_with("UnquotedBreak"));
         Vec::from_iter(lines.map(|line| line.split(' ').next().unwrap().to_owned())).join(" ")
     };
     let last = "Paciente,Data,Evolução\nAna,15/01/2025,Pode usar\n\nexceto dipirona, que evita\nBia,15/01/2025,Alta\n";
@@ -54,16 +54,16 @@ fn a_note_with_an_unquoted_line_break_is_refused_whole() {
 #[test]
 fn a_note_that_an_unquoted_separator_has_cut_is_refused() {
     let text = "Paciente;Data;Evolução;Profissional\nAna;15/01/2025;Dor; não usar calor;\n";
-    assert_eq!(read(text).summary(), ["2 ExtraValues"]);
-    assert_ne!(read(&text.replace("Dor", "\"Dor\"")).summary(), ["2 ExtraValues"]);
+    assert_eq!(read_table(text).summary(), ["2 ExtraValues"]);
+    assert_ne!(read_table(&text.replace("Dor", "\"Dor\"")).summary(), ["2 ExtraValues"]);
 }
 
 #[test]
 fn overlong_quoted_value_or_line_is_refused_at_the_size_limit() {
     let long = "x".repeat(LINE_BYTES_MAX * 2 / 3);
     let text = format!("Nome;Telefone\nAna;\"{long}\n{long}\n{long}\"\nBia;{long}{long}\nCid;\n");
-    assert_eq!(read(&text).summary()[..2], ["2 OpenQuote", "3 OpenQuote"]);
-    assert_eq!(read(&text).summary()[3..], ["5 TooLong", "6 Cid"]);
+    assert_eq!(read_table(&text).summary()[..2], ["2 OpenQuote", "3 OpenQuote"]);
+    assert_eq!(read_table(&text).summary()[3..], ["5 TooLong", "6 Cid"]);
 }
 
 #[test]
@@ -78,13 +78,13 @@ fn a_shifted_truncated_or_non_utf8_row_is_refused() {
 
 #[test]
 fn single_column_of_names_is_read_as_a_table() {
-    assert_eq!(read("Pacientes\nNome\nSouza, Ana\nBia Page").summary(), ["3 Souza, Ana", "4 Bia Page"]);
-    assert_eq!(read("#TYPE System.Object\n\"Nome\"\n\"Ana\"\n").summary(), ["3 Ana"]);
+    assert_eq!(read_table("Pacientes\nNome\nSouza, Ana\nBia Page").summary(), ["3 Souza, Ana", "4 Bia Page"]);
+    assert_eq!(read_table("#TYPE System.Object\n\"Nome\"\n\"Ana\"\n").summary(), ["3 Ana"]);
 }
 
 #[test]
 fn a_second_table_is_not_read_under_the_titles_of_the_first() {
-    assert_eq!(read("Nome;CPF\nAna;\n\nData;Paciente\n").entries, unread_result(Fault::SecondHeader, None, 4));
+    assert_eq!(read_table("Nome;CPF\nAna;\n\nData;Paciente\n").entries, unread_result(Fault::SecondHeader, None, 4));
 }
 
 #[test]
@@ -110,7 +110,7 @@ fn refused_rows_reimport_as_the_same_items() {
     let file = refuse(text, &[(3, "Um.".into()), (3, "Dois.".into())]);
     let header = "\u{feff}Nome;Celular;Obs;Linha original;Motivo da recusa\r\n";
     assert_eq!(file, format!("{header}Bia;'+55 11 98888-0101;\"'=1;\n2\";3;Um. Dois.\r\n"));
-    assert_eq!(read(&file).items(), read(text).items()[1..]);
+    assert_eq!(read_table(&file).items(), read_table(text).items()[1..]);
     assert_eq!(refuse(&file, &[(2, "Três.".into())]), file.replace("3;Um. Dois.", "2;Três."));
 }
 
@@ -170,7 +170,7 @@ proptest! {
         ]),
         rows in "([\";,\r\n =é<>&-]|;|;|Ana|15/01/2027|14:30|0,5|1.jpg|json::\\[\\{|</p>|\u{feff}|9{1,6}){0,60}",
     ) {
-        for entry in read(&format!("{header}\n{rows}")).entries.unwrap_or_default() {
+        for entry in read_table(&format!("{header}\n{rows}")).entries.unwrap_or_default() {
             prop_assert!((2..=rows.len() + 1).contains(&(entry.position.line as usize)));
         }
     }

@@ -147,7 +147,7 @@ fn entities_are_decoded_and_the_legacy_text_is_kept() {
         ("P&D; dor & febre", "P&D; dor & febre", "P&D; dor & febre"),
         (r"{\rtf1 Andou 5\rquote  \ldblquote bem\rdblquote\page Alta}", "Andou 5’ “bem”\nAlta", "Andou 5 bemAlta"),
     ] {
-        let outcome = read(&format!("Paciente;Data;Evolução\nAna;15/01/2025;\"{cell}\"\n"));
+        let outcome = read_table(&format!("Paciente;Data;Evolução\nAna;15/01/2025;\"{cell}\"\n"));
         assert_eq!(summaries(outcome), [text, legacy_text]);
     }
     let page = |cell| {
@@ -162,7 +162,7 @@ fn entities_are_decoded_and_the_legacy_text_is_kept() {
 
 #[test]
 fn a_note_whose_formatting_changes_its_meaning_is_refused() {
-    let note = |cell: &str| read(&format!("Paciente;Data;Evolução\nAna;15/01/2025;{cell}\n")).summary();
+    let note = |cell: &str| read_table(&format!("Paciente;Data;Evolução\nAna;15/01/2025;{cell}\n")).summary();
     for cell in [
         r"{\rtf1 Usa \strike dipirona\strike0  paracetamol}",
         r"{\rtf1 Carga de 10\super 3\nosupersub  c\'f3pias}",

@@ -134,13 +134,13 @@ impl StateEvidenceClient {
     }
 
     async fn request_evidence(&self, node: NodeId) -> Option<StateEvidence> {
-        if node.0 == self.local_identity.node {
+        if node.get() == self.local_identity.node {
             let local = self.local.clone();
             return plantao_node_base::work::blocking(move || local.current()).await.ok().flatten();
         }
-        let member = self.consensus.member(node.0)?;
-        let channel = self.channels.channel(node.0, &member.peer_address, Lane::Bulk).ok()?;
-        service::request_state_evidence(channel, self.local_identity.header(node.0), QUERY_TIMEOUT).await
+        let member = self.consensus.member(node.get())?;
+        let channel = self.channels.channel(node.get(), &member.peer_address, Lane::Bulk).ok()?;
+        service::request_state_evidence(channel, self.local_identity.header(node.get()), QUERY_TIMEOUT).await
     }
 
     /// Polls these nodes until each one that answers has reported a log index that this node also reported, or the time is up.

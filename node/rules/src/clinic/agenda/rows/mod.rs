@@ -31,7 +31,7 @@ use std::ops::RangeInclusive;
 
 pub(super) use versions::ensure_version_row;
 pub use versions::{
-    AppointmentVersionRow, RestoreRow, appointment_version, appointment_version_key, restore, restore_row_key,
+    AppointmentVersionRow, RestoreRow, appointment_version, appointment_version_key, booking_restore, restore_row_key,
 };
 
 /// Rows fetched per scan: more than a busy professional has in a day.
@@ -105,7 +105,7 @@ pub enum Occupancy {
 }
 
 impl Occupancy {
-    pub fn of(state: AppointmentState) -> Self {
+    pub fn for_state(state: AppointmentState) -> Self {
         match state {
             AppointmentState::Cancelled if planted(Bug::CancelledHolds) => Self::Held,
             AppointmentState::Booked | AppointmentState::Arrived | AppointmentState::Closed => Self::Held,
@@ -170,7 +170,7 @@ impl LengthClass {
     /// Ordered from short to long.
     pub const ALL: [Self; 3] = [Self::Hour, Self::FourHours, Self::Day];
 
-    pub const fn of(interval: Interval) -> Self {
+    pub const fn for_interval(interval: Interval) -> Self {
         let length = interval.length_ms();
         if length <= Self::Hour.length_ms_max() {
             Self::Hour
@@ -226,7 +226,7 @@ fn agenda_prefix(agenda: AgendaOwner, occupancy: Occupancy, class: LengthClass, 
 
 /// Builds a booking's agenda index key. The key holds everything that an overlap search needs.
 pub fn agenda_key(owner: AgendaOwner, occupancy: Occupancy, interval: Interval, id: AppointmentId) -> Vec<u8> {
-    let mut key = agenda_prefix(owner, occupancy, LengthClass::of(interval), interval.start);
+    let mut key = agenda_prefix(owner, occupancy, LengthClass::for_interval(interval), interval.start);
     key.extend(id.as_bytes());
     key.extend(interval.end.to_key());
     key
@@ -418,13 +418,13 @@ fn agenda_owners(row: &AppointmentRow) -> [AgendaOwner; 4] {
 }
 
 fn index_keys(id: AppointmentId, row: &AppointmentRow) -> [Vec<u8>; 4] {
-    agenda_owners(row).map(|owner| agenda_key(owner, Occupancy::of(row.state), row.slot.interval, id))
+    agenda_owners(row).map(|owner| agenda_key(owner, Occupancy::for_state(row.state), row.slot.interval, id))
 }
 
 /// Returns the long-booking counters that include this booking.
 fn long_booking_counters(row: &AppointmentRow) -> BTreeSet<(AgendaOwner, LengthClass)> {
-    let class = LengthClass::of(row.slot.interval);
-    let counts = class.is_long() && Occupancy::of(row.state) == Occupancy::Held;
+    let class = LengthClass::for_interval(row.slot.interval);
+    let counts = class.is_long() && Occupancy::for_state(row.state) == Occupancy::Held;
     agenda_owners(row).into_iter().filter(|_| counts).map(|owner| (owner, class)).collect()
 }
 
@@ -456,7 +456,7 @@ pub(super) fn write_booking(
     after: &AppointmentRow,
 ) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
-    let place = |row: &AppointmentRow| (row.slot, Occupancy::of(row.state));
+    let place = |row: &AppointmentRow| (row.slot, Occupancy::for_state(row.state));
     if before.map(place) != Some(place(after)) {
         let before = before.filter(|_| !planted(Bug::MoveKeepsOldSlot));
         for key in before.map(|row| index_keys(id, row)).into_iter().flatten() {

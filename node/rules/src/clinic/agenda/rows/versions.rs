@@ -124,7 +124,7 @@ pub fn restore_row_key(id: RestoreId) -> Vec<u8> {
     key(prefix::RESTORE, &[id.as_bytes()])
 }
 
-pub fn restore(view: &dyn View, id: RestoreId) -> Result<Option<RestoreRow>, ViewFault> {
+pub fn booking_restore(view: &dyn View, id: RestoreId) -> Result<Option<RestoreRow>, ViewFault> {
     read(view, &restore_row_key(id))
 }
 

@@ -238,7 +238,7 @@ pub fn every_node(view: &dyn View) -> Result<Vec<(NodeId, NodeRow)>, ViewFault> 
 }
 
 pub fn join_token_row_key(token: &Tag) -> Vec<u8> {
-    key(prefix::JOIN_TOKEN, &[&token.0])
+    key(prefix::JOIN_TOKEN, &[&token.to_bytes()])
 }
 
 /// Returns an unspent join token, which may have expired.

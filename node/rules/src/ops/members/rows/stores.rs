@@ -74,17 +74,21 @@ pub fn store_row_key(node: NodeId) -> Vec<u8> {
 }
 
 /// The last chunk store that a node registered; it may be retired.
-pub fn store(view: &dyn View, node: NodeId) -> Result<Option<StoreRow>, ViewFault> {
+pub fn chunk_store(view: &dyn View, node: NodeId) -> Result<Option<StoreRow>, ViewFault> {
     read(view, &store_row_key(node))
 }
 
 /// The chunk store of a node, if it has one that is not retired.
 pub fn live_store(view: &dyn View, node: NodeId) -> Result<Option<StoreRow>, ViewFault> {
-    Ok(store(view, node)?.filter(|store| store.retired_at.is_none()))
+    Ok(chunk_store(view, node)?.filter(|store| store.retired_at.is_none()))
 }
 
 /// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) stores, retired ones included, of nodes above `after`, in node id order.
-pub fn stores(view: &dyn View, after: Option<NodeId>, limit: usize) -> Result<Vec<(NodeId, StoreRow)>, ViewFault> {
+pub fn chunk_stores(
+    view: &dyn View,
+    after: Option<NodeId>,
+    limit: usize,
+) -> Result<Vec<(NodeId, StoreRow)>, ViewFault> {
     let mut range = KeyRange::with_prefix(key(prefix::STORE, &[]));
     if let Some(after) = after {
         range = range.after(&store_row_key(after));

@@ -39,7 +39,7 @@ fn add_computer(name: &str, id: [u8; 16]) -> Command {
 }
 
 /// The tests give each file a serial, from which they derive its name, its upload and its only chunk.
-fn name(kind: FileKind, serial: u16) -> FileName {
+fn file_name(kind: FileKind, serial: u16) -> FileName {
     FileName { kind, sha256: if kind == Config { [0; 32] } else { bytes_of(serial) } }
 }
 
@@ -75,11 +75,11 @@ fn store_at(kind: FileKind, serial: u16, bytes: u32, node: u8, directory: u8) ->
             receipt: receipt_of(serial, bytes, node, directory),
         })
     };
-    StoreBackupFile { computer: NAME.into(), file: name(kind, serial), bytes: bytes.into(), content, flaw: None }
+    StoreBackupFile { computer: NAME.into(), file: file_name(kind, serial), bytes: bytes.into(), content, flaw: None }
 }
 
 /// Node 1 receives a file of 100 bytes.
-fn store(kind: FileKind, serial: u16) -> Command {
+fn store_file(kind: FileKind, serial: u16) -> Command {
     Command::StoreBackupFile(Box::new(store_at(kind, serial, 100, 1, 1)))
 }
 
@@ -88,8 +88,8 @@ fn second_site_receipt(serial: u16) -> Command {
     put_receipts(&[receipt_of(serial, 100, 2, 2)])
 }
 
-fn delete(kind: FileKind, serial: u16) -> Command {
-    Command::DeleteBackupFile(DeleteBackupFile { computer: NAME.into(), file: name(kind, serial) })
+fn delete_file(kind: FileKind, serial: u16) -> Command {
+    Command::DeleteBackupFile(DeleteBackupFile { computer: NAME.into(), file: file_name(kind, serial) })
 }
 
 pub(crate) fn allow_pruning(for_ms: u32) -> Command {
@@ -100,7 +100,7 @@ fn restore_deleted(since: i64) -> Command {
     Command::RestoreDeleted(RestoreDeleted { computer: NAME.into(), since: time(since) })
 }
 
-fn expire() -> Command {
+fn expire_files() -> Command {
     Command::ExpireBackupFiles(ExpireBackupFiles { computer: NAME.into() })
 }
 
@@ -116,11 +116,11 @@ fn set_quota(bytes: u64) -> Command {
     Command::ChangeComputer(ChangeComputer { computer: NAME.into(), quota_bytes: Some(bytes), interval_ms: None })
 }
 
-fn renew(version: u32, epoch: u32) -> Command {
+fn renew_account(version: u32, epoch: u32) -> Command {
     Command::RenewAccount(RenewAccount { computer: NAME.into(), account: account(version, epoch) })
 }
 
-fn remove() -> Command {
+fn remove_computer() -> Command {
     Command::RemoveComputer(RemoveComputer { computer: NAME.into() })
 }
 
@@ -159,12 +159,13 @@ pub(crate) fn world_with_computer() -> World {
     world
 }
 
-pub(crate) fn row(world: &World) -> ComputerRow {
+pub(crate) fn computer_row(world: &World) -> ComputerRow {
     repositories::computer(&world.rows, NAME).unwrap().unwrap()
 }
 
 fn backup_status(world: &World) -> BackupStatus {
-    BackupStatus::compute(&world.rows, &ChunkHolders::read(&world.rows).unwrap(), &row(world), time(world.now)).unwrap()
+    BackupStatus::compute(&world.rows, &ChunkHolders::read(&world.rows).unwrap(), &computer_row(world), time(world.now))
+        .unwrap()
 }
 
 /// Stores these files, which take the next numbers, and copies them to a second site.
@@ -173,7 +174,7 @@ fn store_and_copy(world: &mut World, files: &[(FileKind, u16)]) {
         world,
         files
             .iter()
-            .flat_map(|&(kind, serial)| [store(kind, serial), second_site_receipt(serial)])
+            .flat_map(|&(kind, serial)| [store_file(kind, serial), second_site_receipt(serial)])
             .chain([note_copied()]),
     );
 }
@@ -189,7 +190,7 @@ fn assert_refused(world: &mut World, actor: Actor, command: Command, refusal: Re
 fn a_snapshot_is_protected_once_every_earlier_file_is_on_a_second_site() {
     let mut world = world_with_computer();
     assert_eq!(backup_status(&world).state, ComputerBackupState::NoBackup);
-    send_all(&mut world, [store(Pack, 1), store(Snapshot, 2)]);
+    send_all(&mut world, [store_file(Pack, 1), store_file(Snapshot, 2)]);
     let arrived = Some(time(world.now));
     // Node 4 shares the site of node 1.
     send_all(&mut world, [second_site_receipt(2), put_receipts(&[receipt_of(1, 100, 4, 4)])]);
@@ -212,7 +213,7 @@ fn a_snapshot_is_protected_once_every_earlier_file_is_on_a_second_site() {
 #[test]
 fn after_a_loss_only_snapshots_that_follow_the_repair_are_protected() {
     let mut world = world_with_computer();
-    send_all(&mut world, [store(Pack, 1), note_lost(vec![0])]);
+    send_all(&mut world, [store_file(Pack, 1), note_lost(vec![0])]);
     // The backup that lost its pack continues, and its index names that pack.
     store_and_copy(&mut world, &[(Index, 2), (Snapshot, 3)]);
     assert_eq!(
@@ -223,7 +224,7 @@ fn after_a_loss_only_snapshots_that_follow_the_repair_are_protected() {
     // The timer runs before the operator reaches the computer, so this snapshot relies on the old index too.
     send_all(&mut world, [allow_pruning(PRUNING_MS_MAX)]);
     store_and_copy(&mut world, &[(Snapshot, 4), (Index, 5)]);
-    send_all(&mut world, [delete(Index, 2)]);
+    send_all(&mut world, [delete_file(Index, 2)]);
     assert_eq!(backup_status(&world).state, ComputerBackupState::NoBackup);
     store_and_copy(&mut world, &[(Snapshot, 6)]);
     assert_eq!(backup_status(&world).state, ComputerBackupState::Protected);
@@ -235,37 +236,37 @@ fn after_a_loss_only_snapshots_that_follow_the_repair_are_protected() {
 #[test]
 fn a_deleted_file_stays_for_30_days_from_its_deletion_however_old_it_is() {
     let mut world = world_with_computer();
-    send_all(&mut world, [store(Pack, 1)]);
+    send_all(&mut world, [store_file(Pack, 1)]);
     world.now += 400 * DAY;
-    send_all(&mut world, [allow_pruning(PRUNING_MS_MAX), delete(Pack, 1)]);
+    send_all(&mut world, [allow_pruning(PRUNING_MS_MAX), delete_file(Pack, 1)]);
     let mut later = world.clone();
     // Each command comes a second after the one before.
     world.now += 30 * DAY - 2_001;
-    assert_eq!(world.send(expire()), unchanged(0));
+    assert_eq!(world.send(expire_files()), unchanged(0));
     assert_eq!(world.send(restore_deleted(START)), confirmed(1));
 
     later.now += 30 * DAY - 1_000;
     assert_eq!(later.clone().send(restore_deleted(START)), confirmed(0), "it only ends the hour");
-    send_all(&mut later, [expire()]);
-    assert_eq!(row(&later).used_bytes, 0);
+    send_all(&mut later, [expire_files()]);
+    assert_eq!(computer_row(&later).used_bytes, 0);
 }
 
 #[test]
 fn restored_cluster_keeps_deleted_files_for_another_30_days() {
     let mut world = world_with_computer();
-    send_all(&mut world, [store(Pack, 1), allow_pruning(PRUNING_MS_MAX), delete(Pack, 1), remove()]);
+    send_all(&mut world, [store_file(Pack, 1), allow_pruning(PRUNING_MS_MAX), delete_file(Pack, 1), remove_computer()]);
     world.now += 90 * DAY;
     let (kept, reason) = (vec![NodeId(1)], ops::backup::restore_reason_tag([1; 16]));
     let recovery =
         recovery::Recovery { incarnation: 2, kept, last_term: 1, last_index: 9, dropped_voters: vec![], reason };
     send_all(&mut world, [Command::NoteRecovery(recovery)]);
     world.now += 29 * DAY;
-    assert!(!is_expiry_due(&world.rows, &row(&world), time(world.now)).unwrap());
-    assert_eq!(world.send(expire()), unchanged(0));
+    assert!(!is_expiry_due(&world.rows, &computer_row(&world), time(world.now)).unwrap());
+    assert_eq!(world.send(expire_files()), unchanged(0));
     assert_eq!(world.clone().send(restore_deleted(START)), confirmed(1));
 
     world.now += DAY;
-    send_all(&mut world, [expire()]);
+    send_all(&mut world, [expire_files()]);
     assert_eq!(repositories::computer(&world.rows, NAME).unwrap(), None);
 }
 
@@ -279,12 +280,13 @@ fn a_restore_to_an_earlier_time_revives_no_password_and_no_permission() {
         restored.rows.write(&carry_over_accounts(&then.rows, &newest.rows).unwrap());
         restored
     };
-    let ComputerRow { account: carried, handover, pruning_until, .. } = row(&restored_after(renew(2, 1)));
+    let ComputerRow { account: carried, handover, pruning_until, .. } =
+        computer_row(&restored_after(renew_account(2, 1)));
     assert_eq!((carried, handover, pruning_until), (account(2, 1), None, None));
 
-    let mut removed = restored_after(remove());
-    assert_refused(&mut removed, computer_actor(), store(Pack, 1), Rejection::AccountExpired);
-    send_all(&mut removed, [renew(2, 1), store(Pack, 1)]);
+    let mut removed = restored_after(remove_computer());
+    assert_refused(&mut removed, computer_actor(), store_file(Pack, 1), Rejection::AccountExpired);
+    send_all(&mut removed, [renew_account(2, 1), store_file(Pack, 1)]);
 }
 
 #[test]
@@ -293,31 +295,31 @@ fn account_survives_a_new_recovery_key_but_not_a_rotation_after_an_exposure() {
     let mut world = crate::security::erasure::clinic_at(6);
     send_all(&mut world, [add_computer(NAME, id(18, 1))]);
     for (epoch, cause, works) in [(2, NotExposed, true), (3, Exposed, false), (4, NotExposed, false)] {
-        send_all(&mut world, crate::security::rotation::steps(epoch, cause));
+        send_all(&mut world, crate::security::rotation::rotation_steps(epoch, cause));
         crate::security::rotation::rewrap_all(&mut world);
-        assert_eq!(check_backup_account_usable(&world.rows, &row(&world)).unwrap().is_ok(), works, "{epoch}");
+        assert_eq!(check_backup_account_usable(&world.rows, &computer_row(&world)).unwrap().is_ok(), works, "{epoch}");
     }
 }
 
 #[test]
 fn computer_cannot_replace_its_restic_config_or_add_a_key() {
     let mut world = world_with_computer();
-    send_all(&mut world, [store(Key, 1), store(Config, 0), store(Lock, 2), delete(Lock, 2)]);
-    for command in [store(Config, 0), store(Key, 3), delete(Key, 1), delete(Config, 0)] {
+    send_all(&mut world, [store_file(Key, 1), store_file(Config, 0), store_file(Lock, 2), delete_file(Lock, 2)]);
+    for command in [store_file(Config, 0), store_file(Key, 3), delete_file(Key, 1), delete_file(Config, 0)] {
         assert_refused(&mut world, computer_actor(), command, Rejection::AppendOnly);
     }
-    assert_eq!(world.send(store(Key, 1)), unchanged(0), "restic may repeat a request");
+    assert_eq!(world.send(store_file(Key, 1)), unchanged(0), "restic may repeat a request");
 
-    send_all(&mut world, [allow_pruning(PRUNING_MS_MAX), store(Key, 3), delete(Key, 3)]);
-    assert_refused(&mut world, computer_actor(), delete(Config, 0), Rejection::AppendOnly);
+    send_all(&mut world, [allow_pruning(PRUNING_MS_MAX), store_file(Key, 3), delete_file(Key, 3)]);
+    assert_refused(&mut world, computer_actor(), delete_file(Config, 0), Rejection::AppendOnly);
     send_all(&mut world, [allow_pruning(0)]);
-    assert_refused(&mut world, computer_actor(), store(Key, 3), Rejection::AppendOnly);
+    assert_refused(&mut world, computer_actor(), store_file(Key, 3), Rejection::AppendOnly);
 }
 
 #[test]
 fn only_a_computer_writes_its_repository_and_it_has_no_other_right() {
     let mut world = world_with_computer();
-    send_all(&mut world, [add_computer("outro", id(18, 2)), store(Pack, 1), allow_pruning(PRUNING_MS_MAX)]);
+    send_all(&mut world, [add_computer("outro", id(18, 2)), store_file(Pack, 1), allow_pruning(PRUNING_MS_MAX)]);
     let other = repositories::computer(&world.rows, "outro").unwrap().unwrap().actor();
     let strangers = [
         other,
@@ -327,7 +329,7 @@ fn only_a_computer_writes_its_repository_and_it_has_no_other_right() {
         manager(),
     ];
     for actor in strangers {
-        for command in [store(Pack, 2), delete(Pack, 1), report_failure()] {
+        for command in [store_file(Pack, 2), delete_file(Pack, 1), report_failure()] {
             assert_refused(&mut world, actor, command, Rejection::Denied);
         }
     }
@@ -386,7 +388,7 @@ fn handover_confirmation_expires_after_a_day_and_covers_one_request() {
     late.now += 1;
     assert_refused(&mut late, asker, collect_secrets(), Rejection::HandoverUnconfirmed);
 
-    for ending in [vec![decline_handover(1)], vec![remove(), restore_deleted(START)]] {
+    for ending in [vec![decline_handover(1)], vec![remove_computer(), restore_deleted(START)]] {
         let mut ended = world.clone();
         send_all(&mut ended, ending);
         assert_refused(&mut ended, asker, collect_secrets(), Rejection::HandoverUnconfirmed);
@@ -409,7 +411,7 @@ fn each_computer_backup_limit_is_enforced() {
         change(&mut file);
         Command::StoreBackupFile(Box::new(file))
     };
-    let many = |kind, count: u16| (1..=count).map(|serial| store(kind, serial)).collect::<Vec<_>>();
+    let many = |kind, count: u16| (1..=count).map(|serial| store_file(kind, serial)).collect::<Vec<_>>();
     let others =
         (1..COMPUTERS_MAX as u16).map(|serial| add_computer(&format!("pc-{serial}"), bytes_of(serial))).collect();
     let mut backup_as_image = open_upload(1, 1, 1);
@@ -420,21 +422,21 @@ fn each_computer_backup_limit_is_enforced() {
         (vec![], add_computer("Caixa 2", id(18, 2)), invalid(Field::Slug)),
         (vec![], add_computer("outro", id(18, 1)), Exists { what: ObjectKind::Computer }),
         (others, add_computer("outro", id(18, 2)), TooManyComputers),
-        (vec![remove()], add_computer(NAME, id(18, 2)), ComputerRemoved),
+        (vec![remove_computer()], add_computer(NAME, id(18, 2)), ComputerRemoved),
         (vec![], set_quota(QUOTA_BYTES_MIN - 1), invalid(Field::Quota)),
         (vec![], allow_pruning(PRUNING_MS_MAX + 1), invalid(Field::Period)),
-        (vec![], renew(3, 1), StaleVersion { current: 1 }),
-        (vec![renew(2, 7), request_handover()], collect_trial_secrets(), AccountExpired),
+        (vec![], renew_account(3, 1), StaleVersion { current: 1 }),
+        (vec![renew_account(2, 7), request_handover()], collect_trial_secrets(), AccountExpired),
         (vec![], with(Pack, |file| file.computer = "outro".into()), Unknown { what: ObjectKind::Computer }),
         (vec![], with(Pack, |file| file.bytes = FILE_BYTES_MAX + 1), invalid(Field::Size)),
         (vec![], with(Lock, |file| file.bytes = SMALL_FILE_BYTES_MAX + 1), invalid(Field::Size)),
         (vec![], with(Pack, |file| file.bytes = 99), invalid(Field::Chunks)),
         (vec![], with(Lock, |file| file.file.kind = Pack), invalid(Field::Content)),
         (vec![], with(Pack, |file| file.content = NewFileContent::Known), WrongStage),
-        (vec![register_store(1, 11)], store(Pack, 1), StoreRefused),
-        (many(Key, 16), store(Key, 17), TooManyKeysOrLocks),
-        (many(Lock, 256), store(Lock, 257), TooManyKeysOrLocks),
-        ([vec![set_quota(QUOTA_BYTES_MIN)], many(Pack, 16), many(Lock, 1)].concat(), store(Pack, 17), QuotaFull),
+        (vec![register_store(1, 11)], store_file(Pack, 1), StoreRefused),
+        (many(Key, 16), store_file(Key, 17), TooManyKeysOrLocks),
+        (many(Lock, 256), store_file(Lock, 257), TooManyKeysOrLocks),
+        ([vec![set_quota(QUOTA_BYTES_MIN)], many(Pack, 16), many(Lock, 1)].concat(), store_file(Pack, 17), QuotaFull),
         (vec![], backup_as_image, invalid(Field::Kind)),
         (vec![], note_server("centro:7443$(id)", ""), invalid(Field::Node)),
         (vec![], note_server("centro:7443", "'"), invalid(Field::Content)),
@@ -457,8 +459,8 @@ pub(crate) fn samples() -> Vec<Command> {
             quota_bytes: Some(1 << 30),
             interval_ms: Some(0),
         }),
-        renew(2, 1),
-        remove(),
+        renew_account(2, 1),
+        remove_computer(),
         restore_deleted(START),
         note_server("centro.example:7443", "-----BEGIN CERTIFICATE-----\n"),
         request_handover(),
@@ -466,22 +468,22 @@ pub(crate) fn samples() -> Vec<Command> {
         collect_secrets(),
         request_handover(),
         confirm_handover(2),
-        store(Key, 1),
-        store(Config, 0),
-        store(Pack, 2),
-        store(Index, 3),
-        store(Snapshot, 4),
-        store(Pack, 5),
-        store(Lock, 6),
+        store_file(Key, 1),
+        store_file(Config, 0),
+        store_file(Pack, 2),
+        store_file(Index, 3),
+        store_file(Snapshot, 4),
+        store_file(Pack, 5),
+        store_file(Lock, 6),
         second_site_receipt(2),
         note_copied(),
         note_lost(vec![5]),
         allow_pruning(PRUNING_MS_MAX),
-        delete(Pack, 2),
+        delete_file(Pack, 2),
         Command::StoreBackupFile(Box::new(again)),
-        delete(Snapshot, 4),
+        delete_file(Snapshot, 4),
         report_failure(),
-        expire(),
+        expire_files(),
     ]
 }
 
@@ -511,7 +513,7 @@ fn computer_commands_decode_strictly_and_match_the_golden_file() {
             assert_eq!(World::at_level_4().send(command.clone()), rejected(too_low), "{command:?}");
         }
         // Skip the expiry, because nothing is due yet.
-        if command != expire() {
+        if command != expire_files() {
             send_all(&mut world, [command]);
         }
     }

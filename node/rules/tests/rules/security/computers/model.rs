@@ -53,7 +53,7 @@ enum ModelStep {
     Remove,
 }
 
-fn step() -> impl Strategy<Value = ModelStep> {
+fn any_step() -> impl Strategy<Value = ModelStep> {
     use prop::sample::select;
     // Most files arrive at node 1, and its disk is lost most often.
     let (node, usual, file) = (|| 1..=4_u8, || select(&[1, 1, 1, 2, 3][..]), any::<usize>);
@@ -83,7 +83,7 @@ fn step() -> impl Strategy<Value = ModelStep> {
 
 /// Generates single steps, and sequences that usually occur together. Without the sequences, few runs get from a loss to a
 /// protected snapshot.
-fn steps() -> impl Strategy<Value = Vec<ModelStep>> {
+fn any_steps() -> impl Strategy<Value = Vec<ModelStep>> {
     let begin = ModelStep::BeginBackup { node: 1, bytes: 100 };
     let usual = prop::sample::select(vec![
         vec![begin, ModelStep::FinishBackup],
@@ -96,7 +96,7 @@ fn steps() -> impl Strategy<Value = Vec<ModelStep>> {
             ModelStep::AllowPruning(PRUNING_MS_MAX),
         ],
     ]);
-    prop::collection::vec(prop_oneof![4 => step().prop_map(|step| vec![step]), 1 => usual], 0..70)
+    prop::collection::vec(prop_oneof![4 => any_step().prop_map(|step| vec![step]), 1 => usual], 0..70)
         .prop_map(|all| all.concat())
 }
 
@@ -221,8 +221,10 @@ impl Model {
     fn delete(&mut self, serial: u16) {
         let (kind, at) = (self.files[&serial].kind, self.next_time());
         let is_allowed = kind == Lock || kind != Config && at < self.pruning_until;
-        if !self.send(delete(kind, serial), self.account_rejection().or((!is_allowed).then_some(Rejection::AppendOnly)))
-        {
+        if !self.send(
+            delete_file(kind, serial),
+            self.account_rejection().or((!is_allowed).then_some(Rejection::AppendOnly)),
+        ) {
             return;
         }
         self.running.take_if(|_| kind == Index);
@@ -248,7 +250,7 @@ impl Model {
 
     /// Expires files as the leader does. The last command finds nothing, or deletes the computer.
     fn expire(&mut self) {
-        while self.world.send(expire()) == confirmed(0) && self.exists() {}
+        while self.world.send(expire_files()) == confirmed(0) && self.exists() {}
         let (now, is_gone) = (self.world.now, self.is_past_restore_window(self.world.now));
         self.files.retain(|_, file| !is_gone && file.deleted_at.is_none_or(|deleted_at| now < deleted_at + 30 * DAY));
         assert_eq!(self.exists(), !is_gone);
@@ -346,12 +348,13 @@ impl Model {
                 rewrap_all(&mut self.world);
             }
             ModelStep::Renew => {
-                if self.send(renew(self.renewals + 2, 1 + u32::from(self.rotations)), self.removal_rejection()) {
+                if self.send(renew_account(self.renewals + 2, 1 + u32::from(self.rotations)), self.removal_rejection())
+                {
                     (self.renewals, self.is_expired) = (self.renewals + 1, false);
                 }
             }
             ModelStep::Remove => {
-                self.send(remove(), None);
+                self.send(remove_computer(), None);
                 self.removed_at.get_or_insert(self.world.now);
             }
         }
@@ -387,12 +390,12 @@ impl Model {
     }
 
     fn assert_listings_and_sums(&self) {
-        let (view, row) = (&self.world.rows, row(&self.world));
+        let (view, row) = (&self.world.rows, computer_row(&self.world));
         for kind in FileKind::ALL {
-            let listed = repositories::files(view, row.id, kind, None, PAGE_ROWS_MAX).unwrap().into_iter();
+            let listed = repositories::backup_files(view, row.id, kind, None, PAGE_ROWS_MAX).unwrap().into_iter();
             let listed = listed.map(|(name, row)| (name, row.number, row.bytes, row.deleted_at));
             let files = self.files.iter().filter(|(_, file)| file.kind == kind).map(|(&serial, file)| {
-                (name(kind, serial), u64::from(serial), u64::from(file.bytes), file.deleted_at.map(time))
+                (file_name(kind, serial), u64::from(serial), u64::from(file.bytes), file.deleted_at.map(time))
             });
             assert_eq!(Vec::from_iter(listed), Vec::from_iter(files));
         }
@@ -418,7 +421,7 @@ impl Model {
                     *sum = ChunkTotals { parts: sum.parts + 1, chunks: sum.chunks + 1, bytes };
                 }
             }
-            let store = rows::store(&self.world.rows, NodeId(node.into())).unwrap().unwrap();
+            let store = rows::chunk_store(&self.world.rows, NodeId(node.into())).unwrap().unwrap();
             assert_eq!((store.expected, store.received), (expected, received), "node {node}");
         }
     }
@@ -481,7 +484,7 @@ proptest! {
     })]
 
     #[test]
-    fn a_protected_snapshot_is_on_two_sites_and_relies_on_no_lost_pack(steps in steps()) {
+    fn a_protected_snapshot_is_on_two_sites_and_relies_on_no_lost_pack(steps in any_steps()) {
         let mut model = Model::new();
         model.run(steps);
         model.recover();

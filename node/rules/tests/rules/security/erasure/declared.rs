@@ -53,7 +53,7 @@ fn erasure_treats_each_row_kind_as_declared() {
 
 /// Erases through a verified erasure list, because no retention period, hold or pending item blocks that.
 fn observe_erasure(mut world: World, observed: &mut BTreeMap<String, ErasureEffects>) {
-    let patients: Vec<PatientId> = ids(&world, prefix::PATIENT).map(PatientId::from_bytes).collect();
+    let patients: Vec<PatientId> = ids_under_prefix(&world, prefix::PATIENT).map(PatientId::from_bytes).collect();
     let keys = patients.iter().map(|id| (*id, rows::data_key(&world.rows, KeyOwner::Patient(*id)).unwrap().unwrap()));
     let line =
         |(id, key): (_, WrappedKey)| ErasureListEntry { key: key.key_id, at: time(world.now + 1), patient: Some(id) };
@@ -74,13 +74,13 @@ fn observe_erasure(mut world: World, observed: &mut BTreeMap<String, ErasureEffe
     let before = world.rows.rows().clone();
     send_all(&mut world, [Command::LoadErasureList(LoadErasureList { entries: lines, is_verified: true })]);
     let number = rows::privacy_head(&world.rows).unwrap().last_number;
-    sweep(&mut world, number);
+    sweep_until_done(&mut world, number);
     let swept = world.rows.rows().clone();
     clean_up_after_sweep(&mut world);
     let last = world.rows.rows();
 
     for (key, value) in before.iter().chain(swept.iter().filter(|(key, value)| before.get(*key) != Some(value))) {
-        let effects = observed.entry(RowKind::of(key).unwrap().to_string()).or_default();
+        let effects = observed.entry(RowKind::for_key(key).unwrap().to_string()).or_default();
         if !theirs.iter().any(|id| row_mentions_id(key, value, id)) {
             effects.other_changed |= before.get(key) != swept.get(key);
             continue;
@@ -96,16 +96,16 @@ fn observe_erasure(mut world: World, observed: &mut BTreeMap<String, ErasureEffe
 }
 
 /// The ids of the rows `first | id`.
-fn ids(world: &World, first: u8) -> impl Iterator<Item = [u8; 16]> {
+fn ids_under_prefix(world: &World, first: u8) -> impl Iterator<Item = [u8; 16]> {
     world.rows.rows().keys().filter(move |key| key[0] == first).map(|key| key[1..].try_into().unwrap())
 }
 
 fn objects_of_patients(world: &World) -> Vec<[u8; 16]> {
     let mut objects = Vec::new();
     for first in [prefix::APPOINTMENT, prefix::RECORD, prefix::CONSENT] {
-        objects.extend(ids(world, first));
+        objects.extend(ids_under_prefix(world, first));
     }
-    for id in ids(world, prefix::UPLOAD) {
+    for id in ids_under_prefix(world, prefix::UPLOAD) {
         let row = rows::upload(&world.rows, UploadId::from_bytes(id)).unwrap().unwrap();
         if row.patient.is_some() {
             objects.extend([id, *row.image.as_bytes()]);
@@ -152,7 +152,7 @@ pub(super) fn clean_up_after_sweep(world: &mut World) {
         );
     }
     world.now += DAY;
-    for _ in 0..ids(world, prefix::OUTCOME).count().div_ceil(64) {
+    for _ in 0..ids_under_prefix(world, prefix::OUTCOME).count().div_ceil(64) {
         // Every 32nd entry deletes 64 old stored outcomes, whatever its command.
         world.index += 31 - world.index % 32;
         world.send(Command::Sweep(Sweep(0)));

@@ -6,13 +6,13 @@ use std::collections::BTreeMap;
 const VERIFIED: bool = true;
 const UNVERIFIED: bool = false;
 
-fn list(patients: &[u8]) -> BTreeMap<KeyId, ClusterTime> {
+fn erasure_list(patients: &[u8]) -> BTreeMap<KeyId, ClusterTime> {
     patients.iter().map(|n| (key(*n), time(START))).collect()
 }
 
 fn load_erasure_list(world: &World, patients: &[u8], is_verified: bool) -> Command {
     Command::LoadErasureList(LoadErasureList {
-        entries: resolve_list_entries(&world.rows, &list(patients)).unwrap(),
+        entries: resolve_list_entries(&world.rows, &erasure_list(patients)).unwrap(),
         is_verified,
     })
 }
@@ -40,8 +40,8 @@ fn erasure_tokens_outlast_the_sweep_and_a_restore_to_an_earlier_time() {
     finish_wait(&mut world);
     let listed = NoteErasureTokens { patient: patient(1), tokens: vec![tag(2)], is_listed: true };
     assert_eq!(world.send_as(officer(), Command::NoteErasureTokens(listed)), confirmed(0));
-    send_all(&mut world, [note_tokens(1), erase(number)]);
-    sweep(&mut world, number);
+    send_all(&mut world, [note_tokens(1), erase_patients(number)]);
+    sweep_until_done(&mut world, number);
     for mut then in [clinic_at(6), clinic_at(7)] {
         then.rows.write(&carry_over_privacy_rows(&then.rows, &world.rows, time(START)).unwrap());
         assert_eq!(patients_with_erasure_token(&then.rows, tag(1)).unwrap(), [patient(1)]);
@@ -52,14 +52,14 @@ fn erasure_tokens_outlast_the_sweep_and_a_restore_to_an_earlier_time() {
 fn a_restore_to_any_step_of_an_erasure_revives_nobody() {
     let mut world = clinic();
     let mut moments = vec![(world.clone(), 0)];
-    send_all(&mut world, [register_patient(5, 1, vec![tag(5)]), grant(5, 5, 1)]);
+    send_all(&mut world, [register_patient(5, 1, vec![tag(5)]), grant_consent(5, 5, 1)]);
     moments.push((world.clone(), 1));
     let number = begin_erasure(&mut world, &[5], ErasureReason::Request);
     moments.push((world.clone(), 1));
     finish_wait(&mut world);
-    send_all(&mut world, [erase(number)]);
+    send_all(&mut world, [erase_patients(number)]);
     moments.push((world.clone(), 0));
-    sweep(&mut world, number);
+    sweep_until_done(&mut world, number);
     moments.push((world.clone(), 0));
     for (nth, (then, count)) in moments.iter().enumerate() {
         let (mut after, erased) = restore_world(then, &world);
@@ -77,7 +77,10 @@ fn restore_cancels_waiting_erasures_and_keeps_later_holds_and_retention_periods(
     let mut world = clinic();
     let number = begin_erasure(&mut world, &[4], ErasureReason::Request);
     let then = world.clone();
-    send_all(&mut world, [hold(3), register_patient(5, 1, vec![]), hold(5), Command::SetRetention(SetRetention(30))]);
+    send_all(
+        &mut world,
+        [set_hold(3), register_patient(5, 1, vec![]), set_hold(5), Command::SetRetention(SetRetention(30))],
+    );
     let (after, _) = restore_world(&then, &world);
     assert_eq!(cancellation_cause(&after, number), Some(CancellationCause::Restore));
     assert_eq!([3, 5].map(|n| rows::legal_hold(&after.rows, patient(n)).unwrap().is_some()), [true, false]);
@@ -108,7 +111,7 @@ fn restore_records_the_servers_and_copies_that_it_leaves_behind() {
 fn restore_separates_an_erased_registration_from_its_merged_ones() {
     let mut world = World::at_level_4();
     send_all(&mut world, [register_patient(5, 1, vec![]), merge_patients(5, 4), add_record(1, 5, 1)]);
-    let (changes, ..) = erase_listed_patients(&world.rows, &list(&[4])).unwrap();
+    let (changes, ..) = erase_listed_patients(&world.rows, &erasure_list(&[4])).unwrap();
     world.rows.write(&changes);
     assert_eq!(rows::merged_registrations(&world.rows, patient(5)).unwrap(), [patient(5)]);
     assert!(has_key(&world.rows, 5) && rows::record(&world.rows, record(1)).unwrap().is_some());
@@ -133,7 +136,7 @@ fn verified_list_cancels_an_unverified_erasure_of_the_same_patients() {
     let mut world = clinic();
     assert_eq!(world.send(load_erasure_list(&world, &[3, 4], UNVERIFIED)), confirmed(1));
     assert_eq!(world.send(load_erasure_list(&world, &[4], VERIFIED)), confirmed(2));
-    assert_eq!((stage(&world, 1), is_hidden(&world, 3)), (ErasureProgress::Requested, true));
+    assert_eq!((erasure_stage(&world, 1), is_hidden(&world, 3)), (ErasureProgress::Requested, true));
     assert_eq!(world.send(load_erasure_list(&world, &[3], VERIFIED)), confirmed(3));
     assert_eq!(cancellation_cause(&world, 1), Some(CancellationCause::PatientChanged));
 }
@@ -141,35 +144,38 @@ fn verified_list_cancels_an_unverified_erasure_of_the_same_patients() {
 #[test]
 fn unverified_erasure_list_hides_its_patients_until_two_people_decide() {
     let mut doubted = clinic();
-    let (changes, hidden) = hide_listed_patients(&doubted.rows, &list(&[4, 99]), time(START)).unwrap();
+    let (changes, hidden) = hide_listed_patients(&doubted.rows, &erasure_list(&[4, 99]), time(START)).unwrap();
     doubted.rows.write(&changes);
     assert_eq!((hidden, is_hidden(&doubted, 4), has_key(&doubted.rows, 4)), (1, true, true));
     assert_eq!(doubted.send(load_erasure_list(&doubted, &[4], UNVERIFIED)), confirmed(0), "it is hidden already");
     assert_eq!(rows::erasure_list(&doubted.rows).unwrap(), []);
 
     let mut world = doubted.clone();
-    assert_eq!(world.send(confirm(1)), rejected(Rejection::NeedsSecondPerson), "the officer comes first");
-    world.send_as(officer(), confirm(1));
-    send_all(&mut world, [confirm(1), add_record(1, 4, 1)]);
+    assert_eq!(world.send(confirm_erasure(1)), rejected(Rejection::NeedsSecondPerson), "the officer comes first");
+    world.send_as(officer(), confirm_erasure(1));
+    send_all(&mut world, [confirm_erasure(1), add_record(1, 4, 1)]);
     assert_eq!(
-        (stage(&world, 1), is_hidden(&world, 4)),
+        (erasure_stage(&world, 1), is_hidden(&world, 4)),
         (ErasureProgress::Requested, true),
         "a change brings nobody back"
     );
-    world.send_as(officer(), confirm(1));
-    send_all(&mut world, [confirm(1)]);
+    world.send_as(officer(), confirm_erasure(1));
+    send_all(&mut world, [confirm_erasure(1)]);
     finish_wait(&mut world);
-    send_all(&mut world, [erase(1)]);
+    send_all(&mut world, [erase_patients(1)]);
     assert!(!has_key(&world.rows, 4) && !is_hidden(&world, 4));
 
     let mut world = doubted;
-    assert_eq!(world.send_as(actor_with_role(Role::Operator, None), cancel(1)), rejected(Rejection::NeedsOwnSession));
-    world.send_as(officer(), cancel(1));
-    assert_eq!(world.send_as(officer(), cancel(1)), rejected(Rejection::NeedsSecondPerson));
-    world.send_as(officer(), confirm(1));
-    send_all(&mut world, [cancel(1)]);
+    assert_eq!(
+        world.send_as(actor_with_role(Role::Operator, None), cancel_erasure(1)),
+        rejected(Rejection::NeedsOwnSession)
+    );
+    world.send_as(officer(), cancel_erasure(1));
+    assert_eq!(world.send_as(officer(), cancel_erasure(1)), rejected(Rejection::NeedsSecondPerson));
+    world.send_as(officer(), confirm_erasure(1));
+    send_all(&mut world, [cancel_erasure(1)]);
     assert!(is_hidden(&world, 4), "the officer had changed their mind");
-    world.send_as(officer(), cancel(1));
+    world.send_as(officer(), cancel_erasure(1));
     assert!(!is_hidden(&world, 4) && has_key(&world.rows, 4));
 }
 
@@ -178,7 +184,7 @@ fn refused_erasure_leaves_a_patient_of_an_unverified_erasure_list_hidden() {
     let mut world = clinic();
     send_all(&mut world, [request_erasure(&[4], ErasureReason::Request)]);
     assert_eq!(world.send(load_erasure_list(&world, &[4], UNVERIFIED)), confirmed(2));
-    assert_eq!(world.send(confirm(1)), rejected(Rejection::WrongStage));
+    assert_eq!(world.send(confirm_erasure(1)), rejected(Rejection::WrongStage));
     assert!(is_hidden(&world, 4));
 }
 
@@ -197,7 +203,7 @@ fn signed_erasure_list_spares_data_written_after_the_restore() {
     };
     send_all(&mut world, [Command::NoteRecovery(recovery)]);
     world.now += 1_000;
-    send_all(&mut world, [hold(4), grant(5, 5, 1)]);
+    send_all(&mut world, [set_hold(4), grant_consent(5, 5, 1)]);
     for changed in [4, 5] {
         let command = load_erasure_list(&world, &[3, changed], VERIFIED);
         assert_eq!(world.send(command), rejected(Rejection::WrongStage), "{changed}");

@@ -106,11 +106,11 @@ pub(crate) fn request_erasure(patients: &[u8], basis: ErasureReason) -> Command 
     Command::RequestErasure(RequestErasure { patients: patients.iter().copied().map(patient).collect(), basis })
 }
 
-pub(crate) fn confirm(number: u32) -> Command {
+pub(crate) fn confirm_erasure(number: u32) -> Command {
     Command::ConfirmErasure(ConfirmErasure(number))
 }
 
-pub(crate) fn cancel(number: u32) -> Command {
+pub(crate) fn cancel_erasure(number: u32) -> Command {
     Command::CancelErasure(CancelErasure(number))
 }
 
@@ -118,11 +118,11 @@ pub(crate) fn note_tokens(n: u8) -> Command {
     Command::NoteErasureTokens(NoteErasureTokens { patient: patient(n), tokens: vec![tag(n)], is_listed: false })
 }
 
-fn erase(number: u32) -> Command {
+fn erase_patients(number: u32) -> Command {
     Command::Erase(Erase(number))
 }
 
-pub(crate) fn hold(n: u8) -> Command {
+pub(crate) fn set_hold(n: u8) -> Command {
     Command::SetHold(SetHold(patient(n), sealed("processo")))
 }
 
@@ -130,7 +130,7 @@ pub(crate) fn hold(n: u8) -> Command {
 fn begin_erasure(world: &mut World, patients: &[u8], basis: ErasureReason) -> u32 {
     send_all(world, [request_erasure(patients, basis)]);
     let number = rows::privacy_head(&world.rows).unwrap().last_number;
-    send_all(world, [confirm(number)]);
+    send_all(world, [confirm_erasure(number)]);
     number
 }
 
@@ -138,14 +138,14 @@ fn begin_erasure(world: &mut World, patients: &[u8], basis: ErasureReason) -> u3
 pub(crate) fn erase_up_to_key_destruction(world: &mut World, patients: &[u8]) -> u32 {
     let number = begin_erasure(world, patients, ErasureReason::Request);
     finish_wait(world);
-    send_all(world, [erase(number)]);
+    send_all(world, [erase_patients(number)]);
     number
 }
 
 /// Sweeps the erasure to its end, and returns the number of log entries that this took.
-pub(crate) fn sweep(world: &mut World, number: u32) -> usize {
+pub(crate) fn sweep_until_done(world: &mut World, number: u32) -> usize {
     let mut entries = 0;
-    while matches!(stage(world, number), ErasureProgress::Erased { purge: None, .. }) {
+    while matches!(erasure_stage(world, number), ErasureProgress::Erased { purge: None, .. }) {
         send_all(world, [Command::Sweep(Sweep(number))]);
         entries += 1;
         assert!(entries < 100, "the sweep does not end");
@@ -153,12 +153,12 @@ pub(crate) fn sweep(world: &mut World, number: u32) -> usize {
     entries
 }
 
-fn stage(world: &World, number: u32) -> ErasureProgress {
+fn erasure_stage(world: &World, number: u32) -> ErasureProgress {
     rows::erasure(&world.rows, number).unwrap().unwrap().stage
 }
 
 fn cancellation_cause(world: &World, number: u32) -> Option<CancellationCause> {
-    if let ErasureProgress::Cancelled(_, cause) = stage(world, number) { Some(cause) } else { None }
+    if let ErasureProgress::Cancelled(_, cause) = erasure_stage(world, number) { Some(cause) } else { None }
 }
 
 fn has_key(view: &MemView, n: u8) -> bool {
@@ -169,7 +169,7 @@ fn retained_until(world: &World, n: u8) -> i64 {
     retention_period(&world.rows, patient(n)).unwrap().unwrap().until.millis()
 }
 
-fn booking(n: u8, patient_number: u8, hour: i64) -> Command {
+fn book_at(n: u8, patient_number: u8, hour: i64) -> Command {
     book(n, patient_number, slot(1, 1, 1, hours(hour, hour + 1)), Overlap::Refuse)
 }
 
@@ -199,9 +199,9 @@ fn erasing_a_chart_is_refused_one_day_before_its_twenty_years_are_over() {
 #[test]
 fn retention_counts_from_the_last_entry_of_any_registration() {
     let mut world = clinic();
-    send_all(&mut world, [register_patient(5, 1, vec![]), booking(1, 4, 9)]);
+    send_all(&mut world, [register_patient(5, 1, vec![]), book_at(1, 4, 9)]);
     assert_eq!(retained_until(&world, 4), START + 9 * HOUR + (5 * 365 + 1) * DAY, "five years without a chart");
-    send_all(&mut world, [state(1, 1, AppointmentState::Arrived)]);
+    send_all(&mut world, [change_state(1, 1, AppointmentState::Arrived)]);
     assert_eq!(retained_until(&world, 4), START + 9 * HOUR + TWENTY_YEARS);
     send_all(&mut world, [add_record(20, 5, 1), merge_patients(5, 4)]);
     assert_eq!([4, 5].map(|n| retained_until(&world, n)), [START + 20 * HOUR + TWENTY_YEARS; 2]);
@@ -223,12 +223,12 @@ fn retention_counts_from_the_last_entry_of_any_registration() {
 #[test]
 fn patient_request_erases_early_only_without_a_future_booking_or_pending_item() {
     let mut world = clinic();
-    send_all(&mut world, [booking(1, 4, 9)]);
+    send_all(&mut world, [book_at(1, 4, 9)]);
     assert_eq!(
         world.send(request_erasure(&[4], ErasureReason::Request)),
         rejected(Rejection::StillBooked { first: appointment(1) })
     );
-    send_all(&mut world, [state(1, 1, AppointmentState::Cancelled)]);
+    send_all(&mut world, [change_state(1, 1, AppointmentState::Cancelled)]);
     assert!(matches!(
         world.send(request_erasure(&[4], ErasureReason::Expired)),
         Outcome::Rejected(Rejection::StillRetained { .. })
@@ -260,7 +260,7 @@ fn open_erasures_and_patients_per_erasure_are_limited_in_number() {
         (10..60).flat_map(|n| [register_patient(n, 1, vec![]), request_erasure(&[n], ErasureReason::Request)]),
     );
     assert_eq!(world.send(request_erasure(&[4], ErasureReason::Request)), rejected(Rejection::TooManyErasures));
-    send_all(&mut world, [cancel(1)]);
+    send_all(&mut world, [cancel_erasure(1)]);
     let too_many = rejected(Rejection::Invalid { field: Field::Patients });
     assert_eq!(world.send(request_erasure(&[4; PATIENTS_MAX + 1], ErasureReason::Request)), too_many);
     send_all(&mut world, [request_erasure(&[4; PATIENTS_MAX], ErasureReason::Request)]);
@@ -294,7 +294,7 @@ fn pending_item(n: u8) -> Command {
 #[test]
 fn a_hold_covers_the_whole_person_until_two_people_lift_it() {
     let (mut world, lift) = (clinic(), Command::LiftHold(LiftHold(patient(5))));
-    send_all(&mut world, [register_patient(5, 1, vec![]), hold(5), merge_patients(5, 4), lift.clone()]);
+    send_all(&mut world, [register_patient(5, 1, vec![]), set_hold(5), merge_patients(5, 4), lift.clone()]);
     assert_eq!(world.send(lift.clone()), rejected(Rejection::NeedsSecondPerson));
     assert_eq!(world.send_as(actor_with_role(Role::Manager, None), lift.clone()), rejected(Rejection::NeedsOwnSession));
     assert_eq!(
@@ -317,12 +317,12 @@ fn one_person_with_two_roles_or_a_certificate_erases_nobody() {
         (manager(), request.clone(), Some(Rejection::Denied)),
         (signed_in(1, Role::Dpo), request.clone(), Some(Rejection::Denied)),
         (signed_in(3, Role::Dpo), request, None),
-        (signed_in(3, Role::Manager), confirm(1), Some(Rejection::NeedsSecondPerson)),
-        (actor_with_role(Role::Manager, None), confirm(1), Some(Rejection::NeedsOwnSession)),
-        (asserted(manager()), confirm(1), Some(Rejection::NeedsOwnSession)),
-        (officer(), confirm(1), Some(Rejection::NeedsSecondPerson)),
-        (actor_with_role(Role::Operator, None), confirm(1), Some(Rejection::Denied)),
-        (manager(), erase(1), Some(Rejection::Denied)),
+        (signed_in(3, Role::Manager), confirm_erasure(1), Some(Rejection::NeedsSecondPerson)),
+        (actor_with_role(Role::Manager, None), confirm_erasure(1), Some(Rejection::NeedsOwnSession)),
+        (asserted(manager()), confirm_erasure(1), Some(Rejection::NeedsOwnSession)),
+        (officer(), confirm_erasure(1), Some(Rejection::NeedsSecondPerson)),
+        (actor_with_role(Role::Operator, None), confirm_erasure(1), Some(Rejection::Denied)),
+        (manager(), erase_patients(1), Some(Rejection::Denied)),
     ] {
         assert_eq!(
             world.send_as(actor, command.clone()),
@@ -331,7 +331,7 @@ fn one_person_with_two_roles_or_a_certificate_erases_nobody() {
         );
     }
     finish_wait(&mut world);
-    assert_eq!(world.send(erase(1)), rejected(Rejection::WrongStage));
+    assert_eq!(world.send(erase_patients(1)), rejected(Rejection::WrongStage));
     assert!(has_key(&world.rows, 4));
 }
 
@@ -344,7 +344,7 @@ fn erasure_wait_is_not_over_after_six_days_even_with_clocks_a_year_ahead() {
     for minutes in [0, 6 * DAY_MINUTES, DAY_MINUTES + STEP_MINUTES - 1] {
         advance_wait_clock(&mut world, minutes);
         report_outboxes_drained(&mut world, &UNITS);
-        assert_eq!(world.send(erase(number)), rejected(Rejection::StillWaiting));
+        assert_eq!(world.send(erase_patients(number)), rejected(Rejection::StillWaiting));
         assert!(has_unexpired_waiting_period(&world.rows).unwrap());
     }
     let late = Command::CountMinutes(CountMinutes { seen: 30 * DAY_MINUTES, minutes: DAY_MINUTES });
@@ -353,7 +353,7 @@ fn erasure_wait_is_not_over_after_six_days_even_with_clocks_a_year_ahead() {
     assert_eq!(changes.iter().filter(|change| change.kind == ops::notices::SensitiveKind::ErasureWaits).count(), 7);
     advance_wait_clock(&mut world, 1);
     report_outboxes_drained(&mut world, &UNITS);
-    send_all(&mut world, [erase(number)]);
+    send_all(&mut world, [erase_patients(number)]);
     assert!(!has_key(&world.rows, 4) && !has_unexpired_waiting_period(&world.rows).unwrap());
 }
 
@@ -374,8 +374,8 @@ fn erasure_waits_until_each_unit_has_recently_reported_an_empty_outbox() {
     world.now += DRAINED_REPORT_TTL_MS + 1;
     report_outboxes_drained(&mut world, &[1, 2]);
     assert_eq!(awaited(&world), [NodeId(4)]);
-    assert_eq!(world.send(erase(number)), rejected(Rejection::StillWaiting));
-    send_all(&mut world, [remove_node(4), erase(number)]);
+    assert_eq!(world.send(erase_patients(number)), rejected(Rejection::StillWaiting));
+    send_all(&mut world, [remove_node(4), erase_patients(number)]);
 }
 
 #[test]
@@ -400,14 +400,14 @@ fn erasure_is_cancelled_by_a_person_a_hold_or_a_change_of_the_patient_or_a_login
     send_all(&mut waiting, [register_patient(5, 1, vec![])]);
     let number = begin_erasure(&mut waiting, &[3, 4], ErasureReason::Request);
     for (actor, command, cause) in [
-        (Some(officer()), cancel(number), Some(Person)),
-        (Some(manager()), cancel(number), Some(Person)),
-        (Some(actor_with_role(Role::Operator, None)), cancel(number), Some(Person)),
-        (None, hold(3), Some(Hold)),
+        (Some(officer()), cancel_erasure(number), Some(Person)),
+        (Some(manager()), cancel_erasure(number), Some(Person)),
+        (Some(actor_with_role(Role::Operator, None)), cancel_erasure(number), Some(Person)),
+        (None, set_hold(3), Some(Hold)),
         (None, add_record(1, 3, 1), Some(PatientChanged)),
         (None, Command::Deliver(Deliver { origin, command: Box::new(add_record(1, 3, 1)) }), Some(PatientChanged)),
-        (None, booking(1, 3, 9), Some(PatientChanged)),
-        (None, grant(9, 3, 1), Some(PatientChanged)),
+        (None, book_at(1, 3, 9), Some(PatientChanged)),
+        (None, grant_consent(9, 3, 1), Some(PatientChanged)),
         (None, open_upload(1, 1, 3), Some(PatientChanged)),
         (None, amend, Some(PatientChanged)),
         (None, merge_patients(5, 3), Some(PatientChanged)),
@@ -428,7 +428,7 @@ fn erasure_is_cancelled_by_a_person_a_hold_or_a_change_of_the_patient_or_a_login
         assert!(matches!(outcome, Outcome::Confirmed { changed: true, .. }), "{command:?}: {outcome:?}");
         assert_eq!(cancellation_cause(&world, number), cause, "{command:?}");
         finish_wait(&mut world);
-        world.send(erase(number));
+        world.send(erase_patients(number));
         assert_eq!([3, 4].map(|n| has_key(&world.rows, n)), [cause.is_some(); 2], "{command:?}");
         assert_eq!(rows::undecided_erasure_of(&world.rows, patient(4)).unwrap(), None);
     }
@@ -462,7 +462,7 @@ fn erase_command_rechecks_all_conditions() {
             assert!(matches!(world.send_as(actor, command), Outcome::Confirmed { .. }));
         }
         finish_wait(&mut world);
-        assert_eq!(world.send(erase(number)), rejected(Rejection::WrongStage));
+        assert_eq!(world.send(erase_patients(number)), rejected(Rejection::WrongStage));
         assert_eq!((cancellation_cause(&world, number), has_key(&world.rows, 4)), (Some(cause), true));
     }
 }
@@ -472,18 +472,22 @@ fn erased_patient_accepts_no_write_and_frees_the_cpf() {
     let mut world = clinic();
     let number = erase_up_to_key_destruction(&mut world, &[3]);
     for is_swept in [false, true] {
-        let writes =
-            [register_patient(3, 2, vec![tag(3), tag(200)]), add_record(1, 3, 1), booking(1, 3, 9), grant(9, 3, 1)];
+        let writes = [
+            register_patient(3, 2, vec![tag(3), tag(200)]),
+            add_record(1, 3, 1),
+            book_at(1, 3, 9),
+            grant_consent(9, 3, 1),
+        ];
         for command in writes.into_iter().chain([
             open_upload(1, 1, 3),
             merge_patients(3, 4),
-            hold(3),
+            set_hold(3),
             request_erasure(&[3], ErasureReason::Request),
         ]) {
             assert_eq!(world.send(command.clone()), rejected(Rejection::PatientErased), "{command:?} {is_swept}");
         }
-        assert_eq!(world.send(cancel(number)), rejected(Rejection::WrongStage));
-        sweep(&mut world, number);
+        assert_eq!(world.send(cancel_erasure(number)), rejected(Rejection::WrongStage));
+        sweep_until_done(&mut world, number);
     }
     send_all(&mut world, [register_patient(9, 1, vec![tag(3)])]);
 }
@@ -493,13 +497,13 @@ fn unrequested_purge_or_declaring_a_node_or_copy_in_use_destroyed_is_refused() {
     let (mut world, purged) = (clinic(), Command::NotePurged(ops::purge::NotePurged(1)));
     let number = erase_up_to_key_destruction(&mut world, &[4]);
     assert_eq!(world.send(purged.clone()), rejected(Rejection::WrongStage));
-    sweep(&mut world, number);
+    sweep_until_done(&mut world, number);
     send_via(&mut world, 2, purged);
     assert_eq!([1, 2].map(|node| ops::purge::last_purge(&world.rows, NodeId(node)).unwrap().number), [0, 1]);
 
     send_all(&mut world, [note_copy(IN_USE)]);
     for (holder, leaves) in
-        [(KeyHolder::Node(NodeId(4)), remove_node(4)), (KeyHolder::Copy(copy()), note_copy(RETIRED))]
+        [(KeyHolder::Node(NodeId(4)), remove_node(4)), (KeyHolder::Copy(copy_id()), note_copy(RETIRED))]
     {
         let declare = Command::DeclareDestroyed(DeclareDestroyed(holder));
         assert_eq!(world.send(declare.clone()), rejected(Rejection::StillAMember));
@@ -508,14 +512,14 @@ fn unrequested_purge_or_declaring_a_node_or_copy_in_use_destroyed_is_refused() {
     }
 }
 
-fn copy() -> CopyId {
+fn copy_id() -> CopyId {
     CopyId::from_bytes(id(0x1c, 1))
 }
 
 fn note_copy(is_used: bool) -> Command {
     let content =
         is_used.then(|| CopyContent { location: "/d".into(), period: hours(0, 1), bytes: 7, missing_chunks: 0 });
-    Command::NoteCopy(NoteCopy { copy: copy(), content })
+    Command::NoteCopy(NoteCopy { copy: copy_id(), content })
 }
 
 /// Returns one sample of every command, in an order in which each succeeds after [`clinic`]. Only node 1 sends them.
@@ -533,17 +537,17 @@ pub(crate) fn samples() -> Vec<Command> {
             allow_fewer_voters: true,
         }),
         Command::SetRetention(SetRetention(25)),
-        hold(1),
+        set_hold(1),
         Command::LiftHold(LiftHold(patient(1))),
         request_erasure(&[3], ErasureReason::Request),
-        cancel(1),
+        cancel_erasure(1),
         request_erasure(&[4], ErasureReason::Request),
-        confirm(2),
+        confirm_erasure(2),
     ];
     commands.extend(days);
     commands.extend([
         Command::NoteDrained(NoteDrained(8 * DAY_MINUTES)),
-        erase(2),
+        erase_patients(2),
         Command::Sweep(Sweep(2)),
         Command::NotePurged(ops::purge::NotePurged(1)),
         Command::SignErasureList(SignErasureList(signature)),
@@ -551,7 +555,7 @@ pub(crate) fn samples() -> Vec<Command> {
         Command::LoadErasureList(LoadErasureList { entries: vec![line(2)], is_verified: false }),
         note_copy(IN_USE),
         note_copy(RETIRED),
-        Command::DeclareDestroyed(DeclareDestroyed(KeyHolder::Copy(copy()))),
+        Command::DeclareDestroyed(DeclareDestroyed(KeyHolder::Copy(copy_id()))),
         Command::DeclareDestroyed(DeclareDestroyed(KeyHolder::Node(NodeId(4)))),
     ]);
     commands

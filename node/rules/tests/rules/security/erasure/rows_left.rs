@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 /// Two registrations of the person who is erased.
 const LEAVING: [u8; 2] = [3, 5];
 
-fn import() -> ImportId {
+fn import_id() -> ImportId {
     ImportId::from_bytes(id(17, 1))
 }
 
@@ -50,7 +50,11 @@ fn commands_of([kind, patient_number, n, a, b]: [u8; 5]) -> (u8, Vec<Command>) {
             slot,
             overlap: encaixe(),
         })],
-        3 => vec![state(n, seen_version, [AppointmentState::Arrived, AppointmentState::Cancelled][usize::from(a % 2)])],
+        3 => vec![change_state(
+            n,
+            seen_version,
+            [AppointmentState::Arrived, AppointmentState::Cancelled][usize::from(a % 2)],
+        )],
         4 | 5 => vec![add_record(n, patient_number, 1)],
         6 => vec![Command::AmendRecord(AmendRecord {
             record: record(n),
@@ -59,7 +63,7 @@ fn commands_of([kind, patient_number, n, a, b]: [u8; 5]) -> (u8, Vec<Command>) {
             content,
             authored_at: (a % 2 == 0).then_some(slot.interval.start),
         })],
-        7 => vec![grant(n, patient_number, 1)],
+        7 => vec![grant_consent(n, patient_number, 1)],
         8 => vec![Command::RevokeConsent(RevokeConsent { consent: consent(n), seen_version, reason })],
         9 => vec![Command::AmendPatient(AmendPatient {
             patient: patient(patient_number),
@@ -76,15 +80,15 @@ fn commands_of([kind, patient_number, n, a, b]: [u8; 5]) -> (u8, Vec<Command>) {
             vec![Command::NoteObjection(NoteObjection { patient: patient(patient_number), unit: unit(1) })]
         }
         _ => vec![
-            book(n, patient_number, slot, encaixe()).wrap_if_import_write(Some(import())),
-            add_record(n, patient_number, 1).wrap_if_import_write(Some(import())),
+            book(n, patient_number, slot, encaixe()).wrap_if_import_write(Some(import_id())),
+            add_record(n, patient_number, 1).wrap_if_import_write(Some(import_id())),
         ],
     };
     (patient_number, commands)
 }
 
 /// The rows of objects and their counters, without those that count entries.
-fn objects(world: &World) -> BTreeMap<Vec<u8>, Vec<u8>> {
+fn compared_rows(world: &World) -> BTreeMap<Vec<u8>, Vec<u8>> {
     let is_compared = |first: u8| {
         let counts = [prefix::IMAGES_HEAD, prefix::TOMBSTONE, prefix::SENSITIVE_CHANGE, prefix::IMPORT];
         first < prefix::HOLD && !counts.contains(&first)
@@ -98,9 +102,9 @@ proptest! {
     #[test]
     fn an_erasure_deletes_all_rows_of_its_person_and_no_other(steps in prop::collection::vec(any::<[u8; 5]>(), 0..80)) {
         let mut world = clinic_at(7);
-        let (import, source) = (import(), "antigo".to_owned());
+        let (import, source) = (import_id(), "antigo".to_owned());
         let note = NoteImport { import, source, is_update: true, exported_at: None, every_ms: None, is_finished: false, problems: 0 };
-        send_all(&mut world, [Command::NoteImport(note), register_patient(5, 1, vec![]).wrap_if_import_write(Some(import)), grant(5, 5, 1), merge_patients(5, 3)]);
+        send_all(&mut world, [Command::NoteImport(note), register_patient(5, 1, vec![]).wrap_if_import_write(Some(import)), grant_consent(5, 5, 1), merge_patients(5, 3)]);
         let mut without = world.clone();
         for (patient_number, commands) in steps.into_iter().map(commands_of) {
             for command in commands {
@@ -112,16 +116,16 @@ proptest! {
             }
         }
         world.now += TWENTY_YEARS + 100 * DAY;
-        let before = objects(&world);
+        let before = compared_rows(&world);
         let number = erase_up_to_key_destruction(&mut world, &[5]);
-        sweep(&mut world, number);
+        sweep_until_done(&mut world, number);
         clean_up_after_sweep(&mut world);
 
         let objects_of = |n: u8| (0..4).map(move |k| n * 16 + k).chain([n]).flat_map(|k| [5, 6, 7, 13, 14].map(|kind| id(kind, k)));
         let gone: Vec<[u8; 16]> = LEAVING.into_iter().flat_map(|n| objects_of(n).chain([id(4, n)])).collect();
         let is_theirs = |(key, value): (&Vec<u8>, &Vec<u8>)| gone.iter().any(|id| row_mentions_id(key, value, id));
         for row in world.rows.rows().iter().filter(|row| is_theirs(*row)) {
-            let kind = RowKind::of(row.0).unwrap();
+            let kind = RowKind::for_key(row.0).unwrap();
             let may_stay = matches!(kind.on_erasure, OnErasure::PartlyDeleted | OnErasure::Stub | OnErasure::Kept);
             prop_assert!(may_stay, "a row {} is left", kind);
         }
@@ -129,7 +133,7 @@ proptest! {
         prop_assert_eq!(&rows::erasure(&world.rows, number).unwrap().unwrap().sources, &["antigo"]);
 
         // The other patients' rows are untouched, and the counters equal those of a cluster that treated only the others.
-        let (after, expected) = (objects(&world), objects(&without));
+        let (after, expected) = (compared_rows(&world), compared_rows(&without));
         let is_counter = |key: &[u8]| [prefix::STORE, prefix::LONG_BOOKINGS].contains(&key[0]);
         let others = |rows: &BTreeMap<Vec<u8>, Vec<u8>>| -> BTreeMap<Vec<u8>, Vec<u8>> {
             rows.iter().filter(|row| !is_theirs(*row) && !is_counter(row.0)).map(|(key, value)| (key.clone(), value.clone())).collect()
@@ -146,12 +150,12 @@ proptest! {
 fn large_chart_is_swept_in_several_entries_before_the_purge() {
     let mut world = clinic_at(7);
     send_all(&mut world, (1..=250).map(|n| add_record(n, 3 + n % 2, 1)));
-    send_all(&mut world, (1..=10).map(|n| booking(n, 4, n.into())));
+    send_all(&mut world, (1..=10).map(|n| book_at(n, 4, n.into())));
     world.now += TWENTY_YEARS + 100 * DAY;
     let number = erase_up_to_key_destruction(&mut world, &[3, 4]);
     send_all(&mut world, [Command::Sweep(Sweep(number))]);
-    assert_eq!(ops::purge::requested(&world.rows).unwrap().requested, 0);
-    assert_eq!(sweep(&mut world, number), 2);
-    assert_eq!(ops::purge::requested(&world.rows).unwrap().requested, 1);
+    assert_eq!(ops::purge::purge_counters(&world.rows).unwrap().requested, 0);
+    assert_eq!(sweep_until_done(&mut world, number), 2);
+    assert_eq!(ops::purge::purge_counters(&world.rows).unwrap().requested, 1);
     assert!(!world.rows.rows().keys().any(|key| [prefix::RECORD, prefix::APPOINTMENT].contains(&key[0])));
 }

@@ -17,9 +17,9 @@ fn check_range(store: &dyn View, model: &MemView, random: &mut Random) {
     if keys.is_empty() {
         return;
     }
-    let (from, to) = (&keys[random.below(keys.len())], &keys[random.below(keys.len())]);
-    let order = if random.below(2) == 0 { Order::Ascending } else { Order::Descending };
-    let limit = random.below(30);
+    let (from, to) = (&keys[random.next_below(keys.len())], &keys[random.next_below(keys.len())]);
+    let order = if random.next_below(2) == 0 { Order::Ascending } else { Order::Descending };
+    let limit = random.next_below(30);
     assert_eq!(store.range(from, to, order, limit).unwrap(), model.range(from, to, order, limit).unwrap());
     assert_eq!(store.get(from).unwrap(), model.get(from).unwrap());
     let absent = [from.as_slice(), &[0xAA]].concat();
@@ -45,7 +45,7 @@ impl OpenFrozenViews {
         let mut has_ended = true;
         for (view, seen) in &mut self.views {
             assert_eq!(applied_index(view.meta()), self.log_index);
-            let part = view.next_part(1 + random.below(60_000)).unwrap();
+            let part = view.next_part(1 + random.next_below(60_000)).unwrap();
             if part.is_empty() {
                 assert_eq!(*seen, self.rows);
             }
@@ -70,7 +70,7 @@ fn both_engines_match_the_model_across_reopening_and_snapshots() {
         let (mut held, mut whole): (Option<OpenFrozenViews>, usize) = (None, 0);
         let mut log_index = 0;
         for step in 0..160 {
-            log_index += 1 + random.below(3) as u64;
+            log_index += 1 + random.next_below(3) as u64;
             let changes = random.changes(90, 30);
             model.write(&changes);
             let batch = batch(log_index, changes);
@@ -79,7 +79,7 @@ fn both_engines_match_the_model_across_reopening_and_snapshots() {
             }
             assert_eq!(stores[0].meta(), stores[1].meta(), "step {step}");
             check_range(&*stores[step % 2], &model, &mut random);
-            match random.below(14) {
+            match random.next_below(14) {
                 0 => {
                     held = None;
                     drop(std::mem::take(&mut stores));
@@ -235,7 +235,7 @@ fn state_store_throughput_is_printed() {
         let keys: Vec<_> = all_rows(&*store).into_iter().map(|(key, _)| key).collect();
         let started = std::time::Instant::now();
         for _ in 0..20_000 {
-            let key = &keys[random.below(keys.len())];
+            let key = &keys[random.next_below(keys.len())];
             assert!(store.get(key).unwrap().is_some());
         }
         let read = started.elapsed();

@@ -58,7 +58,7 @@ fn killed_process_leaves_a_prefix_of_batches_including_the_checkpoint() {
                 .spawn()
                 .unwrap();
             let lines = BufReader::new(process.stdout.take().unwrap()).lines();
-            let until = 2 + random.below(12);
+            let until = 2 + random.next_below(12);
             let mut durable_reports = 0;
             let mut started = false;
             for line in lines {

@@ -99,7 +99,7 @@ fn state_with_any_damaged_file_opens_with_exact_rows_or_is_rebuilt() {
             for round in 0..14 {
                 let copy = tempfile::tempdir().unwrap();
                 copy_tree(original.path(), copy.path());
-                let file = copy.path().join(&files[random.below(files.len())]);
+                let file = copy.path().join(&files[random.next_below(files.len())]);
                 let name = file.strip_prefix(copy.path()).unwrap();
                 // Preallocated zeros at the end of a file hold no data, so only the written bytes are damaged.
                 let used = *used.entry(name.to_owned()).or_insert_with(|| {
@@ -110,11 +110,11 @@ fn state_with_any_damaged_file_opens_with_exact_rows_or_is_rebuilt() {
                 match round {
                     0 => std::fs::remove_file(&file).unwrap(),
                     _ if used == 0 => continue,
-                    1..=3 => damaged.set_len(random.below(used) as u64).unwrap(),
+                    1..=3 => damaged.set_len(random.next_below(used) as u64).unwrap(),
                     _ => {
-                        let (at, mut byte) = (random.below(used) as u64, [0]);
+                        let (at, mut byte) = (random.next_below(used) as u64, [0]);
                         damaged.read_exact_at(&mut byte, at).unwrap();
-                        damaged.write_all_at(&[byte[0] ^ (1 << random.below(8))], at).unwrap();
+                        damaged.write_all_at(&[byte[0] ^ (1 << random.next_below(8))], at).unwrap();
                     }
                 }
                 drop(damaged);

@@ -39,10 +39,10 @@ fn check_range(engine: &dyn Engine, rows: &Rows, from: &[u8], to: &[u8]) {
 
 /// Returns a key made of one of a few prefixes, a run of `0xff` or `0x00`, and at most one more byte.
 fn key_with_a_run(random: &mut Random) -> Vec<u8> {
-    let mut key = vec![0xC3, random.below(12) as u8];
-    let run = [0xFF, 0xFF, 0x00][random.below(3)];
-    key.extend(vec![run; [0, 4, 7, 7, 16, 300][random.below(6)]]);
-    key.extend((random.below(8) > 0).then(|| random.next() as u8));
+    let mut key = vec![0xC3, random.next_below(12) as u8];
+    let run = [0xFF, 0xFF, 0x00][random.next_below(3)];
+    key.extend(vec![run; [0, 4, 7, 7, 16, 300][random.next_below(6)]]);
+    key.extend((random.next_below(8) > 0).then(|| random.next() as u8));
     key
 }
 
@@ -56,10 +56,10 @@ fn engines_find_and_order_keys_with_long_runs_of_00_or_ff() {
             let (mut random, mut rows) = (Random(seed), loaded.clone());
             for _ in 0..12 {
                 // Deleting adjacent keys empties whole pages, and leaves page boundaries that match no key.
-                let deleted = rows.range(key_with_a_run(&mut random)..).take(random.below(120));
+                let deleted = rows.range(key_with_a_run(&mut random)..).take(random.next_below(120));
                 let mut batch: BTreeMap<_, _> = deleted.map(|(key, _)| (key.clone(), None)).collect();
                 for _ in 0..200 {
-                    let length = if random.below(4) == 0 { random.below(100) } else { LONG_ROW_BYTES };
+                    let length = if random.next_below(4) == 0 { random.next_below(100) } else { LONG_ROW_BYTES };
                     batch.insert(key_with_a_run(&mut random), Some(vec![random.next() as u8; length]));
                 }
                 for (key, value) in &batch {

@@ -33,33 +33,33 @@ impl Random {
         z ^ (z >> 31)
     }
 
-    pub(crate) fn below(&mut self, bound: usize) -> usize {
+    pub(crate) fn next_below(&mut self, bound: usize) -> usize {
         (self.next() % bound as u64) as usize
     }
 
     fn value(&mut self) -> Vec<u8> {
-        let length = match self.below(10) {
+        let length = match self.next_below(10) {
             0 => 0,
-            1 => 3830 + self.below(20),
-            2 => 3840 * 2 + self.below(3),
-            3 => self.below(20_000),
-            _ => self.below(300),
+            1 => 3830 + self.next_below(20),
+            2 => 3840 * 2 + self.next_below(3),
+            3 => self.next_below(20_000),
+            _ => self.next_below(300),
         };
         let seed = self.next();
         (0..length).map(|at| (seed >> (at % 57)) as u8 ^ at as u8).collect()
     }
 
     pub(crate) fn changes(&mut self, keys: usize, most: usize) -> Changes {
-        (0..=self.below(most))
+        (0..=self.next_below(most))
             .map(|_| {
-                let number = self.below(keys);
+                let number = self.next_below(keys);
                 let mut key = vec![0x10 + (number % 0xE0) as u8];
                 key.extend_from_slice(&(number as u32).to_be_bytes()[..1 + number % 4]);
                 key.extend_from_slice(&(number as u32).to_be_bytes());
                 if (TEST_SCHEMA.is_never_overwritten)(&key) {
                     key[0] = 0x10;
                 }
-                let value = (self.below(4) > 0).then(|| self.value());
+                let value = (self.next_below(4) > 0).then(|| self.value());
                 (key, value)
             })
             .collect()

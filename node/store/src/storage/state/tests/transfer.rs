@@ -100,8 +100,8 @@ fn a_snapshot_with_a_part_altered_in_transit_is_never_adopted() {
         let mut changed = all.clone();
         let part = round % all.len();
         let (_, bytes) = &mut changed[part];
-        let at = random.below(bytes.len());
-        bytes[at] ^= 1 << random.below(8);
+        let at = random.next_below(bytes.len());
+        bytes[at] ^= 1 << random.next_below(8);
         let mut other = *snapshot.id();
         other[0] ^= round as u8 + 1;
         let mut receiver = snapshots.start_receiving(other).unwrap();
@@ -139,13 +139,13 @@ fn only_the_newest_snapshot_file_is_kept_and_a_damaged_one_is_set_aside() {
     let mut random = Random(5);
     let mut damages: Vec<Vec<u8>> = (0..40)
         .map(|n| {
-            let at = if n < 30 { n } else { random.below(good.len()) };
+            let at = if n < 30 { n } else { random.next_below(good.len()) };
             let mut bad = good.clone();
-            bad[at] ^= 1 << random.below(8);
+            bad[at] ^= 1 << random.next_below(8);
             bad
         })
         .collect();
-    damages.extend((0..10).map(|_| good[..random.below(good.len())].to_vec()));
+    damages.extend((0..10).map(|_| good[..random.next_below(good.len())].to_vec()));
     damages.push(good[..good.len() - 1].to_vec());
     damages.push([good.as_slice(), &[0]].concat());
     damages.push(Vec::new());

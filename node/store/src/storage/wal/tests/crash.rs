@@ -134,7 +134,7 @@ async fn a_purge_frees_files_and_survives_a_crash() {
 const CHILD_DIRECTORY: &str = "PLANTAO_TEST_WAL_CHILD";
 
 /// Runs the test named `test` in a child process that can be killed.
-fn child(test: &str, directory: &Path, limit_blocks: Option<u32>) -> Child {
+fn spawn_child_test(test: &str, directory: &Path, limit_blocks: Option<u32>) -> Child {
     let limit = match limit_blocks {
         // An ignored signal stays ignored after `exec`, so a write beyond the limit fails with EFBIG.
         Some(blocks) => format!("trap '' XFSZ; ulimit -f {blocks}; "),
@@ -205,7 +205,7 @@ async fn acknowledged_log_writes_survive_kill_9() {
     let mut vote = 0;
     let mut total_reports = 0;
     for round in 0..15 {
-        let mut child = child("child_process_that_writes_the_log_until_killed", directory.path(), None);
+        let mut child = spawn_child_test("child_process_that_writes_the_log_until_killed", directory.path(), None);
         let lines = BufReader::new(child.stdout.take().unwrap()).lines();
         let mut reports = 0;
         let (mut cuts, mut kept) = (0_u64, u64::MAX);
@@ -298,7 +298,7 @@ async fn child_process_whose_log_writes_fail() {
 async fn a_failed_write_stops_the_log_and_loses_nothing() {
     let directory = tempfile::tempdir().unwrap();
     drop(create(directory.path()));
-    let mut child = child("child_process_whose_log_writes_fail", directory.path(), Some(64));
+    let mut child = spawn_child_test("child_process_whose_log_writes_fail", directory.path(), Some(64));
     let lines: Vec<_> = BufReader::new(child.stdout.take().unwrap()).lines().map(Result::unwrap).collect();
     assert!(child.wait().unwrap().success(), "{lines:?}");
     assert!(lines.iter().any(|line| line == "poisoned"), "{lines:?}");

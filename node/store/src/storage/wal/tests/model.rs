@@ -57,7 +57,7 @@ impl Model {
 }
 
 /// Compares the log with the model. After a restart some purged entries may reappear, because a purge frees only whole records.
-async fn compare(wal: &Wal, model: &Model, is_started: bool) {
+async fn assert_matches_model(wal: &Wal, model: &Model, is_started: bool) {
     assert_eq!(wal.state().last, model.last());
     let read = wal.read(0..u64::MAX, None).await.unwrap();
     assert!(read.ends_with(&model.entries), "{read:?} for {:?}", model.entries);
@@ -132,7 +132,7 @@ async fn run_operations(steps: &[Operation]) {
                 is_started = true;
             }
         }
-        compare(&wal, &model, is_started).await;
+        assert_matches_model(&wal, &model, is_started).await;
     }
 }
 

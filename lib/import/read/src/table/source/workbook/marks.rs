@@ -30,7 +30,9 @@ struct Styles {
 }
 
 /// Reads the marks of all sheets, by sheet name.
-pub(super) fn read(archive: &mut ZipArchive<impl Read + Seek>) -> Result<HashMap<String, SheetAnnotations>, Fault> {
+pub(super) fn read_annotations(
+    archive: &mut ZipArchive<impl Read + Seek>,
+) -> Result<HashMap<String, SheetAnnotations>, Fault> {
     let styles = Styles::read(archive)?;
     let members = read_relationships(archive, "xl/workbook.xml")?;
     let mut sheets = Vec::new();

@@ -21,7 +21,7 @@ pub(crate) struct Xlsx<R> {
 
 impl<R: Read + Seek> Xlsx<R> {
     pub(super) fn open(mut archive: ZipArchive<R>) -> Result<Self, Fault> {
-        let marks = marks::read(&mut archive)?;
+        let marks = marks::read_annotations(&mut archive)?;
         let mut file = archive.into_inner();
         file.rewind().map_err(|_| Fault::Unreadable)?;
         Ok(Self { cells: catch_library_failure(|| calamine::Xlsx::new(file))?, marks })

@@ -110,7 +110,7 @@ fn append_row(bytes: &mut Vec<u8>, (key, value): &RowRef<'_>) {
 mod tests {
     use super::*;
 
-    fn bundled(lengths: &[(u8, usize)]) -> Result<Vec<KeyedRowBundle>, EngineError> {
+    fn bundle_rows(lengths: &[(u8, usize)]) -> Result<Vec<KeyedRowBundle>, EngineError> {
         let mut bundler = RowBundler::default();
         lengths.iter().try_for_each(|(key, length)| bundler.add_row(&[*key], &vec![7; *length]))?;
         Ok(bundler.finish())
@@ -118,16 +118,16 @@ mod tests {
 
     #[test]
     fn short_rows_share_a_bundle_but_value_parts_and_long_rows_get_their_own() {
-        let bundles = bundled(&[(16, 900), (PART_PREFIX, 9), (17, 900), (18, 900), (19, 4_000), (20, 0)]).unwrap();
+        let bundles = bundle_rows(&[(16, 900), (PART_PREFIX, 9), (17, 900), (18, 900), (19, 4_000), (20, 0)]).unwrap();
         let keys = |bundle: &[u8]| Vec::from_iter(rows_in_bundle(bundle).map(Result::unwrap).map(|(key, _)| key[0]));
         let found = Vec::from_iter(bundles.iter().map(|(_, bundle)| keys(bundle)));
         assert_eq!(found, [vec![PART_PREFIX], vec![16, 17], vec![18], vec![19], vec![20]]);
-        assert!(bundled(&[(17, 1), (16, 1)]).is_err());
+        assert!(bundle_rows(&[(17, 1), (16, 1)]).is_err());
     }
 
     #[test]
     fn a_truncated_bundle_is_an_error_rather_than_fewer_rows() {
-        let (_, held) = bundled(&[(16, 3), (17, 3)]).unwrap().remove(0);
+        let (_, held) = bundle_rows(&[(16, 3), (17, 3)]).unwrap().remove(0);
         for cut in (1..held.len()).filter(|cut| *cut != held.len() / 2) {
             assert!(rows_in_bundle(&held[..cut]).any(|row| row.is_err()), "cut at {cut}");
         }

@@ -46,7 +46,7 @@ impl SeekHints {
                     return Ok(None);
                 }
                 // The hint's key was deleted.
-                self.keys().remove(from.as_slice());
+                self.lock_keys().remove(from.as_slice());
                 (from, to) = (self.nearest_hint_below(&from), from);
                 continue;
             };
@@ -69,18 +69,21 @@ impl SeekHints {
 
     /// The nearest hint below `bound`, or the empty key.
     fn nearest_hint_below(&self, bound: &[u8]) -> Vec<u8> {
-        self.keys().range::<[u8], _>((Unbounded, Excluded(bound))).next_back().map_or_else(Vec::new, |key| key.to_vec())
+        self.lock_keys()
+            .range::<[u8], _>((Unbounded, Excluded(bound)))
+            .next_back()
+            .map_or_else(Vec::new, |key| key.to_vec())
     }
 
     fn add_hint(&self, key: &[u8]) {
-        let mut keys = self.keys();
+        let mut keys = self.lock_keys();
         if keys.len() >= HINTS_MAX {
             *keys = std::mem::take(&mut *keys).into_iter().step_by(2).collect();
         }
         keys.insert(key.into());
     }
 
-    fn keys(&self) -> MutexGuard<'_, BTreeSet<Box<[u8]>>> {
+    fn lock_keys(&self) -> MutexGuard<'_, BTreeSet<Box<[u8]>>> {
         self.keys.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -110,7 +113,7 @@ mod tests {
     use std::cell::Cell;
 
     /// The last key below `bound`, and how many keys the search read.
-    fn search(hints: &SeekHints, keys: &BTreeSet<Vec<u8>>, bound: &[u8]) -> (Option<Vec<u8>>, usize) {
+    fn last_key_below(hints: &SeekHints, keys: &BTreeSet<Vec<u8>>, bound: &[u8]) -> (Option<Vec<u8>>, usize) {
         let read = Cell::new(0);
         let walk = |from: &[u8], to: &[u8]| {
             keys.range(from.to_vec()..to.to_vec()).inspect(|_| read.set(read.get() + 1)).map(|key| Ok((key, ())))
@@ -123,24 +126,24 @@ mod tests {
         let key = |number: u64| [&[0xC3, 1][..], &(!number).to_be_bytes()].concat();
         let (hints, keys) = (SeekHints::default(), (0..100_000).map(key).collect());
         for (bound, last) in [(vec![0xF0], key(0)), (key(31_415), key(31_416))] {
-            let (best, read) = search(&hints, &keys, &bound);
+            let (best, read) = last_key_below(&hints, &keys, &bound);
             assert!(best.as_ref() == Some(&last) && read < 500, "{best:?} after {read} keys");
-            assert_eq!(search(&hints, &keys, &bound), (Some(last), 1));
+            assert_eq!(last_key_below(&hints, &keys, &bound), (Some(last), 1));
         }
     }
 
     #[test]
     fn search_distinguishes_keys_that_differ_only_in_trailing_zeros() {
         let keys = (1..200).map(|length| vec![0; length]).collect();
-        assert_eq!(search(&SeekHints::default(), &keys, &[0; 150]).0, Some(vec![0; 149]));
-        assert_eq!(search(&SeekHints::default(), &keys, &[1]).0, Some(vec![0; 199]));
-        assert_eq!(search(&SeekHints::default(), &keys, &[0]).0, None);
+        assert_eq!(last_key_below(&SeekHints::default(), &keys, &[0; 150]).0, Some(vec![0; 149]));
+        assert_eq!(last_key_below(&SeekHints::default(), &keys, &[1]).0, Some(vec![0; 199]));
+        assert_eq!(last_key_below(&SeekHints::default(), &keys, &[0]).0, None);
     }
 
     #[test]
     fn seek_hints_are_bounded() {
         let hints = SeekHints::default();
         (0..=HINTS_MAX).for_each(|number| hints.add_hint(&number.to_be_bytes()));
-        assert_eq!(hints.keys().len(), HINTS_MAX / 2 + 1);
+        assert_eq!(hints.lock_keys().len(), HINTS_MAX / 2 + 1);
     }
 }
