@@ -522,7 +522,7 @@ impl ModelCluster {
         let id = RecordId::from_bytes(*record.as_bytes());
         let Some(row) = rows::record(&self.view, id).map_err(|fault| fault.to_string())? else { return Ok(None) };
         let version = rows::record_version(&self.view, id, row.version).map_err(|fault| fault.to_string())?;
-        let number = version.and_then(|version| Some(u64::from_be_bytes(version.content.0.try_into().ok()?)));
+        let number = version.and_then(|version| Some(u64::from_be_bytes(version.content.as_bytes().try_into().ok()?)));
         Ok(number.map(|number| (row.version, number)))
     }
 

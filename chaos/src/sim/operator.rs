@@ -289,7 +289,7 @@ impl SimCluster {
     fn is_handover_announced(&self, leader: u64, to: u64) -> bool {
         let running = self.running.borrow();
         let announced = running.get(&leader).and_then(|node| rows::handover(node.view()).ok().flatten());
-        announced.is_some_and(|handover| handover.to.0 == to)
+        announced.is_some_and(|handover| handover.to.get() == to)
     }
 
     async fn wait_for_leader(&self) -> bool {

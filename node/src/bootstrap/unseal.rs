@@ -82,7 +82,7 @@ pub fn run(arguments: &UnsealArguments) -> anyhow::Result<()> {
     )?;
     let (view, _) = node.rows_with_log_applied(LogReplayExtent::WholeLog)?;
     let slot = rows::recovery_slot(&view)?.context(Phrase("server-node-not-received-encrypted-root"))?;
-    let root = KeySlot::decode(&slot.0)?
+    let root = KeySlot::decode(slot.as_bytes())?
         .unwrap_with_recovery_key(identity.cluster, &recovery_key)
         .context(Phrase("server-recovery-key-not-belong-to-cluster"))?;
     let epoch = rows::cluster(&view)?.map_or(1, |row| row.epoch);

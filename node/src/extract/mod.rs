@@ -112,7 +112,7 @@ impl ExtractArguments {
         self.create_output_dir()?;
         let (view, tail) = node.rows_with_log_applied(LogReplayExtent::Committed)?;
         let slot = rows::recovery_slot(&view)?.context(Phrase("server-copy-no-database"))?;
-        let root = KeySlot::decode(&slot.0)?
+        let root = KeySlot::decode(slot.as_bytes())?
             .unwrap_with_recovery_key(node.cluster, &phrase)
             .context(Phrase("server-recovery-key-not-belong"))?;
         let chunks = |id: ChunkId| {

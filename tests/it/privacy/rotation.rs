@@ -190,7 +190,7 @@ impl RotationTrial {
         // The thief gets more than a later disk would give: also the rows, as a unit's storage key opens them.
         let opens_record = |visit: &&ChartEntry| {
             let record = RecordId::from_bytes(*visit.record.as_bytes());
-            let frame = rows::record_version(&copy.state, record, 1).unwrap().unwrap().content.0;
+            let frame = rows::record_version(&copy.state, record, 1).unwrap().unwrap().content.into_bytes();
             let (cluster, owner, object) = (copy.cluster, frame_owner(visit.patient), record.as_bytes());
             let context =
                 FrameContext { cluster, owner, object, object_version: 1, kind: FrameKind::Record, schema: 1 };

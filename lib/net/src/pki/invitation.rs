@@ -138,15 +138,15 @@ mod tests {
 
     #[test]
     fn parsed_invitation_yields_the_same_key_and_any_typo_is_refused() {
-        let made = NodeInvitation::new("jardins".parse().unwrap(), "[fd00::1]:7402".into()).unwrap();
-        let text = made.to_string();
+        let invitation = NodeInvitation::new("jardins".parse().unwrap(), "[fd00::1]:7402".into()).unwrap();
+        let text = invitation.to_string();
         assert_eq!(
             text.to_lowercase().parse::<NodeInvitation>().unwrap().key_fingerprint().unwrap(),
-            made.key_fingerprint().unwrap()
+            invitation.key_fingerprint().unwrap()
         );
         let wrapped = format!("\u{200e}J{}\r\n {}.", &text[1..40], &text[40..]);
-        assert!(wrapped.parse::<NodeInvitation>().unwrap() == made);
-        let called = NodeInvitation { waits_for_inviter: true, ..made.clone() };
+        assert!(wrapped.parse::<NodeInvitation>().unwrap() == invitation);
+        let called = NodeInvitation { waits_for_inviter: true, ..invitation.clone() };
         assert!(called.to_string().parse::<NodeInvitation>().unwrap() == called && called != text.parse().unwrap());
         for at in (0..7).chain(text.len() - 56..text.len()) {
             let mut typo = text.clone();

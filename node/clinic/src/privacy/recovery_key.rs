@@ -88,7 +88,7 @@ impl Privacy<'_> {
     /// Returns how many rotations led to this cluster key.
     pub fn rotation_count_of(&self, key: &PublicKey) -> Result<u32, Error> {
         let mut rotations = (1..).zip(rows::cluster_signing_keys(&**self.state())?);
-        Ok(rotations.find(|(_, row)| row.after.to_bytes() == key.0).map_or(0, |(count, _)| count))
+        Ok(rotations.find(|(_, row)| row.after.to_bytes() == key.to_bytes()).map_or(0, |(count, _)| count))
     }
 
     /// Catches up, checks that this node has the root key, and returns the log index.

@@ -95,7 +95,7 @@ impl Gateway {
     async fn order_certificate(&self, OpenGateway { row, secrets }: &OpenGateway) -> anyhow::Result<()> {
         let (secrets, former) = secrets.as_ref().context("the gateway's secrets cannot be decrypted")?;
         let session = AcmeSession::open(secrets.account.as_ref().context("the gateway has no ACME account")?).await?;
-        let revision = Tag(digest::of_bytes(&row.secrets.0));
+        let revision = Tag(digest::of_bytes(row.secrets.as_bytes()));
         if let Some(validity) = row.validity.filter(|_| row.thumbprint != session.thumbprint()) {
             let thumbprint = Some(session.thumbprint().to_owned());
             self.propose_renewal(RenewGateway { seen: revision, validity, secrets: row.secrets.clone(), thumbprint })

@@ -43,7 +43,7 @@ impl WantedRootKeys {
         let proposed =
             rows::rotation(view)?.filter(|row| row.stage == RotationStage::Proposed && row.is_recovery_key_typed);
         Ok(Self {
-            current: frame.and_then(|frame| Some(frame_key_id(&frame.0).ok()?.0)),
+            current: frame.and_then(|frame| frame_key_id(frame.as_bytes()).ok()).map(|(key_id, _)| key_id),
             next: proposed.map(|row| row.root),
         })
     }
@@ -213,7 +213,7 @@ impl KeyRotationDriver {
                 )?;
                 let list = Privacy::new(&self.requests).sign_erasure_list(until)?;
                 let listed = list.keys.len() as u64;
-                let cluster_key = Tag(list.cluster_key.0);
+                let cluster_key = Tag(list.cluster_key.to_bytes());
                 let signature = list.signature.as_slice().try_into()?;
                 Command::SignErasureList(SignErasureList(ListSignature {
                     list_length: listed,

@@ -147,11 +147,11 @@ impl Notices {
             }
             if let Some(url) = called.as_ref().filter(|_| Instant::now() >= due && self.can_send_alarm_mail()) {
                 // The error would quote the URL, which is a secret.
-                failures = if call_monitor_url(&url.0).await.is_ok() { 0 } else { failures + 1 };
+                failures = if call_monitor_url(url.as_str()).await.is_ok() { 0 } else { failures + 1 };
                 due = Instant::now() + if failures == 0 { MONITOR_CALL_INTERVAL } else { RETRY_AFTER };
             }
             let unreached =
-                called.as_ref().filter(|_| failures > FAILED_CALLS_MAX).and_then(|url| monitor_origin(&url.0));
+                called.as_ref().filter(|_| failures > FAILED_CALLS_MAX).and_then(|url| monitor_origin(url.as_str()));
             self.claims.mail_check().set_unreached_monitor(unreached);
         }
     }

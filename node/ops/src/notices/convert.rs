@@ -64,7 +64,7 @@ pub(super) fn get_mail_response(view: &dyn View, zone: &CalendarZone) -> Result<
         v1::Mail { server, security: security.into(), roots_pem, user, password: String::new(), from, to, contact };
     Ok(v1::GetMailResponse {
         mail: Some(mail),
-        monitor: monitor.and_then(|url| monitor_origin(&url.0)).unwrap_or_default(),
+        monitor: monitor.and_then(|url| monitor_origin(url.as_str())).unwrap_or_default(),
         waiting: rows::unsent_notices(view)?
             .into_iter()
             .map(|notice| with_subject_and_body(notice, zone).subject)

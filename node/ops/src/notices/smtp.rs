@@ -132,7 +132,7 @@ async fn log_in(mail: &MailSettings, greeting: &ClientId) -> Result<AsyncSmtpCon
     let mut connection =
         with_timeout(LOGIN_TIME_MAX, Box::pin(connect(mail, greeting))).await.map_err(SendError::server_failure)?;
     if !mail.user.is_empty() {
-        let credentials = Credentials::new(mail.user.clone(), mail.password.0.clone());
+        let credentials = Credentials::new(mail.user.clone(), mail.password.as_str().to_owned());
         let asking = async { anyhow::Ok(connection.auth(DEFAULT_MECHANISMS, &credentials).await?) };
         with_timeout(LOGIN_TIME_MAX, asking).await.map_err(SendError::login_failure)?;
     }

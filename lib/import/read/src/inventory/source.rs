@@ -87,7 +87,9 @@ impl ByteSource {
                 WindowStorage::File(_, Some(stamp)) => of_stamp(stamp),
                 _ => None,
             },
-            Self::Member { archive, entry, .. } => entry_time(entry).map(Moment::Local).or_else(|| archive.modified_at()),
+            Self::Member { archive, entry, .. } => {
+                entry_time(entry).map(Moment::Local).or_else(|| archive.modified_at())
+            }
             Self::Gzip { packed, .. } => packed.modified_at(),
         }
     }

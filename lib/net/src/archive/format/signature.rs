@@ -41,6 +41,10 @@ impl ArchiveSigner {
 pub struct PublicKey(pub [u8; 32]);
 
 impl PublicKey {
+    pub const fn to_bytes(self) -> [u8; 32] {
+        self.0
+    }
+
     /// Whether the private half signed `message`.
     pub fn verifies(&self, message: &[u8], signature: &[u8]) -> bool {
         UnparsedPublicKey::new(&ED25519, self.0).verify(message, signature).is_ok()

@@ -351,8 +351,9 @@ impl Archiver {
             Some(grant) => Some(grant.clone()),
             None => peers.obtain_signing_grant(key, rotations.len()).await,
         };
-        let is_current =
-            |cluster_key: PublicKey| rotations.last().is_none_or(|last| last.after.to_bytes() == cluster_key.0);
+        let is_current = |cluster_key: PublicKey| {
+            rotations.last().is_none_or(|last| last.after.to_bytes() == cluster_key.to_bytes())
+        };
         let Some(grant) = grant.filter(|grant| is_current(grant.cluster_key)) else { return Ok(None) };
         let mark = ArchiveMark::read(&target.directory).await;
         self.shared.status.send_modify(|status| status.mark = mark);
@@ -362,7 +363,7 @@ impl Archiver {
         }
         let head = ArchiveHead {
             grant,
-            recovery_slot: recovery_slot.0,
+            recovery_slot: recovery_slot.into_bytes(),
             incarnation: identity.incarnation,
             lineage: Vec::new(),
             images: 0,

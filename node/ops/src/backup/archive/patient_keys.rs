@@ -11,6 +11,7 @@ use plantao_node_rules::base::view::Row;
 use plantao_node_rules::clinic::patients::RegisterPatient;
 use plantao_node_rules::codec;
 use plantao_node_rules::rows::{KeyOwner, WrappedKey};
+use plantao_node_rules::security::rotation::RewrapKeys;
 use plantao_node_rules::{Command, Sealed, rows};
 use plantao_node_store::storage::state::digest;
 
@@ -44,7 +45,7 @@ pub(super) fn extract_keys_from_envelope(bytes: &[u8]) -> Result<(Vec<u8>, Vec<R
                 carried.push((KeyOwner::Patient(*patient), key))
             }
             Command::SwitchKeys(switch) => carried.push((KeyOwner::FormerEpoch, &mut switch.former_epoch)),
-            Command::RewrapKeys(rewrap) => carried.extend(rewrap.0.iter_mut().map(|(owner, key)| (*owner, key))),
+            Command::RewrapKeys(RewrapKeys(keys)) => carried.extend(keys.iter_mut().map(|(owner, key)| (*owner, key))),
             _ => {}
         }
     }
@@ -67,7 +68,7 @@ fn key_placeholder(wrapped: WrappedKey, key: &[u8], value: &[u8]) -> WrappedKey 
 /// Returns the change to the content digest if this placeholder row became its key again. Returns `None` for any other row.
 pub(super) fn placeholder_digest_delta(key: &[u8], value: &[u8]) -> Option<[u8; 32]> {
     let wrapped: WrappedKey = codec::decode_row(value).ok().filter(|_| holds_destroyable_key(key))?;
-    let mut gain: [u8; 32] = wrapped.frame.0.strip_prefix(MAGIC)?.try_into().ok()?;
+    let mut gain: [u8; 32] = wrapped.frame.as_bytes().strip_prefix(MAGIC)?.try_into().ok()?;
     digest::remove_row(&mut gain, key, value);
     Some(gain)
 }
@@ -93,7 +94,7 @@ mod tests {
         for command in sample_commands().filter(|command| format!("{command:?}").contains("WrappedKey")) {
             let has_only_lasting_keys = match &command {
                 Command::CreateCluster(_) | Command::RegisterUnit(_) => true,
-                Command::RewrapKeys(rewrap) => rewrap.0.iter().all(|(owner, _)| !owner.is_destroyable()),
+                Command::RewrapKeys(RewrapKeys(keys)) => keys.iter().all(|(owner, _)| !owner.is_destroyable()),
                 _ => false,
             };
             let (_, taken) =

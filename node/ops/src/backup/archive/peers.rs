@@ -51,7 +51,7 @@ impl ArchivePeers {
         }
         // Only units are asked, because any other node could name its own key as the recipient.
         for (_, mut peer) in self.peer_archives().into_iter().filter(|(keyed, _)| *keyed).collect::<Vec<_>>() {
-            let request = wire::GetGrantRequest { header: peer.header, node_key: key.0.to_vec().into() };
+            let request = wire::GetGrantRequest { header: peer.header, node_key: key.to_bytes().to_vec().into() };
             if let Ok(Ok(answer)) = timeout(GRANT_TIME_MAX, peer.client.get_grant(request)).await
                 && let Some(grant) = SignedArchivePermit::parse(&answer.get_ref().grant)
                 && (grant.node, grant.node_key, answer.get_ref().rotations as usize)

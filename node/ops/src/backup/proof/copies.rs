@@ -111,8 +111,8 @@ fn find_images(view: &dyn View, query: CopiesQuery) -> Result<ImagePage, ViewFau
     };
     let next = page.last().filter(|_| page.len() == limit);
     let next = next.map(|(id, row)| ImageCursor { at: row.taken_at, image: *id });
-    let found = page.iter().map(|(id, row)| image_to_list(view, *id, row)).collect::<Result<_, _>>()?;
-    Ok((found, next))
+    let images = page.iter().map(|(id, row)| image_to_list(view, *id, row)).collect::<Result<_, _>>()?;
+    Ok((images, next))
 }
 
 /// One node's report on the requested chunks.
@@ -256,13 +256,13 @@ fn judge_object_copies(
     let places: Vec<&CopyLocation> = copies.iter().filter(whole).map(|copy| &copy.location).collect();
     let errors = u32::try_from(copies.len() - places.len()).unwrap_or(u32::MAX);
     let safety = CopyCounts::declared(places.iter().copied());
-    let found = CopyCounts::detected(places.iter().copied());
+    let detected = CopyCounts::detected(places.iter().copied());
     ObjectCopies {
         image,
         bytes,
         safety,
         errors,
-        verdict: ProofVerdict::from_counts(found, safety, errors.into()),
+        verdict: ProofVerdict::from_counts(detected, safety, errors.into()),
         copies,
     }
 }

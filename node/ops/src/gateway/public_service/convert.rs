@@ -28,7 +28,8 @@ pub(super) fn gateway_config_for_web_app(
     let row = &open.row;
     let (secrets, _) = open.secrets.as_ref().ok_or(Error::Busy)?;
     // Each change of the row encrypts the secrets again, so a hash of the ciphertext serves as a revision.
-    let revision = digest::of_bytes(&row.secrets.0).first_chunk().map_or(1, |bytes| u64::from_be_bytes(*bytes).max(1));
+    let revision =
+        digest::of_bytes(row.secrets.as_bytes()).first_chunk().map_or(1, |bytes| u64::from_be_bytes(*bytes).max(1));
     let gateway_mark = gateway.config_fingerprint();
     let gateway = (revision != known_revision).then(|| v1::OpenDoor {
         origin: match row.ports.browsers {

@@ -169,7 +169,7 @@ pub(crate) fn join_response(
                 peer_address: peer_address(seen, *id, &row.description),
             })
             .collect(),
-        recovery_slot: recovery_slot.filter(|_| row.description.keyed).unwrap_or_default().0.into(),
+        recovery_slot: recovery_slot.filter(|_| row.description.keyed).unwrap_or_default().into_bytes().into(),
     })
 }
 

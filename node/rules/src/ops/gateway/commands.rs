@@ -172,9 +172,12 @@ impl Rule for NoteBrowser {
 /// evict another unit's browsers.
 pub(super) fn browser_to_evict<T>(browsers: &[T], last_use: fn(&T) -> (NodeId, ClusterTime)) -> Option<&T> {
     let mut counts = BTreeMap::<NodeId, usize>::new();
-    browsers.iter().for_each(|browser| *counts.entry(last_use(browser).0).or_default() += 1);
-    let (node, _) = counts.into_iter().max_by_key(|(_, count)| *count).filter(|_| browsers.len() >= BROWSERS_MAX)?;
-    browsers.iter().filter(|browser| last_use(browser).0 == node).min_by_key(|browser| last_use(browser).1)
+    browsers.iter().map(last_use).for_each(|(node, _)| *counts.entry(node).or_default() += 1);
+    let (busiest, _) = counts.into_iter().max_by_key(|(_, count)| *count).filter(|_| browsers.len() >= BROWSERS_MAX)?;
+    browsers
+        .iter()
+        .filter(|browser| matches!(last_use(browser), (node, _) if node == busiest))
+        .min_by_key(|browser| last_use(browser))
 }
 
 /// Records that a node admits this browser at the gateway.

@@ -1,7 +1,7 @@
 //! Reporting outages, and filling and emptying the outbox.
 
 use super::outbox::enqueue_notices;
-use super::rows::{self, MailSettings, Notice, Outage};
+use super::rows::{self, MailSettings, Notice, Outage, Password};
 use super::{NoticeIncident, SensitiveKind, announce_sensitive_change};
 use crate::base::id::NodeId;
 use crate::base::time::ClusterTime;
@@ -58,11 +58,11 @@ impl Rule for MailSettings {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require(self.to.len() <= RECIPIENTS_MAX && self.roots.len() <= TEXT_BYTES_MAX, Field::Content)?;
-        [&self.server, &self.user, &self.password.0, &self.from, &self.contact]
+        [self.server.as_str(), &self.user, self.password.as_str(), &self.from, &self.contact]
             .into_iter()
-            .chain(&self.to)
-            .chain(self.monitor.iter().map(|url| &url.0))
-            .try_for_each(|line| check_reason(line))
+            .chain(self.to.iter().map(String::as_str))
+            .chain(self.monitor.iter().map(Password::as_str))
+            .try_for_each(check_reason)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {

@@ -52,6 +52,12 @@ pub struct MailSettings {
 #[cbor(transparent)]
 pub struct Password(#[n(0)] pub String);
 
+impl Password {
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+}
+
 impl std::fmt::Debug for Password {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("Password(..)")

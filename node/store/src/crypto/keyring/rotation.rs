@@ -121,7 +121,7 @@ impl Keyring {
         let archive = self.archive_keys()?;
         let epoch = EpochKey::generate(former.number().saturating_add(1), entropy);
         let wrap = |owner, key: &DataKey| epoch.wrap_key(self.cluster, owner, key, entropy);
-        let public = |keys: &ArchiveKeys| Tag(keys.signer().public_key().0);
+        let public = |keys: &ArchiveKeys| Tag(keys.signer().public_key().to_bytes());
         Ok(SwitchKeys {
             root: next,
             epoch_key: root.wrap_epoch_key(self.cluster, &epoch, entropy),
