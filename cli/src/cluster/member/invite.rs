@@ -227,7 +227,7 @@ fn print_invitation(
         out.lang,
         "install-invite",
         name = invitation.name,
-        until = session.zone.format_minute(until_ms, out.lang)
+        until = session.zone.format_minute_with_zone(until_ms, out.lang)
     ));
     if !out.format.is_json() {
         return out.write_raw(format!("    {command}\n").as_bytes());

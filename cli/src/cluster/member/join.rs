@@ -460,7 +460,7 @@ fn token_report(session: &Session, token: &str, not_after_ms: i64, members: &Get
     );
     let fields = vec![
         (Phrase("token"), token.into()),
-        (Phrase("not-after"), session.zone.format_minute(not_after_ms, lang).into()),
+        (Phrase("not-after"), session.zone.format_minute_with_zone(not_after_ms, lang).into()),
         (Phrase("fix"), say!(lang, "member-join", command).into()),
     ];
     Report {

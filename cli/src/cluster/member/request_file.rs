@@ -145,7 +145,7 @@ pub(super) async fn run(
     let mut report = catch_up::report(id, &members_after);
     report.head.extend(object! { not_after: Option<String> = crate::time::rfc3339(until_ms) });
     if started.is_none() {
-        let until = session.zone.format_minute(until_ms, lang);
+        let until = session.zone.format_minute_with_zone(until_ms, lang);
         let flags = if admission.gets_root_key() { "" } else { " --off-site" };
         session.print_hint(&say!(lang, "install-answered", name, node = id, file = files.out.display(), until, flags));
     }
