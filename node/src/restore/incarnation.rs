@@ -141,8 +141,8 @@ impl ChangesKeptAcrossRestore {
         for (copy, place) in sources.backup_copies()? {
             rows.write(privacy::record_restore_source(&rows, copy, place, at)?);
         }
-        for (copy, until_ms) in sources.last_updates_ms()? {
-            rows.write(privacy::record_last_copy_update(&rows, copy, ClusterTime::saturating_from_millis(until_ms))?);
+        for (copy, until, bytes) in sources.last_updates()? {
+            rows.write(privacy::record_last_copy_update(&rows, copy, until, bytes)?);
         }
         for (copy, from_ms) in sources.oldest_key_file_times()? {
             rows.write(privacy::record_oldest_keys_time(&rows, copy, ClusterTime::saturating_from_millis(from_ms))?);

@@ -115,6 +115,12 @@ fn a_backup_goes_only_to_a_known_disk() {
         disks.map(|copy| copy["seen_at"].as_str().unwrap().to_owned()).max()
     };
     assert!(newest(restored.as_array().unwrap()) > newest(&before_last_update), "{restored}");
+    let sizes = |all: &[Value]| {
+        let disks = all.iter().filter(|copy| copy["medium"] == "disk");
+        Vec::from_iter(disks.map(|copy| copy["bytes"].as_u64().unwrap()))
+    };
+    assert_ne!(sizes(restored.as_array().unwrap()), sizes(&before_last_update));
+    assert_eq!(sizes(restored.as_array().unwrap()), sizes(&known_copies(&site, "disk")));
     let usb = usb_port(&site);
     let service = usb.serve("reserva");
     assert!(!usb.plug_in_and_wait("a", &spare, "a TI precisa confirmar este disco"));

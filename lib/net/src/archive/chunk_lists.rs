@@ -9,6 +9,7 @@
 //! These records can be lost together with the images, so the signed head states the number of images too.
 
 use super::Error;
+use super::format::catalog::Catalog;
 use super::format::name::{chunk_path, parse_chunk_path};
 use super::format::source::ArchiveSource as _;
 use super::format::sums;
@@ -37,7 +38,12 @@ pub(super) struct ChunkListing {
 
 impl ChunkListing {
     pub(super) async fn read_from(location: &ArchiveLocation) -> Result<Self, Error> {
-        let entries = location.list("chunks").await?;
+        Self::read_folder(location, "chunks").await
+    }
+
+    /// Reads the lists below `folder`. Chunks outside that folder count as missing.
+    async fn read_folder(location: &ArchiveLocation, folder: &str) -> Result<Self, Error> {
+        let entries = location.list(folder).await?;
         let mut listing = Self::default();
         for path in entries.keys().filter(|path| path.strip_prefix("chunks/").is_some_and(sums::is_checksum_list_path))
         {
@@ -72,6 +78,16 @@ impl ArchiveLocation {
     /// The disk or bucket fails.
     pub async fn chunks_in_lists(&self) -> Result<Vec<[u8; 32]>, Error> {
         Ok(ChunkListing::read_from(self).await?.chunks.into_keys().collect())
+    }
+
+    /// Returns the size of the backup of `catalog`, with its images. Only lists are read, because a restore waits for this.
+    ///
+    /// # Errors
+    /// The disk or bucket fails.
+    pub async fn listed_bytes(&self, catalog: &Catalog) -> Result<u64, Error> {
+        let chunks = ChunkListing::read_folder(self, LISTS_FOLDER).await?.chunks;
+        let files = catalog.content_files_with_lengths().filter_map(|(_, _, bytes)| bytes);
+        Ok(files.chain(chunks.values().filter_map(|lengths| lengths.listed)).sum())
     }
 }
 

@@ -13,7 +13,7 @@ use plantao_net::archive::{
     ArchiveHead, ArchiveLocation, ArchiveSource as _, Catalog, FileKind, FileName, RestorablePeriod, SeriesListing,
     Timeline, TimelineChoiceError, Timelines, chunk_path, parse_chunk_path, sha256,
 };
-use plantao_node_rules::{Changes, ChunkId, ClusterId, CopyId};
+use plantao_node_rules::{Changes, ChunkId, ClusterId, ClusterTime, CopyId};
 use plantao_node_store::crypto::archive_cipher::ArchiveKeys;
 use plantao_node_store::crypto::{KeySlot, RecoveryKey, RootKey, chunk_id};
 use plantao_text::Text;
@@ -265,16 +265,19 @@ impl ArchiveSources {
         Ok(oldest)
     }
 
-    /// Returns the time up to which each backup copy holds the changes.
+    /// Returns the time up to which each backup copy holds the changes, and its size in bytes.
     ///
     /// # Errors
     /// A location cannot be read.
-    pub fn last_updates_ms(&self) -> Result<Vec<(CopyId, i64)>, ReadError> {
+    pub fn last_updates(&self) -> Result<Vec<(CopyId, ClusterTime, u64)>, ReadError> {
         let mut updates = Vec::new();
         for place in &self.locations {
             let id = self.runtime.block_on(place.copy_id())?.map(|id| CopyId::from_bytes(*id.as_bytes()));
             let catalogs = self.runtime.block_on(SeriesListing::read_from(place))?.catalogs;
-            updates.extend(id.zip(catalogs.last().map(|catalog| catalog.head.until_ms)));
+            if let Some((id, catalog)) = id.zip(catalogs.last()) {
+                let until = ClusterTime::saturating_from_millis(catalog.head.until_ms);
+                updates.push((id, until, self.runtime.block_on(place.listed_bytes(catalog))?));
+            }
         }
         Ok(updates)
     }

@@ -82,11 +82,17 @@ pub fn record_oldest_keys_time(view: &dyn View, copy: CopyId, keys_from: Cluster
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn record_last_copy_update(view: &dyn View, copy: CopyId, at: ClusterTime) -> Result<Changes, ViewFault> {
+pub fn record_last_copy_update(
+    view: &dyn View,
+    copy: CopyId,
+    at: ClusterTime,
+    bytes: u64,
+) -> Result<Changes, ViewFault> {
     let mut edit = Edit::new(view);
     if let Some((_, mut row)) = archive_copies(view)?.into_iter().find(|(id, row)| *id == copy && row.backed_up_at < at)
     {
         (row.backed_up_at, row.content.period.end, row.connected_since, row.failure) = (at, at, Some(at), None);
+        row.content.bytes = bytes;
         edit.put(archive_copy_row_key(copy), &row);
     }
     Ok(edit.into_changes())
