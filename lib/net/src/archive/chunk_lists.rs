@@ -87,7 +87,8 @@ impl ArchiveLocation {
     pub async fn listed_bytes(&self, catalog: &Catalog) -> Result<u64, Error> {
         let chunks = ChunkListing::read_folder(self, LISTS_FOLDER).await?.chunks;
         let files = catalog.content_files_with_lengths().filter_map(|(_, _, bytes)| bytes);
-        Ok(files.chain(chunks.values().filter_map(|lengths| lengths.listed)).sum())
+        let index = catalog.index_files().into_iter().map(|(_, bytes)| bytes.len() as u64);
+        Ok(files.chain(index).chain(chunks.values().filter_map(|lengths| lengths.listed)).sum())
     }
 }
 

@@ -386,7 +386,9 @@ impl ArchiveCopy {
         for (path, bytes) in
             [(catalog.head.chunk_count_path(), count.encode())].into_iter().chain(catalog.index_files())
         {
-            if self.location.read(&path).await?.as_ref() != Some(&bytes) {
+            if self.location.read(&path).await?.as_ref() == Some(&bytes) {
+                self.progress.record_transfer(&TransferOutcome::Kept(bytes));
+            } else {
                 self.location.write(&path, bytes.clone()).await?;
                 self.progress.record_transfer(&TransferOutcome::Written(bytes));
             }
