@@ -276,7 +276,8 @@ impl ArchiveSources {
             let catalogs = self.runtime.block_on(SeriesListing::read_from(place))?.catalogs;
             if let Some((id, catalog)) = id.zip(catalogs.last()) {
                 let until = ClusterTime::saturating_from_millis(catalog.head.until_ms);
-                updates.push((id, until, self.runtime.block_on(place.listed_bytes(catalog))?));
+                // The size is only shown, so an unreadable list must not stop a restore.
+                updates.push((id, until, self.runtime.block_on(place.listed_bytes(catalog)).unwrap_or(0)));
             }
         }
         Ok(updates)
