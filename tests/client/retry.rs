@@ -136,6 +136,16 @@ async fn each_node_that_cannot_serve_is_tried_once() {
 }
 
 #[tokio::test]
+async fn node_without_the_root_key_does_not_end_a_write_that_waits_for_a_leader() {
+    let (fixture, off_site) = (start_fixture().await, FakeNode::default());
+    fixture.clinic.inject_faults(&[WriteFault::NotDone; 5], None);
+    off_site.inject_faults(&[], Some(WriteFault::Sealed));
+    let endpoints = [fixture.address, fixture.test_cluster.serve(2, &off_site).await];
+    let cluster = fixture.test_cluster.client("a", &endpoints, generous_policy());
+    assert_eq!(cluster.add_record(record_request(1)).await.unwrap().attempts, 11);
+}
+
+#[tokio::test]
 async fn a_units_error_takes_precedence_over_a_sealed_or_dead_node() {
     let (fixture, off_site) = (start_fixture().await, FakeNode::default());
     fixture.clinic.inject_faults(&[], Some(WriteFault::NotDone));

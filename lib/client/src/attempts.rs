@@ -14,7 +14,8 @@ use crate::error::{Error, ErrorStatus};
 use crate::retry::{CallKind, RetriedResponse, certainly_had_no_effect, jittered};
 use crate::watchdog::Watchdog;
 use plantao_proto::refusal::localized_status;
-use plantao_text::Phrase;
+use plantao_text::{Phrase, code};
+use std::collections::BTreeSet;
 use std::future::Future;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -30,7 +31,7 @@ enum RetryDecision {
     Invalid,
     Denied,
     NotFound,
-    /// Another node may succeed, but this node would fail again, so each endpoint is tried only once.
+    /// Another node may succeed, but this node would fail again, so the call ends once every node has refused.
     OtherNode,
     Retry,
 }
@@ -137,8 +138,10 @@ struct RetryState<'a> {
     attempts: u32,
     /// Whether an earlier attempt may have been applied.
     may_be_applied: bool,
-    /// The number of attempts that ended with [`RetryDecision::OtherNode`].
-    other_node_failures: u32,
+    /// The indices of the endpoints that are not worth waiting for. The call ends early once it holds all of them.
+    ruled_out: BTreeSet<usize>,
+    /// The most telling error that ended with [`RetryDecision::OtherNode`].
+    refusal: Option<Box<ErrorStatus>>,
     /// A live node's reason why it cannot serve yet. It makes a better final error than a dead endpoint or a node without keys.
     best_error: Option<Box<ErrorStatus>>,
     pause: Duration,
@@ -154,7 +157,8 @@ impl<'a> RetryState<'a> {
             endpoint_index: 0,
             attempts: 0,
             may_be_applied: false,
-            other_node_failures: 0,
+            ruled_out: BTreeSet::new(),
+            refusal: None,
             best_error: None,
             pause,
         }
@@ -195,8 +199,7 @@ impl<'a> RetryState<'a> {
         let had_no_effect = certainly_had_no_effect(&status);
         let decision = decide_retry(status.code(), kind, had_no_effect);
         // A final status covers only this attempt. An earlier attempt may still have been applied.
-        let write_in_doubt = self.may_be_applied && matches!(kind, CallKind::Write { .. });
-        if write_in_doubt && matches!(decision, RetryDecision::Invalid | RetryDecision::Denied) {
+        if self.is_write_in_doubt() && matches!(decision, RetryDecision::Invalid | RetryDecision::Denied) {
             return Err(self.give_up(last));
         }
         self.may_be_applied |= !had_no_effect;
@@ -210,15 +213,21 @@ impl<'a> RetryState<'a> {
             RetryDecision::Invalid => return Err(Error::Invalid(last)),
             RetryDecision::Denied => return Err(Error::Denied(last)),
             RetryDecision::NotFound => return Err(Error::NotFound(last)),
-            // Keep retrying, because the outcome of the earlier attempt can still be learnt.
-            RetryDecision::OtherNode if write_in_doubt => {}
             RetryDecision::OtherNode => {
-                self.other_node_failures += 1;
-                if self.other_node_failures >= endpoints {
-                    return Err(self.give_up(last));
+                self.ruled_out.insert(endpoint_index);
+                if !self.is_refused_by_unit() {
+                    self.refusal = Some(last.clone());
                 }
             }
-            RetryDecision::Retry => {}
+            // A unit has judged the request, so a dead endpoint is not worth the wait.
+            RetryDecision::Retry if last.code.is_none() && self.is_refused_by_unit() => {
+                self.ruled_out.insert(endpoint_index);
+            }
+            RetryDecision::Retry => _ = self.ruled_out.remove(&endpoint_index),
+        }
+        // A write in doubt keeps retrying, because its outcome can still be learnt.
+        if self.ruled_out.len() >= cluster.endpoint_count() && !self.is_write_in_doubt() {
+            return Err(self.give_up(last));
         }
         cluster.fail_over(endpoint_index);
         let wait = jittered(self.pause);
@@ -234,10 +243,19 @@ impl<'a> RetryState<'a> {
         Ok(wait)
     }
 
+    fn is_write_in_doubt(&self) -> bool {
+        self.may_be_applied && matches!(self.kind, CallKind::Write { .. })
+    }
+
+    /// Whether a node that has the root key refused the call. A node without that key says nothing about the request.
+    fn is_refused_by_unit(&self) -> bool {
+        self.refusal.as_ref().is_some_and(|refusal| refusal.code != Some(code::NO_ROOT_KEY))
+    }
+
     fn give_up(&mut self, last: Box<ErrorStatus>) -> Error {
         match self.kind {
             CallKind::Write { request_id } if self.may_be_applied => Error::Unknown { request_id, last },
-            CallKind::Write { .. } | CallKind::Read => Error::Unavailable(self.best_error.take().unwrap_or(last)),
+            _ => Error::Unavailable(self.best_error.take().or(self.refusal.take()).unwrap_or(last)),
         }
     }
 }
