@@ -177,7 +177,7 @@ fn plain_folder_is_reported_and_a_missing_disk_is_refused(site: &SimulatedSite) 
         !output.contains("Um teste restaurou") && output.contains("ransomware") && output.contains("todos os dados"),
         "{output}"
     );
-    site.repeat_until("centro", "plantao todo | grep -c ransomware", 1, "0");
+    site.repeat_until("centro", "plantao todo | grep -B2 -A2 ransomware && losetup --all", 1, "");
     assert!(site.run("centro", "plantao compliance 321; true").contains("o backup offline vai até"));
     assert!(
         usb_port(site).run_with_disk_mounted("a", "plantao todo").contains("ransomware"),
