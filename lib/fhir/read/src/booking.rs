@@ -1,10 +1,10 @@
 //! Converts an `Appointment` to a booking, or to a block if it has no patient.
 
+use super::Conversion;
 use super::index::ReferenceIndex;
 use super::json::{Json, Object};
 use super::reference::Reference;
 use super::resource::{Resource, concept_codes, has_time};
-use bytes::Bytes;
 use jiff::SignedDuration;
 use plantao_import_items::fault::{Fault, SourceProblem};
 use plantao_import_items::item::{Booking, BookingStatus, DirectoryRef, Moment, PatientRef};
@@ -15,12 +15,8 @@ pub const CONFIRMED_URL: &str = "urn:plantao:confirmed";
 /// Limit on the participants that are read from one booking.
 const PARTICIPANTS_MAX: usize = 64;
 
-pub(super) fn read_booking(
-    resource: &Resource<'_>,
-    index: &ReferenceIndex,
-    document: Bytes,
-    set_aside: &mut Vec<SourceProblem>,
-) -> Result<Booking, Fault> {
+pub(super) fn read_booking(conversion: Conversion<'_>) -> Result<Booking, Fault> {
+    let Conversion { resource, index, document, set_aside } = conversion;
     let fields = &resource.fields;
     let id = resource.id()?;
     let status = match fields.text("status").as_ref() {
@@ -61,18 +57,15 @@ fn read_moment(fields: &Object<'_>, field: &'static str) -> Result<Option<Moment
         return Ok(None);
     }
     let text = fields.text(field);
-    values::parse_moment(&text, DateOrder::DayFirst)
-        .filter(|_| has_time(&text))
-        .map(Some)
-        .ok_or(Fault::BadTime { field })
+    let moment = values::parse_moment(&text, DateOrder::DayFirst).filter(|_| has_time(&text));
+    moment.map(Some).ok_or(Fault::BadTime { field })
 }
 
 /// Derives the service the way a node derives it from a booking's document, so that the two compare equal.
 fn read_service(fields: &Object<'_>) -> String {
     let service = fields.get("serviceType").first();
-    let named =
-        [service.get("text"), service.get("coding").first().get("display")].into_iter().find(|it| it.is_string());
-    let text = named.map_or_else(|| fields.text("description"), |it| it.text());
+    let names = [service.get("text"), service.get("coding").first().get("display")];
+    let text = names.into_iter().find(|it| it.is_string()).map_or_else(|| fields.text("description"), Json::text);
     let shown: String = text.chars().take(SERVICE_CHARS_MAX).collect();
     let line = values::single_line(&shown, SERVICE_CHARS_MAX);
     if shown.trim_matches(' ') == line { shown } else { line }
@@ -89,8 +82,7 @@ struct Participants {
 
 impl Participants {
     fn read(resource: &Resource<'_>, index: &ReferenceIndex) -> Result<Self, Fault> {
-        let listed =
-            resource.fields.get("participant").array_items().into_iter().take(PARTICIPANTS_MAX).map(Json::object);
+        let listed = resource.fields.items("participant").take(PARTICIPANTS_MAX).map(Json::object);
         let actors =
             listed.filter_map(|it| Some((Reference::read(it.get("actor"))?, resource_type_from_role(it.get("type")))));
         // FHIR R5 names the patient in `subject`.
@@ -100,20 +92,17 @@ impl Participants {
         let mut unknown = Vec::new();
         for (actor, role) in subject.into_iter().chain(actors) {
             let stated_kind = Some(actor.kind.as_str()).filter(|kind| !kind.is_empty());
-            match stated_kind
-                .or_else(|| index.actor_resource_type(&actor, resource))
-                .or(role)
-                .or_else(|| resource_type_from_name(&actor))
-            {
+            let kind = stated_kind.or_else(|| index.actor_resource_type(&actor, resource)).or(role);
+            match kind.or_else(|| resource_type_from_name(&actor)) {
                 Some("Patient") => patients.push(actor),
                 Some("Practitioner") if participants.practitioner.is_none() => {
-                    participants.practitioner = index.resolve_directory_ref(&actor, "Practitioner", resource);
+                    participants.practitioner = index.directory_ref(&actor, "Practitioner", resource);
                 }
                 Some("PractitionerRole") if participants.practitioner.is_none() => {
                     participants.practitioner = index.practitioner_of_role(&actor, resource);
                 }
                 Some("Location") if participants.room.is_none() => {
-                    participants.room = index.resolve_directory_ref(&actor, "Location", resource)
+                    participants.room = index.directory_ref(&actor, "Location", resource)
                 }
                 Some(_) => {}
                 None => unknown.push(actor),

@@ -8,7 +8,8 @@ use super::record::patient_of;
 use super::resource::{Resource, exclusive_end, period_start};
 use bytes::Bytes;
 use plantao_import_items::fault::Fault;
-use plantao_import_items::item::{Consent, ConsentAnswer, Purpose};
+use plantao_import_items::item::ConsentAnswer::{Doubtful, Given, Withdrawn};
+use plantao_import_items::item::{Consent, Purpose};
 use std::borrow::Cow;
 
 /// The code system of Plantão's own purposes: `treatment`, `clinical-images`, `sharing`, `research` and `marketing`.
@@ -32,46 +33,36 @@ pub(super) fn read_consent(resource: &Resource<'_>, index: &ReferenceIndex, docu
         [period.text("start"), fields.text("dateTime"), fields.text("date")].into_iter().find(|it| !it.is_empty());
     let valid_from = start.as_deref().and_then(period_start);
     let valid_until = exclusive_end(&period.text("end"));
-    let PurposeReading { mut purposes, is_in_words, is_unclear, assumed_treatments: assumed } =
+    let PurposeReading { mut purposes, is_in_words, is_unclear, assumed_treatments } =
         combine_purposes(fields, &provision);
     let id = resource.id();
+    let is_refused = || has_denial_or_restriction(fields, &provision) || has_refusing_words(fields);
+    let has_bad_end = period.get("end").is_present() && valid_until.is_none();
     let answer = match fields.text("status").as_ref() {
-        "inactive" => ConsentAnswer::Withdrawn,
-        "entered-in-error" => ConsentAnswer::Doubtful(Fault::EnteredInError),
-        "rejected" => ConsentAnswer::Doubtful(Fault::ConsentRefused),
-        status if status != "active" => ConsentAnswer::Doubtful(Fault::Status),
-        _ if has_denial_or_restriction(fields, &provision) || has_refusing_words(fields) => {
-            ConsentAnswer::Doubtful(Fault::ConsentRefused)
-        }
-        _ if is_unclear => ConsentAnswer::Doubtful(Fault::ConsentUnclear),
-        _ if start.is_none() => ConsentAnswer::Doubtful(Fault::Missing { field: "dateTime" }),
-        _ if valid_from.is_none() => ConsentAnswer::Doubtful(Fault::BadTime { field: "dateTime" }),
-        _ if period.get("end").is_present() && valid_until.is_none() => {
-            ConsentAnswer::Doubtful(Fault::BadTime { field: "provision.period.end" })
-        }
-        _ => id.as_ref().map_or_else(|fault| ConsentAnswer::Doubtful(*fault), |_| ConsentAnswer::Given),
+        "inactive" => Withdrawn,
+        "entered-in-error" => Doubtful(Fault::EnteredInError),
+        "rejected" => Doubtful(Fault::ConsentRefused),
+        status if status != "active" => Doubtful(Fault::Status),
+        _ if is_refused() => Doubtful(Fault::ConsentRefused),
+        _ if is_unclear => Doubtful(Fault::ConsentUnclear),
+        _ if start.is_none() => Doubtful(Fault::Missing { field: "dateTime" }),
+        _ if valid_from.is_none() => Doubtful(Fault::BadTime { field: "dateTime" }),
+        _ if has_bad_end => Doubtful(Fault::BadTime { field: "provision.period.end" }),
+        _ => id.as_ref().map_or_else(|fault| Doubtful(*fault), |_| Given),
     };
     // "Não autorizo fotos nem divulgação" names marketing, and refuses more than that.
-    if is_in_words && matches!(answer, ConsentAnswer::Doubtful(_)) && !is_only_treatment(&purposes) {
+    if is_in_words && matches!(answer, Doubtful(_)) && !is_only_treatment(&purposes) {
         purposes.push(Purpose::ClinicalImages);
     }
     let treatments = purposes.iter().filter(|purpose| **purpose == Purpose::Treatment).count();
-    let is_treatment_assumed = purposes.is_empty() || (assumed > 0 && assumed == treatments);
+    let is_treatment_assumed = purposes.is_empty() || (assumed_treatments > 0 && assumed_treatments == treatments);
     if purposes.is_empty() {
         purposes.push(Purpose::Treatment);
     }
     purposes.sort_unstable();
     purposes.dedup();
-    Ok(Consent {
-        id: id.unwrap_or_default(),
-        patient,
-        answer,
-        purposes,
-        is_treatment_assumed,
-        valid_from,
-        valid_until,
-        document,
-    })
+    let id = id.unwrap_or_default();
+    Ok(Consent { id, patient, answer, purposes, is_treatment_assumed, valid_from, valid_until, document })
 }
 
 fn has_denial_or_restriction(fields: &Object<'_>, provision: &Object<'_>) -> bool {
@@ -88,7 +79,7 @@ fn has_denial_or_restriction(fields: &Object<'_>, provision: &Object<'_>) -> boo
 fn has_refusing_words(fields: &Object<'_>) -> bool {
     let concepts = ["scope", "category", "policyRule"].into_iter().flat_map(|name| fields.get(name).array_items());
     let concepts = concepts.chain(fields.get("provision").get("purpose").array_items()).map(Concept::read);
-    let policies = fields.get("policy").array_items().into_iter().map(|policy| policy.get("uri").text());
+    let policies = fields.items("policy").map(|policy| policy.get("uri").text());
     let mut texts = concepts.flat_map(|concept| concept.codes.into_iter().chain(concept.words)).chain(policies);
     texts.any(|text| is_refusal(&text)) || is_refusal(&narrative_and_title(fields))
 }
@@ -115,10 +106,8 @@ fn combine_purposes(fields: &Object<'_>, provision: &Object<'_>) -> PurposeReadi
         stated.extend(fields.get("category").array_items());
         scope = Concept::read(fields.get("scope")).read_purposes();
     }
-    let mut read_purposes = stated
-        .into_iter()
-        .map(|it| Concept::read(it).read_purposes())
-        .fold(PurposeReading::default(), PurposeReading::merge);
+    let readings = stated.into_iter().map(|it| Concept::read(it).read_purposes());
+    let mut read_purposes = readings.fold(PurposeReading::default(), PurposeReading::merge);
     if read_purposes.purposes.is_empty() && is_only_treatment(&scope.purposes) {
         // Prose has many words that name no purpose, so it counts only if it mentions a purpose.
         let prose = narrative_and_title(fields);

@@ -95,11 +95,8 @@ pub(super) fn purposes_from_code(code: &str) -> Option<PurposeReading> {
         "59284-0" | "57016-8" | "npp" => return Some(PurposeReading::default()),
         _ => return None,
     };
-    Some(PurposeReading {
-        purposes: vec![purpose],
-        assumed_treatments: usize::from(code == "patient-privacy"),
-        ..PurposeReading::default()
-    })
+    let assumed_treatments = usize::from(code == "patient-privacy");
+    Some(PurposeReading { purposes: vec![purpose], assumed_treatments, ..PurposeReading::default() })
 }
 
 pub(super) fn purposes_from_text(text: &str) -> PurposeReading {

@@ -5,7 +5,7 @@
 
 use super::json::Object;
 use super::names;
-use super::reference::{Identifier, Reference, referenced_id};
+use super::reference::{Reference, referenced_id};
 use super::resource::{BundleScope, Resource, concept_name};
 use plantao_import_items::fault::Fault;
 use plantao_import_items::item::{DirectoryRef, PatientRef};
@@ -159,12 +159,7 @@ impl ReferenceIndex {
     }
 
     /// Resolves a reference to a unit, a professional or a room.
-    pub(super) fn resolve_directory_ref(
-        &self,
-        reference: &Reference,
-        kind: &str,
-        resource: &Resource<'_>,
-    ) -> Option<DirectoryRef> {
+    pub(super) fn directory_ref(&self, reference: &Reference, kind: &str, resource: &Resource) -> Option<DirectoryRef> {
         let target = self.directory.find(reference, kind, resource.scope);
         let id = target.map_or(&reference.id, |target| &target.value);
         if !id.is_empty() {
@@ -178,19 +173,19 @@ impl ReferenceIndex {
 
     /// The organization that a member of `resource` refers to.
     pub(super) fn resolve_unit(&self, resource: &Resource<'_>, member: &str) -> Option<DirectoryRef> {
-        self.resolve_directory_ref(&Reference::read(resource.fields.get(member))?, "Organization", resource)
+        self.directory_ref(&Reference::read(resource.fields.get(member))?, "Organization", resource)
     }
 
     pub(super) fn practitioner_unit(&self, practitioner: &Resource<'_>, id: &str) -> Option<DirectoryRef> {
         let organization = reference_keys_of(practitioner, id).iter().find_map(|key| self.employers.get(key))?;
-        self.resolve_directory_ref(organization, "Organization", practitioner)
+        self.directory_ref(organization, "Organization", practitioner)
     }
 
     pub(super) fn practitioner_of_role(&self, role: &Reference, resource: &Resource<'_>) -> Option<DirectoryRef> {
         let target = self.directory.find(role, "PractitionerRole", resource.scope);
         match self.roles.get(target.map_or(&role.id, |target| &target.value)) {
-            Some(practitioner) => self.resolve_directory_ref(practitioner, "Practitioner", resource),
-            None if role.display.is_empty() => self.resolve_directory_ref(role, "PractitionerRole", resource),
+            Some(practitioner) => self.directory_ref(practitioner, "Practitioner", resource),
+            None if role.display.is_empty() => self.directory_ref(role, "PractitionerRole", resource),
             None => Some(DirectoryRef::Named { code: String::new(), name: role.display.clone() }),
         }
     }
@@ -225,7 +220,7 @@ const ACTORS: [&str; 6] =
 fn reference_keys_of(resource: &Resource<'_>, id: &str) -> Vec<String> {
     let mut keys = vec![format!("{}/{id}", resource.kind)];
     keys.extend((1..=URL_BYTES_MAX).contains(&resource.full_url.len()).then(|| resource.full_url.to_owned()));
-    let identifiers = resource.fields.get("identifier").array_items().into_iter().filter_map(Identifier::read);
+    let identifiers = names::read_identifiers(&resource.fields);
     keys.extend(identifiers.take(IDENTIFIERS_MAX).map(|identifier| identifier.index_key(&resource.kind)));
     keys
 }
@@ -233,6 +228,6 @@ fn reference_keys_of(resource: &Resource<'_>, id: &str) -> Vec<String> {
 /// The resource within `resource` that `#id` refers to.
 fn find_contained<'a>(reference: &Reference, resource: &Resource<'a>) -> Option<Object<'a>> {
     let id = reference.url.strip_prefix('#')?;
-    let mut all = resource.fields.get("contained").array_items().into_iter().map(|inner| inner.object());
+    let mut all = resource.fields.items("contained").map(|inner| inner.object());
     all.find(|fields| fields.text("id") == id)
 }

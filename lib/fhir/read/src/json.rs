@@ -30,13 +30,11 @@ impl<'a> Json<'a> {
 
     /// Returns a string's text or a number's digits, and the empty string for any other value.
     pub fn text(self) -> Cow<'a, str> {
-        if self.0.starts_with(|c: char| c.is_ascii_digit()) {
-            return self.0.into();
+        match self.0.as_bytes() {
+            [b'0'..=b'9', ..] => self.0.into(),
+            [b'"', ..] => serde_json::from_str::<Text<'a>>(self.0).map(|Text(text)| text).unwrap_or_default(),
+            _ => Cow::default(),
         }
-        if !self.is_string() {
-            return Cow::default();
-        }
-        serde_json::from_str::<Text<'a>>(self.0).map(|Text(text)| text).unwrap_or_default()
     }
 
     pub fn array_items(self) -> Vec<Self> {
@@ -74,6 +72,10 @@ impl<'a> Object<'a> {
     /// If two members have the same name, the last one wins, as it does in the node and the web app.
     pub(super) fn get(&self, name: &str) -> Json<'a> {
         self.members().rfind(|(found, _)| *found == name).map(|(_, value)| value).unwrap_or_default()
+    }
+
+    pub(super) fn items(&self, name: &str) -> impl Iterator<Item = Json<'a>> + use<'a> {
+        self.get(name).array_items().into_iter()
     }
 
     pub fn text(&self, name: &str) -> Cow<'a, str> {

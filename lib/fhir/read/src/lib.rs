@@ -37,6 +37,7 @@ use index::ReferenceIndex;
 use plantao_import_items::fault::{Fault, SourceProblem};
 use plantao_import_items::item::{ExportEntry, ExportPosition, Item, PatientRef, Phase};
 use plantao_import_items::{APPOINTMENT_DOCUMENT_BYTES_MAX, DOCUMENT_BYTES_MAX, EntrySink};
+use record::candidate_patients;
 use resource::Resource;
 use split::DamagedText;
 use std::collections::HashMap;
@@ -55,6 +56,14 @@ pub struct FhirReader {
 const FULL_URL_IDS_MAX: usize = 500_000;
 const PATIENTS_PER_URL_MAX: usize = 32;
 
+/// One FHIR file of an export.
+#[derive(Clone, Copy)]
+pub struct FhirFile {
+    pub part: u32,
+    /// Says which file of the standard layout this is.
+    pub standard: Option<Phase>,
+}
+
 /// The result of the first pass over a file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct FhirSurvey {
@@ -65,19 +74,13 @@ pub struct FhirSurvey {
 }
 
 impl FhirReader {
-    /// Reads a file for the first time. `standard` says which file of the standard layout it is. The entries are for counting:
+    /// Reads a file for the first time. The entries are for counting:
     /// references to what comes later are not followed yet.
-    pub fn survey(
-        &mut self,
-        part: u32,
-        standard: Option<Phase>,
-        text: &mut dyn BufRead,
-        sink: EntrySink<'_>,
-    ) -> io::Result<FhirSurvey> {
+    pub fn survey(&mut self, file: FhirFile, text: &mut dyn BufRead, sink: EntrySink<'_>) -> io::Result<FhirSurvey> {
         let mut surveyed = FhirSurvey::default();
-        for_each_resource(part, standard, text, sink, &mut |resource, position, sink| {
+        for_each_resource(file, text, sink, &mut |resource, position, sink| {
             self.index.add_resource(resource);
-            self.index_patient_full_url(part, resource);
+            self.index_patient_full_url(file.part, resource);
             surveyed.resources = surveyed.resources.saturating_add(1);
             if is_skipped(resource) {
                 surveyed.skipped_resources = surveyed.skipped_resources.saturating_add(1);
@@ -88,24 +91,15 @@ impl FhirReader {
         Ok(surveyed)
     }
 
-    pub fn read(
-        &self,
-        part: u32,
-        standard: Option<Phase>,
-        text: &mut dyn BufRead,
-        sink: EntrySink<'_>,
-    ) -> io::Result<()> {
+    pub fn read(&self, file: FhirFile, text: &mut dyn BufRead, sink: EntrySink<'_>) -> io::Result<()> {
         let mut sink = |phase, mut entry: ExportEntry| {
-            let meant = entry
-                .affected_patients
-                .iter()
-                .filter_map(|who| self.full_url_ids.get(&(part, who.id.clone())))
-                .flatten();
+            let ids_of = |who: &PatientRef| self.full_url_ids.get(&(file.part, who.id.clone()));
+            let meant = entry.affected_patients.iter().filter_map(ids_of).flatten();
             let meant = Vec::from_iter(meant.map(|id| PatientRef { id: id.clone(), ..PatientRef::default() }));
             entry.affected_patients.extend(meant);
             sink(phase, entry)
         };
-        for_each_resource(part, standard, text, &mut sink, &mut |resource, position, sink| {
+        for_each_resource(file, text, &mut sink, &mut |resource, position, sink| {
             if is_skipped(resource) { ControlFlow::Continue(()) } else { self.emit_entries(resource, position, sink) }
         })
     }
@@ -125,57 +119,54 @@ impl FhirReader {
         let bytes_max = if phase == Phase::Appointments { APPOINTMENT_DOCUMENT_BYTES_MAX } else { DOCUMENT_BYTES_MAX };
         let fitted = oversize::fit_to_limit(resource, bytes_max);
         let mut set_aside = Vec::new();
-        let item = self.convert_resource(resource, fitted.document, &mut set_aside);
+        let item = Conversion { resource, index: &self.index, document: fitted.document, set_aside: &mut set_aside }
+            .into_item();
         let attachments = match &item {
             Ok(item) if !fitted.files.is_empty() => oversize::files_to_attachments(resource, item, fitted.files),
             _ => Vec::new(),
         };
+        let too_large = || Fault::DocumentTooLarge { bytes: resource.document().len(), max: bytes_max };
         if fitted.is_abridged && attachments.is_empty() && item.is_ok() {
-            set_aside.push(Fault::DocumentTooLarge { bytes: resource.document().len(), max: bytes_max }.into());
+            set_aside.push(too_large().into());
         }
         // An abridged record could mislead, so the attachment with the whole resource replaces it.
         let is_replaced = fitted.is_abridged && !attachments.is_empty() && matches!(item, Ok(Item::Record(_)));
         // A chart does not list an allergy that is only an attachment, so this is an error, which makes the chart warn.
-        let (item, is_replaced) = match is_replaced && resource.kind == "AllergyIntolerance" {
-            true => (Err(Fault::DocumentTooLarge { bytes: resource.document().len(), max: bytes_max }), false),
-            false => (item, is_replaced),
-        };
-        if !is_replaced {
+        if !is_replaced || resource.kind == "AllergyIntolerance" {
+            let item = if is_replaced { Err(too_large()) } else { item };
             let is_missed = item.is_err() && phase == Phase::Records && resource.kind != "Consent";
-            let unread_for = if is_missed { record::candidate_patients(resource, &self.index) } else { Vec::new() };
-            sink(
-                phase,
-                ExportEntry {
-                    set_aside,
-                    affected_patients: unread_for,
-                    ..ExportEntry::new(position, item.map_err(SourceProblem::from))
-                },
-            )?;
+            let affected_patients = if is_missed { candidate_patients(resource, &self.index) } else { Vec::new() };
+            let entry = ExportEntry::new(position, item.map_err(SourceProblem::from));
+            sink(phase, ExportEntry { set_aside, affected_patients, ..entry })?;
         }
         for attachment in attachments {
             sink(Phase::Images, ExportEntry::new(position, Ok(Item::Attachment(attachment))))?;
         }
         ControlFlow::Continue(())
     }
+}
 
-    fn convert_resource(
-        &self,
-        resource: &Resource<'_>,
-        document: Bytes,
-        set_aside: &mut Vec<SourceProblem>,
-    ) -> Result<Item, Fault> {
-        let index = &self.index;
+/// A resource that becomes an item.
+struct Conversion<'a> {
+    resource: &'a Resource<'a>,
+    index: &'a ReferenceIndex,
+    document: Bytes,
+    /// Receives the values that the item lacks because they cannot be read.
+    set_aside: &'a mut Vec<SourceProblem>,
+}
+
+impl Conversion<'_> {
+    fn into_item(self) -> Result<Item, Fault> {
+        let Self { resource, index, .. } = self;
         match resource.kind.as_ref() {
-            "Organization" => people::read_unit(resource, document).map(Item::Unit),
-            "Practitioner" => people::read_practitioner(resource, index, document).map(Item::Practitioner),
-            "Location" => people::read_room(resource, index, document).map(Item::Room),
-            "Patient" => people::read_patient(resource, index, document, set_aside).map(Item::Patient),
-            "Appointment" => booking::read_booking(resource, index, document, set_aside).map(Item::Booking),
-            "Consent" => consent::read_consent(resource, index, document).map(Item::Consent),
+            "Organization" | "Practitioner" | "Location" => people::read_directory_entry(self),
+            "Patient" => people::read_patient(self).map(Item::Patient),
+            "Appointment" => booking::read_booking(self).map(Item::Booking),
+            "Consent" => consent::read_consent(resource, index, self.document).map(Item::Consent),
             // These resources may contain clinical data, so they are reported instead of skipped.
             "Bundle" | "Parameters" => Err(Fault::NotARecord),
             "Binary" if record::patient_of(resource, index).is_err() => Err(Fault::NoOwner),
-            _ => record::read_record(resource, index, document, set_aside).map(Item::Record),
+            _ => record::read_record(self).map(Item::Record),
         }
     }
 }
@@ -183,13 +174,8 @@ impl FhirReader {
 type OnResource<'a> = &'a mut dyn FnMut(&Resource<'_>, ExportPosition, EntrySink<'_>) -> ControlFlow<()>;
 
 /// Parses each resource of a file. Other text goes to the sink as a fault, in the phase of the previous resource.
-fn for_each_resource(
-    part: u32,
-    standard: Option<Phase>,
-    text: &mut dyn BufRead,
-    sink: EntrySink<'_>,
-    on_resource: OnResource<'_>,
-) -> io::Result<()> {
+fn for_each_resource(file: FhirFile, text: &mut dyn BufRead, sink: EntrySink, visit: OnResource) -> io::Result<()> {
+    let FhirFile { part, standard } = file;
     let mut phase = Phase::Records;
     split::split_resources(text, &mut |line, piece| {
         let position = ExportPosition { part, line };
@@ -199,15 +185,14 @@ fn for_each_resource(
         match parsed {
             Ok(resource) => {
                 phase = import_phase_of(&resource.kind);
-                on_resource(&resource, position, sink)
+                visit(&resource, position, sink)
             }
             Err(DamagedText { fault, remains }) => {
                 let is_clinical = standard.is_none_or(|phase| phase == Phase::Records);
-                let unread_for = if is_clinical { reference::scan_patient_references(remains) } else { Vec::new() };
-                sink(
-                    standard.unwrap_or(phase),
-                    ExportEntry { affected_patients: unread_for, ..ExportEntry::new(position, Err(fault.into())) },
-                )
+                let affected_patients =
+                    if is_clinical { reference::scan_patient_references(remains) } else { Vec::new() };
+                let entry = ExportEntry::new(position, Err(fault.into()));
+                sink(standard.unwrap_or(phase), ExportEntry { affected_patients, ..entry })
             }
         }
     })
@@ -240,7 +225,8 @@ fn is_skipped(resource: &Resource<'_>) -> bool {
 pub fn read_resource(resource: &[u8]) -> Result<(Item, Vec<SourceProblem>), Fault> {
     let piece = split::RawResource { bytes: resource, full_url: "", bundle: 0, is_line: true };
     let mut set_aside = Vec::new();
-    let item =
-        FhirReader::default().convert_resource(&Resource::parse(&piece, 0, None)?, Bytes::new(), &mut set_aside)?;
-    Ok((item, set_aside))
+    let resource = &Resource::parse(&piece, 0, None)?;
+    let conversion =
+        Conversion { resource, index: &Default::default(), document: Bytes::new(), set_aside: &mut set_aside };
+    Ok((conversion.into_item()?, set_aside))
 }

@@ -9,19 +9,15 @@ use plantao_import_items::values;
 use plantao_import_items::values::{DateOrder, NAME_CHARS_MAX};
 
 pub(super) fn read_identifiers(fields: &Object<'_>) -> impl Iterator<Item = Identifier> {
-    fields.get("identifier").array_items().into_iter().filter_map(Identifier::read)
+    fields.items("identifier").filter_map(Identifier::read)
 }
 
 /// Reads a patient who is contained in another resource, and so has no id.
 pub(super) fn contained_patient(fields: &Object<'_>) -> Option<PatientRef> {
     let cpf = read_identifiers(fields).find(Identifier::is_cpf).and_then(|cpf| values::parse_cpf(&cpf.value).ok());
     let birth_date = values::parse_birth_date(&fields.text("birthDate"), DateOrder::DayFirst).unwrap_or_default();
-    Some(PatientRef {
-        name: best_name(fields, name_of_patient)?,
-        cpf: cpf.unwrap_or_default(),
-        birth_date,
-        ..PatientRef::default()
-    })
+    let name = best_name(fields, name_of_patient)?;
+    Some(PatientRef { name, cpf: cpf.unwrap_or_default(), birth_date, ..PatientRef::default() })
 }
 
 pub(super) fn current_name(fields: &Object<'_>) -> Option<String> {
@@ -37,7 +33,7 @@ pub(super) fn best_name(fields: &Object<'_>, write: fn(Json<'_>) -> String) -> O
         "old" | "maiden" | "nickname" | "anonymous" => 4,
         _ => 3,
     };
-    let names = fields.get("name").array_items().into_iter().map(|name| (rank(name), write(name)));
+    let names = fields.items("name").map(|name| (rank(name), write(name)));
     names.filter(|(_, text)| !text.is_empty()).min_by_key(|(rank, _)| *rank).map(|(_, text)| text)
 }
 
@@ -59,7 +55,7 @@ fn format_name(name: Json<'_>) -> String {
     if !text.is_empty() {
         return text;
     }
-    let parts = fields.get("given").array_items().into_iter().chain(fields.get("family").array_items());
+    let parts = fields.items("given").chain(fields.get("family").array_items());
     values::single_line(&parts.map(Json::text).collect::<Vec<_>>().join(" "), NAME_CHARS_MAX)
 }
 

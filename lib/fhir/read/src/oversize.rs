@@ -93,10 +93,9 @@ pub(super) fn files_to_attachments(resource: &Resource<'_>, item: &Item, files: 
     let (id, patient, date) = match item {
         Item::Record(record) if !record.is_entered_in_error => (&record.id, record.patient.clone(), record.authored),
         Item::Consent(consent) => (&consent.id, consent.patient.clone(), consent.valid_from),
-        Item::Booking(booking) => match &booking.patient {
-            Some(patient) => (&booking.id, patient.clone(), Some(booking.start)),
-            None => return Vec::new(),
-        },
+        Item::Booking(booking) if let Some(patient) = &booking.patient => {
+            (&booking.id, patient.clone(), Some(booking.start))
+        }
         Item::Patient(patient) => (&patient.id, patient_ref(patient), None),
         _ => return Vec::new(),
     };

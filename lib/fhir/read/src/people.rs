@@ -1,33 +1,25 @@
 //! Patients, and the directory: professionals, units and rooms.
 
-use super::index::ReferenceIndex;
+use super::Conversion;
 use super::json::{Json, Object};
 use super::names::{best_name, current_name, directory_id, name_of_patient, read_identifiers};
 use super::reference::Identifier;
-use super::resource::Resource;
-use bytes::Bytes;
 use plantao_import_items::fault::{Fault, SourceProblem};
-use plantao_import_items::item::{DirectoryRef, Patient, Phase, Practitioner, Room, Unit};
+use plantao_import_items::item::{DirectoryRef, Item, Patient, Practitioner, Room, Unit};
 use plantao_import_items::values::{self, DateOrder, PHONES_MAX};
 
 const ALIASES_MAX: usize = 8;
 const NO_NAME: Fault = Fault::Missing { field: "name" };
 
-pub(super) fn read_patient(
-    resource: &Resource<'_>,
-    index: &ReferenceIndex,
-    document: Bytes,
-    set_aside: &mut Vec<SourceProblem>,
-) -> Result<Patient, Fault> {
+pub(super) fn read_patient(conversion: Conversion<'_>) -> Result<Patient, Fault> {
+    let Conversion { resource, index, document, set_aside } = conversion;
     let fields = &resource.fields;
     let id = resource.id()?;
     let name = best_name(fields, name_of_patient).ok_or(NO_NAME)?;
-    let usual = fields.get("name").array_items().into_iter().find(|name| name.get("use").text() == "usual");
+    let usual = fields.items("name").find(|name| name.get("use").text() == "usual");
     let (cpfs, others): (Vec<_>, Vec<_>) = read_identifiers(fields).partition(Identifier::is_cpf);
-    let mut or_set_aside = |value: Result<String, Fault>| {
-        set_aside.extend(value.as_ref().err().map(|fault| SourceProblem::from(*fault)));
-        value.unwrap_or_default()
-    };
+    let mut or_set_aside =
+        |value: Result<String, Fault>| value.inspect_err(|fault| set_aside.push((*fault).into())).unwrap_or_default();
     let mut patient = Patient {
         id,
         aliases: others.iter().take(ALIASES_MAX).map(Identifier::alias).collect(),
@@ -39,10 +31,9 @@ pub(super) fn read_patient(
         document,
         ..Patient::default()
     };
-    for contact in fields.get("telecom").array_items().into_iter().map(Json::object).filter(is_current) {
-        if let Some(fault) = add_contact(&mut patient, &contact).filter(|fault| !set_aside.contains(&(*fault).into())) {
-            set_aside.push(fault.into());
-        }
+    for contact in fields.items("telecom").map(Json::object).filter(is_current) {
+        let problem = add_contact(&mut patient, &contact).map(SourceProblem::from);
+        set_aside.extend(problem.filter(|it| !set_aside.contains(it)));
     }
     Ok(patient)
 }
@@ -74,25 +65,21 @@ fn is_current(fields: &Object<'_>) -> bool {
     fields.text("use") != "old" && !has_ended
 }
 
-pub(super) fn read_practitioner(
-    resource: &Resource<'_>,
-    index: &ReferenceIndex,
-    document: Bytes,
-) -> Result<Practitioner, Fault> {
+/// Reads an `Organization`, a `Location` or a `Practitioner`.
+pub(super) fn read_directory_entry(conversion: Conversion<'_>) -> Result<Item, Fault> {
+    let Conversion { resource, index, document, .. } = conversion;
     let id = directory_id(resource)?;
     let name = current_name(&resource.fields).ok_or(NO_NAME)?;
-    Ok(Practitioner { unit: index.practitioner_unit(resource, &id), id: DirectoryRef::Id(id), name, document })
-}
-
-pub(super) fn read_unit(resource: &Resource<'_>, document: Bytes) -> Result<Unit, Fault> {
-    let id = directory_id(resource)?;
-    let name = current_name(&resource.fields).ok_or(NO_NAME)?;
-    Ok(Unit { id, name, is_declared: resource.standard == Some(Phase::Organizations), document })
-}
-
-pub(super) fn read_room(resource: &Resource<'_>, index: &ReferenceIndex, document: Bytes) -> Result<Room, Fault> {
-    let id = directory_id(resource)?;
-    let name = current_name(&resource.fields).ok_or(NO_NAME)?;
-    let unit = index.resolve_unit(resource, "managingOrganization");
-    Ok(Room { id, name, unit, is_declared: resource.standard == Some(Phase::Locations), document })
+    let is_declared = resource.standard == Some(super::import_phase_of(&resource.kind));
+    Ok(match resource.kind.as_ref() {
+        "Organization" => Item::Unit(Unit { id, name, is_declared, document }),
+        "Location" => {
+            let unit = index.resolve_unit(resource, "managingOrganization");
+            Item::Room(Room { id, name, unit, is_declared, document })
+        }
+        _ => {
+            let unit = index.practitioner_unit(resource, &id);
+            Item::Practitioner(Practitioner { id: DirectoryRef::Id(id), name, unit, document })
+        }
+    })
 }

@@ -1,5 +1,6 @@
 //! Reads the metadata of a clinical resource: its patient, its date, and whether it was entered in error.
 
+use super::Conversion;
 use super::index::ReferenceIndex;
 use super::json::{Object, write_object, write_string};
 use super::reference::{Reference, scan_patient_references};
@@ -7,7 +8,7 @@ use super::resource::{Resource, concept_codes, period_start};
 use super::split::compact_json;
 use bytes::Bytes;
 use plantao_import_items::DOCUMENT_BYTES_MAX;
-use plantao_import_items::fault::{Fault, SourceProblem};
+use plantao_import_items::fault::Fault;
 use plantao_import_items::item::{DirectoryRef, PatientRef, Record};
 use std::borrow::Cow;
 
@@ -79,12 +80,8 @@ pub(super) fn candidate_patients(resource: &Resource<'_>, index: &ReferenceIndex
     }
 }
 
-pub(super) fn read_record(
-    resource: &Resource<'_>,
-    index: &ReferenceIndex,
-    document: Bytes,
-    set_aside: &mut Vec<SourceProblem>,
-) -> Result<Record, Fault> {
+pub(super) fn read_record(conversion: Conversion<'_>) -> Result<Record, Fault> {
+    let Conversion { resource, index, document, set_aside } = conversion;
     let id = resource.id()?;
     let patient = patient_of(resource, index)?;
     let date = authorship_extension_part(resource, "at", "valueInstant").or_else(|| first_date(&resource.fields));
@@ -94,18 +91,9 @@ pub(super) fn read_record(
     }
     let kind = resource.kind.to_string();
     let document = with_drug_name(resource, index, &document).unwrap_or(document);
-    Ok(Record {
-        visit: None,
-        unit: authorship_extension_part(resource, "unit", "valueString")
-            .map(|unit| DirectoryRef::Id(unit.into_owned())),
-        id,
-        patient,
-        kind,
-        authored,
-        is_entered_in_error: is_entered_in_error(&resource.fields),
-        document,
-        legacy_document: None,
-    })
+    let unit = authorship_extension_part(resource, "unit", "valueString").map(|unit| DirectoryRef::Id(unit.into()));
+    let is_entered_in_error = is_entered_in_error(&resource.fields);
+    Ok(Record { id, patient, kind, authored, is_entered_in_error, document, legacy_document: None, unit, visit: None })
 }
 
 fn authorship_extension_part<'a>(resource: &Resource<'a>, part: &str, member: &str) -> Option<Cow<'a, str>> {

@@ -30,12 +30,9 @@ impl Reference {
         let fields = json.object();
         let url = if json.is_string() { json.text() } else { fields.text("reference") };
         let display = fields.text("display");
-        let (kind, id, searched) = match url.split_once('?') {
-            Some((path, query)) => (last_segment(path), "", Identifier::from_query(query)),
-            None => {
-                let (kind, id) = kind_and_id(&url);
-                (kind, id, None)
-            }
+        let ((kind, id), searched) = match url.split_once('?') {
+            Some((path, query)) => ((last_segment(path), ""), Identifier::from_query(query)),
+            None => (kind_and_id(&url), None),
         };
         let identifier = searched.or_else(|| Identifier::read(fields.get("identifier")));
         let kind = if kind.is_empty() { last_segment(&fields.text("type")).to_owned() } else { kind.to_owned() };
@@ -115,17 +112,16 @@ impl Identifier {
 
     /// Reads the query of a conditional reference: `identifier=SYSTEM|VALUE`.
     fn from_query(query: &str) -> Option<Self> {
-        let token = percent_decoded(query.split('&').find_map(|pair| pair.strip_prefix("identifier="))?);
+        let encoded = query.split('&').find_map(|pair| pair.strip_prefix("identifier="))?;
+        let token = percent_encoding::percent_decode_str(encoded).decode_utf8_lossy();
         let (system, value) = token.split_once('|').unwrap_or(("", &token));
         Self::new(system, value)
     }
 
     fn new(system: &str, value: &str) -> Option<Self> {
         let is_usable = !value.trim().is_empty() && system.len() + value.len() <= KEY_BYTES_MAX;
-        is_usable.then(|| Self {
-            system: values::single_line(system, KEY_BYTES_MAX),
-            value: values::single_line(value, KEY_BYTES_MAX),
-        })
+        let one_line = |text| values::single_line(text, KEY_BYTES_MAX);
+        is_usable.then(|| Self { system: one_line(system), value: one_line(value) })
     }
 
     pub(super) fn is_cpf(&self) -> bool {
@@ -146,10 +142,6 @@ impl Identifier {
 pub fn is_cpf_system(system: &str) -> bool {
     let system = system.trim_end_matches('/').to_ascii_lowercase();
     system == "cpf" || system.ends_with(CPF_OID) || system.ends_with("/cpf") || system.ends_with(":cpf")
-}
-
-fn percent_decoded(text: &str) -> String {
-    percent_encoding::percent_decode_str(text).decode_utf8_lossy().into_owned()
 }
 
 /// Whether `id` is a valid FHIR resource id.

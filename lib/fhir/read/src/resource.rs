@@ -31,7 +31,7 @@ pub(super) struct Resource<'a> {
 
 impl<'a> Resource<'a> {
     pub(super) fn extension(&self, url: &str) -> Option<super::json::Json<'a>> {
-        self.fields.get("extension").array_items().into_iter().find(|one| one.get("url").text() == url)
+        self.fields.items("extension").find(|one| one.get("url").text() == url)
     }
 
     pub(super) fn parse(piece: &RawResource<'a>, part: u32, standard: Option<Phase>) -> Result<Self, Fault> {
@@ -60,20 +60,15 @@ impl<'a> Resource<'a> {
 
     /// Returns the bytes to store: an NDJSON line unchanged, and any other resource without its white space.
     pub(super) fn document(&self) -> Bytes {
-        if self.is_line {
-            Bytes::copy_from_slice(self.text.as_bytes())
-        } else {
-            compact_json(self.text.as_bytes()).into()
-        }
+        let bytes = self.text.as_bytes();
+        if self.is_line { Bytes::copy_from_slice(bytes) } else { compact_json(bytes).into() }
     }
 }
 
 /// Returns the first moment of a `date`, `dateTime` or `instant`. A bare year, month or day gives its start.
 pub fn period_start(text: &str) -> Option<Moment> {
-    match first_day_and_span(text) {
-        Some((first, _)) => Some(Moment::Local(first.into())),
-        None => values::parse_moment(text, DateOrder::DayFirst),
-    }
+    let start_of_day = first_day_and_span(text).map(|(first, _)| Moment::Local(first.into()));
+    start_of_day.or_else(|| values::parse_moment(text, DateOrder::DayFirst))
 }
 
 /// Converts an inclusive end to an exclusive one: the midnight after the year, month or day. An instant is unchanged.
@@ -103,7 +98,7 @@ fn first_day_and_span(text: &str) -> Option<(Date, Span)> {
 /// The text of a `CodeableConcept`, else the first name that one of its codes has.
 pub(super) fn concept_name(concept: Json<'_>) -> String {
     let concept = concept.object();
-    let displays = concept.get("coding").array_items().into_iter().map(|coding| coding.get("display").text());
+    let displays = concept.items("coding").map(|coding| coding.get("display").text());
     let name = std::iter::once(concept.text("text")).chain(displays).find(|name| !name.is_empty());
     values::single_line(&name.unwrap_or_default(), values::NAME_CHARS_MAX)
 }
@@ -113,5 +108,5 @@ pub(super) fn concept_codes(concept: Json<'_>) -> Vec<Cow<'_, str>> {
     if concept.is_string() {
         return vec![concept.text()];
     }
-    concept.get("coding").array_items().into_iter().map(|coding| coding.get("code").text()).collect()
+    concept.object().items("coding").map(|coding| coding.get("code").text()).collect()
 }

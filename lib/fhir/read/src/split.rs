@@ -22,6 +22,7 @@ const DEPTH_MAX: usize = 8;
 const TAIL_BYTES: usize = 256;
 
 /// The bytes of one resource, and their position in the file.
+#[derive(Default)]
 pub(super) struct RawResource<'a> {
     pub(super) bytes: &'a [u8],
     /// The bytes are a whole line of NDJSON, without its line feed.
@@ -141,7 +142,7 @@ impl Splitter<'_, '_> {
             !self.spans_lines && matches!(next, None | Some(b'\n')) && self.buffer.trim_ascii().ends_with(b"}");
         self.is_ndjson |= is_line;
         let range = if is_line { 0..self.position() } else { resource.range.clone() };
-        self.emit_resource(&BufferedResource { range, ..resource }, is_line, 0, "")
+        self.emit_resource(&BufferedResource { range, ..resource }, RawResource { is_line, ..RawResource::default() })
     }
 
     /// Skips the rest of a line that is not a resource. If values span lines, skips to the start of the next value.
@@ -258,9 +259,10 @@ impl Splitter<'_, '_> {
     /// Emits a resource only if another element or the end of the list follows it. A stray brace ends a resource early, and the
     /// truncated resource may say the opposite of the whole.
     fn finish_element(&mut self, found: &BufferedResource, bundle: u32, full_url: &str) -> Result<(), StopReason> {
-        let is_line = false;
         match self.next_in_list()? {
-            None | Some(b'{' | b']') => self.emit_resource(found, is_line, bundle, full_url),
+            None | Some(b'{' | b']') => {
+                self.emit_resource(found, RawResource { bundle, full_url, ..RawResource::default() })
+            }
             Some(_) => self.emit_fault(found.line, Fault::NotJson { column: found.range.len() }),
         }
     }
@@ -282,13 +284,10 @@ impl Splitter<'_, '_> {
     /// Scans an object. Returns `true` before the `bracket` that opens the member `name`, or `false` after its end.
     fn advance_to_member(&mut self, nesting: &mut Nesting, name: &[u8], bracket: u8) -> Result<bool, StopReason> {
         loop {
-            match self
-                .buffer_until(|byte| nesting.scan_byte(byte, bracket))?
-                .ok_or(StopReason::DamagedText(Fault::Truncated))?
-            {
-                b'\n' => {
-                    self.consume_line_feed(if nesting.is_in_text { BreakContext::Text } else { BreakContext::Object })?
-                }
+            let stop = self.buffer_until(|byte| nesting.scan_byte(byte, bracket))?;
+            match stop.ok_or(StopReason::DamagedText(Fault::Truncated))? {
+                b'\n' if nesting.is_in_text => self.consume_line_feed(BreakContext::Text)?,
+                b'\n' => self.consume_line_feed(BreakContext::Object)?,
                 byte if byte == bracket => {
                     let before_colon = self.buffer.trim_ascii_end().strip_suffix(b":").unwrap_or_default();
                     if before_colon.trim_ascii_end().ends_with(name) {
@@ -324,13 +323,8 @@ impl Splitter<'_, '_> {
         if continues { Ok(()) } else { Err(StopReason::DamagedText(Fault::NotJson { column })) }
     }
 
-    fn emit_resource(
-        &mut self,
-        found: &BufferedResource,
-        is_line: bool,
-        bundle: u32,
-        full_url: &str,
-    ) -> Result<(), StopReason> {
+    /// Emits `resource` with the bytes that were `found`.
+    fn emit_resource(&mut self, found: &BufferedResource, resource: RawResource<'_>) -> Result<(), StopReason> {
         if found.is_emptied {
             return Ok(());
         }
@@ -338,7 +332,7 @@ impl Splitter<'_, '_> {
             return self.emit_fault(found.line, Fault::TooLong);
         };
         let bytes = &self.buffer[start..][..found.range.len()];
-        stop_on_break((self.on_resource)(found.line, Ok(RawResource { bytes, is_line, bundle, full_url })))
+        stop_on_break((self.on_resource)(found.line, Ok(RawResource { bytes, ..resource })))
     }
 
     fn emit_fault(&mut self, line: u32, fault: Fault) -> Result<(), StopReason> {

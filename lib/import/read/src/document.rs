@@ -42,6 +42,19 @@ impl ExtraColumns {
         [open, br#","extension":["#, extensions.as_bytes(), b"]}"].concat().into()
     }
 
+    /// Serialises a resource with the kept values. If they make it too large, they are returned as the text of an attachment instead.
+    pub(crate) fn fit_into(&self, resource: Value, bytes_max: usize) -> Result<(Bytes, Option<String>), SourceProblem> {
+        let bare = serialize_without_empty(resource);
+        let whole = self.append_to(&bare);
+        if whole.len() <= bytes_max {
+            return Ok((whole, None));
+        }
+        if bare.len() > bytes_max {
+            return Err(Fault::DocumentTooLarge { bytes: bare.len(), max: bytes_max }.into());
+        }
+        Ok((bare, Some(self.labelled_lines().collect::<Vec<_>>().join("\n"))))
+    }
+
     /// Formats the values as a record's notes, which the web app shows.
     pub(crate) fn to_fhir_notes(&self) -> Value {
         self.labelled_lines().map(|line| json!({ "text": line })).collect()
@@ -69,23 +82,6 @@ fn drop_empty(value: &mut Value) -> bool {
         }
         Value::Bool(_) | Value::Number(_) => true,
     }
-}
-
-/// Serialises a resource with the kept values. If they make it too large, they are returned as the text of an attachment instead.
-pub(crate) fn with_extra_columns(
-    resource: Value,
-    extras: &ExtraColumns,
-    bytes_max: usize,
-) -> Result<(Bytes, Option<String>), SourceProblem> {
-    let bare = serialize_without_empty(resource);
-    let whole = extras.append_to(&bare);
-    if whole.len() <= bytes_max {
-        return Ok((whole, None));
-    }
-    if bare.len() > bytes_max {
-        return Err(Fault::DocumentTooLarge { bytes: bare.len(), max: bytes_max }.into());
-    }
-    Ok((bare, Some(extras.labelled_lines().collect::<Vec<_>>().join("\n"))))
 }
 
 /// Builds an attachment with only an owner and a location.

@@ -37,11 +37,10 @@ pub fn denies_allergy(text: &str) -> bool {
     let affirms = !repeats_question
         && (text.contains("nao sabe") || text.contains("nao sei"))
         && text.split(' ').take_while(|word| !is_among(DENIALS, word)).any(|word| is_among(AFFIRMATIONS, word));
+    let has_only_denials = || text.split(' ').all(|word| is_among(DENIALS, word) || is_among(DENIAL_FILLERS, word));
     text.is_empty()
         || NO_ANSWERS.split(',').any(|known| known == text)
-        || (has_denial
-            && !affirms
-            && text.split(' ').all(|word| is_among(DENIALS, word) || is_among(DENIAL_FILLERS, word)))
+        || (has_denial && !affirms && has_only_denials())
 }
 
 /// Whether a sentence of a free text speaks of an allergy, and does not deny it.

@@ -5,9 +5,10 @@ use ColumnMeaning::*;
 use serde::{Deserialize, Serialize};
 
 /// The kind of thing that each row of a table describes.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum TableKind {
+    #[default]
     Patients,
     Practitioners,
     Agenda,

@@ -22,16 +22,16 @@ const PERSON_RANK: usize = 10_000;
 
 /// The meaning that a title gives its column.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct ColumnTitleMeaning {
+pub struct TitleMeaning {
     pub meaning: ColumnMeaning,
-    pub detail: ColumnMeaningVariant,
+    pub detail: ColumnDetail,
     /// Of several columns with one meaning, the lowest comes first.
     pub rank: usize,
 }
 
 /// Distinguishes columns that have the same meaning.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum ColumnMeaningVariant {
+pub enum ColumnDetail {
     Plain,
     /// The title is too general to show the kind of the table.
     Weak,
@@ -56,7 +56,7 @@ pub enum ColumnMeaningVariant {
     Negated,
 }
 
-impl ColumnMeaningVariant {
+impl ColumnDetail {
     fn from_name(name: &str) -> Self {
         match name {
             "weak" => Self::Weak,
@@ -75,7 +75,7 @@ impl ColumnMeaningVariant {
 }
 
 /// For each spelling, its senses by section of `titles.txt`.
-static VOCABULARY: LazyLock<HashMap<String, Vec<(&str, ColumnTitleMeaning)>>> = LazyLock::new(|| {
+static VOCABULARY: LazyLock<HashMap<String, Vec<(&str, TitleMeaning)>>> = LazyLock::new(|| {
     let mut vocabulary: HashMap<_, Vec<_>> = HashMap::new();
     let (mut section, mut rank) = ("", 0);
     for line in include_str!("titles.txt").lines().filter(|line| !line.starts_with('#')) {
@@ -88,11 +88,9 @@ static VOCABULARY: LazyLock<HashMap<String, Vec<(&str, ColumnTitleMeaning)>>> = 
         for title in titles.split(", ") {
             rank += 1;
             let rank = if section == "person" { rank + PERSON_RANK } else { rank };
+            let sense = TitleMeaning { meaning, detail: ColumnDetail::from_name(detail), rank };
             for spelling in lookup_keys(title) {
-                vocabulary.entry(spelling).or_default().push((
-                    section,
-                    ColumnTitleMeaning { meaning, detail: ColumnMeaningVariant::from_name(detail), rank },
-                ));
+                vocabulary.entry(spelling).or_default().push((section, sense));
             }
         }
     }
@@ -133,25 +131,21 @@ pub fn without_camel_case(title: &str) -> String {
     spaced
 }
 
-fn look_up(title: &str, is_wanted: &dyn Fn(&str) -> bool) -> Option<ColumnTitleMeaning> {
-    let mut senses = lookup_keys(title)
-        .into_iter()
-        .filter(|spelling| !spelling.is_empty())
-        .filter_map(|it| VOCABULARY.get(&it))
-        .flatten();
+fn look_up(title: &str, is_wanted: &dyn Fn(&str) -> bool) -> Option<TitleMeaning> {
+    let spellings = lookup_keys(title).into_iter().filter(|spelling| !spelling.is_empty());
+    let mut senses = spellings.filter_map(|it| VOCABULARY.get(&it)).flatten();
     senses.find(|(section, _)| is_wanted(section)).map(|(_, sense)| *sense)
 }
 
 /// The sense of "Celular do paciente" or "PATIENTNAME".
-fn look_up_patient_title(title: &str) -> Option<ColumnTitleMeaning> {
+fn look_up_patient_title(title: &str) -> Option<TitleMeaning> {
     let words = comparison_key(title);
     let word = PATIENT_WORDS.iter().find(|word| words.contains(**word))?;
     let rest = words.replacen(&format!("do{word}"), " ", 1).replacen(word, " ", 1);
-    look_up(&rest, &|section| section == "person")
-        .map(|sense| ColumnTitleMeaning { rank: sense.rank - PERSON_RANK, ..sense })
+    look_up(&rest, &|section| section == "person").map(|sense| TitleMeaning { rank: sense.rank - PERSON_RANK, ..sense })
 }
 
-fn find_title_meaning(title: &str, is_wanted: &dyn Fn(&str) -> bool) -> Option<ColumnTitleMeaning> {
+fn find_title_meaning(title: &str, is_wanted: &dyn Fn(&str) -> bool) -> Option<TitleMeaning> {
     if title.len() > TITLE_BYTES_MAX {
         return None;
     }
@@ -165,14 +159,14 @@ fn find_title_meaning(title: &str, is_wanted: &dyn Fn(&str) -> bool) -> Option<C
 }
 
 /// Returns the title's meaning in a table of this kind.
-pub fn title_meaning_in_table(title: &str, kind: TableKind) -> Option<ColumnTitleMeaning> {
+pub fn title_meaning_in_table(title: &str, kind: TableKind) -> Option<TitleMeaning> {
     let found =
         find_title_meaning(title, &|section| section == "person" || section.split(' ').any(|name| name == kind.name()));
     found.filter(|sense| ColumnMeaning::for_kind(kind).contains(&sense.meaning))
 }
 
 /// Returns the title's meaning in an address book, if it means nothing in other tables of patients.
-pub fn address_book_title_meaning(title: &str) -> Option<ColumnTitleMeaning> {
+pub fn address_book_title_meaning(title: &str) -> Option<TitleMeaning> {
     find_title_meaning(title, &|section| section == "contacts")
 }
 
@@ -180,13 +174,11 @@ pub fn address_book_title_meaning(title: &str) -> Option<ColumnTitleMeaning> {
 pub fn is_administrative(title: &str) -> bool {
     use ColumnMeaning::*;
     let is_listed = ADMINISTRATIVE_TITLES.split(", ").any(|known| known == comparison_key(title));
-    let is_known = title_meaning_in_table(title, TableKind::Patients)
-        .or_else(|| address_book_title_meaning(title))
-        .is_some_and(|it| {
-            matches!(it.meaning, Id | PatientId | Name | SocialName | Cpf | BirthDate | Sex | Phone | Email | Address)
-                || matches!(it.meaning, Insurance | ImageConsent | Unit | Date | Practitioner | PractitionerId)
-        });
-    is_listed || is_known
+    let sense = title_meaning_in_table(title, TableKind::Patients).or_else(|| address_book_title_meaning(title));
+    let Some(TitleMeaning { meaning, .. }) = sense else { return is_listed };
+    is_listed
+        || matches!(meaning, Id | PatientId | Name | SocialName | Cpf | BirthDate | Sex | Phone | Email | Address)
+        || matches!(meaning, Insurance | ImageConsent | Unit | Date | Practitioner | PractitionerId)
 }
 
 /// Whether a column that is kept with a registration has the number of the chart.

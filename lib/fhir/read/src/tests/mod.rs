@@ -16,7 +16,7 @@ fn read_files(files: &[&[u8]], standard: Option<Phase>) -> Vec<ExportEntry> {
             surveyed.push(phase);
             ControlFlow::Continue(())
         };
-        reader.survey(part, standard, &mut text, &mut count).unwrap();
+        reader.survey(crate::FhirFile { part, standard }, &mut text, &mut count).unwrap();
     }
     for (part, text) in (0..).zip(files) {
         let mut keep = |phase, entry| {
@@ -24,7 +24,9 @@ fn read_files(files: &[&[u8]], standard: Option<Phase>) -> Vec<ExportEntry> {
             entries.push(entry);
             ControlFlow::Continue(())
         };
-        reader.read(part, standard, &mut io::BufReader::with_capacity(3, *text), &mut keep).unwrap();
+        reader
+            .read(crate::FhirFile { part, standard }, &mut io::BufReader::with_capacity(3, *text), &mut keep)
+            .unwrap();
     }
     assert_eq!(surveyed, phases, "the survey counts what is read later");
     entries

@@ -99,7 +99,9 @@ fn size_limit_applies_to_each_resource_and_not_to_the_file() {
         outcomes.push(entry.item.map(drop).map_err(|problem| problem.fault));
         ControlFlow::Continue(())
     };
-    FhirReader::default().read(0, None, &mut io::BufReader::new(text), &mut keep).unwrap();
+    FhirReader::default()
+        .read(crate::FhirFile { part: 0, standard: None }, &mut io::BufReader::new(text), &mut keep)
+        .unwrap();
     assert_eq!(outcomes, [Err(Fault::TooLong), Ok(())]);
 }
 

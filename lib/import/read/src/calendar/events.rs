@@ -148,10 +148,8 @@ impl<'a> EventReader<'a> {
                 Arc::make_mut(&mut self.header.defined_zones).extend(found.map(|found| (ended.name, found)));
             } else if let Some(zone) = zone.as_mut().filter(|_| event.is_none()) {
                 let value = String::from_utf8_lossy(rest.splitn(2, |byte| *byte == b':').last().unwrap_or_default());
-                zone.add_property(
-                    &String::from_utf8_lossy(name).to_ascii_uppercase(),
-                    values::single_line(&value, NAME_CHARS_MAX),
-                );
+                let name = String::from_utf8_lossy(name).to_ascii_uppercase();
+                zone.add_property(&name, values::single_line(&value, NAME_CHARS_MAX));
             } else if is("BEGIN") {
                 depth = depth.saturating_add(1);
             } else if is("END") {

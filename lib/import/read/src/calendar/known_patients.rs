@@ -33,10 +33,8 @@ pub struct TitleMatch {
 /// Finds a known patient in `title`. Returns `None` if there is none, or if the event is an errand or a break that mentions one.
 pub fn find_patient_in_title(title: &str, is_known: &dyn Fn(&str) -> bool) -> Option<TitleMatch> {
     let words = word_ranges(title);
-    let (first, others) = match &known_name_ranges(title, &words, is_known)[..] {
-        [first, others @ ..] => (first.clone(), !others.is_empty()),
-        [] => return None,
-    };
+    let names = known_name_ranges(title, &words, is_known);
+    let first = names.first()?;
     let start = words[first.start].start;
     let end = words[first.end - 1].end;
     let before = &title[..start];
@@ -58,7 +56,9 @@ pub fn find_patient_in_title(title: &str, is_known: &dyn Fn(&str) -> bool) -> Op
     }
     let is_called_off = matches!(status, Some(BookingStatus::Cancelled | BookingStatus::NoShow));
     let doubt = match () {
-        () if others || has(RELATIVES) || may_extend_name(title, &words, &first) => Some(Fault::AmbiguousPatient),
+        () if names.len() > 1 || has(RELATIVES) || may_extend_name(title, &words, first) => {
+            Some(Fault::AmbiguousPatient)
+        }
         () if !is_called_off && (has(CANCELLING_WORDS) || title.contains(CROSS_MARKS)) => Some(Fault::MayBeCancelled),
         () => None,
     };
@@ -78,11 +78,9 @@ fn word_ranges(title: &str) -> Vec<Range<usize>> {
     words
 }
 
-/// Whether word `word_index` and the next word are separated only by characters that can occur inside a name.
-fn is_joined_to_next_word(title: &str, words: &[Range<usize>], word_index: usize) -> bool {
-    words
-        .get(word_index + 1)
-        .is_some_and(|next| matches!(&title[words[word_index].end..next.start], " " | "-" | "." | ". "))
+/// Whether the word at `at` and the next word are separated only by characters that can occur inside a name.
+fn is_joined_to_next(title: &str, words: &[Range<usize>], at: usize) -> bool {
+    words.get(at + 1).is_some_and(|next| matches!(&title[words[at].end..next.start], " " | "-" | "." | ". "))
 }
 
 /// Returns the longest known names in the title, as ranges of word indices.
@@ -90,10 +88,7 @@ fn known_name_ranges(title: &str, words: &[Range<usize>], is_known: &dyn Fn(&str
     let mut ranges = Vec::new();
     let mut first = 0;
     while first < words.len() {
-        let further = (first..)
-            .take(NAME_WORDS_MAX)
-            .take_while(|word_index| is_joined_to_next_word(title, words, *word_index))
-            .count();
+        let further = (first..).take(NAME_WORDS_MAX).take_while(|at| is_joined_to_next(title, words, *at)).count();
         let last = (first + 1..=first + further).rfind(|last| is_known(&title[words[first].start..words[*last].end]));
         ranges.extend(last.map(|last| first..last + 1));
         first = last.unwrap_or(first) + 1;
@@ -103,22 +98,14 @@ fn known_name_ranges(title: &str, words: &[Range<usize>], is_known: &dyn Fn(&str
 
 /// Whether an adjacent word may extend the known name to another person's, as in "Maria Joana Freitas" or "Joana Freitas Lima".
 fn may_extend_name(title: &str, words: &[Range<usize>], name: &Range<usize>) -> bool {
-    let word = |word_index: usize| &title[words[word_index].clone()];
-    let is_before = name
-        .start
-        .checked_sub(1)
-        .is_some_and(|word_index| is_joined_to_next_word(title, words, word_index) && is_common_name(word(word_index)));
-    let behind = (name.end..)
-        .take_while(|word_index| is_joined_to_next_word(title, words, word_index - 1))
-        .map(word)
-        .find(|it| !list_contains(LINKING_WORDS, it));
+    let word = |at: usize| &title[words[at].clone()];
+    let is_joined = |at| is_joined_to_next(title, words, at);
+    let is_before = name.start.checked_sub(1).is_some_and(|at| is_joined(at) && is_common_name(word(at)));
+    let mut joined = (name.end..).take_while(|at| is_joined(at - 1)).map(word);
+    let behind = joined.find(|it| !list_contains(LINKING_WORDS, it));
     // If the name itself is not capitalised, the next word's letter case is no evidence.
     let has_case = word(name.end - 1).starts_with(char::is_uppercase);
-    let is_behind = behind.is_some_and(|it| {
-        is_common_name(it)
-            || (it.chars().count() > 1
-                && subject::is_name_word(it)
-                && (!has_case || it.starts_with(char::is_uppercase)))
-    });
-    is_before || is_behind
+    let has_name_case = |it: &str| !has_case || it.starts_with(char::is_uppercase);
+    let may_be_name = |it: &str| it.chars().count() > 1 && subject::is_name_word(it) && has_name_case(it);
+    is_before || behind.is_some_and(|it| is_common_name(it) || may_be_name(it))
 }

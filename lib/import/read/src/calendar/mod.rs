@@ -26,7 +26,7 @@ use jiff::{SignedDuration, ToSpan};
 use serde::Serialize;
 use std::collections::{HashMap, HashSet};
 use std::io::{self, BufRead};
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, Range};
 use times::{EventPeriod, EventTime, OccurrenceNamer, Series};
 
 /// A series without an end is expanded this far ahead.
@@ -53,12 +53,12 @@ pub(crate) fn read_calendar(
     let mut reader =
         CalendarReader { part, file_stem, sink, horizon, namings, overridden, entries: 0, exhausted_rules: 0 };
     match reader.read_events(EventReader::new(text))? {
-        ControlFlow::Continue(()) | ControlFlow::Break(StopReason::SinkStopped) => Ok(Ok(())),
-        ControlFlow::Break(StopReason::TooLarge { line }) => Ok(Err((Fault::TooLarge, line))),
+        ControlFlow::Continue(()) | ControlFlow::Break(Stop::SinkStopped) => Ok(Ok(())),
+        ControlFlow::Break(Stop::TooLarge { line }) => Ok(Err((Fault::TooLarge, line))),
     }
 }
 
-enum StopReason {
+enum Stop {
     SinkStopped,
     TooLarge { line: u32 },
 }
@@ -77,7 +77,7 @@ struct CalendarReader<'a, 'b> {
 }
 
 impl CalendarReader<'_, '_> {
-    fn read_events(&mut self, mut events: EventReader<'_>) -> io::Result<ControlFlow<StopReason>> {
+    fn read_events(&mut self, mut events: EventReader<'_>) -> io::Result<ControlFlow<Stop>> {
         let mut waiting = Vec::new();
         let mut waiting_bytes = 0;
         while let Some(event) = events.next()? {
@@ -85,8 +85,8 @@ impl CalendarReader<'_, '_> {
             if is_series(&event)
                 && let Some(first) = event.property("DTSTART").and_then(|start| EventTime::parse_from(start, header))
             {
-                self.namings
-                    .insert(event.property_text("UID").to_owned(), OccurrenceNamer::parse_from(&event, &first, header));
+                let naming = OccurrenceNamer::parse_from(&event, &first, header);
+                self.namings.insert(event.property_text("UID").to_owned(), naming);
             }
             if is_series(&event) || event.property("RECURRENCE-ID").is_some() {
                 waiting_bytes += event.bytes + header.name.len() + header.zone.len() + 2 * values::ID_BYTES_MAX;
@@ -95,41 +95,37 @@ impl CalendarReader<'_, '_> {
                 return Ok(stop);
             }
             if waiting_bytes > BUFFERED_BYTES_MAX {
-                return Ok(ControlFlow::Break(StopReason::TooLarge { line }));
+                return Ok(ControlFlow::Break(Stop::TooLarge { line }));
             }
         }
         waiting.sort_by_key(|(event, _)| is_series(event));
         let flow = waiting.iter().try_for_each(|(event, header)| self.emit_entries(event, header));
         let is_cut_short = events.is_open && flow.is_continue();
-        Ok(if is_cut_short { self.emit_booking(events.line, Err(Fault::Truncated), &[]) } else { flow })
+        Ok(if is_cut_short { self.emit(events.line, Err(Fault::Truncated), &[]) } else { flow })
     }
 
-    fn emit_entries(&mut self, event: &Event, header: &CalendarHeader) -> ControlFlow<StopReason> {
+    fn emit_entries(&mut self, event: &Event, header: &CalendarHeader) -> ControlFlow<Stop> {
         let (draft, occurrences) = match self.expand_occurrences(event, header) {
             Ok(Some(found)) => found,
             Ok(None) => return ControlFlow::Continue(()),
-            Err(fault) => return self.emit_booking(event.line, Err(fault), &[]),
+            Err(fault) => return self.emit(event.line, Err(fault), &[]),
         };
         if draft.is_incomplete {
-            self.emit_booking(event.line, Err(Fault::SeriesInPart), &[])?;
+            self.emit(event.line, Err(Fault::SeriesInPart), &[])?;
         }
         // A value that is set aside is listed once for the whole series.
         let mut set_aside = draft.subject.set_aside.as_slice();
         for Occurrence { id, start, status } in occurrences {
             for booking in draft.build_bookings(&id, &start) {
                 let booking = booking.map(|booking| Booking { status, ..booking });
-                self.emit_booking(event.line, booking, std::mem::take(&mut set_aside))?;
+                self.emit(event.line, booking, std::mem::take(&mut set_aside))?;
             }
         }
         ControlFlow::Continue(())
     }
 
     /// Expands an event into its occurrences. Returns `None` for an event that takes nobody's time, such as a birthday.
-    fn expand_occurrences(
-        &mut self,
-        event: &Event,
-        header: &CalendarHeader,
-    ) -> Result<Option<(EventTemplate, Vec<Occurrence>)>, Fault> {
+    fn expand_occurrences(&mut self, event: &Event, header: &CalendarHeader) -> Result<Option<ExpandedEvent>, Fault> {
         let uid = event.property_text("UID");
         let id_at = |naming: &OccurrenceNamer, start: &EventTime| match uid {
             "" => String::new(),
@@ -149,7 +145,7 @@ impl CalendarReader<'_, '_> {
         if !is_series(event) {
             return Ok(Some((draft, vec![Occurrence { id, start: first, status }])));
         }
-        let series = Series::parse_from(event, &first, header, self.horizon)?;
+        let series = Series::new(event, &first, header, self.horizon)?;
         self.exhausted_rules += u32::from(series.is_exhausted);
         draft.is_incomplete |= series.is_incomplete;
         let naming = OccurrenceNamer::parse_from(event, &first, header);
@@ -161,27 +157,22 @@ impl CalendarReader<'_, '_> {
         Ok(Some((draft, all.filter(|occurrence| !self.overridden.contains(&occurrence.id)).collect())))
     }
 
-    fn emit_booking(
-        &mut self,
-        line: u32,
-        booking: Result<Booking, Fault>,
-        set_aside: &[SourceProblem],
-    ) -> ControlFlow<StopReason> {
+    fn emit(&mut self, line: u32, booking: Result<Booking, Fault>, set_aside: &[SourceProblem]) -> ControlFlow<Stop> {
         self.entries += 1;
         if self.entries > ENTRIES_MAX || self.exhausted_rules > EXHAUSTED_RULES_MAX {
-            return ControlFlow::Break(StopReason::TooLarge { line });
+            return ControlFlow::Break(Stop::TooLarge { line });
         }
         let is_premature =
             booking.as_ref().is_ok_and(|it| it.patient.is_some() && values::is_outcome_in_future(it.status, it.start));
-        let entry = ExportEntry::new(
-            ExportPosition { part: self.part, line },
-            booking.map(Item::Booking).map_err(SourceProblem::from),
-        );
+        let position = ExportPosition { part: self.part, line };
+        let entry = ExportEntry::new(position, booking.map(Item::Booking).map_err(SourceProblem::from));
         let doubt = is_premature.then(|| ItemDoubt::Meaning(Fault::FutureStatus.into()));
         let entry = ExportEntry { set_aside: set_aside.to_vec(), doubt, ..entry };
-        (self.sink)(Phase::Appointments, entry).map_break(|()| StopReason::SinkStopped)
+        (self.sink)(Phase::Appointments, entry).map_break(|()| Stop::SinkStopped)
     }
 }
+
+type ExpandedEvent = (EventTemplate, Vec<Occurrence>);
 
 /// The values that differ between the bookings of one event.
 struct Occurrence {
@@ -191,8 +182,8 @@ struct Occurrence {
 }
 
 fn is_series(event: &Event) -> bool {
-    event.property("RECURRENCE-ID").is_none()
-        && (event.property("RRULE").is_some() || event.property("RDATE").is_some())
+    let has = |name| event.property(name).is_some();
+    !has("RECURRENCE-ID") && (has("RRULE") || has("RDATE"))
 }
 
 /// The values that all occurrences of an event share.
@@ -202,7 +193,7 @@ struct EventTemplate {
     practitioner_name: String,
     room: Option<DirectoryRef>,
     status: BookingStatus,
-    appointment_document: Bytes,
+    document: Bytes,
     /// This reader expands only a part of the event's series.
     is_incomplete: bool,
 }
@@ -222,27 +213,20 @@ impl EventTemplate {
             subject = EventSubject::for_block(event.property_text("SUMMARY"));
         }
         // Calendars mark every event `CONFIRMED`, so that status does not mean that the patient has confirmed.
+        let is_cancelled = event.has_value("STATUS", "CANCELLED");
         let status =
-            if event.has_value("STATUS", "CANCELLED") { Some(BookingStatus::Cancelled) } else { subject.status };
+            if is_cancelled { BookingStatus::Cancelled } else { subject.status.unwrap_or(BookingStatus::Booked) };
         let place = values::single_line(event.property_text("LOCATION"), NAME_CHARS_MAX);
-        let appointment_document = appointment_document(event, &place, &mut subject);
+        let document = appointment_document(event, &place, &mut subject);
         let room = values::is_room_name(&place).then(|| directory_ref_by_name(place));
         let is_incomplete = event.property("RECURRENCE-ID").is_some_and(|it| !it.parameter("RANGE").is_empty());
-        Ok(Some(Self {
-            period,
-            subject,
-            practitioner_name,
-            room,
-            status: status.unwrap_or(BookingStatus::Booked),
-            appointment_document,
-            is_incomplete,
-        }))
+        Ok(Some(Self { period, subject, practitioner_name, room, status, document, is_incomplete }))
     }
 
     /// Returns one booking, or one block per day.
     fn build_bookings(&self, id: &str, start: &EventTime) -> Vec<Result<Booking, Fault>> {
         if self.subject.patient.is_some() {
-            return vec![self.build_booking(id.to_owned(), start, SignedDuration::ZERO, self.period.length)];
+            return vec![self.build_booking(id.to_owned(), start, SignedDuration::ZERO..self.period.length)];
         }
         if self.period.length > BLOCK_LENGTH_MAX * BLOCK_DAYS_MAX {
             return vec![Err(Fault::BadTime { field: "end" })];
@@ -252,18 +236,12 @@ impl EventTemplate {
             // A meeting has the same `UID` in every participant's calendar.
             let own = values::id_or_hash(&format!("{id}-{day}-{}", values::comparison_key(&self.practitioner_name)));
             let id = if id.is_empty() { String::new() } else { own };
-            self.build_booking(id, start, from, self.period.length.min(from + BLOCK_LENGTH_MAX))
+            self.build_booking(id, start, from..self.period.length.min(from + BLOCK_LENGTH_MAX))
         });
         blocks.collect()
     }
 
-    fn build_booking(
-        &self,
-        id: String,
-        start: &EventTime,
-        from: SignedDuration,
-        to: SignedDuration,
-    ) -> Result<Booking, Fault> {
+    fn build_booking(&self, id: String, start: &EventTime, offsets: Range<SignedDuration>) -> Result<Booking, Fault> {
         let after = |length| start.with_clock_time(start.clock.checked_add(length).ok()?).to_moment();
         Ok(Booking {
             id,
@@ -272,12 +250,12 @@ impl EventTemplate {
                 .then(|| directory_ref_by_name(self.practitioner_name.clone())),
             room: self.room.clone(),
             unit: None,
-            start: after(from).ok_or(Fault::BadTime { field: "start" })?,
-            end: after(to).ok_or(Fault::BadTime { field: "end" })?,
+            start: after(offsets.start).ok_or(Fault::BadTime { field: "start" })?,
+            end: after(offsets.end).ok_or(Fault::BadTime { field: "end" })?,
             status: self.status,
             lacks_status: false,
             service: self.subject.service.clone(),
-            document: self.appointment_document.clone(),
+            document: self.document.clone(),
             legacy_id: String::new(),
             title: Some(Box::new(self.subject.title.clone())),
         })

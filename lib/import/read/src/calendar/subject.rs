@@ -3,9 +3,9 @@
 //! An event that names no patient is a block: the professional is busy, and nobody is registered by mistake.
 
 use super::events::{Event, Property};
-use crate::document;
-use crate::document::ExtraColumns;
+use crate::document::{ExtraColumns, allergy_document};
 use crate::fault::SourceProblem;
+use crate::folders::is_common_name;
 use crate::item::{BookingStatus, EventTitle, PatientRef};
 use crate::values::{self, DateOrder, NAME_CHARS_MAX, SERVICE_CHARS_MAX, comparison_key};
 
@@ -75,12 +75,8 @@ pub(crate) struct EventSubject {
 
 impl EventSubject {
     pub(super) fn from_event(event: &Event, practitioner: &str) -> Self {
-        Self::from_texts(
-            event.property_text("SUMMARY"),
-            event.property_text("DESCRIPTION"),
-            practitioner,
-            only_attendee(event, practitioner),
-        )
+        let attendee = only_attendee(event, practitioner);
+        Self::from_texts(event.property_text("SUMMARY"), event.property_text("DESCRIPTION"), practitioner, attendee)
     }
 
     pub(crate) fn from_texts(summary: &str, description: &str, practitioner: &str, attendee: Option<String>) -> Self {
@@ -98,7 +94,8 @@ impl EventSubject {
         let is_errand =
             parts.first().is_some_and(|part| list_contains(ERRAND_WORDS, part.split(' ').next().unwrap_or_default()));
         let mut contact = PatientDetails::parse(&summary, &description);
-        let is_for_patient = !contact.who.cpf.is_empty() || !contact.who.phone.is_empty() || has_service(&summary);
+        let is_identified = !contact.who.cpf.is_empty() || !contact.who.phone.is_empty();
+        let is_for_patient = is_identified || has_service(&summary);
         let in_summary = || {
             let found = best_name(&parts, practitioner);
             let full = found.clone().filter(|it| it.contains(' '));
@@ -108,12 +105,11 @@ impl EventSubject {
         let in_description = labelled_value(&description, &["paciente", "nome do paciente", "cliente", "patient"])
             .and_then(|text| best_name(&split_summary(text), ""));
         let allergy = std::iter::once(&summary).chain(&description).find(|line| values::mentions_allergy(line));
+        let nobody = PatientRef::default();
         let mut title = EventTitle {
             text: if in_description.is_some() { String::new() } else { summary.clone() },
-            names_a_person: in_description.is_some() || !contact.who.cpf.is_empty() || !contact.who.phone.is_empty(),
-            possible_allergy: allergy.map(|line| {
-                document::allergy_document(&PatientRef::default(), line, None, None, &ExtraColumns::default())
-            }),
+            names_a_person: in_description.is_some() || is_identified,
+            possible_allergy: allergy.map(|line| allergy_document(&nobody, line, None, None, &ExtraColumns::default())),
         };
         let Some(name) = in_description.or_else(|| if is_absence || is_errand { None } else { in_summary() }) else {
             return Self { is_absence, title, ..Self::for_block(&summary) };
@@ -135,8 +131,11 @@ impl EventSubject {
 
 /// Whether `name` contains a common name, or each of its words is capitalised.
 fn looks_like_a_name(name: &str) -> bool {
-    let mut words = name.split(' ').filter(|word| !list_contains(LINKING_WORDS, word));
-    words.clone().any(crate::folders::is_common_name) || words.all(|word| word.starts_with(char::is_uppercase))
+    name.split(' ').any(|word| !list_contains(LINKING_WORDS, word) && is_common_name(word)) || is_capitalised(name)
+}
+
+fn is_capitalised(name: &str) -> bool {
+    name.split(' ').all(|word| list_contains(LINKING_WORDS, word) || word.starts_with(char::is_uppercase))
 }
 
 pub(super) fn list_contains(list: &[&str], word: &str) -> bool {
@@ -144,9 +143,8 @@ pub(super) fn list_contains(list: &[&str], word: &str) -> bool {
 }
 
 fn has_service(text: &str) -> bool {
-    comparison_key(text)
-        .split(' ')
-        .any(|word| SERVICE_WORDS.contains(&word) || matches!(word, "paciente" | "cliente" | "patient"))
+    let is_service = |word: &str| SERVICE_WORDS.contains(&word) || matches!(word, "paciente" | "cliente" | "patient");
+    comparison_key(text).split(' ').any(is_service)
 }
 
 /// Splits a summary at dashes, colons and brackets. A hyphen inside a word splits it only if one half is a service.
@@ -171,11 +169,8 @@ fn find_status(part: &str) -> Option<BookingStatus> {
 pub(super) fn take_status(part: &mut String, name: &str) -> Option<BookingStatus> {
     let (called_off, rest): (Vec<&str>, Vec<&str>) =
         part.split_whitespace().partition(|word| CANCELLING_WORDS.contains(&comparison_key(word).as_str()));
-    let is_known = |word: &&str| {
-        name.split(' ').any(|from_event| from_event == *word)
-            || list_contains(SERVICE_WORDS, word)
-            || list_contains(LINKING_WORDS, word)
-    };
+    let is_filler = |word: &str| list_contains(SERVICE_WORDS, word) || list_contains(LINKING_WORDS, word);
+    let is_known = |word: &&str| name.split(' ').any(|of_name| of_name == *word) || is_filler(word);
     let status = values::parse_status(called_off.first()?).filter(|_| rest.iter().all(is_known))?;
     *part = rest.join(" ");
     Some(status)
@@ -188,11 +183,7 @@ fn best_name(parts: &[String], practitioner: &str) -> Option<String> {
     let named =
         parts.iter().filter(|part| find_status(part).is_none()).filter_map(|part| Some((part, find_name(part)?)));
     let others = named.filter(|(_, name)| !values::has_doctor_title(name) && untitled(name) != untitled(practitioner));
-    let best = others.min_by_key(|(part, name)| {
-        let is_capitalised =
-            name.split(' ').all(|word| list_contains(LINKING_WORDS, word) || word.starts_with(char::is_uppercase));
-        (!name.contains(' '), !is_capitalised, has_service(part))
-    });
+    let best = others.min_by_key(|(part, name)| (!name.contains(' '), !is_capitalised(name), has_service(part)));
     best.map(|(_, name)| name)
 }
 
@@ -248,15 +239,11 @@ fn only_attendee(event: &Event, practitioner: &str) -> Option<String> {
 
 /// Returns the lines of a description as plain text. Google Calendar writes some descriptions in HTML.
 fn plain_text(description: &str) -> Vec<String> {
-    let broken = ["<br>", "<br/>", "<br />", "</p>", "</li>"]
-        .iter()
-        .fold(description.to_owned(), |it, tag| it.replace(tag, "\n"));
+    let breaks = ["<br>", "<br/>", "<br />", "</p>", "</li>"];
+    let broken = breaks.iter().fold(description.to_owned(), |it, tag| it.replace(tag, "\n"));
     let text: String = broken.split('<').map(|piece| piece.split_once('>').map_or(piece, |(_, text)| text)).collect();
-    text.replace("&nbsp;", " ")
-        .lines()
-        .take(DESCRIPTION_LINES_MAX)
-        .map(|line| values::single_line(line, NAME_CHARS_MAX))
-        .collect()
+    let text = text.replace("&nbsp;", " ");
+    text.lines().take(DESCRIPTION_LINES_MAX).map(|line| values::single_line(line, NAME_CHARS_MAX)).collect()
 }
 
 /// Returns the text after the colon of a line that begins with one of `labels`.
@@ -275,9 +262,8 @@ struct PatientDetails {
 impl PatientDetails {
     fn parse(summary: &str, description: &[String]) -> Self {
         let mut contact = Self::default();
-        for line in std::iter::once(summary).chain(description.iter().map(String::as_str)) {
-            contact.read_line(line);
-        }
+        contact.read_line(summary);
+        description.iter().for_each(|line| contact.read_line(line));
         let born =
             labelled_value(description, &["nascimento", "data de nascimento", "data nasc", "nasc", "dn", "birth date"]);
         match values::parse_birth_date(born.unwrap_or_default(), DateOrder::DayFirst) {

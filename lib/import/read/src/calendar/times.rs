@@ -51,8 +51,8 @@ fn zone_named(name: &str, header: &CalendarHeader) -> Option<TimeZone> {
     if let Some(zone) = header.defined_zones.get(name) {
         return Some(zone.clone());
     }
-    let offset =
-        name.trim_start_matches('(').strip_prefix("UTC").or(name.trim_start_matches('(').strip_prefix("GMT"))?;
+    let label = name.trim_start_matches('(');
+    let offset = label.strip_prefix("UTC").or(label.strip_prefix("GMT"))?;
     let hours = offset.get(..3)?.parse::<i32>().ok()?;
     let minutes = offset.get(4..6).and_then(|it| it.parse().ok());
     let seconds = hours * 3600 + hours.signum() * minutes.unwrap_or(0_i32) * 60;
@@ -75,16 +75,13 @@ impl EventTime {
 
     fn parse(text: &str, zone_name: &str, header: &CalendarHeader) -> Option<Self> {
         let is_date = !text.contains(['T', 't']);
-        let calendars_zone = || zone_named(&header.zone, header);
+        let zone_name = if zone_name.is_empty() { &header.zone } else { zone_name };
         let (clock, zone) = match values::parse_moment(text, DateOrder::DayFirst)? {
-            Moment::Local(clock) if is_date => (clock, None),
-            Moment::Local(clock) => match [zone_name, &header.zone].into_iter().find(|name| !name.is_empty()) {
-                Some(name) => (clock, Some(zone_named(name, header)?)),
-                None => (clock, None),
-            },
+            Moment::Local(clock) if !is_date && !zone_name.is_empty() => (clock, Some(zone_named(zone_name, header)?)),
+            Moment::Local(clock) => (clock, None),
             // A series keeps its hour on the calendar's clock when daylight saving time begins.
             Moment::Instant(ms) => {
-                let zone = calendars_zone().unwrap_or(TimeZone::UTC);
+                let zone = zone_named(&header.zone, header).unwrap_or(TimeZone::UTC);
                 (zone.to_datetime(Timestamp::from_millisecond(ms).ok()?), Some(zone))
             }
         };
@@ -97,10 +94,8 @@ impl EventTime {
 
     pub(super) fn to_moment(&self) -> Option<Moment> {
         let Some(zone) = &self.zone else { return Some(Moment::Local(self.clock)) };
-        values::add_duration(
-            Moment::Instant(zone.to_timestamp(self.clock).ok()?.as_millisecond()),
-            SignedDuration::ZERO,
-        )
+        let instant = Moment::Instant(zone.to_timestamp(self.clock).ok()?.as_millisecond());
+        values::add_duration(instant, SignedDuration::ZERO)
     }
 
     /// Converts this time to the time zone of `other`.
@@ -147,15 +142,11 @@ impl EventPeriod {
     pub(super) fn parse_from(event: &Event, header: &CalendarHeader) -> Result<Self, Fault> {
         let start = event.property("DTSTART").ok_or(Fault::Missing { field: "start" })?;
         let is_time = values::parse_moment(&start.value, DateOrder::DayFirst).is_some();
-        let start = EventTime::parse_from(start, header).ok_or(if is_time {
-            Fault::UnknownZone
-        } else {
-            Fault::BadTime { field: "start" }
-        })?;
+        let fault = if is_time { Fault::UnknownZone } else { Fault::BadTime { field: "start" } };
+        let start = EventTime::parse_from(start, header).ok_or(fault)?;
+        let length_until = |end: EventTime| end.in_zone_of(&start).duration_since(start.clock);
         let length = match (event.property("DTEND"), event.property("DURATION")) {
-            (Some(end), _) => {
-                EventTime::parse_from(end, header).map(|end| end.in_zone_of(&start).duration_since(start.clock))
-            }
+            (Some(end), _) => EventTime::parse_from(end, header).map(length_until),
             (None, Some(duration)) => duration.value.parse::<Span>().and_then(|it| it.to_duration(start.clock)).ok(),
             (None, None) => Some(SignedDuration::ZERO),
         };
@@ -178,12 +169,7 @@ pub(super) struct Series {
 }
 
 impl Series {
-    pub(super) fn parse_from(
-        event: &Event,
-        first: &EventTime,
-        header: &CalendarHeader,
-        horizon: Date,
-    ) -> Result<Self, Fault> {
+    pub(super) fn new(event: &Event, first: &EventTime, header: &CalendarHeader, horizon: Date) -> Result<Self, Fault> {
         let mut starts = BTreeSet::from([first.clock]);
         let mut is_exhausted = false;
         if let Some(rule) = event.property("RRULE") {

@@ -51,9 +51,9 @@ pub(crate) fn first_garbled_line(mut text: Utf8Reader<impl Read>) -> io::Result<
 /// Whether a name would be garbled in the code page of MS-DOS.
 pub(crate) fn is_garbled_in_dos(name: &[u8]) -> bool {
     let mut tally = AccentTally::default();
-    (0..name.len())
-        .filter(|at| !name[*at].is_ascii())
-        .for_each(|at| tally.add_byte(name, at, [Dos, Windows, Macintosh], 0));
+    for at in (0..name.len()).filter(|at| !name[*at].is_ascii()) {
+        tally.add_byte(name, at, [Dos, Windows, Macintosh], 0);
+    }
     tally.garbled_line().is_some()
 }
 

@@ -60,50 +60,50 @@ impl Neighbours<'_> {
             (' ', 'à', ' ' | 's' | 'q') | (' ', 'é', ' ') => USUAL_PENALTY,
             (' ', 'á' | 'ó' | 'ô' | 'ø', ' ') => RARE_PENALTY,
             (' ', _, ' ') => IMPOSSIBLE_PENALTY,
-            (' ', 'é', _) => usual_or_rare_score(letter == 'É' || self.precedes_any("p b d g tic tn ter. ra ri s.")),
-            (' ', 'ê', _) => usual_or_rare_score("xnm".contains(next)),
-            (' ', 'í', _) => usual_or_rare_score(self.precedes_any("nd ng nt ri ca co si sq ta go mp do li")),
-            (' ', 'ú', _) => usual_or_rare_score("lmntrv".contains(next)),
+            (' ', 'é', _) => usual_or_rare(letter == 'É' || self.precedes_any("p b d g tic tn ter. ra ri s.")),
+            (' ', 'ê', _) => usual_or_rare("xnm".contains(next)),
+            (' ', 'í', _) => usual_or_rare(self.precedes_any("nd ng nt ri ca co si sq ta go mp do li")),
+            (' ', 'ú', _) => usual_or_rare("lmntrv".contains(next)),
             (' ', 'ã' | 'õ' | 'ç', _) | ('a', 'ê', _) | (_, 'ú', 'u') | (_, 'á', 'a' | 'o') => ODD_PENALTY,
-            (_, 'á', 'e') => usual_or_odd_score(self.precedes_any("ez en")),
+            (_, 'á', 'e') => usual_or_odd(self.precedes_any("ez en")),
             (_, 'ä', 'e') => RARE_PENALTY,
-            (_, 'í', 'e') => usual_or_odd_score(self.precedes_any("eis")),
-            (_, 'í', 'n') => usual_or_rare_score(!self.precedes_any("nci")),
-            (_, 'á', ' ') => usual_or_rare_score(!self.follows_any("a e ei os es as is el or")),
-            (_, 'í', ' ') => usual_or_rare_score("au".contains(previous)),
+            (_, 'í', 'e') => usual_or_odd(self.precedes_any("eis")),
+            (_, 'í', 'n') => usual_or_rare(!self.precedes_any("nci")),
+            (_, 'á', ' ') => usual_or_rare(!self.follows_any("a e ei os es as is el or")),
+            (_, 'í', ' ') => usual_or_rare("au".contains(previous)),
             (_, 'í', 's') if self.precedes_any("s.") => {
-                usual_or_rare_score("aeou".contains(previous) && !self.follows_any("gu qu"))
+                usual_or_rare("aeou".contains(previous) && !self.follows_any("gu qu"))
             }
-            (_, 'ô', ' ') => usual_or_rare_score("vblr".contains(previous)),
+            (_, 'ô', ' ') => usual_or_rare("vblr".contains(previous)),
             (_, 'ú' | 'à', ' ') | ('a', 'é', _) => RARE_PENALTY,
-            (_, 'ú', _) => usual_or_rare_score(
-                "ajln".contains(previous) || self.precedes_any("sc si st bl bi be vi rg ni nc lt pl do"),
-            ),
-            (_, 'â', _) => usual_or_rare_score("mn".contains(next)),
-            (_, 'ã', _) => usual_or_odd_score("oesiz ".contains(next)),
-            (_, 'õ', _) => usual_or_odd_score(next == 'e'),
+            (_, 'ú', _) => {
+                usual_or_rare("ajln".contains(previous) || self.precedes_any("sc si st bl bi be vi rg ni nc lt pl do"))
+            }
+            (_, 'â', _) => usual_or_rare("mn".contains(next)),
+            (_, 'ã', _) => usual_or_odd("oesiz ".contains(next)),
+            (_, 'õ', _) => usual_or_odd(next == 'e'),
             // MS-DOS's "ÃO" is Windows's "ÇO", which few words have: "BRAÇO", "ENDEREÇO", "LOURENÇO".
-            (_, 'ç', 'o') => usual_or_rare_score(
-                self.follows_any("a u re me be vi osti li di ri mo co po ro mar for ter ber en an al"),
-            ),
-            (_, 'ç', _) => usual_or_odd_score("aeiounrlcp".contains(previous) && "auãõáâóôú".contains(next)),
+            (_, 'ç', 'o') => {
+                usual_or_rare(self.follows_any("a u re me be vi osti li di ri mo co po ro mar for ter ber en an al"))
+            }
+            (_, 'ç', _) => usual_or_odd("aeiounrlcp".contains(previous) && "auãõáâóôú".contains(next)),
             (_, 'á' | 'é' | 'ê' | 'í' | 'ó' | 'ô', _) => USUAL_PENALTY,
             (_, 'à' | 'ì' | 'ò' | 'ù' | 'û' | 'ÿ' | 'ý' | 'ð' | 'þ', 'a'..) => ODD_PENALTY,
             ('b'..='d' | 'j'..='n' | 'r', 'š' | 'ž', 'h' | 'l'..='n' | 'r' | 't' | 'd') => ODD_PENALTY,
-            (_, 'œ', _) => usual_or_odd_score(next == 'u'),
+            (_, 'œ', _) => usual_or_odd(next == 'u'),
             ('a' | 'e' | 'i' | 'o' | 'u', 'ñ', 'a' | 'e' | 'i' | 'o') => USUAL_PENALTY,
-            _ => usual_or_rare_score(self.is_in_foreign_word()),
+            _ => usual_or_rare(self.is_in_foreign_word()),
         };
         // Programs that change only the case of ASCII letters write "JOãO" and "JosÉ", so a wrong case proves little.
         let case = if letter.is_lowercase() {
             let follows_capitals = matches!(self.before, [.., b'A'..=b'Z', b'A'..=b'Z']);
-            usual_or_rare_score(!self.next.is_ascii_uppercase() && !follows_capitals)
+            usual_or_rare(!self.next.is_ascii_uppercase() && !follows_capitals)
         } else if previous != ' ' && (self.previous.is_ascii_lowercase() || self.next.is_ascii_lowercase()) {
             if "ÁÂÃÇÉÊÍÓÔÕÚÑÜ".contains(letter) { RARE_PENALTY } else { IMPOSSIBLE_PENALTY }
         } else {
             USUAL_PENALTY
         };
-        spelling + case + usual_or_odd_score(!self.previous.is_ascii_digit())
+        spelling + case + usual_or_odd(!self.previous.is_ascii_digit())
     }
 
     fn rate_sign(&self, sign: char) -> i8 {
@@ -112,34 +112,31 @@ impl Neighbours<'_> {
         match sign {
             '’' | '´' if begins_word => {
                 let is_elision = self.follows_any("d l t") && "aeiouháéó".contains(self.next);
-                usual_or_rare_score(
-                    self.next.is_uppercase() || is_elision || self.precedes_any("t.") || self.is_possessive(),
-                )
+                usual_or_rare(self.next.is_uppercase() || is_elision || self.precedes_any("t.") || self.is_possessive())
             }
-            '’' => usual_or_rare_score(!self.follows_any("a u")),
-            '\u{a0}' if ends_word => usual_or_rare_score(self.next.is_uppercase() || self.next.is_ascii_digit()),
-            '\u{a0}' => usual_or_rare_score(follows_digit || !self.next.is_lowercase()),
-            '–' | '—' => usual_or_rare_score(!ends_word && !begins_word),
+            '’' => usual_or_rare(!self.follows_any("a u")),
+            '\u{a0}' if ends_word => usual_or_rare(self.next.is_uppercase() || self.next.is_ascii_digit()),
+            '\u{a0}' => usual_or_rare(follows_digit || !self.next.is_lowercase()),
+            '–' | '—' => usual_or_rare(!ends_word && !begins_word),
             '°' | 'º' | 'ª' => {
-                usual_or_rare_score(follows_digit || ends_word != begins_word)
-                    + usual_or_odd_score(self.may_abbreviate())
+                usual_or_rare(follows_digit || ends_word != begins_word) + usual_or_odd(self.may_abbreviate())
             }
             '…' => RARE_PENALTY,
             '‘' | '\u{ad}' if ends_word => RARE_PENALTY,
             _ if ends_word && begins_word => IMPOSSIBLE_PENALTY,
-            '÷' => usual_or_odd_score(!begins_word),
+            '÷' => usual_or_odd(!begins_word),
             '”' | '±' | '×' | '≤' | '≥' | '®' => USUAL_PENALTY,
             '™' | '´' => RARE_PENALTY,
-            '²' | '³' => usual_or_odd_score(follows_digit || self.follows_any("m")),
-            '‘' | '“' | '•' | '©' => usual_or_odd_score(!ends_word),
+            '²' | '³' => usual_or_odd(follows_digit || self.follows_any("m")),
+            '‘' | '“' | '•' | '©' => usual_or_odd(!ends_word),
             '«' | '»' | '¨' => ODD_PENALTY,
             _ if ends_word => IMPOSSIBLE_PENALTY,
-            'µ' => usual_or_odd_score(self.precedes_any("g. s. l. m. a. v. ui. mol")),
-            '·' => usual_or_rare_score(!begins_word && !matches!(self.before, [.., b'A'..=b'Z', b' '])),
+            'µ' => usual_or_odd(self.precedes_any("g. s. l. m. a. v. ui. mol")),
+            '·' => usual_or_rare(!begins_word && !matches!(self.before, [.., b'A'..=b'Z', b' '])),
             '¡' | '¿' if begins_word => RARE_PENALTY,
             _ if begins_word => IMPOSSIBLE_PENALTY,
             '€' | '½' => USUAL_PENALTY,
-            '¼' | '¾' => usual_or_rare_score(!follows_digit),
+            '¼' | '¾' => usual_or_rare(!follows_digit),
             '§' | '†' if !follows_digit => RARE_PENALTY,
             '£' | '‰' => RARE_PENALTY,
             _ => IMPOSSIBLE_PENALTY,
@@ -188,10 +185,10 @@ fn is_letter(it: char) -> bool {
     it.is_ascii_alphabetic() || (matches!(it, 'À'..='ž') && !matches!(it, '×' | '÷' | 'ı'))
 }
 
-const fn usual_or_rare_score(is_usual: bool) -> i8 {
+const fn usual_or_rare(is_usual: bool) -> i8 {
     if is_usual { USUAL_PENALTY } else { RARE_PENALTY }
 }
 
-const fn usual_or_odd_score(is_usual: bool) -> i8 {
+const fn usual_or_odd(is_usual: bool) -> i8 {
     if is_usual { USUAL_PENALTY } else { ODD_PENALTY }
 }

@@ -1,11 +1,11 @@
 //! Finds the files that only accompany an export: other views of the same data, and texts about the export itself.
 
+use crate::encoding;
 use crate::fault::Fault;
 use crate::inventory::source::ByteSource;
 use crate::inventory::{InventoryFile, ancestors, layouts, split_folder_and_name};
-use crate::recognise::{FileType, names};
+use crate::recognise::{FileType, is_export_metadata, names};
 use crate::table::Corrections;
-use crate::{encoding, recognise};
 use std::collections::{HashMap, HashSet};
 
 /// A larger file cannot be a list of counts or a corrections file.
@@ -29,18 +29,15 @@ struct PlantaoExportFolders<'a> {
 
 impl<'a> PlantaoExportFolders<'a> {
     fn detect(files: &'a [InventoryFile]) -> Self {
-        let sources: HashMap<(&str, &str), &ByteSource> = files
-            .iter()
-            .filter_map(|file| Some((split_folder_and_name(&file.address.path), file.source.as_ref()?)))
-            .collect();
+        let files =
+            files.iter().filter_map(|file| Some((split_folder_and_name(&file.address.path), file.source.as_ref()?)));
+        let sources: HashMap<(&str, &str), &ByteSource> = files.collect();
         let standard = sources.keys().filter(|(_, name)| layouts::phase_of_standard_file(name).is_some());
         let is_extract =
             |folder: &&str| layouts::is_extract_output(&|name| sources.get(&(*folder, name)).copied().cloned());
         let with_index = sources.keys().filter(|(_, name)| *name == "index.ndjson").map(|(folder, _)| *folder);
-        Self {
-            standard: standard.map(|(folder, _)| *folder).collect(),
-            extracts: with_index.filter(is_extract).collect(),
-        }
+        let extracts = with_index.filter(is_extract).collect();
+        Self { standard: standard.map(|(folder, _)| *folder).collect(), extracts }
     }
 
     fn ignore_reason(&self, file: &InventoryFile) -> Option<Fault> {
@@ -60,18 +57,13 @@ impl<'a> PlantaoExportFolders<'a> {
 
 fn standalone_ignore_reason(file: &InventoryFile) -> Option<Fault> {
     let name = file.address.file_name();
-    let small_text = || {
-        let source = file.source.as_ref().filter(|source| source.size_bytes() <= SMALL_BYTES_MAX)?;
-        Some(encoding::decode_sample(&source.read_head(SMALL_BYTES_MAX).ok()?))
+    let is_small_text_with = |test: fn(&str) -> bool| {
+        let source = file.source.as_ref().filter(|source| source.size_bytes() <= SMALL_BYTES_MAX);
+        source.is_some_and(|it| it.read_head(SMALL_BYTES_MAX).is_ok_and(|head| test(&encoding::decode_sample(&head))))
     };
     let is_companion = match file.file_type {
-        FileType::Json => {
-            layouts::phase_of_standard_file(name).is_none()
-                && small_text().is_some_and(|text| recognise::is_export_metadata(&text))
-        }
-        FileType::Text if names::has_extension(name, "toml") => {
-            small_text().is_some_and(|text| Corrections::parse(&text).is_ok())
-        }
+        FileType::Json => layouts::phase_of_standard_file(name).is_none() && is_small_text_with(is_export_metadata),
+        FileType::Text if names::has_extension(name, "toml") => is_small_text_with(|it| Corrections::parse(it).is_ok()),
         FileType::Text | FileType::Pdf | FileType::Document(_) | FileType::Refused(Fault::Empty) => {
             names::is_readme(name) && !names::has_extension(name, "csv")
         }

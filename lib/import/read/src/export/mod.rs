@@ -8,6 +8,7 @@ mod tables;
 #[cfg(test)]
 pub(crate) mod tests;
 
+use crate::calendar::read_calendar;
 use crate::fault::Fault;
 use crate::inventory::layouts::CARRIED_FILE;
 use crate::inventory::source::{ByteSource, FileWindow, fault_of};
@@ -18,7 +19,7 @@ use crate::media;
 use crate::outline::{PartOutline, ReadStatus};
 use crate::recognise::FileType;
 use crate::table::Corrections;
-use part::{ExportPart, PartReader, ReadMeter, SourceOpener};
+use part::{ExportPart, PartReader, ReadMeter, SourceOpener, TablePart};
 use paths::PathIndex;
 use plantao_fhir_read::FhirReader;
 use std::fs::File;
@@ -28,6 +29,10 @@ use std::path::PathBuf;
 
 /// The longest line of an extract's carried file, which is a held record in Base64.
 const CARRIED_LINE_BYTES_MAX: u64 = 1 << 20;
+
+/// Takes a line's number and its bytes.
+type LineVisitor<'a> = &'a mut dyn FnMut(u32, &[u8]) -> ControlFlow<()>;
+type EntryVisitor<'a> = &'a mut dyn FnMut(ExportEntry) -> ControlFlow<()>;
 
 /// How an export is read.
 #[derive(Clone, Default)]
@@ -49,6 +54,7 @@ pub struct PartReadError {
 }
 
 /// The files that a clinic imports. Memory use grows with the number of files, not with their content.
+#[derive(Default)]
 pub struct Export {
     outlines: Vec<PartOutline>,
     /// One part per outline.
@@ -57,8 +63,7 @@ pub struct Export {
     /// The index of the first part of each file in `paths`.
     first_parts: Vec<u32>,
     fhir: FhirReader,
-    limits: ExportLimits,
-    corrections: Corrections,
+    options: ExportOptions,
 }
 
 impl Export {
@@ -69,11 +74,8 @@ impl Export {
     /// One of `paths` cannot be read, or they hold too many files.
     pub fn open(paths: &[PathBuf], options: ExportOptions, on_read: &dyn Fn(u64)) -> Result<Self, OpenError> {
         let meter = ReadMeter::new(on_read);
-        survey::survey_export(
-            Inventory::from_paths(paths, &options.limits, &|bytes| meter.add(bytes))?,
-            &options,
-            &meter,
-        )
+        let inventory = Inventory::from_paths(paths, &options.limits, &|bytes| meter.add(bytes))?;
+        survey::survey_export(inventory, SourceOpener { options: &options, meter: &meter })
     }
 
     /// Reads one open file, which a browser has uploaded under `name`.
@@ -81,7 +83,8 @@ impl Export {
     /// # Errors
     /// The file cannot be read, or it is an archive with too many files.
     pub fn from_upload(name: &str, file: File, options: ExportOptions) -> Result<Self, OpenError> {
-        survey::survey_export(Inventory::from_upload(name, file, &options.limits)?, &options, &ReadMeter::silent())
+        let inventory = Inventory::from_upload(name, file, &options.limits)?;
+        survey::survey_export(inventory, SourceOpener { options: &options, meter: &ReadMeter::silent() })
     }
 
     /// Returns the outline of every part, read or not. [`ExportPosition::part`](crate::ExportPosition::part) is an index into this slice.
@@ -107,7 +110,7 @@ impl Export {
 
     /// Returns the corrections that were applied, for reuse with the source's next export. See [`Corrections::for_next_export`].
     pub fn corrections_for_next_export(&self) -> Corrections {
-        self.corrections.for_next_export(&self.outlines)
+        self.options.corrections.for_next_export(&self.outlines)
     }
 
     /// Whether the export has rows that an earlier import refused. Such an export is not a complete one.
@@ -123,25 +126,21 @@ impl Export {
         is_wanted: &dyn Fn(u32) -> bool,
         visit: &mut dyn FnMut(PatientRef) -> ControlFlow<()>,
     ) {
-        if let Some(ExportPart {
-            source: Some(source),
-            reader: PartReader::Table(listing) | PartReader::Unread(listing),
-            ..
-        }) = self.parts.get(part as usize)
-        {
-            let opener = SourceOpener { limits: &self.limits, meter: &ReadMeter::silent() };
-            // Errors are ignored: the table is already reported, and a changed file names no patient.
-            let _ = opener
-                .with_rows(source, listing.sheet, &mut |rows| listing.table.for_each_patient(rows, is_wanted, visit));
-        } else if let Some(ExportPart { source: Some(source), reader: PartReader::Fhir(standard), .. }) =
-            self.parts.get(part as usize)
-        {
-            let mut sink = |_, entry: ExportEntry| entry.affected_patients.into_iter().try_for_each(&mut *visit);
-            let meter = ReadMeter::silent();
-            let limits = &self.limits;
-            let text = SourceOpener { limits, meter: &meter }.open_text(source);
-            let _ = text.and_then(|mut text| self.fhir.read(part, *standard, &mut text, &mut sink));
-        }
+        let Some(ExportPart { source: Some(source), reader, .. }) = self.parts.get(part as usize) else { return };
+        let opener = SourceOpener { options: &self.options, meter: &ReadMeter::silent() };
+        // Errors are ignored: the table is already reported, and a changed file names no patient.
+        let _ = match reader {
+            PartReader::Table(listing) | PartReader::Unread(listing) => {
+                opener.with_rows(source, listing.sheet, &mut |rows| {
+                    listing.table.for_each_patient(rows, is_wanted, visit)
+                })
+            }
+            PartReader::Fhir(file) => {
+                let mut sink = |_, entry: ExportEntry| entry.affected_patients.into_iter().try_for_each(&mut *visit);
+                opener.open_text(source).and_then(|mut text| self.fhir.read(*file, &mut text, &mut sink))
+            }
+            _ => Ok(()),
+        };
     }
 
     /// For the output of `plantaod extract`, returns the part with the state that is carried over besides the items.
@@ -157,19 +156,12 @@ impl Export {
     ///
     /// # Errors
     /// The file has changed, cannot be read, or has a line that is too long.
-    pub fn visit_lines(
-        &self,
-        part: u32,
-        visit: &mut dyn FnMut(u32, &[u8]) -> ControlFlow<()>,
-    ) -> Result<(), PartReadError> {
+    pub fn visit_lines(&self, part: u32, visit: LineVisitor<'_>) -> Result<(), PartReadError> {
         let failed = |fault| PartReadError { part, fault };
-        let source =
-            self.parts.get(part as usize).and_then(|part| part.source.as_ref()).ok_or(failed(Fault::NoFile))?;
-        let meter = ReadMeter::silent();
+        let source = self.source_of(part).map_err(failed)?;
+        let opener = SourceOpener { options: &self.options, meter: &ReadMeter::silent() };
+        let mut text = opener.open_text(source).map_err(|_| failed(Fault::Changed))?;
         let mut line = Vec::new();
-        let mut text = SourceOpener { limits: &self.limits, meter: &meter }
-            .open_text(source)
-            .map_err(|_| failed(Fault::Changed))?;
         for number in 1.. {
             line.clear();
             match (&mut text).take(CARRIED_LINE_BYTES_MAX).read_until(b'\n', &mut line) {
@@ -183,15 +175,15 @@ impl Export {
         Ok(())
     }
 
+    fn source_of(&self, part: u32) -> Result<&ByteSource, Fault> {
+        self.parts.get(part as usize).and_then(|part| part.source.as_ref()).ok_or(Fault::NoFile)
+    }
+
     /// Passes the entries of one phase to `take`, part by part, until `take` breaks.
     ///
     /// # Errors
     /// A file has changed or cannot be read any more. The parts after it were not read.
-    pub fn read_phase(
-        &self,
-        phase: Phase,
-        take: &mut dyn FnMut(ExportEntry) -> ControlFlow<()>,
-    ) -> Result<(), PartReadError> {
+    pub fn read_phase(&self, phase: Phase, take: EntryVisitor<'_>) -> Result<(), PartReadError> {
         let mut flow = ControlFlow::Continue(());
         for (part, outline) in (0..).zip(&self.outlines) {
             if flow.is_break() || outline.entries[phase as usize] == 0 {
@@ -216,25 +208,21 @@ impl Export {
     pub fn open_attachment(&self, attachment: &Attachment) -> Result<AttachmentContent, Fault> {
         let source = match &attachment.location {
             AttachmentLocation::Inline(bytes) => ByteSource::Open(FileWindow::from_memory(bytes.clone())),
-            AttachmentLocation::Part(part) => {
-                self.parts.get(*part as usize).and_then(|part| part.source.clone()).ok_or(Fault::NoFile)?
-            }
+            AttachmentLocation::Part(part) => self.source_of(*part)?.clone(),
         };
         if attachment.bytes.is_some_and(|bytes| bytes != source.size_bytes()) {
             return Err(Fault::OtherFile);
         }
-        match media::open_media(&source)? {
-            (_, content) if attachment.sha256.is_some_and(|digest| digest != content.sha256) => Err(Fault::OtherFile),
-            (FileType::Refused(Fault::ImageFormat), _) if !attachment.is_document => Err(Fault::ImageFormat),
-            (_, content) => Ok(AttachmentContent {
-                taken: content.taken.or(self.day_in_file_name(&attachment.location)),
-                ..content
-            }),
+        let (file_type, content) = media::open_media(&source)?;
+        match file_type {
+            _ if attachment.sha256.is_some_and(|digest| digest != content.sha256) => Err(Fault::OtherFile),
+            FileType::Refused(Fault::ImageFormat) if !attachment.is_document => Err(Fault::ImageFormat),
+            _ => Ok(AttachmentContent { taken: content.taken.or(self.day_in_name(&attachment.location)), ..content }),
         }
     }
 
     /// Returns the day in the file's name. WhatsApp removes the camera's date, and puts the day into the name.
-    fn day_in_file_name(&self, location: &AttachmentLocation) -> Option<Moment> {
+    fn day_in_name(&self, location: &AttachmentLocation) -> Option<Moment> {
         let AttachmentLocation::Part(part) = location else { return None };
         let PartReader::Attachment(loose) = &self.parts.get(*part as usize)?.reader else { return None };
         Some(Moment::Local(loose.day?.at(12, 0, 0, 0)))
@@ -250,33 +238,26 @@ impl Export {
         else {
             return Err(io::Error::new(io::ErrorKind::InvalidInput, "only the rows of a table can be written back"));
         };
-        let opener = SourceOpener { limits: &self.limits, meter: &ReadMeter::silent() };
+        let opener = SourceOpener { options: &self.options, meter: &ReadMeter::silent() };
         opener.with_rows(source, listing.sheet, &mut |all| listing.table.write_refused_rows(all, rows, out))
     }
 
     /// Passes all entries of a part to `sink`. An error has the fault and its line number, or 0 for no line.
     fn read_part(&self, part: u32, meter: &ReadMeter<'_>, sink: crate::EntrySink<'_>) -> Result<(), (Fault, u32)> {
-        let ExportPart { source: Some(source), reader: reading, .. } = &self.parts[part as usize] else {
-            return Ok(());
-        };
-        let opener = SourceOpener { limits: &self.limits, meter };
+        let ExportPart { source: Some(source), reader, .. } = &self.parts[part as usize] else { return Ok(()) };
+        let opener = SourceOpener { options: &self.options, meter };
         let whole_file = |failure| (fault_of(failure), 0);
-        match reading {
+        let text = || opener.open_text(source).map_err(whole_file);
+        match reader {
             PartReader::Nothing | PartReader::Unread(_) => Ok(()),
-            PartReader::Fhir(standard) => self
-                .fhir
-                .read(part, *standard, &mut opener.open_text(source).map_err(whole_file)?, sink)
-                .map_err(whole_file),
-            PartReader::Calendar { file_stem } => {
-                let mut text = opener.open_text(source).map_err(whole_file)?;
-                crate::calendar::read_calendar(part, file_stem, &mut text, sink).map_err(whole_file)?
+            PartReader::Fhir(file) => self.fhir.read(*file, &mut text()?, sink).map_err(whole_file),
+            PartReader::Calendar(file_stem) => {
+                read_calendar(part, file_stem, &mut text()?, sink).map_err(whole_file)?
             }
             PartReader::Table(listing) => {
-                let files =
-                    |written: &str| self.paths.find(&listing.address, written).map(|file| self.first_parts[file]);
-                let mut read =
-                    |rows: &mut dyn crate::table::RowSource| listing.table.read_entries(part, rows, &files, sink);
-                opener.with_rows(source, listing.sheet, &mut read).map_err(whole_file)
+                let TablePart { table, sheet, address } = &**listing;
+                let files = |written: &str| self.paths.find(address, written).map(|file| self.first_parts[file]);
+                opener.with_rows(source, *sheet, &mut |rows| table.read(part, rows, &files, sink)).map_err(whole_file)
             }
             PartReader::Attachment(attachment) => {
                 let _ = sink(Phase::Images, attachment.to_entry(part));

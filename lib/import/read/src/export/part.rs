@@ -1,13 +1,13 @@
 //! The state needed to read a part again, and the openers for its text and rows.
 
+use super::ExportOptions;
+use crate::document::bare_attachment;
 use crate::encoding::Utf8Reader;
 use crate::inventory::FileAddress;
-use crate::inventory::source::{ByteSource, FileWindow, fault_to_io_error};
-use crate::item::{
-    Attachment, AttachmentLocation, AttachmentOwner, ExportEntry, ExportPosition, Item, PatientRef, Phase,
-};
-use crate::limits::ExportLimits;
+use crate::inventory::source::{ByteSource, fault_to_io_error};
+use crate::item::{Attachment, AttachmentLocation, AttachmentOwner, ExportEntry, ExportPosition, Item, PatientRef};
 use crate::table::{self, RowSource, Table, Workbook};
+use plantao_fhir_read::FhirFile;
 use std::cell::Cell;
 use std::io::{self, BufReader, Read, Seek, SeekFrom};
 
@@ -21,11 +21,9 @@ pub(super) struct ExportPart {
 pub(super) enum PartReader {
     /// The part is not read, or its entries are elsewhere: in the members of an archive, or in the row that names the file.
     Nothing,
-    /// FHIR, with the file's phase if it belongs to the standard layout.
-    Fhir(Option<Phase>),
-    Calendar {
-        file_stem: String,
-    },
+    Fhir(FhirFile),
+    /// A calendar, with the stem of its file's name.
+    Calendar(String),
     Table(Box<TablePart>),
     /// A table that needs the user's attention. Only the patients that it names are read.
     Unread(Box<TablePart>),
@@ -53,28 +51,19 @@ pub(super) struct FolderAttachment {
 
 impl FolderAttachment {
     pub(super) fn to_entry(&self, part: u32) -> ExportEntry {
-        let attachment = Attachment {
-            id: String::new(),
-            owner: AttachmentOwner::OneOf(self.owners.clone()),
-            location: AttachmentLocation::Part(part),
-            kind: self.kind.to_owned(),
-            date: None,
-            bytes: None,
-            sha256: None,
-            is_document: self.is_document,
-            visit: String::new(),
-            consent: String::new(),
-            name: self.name.clone(),
-            remarks: String::new(),
-        };
+        let bare = bare_attachment(AttachmentOwner::OneOf(self.owners.clone()), AttachmentLocation::Part(part));
+        let attachment =
+            Attachment { kind: self.kind.to_owned(), is_document: self.is_document, name: self.name.clone(), ..bare };
         ExportEntry::new(ExportPosition { part, line: 0 }, Ok(Item::Attachment(attachment)))
     }
 }
 
+type RowsReader<'a, T> = &'a mut dyn FnMut(&mut dyn RowSource) -> io::Result<T>;
+
 /// Opens a source for one of the readers.
 #[derive(Clone, Copy)]
 pub(super) struct SourceOpener<'a> {
-    pub(super) limits: &'a ExportLimits,
+    pub(super) options: &'a ExportOptions,
     pub(super) meter: &'a ReadMeter<'a>,
 }
 
@@ -83,24 +72,16 @@ impl<'a> SourceOpener<'a> {
         Ok(Utf8Reader::new(Box::new(MeteredReader { inner: source.open_stream()?, meter: self.meter })))
     }
 
-    pub(super) fn open_workbook(
-        self,
-        source: &ByteSource,
-    ) -> io::Result<Workbook<BufReader<MeteredReader<'a, FileWindow>>>> {
+    pub(super) fn open_workbook(self, source: &ByteSource) -> io::Result<Workbook<impl Read + Seek + use<'a>>> {
         let file = BufReader::new(MeteredReader { inner: source.open_window()?, meter: self.meter });
-        Workbook::open(file, self.limits.workbook_bytes_max, self.limits.workbook_strings_bytes_max)
-            .map_err(fault_to_io_error)
+        let limits = &self.options.limits;
+        Workbook::open(file, limits.workbook_bytes_max, limits.workbook_strings_bytes_max).map_err(fault_to_io_error)
     }
 
     /// Calls `read` with the rows of a sheet, or with the rows of a CSV file if no sheet is given.
-    pub(super) fn with_rows<T>(
-        self,
-        source: &ByteSource,
-        sheet: Option<usize>,
-        read: &mut dyn FnMut(&mut dyn RowSource) -> io::Result<T>,
-    ) -> io::Result<T> {
+    pub(super) fn with_rows<T>(self, source: &ByteSource, sheet: Option<usize>, read: RowsReader<T>) -> io::Result<T> {
         let Some(sheet) = sheet else {
-            return read(&mut table::csv_rows(&|| self.open_text(source)));
+            return read(&mut table::CsvRows { open: &|| self.open_text(source) });
         };
         let outcome = read(&mut *self.open_workbook(source)?.rows(sheet));
         // The workbook library reports every read error as damage, even if the cause is that the file has changed.
@@ -129,7 +110,7 @@ impl<'a> ReadMeter<'a> {
     }
 }
 
-pub(super) struct MeteredReader<'a, R> {
+struct MeteredReader<'a, R> {
     inner: R,
     meter: &'a ReadMeter<'a>,
 }

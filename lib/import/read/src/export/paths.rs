@@ -45,9 +45,8 @@ impl PathIndex {
         let is_absolute = names::is_absolute(written);
         let as_written = self.find_exact(&join_normalised(if is_absolute { "" } else { table.folder() }, written));
         let goes_up = written.split('/').any(|component| component == "..");
-        match as_written
-            .or_else(|| if goes_up { None } else { self.find_by_suffix(table, &join_normalised("", written)) })
-        {
+        let by_suffix = || if goes_up { None } else { self.find_by_suffix(table, &join_normalised("", written)) };
+        match as_written.or_else(by_suffix) {
             Some(file) => file.outcome,
             None if is_absolute || goes_up => Err(Fault::Outside),
             None => Err(Fault::NoFile),

@@ -5,9 +5,9 @@
 //! ```
 //! The rows come before the other files, because a file that a row names is a patient's document, even if it is a table itself.
 
-use super::part::{ExportPart, FolderAttachment, PartReader, ReadMeter, SourceOpener, TablePart};
+use super::part::{ExportPart, FolderAttachment, PartReader, SourceOpener, TablePart};
 use super::tables::{self, SurveyedSheet, unread_status};
-use super::{Export, ExportOptions, companions};
+use super::{Export, companions};
 use crate::encoding::garbled;
 use crate::fault::Fault;
 use crate::folders::FolderIndex;
@@ -17,22 +17,16 @@ use crate::item::{ExportEntry, PatientRef, Phase};
 use crate::outline::{PartFormat, PartOutline, ReadStatus, TableKind};
 use crate::recognise::{FileType, names};
 use crate::{LINE_BYTES_MAX, encoding, folders, values};
-use plantao_fhir_read::FhirReader;
+use plantao_fhir_read::FhirFile;
 use std::collections::HashSet;
 use std::ops::ControlFlow;
 
-pub(super) fn survey_export(
-    mut inventory: Inventory<'_>,
-    options: &ExportOptions,
-    meter: &ReadMeter<'_>,
-) -> Result<Export, OpenError> {
-    let opener = SourceOpener { limits: &options.limits, meter };
+pub(super) fn survey_export(mut inventory: Inventory<'_>, opener: SourceOpener<'_>) -> Result<Export, OpenError> {
     companions::mark_ignored(&mut inventory.files);
     let mut sheets: Vec<Vec<SurveyedSheet>> =
-        inventory.files.iter_mut().map(|file| tables::survey_tables(file, opener, &options.corrections)).collect();
-    crate::table::copy_patient_number_format(
-        sheets.iter_mut().flatten().filter_map(|sheet| sheet.survey.table.as_mut().ok()),
-    );
+        inventory.files.iter_mut().map(|file| tables::survey_tables(file, opener)).collect();
+    let readable = sheets.iter_mut().flatten().filter_map(|sheet| sheet.survey.table.as_mut().ok());
+    crate::table::copy_patient_number_format(readable);
     let (paths, listed) = tables::find_files_named_by_rows(&mut inventory, &sheets, opener)?;
     sheets.resize_with(inventory.files.len(), Vec::new);
 
@@ -45,15 +39,7 @@ pub(super) fn survey_export(
             folders.mark_clinic_folder(&file.address);
         }
     }
-    let export = Export {
-        outlines: Vec::new(),
-        parts: Vec::new(),
-        paths,
-        first_parts: Vec::new(),
-        fhir: FhirReader::default(),
-        limits: options.limits,
-        corrections: options.corrections.clone(),
-    };
+    let export = Export { paths, options: opener.options.clone(), ..Export::default() };
     let mut parts = PartCollector { export, names: UniqueNames::default(), folders, opener };
     let listed_paths: HashSet<&str> = listed.iter().map(|index| files[*index].address.path.as_str()).collect();
     for (index, (file, sheets)) in files.iter().zip(sheets).enumerate() {
@@ -61,7 +47,7 @@ pub(super) fn survey_export(
         if listed.contains(&index) {
             parts.push_file_named_by_row(file);
         } else if ancestors(&file.address.path).any(|archive| listed_paths.contains(archive)) {
-            parts.push_with_status(file, ReadStatus::Ignored(Fault::SecondView.into()));
+            parts.push_with_status(file, ignored_status(Fault::SecondView));
         } else {
             parts.push_file(file, sheets);
         }
@@ -77,7 +63,7 @@ pub(super) fn survey_export(
 /// Whether a file holds the data of many patients.
 fn lists_many_patients(file: &InventoryFile, sheets: &[SurveyedSheet]) -> bool {
     let lists_patients =
-        |sheet: &SurveyedSheet| sheet.survey.table.as_ref().is_ok_and(|table| table.kind() == TableKind::Patients);
+        |sheet: &SurveyedSheet| sheet.survey.table.as_ref().is_ok_and(|table| table.kind == TableKind::Patients);
     sheets.iter().any(lists_patients) || names::has_extension(file.address.file_name(), "ndjson")
 }
 
@@ -97,8 +83,8 @@ impl PartCollector<'_> {
         let standard = layouts::phase_of_standard_file(file.address.file_name());
         let may_be_fhir = match file.file_type {
             FileType::Json => true,
-            FileType::Text | FileType::Unknown if !has_table => {
-                (standard.is_some() && !has_columns) || mentions_fhir(file)
+            FileType::Text | FileType::Unknown => {
+                !has_table && ((standard.is_some() && !has_columns) || mentions_fhir(file))
             }
             _ => false,
         };
@@ -110,38 +96,32 @@ impl PartCollector<'_> {
         if may_be_fhir && self.push_fhir(file, standard) {
             return;
         }
-        match file.file_type {
-            FileType::Ignored(fault) => self.push_with_status(file, ReadStatus::Ignored(fault.into())),
-            FileType::DicomDirectory => self.push_with_status(file, ReadStatus::Ignored(Fault::NoClinicalData.into())),
-            FileType::Archive => self.push_with_status(file, ReadStatus::Read),
+        let status = match file.file_type {
+            FileType::Ignored(fault) => ignored_status(fault),
+            FileType::DicomDirectory => ignored_status(Fault::NoClinicalData),
+            FileType::Archive => ReadStatus::Read,
             FileType::Calendar => {
                 let file_stem = names::file_stem(names::without_gzip_extension(file.address.file_name())).to_owned();
-                self.push_with_reader(
-                    file,
-                    new_outline(&file.address.name, PartFormat::Calendar, ReadStatus::Read),
-                    PartReader::Calendar { file_stem },
-                );
+                let reader = PartReader::Calendar(file_stem);
+                return self.push_with_reader(file, file_outline(file, ReadStatus::Read), reader);
             }
             // An XLS or ODS file in a patient's folder is a document, because early imports stored it as one.
             FileType::Document(_) if self.folders.owners_by_folder(file).names_a_person => {
-                self.push_unparsed_file(file, Vec::new())
+                return self.push_unparsed_file(file, Vec::new());
             }
-            _ if has_table => self.push_sheets(file, sheets),
-            FileType::Refused(fault) if !matches!(fault, Fault::Empty | Fault::ImageFormat) => {
-                self.push_with_status(file, unread_status(fault))
-            }
-            _ if self.folders.is_viewer_file(file) => {
-                self.push_with_status(file, ReadStatus::Ignored(Fault::NoClinicalData.into()))
-            }
+            _ if has_table => return self.push_sheets(file, sheets),
+            FileType::Refused(fault) if !matches!(fault, Fault::Empty | Fault::ImageFormat) => unread_status(fault),
+            _ if self.folders.is_viewer_file(file) => ignored_status(Fault::NoClinicalData),
             FileType::Image | FileType::Dicom | FileType::Pdf => {
-                self.push_folder_attachment(file, self.folders.candidate_owners(file))
+                return self.push_folder_attachment(file, self.folders.candidate_owners(file));
             }
-            FileType::Refused(fault) => self.push_with_status(file, unread_status(fault)),
-            FileType::Json | FileType::Program => self.push_with_status(file, unread_status(Fault::UnknownFormat)),
+            FileType::Refused(fault) => unread_status(fault),
+            FileType::Json | FileType::Program => unread_status(Fault::UnknownFormat),
             FileType::Text | FileType::Workbook | FileType::Document(_) | FileType::Unknown => {
-                self.push_unparsed_file(file, sheets)
+                return self.push_unparsed_file(file, sheets);
             }
-        }
+        };
+        self.push_with_status(file, status);
     }
 
     /// An error is ignored here, because it occurs again when the file is read.
@@ -151,10 +131,8 @@ impl PartCollector<'_> {
 
     /// Returns whether a part was added, which is the case if the file is FHIR or could not be read.
     fn push_fhir(&mut self, file: &InventoryFile, standard: Option<Phase>) -> bool {
-        let Some(source) = &file.source else {
-            return false;
-        };
-        let part = self.next_index();
+        let Some(source) = &file.source else { return false };
+        let fhir = FhirFile { part: self.next_index(), standard };
         let mut outline = new_outline(&file.address.name, PartFormat::Fhir, ReadStatus::Read);
         let mut first_fault = None;
         let mut count = |phase: Phase, entry: ExportEntry| {
@@ -163,11 +141,8 @@ impl PartCollector<'_> {
             }
             count_entry(&mut outline, phase)
         };
-        let surveyed = self
-            .opener
-            .open_text(source)
-            .and_then(|mut text| self.export.fhir.survey(part, standard, &mut text, &mut count));
-        let status = match surveyed {
+        let text = self.opener.open_text(source);
+        let status = match text.and_then(|mut text| self.export.fhir.survey(fhir, &mut text, &mut count)) {
             Err(failure) => unread_status(fault_of(failure)),
             Ok(surveyed) if surveyed.resources > 0 || standard.is_some() => {
                 outline.skipped_resources = surveyed.skipped_resources;
@@ -181,7 +156,7 @@ impl PartCollector<'_> {
         if status != ReadStatus::Read {
             discard_entries(&mut outline, status);
         }
-        self.push_with_reader(file, outline, PartReader::Fhir(standard));
+        self.push_with_reader(file, outline, PartReader::Fhir(fhir));
         true
     }
 
@@ -220,11 +195,8 @@ impl PartCollector<'_> {
                 }
                 Err(status) => (status, survey.unread.map(listing).map_or(PartReader::Nothing, PartReader::Unread)),
             };
-            self.push_with_reader(
-                file,
-                PartOutline { table: survey.layout.map(Box::new), ..new_outline(&name, format, status) },
-                reader,
-            );
+            let outline = PartOutline { table: survey.layout.map(Box::new), ..new_outline(&name, format, status) };
+            self.push_with_reader(file, outline, reader);
         }
     }
 
@@ -239,23 +211,18 @@ impl PartCollector<'_> {
             is_document: !matches!(file.file_type, FileType::Image | FileType::Dicom),
             name: values::single_line(names::without_gzip_extension(file.address.file_name()), values::NAME_CHARS_MAX),
         };
-        let outline = new_outline(&file.address.name, file.file_type.format(), ReadStatus::Read);
-        self.push_with_reader(file, outline, PartReader::Attachment(Box::new(loose)));
+        self.push_with_reader(file, file_outline(file, ReadStatus::Read), PartReader::Attachment(Box::new(loose)));
     }
 
     /// Adds a file that a row names. The file is not unpacked, because the row's size and digest refer to the stored bytes.
     fn push_file_named_by_row(&mut self, file: &InventoryFile) {
         let source = file.source.as_ref().map(|source| source.as_stored().clone());
         let part = ExportPart { source, reader: PartReader::Nothing, modified_ms: file.modified_ms };
-        self.push(new_outline(&file.address.name, file.file_type.format(), ReadStatus::Read), part);
+        self.push(file_outline(file, ReadStatus::Read), part);
     }
 
     fn push_with_status(&mut self, file: &InventoryFile, status: ReadStatus) {
-        self.push_with_reader(
-            file,
-            new_outline(&file.address.name, file.file_type.format(), status),
-            PartReader::Nothing,
-        );
+        self.push_with_reader(file, file_outline(file, status), PartReader::Nothing);
     }
 
     fn push_with_reader(&mut self, file: &InventoryFile, outline: PartOutline, reader: PartReader) {
@@ -298,14 +265,15 @@ fn mentions_fhir(file: &InventoryFile) -> bool {
 }
 
 fn new_outline(name: &str, format: PartFormat, status: ReadStatus) -> PartOutline {
-    PartOutline {
-        name: name.to_owned(),
-        format,
-        status,
-        entries: Default::default(),
-        skipped_resources: 0,
-        table: None,
-    }
+    PartOutline { name: name.into(), format, status, entries: Default::default(), skipped_resources: 0, table: None }
+}
+
+fn file_outline(file: &InventoryFile, status: ReadStatus) -> PartOutline {
+    new_outline(&file.address.name, file.file_type.format(), status)
+}
+
+fn ignored_status(fault: Fault) -> ReadStatus {
+    ReadStatus::Ignored(fault.into())
 }
 
 fn discard_entries(outline: &mut PartOutline, status: ReadStatus) {

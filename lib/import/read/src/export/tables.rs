@@ -7,11 +7,11 @@ use crate::inventory::source::{ByteSource, fault_of};
 use crate::inventory::{Inventory, InventoryFile, OpenError, ancestors};
 use crate::outline::{Column, ColumnMeaning, ReadStatus, TableLayout};
 use crate::recognise::{FileType, names};
-use crate::table::{self, Corrections, FindFile, TableSurvey};
+use crate::table::{self, FindFile, TableSurvey};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::io;
-use std::ops::ControlFlow;
+use std::ops::ControlFlow::Continue;
 
 /// A CSV file, or a sheet of a workbook.
 pub(super) struct SurveyedSheet {
@@ -21,20 +21,14 @@ pub(super) struct SurveyedSheet {
 }
 
 /// Returns the tables in a file. If the file cannot be read, this changes its type to the fault.
-pub(super) fn survey_tables(
-    file: &mut InventoryFile,
-    opener: SourceOpener<'_>,
-    corrections: &Corrections,
-) -> Vec<SurveyedSheet> {
-    let Some(source) = &file.source else {
-        return Vec::new();
-    };
+pub(super) fn survey_tables(file: &mut InventoryFile, opener: SourceOpener<'_>) -> Vec<SurveyedSheet> {
+    let Some(source) = &file.source else { return Vec::new() };
     let sheets = match file.file_type {
-        FileType::Text => survey_csv(&file.address.name, source, opener, corrections).map(|sheet| vec![sheet]),
-        FileType::Workbook => survey_workbook(&file.address.name, source, opener, corrections),
+        FileType::Text => survey_csv(&file.address.name, source, opener).map(|sheet| vec![sheet]),
+        FileType::Workbook => survey_workbook(&file.address.name, source, opener),
         // A file that cannot be read as a workbook keeps its type, because it may still go into a chart as a document.
-        FileType::Document(fault) if is_non_xlsx_workbook(file, fault) => {
-            let sheets = survey_workbook(&file.address.name, source, opener, corrections).map_err(fault_of);
+        FileType::Document(fault) if is_non_xlsx_workbook(file.address.file_name(), source, fault) => {
+            let sheets = survey_workbook(&file.address.name, source, opener).map_err(fault_of);
             if let Err(fault @ (Fault::TooLarge | Fault::Encrypted)) = sheets {
                 file.file_type = FileType::Document(fault);
             }
@@ -49,27 +43,17 @@ pub(super) fn survey_tables(
 }
 
 /// Whether the file is XLS, ODS, or HTML named like a workbook. Other HTML tables are mostly reports about one patient.
-fn is_non_xlsx_workbook(file: &InventoryFile, fault: Fault) -> bool {
-    let is_binary = || {
-        file.source
-            .as_ref()
-            .and_then(|it| it.read_head(2).ok())
-            .is_some_and(|it| matches!(it[..], [b'P', b'K'] | [0xd0, 0xcf]))
-    };
-    let is_named_so = names::has_extension(names::without_gzip_extension(file.address.file_name()), "xls");
+fn is_non_xlsx_workbook(file_name: &str, source: &ByteSource, fault: Fault) -> bool {
+    let is_binary = || source.read_head(2).is_ok_and(|it| matches!(it[..], [b'P', b'K'] | [0xd0, 0xcf]));
+    let is_named_so = names::has_extension(names::without_gzip_extension(file_name), "xls");
     (is_named_so && fault != Fault::Encrypted) || (fault == Fault::SpreadsheetFormat && is_binary())
 }
 
-fn survey_csv(
-    name: &str,
-    source: &ByteSource,
-    opener: SourceOpener<'_>,
-    corrections: &Corrections,
-) -> io::Result<SurveyedSheet> {
-    let survey = opener.with_rows(source, None, &mut |rows| table::survey_table(name, rows, corrections))?;
+fn survey_csv(name: &str, source: &ByteSource, opener: SourceOpener<'_>) -> io::Result<SurveyedSheet> {
+    let corrections = &opener.options.corrections;
+    let mut survey = opener.with_rows(source, None, &mut |rows| table::survey_table(name, rows, corrections))?;
     if names::has_extension(name, "txt") && survey.layout.as_ref().is_some_and(is_prose) {
-        let survey = TableSurvey::without_header(unread_status(Fault::UnknownFormat));
-        return Ok(SurveyedSheet { name: name.to_owned(), index: None, survey });
+        survey = TableSurvey::without_header(unread_status(Fault::UnknownFormat));
     }
     Ok(SurveyedSheet { name: name.to_owned(), index: None, survey })
 }
@@ -79,17 +63,12 @@ fn is_prose(layout: &TableLayout) -> bool {
     layout.columns.len() <= 3 && layout.columns.iter().filter(|column| column.meaning.is_some()).count() < 2
 }
 
-fn survey_workbook(
-    name: &str,
-    source: &ByteSource,
-    opener: SourceOpener<'_>,
-    corrections: &Corrections,
-) -> io::Result<Vec<SurveyedSheet>> {
+fn survey_workbook(name: &str, source: &ByteSource, opener: SourceOpener<'_>) -> io::Result<Vec<SurveyedSheet>> {
     let mut workbook = opener.open_workbook(source)?;
     let mut sheets = Vec::new();
-    for (index, sheet) in workbook.sheets().into_iter().enumerate() {
-        let name = format!("{name}#{}", sheet.name);
-        let survey = table::survey_table(&name, &mut *workbook.rows(index), corrections);
+    for (index, sheet) in workbook.sheet_names().into_iter().enumerate() {
+        let name = format!("{name}#{sheet}");
+        let survey = table::survey_table(&name, &mut *workbook.rows(index), &opener.options.corrections);
         let survey = survey.unwrap_or_else(|failure| TableSurvey::without_header(unread_status(fault_of(failure))));
         sheets.push(SurveyedSheet { name, index: Some(index), survey });
     }
@@ -138,9 +117,7 @@ fn add_files_beside_table(
     sheet: &SurveyedSheet,
     opener: SourceOpener<'_>,
 ) -> Result<(), OpenError> {
-    let Some(folder) = inventory.folder_of_file_argument(index) else {
-        return Ok(());
-    };
+    let Some(folder) = inventory.folder_of_file_argument(index) else { return Ok(()) };
     let paths = RefCell::new(BTreeSet::new());
     sheet.visit_paths(&inventory.files[index], opener, &|written| {
         let path = folder.join(written).canonicalize().ok().filter(|path| path.starts_with(&folder) && path.is_file());
@@ -161,13 +138,9 @@ impl SurveyedSheet {
     }
 
     fn visit_paths(&self, file: &InventoryFile, opener: SourceOpener<'_>, visit: FindFile) {
-        let (Some(source), Ok(table)) = (&file.source, &self.survey.table) else {
-            return;
-        };
+        let (Some(source), Ok(table)) = (&file.source, &self.survey.table) else { return };
         // An error is ignored here, because it occurs again when the rows are counted.
-        let _ = opener.with_rows(source, self.index, &mut |rows| {
-            table.read_entries(0, rows, visit, &mut |_, _| ControlFlow::Continue(()))
-        });
+        let _ = opener.with_rows(source, self.index, &mut |rows| table.read(0, rows, visit, &mut |_, _| Continue(())));
     }
 }
 

@@ -99,13 +99,14 @@ impl PathLabel {
             tokens.iter().any(|token| matches!(token, Token::Unknown(_) | Token::Known(_, WordClass::CommonName)));
         let is_time = has(WordClass::Month) || tokens.iter().any(|token| matches!(token, Token::Time(_)));
         let number = |is_marked| Self::Number(PathNumber { digits: numbers[0].to_owned(), is_marked });
+        let has_code = tokens.contains(&Token::Code);
         match tokens.as_slice() {
-            _ if has_unknown && numbers.is_empty() && !tokens.contains(&Token::Code) => Self::Word,
+            _ if has_unknown && numbers.is_empty() && !has_code => Self::Word,
             [Token::Known(_, WordClass::Marker), Token::Number(_), ..] if numbers.len() == 1 => number(true),
             [Token::Number(_)] => number(false),
             // `1042 antes` and `1042_2`, but not `1 antes` or `exame 1042`.
             [Token::Number(first), ..] if !is_small(first) && numbers[1..].iter().all(|other| is_small(other)) => {
-                if has_unknown || tokens.contains(&Token::Code) {
+                if has_unknown || has_code {
                     Self::Numbers
                 } else {
                     number(false)
@@ -133,10 +134,8 @@ pub(super) fn file_kind_in(text: &str) -> Option<&'static str> {
 
 /// Returns the first complete date in a name that is neither in the future nor older than digital photography.
 pub(super) fn date_in(text: &str) -> Option<jiff::civil::Date> {
-    let days = tokenize(text)
-        .into_iter()
-        .filter_map(|token| if let Token::Time(day) = token { day?.parse().ok() } else { None });
-    days.into_iter().find(|day: &jiff::civil::Date| day.year() >= 2000)
+    let mut days = tokenize(text).into_iter().filter_map(|token| token.day()?.parse().ok());
+    days.find(|day: &jiff::civil::Date| day.year() >= 2000)
 }
 
 fn is_only_a_name(who: &PatientRef) -> bool {
@@ -171,7 +170,7 @@ fn person_label(tokens: &[Token<'_>]) -> Option<PathLabel> {
     if !is_person && cpf.is_none() {
         return None;
     }
-    let birth_date = tokens.iter().find_map(|token| if let Token::Time(day) = token { day.clone() } else { None });
+    let birth_date = tokens.iter().find_map(Token::day).map(str::to_owned);
     let is_sure = is_common || cpf.is_some();
     let words: Vec<&str> = name.iter().filter_map(Token::part_of_name).collect();
     let who = match cpf {
@@ -211,12 +210,16 @@ impl<'a> Token<'a> {
         if word.contains(|c: char| c.is_numeric()) {
             return Self::Code;
         }
-        words::classify_word(&values::comparison_key(word))
-            .map_or(Self::Unknown(word), |known| Self::Known(word, known))
+        let class = words::classify_word(&values::comparison_key(word));
+        class.map_or(Self::Unknown(word), |class| Self::Known(word, class))
     }
 
     const fn number(&self) -> Option<&'a str> {
         if let Self::Number(digits) = self { Some(*digits) } else { None }
+    }
+
+    fn day(&self) -> Option<&str> {
+        if let Self::Time(day) = self { day.as_deref() } else { None }
     }
 
     const fn part_of_name(&self) -> Option<&'a str> {
@@ -291,11 +294,10 @@ fn is_year(digits: &str) -> bool {
 /// Whether the digits are a date such as `202403`, `032024`, `150324` or `240315`.
 fn is_short_date(digits: &str) -> bool {
     let within = |field: &str, last: u8| field.parse().is_ok_and(|value: u8| (1..=last).contains(&value));
-    digits.len() == 6 && {
-        let first = &digits[..2];
-        let middle = &digits[2..4];
-        let last = &digits[4..];
-        let is_month = (is_year(&digits[..4]) && within(last, 12)) || (within(first, 12) && is_year(&digits[2..]));
-        is_month || (within(middle, 12) && within(first, 31) && within(last, 31))
+    if digits.len() != 6 {
+        return false;
     }
+    let [first, middle, last] = [0, 2, 4].map(|at| &digits[at..at + 2]);
+    let is_month = (is_year(&digits[..4]) && within(last, 12)) || (within(first, 12) && is_year(&digits[2..]));
+    is_month || (within(middle, 12) && within(first, 31) && within(last, 31))
 }

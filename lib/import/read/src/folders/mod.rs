@@ -45,11 +45,10 @@ impl<'a> FolderIndex<'a> {
         let mut folders = Self::default();
         for InventoryFile { address, file_type, .. } in files {
             let (folder, file_name) = split_folder_and_name(&address.path);
-            if *file_type == FileType::DicomDirectory {
-                folders.discs.insert(folder);
-            }
-            if *file_type == FileType::Program {
-                folders.program_folders.insert(folder);
+            match file_type {
+                FileType::DicomDirectory => _ = folders.discs.insert(folder),
+                FileType::Program => _ = folders.program_folders.insert(folder),
+                _ => {}
             }
             if matches!(label_of_file(file_name), PathLabel::Number(number) if is_counter(&number)) {
                 folders.with_counters.insert(folder);
@@ -71,9 +70,7 @@ impl<'a> FolderIndex<'a> {
     /// Whether the file belongs to the image viewer that is bundled on a DICOM CD.
     pub(crate) fn is_viewer_file(&self, file: &InventoryFile) -> bool {
         let path = &file.address.path;
-        let Some(disc) = ancestors(path).find(|folder| self.discs.contains(folder)) else {
-            return false;
-        };
+        let Some(disc) = ancestors(path).find(|folder| self.discs.contains(folder)) else { return false };
         let mut folders_inside = ancestors(path).take_while(|folder| folder.len() > disc.len());
         file.file_type == FileType::Program
             || names::is_part_of_program(file.address.file_name())
@@ -112,10 +109,8 @@ impl<'a> FolderIndex<'a> {
             if let PathLabel::Person { who, is_sure } = label {
                 // In `Maria Silva/2 - Limpeza de Pele`, the number counts her visits.
                 let is_position = !owners.all.is_empty() && label::is_small(&who.id);
-                owners.add_person(
-                    PatientRef { id: if is_position { String::new() } else { who.id.clone() }, ..who.clone() },
-                    *is_sure,
-                );
+                let id = if is_position { String::new() } else { who.id.clone() };
+                owners.add_person(PatientRef { id, ..who.clone() }, *is_sure);
             }
         }
         if let Some(number) = unambiguous_patient_number(&labels, &label_of_file(file.address.file_name()))
@@ -158,10 +153,8 @@ impl<'a> FolderIndex<'a> {
 
     /// Whether the number may be a DICOM series, whose folders devices number. A number around a whole CD is not a series.
     fn may_be_dicom_series(&self, file: &InventoryFile, number: &PathNumber) -> bool {
-        file.file_type == FileType::Dicom
-            && number.is_small()
-            && !number.is_marked
-            && !self.is_inside_disc(&file.address.path)
+        let is_small = number.is_small() && !number.is_marked;
+        file.file_type == FileType::Dicom && is_small && !self.is_inside_disc(&file.address.path)
     }
 
     /// Whether a file's name such as `1042.jpg` is the patient's number.
@@ -212,9 +205,8 @@ fn unambiguous_patient_number<'a>(folders: &'a [PathLabel], file: &PathLabel) ->
     let is_number = |label: &PathLabel| matches!(label, PathLabel::Number(_));
     let is_marked = |label: &PathLabel| matches!(label, PathLabel::Number(number) if number.is_marked);
     let at = folders.iter().position(is_marked).or_else(|| folders.iter().position(is_number))?;
-    let (outer, PathLabel::Number(number), inner) = (&folders[..at], &folders[at], &folders[at + 1..]) else {
-        return None;
-    };
+    let PathLabel::Number(number) = &folders[at] else { return None };
+    let (outer, inner) = (&folders[..at], &folders[at + 1..]);
     if number.is_marked {
         return Some(number);
     }
@@ -244,14 +236,10 @@ fn is_numbered_subfolder(address: &FileAddress, labels: &[PathLabel]) -> bool {
     let above = last_component(address.path[..address.root_offset].trim_end_matches('/'));
     let root = address.path[address.root_offset..].split('/').next().unwrap_or_default();
     labels.first().is_some_and(|first| matches!(first, PathLabel::Number(_)) && *first == PathLabel::parse(root))
-        && matches!(
-            PathLabel::parse(above),
-            PathLabel::Person { is_sure: true, .. }
-                | PathLabel::Number(_)
-                | PathLabel::Year
-                | PathLabel::Time
-                | PathLabel::Device
-        )
+        && match PathLabel::parse(above) {
+            PathLabel::Person { is_sure, .. } => is_sure,
+            label => matches!(label, PathLabel::Number(_) | PathLabel::Year | PathLabel::Time | PathLabel::Device),
+        }
 }
 
 fn is_counter(number: &PathNumber) -> bool {
@@ -280,10 +268,8 @@ pub(crate) fn file_kind_from_path(address: &FileAddress) -> &'static str {
 pub(crate) fn file_date_from_path(address: &FileAddress) -> Option<jiff::civil::Date> {
     let mut names = address.path[address.root_offset..].rsplit('/');
     let file = names.next().map(|name| names::file_stem(names::without_gzip_extension(name)));
-    file.into_iter()
-        .chain(names)
-        .filter(|name| !matches!(PathLabel::parse(name), PathLabel::Person { is_sure: true, .. }))
-        .find_map(label::date_in)
+    let is_person = |name: &str| matches!(PathLabel::parse(name), PathLabel::Person { is_sure: true, .. });
+    file.into_iter().chain(names).filter(|name| !is_person(name)).find_map(label::date_in)
 }
 
 /// Whether a word is a frequent given name or surname in Brazil.

@@ -8,7 +8,7 @@ use crate::fault::Fault;
 use crate::limits::ExportLimits;
 use crate::recognise::{FileType, names};
 use flate2::read::MultiGzDecoder;
-use std::io::{self, BufReader, Read};
+use std::io::{BufReader, Read};
 use std::sync::Arc;
 use zip::SUPPORTED_COMPRESSION_METHODS;
 use zip::read::{Config, OwnedZipFileEntry};
@@ -74,12 +74,10 @@ fn member_end_offset(entry: &OwnedZipFileEntry) -> u64 {
 impl ZipMember {
     fn new(archive: &Arc<ByteSource>, entry: OwnedZipFileEntry, limits: &ExportLimits) -> Self {
         // Windows in Brazil writes names in code page 850. The library reads 437, which has no "ã".
-        let (written, is_garbled) = match str::from_utf8(entry.name_raw()) {
+        let raw = entry.name_raw();
+        let (written, is_garbled) = match str::from_utf8(raw) {
             Ok(name) => (name.to_owned(), false),
-            Err(_) => (
-                entry.name_raw().iter().map(|byte| CodePage::Dos.decode(*byte)).collect(),
-                garbled::is_garbled_in_dos(entry.name_raw()),
-            ),
+            Err(_) => (raw.iter().map(|byte| CodePage::Dos.decode(*byte)).collect(), garbled::is_garbled_in_dos(raw)),
         };
         let written = written.replace('\\', "/");
         let components: Vec<&str> = written.split('/').filter(|component| !matches!(*component, "" | ".")).collect();
@@ -106,34 +104,21 @@ impl ZipMember {
 /// Returns the content of a gzip file. The file does not state its size, so this expands it once, up to `bytes_left`.
 pub(super) fn gunzip(packed: &ByteSource, bytes_left: &mut u64, limits: &ExportLimits) -> Result<ByteSource, Fault> {
     let allowed = limits.expanded_bytes_allowed(packed.size_bytes()).min(*bytes_left);
-    let mut unpacked = MultiGzDecoder::new(CountingReader { inner: packed.open_stream().map_err(fault_of)?, bytes: 0 });
+    // The limit of `take` counts the packed bytes down.
+    let mut unpacked = MultiGzDecoder::new(packed.open_stream().map_err(fault_of)?.take(u64::MAX));
     let mut buffer = vec![0; 64 << 10];
     let mut bytes = 0;
     loop {
         let more = unpacked.read(&mut buffer).map_err(fault_of)? as u64;
         if more == 0 {
-            return Ok(ByteSource::Gzip {
-                packed: Arc::new(packed.clone()),
-                bytes,
-                memory_bytes_max: limits.memory_bytes_max,
-            });
+            let memory_bytes_max = limits.memory_bytes_max;
+            return Ok(ByteSource::Gzip { packed: Arc::new(packed.clone()), bytes, memory_bytes_max });
         }
         bytes += more;
         *bytes_left = bytes_left.saturating_sub(more);
         // Checking the ratio against the bytes read so far stops a large bomb as early as a small one.
-        if bytes > allowed.min(limits.expanded_bytes_allowed(unpacked.get_ref().bytes)) {
+        if bytes > allowed.min(limits.expanded_bytes_allowed(u64::MAX - unpacked.get_ref().limit())) {
             return Err(Fault::TooLarge);
         }
-    }
-}
-
-struct CountingReader<R> {
-    inner: R,
-    bytes: u64,
-}
-
-impl<R: Read> Read for CountingReader<R> {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        self.inner.read(buffer).inspect(|bytes| self.bytes += *bytes as u64)
     }
 }

@@ -2,7 +2,7 @@
 //! reaches anyway, or out of the export.
 
 use super::source::{ByteSource, FileStamp};
-use super::{FileAddress, Inventory, OpenError, UniqueNames, layouts};
+use super::{FileAddress, Inventory, OpenError, OutermostArchive, UniqueNames, layouts};
 use crate::fault::Fault;
 use crate::limits::ExportLimits;
 use crate::recognise::{FileType, SAMPLE_BYTES, names};
@@ -78,7 +78,8 @@ impl<'a> Inventory<'a> {
         } else {
             on_read(metadata.len().min(SAMPLE_BYTES));
             self.disk.files.insert(stamp.identity, self.files.len());
-            self.add_top_level_file(address, ByteSource::Disk { path: path.to_owned(), stamp }, &stamp)
+            let source = ByteSource::Disk { path: path.to_owned(), stamp };
+            self.add_file(address, source, &mut OutermostArchive::new(&stamp, self.limits), 0)
         }
     }
 
@@ -163,8 +164,7 @@ impl<'a> Inventory<'a> {
     pub(crate) fn add_file_beside(&mut self, index: usize, folder: &Path, path: &Path) -> Result<(), OpenError> {
         let (Ok(below), Ok(metadata)) = (path.strip_prefix(folder), path.metadata()) else { return Ok(()) };
         let named = &self.files[index].address;
-        let beside =
-            FileAddress { path: named.folder().to_owned(), name: String::new(), root_offset: named.root_offset };
+        let beside = FileAddress { path: named.folder().into(), name: String::new(), root_offset: named.root_offset };
         self.visit_path(path, beside.join(&below.to_string_lossy()), &metadata, 0, &|_| ())
     }
 
@@ -172,7 +172,7 @@ impl<'a> Inventory<'a> {
     pub(crate) fn files_added_since_listing(&self) -> Vec<String> {
         let mut late_files = Vec::new();
         for (folder, address, stamp) in &self.disk.folders {
-            if folder.metadata().is_ok_and(|now| FileStamp::from_metadata(&now) == *stamp) {
+            if stamp.matches(folder.metadata()) {
                 continue;
             }
             for child in self.list_children(folder).unwrap_or_default() {

@@ -88,6 +88,12 @@ struct OutermostArchive {
     bytes_left: u64,
 }
 
+impl OutermostArchive {
+    fn new(stamp: &FileStamp, limits: &ExportLimits) -> Self {
+        Self { modified_ms: stamp.modified_ms(), bytes_left: limits.expanded_bytes_allowed(stamp.bytes) }
+    }
+}
+
 impl<'a> Inventory<'a> {
     fn new(limits: &'a ExportLimits) -> Self {
         let scratch = ScratchSpace::new(limits.memory_bytes_max);
@@ -100,18 +106,9 @@ impl<'a> Inventory<'a> {
         let stamp = FileStamp::from_metadata(&metadata);
         let mut inventory = Self::new(limits);
         let address = FileAddress { path: format!("/{name}"), root_offset: 1, name: name.to_owned() };
-        inventory.add_top_level_file(address, ByteSource::Open(FileWindow::from_file(file, stamp)), &stamp)?;
+        let source = ByteSource::Open(FileWindow::from_file(file, stamp));
+        inventory.add_file(address, source, &mut OutermostArchive::new(&stamp, limits), 0)?;
         Ok(inventory)
-    }
-
-    fn add_top_level_file(
-        &mut self,
-        address: FileAddress,
-        source: ByteSource,
-        stamp: &FileStamp,
-    ) -> Result<(), OpenError> {
-        let bytes_left = self.limits.expanded_bytes_allowed(source.size_bytes());
-        self.add_file(address, source, &mut OutermostArchive { modified_ms: stamp.modified_ms(), bytes_left }, 0)
     }
 
     /// Lists a file that lies inside `nesting` archives, and its members if it is an archive itself.

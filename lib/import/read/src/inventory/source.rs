@@ -22,7 +22,7 @@ use zip::{CompressionMethod, ZipReadOptions};
 pub(crate) struct FileStamp {
     /// Device and inode.
     pub(crate) identity: (u64, u64),
-    bytes: u64,
+    pub(super) bytes: u64,
     modified: (i64, i64),
     changed: (i64, i64),
 }
@@ -35,6 +35,11 @@ impl FileStamp {
             modified: (metadata.mtime(), metadata.mtime_nsec()),
             changed: (metadata.ctime(), metadata.ctime_nsec()),
         }
+    }
+
+    /// Whether the file is unchanged. A file without readable metadata counts as changed.
+    pub(crate) fn matches(&self, metadata: io::Result<Metadata>) -> bool {
+        metadata.is_ok_and(|now| Self::from_metadata(&now) == *self)
     }
 
     pub(crate) const fn modified_ms(&self) -> i64 {
@@ -83,23 +88,16 @@ impl ByteSource {
         };
         match self {
             Self::Disk { stamp, .. } => of_stamp(stamp),
-            Self::Open(window) => match &window.backing {
-                WindowStorage::File(_, Some(stamp)) => of_stamp(stamp),
-                _ => None,
-            },
-            Self::Member { archive, entry, .. } => {
-                entry_time(entry).map(Moment::Local).or_else(|| archive.modified_at())
-            }
+            Self::Open(FileWindow { backing: WindowStorage::File(_, Some(stamp)), .. }) => of_stamp(stamp),
+            Self::Open(_) => None,
+            Self::Member { archive, entry, .. } => entry_time(entry).or_else(|| archive.modified_at()),
             Self::Gzip { packed, .. } => packed.modified_at(),
         }
     }
 
     /// Returns the file as it is stored, which is still compressed if it is gzip.
     pub(crate) fn as_stored(&self) -> &Self {
-        match self {
-            Self::Gzip { packed, .. } => packed,
-            other => other,
-        }
+        if let Self::Gzip { packed, .. } = self { packed } else { self }
     }
 
     /// Reads the file's first bytes.
@@ -141,10 +139,10 @@ impl ByteSource {
         match self {
             Self::Disk { path, stamp } => {
                 // Opening a pipe that has taken the file's place would wait for ever.
-                if !path.metadata().is_ok_and(|metadata| FileStamp::from_metadata(&metadata) == *stamp) {
+                if !stamp.matches(path.metadata()) {
                     return Err(fault_to_io_error(Fault::Changed));
                 }
-                Ok(FileWindow::new(WindowStorage::File(Arc::new(File::open(path)?), Some(*stamp)), 0, stamp.bytes))
+                Ok(FileWindow::from_file(File::open(path)?, *stamp))
             }
             Self::Open(window) => Ok(window.clone()),
             Self::Member { memory_bytes_max, .. } | Self::Gzip { memory_bytes_max, .. } => {
@@ -162,12 +160,12 @@ impl ByteSource {
     }
 }
 
-fn entry_time(entry: &OwnedZipFileEntry) -> Option<DateTime> {
+fn entry_time(entry: &OwnedZipFileEntry) -> Option<Moment> {
     // 1980 is what programs write when they know no time.
     let at = entry.last_modified().filter(|at| at.year() > 1980)?;
     let [month, day, hour, minute, second] =
         [at.month(), at.day(), at.hour(), at.minute(), at.second()].map(u8::cast_signed);
-    DateTime::new(at.year().cast_signed(), month, day, hour, minute, second, 0).ok()
+    DateTime::new(at.year().cast_signed(), month, day, hour, minute, second, 0).ok().map(Moment::Local)
 }
 
 /// A range of an open file or of memory, with a position of its own.
@@ -175,7 +173,7 @@ fn entry_time(entry: &OwnedZipFileEntry) -> Option<DateTime> {
 pub(crate) struct FileWindow {
     backing: WindowStorage,
     start: u64,
-    bytes: u64,
+    pub(crate) bytes: u64,
     position: u64,
 }
 
@@ -198,10 +196,6 @@ impl FileWindow {
     pub(crate) fn from_memory(memory: Bytes) -> Self {
         let bytes = memory.len() as u64;
         Self::new(WindowStorage::Memory(memory), 0, bytes)
-    }
-
-    pub(crate) const fn length(&self) -> u64 {
-        self.bytes
     }
 
     /// Returns a window on the first `bytes_max` bytes, positioned at the start.
@@ -233,8 +227,7 @@ impl Read for FileWindow {
             WindowStorage::Memory(memory) => buffer.copy_from_slice(&memory[offset as usize..][..wanted]),
             WindowStorage::File(file, stamp) => {
                 let outcome = file.read_exact_at(buffer, offset);
-                if stamp.is_some_and(|stamp| !file.metadata().is_ok_and(|now| FileStamp::from_metadata(&now) == stamp))
-                {
+                if stamp.is_some_and(|stamp| !stamp.matches(file.metadata())) {
                     return Err(fault_to_io_error(Fault::Changed));
                 }
                 outcome?;

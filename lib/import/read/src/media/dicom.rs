@@ -66,9 +66,8 @@ impl DicomHeader {
         }
         let mut elements = Cursor::new(start).chain(file);
         if self.text(TRANSFER_SYNTAX) == DEFLATED {
-            self.read_elements(&mut BufReader::new(
-                DeflateDecoder::new(BufReader::new(elements)).take(HEADER_BYTES_MAX),
-            ))
+            let inflated = DeflateDecoder::new(BufReader::new(elements)).take(HEADER_BYTES_MAX);
+            self.read_elements(&mut BufReader::new(inflated))
         } else {
             self.read_elements(&mut elements)
         }
@@ -124,9 +123,8 @@ impl DicomHeader {
         let (clock, own_offset) = both.split_at(both.find(['+', '-']).unwrap_or(both.len()));
         let acquired =
             clock.split_at_checked(8).and_then(|(day, time)| moment(day, time, offset_minutes(own_offset).or(offset)));
-        acquired.or_else(|| {
-            DATE_TAGS.iter().find_map(|tag| moment(self.text(*tag), self.text(tag + TIME_AFTER_DATE), offset))
-        })
+        let moment_at = |tag: &u32| moment(self.text(*tag), self.text(tag + TIME_AFTER_DATE), offset);
+        acquired.or_else(|| DATE_TAGS.iter().find_map(moment_at))
     }
 
     /// The device's own patient number means nothing in the clinic, so it is used only if it is a CPF.

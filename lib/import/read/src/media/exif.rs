@@ -25,10 +25,8 @@ fn read_moment(fields: &Exif, date: Tag, offset: Tag) -> Option<Moment> {
     let mut at = exif::DateTime::from_ascii(ascii_field(fields, date)?).ok()?;
     let offset = ascii_field(fields, offset).and_then(|offset| at.parse_offset(offset).ok()).and(at.offset);
     let [month, day, hour, minute, second] = [at.month, at.day, at.hour, at.minute, at.second].map(u8::cast_signed);
-    plausible_moment(
-        DateTime::new(at.year.cast_signed(), month, day, hour, minute, second, 0).ok()?,
-        offset.map(i32::from),
-    )
+    let clock = DateTime::new(at.year.cast_signed(), month, day, hour, minute, second, 0).ok()?;
+    plausible_moment(clock, offset.map(i32::from))
 }
 
 fn ascii_field(fields: &Exif, tag: Tag) -> Option<&[u8]> {

@@ -50,10 +50,10 @@ pub(crate) fn open_media(source: &ByteSource) -> Result<(FileType, AttachmentCon
 
 fn read_media(source: &ByteSource) -> io::Result<(FileType, AttachmentContent)> {
     let window = source.open_window()?;
-    let bytes = window.length();
+    let bytes = window.bytes;
     let head = ByteSource::Open(window.clone()).read_head(recognise::SAMPLE_BYTES)?;
     let shape = recognise::detect_type(&head, bytes);
-    let (taken_at, patient) = match shape {
+    let (taken, patient) = match shape {
         FileType::Image => (exif::taken_at(&window), None),
         FileType::Dicom => {
             let header = dicom::DicomHeader::read(window.clone());
@@ -64,23 +64,13 @@ fn read_media(source: &ByteSource) -> io::Result<(FileType, AttachmentContent)> 
     // The digest comes last, because it fails if the file has changed. The readers above would treat that as a missing date.
     let sha256 = sha256_of(window.clone())?;
     let is_image = matches!(shape, FileType::Image | FileType::Dicom | FileType::DicomDirectory);
-    Ok((
-        shape,
-        AttachmentContent {
-            body: window.into_body()?,
-            bytes,
-            sha256,
-            is_image,
-            taken: taken_at,
-            modified: source.modified_at(),
-            patient,
-        },
-    ))
+    let body = window.into_body()?;
+    Ok((shape, AttachmentContent { body, bytes, sha256, is_image, taken, modified: source.modified_at(), patient }))
 }
 
 fn sha256_of(mut window: FileWindow) -> io::Result<[u8; 32]> {
     let mut digest = Sha256::new();
-    let mut buffer = vec![0; window.length().min(256 << 10) as usize];
+    let mut buffer = vec![0; window.bytes.min(256 << 10) as usize];
     loop {
         match window.read(&mut buffer)? {
             0 => return Ok(digest.finalize().into()),

@@ -63,9 +63,8 @@ pub(crate) fn detect_type(head: &[u8], bytes: u64) -> FileType {
     if head.is_empty() {
         return FileType::Refused(Fault::Empty);
     }
-    picture_type(head)
-        .or_else(|| detect_binary_type(head))
-        .unwrap_or_else(|| text::detect_text_type(head, bytes <= head.len() as u64))
+    let is_whole = bytes <= head.len() as u64;
+    picture_type(head).or_else(|| detect_binary_type(head)).unwrap_or_else(|| text::detect_text_type(head, is_whole))
 }
 
 pub(crate) fn is_gzip(head: &[u8]) -> bool {
@@ -88,13 +87,11 @@ pub(crate) fn detect_office_type(head: &[u8], has: &dyn Fn(&str) -> bool) -> Opt
 
 fn picture_type(head: &[u8]) -> Option<FileType> {
     const OTHER_IMAGES: [&[u8]; 5] = [b"GIF87a", b"GIF89a", b"8BPS\0", b"\0\0\0\x0cjP  ", b"\0\0\0\x0cJXL "];
-    let is_other = starts_with_any(head, &OTHER_IMAGES)
-        || has_bytes_at(head, 4, b"ftypavif")
-        || has_bytes_at(head, 4, b"ftypavis");
+    let is_avif = has_bytes_at(head, 4, b"ftypavif") || has_bytes_at(head, 4, b"ftypavis");
+    let is_other = starts_with_any(head, &OTHER_IMAGES) || is_avif;
+    let is_disc_index = || contains(&head[..head.len().min(256)], DICOMDIR_CLASS);
     match signatures::detect_image_type(head) {
-        Some(signatures::DICOM) if contains(&head[..head.len().min(256)], DICOMDIR_CLASS) => {
-            Some(FileType::DicomDirectory)
-        }
+        Some(signatures::DICOM) if is_disc_index() => Some(FileType::DicomDirectory),
         Some(signatures::DICOM) => Some(FileType::Dicom),
         Some(_) => Some(FileType::Image),
         None => is_other.then_some(FileType::Refused(Fault::ImageFormat)),

@@ -4,19 +4,9 @@ use crate::values;
 
 /// Whether file managers or office programs write a file of this name beside a user's files.
 pub(crate) fn is_system_file(file_name: &str) -> bool {
-    const NAMES: [&str; 10] = [
-        ".ds_store",
-        ".plantao-refused",
-        "thumbs.db",
-        "ehthumbs.db",
-        "desktop.ini",
-        "autorun.inf",
-        ".directory",
-        ".gitignore",
-        ".gitkeep",
-        ".nomedia",
-    ];
-    NAMES.iter().any(|name| file_name.eq_ignore_ascii_case(name))
+    const NAMES: &str = ".ds_store .plantao-refused thumbs.db ehthumbs.db desktop.ini autorun.inf .directory \
+                         .gitignore .gitkeep .nomedia";
+    NAMES.split(' ').any(|name| file_name.eq_ignore_ascii_case(name))
         || ["._", "~$", ".~lock"].iter().any(|start| file_name.starts_with(start))
         || file_name.ends_with(":Zone.Identifier")
 }
@@ -28,16 +18,8 @@ pub(crate) fn is_disc_index(file_name: &str) -> bool {
 
 /// Whether the folder belongs to an operating system or a tool. Files in the trash were deleted on purpose.
 pub(crate) fn is_system_folder(name: &str) -> bool {
-    const NAMES: [&str; 7] = [
-        "__MACOSX",
-        ".git",
-        ".Spotlight-V100",
-        ".fseventsd",
-        "$RECYCLE.BIN",
-        "System Volume Information",
-        "lost+found",
-    ];
-    NAMES.iter().any(|known| name.eq_ignore_ascii_case(known)) || name.starts_with(".Trash")
+    const NAMES: &str = "__MACOSX,.git,.Spotlight-V100,.fseventsd,$RECYCLE.BIN,System Volume Information,lost+found";
+    NAMES.split(',').any(|known| name.eq_ignore_ascii_case(known)) || name.starts_with(".Trash")
 }
 
 /// Whether the file describes the export itself. *Licença* is not matched, because the word also means a sick note.

@@ -127,6 +127,10 @@ impl Corrections {
         Ok(corrections)
     }
 
+    fn section_mut(&mut self, part_name: &str) -> &mut TableCorrections {
+        self.sections.entry(part_name.to_owned()).or_default()
+    }
+
     /// Sets the table kind of a part.
     pub fn set_kind(&mut self, part_name: &str, kind: TableKind) {
         let section = self.sections.entry(part_name.to_owned()).or_default();
@@ -135,8 +139,7 @@ impl Corrections {
 
     /// Sets the meaning of a part's column. The first column has the index 0.
     pub fn set_meaning(&mut self, part_name: &str, column_index: usize, meaning: Option<ColumnMeaning>) {
-        let section = self.sections.entry(part_name.to_owned()).or_default();
-        section.columns.push((format!("#{}", column_index.saturating_add(1)), meaning));
+        self.section_mut(part_name).columns.push((format!("#{}", column_index.saturating_add(1)), meaning));
     }
 
     /// Excludes a part from the import.
@@ -146,11 +149,7 @@ impl Corrections {
 
     /// Sets the status that a word means in a part.
     pub fn set_status(&mut self, part_name: &str, word: &str, status: BookingStatus) {
-        self.sections
-            .entry(part_name.to_owned())
-            .or_default()
-            .statuses
-            .insert(values::comparison_key_or_symbols(word), status);
+        self.section_mut(part_name).statuses.insert(values::comparison_key_or_symbols(word), status);
     }
 
     /// Sets how the notes on a part's cells are treated.
@@ -214,9 +213,7 @@ impl Corrections {
             for (title, meaning) in &section.columns {
                 let tables = parts().filter_map(|outline| outline.table.as_deref());
                 let mut columns = tables.flat_map(|layout| layout.columns.iter().enumerate());
-                if !columns
-                    .any(|(at, column)| key_matches_column(title, at, &column.title) && column.meaning == *meaning)
-                {
+                if !columns.any(|(at, it)| key_matches_column(title, at, &it.title) && it.meaning == *meaning) {
                     unused.push(name.map_or_else(|| title.clone(), |name| format!("{name}: {title}")));
                 }
             }
@@ -315,11 +312,10 @@ impl TableCorrections {
             ("riscadas" | "struck", None) => self.struck = Some(parse_mark_answer(value)?),
             ("colunas" | "columns", Some(columns)) => {
                 for (title, value) in columns {
+                    let unknown = (CorrectionsFault::UnknownMeaning, value.span());
                     let meaning = match normalised_word(value).as_str() {
                         "guardar" | "keep" => None,
-                        word => Some(
-                            ColumnMeaning::from_name(word).ok_or((CorrectionsFault::UnknownMeaning, value.span()))?,
-                        ),
+                        word => Some(ColumnMeaning::from_name(word).ok_or(unknown)?),
                     };
                     self.columns.push((title.get_ref().to_string(), meaning));
                 }

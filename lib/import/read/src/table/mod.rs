@@ -23,7 +23,7 @@ pub use corrections::{Corrections, CorrectionsError, CorrectionsFault, NoteOrStr
 pub use entries::fields::chart_number_alias;
 pub use plantao_import_words::titles::is_chart_number;
 pub use source::cells::escape_formula;
-pub(crate) use source::csv_file::csv_rows;
+pub(crate) use source::csv_file::CsvRows;
 pub(crate) use source::rows::RowSource;
 pub(crate) use source::workbook::Workbook;
 pub(crate) use survey::{TableSurvey, survey_table};
@@ -31,6 +31,7 @@ pub(crate) use survey::{TableSurvey, survey_table};
 use crate::EntrySink;
 use crate::fault::Fault;
 use crate::item::{DirectoryRef, ExportEntry, ExportPosition, PatientRef, Phase};
+use crate::outline::ColumnMeaning::{Date, Text};
 use crate::outline::{ColumnMeaning, TableKind};
 use columns::header::Heading;
 use columns::numbering::PatientNumberFormat;
@@ -49,9 +50,9 @@ const DAYS_FROM_1900_TO_1904: f64 = 1462.0;
 pub(crate) type FindFile<'a> = &'a dyn Fn(&str) -> Result<u32, Fault>;
 
 /// A table whose rows can be read.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Table {
-    kind: TableKind,
+    pub(crate) kind: TableKind,
     header_line: u32,
     headings: Vec<Heading>,
     /// The indices of the columns that have a meaning, in an order that does not depend on their positions.
@@ -81,30 +82,21 @@ impl Table {
     fn new(kind: TableKind, header_line: u32, headings: Vec<Heading>, corrections: TableCorrections) -> Self {
         let mut ranked_columns: Vec<usize> = (0..headings.len()).filter(|at| headings[*at].sense.is_some()).collect();
         ranked_columns.sort_by_key(|at| (headings[*at].sense.map(|sense| sense.rank), &headings[*at].key));
-        Self {
-            kind,
-            header_line,
-            headings,
-            ranked_columns,
-            corrections,
-            has_visits: false,
-            id_prefix: None,
-            unterminated_line: None,
-            default_practitioner: None,
-            ids_are_patient_numbers: false,
-            has_h_for_men: false,
-            is_without_patients: false,
-            defers_questions: false,
-            numbering: PatientNumberFormat::default(),
-        }
-    }
-
-    pub(crate) fn kind(&self) -> TableKind {
-        self.kind
+        Self { kind, header_line, headings, ranked_columns, corrections, ..Self::default() }
     }
 
     fn has_meaning(&self, meaning: ColumnMeaning) -> bool {
-        self.headings.iter().any(|heading| heading.meaning() == Some(meaning))
+        self.column_of(meaning).is_some()
+    }
+
+    /// Returns the first column with this meaning.
+    fn column_of(&self, meaning: ColumnMeaning) -> Option<usize> {
+        self.headings.iter().position(|heading| heading.means(meaning))
+    }
+
+    /// Returns the columns that the importer did not add, each with its index.
+    fn source_columns(&self) -> impl Iterator<Item = (usize, &Heading)> {
+        self.headings.iter().enumerate().filter(|(_, heading)| !heading.is_added_by_importer)
     }
 
     fn has_titles(&self, keys: &[&str]) -> bool {
@@ -112,13 +104,7 @@ impl Table {
     }
 
     /// Passes the entries of all rows to the sink. One row may give several, such as a patient and an allergy.
-    pub(crate) fn read_entries(
-        &self,
-        part: u32,
-        rows: &mut dyn RowSource,
-        files: FindFile,
-        sink: EntrySink,
-    ) -> io::Result<()> {
+    pub(crate) fn read(&self, part: u32, rows: &mut dyn RowSource, files: FindFile, sink: EntrySink) -> io::Result<()> {
         let phase = match self.kind {
             TableKind::Patients => Phase::Patients,
             TableKind::Practitioners => Phase::Practitioners,
@@ -222,11 +208,10 @@ impl Table {
 
     /// Some programs omit empty trailing values, so a short row is one of its own unless it lacks its date.
     fn may_continue_previous_row(&self, row: &Row) -> bool {
-        let date = self.headings.iter().position(|heading| heading.meaning() == Some(ColumnMeaning::Date));
+        let lacks_date =
+            |at: usize| row.cells.get(at).is_none_or(|cell| !cell.starts_with(|c: char| c.is_ascii_digit()));
         match row.continuation {
-            Some(RowContinuation::LackingValues) => date.is_some_and(|column| {
-                row.cells.get(column).is_none_or(|cell| !cell.starts_with(|it: char| it.is_ascii_digit()))
-            }),
+            Some(RowContinuation::LackingValues) => self.column_of(Date).is_some_and(lacks_date),
             other => other.is_some(),
         }
     }
@@ -243,17 +228,15 @@ impl Table {
     }
 
     fn is_clinical_text(&self, column: usize) -> bool {
-        self.kind == TableKind::Records
-            && self.headings.get(column).and_then(Heading::meaning) == Some(ColumnMeaning::Text)
+        self.kind == TableKind::Records && self.headings.get(column).is_some_and(|heading| heading.means(Text))
     }
 
     /// Converts dates from the 1904 epoch to the 1900 epoch. A date in a cell without a date format is a bare number of days.
     fn convert_to_1900_epoch(&self, row: &mut Row) {
         for (heading, cell) in self.headings.iter().zip(&mut row.cells) {
             let days = source::cells::parse_number(cell).filter(|days| (2400.0..100_000.0).contains(days));
-            if let Some(days) =
-                days.filter(|_| heading.meaning().is_some_and(ColumnMeaning::may_hold_dates) || heading.is_date_title())
-            {
+            let is_dated = || heading.meaning().is_some_and(ColumnMeaning::may_hold_dates) || heading.is_date_title();
+            if let Some(days) = days.filter(|_| is_dated()) {
                 *cell = source::workbook::number_text(days + DAYS_FROM_1900_TO_1904);
             }
         }

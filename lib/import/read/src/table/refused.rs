@@ -37,10 +37,8 @@ impl Table {
                 reasons.dedup();
                 let mut cells = self.cells_with_reason(&row.cells, [&row.line.to_string(), &reasons.join(" ")]);
                 // As a row of its own, the piece of a note would look whole.
-                cells.extend(
-                    (row.fault == Some(Fault::UnquotedBreak) || self.is_text_cut_by_separator(&row))
-                        .then(|| CUT_TEXT_MARKER.to_owned()),
-                );
+                let is_cut = row.fault == Some(Fault::UnquotedBreak) || self.is_text_cut_by_separator(&row);
+                cells.extend(is_cut.then(|| CUT_TEXT_MARKER.to_owned()));
                 written = writer.write_record(cells);
             }
             if written.is_err() || reasons.is_empty() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }

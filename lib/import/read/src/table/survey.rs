@@ -1,6 +1,6 @@
 //! The first pass over a table: its header, its kind, and whether its dates can be read without a guess.
 
-use super::columns::header::{ColumnMatching, HeaderScore, Heading};
+use super::columns::header::{ColumnMatching, ColumnSuspicion, HeaderScore, Heading};
 use super::columns::numbering::PatientNumberFormat;
 use super::columns::questions::IdAndSexDetector;
 use super::columns::value_patterns::ColumnStats;
@@ -10,6 +10,9 @@ use super::entries::{agenda, records};
 use super::source::rows::{Row, RowOrigin, RowSource};
 use super::{Table, titles};
 use crate::fault::{Fault, SourceProblem};
+use crate::outline::ColumnMeaning::{
+    Allergies, Block, Cancellation, Date, Death, File, Name, Practitioner, PractitionerId, Service, Start, Text,
+};
 use crate::outline::{Column, ColumnMeaning, ReadStatus, TableKind, TableLayout, TableQuestions};
 use crate::values::{self, DateOrder};
 use std::io;
@@ -52,9 +55,9 @@ pub(crate) fn survey_table(name: &str, rows: &mut dyn RowSource, corrections: &C
         let fault = if first.is_empty() { Fault::Empty } else { Fault::UnknownTable };
         return Ok(TableSurvey::without_header(without_kind(fault, 0)));
     };
-    let (header, mut headings, samples) = split_at_header(first, header_index);
+    let (header, headings, samples) = split_at_header(first, header_index);
     let samples = &samples[..];
-    let kind = header.fault.map_or_else(|| decide_kind(name, &headings, samples, &corrections), Err);
+    let kind = header.fault.map_or_else(|| kind::detect_kind(name, &headings, samples, &corrections), Err);
     let as_records = ColumnMatching::new(TableKind::Records, &headings, samples, &corrections);
     let as_records = as_records
         .has_patient()
@@ -64,11 +67,8 @@ pub(crate) fn survey_table(name: &str, rows: &mut dyn RowSource, corrections: &C
         Err(fault) => {
             let layout = Some(build_layout(None, header.line, &headings, samples));
             let status = without_kind(fault, header.line);
-            return Ok(TableSurvey {
-                layout,
-                unread: as_records.filter(|_| matches!(status, ReadStatus::Unread(..))),
-                table: Err(status),
-            });
+            let unread = as_records.filter(|_| matches!(status, ReadStatus::Unread(..)));
+            return Ok(TableSurvey { layout, unread, table: Err(status) });
         }
     };
     let mut matching = ColumnMatching::new(kind, &headings, samples, &corrections);
@@ -77,12 +77,10 @@ pub(crate) fn survey_table(name: &str, rows: &mut dyn RowSource, corrections: &C
     let has_visits = kind == TableKind::Patients && matching.has_visits();
     let is_named_otherwise =
         garbled.is_none() && corrections.kind.is_none() && kind::name_suggests_other_kind(name, kind, &matching);
-    headings = matching.headings;
+    let has_practitioner = matching.count_meanings(&[Practitioner, PractitionerId]) > 0;
+    let headings = matching.headings;
     let mut layout = build_layout(Some(kind), header.line, &headings, samples);
     (layout.questions.is_kind_in_doubt, layout.questions.are_deferred) = (is_named_otherwise, defers_questions);
-    let has_practitioner = headings
-        .iter()
-        .any(|it| matches!(it.meaning(), Some(ColumnMeaning::Practitioner | ColumnMeaning::PractitionerId)));
     let owner = agenda::default_practitioner(name, header::is_calendar(&headings)).filter(|_| !has_practitioner);
     let mut table = Table::new(kind, header.line, headings, corrections);
     (table.id_prefix, table.default_practitioner) = (records::id_prefix(name, &table.headings), owner);
@@ -107,13 +105,10 @@ pub(crate) fn survey_table(name: &str, rows: &mut dyn RowSource, corrections: &C
     if layout.questions.is_kind_in_doubt {
         layout.questions.table_problems.push(Fault::DoubtfulKind.into());
     }
-    let open_line = table.as_ref().ok().and_then(|table| table.unterminated_line);
-    let unread = as_records.filter(|_| {
-        table.is_err()
-            && (layout.questions.is_kind_in_doubt
-                || matches!(kind, TableKind::Patients | TableKind::Records | TableKind::Files))
-    });
-    Ok(TableSurvey { layout: Some(TableLayout { unterminated_line: open_line, ..layout }), table, unread })
+    layout.unterminated_line = table.as_ref().ok().and_then(|table| table.unterminated_line);
+    let is_clinical = matches!(kind, TableKind::Patients | TableKind::Records | TableKind::Files);
+    let unread = as_records.filter(|_| table.is_err() && (layout.questions.is_kind_in_doubt || is_clinical));
+    Ok(TableSurvey { layout: Some(layout), table, unread })
 }
 
 /// Returns the header, its headings, and the rows below it that are samples of the columns' values.
@@ -127,22 +122,6 @@ fn split_at_header(mut rows: Vec<Row>, mut at: usize) -> (Row, Vec<Heading>, Vec
     let may_be_prose = false;
     samples.retain(|row| !row.is_footer(may_be_prose) && !header::is_repeated_header(&headings, row));
     (header, headings, samples)
-}
-
-fn decide_kind(
-    name: &str,
-    headings: &[Heading],
-    samples: &[Row],
-    corrections: &TableCorrections,
-) -> Result<TableKind, Fault> {
-    if corrections.is_ignored {
-        return Err(Fault::NoClinicalData);
-    }
-    // `extract` lists the files that were withdrawn, and they must not be imported.
-    if headings.iter().any(|heading| heading.key == "withdrawn at") {
-        return Err(Fault::SecondView);
-    }
-    corrections.kind.map_or_else(|| kind::detect_kind(name, headings, samples, corrections), Ok)
 }
 
 /// Gives a table without titles the header "Coluna 1", "Coluna 2", … above its first data row, and returns the header's index.
@@ -169,60 +148,35 @@ fn first_rows(rows: &mut dyn RowSource) -> io::Result<Vec<Row>> {
 fn build_layout(kind: Option<TableKind>, header_line: u32, headings: &[Heading], first: &[Row]) -> TableLayout {
     let mut columns = vec![ColumnStats::default(); headings.len()];
     first.iter().for_each(|row| count_row_cells(&mut columns, headings, row));
-    let is_shown =
-        |heading: &Heading| heading.sense.is_some() || !(heading.title.is_empty() || heading.is_added_by_importer);
-    let width = headings
-        .iter()
-        .zip(&columns)
-        .rposition(|(it, stats)| is_shown(it) || !(it.is_added_by_importer || stats.samples.is_empty()))
-        .map_or(0, |last| last + 1);
+    let is_shown = |(heading, stats): (&Heading, &ColumnStats)| {
+        let is_blank = heading.title.is_empty() && stats.samples.is_empty();
+        heading.sense.is_some() || !(is_blank || heading.is_added_by_importer)
+    };
+    let width = headings.iter().zip(&columns).rposition(is_shown).map_or(0, |last| last + 1);
     let column = |heading: &Heading| Column { title: heading.title.clone(), meaning: heading.meaning() };
-    TableLayout {
-        kind,
-        header_line,
-        unterminated_line: None,
-        questions: TableQuestions {
-            samples: columns.into_iter().map(|it| it.samples).collect(),
-            ..TableQuestions::default()
-        },
-        columns: headings[..width].iter().map(column).collect(),
-    }
+    let samples = columns.into_iter().map(|it| it.samples).collect();
+    let questions = TableQuestions { samples, ..TableQuestions::default() };
+    let columns = headings[..width].iter().map(column).collect();
+    TableLayout { kind, header_line, unterminated_line: None, questions, columns }
 }
 
 fn count_row_cells(columns: &mut [ColumnStats], headings: &[Heading], row: &Row) {
     for (at, (stats, heading)) in columns.iter_mut().zip(headings).enumerate() {
-        stats.count_cell(row.cells.get(at).map_or("", |cell| cell), heading.sense.is_none() && !heading.is_corrected);
+        stats.count_cell(row.cells.get(at).map_or("", |cell| cell), heading.is_unmatched());
     }
 }
 
 /// Returns the name of a column that this kind of table requires and that is missing.
 fn missing_column(kind: TableKind, matching: &ColumnMatching) -> Option<&'static str> {
+    let lacks = |meanings: &[ColumnMeaning]| matching.count_meanings(meanings) == 0;
+    let may_hold_allergies = |it: &Heading| it.suspicion == Some(ColumnSuspicion::InAllergyTable) && !it.is_corrected;
     match kind {
-        TableKind::Patients | TableKind::Practitioners => {
-            (!matching.has_meaning(ColumnMeaning::Name)).then_some("name")
-        }
-        _ if !matching.has_patient()
-            && !matching.has_meaning(ColumnMeaning::Block)
-            && !header::is_calendar(&matching.headings) =>
-        {
-            Some("patient")
-        }
-        TableKind::Agenda => {
-            (matching.count_meanings(&[ColumnMeaning::Date, ColumnMeaning::Start]) == 0).then_some("date")
-        }
-        TableKind::Records
-            if matching
-                .headings
-                .iter()
-                .any(|it| it.suspicion == Some(header::ColumnSuspicion::InAllergyTable) && !it.is_corrected) =>
-        {
-            None
-        }
-        TableKind::Records => {
-            (matching.count_meanings(&[ColumnMeaning::Text, ColumnMeaning::Service, ColumnMeaning::Allergies]) == 0)
-                .then_some("text")
-        }
-        TableKind::Files => (!matching.has_meaning(ColumnMeaning::File)).then_some("file"),
+        TableKind::Patients | TableKind::Practitioners => lacks(&[Name]).then_some("name"),
+        _ if !matching.has_patient() && lacks(&[Block]) && !header::is_calendar(&matching.headings) => Some("patient"),
+        TableKind::Agenda => lacks(&[Date, Start]).then_some("date"),
+        TableKind::Records if matching.headings.iter().any(may_hold_allergies) => None,
+        TableKind::Records => lacks(&[Text, Service, Allergies]).then_some("text"),
+        TableKind::Files => lacks(&[File]).then_some("file"),
     }
 }
 
@@ -259,13 +213,10 @@ fn check_rows(
         ControlFlow::Continue(())
     })?;
     questions::add_pattern_questions(questions, table, &columns);
-    let ends_row = |it: &Heading| {
-        it.is_corrected && matches!(it.meaning(), Some(ColumnMeaning::Death | ColumnMeaning::Cancellation))
-    };
+    let ends_row = |it: &Heading| it.is_corrected && matches!(it.meaning(), Some(Death | Cancellation));
     let reversed =
         table.headings.iter().zip(&columns).position(|(it, stats)| ends_row(it) && stats.yes_means_alive(&it.key));
-    let reversed =
-        reversed.map(|at| (super::columns::doubts::problem_in_column(Fault::MostlyEnded, at), table.header_line));
+    let reversed = reversed.map(|at| (doubts::problem_in_column(Fault::MostlyEnded, at), table.header_line));
     questions.samples = columns.into_iter().map(|stats| stats.samples).collect();
     (table.numbering, table.unterminated_line) = (numbering, open_line);
     (table.ids_are_patient_numbers, table.has_h_for_men) =
@@ -282,10 +233,8 @@ fn is_header(row: &Row, corrections: &TableCorrections) -> bool {
     let has_digit = row.cells.iter().any(|cell| cell.contains(|c: char| c.is_ascii_digit()));
     // A data row such as "Eva; Médico; Dentista" also has two known titles.
     let begins_with_title = || row.filled_cells().next().is_some_and(titles::is_known_title);
-    !has_digit
-        && row.filled_cells().nth(1).is_some()
-        && begins_with_title()
-        && HeaderScore::rate(row, corrections).is_certain()
+    let has_several = row.filled_cells().nth(1).is_some();
+    !has_digit && has_several && begins_with_title() && HeaderScore::rate(row, corrections).is_certain()
 }
 
 /// The first lines on which a column proves the order of day and month.
@@ -318,7 +267,7 @@ impl DateOrderEvidence {
 }
 
 fn date_order_problem(table: &Table, evidence: &[DateOrderEvidence]) -> Option<(SourceProblem, u32)> {
-    let problem = |fault, at: usize, line| Some((SourceProblem { fault, column: u16::try_from(at).ok() }, line));
+    let problem = |fault, at, line| Some((doubts::problem_in_column(fault, at), line));
     let is_dated = |at: &usize| table.headings[*at].meaning().is_some_and(ColumnMeaning::may_hold_dates);
     let (dated, others): (Vec<usize>, Vec<usize>) = (0..evidence.len()).partition(is_dated);
     let order = table.corrections.date_order();

@@ -10,16 +10,21 @@
 //! | struck-through text | the row waits |
 //! | a possible allergy, or a note on a cell | the row goes in, and the chart shows that text as a question |
 
-use super::header::{ColumnSuspicion, Heading};
+use super::header::ColumnSuspicion::{self, AfterAllergy, Rival};
+use super::header::Heading;
 use super::value_patterns::{DEATH_WORDS, ValuePattern, states_death};
+use crate::calendar::CANCELLING_WORDS;
 use crate::fault::{Fault, SourceProblem};
 use crate::item::{BookingStatus, Moment};
-use crate::outline::{ColumnMeaning, TableKind};
+use crate::outline::ColumnMeaning::{
+    Allergies, BirthDate, Cpf, Date, End, Remarks, Service, Start, Status, Text, Title,
+};
+use crate::outline::TableKind;
 use crate::table::Table;
 use crate::table::source::cells;
 use crate::table::source::rows::Row;
 use crate::values::{self, comparison_key};
-use plantao_import_words::titles::ColumnMeaningVariant;
+use plantao_import_words::titles::ColumnDetail;
 
 /// Words that mark a patient as deleted in the source.
 const DELETED_WORDS: [&str; 3] = ["excluido", "excluida", "deleted"];
@@ -28,15 +33,13 @@ const NAMES_IN_CELL_MAX: usize = 2;
 
 /// Marks all free-text columns as possible allergies, if the table is named after allergies and has no allergy column.
 pub(crate) fn mark_allergy_table_columns(part_name: &str, kind: TableKind, headings: &mut [Heading]) {
-    use ColumnMeaning::{Allergies, Remarks, Service, Text, Title};
     if values::is_allergy_title(part_name.rsplit(['/', '#']).next().unwrap_or_default())
         && !headings.iter().any(|it| it.meaning_before_allergy_answer(kind) == Some(Allergies))
     {
-        for heading in headings
-            .iter_mut()
-            .filter(|it| !matches!(it.suspicion, Some(ColumnSuspicion::Rival(_) | ColumnSuspicion::Cancellation)))
-        {
-            if matches!(heading.meaning_before_allergy_answer(kind), None | Some(Text | Title | Service | Remarks)) {
+        for heading in headings {
+            if !matches!(heading.suspicion, Some(Rival(_) | ColumnSuspicion::Cancellation))
+                && matches!(heading.meaning_before_allergy_answer(kind), None | Some(Text | Title | Service | Remarks))
+            {
                 heading.suspicion = Some(ColumnSuspicion::InAllergyTable);
             }
         }
@@ -55,40 +58,19 @@ impl Table {
     /// Returns the problems that hold the whole row until the user answers.
     pub(crate) fn problems_holding_row<'a>(&'a self, row: &'a Row) -> impl Iterator<Item = SourceProblem> + 'a {
         let is_struck = row.marks.is_struck && self.corrections.struck.is_none();
-        let of_columns = self.headings.iter().enumerate().filter(|(_, heading)| !heading.is_added_by_importer);
-        let of_columns = of_columns.filter_map(move |(column, heading)| {
+        let of_columns = self.source_columns().filter_map(move |(column, heading)| {
+            let text = || cell_text(row, column);
+            let is_deletion = heading.means_exactly(Status, ColumnDetail::Deleted);
+            let is_marked = || self.kind == TableKind::Patients && marks_deleted_or_dead(heading, row, column);
+            let may_cancel = |shape| self.may_cancel_booking(shape, &text());
             let fault = match heading.suspicion {
-                _ if heading.has_meaning_and_detail(ColumnMeaning::Status, ColumnMeaningVariant::Deleted)
-                    && self.is_neither_yes_nor_no(&cell_text(row, column)) =>
-                {
-                    Fault::MayBeCancelled
-                }
+                _ if is_deletion && self.is_neither_yes_nor_no(&text()) => Fault::MayBeCancelled,
                 _ if heading.is_corrected => return None,
-                Some(ColumnSuspicion::Rival(chosen)) if self.candidate_columns_disagree(row, column, chosen) => {
-                    Fault::RivalColumns
-                }
-                Some(ColumnSuspicion::Cancellation) if cells::is_affirmative(&cell_text(row, column)) => {
-                    Fault::MayBeCancelled
-                }
-                None if self.kind == TableKind::Patients
-                    && heading.sense.is_none()
-                    && marks_deleted_or_dead(heading, row, column) =>
-                {
-                    Fault::MarkedPatient
-                }
-                Some(ColumnSuspicion::AfterAllergy)
-                    if self.kind == TableKind::Patients
-                        && !self.defers_questions
-                        && marks_deleted_or_dead(heading, row, column) =>
-                {
-                    Fault::MarkedPatient
-                }
-                _ if heading
-                    .value_pattern
-                    .is_some_and(|shape| self.may_cancel_booking(shape, &cell_text(row, column))) =>
-                {
-                    Fault::DoubtfulColumn
-                }
+                Some(Rival(chosen)) if self.candidate_columns_disagree(row, column, chosen) => Fault::RivalColumns,
+                Some(ColumnSuspicion::Cancellation) if cells::is_affirmative(&text()) => Fault::MayBeCancelled,
+                None if heading.sense.is_none() && is_marked() => Fault::MarkedPatient,
+                Some(AfterAllergy) if !self.defers_questions && is_marked() => Fault::MarkedPatient,
+                _ if heading.value_pattern.is_some_and(may_cancel) => Fault::DoubtfulColumn,
                 _ if self.has_cancelling_word(heading, row, column) => Fault::MayBeCancelled,
                 _ => return None,
             };
@@ -99,15 +81,14 @@ impl Table {
 
     /// Whether a free-text cell has a cancelling word. An agenda without a status column has its statuses in its remarks.
     fn has_cancelling_word(&self, heading: &Heading, row: &Row, column: usize) -> bool {
-        let is_free = matches!(heading.meaning(), None | Some(ColumnMeaning::Remarks | ColumnMeaning::Service));
+        let is_free = matches!(heading.meaning(), None | Some(Remarks | Service));
         let is_cancellation = |word: &str| {
-            crate::calendar::CANCELLING_WORDS.contains(&word)
-                && values::parse_status(word) == Some(BookingStatus::Cancelled)
+            CANCELLING_WORDS.contains(&word) && values::parse_status(word) == Some(BookingStatus::Cancelled)
         };
         self.kind == TableKind::Agenda
             && is_free
             && !self.defers_questions
-            && ![ColumnMeaning::Status, ColumnMeaning::Title].into_iter().any(|it| self.has_meaning(it))
+            && ![Status, Title].into_iter().any(|it| self.has_meaning(it))
             && row.cells.get(column).is_some_and(|cell| comparison_key(cell).split(' ').any(is_cancellation))
     }
 
@@ -122,11 +103,8 @@ impl Table {
             _ if self.kind != TableKind::Agenda || shape == ValuePattern::Times => false,
             Some(BookingStatus::Cancelled) => true,
             Some(BookingStatus::Booked | BookingStatus::Confirmed) => false,
-            _ => {
-                !self.defers_questions
-                    && !self.has_meaning(ColumnMeaning::Status)
-                    && (cells::is_affirmative(cell) || values::parse_flag(cell).is_some())
-            }
+            _ if self.defers_questions || self.has_meaning(Status) => false,
+            _ => cells::is_affirmative(cell) || values::parse_flag(cell).is_some(),
         }
     }
 
@@ -143,16 +121,12 @@ impl Table {
         };
         let has_all = |whole: &str, part: &str| part.split(' ').all(|word| whole.split(' ').any(|it| it == word));
         match self.headings[chosen].meaning() {
-            Some(ColumnMeaning::Date | ColumnMeaning::BirthDate) => day(&one) != day(&other),
-            Some(ColumnMeaning::Start | ColumnMeaning::End) => {
-                values::parse_time(&one).is_none_or(|it| Some(it) != values::parse_time(&other))
-            }
-            Some(ColumnMeaning::Cpf) => values::parse_cpf(&one) != values::parse_cpf(&other),
+            Some(Date | BirthDate) => day(&one) != day(&other),
+            Some(Start | End) => values::parse_time(&one).is_none_or(|it| Some(it) != values::parse_time(&other)),
+            Some(Cpf) => values::parse_cpf(&one) != values::parse_cpf(&other),
             // A number beside a word is the program's code for it.
-            Some(ColumnMeaning::Status) => {
-                !cells::is_digits(&one)
-                    && values::parse_status(&one).is_none_or(|it| Some(it) != values::parse_status(&other))
-            }
+            Some(Status) if cells::is_digits(&one) => false,
+            Some(Status) => values::parse_status(&one).is_none_or(|it| Some(it) != values::parse_status(&other)),
             _ => !has_all(&one_key, &other_key) && !has_all(&other_key, &one_key),
         }
     }
@@ -160,23 +134,14 @@ impl Table {
     /// Returns the texts in unmatched columns that may be the patient's name, each with its column. A name may be next to a
     /// number or a remark: "2 - Bruno Dias (retorno)".
     pub(crate) fn possible_names(&self, row: &Row) -> Vec<(usize, String)> {
-        let unknown = self
-            .headings
-            .iter()
-            .zip(&row.cells)
-            .enumerate()
-            .filter(|(_, (it, _))| it.sense.is_none() && !it.is_corrected);
+        let unknown = self.headings.iter().zip(&row.cells).enumerate().filter(|(_, (it, _))| it.is_unmatched());
         let mut names = Vec::new();
         for (column, (_, cell)) in unknown.filter(|(_, (_, cell))| cell.len() <= values::NAME_CHARS_MAX) {
             let pieces =
                 cell.split(" - ").flat_map(|part| part.split(|c: char| !(c.is_alphabetic() || " .,'’-".contains(c))));
             let pieces = pieces.map(|piece| piece.trim_matches(|c: char| !c.is_alphabetic()));
-            names.extend(
-                pieces
-                    .filter(|piece| piece.contains([' ', ',']))
-                    .take(NAMES_IN_CELL_MAX)
-                    .map(|name| (column, name.to_owned())),
-            );
+            let pieces = pieces.filter(|piece| piece.contains([' ', ','])).take(NAMES_IN_CELL_MAX);
+            names.extend(pieces.map(|name| (column, name.to_owned())));
         }
         names
     }

@@ -1,26 +1,30 @@
 //! Finds the header among the first rows, and gives each column its meaning.
 
 use super::consent;
+use crate::outline::ColumnMeaning::{
+    Administrative, Allergies, Cpf, Date, FileName, Id, ImageConsent, Name, PatientId, Phone, Practitioner,
+    PractitionerId, Remarks, Service, Start, Text, Title,
+};
 use crate::outline::{ColumnMeaning, TableKind};
-use crate::table::corrections::TableCorrections;
+use crate::table::corrections::{ColumnCorrection, TableCorrections};
 use crate::table::refused;
 use crate::table::source::cells;
 use crate::table::source::rows::Row;
 use crate::values::{self, comparison_key};
 use plantao_import_words::titles;
-use plantao_import_words::titles::{ColumnMeaningVariant, ColumnTitleMeaning};
+use plantao_import_words::titles::{ColumnDetail, TitleMeaning};
 
 const TITLE_CHARS_MAX: usize = 80;
 
 /// A column of a table.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Heading {
     pub(crate) title: String,
     /// The [`comparison_key`] of the title.
     pub(crate) key: String,
     /// The title as it appears in documents.
     pub(crate) label: String,
-    pub(crate) sense: Option<ColumnTitleMeaning>,
+    pub(crate) sense: Option<TitleMeaning>,
     /// The importer added this column to a file of refused rows.
     pub(crate) is_added_by_importer: bool,
     /// A correction sets this column's meaning.
@@ -36,21 +40,21 @@ impl Heading {
     pub(crate) fn new(cell: &str) -> Self {
         let title = values::single_line(&cells::clean_cell(cell), TITLE_CHARS_MAX);
         let is_added_by_importer = refused::TITLES.iter().any(|ours| comparison_key(ours) == comparison_key(&title));
-        Self {
-            key: comparison_key(&title),
-            label: titles::display_label(&title),
-            title,
-            sense: None,
-            is_added_by_importer,
-            is_corrected: false,
-            suspicion: None,
-            value_pattern: None,
-            is_from_address_book: false,
-        }
+        let label = titles::display_label(&title);
+        Self { key: comparison_key(&title), label, title, is_added_by_importer, ..Self::default() }
     }
 
     pub(crate) fn meaning(&self) -> Option<ColumnMeaning> {
         self.sense.map(|sense| sense.meaning)
+    }
+
+    pub(crate) fn means(&self, meaning: ColumnMeaning) -> bool {
+        self.meaning() == Some(meaning)
+    }
+
+    /// Whether neither the title nor a correction says what the column holds.
+    pub(crate) fn is_unmatched(&self) -> bool {
+        self.sense.is_none() && !self.is_corrected
     }
 
     /// Whether the title announces dates, as "Data de cadastro" does.
@@ -68,17 +72,15 @@ impl Heading {
     /// Returns the meaning, or `None` if only a correction made this an allergy column. A row's question must stay the same after
     /// that answer, so that the importer finds the question again and clears it.
     pub(super) fn meaning_before_allergy_answer(&self, kind: TableKind) -> Option<ColumnMeaning> {
-        let is_listed = || {
-            titles::title_meaning_in_table(&self.title, kind).is_some_and(|it| it.meaning == ColumnMeaning::Allergies)
-        };
-        self.meaning().filter(|meaning| *meaning != ColumnMeaning::Allergies || !self.is_corrected || is_listed())
+        let is_listed = || titles::title_meaning_in_table(&self.title, kind).is_some_and(|it| it.meaning == Allergies);
+        self.meaning().filter(|meaning| *meaning != Allergies || !self.is_corrected || is_listed())
     }
 
     pub(crate) fn is_area_code_title(&self) -> bool {
         self.key.contains("ddd") || matches!(self.key.as_str(), "codigo de area" | "area code")
     }
 
-    pub(crate) fn has_meaning_and_detail(&self, meaning: ColumnMeaning, detail: ColumnMeaningVariant) -> bool {
+    pub(crate) fn means_exactly(&self, meaning: ColumnMeaning, detail: ColumnDetail) -> bool {
         self.sense.is_some_and(|sense| (sense.meaning, sense.detail) == (meaning, detail))
     }
 }
@@ -151,9 +153,7 @@ impl ColumnMatching {
     /// `samples` are the first rows below the header.
     pub(crate) fn new(kind: TableKind, headings: &[Heading], samples: &[Row], corrections: &TableCorrections) -> Self {
         let mut matching = Self { headings: headings.to_vec() };
-        for (at, heading) in
-            matching.headings.iter_mut().enumerate().filter(|(_, heading)| !heading.is_added_by_importer)
-        {
+        for (at, heading) in matching.headings.iter_mut().enumerate().filter(|(_, it)| !it.is_added_by_importer) {
             heading.sense = infer_column_meaning(heading, &column_values(at, samples), kind);
         }
         match kind {
@@ -172,11 +172,11 @@ impl ColumnMatching {
     }
 
     pub(crate) fn has_meaning(&self, meaning: ColumnMeaning) -> bool {
-        self.headings.iter().any(|heading| heading.meaning() == Some(meaning))
+        self.headings.iter().any(|heading| heading.means(meaning))
     }
 
-    pub(super) fn has_column_with_detail(&self, meaning: ColumnMeaning, detail: ColumnMeaningVariant) -> bool {
-        self.headings.iter().any(|heading| heading.has_meaning_and_detail(meaning, detail))
+    pub(super) fn has_exact_meaning(&self, meaning: ColumnMeaning, detail: ColumnDetail) -> bool {
+        self.headings.iter().any(|heading| heading.means_exactly(meaning, detail))
     }
 
     pub(crate) fn count_meanings(&self, meanings: &[ColumnMeaning]) -> usize {
@@ -184,35 +184,28 @@ impl ColumnMatching {
     }
 
     pub(crate) fn has_patient(&self) -> bool {
-        self.count_meanings(&[ColumnMeaning::PatientId, ColumnMeaning::Name, ColumnMeaning::Cpf]) > 0
+        self.count_meanings(&[PatientId, Name, Cpf]) > 0
     }
 
     /// Whether a table of patients has a row for each visit.
     pub(crate) fn has_visits(&self) -> bool {
-        self.has_column_with_detail(ColumnMeaning::Date, ColumnMeaningVariant::Plain)
-            || (self.has_column_with_detail(ColumnMeaning::Date, ColumnMeaningVariant::Weak)
-                && self.count_meanings(&[ColumnMeaning::Service, ColumnMeaning::Text]) > 0)
+        self.has_exact_meaning(Date, ColumnDetail::Plain)
+            || (self.has_exact_meaning(Date, ColumnDetail::Weak) && self.count_meanings(&[Service, Text]) > 0)
     }
 
     /// Returns the samples' values in the first column with this meaning.
     pub(crate) fn sample_values(&self, meaning: ColumnMeaning, samples: &[Row]) -> Vec<String> {
-        let at = self.headings.iter().position(|heading| heading.meaning() == Some(meaning));
+        let at = self.headings.iter().position(|heading| heading.means(meaning));
         at.map(|at| column_values(at, samples)).unwrap_or_default()
     }
 
     /// Beside a column that names the patient, a column titled just "name" holds the file name.
     fn match_file_name_column(&mut self) {
-        let is_patients = |heading: &Heading| {
-            matches!(heading.meaning(), Some(ColumnMeaning::PatientId | ColumnMeaning::Name))
-                && titles::is_patient_title(&heading.title)
-        };
+        let is_patients =
+            |it: &Heading| matches!(it.meaning(), Some(PatientId | Name)) && titles::is_patient_title(&it.title);
         if self.headings.iter().any(is_patients) {
             for heading in self.headings.iter_mut().filter(|heading| heading.key == "name" || heading.key == "nome") {
-                heading.sense = Some(ColumnTitleMeaning {
-                    meaning: ColumnMeaning::FileName,
-                    detail: ColumnMeaningVariant::Plain,
-                    rank: 0,
-                });
+                heading.sense = Some(plain_sense(FileName));
             }
         }
     }
@@ -227,22 +220,19 @@ impl ColumnMatching {
     fn match_calendar_columns(&mut self) {
         for heading in &mut self.headings {
             let meaning = match heading.key.as_str() {
-                "assunto" | "subject" => ColumnMeaning::Title,
-                "descricao" | "description" => ColumnMeaning::Remarks,
+                "assunto" | "subject" => Title,
+                "descricao" | "description" => Remarks,
                 _ => continue,
             };
-            heading.sense = Some(ColumnTitleMeaning { meaning, detail: ColumnMeaningVariant::Plain, rank: 0 });
+            heading.sense = Some(plain_sense(meaning));
         }
     }
 
     fn apply_corrections(&mut self, kind: TableKind, corrections: &TableCorrections) {
         for (at, heading) in self.headings.iter_mut().enumerate().filter(|(_, heading)| !heading.is_added_by_importer) {
-            let Some(correction) = corrections.for_column(at, &heading.title) else { continue };
-            let meaning = correction.meaning;
+            let Some(ColumnCorrection { meaning }) = corrections.for_column(at, &heading.title) else { continue };
             if meaning != heading.meaning() {
-                let meaning = meaning.filter(|meaning| ColumnMeaning::for_kind(kind).contains(meaning));
-                heading.sense =
-                    meaning.map(|meaning| ColumnTitleMeaning { meaning, detail: ColumnMeaningVariant::Plain, rank: 0 });
+                heading.sense = meaning.filter(|it| ColumnMeaning::for_kind(kind).contains(it)).map(plain_sense);
             }
             heading.is_corrected = true;
         }
@@ -250,16 +240,16 @@ impl ColumnMatching {
 
     /// In a plain table of patients, "Data" and "Dentista" belong to the registration.
     fn unmatch_visit_columns(&mut self) {
-        use ColumnMeaning::*;
         for heading in self.headings.iter_mut().filter(|heading| !heading.is_corrected) {
-            if heading.has_meaning_and_detail(Date, ColumnMeaningVariant::Weak)
+            if heading.means_exactly(Date, ColumnDetail::Weak)
                 || matches!(heading.meaning(), Some(Start | Service | Practitioner | PractitionerId))
             {
                 heading.sense = None;
             }
         }
         for at in 0..self.headings.len() {
-            if matches!(self.headings[at].suspicion, Some(ColumnSuspicion::Rival(chosen)) if self.headings[chosen].sense.is_none())
+            if let Some(ColumnSuspicion::Rival(chosen)) = self.headings[at].suspicion
+                && self.headings[chosen].sense.is_none()
             {
                 self.headings[at].suspicion = None;
             }
@@ -270,18 +260,22 @@ impl ColumnMatching {
     fn choose_column_per_meaning(&mut self) {
         let mut order: Vec<usize> = (0..self.headings.len()).collect();
         order.sort_by_key(|at| (!self.headings[*at].is_corrected, self.headings[*at].sense.map(|sense| sense.rank)));
-        let mut taken: Vec<((ColumnMeaning, ColumnMeaningVariant), usize)> = Vec::new();
+        let mut taken: Vec<((ColumnMeaning, ColumnDetail), usize)> = Vec::new();
         for at in order {
-            let Some(ColumnTitleMeaning { meaning, detail, .. }) = self.headings[at].sense else { continue };
+            let Some(TitleMeaning { meaning, detail, .. }) = self.headings[at].sense else { continue };
             if let Some((_, chosen)) = taken.iter().find(|(sense, _)| *sense == (meaning, detail)) {
                 let is_open = meaning.must_be_unambiguous() && !self.headings[*chosen].is_corrected;
                 (self.headings[at].sense, self.headings[at].suspicion) =
                     (None, is_open.then_some(ColumnSuspicion::Rival(*chosen)));
-            } else if !meaning.is_repeatable() && detail != ColumnMeaningVariant::Deleted {
+            } else if !meaning.is_repeatable() && detail != ColumnDetail::Deleted {
                 taken.push(((meaning, detail), at));
             }
         }
     }
+}
+
+fn plain_sense(meaning: ColumnMeaning) -> TitleMeaning {
+    TitleMeaning { meaning, detail: ColumnDetail::Plain, rank: 0 }
 }
 
 /// Whether these are the columns in which Google or Outlook export contacts.
@@ -294,8 +288,7 @@ pub(crate) fn is_calendar(headings: &[Heading]) -> bool {
     let has = |keys: [&str; 2]| headings.iter().any(|heading| keys.contains(&heading.key.as_str()));
     let names_patient = |heading: &Heading| {
         let sense = titles::title_meaning_in_table(&heading.title, TableKind::Agenda);
-        sense
-            .is_some_and(|it| matches!(it.meaning, ColumnMeaning::Name | ColumnMeaning::PatientId | ColumnMeaning::Cpf))
+        sense.is_some_and(|it| matches!(it.meaning, Name | PatientId | Cpf))
     };
     has(["assunto", "subject"])
         && has(["data de inicio", "start date"])
@@ -304,45 +297,32 @@ pub(crate) fn is_calendar(headings: &[Heading]) -> bool {
 }
 
 /// Returns the meaning of a title. Some titles are ambiguous, and the column's first values decide.
-fn infer_column_meaning(heading: &Heading, values: &[String], kind: TableKind) -> Option<ColumnTitleMeaning> {
+fn infer_column_meaning(heading: &Heading, values: &[String], kind: TableKind) -> Option<TitleMeaning> {
     let most_are = |test: fn(&str) -> bool| values.iter().filter(|value| test(value)).count() * 2 > values.len();
     let is_cpf = |value: &str| values::parse_cpf(value).is_ok_and(|cpf| !cpf.is_empty());
+    let is_possible = |meaning| ColumnMeaning::for_kind(kind).contains(&meaning);
     let by_title = titles::title_meaning_in_table(&heading.title, kind);
     let is_bare_patient = titles::PATIENT_WORDS.contains(&heading.key.as_str());
     let meaning = match by_title.map(|sense| sense.meaning) {
-        _ if (is_bare_patient || heading.key == "documento" || heading.key == "document") && most_are(is_cpf) => {
-            ColumnMeaning::Cpf
-        }
-        Some(ColumnMeaning::Name) if is_bare_patient && most_are(looks_like_id) => match kind {
-            TableKind::Patients => ColumnMeaning::Id,
-            _ => ColumnMeaning::PatientId,
-        },
+        _ if (is_bare_patient || matches!(&*heading.key, "documento" | "document")) && most_are(is_cpf) => Cpf,
+        Some(Name) if kind == TableKind::Patients && is_bare_patient && most_are(looks_like_id) => Id,
+        Some(Name) if is_bare_patient && most_are(looks_like_id) => PatientId,
         // "Prontuário" is the chart's number, or its text.
-        Some(ColumnMeaning::PatientId) if heading.key == "prontuario" && most_are(|it| it.split(' ').count() > 2) => {
-            ColumnMeaning::Text
-        }
+        Some(PatientId) if heading.key == "prontuario" && most_are(|it| it.split(' ').count() > 2) => Text,
         // "Contato" may be a person, and "Dia" the day of the week.
-        Some(ColumnMeaning::Phone) if by_title?.detail == ColumnMeaningVariant::Weak && most_are(has_no_digit) => {
-            return None;
-        }
-        Some(ColumnMeaning::Date) if most_are(has_no_digit) => return None,
+        Some(Phone) if by_title?.detail == ColumnDetail::Weak && most_are(has_no_digit) => return None,
+        Some(Date) if most_are(has_no_digit) => return None,
         // "DDD celular" is the whole number, or only its area code.
-        Some(ColumnMeaning::Phone)
-            if heading.is_area_code_title() && most_are(|it| values::parse_area_code(it).is_some()) =>
-        {
+        Some(Phone) if heading.is_area_code_title() && most_are(|it| values::parse_area_code(it).is_some()) => {
             return None;
         }
-        None if ColumnMeaning::for_kind(kind).contains(&ColumnMeaning::ImageConsent) => {
+        None if is_possible(ImageConsent) => {
             let detail = consent::classify_photo_column(&heading.title, values, kind)?;
-            return Some(ColumnTitleMeaning { meaning: ColumnMeaning::ImageConsent, detail, rank: usize::MAX });
+            return Some(TitleMeaning { meaning: ImageConsent, detail, rank: usize::MAX });
         }
         _ => return by_title,
     };
-    ColumnMeaning::for_kind(kind).contains(&meaning).then_some(ColumnTitleMeaning {
-        meaning,
-        detail: ColumnMeaningVariant::Plain,
-        rank: usize::MAX,
-    })
+    is_possible(meaning).then_some(TitleMeaning { rank: usize::MAX, ..plain_sense(meaning) })
 }
 
 fn has_no_digit(text: &str) -> bool {
@@ -382,8 +362,7 @@ pub(crate) enum ColumnSuspicion {
 
 /// Marks the columns whose titles raise a doubt. Rivals are marked already.
 pub(super) fn mark_suspicious_columns(kind: TableKind, headings: &mut [Heading]) {
-    let has_allergies =
-        headings.iter().any(|heading| heading.meaning_before_allergy_answer(kind) == Some(ColumnMeaning::Allergies));
+    let has_allergies = headings.iter().any(|heading| heading.meaning_before_allergy_answer(kind) == Some(Allergies));
     let mut follows_allergy = false;
     for heading in headings.iter_mut().filter(|heading| !heading.is_added_by_importer) {
         let is_follow_up = follows_allergy && FOLLOW_UPS.iter().any(|start| heading.key.starts_with(start));
@@ -391,9 +370,7 @@ pub(super) fn mark_suspicious_columns(kind: TableKind, headings: &mut [Heading])
         let is_allergy = (values::is_allergy_title(&heading.title) && !is_reaction) || is_follow_up;
         let suspicion = match heading.meaning_before_allergy_answer(kind) {
             _ if kind == TableKind::Practitioners => None,
-            None | Some(ColumnMeaning::Administrative | ColumnMeaning::Text) if is_allergy => {
-                Some(ColumnSuspicion::Allergy)
-            }
+            None | Some(Administrative | Text) if is_allergy => Some(ColumnSuspicion::Allergy),
             Some(_) => None,
             None if kind == TableKind::Agenda && CANCELLATIONS.iter().any(|part| heading.key.contains(part)) => {
                 Some(ColumnSuspicion::Cancellation)
@@ -401,6 +378,6 @@ pub(super) fn mark_suspicious_columns(kind: TableKind, headings: &mut [Heading])
             None => follows_allergy.then_some(ColumnSuspicion::AfterAllergy),
         };
         heading.suspicion = heading.suspicion.or(suspicion);
-        follows_allergy = is_allergy || heading.meaning() == Some(ColumnMeaning::Allergies);
+        follows_allergy = is_allergy || heading.means(Allergies);
     }
 }

@@ -30,10 +30,8 @@ impl PatientNumberFormat {
     }
 
     fn merge(self, other: Self) -> Self {
-        let both = self
-            .widths
-            .zip(other.widths)
-            .map(|((min, max), (other_min, other_max))| (min.min(other_min), max.max(other_max)));
+        let widest = |((min, max), (other_min, other_max))| (usize::min(min, other_min), usize::max(max, other_max));
+        let both = self.widths.zip(other.widths).map(widest);
         let has_leading_zeros = self.has_leading_zeros || other.has_leading_zeros;
         Self { widths: both.or(self.widths).or(other.widths), has_leading_zeros }
     }
@@ -61,7 +59,7 @@ impl Table {
     pub(crate) fn normalise_patient_number(&self, row: &mut Row) {
         for (heading, cell) in self.headings.iter().zip(&mut row.cells) {
             if self.kind != TableKind::Patients
-                && heading.meaning() == Some(ColumnMeaning::PatientId)
+                && heading.means(ColumnMeaning::PatientId)
                 && cells::is_digits(cell)
                 && let Some(number) = self.numbering.format_number(cell)
             {

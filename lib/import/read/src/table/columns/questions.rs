@@ -6,12 +6,13 @@ use super::statuses;
 use super::value_patterns::{ColumnStats, ValuePattern};
 use crate::fault::Fault;
 use crate::item::ItemDoubt;
+use crate::outline::ColumnMeaning::{Date, Id, Name, PatientId, Sex, Start, Status};
 use crate::outline::{ColumnMeaning, STATUSES_MAX, StatusWord, TableKind, TableQuestions};
 use crate::table::Table;
 use crate::table::source::cells;
 use crate::table::source::rows::Row;
 use crate::values::{self, comparison_key, comparison_key_or_symbols};
-use plantao_import_words::titles;
+use plantao_import_words::titles::{self, ColumnDetail};
 use std::collections::HashMap;
 
 const WORD_CHARS_MAX: usize = 60;
@@ -40,19 +41,16 @@ pub(crate) fn add_row_questions(questions: &mut TableQuestions, table: &Table, r
             questions.columns.insert(chosen);
         }
     }
-    if table.kind != TableKind::Practitioners && value_by_meaning(table, row, ColumnMeaning::Name).is_none() {
+    if table.kind != TableKind::Practitioners && value_by_meaning(table, row, Name).is_none() {
         questions.possible_names.extend(table.possible_names(row).into_iter().map(|(column, _)| column));
     }
-    let Some(written) = value_by_meaning(table, row, ColumnMeaning::Status).filter(|_| table.kind == TableKind::Agenda)
-    else {
-        return;
-    };
+    let written = value_by_meaning(table, row, Status).filter(|_| table.kind == TableKind::Agenda);
+    let Some(written) = written else { return };
     let word = values::single_line(&written, WORD_CHARS_MAX);
     let statuses = &mut questions.statuses;
     let same = statuses.iter().position(|known| known.word == word);
-    match same.or_else(|| {
-        statuses.iter().position(|known| comparison_key_or_symbols(&known.word) == comparison_key_or_symbols(&word))
-    }) {
+    let is_alike = |known: &StatusWord| comparison_key_or_symbols(&known.word) == comparison_key_or_symbols(&word);
+    match same.or_else(|| statuses.iter().position(is_alike)) {
         Some(at) => statuses[at].rows += 1,
         None if statuses.len() < STATUSES_MAX && statuses::is_status_word(&comparison_key_or_symbols(&word)) => {
             statuses.push(StatusWord { status: statuses::status_of(table, &written), word, rows: 1 });
@@ -65,15 +63,15 @@ pub(crate) fn add_row_questions(questions: &mut TableQuestions, table: &Table, r
 pub(crate) fn add_pattern_questions(questions: &mut TableQuestions, table: &mut Table, columns: &[ColumnStats]) {
     let is_about_patients = matches!(table.kind, TableKind::Patients | TableKind::Agenda | TableKind::Records);
     for (at, (heading, census)) in table.headings.iter_mut().zip(columns).enumerate() {
-        let is_open = heading.sense.is_none() && !heading.is_corrected && !heading.is_added_by_importer;
+        let is_open = heading.is_unmatched() && !heading.is_added_by_importer;
         let is_unsuspected = matches!(heading.suspicion, None | Some(ColumnSuspicion::AfterAllergy));
         // An agenda is asked anyway, because one row's question would leave the other statuses unseen.
         let is_asked = questions.columns.contains(&at) && table.kind != TableKind::Agenda;
         if is_about_patients && is_open && is_unsuspected && !is_asked {
             // "Estado" is a part of an address, or a status.
-            heading.value_pattern = census
-                .pattern(table.kind)
-                .filter(|shape| *shape == ValuePattern::Statuses || !titles::is_administrative(&heading.title));
+            let is_doubtful =
+                |shape: &ValuePattern| *shape == ValuePattern::Statuses || !titles::is_administrative(&heading.title);
+            heading.value_pattern = census.pattern(table.kind).filter(is_doubtful);
         }
         if heading.value_pattern.is_some() {
             questions.columns.insert(at);
@@ -86,23 +84,16 @@ pub(crate) fn add_pattern_questions(questions: &mut TableQuestions, table: &mut 
         TableKind::Patients => has_shape(ValuePattern::Times) && has_shape(ValuePattern::Statuses),
         // A start column with only days does not prove an agenda: an illness has a start date too.
         TableKind::Agenda => {
-            table
-                .headings
-                .iter()
-                .zip(columns)
-                .any(|(it, census)| it.meaning() == Some(ColumnMeaning::Start) && census.has_only_days())
-                && !table.has_meaning(ColumnMeaning::Date)
+            table.headings.iter().zip(columns).any(|(it, census)| it.means(Start) && census.has_only_days())
+                && !table.has_meaning(Date)
         }
         _ => false,
     };
 }
 
 fn value_by_meaning(table: &Table, row: &Row, meaning: ColumnMeaning) -> Option<String> {
-    let column = table
-        .headings
-        .iter()
-        .position(|heading| heading.has_meaning_and_detail(meaning, titles::ColumnMeaningVariant::Plain))?;
-    Some(cells::clean_cell(row.cells.get(column)?)).filter(|value| !value.is_empty())
+    let column = table.headings.iter().position(|it| it.means_exactly(meaning, ColumnDetail::Plain))?;
+    Some(doubts::cell_text(row, column)).filter(|value| !value.is_empty())
 }
 
 /// Detects two conventions that titles do not show: whether ids number the patients, and which letters stand for the sexes.
@@ -119,31 +110,21 @@ pub(crate) struct IdAndSexDetector {
 
 impl IdAndSexDetector {
     pub(crate) fn observe_row(&mut self, table: &Table, row: &Row) {
-        let sex = value_by_meaning(table, row, ColumnMeaning::Sex).unwrap_or_default();
+        let value = |meaning| value_by_meaning(table, row, meaning);
+        let sex = value(Sex).unwrap_or_default();
         self.has_h |= sex.eq_ignore_ascii_case("h");
         self.has_f |= sex.eq_ignore_ascii_case("f");
         if table.kind != TableKind::Agenda || self.is_mixed || self.first_rows.len() >= IDS_MAX {
             return;
         }
-        let [Some(id), Some(name)] = [ColumnMeaning::Id, ColumnMeaning::Name]
-            .map(|it| value_by_meaning(table, row, it).map(|it| comparison_key(&it)))
-        else {
-            return;
-        };
-        let time: String = [ColumnMeaning::Date, ColumnMeaning::Start]
-            .into_iter()
-            .filter_map(|it| value_by_meaning(table, row, it))
-            .collect();
+        let [Some(id), Some(name)] = [Id, Name].map(|it| value(it).map(|it| comparison_key(&it))) else { return };
+        let time: String = [Date, Start].into_iter().filter_map(value).collect();
         // Only a bare id title is ambiguous. "Código do agendamento", or a separate column of patient numbers, settles it.
-        let is_bare = table
-            .headings
-            .iter()
-            .any(|it| it.meaning() == Some(ColumnMeaning::Id) && !it.key.contains(' ') && !it.is_corrected);
+        let is_bare = table.headings.iter().any(|it| it.means(Id) && !it.key.contains(' ') && !it.is_corrected);
         let (first_name, first_time) =
             self.first_rows.entry(id.clone()).or_insert_with(|| (name.clone(), time.clone()));
         self.has_recurring_id |= *first_time != time;
-        self.is_mixed |=
-            *first_name != name || !is_bare || value_by_meaning(table, row, ColumnMeaning::PatientId).is_some();
+        self.is_mixed |= *first_name != name || !is_bare || value(PatientId).is_some();
         self.is_mixed |= *self.ids.entry(name).or_insert_with(|| id.clone()) != id && !self.has_recurring_id;
     }
 

@@ -134,9 +134,8 @@ fn time_in(value: &str) -> Option<Time> {
     if !value.contains(['/', '-', ':', 'h', ' ']) && value.matches('.').count() != 2 {
         return None;
     }
-    match values::parse_moment(value, DateOrder::DayFirst)
-        .or_else(|| values::parse_moment(value, DateOrder::MonthFirst))
-    {
+    let parse = |order| values::parse_moment(value, order);
+    match parse(DateOrder::DayFirst).or_else(|| parse(DateOrder::MonthFirst)) {
         Some(Moment::Local(clock)) => Some(clock.time()),
         Some(Moment::Instant(ms)) => Some(Time::midnight().wrapping_add(jiff::SignedDuration::from_millis(ms))),
         None => values::parse_time(value).filter(|_| value.contains([':', 'h'])),

@@ -52,11 +52,8 @@ impl TableCorrections {
             }
         }
         writeln!(file, "\n[{name}.colunas]")?;
-        let meanings = kind
-            .map_or(&ColumnMeaning::ALL[..], ColumnMeaning::for_kind)
-            .iter()
-            .map(|meaning| meaning.portuguese_name());
-        writeln!(file, "# {}", meanings.collect::<Vec<_>>().join(", "))?;
+        let meanings = kind.map_or(&ColumnMeaning::ALL[..], ColumnMeaning::for_kind);
+        writeln!(file, "# {}", Vec::from_iter(meanings.iter().map(|meaning| meaning.portuguese_name())).join(", "))?;
         let keys: Vec<String> = columns.iter().map(|column| comparison_key(&column.title)).collect();
         for (at, column) in columns.iter().enumerate() {
             let is_unique =
@@ -81,9 +78,8 @@ impl TableCorrections {
         for it in unknown {
             writeln!(file, "# {} = \"agendado\"  {DECIDE_PROMPT}", toml_string(&it.word))?;
         }
-        self.statuses
-            .iter()
-            .try_for_each(|(word, status)| writeln!(file, "{} = \"{}\"", toml_string(word), status_word(*status)))
+        let mut answers = self.statuses.iter();
+        answers.try_for_each(|(word, status)| writeln!(file, "{} = \"{}\"", toml_string(word), status_word(*status)))
     }
 }
 

@@ -5,12 +5,13 @@ use crate::document;
 use crate::document::ExtraColumns;
 use crate::fault::Fault;
 use crate::item::{Consent, ConsentAnswer, Item, Moment, PatientRef, Purpose};
-use crate::outline::{ColumnMeaning, TableKind};
+use crate::outline::ColumnMeaning::{Date, ImageConsent, Remarks};
+use crate::outline::TableKind;
 use crate::table::columns::consent::{classify_photo_column, parse_consent_answer};
 use crate::table::source::cells;
 use crate::values::{self, DateOrder, ID_BYTES_MAX, comparison_key};
 use plantao_fhir_read::PURPOSE_SYSTEM;
-use plantao_import_words::titles::ColumnMeaningVariant;
+use plantao_import_words::titles::ColumnDetail;
 use serde_json::{Value, json};
 
 /// One cell's answer about photographs.
@@ -22,7 +23,7 @@ struct ConsentCell {
 
 impl ConsentCell {
     /// `None` if the cell neither grants nor objects.
-    fn parse(field: CellValue, detail: ColumnMeaningVariant, order: DateOrder) -> Option<Self> {
+    fn parse(field: CellValue, detail: ColumnDetail, order: DateOrder) -> Option<Self> {
         // The cell may be "Sim, em 15/03/2024".
         let text = &field.text;
         let (words, date) = text.split_at(text.find(|c: char| c.is_ascii_digit()).unwrap_or(text.len()));
@@ -31,14 +32,12 @@ impl ConsentCell {
         let words = words.trim_end_matches(" em").trim_end_matches(" on");
         let is_picture = || [" jpg", " jpeg", " png"].iter().any(|ending| comparison_key(text).ends_with(ending));
         let answer = match (detail, values::parse_flag(words), parse_consent_answer(words)) {
-            (ColumnMeaningVariant::Plain, _, answer) => answer,
-            (ColumnMeaningVariant::Negated, Some(false), _) => return None,
-            (ColumnMeaningVariant::Negated, Some(true), _) => ConsentAnswer::Doubtful(Fault::ConsentRefused),
-            (ColumnMeaningVariant::Negated, None, ConsentAnswer::Given) => {
-                ConsentAnswer::Doubtful(Fault::ConsentUnclear)
-            }
+            (ColumnDetail::Plain, _, answer) => answer,
+            (ColumnDetail::Negated, Some(false), _) => return None,
+            (ColumnDetail::Negated, Some(true), _) => ConsentAnswer::Doubtful(Fault::ConsentRefused),
+            (ColumnDetail::Negated, None, ConsentAnswer::Given) => ConsentAnswer::Doubtful(Fault::ConsentUnclear),
             (_, _, ConsentAnswer::Given) => return None,
-            (ColumnMeaningVariant::Weak, ..) if is_picture() => return None,
+            (ColumnDetail::Weak, ..) if is_picture() => return None,
             (_, _, objection) => objection,
         };
         Some(Self { field, answer, date })
@@ -61,19 +60,18 @@ pub(crate) fn take_photo_consent(fields: &mut RowFields, who: &PatientRef) -> Op
     let order = fields.date_order();
     let is_registration = table.kind == TableKind::Patients;
     let mut statements = Vec::new();
-    for field in fields.take_all(ColumnMeaning::ImageConsent) {
-        let counts = |detail: &ColumnMeaningVariant| *detail != ColumnMeaningVariant::Plain || is_registration;
+    for field in fields.take_all(ImageConsent) {
+        let counts = |detail: &ColumnDetail| *detail != ColumnDetail::Plain || is_registration;
         let detail = table.headings[field.column].sense.map(|sense| sense.detail).filter(counts);
-        statements.extend(ConsentCell::parse(field.clone(), detail.unwrap_or(ColumnMeaningVariant::Unknown), order));
+        statements.extend(ConsentCell::parse(field.clone(), detail.unwrap_or(ColumnDetail::Unknown), order));
         fields.put_back(field);
     }
     statements.extend(refusal_in_remarks(fields));
     let ConsentCell { field, answer, date } = statements.into_iter().max_by_key(ConsentCell::precedence)?;
     let heading = &table.headings[field.column];
     // The consent date column applies only to the column with the known title.
-    let is_known = heading.has_meaning_and_detail(ColumnMeaning::ImageConsent, ColumnMeaningVariant::Plain);
-    let date_field =
-        is_known.then(|| fields.take_with_detail(ColumnMeaning::Date, ColumnMeaningVariant::Consent)).flatten();
+    let is_known = heading.means_exactly(ImageConsent, ColumnDetail::Plain);
+    let date_field = is_known.then(|| fields.take_exact(Date, ColumnDetail::Consent)).flatten();
     let valid_from = date.or_else(|| values::parse_moment(&date_field.as_ref()?.text, order));
     match date_field {
         Some(date) if valid_from.is_none() && answer != ConsentAnswer::Given => fields.set_aside(date, Fault::BadDate),
@@ -89,12 +87,11 @@ pub(crate) fn take_photo_consent(fields: &mut RowFields, who: &PatientRef) -> Op
     let id = format!("{}-imagem", who.id);
     let id = if who.id.is_empty() || id.len() > ID_BYTES_MAX || !is_registration { String::new() } else { id };
     let document = extras.append_to(&document::serialize_without_empty(consent_resource(who, answer, valid_from)));
-    let purposes = vec![Purpose::ClinicalImages];
     Some(Item::Consent(Consent {
         id,
         patient: who.clone(),
         answer,
-        purposes,
+        purposes: vec![Purpose::ClinicalImages],
         is_treatment_assumed: false,
         valid_from,
         valid_until: None,
@@ -105,9 +102,9 @@ pub(crate) fn take_photo_consent(fields: &mut RowFields, who: &PatientRef) -> Op
 /// Finds the first refusal, such as "Não autoriza fotos", in a column of remarks.
 fn refusal_in_remarks(fields: &RowFields) -> Option<ConsentCell> {
     let refuses =
-        |sentence: &str| classify_photo_column(sentence, &[], TableKind::Agenda) == Some(ColumnMeaningVariant::Negated);
+        |sentence: &str| classify_photo_column(sentence, &[], TableKind::Agenda) == Some(ColumnDetail::Negated);
     let remarks = fields.table.headings.iter().zip(&fields.row.cells).enumerate();
-    let mut remarks = remarks.filter(|(_, (heading, _))| heading.meaning() == Some(ColumnMeaning::Remarks));
+    let mut remarks = remarks.filter(|(_, (heading, _))| heading.means(Remarks));
     let (column, (_, cell)) = remarks.find(|(_, (_, cell))| cell.split(['.', ';', ',', '\n']).any(refuses))?;
     let field = CellValue { column, text: cells::clean_cell(cell) };
     Some(ConsentCell { field, answer: ConsentAnswer::Doubtful(Fault::ConsentRefused), date: None })

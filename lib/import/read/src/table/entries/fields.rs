@@ -7,14 +7,19 @@ use crate::item::{
     Attachment, AttachmentLocation, AttachmentOwner, ConsentAnswer, DirectoryRef, ExportEntry, ExportPosition, Item,
     ItemDoubt, Moment, PatientRef, Phase, VisitUnit,
 };
+use crate::outline::ColumnMeaning::{
+    BirthDate, Block, Cancellation, ConsentId, Cpf, Date, Duration, End, File, Id, ImageConsent, Name, PatientId,
+    Phone, Practitioner, PractitionerId, Sha256, Start, Status, Text, Unit,
+};
 use crate::outline::{ColumnMeaning, TableKind};
+use crate::table::columns::doubts::problem_in_column;
 use crate::table::columns::header::looks_like_id;
 use crate::table::rich_text::entities;
 use crate::table::source::cells;
 use crate::table::source::rows::Row;
 use crate::table::{FindFile, Table};
 use crate::values::{self, DateOrder, ID_BYTES_MAX, NAME_CHARS_MAX};
-use plantao_import_words::titles::ColumnMeaningVariant;
+use plantao_import_words::titles::ColumnDetail;
 
 /// A value that is not empty.
 #[derive(Clone)]
@@ -25,7 +30,7 @@ pub(crate) struct CellValue {
 
 impl CellValue {
     pub(crate) fn problem(&self, fault: Fault) -> SourceProblem {
-        SourceProblem { fault, column: u16::try_from(self.column).ok() }
+        problem_in_column(fault, self.column)
     }
 }
 
@@ -64,11 +69,11 @@ impl<'a> RowFields<'a> {
             let cell = row.cells.get(column).filter(|_| !heading.is_added_by_importer);
             let mut value = cell.map(|cell| cells::clean_cell(cell)).unwrap_or_default();
             if cells::is_error(&value) {
-                let problem = SourceProblem { fault: Fault::CellError, column: u16::try_from(column).ok() };
+                let problem = problem_in_column(Fault::CellError, column);
                 match heading.meaning() {
                     Some(meaning) if is_essential_column(meaning, table.kind) => return Err(problem),
                     // An unreadable consent answer is not the same as no answer, so the value stays.
-                    Some(ColumnMeaning::ImageConsent) => {}
+                    Some(ImageConsent) => {}
                     _ => value.clear(),
                 }
                 set_aside.push(problem);
@@ -76,29 +81,15 @@ impl<'a> RowFields<'a> {
             values.push(value);
         }
         let doubt = table.problems_holding_row(row).next();
-        Ok(Self {
-            table,
-            row,
-            find_file,
-            position,
-            values,
-            set_aside,
-            entries: Vec::new(),
-            who: None,
-            doubt,
-            visit: None,
-        })
+        let entries = Vec::new();
+        Ok(Self { table, row, find_file, position, values, set_aside, entries, who: None, doubt, visit: None })
     }
 
     pub(crate) fn date_order(&self) -> DateOrder {
         self.table.corrections.date_order()
     }
 
-    fn take_if(
-        &mut self,
-        meaning: ColumnMeaning,
-        is_wanted: impl Fn(ColumnMeaningVariant) -> bool,
-    ) -> Option<CellValue> {
+    fn take_if(&mut self, meaning: ColumnMeaning, is_wanted: impl Fn(ColumnDetail) -> bool) -> Option<CellValue> {
         let fits = |at: &usize| {
             let sense = self.table.headings[*at].sense;
             !self.values[*at].is_empty() && sense.is_some_and(|it| it.meaning == meaning && is_wanted(it.detail))
@@ -109,15 +100,10 @@ impl<'a> RowFields<'a> {
 
     /// Takes the value of the best column with this meaning.
     pub(crate) fn take(&mut self, meaning: ColumnMeaning) -> Option<CellValue> {
-        self.take_with_detail(meaning, ColumnMeaningVariant::Plain)
-            .or_else(|| self.take_with_detail(meaning, ColumnMeaningVariant::Weak))
+        self.take_exact(meaning, ColumnDetail::Plain).or_else(|| self.take_exact(meaning, ColumnDetail::Weak))
     }
 
-    pub(super) fn take_with_detail(
-        &mut self,
-        meaning: ColumnMeaning,
-        detail: ColumnMeaningVariant,
-    ) -> Option<CellValue> {
+    pub(super) fn take_exact(&mut self, meaning: ColumnMeaning, detail: ColumnDetail) -> Option<CellValue> {
         self.take_if(meaning, |other| other == detail)
     }
 
@@ -141,15 +127,13 @@ impl<'a> RowFields<'a> {
     }
 
     /// Builds a `Missing` fault for the column that should have had a value.
-    pub(super) fn missing_value_problem(&self, meanings: &[ColumnMeaning], field: &'static str) -> SourceProblem {
-        let column_of =
-            |meaning: &ColumnMeaning| self.table.headings.iter().position(|it| it.meaning() == Some(*meaning));
-        let column = meanings.iter().find_map(column_of).and_then(|at| u16::try_from(at).ok());
+    pub(super) fn missing(&self, meanings: &[ColumnMeaning], field: &'static str) -> SourceProblem {
+        let column = meanings.iter().find_map(|it| self.table.column_of(*it)).and_then(|at| u16::try_from(at).ok());
         SourceProblem { fault: Fault::Missing { field }, column }
     }
 
     pub(super) fn missing_patient_problem(&self) -> SourceProblem {
-        self.missing_value_problem(&[ColumnMeaning::Name, ColumnMeaning::PatientId, ColumnMeaning::Cpf], "patient")
+        self.missing(&[Name, PatientId, Cpf], "patient")
     }
 
     /// Takes all remaining values whose meaning `is_wanted` accepts.
@@ -180,18 +164,14 @@ impl<'a> RowFields<'a> {
         let number = cells::whole_number_digits(field.text.strip_suffix(".0").unwrap_or(&field.text));
         let number = number.filter(|_| !self.table.has_titles(&["sha256"]));
         let id = values::single_line(number.as_deref().unwrap_or(&field.text), ID_BYTES_MAX + 1);
-        if id.len() > ID_BYTES_MAX || cells::is_scientific_notation(&id) {
-            Err(field.problem(Fault::BadId))
-        } else {
-            Ok(id)
-        }
+        let is_bad = id.len() > ID_BYTES_MAX || cells::is_scientific_notation(&id);
+        if is_bad { Err(field.problem(Fault::BadId)) } else { Ok(id) }
     }
 
     /// Takes the full name, which may be spread over several columns.
     pub(super) fn take_name(&mut self) -> String {
-        let mut name = self.take_single_line(ColumnMeaning::Name, NAME_CHARS_MAX);
-        let rest = [ColumnMeaningVariant::MiddleName, ColumnMeaningVariant::LastName]
-            .map(|detail| self.take_with_detail(ColumnMeaning::Name, detail));
+        let mut name = self.take_single_line(Name, NAME_CHARS_MAX);
+        let rest = [ColumnDetail::MiddleName, ColumnDetail::LastName].map(|detail| self.take_exact(Name, detail));
         let first = format!(" {} ", values::comparison_key(&name));
         for part in rest.into_iter().flatten() {
             // "Nome" may be the full name already.
@@ -218,7 +198,7 @@ impl<'a> RowFields<'a> {
     pub(super) fn take_birth_date(&mut self) -> String {
         let order = self.date_order();
         let is_yearless = self.yearless_birth_date().is_some();
-        self.take_parsed(ColumnMeaning::BirthDate, |text| match text {
+        self.take_parsed(BirthDate, |text| match text {
             // Outlook's empty date.
             "0/0/00" => Ok(String::new()),
             _ if is_yearless => Err(Fault::BadBirthDate),
@@ -228,20 +208,15 @@ impl<'a> RowFields<'a> {
 
     /// Returns the wrong birth date of a cell that shows only day and month. The spreadsheet added the year of typing.
     pub(super) fn yearless_birth_date(&self) -> Option<String> {
-        let is_birth = |at: &&usize| {
-            self.table.headings.get(**at).is_some_and(|it| it.meaning() == Some(ColumnMeaning::BirthDate))
-        };
-        values::parse_birth_date(
-            self.row.cells.get(*self.row.marks.yearless.iter().find(is_birth)?)?,
-            self.date_order(),
-        )
-        .ok()
+        let is_birth = |at: &&usize| self.table.headings.get(**at).is_some_and(|it| it.means(BirthDate));
+        let column = self.row.marks.yearless.iter().find(is_birth)?;
+        values::parse_birth_date(self.row.cells.get(*column)?, self.date_order()).ok()
     }
 
     /// Takes the telephone numbers of all columns. A cell with more than a number is also kept in the document.
     pub(super) fn take_phones(&mut self) -> Vec<String> {
         let mut phones = Vec::new();
-        for field in self.take_all(ColumnMeaning::Phone) {
+        for field in self.take_all(Phone) {
             let (numbers, fault) = self.phones_of(&field);
             match fault {
                 Some(fault) => self.set_aside(field, fault),
@@ -283,9 +258,8 @@ impl<'a> RowFields<'a> {
 
     /// Takes the patient of a row in an agenda, a table of records or a list of files. Returns `None` if the row names nobody.
     pub(crate) fn take_patient_ref(&mut self) -> Result<Option<PatientRef>, SourceProblem> {
-        let mut who =
-            PatientRef { id: self.take_id(ColumnMeaning::PatientId)?, name: self.take_name(), ..PatientRef::default() };
-        if let Some(chart) = self.take_with_detail(ColumnMeaning::PatientId, ColumnMeaningVariant::Chart) {
+        let mut who = PatientRef { id: self.take_id(PatientId)?, name: self.take_name(), ..PatientRef::default() };
+        if let Some(chart) = self.take_exact(PatientId, ColumnDetail::Chart) {
             if who.id.is_empty() {
                 who.id = self.id_of(&chart)?;
                 who.alias = chart_number_alias(&who.id);
@@ -294,7 +268,7 @@ impl<'a> RowFields<'a> {
             }
         }
         let faults_before = self.set_aside.len();
-        who.cpf = self.take_parsed(ColumnMeaning::Cpf, values::parse_cpf);
+        who.cpf = self.take_parsed(Cpf, values::parse_cpf);
         let bad_cpf = self.set_aside.get(faults_before).copied();
         who.birth_date = self.take_birth_date();
         split_patient_cell(&mut who);
@@ -313,8 +287,8 @@ impl<'a> RowFields<'a> {
     }
 
     pub(super) fn take_practitioner(&mut self) -> Result<Option<DirectoryRef>, SourceProblem> {
-        let mut code = self.take_id(ColumnMeaning::PractitionerId)?;
-        let mut name = self.take_single_line(ColumnMeaning::Practitioner, NAME_CHARS_MAX);
+        let mut code = self.take_id(PractitionerId)?;
+        let mut name = self.take_single_line(Practitioner, NAME_CHARS_MAX);
         if code.is_empty() && cells::is_digits(&name) && name.len() <= ID_BYTES_MAX {
             code = std::mem::take(&mut name);
         }
@@ -323,14 +297,13 @@ impl<'a> RowFields<'a> {
 
     /// Whether the source has deleted or cancelled the row.
     pub(super) fn take_is_deleted(&mut self) -> bool {
-        let mut is_deleted =
-            self.take_with_detail(ColumnMeaning::Status, ColumnMeaningVariant::Active).is_some_and(|it| it.text != "1");
-        while let Some(field) = self.take_with_detail(ColumnMeaning::Status, ColumnMeaningVariant::Deleted) {
+        let mut is_deleted = self.take_exact(Status, ColumnDetail::Active).is_some_and(|it| it.text != "1");
+        while let Some(field) = self.take_exact(Status, ColumnDetail::Deleted) {
             // Some programs write the day of the deletion.
             is_deleted |= values::parse_flag(&field.text)
                 .unwrap_or_else(|| values::parse_date(&field.text, self.date_order()).is_some());
         }
-        let cancellations = self.take_all(ColumnMeaning::Cancellation);
+        let cancellations = self.take_all(Cancellation);
         is_deleted |= cancellations.iter().any(|field| cells::is_affirmative(&field.text));
         cancellations.into_iter().for_each(|field| self.put_back(field));
         is_deleted
@@ -343,12 +316,12 @@ impl<'a> RowFields<'a> {
 
     /// Returns the reader's entries, followed by the row's possible allergies and notes.
     pub(crate) fn into_entries(mut self) -> Vec<(Phase, ExportEntry)> {
-        for (who, possible) in
-            self.who.iter().flat_map(|who| self.table.possible_facts(self.row).into_iter().map(move |it| (who, it)))
-        {
-            let entry = ExportEntry::new(self.position, Ok(possible.to_item(who)));
-            if self.entries.iter().all(|(_, certain)| certain.item != entry.item) {
-                self.entries.push((Phase::Records, ExportEntry { doubt: possible.doubt, ..entry }));
+        if let Some(who) = &self.who {
+            for possible in self.table.possible_facts(self.row) {
+                let entry = ExportEntry::new(self.position, Ok(possible.to_item(who)));
+                if self.entries.iter().all(|(_, certain)| certain.item != entry.item) {
+                    self.entries.push((Phase::Records, ExportEntry { doubt: possible.doubt, ..entry }));
+                }
             }
         }
         for (_, entry) in &mut self.entries {
@@ -369,7 +342,6 @@ impl<'a> RowFields<'a> {
 
 /// Whether a row's meaning would change without this value.
 fn is_essential_column(meaning: ColumnMeaning, kind: TableKind) -> bool {
-    use ColumnMeaning::*;
     match meaning {
         Id | PatientId | Name | Unit | File | Sha256 | ConsentId => true,
         Cpf | Text => kind != TableKind::Patients,

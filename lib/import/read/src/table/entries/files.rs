@@ -6,6 +6,9 @@ use super::{consent, times};
 use crate::fault::{Fault, SourceProblem};
 use crate::item::{Attachment, AttachmentLocation, AttachmentOwner, DirectoryRef, Item, Phase};
 use crate::outline::ColumnMeaning;
+use crate::outline::ColumnMeaning::{
+    Bytes, ConsentId, Date, File, FileKind, FileName, Id, MediaType, Remarks, Sha256, Unit, VisitId,
+};
 use crate::table::source::cells;
 use crate::table::source::rows::Row;
 use crate::table::{FindFile, Table};
@@ -18,26 +21,25 @@ const KIND_BYTES_MAX: usize = 64;
 
 /// Reads a row that names a file. `attached` maps each part that an earlier row named to that row's line.
 pub(crate) fn read_file_row(fields: &mut RowFields, attached: &mut HashMap<u32, u32>) -> Result<(), SourceProblem> {
-    let path =
-        fields.take(ColumnMeaning::File).ok_or_else(|| fields.missing_value_problem(&[ColumnMeaning::File], "file"))?;
+    let path = fields.take(File).ok_or_else(|| fields.missing(&[File], "file"))?;
     let is_document = fields.table.has_titles(&["path", "patient id", "unit", "kind", "sha256", "date"]);
-    let owner = match (fields.take_patient_ref()?, fields.take(ColumnMeaning::Unit)) {
+    let owner = match (fields.take_patient_ref()?, fields.take(Unit)) {
         (Some(who), _) => AttachmentOwner::Patient(who),
         (None, Some(unit)) if is_document => AttachmentOwner::Unit(DirectoryRef::Id(fields.id_of(&unit)?)),
         (None, _) => return Err(fields.missing_patient_problem()),
     };
     let objection =
         if let AttachmentOwner::Patient(who) = &owner { consent::take_photo_consent(fields, who) } else { None };
-    let sha256 = fields.take(ColumnMeaning::Sha256).map(|field| parse_sha256(&field)).transpose()?;
+    let sha256 = fields.take(Sha256).map(|field| parse_sha256(&field)).transpose()?;
     let date = times::take_optional_moment(fields);
     // A row with a digest comes from a program. A bad date refuses it, because fixing the date would change the image's id.
-    if let Some(field) = fields.take(ColumnMeaning::Date).filter(|_| sha256.is_some()) {
+    if let Some(field) = fields.take(Date).filter(|_| sha256.is_some()) {
         return Err(field.problem(Fault::BadTime { field: "date" }));
     }
     // The media type is dropped, because the format is detected from the content.
-    fields.take(ColumnMeaning::MediaType);
+    fields.take(MediaType);
     let mut attachment = Attachment {
-        id: fields.take_id(ColumnMeaning::Id)?,
+        id: fields.take_id(Id)?,
         owner,
         location: AttachmentLocation::Part(0),
         kind: take_kind(fields),
@@ -45,9 +47,9 @@ pub(crate) fn read_file_row(fields: &mut RowFields, attached: &mut HashMap<u32, 
         bytes: take_size(fields)?,
         sha256,
         is_document,
-        visit: fields.take_id(ColumnMeaning::VisitId)?,
-        consent: fields.take_id(ColumnMeaning::ConsentId)?,
-        name: values::single_line(&take_verbatim(fields, ColumnMeaning::FileName).join(" "), NAME_CHARS_MAX),
+        visit: fields.take_id(VisitId)?,
+        consent: fields.take_id(ConsentId)?,
+        name: values::single_line(&take_verbatim(fields, FileName).join(" "), NAME_CHARS_MAX),
         remarks: take_remarks(fields),
     };
     let part =
@@ -64,8 +66,7 @@ pub(crate) fn read_file_row(fields: &mut RowFields, attached: &mut HashMap<u32, 
 
 /// Claims the row's file before the row is validated, so that the file of a refused row is not imported as an unlisted file.
 pub(crate) fn mark_row_file_listed(table: &Table, row: &Row, find_file: FindFile) {
-    let column = table.headings.iter().position(|heading| heading.meaning() == Some(ColumnMeaning::File));
-    if let Some(path) = column.map(|at| raw_cell(row, at)).filter(|path| !path.is_empty()) {
+    if let Some(path) = table.column_of(File).map(|at| raw_cell(row, at)).filter(|path| !path.is_empty()) {
         let _ = resolve_path(find_file, path);
     }
 }
@@ -93,7 +94,7 @@ fn take_verbatim<'a>(fields: &mut RowFields<'a>, meaning: ColumnMeaning) -> Vec<
 
 /// An attachment has no document, so its remarks keep the values of unknown columns.
 fn take_remarks(fields: &mut RowFields) -> String {
-    let own: Vec<String> = take_verbatim(fields, ColumnMeaning::Remarks).into_iter().map(str::to_owned).collect();
+    let own: Vec<String> = take_verbatim(fields, Remarks).into_iter().map(str::to_owned).collect();
     let all: Vec<String> = own.into_iter().chain(fields.take_rest(|_| true).labelled_lines()).collect();
     values::single_line(&all.join("; "), REMARKS_CHARS_MAX)
 }
@@ -105,7 +106,7 @@ fn parse_sha256(field: &CellValue) -> Result<[u8; 32], SourceProblem> {
 
 /// A size such as "1,2 MB" cannot be checked, and is only kept.
 fn take_size(fields: &mut RowFields) -> Result<Option<u64>, SourceProblem> {
-    let Some(field) = fields.take(ColumnMeaning::Bytes) else { return Ok(None) };
+    let Some(field) = fields.take(Bytes) else { return Ok(None) };
     if field.text.contains(char::is_alphabetic) {
         fields.put_back(field);
         return Ok(None);
@@ -115,7 +116,7 @@ fn take_size(fields: &mut RowFields) -> Result<Option<u64>, SourceProblem> {
 }
 
 fn take_kind(fields: &mut RowFields) -> String {
-    let Some(field) = fields.take(ColumnMeaning::FileKind) else { return String::new() };
+    let Some(field) = fields.take(FileKind) else { return String::new() };
     let is_plain = field.text.len() <= KIND_BYTES_MAX && field.text.bytes().all(|byte| byte.is_ascii_alphanumeric());
     if is_plain && fields.table.headings[field.column].key == "kind" {
         return field.text;

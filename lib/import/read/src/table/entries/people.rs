@@ -6,6 +6,10 @@ use crate::document::{CPF_SYSTEM, ExtraColumns};
 use crate::fault::SourceProblem;
 use crate::item::{DirectoryRef, Item, Patient, PatientRef, Phase, Practitioner};
 use crate::outline::ColumnMeaning;
+use crate::outline::ColumnMeaning::{
+    Address, Allergies, BirthDate, Cpf, Death, Email, Id, ImageConsent, Insurance, Name, PatientId, Phone, Sex,
+    SocialName, Unit,
+};
 use crate::table::columns::doubts;
 use crate::table::source::cells;
 use crate::values::{self, NAME_CHARS_MAX, comparison_key};
@@ -33,12 +37,11 @@ pub(crate) fn read_patient(fields: &mut RowFields, seen_patients: &mut SeenPatie
     let mut patient = take_patient(fields)?;
     let who = PatientRef {
         id: patient.id.clone(),
-        alias: String::new(),
         cpf: patient.cpf.clone(),
         name: patient.name.clone(),
         birth_date: patient.birth_date.clone(),
         phone: patient.phones.first().cloned().unwrap_or_default(),
-        possible_names: Vec::new(),
+        ..PatientRef::default()
     };
     fields.who = Some(who.clone());
     let allergies = records::take_allergies(fields);
@@ -49,7 +52,7 @@ pub(crate) fn read_patient(fields: &mut RowFields, seen_patients: &mut SeenPatie
     // In a row of a visit, a column that is not known may be about that visit.
     let is_visit = has_visits && visit.has_content_or_date();
     let extras = fields.take_rest(|meaning| !is_visit || meaning.is_some_and(is_personal));
-    let (document, overflow) = document::with_extra_columns(resource, &extras, DOCUMENT_BYTES_MAX)?;
+    let (document, overflow) = extras.fit_into(resource, DOCUMENT_BYTES_MAX)?;
     let details = has_visits.then(|| short_digest(&document));
     let first_details = details.and_then(|details| seen_patients.get_or_insert_details(&who, details));
     if first_details.is_none() {
@@ -61,8 +64,7 @@ pub(crate) fn read_patient(fields: &mut RowFields, seen_patients: &mut SeenPatie
     } else if first_details != details {
         visit.remarks = format_patient_details(&patient, &extras);
     }
-    let allergies =
-        allergies.iter().map(|text| records::ChartEntry::default().allergy_item(&who, text, &ExtraColumns::default()));
+    let allergies = allergies.iter().map(|text| records::bare_allergy_item(&who, text));
     for item in allergies.chain(consent) {
         if !has_visits || seen_patients.facts.insert(short_digest(format!("{item:?}").as_bytes())) {
             fields.emit(Phase::Records, Ok(item));
@@ -91,7 +93,6 @@ impl SeenPatients {
 }
 
 fn is_personal(meaning: ColumnMeaning) -> bool {
-    use ColumnMeaning::*;
     matches!(meaning, PatientId | Cpf | BirthDate | Sex | Phone | Email | Insurance | Allergies | ImageConsent)
 }
 
@@ -103,26 +104,26 @@ fn format_patient_details(patient: &Patient, extras: &ExtraColumns) -> String {
 
 fn take_patient(fields: &mut RowFields) -> Result<Patient, SourceProblem> {
     let mut name = fields.take_name();
-    let social_name = fields.take_single_line(ColumnMeaning::SocialName, NAME_CHARS_MAX);
+    let social_name = fields.take_single_line(SocialName, NAME_CHARS_MAX);
     if name.is_empty() {
         name.clone_from(&social_name);
     }
     if !name.contains(char::is_alphabetic) {
-        return Err(fields.missing_value_problem(&[ColumnMeaning::Name], "name"));
+        return Err(fields.missing(&[Name], "name"));
     }
-    let mut id = fields.take_id(ColumnMeaning::Id)?;
+    let mut id = fields.take_id(Id)?;
     let mut aliases = Vec::new();
-    if let Some(chart) = fields.take(ColumnMeaning::PatientId) {
+    if let Some(chart) = fields.take(PatientId) {
         let number = fields.id_of(&chart)?;
         // If the table has an id column, the chart number is only an alias, because as an id it could be another patient's.
-        if fields.table.headings.iter().any(|heading| heading.meaning() == Some(ColumnMeaning::Id)) {
+        if fields.table.has_meaning(Id) {
             aliases.push(chart_number_alias(&number));
             fields.put_back(chart);
         } else {
             id = number;
         }
     }
-    let cpf = fields.take_parsed(ColumnMeaning::Cpf, values::parse_cpf);
+    let cpf = fields.take_parsed(Cpf, values::parse_cpf);
     let birth_date = fields.take_birth_date();
     let has_new_phones = fields.table.headings.iter().any(|it| it.is_from_address_book && it.key.starts_with("phone"));
     let without_phone = (has_new_phones && cpf.is_empty() && birth_date.is_empty()).then(String::new);
@@ -136,7 +137,7 @@ fn take_patient(fields: &mut RowFields) -> Result<Patient, SourceProblem> {
         legacy_key: fields.yearless_birth_date().or(without_phone),
         phones: fields.take_phones(),
         email: take_email(fields),
-        unit: fields.take_directory_ref(ColumnMeaning::Unit),
+        unit: fields.take_directory_ref(Unit),
         document: Default::default(),
     })
 }
@@ -144,7 +145,7 @@ fn take_patient(fields: &mut RowFields) -> Result<Patient, SourceProblem> {
 /// Returns the first e-mail address. Further addresses are kept in the document.
 fn take_email(fields: &mut RowFields) -> String {
     let mut email = String::new();
-    for field in fields.take_all(ColumnMeaning::Email) {
+    for field in fields.take_all(Email) {
         match values::parse_email(&field.text) {
             Err(fault) => fields.set_aside(field, fault),
             Ok(address) => {
@@ -164,12 +165,10 @@ fn patient_resource(fields: &mut RowFields, patient: &Patient) -> Value {
     let filled = |value: &str, part: Value| if value.is_empty() { Value::Null } else { part };
     let contact = |system, value: &str| filled(value, json!({ "system": system, "value": value }));
     let phones = patient.phones.iter().map(|phone| contact("phone", phone));
-    let death = fields.take(ColumnMeaning::Death).filter(|field| cells::is_affirmative(&field.text));
+    let death = fields.take(Death).filter(|field| cells::is_affirmative(&field.text));
     // A column of states also has words for living patients, so only a date or a clear statement records a death.
-    let day = death
-        .as_ref()
-        .filter(|field| !cells::is_yes_or_symbol(&field.text))
-        .and_then(|field| values::parse_birth_date(&field.text, fields.date_order()).ok());
+    let day = death.as_ref().filter(|field| !cells::is_yes_or_symbol(&field.text));
+    let day = day.and_then(|field| values::parse_birth_date(&field.text, fields.date_order()).ok());
     let day = day.filter(|day| !day.is_empty());
     let has_died = day.is_none() && death.as_ref().is_some_and(|field| doubts::is_death_recorded(&field.text));
     death.into_iter().filter(|_| day.is_none() && !has_died).for_each(|field| fields.put_back(field));
@@ -185,13 +184,13 @@ fn patient_resource(fields: &mut RowFields, patient: &Patient) -> Value {
         "deceasedBoolean": has_died.then_some(true),
         "gender": take_gender(fields),
         "telecom": phones.chain([contact("email", &patient.email)]).collect::<Value>(),
-        "address": [{ "text": fields.take(ColumnMeaning::Address).map(|field| field.text) }],
+        "address": [{ "text": fields.take(Address).map(|field| field.text) }],
         "managingOrganization": document::directory_reference(patient.unit.as_ref()),
     })
 }
 
 fn take_gender(fields: &mut RowFields) -> Option<&'static str> {
-    let field = fields.take(ColumnMeaning::Sex)?;
+    let field = fields.take(Sex)?;
     match comparison_key(&field.text).as_str() {
         "m" if fields.table.has_h_for_men => Some("female"),
         "h" => Some("male"),
@@ -205,15 +204,15 @@ fn take_gender(fields: &mut RowFields) -> Option<&'static str> {
 }
 
 pub(crate) fn read_practitioner(fields: &mut RowFields) -> Result<(), SourceProblem> {
-    let code = fields.take_id(ColumnMeaning::Id)?;
+    let code = fields.take_id(Id)?;
     let name = fields.take_name();
     if name.is_empty() {
-        return Err(fields.missing_value_problem(&[ColumnMeaning::Name], "name"));
+        return Err(fields.missing(&[Name], "name"));
     }
-    let unit = fields.take_directory_ref(ColumnMeaning::Unit);
+    let unit = fields.take_directory_ref(Unit);
     let resource =
         json!({ "resourceType": "Practitioner", "identifier": [{ "value": code }], "name": [{ "text": name }] });
-    let (document, _) = document::with_extra_columns(resource, &fields.take_rest(|_| true), DOCUMENT_BYTES_MAX)?;
+    let (document, _) = fields.take_rest(|_| true).fit_into(resource, DOCUMENT_BYTES_MAX)?;
     let id = DirectoryRef::Named { code, name: name.clone() };
     fields.emit(Phase::Practitioners, Ok(Item::Practitioner(Practitioner { id, name, unit, document })));
     Ok(())

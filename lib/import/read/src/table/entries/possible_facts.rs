@@ -1,10 +1,10 @@
 //! The texts of a row that only a person can confirm for the chart: a possible allergy, and notes on cells.
 
-use super::records::{AllergyClue, ChartEntry};
-use crate::document::ExtraColumns;
+use super::records::{AllergyClue, bare_allergy_item, cell_note_item};
 use crate::fault::{Fault, SourceProblem};
 use crate::item::{Item, ItemDoubt, PatientRef};
-use crate::outline::{ColumnMeaning, TableKind};
+use crate::outline::ColumnMeaning::{Allergies, File, FileName, Service, Text, Title};
+use crate::outline::TableKind;
 use crate::table::Table;
 use crate::table::columns::doubts::{cell_text, problem_in_column};
 use crate::table::columns::header;
@@ -29,10 +29,7 @@ pub(super) struct CandidateChartText {
 
 impl CandidateChartText {
     pub(crate) fn to_item(&self, who: &PatientRef) -> Item {
-        match self.is_allergy {
-            true => ChartEntry::default().allergy_item(who, &self.text, &ExtraColumns::default()),
-            false => ChartEntry::cell_note_item(who, &self.text),
-        }
+        if self.is_allergy { bare_allergy_item(who, &self.text) } else { cell_note_item(who, &self.text) }
     }
 }
 
@@ -42,15 +39,11 @@ impl Table {
         let mut all = Vec::new();
         // The readers of patients and of records handle allergy columns themselves.
         if matches!(self.kind, TableKind::Agenda | TableKind::Files) {
-            let columns =
-                self.headings.iter().enumerate().filter(|(_, it)| it.meaning() == Some(ColumnMeaning::Allergies));
+            let columns = self.headings.iter().enumerate().filter(|(_, it)| it.means(Allergies));
             let values = columns.map(|(at, heading)| (heading, cell_text(row, at)));
             let named = values.filter(|(_, text)| !values::denies_allergy(text) && !cells::is_ambiguous_symbol(text));
-            all.extend(named.map(|(heading, text)| CandidateChartText {
-                text: heading.allergy_text(&text),
-                is_allergy: true,
-                doubt: None,
-            }));
+            let texts = named.map(|(heading, text)| heading.allergy_text(&text));
+            all.extend(texts.map(|text| CandidateChartText { text, is_allergy: true, doubt: None }));
         }
         let clues = self.allergy_clues(row);
         let rank = |doubt: &ItemDoubt| {
@@ -65,8 +58,7 @@ impl Table {
     }
 
     pub(crate) fn allergy_clues(&self, row: &Row) -> Vec<AllergyClue> {
-        let columns = self.headings.iter().enumerate().filter(|(_, heading)| !heading.is_added_by_importer);
-        let clues = columns.filter_map(|(column, heading)| {
+        let clues = self.source_columns().filter_map(|(column, heading)| {
             let doubt = self.allergy_doubt_of_cell(row, column, heading)?;
             let text = cell_text(row, column);
             (!values::denies_allergy(&text)).then(|| AllergyClue { column, text: heading.allergy_text(&text), doubt })
@@ -86,25 +78,22 @@ impl Table {
                 text.len() <= NAME_WITH_DIGITS_BYTES_MAX || !header::looks_like_id(&text)
             }
             Some(ColumnSuspicion::AfterAllergy) => {
-                let text = cell_text(row, at);
-                values::parse_flag(&cell_text(row, at.saturating_sub(1))) == Some(true)
-                    && values::parse_flag(&text).is_none()
+                let follows_yes = values::parse_flag(&cell_text(row, at.saturating_sub(1))) == Some(true);
+                follows_yes && values::parse_flag(&cell_text(row, at)).is_none()
             }
             _ => false,
         };
         let describes_named_one =
-            || (is_of_table || REACTIONS.contains(&heading.key.as_str())) && self.has_meaning(ColumnMeaning::Allergies);
+            || (is_of_table || REACTIONS.contains(&heading.key.as_str())) && self.has_meaning(Allergies);
         let is_possible = match heading.meaning() {
-            Some(ColumnMeaning::Allergies) if cells::is_ambiguous_symbol(&cell_text(row, at)) => true,
+            Some(Allergies) if cells::is_ambiguous_symbol(&cell_text(row, at)) => true,
             _ if is_by_title && (is_answered || describes_named_one()) => return Some(ItemDoubt::Dismissed),
             _ if is_by_title => true,
-            Some(ColumnMeaning::Text) => {
+            Some(Text) => {
                 row.cells.iter().enumerate().any(|(other, it)| other != at && self.labels_row_as_allergy(other, it))
             }
             // A chart already shows these columns, and every column of a record. The calendar reader checks titles itself.
-            Some(ColumnMeaning::Allergies | ColumnMeaning::Title | ColumnMeaning::File | ColumnMeaning::FileName) => {
-                false
-            }
+            Some(Allergies | Title | File | FileName) => false,
             _ => self.kind != TableKind::Records && values::may_name_allergy("", row.cells.get(at)?),
         };
         is_possible.then_some(ItemDoubt::Possible { problem, is_answered })
@@ -113,7 +102,7 @@ impl Table {
     /// Whether a cell says that its whole row is about an allergy, as "Alergia" does under "Tipo".
     fn labels_row_as_allergy(&self, at: usize, cell: &str) -> bool {
         let meaning = self.headings.get(at).and_then(Heading::meaning);
-        matches!(meaning, None | Some(ColumnMeaning::Title | ColumnMeaning::Service))
+        matches!(meaning, None | Some(Title | Service))
             && cell.len() < LABEL_BYTES_MAX
             && matches!(comparison_key(cell).split(' ').next(), Some("alergia" | "alergias" | "allergy"))
     }
@@ -123,11 +112,10 @@ fn chart_text_from_note(note: &str, corrections: &TableCorrections) -> Candidate
     let is_allergy = values::mentions_allergy(note);
     let problem = SourceProblem::from(if is_allergy { Fault::PossibleAllergy } else { Fault::CellNote });
     let doubt = match corrections.notes {
-        answer if is_allergy || answer.is_none() => {
-            Some(ItemDoubt::Possible { problem, is_answered: answer.is_some() })
-        }
+        None => Some(ItemDoubt::Possible { problem, is_answered: false }),
+        Some(_) if is_allergy => Some(ItemDoubt::Possible { problem, is_answered: true }),
         Some(NoteOrStrikeAnswer::Import) => None,
-        _ => Some(ItemDoubt::Dismissed),
+        Some(NoteOrStrikeAnswer::Ignore) => Some(ItemDoubt::Dismissed),
     };
     CandidateChartText { text: cells::clean_cell(note), is_allergy, doubt }
 }

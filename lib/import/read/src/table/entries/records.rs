@@ -1,20 +1,21 @@
 //! Reads chart content from rows: the text of a visit, and allergies.
 
-use super::fields::{RowFields, single_line};
+use super::fields::{CellValue, RowFields, single_line};
 use super::{consent, fields, files, times};
 use crate::document::ExtraColumns;
 use crate::fault::{Fault, SourceProblem};
 use crate::item::{
     Attachment, AttachmentLocation, AttachmentOwner, DirectoryRef, Item, ItemDoubt, Moment, PatientRef, Phase, Record,
 };
-use crate::outline::ColumnMeaning;
-use crate::table::columns::header::Heading;
+use crate::outline::ColumnMeaning::{Allergies, Date, Id, Service, Text, Title};
+use crate::table::columns::header::{ColumnSuspicion, Heading};
 use crate::table::rich_text::{entities, packed};
 use crate::table::source::cells;
 use crate::values::{self, comparison_key};
 use crate::{DOCUMENT_BYTES_MAX, document};
+use bytes::Bytes;
 use jiff::civil::Time;
-use plantao_import_words::titles::ColumnMeaningVariant;
+use plantao_import_words::titles::ColumnDetail;
 use serde_json::json;
 
 const TITLE_CHARS_MAX: usize = 300;
@@ -28,14 +29,14 @@ const ID_PREFIXES: &str =
 pub(crate) fn id_prefix(part_name: &str, headings: &[Heading]) -> Option<&'static str> {
     let sort_in = |words: &str| ID_PREFIXES.split(' ').find(|start| words.contains(start));
     let name = comparison_key(part_name.rsplit(['/', '#']).next().unwrap_or_default());
-    let texts = headings.iter().filter(|heading| heading.meaning() == Some(ColumnMeaning::Text));
+    let texts = headings.iter().filter(|heading| heading.means(Text));
     let by_title = || sort_in(&texts.min_by_key(|heading| heading.sense.map(|sense| sense.rank))?.key);
     if name.contains("evoluc") { None } else { sort_in(&name).or_else(by_title) }
 }
 
 /// Reads a row of a table of records.
 pub(crate) fn read_record_row(fields: &mut RowFields) -> Result<(), SourceProblem> {
-    let id = match (fields.table.id_prefix, fields.take_id(ColumnMeaning::Id)?) {
+    let id = match (fields.table.id_prefix, fields.take_id(Id)?) {
         (Some(series), id) if !id.is_empty() => values::id_or_hash(&format!("{series}-{id}")),
         (_, id) => id,
     };
@@ -44,30 +45,20 @@ pub(crate) fn read_record_row(fields: &mut RowFields) -> Result<(), SourceProble
     let is_open = |clue: &AllergyClue| {
         matches!(clue.doubt, ItemDoubt::Possible { problem: SourceProblem { column: None, .. }, is_answered: false })
     };
-    let is_of_allergies = fields
-        .table
-        .headings
-        .iter()
-        .any(|it| it.suspicion == Some(crate::table::columns::header::ColumnSuspicion::InAllergyTable));
+    let is_of_allergies = fields.table.headings.iter().any(|it| it.suspicion == Some(ColumnSuspicion::InAllergyTable));
     if is_of_allergies && !fields.table.defers_questions && fields.table.allergy_clues(fields.row).iter().any(is_open) {
         return Ok(());
     }
     // A list of visits and services has no clinical text. Like an agenda, it may be the clinic's only list of its patients.
-    let has = |meaning| fields.table.headings.iter().any(|heading| heading.meaning() == Some(meaning));
-    let lists_visits = has(ColumnMeaning::Date) && has(ColumnMeaning::Service) && !has(ColumnMeaning::Allergies);
+    let has = |meaning| fields.table.has_meaning(meaning);
+    let lists_visits = has(Date) && has(Service) && !has(Allergies);
     fields.visit = (lists_visits && fields.table.is_without_patients).then(Default::default);
     let mut visit = ChartEntry::take(fields)?;
     visit.is_deleted = fields.take_is_deleted();
     let allergies = if visit.is_deleted { Vec::new() } else { take_allergies(fields) };
-    let has_allergy_column =
-        fields.table.headings.iter().any(|heading| heading.meaning() == Some(ColumnMeaning::Allergies));
-    if !visit.has_content() && !has_allergy_column {
+    if !visit.has_content() && !fields.table.has_meaning(Allergies) {
         // A note may be only a picture.
-        return Err(if visit.text.is_empty() {
-            fields.missing_value_problem(&[ColumnMeaning::Text], "text")
-        } else {
-            Fault::FormattedText.into()
-        });
+        return Err(if visit.text.is_empty() { fields.missing(&[Text], "text") } else { Fault::FormattedText.into() });
     }
     let objection = consent::take_photo_consent(fields, &who);
     // In a list of allergies, the other columns describe the reaction. Beside a text, they belong to the visit.
@@ -100,30 +91,26 @@ pub(super) struct ChartEntry {
 
 impl ChartEntry {
     pub(crate) fn take(fields: &mut RowFields) -> Result<Self, SourceProblem> {
-        let mut titles: Vec<String> =
-            fields.take_all(ColumnMeaning::Title).into_iter().map(|field| field.text).collect();
-        titles.extend(fields.take(ColumnMeaning::Service).map(|field| packed::names_in_json_cell(&field.text)));
+        let mut titles: Vec<String> = fields.take_all(Title).into_iter().map(|field| field.text).collect();
+        titles.extend(fields.take(Service).map(|field| packed::names_in_json_cell(&field.text)));
         titles.retain(|title| !title.is_empty());
-        let mut visit = Self::take_text(fields)?;
-        visit.title = titles.join(" · ");
-        visit.author = fields.take_practitioner()?;
-        visit.authored = times::take_optional_moment(fields);
-        Ok(visit)
+        let texts = Self::take_text(fields)?;
+        let author = fields.take_practitioner()?;
+        Ok(Self { title: titles.join(" · "), author, authored: times::take_optional_moment(fields), ..texts })
     }
 
     /// Takes only the text columns. In the joined text, each is prefixed with its title, except a leading general one.
     pub(super) fn take_text(fields: &mut RowFields) -> Result<Self, SourceProblem> {
         let mut readings = [Vec::new(), Vec::new()];
         let mut images = Vec::new();
-        for field in fields.take_all(ColumnMeaning::Text) {
+        for field in fields.take_all(Text) {
             let heading = &fields.table.headings[field.column];
             let mut plain = packed::cell_to_text(&field.text, &mut images).map_err(|fault| field.problem(fault))?;
             if plain.text == field.text {
                 plain.text.insert_str(0, cells::alignment_indent(&fields.row.cells[field.column]));
             }
             for (paragraphs, text) in readings.iter_mut().zip([plain.text, plain.legacy_text]) {
-                let is_general = !heading.has_meaning_and_detail(ColumnMeaning::Text, ColumnMeaningVariant::Labelled)
-                    && paragraphs.is_empty();
+                let is_general = !heading.means_exactly(Text, ColumnDetail::Labelled) && paragraphs.is_empty();
                 let gap = if text.starts_with([' ', '\t']) { '\n' } else { ' ' };
                 if !text.is_empty() {
                     paragraphs.push(if is_general { text } else { format!("{}:{gap}{text}", heading.label) });
@@ -170,19 +157,8 @@ impl ChartEntry {
         let document = document_of(&self.text);
         let legacy_text = (self.legacy_text != self.text).then(|| document_of(&self.legacy_text));
         if legacy_text.iter().chain([&document]).all(|it| it.len() <= DOCUMENT_BYTES_MAX) || self.is_deleted {
-            let kind = "ClinicalImpression".to_owned();
-            let patient = who.clone();
-            let record = Record {
-                id,
-                patient,
-                kind,
-                authored: self.authored,
-                is_entered_in_error: self.is_deleted,
-                document,
-                legacy_document: legacy_text,
-                unit: None,
-                visit: None,
-            };
+            let bare = bare_record("ClinicalImpression", &who, self.authored, document);
+            let record = Record { id, is_entered_in_error: self.is_deleted, legacy_document: legacy_text, ..bare };
             fields.emit(Phase::Records, Ok(Item::Record(record)));
         } else if legacy_text.is_some() || entities::decode_document(&document).is_some() {
             // A file is identified by its bytes, so the right text would enter the chart beside the legacy text.
@@ -203,62 +179,52 @@ impl ChartEntry {
     /// Builds an allergy record. It has no id, so a changed cell adds a record and never replaces one.
     pub(super) fn allergy_item(&self, who: &PatientRef, text: &str, extras: &ExtraColumns) -> Item {
         let document = document::allergy_document(who, text, self.authored, self.author.as_ref(), extras);
-        let id = String::new();
-        let kind = "AllergyIntolerance".to_owned();
-        let patient = who.clone();
-        Item::Record(Record {
-            id,
-            patient,
-            kind,
-            authored: self.authored,
-            is_entered_in_error: false,
-            document,
-            legacy_document: None,
-            unit: None,
-            visit: None,
-        })
-    }
-
-    /// Converts a note on a cell to a record without a date.
-    pub(super) fn cell_note_item(who: &PatientRef, text: &str) -> Item {
-        let document = document::serialize_without_empty(json!({
-            "resourceType": "ClinicalImpression",
-            "status": "completed",
-            "subject": document::patient_reference(who),
-            "code": { "text": "Anotação na planilha" },
-            "summary": text,
-        }));
-        let id = String::new();
-        let kind = "ClinicalImpression".to_owned();
-        let patient = who.clone();
-        Item::Record(Record {
-            id,
-            patient,
-            kind,
-            authored: None,
-            is_entered_in_error: false,
-            document,
-            legacy_document: None,
-            unit: None,
-            visit: None,
-        })
+        Item::Record(bare_record("AllergyIntolerance", who, self.authored, document))
     }
 
     fn plain_text(&self, extras: &ExtraColumns) -> String {
-        let author = document::directory_reference(self.author.as_ref())["display"]
-            .as_str()
-            .map(|name| format!("Profissional: {name}"));
+        let author = document::directory_reference(self.author.as_ref());
+        let author = author["display"].as_str().map(|name| format!("Profissional: {name}"));
         let head = [single_line(&self.title, TITLE_CHARS_MAX)].into_iter().chain(author).chain(extras.labelled_lines());
         format!("{}\n\n{}", head.collect::<Vec<_>>().join("\n"), self.text).trim().to_owned()
     }
 }
 
+/// Builds an allergy record without a date, an author or notes.
+pub(super) fn bare_allergy_item(who: &PatientRef, text: &str) -> Item {
+    ChartEntry::default().allergy_item(who, text, &ExtraColumns::default())
+}
+
+/// Converts a note on a cell to a record without a date.
+pub(super) fn cell_note_item(who: &PatientRef, text: &str) -> Item {
+    let document = document::serialize_without_empty(json!({
+        "resourceType": "ClinicalImpression",
+        "status": "completed",
+        "subject": document::patient_reference(who),
+        "code": { "text": "Anotação na planilha" },
+        "summary": text,
+    }));
+    Item::Record(bare_record("ClinicalImpression", who, None, document))
+}
+
+fn bare_record(kind: &str, who: &PatientRef, authored: Option<Moment>, document: Bytes) -> Record {
+    Record {
+        id: String::new(),
+        patient: who.clone(),
+        kind: kind.to_owned(),
+        authored,
+        is_entered_in_error: false,
+        document,
+        legacy_document: None,
+        unit: None,
+        visit: None,
+    }
+}
+
 /// Takes the cells that name an allergy. Denials and unclear marks are only kept in the document.
 pub(super) fn take_allergies(fields: &mut RowFields) -> Vec<String> {
-    let (denials, allergies): (Vec<_>, Vec<_>) = fields
-        .take_all(ColumnMeaning::Allergies)
-        .into_iter()
-        .partition(|field| values::denies_allergy(&field.text) || cells::is_ambiguous_symbol(&field.text));
+    let is_denial = |it: &CellValue| values::denies_allergy(&it.text) || cells::is_ambiguous_symbol(&it.text);
+    let (denials, allergies): (Vec<_>, Vec<_>) = fields.take_all(Allergies).into_iter().partition(is_denial);
     denials.into_iter().for_each(|field| fields.put_back(field));
     allergies.iter().map(|field| fields.table.headings[field.column].allergy_text(&field.text)).collect()
 }

@@ -3,12 +3,12 @@
 use super::fields::{CellValue, RowFields};
 use crate::fault::{Fault, SourceProblem};
 use crate::item::Moment;
-use crate::outline::ColumnMeaning;
+use crate::outline::ColumnMeaning::{Date, Duration, End, Start};
 use crate::table::source::cells;
 use crate::values::{self, DateOrder};
 use jiff::SignedDuration;
 use jiff::civil::{DateTime, Time};
-use plantao_import_words::titles::ColumnMeaningVariant;
+use plantao_import_words::titles::ColumnDetail;
 
 const DAY: SignedDuration = SignedDuration::from_hours(24);
 /// An end before its start means the next day, if the booking then lasts at most this long. Otherwise it is a mistake.
@@ -17,11 +17,8 @@ const OVERNIGHT_MAX: SignedDuration = SignedDuration::from_hours(6);
 /// Parses a time of day, also in the forms `14.30`, `1430`, `14` or as a fraction of a day.
 fn parse_clock_time(text: &str) -> Option<Time> {
     // Access and Excel put their day zero before a time.
-    let text = ["30/12/1899", "1899-12-30", "31/12/1899", "1899-12-31"]
-        .iter()
-        .find_map(|day| text.strip_prefix(day))
-        .unwrap_or(text);
-    let text = text.trim_start_matches(['T', ' ']);
+    let days_zero = ["30/12/1899", "1899-12-30", "31/12/1899", "1899-12-31"];
+    let text = days_zero.iter().find_map(|day| text.strip_prefix(day)).unwrap_or(text).trim_start_matches(['T', ' ']);
     if text == "24:00" || text == "24:00:00" {
         return Some(Time::midnight());
     }
@@ -58,11 +55,9 @@ fn split_range(text: &str) -> Option<(&str, Time)> {
 fn combine_date_and_time(day: Option<&str>, time: Option<&str>, order: DateOrder) -> Option<Moment> {
     match (day, time.map(|text| (text, parse_clock_time(text)))) {
         (Some(day), Some((_, Some(clock)))) => Some(Moment::Local(values::parse_date(day, order)?.to_datetime(clock))),
-        (_, Some((text, _))) | (Some(text), None) => text
-            .parse::<jiff::Timestamp>()
-            .ok()
-            .and_then(timestamp_to_moment)
-            .or_else(|| values::parse_moment(text, order)),
+        (_, Some((text, _))) | (Some(text), None) => {
+            text.parse().ok().and_then(timestamp_to_moment).or_else(|| values::parse_moment(text, order))
+        }
         (None, None) => None,
     }
 }
@@ -73,7 +68,7 @@ fn timestamp_to_moment(at: jiff::Timestamp) -> Option<Moment> {
 
 /// Takes the time at which a record was written or a file was made. Unreadable values are set aside.
 pub(super) fn take_optional_moment(fields: &mut RowFields) -> Option<Moment> {
-    let (day, time) = (fields.take(ColumnMeaning::Date), fields.take(ColumnMeaning::Start));
+    let (day, time) = (fields.take(Date), fields.take(Start));
     let day_text = day.as_ref().map(|field| field.text.as_str());
     let time_text = time.as_ref().map(|field| split_range(&field.text).map_or(field.text.as_str(), |(start, _)| start));
     if let Some(moment) = combine_date_and_time(day_text, time_text, fields.date_order()) {
@@ -94,9 +89,9 @@ pub(super) fn take_optional_moment(fields: &mut RowFields) -> Option<Moment> {
 /// The start and the end of a booking.
 pub(super) fn take_interval(fields: &mut RowFields, is_all_day: bool) -> Result<(Moment, Moment), SourceProblem> {
     let order = fields.date_order();
-    let (day, time) = (fields.take(ColumnMeaning::Date), fields.take(ColumnMeaning::Start));
+    let (day, time) = (fields.take(Date), fields.take(Start));
     let Some(last) = time.as_ref().or(day.as_ref()) else {
-        return Err(fields.missing_value_problem(&[ColumnMeaning::Date, ColumnMeaning::Start], "date"));
+        return Err(fields.missing(&[Date, Start], "date"));
     };
     let first = day.as_ref().unwrap_or(last);
     if is_all_day {
@@ -107,21 +102,19 @@ pub(super) fn take_interval(fields: &mut RowFields, is_all_day: bool) -> Result<
     let day_text = day.as_ref().filter(|_| time.is_some()).map(|field| field.text.as_str());
     let start = combine_date_and_time(day_text, Some(start_text), order).ok_or_else(|| match day_text {
         Some(text) if values::parse_date(text, order).is_none() => first.problem(Fault::BadTime { field: "date" }),
-        None if time.is_some() && parse_clock_time(start_text).is_some() => {
-            fields.missing_value_problem(&[ColumnMeaning::Date], "date")
-        }
+        None if time.is_some() && parse_clock_time(start_text).is_some() => fields.missing(&[Date], "date"),
         _ => last.problem(Fault::BadTime { field: "start" }),
     })?;
     if matches!(start, Moment::Local(at) if at.time() == Time::midnight()) && parse_clock_time(start_text).is_none() {
-        return Err(fields.missing_value_problem(&[ColumnMeaning::Start, ColumnMeaning::Date], "start"));
+        return Err(fields.missing(&[Start, Date], "start"));
     }
     // An end without a day uses the same clock as the start, whatever the start's offset.
     let start_clock = match start {
         Moment::Local(at) => Some(at),
         Moment::Instant(_) => start_text.parse::<DateTime>().ok(),
     };
-    let end_day = fields.take_with_detail(ColumnMeaning::End, ColumnMeaningVariant::Day);
-    let end_time = fields.take(ColumnMeaning::End);
+    let end_day = fields.take_exact(End, ColumnDetail::Day);
+    let end_time = fields.take(End);
     let bad_end = end_time.as_ref().or(end_day.as_ref()).unwrap_or(last).problem(Fault::BadTime { field: "end" });
     let end_text = end_time.as_ref().map(|field| field.text.as_str());
     let end_day =
@@ -145,7 +138,7 @@ pub(super) fn take_interval(fields: &mut RowFields, is_all_day: bool) -> Result<
 fn take_whole_days(fields: &mut RowFields, first: &CellValue) -> Result<(Moment, Moment), SourceProblem> {
     let order = fields.date_order();
     let start = values::parse_date(&first.text, order).ok_or(first.problem(Fault::BadTime { field: "date" }))?;
-    let ends = fields.take_all(ColumnMeaning::End);
+    let ends = fields.take_all(End);
     let last = ends.iter().filter_map(|end| values::parse_date(&end.text, order)).fold(start, Ord::max);
     let end = add_duration(Moment::Local(last.into()), DAY).ok_or(first.problem(Fault::BadTime { field: "end" }))?;
     Ok((Moment::Local(start.into()), end))
@@ -153,10 +146,7 @@ fn take_whole_days(fields: &mut RowFields, first: &CellValue) -> Result<(Moment,
 
 fn duration_until(start: Time, end: Time) -> Option<SignedDuration> {
     let length = end.duration_since(start);
-    match length.is_negative() {
-        false => Some(length),
-        true => Some(length + DAY).filter(|length| *length <= OVERNIGHT_MAX),
-    }
+    if length.is_negative() { Some(length + DAY).filter(|length| *length <= OVERNIGHT_MAX) } else { Some(length) }
 }
 
 fn add_duration(start: Moment, length: SignedDuration) -> Option<Moment> {
@@ -171,7 +161,7 @@ fn add_duration(start: Moment, length: SignedDuration) -> Option<Moment> {
 /// Takes a duration such as "30", "30 min", "00:30" or "1h30". The default comes from the corrections.
 fn take_duration(fields: &mut RowFields) -> Result<SignedDuration, SourceProblem> {
     let usual = SignedDuration::from_mins(fields.table.corrections.booking_minutes().into());
-    let Some(field) = fields.take(ColumnMeaning::Duration) else { return Ok(usual) };
+    let Some(field) = fields.take(Duration) else { return Ok(usual) };
     let text = field.text.to_lowercase().replace("horas", "h").replace("hora", "h");
     let minutes = ["minutos", "minutes", "mins", "min", "m", "'"].iter().find_map(|unit| text.strip_suffix(unit));
     let length = match cells::parse_number(minutes.unwrap_or(&text).trim()) {

@@ -10,10 +10,8 @@ use serde_json::{Map, Value};
 const BOOKKEEPING_KEYS: [&str; 6] = ["id", "pk", "kind", "ordering", "date_added", "tab"];
 
 fn parse_json_cell(cell: &str) -> Option<Value> {
-    let json = cell
-        .strip_prefix("json::")
-        .or_else(|| (cell.starts_with("[{") || cell.starts_with("{\"") || cell == "[]").then_some(cell))?;
-    serde_json::from_str(json).ok()
+    let is_json = cell.starts_with("[{") || cell.starts_with("{\"") || cell == "[]";
+    serde_json::from_str(cell.strip_prefix("json::").or(is_json.then_some(cell))?).ok()
 }
 
 /// The names in a packed list, or the cell itself.
@@ -33,18 +31,14 @@ pub(crate) fn cell_to_text(cell: &str, images: &mut Vec<String>) -> Result<Plain
     }
     let plain = rtf::rtf_to_text(cell).unwrap_or_else(|| {
         let packed = parse_json_cell(cell);
-        let read = |version, images: &mut Vec<String>| {
-            packed
-                .as_ref()
-                .map_or_else(|| html::html_to_text(cell, version), |value| describe_json(value, version, images))
+        let read = |version, images: &mut Vec<String>| match &packed {
+            Some(value) => describe_json(value, version, images),
+            None => html::html_to_text(cell, version),
         };
         Ok(PlainText { text: read(TextVersion::Full, images), legacy_text: read(TextVersion::Legacy, &mut Vec::new()) })
     })?;
-    if garbled::has_garbled_escapes(cell, &entities::decode_all_entities(&plain.text)) {
-        Err(Fault::FormattedText)
-    } else {
-        Ok(plain)
-    }
+    let is_garbled = garbled::has_garbled_escapes(cell, &entities::decode_all_entities(&plain.text));
+    if is_garbled { Err(Fault::FormattedText) } else { Ok(plain) }
 }
 
 /// Whether an HTML tag strikes words out, hides them, raises a digit, counts backwards or chooses a font of symbols. Each would vanish with its tag.

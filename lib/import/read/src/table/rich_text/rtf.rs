@@ -190,10 +190,8 @@ fn append_control_word_symbol(plain: &mut String, word: &str) -> bool {
     match word {
         // Word writes a picture twice, the second time for older readers.
         "pict" | "shppict" | "object" => plain.extend((!plain.ends_with(PICTURE)).then_some(PICTURE)),
-        _ => match SYMBOL_WORDS.iter().find(|(known, _)| *known == word) {
-            Some((_, sign)) => plain.push(*sign),
-            None => return false,
-        },
+        _ if let Some((_, sign)) = SYMBOL_WORDS.iter().find(|(known, _)| *known == word) => plain.push(*sign),
+        _ => return false,
     }
     true
 }

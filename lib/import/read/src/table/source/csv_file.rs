@@ -1,4 +1,4 @@
-//! The rows of a CSV file. The crate `csv_rows` splits a record into values. This module decides where a record ends, because that
+//! The rows of a CSV file. The crate `csv` splits a record into values. This module decides where a record ends, because that
 //! crate silently lets a stray quote swallow the rest of the file, and does not count lines that end in CR.
 
 use super::rows::{COLUMNS_MAX, Row, RowContinuation, RowOrigin, RowSource};
@@ -21,13 +21,9 @@ const REREAD_BYTES_MAX: usize = 16 * LINE_BYTES_MAX;
 
 pub(crate) type DecodedText<'a> = Utf8Reader<Box<dyn Read + 'a>>;
 
-/// Returns the rows of the text that `open` gives. Each pass calls `open` again.
-pub(crate) fn csv_rows<'a>(open: &'a dyn Fn() -> io::Result<DecodedText<'a>>) -> impl RowSource + 'a {
-    CsvRows { open }
-}
-
-struct CsvRows<'a> {
-    open: &'a dyn Fn() -> io::Result<DecodedText<'a>>,
+/// The rows of the text that `open` gives. Each pass calls `open` again.
+pub(crate) struct CsvRows<'a> {
+    pub(crate) open: &'a dyn Fn() -> io::Result<DecodedText<'a>>,
 }
 
 impl RowSource for CsvRows<'_> {
@@ -127,10 +123,8 @@ impl Dialect {
             for separator in SEPARATORS.map(|usual| declared.unwrap_or(usual)) {
                 let text = text.trim_end_matches([char::from(separator), ' ']);
                 let cells: Vec<&str> = text.split(char::from(separator)).take(COLUMNS_MAX).collect();
-                let known = cells
-                    .iter()
-                    .filter(|cell| !cell.contains([';', '\t', '|', ',']) && titles::is_known_title(cell))
-                    .count();
+                let is_known = |cell: &str| !cell.contains([';', '\t', '|', ',']) && titles::is_known_title(cell);
+                let known = cells.iter().filter(|cell| is_known(cell)).count();
                 if (known, cells.len()) > (most_known, best.width) {
                     let is_spaced = cells.iter().skip(1).all(|cell| cell.starts_with(' '));
                     let is_padded = cells.iter().any(|cell| cell.starts_with(' '));
@@ -150,8 +144,9 @@ impl Dialect {
 }
 
 /// The state of the quote scanner within a record.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
 enum QuoteState {
+    #[default]
     BeforeValue,
     Plain,
     Quoted,
@@ -162,6 +157,7 @@ enum QuoteState {
 }
 
 /// Tracks the quotes of one record, and copies the record without the blanks before its values.
+#[derive(Default)]
 struct QuoteScanner {
     separator: u8,
     state: QuoteState,
@@ -181,18 +177,7 @@ struct QuoteScanner {
 
 impl QuoteScanner {
     fn start(line: &[u8], separator: u8) -> Self {
-        let record = Vec::with_capacity(line.len() + 1);
-        let mut scan = Self {
-            separator,
-            state: QuoteState::BeforeValue,
-            record,
-            values: 1,
-            spans: false,
-            is_broken: false,
-            follows_plain: false,
-            follows_blank: false,
-            cut_at: None,
-        };
+        let mut scan = Self { separator, record: Vec::with_capacity(line.len() + 1), values: 1, ..Self::default() };
         scan.feed(line);
         scan
     }
@@ -268,7 +253,7 @@ impl<'a> RecordReader<'a> {
         lines.put_back(first.into_iter());
         let mut builder = csv::ReaderBuilder::new();
         builder.has_headers(false).flexible(true).delimiter(dialect.separator).terminator(csv::Terminator::Any(b'\n'));
-        // The `csv_rows` crate treats the start of its input specially, so a dummy record goes first.
+        // The `csv` crate treats the start of its input specially, so a dummy record goes first.
         let mut splitter = builder.from_reader(VecDeque::from(*b"start\n"));
         let mut values = csv::ByteRecord::new();
         splitter.read_byte_record(&mut values)?;
@@ -295,13 +280,8 @@ impl<'a> RecordReader<'a> {
             let is_unterminated = !further.last().unwrap_or(&first).is_terminated;
             let continuation = self.detect_continuation(&first, &scan);
             let cut_at = scan.cut_at.filter(|_| !self.dialect.is_padded);
-            return Ok(Some(Row {
-                line: first.number,
-                is_unterminated,
-                continuation,
-                cut_at,
-                ..self.split_record(scan)?
-            }));
+            let row = self.split_record(scan)?;
+            return Ok(Some(Row { line: first.number, is_unterminated, continuation, cut_at, ..row }));
         }
         // If a later quote closes this one, the lines between may be rows or one multi-line text, so none of them is read.
         let fault = scan.is_record_complete().then_some(Fault::OpenQuote);
@@ -344,9 +324,8 @@ impl<'a> RecordReader<'a> {
             return false;
         }
         let is_row = |line: &Line| {
-            let count = self
-                .dialect
-                .count_values(entities::decode_all_entities(&String::from_utf8_lossy(&line.bytes)).as_bytes());
+            let text = String::from_utf8_lossy(&line.bytes);
+            let count = self.dialect.count_values(entities::decode_all_entities(&text).as_bytes());
             count == width || (count > width && count == first_count)
         };
         (first_count >= width || scan.values < width) && further.iter().any(is_row)
@@ -357,11 +336,8 @@ impl<'a> RecordReader<'a> {
         // Excel opens a file with another separator as one column, and saves each line in quotes.
         if let [line] = &row.cells[..] {
             let inner = QuoteScanner::start(line.as_bytes(), self.dialect.separator);
-            if inner.values >= self.dialect.width.max(2)
-                && self.dialect.width > 1
-                && inner.is_record_complete()
-                && !line.contains('\n')
-            {
+            let width = self.dialect.width;
+            if width > 1 && inner.values >= width && inner.is_record_complete() && !line.contains('\n') {
                 row.cells = self.split_once(inner)?.cells;
             }
         }

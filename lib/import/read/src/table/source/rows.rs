@@ -115,11 +115,9 @@ impl Row {
         }
         // "Page" is also a surname, so a row with other words must begin like a footer.
         let begins_so = words.split(' ').next().is_some_and(|word| word != "page" && is_among(FOOTER_WORDS, word));
-        let is_footer_word = |word: &str| {
-            word.bytes().all(|byte| byte.is_ascii_digit())
-                || is_among(FOOTER_WORDS, word)
-                || is_among(FOOTER_FILLERS, word)
-        };
+        let is_number = |word: &str| word.bytes().all(|byte| byte.is_ascii_digit());
+        let is_footer_word =
+            |word: &str| is_number(word) || is_among(FOOTER_WORDS, word) || is_among(FOOTER_FILLERS, word);
         (is_alone && begins_so && (!may_be_prose || first.matches('/').count() == 2))
             || self.filled_cells().all(|cell| comparison_key(cell).split(' ').all(is_footer_word))
     }

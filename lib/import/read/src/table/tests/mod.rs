@@ -36,14 +36,14 @@ fn read_rows(name: &str, rows: &mut dyn RowSource, corrections: &Corrections) ->
             entries.push(entry);
             ControlFlow::Continue(())
         };
-        table.read_entries(0, rows, &find_file, &mut sink).unwrap();
+        table.read(0, rows, &find_file, &mut sink).unwrap();
         entries
     });
     TableResult { layout, entries }
 }
 
 fn with_csv<T>(text: &[u8], work: impl FnOnce(&mut dyn RowSource) -> T) -> T {
-    work(&mut csv_rows(&|| Ok(crate::encoding::Utf8Reader::new(Box::new(text) as Box<dyn Read>))))
+    work(&mut CsvRows { open: &|| Ok(crate::encoding::Utf8Reader::new(Box::new(text) as Box<dyn Read>)) })
 }
 
 fn read_corrected(name: &str, text: &str, corrections: &Corrections) -> TableResult {
@@ -133,6 +133,6 @@ fn number_cell(style: u8, number: impl std::fmt::Display) -> String {
 
 fn read_sheet(bytes: &[u8], sheet: usize) -> TableResult {
     let mut workbook = Workbook::open(Cursor::new(bytes), 1 << 20, 1 << 20).unwrap();
-    let name = format!("clinica.xlsx#{}", workbook.sheets()[sheet].name);
+    let name = format!("clinica.xlsx#{}", workbook.sheet_names()[sheet]);
     read_rows(&name, &mut *workbook.rows(sheet), &Corrections::default())
 }

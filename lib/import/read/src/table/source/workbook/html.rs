@@ -9,14 +9,8 @@ use crate::table::source::rows::{COLUMNS_MAX, Row, RowOrigin, RowSource};
 use std::io::{self, BufRead, Read, Seek};
 use std::ops::ControlFlow::{self, Continue};
 
-pub(crate) struct HtmlWorkbook<R> {
+pub(super) struct HtmlWorkbook<R> {
     pub(super) file: R,
-}
-
-impl<R: Read + Seek> HtmlWorkbook<R> {
-    pub(super) fn rows(&mut self) -> impl RowSource + '_ {
-        HtmlWorkbook { file: &mut self.file }
-    }
 }
 
 impl<R: Read + Seek> RowSource for HtmlWorkbook<R> {
@@ -120,9 +114,8 @@ impl HtmlTableParser {
 
     fn end_cell(&mut self) {
         let Some((text, width)) = self.cell.take() else { return };
-        let lines = text
-            .lines()
-            .map(|line| entities::decode_basic_entities(&line.split_ascii_whitespace().collect::<Vec<_>>().join(" ")));
+        let single_blanks = |line: &str| line.split_ascii_whitespace().collect::<Vec<_>>().join(" ");
+        let lines = text.lines().map(|line| entities::decode_basic_entities(&single_blanks(line)));
         self.row_builder.set_cell(self.column, lines.collect::<Vec<_>>().join("\n"));
         self.column = (self.column + width).min(COLUMNS_MAX);
     }

@@ -6,7 +6,6 @@ use crate::fault::Fault;
 use crate::table::source::rows::RowAnnotations;
 use std::collections::{HashMap, HashSet};
 use std::io::{Read, Seek};
-use std::ops::ControlFlow::Continue;
 use zip::ZipArchive;
 
 /// Limit on the rows with marks. Each takes about 100 bytes besides its notes.
@@ -19,6 +18,8 @@ pub(super) struct SheetAnnotations {
     /// The marks, by line number.
     pub(super) rows: HashMap<u32, RowAnnotations>,
     pub(super) are_too_many: bool,
+    /// The part of [`MARKED_ROWS_MAX`] that the earlier sheets have left.
+    rows_max: usize,
 }
 
 /// The indices of the styles and strings that are struck through, and of the styles that show no year.
@@ -30,30 +31,26 @@ struct Styles {
 }
 
 /// Reads the marks of all sheets, by sheet name.
-pub(super) fn read_annotations(
-    archive: &mut ZipArchive<impl Read + Seek>,
-) -> Result<HashMap<String, SheetAnnotations>, Fault> {
+pub(super) fn read(archive: &mut ZipArchive<impl Read + Seek>) -> Result<HashMap<String, SheetAnnotations>, Fault> {
     let styles = Styles::read(archive)?;
     let members = read_relationships(archive, "xl/workbook.xml")?;
     let mut sheets = Vec::new();
-    xml::visit_member(archive, "xl/workbook.xml", &mut |node| {
+    xml::read_member(archive, "xl/workbook.xml", |node| {
         if let Node::Open("sheet", sheet) = node {
             sheets.extend(sheet.attribute("name").zip(sheet.attribute("id")));
         }
-        Continue(())
     })?;
     let mut all = HashMap::new();
     let mut rows_max = MARKED_ROWS_MAX;
     for (name, id) in sheets {
         let Some((_, member)) = members.get(&id) else { continue };
-        let mut marks = SheetAnnotations::default();
+        let mut marks = SheetAnnotations { rows_max, ..SheetAnnotations::default() };
         if !(styles.struck.is_empty() && styles.yearless.is_empty() && styles.struck_strings.is_empty()) {
-            marks.add_style_annotations(archive, member, &styles, rows_max)?;
+            marks.add_styles(archive, member, &styles)?;
         }
-        for (_, notes) in
-            read_relationships(archive, member)?.into_values().filter(|(kind, _)| kind.ends_with("/comments"))
-        {
-            marks.add_notes(archive, &notes, rows_max)?;
+        let relationships = read_relationships(archive, member)?;
+        for (_, notes) in relationships.into_values().filter(|(kind, _)| kind.ends_with("/comments")) {
+            marks.add_notes(archive, &notes)?;
         }
         rows_max = rows_max.saturating_sub(marks.rows.len());
         all.insert(name, marks);
@@ -61,11 +58,10 @@ pub(super) fn read_annotations(
     Ok(all)
 }
 
-/// The members that `member` refers to, each with its type, by id.
-fn read_relationships(
-    archive: &mut ZipArchive<impl Read + Seek>,
-    member: &str,
-) -> Result<HashMap<String, (String, String)>, Fault> {
+/// The members that a member refers to, each with its type, by id.
+type Relationships = HashMap<String, (String, String)>;
+
+fn read_relationships(archive: &mut ZipArchive<impl Read + Seek>, member: &str) -> Result<Relationships, Fault> {
     let (folder, file) = member.rsplit_once('/').unwrap_or(("", member));
     let resolved = |target: String| match (target.strip_prefix('/'), target.strip_prefix("../")) {
         (Some(absolute), _) => absolute.to_owned(),
@@ -73,12 +69,11 @@ fn read_relationships(
         _ => format!("{folder}/{target}"),
     };
     let mut relationships = HashMap::new();
-    xml::visit_member(archive, &format!("{folder}/_rels/{file}.rels"), &mut |node| {
+    xml::read_member(archive, &format!("{folder}/_rels/{file}.rels"), |node| {
         if let Node::Open("Relationship", it) = node {
-            relationships
-                .extend(it.attribute("Id").zip(it.attribute("Type").zip(it.attribute("Target").map(resolved))));
+            let target = it.attribute("Type").zip(it.attribute("Target").map(resolved));
+            relationships.extend(it.attribute("Id").zip(target));
         }
-        Continue(())
     })?;
     Ok(relationships)
 }
@@ -94,35 +89,26 @@ impl Styles {
         let mut formats = HashSet::from([DAY_AND_MONTH]);
         let mut list = String::new();
         let mut count = 0_u32;
-        xml::visit_member(archive, "xl/styles.xml", &mut |node| {
-            match (node, list.as_str()) {
-                (Node::Open(name @ ("fonts" | "cellXfs"), _), _) => (list, count) = (name.to_owned(), 0),
-                (Node::Close("fonts" | "cellXfs"), _) => list.clear(),
-                (Node::Open("numFmt", it), _) if it.attribute("formatCode").is_some_and(|code| lacks_year(&code)) => {
-                    formats.extend(it.number_attribute("numFmtId"));
-                }
-                (Node::Open("strike", it), "fonts") if is_strike_enabled(&it) => struck_fonts.extend([count]),
-                (Node::Open("xf", it), "cellXfs") => {
-                    styles
-                        .struck
-                        .extend(it.number_attribute("fontId").filter(|id| struck_fonts.contains(id)).map(|_| count));
-                    styles
-                        .yearless
-                        .extend(it.number_attribute("numFmtId").filter(|id| formats.contains(id)).map(|_| count));
-                }
-                (Node::Close("font" | "xf"), _) => count = count.saturating_add(1),
-                _ => {}
+        xml::read_member(archive, "xl/styles.xml", |node| match (node, list.as_str()) {
+            (Node::Open(name @ ("fonts" | "cellXfs"), _), _) => (list, count) = (name.to_owned(), 0),
+            (Node::Close("fonts" | "cellXfs"), _) => list.clear(),
+            (Node::Open("numFmt", it), _) if it.attribute("formatCode").is_some_and(|code| lacks_year(&code)) => {
+                formats.extend(it.number_attribute("numFmtId"));
             }
-            Continue(())
+            (Node::Open("strike", it), "fonts") if is_strike_enabled(&it) => struck_fonts.extend([count]),
+            (Node::Open("xf", it), "cellXfs") => {
+                let is_among = |ids: &HashSet<u32>, name| it.number_attribute(name).is_some_and(|id| ids.contains(&id));
+                styles.struck.extend(is_among(&struck_fonts, "fontId").then_some(count));
+                styles.yearless.extend(is_among(&formats, "numFmtId").then_some(count));
+            }
+            (Node::Close("font" | "xf"), _) => count = count.saturating_add(1),
+            _ => {}
         })?;
         count = 0;
-        xml::visit_member(archive, "xl/sharedStrings.xml", &mut |node| {
-            match node {
-                Node::Open("strike", it) if is_strike_enabled(&it) => styles.struck_strings.extend([count]),
-                Node::Close("si") => count = count.saturating_add(1),
-                _ => {}
-            }
-            Continue(())
+        xml::read_member(archive, "xl/sharedStrings.xml", |node| match node {
+            Node::Open("strike", it) if is_strike_enabled(&it) => styles.struck_strings.extend([count]),
+            Node::Close("si") => count = count.saturating_add(1),
+            _ => {}
         })?;
         Ok(styles)
     }
@@ -142,81 +128,70 @@ fn parse_cell_reference(reference: &str) -> Option<(usize, u32)> {
 }
 
 impl SheetAnnotations {
-    fn update_row_annotations(&mut self, line: u32, rows_max: usize, change: impl FnOnce(&mut RowAnnotations)) {
-        if self.rows.len() < rows_max {
-            change(self.rows.entry(line).or_default());
-        } else {
-            self.are_too_many = true;
+    /// Returns the marks of a line, or `None` if too many rows have marks.
+    fn row_mut(&mut self, line: u32) -> Option<&mut RowAnnotations> {
+        let has_room = self.rows.len() < self.rows_max;
+        self.are_too_many |= !has_room;
+        has_room.then(|| self.rows.entry(line).or_default())
+    }
+
+    fn strike_row(&mut self, line: u32) {
+        if let Some(marks) = self.row_mut(line) {
+            marks.is_struck = true;
         }
     }
 
-    fn add_style_annotations(
+    fn add_styles(
         &mut self,
         archive: &mut ZipArchive<impl Read + Seek>,
         member: &str,
         styles: &Styles,
-        rows_max: usize,
     ) -> Result<(), Fault> {
         let (mut line, mut next_column, mut style, mut is_shared, mut is_value) = (0_u32, 0_usize, 0, false, false);
-        xml::visit_member(archive, member, &mut |node| {
-            match node {
-                Node::Open("row", row) => {
-                    (line, next_column) = (row.number_attribute("r").unwrap_or(line.saturating_add(1)), 0)
-                }
-                Node::Open("c", cell) => {
-                    next_column =
-                        cell.attribute("r").and_then(|it| parse_cell_reference(&it)).map_or(next_column, |(at, _)| at)
-                            + 1;
-                    (style, is_shared) =
-                        (cell.number_attribute("s").unwrap_or(0), cell.attribute("t").as_deref() == Some("s"));
-                }
-                Node::Open("strike", it) if is_strike_enabled(&it) => {
-                    self.update_row_annotations(line, rows_max, |marks| marks.is_struck = true)
-                }
-                Node::Open("v" | "t", _) => is_value = true,
-                Node::Text(value) if is_value => {
-                    let has_struck_run = is_shared && value.parse().is_ok_and(|at| styles.struck_strings.contains(&at));
-                    if styles.struck.contains(&style) || has_struck_run {
-                        self.update_row_annotations(line, rows_max, |marks| marks.is_struck = true);
-                    }
-                    if styles.yearless.contains(&style) {
-                        self.update_row_annotations(line, rows_max, |marks| {
-                            marks.add_yearless_column(next_column.saturating_sub(1))
-                        });
-                    }
-                }
-                Node::Close(_) => is_value = false,
-                _ => {}
+        xml::read_member(archive, member, |node| match node {
+            Node::Open("row", row) => {
+                (line, next_column) = (row.number_attribute("r").unwrap_or(line.saturating_add(1)), 0)
             }
-            Continue(())
+            Node::Open("c", cell) => {
+                let position = cell.attribute("r").and_then(|it| parse_cell_reference(&it));
+                next_column = position.map_or(next_column, |(at, _)| at) + 1;
+                style = cell.number_attribute("s").unwrap_or(0);
+                is_shared = cell.attribute("t").as_deref() == Some("s");
+            }
+            Node::Open("strike", it) if is_strike_enabled(&it) => self.strike_row(line),
+            Node::Open("v" | "t", _) => is_value = true,
+            Node::Text(value) if is_value => {
+                let has_struck_run = is_shared && value.parse().is_ok_and(|at| styles.struck_strings.contains(&at));
+                if styles.struck.contains(&style) || has_struck_run {
+                    self.strike_row(line);
+                }
+                if styles.yearless.contains(&style)
+                    && let Some(marks) = self.row_mut(line)
+                {
+                    marks.add_yearless_column(next_column.saturating_sub(1));
+                }
+            }
+            Node::Close(_) => is_value = false,
+            _ => {}
         })
     }
 
-    fn add_notes(
-        &mut self,
-        archive: &mut ZipArchive<impl Read + Seek>,
-        member: &str,
-        rows_max: usize,
-    ) -> Result<(), Fault> {
-        let mut line = None;
+    fn add_notes(&mut self, archive: &mut ZipArchive<impl Read + Seek>, member: &str) -> Result<(), Fault> {
+        let mut position = None;
         let mut note = String::new();
         let mut is_text = false;
-        xml::visit_member(archive, member, &mut |node| {
-            match node {
-                Node::Open("comment", it) => {
-                    line = it.attribute("ref").and_then(|it| parse_cell_reference(&it)).map(|(_, line)| line)
+        xml::read_member(archive, member, |node| match node {
+            Node::Open("comment", it) => position = it.attribute("ref").and_then(|it| parse_cell_reference(&it)),
+            Node::Open(name, _) => is_text = name == "t",
+            Node::Text(text) if is_text => note.push_str(text),
+            Node::Close("comment") => {
+                if let Some(marks) = position.and_then(|(_, line)| self.row_mut(line)) {
+                    marks.add_note(&note);
                 }
-                Node::Open(name, _) => is_text = name == "t",
-                Node::Text(text) if is_text => note.push_str(text),
-                Node::Close("comment") => {
-                    let note = std::mem::take(&mut note);
-                    line.into_iter()
-                        .for_each(|line| self.update_row_annotations(line, rows_max, |marks| marks.add_note(&note)));
-                }
-                Node::Close(_) => is_text = false,
-                Node::Text(_) => {}
+                note.clear();
             }
-            Continue(())
+            Node::Close(_) => is_text = false,
+            Node::Text(_) => {}
         })
     }
 }

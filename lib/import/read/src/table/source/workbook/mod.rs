@@ -11,7 +11,7 @@ use super::cells;
 use super::rows::{COLUMNS_MAX, Row, RowSource};
 use crate::LINE_BYTES_MAX;
 use crate::fault::Fault;
-use calamine::{DataRef, ExcelDateTime};
+use calamine::{DataRef, ExcelDateTime, Reader};
 use std::io::{self, Read, Seek};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use zip::ZipArchive;
@@ -24,13 +24,7 @@ pub(crate) enum Workbook<R> {
     Xlsx(Box<xlsx::Xlsx<R>>),
     Xls(Box<xls::Xls>),
     Ods(ods::Ods<R>),
-    Html(html::HtmlWorkbook<R>),
-}
-
-/// A sheet of a workbook.
-#[derive(Clone, Debug)]
-pub(crate) struct Sheet {
-    pub(crate) name: String,
+    Html(R),
 }
 
 impl<R: Read + Seek> Workbook<R> {
@@ -42,34 +36,33 @@ impl<R: Read + Seek> Workbook<R> {
             b"\xd0\xcf" => Self::Xls(Box::new(xls::Xls::open(file, held_bytes_max)?)),
             b"PK" => {
                 let mut archive = catch_library_failure(|| ZipArchive::new(file))?;
-                check_zip_member_sizes(&mut archive, bytes_max, held_bytes_max)?;
+                check_sizes(&mut archive, bytes_max, held_bytes_max)?;
                 match archive.index_for_name("content.xml") {
                     Some(_) => Self::Ods(ods::Ods::open(archive)?),
                     None => Self::Xlsx(Box::new(xlsx::Xlsx::open(archive)?)),
                 }
             }
-            _ => Self::Html(html::HtmlWorkbook { file }),
+            _ => Self::Html(file),
         })
     }
 
-    pub(crate) fn sheets(&self) -> Vec<Sheet> {
-        let names = match self {
-            Self::Xlsx(book) => book.sheet_names(),
-            Self::Xls(book) => book.sheet_names(),
+    pub(crate) fn sheet_names(&self) -> Vec<String> {
+        match self {
+            Self::Xlsx(book) => book.cells.sheet_names(),
+            Self::Xls(book) => book.cells.sheet_names(),
             Self::Ods(book) => book.sheet_names(),
             Self::Html(_) => vec!["1".to_owned()],
-        };
-        names.into_iter().map(|name| Sheet { name }).collect()
+        }
     }
 
-    /// The rows of a sheet, by its index in [`Self::sheets`]. A damaged sheet ends a pass with an error of the kind
+    /// The rows of a sheet, by its index in [`Self::sheet_names`]. A damaged sheet ends a pass with an error of the kind
     /// `InvalidData` that holds [`Fault::Damaged`].
     pub(crate) fn rows(&mut self, sheet: usize) -> Box<dyn RowSource + '_> {
         match self {
             Self::Xlsx(book) => Box::new(book.rows(sheet)),
             Self::Xls(book) => Box::new(book.rows(sheet)),
             Self::Ods(book) => Box::new(book.rows(sheet)),
-            Self::Html(page) => Box::new(page.rows()),
+            Self::Html(file) => Box::new(html::HtmlWorkbook { file }),
         }
     }
 }
@@ -110,11 +103,7 @@ fn catch_library_failure<T, E>(call: impl FnOnce() -> Result<T, E>) -> Result<T,
 }
 
 /// Checks the declared sizes, which is quick, and then that no member is larger than it declares.
-fn check_zip_member_sizes(
-    archive: &mut ZipArchive<impl Read + Seek>,
-    bytes_max: u64,
-    held_bytes_max: u64,
-) -> Result<(), Fault> {
+fn check_sizes(archive: &mut ZipArchive<impl Read + Seek>, bytes_max: u64, held_bytes_max: u64) -> Result<(), Fault> {
     if archive.len() > MEMBERS_MAX {
         return Err(Fault::TooLarge);
     }

@@ -31,14 +31,11 @@ impl<R: Read + Seek> Ods<R> {
         let mut hidden = HashSet::new();
         let mut style = None;
         let is_full = |sheets: usize, styles: usize| sheets > SHEETS_MAX || styles > STYLES_MAX;
+        let strikes_through = |it: &Element<'_>| it.attribute("text-line-through-style").is_some_and(|it| it != "none");
         xml::visit_member(&mut archive, CONTENT_MEMBER, &mut |node| {
             match node {
                 Node::Open("style", it) => style = it.attribute("name"),
-                Node::Open("text-properties", it)
-                    if it.attribute("text-line-through-style").is_some_and(|it| it != "none") =>
-                {
-                    struck_styles.extend(style.take());
-                }
+                Node::Open("text-properties", it) if strikes_through(&it) => struck_styles.extend(style.take()),
                 Node::Open("table-properties", it) if it.attribute("display").as_deref() == Some("false") => {
                     hidden.extend(style.take());
                 }
@@ -135,13 +132,9 @@ impl SheetParser {
                 (self.row_count, self.column) = (it.number_attribute("number-rows-repeated").unwrap_or(1), 0)
             }
             Node::Open("table-cell" | "covered-table-cell", it) => {
-                let is_struck = strikes(&it, "style-name").or(self.struck_columns.get(self.column).copied());
-                *cell = Cell {
-                    count: count(&it),
-                    value: value_of(&it),
-                    is_struck: is_struck == Some(true),
-                    ..Cell::default()
-                };
+                let is_struck =
+                    strikes(&it, "style-name").or(self.struck_columns.get(self.column).copied()) == Some(true);
+                *cell = Cell { count: count(&it), value: value_of(&it), is_struck, ..Cell::default() };
             }
             Node::Open("span", it) => cell.is_struck |= !cell.is_in_note && strikes(&it, "style-name") == Some(true),
             Node::Open("annotation", _) => cell.is_in_note = true,

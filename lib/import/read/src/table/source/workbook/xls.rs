@@ -11,7 +11,7 @@ use std::ops::ControlFlow;
 const CELL_BYTES: u64 = 32;
 
 pub(crate) struct Xls {
-    cells: calamine::Xls<Cursor<Vec<u8>>>,
+    pub(super) cells: calamine::Xls<Cursor<Vec<u8>>>,
     has_marks: bool,
 }
 
@@ -33,10 +33,6 @@ impl Xls {
         }
     }
 
-    pub(super) fn sheet_names(&self) -> Vec<String> {
-        self.cells.sheet_names()
-    }
-
     pub(super) fn rows(&mut self, sheet: usize) -> impl RowSource + use<> {
         let sheet = self.cells.sheets_metadata().get(sheet).cloned();
         let is_hidden = sheet.as_ref().is_some_and(|sheet| sheet.visible != SheetVisible::Visible);
@@ -51,9 +47,7 @@ fn has_notes_or_strikes(bytes: &[u8]) -> bool {
     bytes.windows(12).any(|record| match record {
         [0x5d, 0, _, _, 0x15, 0, 0x12, 0, 0x19, 0, ..] => true,
         // The font's flags, its colour, and the weight of normal or bold letters.
-        [0x31, 0, _, 0, _, _, flags, 0, _, _, 0x90, 1] | [0x31, 0, _, 0, _, _, flags, 0, _, _, 0xbc, 2] => {
-            flags & 8 != 0
-        }
+        [0x31, 0, _, 0, _, _, flags, 0, _, _, weight @ ..] => matches!(weight, [0x90, 1] | [0xbc, 2]) && flags & 8 != 0,
         _ => false,
     })
 }

@@ -14,21 +14,17 @@ use std::ops::ControlFlow;
 use zip::ZipArchive;
 
 pub(crate) struct Xlsx<R> {
-    cells: calamine::Xlsx<R>,
+    pub(super) cells: calamine::Xlsx<R>,
     /// The marks of each sheet, by sheet name.
     marks: HashMap<String, SheetAnnotations>,
 }
 
 impl<R: Read + Seek> Xlsx<R> {
     pub(super) fn open(mut archive: ZipArchive<R>) -> Result<Self, Fault> {
-        let marks = marks::read_annotations(&mut archive)?;
+        let marks = marks::read(&mut archive)?;
         let mut file = archive.into_inner();
         file.rewind().map_err(|_| Fault::Unreadable)?;
         Ok(Self { cells: catch_library_failure(|| calamine::Xlsx::new(file))?, marks })
-    }
-
-    pub(super) fn sheet_names(&self) -> Vec<String> {
-        self.cells.sheet_names()
     }
 
     pub(super) fn rows(&mut self, sheet: usize) -> impl RowSource + '_ {

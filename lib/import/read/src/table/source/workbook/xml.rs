@@ -30,6 +30,18 @@ impl Element<'_> {
     }
 }
 
+/// Visits all nodes of a member.
+pub(super) fn read_member(
+    archive: &mut ZipArchive<impl Read + Seek>,
+    member: &str,
+    mut visit: impl FnMut(Node<'_>),
+) -> Result<(), Fault> {
+    visit_member(archive, member, &mut |node| {
+        visit(node);
+        ControlFlow::Continue(())
+    })
+}
+
 /// Visits nothing if the archive lacks the member.
 pub(super) fn visit_member(
     archive: &mut ZipArchive<impl Read + Seek>,
@@ -37,8 +49,7 @@ pub(super) fn visit_member(
     visit: &mut dyn FnMut(Node<'_>) -> ControlFlow<()>,
 ) -> Result<(), Fault> {
     let Some(index) = archive.index_for_name(member) else { return Ok(()) };
-    let mut member = archive.by_index(index).map_err(|_| Fault::Damaged)?;
-    visit_nodes(&mut member, visit)
+    visit_nodes(&mut archive.by_index(index).map_err(|_| Fault::Damaged)?, visit)
 }
 
 fn visit_nodes(member: &mut dyn Read, visit: &mut dyn FnMut(Node<'_>) -> ControlFlow<()>) -> Result<(), Fault> {
