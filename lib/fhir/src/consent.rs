@@ -12,8 +12,15 @@ use serde_json::{Value, json};
 /// Tolerance for comparing times. A day without an offset was read in its unit's zone, which is not known here.
 const ZONE_OFFSET_MS_MAX: u64 = 12 * 60 * 60 * 1_000;
 
-fn codeable_concept(system: &str, code: &str) -> Value {
-    json!({ "coding": [{ "system": system, "code": code }] })
+/// Returns the scope, the category and the policy rule of a consent.
+fn classification(scope: &str, policy_rule: &str) -> Value {
+    let concept = |system: &str, code: &str| json!({ "coding": [{ "system": system, "code": code }] });
+    json!({
+        "scope": concept("http://terminology.hl7.org/CodeSystem/consentscope", scope),
+        "category": [concept("http://loinc.org", "59284-0")],
+        // In R4 the outermost provision has no type, so the policy rule says whether it permits.
+        "policyRule": concept("http://terminology.hl7.org/CodeSystem/v3-ActCode", policy_rule),
+    })
 }
 
 /// The code of a purpose in [`PURPOSE_SYSTEM`].
@@ -58,9 +65,8 @@ pub fn consent_resource(id: &str, row: &ConsentRow<'_>) -> Value {
     let provision = sent["provision"].take();
     let mut period = provision["period"].as_object().cloned().unwrap_or_default();
     // A consent may be revoked before it begins, and no period ends before its start.
-    for (name, said, ms) in
-        [("start", from, Some(row.from_ms)), ("end", until, row.end_ms.map(|end| end.max(row.from_ms)))]
-    {
+    let end_ms = row.end_ms.map(|end| end.max(row.from_ms));
+    for (name, said, ms) in [("start", from, Some(row.from_ms)), ("end", until, end_ms)] {
         let agrees = match said.zip(ms) {
             Some((Moment::Instant(said), ms)) => said == ms,
             Some((day, ms)) => SourceZone::default().to_utc_ms(day).abs_diff(ms) <= ZONE_OFFSET_MS_MAX,
@@ -81,24 +87,14 @@ pub fn consent_resource(id: &str, row: &ConsentRow<'_>) -> Value {
         "patient": redirect_reference(&sent["patient"], "Patient", row.patient),
         "provision": merge_objects(json!({ "period": period, "purpose": purposes }), &provision),
     });
-    let defaults = json!({
-        "scope": codeable_concept("http://terminology.hl7.org/CodeSystem/consentscope", scope.map_or("patient-privacy", purpose_code)),
-        "category": [codeable_concept("http://loinc.org", "59284-0")],
-        // In R4 the outermost provision has no type, so the policy rule says that it permits.
-        "policyRule": codeable_concept("http://terminology.hl7.org/CodeSystem/v3-ActCode", "OPTIN"),
-    });
+    let defaults = classification(scope.map_or("patient-privacy", purpose_code), "OPTIN");
     overlay_resource("Consent", id, &[], merge_objects(fields, &merge_objects(sent, &defaults)))
 }
 
 /// Builds a withdrawn `ConsentRow` for a patient's objection: an imported consent that was not a plain yes. It keeps photographs
 /// without a consent out of the next cluster too, and revokes no other consent.
 pub fn objection_resource(patient: Id) -> Value {
-    let fields = json!({
-        "status": "inactive",
-        "patient": reference_to("Patient", patient),
-        "scope": codeable_concept("http://terminology.hl7.org/CodeSystem/consentscope", "patient-privacy"),
-        "category": [codeable_concept("http://loinc.org", "59284-0")],
-        "policyRule": codeable_concept("http://terminology.hl7.org/CodeSystem/v3-ActCode", "OPTOUT"),
-    });
+    let fields = json!({ "status": "inactive", "patient": reference_to("Patient", patient) });
+    let fields = merge_objects(fields, &classification("patient-privacy", "OPTOUT"));
     overlay_resource("Consent", &format!("objection-{patient}"), &[], fields)
 }

@@ -25,6 +25,7 @@ pub use consent::{ConsentRow, consent_resource, objection_resource, purpose_code
 pub use record::{RecordRow, record_json_line, with_authorship};
 
 use plantao_client::Id;
+use plantao_client::clinical::UNKNOWN_DAY;
 use plantao_fhir_read::{CONFIRMED_URL, is_cpf_system};
 use plantao_net::time::{TIME_MS_MIN, format_rfc3339};
 use plantao_proto::public::v1::{Demographics, Image};
@@ -92,10 +93,9 @@ pub fn location_resource(id: &str, unit: &str, name: &str, document: &[u8]) -> V
 
 /// Makes an `Organization`, a `Practitioner` or a `Location` say whether it is retired, whatever its sender wrote.
 pub fn with_retirement(mut resource: Value, retired_ms: Option<i64>) -> Value {
-    let (field, in_use, out_of_use) = if resource["resourceType"] == "Location" {
-        ("status", json!("active"), json!("inactive"))
-    } else {
-        ("active", json!(true), json!(false))
+    let (field, in_use, out_of_use) = match resource["resourceType"].as_str() {
+        Some("Location") => ("status", json!("active"), json!("inactive")),
+        _ => ("active", json!(true), json!(false)),
     };
     if retired_ms.is_some() {
         resource[field] = out_of_use;
@@ -107,7 +107,11 @@ pub fn with_retirement(mut resource: Value, retired_ms: Option<i64>) -> Value {
 
 /// The given names and the family name of a `HumanName`.
 pub fn name_parts(name: &Value) -> Vec<&str> {
-    name["given"].as_array().into_iter().flatten().chain([&name["family"]]).filter_map(Value::as_str).collect()
+    array_items(&name["given"]).chain([&name["family"]]).filter_map(Value::as_str).collect()
+}
+
+fn array_items(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
 }
 
 fn digits_only(text: &str) -> String {
@@ -119,7 +123,7 @@ pub fn patient_resource(id: Id, unit: &str, person: &Demographics, group: &[Id])
     let before = Value::from(parse_stored_resource("Patient", &person.document).unwrap_or_default());
     // The rows hold two names, the CPF, phones, one e-mail address and merges. The other entries of these lists are kept.
     let kept = |list: &str, key: &str, stays: &dyn Fn(&str) -> bool| -> Vec<Value> {
-        let entries = before[list].as_array().into_iter().flatten();
+        let entries = array_items(&before[list]);
         entries.filter(|entry| entry.is_object() && stays(entry[key].as_str().unwrap_or_default())).cloned().collect()
     };
     let system_value =
@@ -140,8 +144,7 @@ pub fn patient_resource(id: Id, unit: &str, person: &Demographics, group: &[Id])
     };
     other_names.extend(kept("name", "use", &|usage| matches!(usage, "nickname" | "maiden" | "old")));
     let mut name = json!({ "text": person.name });
-    if let Some(sent) =
-        before["name"].as_array().into_iter().flatten().find(|sent| name_parts(sent).join(" ") == person.name)
+    if let Some(sent) = array_items(&before["name"]).find(|sent| name_parts(sent).join(" ") == person.name)
         && sent["given"].is_array()
         && sent["family"].is_string()
     {
@@ -174,9 +177,7 @@ pub fn patient_resource(id: Id, unit: &str, person: &Demographics, group: &[Id])
     });
     match person.death() {
         "" => {}
-        plantao_client::clinical::UNKNOWN_DAY => {
-            (fields["deceasedBoolean"], fields["deceasedDateTime"]) = (true.into(), Value::Null)
-        }
+        UNKNOWN_DAY => (fields["deceasedBoolean"], fields["deceasedDateTime"]) = (true.into(), Value::Null),
         day => (fields["deceasedBoolean"], fields["deceasedDateTime"]) = (Value::Null, day.into()),
     }
     let was_duplicate = !kept("link", "type", &|kind| kind == "replaced-by").is_empty();

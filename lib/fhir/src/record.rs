@@ -43,11 +43,9 @@ pub fn record_json_line(id: &str, row: &RecordRow<'_>, document: &[u8]) -> Strin
         let field = if has_patient && !stored.contains_key("subject") { "patient" } else { "subject" };
         let is_current = stored.get("id").is_some_and(|stored| stored == id)
             && stored.get(field).is_some_and(|stored| stored["reference"] == subject["reference"]);
-        fields.extend(
-            [("id", json!(id)), (field, subject)]
-                .into_iter()
-                .filter_map(|(name, value)| Some((name.to_owned(), to_raw_value(&value).ok()?))),
-        );
+        for (name, value) in [("id", json!(id)), (field, subject)] {
+            fields.extend(to_raw_value(&value).map(|raw| (name.to_owned(), raw)));
+        }
         let text = if is_current {
             String::from_utf8_lossy(document).into_owned()
         } else {
@@ -87,9 +85,8 @@ pub fn with_authorship(line: String, authored_ms: i64, unit: &str, author: Optio
         Some(json!({ "url": "unit", "valueString": unit })),
         author.map(|name| json!({ "url": "by", "valueString": name })),
     ];
-    extensions.extend(to_raw_value(
-        &json!({ "url": AUTHORSHIP_URL, "extension": Vec::from_iter(parts.into_iter().flatten()) }),
-    ));
+    let parts = Vec::from_iter(parts.into_iter().flatten());
+    extensions.extend(to_raw_value(&json!({ "url": AUTHORSHIP_URL, "extension": parts })));
     fields.extend(to_raw_value(&extensions).map(|list| ("extension".to_owned(), list)));
     serde_json::to_string(&fields).unwrap_or(line)
 }

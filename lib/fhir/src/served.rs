@@ -1,7 +1,9 @@
 //! Adapts resources for `/fhir`. It adds versions, BR Core's system for the CPF, and the sender's own text of every member that
 //! still agrees with the database rows. A program that reads, changes and writes a resource thus loses nothing.
 
-use super::{BookingRow, ConsentRow, RecordRow, digits_only, format_instant, overlay_resource, reference_to};
+use super::{
+    BookingRow, ConsentRow, RecordRow, array_items, digits_only, format_instant, overlay_resource, reference_to,
+};
 use plantao_client::{Id, images};
 use plantao_fhir_read::is_cpf_system;
 use plantao_fhir_read::read_resource;
@@ -124,15 +126,14 @@ pub fn content_version(content: &Content) -> u32 {
 
 /// Converts an object to a resource of type `kind`, without a version stamp.
 pub fn to_resource(kind: &str, content: &Content) -> ResourceMembers {
+    let merged = |document, resource| ResourceMembers::parse(document).merge_preserving_text(&resource);
     let mut members = match content {
         Content::Patient(stored) => patient_members(stored),
-        Content::Appointment(stored) => appointment_members(stored),
+        Content::Appointment(stored) => merged(&stored.document, appointment_json(stored)),
         Content::Record(stored) => record_members(kind, stored),
-        Content::Consent(stored) => {
-            ResourceMembers::parse(&stored.document).merge_preserving_text(&consent_json(stored))
-        }
-        Content::File(stored) => ResourceMembers::parse(&stored.document).merge_preserving_text(&file_json(stored)),
-        Content::Block(stored) => ResourceMembers::default().merge_preserving_text(&block_json(stored)),
+        Content::Consent(stored) => merged(&stored.document, consent_json(stored)),
+        Content::File(stored) => merged(&stored.document, file_json(stored)),
+        Content::Block(stored) => merged(&[], block_json(stored)),
     };
     members.set_version(0, 0);
     members
@@ -169,8 +170,7 @@ fn patient_members(stored: &v1::Patient) -> ResourceMembers {
         let numbers = |phones: &[String]| Vec::from_iter(phones.iter().map(|phone| digits_only(phone)));
         // Names stored by version 0.3.0 lack their suffix.
         let has_suffix = |name: &Value| name["suffix"].is_array() && super::name_parts(name).join(" ") == person.name;
-        let is_named_so =
-            said.name == person.name || sent.get("name").as_array().is_some_and(|all| all.iter().any(has_suffix));
+        let is_named_so = said.name == person.name || array_items(&sent.get("name")).any(has_suffix);
         let agreements = [
             ("name", is_named_so && said.social_name == person.social_name()),
             ("telecom", numbers(&said.phones) == numbers(&person.phones) && said.email == person.email),
@@ -203,7 +203,7 @@ fn merge_sent_contacts(contacts: &mut Vec<Value>, sent: &Value, first_email: &st
         _ => None,
     };
     let has_email = contacts.iter().any(|contact| contact["system"] == "email");
-    for one in sent.as_array().into_iter().flatten().filter(|one| key(one).is_some()) {
+    for one in array_items(sent).filter(|one| key(one).is_some()) {
         match contacts.iter_mut().find(|contact| key(contact) == key(one)) {
             Some(same) if one["use"] != "old" && one["period"]["end"].is_null() => same.clone_from(one),
             None if one["use"] == "old" || (has_email && one["system"] == "email" && text(one) != first_email) => {
@@ -214,7 +214,7 @@ fn merge_sent_contacts(contacts: &mut Vec<Value>, sent: &Value, first_email: &st
     }
 }
 
-fn appointment_members(stored: &v1::Appointment) -> ResourceMembers {
+fn appointment_json(stored: &v1::Appointment) -> Value {
     let slot = stored.slot.clone().unwrap_or_default();
     let booking = BookingRow {
         patient: parse_id(&stored.patient_id),
@@ -227,8 +227,7 @@ fn appointment_members(stored: &v1::Appointment) -> ResourceMembers {
         service: Some(stored.service.as_bytes()),
     };
     let appointment = super::appointment_resource(&parse_id(&stored.id).to_string(), &booking);
-    ResourceMembers::parse(&stored.document)
-        .merge_preserving_text(&super::with_confirmation(appointment, stored.confirmed))
+    super::with_confirmation(appointment, stored.confirmed)
 }
 
 fn record_members(kind: &str, stored: &v1::ChartRecord) -> ResourceMembers {

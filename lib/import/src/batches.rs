@@ -15,11 +15,12 @@ use tokio::sync::mpsc;
 const FILES_IN_BATCH: usize = 16;
 
 /// Why the remaining phases do not run.
-#[derive(Debug)]
+#[derive(Debug, derive_more::From)]
 pub(super) enum HaltReason {
     /// An option is invalid. Nothing was written.
     InvalidOption(ImportError),
     /// A call that a whole batch needs has failed.
+    #[from]
     Call(Error),
     /// Too many calls had no answer.
     Unreachable(UnreachableReason),
@@ -27,12 +28,6 @@ pub(super) enum HaltReason {
     Interrupted(PartReadError),
     /// This part is older than the source's last export. Nothing was written.
     OlderExport(u32),
-}
-
-impl From<Error> for HaltReason {
-    fn from(error: Error) -> Self {
-        Self::Call(error)
-    }
 }
 
 /// An item with its place, and with the reader's doubt whether the source means it.

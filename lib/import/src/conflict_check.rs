@@ -2,9 +2,10 @@
 
 use super::client::{ImportClient, run_concurrently};
 use super::ledger::OutcomeLedger;
-use super::phases::bookings::BookingImportState;
-use super::{CONCURRENCY, ISSUES_MAX, ImportError, ImportOptions, ImportRun, Issue, IssueKind};
+use super::phases::bookings::AgendaState;
+use super::{CONCURRENCY, ImportError, ImportOptions, ImportRun, Issue, IssueKind};
 use crate::batches::HaltReason;
+use crate::report::push_limited;
 use futures_util::future::BoxFuture;
 use plantao_client::connect::Cluster;
 use plantao_client::error::{CODE_SLOT_TAKEN, Error};
@@ -34,7 +35,7 @@ pub struct ConflictReport {
     pub accepted: u64,
     /// Refused for another reason, unreadable, or with an unknown outcome.
     pub otherwise: u64,
-    /// The first [`ISSUES_MAX`] bookings that were not refused as expected.
+    /// The first [`crate::ISSUES_MAX`] bookings that were not refused as expected.
     pub issues: Vec<Issue>,
 }
 
@@ -44,19 +45,13 @@ impl ConflictReport {
         self.submitted > 0 && self.refused == self.submitted
     }
 
-    fn add_issue(&mut self, issue: Issue) {
-        if self.issues.len() < ISSUES_MAX {
-            self.issues.push(issue);
-        }
-    }
-
     fn count_outcome(&mut self, file: &str, line: u64, booked: Result<WriteConfirmation, Error>) {
         match booked {
             Ok(_) => {
                 self.accepted += 1;
                 let why = Phrase("client-booking-accepted").local();
                 let help = Phrase("client-stop-booking-and-compare-nodes").local();
-                self.add_issue(Issue::new(file, line, IssueKind::Failed, why, help));
+                push_limited(&mut self.issues, Issue::new(file, line, IssueKind::Failed, why, help));
             }
             Err(Error::Refused(refusal)) if refusal.code == CODE_SLOT_TAKEN && refusal.slot_conflict.is_some() => {
                 self.refused += 1;
@@ -67,7 +62,7 @@ impl ConflictReport {
                     Some(v1::ResourceKind::Unspecified) | None => {}
                 }
             }
-            Err(error) => self.add_issue(Issue::from_call_error(file, line, &error)),
+            Err(error) => push_limited(&mut self.issues, Issue::from_call_error(file, line, &error)),
         }
     }
 }
@@ -91,23 +86,22 @@ pub fn submit_conflicting_for_source<'a>(
     source: Option<&'a str>,
 ) -> BoxFuture<'a, io::Result<ConflictReport>> {
     Box::pin(async move {
-        let export = super::open_export(file).await.map_err(|error| match error {
+        let export = super::open_export(file, Default::default()).await.map_err(|error| match error {
             ImportError::Directory { source, .. } => source,
             error => io::Error::other(error),
         })?;
-        let mut report =
-            ConflictReport { submitted: export.entry_count(Phase::Appointments), ..ConflictReport::default() };
+        let mut report = ConflictReport { submitted: export.entry_count(Phase::Appointments), ..Default::default() };
         // Only the bookings themselves are sent; nothing is registered for them.
         let options = ImportOptions { source: source.map(str::to_owned), is_dry_run: true, ..ImportOptions::default() };
         match ImportClient::connect(cluster, options, LINEARIZABLE, 0).await {
             Ok(client) => {
                 let mut run = ImportRun::new(&client, Arc::clone(&export), OutcomeLedger::new(export, &|_| {}));
                 if let Err(HaltReason::Call(error)) = Box::pin(run.submit_bookings(&mut report)).await {
-                    report.add_issue(Issue::from_call_error("", 0, &error));
+                    push_limited(&mut report.issues, Issue::from_call_error("", 0, &error));
                 }
-                run.ledger.into_report().issues.into_iter().for_each(|issue| report.add_issue(issue));
+                run.ledger.into_report().issues.into_iter().for_each(|issue| push_limited(&mut report.issues, issue));
             }
-            Err(error) => report.add_issue(Issue::from_call_error("", 0, &error)),
+            Err(error) => push_limited(&mut report.issues, Issue::from_call_error("", 0, &error)),
         }
         report.otherwise = report.submitted - report.refused - report.accepted;
         Ok(report)
@@ -118,7 +112,7 @@ impl ImportRun<'_> {
     async fn submit_bookings(&mut self, report: &mut ConflictReport) -> Result<(), HaltReason> {
         self.load_directory().await?;
         let cluster = &self.client.cluster;
-        let mut agenda = BookingImportState::default();
+        let mut agenda = AgendaState::default();
         let mut batches = self.begin_phase(Phase::Appointments);
         while let Some(items) = self.next_items(&mut batches).await? {
             let candidates = self.booking_candidates(&mut agenda, items).await?;

@@ -11,7 +11,7 @@
 
 use super::client::parse_id;
 use super::labels::{SourceLabels, content_label};
-use super::ledger::{ChartRef, CountedItemKind, ItemError};
+use super::ledger::{ChartRef, ItemError, Tally};
 use crate::ImportRun;
 use crate::batches::HaltReason;
 use plantao_client::error::Error;
@@ -43,7 +43,7 @@ pub(super) struct HeldItems {
     unresolved_markers: Vec<(String, ChartRef, HeldReason)>,
     obsolete_labels: Vec<String>,
     /// Items that are ready to be sent.
-    ready: Vec<v1::HeldItem>,
+    pub(super) ready: Vec<v1::HeldItem>,
     cleared: Vec<v1::HeldItem>,
     /// For each table, the refused lines that may have had content for a chart.
     refused_lines: BTreeMap<u32, BTreeSet<u32>>,
@@ -55,25 +55,25 @@ pub(super) struct HeldItems {
 
 impl SourceLabels {
     /// Builds a marker's label. `identity_parts` must stay the same when the source is corrected.
-    pub(super) fn chart_marker_label(&self, kind: &str, identity_parts: &[&[u8]]) -> String {
+    pub(super) fn marker_label(&self, kind: &str, identity_parts: &[&[u8]]) -> String {
         self.qualify_label(&content_label(kind, identity_parts))
     }
 
     /// Builds the marker's label for a patient's consents or files that only a clinician can import.
-    pub(super) fn clinician_marker_label(&self, kind: CountedItemKind, patient: Id) -> String {
-        self.chart_marker_label("clinician", &[&[kind as u8], patient.as_bytes()])
+    pub(super) fn clinician_marker_label(&self, kind: Tally, patient: Id) -> String {
+        self.marker_label("clinician", &[&[kind as u8], patient.as_bytes()])
     }
 }
 
 impl HeldItems {
-    pub(super) fn queue_chart_markers(&mut self, label: &str, charts: &[ChartRef], reason: HeldReason) {
+    pub(super) fn queue_markers(&mut self, label: &str, charts: &[ChartRef], reason: HeldReason) {
         self.unresolved_markers.extend(charts.iter().map(|chart| (label.to_owned(), *chart, reason)));
     }
 
     /// Marks the charts that an item may belong to, if the item is held because its patient is in doubt.
     pub(super) fn mark_possible_charts(&mut self, label: impl FnOnce() -> String, error: &ItemError) {
         if let ItemError::UncertainPatient(uncertain) = error {
-            self.queue_chart_markers(&label(), &uncertain.possible_charts, HeldReason::Identity);
+            self.queue_markers(&label(), &uncertain.possible_charts, HeldReason::Identity);
         }
     }
 
@@ -89,10 +89,6 @@ impl HeldItems {
         if let Some(parts) = self.parts_read.get_mut(&patient).filter(|parts| parts.last() != Some(&part)) {
             parts.push(part);
         }
-    }
-
-    pub(super) fn hold_item(&mut self, item: v1::HeldItem) {
-        self.ready.push(item);
     }
 
     pub(super) fn clear_held(&mut self, patient: Id, item: Id) {
@@ -120,10 +116,6 @@ pub(super) fn held_item(id: Id, chart: ChartRef, reason: HeldReason) -> v1::Held
 }
 
 impl ImportRun<'_> {
-    fn stores_held_items(&self) -> bool {
-        !self.client.options.is_dry_run
-    }
-
     pub(super) async fn load_chart_markers(&mut self) -> Result<(), HaltReason> {
         let client = self.client;
         let mut page = v1::Page { size: COMPARED_MAX as u32, ..Default::default() };
@@ -151,18 +143,16 @@ impl ImportRun<'_> {
 
     /// Sends the markers and held items that have accumulated since the last call.
     pub(super) async fn send_markers_and_held_items(&mut self) -> Result<(), HaltReason> {
-        let holds = &mut self.holds;
-        let (unresolved_markers, obsolete_labels) =
-            (std::mem::take(&mut holds.unresolved_markers), std::mem::take(&mut holds.obsolete_labels));
+        let (client, holds) = (self.client, &mut self.holds);
+        let markers = std::mem::take(&mut holds.unresolved_markers);
+        let obsolete_labels = std::mem::take(&mut holds.obsolete_labels);
         let (mut ready, cleared) = (std::mem::take(&mut holds.ready), std::mem::take(&mut holds.cleared));
-        if !self.stores_held_items() {
+        if self.client.options.is_dry_run {
             return Ok(());
         }
-        let (client, holds) = (self.client, &mut self.holds);
-        let labels: Vec<String> =
-            unresolved_markers.iter().map(|(label, ..)| label.clone()).chain(obsolete_labels).collect();
+        let labels: Vec<String> = markers.iter().map(|(label, ..)| label.clone()).chain(obsolete_labels).collect();
         let mut ids = client.keyed_ids_for_labels(&labels).await?.into_iter();
-        for ((_, chart, reason), id) in unresolved_markers.into_iter().zip(ids.by_ref()) {
+        for ((_, chart, reason), id) in markers.into_iter().zip(ids.by_ref()) {
             let is_stored = holds.stored.get(&id).is_some_and(|patients| patients.contains(&chart.patient));
             if holds.confirmed.insert((id, chart.patient)) && !is_stored {
                 ready.push(held_item(id, chart, reason));
@@ -176,11 +166,7 @@ impl ImportRun<'_> {
             let count = sums.take_while(|before| *before < CALL_BYTES_MAX).count();
             client.store_held_items(ready.drain(..count).collect()).await?;
         }
-        self.clear_held(cleared).await
-    }
-
-    async fn clear_held(&self, items: Vec<v1::HeldItem>) -> Result<(), HaltReason> {
-        for items in items.chunks(COMPARED_MAX) {
+        for items in cleared.chunks(COMPARED_MAX) {
             let request = v1::SettleHeldRequest { verdict: v1::HeldVerdict::Cleared.into(), items: items.to_vec() };
             self.client.cluster.settle_held(request).await?;
         }
@@ -189,9 +175,8 @@ impl ImportRun<'_> {
 
     /// Whether an unreadable row of this phase may have had content for a chart.
     pub(super) fn may_be_clinical(&self, phase: Phase, position: ExportPosition) -> bool {
-        let columns = self.export.outlines().get(position.part as usize).and_then(|outline| outline.table.as_ref());
         let is_clinical = |meaning| matches!(meaning, Some(ColumnMeaning::Text | ColumnMeaning::Allergies));
-        columns.is_some_and(|layout| {
+        self.ledger.table(position.part).is_some_and(|layout| {
             matches!(phase, Phase::Records | Phase::Images)
                 || layout.columns.iter().any(|column| is_clinical(column.meaning))
         })
@@ -200,10 +185,11 @@ impl ImportRun<'_> {
     /// Runs after all phases. Marks the charts that unread rows name, and clears the markers whose reason has ended.
     pub(super) async fn finish_chart_markers(&mut self) -> Result<(), HaltReason> {
         let export = Arc::clone(&self.export);
+        let stores_items = !self.client.options.is_dry_run;
         let mut whole: BTreeMap<String, Vec<u32>> = BTreeMap::new();
         let has_rows = |outline: &PartOutline| outline.table.is_some() || outline.format == PartFormat::Fhir;
         for (part, outline) in (0..).zip(export.outlines()).filter(|(_, outline)| has_rows(outline)) {
-            if self.stores_held_items() {
+            if stores_items {
                 let affected_patients = self.patients_in_unread_lines(part, outline).await;
                 self.mark_charts_of_patients(part, &affected_patients).await?;
             }
@@ -217,7 +203,7 @@ impl ImportRun<'_> {
             }
         }
         self.send_markers_and_held_items().await?;
-        let labels = Vec::from_iter(whole.keys().filter(|_| self.stores_held_items()).cloned());
+        let labels = Vec::from_iter(whole.keys().filter(|_| stores_items).cloned());
         let files: HashMap<Id, Vec<u32>> =
             self.client.keyed_ids_for_labels(&labels).await?.into_iter().zip(whole.into_values()).collect();
         let HeldItems { stored, confirmed, obsolete, parts_read, .. } = std::mem::take(&mut self.holds);
@@ -229,9 +215,7 @@ impl ImportRun<'_> {
         for (id, patients) in stored {
             let is_read = |patient| {
                 let has_patient = |part: &u32| parts_read.get(patient).is_some_and(|parts| parts.contains(part));
-                files
-                    .get(&id)
-                    .is_some_and(|parts| parts.iter().any(|part| has_more_than_records(part) || has_patient(part)))
+                files.get(&id).into_iter().flatten().any(|part| has_more_than_records(part) || has_patient(part))
             };
             for patient in patients.iter().filter(|patient| !confirmed.contains(&(id, **patient))) {
                 if obsolete.contains(&id) || is_read(patient) {
@@ -244,12 +228,12 @@ impl ImportRun<'_> {
 
     /// Marks charts that lack content from this file.
     pub(super) fn mark_charts_as_incomplete(&mut self, part: u32, charts: &[ChartRef]) {
-        self.holds.queue_chart_markers(&self.unread_file_marker_label(part), charts, HeldReason::Unread);
+        self.holds.queue_markers(&self.unread_file_marker_label(part), charts, HeldReason::Unread);
     }
 
     fn unread_file_marker_label(&self, part: u32) -> String {
-        let name = self.export.outlines().get(part as usize).and_then(|outline| outline.name.rsplit('/').next());
-        self.labels.chart_marker_label("table", &[wildcard_numbers_in_name(name.unwrap_or_default()).as_bytes()])
+        let name = self.ledger.outline(part).and_then(|outline| outline.name.rsplit('/').next());
+        self.labels.marker_label("table", &[wildcard_numbers_in_name(name.unwrap_or_default()).as_bytes()])
     }
 
     /// Returns the patients that the unread lines of a file name.

@@ -4,21 +4,22 @@
 //! second id that also derives from its kind and patient, so both are imported. Units may each count their bookings from 1, so a
 //! booking of the same patient in another unit may get an id that derives from its unit.
 
-use super::client::{format_id, parse_id};
+use super::client::parse_id;
 use super::labels::short_digest;
-use super::ledger::{ChartRef, CountedItemKind, ItemChange, ItemError, ItemOutcome};
+use super::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome, Tally};
 use crate::ImportRun;
 use crate::batches::HaltReason;
 use plantao_import_read::{ExportPosition, Fault, Phase};
 use plantao_net::id::{Id, LabelKind, id_for_label};
 use plantao_proto::public::v1;
+use plantao_text::code;
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 
 /// An item, with the values that its id depends on.
 pub(super) struct ItemCandidate<T> {
     pub(super) position: ExportPosition,
-    pub(super) kind: CountedItemKind,
+    pub(super) kind: Tally,
     /// The id from the item's source, or an id derived from the item.
     pub(super) id: Id,
     pub(super) has_own_id: bool,
@@ -132,7 +133,7 @@ impl<T> ItemCandidate<T> {
     /// booking or consent in two files more likely means an old export beside a new one, and must not be imported twice.
     fn differs_from(&self, earlier: &IdAssignment) -> bool {
         let is_of_other_table = earlier.position.part != self.position.part && earlier.content != self.content;
-        earlier.owner != self.id_assignment().owner || (self.kind == CountedItemKind::Record && is_of_other_table)
+        earlier.owner != self.id_assignment().owner || (self.kind == Tally::Record && is_of_other_table)
     }
 }
 
@@ -150,11 +151,11 @@ impl ImportRun<'_> {
     pub(super) async fn assign_ids<T>(
         &mut self,
         candidates: Vec<ItemCandidate<T>>,
-        compare_candidates: Vec<v1::ItemFinding>,
+        findings: Vec<v1::ItemFinding>,
     ) -> Result<Vec<IdentifiedItem<T>>, HaltReason> {
         let client = self.client;
         let mut seconds = Vec::new();
-        for (candidate, first) in candidates.iter().zip(&compare_candidates) {
+        for (candidate, first) in candidates.iter().zip(&findings) {
             seconds.push((first.exists && !first.is_same).then(|| candidate.alternative_id_query()));
             let charts = [candidate.chart.patient, self.decisions.first_registration(candidate.chart.patient)];
             self.assigned_ids.counts_by_unit |=
@@ -162,7 +163,7 @@ impl ImportRun<'_> {
         }
         let mut of_seconds = client.compare_items(seconds.iter().flatten().cloned().collect()).await?.into_iter();
         let mut identified = Vec::new();
-        for ((mut candidate, first), asked) in candidates.into_iter().zip(compare_candidates).zip(seconds) {
+        for ((mut candidate, first), asked) in candidates.into_iter().zip(findings).zip(seconds) {
             let second = asked.and_then(|_| of_seconds.next());
             // An item that another cluster has withdrawn has no version, no kind and no patient.
             let is_other_kind = first.version != 0 && first.record_kind != candidate.record_kind;
@@ -197,16 +198,11 @@ impl ImportRun<'_> {
                 && first.is_of_source
                 && !(is_claimed || first.is_changed_by_staff);
             if is_other_patient && !(is_other_kind || is_claimed || is_displaced || second.exists) {
-                self.ledger.report_value_set_aside(candidate.position, Fault::IdTaken);
+                self.ledger.report_set_aside(candidate.position, Fault::IdTaken);
                 let is_of_unit = first.slot.is_some() && !candidate.is_stored_for_other_unit(&first);
                 if client.options.is_dry_run && is_of_unit && client.is_written_by_named_source(first.is_of_source) {
                     let ids = [parse_id(&first.id)?, parse_id(&first.patient_id)?];
-                    self.add_stored_in_doubt(
-                        candidate.position,
-                        Phase::Appointments,
-                        ids,
-                        Fault::OtherPatient.number(),
-                    );
+                    self.add_stored_in_doubt(candidate.position, Phase::Appointments, ids, code::HELD_BACK);
                 }
             }
             let second = self.assign_per_unit_booking_id(&mut candidate, second).await?;
@@ -230,8 +226,7 @@ impl ImportRun<'_> {
             v1::ItemQuery { id: id_for_label(LabelKind::Appointment, &label).to_wire(), ..candidate.query.clone() };
         let own = self.client.compare_items(vec![query.clone()]).await?.swap_remove(0);
         if !own.exists && !self.is_unit_transfer(candidate, &stored)? {
-            self.ledger
-                .add_issue(candidate.position, ItemError::ConflictsWith(Fault::InOtherUnit, format_id(&stored.id)));
+            self.ledger.add_issue(candidate.position, ItemError::conflict(Fault::InOtherUnit, &stored.id));
         } else if !own.exists || own.patient_id != stored.patient_id {
             return Ok(stored);
         }
@@ -245,10 +240,9 @@ impl ImportRun<'_> {
         // A patient cannot be in two units at once, so the same start means the same visit.
         let is_same_visit = ours.state() != v1::AppointmentState::Cancelled
             && ours.slot.is_some_and(|slot| slot.start_ms == was.start_ms);
+        let command_trait = || self.command_trait_digest(candidate.position, &was.unit_id);
         let speaks_for_both = self.coverage.units.contains(&parse_id(&was.unit_id)?)
-            || self
-                .command_trait_digest(candidate.position, &was.unit_id)
-                .is_some_and(|it| self.history.had_agenda_trait(it));
+            || command_trait().is_some_and(|it| self.history.had_agenda_trait(it));
         // Staff may have moved the stored booking away from this unit.
         Ok(!self.assigned_ids.counts_by_unit && (is_same_visit || speaks_for_both || stored.is_changed_by_staff))
     }
@@ -261,8 +255,8 @@ impl ImportRun<'_> {
     ) -> Result<Option<IdentifiedItem<T>>, HaltReason> {
         if finding.is_denied {
             // A denied booking is refused. A denied record or consent waits for a clinician.
-            if candidate.kind == CountedItemKind::Booking {
-                self.ledger.count_outcome(candidate.kind, candidate.position, Err(Fault::Denied.into()));
+            if candidate.kind == Tally::Booking {
+                self.ledger.count_error(candidate.kind, candidate.position, Fault::Denied);
                 return Ok(None);
             }
             finding.id = candidate.query.id.clone();
@@ -277,20 +271,16 @@ impl ImportRun<'_> {
         if let Some(first) = self.assigned_ids.claim(asked, candidate.id_assignment()) {
             let is_copy = first.content == candidate.content
                 && (first.position.part != candidate.position.part || !candidate.has_own_id);
-            let duplicate = ItemError::ConflictsWith(
-                Fault::Duplicate { first: first.position.line.into() },
-                self.ledger.format_position(first.position),
-            );
             if is_copy {
                 self.ledger.count_change(candidate.kind, ItemChange::Unchanged);
             } else {
-                self.refuse_candidate(&candidate, duplicate);
+                self.refuse_candidate(&candidate, self.ledger.duplicate_error(first.position));
             }
             return Ok(None);
         }
         // The cluster's id is claimed too, because the holder of a slot is reported under that id.
         self.assigned_ids.claim(id, candidate.id_assignment());
-        if candidate.has_own_id && candidate.kind != CountedItemKind::Record {
+        if candidate.has_own_id && candidate.kind != Tally::Record {
             self.assigned_ids.record_changed_id(candidate.id, candidate.chart.patient, id);
         }
         let ItemCandidate { position, query, has_own_id, item, .. } = candidate;
@@ -298,9 +288,9 @@ impl ImportRun<'_> {
     }
 
     fn refuse_candidate<T>(&mut self, candidate: &ItemCandidate<T>, error: ItemError) {
-        if candidate.kind == CountedItemKind::Record {
+        if candidate.kind == Tally::Record {
             self.mark_charts_as_incomplete(candidate.position.part, &[candidate.chart]);
         }
-        self.ledger.count_outcome(candidate.kind, candidate.position, Err(error));
+        self.ledger.count_error(candidate.kind, candidate.position, error);
     }
 }

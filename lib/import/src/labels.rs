@@ -7,7 +7,7 @@ use sha2::{Digest, Sha256};
 
 #[derive(Clone, Default)]
 pub(super) struct SourceLabels {
-    source: Option<String>,
+    pub(super) source: Option<String>,
 }
 
 /// A UUID means the same thing everywhere, whereas a label has a meaning only within its source.
@@ -16,10 +16,6 @@ pub(super) fn is_uuid(text: &str) -> bool {
 }
 
 impl SourceLabels {
-    pub(super) fn for_source(source: Option<String>) -> Self {
-        Self { source }
-    }
-
     /// The id of a record, a consent, a booking or a file.
     pub(super) fn item_id(&self, kind: LabelKind, text: &str) -> Id {
         uuid_or_label_id(kind, &self.qualify_label(text))
@@ -49,7 +45,12 @@ pub(super) fn content_label(kind: &str, parts: &[&[u8]]) -> String {
     digest_label(kind, &digest_parts(parts))
 }
 
-pub(super) fn digest_label(kind: &str, digest: &[u8]) -> String {
+/// Returns the label of a patient whom only an agenda names. `name_key` is the name's comparison key.
+pub(super) fn agenda_label(unit: Id, name_key: &str, birth_date: &str, cpf: &str) -> String {
+    content_label("agenda", &[unit.as_bytes(), name_key.as_bytes(), birth_date.as_bytes(), cpf.as_bytes()])
+}
+
+fn digest_label(kind: &str, digest: &[u8]) -> String {
     format!("{kind}#{}", HEXLOWER.encode(&digest[..digest.len().min(16)]))
 }
 

@@ -1,13 +1,15 @@
 //! Counts the outcome of each entry, turns its error into an issue, and reports progress.
 
+use super::client::format_id;
 use super::report::*;
 use super::{ImportProgress, OnProgress};
 use plantao_client::error::Error;
 use plantao_client::images::PutError;
-use plantao_import_read::{Export, ExportPosition, Fault, PartOutline, Phase, ReadStatus, SourceProblem};
+use plantao_import_read::{Export, ExportPosition, Fault, PartOutline, Phase, ReadStatus, SourceProblem, TableLayout};
 use plantao_net::id::Id;
 use plantao_net::time::millis;
 use plantao_text::code;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -23,9 +25,11 @@ pub(super) enum ItemChange {
 }
 
 /// Why an entry was not imported as the source has it.
-#[derive(Debug)]
+#[derive(Debug, derive_more::From)]
 pub(super) enum ItemError {
+    #[from(SourceProblem, Fault)]
     Problem(SourceProblem),
+    #[from]
     UncertainPatient(UncertainPatient),
     /// A fault, with the other line or object that it concerns.
     ConflictsWith(Fault, String),
@@ -39,6 +43,7 @@ pub(super) enum ItemError {
         fields: Vec<&'static str>,
         patient: Box<HeldPatient>,
     },
+    #[from]
     Call(Error),
     Put(PutError),
     /// The entry belongs to an erased patient.
@@ -66,6 +71,19 @@ impl UncertainPatient {
         uncertain
     }
 
+    /// The item may belong to this chart, about which the user can decide.
+    pub(super) fn about(fault: Fault, chart: ChartRef) -> Self {
+        Self { likeliest: Some(chart), ..Self::new(fault, [chart]) }
+    }
+
+    /// The item may belong to any of these charts. The user can decide if there is exactly one.
+    pub(super) fn among(charts: Vec<ChartRef>) -> Self {
+        match charts[..] {
+            [one] => Self::about(Fault::OtherPatient, one),
+            _ => Self::new(Fault::AmbiguousPatient, charts),
+        }
+    }
+
     pub(super) fn add_possible_charts(&mut self, charts: impl IntoIterator<Item = ChartRef>) {
         for chart in charts {
             if self.possible_charts.len() < POSSIBLE_CHARTS_MAX && !self.possible_charts.contains(&chart) {
@@ -75,38 +93,26 @@ impl UncertainPatient {
     }
 }
 
-impl From<UncertainPatient> for ItemError {
-    fn from(uncertain: UncertainPatient) -> Self {
-        Self::UncertainPatient(uncertain)
-    }
-}
-
 pub(super) type ItemOutcome = Result<ItemChange, ItemError>;
 
 impl ItemError {
+    /// A fault that concerns the stored object with this id.
+    pub(super) fn conflict(fault: Fault, id: &[u8]) -> Self {
+        Self::ConflictsWith(fault, format_id(id))
+    }
+
+    pub(super) fn is_fault(&self, fault: Fault) -> bool {
+        matches!(self, Self::Problem(problem) if problem.fault == fault)
+    }
+
     /// Returns the error code of the cluster's refusal.
     pub(super) fn refusal_code(&self) -> Option<u32> {
-        match self {
-            Self::Call(error) => error.code(),
-            _ => None,
-        }
+        if let Self::Call(error) = self { error.code() } else { None }
     }
 
     /// Also checks the refusal's code, because an erasure may happen between the comparison and the write.
     fn is_erased(&self) -> bool {
         matches!(self, Self::Erased) || self.refusal_code() == Some(code::PATIENT_ERASED)
-    }
-}
-
-impl From<Fault> for ItemError {
-    fn from(fault: Fault) -> Self {
-        Self::Problem(fault.into())
-    }
-}
-
-impl From<Error> for ItemError {
-    fn from(error: Error) -> Self {
-        Self::Call(error)
     }
 }
 
@@ -121,7 +127,7 @@ impl From<PutError> for ItemError {
 
 /// The tally that an entry counts in.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum CountedItemKind {
+pub(super) enum Tally {
     Unit,
     Practitioner,
     Room,
@@ -134,7 +140,7 @@ pub(super) enum CountedItemKind {
     Document,
 }
 
-impl CountedItemKind {
+impl Tally {
     /// Returns the tally for an entry of this phase that could not be read.
     pub(super) const fn for_phase(phase: Phase) -> Self {
         match phase {
@@ -152,9 +158,9 @@ impl CountedItemKind {
 pub(super) struct OutcomeLedger<'a> {
     pub(super) report: ImportReport,
     /// The parts with at least one accepted item, each with whether the cluster already had one of its items.
-    pub(super) accepted_parts: std::collections::BTreeMap<u32, bool>,
+    pub(super) accepted_parts: BTreeMap<u32, bool>,
     /// The part, the column and the number of each question that is in the report.
-    reported_questions: std::collections::BTreeSet<(u32, Option<u16>, u32)>,
+    reported_questions: BTreeSet<(u32, Option<u16>, u32)>,
     export: Arc<Export>,
     on_progress: OnProgress<'a>,
     progress: ImportProgress,
@@ -167,28 +173,17 @@ impl<'a> OutcomeLedger<'a> {
     pub(super) fn new(export: Arc<Export>, on_progress: OnProgress<'a>) -> Self {
         let outlines = export.outlines();
         let is_absent = |name: &&str| !outlines.iter().any(|outline| outline.name.to_lowercase().ends_with(*name));
-        let report = ImportReport {
-            files: outlines.iter().map(file_report).collect(),
-            absent: Phase::ALL
-                .map(Phase::standard_file_name)
-                .into_iter()
-                .filter(is_absent)
-                .map(str::to_owned)
-                .collect(),
-            ..ImportReport::default()
-        };
-        let progress = ImportProgress { phase: Phase::Organizations, done: 0, total: 0, rate: 0.0 };
-        let (began, phase_began) = (Instant::now(), Instant::now());
-        let (accepted_parts, reported_questions) = Default::default();
+        let absent = Phase::ALL.map(Phase::standard_file_name).into_iter().filter(is_absent).map(str::to_owned);
+        let files = outlines.iter().map(file_report).collect();
         let mut ledger = Self {
-            report,
-            accepted_parts,
-            reported_questions,
+            report: ImportReport { files, absent: absent.collect(), ..ImportReport::default() },
+            accepted_parts: BTreeMap::new(),
+            reported_questions: BTreeSet::new(),
             export: Arc::clone(&export),
             on_progress,
-            progress,
-            phase_began,
-            began,
+            progress: ImportProgress { phase: Phase::Organizations, done: 0, total: 0, rate: 0.0 },
+            phase_began: Instant::now(),
+            began: Instant::now(),
         };
         for (part, outline) in (0..).zip(outlines) {
             if let ReadStatus::Unread(problem, line) = outline.status {
@@ -199,7 +194,7 @@ impl<'a> OutcomeLedger<'a> {
                     let position = ExportPosition { part, line: layout.header_line };
                     if layout.questions.are_deferred {
                         ledger.reported_questions.insert((part, problem.column, problem.fault.number()));
-                        ledger.report_value_set_aside(position, *problem);
+                        ledger.report_set_aside(position, *problem);
                     } else {
                         ledger.add_issue(position, ItemError::Problem(*problem));
                     }
@@ -230,15 +225,22 @@ impl<'a> OutcomeLedger<'a> {
     }
 
     /// Counts an entry.
-    pub(super) fn count_outcome(&mut self, kind: CountedItemKind, position: ExportPosition, outcome: ItemOutcome) {
-        let error = match outcome {
+    pub(super) fn count_outcome(&mut self, kind: Tally, position: ExportPosition, outcome: ItemOutcome) {
+        match outcome {
             Ok(change) => {
                 *self.accepted_parts.entry(position.part).or_default() |= change != ItemChange::New;
-                return self.count_change(kind, change);
+                self.count_change(kind, change);
             }
-            Err(error) if error.is_erased() => return self.count_erased(position),
-            Err(error) => error,
-        };
+            Err(error) => self.count_error(kind, position, error),
+        }
+    }
+
+    /// Counts an entry that was not imported.
+    pub(super) fn count_error(&mut self, kind: Tally, position: ExportPosition, error: impl Into<ItemError>) {
+        let error = error.into();
+        if error.is_erased() {
+            return self.count_erased(position);
+        }
         let agrees = matches!(error, ItemError::PossibleMatch { agrees: true, .. });
         let column = if let ItemError::Problem(problem) = &error { problem.column } else { None };
         let is_repeated = self.check_repeated_question(position, &error);
@@ -268,13 +270,11 @@ impl<'a> OutcomeLedger<'a> {
     }
 
     /// Counts an accepted item, even a room or a patient that has no entry of its own.
-    pub(super) fn count_change(&mut self, kind: CountedItemKind, change: ItemChange) {
-        self.update_counts(kind, |tally| {
-            *match change {
-                ItemChange::New => &mut tally.new,
-                ItemChange::Updated => &mut tally.updated,
-                ItemChange::Unchanged => &mut tally.unchanged,
-            } += 1;
+    pub(super) fn count_change(&mut self, kind: Tally, change: ItemChange) {
+        self.update_counts(kind, |tally| match change {
+            ItemChange::New => tally.new += 1,
+            ItemChange::Updated => tally.updated += 1,
+            ItemChange::Unchanged => tally.unchanged += 1,
         });
     }
 
@@ -287,7 +287,7 @@ impl<'a> OutcomeLedger<'a> {
         }
     }
 
-    pub(super) fn report_value_set_aside(&mut self, position: ExportPosition, problem: impl Into<SourceProblem>) {
+    pub(super) fn report_set_aside(&mut self, position: ExportPosition, problem: impl Into<SourceProblem>) {
         let issue = self.issue_from_problem(position, problem.into());
         self.report.add_issue(Issue { what: IssueKind::SetAside, ..issue });
     }
@@ -301,19 +301,11 @@ impl<'a> OutcomeLedger<'a> {
     }
 
     pub(super) fn report_duplicate(&mut self, position: ExportPosition, other: String) {
-        if self
-            .report
-            .duplicates
-            .iter()
-            .any(|known| (known.file.as_str(), known.line) == (self.file_name(position), position.line.into()))
-        {
-            return;
-        }
-        self.report.duplicate_count += 1;
-        if self.report.duplicates.len() < ISSUES_MAX {
-            let file = self.file_name(position).to_owned();
-            let line = position.line.into();
-            self.report.duplicates.push(ProbableDuplicate { file, line, other });
+        let (file, line) = (self.file_name(position), position.line.into());
+        if !self.report.duplicates.iter().any(|known| known.file == file && known.line == line) {
+            let duplicate = ProbableDuplicate { file: file.to_owned(), line, other };
+            self.report.duplicate_count += 1;
+            push_limited(&mut self.report.duplicates, duplicate);
         }
     }
 
@@ -335,7 +327,7 @@ impl<'a> OutcomeLedger<'a> {
     }
 
     pub(super) fn file_name(&self, position: ExportPosition) -> &str {
-        self.outline(position).map_or("", |outline| &outline.name)
+        self.outline(position.part).map_or("", |outline| &outline.name)
     }
 
     /// Formats a place as `FILE:LINE`.
@@ -343,45 +335,48 @@ impl<'a> OutcomeLedger<'a> {
         format!("{}:{}", self.file_name(position), position.line)
     }
 
+    /// Returns the error of an entry that repeats the id of the entry at `first`.
+    pub(super) fn duplicate_error(&self, first: ExportPosition) -> ItemError {
+        ItemError::ConflictsWith(Fault::Duplicate { first: first.line.into() }, self.format_position(first))
+    }
+
     /// Whether the file may have been cut short in this row.
     pub(super) fn is_unterminated_line(&self, position: ExportPosition) -> bool {
-        self.outline(position).and_then(|outline| outline.table.as_ref()?.unterminated_line) == Some(position.line)
+        self.table(position.part).and_then(|table| table.unterminated_line) == Some(position.line)
     }
 
     pub(super) fn is_table_row(&self, position: ExportPosition) -> bool {
-        self.outline(position).is_some_and(|outline| outline.table.is_some())
+        self.table(position.part).is_some()
     }
 
-    fn outline(&self, position: ExportPosition) -> Option<&PartOutline> {
-        self.export.outlines().get(position.part as usize)
+    pub(super) fn outline(&self, part: u32) -> Option<&PartOutline> {
+        self.export.outlines().get(part as usize)
+    }
+
+    pub(super) fn table(&self, part: u32) -> Option<&TableLayout> {
+        self.outline(part)?.table.as_deref()
     }
 
     fn make_issue(&mut self, position: ExportPosition, item_error: ItemError) -> Option<Issue> {
         let file = self.file_name(position);
         let line = position.line.into();
+        let from_fault = |fault| Issue::from_fault(file, line, fault);
         Some(match item_error {
             ItemError::NotTried | ItemError::Erased => return None,
             ItemError::Problem(problem) => self.issue_from_problem(position, problem),
             ItemError::UncertainPatient(uncertain) => self.issue_from_problem(position, uncertain.fault.into()),
-            ItemError::ConflictsWith(fault, other) => {
-                Issue { other: Some(other), ..Issue::from_fault(file, line, fault) }
-            }
-            ItemError::LostColumns(titles) => {
-                Issue { column: Some(titles), ..Issue::from_fault(file, line, Fault::LostColumn) }
-            }
+            ItemError::ConflictsWith(fault, other) => Issue { other: Some(other), ..from_fault(fault) },
+            ItemError::LostColumns(titles) => Issue { column: Some(titles), ..from_fault(Fault::LostColumn) },
             ItemError::Call(error) => Issue::from_call_error(file, line, &error),
-            ItemError::Put(error) => {
-                let issue = Issue::new(file, line, IssueKind::Failed, error.to_string(), error.help());
-                Issue { code: error.code(), ..issue }
-            }
+            ItemError::Put(error) => Issue {
+                code: error.code(),
+                ..Issue::new(file, line, IssueKind::Failed, error.to_string(), error.help())
+            },
             ItemError::Different(fields) => {
                 let why = "the cluster has other content under this id; nothing was replaced";
                 let help = "compare the two; if the source is right, import with --update";
-                Issue {
-                    code: Some(code::CONTENT_DIFFERS),
-                    fields,
-                    ..Issue::new(file, line, IssueKind::Different, why, help)
-                }
+                let issue = Issue::new(file, line, IssueKind::Different, why, help);
+                Issue { code: Some(code::CONTENT_DIFFERS), fields, ..issue }
             }
             ItemError::PossibleMatch { fields, patient, .. } => {
                 let why = "the patient and all their data were held back: an existing patient has this id or CPF, but may \
@@ -389,17 +384,14 @@ impl<'a> OutcomeLedger<'a> {
                 let help = "decide with --same-person or --other-person; give another program a name with --source";
                 let issue = Issue::new(file, line, IssueKind::HeldBack, why, help);
                 let other = Some(patient.patient_id.to_string());
-                if self.report.held.len() < ISSUES_MAX {
-                    self.report.held.push(*patient);
-                }
+                push_limited(&mut self.report.held, *patient);
                 Issue { code: Some(code::PATIENT_HELD), fields, other, ..issue }
             }
         })
     }
 
     fn issue_from_problem(&self, position: ExportPosition, problem: SourceProblem) -> Issue {
-        let columns = self.outline(position).and_then(|outline| outline.table.as_ref()).map(|table| &table.columns);
-        let column = columns.zip(problem.column).and_then(|(columns, at)| columns.get(usize::from(at)));
+        let column = problem.column.and_then(|at| self.table(position.part)?.columns.get(usize::from(at)));
         let other = match problem.fault {
             Fault::Duplicate { first } => Some(format!("{}:{first}", self.file_name(position))),
             _ => None,
@@ -408,23 +400,23 @@ impl<'a> OutcomeLedger<'a> {
         Issue { column: column.map(|column| column.title.clone()), other, ..issue }
     }
 
-    fn update_counts(&mut self, kind: CountedItemKind, add: impl Fn(&mut ItemCounts)) {
+    fn update_counts(&mut self, kind: Tally, add: impl Fn(&mut ItemCounts)) {
         let report = &mut self.report;
         let tally = match kind {
-            CountedItemKind::Unit => &mut report.organizations,
-            CountedItemKind::Practitioner => &mut report.practitioners,
-            CountedItemKind::Room => &mut report.locations,
-            CountedItemKind::Patient => &mut report.patients,
-            CountedItemKind::Record | CountedItemKind::Consent => &mut report.records,
-            CountedItemKind::Booking | CountedItemKind::Block => &mut report.appointments,
-            CountedItemKind::Image => &mut report.images,
-            CountedItemKind::Document => &mut report.documents,
+            Tally::Unit => &mut report.organizations,
+            Tally::Practitioner => &mut report.practitioners,
+            Tally::Room => &mut report.locations,
+            Tally::Patient => &mut report.patients,
+            Tally::Record | Tally::Consent => &mut report.records,
+            Tally::Booking | Tally::Block => &mut report.appointments,
+            Tally::Image => &mut report.images,
+            Tally::Document => &mut report.documents,
         };
         tally.read += 1;
         add(tally);
         let part = match kind {
-            CountedItemKind::Consent => &mut report.consents,
-            CountedItemKind::Block => &mut report.blocks,
+            Tally::Consent => &mut report.consents,
+            Tally::Block => &mut report.blocks,
             _ => return,
         };
         part.read += 1;

@@ -243,12 +243,10 @@ impl Importer {
                 Ok(earlier) => Corrections::default().layer_over(earlier),
                 Err(error) => return Ok(ImportReport::for_unreachable(&self.options, &error)),
             };
-            self.run_export(open_export_with(path, corrections).await?, on_progress).await.map_err(
-                |error| match error {
-                    ImportError::NothingThere { .. } => ImportError::NothingThere { path: path.to_owned() },
-                    error => error,
-                },
-            )
+            match self.run_export(open_export(path, corrections).await?, on_progress).await {
+                Err(ImportError::NothingThere { .. }) => Err(ImportError::NothingThere { path: path.to_owned() }),
+                result => result,
+            }
         })
     }
 
@@ -291,11 +289,7 @@ struct ImportRun<'a> {
     expected: Option<Vec<ExpectedItem>>,
 }
 
-async fn open_export(path: &Path) -> Result<Arc<Export>, ImportError> {
-    open_export_with(path, Corrections::default()).await
-}
-
-async fn open_export_with(path: &Path, corrections: Corrections) -> Result<Arc<Export>, ImportError> {
+async fn open_export(path: &Path, corrections: Corrections) -> Result<Arc<Export>, ImportError> {
     let paths = [path.to_owned()];
     let options = plantao_import_read::ExportOptions { corrections, ..plantao_import_read::ExportOptions::default() };
     let opened = tokio::task::spawn_blocking(move || Export::open(&paths, options, &|_| {})).await;

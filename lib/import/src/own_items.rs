@@ -62,8 +62,7 @@ impl ExportedResource {
         let row = plantao_fhir::RecordRow { patient, kind: &finding.record_kind, authored_ms };
         let versions = if finding.is_changed_by_staff { VERSIONS_MAX } else { 1 };
         for version in (1..=finding.version).rev().take(versions) {
-            let request = v1::GetRecordRequest { read: Some(client.read), record_id: finding.id.clone(), version };
-            let document = client.call_cluster(client.cluster.get_record(request)).await?.document;
+            let document = client.read_record(&finding.id, version).await?;
             let mut line = plantao_fhir::record_json_line(&self.id, &row, &document);
             if let Some(unit) = self.authorship_part("unit") {
                 line = plantao_fhir::with_authorship(line, authored_ms, unit, self.authorship_part("by"));
@@ -81,8 +80,7 @@ impl ExportedResource {
         client: &ImportClient,
         finding: &v1::ItemFinding,
     ) -> Result<Option<Bytes>, ItemError> {
-        let request = v1::GetConsentRequest { read: Some(client.read), consent_id: finding.id.clone() };
-        let stored = client.call_cluster(client.cluster.get_consent(request)).await?.consent.unwrap_or_default();
+        let stored = client.read_consent(&finding.id).await?;
         let row = plantao_fhir::ConsentRow {
             patient: parse_id(&finding.patient_id)?,
             purposes: &Vec::from_iter(stored.purposes()),

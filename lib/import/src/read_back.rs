@@ -1,9 +1,10 @@
 //! Reads imported records, consents and files back, and compares them with the source by SHA-256. A dry run finds their ids.
 
 use super::client::{ImportClient, run_concurrently};
-use super::ledger::{CountedItemKind, OutcomeLedger};
-use super::{CONCURRENCY, ISSUES_MAX, ImportError, ImportOptions, ImportRun, Importer, Issue, IssueKind, OnProgress};
+use super::ledger::{ItemError, OutcomeLedger, Tally};
+use super::{CONCURRENCY, ImportError, ImportOptions, ImportRun, Importer, Issue, IssueKind, OnProgress};
 use crate::batches::HaltReason;
+use crate::report::push_limited;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use plantao_client::connect::Cluster;
@@ -44,7 +45,7 @@ pub struct ReadBackReport {
     pub skipped: u64,
     /// Bytes of the identical documents.
     pub bytes: u64,
-    /// The first [`ISSUES_MAX`] issues.
+    /// The first [`crate::ISSUES_MAX`] issues.
     pub issues: Vec<Issue>,
     /// The duration of the read-back.
     pub elapsed_ms: u64,
@@ -56,37 +57,33 @@ impl ReadBackReport {
         self.expected > 0 && self.identical == self.expected
     }
 
-    fn add_issue(&mut self, issue: Issue) {
-        if self.issues.len() < ISSUES_MAX {
-            self.issues.push(issue);
-        }
-    }
-
-    fn count_result(&mut self, file: &str, item: &ExpectedItem, is_identical: Result<bool, Error>) {
+    fn count_result(&mut self, file: &str, item: &ExpectedItem, is_identical: Result<bool, ItemError>) {
         let line = item.position.line.into();
         match is_identical {
             Ok(true) => {
                 self.identical += 1;
-                self.consents += u64::from(item.kind == CountedItemKind::Consent);
+                self.consents += u64::from(item.kind == Tally::Consent);
                 self.bytes += item.bytes;
             }
             Ok(false) => {
                 self.different += 1;
                 let why = "the node has other content than the file";
                 let issue = Issue::new(file, line, IssueKind::Failed, why, "compare the two");
-                self.add_issue(Issue { code: Some(code::CONTENT_DIFFERS), other: Some(item.id.to_string()), ..issue });
+                let other = Some(item.id.to_string());
+                push_limited(&mut self.issues, Issue { code: Some(code::CONTENT_DIFFERS), other, ..issue });
             }
-            Err(error) => {
+            Err(ItemError::Call(error)) => {
                 *if matches!(error, Error::NotFound(_)) { &mut self.missing } else { &mut self.failed } += 1;
-                self.add_issue(Issue::from_call_error(file, line, &error));
+                push_limited(&mut self.issues, Issue::from_call_error(file, line, &error));
             }
+            Err(_) => self.failed += 1,
         }
     }
 }
 
 /// An object that the cluster should have.
 pub(super) struct ExpectedItem {
-    kind: CountedItemKind,
+    kind: Tally,
     position: ExportPosition,
     id: Id,
     /// The current version, or 0 if the node does not say.
@@ -97,7 +94,7 @@ pub(super) struct ExpectedItem {
 
 impl ExpectedItem {
     pub(super) fn from_finding(
-        kind: CountedItemKind,
+        kind: Tally,
         position: ExportPosition,
         finding: &v1::ItemFinding,
         sha256: &[u8],
@@ -114,7 +111,7 @@ impl ExpectedItem {
         let id = self.id.to_wire();
         let fits = |document: &[u8]| Sha256::digest(document)[..] == self.sha256;
         match self.kind {
-            CountedItemKind::Record => {
+            Tally::Record => {
                 for version in (2..=self.version).rev().take(VERSIONS_MAX).chain([1]) {
                     let request = v1::GetRecordRequest { read, record_id: id.clone(), version };
                     if fits(&cluster.get_record(request).await?.document) {
@@ -123,7 +120,7 @@ impl ExpectedItem {
                 }
                 Ok(false)
             }
-            CountedItemKind::Consent => {
+            Tally::Consent => {
                 let consent = cluster.get_consent(v1::GetConsentRequest { read, consent_id: id }).await?.consent;
                 Ok(consent.is_some_and(|consent| fits(&consent.document)))
             }
@@ -133,12 +130,8 @@ impl ExpectedItem {
                     hasher.update(&piece);
                     Ok(())
                 };
-                let request = v1::ReadImageRequest {
-                    read,
-                    image_id: id,
-                    variant: v1::ImageVariant::Original.into(),
-                    ..Default::default()
-                };
+                let variant = v1::ImageVariant::Original.into();
+                let request = v1::ReadImageRequest { read, image_id: id, variant, ..Default::default() };
                 match cluster.read_image(request, hash).await {
                     Ok(_) => Ok(hasher.finalize()[..] == self.sha256),
                     Err(ReadError::OtherDigest | ReadError::Sink(_)) => Ok(false),
@@ -183,11 +176,8 @@ impl Importer {
         let client = match ImportClient::connect(&self.cluster, options, read, 0).await {
             Ok(client) => client,
             Err(error) => {
-                return Ok(ReadBackReport {
-                    failed: 1,
-                    issues: vec![Issue::from_call_error(phase.standard_file_name(), 0, &error)],
-                    ..report
-                });
+                let issues = vec![Issue::from_call_error(phase.standard_file_name(), 0, &error)];
+                return Ok(ReadBackReport { failed: 1, issues, ..report });
             }
         };
         let mut run = ImportRun::new(&client, Arc::clone(&export), OutcomeLedger::new(Arc::clone(&export), &|_| {}));
@@ -198,7 +188,7 @@ impl Importer {
             report.failed += 1;
             let issue =
                 Issue::new(phase.standard_file_name(), 0, IssueKind::Failed, why, Phrase("store-try-again").local());
-            report.add_issue(Issue { code: run.ledger.report.stopped_code, ..issue });
+            push_limited(&mut report.issues, Issue { code: run.ledger.report.stopped_code, ..issue });
         }
         let expected = run.expected.take().unwrap_or_default();
         report.expected = expected.len() as u64 + report.failed;
@@ -210,13 +200,7 @@ impl Importer {
             let jobs =
                 batch.iter().map(|item| client.call_cluster(item.is_identical(&client).boxed()).boxed()).collect();
             for (item, answer) in batch.iter().zip(run_concurrently(jobs, width).await) {
-                match answer {
-                    Ok(is_identical) => report.count_result(ledger.file_name(item.position), item, Ok(is_identical)),
-                    Err(super::ledger::ItemError::Call(error)) => {
-                        report.count_result(ledger.file_name(item.position), item, Err(error))
-                    }
-                    Err(_) => report.failed += 1,
-                }
+                report.count_result(ledger.file_name(item.position), item, answer);
             }
             ledger.advance_progress(batch.len());
         }
@@ -268,6 +252,7 @@ fn read_back_directory<'a>(
     on_progress: OnProgress<'a>,
 ) -> BoxFuture<'a, Result<ReadBackReport, ImportError>> {
     Box::pin(async move {
-        Importer::new(cluster).read_back_phase(super::open_export(directory).await?, phase, read, on_progress).await
+        let export = super::open_export(directory, Default::default()).await?;
+        Importer::new(cluster).read_back_phase(export, phase, read, on_progress).await
     })
 }

@@ -11,6 +11,13 @@ use std::fmt::Display;
 /// The maximum length of each list in a report. The counts include all entries.
 pub const ISSUES_MAX: usize = 1_000;
 
+/// Appends to a list of a report, unless the list is full.
+pub(super) fn push_limited<T>(list: &mut Vec<T>, item: T) {
+    if list.len() < ISSUES_MAX {
+        list.push(item);
+    }
+}
+
 /// A problem with a line, a value or a whole file.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct Issue {
@@ -353,12 +360,8 @@ pub struct ImportReport {
 impl ImportReport {
     /// Builds the report of an import that could not reach the cluster.
     pub fn for_unreachable(options: &super::ImportOptions, error: &Error) -> Self {
-        Self {
-            is_dry_run: options.is_dry_run,
-            stopped: Some(error.to_string()),
-            stopped_code: error.code(),
-            ..Self::default()
-        }
+        let stopped = Some(error.to_string());
+        Self { is_dry_run: options.is_dry_run, stopped, stopped_code: error.code(), ..Self::default() }
     }
 
     /// Whether the cluster already had everything, and nothing went wrong.
@@ -368,17 +371,9 @@ impl ImportReport {
 
     /// Returns the number of new or updated items.
     pub fn change_count(&self) -> u64 {
-        let tallies = [
-            &self.organizations,
-            &self.practitioners,
-            &self.locations,
-            &self.patients,
-            &self.records,
-            &self.appointments,
-            &self.images,
-            &self.documents,
-        ];
-        tallies.iter().map(|tally| tally.new + tally.updated).sum()
+        let directory = [&self.organizations, &self.practitioners, &self.locations];
+        let clinical = [&self.patients, &self.records, &self.appointments, &self.images, &self.documents];
+        directory.into_iter().chain(clinical).map(|tally| tally.new + tally.updated).sum()
     }
 
     /// Whether every file was read and every line was accepted.
@@ -397,8 +392,6 @@ impl ImportReport {
             _ => (&mut self.issues, &mut self.issue_count),
         };
         *count += 1;
-        if list.len() < ISSUES_MAX {
-            list.push(issue);
-        }
+        push_limited(list, issue);
     }
 }

@@ -5,7 +5,7 @@ use super::extract::carried;
 use super::holds::HeldItems;
 use super::item_ids::AssignedIds;
 use super::labels::SourceLabels;
-use super::ledger::{CountedItemKind, ItemError, OutcomeLedger};
+use super::ledger::{OutcomeLedger, Tally};
 use super::matching::chart_lookup::SeenPhones;
 use super::matching::decisions::PatientDecisions;
 use super::matching::patient_index::PatientIndex;
@@ -18,7 +18,7 @@ use super::phases::merges::SourceMerges;
 use super::source::history::SourceHistory;
 use super::{ImportError, ImportOptions, ImportReport, ImportRun, Issue, OnProgress};
 use crate::batches::{BatchReader, HaltReason, ItemWithDoubt};
-use crate::extract::lines::ExtractedStateStage;
+use crate::extract::lines::Stage;
 use plantao_client::connect::Cluster;
 use plantao_client::services::LINEARIZABLE;
 use plantao_import_read::{
@@ -50,14 +50,16 @@ pub(super) async fn run_import(
             return Ok(ledger.into_report());
         }
     };
-    check_options(&client)?;
+    if client.options.allows_encaixes && !client.may_encaixe {
+        return Err(ImportError::NoRightToEncaixe);
+    }
     client.is_extract = export.extract_state_part_index().is_some();
     client.is_own_extract = Box::pin(carried::is_extract_of_cluster(&client, &export)).await;
     if client.is_own_extract {
         (client.options.source, client.options.every) = (Some(OWN_SOURCE.to_owned()), None);
     }
     // Overlapping bookings in an extract were permitted by the cluster that it came from.
-    client.options.allows_encaixes |= client.is_extract && client.caller.may_encaixe;
+    client.options.allows_encaixes |= client.is_extract && client.may_encaixe;
     let mut run = ImportRun::new(&client, export, ledger);
     if let Err(halt) = Box::pin(run.run_phases()).await {
         run.report_halt(halt)?;
@@ -80,13 +82,6 @@ pub(super) async fn run_import(
     Ok(run.ledger.into_report())
 }
 
-fn check_options(client: &ImportClient) -> Result<(), ImportError> {
-    if client.options.allows_encaixes && !client.caller.may_encaixe {
-        return Err(ImportError::NoRightToEncaixe);
-    }
-    Ok(())
-}
-
 /// Whether the export looks complete. A failed export leaves fresh files too, and must not count as a source's sign of life.
 fn looks_complete(export: &Export) -> bool {
     let is_broken = |verdict: &ReadStatus| matches!(verdict, ReadStatus::Unread(problem, _) if matches!(problem.fault, Fault::Empty | Fault::Damaged | Fault::Garbled));
@@ -100,7 +95,7 @@ impl<'a> ImportRun<'a> {
             client,
             export,
             ledger,
-            labels: SourceLabels::for_source(client.options.source.clone()),
+            labels: SourceLabels { source: client.options.source.clone() },
             directory: ClinicDirectory::default(),
             patient_index: PatientIndex::default(),
             cluster_patients: ClusterPatientCache::default(),
@@ -129,7 +124,7 @@ impl<'a> ImportRun<'a> {
         Box::pin(self.merge_linked_registrations()).await;
         Box::pin(self.retire_inactive_entries()).await;
         Box::pin(self.import_attachments()).await?;
-        Box::pin(self.apply_extracted_state(ExtractedStateStage::AfterItems)).await?;
+        Box::pin(self.apply_extracted_state(Stage::AfterItems)).await?;
         self.check_reachable()?;
         self.report_unused_decisions();
         Box::pin(self.finish_chart_markers()).await
@@ -143,7 +138,7 @@ impl<'a> ImportRun<'a> {
         Box::pin(self.import_units()).await?;
         Box::pin(self.import_practitioners()).await?;
         Box::pin(self.import_rooms()).await?;
-        Box::pin(self.apply_extracted_state(ExtractedStateStage::BeforePatients)).await?;
+        Box::pin(self.apply_extracted_state(Stage::BeforePatients)).await?;
         Box::pin(self.import_patients()).await?;
         Box::pin(self.sample_name_columns()).await
     }
@@ -176,15 +171,6 @@ impl<'a> ImportRun<'a> {
     pub(super) async fn next_items(
         &mut self,
         batches: &mut BatchReader,
-    ) -> Result<Option<Vec<(ExportPosition, Item)>>, HaltReason> {
-        let items = self.next_items_with_doubts(batches).await?;
-        Ok(items.map(|items| items.into_iter().map(|(position, item, _)| (position, item)).collect()))
-    }
-
-    /// Like [`Self::next_items`], but keeps each item's doubt, for the phase whose items may need confirmation.
-    pub(super) async fn next_items_with_doubts(
-        &mut self,
-        batches: &mut BatchReader,
     ) -> Result<Option<Vec<ItemWithDoubt>>, HaltReason> {
         if batches.in_progress > 0 {
             self.ledger.advance_progress(std::mem::take(&mut batches.in_progress));
@@ -201,14 +187,14 @@ impl<'a> ImportRun<'a> {
                     problem
                 }
                 (Ok(item), Some(ItemDoubt::Meaning(problem))) => {
-                    Box::pin(self.report_held_item_if_stored(position, &item, &ItemError::Problem(problem))).await;
+                    Box::pin(self.report_if_stored(position, &item, &problem.into())).await;
                     if let Item::Booking(booking) = &item {
                         self.track_held_booking(booking);
                     }
                     problem
                 }
                 (Ok(item), doubt) => {
-                    set_aside.into_iter().for_each(|problem| self.ledger.report_value_set_aside(position, problem));
+                    set_aside.into_iter().for_each(|problem| self.ledger.report_set_aside(position, problem));
                     items.push((position, item, doubt));
                     continue;
                 }
@@ -217,11 +203,7 @@ impl<'a> ImportRun<'a> {
                 self.holds.track_refused_row(position);
             }
             self.holds.track_refused_resource(position.part, affected_patients);
-            self.ledger.count_outcome(
-                CountedItemKind::for_phase(batches.phase),
-                position,
-                Err(ItemError::Problem(problem)),
-            );
+            self.ledger.count_error(Tally::for_phase(batches.phase), position, problem);
         }
         Ok(Some(items))
     }

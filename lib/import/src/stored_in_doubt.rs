@@ -1,24 +1,20 @@
 //! In a dry run, finds held items that an earlier import has stored anyway. Earlier versions guessed where this version asks, so
 //! a clinic repeats its old exports as dry runs, and checks these items.
 
+use super::client::item_query;
 use super::labels::content_label;
 use super::ledger::{ChartRef, ItemError};
 use super::{DoubtfulStoredItem, ISSUES_MAX, ImportRun};
 use crate::matching::references::patients_of_item;
 use futures_util::TryStreamExt;
 use plantao_client::error::Error;
-use plantao_import_read::{Attachment, ExportPosition, Item, Phase};
+use plantao_import_read::{Attachment, Booking, ExportPosition, Item, Phase};
 use plantao_net::id::{Id, LabelKind};
 use plantao_proto::public::v1::{self, ItemKind, list_appointments_request::Of};
 
 impl ImportRun<'_> {
     /// Lists the cluster's objects for an item that is held with this error. A failed query only shortens the list.
-    pub(super) async fn report_held_item_if_stored(
-        &mut self,
-        position: ExportPosition,
-        item: &Item,
-        error: &ItemError,
-    ) {
+    pub(super) async fn report_if_stored(&mut self, position: ExportPosition, item: &Item, error: &ItemError) {
         let (fault, mut possible_charts) = match error {
             _ if !self.client.options.is_dry_run || self.expected.is_some() || self.client.is_own_extract => return,
             _ if self.ledger.report.stored_in_doubt.len() >= ISSUES_MAX => return,
@@ -45,24 +41,12 @@ impl ImportRun<'_> {
         }
     }
 
-    pub(super) fn add_stored_in_doubt(
-        &mut self,
-        position: ExportPosition,
-        phase: Phase,
-        [id, patient_id]: [Id; 2],
-        code: u32,
-    ) {
-        let stored = DoubtfulStoredItem {
-            file: self.ledger.file_name(position).to_owned(),
-            line: position.line.into(),
-            phase,
-            id,
-            patient_id,
-            code,
-        };
+    pub(super) fn add_stored_in_doubt(&mut self, position: ExportPosition, phase: Phase, ids: [Id; 2], code: u32) {
+        let [id, patient_id] = ids;
+        let file = self.ledger.file_name(position).to_owned();
         let list = &mut self.ledger.report.stored_in_doubt;
         if list.len() < ISSUES_MAX && list.iter().all(|known| known.id != id) {
-            list.push(stored);
+            list.push(DoubtfulStoredItem { file, line: position.line.into(), phase, id, patient_id, code });
         }
     }
 
@@ -70,18 +54,16 @@ impl ImportRun<'_> {
     async fn find_stored_objects(
         &mut self,
         item: &Item,
-        possible_charts: &[ChartRef],
+        charts: &[ChartRef],
     ) -> Result<(Phase, Vec<(Id, Id)>), ItemError> {
         let by_content = |kind, content: &[u8]| {
-            possible_charts.iter().map(|chart| content_label(kind, &[chart.patient.as_bytes(), content])).collect()
+            charts.iter().map(|chart| content_label(kind, &[chart.patient.as_bytes(), content])).collect()
         };
         let (phase, kinds, (label_kind, own_id), labels): (_, &[ItemKind], _, Vec<String>) = match item {
-            Item::Record(it) => (
-                Phase::Records,
-                &[ItemKind::Record],
-                (LabelKind::Record, &it.id),
-                by_content("entry", it.identifying_document()),
-            ),
+            Item::Record(it) => {
+                let labels = by_content("entry", it.identifying_document());
+                (Phase::Records, &[ItemKind::Record], (LabelKind::Record, &it.id), labels)
+            }
             Item::Consent(it) => {
                 (Phase::Records, &[ItemKind::Consent], (LabelKind::Consent, &it.id), by_content("entry", &it.document))
             }
@@ -90,7 +72,7 @@ impl ImportRun<'_> {
                 (Phase::Images, &[ItemKind::Image, ItemKind::Document], (LabelKind::Image, id), labels)
             }
             Item::Booking(booking) => {
-                return Ok((Phase::Appointments, self.stored_bookings(booking, possible_charts).await?));
+                return Ok((Phase::Appointments, self.stored_bookings(booking, charts).await?));
             }
             _ => return Ok((Phase::Patients, Vec::new())),
         };
@@ -99,45 +81,29 @@ impl ImportRun<'_> {
         } else {
             vec![self.labels.item_id(label_kind, own_id)]
         };
-        let query =
-            |id: Id, kind: ItemKind| v1::ItemQuery { kind: kind.into(), id: id.to_wire(), ..Default::default() };
-        let queries = ids.iter().flat_map(|id| kinds.iter().map(|kind| query(*id, *kind))).collect();
+        let queries = ids.iter().flat_map(|id| kinds.iter().map(|kind| item_query(*kind, id.to_wire()))).collect();
         let findings = self.client.compare_items(queries).await?.into_iter().filter(|it| it.exists && !it.is_withdrawn);
         let stored = findings.filter_map(|it| Id::from_wire(&it.id).ok().zip(Id::from_wire(&it.patient_id).ok()));
-        Ok((
-            phase,
-            stored.filter(|(_, patient)| possible_charts.iter().any(|chart| chart.patient == *patient)).collect(),
-        ))
+        Ok((phase, stored.filter(|(_, patient)| charts.iter().any(|chart| chart.patient == *patient)).collect()))
     }
 
-    async fn stored_bookings(
-        &mut self,
-        booking: &plantao_import_read::Booking,
-        possible_charts: &[ChartRef],
-    ) -> Result<Vec<(Id, Id)>, Error> {
+    async fn stored_bookings(&mut self, booking: &Booking, charts: &[ChartRef]) -> Result<Vec<(Id, Id)>, Error> {
         let client = self.client;
+        let read = Some(client.read);
         let mut stored = Vec::new();
         if booking.id.is_empty() {
-            for chart in possible_charts {
+            for chart in charts {
                 let of = Some(Of::PatientId(chart.patient.to_wire()));
                 let from_ms = self.utc_ms_in_unit(chart.unit, booking.start);
-                let request = v1::ListAppointmentsRequest {
-                    read: Some(client.read),
-                    of,
-                    from_ms,
-                    to_ms: from_ms + 1,
-                    page: None,
-                };
+                let request = v1::ListAppointmentsRequest { read, of, from_ms, to_ms: from_ms + 1, page: None };
                 stored.extend(client.cluster.appointments(request).try_collect::<Vec<_>>().await.unwrap_or_default());
             }
         } else {
             let appointment_id = self.labels.item_id(LabelKind::Appointment, &booking.id).to_wire();
-            let request = v1::GetAppointmentRequest { read: Some(client.read), appointment_id, content: false };
+            let request = v1::GetAppointmentRequest { read, appointment_id, content: false };
             stored.extend(client.cluster.get_appointment(request).await?.appointment);
         }
-        Ok(stored
-            .into_iter()
-            .filter_map(|it| Id::from_wire(&it.id).ok().zip(Id::from_wire(&it.patient_id).ok()))
-            .collect())
+        let ids = |it: &v1::Appointment| Id::from_wire(&it.id).ok().zip(Id::from_wire(&it.patient_id).ok());
+        Ok(stored.iter().filter_map(ids).collect())
     }
 }

@@ -29,11 +29,8 @@ pub fn undo_import<'a>(
     on_progress: &'a (dyn Fn(u64) + Send + Sync),
 ) -> BoxFuture<'a, Result<Vec<v1::UndoCount>, Error>> {
     Box::pin(async move {
-        let mut request = v1::UndoImportRequest {
-            import_id: import.to_wire(),
-            dry_run: mode == UndoMode::Count,
-            ..Default::default()
-        };
+        let dry_run = mode == UndoMode::Count;
+        let mut request = v1::UndoImportRequest { import_id: import.to_wire(), dry_run, ..Default::default() };
         let mut sums: Vec<v1::UndoCount> = Vec::new();
         loop {
             let answer = cluster.undo_import(request.clone()).await?;

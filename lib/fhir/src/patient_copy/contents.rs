@@ -8,10 +8,11 @@
 //! ```
 
 use super::html::{Html, Section};
-use super::pages::{self, RecordVersion, UnitNameAndZone};
+use super::pages::{self, RecordVersion, SlotNames, Unit};
 use super::zip_writer::ZipStream;
 use super::{CopySummary, ExportError};
-use crate::readable::{self, AllergyAnswer, access};
+use crate::readable::{self, AllergyAnswer, Medicine, RecordSummary, access};
+use crate::{BookingRow, ConsentRow, RecordRow};
 use bytes::Bytes;
 use jiff::tz::TimeZone;
 use plantao_client::clinical::AllergyStatus;
@@ -39,7 +40,8 @@ pub(super) struct PendingFile {
     pub(super) sha256: Vec<u8>,
 }
 
-pub(super) struct CopyContents {
+pub(super) struct CopyContents<'a> {
+    pub(super) archive: &'a mut ZipStream,
     number: u32,
     created_ms: i64,
     /// The line below the title of each page.
@@ -65,11 +67,11 @@ pub(super) struct CopyContents {
     /// The titles of the allergies that apply, by record id.
     allergies: BTreeMap<Bytes, String>,
     /// The current version of each record that names a medicine.
-    medicines: BTreeMap<Bytes, (v1::RecordHead, readable::RecordSummary)>,
+    medicines: BTreeMap<Bytes, (v1::RecordHead, RecordSummary)>,
     has_possible_allergy: bool,
 }
 
-impl CopyContents {
+impl<'a> CopyContents<'a> {
     pub(super) fn add_gaps(&mut self, gaps: Vec<v1::Gap>) {
         for gap in gaps {
             if !self.gaps.iter().any(|known| (known.kind, &known.unit_id) == (gap.kind, &gap.unit_id)) {
@@ -78,13 +80,14 @@ impl CopyContents {
         }
     }
 
-    pub(super) fn new(number: u32, created_ms: i64) -> Self {
+    pub(super) fn new(number: u32, created_ms: i64, archive: &'a mut ZipStream) -> Self {
         Self {
+            archive,
             number,
             created_ms,
             subtitle: String::new(),
             group: Vec::new(),
-            directory: NameDirectory::new(),
+            directory: NameDirectory { names: BTreeMap::new(), used: BTreeMap::new(), home_zone: zone_by_name("") },
             lists: NdjsonFiles::default(),
             registrations: Section::new(&pages::REGISTRATIONS),
             bookings: Section::new(&pages::BOOKINGS),
@@ -105,35 +108,31 @@ impl CopyContents {
     }
 
     /// Adds one page of the node's response.
-    pub(super) fn add(
-        &mut self,
-        names: Vec<v1::NamedEntry>,
-        items: Vec<v1::CopyItem>,
-        archive: &mut ZipStream,
-    ) -> Result<(), ExportError> {
+    pub(super) fn add(&mut self, names: Vec<v1::NamedEntry>, items: Vec<v1::CopyItem>) -> Result<(), ExportError> {
         names.into_iter().for_each(|entry| self.directory.add_entry(entry));
         for item in items {
             // A newer node may know a kind that this program would leave out of the copy.
             match item.item.ok_or(Error::Protocol(Phrase("client-copy-item-needs-newer-program").local()))? {
-                Item::Patient(patient) => self.add_registration(&patient, &item.earlier, archive)?,
-                Item::Access(access) => self.add_access(&access, archive)?,
-                Item::Appointment(booking) => self.add_booking(&booking, &item.earlier, archive)?,
-                Item::Consent(consent) => self.add_consent(&consent, archive)?,
-                Item::Record(record) => self.add_version(record, archive)?,
-                Item::Image(file) | Item::Document(file) => self.add_file(&file, archive)?,
+                Item::Patient(patient) => self.add_registration(&patient, &item.earlier)?,
+                Item::Access(access) => self.add_access(&access)?,
+                Item::Appointment(booking) => self.add_booking(&booking, &item.earlier)?,
+                Item::Consent(consent) => self.add_consent(&consent)?,
+                Item::Record(record) => self.add_version(record)?,
+                Item::Image(file) | Item::Document(file) => self.add_file(&file)?,
             }
         }
         Ok(())
     }
 
     /// Writes everything but the originals.
-    pub(super) fn finish(mut self, archive: &mut ZipStream) -> Result<(CopySummary, Vec<PendingFile>), ExportError> {
+    pub(super) fn finish(mut self) -> Result<(CopySummary, Vec<PendingFile>), ExportError> {
         if self.group.is_empty() {
             return Err(out_of_order_error().into());
         }
-        self.end_record(archive)?;
+        self.end_record()?;
         let medicines = self.medicine_summary();
         let allergies = self.allergy_summary();
+        let archive = self.archive;
         let mut sections = [self.registrations, self.bookings, self.chart, self.consents, self.files, self.accesses];
         sections.iter_mut().try_for_each(|section| section.write_page(&self.subtitle, archive))?;
         let gaps = readable::gap_sentences(plantao_messages::Lang::PtBr, &self.gaps, &|ms| {
@@ -164,11 +163,9 @@ impl CopyContents {
     }
 
     fn medicine_summary(&self) -> Vec<String> {
-        let all =
-            readable::Medicine::group_records(self.medicines.values().collect(), |(head, summary)| (head, summary));
-        let line = |readable::Medicine { newest: (_, summary), state_label: word, remark, .. }: readable::Medicine<
-            &(_, readable::RecordSummary),
-        >| {
+        let all = Medicine::group_records(self.medicines.values().collect(), |(head, summary)| (head, summary));
+        let line = |medicine: Medicine<&(_, RecordSummary)>| {
+            let Medicine { newest: (_, summary), state_label: word, remark, .. } = medicine;
             let facts = summary.facts.iter().map(|fact| fact.label_prefix() + &fact.value);
             let parts = [format!("{word}: {}", summary.title)].into_iter().chain(facts).chain([remark]);
             Vec::from_iter(parts.filter(|part| !part.is_empty())).join(" · ")
@@ -178,26 +175,17 @@ impl CopyContents {
 
     fn check_patient_in_group(&self, patient: &[u8]) -> Result<Id, Error> {
         let patient = parse_id(patient)?;
-        self.group
-            .contains(&patient)
-            .then_some(patient)
-            .ok_or(Error::Protocol(Phrase("client-copy-item-of-another-patient").local()))
+        let in_group = self.group.contains(&patient).then_some(patient);
+        in_group.ok_or(Error::Protocol(Phrase("client-copy-item-of-another-patient").local()))
     }
 
-    fn add_registration(
-        &mut self,
-        patient: &v1::Patient,
-        earlier: &[v1::EarlierVersion],
-        archive: &mut ZipStream,
-    ) -> Result<(), ExportError> {
+    fn add_registration(&mut self, patient: &v1::Patient, earlier: &[v1::EarlierVersion]) -> Result<(), ExportError> {
         let own = parse_id(&patient.id)?;
         let unit = self.directory.use_unit(&patient.unit_id)?;
         if self.group.is_empty() {
-            self.group = std::iter::once(&patient.id)
-                .chain(&patient.duplicate_ids)
-                .map(|it| parse_id(it))
-                .collect::<Result<_, _>>()?;
-            self.directory.home_zone = self.directory.unit_name_and_zone(unit).zone.clone();
+            let registrations = std::iter::once(&patient.id).chain(&patient.duplicate_ids);
+            self.group = registrations.map(|it| parse_id(it)).collect::<Result<_, _>>()?;
+            self.directory.home_zone = self.directory.unit(unit).zone.clone();
             let who = patients::displayed_demographics(patient);
             let made = readable::format_time(self.created_ms, &self.directory.home_zone);
             self.subtitle =
@@ -209,35 +197,25 @@ impl CopyContents {
         let who = patient.demographics.clone().unwrap_or_default();
         self.has_possible_allergy |=
             readable::extra_facts(&who.document).iter().any(|it| may_name_allergy(&it.label, &it.value));
-        self.lists.add("patients", crate::patient_resource(own, &unit.to_string(), &who, &self.group), archive)?;
+        self.lists.add("patients", crate::patient_resource(own, &unit.to_string(), &who, &self.group), self.archive)?;
         self.summary.registrations += 1;
-        Ok(self.registrations.add_item(
-            0,
-            pages::render_registration(patient, earlier, &self.directory.unit_name_and_zone(unit)),
-            &self.subtitle,
-            archive,
-        )?)
+        let html = pages::render_registration(patient, earlier, &self.directory.unit(unit));
+        Ok(self.registrations.add(0, html, &self.subtitle, self.archive)?)
     }
 
-    fn add_access(&mut self, access: &v1::Access, archive: &mut ZipStream) -> io::Result<()> {
-        let mut html = Html::default();
-        html.push_row("td", &access::access_cells(access, &self.directory.home_zone));
+    fn add_access(&mut self, access: &v1::Access) -> io::Result<()> {
+        let html = Html::table_row(&access::access_cells(access, &self.directory.home_zone));
         self.summary.accesses += 1;
-        self.accesses.add_item(access.entry.as_ref().map_or(0, access::action_time_ms), html, &self.subtitle, archive)
+        self.accesses.add(access.entry.as_ref().map_or(0, access::action_time_ms), html, &self.subtitle, self.archive)
     }
 
-    fn add_booking(
-        &mut self,
-        booking: &v1::Appointment,
-        earlier: &[v1::EarlierVersion],
-        archive: &mut ZipStream,
-    ) -> Result<(), ExportError> {
+    fn add_booking(&mut self, booking: &v1::Appointment, earlier: &[v1::EarlierVersion]) -> Result<(), ExportError> {
         let slot = booking.slot.clone().unwrap_or_default();
         let unit = self.directory.use_unit(&slot.unit_id)?;
         let practitioner = parse_id(&slot.practitioner_id)?;
         let room = parse_id(&slot.room_id)?;
         self.directory.used.extend([(practitioner, EntryKind::Practitioner), (room, EntryKind::Room { unit })]);
-        let version = crate::BookingRow {
+        let version = BookingRow {
             patient: self.check_patient_in_group(&booking.patient_id)?,
             practitioner: &practitioner.to_string(),
             room: &room.to_string(),
@@ -247,33 +225,21 @@ impl CopyContents {
             document: &booking.document,
             service: corrected_service(booking),
         };
-        self.lists.add(
-            "appointments",
-            crate::appointment_resource(&parse_id(&booking.id)?.to_string(), &version),
-            archive,
-        )?;
-        let names = &self.directory;
-        let mut html =
-            pages::render_booking(booking, &names.unit_name_and_zone(unit), names.name(practitioner), names.name(room));
+        let resource = crate::appointment_resource(&parse_id(&booking.id)?.to_string(), &version);
+        self.lists.add("appointments", resource, self.archive)?;
+        let mut html = pages::render_booking(booking, &self.directory.slot_names(&slot)?);
         for version in earlier {
-            let then = version.slot.clone().unwrap_or_default();
-            let (practitioner, room) =
-                (names.name(parse_id(&then.practitioner_id)?), names.name(parse_id(&then.room_id)?));
-            html.append(&pages::render_earlier_booking(
-                version,
-                &names.unit_name_and_zone(parse_id(&then.unit_id)?),
-                practitioner,
-                room,
-            ));
+            let names = self.directory.slot_names(&version.slot.clone().unwrap_or_default())?;
+            html.append(&pages::render_earlier_booking(version, &names));
         }
         self.summary.bookings += 1;
-        Ok(self.bookings.add_item(slot.start_ms, html, &self.subtitle, archive)?)
+        Ok(self.bookings.add(slot.start_ms, html, &self.subtitle, self.archive)?)
     }
 
-    fn add_consent(&mut self, consent: &v1::Consent, archive: &mut ZipStream) -> Result<(), ExportError> {
+    fn add_consent(&mut self, consent: &v1::Consent) -> Result<(), ExportError> {
         let own = parse_id(&consent.id)?;
         let unit = self.directory.use_unit(&consent.unit_id)?;
-        let row = crate::ConsentRow {
+        let row = ConsentRow {
             patient: self.check_patient_in_group(&consent.patient_id)?,
             purposes: &Vec::from_iter(consent.purposes()),
             from_ms: consent.valid_from_ms,
@@ -281,46 +247,36 @@ impl CopyContents {
             is_revoked: consent.revoked,
             document: &consent.document,
         };
-        self.lists.add("records", crate::consent_resource(&own.to_string(), &row), archive)?;
-        let place = self.directory.unit_name_and_zone(unit);
-        let mut summary =
-            readable::RecordSummary::from_document("Consent", &consent.document, consent.valid_from_ms, place.zone);
+        self.lists.add("records", crate::consent_resource(&own.to_string(), &row), self.archive)?;
+        let place = self.directory.unit(unit);
+        let mut summary = RecordSummary::from_document("Consent", &consent.document, consent.valid_from_ms, place.zone);
         // The document dates from the grant, so its state does not reflect a revocation.
         summary.states.clear();
-        let html = pages::render_consent(
-            consent,
-            &place,
-            &write_document_files(&summary, &format!("{own}-consentimento"), archive)?,
-        );
+        let body = write_document_files(&summary, &format!("{own}-consentimento"), self.archive)?;
+        let html = pages::render_consent(consent, &place, &body);
         self.summary.consents += 1;
-        Ok(self.consents.add_item(consent.valid_from_ms, html, &self.subtitle, archive)?)
+        Ok(self.consents.add(consent.valid_from_ms, html, &self.subtitle, self.archive)?)
     }
 
-    fn add_version(&mut self, record: v1::ChartRecord, archive: &mut ZipStream) -> Result<(), ExportError> {
+    fn add_version(&mut self, record: v1::ChartRecord) -> Result<(), ExportError> {
         let v1::ChartRecord { head, document, reason, author_name, .. } = record;
         let head = head.unwrap_or_default();
         self.check_patient_in_group(&head.patient_id)?;
         if self.versions.last().is_some_and(|last| last.head.id != head.id) {
-            self.end_record(archive)?;
+            self.end_record()?;
         }
         // A gap would drop a version, or show an old one as the current one.
         if head.version as usize != self.versions.len() + 1 {
             return Err(out_of_order_error().into());
         }
         let unit = self.directory.use_unit(&head.unit_id)?;
-        let summary = readable::RecordSummary::from_document(
-            &head.kind,
-            &document,
-            head.authored_ms,
-            self.directory.unit_name_and_zone(unit).zone,
-        );
-        let body = write_document_files(&summary, &format!("{}-v{}", parse_id(&head.id)?, head.version), archive)?;
+        let summary =
+            RecordSummary::from_document(&head.kind, &document, head.authored_ms, self.directory.unit(unit).zone);
+        let body = write_document_files(&summary, &format!("{}-v{}", parse_id(&head.id)?, head.version), self.archive)?;
         self.medicines.remove(&head.id);
         if !head.withdrawn && readable::MEDICINE_KINDS.iter().any(|(kind, _)| *kind == head.kind) {
-            let title = summary.title.clone();
-            let has_ended = summary.has_ended;
-            let brief =
-                readable::RecordSummary { title, has_ended, facts: summary.facts.clone(), ..Default::default() };
+            let (title, facts) = (summary.title.clone(), summary.facts.clone());
+            let brief = RecordSummary { title, facts, has_ended: summary.has_ended, ..Default::default() };
             self.medicines.insert(head.id.clone(), (head.clone(), brief));
         }
         self.allergies.remove(&head.id);
@@ -333,23 +289,19 @@ impl CopyContents {
         Ok(())
     }
 
-    fn end_record(&mut self, archive: &mut ZipStream) -> Result<(), ExportError> {
+    fn end_record(&mut self) -> Result<(), ExportError> {
         let versions = std::mem::take(&mut self.versions);
         let Some((current, earlier)) = versions.split_last() else { return Ok(()) };
         let head = &current.head;
-        let row =
-            crate::RecordRow { patient: parse_id(&head.patient_id)?, kind: &head.kind, authored_ms: head.authored_ms };
-        self.lists.add(
-            "records",
-            crate::record_json_line(&parse_id(&head.id)?.to_string(), &row, &self.document),
-            archive,
-        )?;
-        let html = pages::render_record(current, earlier, &self.directory.unit_name_and_zone(parse_id(&head.unit_id)?));
+        let row = RecordRow { patient: parse_id(&head.patient_id)?, kind: &head.kind, authored_ms: head.authored_ms };
+        let line = crate::record_json_line(&parse_id(&head.id)?.to_string(), &row, &self.document);
+        self.lists.add("records", line, self.archive)?;
+        let html = pages::render_record(current, earlier, &self.directory.unit(parse_id(&head.unit_id)?));
         self.summary.records += 1;
-        Ok(self.chart.add_item(head.authored_ms, html, &self.subtitle, archive)?)
+        Ok(self.chart.add(head.authored_ms, html, &self.subtitle, self.archive)?)
     }
 
-    fn add_file(&mut self, file: &v1::Image, archive: &mut ZipStream) -> Result<(), ExportError> {
+    fn add_file(&mut self, file: &v1::Image) -> Result<(), ExportError> {
         let own = parse_id(&file.id)?;
         let patient = self.check_patient_in_group(&file.patient_id)?;
         let unit = self.directory.use_unit(&file.unit_id)?;
@@ -360,17 +312,10 @@ impl CopyContents {
             image => (format!("imagens/{own}.{}", extension(image)), &mut self.summary.images),
         };
         *count += 1;
-        self.lists.add(
-            "files",
-            crate::file_resource(&own.to_string(), patient, file, &format!("../{path}")),
-            archive,
-        )?;
-        self.files.add_item(
-            file.taken_ms,
-            pages::render_file(file, &path, &self.directory.unit_name_and_zone(unit)),
-            &self.subtitle,
-            archive,
-        )?;
+        let resource = crate::file_resource(&own.to_string(), patient, file, &format!("../{path}"));
+        self.lists.add("files", resource, self.archive)?;
+        let html = pages::render_file(file, &path, &self.directory.unit(unit));
+        self.files.add(file.taken_ms, html, &self.subtitle, self.archive)?;
         self.originals.push(PendingFile { id: own, path, sha256: file.sha256.to_vec() });
         Ok(())
     }
@@ -381,7 +326,7 @@ fn parse_id(wire: &[u8]) -> Result<Id, Error> {
 }
 
 /// Writes a document's files under names that begin with `name`, and returns its text with links to them.
-fn write_document_files(summary: &readable::RecordSummary, name: &str, archive: &mut ZipStream) -> io::Result<Html> {
+fn write_document_files(summary: &RecordSummary, name: &str, archive: &mut ZipStream) -> io::Result<Html> {
     let mut paths = Vec::new();
     for (file, number) in summary.files.iter().zip(1..) {
         let (_, extension) = file.media_type_and_extension();
@@ -417,10 +362,6 @@ enum EntryKind {
 }
 
 impl NameDirectory {
-    fn new() -> Self {
-        Self { names: BTreeMap::new(), used: BTreeMap::new(), home_zone: zone_by_name("") }
-    }
-
     fn add_entry(&mut self, entry: v1::NamedEntry) {
         if let Ok(id) = parse_id(&entry.id) {
             self.names.entry(id).or_insert_with(|| (entry.name, zone_by_name(&entry.time_zone)));
@@ -437,8 +378,13 @@ impl NameDirectory {
         self.names.get(&id).map_or("sem nome", |(name, _)| name)
     }
 
-    fn unit_name_and_zone(&self, unit: Id) -> UnitNameAndZone<'_> {
-        UnitNameAndZone { name: self.name(unit), zone: self.names.get(&unit).map_or(&self.home_zone, |(_, zone)| zone) }
+    fn unit(&self, unit: Id) -> Unit<'_> {
+        Unit { name: self.name(unit), zone: self.names.get(&unit).map_or(&self.home_zone, |(_, zone)| zone) }
+    }
+
+    fn slot_names(&self, slot: &v1::Slot) -> Result<SlotNames<'_>, Error> {
+        let (practitioner, room) = (self.name(parse_id(&slot.practitioner_id)?), self.name(parse_id(&slot.room_id)?));
+        Ok(SlotNames { unit: self.unit(parse_id(&slot.unit_id)?), practitioner, room })
     }
 
     /// Returns the FHIR resources of the used entries, each with the name of its list.
@@ -477,9 +423,8 @@ impl NdjsonFiles {
     }
 
     fn finish(self, archive: &mut ZipStream) -> io::Result<()> {
-        self.by_name
-            .into_iter()
-            .try_for_each(|(name, (lines, parts))| Self::write_part(name, parts + 1, &lines, archive))
+        let mut files = self.by_name.into_iter();
+        files.try_for_each(|(name, (lines, parts))| Self::write_part(name, parts + 1, &lines, archive))
     }
 
     fn write_part(name: &str, part: u32, lines: &str, archive: &mut ZipStream) -> io::Result<()> {

@@ -34,58 +34,62 @@ tr { break-inside: avoid }
 pub(super) struct Html(String);
 
 impl Html {
-    /// Begins a page. `subtitle` names the patient, because printed sheets get separated.
-    pub(super) fn begin_page(title: &str, subtitle: &str) -> Self {
+    /// Begins the article of an item.
+    pub(super) fn article(title: &str) -> Self {
         let mut html = Self::default();
-        html.push_markup(HEAD).push_element("title", title).push_markup("<header>").push_element("h1", title);
-        html.push_element("p", subtitle).push_markup("</header>\n");
+        html.markup("<article>").element("h2", title);
         html
     }
 
-    pub(super) fn push_markup(&mut self, markup: &'static str) -> &mut Self {
+    pub(super) fn table_row(cells: &[impl AsRef<str>]) -> Self {
+        let mut html = Self::default();
+        html.row("td", cells);
+        html
+    }
+
+    /// Begins a page. `subtitle` names the patient, because printed sheets get separated.
+    pub(super) fn begin_page(title: &str, subtitle: &str) -> Self {
+        let mut html = Self::default();
+        html.markup(HEAD).element("title", title).markup("<header>").element("h1", title);
+        html.element("p", subtitle).markup("</header>\n");
+        html
+    }
+
+    pub(super) fn markup(&mut self, markup: &'static str) -> &mut Self {
         self.0.push_str(markup);
         self
     }
 
     /// Appends escaped text, which is also safe in a double-quoted attribute.
-    pub(super) fn push_text(&mut self, text: &str) -> &mut Self {
+    pub(super) fn text(&mut self, text: &str) -> &mut Self {
         html_escape::encode_double_quoted_attribute_to_string(text, &mut self.0);
         self
     }
 
-    pub(super) fn push_element(&mut self, name: &'static str, text: &str) -> &mut Self {
-        self.push_markup("<")
-            .push_markup(name)
-            .push_markup(">")
-            .push_text(text)
-            .push_markup("</")
-            .push_markup(name)
-            .push_markup(">")
+    pub(super) fn element(&mut self, name: &'static str, text: &str) -> &mut Self {
+        self.markup("<").markup(name).markup(">").text(text).markup("</").markup(name).markup(">")
     }
 
     /// Appends a paragraph, unless the value is empty. `prefix` ends with a space, or is empty.
-    pub(super) fn push_fact(&mut self, prefix: &str, value: &str) -> &mut Self {
+    pub(super) fn fact(&mut self, prefix: &str, value: &str) -> &mut Self {
         match (prefix, value) {
             (_, "") => self,
-            ("", _) => self.push_element("p", value),
-            _ => self.push_markup("<p>").push_element("b", prefix).push_text(value).push_markup("</p>"),
+            ("", _) => self.element("p", value),
+            _ => self.markup("<p>").element("b", prefix).text(value).markup("</p>"),
         }
     }
 
-    pub(super) fn push_note(&mut self, text: &str) -> &mut Self {
-        self.push_markup("<p>").push_element("small", text).push_markup("</p>")
+    pub(super) fn note(&mut self, text: &str) -> &mut Self {
+        self.markup("<p>").element("small", text).markup("</p>")
     }
 
     /// `path` names an entry of the ZIP, and is never a user's text.
-    pub(super) fn push_link(&mut self, path: &str, text: &str) -> &mut Self {
-        self.push_markup("<a href=\"").push_text(path).push_markup("\">").push_text(text).push_markup("</a>")
+    pub(super) fn link(&mut self, path: &str, text: &str) -> &mut Self {
+        self.markup("<a href=\"").text(path).markup("\">").text(text).markup("</a>")
     }
 
-    pub(super) fn push_row(&mut self, cell: &'static str, texts: &[impl AsRef<str>]) -> &mut Self {
-        texts
-            .iter()
-            .fold(self.push_markup("<tr>"), |html, text| html.push_element(cell, text.as_ref()))
-            .push_markup("</tr>\n")
+    pub(super) fn row(&mut self, cell: &'static str, texts: &[impl AsRef<str>]) -> &mut Self {
+        texts.iter().fold(self.markup("<tr>"), |html, text| html.element(cell, text.as_ref())).markup("</tr>\n")
     }
 
     pub(super) fn append(&mut self, other: &Self) -> &mut Self {
@@ -124,7 +128,7 @@ impl Section {
         Self { topic, paths: Vec::new(), buffered_items: Vec::new(), bytes: 0 }
     }
 
-    pub(super) fn add_item(
+    pub(super) fn add(
         &mut self,
         at_ms: i64,
         mut item: Html,
@@ -150,17 +154,14 @@ impl Section {
         let mut top = Html::begin_page(&title, subtitle);
         let mut bottom = Html::default();
         let mut items = std::mem::take(&mut self.buffered_items);
-        top.push_markup("<nav>")
-            .push_link("index.html", "Voltar ao início")
-            .push_markup("</nav>\n<main>")
-            .push_element("p", explanation);
+        top.markup("<nav>").link("index.html", "Voltar ao início").markup("</nav>\n<main>").element("p", explanation);
         if items.is_empty() {
-            top.push_element("p", "Nada consta.");
+            top.element("p", "Nada consta.");
         } else if !columns.is_empty() {
-            top.push_markup("<table><thead>").push_row("th", columns).push_markup("</thead><tbody>\n");
-            bottom.push_markup("</tbody></table>");
+            top.markup("<table><thead>").row("th", columns).markup("</thead><tbody>\n");
+            bottom.markup("</tbody></table>");
         }
-        bottom.push_markup("</main>\n");
+        bottom.markup("</main>\n");
         items.sort_by_key(|(at_ms, _)| *at_ms);
         let parts = std::iter::once(&top).chain(items.iter().map(|(_, item)| item)).chain([&bottom]);
         archive.add_compressed(&path, parts.map(Html::as_bytes))?;

@@ -148,7 +148,7 @@ struct CopyExport<'a> {
 
 impl CopyExport<'_> {
     async fn run(mut self) -> Result<CopySummary, ExportError> {
-        let (summary, originals) = self.read_items().await?.finish(&mut self.archive)?;
+        let (summary, originals) = self.copy_items().await?;
         self.progress.files_total = originals.len() as u64;
         for original in originals {
             self.copy_original(&original).await?;
@@ -160,8 +160,9 @@ impl CopyExport<'_> {
         Ok(CopySummary { bytes, ..summary })
     }
 
-    async fn read_items(&mut self) -> Result<CopyContents, ExportError> {
-        let mut contents = CopyContents::new(self.number, jiff::Timestamp::now().as_millisecond());
+    /// Writes everything but the originals.
+    async fn copy_items(&mut self) -> Result<(CopySummary, Vec<PendingFile>), ExportError> {
+        let mut contents = CopyContents::new(self.number, jiff::Timestamp::now().as_millisecond(), &mut self.archive);
         let cluster = self.cluster.with_scan_timeouts();
         let mut page_token = Bytes::new();
         for _ in 0..PAGES_MAX {
@@ -170,11 +171,11 @@ impl CopyExport<'_> {
             self.progress.items += page.items.len() as u64;
             contents.add_gaps(page.gaps);
             contents.denial = page.denial;
-            contents.add(page.names, page.items, &mut self.archive)?;
-            self.report_progress();
+            contents.add(page.names, page.items)?;
+            (self.on_progress)(CopyProgress { bytes: contents.archive.bytes_written(), ..self.progress });
             page_token = page.next_page_token;
             if page_token.is_empty() {
-                return Ok(contents);
+                return contents.finish();
             }
         }
         Err(Error::Protocol(Phrase("client-list-no-end").local()).into())
@@ -182,12 +183,8 @@ impl CopyExport<'_> {
 
     async fn copy_original(&mut self, original: &PendingFile) -> Result<(), ExportError> {
         let (id, cluster) = (original.id, self.cluster);
-        let request = v1::ReadImageRequest {
-            read: Some(LINEARIZABLE),
-            image_id: id.to_wire(),
-            copy_request: self.number,
-            ..Default::default()
-        };
+        let request = v1::ReadImageRequest { read: Some(LINEARIZABLE), image_id: id.to_wire(), ..Default::default() };
+        let request = v1::ReadImageRequest { copy_request: self.number, ..request };
         self.archive.begin_uncompressed(&original.path, &original.sha256)?;
         let read = cluster.read_image(request, |piece| {
             self.archive.append(&piece)?;
@@ -195,15 +192,15 @@ impl CopyExport<'_> {
             Ok(())
         });
         // The download checks the bytes against its own header. That digest must equal the item's in the checksum list.
-        match read.await {
-            Ok(header) if header.image.as_ref().is_some_and(|image| image.sha256 == original.sha256[..]) => Ok(()),
-            Ok(_) | Err(ReadError::OtherDigest) => Err(ExportError::File {
-                id,
-                source: Error::Protocol(Phrase("client-bytes-differ-from-their-sha").local()),
-            }),
-            Err(ReadError::Call(source)) => Err(ExportError::File { id, source }),
-            Err(ReadError::Sink(error)) => Err(error.into()),
-        }
+        let source = match read.await {
+            Ok(header) if header.image.as_ref().is_some_and(|it| it.sha256 == original.sha256[..]) => return Ok(()),
+            Ok(_) | Err(ReadError::OtherDigest) => {
+                Error::Protocol(Phrase("client-bytes-differ-from-their-sha").local())
+            }
+            Err(ReadError::Call(source)) => source,
+            Err(ReadError::Sink(error)) => return Err(error.into()),
+        };
+        Err(ExportError::File { id, source })
     }
 
     fn report_progress(&self) {

@@ -3,10 +3,10 @@
 use super::CopySummary;
 use super::html::{CopyTopic, Html, Section};
 use super::zip_writer::CHECKSUMS;
-use crate::readable::{self, access, author_label, format_time, local_time};
+use crate::readable::{self, access, author_label, booking_state_label, format_time, local_time};
 use jiff::civil::Time;
 use jiff::tz::TimeZone;
-use plantao_messages::{Lang, say};
+use plantao_messages::{Lang, format_size, say};
 use plantao_net::time::TIME_MS_MIN;
 use plantao_proto::public::v1::{self, MediaType};
 
@@ -62,12 +62,16 @@ pub(super) const ACCESSES: CopyTopic = CopyTopic {
 };
 
 /// The unit of an item.
-pub(super) struct UnitNameAndZone<'a> {
+pub(super) struct Unit<'a> {
     pub(super) name: &'a str,
     pub(super) zone: &'a TimeZone,
 }
 
-impl UnitNameAndZone<'_> {
+impl Unit<'_> {
+    fn item_title(&self, ms: i64, subject: &str) -> String {
+        format!("{} · {subject} · {}", self.format_item_time(ms), self.name)
+    }
+
     /// Formats an item's time. An import gives undated items the earliest possible time, and items with only a day midnight.
     fn format_item_time(&self, ms: i64) -> String {
         match local_time(ms, self.zone) {
@@ -90,150 +94,125 @@ pub(super) fn render_index(
     let CopySummary { registrations, bookings, records, consents, images, documents, accesses, .. } = *summary;
     let counts = [registrations, bookings, records, consents, images + documents, accesses];
     let mut html = Html::begin_page("Cópia dos seus dados", subtitle);
-    html.push_markup("<main>");
+    html.markup("<main>");
     if may_be_mixed {
-        html.push_markup(
+        html.markup(
             "<p><b>Atenção: esta cópia pode ter dados de outra pessoa, inclusive alergias. Antes da entrega, um profissional \
              deve conferir o prontuário, e a clínica deve fazer uma nova cópia.</b></p>\n",
         );
     }
     for line in allergies_and_medicines {
-        html.push_element("p", line);
+        html.element("p", line);
     }
     if !gaps.is_empty() {
-        html.push_markup(
+        html.markup(
             "<p><b>Esta cópia pode estar incompleta. Veja “O que não está aqui”, no fim desta página.</b></p>\n",
         );
     }
-    html.push_markup("<p>Esta é a cópia dos dados que a clínica guarda sobre você");
-    html.push_text(if gaps.is_empty() { " em todas as unidades" } else { "" }).push_markup(
+    html.markup("<p>Esta é a cópia dos dados que a clínica guarda sobre você");
+    html.text(if gaps.is_empty() { " em todas as unidades" } else { "" }).markup(
         ", como prevê a Lei Geral de \
          Proteção de Dados (Lei 13.709/2018, artigos 18 e 19). As páginas abrem sem internet e podem ser impressas. \
          Se os links não funcionarem, extraia primeiro todo o arquivo ZIP para uma pasta.</p>\n\
          <p><b>Esta cópia não tem senha e contém dados de saúde. Guarde-a em lugar seguro.</b></p>\n<h2>O que há aqui</h2><ul>",
     );
     for (section, count) in sections.into_iter().zip(counts) {
-        let Section { topic: subject, paths, .. } = section;
+        let Section { topic, paths, .. } = section;
         let Some((first, others)) = paths.split_first() else { continue };
-        html.push_markup("<li>")
-            .push_link(first, subject.title)
-            .push_text(&format!(" ({count}). {}", subject.explanation));
+        html.markup("<li>").link(first, topic.title).text(&format!(" ({count}). {}", topic.explanation));
         if !others.is_empty() {
-            html.push_markup(
+            html.markup(
                 " Por ser longo, este assunto foi dividido em partes, e a ordem das datas vale dentro de cada uma.",
             );
         }
         for (path, part) in others.iter().zip(2..) {
-            html.push_markup(" ").push_link(path, &format!("Parte {part}"));
+            html.markup(" ").link(path, &format!("Parte {part}"));
         }
-        html.push_markup("</li>\n");
+        html.markup("</li>\n");
     }
-    html.push_markup(
+    html.markup(
         "</ul><h2>Para outra clínica ou outro programa</h2>\n<p>A pasta <code>fhir</code> traz o cadastro, os agendamentos, \
          os consentimentos, a versão atual de cada registro e a lista dos arquivos no padrão HL7 FHIR R4, um recurso por linha. \
          As pastas <code>imagens</code>, <code>documentos</code> e <code>anexos</code> existem quando há arquivos desses tipos.</p>\n<p>",
     );
-    html.push_link(CHECKSUMS, CHECKSUMS).push_markup(
+    html.link(CHECKSUMS, CHECKSUMS).markup(
         " tem o SHA-256 de cada arquivo, para conferir se algum foi danificado.</p>\n<h2>O que não está aqui</h2>\n\
          <p>Ficam de fora os registros e arquivos que foram retirados do prontuário, porque podem ser de outra pessoa, \
          e o que a clínica guarda em papel ou em outros sistemas. \
          Para corrigir um dado ou tirar dúvidas, procure o encarregado de dados da clínica.</p>",
     );
     for gap in gaps {
-        html.push_element("p", gap);
+        html.element("p", gap);
     }
-    html.push_markup(if gaps.is_empty() {
-        "</main>\n"
-    } else {
-        "<p>Peça uma nova cópia depois que isso for resolvido.</p></main>\n"
-    });
+    if !gaps.is_empty() {
+        html.markup("<p>Peça uma nova cópia depois que isso for resolvido.</p>");
+    }
+    html.markup("</main>\n");
     html
 }
 
-pub(super) fn render_registration(
-    patient: &v1::Patient,
-    earlier: &[v1::EarlierVersion],
-    unit: &UnitNameAndZone<'_>,
-) -> Html {
-    let mut html = Html::default();
+pub(super) fn render_registration(patient: &v1::Patient, earlier: &[v1::EarlierVersion], unit: &Unit<'_>) -> Html {
     let who = patient.demographics.clone().unwrap_or_default();
     let title =
         if patient.merged_into_id.is_empty() { "Cadastro principal" } else { "Cadastro unificado ao principal" };
-    add_person(html.push_markup("<article>").push_element("h2", title), &who).push_fact("Unidade: ", unit.name);
+    let mut html = Html::article(title);
+    add_person(&mut html, &who).fact("Unidade: ", unit.name);
     for fact in readable::extra_facts(&who.document) {
-        html.push_fact(&fact.label_prefix(), &fact.value);
+        html.fact(&fact.label_prefix(), &fact.value);
     }
     for version in earlier {
         let title = format!("Versão de {}, que foi substituída", format_time(version.written_ms, unit.zone));
         let then = version.demographics.clone().unwrap_or_default();
-        add_person(html.push_markup("<section>").push_element("h3", &title), &then).push_markup("</section>");
+        add_person(html.markup("<section>").element("h3", &title), &then).markup("</section>");
     }
-    html.push_markup("</article>\n");
+    html.markup("</article>\n");
     html
 }
 
 fn add_person<'a>(html: &'a mut Html, who: &v1::Demographics) -> &'a mut Html {
     let phones = who.phones.iter().map(|digits| readable::format_phone(digits)).collect::<Vec<_>>().join(", ");
-    html.push_fact("Nome: ", &who.name).push_fact("Nome social: ", who.social_name());
-    html.push_fact("CPF: ", &readable::format_cpf(&who.cpf))
-        .push_fact("Nascimento: ", &readable::format_date(&who.birth_date));
-    html.push_fact("Telefones: ", &phones)
-        .push_fact("E-mail: ", &who.email)
-        .push_fact("", &readable::describe_death(who).unwrap_or_default())
+    html.fact("Nome: ", &who.name).fact("Nome social: ", who.social_name());
+    html.fact("CPF: ", &readable::format_cpf(&who.cpf)).fact("Nascimento: ", &readable::format_date(&who.birth_date));
+    html.fact("Telefones: ", &phones).fact("E-mail: ", &who.email);
+    html.fact("", &readable::describe_death(who).unwrap_or_default())
 }
 
-pub(super) fn render_earlier_booking(
-    version: &v1::EarlierVersion,
-    unit: &UnitNameAndZone<'_>,
-    practitioner: &str,
-    room: &str,
-) -> Html {
-    let mut html = Html::default();
+/// The names of a booking's unit, professional and room.
+pub(super) struct SlotNames<'a> {
+    pub(super) unit: Unit<'a>,
+    pub(super) practitioner: &'a str,
+    pub(super) room: &'a str,
+}
+
+pub(super) fn render_earlier_booking(version: &v1::EarlierVersion, names: &SlotNames<'_>) -> Html {
+    let SlotNames { unit, practitioner, room } = names;
     let start_ms = version.slot.as_ref().map_or(0, |slot| slot.start_ms);
     let when = format!("↳ versão anterior: {}", format_time(start_ms, unit.zone));
-    let state = format!(
-        "{}, em {}",
-        readable::booking_state_label(version.state()),
-        format_time(version.written_ms, unit.zone)
-    );
-    html.push_row("td", &[when.as_str(), unit.name, practitioner, room, &version.service, &state]);
-    html
+    let state = format!("{}, em {}", booking_state_label(version.state()), format_time(version.written_ms, unit.zone));
+    Html::table_row(&[when.as_str(), unit.name, practitioner, room, &version.service, &state])
 }
 
-pub(super) fn render_booking(
-    booking: &v1::Appointment,
-    unit: &UnitNameAndZone<'_>,
-    practitioner: &str,
-    room: &str,
-) -> Html {
-    let mut html = Html::default();
+pub(super) fn render_booking(booking: &v1::Appointment, names: &SlotNames<'_>) -> Html {
+    let SlotNames { unit, practitioner, room } = names;
     let slot = booking.slot.clone().unwrap_or_default();
-    let when = format!(
-        "{} às {}",
-        format_time(slot.start_ms, unit.zone),
-        local_time(slot.end_ms, unit.zone).strftime("%H:%M")
-    );
-    let state =
-        readable::booking_state_label(booking.state()).to_owned() + if booking.encaixe { " (encaixe)" } else { "" };
-    html.push_row("td", &[when.as_str(), unit.name, practitioner, room, &booking.service, &state]);
-    html
+    let end = local_time(slot.end_ms, unit.zone).strftime("%H:%M");
+    let when = format!("{} às {end}", format_time(slot.start_ms, unit.zone));
+    let state = booking_state_label(booking.state()).to_owned() + if booking.encaixe { " (encaixe)" } else { "" };
+    Html::table_row(&[when.as_str(), unit.name, practitioner, room, &booking.service, &state])
 }
 
 /// `paths` are the ZIP paths of the summary's files.
 pub(super) fn render_document(summary: &readable::RecordSummary, paths: &[String]) -> Html {
     let mut html = Html::default();
     if !summary.title.is_empty() {
-        html.push_markup("<p>").push_element("b", &summary.title).push_markup("</p>");
+        html.markup("<p>").element("b", &summary.title).markup("</p>");
     }
-    html.push_fact("Situação: ", &summary.states.join(", ")).push_fact("Profissional: ", &summary.author);
+    html.fact("Situação: ", &summary.states.join(", ")).fact("Profissional: ", &summary.author);
     for fact in &summary.facts {
-        html.push_fact(&fact.label_prefix(), &fact.value);
+        html.fact(&fact.label_prefix(), &fact.value);
     }
     for (file, path) in summary.files.iter().zip(paths) {
-        html.push_markup("<p>")
-            .push_link(path, &file.title)
-            .push_text(&format!(" · {}", file.describe()))
-            .push_markup("</p>");
+        html.markup("<p>").link(path, &file.title).text(&format!(" · {}", file.describe())).markup("</p>");
     }
     html
 }
@@ -259,64 +238,49 @@ impl RecordVersion {
             _ => format!("Versão {version}, de {at}, por {by}"),
         };
         let reason = if self.reason.is_empty() { String::new() } else { format!(". Motivo: {}", self.reason) };
-        html.append(&self.body).push_note(&(note + &reason));
+        html.append(&self.body).note(&(note + &reason));
     }
 }
 
 /// `earlier` begins with the oldest version.
-pub(super) fn render_record(current: &RecordVersion, earlier: &[RecordVersion], unit: &UnitNameAndZone<'_>) -> Html {
-    let mut html = Html::default();
-    let title = format!("{} · {} · {}", unit.format_item_time(current.head.authored_ms), current.kind, unit.name);
-    current.render_into(html.push_markup("<article>").push_element("h2", &title), unit.zone);
+pub(super) fn render_record(current: &RecordVersion, earlier: &[RecordVersion], unit: &Unit<'_>) -> Html {
+    let mut html = Html::article(&unit.item_title(current.head.authored_ms, &current.kind));
+    current.render_into(&mut html, unit.zone);
     for version in earlier.iter().rev() {
         let title = format!("Versão {}, que foi substituída", version.head.version);
-        version.render_into(html.push_markup("<section>").push_element("h3", &title), unit.zone);
-        html.push_markup("</section>");
+        version.render_into(html.markup("<section>").element("h3", &title), unit.zone);
+        html.markup("</section>");
     }
-    html.push_markup("</article>\n");
+    html.markup("</article>\n");
     html
 }
 
-pub(super) fn render_consent(consent: &v1::Consent, unit: &UnitNameAndZone<'_>, body: &Html) -> Html {
-    let mut html = Html::default();
+pub(super) fn render_consent(consent: &v1::Consent, unit: &Unit<'_>, body: &Html) -> Html {
     let purposes = consent.purposes().map(readable::purpose_label).collect::<Vec<_>>();
-    let title = format!("{} · {} · {}", unit.format_item_time(consent.valid_from_ms), purposes.join(", "), unit.name);
-    let until = if consent.valid_until_ms == 0 {
-        "sem prazo".to_owned()
-    } else {
-        format!("até {}", unit.format_item_time(consent.valid_until_ms))
+    let mut html = Html::article(&unit.item_title(consent.valid_from_ms, &purposes.join(", ")));
+    let until = match consent.valid_until_ms {
+        0 => "sem prazo".to_owned(),
+        ms => format!("até {}", unit.format_item_time(ms)),
     };
-    html.push_markup("<article>")
-        .push_element("h2", &title)
-        .push_fact("Validade: ", if consent.revoked { "revogado" } else { &until });
+    html.fact("Validade: ", if consent.revoked { "revogado" } else { &until });
     if consent.revoked_ms != 0 {
-        html.push_fact("Revogado em: ", &format_time(consent.revoked_ms, unit.zone));
+        html.fact("Revogado em: ", &format_time(consent.revoked_ms, unit.zone));
     }
-    html.append(body).push_markup("</article>\n");
+    html.append(body).markup("</article>\n");
     html
 }
 
-pub(super) fn render_file(file: &v1::Image, path: &str, unit: &UnitNameAndZone<'_>) -> Html {
-    let mut html = Html::default();
+pub(super) fn render_file(file: &v1::Image, path: &str, unit: &Unit<'_>) -> Html {
     let kind = say!(Lang::PtBr, "audit-key", key = file.kind);
     let class = if file.media_type() == MediaType::Document { "Documento" } else { "Imagem" };
-    let title = format!("{} · {class}: {kind} · {}", unit.format_item_time(file.taken_ms), unit.name);
-    html.push_markup("<article>")
-        .push_element("h2", &title)
-        .push_fact("Nome original: ", &file.name)
-        .push_fact("Observações: ", &file.remarks);
-    html.push_markup("<p>")
-        .push_link(path, path)
-        .push_text(&format!(" · {}", plantao_messages::format_size(Lang::PtBr, file.bytes)))
-        .push_markup("</p>");
+    let title = unit.item_title(file.taken_ms, &format!("{class}: {kind}"));
+    let mut html = Html::article(&title);
+    html.fact("Nome original: ", &file.name).fact("Observações: ", &file.remarks);
+    html.markup("<p>").link(path, path).text(&format!(" · {}", format_size(Lang::PtBr, file.bytes))).markup("</p>");
     // Every browser can display these formats.
     if matches!(file.media_type(), MediaType::Jpeg | MediaType::Png | MediaType::Webp | MediaType::Bmp) {
-        html.push_markup("<img loading=\"lazy\" src=\"")
-            .push_text(path)
-            .push_markup("\" alt=\"")
-            .push_text(&title)
-            .push_markup("\">");
+        html.markup("<img loading=\"lazy\" src=\"").text(path).markup("\" alt=\"").text(&title).markup("\">");
     }
-    html.push_markup("</article>\n");
+    html.markup("</article>\n");
     html
 }

@@ -45,11 +45,11 @@ fn capture_zip<T>(write: impl FnOnce(ZipStream) -> T) -> (Vec<u8>, T) {
 /// The entries of the copy of these items, without the originals.
 fn zip_entries_of(items: Vec<Item>) -> Result<BTreeMap<String, String>, ExportError> {
     let (bytes, size) = capture_zip(|mut archive| {
-        let mut contents = CopyContents::new(7, AT_MS);
+        let mut contents = CopyContents::new(7, AT_MS, &mut archive);
         let unit = v1::NamedEntry { id: wire_id(2), name: HOSTILE_HTML.into(), time_zone: "America/Manaus".into() };
         let items = items.into_iter().map(|item| v1::CopyItem { item: Some(item), earlier: Vec::new() });
-        contents.add(vec![unit], items.collect(), &mut archive)?;
-        contents.finish(&mut archive)?;
+        contents.add(vec![unit], items.collect())?;
+        contents.finish()?;
         Ok::<_, ExportError>(archive.finish()?)
     });
     assert_eq!(size?, bytes.len() as u64);

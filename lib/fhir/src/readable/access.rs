@@ -24,15 +24,10 @@ pub fn access_cells(access: &v1::Access, zone: &TimeZone) -> [String; COLUMNS.le
     if access.repetitions > 0 {
         outcome += &format!(" · {} vezes, desde {}", access.repetitions + 1, format_time(access.first_ms, zone));
     }
-    [
-        format_time(action_time_ms(&entry), zone),
-        actor_name(access, &entry),
-        portuguese_word(&entry.role),
-        access.unit.clone(),
-        describe_action(&entry),
-        access.program.clone(),
-        outcome,
-    ]
+    let time = format_time(action_time_ms(&entry), zone);
+    let v1::Access { unit, program, .. } = access;
+    let role = portuguese_word(&entry.role);
+    [time, actor_name(access, &entry), role, unit.clone(), describe_action(&entry), program.clone(), outcome]
 }
 
 /// Returns the actor's name, or the id if the cluster never learnt the name.
@@ -47,8 +42,8 @@ pub fn actor_name(access: &v1::Access, entry: &v1::AuditEntry) -> String {
 
 /// Describes the action in Portuguese, as in "consultou: registro".
 pub fn describe_action(entry: &v1::AuditEntry) -> String {
-    if let Some(describe_action) = describe_privacy_action(entry) {
-        return describe_action.to_owned();
+    if let Some(description) = describe_privacy_action(entry) {
+        return description.to_owned();
     }
     if entry.module() == v1::Module::Patients && entry.action == "review" {
         return "decidiu sobre um cadastro parecido".to_owned();
@@ -59,25 +54,20 @@ pub fn describe_action(entry: &v1::AuditEntry) -> String {
 
 /// Describes a privacy action, for which the usual words would mislead: a request for an erasure would read "criou: paciente".
 fn describe_privacy_action(entry: &v1::AuditEntry) -> Option<&'static str> {
-    if entry.module() != v1::Module::Privacy {
-        return None;
-    }
-    match (entry.object_kind.as_str(), entry.action.as_str()) {
-        ("copy_request", "create") => return Some("registrou o pedido de cópia dos dados"),
-        ("copy_request", "commit") => return Some("exportou a cópia dos dados"),
-        ("copy_request", "amend") => return Some("encerrou o pedido de cópia dos dados"),
+    Some(match (entry.object_kind.as_str(), entry.action.as_str()) {
+        _ if entry.module() != v1::Module::Privacy => return None,
+        ("copy_request", "create") => "registrou o pedido de cópia dos dados",
+        ("copy_request", "commit") => "exportou a cópia dos dados",
+        ("copy_request", "amend") => "encerrou o pedido de cópia dos dados",
         ("copy_request" | "incident" | "alert", _) => return None,
-        _ => {}
-    }
-    Some(match entry.action.as_str() {
-        "read" | "review" => "consultou o prazo de guarda ou o bloqueio legal",
-        "create" => "pediu a eliminação",
-        "confirm" => "aprovou a eliminação",
-        "discard" => "pediu o cancelamento da eliminação",
-        "erase" => "eliminou os dados",
-        "block" => "pôs sob bloqueio legal",
-        "revoke" => "concordou em retirar o bloqueio legal",
-        "restore" => "enviou uma lista de eliminações ou liberou a importação",
+        (_, "read" | "review") => "consultou o prazo de guarda ou o bloqueio legal",
+        (_, "create") => "pediu a eliminação",
+        (_, "confirm") => "aprovou a eliminação",
+        (_, "discard") => "pediu o cancelamento da eliminação",
+        (_, "erase") => "eliminou os dados",
+        (_, "block") => "pôs sob bloqueio legal",
+        (_, "revoke") => "concordou em retirar o bloqueio legal",
+        (_, "restore") => "enviou uma lista de eliminações ou liberou a importação",
         _ => return None,
     })
 }

@@ -23,25 +23,19 @@ impl AllergyAnswer {
     /// Returns the answer for a chart without a possible allergy.
     pub fn from_denial(denial: Option<&AllergyDenial>, zone: &TimeZone) -> Self {
         let Some(denial) = denial else {
-            return Self {
-                title: "Alergias: não perguntado",
-                ..Self::open_question("falta registrar a resposta do paciente")
-            };
+            let open = Self::open_question("falta registrar a resposta do paciente");
+            return Self { title: "Alergias: não perguntado", ..open };
         };
         let day = local_time(denial.authored_ms, zone).strftime("%d/%m/%Y");
-        match denial {
-            AllergyDenial { doubted: true, .. } => Self::in_doubt(),
-            AllergyDenial { imported: true, .. } => {
-                Self::open_question("a última resposta veio de outro programa, e é preciso perguntar de novo")
-            }
-            AllergyDenial { over_a_year_old: true, .. } => {
-                Self::open_question(&format!("a última resposta é de {day}, e é preciso perguntar de novo"))
-            }
-            _ => Self {
-                is_denial: true,
-                title: "Nega alergias",
-                detail: format!("{} · {day}", author_label(&denial.author_name)),
-            },
+        if denial.doubted {
+            Self::in_doubt()
+        } else if denial.imported {
+            Self::open_question("a última resposta veio de outro programa, e é preciso perguntar de novo")
+        } else if denial.over_a_year_old {
+            Self::open_question(&format!("a última resposta é de {day}, e é preciso perguntar de novo"))
+        } else {
+            let detail = format!("{} · {day}", author_label(&denial.author_name));
+            Self { is_denial: true, title: "Nega alergias", detail }
         }
     }
 

@@ -53,9 +53,8 @@ impl<T> Medicine<T> {
                 (true, _) => "os registros divergem: um mais antigo ainda o dá como em uso".to_owned(),
                 _ if open < older.len() => "os registros divergem: um mais antigo o dá como suspenso".to_owned(),
                 (false, 0) => String::new(),
-                (false, _) => {
-                    format!("e mais {open} registro{}, talvez com outra dose", if open > 1 { "s" } else { "" })
-                }
+                (false, 1) => "e mais 1 registro, talvez com outra dose".to_owned(),
+                (false, _) => format!("e mais {open} registros, talvez com outra dose"),
             };
             Some(Self { newest, state_label: if is_stopped { "Suspenso" } else { state_label }, is_stopped, remark })
         });
@@ -66,10 +65,10 @@ impl<T> Medicine<T> {
 /// Strips the dose, so "Sertralina 50 mg" becomes "sertralina". A number without a unit is part of the name, as in "Ômega 3".
 fn without_dose(title: &str) -> String {
     let key = comparison_key(title);
-    let is_number = |state_label: &&str| state_label.starts_with(|c: char| c.is_ascii_digit());
+    let is_number = |word: &&str| word.starts_with(|c: char| c.is_ascii_digit());
     let words = Vec::from_iter(key.split(' '));
-    let is_unit = |state_label: &str| UNITS.contains(&state_label.trim_start_matches(|c: char| c.is_ascii_digit()));
+    let is_unit = |word: &str| UNITS.contains(&word.trim_start_matches(|c: char| c.is_ascii_digit()));
     let unit = (1..words.len()).find(|at| is_unit(words[*at]) && words[at - 1..=*at].iter().any(is_number));
-    let numbers = |end: usize| words[1..end].iter().rev().take_while(|state_label| is_number(state_label)).count();
+    let numbers = |end: usize| words[1..end].iter().rev().take_while(|word| is_number(word)).count();
     words[..unit.map_or(words.len(), |at| at - numbers(at))].join(" ")
 }

@@ -16,6 +16,7 @@ pub use medicines::{MEDICINE_KINDS, Medicine};
 pub use patient::{column_key, contacts, describe_death, extra_facts};
 pub use plantao_import_words::columns::is_readable_by_reception;
 pub use record::{EmbeddedFile, Fact, RecordSummary, as_text};
+pub use words::record_kind_label;
 
 use jiff::Timestamp;
 use jiff::civil::DateTime;
@@ -31,11 +32,6 @@ pub fn format_time(ms: i64, zone: &TimeZone) -> String {
 
 pub(crate) fn local_time(ms: i64, zone: &TimeZone) -> DateTime {
     zone.to_datetime(Timestamp::from_millisecond(ms).unwrap_or(Timestamp::MAX))
-}
-
-/// "Alergia" for `AllergyIntolerance`. An unknown kind stays as it is.
-pub fn record_kind_label(kind: &str) -> &str {
-    words::kind_label(kind)
 }
 
 pub fn booking_state_label(state: AppointmentState) -> &'static str {

@@ -1,6 +1,8 @@
 //! Reads the extra data in a patient's document: sex, address, contacts, and the columns that an import kept.
 
 use super::{Fact, join_non_empty, visible_char, words};
+use crate::array_items;
+use plantao_import_items::values::comparison_key;
 use plantao_import_words::columns::parse_column_extension;
 use serde_json::Value;
 
@@ -11,22 +13,15 @@ const KEY_BYTES_MAX: usize = 200;
 /// Returns the facts in a registration's document, or none if the document is not a FHIR resource.
 pub fn extra_facts(document: &[u8]) -> Vec<Fact> {
     let patient: Value = serde_json::from_slice(document).unwrap_or_default();
-    let sex =
-        patient["gender"].as_str().map(|code| ("Sexo", words::code_label("gender", code).unwrap_or(code).to_owned()));
-    let addresses = array_items(&patient["address"])
-        .filter(|one| one["use"] != "old")
-        .map(|one| ("Endereço", describe_address(one)));
+    let sex = patient["gender"].as_str().map(|code| words::code_label("gender", code).unwrap_or(code));
+    let mut facts = Vec::from_iter(sex.map(|sex| ("Sexo", sex.to_owned())));
+    let addresses = array_items(&patient["address"]).filter(|one| one["use"] != "old");
+    facts.extend(addresses.map(|one| ("Endereço", describe_address(one))));
+    facts.extend(array_items(&patient["contact"]).map(|one| ("Contato", describe_contact(one))));
     // A kept column is stored as the source wrote it, and an export in HTML writes "≥" as `&ge;`.
-    let decoded = |value| html_escape::decode_html_entities(value).into_owned();
-    let columns = array_items(&patient["extension"])
-        .filter_map(parse_column_extension)
-        .map(|(title, value)| (title, decoded(value)));
-    let facts = sex
-        .into_iter()
-        .chain(addresses)
-        .chain(array_items(&patient["contact"]).map(|one| ("Contato", describe_contact(one))))
-        .chain(columns)
-        .filter(|(_, value)| !value.is_empty());
+    let columns = array_items(&patient["extension"]).filter_map(parse_column_extension);
+    facts.extend(columns.map(|(title, value)| (title, html_escape::decode_html_entities(value).into_owned())));
+    let facts = facts.into_iter().filter(|(_, value)| !value.is_empty());
     facts.map(|(label, value)| Fact { label: label.chars().filter_map(visible_char).collect(), value }).collect()
 }
 
@@ -46,8 +41,7 @@ pub fn describe_death(who: &plantao_proto::public::v1::Demographics) -> Option<S
 
 /// Returns the cluster's key for the title of a kept column. A long title is cut first, because a report has only its beginning.
 pub fn column_key(title: &str) -> String {
-    let mut key =
-        plantao_import_items::values::comparison_key(&title.chars().take(TITLE_CHARS_MAX).collect::<String>());
+    let mut key = comparison_key(&title.chars().take(TITLE_CHARS_MAX).collect::<String>());
     key.truncate(key.floor_char_boundary(KEY_BYTES_MAX));
     key.trim_end().to_owned()
 }
@@ -55,16 +49,13 @@ pub fn column_key(title: &str) -> String {
 fn describe_contact(one: &Value) -> String {
     let name = one["name"]["text"].as_str().map_or_else(|| crate::name_parts(&one["name"]).join(" "), str::to_owned);
     let bond = &one["relationship"][0];
-    let about = [&bond["text"], &bond["coding"][0]["display"], &one["organization"]["display"]]
-        .into_iter()
-        .find_map(Value::as_str);
+    let about = [&bond["text"], &bond["coding"][0]["display"], &one["organization"]["display"]];
+    let about = about.into_iter().find_map(Value::as_str);
     let is_number = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
     let ways = array_items(&one["telecom"]).filter_map(|way| way["value"].as_str());
     let ways = ways.map(|way| if is_number(way) { super::format_phone(way) } else { way.to_owned() });
-    join_non_empty([name].into_iter().chain(about.map(str::to_owned)).chain(ways), " · ")
-        .chars()
-        .filter_map(visible_char)
-        .collect()
+    let text = join_non_empty([name].into_iter().chain(about.map(str::to_owned)).chain(ways), " · ");
+    text.chars().filter_map(visible_char).collect()
 }
 
 fn describe_address(address: &Value) -> String {
@@ -74,8 +65,4 @@ fn describe_address(address: &Value) -> String {
     let parts =
         array_items(&address["line"]).chain(["district", "city", "state", "postalCode"].map(|field| &address[field]));
     join_non_empty(parts.filter_map(Value::as_str).map(str::to_owned), ", ")
-}
-
-fn array_items(list: &Value) -> impl Iterator<Item = &Value> {
-    list.as_array().into_iter().flatten()
 }

@@ -2,6 +2,7 @@
 //! technical, so a field that nobody foresaw appears under its FHIR name instead of vanishing.
 
 use super::{format_time, join_non_empty, local_time, words};
+use crate::array_items;
 use data_encoding::BASE64;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
@@ -127,19 +128,17 @@ impl Fact {
 impl RecordSummary {
     /// Summarises a document. `authored_ms` is displayed above the summary, so the summary does not repeat it.
     pub fn from_document(kind: &str, document: &[u8], authored_ms: i64, zone: &TimeZone) -> Self {
-        let summary = Self { kind: words::kind_label(kind).to_owned(), ..Self::default() };
+        let summary = Self { kind: words::record_kind_label(kind).to_owned(), ..Self::default() };
         let mut reader = SummaryBuilder { summary, zone };
         let text = decode_document(document);
-        match (
-            serde_json::from_str(&text).and_then(|value| with_exact_decimals(value, &text)),
-            as_text(text.as_bytes()),
-        ) {
+        let json = serde_json::from_str(&text).and_then(|value| with_exact_decimals(value, &text));
+        match (json, as_text(text.as_bytes())) {
             (Ok(Value::Object(resource)), _) => reader.read_resource(resource, authored_ms),
             (_, Some(text)) => reader.add_fact("", text.trim().to_owned()),
             _ => reader.summary.files.push(EmbeddedFile { title: "Documento".to_owned(), bytes: document.to_vec() }),
         }
-        let mut summary =
-            Self { allergy: (kind == ALLERGY).then(|| AllergyStatus::classify(document)), ..reader.summary };
+        let mut summary = reader.summary;
+        summary.allergy = (kind == ALLERGY).then(|| AllergyStatus::classify(document));
         summary.has_ended = summary.allergy.map_or(summary.has_ended, |says| says == AllergyStatus::Ended);
         if let Some(says @ (AllergyStatus::Denied | AllergyStatus::Remark)) = summary.allergy {
             "Pergunta sobre alergias".clone_into(&mut summary.kind);
@@ -198,7 +197,7 @@ impl SummaryBuilder<'_> {
     fn read_resource(&mut self, mut resource: Map<String, Value>, authored_ms: i64) {
         self.summary.source = serde_json::to_string_pretty(&resource).unwrap_or_default();
         if let Some(kind) = resource.get("resourceType").and_then(Value::as_str) {
-            self.summary.kind = words::kind_label(kind).to_owned();
+            self.summary.kind = words::record_kind_label(kind).to_owned();
         }
         self.read_status_fields(&mut resource);
         resolve_medicine_name(&mut resource);
@@ -223,9 +222,7 @@ impl SummaryBuilder<'_> {
         for (field, value) in fields_in_display_order(&resource) {
             match (field, value) {
                 ("item", Value::Array(items)) => items.iter().for_each(|item| self.read_question(item)),
-                ("component", Value::Array(parts)) => {
-                    parts.iter().for_each(|part| self.read_labelled_part(part, "code"))
-                }
+                ("component", Value::Array(parts)) => parts.iter().for_each(|it| self.read_labelled_part(it, "code")),
                 _ => {
                     let described = self.describe(field, value);
                     self.add_fact(words::field_label(field), described);
@@ -244,11 +241,8 @@ impl SummaryBuilder<'_> {
         let Some(Value::Array(extensions)) = resource.get_mut("extension") else { return };
         let Some(at) = extensions.iter().position(|it| it["url"] == plantao_fhir_read::AUTHORSHIP_URL) else { return };
         let written = extensions.remove(at);
-        let author_part = written["extension"].as_array().into_iter().flatten().find(|part| part["url"] == "by");
-        author_part
-            .and_then(|author_part| author_part["valueString"].as_str())
-            .unwrap_or_default()
-            .clone_into(&mut self.summary.author);
+        let author = array_items(&written["extension"]).find(|part| part["url"] == "by");
+        author.and_then(|part| part["valueString"].as_str()).unwrap_or_default().clone_into(&mut self.summary.author);
         if extensions.is_empty() {
             resource.remove("extension");
         }
@@ -281,8 +275,7 @@ impl SummaryBuilder<'_> {
     /// Adds a question with its answers, and then its nested questions.
     fn read_question(&mut self, item: &Value) {
         let mut item = item.clone();
-        let mut below = Vec::new();
-        below.extend(take_items(&mut item));
+        let mut below = take_items(&mut item);
         for answer in item.get_mut("answer").and_then(Value::as_array_mut).into_iter().flatten() {
             below.extend(take_items(answer));
         }
@@ -390,11 +383,8 @@ impl SummaryBuilder<'_> {
 
 /// Names a medicine reference after the contained medicine, or else after any value that identifies it.
 fn resolve_medicine_name(resource: &mut Map<String, Value>) {
-    let Some(asked) =
-        resource.get("medicationReference").filter(|it| it.is_object() && it["display"].is_null()).cloned()
-    else {
-        return;
-    };
+    let is_nameless = |reference: &&Value| reference.is_object() && reference["display"].is_null();
+    let Some(asked) = resource.get("medicationReference").filter(is_nameless).cloned() else { return };
     let id = asked["reference"].as_str().and_then(|reference| reference.strip_prefix('#'));
     let mut contained = resource.get_mut("contained").and_then(Value::as_array_mut).into_iter().flatten();
     let name = contained.find(|one| id.is_some() && one["id"].as_str() == id).and_then(|one| {

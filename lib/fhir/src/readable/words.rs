@@ -23,7 +23,8 @@ fn find_word(section: &str, key: &str) -> Option<(usize, &'static str)> {
     WORDS.get(section)?.get(key).copied()
 }
 
-pub(super) fn kind_label(key: &str) -> &str {
+/// "Alergia" for `AllergyIntolerance`. An unknown kind stays as it is.
+pub fn record_kind_label(key: &str) -> &str {
     find_word("kinds", key).map_or(key, |(_, told)| told)
 }
 

@@ -57,10 +57,8 @@ impl ValidResource {
         };
         let kind = fields.text("resourceType").into_owned();
         check_object(&fields, members).map_err(|fault| fault.prefix_path(&kind))?;
-        Ok(Self {
-            kind,
-            json: String::from_utf8(compact_json(text.as_bytes())).or_else(|_| malformed("is not UTF-8"))?,
-        })
+        let json = String::from_utf8(compact_json(text.as_bytes())).or_else(|_| malformed("is not UTF-8"))?;
+        Ok(Self { kind, json })
     }
 }
 

@@ -24,7 +24,7 @@ const BUSY_FOR: Duration = Duration::from_secs(2);
 const CALLS_MAX: usize = 2;
 
 pub(super) struct BatchSizer {
-    bytes_max: usize,
+    pub(super) bytes_max: usize,
     fastest: Duration,
     /// The highest log index of any batch so far.
     index: u64,
@@ -43,10 +43,6 @@ impl BatchSizer {
     /// The first batch has a single write, which measures the fastest call.
     pub(crate) fn new() -> Self {
         Self { bytes_max: 0, fastest: Duration::MAX, index: 0, gaps: VecDeque::new() }
-    }
-
-    pub(super) fn bytes_max(&self) -> usize {
-        self.bytes_max
     }
 
     pub(super) fn calls_max(&self, now: Instant) -> usize {
@@ -86,7 +82,7 @@ mod tests {
     fn simulate_steady_state(round_trip_ms: u64, bytes_per_ms: u64, foreign: u64) -> (Duration, BatchSizer, Instant) {
         let (mut pace, mut now, mut times) = (BatchSizer::new(), Instant::now(), Vec::new());
         for call in 1..200 {
-            let bytes = (pace.bytes_max() / WRITE_BYTES).max(1) * WRITE_BYTES;
+            let bytes = (pace.bytes_max / WRITE_BYTES).max(1) * WRITE_BYTES;
             let latency = Duration::from_millis(round_trip_ms + bytes as u64 / bytes_per_ms);
             now += latency;
             pace.adjust(&BatchResult { bytes, latency, index: call * (1 + foreign) }, 0, now);
@@ -98,7 +94,7 @@ mod tests {
     #[test]
     fn batches_reach_full_size_in_a_fast_and_idle_cluster() {
         let (_, pace, now) = simulate_steady_state(2, 4_000, 0);
-        assert_eq!((pace.bytes_max(), pace.calls_max(now)), (BATCH_BYTES_MAX, 2));
+        assert_eq!((pace.bytes_max, pace.calls_max(now)), (BATCH_BYTES_MAX, 2));
     }
 
     #[test]
@@ -110,7 +106,7 @@ mod tests {
     #[test]
     fn late_answers_shrink_a_batch_only_to_its_floor_while_nobody_else_writes() {
         let (_, pace, _) = simulate_steady_state(2, 10, 0);
-        assert_eq!(pace.bytes_max(), QUIET_BYTES_MIN);
+        assert_eq!(pace.bytes_max, QUIET_BYTES_MIN);
     }
 
     #[test]

@@ -78,8 +78,7 @@ async fn run_batcher(cluster: &Cluster, mut queue: mpsc::Receiver<QueuedWrite>, 
         }
         waiting.retain(|(_, reply)| !reply.is_closed());
         while calls.len() < pace.calls_max(Instant::now()) && !waiting.is_empty() {
-            let (count, bytes) =
-                count_writes_that_fit(waiting.iter().map(|(write, _)| write.encoded_len()), pace.bytes_max());
+            let (count, bytes) = count_writes_that_fit(&waiting, pace.bytes_max);
             let batch = waiting.drain(..count).collect();
             let mut is_paused = is_paused.clone();
             calls.push(async move {
@@ -90,10 +89,10 @@ async fn run_batcher(cluster: &Cluster, mut queue: mpsc::Receiver<QueuedWrite>, 
     }
 }
 
-/// Returns how many writes of these sizes fit into a batch, and their total bytes. The first write always fits.
-fn count_writes_that_fit(sizes: impl Iterator<Item = usize>, bytes_max: usize) -> (usize, usize) {
-    let sums = sizes.take(BATCH_WRITES_MAX).scan(0, |sum, bytes| {
-        *sum += bytes + BATCH_WRITE_OVERHEAD_BYTES;
+/// Returns how many of the first writes fit into a batch, and their total bytes. The first write always fits.
+fn count_writes_that_fit(waiting: &VecDeque<QueuedWrite>, bytes_max: usize) -> (usize, usize) {
+    let sums = waiting.iter().take(BATCH_WRITES_MAX).scan(0, |sum, (write, _)| {
+        *sum += write.encoded_len() + BATCH_WRITE_OVERHEAD_BYTES;
         Some(*sum)
     });
     (1..).zip(sums).take_while(|(count, sum)| *count == 1 || *sum <= bytes_max).last().unwrap_or_default()

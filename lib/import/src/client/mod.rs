@@ -9,6 +9,7 @@ mod batcher;
 use super::client::batcher::WriteBatcher;
 use super::ledger::{ItemChange, ItemError, ItemOutcome};
 use super::{CONCURRENCY, ImportOptions};
+use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use plantao_client::connect::Cluster;
@@ -29,19 +30,16 @@ use tokio::sync::{OnceCell, Semaphore};
 /// This many consecutive unanswered calls end the import: the cluster is gone, and each further line would wait a minute.
 const UNANSWERED_MAX: usize = CONCURRENCY;
 
-/// The rights of the caller's role.
-pub(super) struct CallerRights {
-    pub(super) may_encaixe: bool,
-    pub(super) may_register_places: bool,
-    pub(super) own_unit: Option<Id>,
-}
-
 /// Why the import gave up on the cluster: the message in English, and its error code.
 pub(super) type UnreachableReason = (String, Option<u32>);
 
 pub(super) struct ImportClient {
     pub(super) options: ImportOptions,
-    pub(super) caller: CallerRights,
+    /// The caller's role has this right and the next.
+    pub(super) may_encaixe: bool,
+    pub(super) may_register_places: bool,
+    /// The unit of the caller's role.
+    pub(super) own_unit: Option<Id>,
     /// The export is a `plantaod extract` of this cluster, possibly from another of its timelines.
     pub(super) is_own_extract: bool,
     /// The export is the output of `extract`, of any cluster.
@@ -71,18 +69,15 @@ impl ImportClient {
     ) -> Result<Self, Error> {
         let request = v1::CompareItemsRequest { read: Some(read), ..Default::default() };
         let answer = cluster.compare_items(request).await?;
-        let caller = CallerRights {
-            may_encaixe: answer.may_encaixe,
-            may_register_places: answer.may_register_places,
-            own_unit: Id::from_wire(&answer.own_unit_id).ok(),
-        };
         let id = Id::new_time_ordered(SystemTime::now()).map_err(Error::Randomness)?;
         let writer = cluster.for_import(id);
         Ok(Self {
             options,
             batcher: WriteBatcher::start(writer.clone()),
             calls: Semaphore::new(CONCURRENCY),
-            caller,
+            may_encaixe: answer.may_encaixe,
+            may_register_places: answer.may_register_places,
+            own_unit: Id::from_wire(&answer.own_unit_id).ok(),
             is_own_extract: false,
             is_extract: false,
             cluster: cluster.clone(),
@@ -135,8 +130,7 @@ impl ImportClient {
         if self.unreachable_reason().is_some() {
             return Err(ItemError::NotTried);
         }
-        let announce =
-            || async { self.call_cluster(self.write_import_description(self.import_description())).await.map(drop) };
+        let announce = async || self.call_cluster(self.note_import(self.import_description())).await.map(drop);
         self.announced.get_or_try_init(announce).await?;
         Ok(Some(&self.writer))
     }
@@ -152,14 +146,6 @@ impl ImportClient {
         }
     }
 
-    /// Creates an item that the last comparison found absent.
-    pub(super) async fn create_item<'a>(
-        &'a self,
-        call: impl FnOnce(&'a Cluster) -> BoxFuture<'a, Result<WriteConfirmation, Error>> + Send,
-    ) -> ItemOutcome {
-        creation_outcome(self.write(call).await?)
-    }
-
     /// As [`Self::write`], in one batch with the writes of other items.
     pub(super) async fn write_batched(&self, write: Write) -> Result<Option<WriteConfirmation>, ItemError> {
         let Some(writer) = self.cluster_for_writes().await? else { return Ok(None) };
@@ -170,7 +156,18 @@ impl ImportClient {
         self.call_cluster(writer.write_unbatched(write)).await.map(Some)
     }
 
-    /// As [`Self::create_item`], in one batch with the writes of other items.
+    /// Makes the writes in one log entry, all or none. Returns their outcomes, or none in a dry run.
+    pub(super) async fn write_atomically(
+        &self,
+        writes: Vec<Write>,
+    ) -> Result<Vec<Result<WriteConfirmation, Error>>, ItemError> {
+        let Some(writer) = self.cluster_for_writes().await? else { return Ok(Vec::new()) };
+        let writes = writes.into_iter().map(|write| v1::BatchWrite { write: Some(write) }).collect();
+        let request = v1::WriteBatchRequest { header: None, mode: v1::BatchMode::AllOrNothing.into(), writes };
+        self.call_cluster(writer.write_batch(request)).await
+    }
+
+    /// Creates an item that the last comparison found absent, in one batch with the writes of other items.
     pub(super) async fn create_batched(&self, write: Write) -> ItemOutcome {
         creation_outcome(self.write_batched(write).await?)
     }
@@ -178,7 +175,7 @@ impl ImportClient {
     /// Turns a refusal into "unchanged" if a concurrent import has made the same write.
     pub(super) async fn ignore_concurrent_duplicate(&self, outcome: ItemOutcome, query: &v1::ItemQuery) -> ItemOutcome {
         if matches!(outcome, Err(ItemError::Call(Error::Refused(_)))) {
-            let finding = self.compare_single_item(query.clone()).await?;
+            let finding = self.compare_item(query.clone()).await?;
             if finding.exists && finding.is_same {
                 return Ok(ItemChange::Unchanged);
             }
@@ -202,7 +199,7 @@ impl ImportClient {
         Ok(findings)
     }
 
-    pub(super) async fn compare_single_item(&self, query: v1::ItemQuery) -> Result<v1::ItemFinding, ItemError> {
+    pub(super) async fn compare_item(&self, query: v1::ItemQuery) -> Result<v1::ItemFinding, ItemError> {
         Ok(self.call_cluster(Box::pin(self.compare_items(vec![query]))).await?.swap_remove(0))
     }
 
@@ -222,6 +219,17 @@ impl ImportClient {
         Ok(patient.ok_or(Error::Protocol(Phrase("client-patient-missing-in-answer").local()))?)
     }
 
+    /// Reads the document of a version of a record, where 0 is the current version.
+    pub(super) async fn read_record(&self, id: &Bytes, version: u32) -> Result<Bytes, ItemError> {
+        let request = v1::GetRecordRequest { read: Some(self.read), record_id: id.clone(), version };
+        Ok(self.call_cluster(self.cluster.get_record(request)).await?.document)
+    }
+
+    pub(super) async fn read_consent(&self, id: &Bytes) -> Result<v1::Consent, ItemError> {
+        let request = v1::GetConsentRequest { read: Some(self.read), consent_id: id.clone() };
+        Ok(self.call_cluster(self.cluster.get_consent(request)).await?.consent.unwrap_or_default())
+    }
+
     pub(super) async fn main_registration(&self, id: Id) -> Result<Id, ItemError> {
         Ok(Id::from_wire(&self.read_patient(id, 0).await?.merged_into_id).unwrap_or(id))
     }
@@ -235,7 +243,7 @@ impl ImportClient {
         if !self.options.is_update && !self.is_own_extract {
             Err(ItemError::Different(fields))
         } else if finding.is_changed_by_staff {
-            Err(ItemError::ConflictsWith(Fault::ChangedByStaff, format_id(&finding.id)))
+            Err(ItemError::conflict(Fault::ChangedByStaff, &finding.id))
         } else {
             Ok(())
         }
@@ -251,20 +259,16 @@ impl ImportClient {
         &self,
         query: &v1::ItemQuery,
         finding: &v1::ItemFinding,
-    ) -> Result<bytes::Bytes, ItemError> {
-        let request = v1::RetractItemRequest {
-            header: None,
-            kind: query.kind,
-            id: finding.id.clone(),
-            seen_version: finding.version,
-            reason: REASON_CORRECTED.to_owned(),
-        };
+    ) -> Result<Bytes, ItemError> {
+        let (id, reason) = (finding.id.clone(), REASON_CORRECTED.to_owned());
+        let request =
+            v1::RetractItemRequest { header: None, kind: query.kind, id, seen_version: finding.version, reason };
         self.write(|cluster| cluster.retract_item(request)).await?;
-        Ok(self.compare_single_item(query.clone()).await?.id)
+        Ok(self.compare_item(query.clone()).await?.id)
     }
 
     /// Notes that the label of `finding` leads to `read_patient`, unless the cluster already knows that.
-    pub(super) async fn link_label_to_patient(&self, finding: &v1::ItemFinding, patient: Id) -> Result<(), ItemError> {
+    pub(super) async fn link_label(&self, finding: &v1::ItemFinding, patient: Id) -> Result<(), ItemError> {
         let import_id = self.id.to_wire();
         let label_id = finding.id.clone();
         let patient_id = patient.to_wire();
@@ -278,10 +282,8 @@ impl ImportClient {
     /// Records in this cluster the sources from which the extracted cluster had got the imported items.
     pub(super) async fn record_origins(&self, request: v1::NoteOriginsRequest) -> Result<(), ItemError> {
         if self.cluster_for_writes().await?.is_some() {
-            self.call_cluster(
-                self.cluster.note_origins(v1::NoteOriginsRequest { import_id: self.id.to_wire(), ..request }),
-            )
-            .await?;
+            let request = v1::NoteOriginsRequest { import_id: self.id.to_wire(), ..request };
+            self.call_cluster(self.cluster.note_origins(request)).await?;
         }
         Ok(())
     }
@@ -304,7 +306,7 @@ impl ImportClient {
         let has_written = self.announced.initialized();
         let is_watched = source.is_some() && (*is_update || every.is_some());
         if !is_dry_run && self.unreachable_reason().is_none() && (has_written || is_watched) {
-            self.write_import_description(v1::Import { is_finished, problems, ..self.import_description() }).await?;
+            self.note_import(v1::Import { is_finished, problems, ..self.import_description() }).await?;
         }
         Ok(has_written.then_some(self.id))
     }
@@ -320,12 +322,13 @@ impl ImportClient {
         }
     }
 
-    fn write_import_description(&self, import: v1::Import) -> BoxFuture<'_, Result<WriteConfirmation, Error>> {
+    fn note_import(&self, import: v1::Import) -> BoxFuture<'_, Result<WriteConfirmation, Error>> {
         self.cluster.note_import(v1::NoteImportRequest { header: None, import: Some(import) })
     }
 }
 
-fn creation_outcome(written: Option<WriteConfirmation>) -> ItemOutcome {
+/// Returns the outcome of the write of an item that the last comparison found absent.
+pub(super) fn creation_outcome(written: Option<WriteConfirmation>) -> ItemOutcome {
     match written {
         Some(written) if written.changed => Ok(ItemChange::New),
         Some(written) if written.kept_content == v1::KeptContent::Different => Err(ItemError::Different(Vec::new())),
@@ -343,6 +346,10 @@ pub(super) fn check_not_truncated(ours: &[u8], stored: &[u8]) -> Result<(), Faul
     let front = ours.iter().zip(stored).take_while(|(ours, stored)| ours == stored).count();
     let is_cut = ours.len() < stored.len() && stored.ends_with(&ours[front..]);
     if is_cut { Err(Fault::Truncated) } else { Ok(()) }
+}
+
+pub(super) fn item_query(kind: v1::ItemKind, id: Bytes) -> v1::ItemQuery {
+    v1::ItemQuery { kind: kind.into(), id, ..Default::default() }
 }
 
 pub(super) fn format_id(id: &[u8]) -> String {
@@ -363,9 +370,7 @@ pub(super) async fn run_concurrently<T>(jobs: Vec<BoxFuture<'_, T>>, width: usiz
         }
         running.push(async move { (position, job.await) });
     }
-    while let Some(result) = running.next().await {
-        results.push(result);
-    }
+    results.extend(running.collect::<Vec<_>>().await);
     results.sort_by_key(|(position, _)| *position);
     results.into_iter().map(|(_, result)| result).collect()
 }

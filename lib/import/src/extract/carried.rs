@@ -7,12 +7,12 @@
 //! after all items:       origins, what is withdrawn or undone, notes of labels, blocks, held items
 //! ```
 
-use super::lines::{ExtractedHeldRecord, ExtractedStateLine, ExtractedStateStage};
+use super::lines::{ExtractedHeldRecord, ExtractedStateLine as Line, Stage};
 use super::removed::RemovedItems;
 use crate::ImportRun;
 use crate::batches::HaltReason;
 use crate::client::ImportClient;
-use crate::labels::{content_label, label_by_content};
+use crate::labels::{agenda_label, content_label, label_by_content};
 use crate::ledger::ItemError;
 use crate::matching::unlisted::patient_query;
 use crate::phases::bookings::blocks::PendingBlock;
@@ -44,16 +44,13 @@ pub fn possible_patient_labels(who: &v1::Demographics, unit: Id) -> Vec<String> 
         labels.extend([&who.cpf, &phone].map(|more| content_label("patient", &[label.as_bytes(), more.as_bytes()])));
         labels.push(label);
     }
-    labels.push(content_label(
-        "agenda",
-        &[unit.as_bytes(), name.as_bytes(), who.birth_date.as_bytes(), who.cpf.as_bytes()],
-    ));
+    labels.push(agenda_label(unit, &name, &who.birth_date, &who.cpf));
     labels
 }
 
 /// Lines that are sent to the cluster together.
 #[derive(Default)]
-struct OriginsAndBlocksBatch {
+struct CarriedBatch {
     origins: v1::NoteOriginsRequest,
     blocks: Vec<PendingBlock>,
 }
@@ -64,8 +61,7 @@ fn parse_uuid(text: &str) -> Result<Id, Fault> {
 
 fn parse_origin(kind: &str, item: &str, source: String, brought: &[String]) -> Result<v1::ItemOrigin, Fault> {
     let kind = v1::ItemKind::from_str_name(&format!("ITEM_KIND_{}", kind.to_uppercase())).ok_or(Fault::Damaged)?;
-    let brought = brought.iter().map(|digest| HEXLOWER.decode(digest.as_bytes()).map(Bytes::from));
-    let brought = brought.collect::<Result<_, _>>().map_err(|_| Fault::Damaged)?;
+    let brought = brought.iter().map(|digest| from_hex(digest)).collect::<Result<_, _>>()?;
     Ok(v1::ItemOrigin { kind: kind.into(), id: parse_uuid(item)?.to_wire(), source, brought, ..Default::default() })
 }
 
@@ -77,17 +73,15 @@ fn parse_held_item(item: &str, patient: &str, reason: &str) -> Result<v1::HeldIt
     Ok(v1::HeldItem { id, patient_id, reason: reason.into(), ..Default::default() })
 }
 
-fn parse_held_record(
-    ExtractedHeldRecord { kind, authored_ms, base64 }: ExtractedHeldRecord,
-) -> Result<v1::HeldRecord, Fault> {
-    let document = BASE64.decode(base64.as_bytes()).map_err(|_| Fault::Damaged)?.into();
-    Ok(v1::HeldRecord { kind, authored_ms, document })
+fn parse_held_record(record: ExtractedHeldRecord) -> Result<v1::HeldRecord, Fault> {
+    let document = BASE64.decode(record.base64.as_bytes()).map_err(|_| Fault::Damaged)?.into();
+    Ok(v1::HeldRecord { kind: record.kind, authored_ms: record.authored_ms, document })
 }
 
 /// Returns the id if the line is a superseded consent. Both stages need such a line.
-fn superseded_consent(line: Option<&ExtractedStateLine>) -> Option<&str> {
+fn superseded_consent(line: Option<&Line>) -> Option<&str> {
     match line? {
-        ExtractedStateLine::Gone { kind, id, is_superseded: true, .. } if kind == "consent" => Some(id),
+        Line::Gone { kind, id, is_superseded: true, .. } if kind == "consent" => Some(id),
         _ => None,
     }
 }
@@ -103,7 +97,7 @@ pub(crate) async fn is_extract_of_cluster(client: &ImportClient, export: &Arc<Ex
         };
         export.visit_lines(export.extract_state_part_index()?, &mut read).ok().and(first)
     });
-    let Ok(Some(ExtractedStateLine::Cluster { id })) = first_line.await else { return false };
+    let Ok(Some(Line::Cluster { id })) = first_line.await else { return false };
     client.secret_id(CLUSTER_LABEL.to_owned()).await.ok().is_none_or(|own| own.to_string() == id)
 }
 
@@ -113,31 +107,25 @@ fn from_hex(text: &str) -> Result<Bytes, Fault> {
 
 impl ImportRun<'_> {
     /// Applies the carried lines of one stage. Does nothing unless the export is the output of `extract`.
-    pub(crate) async fn apply_extracted_state(&mut self, stage: ExtractedStateStage) -> Result<(), HaltReason> {
+    pub(crate) async fn apply_extracted_state(&mut self, stage: Stage) -> Result<(), HaltReason> {
         let Some(part) = self.export.extract_state_part_index() else { return Ok(()) };
         let (sender, mut lines) = mpsc::channel(COMPARED_MAX);
         let export = Arc::clone(&self.export);
         let reader = tokio::task::spawn_blocking(move || {
             export.visit_lines(part, &mut |number, line| {
-                let line = serde_json::from_slice::<ExtractedStateLine>(line).ok();
-                let is_wanted = line.as_ref().map_or(ExtractedStateStage::AfterItems, ExtractedStateLine::stage)
-                    == stage
+                let line = serde_json::from_slice::<Line>(line).ok();
+                let is_wanted = line.as_ref().map_or(Stage::AfterItems, Line::stage) == stage
                     || superseded_consent(line.as_ref()).is_some();
-                if is_wanted && sender.blocking_send((number, line)).is_err() {
-                    ControlFlow::Break(())
-                } else {
-                    ControlFlow::Continue(())
-                }
+                let has_ended = is_wanted && sender.blocking_send((number, line)).is_err();
+                if has_ended { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
             })
         });
-        let mut batch = OriginsAndBlocksBatch::default();
+        let mut batch = CarriedBatch::default();
         let mut position = ExportPosition { part, line: 0 };
         let mut removed = RemovedItems::default();
         while let Some((line, carried)) = lines.recv().await {
             position.line = line;
-            if let Some(consent) =
-                superseded_consent(carried.as_ref()).filter(|_| stage == ExtractedStateStage::BeforePatients)
-            {
+            if let Some(consent) = superseded_consent(carried.as_ref()).filter(|_| stage == Stage::BeforePatients) {
                 self.objections.superseded.insert(consent.to_owned());
                 continue;
             }
@@ -145,7 +133,7 @@ impl ImportRun<'_> {
                 removed.add_line(position, carried);
             }
             let outcome = match carried {
-                Some(carried) => Box::pin(self.apply_extracted_state_line(position, carried, &mut batch)).await,
+                Some(carried) => Box::pin(self.apply_state_line(position, carried, &mut batch)).await,
                 None => Err(Fault::Damaged.into()),
             };
             outcome.unwrap_or_else(|error| self.ledger.add_issue(position, error));
@@ -160,7 +148,7 @@ impl ImportRun<'_> {
         Box::pin(self.import_blocks(batch.blocks)).await
     }
 
-    async fn send_origins(&mut self, position: ExportPosition, batch: &mut OriginsAndBlocksBatch) {
+    async fn send_origins(&mut self, position: ExportPosition, batch: &mut CarriedBatch) {
         let request = std::mem::take(&mut batch.origins);
         if request != v1::NoteOriginsRequest::default() {
             self.client.record_origins(request).await.unwrap_or_else(|error| self.ledger.add_issue(position, error));
@@ -168,39 +156,32 @@ impl ImportRun<'_> {
     }
 
     fn resolve_extracted_unit(&self, name: &str) -> Result<Id, Fault> {
-        let unit =
-            self.directory.unit_labels.get(name).copied().unwrap_or_else(|| uuid_or_label_id(LabelKind::Unit, name));
-        Some(unit)
-            .filter(|unit| self.directory.units.contains_key(unit))
-            .ok_or(Fault::UnknownReference { field: "unit" })
+        let directory = &self.directory;
+        let unit = directory.unit_labels.get(name).copied().unwrap_or_else(|| uuid_or_label_id(LabelKind::Unit, name));
+        directory.units.contains_key(&unit).then_some(unit).ok_or(Fault::UnknownReference { field: "unit" })
     }
 
-    async fn apply_extracted_state_line(
+    async fn apply_state_line(
         &mut self,
         position: ExportPosition,
-        carried: ExtractedStateLine,
-        batch: &mut OriginsAndBlocksBatch,
+        carried: Line,
+        batch: &mut CarriedBatch,
     ) -> Result<(), ItemError> {
         let client = self.client;
         match carried {
-            ExtractedStateLine::Cluster { .. }
-            | ExtractedStateLine::Withdrawn { .. }
-            | ExtractedStateLine::Undone { .. } => {}
-            ExtractedStateLine::Zone { unit, zone: name } => {
+            Line::Cluster { .. } | Line::Withdrawn { .. } | Line::Undone { .. } => {}
+            Line::Zone { unit, zone: name } => {
                 let unit = self.resolve_extracted_unit(&unit)?;
                 let zone = SourceZone::from_iana_name(&name).ok_or(Fault::Damaged)?;
                 if self.directory.zones.insert(unit, zone).is_none() {
                     let zone = Some(v1::UnitZone { unit_id: unit.to_wire(), name });
-                    client
-                        .write(|cluster| cluster.set_unit_zone(v1::SetUnitZoneRequest { header: None, zone }))
-                        .await?;
+                    let request = v1::SetUnitZoneRequest { header: None, zone };
+                    client.write(|cluster| cluster.set_unit_zone(request)).await?;
                 }
             }
-            ExtractedStateLine::FileByContent { id: file } => drop(self.known_by_content.insert(parse_uuid(&file)?)),
-            ExtractedStateLine::FileResource { id: file, document } => {
-                drop(self.file_resources.insert(parse_uuid(&file)?, document.into()))
-            }
-            ExtractedStateLine::Block { id: block, unit, resource, is_room, start_ms, end_ms, reason } => {
+            Line::FileByContent { id: file } => drop(self.known_by_content.insert(parse_uuid(&file)?)),
+            Line::FileResource { id, document } => drop(self.file_resources.insert(parse_uuid(&id)?, document.into())),
+            Line::Block { id: block, unit, resource, is_room, start_ms, end_ms, reason } => {
                 let kind = if is_room { v1::ResourceKind::Room } else { v1::ResourceKind::Practitioner };
                 let resource = parse_uuid(&resource)?;
                 let owner = Some(v1::Resource { kind: kind.into(), id: resource.to_wire() });
@@ -208,13 +189,12 @@ impl ImportRun<'_> {
                 let (unit, is_cancelled) = (self.resolve_extracted_unit(&unit)?, false);
                 batch.blocks.push(PendingBlock::new(position, unit, resource, block, is_cancelled));
             }
-            ExtractedStateLine::Erased { label } => batch.origins.erased_labels.push(label),
+            Line::Erased { label } => batch.origins.erased_labels.push(label),
             // The cluster has its own keys, and must not hide the patients whom only the other timeline has erased.
-            ExtractedStateLine::ErasureKey { .. } | ExtractedStateLine::ErasureToken { .. }
-                if client.is_own_extract => {}
-            ExtractedStateLine::ErasureKey { key } => batch.origins.erasure_keys.push(from_hex(&key)?),
-            ExtractedStateLine::ErasureToken { token } => batch.origins.erasure_tokens.push(from_hex(&token)?),
-            ExtractedStateLine::Source { name, notes, open_titles } => {
+            Line::ErasureKey { .. } | Line::ErasureToken { .. } if client.is_own_extract => {}
+            Line::ErasureKey { key } => batch.origins.erasure_keys.push(from_hex(&key)?),
+            Line::ErasureToken { token } => batch.origins.erasure_tokens.push(from_hex(&token)?),
+            Line::Source { name, notes, open_titles } => {
                 let request =
                     v1::GetSourceRequest { read: Some(client.read), name: name.clone(), ..Default::default() };
                 let stored = client.call_cluster(client.cluster.get_source(request)).await?;
@@ -224,12 +204,12 @@ impl ImportRun<'_> {
                     client.write(|cluster| cluster.note_source(request)).await?;
                 }
             }
-            ExtractedStateLine::Origin { kind, id: item, source, label, brought, changed_by_staff } => {
+            Line::Origin { kind, id: item, source, label, brought, changed_by_staff } => {
                 let label = label.unwrap_or_default();
                 let origin = parse_origin(&kind, &item, source, &brought)?;
                 batch.origins.origins.push(v1::ItemOrigin { label, is_changed_by_staff: changed_by_staff, ..origin });
             }
-            ExtractedStateLine::Gone { kind, id: item, source, brought, by_content, is_superseded } => {
+            Line::Gone { kind, id: item, source, brought, by_content, is_superseded } => {
                 let mut origin = parse_origin(&kind, &item, source, &brought)?;
                 if let Some(digest) = origin.brought.last().filter(|_| by_content) {
                     match origin.kind() {
@@ -239,13 +219,13 @@ impl ImportRun<'_> {
                 }
                 batch.origins.origins.push(v1::ItemOrigin { is_withdrawn: !is_superseded, is_superseded, ..origin });
             }
-            ExtractedStateLine::Noted { label, patient } => {
+            Line::Noted { label, patient } => {
                 // The label may lead to a patient only through an origin that has not been sent yet.
                 self.send_origins(position, batch).await;
-                let finding = client.compare_single_item(patient_query(client.secret_id(label).await?)).await?;
-                client.link_label_to_patient(&finding, parse_uuid(&patient)?).await?;
+                let finding = client.compare_item(patient_query(client.secret_id(label).await?)).await?;
+                client.link_label(&finding, parse_uuid(&patient)?).await?;
             }
-            ExtractedStateLine::Held { id: item, patient, unit, reason, record } => {
+            Line::Held { id: item, patient, unit, reason, record } => {
                 let held = parse_held_item(&item, &patient, &reason)?;
                 let unit_id = self.resolve_extracted_unit(&unit)?.to_wire();
                 let record = record.map(parse_held_record).transpose()?;

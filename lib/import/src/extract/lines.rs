@@ -55,7 +55,7 @@ pub struct ExtractedHeldRecord {
 }
 
 impl ExtractedStateLine {
-    pub(crate) const fn stage(&self) -> ExtractedStateStage {
+    pub(crate) const fn stage(&self) -> Stage {
         match self {
             Self::Cluster { .. }
             | Self::Zone { .. }
@@ -64,21 +64,21 @@ impl ExtractedStateLine {
             | Self::ErasureToken { .. }
             | Self::Source { .. }
             | Self::FileResource { .. }
-            | Self::FileByContent { .. } => ExtractedStateStage::BeforePatients,
+            | Self::FileByContent { .. } => Stage::BeforePatients,
             Self::Origin { .. }
             | Self::Gone { .. }
             | Self::Withdrawn { .. }
             | Self::Undone { .. }
             | Self::Noted { .. }
             | Self::Block { .. }
-            | Self::Held { .. } => ExtractedStateStage::AfterItems,
+            | Self::Held { .. } => Stage::AfterItems,
         }
     }
 }
 
 /// The point in the import at which a line is read.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ExtractedStateStage {
+pub(crate) enum Stage {
     BeforePatients,
     AfterItems,
 }

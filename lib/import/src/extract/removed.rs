@@ -2,7 +2,7 @@
 //! nothing, because a person may have decided otherwise since.
 
 use crate::ImportRun;
-use crate::client::{ImportClient, format_id, parse_id};
+use crate::client::{ImportClient, item_query, parse_id};
 use crate::extract::lines::ExtractedStateLine;
 use crate::ledger::ItemError;
 use crate::report::RefusedRow;
@@ -29,7 +29,7 @@ impl RemovedItems {
             _ => return,
         };
         if let Ok(id) = id.parse::<Id>() {
-            self.items.push((position, v1::ItemQuery { kind: kind.into(), id: id.to_wire(), ..Default::default() }));
+            self.items.push((position, item_query(kind, id.to_wire())));
         }
     }
 }
@@ -38,17 +38,15 @@ impl ImportClient {
     /// Reports an exported record or file that is withdrawn here. It may have been withdrawn here later, or restored there.
     pub(crate) fn check_not_withdrawn_here(&self, finding: &v1::ItemFinding) -> Result<(), ItemError> {
         if self.is_own_extract && finding.is_withdrawn && finding.version != 0 {
-            return Err(ItemError::ConflictsWith(Fault::WithdrawnHere, format_id(&finding.id)));
+            return Err(ItemError::conflict(Fault::WithdrawnHere, &finding.id));
         }
         Ok(())
     }
 }
 
 impl ImportRun<'_> {
-    pub(super) async fn report_removed(
-        &mut self,
-        RemovedItems { items, mut imports }: RemovedItems,
-    ) -> Result<(), Error> {
+    pub(super) async fn report_removed(&mut self, removed: RemovedItems) -> Result<(), Error> {
+        let RemovedItems { items, mut imports } = removed;
         let client = self.client;
         let mut page = v1::Page::default();
         while !imports.is_empty() {
@@ -81,6 +79,6 @@ impl ImportRun<'_> {
 
     fn report_removed_item(&mut self, position: ExportPosition, fault: Fault, id: &[u8]) {
         self.ledger.report.refused_rows.push(RefusedRow { position, column: None, code: Some(fault.number()) });
-        self.ledger.add_issue(position, ItemError::ConflictsWith(fault, format_id(id)));
+        self.ledger.add_issue(position, ItemError::conflict(fault, id));
     }
 }

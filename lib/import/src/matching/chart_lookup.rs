@@ -95,17 +95,15 @@ impl ImportRun<'_> {
             return own;
         }
         let chart = match self.look_up_chart(position, who, purpose).await {
-            Err(ItemError::Problem(problem)) if problem.fault == UNKNOWN_PATIENT && purpose == LookupPurpose::Chart => {
-                Box::pin(self.resolve_unknown_patient_number(position, who)).await
+            Err(error) if error.is_fault(UNKNOWN_PATIENT) && purpose == LookupPurpose::Chart => {
+                Err(Box::pin(self.unknown_number_error(position, who)).await)
             }
             chart => chart,
         };
         match chart {
             // The name of a folder need not mean a patient at all.
-            Err(ItemError::UncertainPatient(uncertain))
-                if uncertain.is_partial_match && purpose == LookupPurpose::Folder =>
-            {
-                Err(uncertain.into())
+            Err(ItemError::UncertainPatient(ref it)) if it.is_partial_match && purpose == LookupPurpose::Folder => {
+                chart
             }
             Err(ItemError::UncertainPatient(uncertain)) if !who.name.is_empty() => {
                 Box::pin(self.apply_decision(position, who, purpose, uncertain)).await
@@ -115,26 +113,13 @@ impl ImportRun<'_> {
     }
 
     /// Handles an unknown patient number, which may be mistyped if the rest of the reference fits somebody.
-    async fn resolve_unknown_patient_number(
-        &mut self,
-        position: ExportPosition,
-        who: &PatientRef,
-    ) -> Result<ChartRef, ItemError> {
+    async fn unknown_number_error(&mut self, position: ExportPosition, who: &PatientRef) -> ItemError {
         let rest = PatientRef { id: String::new(), alias: String::new(), ..who.clone() };
-        let candidate_charts = if who.id.is_empty() || who.name.is_empty() {
-            Vec::new()
-        } else {
-            self.candidate_charts(position, &rest).await
-        };
-        Err(match candidate_charts[..] {
-            [] => UNKNOWN_PATIENT.into(),
-            [one] => UncertainPatient {
-                likeliest: Some(one),
-                ..UncertainPatient::new(Fault::OtherPatient, candidate_charts)
-            }
-            .into(),
-            _ => UncertainPatient::new(Fault::AmbiguousPatient, candidate_charts).into(),
-        })
+        if who.id.is_empty() || who.name.is_empty() {
+            return UNKNOWN_PATIENT.into();
+        }
+        let charts = self.candidate_charts(position, &rest).await;
+        if charts.is_empty() { UNKNOWN_PATIENT.into() } else { UncertainPatient::among(charts).into() }
     }
 
     /// Like [`Self::resolve_chart`], but ignores the user's decisions.

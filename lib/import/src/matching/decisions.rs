@@ -17,6 +17,7 @@ use plantao_net::id::Id;
 use plantao_proto::public::v1;
 use std::collections::{BTreeSet, HashMap};
 
+#[derive(Default)]
 pub(crate) struct PatientDecisions {
     /// The decided chart, by the label of a reference. `None` if nobody has decided.
     known: HashMap<String, Option<ChartRef>>,
@@ -28,11 +29,7 @@ pub(crate) struct PatientDecisions {
 
 impl PatientDecisions {
     pub(crate) fn from_options(options: &ImportOptions) -> Self {
-        Self {
-            known: HashMap::new(),
-            unused: options.decisions.keys().cloned().collect(),
-            first_registrations: HashMap::new(),
-        }
+        Self { unused: options.decisions.keys().cloned().collect(), ..Self::default() }
     }
 
     /// Returns the registration that holds the items which the cluster and the source share for this patient.
@@ -62,20 +59,17 @@ impl ImportRun<'_> {
             (Some(Some(chart)), _) => Some(chart),
             (Some(None), None) => return Err(uncertain.into()),
             (_, given) => {
-                let query = patient_query(self.client.secret_id(label.clone()).await?);
-                let finding = self
-                    .client
-                    .compare_single_item(v1::ItemQuery { cpf: self.demographics_from_agenda(who).cpf, ..query })
-                    .await?;
+                let mut query = patient_query(self.client.secret_id(label.clone()).await?);
+                query.cpf = self.demographics_from_agenda(who).cpf;
+                let finding = self.client.compare_item(query).await?;
                 match (self.stored_decision(&finding).await?, given) {
                     (None, Some((PatientDecision::SamePerson, chart))) => {
-                        self.client.link_label_to_patient(&finding, chart.patient).await?;
+                        self.client.link_label(&finding, chart.patient).await?;
                         Some(chart)
                     }
-                    (None, Some((PatientDecision::OtherPerson, excluded_chart))) => Some(
-                        self.resolve_as_other_person(position, who, purpose, label.clone(), finding, excluded_chart)
-                            .await?,
-                    ),
+                    (None, Some((PatientDecision::OtherPerson, excluded))) => {
+                        Some(self.resolve_as_other_person(position, who, purpose, &label, finding, excluded).await?)
+                    }
                     (stored_decision, _) => stored_decision,
                 }
             }
@@ -88,13 +82,8 @@ impl ImportRun<'_> {
             return Err(uncertain.into());
         };
         // A decision that contradicts the remembered one is reported as unused.
-        if decision
-            != Some(if Some(chart) == uncertain.likeliest {
-                PatientDecision::OtherPerson
-            } else {
-                PatientDecision::SamePerson
-            })
-        {
+        let is_likeliest = Some(chart) == uncertain.likeliest;
+        if decision != Some(if is_likeliest { PatientDecision::OtherPerson } else { PatientDecision::SamePerson }) {
             self.decisions.unused.remove(&key);
         }
         Ok(chart)
@@ -106,7 +95,7 @@ impl ImportRun<'_> {
         }
         let registration = match single_item(&finding.noted_patient_ids) {
             _ if finding.exists => finding.clone(),
-            Some(noted) => self.client.compare_single_item(patient_query(parse_id(noted)?)).await?,
+            Some(noted) => self.client.compare_item(patient_query(parse_id(noted)?)).await?,
             None => return Ok(None),
         };
         let ids = Id::from_wire(&registration.patient_id).ok().zip(Id::from_wire(&registration.unit_id).ok());
@@ -120,14 +109,14 @@ impl ImportRun<'_> {
         position: ExportPosition,
         who: &PatientRef,
         purpose: LookupPurpose,
-        label: String,
+        label: &str,
         finding: v1::ItemFinding,
         excluded_chart: ChartRef,
     ) -> Result<ChartRef, ItemError> {
         let rest = PatientRef { id: String::new(), alias: String::new(), cpf: String::new(), ..who.clone() };
         match self.look_up_chart(position, &rest, LookupPurpose::Chart).await {
             Ok(chart) if chart != excluded_chart => {
-                return self.client.link_label_to_patient(&finding, chart.patient).await.map(|()| chart);
+                return self.client.link_label(&finding, chart.patient).await.map(|()| chart);
             }
             Err(ItemError::UncertainPatient(mut uncertain)) => {
                 uncertain.possible_charts.retain(|chart| *chart != excluded_chart);
@@ -136,17 +125,16 @@ impl ImportRun<'_> {
                 }
             }
             Ok(_) => {}
-            Err(ItemError::Problem(problem)) if problem.fault == UNKNOWN_PATIENT => {}
+            Err(error) if error.is_fault(UNKNOWN_PATIENT) => {}
             Err(error) => return Err(error),
         }
-        let unit = if let LookupPurpose::Visit(unit) | LookupPurpose::Booking(Some(unit)) = purpose {
-            unit
-        } else {
-            excluded_chart.unit
+        let unit = match purpose {
+            LookupPurpose::Visit(unit) | LookupPurpose::Booking(Some(unit)) => unit,
+            _ => excluded_chart.unit,
         };
         let own = self.demographics_from_agenda(if finding.cpf_holder_id.is_empty() { who } else { &rest });
         let finding = v1::ItemFinding { cpf_holder_id: Default::default(), ..finding };
-        self.register_referenced_patient(IncomingPatient::new(position, label, unit, own), finding).await
+        self.register_referenced_patient(IncomingPatient::new(position, label.to_owned(), unit, own), finding).await
     }
 
     async fn report_held_patient(&mut self, key: String, who: &PatientRef, uncertain: &UncertainPatient) {
@@ -156,9 +144,7 @@ impl ImportRun<'_> {
         let in_cluster = match self.client.read_patient(likeliest.patient, 0).await {
             Ok(stored) => identity::person_details(&plantao_client::patients::displayed_demographics(&stored)),
             // A dry run has not registered the patient.
-            Err(_) => {
-                self.patient_index.identity_of_chart(likeliest).map(|listed| listed.to_details()).unwrap_or_default()
-            }
+            Err(_) => self.patient_index.details_of_chart(likeliest).unwrap_or_default(),
         };
         let in_source =
             PersonDetails { cpf: who.cpf.clone(), ..identity::person_details(&self.demographics_from_agenda(who)) };

@@ -26,13 +26,8 @@ impl HeaderMatch {
     /// Compares a header with the patient's civil and social names, and returns the better match.
     pub fn compare(header: &PatientRef, patient: &Demographics) -> Self {
         let cpf = values::parse_cpf(&patient.cpf).unwrap_or_default();
-        let birth_date = &patient.birth_date;
-        let called = |name: &str| PatientRef {
-            name: name.to_owned(),
-            birth_date: birth_date.clone(),
-            cpf: cpf.clone(),
-            ..PatientRef::default()
-        };
+        let person = PatientRef { birth_date: patient.birth_date.clone(), cpf, ..PatientRef::default() };
+        let called = |name: &str| PatientRef { name: name.to_owned(), ..person.clone() };
         let names = [&patient.name, patient.social_name()].into_iter().filter(|name| !name.is_empty());
         names.map(|name| match_header(header, &called(name))).min().unwrap_or(Self::Unconfirmed)
     }

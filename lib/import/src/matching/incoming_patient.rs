@@ -14,18 +14,23 @@
 //! same person", the second registration is merged into the cluster's, which overwrites nothing and can be undone.
 //! If a chart is not under the label's own id, the cluster notes that, because an erasure leaves nothing else to find it by.
 
-use super::identity::{self, IdentityMatch, PersonIdentity};
+use super::identity::{
+    self, IdentityMatch, PersonIdentity, compare_sharing_cpf, compare_sharing_id, compare_sharing_uuid,
+};
+use super::unlisted::patient_query;
 use crate::client::{ImportClient, check_not_truncated, parse_id};
 use crate::labels::{content_label, is_uuid, sha256};
 use crate::ledger::{ItemChange, ItemError, ItemOutcome};
-use crate::lost_titles::check_patient_columns;
+use crate::lost_titles::{columns_to_check, lost_titles, refuse_if_columns_lost};
 use crate::own_items::ExportedResource;
 use crate::{HeldPatient, PatientDecision};
+use plantao_client::clinical::UNKNOWN_DAY;
 use plantao_client::error::Error;
 use plantao_import_read::values::comparison_key;
 use plantao_import_read::{Export, ExportPosition, Fault};
 use plantao_net::id::Id;
 use plantao_proto::public::v1;
+use plantao_proto::public::v1::ItemFinding;
 use plantao_proto::public::v1::batch_write::Write;
 use plantao_text::code;
 use std::sync::Arc;
@@ -64,7 +69,7 @@ pub(crate) struct IncomingPatient {
     pub(crate) key: String,
     pub(crate) decision: Option<PatientDecision>,
     pub(crate) unit: Id,
-    pub(crate) demographics: v1::Demographics,
+    pub(crate) who: v1::Demographics,
     pub(crate) is_cpf_set_aside: bool,
     pub(crate) row_ending: RowEnding,
     /// Set if the patient has a row of their own in the export.
@@ -79,22 +84,16 @@ pub(crate) struct IncomingPatient {
 }
 
 impl IncomingPatient {
-    pub(crate) fn new(
-        position: ExportPosition,
-        qualified_label: String,
-        unit: Id,
-        demographics: v1::Demographics,
-    ) -> Self {
-        let (label, key) = (String::new(), String::new());
+    pub(crate) fn new(position: ExportPosition, qualified_label: String, unit: Id, who: v1::Demographics) -> Self {
         Self {
             position,
-            label,
+            label: String::new(),
             qualified_label,
             has_id: false,
-            key,
+            key: String::new(),
             decision: None,
             unit,
-            demographics,
+            who,
             is_cpf_set_aside: false,
             row_ending: RowEnding::Whole,
             export: None,
@@ -106,31 +105,25 @@ impl IncomingPatient {
     }
 
     pub(crate) fn item_query(&self, id: Id) -> v1::ItemQuery {
-        v1::ItemQuery {
-            kind: v1::ItemKind::Patient.into(),
-            id: id.to_wire(),
-            unit_id: self.unit.to_wire(),
-            sha256: sha256(&self.demographics.document),
-            cpf: self.demographics.cpf.clone(),
-            ..Default::default()
-        }
+        let v1::Demographics { document, cpf, .. } = &self.who;
+        v1::ItemQuery { unit_id: self.unit.to_wire(), sha256: sha256(document), cpf: cpf.clone(), ..patient_query(id) }
+    }
+
+    fn identity(&self) -> PersonIdentity<'static> {
+        PersonIdentity::from_values(&self.who)
     }
 
     /// Builds the first query for a row, which also asks whether this person was erased under another label.
     pub(crate) fn query_with_erasure_check(&self, id: Id, client: &ImportClient) -> v1::ItemQuery {
         // The patients of an extract were registered after their erasure, or are known as erased by their ids.
-        let name = if client.is_extract { String::new() } else { self.demographics.name.clone() };
-        v1::ItemQuery { name, birth_date: self.demographics.birth_date.clone(), ..self.item_query(id) }
+        let name = if client.is_extract { String::new() } else { self.who.name.clone() };
+        v1::ItemQuery { name, birth_date: self.who.birth_date.clone(), ..self.item_query(id) }
     }
 
-    pub(crate) async fn resolve_chart(
-        mut self,
-        client: &ImportClient,
-        finding: v1::ItemFinding,
-    ) -> (Self, ItemOutcome) {
+    pub(crate) async fn resolve_chart(mut self, client: &ImportClient, finding: ItemFinding) -> (Self, ItemOutcome) {
         let outcome = self.match_or_register(client, finding.clone()).await;
         if let Some(chart) = self.chart
-            && let Err(error) = Box::pin(self.link_label_to_chart(client, &finding, chart)).await
+            && let Err(error) = Box::pin(self.link_label(client, &finding, chart)).await
         {
             self.chart = None;
             return (self, Err(error));
@@ -138,13 +131,8 @@ impl IncomingPatient {
         (self, outcome)
     }
 
-    async fn link_label_to_chart(
-        &mut self,
-        client: &ImportClient,
-        finding: &v1::ItemFinding,
-        chart: Id,
-    ) -> Result<(), ItemError> {
-        client.link_label_to_patient(finding, chart).await?;
+    async fn link_label(&mut self, client: &ImportClient, finding: &ItemFinding, chart: Id) -> Result<(), ItemError> {
+        client.link_label(finding, chart).await?;
         let id = parse_id(&finding.id)?;
         if id != chart && finding.exists && !finding.is_erased && is_uuid(&self.qualified_label) {
             let is_same = match self.decision {
@@ -156,7 +144,7 @@ impl IncomingPatient {
         Ok(())
     }
 
-    async fn match_or_register(&mut self, client: &ImportClient, mut finding: v1::ItemFinding) -> ItemOutcome {
+    async fn match_or_register(&mut self, client: &ImportClient, mut finding: ItemFinding) -> ItemOutcome {
         if finding.is_denied {
             return Err(Fault::Denied.into());
         }
@@ -174,8 +162,7 @@ impl IncomingPatient {
             } else if client.options.is_update && client.options.source.is_some() {
                 // The source may have mixed two people under this id, so the doubt remains even if the first person is back.
                 let stored = client.read_patient(id, 0).await?;
-                let ours = PersonIdentity::from_values(&self.demographics);
-                let agreement = identity::compare_patients_sharing_id(&ours, &PersonIdentity::from_stored(&stored));
+                let agreement = compare_sharing_id(&self.identity(), &PersonIdentity::from_stored(&stored));
                 return Err(self.hold_for_decision(&stored, agreement)?);
             }
         }
@@ -207,12 +194,10 @@ impl IncomingPatient {
                 Err(error) if error.refusal_code() == Some(code::ALREADY_EXISTS) => {}
                 outcome => return outcome,
             }
-            finding = client.compare_single_item(self.item_query(id)).await?;
+            finding = client.compare_item(self.item_query(id)).await?;
         }
         // Two units may each have a patient 1 with the same name and no other data.
-        let has_details = is_uuid(&self.qualified_label)
-            || !self.demographics.cpf.is_empty()
-            || !self.demographics.birth_date.is_empty();
+        let has_details = is_uuid(&self.qualified_label) || !self.who.cpf.is_empty() || !self.who.birth_date.is_empty();
         if finding.is_same && (has_details || finding.unit_id == self.unit.to_wire()) {
             self.chart = Some(id);
             let was_updated_by_import = finding.version > 1 && !finding.is_changed_by_staff;
@@ -228,30 +213,25 @@ impl IncomingPatient {
     /// Whether the first version of registration `id` may be another person, whom an update has overwritten.
     async fn differs_from_first_version(&self, client: &ImportClient, id: Id) -> Result<bool, ItemError> {
         let original = PersonIdentity::from_stored(&client.read_patient(id, 1).await?);
-        let ours = PersonIdentity::from_values(&self.demographics);
-        Ok(identity::compare_patients_sharing_id(&ours, &original) != IdentityMatch::Same
-            && !identity::is_correction(&ours, &original))
+        let ours = self.identity();
+        Ok(compare_sharing_id(&ours, &original) != IdentityMatch::Same && !identity::is_correction(&ours, &original))
     }
 
-    async fn compare_with_id_holder(&mut self, client: &ImportClient, id: Id, finding: v1::ItemFinding) -> ItemOutcome {
+    async fn compare_with_id_holder(&mut self, client: &ImportClient, id: Id, finding: ItemFinding) -> ItemOutcome {
         let second = self.second_registration(client).await?;
         if second.exists && self.decision.is_none() {
             return self.reuse_second_registration(client, second).await;
         }
         let stored = client.read_patient(id, 0).await?;
         let theirs = stored.demographics.clone().unwrap_or_default();
-        let identity = PersonIdentity::from_values(&self.demographics);
+        let identity = self.identity();
         let stored_identity = PersonIdentity::from_values(&theirs);
-        let under_id = if is_uuid(&self.qualified_label) {
-            identity::compare_patients_sharing_uuid
-        } else {
-            identity::compare_patients_sharing_id
-        };
+        let under_id = if is_uuid(&self.qualified_label) { compare_sharing_uuid } else { compare_sharing_id };
         let mut agreement = under_id(&identity, &stored_identity);
         // The line may match the first version, if somebody has since corrected the name and the birth date.
         if agreement != IdentityMatch::Same
             && stored.version > 1
-            && !identity::values_contradict(&self.demographics.cpf, &theirs.cpf)
+            && !identity::values_contradict(&self.who.cpf, &theirs.cpf)
         {
             let first_version = client.read_patient(id, 1).await?.demographics.unwrap_or_default();
             if under_id(&identity, &PersonIdentity::from_values(&first_version)) == IdentityMatch::Same {
@@ -263,9 +243,9 @@ impl IncomingPatient {
         let is_correction = (is_in_unit || is_known_source) && identity::is_correction(&identity, &stored_identity);
         // A derived label holds the name and a telephone number, but labels stored by early imports may lack the number.
         let has_same_phone = !self.has_id
-            && self.demographics.birth_date.is_empty()
-            && self.demographics.cpf.is_empty()
-            && !self.demographics.phones.is_empty()
+            && self.who.birth_date.is_empty()
+            && self.who.cpf.is_empty()
+            && !self.who.phones.is_empty()
             && (finding.is_changed_by_staff || identity.compare(&stored_identity).phone != Some(false));
         let is_same = match self.decision {
             _ if second.exists => false,
@@ -288,7 +268,7 @@ impl IncomingPatient {
     }
 
     async fn compare_with_cpf_holder(&mut self, client: &ImportClient, id: Id, holder: Id) -> ItemOutcome {
-        let mut finding = client.compare_single_item(self.item_query(holder)).await?;
+        let mut finding = client.compare_item(self.item_query(holder)).await?;
         if finding.is_erased {
             return Err(ItemError::Erased);
         }
@@ -301,10 +281,8 @@ impl IncomingPatient {
             return self.reuse_second_registration(client, second).await;
         }
         let stored = client.read_patient(holder, 0).await?;
-        match identity::compare_patients_sharing_cpf(
-            &PersonIdentity::from_values(&self.demographics),
-            &PersonIdentity::from_values(&stored.demographics.clone().unwrap_or_default()),
-        ) {
+        let theirs = PersonIdentity::from_values(&stored.demographics.clone().unwrap_or_default());
+        match compare_sharing_cpf(&self.identity(), &theirs) {
             IdentityMatch::Same if !second.exists => {
                 // A source may correct only the patients that it registered.
                 finding.is_changed_by_staff |= !finding.is_of_source;
@@ -318,23 +296,17 @@ impl IncomingPatient {
         }
     }
 
-    async fn second_registration(&self, client: &ImportClient) -> Result<v1::ItemFinding, ItemError> {
-        let name = comparison_key(&self.demographics.name);
-        let demographics = &self.demographics;
-        let parts = [
-            self.qualified_label.as_bytes(),
-            name.as_bytes(),
-            demographics.birth_date.as_bytes(),
-            demographics.cpf.as_bytes(),
-            self.unit.as_bytes(),
-        ];
+    async fn second_registration(&self, client: &ImportClient) -> Result<ItemFinding, ItemError> {
+        let name = comparison_key(&self.who.name);
+        let texts = [&self.qualified_label, &name, &self.who.birth_date, &self.who.cpf].map(String::as_bytes);
+        let parts = [&texts[..], &[self.unit.as_bytes()]].concat();
         let id = client.secret_id(content_label("second", &parts)).await?;
-        let second = client.compare_single_item(self.item_query(id)).await?;
+        let second = client.compare_item(self.item_query(id)).await?;
         if second.is_erased { Err(ItemError::Erased) } else { Ok(second) }
     }
 
     /// Continues with a second registration that an earlier decision created.
-    async fn reuse_second_registration(&mut self, client: &ImportClient, second: v1::ItemFinding) -> ItemOutcome {
+    async fn reuse_second_registration(&mut self, client: &ImportClient, second: ItemFinding) -> ItemOutcome {
         let id = parse_id(&second.id)?;
         if second.is_same {
             self.chart = Some(id);
@@ -347,7 +319,7 @@ impl IncomingPatient {
     async fn apply_user_decision(
         &mut self,
         client: &ImportClient,
-        second: v1::ItemFinding,
+        second: ItemFinding,
         stored: &v1::Patient,
         agreement: IdentityMatch,
     ) -> ItemOutcome {
@@ -374,14 +346,11 @@ impl IncomingPatient {
         let patient = Box::new(HeldPatient {
             key: self.key.clone(),
             patient_id: parse_id(&stored.id)?,
-            in_source: identity::person_details(&self.demographics),
+            in_source: identity::person_details(&self.who),
             in_cluster: identity::person_details(&stored.demographics.clone().unwrap_or_default()),
         });
-        Ok(ItemError::PossibleMatch {
-            agrees: agreement != IdentityMatch::Other,
-            fields: self.differing_fields(stored),
-            patient,
-        })
+        let agrees = agreement != IdentityMatch::Other;
+        Ok(ItemError::PossibleMatch { agrees, fields: self.differing_fields(stored), patient })
     }
 
     /// Handles a `stored` patient who is this person. An update applies the source's data, but an empty value erases nothing: an
@@ -389,49 +358,40 @@ impl IncomingPatient {
     async fn update_stored(
         &mut self,
         client: &ImportClient,
-        finding: &v1::ItemFinding,
+        finding: &ItemFinding,
         stored: v1::Patient,
     ) -> ItemOutcome {
         self.chart = Some(parse_id(&stored.id)?);
         let fields = self.differing_fields(&stored);
         let stored_document = stored.demographics.as_ref().map_or(&[][..], |theirs| &theirs.document);
         // A column that a correction has explained leaves the kept columns. That must not look like a change in the source.
-        let is_explained =
-            !client.options.is_update && lacks_extra_columns(&self.demographics.document, stored_document);
-        let is_own = || {
-            ExportedResource::parse(&self.demographics.document, &stored.id)
-                .is_some_and(|line| line.matches_patient(&stored))
-        };
+        let is_explained = !client.options.is_update && lacks_extra_columns(&self.who.document, stored_document);
+        let is_own =
+            || ExportedResource::parse(&self.who.document, &stored.id).is_some_and(|it| it.matches_patient(&stored));
         // A node that hides a column reorders the rest, so the documents are compared as JSON.
         let parsed = |document| serde_json::from_slice::<serde_json::Value>(document).ok();
         let is_as_shown = || {
             fields == ["other data"]
-                && parsed(&self.demographics.document).is_some_and(|ours| Some(ours) == parsed(stored_document))
+                && parsed(&self.who.document).is_some_and(|ours| Some(ours) == parsed(stored_document))
         };
         if fields.is_empty() || is_explained || is_own() || is_as_shown() {
             return Ok(ItemChange::Unchanged);
         }
         client.check_update_allowed(finding, fields)?;
-        if let Some(export) = &self.export {
-            check_patient_columns(client, export, self.position, &self.demographics.document, stored_document)?;
+        if let Some(columns) = self.export.as_ref().and_then(|export| columns_to_check(client, export, self.position)) {
+            refuse_if_columns_lost(&lost_titles(columns, [&self.who.document, stored_document]))?;
         }
         if let Some(theirs) = stored.demographics.as_ref().filter(|_| self.row_ending != RowEnding::Whole) {
-            check_not_truncated(&self.demographics.document, &theirs.document)?;
+            check_not_truncated(&self.who.document, &theirs.document)?;
         }
         if !finding.cpf_holder_id.is_empty() {
             self.set_cpf_aside();
         }
-        let mut ours = self.demographics.clone();
+        let mut ours = self.who.clone();
         let theirs = stored.demographics.unwrap_or_default();
         let speaks_of_death = String::from_utf8_lossy(&ours.document).contains("\"deceased");
         let death = plantao_client::patients::death_date(&theirs).filter(|_| !speaks_of_death);
-        ours.death = death.map(|day| {
-            if day.parse::<jiff::civil::Date>().is_ok() {
-                day
-            } else {
-                plantao_client::clinical::UNKNOWN_DAY.to_owned()
-            }
-        });
+        ours.death = death.map(|day| if day.parse::<jiff::civil::Date>().is_ok() { day } else { UNKNOWN_DAY.into() });
         for (ours, theirs) in
             [(&mut ours.cpf, theirs.cpf), (&mut ours.birth_date, theirs.birth_date), (&mut ours.email, theirs.email)]
         {
@@ -455,17 +415,17 @@ impl IncomingPatient {
     }
 
     fn differing_fields(&self, stored: &v1::Patient) -> Vec<&'static str> {
-        identity::differing_fields(&self.demographics, &stored.demographics.clone().unwrap_or_default())
+        identity::differing_fields(&self.who, &stored.demographics.clone().unwrap_or_default())
     }
 
     pub(crate) fn set_cpf_aside(&mut self) {
-        self.is_cpf_set_aside |= !std::mem::take(&mut self.demographics.cpf).is_empty();
+        self.is_cpf_set_aside |= !std::mem::take(&mut self.who.cpf).is_empty();
     }
 
     async fn register_patient(&mut self, client: &ImportClient, id: Id) -> ItemOutcome {
         let patient_id = id.to_wire();
         let unit_id = self.unit.to_wire();
-        let demographics = Some(self.demographics.clone());
+        let demographics = Some(self.who.clone());
         let request = v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics };
         let change = match client.write_batched(Write::RegisterPatient(request)).await? {
             Some(written) if !written.changed && written.kept_content == v1::KeptContent::Same => ItemChange::Unchanged,

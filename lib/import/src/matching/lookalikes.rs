@@ -25,21 +25,17 @@ impl ImportRun<'_> {
     ) -> Result<(), ItemError> {
         let present = if newcomers.is_empty() { HashSet::new() } else { self.patient_index.registration_ids() };
         for (incoming, _) in newcomers {
-            let identity = PersonIdentity::from_values(&incoming.demographics);
-            let like = v1::Demographics { document: bytes::Bytes::new(), ..incoming.demographics.clone() };
+            let identity = PersonIdentity::from_values(&incoming.who);
+            let like = v1::Demographics { document: bytes::Bytes::new(), ..incoming.who.clone() };
             let mut candidates = self.search_patients(By::Like(like)).await?.patients;
-            let namesakes = self.search_name(&incoming.demographics.name).await?.patients.into_iter();
-            candidates.extend(
-                namesakes.filter(|other| identity.compare(&PersonIdentity::from_stored(other)).has_whole_name()),
-            );
+            let compare = |other: &v1::Patient| identity.compare(&PersonIdentity::from_stored(other));
+            let namesakes = self.search_name(&incoming.who.name).await?.patients;
+            candidates.extend(namesakes.into_iter().filter(|other| compare(other).has_whole_name()));
             for other in candidates {
                 let is_present = |id| Id::from_wire(id).is_ok_and(|id| present.contains(&id));
                 let has_vanished = !is_present(&other.id) && !other.duplicate_ids.iter().any(|id| is_present(id));
-                let may_be = identity.compare(&PersonIdentity::from_stored(&other)).cpf != Some(false);
-                if has_vanished
-                    && may_be
-                    && (self.client.options.source.is_none() || self.is_from_this_source(&other).await?)
-                {
+                let may_be = has_vanished && compare(&other).cpf != Some(false);
+                if may_be && (self.client.options.source.is_none() || self.is_from_this_source(&other).await?) {
                     incoming.lookalike = Some(Box::new(other));
                     break;
                 }

@@ -150,7 +150,7 @@ pub(super) fn has_mistyped_last_name(one: &str, other: &str) -> bool {
 }
 
 /// Whether a text begins or ends with a particle, which can only occur inside a name.
-pub(super) fn has_name_particle_at_edge(text: &str) -> bool {
+pub(super) fn has_particle_at_edge(text: &str) -> bool {
     let text = fold_case_and_accents(text);
     [text.split(' ').next(), text.rsplit(' ').next()].into_iter().flatten().any(|word| PARTICLES.contains(&word))
 }

@@ -1,8 +1,9 @@
 //! An index of the patients in the files, by every key that a line may use. It is filled before any patient is sent, because a
 //! CPF on the first line may recur on the last. With hashes and one string of names, a million patients fit into memory.
 
-use super::identity::{self, IdentityMatch, NameMatch, PatientReferenceVerdict, PersonIdentity, PersonNumbers, Phones};
+use super::identity::{self, IdentityMatch, NameMatch, PersonIdentity, PersonNumbers, Phones, Verdict};
 use super::names;
+use crate::PersonDetails;
 use crate::labels::{content_label, short_digest};
 use crate::ledger::{ChartRef, ItemError, UncertainPatient};
 use plantao_import_read::values::comparison_key;
@@ -60,16 +61,19 @@ impl IndexedPatient {
     }
 
     pub(super) fn possible_chart(&self) -> Option<ChartRef> {
-        if let MatchState::Accepted(chart) | MatchState::AwaitsDecision(chart) = self.state {
-            Some(chart)
-        } else {
-            None
-        }
+        let (MatchState::Accepted(chart) | MatchState::AwaitsDecision(chart)) = self.state else { return None };
+        Some(chart)
+    }
+
+    /// Returns the doubt of an item that leads to this patient, but may be another person's.
+    fn doubt(&self) -> UncertainPatient {
+        let uncertain = UncertainPatient::new(Fault::OtherPatient, self.possible_chart());
+        UncertainPatient { likeliest: self.chart().ok(), ..uncertain }
     }
 }
 
 #[derive(Clone, Copy)]
-enum PatientIndexKeyKind {
+enum KeyKind {
     Label,
     Alias,
     /// The part of an alias before its `|`.
@@ -78,15 +82,18 @@ enum PatientIndexKeyKind {
     Name,
 }
 
+/// A reference's patient, or `None` if the files do not list them.
+type Lookup<'a> = Result<Option<&'a IndexedPatient>, UncertainPatient>;
+
 /// Keys have 96 bits, because a collision would put a record into the wrong chart.
 type IndexKey = [u8; 12];
 
-fn index_key(by: PatientIndexKeyKind, text: &str) -> IndexKey {
+fn index_key(by: KeyKind, text: &str) -> IndexKey {
     short_digest(&[&[by as u8], text.as_bytes()])
 }
 
-fn alias_system_index_key(alias: &str) -> IndexKey {
-    index_key(PatientIndexKeyKind::System, alias.split_inclusive('|').next().unwrap_or_default())
+fn alias_system_key(alias: &str) -> IndexKey {
+    index_key(KeyKind::System, alias.split_inclusive('|').next().unwrap_or_default())
 }
 
 /// Hashes of the first and of the last name. A collision only adds a patient to those who are compared.
@@ -152,7 +159,7 @@ impl PatientIndex {
         let number = u32::try_from(self.members.len()).ok()?;
         let start = u32::try_from(self.names.len()).ok()?;
         let names = start..start.checked_add(u32::try_from(persona.names.len()).ok()?)?;
-        match self.index.entry(index_key(PatientIndexKeyKind::Label, &self.source_label(patient))) {
+        match self.index.entry(index_key(KeyKind::Label, &self.source_label(patient))) {
             Entry::Vacant(free) => free.insert(number),
             Entry::Occupied(taken) => {
                 let first = *taken.get();
@@ -161,8 +168,8 @@ impl PatientIndex {
             }
         };
         for alias in &patient.aliases {
-            self.index_by(PatientIndexKeyKind::Alias, alias, number);
-            self.index.insert(alias_system_index_key(alias), NO_MEMBER);
+            self.index_by(KeyKind::Alias, alias, number);
+            self.index.insert(alias_system_key(alias), NO_MEMBER);
         }
         let (mut twin, mut earlier_namesake) = (None, NO_MEMBER);
         if !is_replaced {
@@ -171,16 +178,10 @@ impl PatientIndex {
                 persona.numbers.cpf != 0 && ![0, persona.numbers.cpf].contains(&other.numbers.cpf)
             };
             let namesake = self.namesakes(&patient.name).filter(|other| !has_other_cpf(other)).find(is_alike);
-            twin = self
-                .by_key(PatientIndexKeyKind::Cpf, &patient.cpf)
-                .filter(is_alike)
-                .or(namesake)
-                .map(|other| other.position);
-            self.index_by(PatientIndexKeyKind::Cpf, &patient.cpf, number);
-            earlier_namesake = self
-                .index
-                .insert(index_key(PatientIndexKeyKind::Name, &comparison_key(&patient.name)), number)
-                .unwrap_or(NO_MEMBER);
+            twin = self.by_key(KeyKind::Cpf, &patient.cpf).filter(is_alike).or(namesake).map(|other| other.position);
+            self.index_by(KeyKind::Cpf, &patient.cpf, number);
+            let name_key = index_key(KeyKind::Name, &comparison_key(&patient.name));
+            earlier_namesake = self.index.insert(name_key, number).unwrap_or(NO_MEMBER);
         }
         self.names.push_str(&persona.names);
         self.members.push(IndexedPatient {
@@ -211,25 +212,25 @@ impl PatientIndex {
         }
         // Equal derived labels already imply that the name and the birth date, CPF or telephone agree.
         let has_identifier = is_label_derived && (persona.numbers.cpf != 0 || persona.numbers.phones.count() > 0);
-        let is_same = has_identifier
-            || identity::compare_patients_sharing_id(persona, &self.identity(member)) == IdentityMatch::Same;
+        let is_same =
+            has_identifier || identity::compare_sharing_id(persona, &self.identity(member)) == IdentityMatch::Same;
         self.members[first as usize].is_contested |= !is_same;
         self.repetitions.insert(position, first);
     }
 
-    fn index_by(&mut self, by: PatientIndexKeyKind, text: &str, number: u32) {
+    fn index_by(&mut self, by: KeyKind, text: &str, number: u32) {
         if !text.is_empty() {
             let noted = self.index.entry(index_key(by, text)).or_insert(number);
             *noted = if *noted == number { number } else { NO_MEMBER };
         }
     }
 
-    fn by_key(&self, by: PatientIndexKeyKind, text: &str) -> Option<&IndexedPatient> {
+    fn by_key(&self, by: KeyKind, text: &str) -> Option<&IndexedPatient> {
         self.members.get(*self.index.get(&index_key(by, text))? as usize)
     }
 
     fn namesakes(&self, name: &str) -> impl Iterator<Item = &IndexedPatient> {
-        let last = self.by_key(PatientIndexKeyKind::Name, &comparison_key(name));
+        let last = self.by_key(KeyKind::Name, &comparison_key(name));
         std::iter::successors(last, |member| self.members.get(member.earlier_namesake as usize)).take(NAMESAKES_MAX)
     }
 
@@ -251,17 +252,16 @@ impl PatientIndex {
         found.take(NAMESAKES_MAX).map(|(_, number)| &self.members[*number as usize]).collect()
     }
 
-    /// Returns the patients whose full name matches the text.
-    pub(super) fn with_full_name(&self, text: &str) -> Vec<&IndexedPatient> {
-        let reference = PersonIdentity::from_reference(&PatientRef { name: text.to_owned(), ..PatientRef::default() });
-        let mut all = self.similar_names(&reference);
+    /// Returns the patients whose full name matches the reference's.
+    pub(super) fn with_full_name(&self, reference: &PersonIdentity<'_>) -> Vec<&IndexedPatient> {
+        let mut all = self.similar_names(reference);
         all.retain(|member| reference.compare(&self.identity(member)).has_whole_name());
         all
     }
 
-    /// Like [`Self::with_full_name`], but the text may omit a part of the name.
+    /// Like [`Self::with_full_name`], for a text that may omit a part of the name.
     pub(super) fn with_partial_name(&self, text: &str) -> Vec<&IndexedPatient> {
-        let reference = PersonIdentity::from_reference(&PatientRef { name: text.to_owned(), ..PatientRef::default() });
+        let reference = PersonIdentity::from_name(text);
         let mut all = self.similar_names(&reference);
         all.retain(|member| reference.name_words_occur_in(&self.identity(member)));
         all
@@ -270,26 +270,23 @@ impl PatientIndex {
     /// The charts of the patients whose names begin with these words.
     pub(crate) fn charts_by_name_prefix(&self, text: &str) -> Vec<ChartRef> {
         let start = names::normalize_name(text) + " ";
-        let first = PatientRef { name: names::first_name(&start).to_owned(), ..PatientRef::default() };
-        let similar_names = self.similar_names(&PersonIdentity::from_reference(&first)).into_iter();
-        similar_names
-            .filter(|member| self.identity(member).name().starts_with(&start))
-            .filter_map(IndexedPatient::possible_chart)
-            .collect()
+        let mut all = self.similar_names(&PersonIdentity::from_name(names::first_name(&start)));
+        all.retain(|member| self.identity(member).name().starts_with(&start));
+        all.into_iter().filter_map(IndexedPatient::possible_chart).collect()
     }
 
     /// Returns the files' description of the patient of a chart.
-    pub(super) fn identity_of_chart(&self, chart: ChartRef) -> Option<PersonIdentity<'_>> {
-        self.members.iter().find(|member| member.possible_chart() == Some(chart)).map(|member| self.identity(member))
+    pub(super) fn details_of_chart(&self, chart: ChartRef) -> Option<PersonDetails> {
+        Some(self.identity(self.members.iter().find(|member| member.possible_chart() == Some(chart))?).to_details())
     }
 
     pub(crate) fn by_label(&self, label: &str) -> Option<&IndexedPatient> {
-        self.by_key(PatientIndexKeyKind::Label, label)
+        self.by_key(KeyKind::Label, label)
     }
 
     /// Records that a line of this patient is being imported. Returns the patient if an earlier line already was.
     pub(crate) fn mark_patient_started(&mut self, label: &str) -> Option<&IndexedPatient> {
-        let member = self.members.get_mut(*self.index.get(&index_key(PatientIndexKeyKind::Label, label))? as usize)?;
+        let member = self.members.get_mut(*self.index.get(&index_key(KeyKind::Label, label))? as usize)?;
         std::mem::replace(&mut member.is_started, true).then_some(member)
     }
 
@@ -302,17 +299,16 @@ impl PatientIndex {
     /// Whether this CPF belongs to a patient other than the one with this label.
     pub(crate) fn is_cpf_shared(&self, cpf: &str, label: &str) -> bool {
         self.has_cpf(cpf)
-            && self.index.get(&index_key(PatientIndexKeyKind::Cpf, cpf))
-                != self.index.get(&index_key(PatientIndexKeyKind::Label, label))
+            && self.index.get(&index_key(KeyKind::Cpf, cpf)) != self.index.get(&index_key(KeyKind::Label, label))
     }
 
     pub(super) fn has_cpf(&self, cpf: &str) -> bool {
-        !cpf.is_empty() && self.index.contains_key(&index_key(PatientIndexKeyKind::Cpf, cpf))
+        !cpf.is_empty() && self.index.contains_key(&index_key(KeyKind::Cpf, cpf))
     }
 
     /// Records where the items that refer to this patient go.
     pub(crate) fn set_state(&mut self, label: &str, state: MatchState) {
-        if let Some(number) = self.index.get(&index_key(PatientIndexKeyKind::Label, label)) {
+        if let Some(number) = self.index.get(&index_key(KeyKind::Label, label)) {
             self.members[*number as usize].state = state;
         }
     }
@@ -326,29 +322,21 @@ impl PatientIndex {
     pub(super) fn chart_of_row(&self, position: ExportPosition) -> Option<Result<ChartRef, ItemError>> {
         if let Some(first) = self.repetitions.get(&position) {
             let first = &self.members[*first as usize];
-            return Some(Err(if first.state == MatchState::Erased {
-                ItemError::Erased
-            } else {
-                first.to_uncertain_patient().into()
-            }));
+            let is_erased = first.state == MatchState::Erased;
+            return Some(Err(if is_erased { ItemError::Erased } else { first.to_uncertain_patient().into() }));
         }
         let own = self.members.binary_search_by_key(&position, |member| member.position).ok()?;
         Some(self.members[own].chart())
     }
 
     /// Finds a reference's patient, or `None` if the files do not list them. `seen` are the telephones given with the name.
-    pub(crate) fn find_patient(
-        &self,
-        who: &PatientRef,
-        seen: Phones,
-    ) -> Result<Option<&IndexedPatient>, UncertainPatient> {
+    pub(crate) fn find_patient(&self, who: &PatientRef, seen: Phones) -> Lookup<'_> {
         let reference = PersonIdentity::from_reference(who);
         let numbered = match who.id.as_str() {
-            "" => self.by_key(PatientIndexKeyKind::Alias, &who.alias),
+            "" => self.by_key(KeyKind::Alias, &who.alias),
             // A row has one patient number. If patients have two kinds of number, the column's title says which kind it is.
-            _ if self.index.contains_key(&alias_system_index_key(&who.alias)) => Some(
-                self.by_key(PatientIndexKeyKind::Alias, &who.alias)
-                    .ok_or(UncertainPatient::new(Fault::PatientNotListed, None))?,
+            _ if self.index.contains_key(&alias_system_key(&who.alias)) => Some(
+                self.by_key(KeyKind::Alias, &who.alias).ok_or(UncertainPatient::new(Fault::PatientNotListed, None))?,
             ),
             id => self.by_label(id),
         };
@@ -360,15 +348,12 @@ impl PatientIndex {
     }
 
     /// Like [`Self::find_patient`], for a number that may be an id or a chart number, as in the name of a folder.
-    pub(super) fn find_by_any_number(&self, who: &PatientRef) -> Result<Option<&IndexedPatient>, UncertainPatient> {
+    pub(super) fn find_by_any_number(&self, who: &PatientRef) -> Lookup<'_> {
         let by_id = self.find_patient(who, Phones::default());
         let reference = PersonIdentity::from_reference(who);
-        let by_chart =
-            self.by_key(PatientIndexKeyKind::Alias, &chart_number_alias(&who.id)).filter(|_| !who.id.is_empty());
+        let by_chart = self.by_key(KeyKind::Alias, &chart_number_alias(&who.id)).filter(|_| !who.id.is_empty());
         match (by_id, by_chart.map(|holder| self.verify_id_holder(who, &reference, holder))) {
-            (Ok(Some(one)), Some(Ok(other))) if one.position != other.position => {
-                Err(uncertain_patient_among(&[one, other]))
-            }
+            (Ok(Some(one)), Some(Ok(other))) if one.position != other.position => Err(doubt_among(&[one, other])),
             (Ok(Some(one)), _) | (_, Some(Ok(one))) => Ok(Some(one)),
             (Ok(None), Some(Err(uncertain))) => Err(uncertain),
             (by_id, _) => by_id,
@@ -384,9 +369,9 @@ impl PatientIndex {
     ) -> Result<&'a IndexedPatient, UncertainPatient> {
         let persona = self.identity(holder);
         let has_others_cpf = who.name.is_empty() && holder.numbers.cpf == 0 && self.has_cpf(&who.cpf);
-        let others = match identity::weigh_patient_reference(reference, &persona) {
-            PatientReferenceVerdict::For if !has_others_cpf => return Ok(holder),
-            PatientReferenceVerdict::ForUnlessCompeting => {
+        let others = match identity::weigh_reference(reference, &persona) {
+            Verdict::For if !has_others_cpf => return Ok(holder),
+            Verdict::ForUnlessCompeting => {
                 let mut rivals = self.similar_names(reference);
                 rivals.retain(|other| identity::is_competing_match(reference, &persona, &self.identity(other)));
                 if rivals.is_empty() {
@@ -394,32 +379,16 @@ impl PatientIndex {
                 }
                 rivals
             }
-            PatientReferenceVerdict::For | PatientReferenceVerdict::Against => {
-                let mut named = self.similar_names(reference);
-                named.retain(|other| reference.compare(&self.identity(other)).has_whole_name());
-                named
-            }
+            Verdict::For | Verdict::Against => self.with_full_name(reference),
         };
-        let mut uncertain = UncertainPatient {
-            likeliest: holder.chart().ok(),
-            ..UncertainPatient::new(Fault::OtherPatient, holder.possible_chart())
-        };
-        uncertain.add_possible_charts(
-            others
-                .into_iter()
-                .chain(self.by_key(PatientIndexKeyKind::Cpf, &who.cpf))
-                .filter_map(IndexedPatient::possible_chart),
-        );
+        let mut uncertain = holder.doubt();
+        let others = others.into_iter().chain(self.by_key(KeyKind::Cpf, &who.cpf));
+        uncertain.add_possible_charts(others.filter_map(IndexedPatient::possible_chart));
         Err(uncertain)
     }
 
-    fn find_without_id(
-        &self,
-        who: &PatientRef,
-        reference: &PersonIdentity<'_>,
-        seen: Phones,
-    ) -> Result<Option<&IndexedPatient>, UncertainPatient> {
-        let cpf_holder = self.by_key(PatientIndexKeyKind::Cpf, &who.cpf);
+    fn find_without_id(&self, who: &PatientRef, reference: &PersonIdentity<'_>, seen: Phones) -> Lookup<'_> {
+        let cpf_holder = self.by_key(KeyKind::Cpf, &who.cpf);
         let by_cpf = cpf_holder.map(|holder| self.verify_id_holder(who, reference, holder));
         if let Some(Ok(holder)) = by_cpf {
             return Ok(Some(holder));
@@ -430,9 +399,7 @@ impl PatientIndex {
         }
         let similar_names = self.similar_names(reference);
         let personas: Vec<PersonIdentity<'_>> = similar_names.iter().map(|member| self.identity(member)).collect();
-        let some = |indexes: Vec<usize>| {
-            uncertain_patient_among(&indexes.into_iter().map(|at| similar_names[at]).collect::<Vec<_>>())
-        };
+        let some = |indexes: Vec<usize>| doubt_among(&Vec::from_iter(indexes.iter().map(|at| similar_names[*at])));
         // A child may use a parent's CPF. If the first name is the CPF holder's, the reference may also mean the holder.
         let may_be_holder = cpf_holder.is_some_and(|holder| reference.shares_first_name(&self.identity(holder)));
         match identity::match_by_name(reference, seen, &personas) {
@@ -444,9 +411,8 @@ impl PatientIndex {
             NameMatch::Partial(indexes) => Err(UncertainPatient { is_partial_match: true, ..some(indexes) }),
             NameMatch::Nobody => {
                 // A shared CPF may be a parent's, so a different CPF does not prove a different person.
-                let is_borrowed = |at: usize| {
-                    self.by_key(PatientIndexKeyKind::Cpf, &format!("{:011}", similar_names[at].numbers.cpf)).is_none()
-                };
+                let is_borrowed =
+                    |at: usize| self.by_key(KeyKind::Cpf, &format!("{:011}", similar_names[at].numbers.cpf)).is_none();
                 let is_namesake = |at: usize| {
                     let evidence = reference.compare(&personas[at]);
                     evidence.has_whole_name() && evidence.birth.is_none()
@@ -459,14 +425,9 @@ impl PatientIndex {
     }
 }
 
-fn uncertain_patient_among(members: &[&IndexedPatient]) -> UncertainPatient {
+fn doubt_among(members: &[&IndexedPatient]) -> UncertainPatient {
     match members {
-        [one] => UncertainPatient {
-            likeliest: one.chart().ok(),
-            ..UncertainPatient::new(Fault::OtherPatient, one.possible_chart())
-        },
-        _ => {
-            UncertainPatient::new(Fault::AmbiguousPatient, members.iter().filter_map(|member| member.possible_chart()))
-        }
+        [one] => one.doubt(),
+        _ => UncertainPatient::new(Fault::AmbiguousPatient, members.iter().filter_map(|it| it.possible_chart())),
     }
 }

@@ -55,14 +55,12 @@ fn abbreviates_patient(title: &str) -> bool {
             && short.chars().next() == word.chars().next()
             && short.chars().all(|it| letters.any(|letter_of_word| letter_of_word == it))
     };
-    comparison_key(title)
-        .split(' ')
-        .all(|short| ["paciente", "cliente", "nome"].iter().any(|word| is_short_for(short, word)))
+    const WORDS: [&str; 3] = ["paciente", "cliente", "nome"];
+    comparison_key(title).split(' ').all(|short| WORDS.iter().any(|word| is_short_for(short, word)))
 }
 
 fn is_name_of(text: &str, patient: &v1::Patient) -> bool {
-    let reference = PersonIdentity::from_reference(&PatientRef { name: text.to_owned(), ..PatientRef::default() });
-    reference.name_words_occur_in(&PersonIdentity::from_stored(patient))
+    PersonIdentity::from_name(text).name_words_occur_in(&PersonIdentity::from_stored(patient))
 }
 
 impl ImportRun<'_> {
@@ -103,24 +101,21 @@ impl ImportRun<'_> {
             let numbered = PatientRef { possible_names: Vec::new(), ..who.clone() };
             self.resolve_labels(vec![&numbered]).await?;
             let [row_chart] = self.candidate_charts(position, &numbered).await[..] else { continue };
-            let fits = self
-                .any_text_names_patient(&Vec::from_iter(cell.iter().map(|(_, text)| text.as_str())), row_chart)
-                .await;
-            let table = self.export.outlines().get(position.part as usize).and_then(|outline| outline.table.as_ref());
+            let fits = self.any_cell_names_patient(cell, row_chart).await;
+            let column_layout = self.ledger.table(position.part).and_then(|table| table.columns.get(column));
             let sample = self.possible_names.samples.entry((position.part, column)).or_default();
-            sample.is_titled =
-                table.and_then(|it| it.columns.get(column)).is_some_and(|it| abbreviates_patient(&it.title));
+            sample.is_titled = column_layout.is_some_and(|it| abbreviates_patient(&it.title));
             sample.cells += 1;
             sample.fitting += u32::from(fits);
         }
         Ok(())
     }
 
-    async fn any_text_names_patient(&self, texts: &[&str], row_chart: ChartRef) -> bool {
-        let mut listed = texts.iter().flat_map(|text| self.patient_index.with_partial_name(text));
+    async fn any_cell_names_patient(&self, cells: &[(usize, String)], row_chart: ChartRef) -> bool {
+        let mut listed = cells.iter().flat_map(|(_, text)| self.patient_index.with_partial_name(text));
         let is_listed =
             listed.any(|member| member.possible_chart().is_some_and(|chart| chart.patient == row_chart.patient));
-        let is_holders = |holder| texts.iter().any(|text| is_name_of(text, &holder));
+        let is_holders = |holder| cells.iter().any(|(_, text)| is_name_of(text, &holder));
         is_listed || self.client.read_patient(row_chart.patient, 0).await.is_ok_and(is_holders)
     }
 
@@ -131,12 +126,11 @@ impl ImportRun<'_> {
         cells: &[(usize, String)],
         row_chart: ChartRef,
     ) -> Result<(), ItemError> {
-        let texts = Vec::from_iter(cells.iter().map(|(_, text)| text.as_str()));
-        let listed: Vec<_> = texts.iter().flat_map(|text| self.patient_index.with_partial_name(text)).collect();
+        let listed: Vec<_> = cells.iter().flat_map(|(_, text)| self.patient_index.with_partial_name(text)).collect();
         let is_listed = !listed.is_empty();
         let mut named = Vec::from_iter(listed.iter().filter_map(|member| member.possible_chart()));
         let has_own = |named: &[ChartRef]| named.iter().any(|chart| chart.patient == row_chart.patient);
-        for text in &texts {
+        for (_, text) in cells {
             if !has_own(&named) {
                 named.extend(self.patients_by_name(position.part, text).await?);
             }
@@ -147,7 +141,7 @@ impl ImportRun<'_> {
         }
         self.possible_names.misses.remove(&position.part);
         // A search lists only one page of namesakes, and one registration of a merged patient.
-        if has_own(&named) || self.any_text_names_patient(&texts, row_chart).await {
+        if has_own(&named) || self.any_cell_names_patient(cells, row_chart).await {
             return Ok(());
         }
         Err(UncertainPatient::new(Fault::RivalColumns, named.into_iter().chain([row_chart])).into())

@@ -1,15 +1,16 @@
 //! Finds patients whom the files do not list: the cluster's patients, and those whom only an agenda names.
 
 use super::chart_lookup::{LookupPurpose, UNKNOWN_PATIENT};
-use super::identity::{NameMatch, PatientReferenceVerdict, PersonIdentity};
+use super::identity::{NameMatch, PersonIdentity, Verdict};
 use super::incoming_patient::IncomingPatient;
 use super::names::NameLikeness;
 use super::{identity, names};
+use crate::ImportRun;
 use crate::batches::HaltReason;
-use crate::client::parse_id;
-use crate::labels::{content_label, is_uuid, sha256};
-use crate::ledger::{ChartRef, CountedItemKind, ItemChange, ItemError, UncertainPatient};
-use crate::{ISSUES_MAX, ImportRun};
+use crate::client::{item_query, parse_id};
+use crate::labels::{agenda_label, is_uuid, sha256};
+use crate::ledger::{ChartRef, ItemChange, ItemError, Tally, UncertainPatient};
+use crate::report::push_limited;
 use futures_util::TryStreamExt;
 use plantao_client::error::Error;
 use plantao_import_read::values::comparison_key;
@@ -91,9 +92,7 @@ impl ImportRun<'_> {
         let answer = match &chart {
             Ok(chart) => Ok(*chart),
             Err(ItemError::UncertainPatient(uncertain)) => Err(uncertain.clone()),
-            Err(ItemError::Problem(problem)) if problem.fault == UNKNOWN_PATIENT => {
-                Err(UncertainPatient::new(UNKNOWN_PATIENT, None))
-            }
+            Err(error) if error.is_fault(UNKNOWN_PATIENT) => Err(UncertainPatient::new(UNKNOWN_PATIENT, None)),
             Err(_) => return chart,
         };
         if self.cluster_patients.cache.len() >= CACHED_LOOKUPS_MAX {
@@ -136,16 +135,11 @@ impl ImportRun<'_> {
         purpose: LookupPurpose,
         unit: Id,
     ) -> Result<ChartRef, ItemError> {
-        let name = comparison_key(&who.name);
         let seen_phones = self.seen_phones.phones_for(who);
-        let label =
-            content_label("agenda", &[unit.as_bytes(), name.as_bytes(), who.birth_date.as_bytes(), who.cpf.as_bytes()]);
+        let label = agenda_label(unit, &comparison_key(&who.name), &who.birth_date, &who.cpf);
         let named = self.labels.qualify_label(&label);
         let reference = PersonIdentity::from_reference(who);
-        let doubt = |chart| {
-            UncertainPatient { likeliest: Some(chart), ..UncertainPatient::new(Fault::OtherPatient, Some(chart)) }
-                .into()
-        };
+        let doubt = |chart| UncertainPatient::about(Fault::OtherPatient, chart).into();
         if let Some((chart, identity)) = self.cluster_patients.registered.get(&named) {
             let is_certain =
                 identity::match_by_name(&reference, seen_phones, std::slice::from_ref(identity)) == NameMatch::One(0);
@@ -154,21 +148,18 @@ impl ImportRun<'_> {
         let id = self.client.secret_id(named.clone()).await?;
         let incoming = IncomingPatient::new(position, named.clone(), unit, self.demographics_from_agenda(who));
         let query = v1::ItemQuery { phone: who.phone.clone(), ..incoming.query_with_erasure_check(id, self.client) };
-        let finding = self.client.compare_single_item(query).await?;
+        let finding = self.client.compare_item(query).await?;
         if finding.is_erased && !finding.is_erased_person {
             return Err(ItemError::Erased);
         }
         if finding.exists {
             let chart = ChartRef { patient: parse_id(&finding.id)?, unit };
             let is_confirmed = !(who.birth_date.is_empty() && who.cpf.is_empty());
-            return if is_confirmed || finding.has_phone.unwrap_or(seen_phones.count() < 2) {
-                Ok(chart)
-            } else {
-                Err(doubt(chart))
-            };
+            let is_certain = is_confirmed || finding.has_phone.unwrap_or(seen_phones.count() < 2);
+            return if is_certain { Ok(chart) } else { Err(doubt(chart)) };
         }
         match self.find_in_cluster_by_name(who, purpose).await {
-            Err(ItemError::Problem(problem)) if problem.fault == UNKNOWN_PATIENT => {}
+            Err(error) if error.is_fault(UNKNOWN_PATIENT) => {}
             found => return found,
         }
         if who.phone.is_empty() && seen_phones.count() > 1 {
@@ -193,12 +184,9 @@ impl ImportRun<'_> {
         }
         let (incoming, outcome) = incoming.resolve_chart(self.client, finding).await;
         if outcome? == ItemChange::New {
-            self.ledger.count_change(CountedItemKind::Patient, ItemChange::New);
-            let report = &mut self.ledger.report;
-            report.patients_from_agenda += 1;
-            if report.new_names.len() < ISSUES_MAX {
-                report.new_names.push(incoming.demographics.name.clone());
-            }
+            self.ledger.count_change(Tally::Patient, ItemChange::New);
+            self.ledger.report.patients_from_agenda += 1;
+            push_limited(&mut self.ledger.report.new_names, incoming.who.name.clone());
         }
         Ok(ChartRef { patient: incoming.chart.ok_or(Fault::OfHeldPatient)?, unit: incoming.unit })
     }
@@ -214,23 +202,16 @@ impl ImportRun<'_> {
         if self.cluster_patients.units.is_none() {
             self.cluster_patients.units = Some(self.client.call_cluster(Box::pin(self.list_patient_units())).await?);
         }
-        let chart = self
-            .cluster_patients
-            .units
-            .as_ref()
-            .and_then(|units| units.get(&patient))
-            .map(|unit| ChartRef { patient, unit: *unit });
+        let unit = self.cluster_patients.units.as_ref().and_then(|units| units.get(&patient));
+        let chart = unit.map(|unit| ChartRef { patient, unit: *unit });
         if is_shared {
             return Err(UncertainPatient::new(Fault::SharedNumber, chart).into());
         }
         let chart = chart.ok_or(UNKNOWN_PATIENT)?;
         if !is_uuid(&who.id) && self.export.entry_count(Phase::Patients) > 0 {
             // Without a name, the number may come from another program.
-            return Err(UncertainPatient::new(
-                Fault::PatientNotListed,
-                self.client.options.source.is_some().then_some(chart),
-            )
-            .into());
+            let possible = self.client.options.source.is_some().then_some(chart);
+            return Err(UncertainPatient::new(Fault::PatientNotListed, possible).into());
         }
         let is_bare = who.name.is_empty() && who.cpf.is_empty() && who.birth_date.is_empty();
         if is_bare && purpose != LookupPurpose::Folder {
@@ -248,28 +229,25 @@ impl ImportRun<'_> {
         let reference = PersonIdentity::from_reference(who);
         let identity = PersonIdentity::from_stored(holder);
         let own = chart_of_stored(holder)?;
-        let weight = identity::weigh_patient_reference(&reference, &identity);
+        let weight = identity::weigh_reference(&reference, &identity);
         let evidence = reference.compare(&identity);
-        if weight == PatientReferenceVerdict::For {
+        if weight == Verdict::For {
             return Ok(own);
         }
         let mut others = self.search_name(&who.name).await?.patients;
         others.retain(|other| match (PersonIdentity::from_stored(other), weight) {
             _ if other.id == holder.id || other.id == holder.merged_into_id => false,
-            (other, PatientReferenceVerdict::ForUnlessCompeting) => {
-                identity::is_competing_match(&reference, &identity, &other)
-            }
+            (other, Verdict::ForUnlessCompeting) => identity::is_competing_match(&reference, &identity, &other),
             (other, _) => reference.compare(&other).has_whole_name(),
         });
         // Without the source's own line for the patient, a lone first name is not enough.
         let is_enough = reference.name().contains(' ')
             || evidence.has_whole_name()
             || [evidence.birth, evidence.cpf].contains(&Some(true));
-        if weight == PatientReferenceVerdict::ForUnlessCompeting && is_enough && others.is_empty() {
+        if weight == Verdict::ForUnlessCompeting && is_enough && others.is_empty() {
             return Ok(own);
         }
-        let mut uncertain =
-            UncertainPatient { likeliest: Some(own), ..UncertainPatient::new(Fault::OtherPatient, Some(own)) };
+        let mut uncertain = UncertainPatient::about(Fault::OtherPatient, own);
         uncertain.add_possible_charts(others.iter().filter_map(|other| chart_of_stored(other).ok()));
         Err(uncertain.into())
     }
@@ -288,21 +266,17 @@ impl ImportRun<'_> {
         // The search includes the birth date, so that a common name does not fill the result page.
         let page = match who.birth_date.split('-').collect::<Vec<_>>()[..] {
             [year, month, day] => {
-                self.search_patients(By::Text(format!("{} {day}/{month}/{year}", name_as_search_text(&who.name))))
-                    .await?
+                self.search_patients(By::Text(format!("{} {day}/{month}/{year}", search_text(&who.name)))).await?
             }
             _ => self.search_name(&who.name).await?,
         };
         let reference = PersonIdentity::from_reference(who);
         let is_booking = matches!(purpose, LookupPurpose::Booking(_));
+        let is_for_chart = matches!(purpose, LookupPurpose::Chart | LookupPurpose::Folder);
         let personas: Vec<PersonIdentity<'_>> = page.patients.iter().map(PersonIdentity::from_stored).collect();
         let indexes = match identity::match_by_name(&reference, self.seen_phones.phones_for(who), &personas) {
             // More than a page of names contain these words, usually because the name is a lone first name.
-            NameMatch::Nobody | NameMatch::Partial(_)
-                if page.more && matches!(purpose, LookupPurpose::Chart | LookupPurpose::Folder) =>
-            {
-                Vec::new()
-            }
+            NameMatch::Nobody | NameMatch::Partial(_) if page.more && is_for_chart => Vec::new(),
             // Among all patients of a cluster, a partial name always fits somebody.
             NameMatch::Nobody | NameMatch::Partial(_) => return Err(UNKNOWN_PATIENT.into()),
             NameMatch::One(at) => {
@@ -317,22 +291,12 @@ impl ImportRun<'_> {
                 if !page.more && !may_be_held && (is_enough || self.is_from_this_source(patient).await?) {
                     return chart_of_stored(patient);
                 }
-                let own = chart_of_stored(patient)?;
-                return Err(UncertainPatient {
-                    likeliest: Some(own),
-                    ..UncertainPatient::new(Fault::AmbiguousPatient, Some(own))
-                }
-                .into());
+                return Err(UncertainPatient::about(Fault::AmbiguousPatient, chart_of_stored(patient)?).into());
             }
             NameMatch::Doubt(indexes) => indexes,
         };
-        let charts: Vec<ChartRef> =
-            indexes.into_iter().filter_map(|at| chart_of_stored(&page.patients[at]).ok()).collect();
-        Err(match charts[..] {
-            [one] => UncertainPatient { likeliest: Some(one), ..UncertainPatient::new(Fault::OtherPatient, charts) },
-            _ => UncertainPatient::new(Fault::AmbiguousPatient, charts),
-        }
-        .into())
+        let charts = indexes.into_iter().filter_map(|at| chart_of_stored(&page.patients[at]).ok());
+        Err(UncertainPatient::among(charts.collect()).into())
     }
 
     /// Whether an earlier import under this source's name registered the patient.
@@ -341,23 +305,19 @@ impl ImportRun<'_> {
     }
 
     async fn compare_patient(&self, patient: &v1::Patient) -> Result<v1::ItemFinding, ItemError> {
-        let query = v1::ItemQuery {
-            unit_id: patient.unit_id.clone(),
-            sha256: sha256(&[]),
-            ..patient_query(parse_id(&patient.id)?)
-        };
-        self.client.compare_single_item(query).await
+        let query = v1::ItemQuery { sha256: sha256(&[]), ..patient_query(parse_id(&patient.id)?) };
+        self.client.compare_item(v1::ItemQuery { unit_id: patient.unit_id.clone(), ..query }).await
     }
 
     pub(super) async fn search_name(&self, name: &str) -> Result<v1::FindPatientsResponse, ItemError> {
-        let words = name_as_search_text(name);
+        let words = search_text(name);
         if words.chars().count() < NAME_CHARS_MIN {
             return Ok(v1::FindPatientsResponse::default());
         }
         self.search_patients(By::Name(words)).await
     }
 
-    pub(super) async fn search_patients(&self, by: By) -> Result<v1::FindPatientsResponse, ItemError> {
+    pub(crate) async fn search_patients(&self, by: By) -> Result<v1::FindPatientsResponse, ItemError> {
         let request = v1::FindPatientsRequest { read: Some(self.client.read), by: Some(by) };
         self.client.call_cluster(self.client.cluster.find_patients(request)).await
     }
@@ -376,12 +336,12 @@ impl ImportRun<'_> {
 }
 
 /// Converts a name for a node's search, which matches word prefixes.
-fn name_as_search_text(name: &str) -> String {
+fn search_text(name: &str) -> String {
     names::normalize_name(name).replace('.', "").replace(" junior", "")
 }
 
 pub(crate) fn patient_query(id: Id) -> v1::ItemQuery {
-    v1::ItemQuery { kind: v1::ItemKind::Patient.into(), id: id.to_wire(), ..Default::default() }
+    item_query(v1::ItemKind::Patient, id.to_wire())
 }
 
 /// Whether the patient's source numbers its charts apart from its patients, so that a bare number may be either.

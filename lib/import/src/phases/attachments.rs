@@ -8,8 +8,8 @@
 use super::consents::{has_objection, list_consents};
 use crate::ImportRun;
 use crate::batches::HaltReason;
-use crate::client::{ImportClient, parse_id, run_concurrently};
-use crate::ledger::{ChartRef, CountedItemKind, ItemChange, ItemError, ItemOutcome, UncertainPatient};
+use crate::client::{ImportClient, item_query, parse_id, run_concurrently};
+use crate::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome, Tally, UncertainPatient};
 use crate::matching::chart_lookup::{LookupPurpose, UNKNOWN_PATIENT};
 use crate::matching::references::patients_of_owner;
 use crate::read_back::ExpectedItem;
@@ -37,7 +37,7 @@ const PATIENTS_MAX: usize = 1_000;
 
 /// The state that the phase keeps between its batches.
 #[derive(Default)]
-struct AttachmentImportState {
+struct AttachmentState {
     patients: HashMap<Id, Arc<PatientFiles>>,
     /// Counts the rows that agree in every value from which an image id is derived.
     id_collisions: HashMap<Id, u32>,
@@ -73,37 +73,35 @@ struct Upload {
 impl ImportRun<'_> {
     pub(crate) async fn import_attachments(&mut self) -> Result<(), HaltReason> {
         let client = self.client;
-        let mut state = AttachmentImportState::default();
+        let mut state = AttachmentState::default();
         let mut batches = self.begin_phase(Phase::Images);
         while let Some(items) = self.next_items(&mut batches).await? {
-            let files = items.into_iter().filter_map(|(position, item)| {
+            let files = Vec::from_iter(items.into_iter().filter_map(|(position, item, _)| {
                 if let Item::Attachment(file) = item { Some((position, file)) } else { None }
-            });
-            let files: Vec<(ExportPosition, Attachment)> = files.collect();
+            }));
             self.resolve_labels(files.iter().flat_map(|(_, file)| patients_of_owner(&file.owner)).collect()).await?;
             let (mut jobs, mut sent) = (Vec::new(), Vec::new());
             for (position, file) in files {
-                let mut kind = if file.is_document { CountedItemKind::Document } else { CountedItemKind::Image };
+                let mut kind = if file.is_document { Tally::Document } else { Tally::Image };
                 match Box::pin(self.prepare_upload(&mut state, position, file, &mut kind)).await {
                     Ok(Some(upload)) => {
                         // Such a file stands for a resource that was too large for a record.
                         let is_record = matches!(upload.file.location, AttachmentLocation::Inline(_));
                         let chart =
                             upload.patient.filter(|_| is_record).map(|patient| ChartRef { patient, unit: upload.unit });
-                        let marker = chart
-                            .map(|chart| (self.labels.chart_marker_label("file", &[&upload.content.sha256]), chart));
+                        let marker =
+                            chart.map(|chart| (self.labels.marker_label("file", &[&upload.content.sha256]), chart));
                         sent.push((kind, position, upload.consent == Some(NO_CONSENT), marker));
                         jobs.push(upload.send(client, kind).boxed());
                     }
                     Ok(None) => self.ledger.count_change(kind, ItemChange::Unchanged),
-                    Err(error) => self.ledger.count_outcome(kind, position, Err(error)),
+                    Err(error) => self.ledger.count_error(kind, position, error),
                 }
             }
-            for ((kind, position, lacks_consent, marker), outcome) in
-                sent.into_iter().zip(run_concurrently(jobs, UPLOADS_AT_ONCE).await)
-            {
+            let outcomes = run_concurrently(jobs, UPLOADS_AT_ONCE).await;
+            for ((kind, position, lacks_consent, marker), outcome) in sent.into_iter().zip(outcomes) {
                 if let Some((label, chart)) = marker.filter(|_| outcome.is_err()) {
-                    self.holds.queue_chart_markers(&label, &[chart], v1::HeldReason::Unread);
+                    self.holds.queue_markers(&label, &[chart], v1::HeldReason::Unread);
                 }
                 self.ledger.report.images_without_consent +=
                     u64::from(lacks_consent && matches!(outcome, Ok(ItemChange::New)));
@@ -116,24 +114,24 @@ impl ImportRun<'_> {
     /// Prepares an upload, or returns `None` if the cluster has the file. Sets `kind` from the file's content.
     async fn prepare_upload(
         &mut self,
-        state: &mut AttachmentImportState,
+        state: &mut AttachmentState,
         position: ExportPosition,
         file: Attachment,
-        kind: &mut CountedItemKind,
+        kind: &mut Tally,
     ) -> Result<Option<Upload>, ItemError> {
         let content = self.open_attachment(&file).await?;
-        *kind = if content.is_image && !file.is_document { CountedItemKind::Image } else { CountedItemKind::Document };
+        *kind = if content.is_image && !file.is_document { Tally::Image } else { Tally::Document };
         let (patient, unit) = match &file.owner {
             AttachmentOwner::Unit(mention) => (None, self.resolve_unit(position, Some(mention))?),
             owner => {
                 let header = content.patient.as_ref().filter(|_| file.sha256.is_none());
                 let resolved = self.resolve_owner_chart(position, owner, header).await;
-                let marker = || self.labels.chart_marker_label("file", &[&content.sha256]);
+                let marker = || self.labels.marker_label("file", &[&content.sha256]);
                 let chart = match resolved {
                     Ok(chart) => chart,
                     Err(error) => {
                         self.holds.mark_possible_charts(marker, &error);
-                        Box::pin(self.report_held_item_if_stored(position, &Item::Attachment(file), &error)).await;
+                        Box::pin(self.report_if_stored(position, &Item::Attachment(file), &error)).await;
                         return Err(error);
                     }
                 };
@@ -144,30 +142,19 @@ impl ImportRun<'_> {
         if let AttachmentLocation::Part(part) = file.location {
             match state.listed.entry((part, patient)) {
                 Entry::Vacant(unlisted) => _ = unlisted.insert(position),
-                Entry::Occupied(listed) => {
-                    let first = *listed.get();
-                    let fault = Fault::Duplicate { first: first.line.into() };
-                    return Err(ItemError::ConflictsWith(fault, self.ledger.format_position(first)));
-                }
+                Entry::Occupied(listed) => return Err(self.ledger.duplicate_error(*listed.get())),
             }
         }
         let mut upload = self.new_upload(patient, unit, *kind, file, content);
-        let patient_files = match patient.filter(|_| *kind == CountedItemKind::Image && self.expected.is_none()) {
+        let patient_files = match patient.filter(|_| *kind == Tally::Image && self.expected.is_none()) {
             Some(patient) => Some(self.patient_files(state, ChartRef { patient, unit }).await),
             None => None,
         };
-        let finding = self
-            .assign_id(
-                state,
-                &mut upload,
-                *kind,
-                patient_files.as_ref().and_then(|chart_files| chart_files.as_deref().ok()),
-            )
-            .await?;
+        let chart_files = patient_files.as_ref().and_then(|files| files.as_deref().ok());
+        let finding = self.assign_id(state, &mut upload, *kind, chart_files).await?;
         if self.expected.is_some() {
-            let stays_out = !finding.exists
-                && *kind == CountedItemKind::Image
-                && self.has_patient_refused_images(state, &mut upload).await;
+            let stays_out =
+                !finding.exists && *kind == Tally::Image && self.has_patient_refused_images(state, &mut upload).await;
             let expected =
                 ExpectedItem::from_finding(*kind, position, &finding, &upload.content.sha256, upload.content.bytes);
             self.expected.get_or_insert_default().extend(expected.filter(|_| !stays_out));
@@ -176,7 +163,7 @@ impl ImportRun<'_> {
         if let Some(patient) = patient {
             let marker = || self.labels.clinician_marker_label(*kind, patient);
             if finding.is_denied {
-                self.holds.queue_chart_markers(&marker(), &[ChartRef { patient, unit }], v1::HeldReason::Clinician);
+                self.holds.queue_markers(&marker(), &[ChartRef { patient, unit }], v1::HeldReason::Clinician);
             } else {
                 self.holds.note_obsolete_marker(marker);
             }
@@ -189,14 +176,15 @@ impl ImportRun<'_> {
             let differs = || ItemError::ConflictsWith(Fault::FileDiffers, upload.id.to_string());
             return if finding.is_same { Ok(None) } else { Err(differs()) };
         }
+        let objections = &self.objections;
         if let Some((patient_files, patient)) = patient_files.transpose()?.zip(patient) {
             self.assign_consent(&mut upload, patient, &patient_files)?;
             if upload.file.date.is_none() && upload.content.taken.is_none() {
-                self.ledger.report_value_set_aside(position, Fault::NoCameraDate);
+                self.ledger.report_set_aside(position, Fault::NoCameraDate);
             }
         } else if upload
             .consent
-            .is_some_and(|id| self.objections.consents.contains(&id) && !self.objections.revoked.contains(&id))
+            .is_some_and(|id| objections.consents.contains(&id) && !objections.revoked.contains(&id))
         {
             // The signed form of a refusal is stored without a link to a consent.
             upload.consent = None;
@@ -210,7 +198,7 @@ impl ImportRun<'_> {
         &mut self,
         patient: Option<Id>,
         unit: Id,
-        kind: CountedItemKind,
+        kind: Tally,
         file: Attachment,
         content: AttachmentContent,
     ) -> Upload {
@@ -226,7 +214,7 @@ impl ImportRun<'_> {
             patient,
             unit,
             kind: match (file.kind.as_str(), kind) {
-                ("", CountedItemKind::Image) => "photo",
+                ("", Tally::Image) => "photo",
                 ("", _) => "other",
                 (given, _) => given,
             }
@@ -260,17 +248,16 @@ impl ImportRun<'_> {
             match self.resolve_chart(position, who, need).await {
                 Ok(chart) => found.push((who, chart)),
                 // A folder's name need not mean a patient.
-                Err(ItemError::Problem(problem)) if problem.fault == UNKNOWN_PATIENT => {}
+                Err(error) if error.is_fault(UNKNOWN_PATIENT) => {}
                 Err(ItemError::UncertainPatient(uncertain)) if uncertain.is_partial_match => faint = Some(uncertain),
                 Err(error) => doubt = Some(error),
             }
         }
         let charts = || found.iter().map(|(_, chart)| *chart);
+        let ambiguous = || UncertainPatient::new(Fault::AmbiguousPatient, charts()).into();
         match doubt {
             // A folder such as 2024 may also be the number of an erased patient. That must not drop another patient's file.
-            Some(ItemError::Erased) if !found.is_empty() => {
-                return Err(UncertainPatient::new(Fault::AmbiguousPatient, charts()).into());
-            }
+            Some(ItemError::Erased) if !found.is_empty() => return Err(ambiguous()),
             Some(ItemError::UncertainPatient(mut uncertain)) => {
                 uncertain.add_possible_charts(charts());
                 return Err(uncertain.into());
@@ -282,7 +269,7 @@ impl ImportRun<'_> {
             return Err(faint.map_or(UNKNOWN_PATIENT.into(), ItemError::UncertainPatient));
         };
         if charts().any(|other| other.patient != chart.patient) {
-            return Err(UncertainPatient::new(Fault::AmbiguousPatient, charts()).into());
+            return Err(ambiguous());
         }
         // The file name may mean another patient: `Lara Helena Zago/Lara Aparecida.jpg`, if Lara Aparecida Zago exists too.
         for who in patients_of_owner(owner).iter().filter(|who| *who != reference && who.name.contains(' ')) {
@@ -302,9 +289,9 @@ impl ImportRun<'_> {
     /// Assigns the upload's id, and asks what the cluster has under that id.
     async fn assign_id(
         &self,
-        state: &mut AttachmentImportState,
+        state: &mut AttachmentState,
         upload: &mut Upload,
-        kind: CountedItemKind,
+        kind: Tally,
         chart_files: Option<&PatientFiles>,
     ) -> Result<v1::ItemFinding, ItemError> {
         let (file, content) = (&upload.file, &upload.content);
@@ -313,8 +300,7 @@ impl ImportRun<'_> {
         let label = |owner| crate::label_by_content(&crate::content_digest(owner, &content.sha256));
         let by_content = label(owner);
         // A row of the standard layout states every value from which an image id is derived.
-        let is_described =
-            file.date.is_some() && file.bytes.is_some() && file.sha256.is_some() && kind == CountedItemKind::Image;
+        let is_described = file.date.is_some() && file.bytes.is_some() && file.sha256.is_some() && kind == Tally::Image;
         let first = match (file.id.is_empty(), is_described) {
             _ if self.known_by_content.contains(&upload.id) => self.client.secret_id(label(first_owner)).await?,
             (false, _) => upload.id,
@@ -324,28 +310,20 @@ impl ImportRun<'_> {
                 id(*state.id_collisions.entry(id(0)).and_modify(|count| *count += 1).or_default())
             }
         };
-        let query = |id: Bytes| v1::ItemQuery {
-            kind: if kind == CountedItemKind::Image { v1::ItemKind::Image } else { v1::ItemKind::Document }.into(),
-            id,
-            unit_id: upload.unit.to_wire(),
-            sha256: Bytes::copy_from_slice(&content.sha256),
-            ..Default::default()
-        };
-        let mut finding = self.client.compare_single_item(query(first.to_wire())).await?;
+        let item_kind = if kind == Tally::Image { v1::ItemKind::Image } else { v1::ItemKind::Document };
+        let sha256 = Bytes::copy_from_slice(&content.sha256);
+        let query =
+            |id| v1::ItemQuery { unit_id: upload.unit.to_wire(), sha256: sha256.clone(), ..item_query(item_kind, id) };
+        let mut finding = self.client.compare_item(query(first.to_wire())).await?;
         // A file that another cluster has withdrawn has neither a version nor a patient.
         let is_owners = finding.patient_id == upload.patient.map(Id::to_wire).unwrap_or_default()
             || (finding.is_same && finding.patient_id == first_owner.to_wire());
         if finding.version != 0 && !is_owners {
-            finding =
-                self.client.compare_single_item(query(self.client.secret_id(by_content).await?.to_wire())).await?;
+            finding = self.client.compare_item(query(self.client.secret_id(by_content).await?.to_wire())).await?;
         }
         // The chart may already have the file from the web app, from `image put`, or from a table.
         if let Some(chart_files) = chart_files.filter(|_| !finding.exists && file.id.is_empty() && !is_described) {
-            let alike = chart_files
-                .images
-                .iter()
-                .filter(|image| image.bytes == content.bytes)
-                .map(|image| query(image.id.clone()));
+            let alike = chart_files.images.iter().filter(|it| it.bytes == content.bytes).map(|it| query(it.id.clone()));
             let findings = self.client.call_cluster(Box::pin(self.client.compare_items(alike.collect()))).await?;
             finding = findings.into_iter().find(|other| other.exists && other.is_same).unwrap_or(finding);
         }
@@ -357,7 +335,7 @@ impl ImportRun<'_> {
 
     async fn patient_files(
         &self,
-        state: &mut AttachmentImportState,
+        state: &mut AttachmentState,
         chart: ChartRef,
     ) -> Result<Arc<PatientFiles>, ItemError> {
         if let Some(known) = state.patients.get(&chart.patient) {
@@ -370,8 +348,7 @@ impl ImportRun<'_> {
         let images =
             empty_if_not_found(client.call_cluster(Box::pin(client.cluster.images(request).try_collect())).await)?;
         let mut consents = empty_if_not_found(list_consents(client, &patient_id).await)?;
-        let foreseen = self.objections.dry_run_consents.get(&chart.patient).into_iter().flatten().cloned();
-        for foreseen in foreseen {
+        for foreseen in self.objections.dry_run_consents.get(&chart.patient).into_iter().flatten().cloned() {
             let id = self.assigned_ids.cluster_id(parse_id(&foreseen.id)?, chart.patient).to_wire();
             if consents.iter().all(|stored| stored.id != id) {
                 consents.push(v1::Consent { id, ..foreseen });
@@ -389,12 +366,12 @@ impl ImportRun<'_> {
     }
 
     /// Whether an import skips this image because its patient has objected.
-    async fn has_patient_refused_images(&mut self, state: &mut AttachmentImportState, upload: &mut Upload) -> bool {
+    async fn has_patient_refused_images(&mut self, state: &mut AttachmentState, upload: &mut Upload) -> bool {
         let Some(patient) = upload.patient else { return false };
         let Ok(chart_files) = self.patient_files(state, ChartRef { patient, unit: upload.unit }).await else {
             return false;
         };
-        matches!(self.assign_consent(upload, patient, &chart_files), Err(ItemError::Problem(it)) if it.fault == Fault::ImagesRefused)
+        self.assign_consent(upload, patient, &chart_files).is_err_and(|error| error.is_fault(Fault::ImagesRefused))
     }
 
     /// Gives an image the consent that covers it, or [`NO_CONSENT`].
@@ -419,11 +396,7 @@ impl ImportRun<'_> {
                 && upload.consent.is_none_or(|named| named.to_wire() == consent.id)
                 && !Id::from_wire(&consent.id).is_ok_and(|id| chart_files.has_objection && is_objected(id))
         };
-        let covering = chart_files
-            .consents
-            .iter()
-            .filter(covers)
-            .min_by_key(|consent| (consent.valid_from_ms, consent.id.clone()));
+        let covering = chart_files.consents.iter().filter(covers).min_by_key(|it| (it.valid_from_ms, it.id.clone()));
         // A consent that has expired or has not yet begun is also a limit.
         let is_limited = chart_files.has_objection || chart_files.consents.iter().any(|consent| !consent.revoked);
         upload.consent = Some(match covering {
@@ -437,7 +410,7 @@ impl ImportRun<'_> {
 }
 
 impl Upload {
-    async fn send(self, client: &ImportClient, kind: CountedItemKind) -> ItemOutcome {
+    async fn send(self, client: &ImportClient, kind: Tally) -> ItemOutcome {
         let source: Arc<dyn ImageSource> = match self.content.body {
             AttachmentBody::Memory(bytes) => Arc::new(bytes),
             AttachmentBody::File(file) => Arc::new(FileSource::new(file).map_err(|_| Fault::NoFile)?),
@@ -450,7 +423,7 @@ impl Upload {
             ..Default::default()
         };
         let Attachment { name, remarks, .. } = self.file;
-        let put = match self.patient.filter(|_| kind == CountedItemKind::Image) {
+        let put = match self.patient.filter(|_| kind == Tally::Image) {
             Some(patient_id) => {
                 let image = NewImage {
                     upload_id: self.earlier_upload.unwrap_or_else(|| images::first_upload_id(self.id)),
@@ -469,17 +442,8 @@ impl Upload {
             }
             None => {
                 let consent_id = self.consent.filter(|_| self.kind == images::KIND_CONSENT_FORM);
-                let (id, patient_id, unit_id) = (self.id, self.patient, self.unit);
-                let document = NewDocument {
-                    id,
-                    patient_id,
-                    unit_id,
-                    consent_id,
-                    kind: self.kind,
-                    date_ms: self.taken_ms,
-                    name,
-                    remarks,
-                };
+                let Self { id, patient: patient_id, unit: unit_id, kind, taken_ms: date_ms, .. } = self;
+                let document = NewDocument { id, patient_id, unit_id, consent_id, kind, date_ms, name, remarks };
                 Box::pin(writer.put_document(&document, source, &options, |_| {})).await
             }
         };

@@ -6,7 +6,7 @@
 //! cluster.
 
 use crate::ImportRun;
-use crate::client::{ImportClient, format_id};
+use crate::client::{ImportClient, item_query};
 use crate::labels::sha256;
 use crate::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome};
 use bytes::Bytes;
@@ -71,14 +71,9 @@ impl ImportRun<'_> {
         }
         let (valid_from_ms, valid_until_ms) = (from.unwrap_or_default(), until.unwrap_or_default());
         if consent.answer == ConsentAnswer::Given && has(Purpose::ClinicalImages) && self.client.options.is_dry_run {
-            let dry_run_consents = v1::Consent {
-                id: id.to_wire(),
-                purposes: purposes.clone(),
-                valid_from_ms,
-                valid_until_ms,
-                ..Default::default()
-            };
-            self.objections.dry_run_consents.entry(chart.patient).or_default().push(dry_run_consents);
+            let (id, purposes) = (id.to_wire(), purposes.clone());
+            let foreseen = v1::Consent { id, purposes, valid_from_ms, valid_until_ms, ..Default::default() };
+            self.objections.dry_run_consents.entry(chart.patient).or_default().push(foreseen);
         }
         let request = v1::GrantConsentRequest {
             patient_id: chart.patient.to_wire(),
@@ -146,7 +141,7 @@ impl SourceConsent {
         client.check_update_allowed(finding, Vec::new())?;
         // An import never grants a revoked consent again.
         if finding.is_withdrawn {
-            return Err(ItemError::ConflictsWith(Fault::ConsentStaysRevoked, format_id(&finding.id)));
+            return Err(ItemError::conflict(Fault::ConsentStaysRevoked, &finding.id));
         }
         // A consent cannot be edited, and revoking it blocks access to photographs. So it is replaced only if its terms differ.
         let stored = list_consents(client, &self.request.patient_id).await?;
@@ -166,9 +161,7 @@ impl SourceConsent {
             return Ok(has_period);
         }
         // A consent for privacy that was stored below format level 7 also names treatment. That is no change in the source.
-        let request = v1::GetConsentRequest { read: Some(client.read), consent_id: stored.id.clone() };
-        let document =
-            client.call_cluster(client.cluster.get_consent(request)).await?.consent.unwrap_or_default().document;
+        let document = client.read_consent(&stored.id).await?.document;
         let Ok((Item::Consent(said), _)) = read_resource(&document) else { return Ok(false) };
         Ok(purposes_to_wire(&said.purposes) == stored.purposes
             && purposes_to_wire(&said.named_purposes()) == ours.purposes)
@@ -213,7 +206,7 @@ impl SourceConsent {
         for one in contested {
             // Without a date, nobody knows whether the refusal or the other consent came last.
             if !client.options.is_update || !(is_own(one) || self.is_dated) {
-                return Err(ItemError::ConflictsWith(Fault::ConsentStaysValid, format_id(&one.id)));
+                return Err(ItemError::conflict(Fault::ConsentStaysValid, &one.id));
             }
             client.write_batched(revocation_write(&one.id, one.version)).await?;
         }
@@ -223,14 +216,11 @@ impl SourceConsent {
     /// Stores a consent as revoked, which occupies its id so that a program cannot revive it by sending it again. The grant and
     /// the revocation share one log entry, so the consent is never valid here.
     async fn store_revoked_consent(&self, client: &ImportClient) -> ItemOutcome {
-        let Some(writer) = client.cluster_for_writes().await? else { return Ok(ItemChange::New) };
         // A consent that was revoked before it began has an empty period, which a grant may not have.
         let mut grant = self.request.clone();
         grant.valid_until_ms += i64::from(grant.valid_until_ms == grant.valid_from_ms);
-        let writes = [Write::GrantConsent(grant), revocation_write(&self.request.consent_id, 1)];
-        let writes = writes.map(|write| v1::BatchWrite { write: Some(write) }).into();
-        let request = v1::WriteBatchRequest { header: None, mode: v1::BatchMode::AllOrNothing.into(), writes };
-        for outcome in client.call_cluster(Box::pin(writer.write_batch(request))).await? {
+        let writes = vec![Write::GrantConsent(grant), revocation_write(&self.request.consent_id, 1)];
+        for outcome in client.write_atomically(writes).await? {
             outcome?;
         }
         Ok(ItemChange::New)
@@ -262,30 +252,18 @@ fn revocation_write(consent: &Bytes, seen_version: u32) -> Write {
 
 /// Builds a partial consent from the fields of its finding.
 fn consent_from_finding(finding: &v1::ItemFinding) -> Option<v1::Consent> {
-    let id = finding.id.clone();
-    let version = finding.version;
-    let revoked = finding.is_withdrawn;
-    finding.exists.then(|| v1::Consent { id, version, revoked, ..Default::default() })
+    let v1::ItemFinding { version, is_withdrawn: revoked, .. } = *finding;
+    finding.exists.then(|| v1::Consent { id: finding.id.clone(), version, revoked, ..Default::default() })
 }
 
 /// Whether the cluster has an objection or a revoked consent of the patient.
-pub(super) async fn has_objection(
-    client: &ImportClient,
-    patient_id: &Bytes,
-    unit_id: &Bytes,
-) -> Result<bool, ItemError> {
-    let (id, unit_id) = (patient_id.clone(), unit_id.clone());
-    let query =
-        v1::ItemQuery { kind: v1::ItemKind::Objection.into(), id, unit_id, sha256: sha256(&[]), ..Default::default() };
-    Ok(client.compare_single_item(query).await?.exists)
+pub(super) async fn has_objection(client: &ImportClient, patient: &Bytes, unit: &Bytes) -> Result<bool, ItemError> {
+    let query = item_query(v1::ItemKind::Objection, patient.clone());
+    Ok(client.compare_item(v1::ItemQuery { unit_id: unit.clone(), sha256: sha256(&[]), ..query }).await?.exists)
 }
 
 pub(super) async fn list_consents(client: &ImportClient, patient_id: &Bytes) -> Result<Vec<v1::Consent>, ItemError> {
-    let request = v1::ListConsentsRequest {
-        read: Some(client.read),
-        patient_id: patient_id.clone(),
-        page: None,
-        to_revoke: false,
-    };
+    let patient_id = patient_id.clone();
+    let request = v1::ListConsentsRequest { read: Some(client.read), patient_id, page: None, to_revoke: false };
     client.call_cluster(Box::pin(client.cluster.consents(request).try_collect())).await
 }

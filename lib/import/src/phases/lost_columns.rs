@@ -5,10 +5,10 @@
 //! The check asks the stored item and not a memory of the table, because file names change and units export different
 //! columns.
 
-use super::bookings::{self, BookingImportState, BookingItem};
+use super::bookings::{self, AgendaState, BookingItem};
 use crate::client::{ImportClient, run_concurrently};
-use crate::ledger::{CountedItemKind, ItemError};
-use crate::lost_titles::{columns_to_check_for_loss, lost_titles, parse_document, refuse_if_columns_lost};
+use crate::ledger::{ItemError, Tally};
+use crate::lost_titles::{columns_to_check, lost_titles, parse_document, refuse_if_columns_lost};
 use crate::{ITEMS_AT_ONCE, ImportRun};
 use futures_util::FutureExt;
 use plantao_import_read::values::BOOKING_LENGTH;
@@ -17,6 +17,9 @@ use plantao_net::id::Id;
 use plantao_proto::public::v1::{self, AppointmentState};
 
 const ID_TITLE: &str = "Código";
+
+/// A column's title, its trait, and whether a row has a value in it.
+type TrackedColumn = (&'static str, u32, bool);
 
 async fn check_booking_columns(client: &ImportClient, columns: &[Column], item: &BookingItem) -> Result<(), ItemError> {
     let stored = bookings::read_stored_booking(client, &item.finding.id).await?;
@@ -56,13 +59,9 @@ fn is_unmatched_without_id(item: &BookingItem) -> bool {
 }
 
 impl ImportRun<'_> {
-    /// Returns the columns that the source's history tracks: each title, its trait, and whether this row has a value.
-    fn tracked_columns(
-        &self,
-        agenda: &BookingImportState,
-        item: &BookingItem,
-    ) -> Option<[(&'static str, u32, bool); 3]> {
-        let table = self.export.outlines().get(item.position.part as usize)?.table.as_ref()?;
+    /// Returns the columns that the source's history tracks.
+    fn tracked_columns(&self, agenda: &AgendaState, item: &BookingItem) -> Option<[TrackedColumn; 3]> {
+        let table = self.ledger.table(item.position.part)?;
         let blanks = agenda.blanks.get(&item.position)?;
         let has_status =
             !blanks.status || table.columns.iter().any(|it| it.meaning == Some(ColumnMeaning::Cancellation));
@@ -73,21 +72,17 @@ impl ImportRun<'_> {
     }
 
     /// Returns the titles of the tracked columns in which this row lacks a value, although all earlier rows of its unit had one.
-    fn lost_column_titles(&self, agenda: &BookingImportState, item: &BookingItem) -> Vec<String> {
-        let tracked_columns = columns_to_check_for_loss(self.client, &self.export, item.position)
-            .and_then(|_| self.tracked_columns(agenda, item));
-        let lost = tracked_columns
-            .into_iter()
-            .flatten()
-            .filter(|(_, it, is_there)| !is_there && self.history.had_agenda_trait(*it));
+    fn lost_column_titles(&self, agenda: &AgendaState, item: &BookingItem) -> Vec<String> {
+        let tracked_columns =
+            columns_to_check(self.client, &self.export, item.position).and_then(|_| self.tracked_columns(agenda, item));
+        let is_lost = |(_, it, is_there): &TrackedColumn| !is_there && self.history.had_agenda_trait(*it);
+        let lost = tracked_columns.into_iter().flatten().filter(is_lost);
         lost.map(|(title, ..)| title.to_owned()).collect()
     }
 
     /// Whether a row without an id repeats a booking that the source has imported under an id.
     async fn repeats_booking_without_its_id(&self, item: &BookingItem) -> bool {
-        if !is_unmatched_without_id(item)
-            || columns_to_check_for_loss(self.client, &self.export, item.position).is_none()
-        {
+        if !is_unmatched_without_id(item) || columns_to_check(self.client, &self.export, item.position).is_none() {
             return false;
         }
         let visit = |slot: v1::Slot| (slot.practitioner_id, slot.start_ms);
@@ -107,7 +102,7 @@ impl ImportRun<'_> {
     /// Counts the bookings that would lose a value as refused, and returns the others.
     pub(super) async fn refuse_rows_with_lost_columns(
         &mut self,
-        agenda: &mut BookingImportState,
+        agenda: &mut AgendaState,
         wanted: Vec<BookingItem>,
     ) -> Vec<BookingItem> {
         for item in &wanted {
@@ -122,32 +117,25 @@ impl ImportRun<'_> {
             .partition(|item| is_unmatched_without_id(item) && agenda.without_ids.contains(&item.position.part));
         for item in copies {
             self.coverage.add_held_row(None, item.slot().start_ms);
-            self.ledger.count_outcome(
-                CountedItemKind::Booking,
-                item.position,
-                Err(ItemError::LostColumns(ID_TITLE.to_owned())),
-            );
+            self.ledger.count_error(Tally::Booking, item.position, ItemError::LostColumns(ID_TITLE.to_owned()));
         }
         let (client, export) = (self.client, &*self.export);
-        let check = |item: BookingItem| {
-            async move {
-                let is_updated =
-                    item.finding.version != 0 && !item.finding.is_same && !item.finding.is_changed_by_staff;
-                let checked = match columns_to_check_for_loss(client, export, item.position).filter(|_| is_updated) {
-                    Some(columns) => check_booking_columns(client, columns, &item).await,
-                    None => Ok(()),
-                };
-                (item, checked)
-            }
-            .boxed()
+        let check = |item: BookingItem| async move {
+            let is_updated = item.finding.version != 0 && !item.finding.is_same && !item.finding.is_changed_by_staff;
+            let checked = match columns_to_check(client, export, item.position).filter(|_| is_updated) {
+                Some(columns) => check_booking_columns(client, columns, &item).await,
+                None => Ok(()),
+            };
+            (item, checked)
         };
+        let jobs = wanted.into_iter().map(|item| check(item).boxed()).collect();
         let mut whole = Vec::new();
-        for (item, checked) in run_concurrently(wanted.into_iter().map(check).collect(), ITEMS_AT_ONCE).await {
+        for (item, checked) in run_concurrently(jobs, ITEMS_AT_ONCE).await {
             let lost_column_titles = self.lost_column_titles(agenda, &item);
             // Such a row cannot be matched to its booking with certainty.
             self.coverage.has_unread_rows |= !lost_column_titles.is_empty();
             if let Err(error) = checked.and_then(|()| refuse_if_columns_lost(&lost_column_titles)) {
-                self.ledger.count_outcome(CountedItemKind::Booking, item.position, Err(error));
+                self.ledger.count_error(Tally::Booking, item.position, error);
                 continue;
             }
             let tracked_columns =

@@ -4,7 +4,7 @@ use super::directory::REMEMBERED_MAX;
 use crate::batches::{BatchReader, HaltReason};
 use crate::client::{format_id, run_concurrently};
 use crate::labels::short_digest;
-use crate::ledger::{ChartRef, CountedItemKind, ItemChange, ItemError, ItemOutcome};
+use crate::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome, Tally};
 use crate::matching::incoming_patient::{IncomingPatient, RowEnding, SourceIdState};
 use crate::matching::lookalikes::UNMATCHED_MAX;
 use crate::matching::patient_index::MatchState;
@@ -60,32 +60,26 @@ impl ImportRun<'_> {
         let mut newcomers = Vec::new();
         let mut batches = self.begin_phase(Phase::Patients);
         while let Some(items) = self.next_items(&mut batches).await? {
-            let mut incoming_patients = Vec::new();
-            for (position, item) in items {
+            let mut patients = Vec::new();
+            for (position, item, _) in items {
                 let Item::Patient(patient) = item else { continue };
                 match self.prepare_incoming(position, patient) {
-                    Ok(incoming) => incoming_patients.push(incoming),
-                    Err(outcome) => self.ledger.count_outcome(CountedItemKind::Patient, position, outcome),
+                    Ok(incoming) => patients.push(incoming),
+                    Err(outcome) => self.ledger.count_outcome(Tally::Patient, position, outcome),
                 }
             }
-            let labels: Vec<String> =
-                incoming_patients.iter().map(|incoming| incoming.qualified_label.clone()).collect();
+            let labels: Vec<String> = patients.iter().map(|incoming| incoming.qualified_label.clone()).collect();
             let ids = match client.keyed_ids_for_labels(&labels).await {
                 Err(Error::Denied(_)) => {
-                    incoming_patients.iter().for_each(|it| {
-                        self.ledger.count_outcome(CountedItemKind::Patient, it.position, Err(Fault::Denied.into()))
-                    });
+                    patients.iter().for_each(|it| self.ledger.count_error(Tally::Patient, it.position, Fault::Denied));
                     continue;
                 }
                 ids => ids?,
             };
-            let findings = client
-                .compare_items(
-                    incoming_patients.iter().zip(ids).map(|(it, id)| it.query_with_erasure_check(id, client)).collect(),
-                )
-                .await?;
+            let queries = patients.iter().zip(ids).map(|(it, id)| it.query_with_erasure_check(id, client));
+            let findings = client.compare_items(queries.collect()).await?;
             let mut known = Vec::new();
-            for (incoming, finding) in incoming_patients.into_iter().zip(findings) {
+            for (incoming, finding) in patients.into_iter().zip(findings) {
                 let waits = newcomers.len() < UNMATCHED_MAX && self.is_unmatched(&incoming, &finding);
                 if waits { &mut newcomers } else { &mut known }.push((incoming, finding));
             }
@@ -99,10 +93,9 @@ impl ImportRun<'_> {
         self.send_markers_and_held_items().await
     }
 
-    async fn resolve_patients(&mut self, incoming_patients: Vec<(IncomingPatient, v1::ItemFinding)>) {
+    async fn resolve_patients(&mut self, patients: Vec<(IncomingPatient, v1::ItemFinding)>) {
         let client = self.client;
-        let jobs =
-            incoming_patients.into_iter().map(|(incoming, finding)| incoming.resolve_chart(client, finding).boxed());
+        let jobs = patients.into_iter().map(|(incoming, finding)| incoming.resolve_chart(client, finding).boxed());
         for (incoming, outcome) in run_concurrently(jobs.collect(), ITEMS_AT_ONCE).await {
             self.record_patient_outcome(incoming, outcome).await;
         }
@@ -117,11 +110,11 @@ impl ImportRun<'_> {
             }
             let is_copy = first.document == short_digest(&[&patient.document]);
             let is_harmless = is_copy && (first.position.part != position.part || patient.id.is_empty());
-            let duplicate = ItemError::ConflictsWith(
-                Fault::Duplicate { first: first.position.line.into() },
-                self.ledger.format_position(first.position),
-            );
-            return Err(if is_harmless { Ok(ItemChange::Unchanged) } else { Err(duplicate) });
+            return Err(if is_harmless {
+                Ok(ItemChange::Unchanged)
+            } else {
+                Err(self.ledger.duplicate_error(first.position))
+            });
         }
         let unit = self.resolve_unit(position, patient.unit.as_ref()).map_err(|fault| Err(fault.into()))?;
         let key = self.patient_decision_locator(position, &patient);
@@ -152,25 +145,15 @@ impl ImportRun<'_> {
     }
 
     async fn record_patient_outcome(&mut self, incoming: IncomingPatient, outcome: ItemOutcome) {
-        let IncomingPatient {
-            position,
-            label,
-            unit,
-            chart,
-            first_registration: first,
-            is_cpf_set_aside,
-            demographics: who,
-            id_state: number,
-            ..
-        } = incoming;
-        self.decisions.first_registrations.extend(chart.zip(first));
+        let IncomingPatient { position, label, unit, chart, who, id_state, .. } = incoming;
+        self.decisions.first_registrations.extend(chart.zip(incoming.first_registration));
         if let Some(patient) = chart {
             self.patient_index.set_state(&label, MatchState::Accepted(ChartRef { patient, unit }));
-            if is_cpf_set_aside && !self.merges.is_replaced(&label) {
-                self.ledger.report_value_set_aside(position, Fault::SharedCpf);
+            if incoming.is_cpf_set_aside && !self.merges.is_replaced(&label) {
+                self.ledger.report_set_aside(position, Fault::SharedCpf);
             }
         }
-        match (&outcome, number) {
+        match (&outcome, id_state) {
             (Err(ItemError::Erased), _) => self.patient_index.set_state(&label, MatchState::Erased),
             (Err(ItemError::PossibleMatch { agrees, patient, .. }), _) => {
                 let possible = ChartRef { patient: patient.patient_id, unit };
@@ -179,8 +162,8 @@ impl ImportRun<'_> {
                 }
                 // Unnamed sources may be different programs, so equal numbers between them mean nothing.
                 let is_one_source = self.client.options.source.is_some() || self.client.options.is_update;
-                if number == SourceIdState::Contested && is_one_source {
-                    self.holds.hold_item(holds::held_item(possible.patient, possible, v1::HeldReason::Number));
+                if id_state == SourceIdState::Contested && is_one_source {
+                    self.holds.ready.push(holds::held_item(possible.patient, possible, v1::HeldReason::Number));
                 }
             }
             (_, SourceIdState::Decided(id)) if chart.is_some() => self.holds.clear_held(id, id),
@@ -197,16 +180,14 @@ impl ImportRun<'_> {
                 self.look_for_duplicate(position, who, chart).await;
             }
         }
-        self.ledger.count_outcome(CountedItemKind::Patient, position, outcome);
+        self.ledger.count_outcome(Tally::Patient, position, outcome);
     }
 
     /// Searches the cluster for a duplicate, and ignores errors. The search reads every name, so a plain import, which follows a
     /// dry run, skips it. An import of the cluster's own extract searches: staff re-register patients lost in a restore.
     async fn look_for_duplicate(&mut self, position: ExportPosition, who: v1::Demographics, own: Option<Id>) {
         let like = v1::Demographics { document: bytes::Bytes::new(), ..who };
-        let by = Some(v1::find_patients_request::By::Like(like));
-        let request = v1::FindPatientsRequest { read: Some(self.client.read), by };
-        if let Ok(found) = self.client.call_cluster(self.client.cluster.find_patients(request)).await
+        if let Ok(found) = self.search_patients(v1::find_patients_request::By::Like(like)).await
             && let Some(other) = found.patients.iter().find(|other| Id::from_wire(&other.id).ok() != own)
         {
             self.ledger.report_duplicate(position, format_id(&other.id));

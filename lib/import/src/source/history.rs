@@ -106,11 +106,9 @@ impl SourceHistory {
         let notes = &mut self.notes;
         // A source may be imported by several commands, so each table keeps its own state.
         for outline in export.outlines().iter().filter(|it| !matches!(it.status, ReadStatus::Unread(..))) {
-            let is_open = outline
-                .table
-                .as_ref()
-                .is_some_and(|it| it.questions.are_deferred && !it.questions.table_problems.is_empty());
-            notes.tables.entry(table_name_pattern(outline)).and_modify(|table| table.has_deferred = Some(is_open));
+            let questions = outline.table.as_ref().map(|it| &it.questions);
+            let is_open = questions.is_some_and(|it| it.are_deferred && !it.table_problems.is_empty());
+            notes.tables.entry(name_pattern(outline)).and_modify(|table| table.has_deferred = Some(is_open));
         }
         let has_deferred = notes.tables.values().any(|table| table.has_deferred == Some(true) && !table.has_ended);
         notes.has_asked_by_values |=
@@ -122,7 +120,7 @@ impl SourceHistory {
         }
         notes.corrections = export.corrections_for_next_export().merge_missing(&notes.corrections);
         for outline in accepted_parts.filter_map(|part| export.outlines().get(part as usize)) {
-            notes.tables.entry(table_name_pattern(outline)).and_modify(|table| table.was_imported = true);
+            notes.tables.entry(name_pattern(outline)).and_modify(|table| table.was_imported = true);
         }
         while notes.tables.len() > TABLES_MAX {
             let oldest = notes.tables.iter().min_by_key(|(_, table)| table.modified_ms).map(|(name, _)| name.clone());
@@ -148,11 +146,11 @@ async fn fetch_source_notes(
     source: Option<&String>,
 ) -> Result<(v1::GetSourceResponse, SourceNotes), Error> {
     let Some(name) = source.cloned() else { return Ok(Default::default()) };
-    let stored =
-        match cluster.get_source(v1::GetSourceRequest { read: Some(LINEARIZABLE), name, ..Default::default() }).await {
-            Err(Error::Denied(_)) => Default::default(),
-            stored => stored?,
-        };
+    let request = v1::GetSourceRequest { read: Some(LINEARIZABLE), name, ..Default::default() };
+    let stored = match cluster.get_source(request).await {
+        Err(Error::Denied(_)) => Default::default(),
+        stored => stored?,
+    };
     // The notes may not parse, because another importer may store its own format.
     let notes = serde_json::from_slice(&stored.notes).unwrap_or_default();
     Ok((stored, notes))
@@ -170,7 +168,7 @@ fn newest_tables(export: &Export) -> BTreeMap<String, (u32, &PartOutline)> {
     for (part, outline) in (0..).zip(export.outlines()).filter(|(_, outline)| outline.status == ReadStatus::Read) {
         let phases = [Phase::Patients, Phase::Records, Phase::Appointments];
         if tables.len() < TABLES_MAX && phases.into_iter().any(|phase| outline.entries[phase as usize] > 0) {
-            let newest = tables.entry(table_name_pattern(outline)).or_insert((part, outline));
+            let newest = tables.entry(name_pattern(outline)).or_insert((part, outline));
             let (newest_part, _) = *newest;
             if export.modified_ms(part) > export.modified_ms(newest_part) {
                 *newest = (part, outline);
@@ -184,13 +182,13 @@ fn file_name(outline: &PartOutline) -> &str {
     outline.name.rsplit('/').next().unwrap_or_default()
 }
 
-fn table_name_pattern(outline: &PartOutline) -> String {
+fn name_pattern(outline: &PartOutline) -> String {
     wildcard_numbers_in_name(file_name(outline))
 }
 
 /// Returns a table's name without the export's date. Unlike the pattern, it distinguishes `agenda1.csv` from `agenda2.csv`.
 fn undated_name(outline: &PartOutline) -> String {
-    table_name_pattern(outline) + &non_date_numbers(file_name(outline)).join(" ")
+    name_pattern(outline) + &non_date_numbers(file_name(outline)).join(" ")
 }
 
 /// The numbers in a name, such as those of a unit or a year, without the date and the time of the export.
@@ -236,7 +234,7 @@ impl ImportRun<'_> {
         let now_ms = unix_ms(SystemTime::now());
         for (part, outline) in (0..).zip(export.outlines()).filter(|_| !options.trusts_export) {
             let line = unterminated_line(outline)
-                .filter(|_| known.get(&table_name_pattern(outline)).is_some_and(|table| table.has_line_end));
+                .filter(|_| known.get(&name_pattern(outline)).is_some_and(|table| table.has_line_end));
             self.history.cut.extend(line.map(|line| ExportPosition { part, line }));
         }
         let is_older = |(name, (part, _)): &(&String, &(u32, &PartOutline))| {
@@ -259,7 +257,7 @@ impl ImportRun<'_> {
             table.has_line_end = has_line_end || (table.has_line_end && !options.trusts_export);
         }
         for (part, outline) in (0..).zip(export.outlines()).filter(|(_, it)| it.status == ReadStatus::Read) {
-            let name = table_name_pattern(outline);
+            let name = name_pattern(outline);
             let Some(table) = known.get_mut(&name).filter(|_| !current.contains_key(&name)) else { continue };
             // A table without rows is normal on a day without notes, but an agenda is never empty.
             table.modified_ms = table.modified_ms.max(export.modified_ms(part).min(now_ms));
@@ -287,11 +285,7 @@ impl ImportRun<'_> {
 
     /// Whether a file repeats no item of the earlier files with its name. Such a file is an increment, not a corrected export.
     pub(crate) fn is_incremental_file(&self, part: u32) -> bool {
-        let table = self
-            .export
-            .outlines()
-            .get(part as usize)
-            .and_then(|outline| self.history.notes.tables.get(&table_name_pattern(outline)));
+        let table = self.ledger.outline(part).and_then(|it| self.history.notes.tables.get(&name_pattern(it)));
         table.is_some_and(|table| table.was_imported) && self.ledger.accepted_parts.get(&part) != Some(&true)
     }
 
@@ -304,7 +298,7 @@ impl ImportRun<'_> {
                 continue;
             };
             let digest = |title: &str| {
-                content_label("column", &[table_name_pattern(outline).as_bytes(), column_key(title).as_bytes()])
+                content_label("column", &[name_pattern(outline).as_bytes(), column_key(title).as_bytes()])
             };
             let lasts = |meaning| matches!(meaning, Some(ColumnMeaning::Allergies | ColumnMeaning::Death));
             let current =
@@ -328,17 +322,14 @@ impl ImportRun<'_> {
 
     /// Returns the trait which says that this command imports bookings of the unit.
     pub(crate) fn command_trait_digest(&self, position: ExportPosition, unit: &[u8]) -> Option<u32> {
-        self.agenda_trait_digest(
-            position,
-            unit,
-            &format!("--unit {}", self.client.options.unit.as_deref().unwrap_or_default()),
-        )
+        let option = format!("--unit {}", self.client.options.unit.as_deref().unwrap_or_default());
+        self.agenda_trait_digest(position, unit, &option)
     }
 
     /// Returns this import's scope: the source's tables that it has read, its default unit, and the units of its agenda.
     fn scope_of_this_import(&self) -> UpdateScope {
         let known =
-            self.export.outlines().iter().filter(|it| self.history.notes.tables.contains_key(&table_name_pattern(it)));
+            self.export.outlines().iter().filter(|it| self.history.notes.tables.contains_key(&name_pattern(it)));
         let mut tables = Vec::from_iter(known.map(undated_name));
         // A command without tables, such as one for photographs, has a scope of its own.
         tables.resize(tables.len().max(1), String::new());
@@ -383,19 +374,13 @@ impl ImportRun<'_> {
         if options.is_dry_run || client.unreachable_reason().is_some() {
             return Ok(());
         }
-        let columns =
-            self.export.outlines().iter().filter_map(|outline| outline.table.as_ref()).flat_map(|it| &it.columns);
-        let titles: BTreeSet<String> = columns
-            .filter(|it| it.meaning == Some(ColumnMeaning::Administrative))
-            .map(|it| column_key(&it.title))
-            .collect();
+        let columns = self.export.outlines().iter().flat_map(|outline| &outline.table).flat_map(|it| &it.columns);
+        let administrative = columns.filter(|it| it.meaning == Some(ColumnMeaning::Administrative));
+        let titles = BTreeSet::from_iter(administrative.map(|it| column_key(&it.title)));
         let is_new = |title: &String| !title.is_empty() && !memory.stored.open_titles.contains(title);
         let open_titles = titles.into_iter().filter(is_new).take(TITLES_MAX).collect();
-        let mut request = v1::NoteSourceRequest {
-            name: options.source.clone().unwrap_or_default(),
-            open_titles,
-            ..Default::default()
-        };
+        let name = options.source.clone().unwrap_or_default();
+        let mut request = v1::NoteSourceRequest { name, open_titles, ..Default::default() };
         if options.source.is_some() {
             request.shortfall = shortfall.filter(|it| *it != memory.stored.shortfall.unwrap_or_default());
             memory.update_source_notes(&self.export, self.ledger.accepted_parts.keys().copied(), &mut request);
@@ -412,11 +397,8 @@ impl ImportRun<'_> {
         if is_news && bytes.len() <= DOCUMENT_BYTES_MAX {
             request.notes = bytes.into();
         }
-        if request.notes.is_empty()
-            && request.shortfall.is_none()
-            && request.open_titles.is_empty()
-            && request.close_titles.is_empty()
-        {
+        let v1::NoteSourceRequest { notes, shortfall, open_titles, close_titles, .. } = &request;
+        if notes.is_empty() && shortfall.is_none() && open_titles.is_empty() && close_titles.is_empty() {
             return Ok(());
         }
         match client.cluster.note_source(request).await {
@@ -434,12 +416,9 @@ async fn expected_interval_ms(client: &ImportClient) -> Result<Option<i64>, Erro
         None if !client.options.is_update => None,
         None => {
             let page = Some(v1::Page { size: 1, ..Default::default() });
-            let sources =
-                client.cluster.list_imports(v1::ListImportsRequest { read: Some(client.read), page }).await?.sources;
-            sources
-                .into_iter()
-                .find(|source| Some(&source.name) == client.options.source.as_ref())
-                .map(|it| it.every_ms)
+            let request = v1::ListImportsRequest { read: Some(client.read), page };
+            let sources = client.cluster.list_imports(request).await?.sources;
+            sources.iter().find(|it| Some(&it.name) == client.options.source.as_ref()).map(|it| it.every_ms)
         }
     };
     Ok(every_ms.filter(|every_ms| *every_ms > 0))

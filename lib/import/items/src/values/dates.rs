@@ -117,8 +117,8 @@ pub fn add_duration(moment: Moment, length: SignedDuration) -> Option<Moment> {
     match moment {
         Moment::Local(clock) => clock.checked_add(length).ok().map(Moment::Local),
         Moment::Instant(ms) => {
-            let add_duration = ms.checked_add(length.as_millis().try_into().ok()?)?;
-            INSTANTS_MS.contains(&add_duration).then_some(Moment::Instant(add_duration))
+            let sum = ms.checked_add(length.as_millis().try_into().ok()?)?;
+            INSTANTS_MS.contains(&sum).then_some(Moment::Instant(sum))
         }
     }
 }
@@ -188,6 +188,7 @@ fn read_day(text: &str, order: DateOrder) -> Option<(Date, bool)> {
         DateOrder::DayFirst => date_from_parts(year, second, first),
         DateOrder::MonthFirst => date_from_parts(year, first, second),
     };
+    let is_year = |word: &str| parse_digits::<i16>(word, 4).is_some() && word.len() == 4;
     match words[..] {
         [digits] if digits.len() == 8 && digits.is_ascii() => {
             let is_year_first = digits.starts_with("19") || digits.starts_with("20");
@@ -195,9 +196,7 @@ fn read_day(text: &str, order: DateOrder) -> Option<(Date, bool)> {
             let year_last = || in_order(&digits[..2], &digits[2..4], &digits[4..]).filter(|(day, _)| day.year() < 2100);
             year_first.or_else(year_last)
         }
-        [year, month, day] if parse_digits::<i16>(year, 4).is_some() && year.len() == 4 => {
-            date_from_parts(year, month, day)
-        }
+        [year, month, day] if is_year(year) => date_from_parts(year, month, day),
         [day, month, year] if month_by_name(month).is_some() => date_from_parts(year, month, day),
         [month, day, year] if month_by_name(month).is_some() => date_from_parts(year, month, day),
         [first, second, year] => in_order(first, second, year),

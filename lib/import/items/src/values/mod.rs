@@ -100,12 +100,8 @@ pub fn compose_accents(text: &str) -> String {
 
 /// Formats a time as "24/11/2026 14:45", or as the day alone if it is midnight.
 pub fn format_local_time(clock: DateTime) -> String {
-    let day = clock.strftime("%d/%m/%Y");
-    if clock.time() == Time::midnight() {
-        day.to_string()
-    } else {
-        format!("{day} {}", format_time_of_day(clock.time()))
-    }
+    let day = clock.strftime("%d/%m/%Y").to_string();
+    if clock.time() == Time::midnight() { day } else { format!("{day} {}", format_time_of_day(clock.time())) }
 }
 
 pub fn format_time_of_day(time: Time) -> String {

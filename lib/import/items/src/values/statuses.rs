@@ -2,6 +2,8 @@
 
 use super::comparison_key;
 use crate::item::{BookingStatus, Moment};
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
 
 /// The phrases for each status, normalised by [`comparison_key`]. A trailing `*` matches "o" or "a".
 #[rustfmt::skip]
@@ -29,27 +31,21 @@ pub fn parse_status(text: &str) -> Option<BookingStatus> {
     let words: Vec<&str> = key.split(' ').skip_while(|word| SUBJECT_NOUNS.contains(word)).collect();
     let (status, rest) = leading_status(&words)?;
     let has_further = || (0..rest.len()).any(|at| leading_status(&rest[at..]).is_some());
-    match (rest.first(), leading_status(rest)) {
-        (None, _) => Some(status),
+    let is_whole = match (rest.first(), leading_status(rest)) {
+        (None, _) => true,
         // Feegow writes "Marcado - confirmado".
-        (_, Some((BookingStatus::Booked | BookingStatus::Confirmed, []))) if status == BookingStatus::Booked => {
-            Some(status)
-        }
+        (_, Some((BookingStatus::Booked | BookingStatus::Confirmed, []))) if status == BookingStatus::Booked => true,
         // "Aguardando por exames" does not say that the patient is here.
-        (Some(word), _) if REMARK_STARTS.contains(word) && status != BookingStatus::Arrived && !has_further() => {
-            Some(status)
-        }
-        _ => None,
-    }
+        (Some(word), _) => REMARK_STARTS.contains(word) && status != BookingStatus::Arrived && !has_further(),
+    };
+    is_whole.then_some(status)
 }
 
 /// Whether a status reports an outcome for a future day. One day of slack allows for the unit's zone.
 pub fn is_outcome_in_future(status: BookingStatus, start: Moment) -> bool {
     let day = match start {
         Moment::Local(clock) => Some(clock.date()),
-        Moment::Instant(ms) => {
-            jiff::Timestamp::from_millisecond(ms).ok().map(|at| jiff::tz::TimeZone::UTC.to_datetime(at).date())
-        }
+        Moment::Instant(ms) => Timestamp::from_millisecond(ms).ok().map(|at| TimeZone::UTC.to_datetime(at).date()),
     };
     matches!(status, BookingStatus::Arrived | BookingStatus::Closed | BookingStatus::NoShow)
         && day > super::today().tomorrow().ok()
@@ -64,10 +60,8 @@ fn leading_status<'a, 'b>(words: &'a [&'b str]) -> Option<(BookingStatus, &'a [&
     let phrases = PHRASES.iter().flat_map(|(status, all)| all.split(", ").map(|phrase| (*status, phrase)));
     let matching = phrases.filter_map(|(status, phrase)| {
         let mut rest = words.iter();
-        phrase
-            .split(' ')
-            .all(|pattern| rest.next().is_some_and(|word| fits(pattern, word)))
-            .then_some((status, rest.as_slice()))
+        let is_match = phrase.split(' ').all(|pattern| rest.next().is_some_and(|word| fits(pattern, word)));
+        is_match.then_some((status, rest.as_slice()))
     });
     matching.min_by_key(|(_, rest)| rest.len())
 }

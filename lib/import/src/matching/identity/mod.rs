@@ -4,9 +4,9 @@
 //!
 //! | the question | its function |
 //! |---|---|
-//! | a number or a CPF leads to this patient: is the item theirs? | [`weigh_patient_reference`], then [`is_competing_match`] |
+//! | a number or a CPF leads to this patient: is the item theirs? | [`weigh_reference`], then [`is_competing_match`] |
 //! | a name fits these patients: whose is the item? | [`match_by_name`] |
-//! | a row of patients meets a stored one: are they one person? | [`compare_patients_sharing_id`], [`compare_patients_sharing_uuid`], [`compare_patients_sharing_cpf`], [`is_correction`] |
+//! | a row of patients meets a stored one: are they one person? | [`compare_sharing_id`], [`compare_sharing_uuid`], [`compare_sharing_cpf`], [`is_correction`] |
 
 use super::names::{self, NameLikeness};
 use crate::PersonDetails;
@@ -106,6 +106,10 @@ impl PersonIdentity<'static> {
         Self::new([&who.name, ""], &who.cpf, &who.birth_date, Phones::from_values([&who.phone]))
     }
 
+    pub(super) fn from_name(name: &str) -> Self {
+        Self::new([name, ""], "", "", Phones::default())
+    }
+
     pub(super) fn from_row(row: &Patient) -> Self {
         Self::new([&row.name, &row.social_name], &row.cpf, &row.birth_date, Phones::from_values(&row.phones))
     }
@@ -133,16 +137,10 @@ impl PersonIdentity<'_> {
     /// Converts the identity for display to the user who decides. The name has lost its accents.
     pub(super) fn to_details(&self) -> PersonDetails {
         let PersonNumbers { cpf, birth, .. } = self.numbers;
-        let birth_date =
-            (birth != 0).then(|| format!("{:04}-{:02}-{:02}", birth / 10_000, birth / 100 % 100, birth % 100));
-        let name = self.name().to_uppercase();
-        let cpf = (cpf != 0).then(|| format!("{cpf:011}"));
-        PersonDetails {
-            name,
-            birth_date: birth_date.unwrap_or_default(),
-            cpf: cpf.unwrap_or_default(),
-            phones: Vec::new(),
-        }
+        let (year, month, day) = (birth / 10_000, birth / 100 % 100, birth % 100);
+        let birth_date = if birth == 0 { String::new() } else { format!("{year:04}-{month:02}-{day:02}") };
+        let cpf = if cpf == 0 { String::new() } else { format!("{cpf:011}") };
+        PersonDetails { name: self.name().to_uppercase(), birth_date, cpf, phones: Vec::new() }
     }
 
     pub(crate) fn compare(&self, other: &PersonIdentity<'_>) -> FieldMatches {
@@ -171,33 +169,30 @@ impl PersonIdentity<'_> {
     pub(crate) fn matches_dicom_header(&self, header: &PersonIdentity<'_>) -> bool {
         let evidence = header.compare(self);
         let is_enough = evidence.name.is_none() || header.name().contains(' ') || evidence.is_confirmed();
-        is_enough && weigh_patient_reference(header, self) != PatientReferenceVerdict::Against
+        is_enough && weigh_reference(header, self) != Verdict::Against
     }
 }
 
 /// Whether a reference supports or contradicts the patient to whom its number or its CPF leads.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum PatientReferenceVerdict {
+pub(super) enum Verdict {
     For,
     /// The reference supports the patient, unless another patient [`is_competing_match`].
     ForUnlessCompeting,
     Against,
 }
 
-pub(super) fn weigh_patient_reference(
-    reference: &PersonIdentity<'_>,
-    holder: &PersonIdentity<'_>,
-) -> PatientReferenceVerdict {
+pub(super) fn weigh_reference(reference: &PersonIdentity<'_>, holder: &PersonIdentity<'_>) -> Verdict {
     let evidence = reference.compare(holder);
     let says = reference.numbers;
     let says_more = (says.birth != 0 && evidence.birth.is_none()) || (says.cpf != 0 && evidence.cpf.is_none());
     match evidence.name {
-        _ if evidence.has_contradiction() => PatientReferenceVerdict::Against,
+        _ if evidence.has_contradiction() => Verdict::Against,
         // A son often has his father's name plus one word.
-        Some(NameLikeness::Longer) if !evidence.is_confirmed() => PatientReferenceVerdict::Against,
-        Some(NameLikeness::Equal) if !says_more && evidence.phone != Some(false) => PatientReferenceVerdict::For,
-        None => PatientReferenceVerdict::For,
-        Some(_) => PatientReferenceVerdict::ForUnlessCompeting,
+        Some(NameLikeness::Longer) if !evidence.is_confirmed() => Verdict::Against,
+        Some(NameLikeness::Equal) if !says_more && evidence.phone != Some(false) => Verdict::For,
+        None => Verdict::For,
+        Some(_) => Verdict::ForUnlessCompeting,
     }
 }
 
@@ -266,16 +261,13 @@ pub(super) fn match_by_name(
         let own = patient.numbers.phones;
         seen.numbers().filter(|phone| !own.0.contains(phone)).count() > usize::from(own.count() == 0)
     };
+    let is_certain = |it: FieldMatches, patient| {
+        (it.is_confirmed() && reference.name().contains(' '))
+            || (it.has_whole_name() && it.phone.unwrap_or(!has_namesake(patient)))
+    };
     match best[..] {
         [] => NameMatch::Nobody,
-        [(at, it)] if it.is_confirmed() && !it.has_contradiction() && reference.name().contains(' ') => {
-            NameMatch::One(at)
-        }
-        [(at, it)]
-            if it.has_whole_name() && !it.has_contradiction() && it.phone.unwrap_or(!has_namesake(&patients[at])) =>
-        {
-            NameMatch::One(at)
-        }
+        [(at, it)] if !it.has_contradiction() && is_certain(it, &patients[at]) => NameMatch::One(at),
         _ if best.iter().any(|(_, it)| it.has_whole_name() || it.is_confirmed() || it.phone == Some(true)) => {
             NameMatch::Doubt(indexes(&best))
         }
@@ -294,7 +286,7 @@ pub(super) enum IdentityMatch {
 }
 
 /// Compares two patients with the same id. They match if nothing disagrees, and the birth date or the CPF confirms the name.
-pub(super) fn compare_patients_sharing_id(ours: &PersonIdentity<'_>, theirs: &PersonIdentity<'_>) -> IdentityMatch {
+pub(super) fn compare_sharing_id(ours: &PersonIdentity<'_>, theirs: &PersonIdentity<'_>) -> IdentityMatch {
     let evidence = ours.compare(theirs);
     let has_first_name = ours.shares_first_name(theirs);
     let [birth, cpf] = [evidence.birth, evidence.cpf].map(|it| it == Some(true));
@@ -319,13 +311,13 @@ pub(super) fn compare_patients_sharing_id(ours: &PersonIdentity<'_>, theirs: &Pe
     }
 }
 
-/// Like [`compare_patients_sharing_id`], but for a UUID. Two programs never share a UUID, so the id itself is evidence, and the same full name
+/// Like [`compare_sharing_id`], but for a UUID. Two programs never share a UUID, so the id itself is evidence, and the same full name
 /// is enough if nothing else disagrees.
-pub(super) fn compare_patients_sharing_uuid(ours: &PersonIdentity<'_>, theirs: &PersonIdentity<'_>) -> IdentityMatch {
+pub(super) fn compare_sharing_uuid(ours: &PersonIdentity<'_>, theirs: &PersonIdentity<'_>) -> IdentityMatch {
     let evidence = ours.compare(theirs);
     let is_namesake = evidence.name == Some(NameLikeness::Equal) && ours.name().contains(' ');
     let is_uncontested = is_namesake && !evidence.has_contradiction() && evidence.phone != Some(false);
-    if is_uncontested || compare_patients_sharing_id(ours, theirs) == IdentityMatch::Same {
+    if is_uncontested || compare_sharing_id(ours, theirs) == IdentityMatch::Same {
         IdentityMatch::Same
     } else {
         IdentityMatch::Perhaps
@@ -333,11 +325,11 @@ pub(super) fn compare_patients_sharing_uuid(ours: &PersonIdentity<'_>, theirs: &
 }
 
 /// Compares two patients with the same CPF and different ids. Twins share a birth date, and a son may have his father's name.
-pub(super) fn compare_patients_sharing_cpf(ours: &PersonIdentity<'_>, theirs: &PersonIdentity<'_>) -> IdentityMatch {
+pub(super) fn compare_sharing_cpf(ours: &PersonIdentity<'_>, theirs: &PersonIdentity<'_>) -> IdentityMatch {
     let evidence = ours.compare(theirs);
     match evidence.birth {
         Some(false) if !ours.shares_first_name(theirs) => IdentityMatch::Other,
-        Some(true) => compare_patients_sharing_id(ours, theirs),
+        Some(true) => compare_sharing_id(ours, theirs),
         None if evidence.name == Some(NameLikeness::Equal) => IdentityMatch::Same,
         _ => IdentityMatch::Perhaps,
     }
@@ -374,8 +366,8 @@ pub fn is_same_person(sent: &v1::Demographics, stored: &v1::Patient, key: Shared
     let theirs = PersonIdentity::from_stored(stored);
     let is_repeated = ours.name() == theirs.name() && ours.numbers.birth == 0 && is_correction(&ours, &theirs);
     match key {
-        SharedIdentifier::Cpf => compare_patients_sharing_cpf(&ours, &theirs) == IdentityMatch::Same,
-        SharedIdentifier::Number => compare_patients_sharing_id(&ours, &theirs) == IdentityMatch::Same || is_repeated,
+        SharedIdentifier::Cpf => compare_sharing_cpf(&ours, &theirs) == IdentityMatch::Same,
+        SharedIdentifier::Number => compare_sharing_id(&ours, &theirs) == IdentityMatch::Same || is_repeated,
     }
 }
 
@@ -386,7 +378,7 @@ pub fn is_other_person(sent: &v1::Demographics, stored: &v1::Patient) -> bool {
     let evidence = ours.compare(&theirs);
     evidence.name == Some(NameLikeness::Differs)
         && [evidence.birth, evidence.cpf].contains(&Some(false))
-        && compare_patients_sharing_id(&ours, &theirs) == IdentityMatch::Other
+        && compare_sharing_id(&ours, &theirs) == IdentityMatch::Other
 }
 
 pub(super) fn values_contradict(one: &str, other: &str) -> bool {
@@ -411,12 +403,8 @@ pub(super) fn differing_fields(ours: &v1::Demographics, theirs: &v1::Demographic
 }
 
 pub(super) fn person_details(who: &v1::Demographics) -> PersonDetails {
-    PersonDetails {
-        name: who.name.clone(),
-        birth_date: who.birth_date.clone(),
-        cpf: who.cpf.clone(),
-        phones: who.phones.clone(),
-    }
+    let v1::Demographics { name, birth_date, cpf, phones, .. } = who.clone();
+    PersonDetails { name, birth_date, cpf, phones }
 }
 
 #[cfg(test)]

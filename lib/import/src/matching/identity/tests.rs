@@ -29,13 +29,9 @@ fn patients_with_one_id_match_only_if_birth_date_or_cpf_confirms_the_name() {
         ("João; 1990-01-01".into(), IdentityMatch::Other, "nothing"),
     ] {
         let other = identity(&other);
-        assert_eq!(
-            [compare_patients_sharing_id(&maria, &other), compare_patients_sharing_id(&other, &maria)],
-            [agreement; 2],
-            "{why}"
-        );
+        assert_eq!([compare_sharing_id(&maria, &other), compare_sharing_id(&other, &maria)], [agreement; 2], "{why}");
     }
-    assert_eq!(compare_patients_sharing_id(&identity(""), &identity("")), IdentityMatch::Other);
+    assert_eq!(compare_sharing_id(&identity(""), &identity("")), IdentityMatch::Other);
 }
 
 #[test]
@@ -49,7 +45,7 @@ fn relatives_who_share_a_cpf_are_not_matched() {
         ("João Lima; 1970-01-01", IdentityMatch::Perhaps),
         ("Ana Lima; 2015-03-03", IdentityMatch::Other),
     ] {
-        assert_eq!(compare_patients_sharing_cpf(&jose, &identity(&format!("{other}; {CPF}"))), agreement, "{other}");
+        assert_eq!(compare_sharing_cpf(&jose, &identity(&format!("{other}; {CPF}"))), agreement, "{other}");
     }
 }
 
@@ -66,11 +62,9 @@ fn mistyped_birth_date_counts_as_a_correction_but_a_namesake_does_not() {
 #[test]
 fn a_patient_number_matches_only_if_nothing_contradicts_it() {
     let holder = identity("Maria Aparecida Souza; 1950-01-01;; 98888-0101");
-    let fits = |reference: &str, other: &str| match weigh_patient_reference(&identity(reference), &holder) {
-        PatientReferenceVerdict::ForUnlessCompeting => {
-            !is_competing_match(&identity(reference), &holder, &identity(other))
-        }
-        weight => weight == PatientReferenceVerdict::For,
+    let fits = |reference: &str, other: &str| match weigh_reference(&identity(reference), &holder) {
+        Verdict::ForUnlessCompeting => !is_competing_match(&identity(reference), &holder, &identity(other)),
+        weight => weight == Verdict::For,
     };
     assert!(fits("", "") && fits("MARIA APARECIDA DE SOUZA", "Maria Aparecida Souza"));
     assert!(fits("Maria A. Souza", "Maria Helena Souza") && fits("Maria Souza", "Maria Alice Souza"));

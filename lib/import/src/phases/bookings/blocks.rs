@@ -5,8 +5,8 @@
 
 use crate::ImportRun;
 use crate::batches::HaltReason;
-use crate::client::{ImportClient, run_concurrently};
-use crate::ledger::{CountedItemKind, ItemChange, ItemError, ItemOutcome};
+use crate::client::{ImportClient, item_query, run_concurrently};
+use crate::ledger::{ItemChange, ItemError, ItemOutcome, Tally};
 use futures_util::FutureExt;
 use plantao_import_read::{Booking, BookingStatus, ExportPosition, Fault};
 use plantao_net::id::{Id, LabelKind, id_for_label};
@@ -30,10 +30,9 @@ pub(crate) struct PendingBlock {
 
 impl PendingBlock {
     pub(crate) fn new(position: ExportPosition, unit: Id, resource: Id, block: v1::Block, is_cancelled: bool) -> Self {
-        let kind = v1::ItemKind::Block.into();
-        let id = block.id.clone();
         let start_ms = block.start_ms;
-        let query = v1::ItemQuery { kind, id, unit_id: unit.to_wire(), block: Some(block), ..Default::default() };
+        let mut query = item_query(v1::ItemKind::Block, block.id.clone());
+        (query.unit_id, query.block) = (unit.to_wire(), Some(block));
         Self { position, resource, is_cancelled, start_ms, query }
     }
 }
@@ -51,7 +50,7 @@ impl ImportRun<'_> {
             return Err(Fault::BadLength.into());
         }
         if end_ms <= unix_ms(SystemTime::now()) || blocks.len() >= COLLECTED_MAX {
-            self.ledger.report_value_set_aside(position, Fault::BlockLeftOut);
+            self.ledger.report_set_aside(position, Fault::BlockLeftOut);
             return Ok(());
         }
         let practitioner = self.resolve_practitioner(unit, booking.practitioner.as_ref()).await?;
@@ -73,9 +72,9 @@ impl ImportRun<'_> {
             let count = counts.entry(block.resource).or_default();
             *count += 1;
             if *count > BLOCKS_MAX {
-                self.ledger.report_value_set_aside(block.position, Fault::BlockLeftOut);
+                self.ledger.report_set_aside(block.position, Fault::BlockLeftOut);
             } else if !ids.insert(block.query.id.clone()) {
-                self.ledger.count_change(CountedItemKind::Block, ItemChange::Unchanged);
+                self.ledger.count_change(Tally::Block, ItemChange::Unchanged);
             } else {
                 return true;
             }
@@ -90,7 +89,7 @@ impl ImportRun<'_> {
             let is_listed = matches!(outcome, Ok(ItemChange::New)) && reasons.len() < crate::ISSUES_MAX;
             reasons
                 .extend(reason.filter(|reason| is_listed && !reason.is_empty() && !reasons.contains(reason)).cloned());
-            self.ledger.count_outcome(CountedItemKind::Block, block.position, outcome);
+            self.ledger.count_outcome(Tally::Block, block.position, outcome);
         }
         Ok(())
     }

@@ -1,16 +1,16 @@
 //! Finds future bookings that the source imported earlier, and that its current export lacks. Most programs delete a booking
 //! instead of cancelling it, but an export may also be partial. So they are listed, and cancelled only if the caller says so.
 
-use super::BookingImportState;
+use super::AgendaState;
 use crate::batches::HaltReason;
-use crate::client::{format_id, parse_id};
-use crate::ledger::{CountedItemKind, ItemError};
+use crate::client::parse_id;
+use crate::ledger::{ItemError, Tally};
 use crate::phases::bookings;
 use crate::{ImportRun, MissingBookingPolicy};
 use bytes::Bytes;
 use futures_util::TryStreamExt;
 use plantao_client::error::Error;
-use plantao_import_read::{ExportPosition, Fault, Phase, ReadStatus, TableKind};
+use plantao_import_read::{ExportPosition, Fault, PartOutline, Phase, ReadStatus, TableKind};
 use plantao_net::id::Id;
 use plantao_net::time::{TIME_MS_MAX, unix_ms};
 use plantao_proto::public::v1::{self, list_appointments_request::Of};
@@ -44,10 +44,7 @@ impl AgendaCoverage {
 }
 
 impl ImportRun<'_> {
-    pub(super) async fn reconcile_missing_bookings(
-        &mut self,
-        agenda: &mut BookingImportState,
-    ) -> Result<(), HaltReason> {
+    pub(super) async fn reconcile_missing_bookings(&mut self, agenda: &mut AgendaState) -> Result<(), HaltReason> {
         let Some(position) = self.complete_agenda_position() else { return Ok(()) };
         let (client, coverage) = (self.client, &self.coverage);
         let has_unread_rows = coverage.has_unread_rows || self.history.has_truncated_rows();
@@ -82,20 +79,18 @@ impl ImportRun<'_> {
             };
             let queries: Vec<v1::ItemQuery> = absent.into_iter().map(cancelling).collect();
             for finding in client.compare_items(queries).await? {
-                if !finding.is_of_source
-                    || finding.is_changed_by_staff
-                    || self.assigned_ids.is_claimed(parse_id(&finding.id)?)
-                {
+                let is_ours = finding.is_of_source && !finding.is_changed_by_staff;
+                if !is_ours || self.assigned_ids.is_claimed(parse_id(&finding.id)?) {
                     continue;
                 }
                 if client.options.missing == MissingBookingPolicy::Cancel && !has_unread_rows {
                     agenda.occupancy.vacate(&finding.id);
                     match bookings::cancel_booking(client, &finding).await {
-                        Ok(change) => self.ledger.count_change(CountedItemKind::Booking, change),
+                        Ok(change) => self.ledger.count_change(Tally::Booking, change),
                         Err(error) => self.ledger.add_issue(position, error),
                     }
                 } else {
-                    self.ledger.add_issue(position, ItemError::ConflictsWith(Fault::Vanished, format_id(&finding.id)));
+                    self.ledger.add_issue(position, ItemError::conflict(Fault::Vanished, &finding.id));
                 }
             }
         }
@@ -106,11 +101,9 @@ impl ImportRun<'_> {
     fn complete_agenda_position(&self) -> Option<ExportPosition> {
         let options = &self.client.options;
         let outlines = self.export.outlines();
-        let may_be_agenda = |kind: Option<TableKind>| kind == Some(TableKind::Agenda);
+        let is_agenda = |it: &PartOutline| it.table.as_ref().is_some_and(|it| it.kind == Some(TableKind::Agenda));
         let is_partial = self.export.has_refused_rows()
-            || outlines.iter().any(|it| {
-                matches!(it.status, ReadStatus::Unread(..)) && may_be_agenda(it.table.as_ref().and_then(|it| it.kind))
-            });
+            || outlines.iter().any(|it| matches!(it.status, ReadStatus::Unread(..)) && is_agenda(it));
         let is_asked = options.is_update && options.source.is_some() && options.missing != MissingBookingPolicy::Keep;
         let (part, _) = (0..).zip(outlines).find(|(_, outline)| outline.entries[Phase::Appointments as usize] > 0)?;
         (is_asked && !is_partial).then_some(ExportPosition { part, line: 0 })

@@ -7,18 +7,18 @@ mod overlaps;
 mod swap;
 
 use crate::batches::{HaltReason, ItemWithDoubt};
-use crate::client::{ImportClient, parse_id, run_concurrently};
+use crate::client::{ImportClient, item_query, parse_id, run_concurrently};
 use crate::item_ids::{IdentifiedItem, ItemCandidate};
 use crate::labels::{sha256, short_digest};
-use crate::ledger::{CountedItemKind, ItemChange, ItemError, ItemOutcome};
-use crate::matching::chart_lookup::LookupPurpose;
+use crate::ledger::{ItemChange, ItemError, ItemOutcome, Tally};
+use crate::matching::chart_lookup::{LookupPurpose, UNKNOWN_PATIENT};
 use crate::matching::event_titles::SearchedWordPairs;
 use crate::{ITEMS_AT_ONCE, ImportRun};
 use blocks::PendingBlock;
 use bytes::Bytes;
 use futures_util::FutureExt;
 use overlaps::SlotOccupancy;
-use plantao_import_read::{BookingStatus, ExportPosition, Fault, Item, ItemDoubt, Phase};
+use plantao_import_read::{Booking, BookingStatus, ExportPosition, Fault, Item, ItemDoubt, PatientRef, Phase};
 use plantao_import_words::columns::booking_details;
 use plantao_net::id::{Id, LabelKind, id_for_label};
 use plantao_proto::imports::ENCAIXE_REASON;
@@ -38,7 +38,7 @@ pub(crate) type BookingItem = IdentifiedItem<Bytes>;
 
 /// The state that the phase keeps between its batches.
 #[derive(Default)]
-pub(crate) struct BookingImportState {
+pub(crate) struct AgendaState {
     /// Slots that this import has assigned, and that the cluster's last responses do not show.
     pub(super) occupancy: SlotOccupancy,
     pub(crate) waiting: Vec<BookingItem>,
@@ -46,7 +46,7 @@ pub(crate) struct BookingImportState {
     /// The parts whose table has lost its ids.
     pub(super) without_ids: HashSet<u32>,
     /// The missing values of each row in the current batch.
-    pub(super) blanks: HashMap<ExportPosition, BlankBookingFields>,
+    pub(super) blanks: HashMap<ExportPosition, BlankFields>,
     /// For the source's history: whether every accepted row had each trait.
     pub(super) traits: HashMap<u32, bool>,
     /// The allergies that events mention, and their digests.
@@ -59,23 +59,21 @@ pub(crate) struct BookingImportState {
 
 /// The values that a row lacks.
 #[derive(Clone, Copy)]
-pub(super) struct BlankBookingFields {
+pub(super) struct BlankFields {
     pub(crate) status: bool,
     pub(crate) unit: bool,
 }
 
-impl BookingImportState {
+impl AgendaState {
     /// Notes an event's possible allergy once, because a series mentions the same allergy on each of its days.
-    fn add_possible_allergy(&mut self, position: ExportPosition, booking: &plantao_import_read::Booking) {
+    fn add_possible_allergy(&mut self, position: ExportPosition, booking: &Booking) {
         let document = booking.title.as_ref().and_then(|title| title.possible_allergy.clone());
         let (Some(document), Some(patient)) = (document, booking.patient.clone()) else { return };
         if self.mentioned.insert(short_digest(&[patient.name.as_bytes(), patient.phone.as_bytes(), &document])) {
-            let id = String::new();
-            let kind = "AllergyIntolerance".to_owned();
             let record = plantao_import_read::Record {
-                id,
+                id: String::new(),
                 patient,
-                kind,
+                kind: "AllergyIntolerance".to_owned(),
                 authored: None,
                 is_entered_in_error: false,
                 document,
@@ -110,7 +108,7 @@ impl BookingItem {
 
 impl ImportRun<'_> {
     pub(crate) async fn import_bookings(&mut self) -> Result<(), HaltReason> {
-        let mut agenda = BookingImportState::default();
+        let mut agenda = AgendaState::default();
         let mut batches = self.begin_phase(Phase::Appointments);
         while let Some(items) = self.next_items(&mut batches).await? {
             let mut candidates = self.booking_candidates(&mut agenda, items).await?;
@@ -118,14 +116,13 @@ impl ImportRun<'_> {
             let wanted = self.assign_ids(candidates, findings).await?;
             let mut wanted = Box::pin(self.refuse_rows_with_lost_columns(&mut agenda, wanted)).await;
             for item in &mut wanted {
-                agenda
-                    .traits
-                    .extend(self.command_trait_digest(item.position, &item.query.unit_id).map(|it| (it, true)));
+                let command_trait = self.command_trait_digest(item.position, &item.query.unit_id);
+                agenda.traits.extend(command_trait.map(|it| (it, true)));
                 if let Err(error) = self.cancel_booking_with_reused_id(&mut agenda, item).await {
                     self.ledger.add_issue(item.position, error);
                 }
             }
-            self.write_or_queue_bookings(&mut agenda, wanted).await?;
+            self.write_or_queue_bookings(&mut agenda, wanted).await;
             Box::pin(self.import_late_records(std::mem::take(&mut agenda.possible_allergies))).await?;
             if agenda.waiting.len() >= WAITING_MAX {
                 Box::pin(self.resolve_overlaps(&mut agenda)).await?;
@@ -140,17 +137,15 @@ impl ImportRun<'_> {
     /// Returns the bookings of a batch, and adds its blocks to `agenda`.
     pub(crate) async fn booking_candidates(
         &mut self,
-        agenda: &mut BookingImportState,
-        items: Vec<(ExportPosition, Item)>,
+        agenda: &mut AgendaState,
+        items: Vec<ItemWithDoubt>,
     ) -> Result<Vec<ItemCandidate<Bytes>>, HaltReason> {
-        let bookings = items.into_iter().filter_map(|(position, item)| {
+        let bookings = Vec::from_iter(items.into_iter().filter_map(|(position, item, _)| {
             if let Item::Booking(booking) = item { Some((position, booking)) } else { None }
-        });
-        let bookings: Vec<(ExportPosition, plantao_import_read::Booking)> = bookings.collect();
+        }));
         self.resolve_labels(bookings.iter().filter_map(|(_, booking)| booking.patient.as_ref()).collect()).await?;
-        let (mut candidates, mut released) = (Vec::new(), Vec::new());
-        let blanks =
-            |it: &plantao_import_read::Booking| BlankBookingFields { status: it.lacks_status, unit: it.unit.is_none() };
+        let (mut candidates, mut legacy_ids) = (Vec::new(), Vec::new());
+        let blanks = |it: &Booking| BlankFields { status: it.lacks_status, unit: it.unit.is_none() };
         agenda.blanks = bookings.iter().map(|(position, booking)| (*position, blanks(booking))).collect();
         for (position, mut booking) in bookings {
             let drafted = match Box::pin(self.resolve_event_title(&mut agenda.searched, position, &mut booking)).await {
@@ -159,9 +154,12 @@ impl ImportRun<'_> {
                     Some(who) if self.is_placeholder_patient(who) && booking.service.is_empty() => Ok(()),
                     Some(who) if !self.is_placeholder_patient(who) => {
                         self.booking_candidate(agenda, position, &booking).await.map(|candidate| {
-                            released.extend(
-                                (!booking.legacy_id.is_empty()).then(|| (candidates.len(), booking.legacy_id.clone())),
-                            );
+                            if !booking.legacy_id.is_empty() {
+                                legacy_ids.push((
+                                    candidates.len(),
+                                    self.labels.item_id(LabelKind::Appointment, &booking.legacy_id),
+                                ));
+                            }
                             agenda.add_possible_allergy(position, &booking);
                             candidates.push(candidate);
                         })
@@ -171,11 +169,11 @@ impl ImportRun<'_> {
             };
             if let Err(error) = drafted {
                 self.track_held_booking(&booking);
-                Box::pin(self.report_held_item_if_stored(position, &Item::Booking(booking), &error)).await;
-                self.ledger.count_outcome(CountedItemKind::Booking, position, Err(error));
+                Box::pin(self.report_if_stored(position, &Item::Booking(booking), &error)).await;
+                self.ledger.count_error(Tally::Booking, position, error);
             }
         }
-        self.keep_legacy_booking_ids(&mut candidates, released).await?;
+        self.keep_legacy_booking_ids(&mut candidates, legacy_ids).await?;
         Ok(candidates)
     }
 
@@ -183,10 +181,8 @@ impl ImportRun<'_> {
     async fn keep_legacy_booking_ids(
         &self,
         candidates: &mut [ItemCandidate<Bytes>],
-        labels: Vec<(usize, String)>,
+        ids: Vec<(usize, Id)>,
     ) -> Result<(), HaltReason> {
-        let ids: Vec<(usize, Id)> =
-            labels.into_iter().map(|(at, label)| (at, self.labels.item_id(LabelKind::Appointment, &label))).collect();
         let queries = ids.iter().map(|(at, id)| v1::ItemQuery { id: id.to_wire(), ..candidates[*at].query.clone() });
         for ((at, id), finding) in ids.iter().zip(self.client.compare_items(queries.collect()).await?) {
             let item = &mut candidates[*at];
@@ -200,7 +196,7 @@ impl ImportRun<'_> {
     }
 
     /// Notes a row that is not imported, so that its booking does not count as vanished.
-    pub(crate) fn track_held_booking(&mut self, booking: &plantao_import_read::Booking) {
+    pub(crate) fn track_held_booking(&mut self, booking: &Booking) {
         let id = (!booking.id.is_empty()).then(|| self.labels.item_id(LabelKind::Appointment, &booking.id));
         let unit =
             booking.unit.as_ref().and_then(|unit| self.directory.find_unit_by_ref(unit)).or(self.directory.default);
@@ -209,41 +205,30 @@ impl ImportRun<'_> {
     }
 
     /// Databases write 0 for "no patient", but a list may also count its patients from 0.
-    fn is_placeholder_patient(&self, who: &plantao_import_read::PatientRef) -> bool {
+    fn is_placeholder_patient(&self, who: &PatientRef) -> bool {
         who.id == "0" && who.name.is_empty() && who.cpf.is_empty() && self.patient_index.by_label("0").is_none()
     }
 
     async fn booking_candidate(
         &mut self,
-        agenda: &mut BookingImportState,
+        agenda: &mut AgendaState,
         position: ExportPosition,
-        booking: &plantao_import_read::Booking,
+        booking: &Booking,
     ) -> Result<ItemCandidate<Bytes>, ItemError> {
-        let state = state_for_status(booking.status);
         let unit = self.unit_of_booking(position, booking)?;
         // A refused row must not leave a patient behind, so the row is validated before its patient is registered.
         let clock = unit.unwrap_or(Id::from_bytes([0; 16]));
-        if !(1..=LENGTH_MS_MAX)
-            .contains(&(self.utc_ms_in_unit(clock, booking.end) - self.utc_ms_in_unit(clock, booking.start)))
-        {
+        let length_ms = self.utc_ms_in_unit(clock, booking.end) - self.utc_ms_in_unit(clock, booking.start);
+        if !(1..=LENGTH_MS_MAX).contains(&length_ms) {
             return Err(Fault::BadLength.into());
         }
         if let Some(unit) = unit.filter(|_| booking.practitioner.is_none()) {
             self.resolve_practitioner(unit, None).await?;
         }
-        let chart = self
-            .resolve_chart(
-                position,
-                booking.patient.as_ref().unwrap_or(&plantao_import_read::PatientRef::default()),
-                LookupPurpose::Booking(unit),
-            )
-            .await;
-        let chart = match chart {
-            Err(ItemError::Problem(problem))
-                if unit.is_none() && problem.fault == crate::matching::chart_lookup::UNKNOWN_PATIENT =>
-            {
-                Err(Fault::NoUnit)?
-            }
+        let nobody = PatientRef::default();
+        let who = booking.patient.as_ref().unwrap_or(&nobody);
+        let chart = match self.resolve_chart(position, who, LookupPurpose::Booking(unit)).await {
+            Err(error) if unit.is_none() && error.is_fault(UNKNOWN_PATIENT) => return Err(Fault::NoUnit.into()),
             chart => chart?,
         };
         let unit = unit.unwrap_or(chart.unit);
@@ -253,25 +238,17 @@ impl ImportRun<'_> {
         let id = match booking.id.as_str() {
             "" => {
                 let label = format!("{} {practitioner} {start_ms}", chart.patient);
-                let alike = agenda
-                    .alike
-                    .entry(short_digest(&[label.as_bytes()]))
-                    .and_modify(|count| *count = count.saturating_add(1));
-                id_for_label(LabelKind::Appointment, &format!("{label} {}", alike.or_default()))
+                let alike = agenda.alike.entry(short_digest(&[label.as_bytes()]));
+                let nth = alike.and_modify(|count| *count = count.saturating_add(1)).or_default();
+                id_for_label(LabelKind::Appointment, &format!("{label} {nth}"))
             }
             label => self.labels.item_id(LabelKind::Appointment, label),
         };
-        let slot = v1::Slot {
-            unit_id: unit.to_wire(),
-            practitioner_id: practitioner.to_wire(),
-            room_id: room.to_wire(),
-            start_ms,
-            end_ms,
-        };
+        let [unit_id, practitioner_id, room_id] = [unit, practitioner, room].map(Id::to_wire);
         let wanted = v1::Booking {
             patient_id: chart.patient.to_wire(),
-            slot: Some(slot),
-            state: state.into(),
+            slot: Some(v1::Slot { unit_id, practitioner_id, room_id, start_ms, end_ms }),
+            state: state_for_status(booking.status).into(),
             confirmed: booking.status == BookingStatus::Confirmed,
             service: booking.service.clone(),
         };
@@ -279,7 +256,7 @@ impl ImportRun<'_> {
         let details = sha256(booking_details(&booking.document).as_bytes());
         Ok(ItemCandidate {
             position,
-            kind: CountedItemKind::Booking,
+            kind: Tally::Booking,
             id,
             has_own_id: !booking.id.is_empty(),
             has_number: (1..=NUMBER_BYTES_MAX).contains(&booking.id.len()),
@@ -294,13 +271,13 @@ impl ImportRun<'_> {
     /// Cancels the old booking if the source gave its id to another patient, because a booking's patient cannot change.
     async fn cancel_booking_with_reused_id(
         &self,
-        agenda: &mut BookingImportState,
+        agenda: &mut AgendaState,
         item: &mut BookingItem,
     ) -> Result<(), ItemError> {
         let Some(old) = item.displaced.take() else { return Ok(()) };
         let booking = build_cancellation(self.client, &old).await?;
         let cancelled = v1::ItemQuery { id: old.id.clone(), ..booking_query(parse_id(&old.unit_id)?, booking) };
-        let finding = self.client.compare_single_item(cancelled.clone()).await?;
+        let finding = self.client.compare_item(cancelled.clone()).await?;
         if !finding.is_same {
             agenda.occupancy.vacate(&finding.id);
             put_booking(self.client, &finding, cancelled.booking, Bytes::new(), OverlapPolicy::Refuse).await?;
@@ -309,11 +286,7 @@ impl ImportRun<'_> {
     }
 
     /// Writes the bookings whose slots are free, and queues the others.
-    pub(super) async fn write_or_queue_bookings(
-        &mut self,
-        agenda: &mut BookingImportState,
-        wanted: Vec<BookingItem>,
-    ) -> Result<(), HaltReason> {
+    pub(super) async fn write_or_queue_bookings(&mut self, agenda: &mut AgendaState, wanted: Vec<BookingItem>) {
         agenda.occupancy.reset(self.client);
         let mut free = Vec::new();
         for item in wanted {
@@ -325,7 +298,7 @@ impl ImportRun<'_> {
                     false => self.client.check_update_allowed(&item.finding, fields).err().map(Err),
                 };
                 if let Some(outcome) = settled {
-                    self.ledger.count_outcome(CountedItemKind::Booking, item.position, outcome);
+                    self.ledger.count_outcome(Tally::Booking, item.position, outcome);
                     continue;
                 }
             }
@@ -337,22 +310,19 @@ impl ImportRun<'_> {
             }
         }
         self.write_bookings(free, OverlapPolicy::Refuse).await;
-        Ok(())
     }
 
     pub(super) async fn write_bookings(&mut self, wanted: Vec<BookingItem>, overlap: OverlapPolicy) {
         let client = self.client;
-        let write = |item: BookingItem| {
-            async move {
-                let outcome = put_booking(client, &item.finding, item.query.booking.clone(), item.item, overlap).await;
-                (item.position, client.ignore_concurrent_duplicate(outcome, &item.query).await)
-            }
-            .boxed()
+        let write = |item: BookingItem| async move {
+            let outcome = put_booking(client, &item.finding, item.query.booking.clone(), item.item, overlap).await;
+            (item.position, client.ignore_concurrent_duplicate(outcome, &item.query).await)
         };
-        for (position, outcome) in run_concurrently(wanted.into_iter().map(write).collect(), ITEMS_AT_ONCE).await {
+        let jobs = wanted.into_iter().map(|item| write(item).boxed()).collect();
+        for (position, outcome) in run_concurrently(jobs, ITEMS_AT_ONCE).await {
             let is_written = matches!(outcome, Ok(ItemChange::New | ItemChange::Updated));
             self.ledger.report.encaixes += u64::from(is_written && overlap == OverlapPolicy::Encaixe);
-            self.ledger.count_outcome(CountedItemKind::Booking, position, outcome);
+            self.ledger.count_outcome(Tally::Booking, position, outcome);
         }
     }
 }
@@ -371,14 +341,12 @@ pub(super) async fn put_booking(
     document: Bytes,
     overlap: OverlapPolicy,
 ) -> ItemOutcome {
-    let appointment_id = finding.id.clone();
-    let encaixe_reason = if overlap == OverlapPolicy::Encaixe { ENCAIXE_REASON } else { "" }.to_owned();
     let request = v1::PutAppointmentRequest {
         header: None,
-        appointment_id,
+        appointment_id: finding.id.clone(),
         seen_version: finding.version,
         booking,
-        encaixe_reason,
+        encaixe_reason: if overlap == OverlapPolicy::Encaixe { ENCAIXE_REASON } else { "" }.to_owned(),
         document,
         replaces_document: finding.exists,
     };
@@ -410,12 +378,8 @@ pub(super) fn cancelled_booking(finding: &v1::ItemFinding, service: String) -> v
 }
 
 pub(crate) fn booking_query(unit: Id, booking: v1::Booking) -> v1::ItemQuery {
-    v1::ItemQuery {
-        kind: v1::ItemKind::Appointment.into(),
-        unit_id: unit.to_wire(),
-        booking: Some(booking),
-        ..Default::default()
-    }
+    let query = item_query(v1::ItemKind::Appointment, Bytes::new());
+    v1::ItemQuery { unit_id: unit.to_wire(), booking: Some(booking), ..query }
 }
 
 /// The state of a booking with this status.

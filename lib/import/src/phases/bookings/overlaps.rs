@@ -6,11 +6,11 @@
 //!         ─► the rest: an encaixe if only this source's bookings are in the way and the caller allows it; otherwise refused
 //! ```
 
-use super::{BookingImportState, BookingItem, LENGTH_MS_MAX, OverlapPolicy};
+use super::{AgendaState, BookingItem, LENGTH_MS_MAX, OverlapPolicy};
 use crate::ImportRun;
 use crate::batches::HaltReason;
-use crate::client::{ImportClient, format_id};
-use crate::ledger::{CountedItemKind, ItemError};
+use crate::client::ImportClient;
+use crate::ledger::{ItemError, Tally};
 use bytes::Bytes;
 use plantao_import_read::Fault;
 use plantao_net::id::Id;
@@ -79,9 +79,8 @@ impl SlotOccupancy {
     /// Whether this import has assigned a part of the slot.
     fn collides_with_import(&self, item: &BookingItem) -> bool {
         let slot = item.slot();
-        [&slot.practitioner_id, &slot.room_id, &item.wire_booking().patient_id]
-            .iter()
-            .any(|id| self.is_occupied(id, &slot))
+        let patient_id = item.wire_booking().patient_id;
+        [&slot.practitioner_id, &slot.room_id, &patient_id].iter().any(|id| self.is_occupied(id, &slot))
     }
 
     /// Returns the stored bookings that block the slot.
@@ -98,29 +97,29 @@ impl SlotOccupancy {
 }
 
 impl ImportRun<'_> {
-    pub(super) async fn resolve_overlaps(&mut self, agenda: &mut BookingImportState) -> Result<(), HaltReason> {
+    pub(super) async fn resolve_overlaps(&mut self, agenda: &mut AgendaState) -> Result<(), HaltReason> {
         for _ in 0..ROUNDS_MAX {
             let before = agenda.waiting.len();
-            let waiting = self.recompare_waiting_bookings(agenda).await?;
-            self.write_or_queue_bookings(agenda, waiting).await?;
+            let waiting = self.recompare_waiting(agenda).await?;
+            self.write_or_queue_bookings(agenda, waiting).await;
             if agenda.waiting.len() == before {
                 break;
             }
         }
-        let waiting = self.recompare_waiting_bookings(agenda).await?;
+        let waiting = self.recompare_waiting(agenda).await?;
         agenda.occupancy.reset(self.client);
         let (cycles, rest) = split_off_cyclic_moves(&mut agenda.occupancy, waiting);
         agenda.waiting = rest;
         agenda.waiting.extend(Box::pin(self.swap_slots(cycles)).await);
-        let waiting = self.recompare_waiting_bookings(agenda).await?;
-        self.write_or_queue_bookings(agenda, waiting).await?;
+        let waiting = self.recompare_waiting(agenda).await?;
+        self.write_or_queue_bookings(agenda, waiting).await;
 
-        let waiting = self.recompare_waiting_bookings(agenda).await?;
+        let waiting = self.recompare_waiting(agenda).await?;
         agenda.occupancy.reset(self.client);
         let mut encaixes = Vec::new();
         for item in waiting {
             match self.blocking_error(&agenda.occupancy, &item) {
-                Some(error) => self.ledger.count_outcome(CountedItemKind::Booking, item.position, Err(error)),
+                Some(error) => self.ledger.count_error(Tally::Booking, item.position, error),
                 None => {
                     agenda.occupancy.occupy(&item);
                     encaixes.push(item);
@@ -134,20 +133,14 @@ impl ImportRun<'_> {
     }
 
     /// Takes the waiting bookings, and compares them again. Reports those that staff have changed meanwhile.
-    async fn recompare_waiting_bookings(
-        &mut self,
-        agenda: &mut BookingImportState,
-    ) -> Result<Vec<BookingItem>, HaltReason> {
+    async fn recompare_waiting(&mut self, agenda: &mut AgendaState) -> Result<Vec<BookingItem>, HaltReason> {
         let waiting = std::mem::take(&mut agenda.waiting);
         let findings = self.client.compare_items(waiting.iter().map(|item| item.query.clone()).collect()).await?;
         let mut still = Vec::new();
         for (item, finding) in waiting.into_iter().zip(findings) {
             if finding.is_changed_by_staff && !finding.is_same {
-                self.ledger.count_outcome(
-                    CountedItemKind::Booking,
-                    item.position,
-                    Err(ItemError::ConflictsWith(Fault::ChangedByStaff, format_id(&finding.id))),
-                );
+                let error = ItemError::conflict(Fault::ChangedByStaff, &finding.id);
+                self.ledger.count_error(Tally::Booking, item.position, error);
             } else {
                 still.push(BookingItem { finding, ..item });
             }
@@ -157,31 +150,25 @@ impl ImportRun<'_> {
 
     /// Why a booking cannot be written, not even as an *encaixe*.
     fn blocking_error(&self, occupancy: &SlotOccupancy, item: &BookingItem) -> Option<ItemError> {
-        let about = |fault, holder: &v1::Holder| ItemError::ConflictsWith(fault, format_id(&holder.id));
+        let about = |fault, holder: &v1::Holder| ItemError::conflict(fault, &holder.id);
         let is_ours = |holder: &v1::Holder| {
             let is_in_files = Id::from_wire(&holder.id).is_ok_and(|id| self.assigned_ids.is_claimed(id));
             holder.is_of_source && (is_in_files || self.client.options.source.is_some())
         };
-        if let Some(holder) =
-            occupancy.blocking_bookings(item).find(|holder| holder.resource() == ResourceKind::Patient)
-        {
+        let blocking = || occupancy.blocking_bookings(item);
+        if let Some(holder) = blocking().find(|holder| holder.resource() == ResourceKind::Patient) {
             return Some(about(Fault::PatientOverlap, holder));
         }
         if occupancy.is_occupied(&item.wire_booking().patient_id, &item.slot()) {
             return Some(Fault::PatientOverlap.into());
         }
-        if let Some(holder) = occupancy.blocking_bookings(item).find(|holder| !is_ours(holder)) {
+        if let Some(holder) = blocking().find(|holder| !is_ours(holder)) {
             return Some(about(Fault::SlotTaken, holder));
         }
         if self.client.options.allows_encaixes {
             return None;
         }
-        Some(
-            occupancy
-                .blocking_bookings(item)
-                .next()
-                .map_or(Fault::Overlap.into(), |holder| about(Fault::Overlap, holder)),
-        )
+        Some(blocking().next().map_or(Fault::Overlap.into(), |holder| about(Fault::Overlap, holder)))
     }
 }
 

@@ -3,7 +3,7 @@
 
 use super::BookingItem;
 use crate::ImportRun;
-use crate::ledger::{CountedItemKind, ItemChange, ItemError};
+use crate::ledger::{ItemChange, Tally};
 use crate::phases::bookings;
 use bytes::Bytes;
 use plantao_proto::limits::BATCH_WRITES_MAX;
@@ -16,30 +16,26 @@ impl ImportRun<'_> {
         let mut left = Vec::new();
         for group in independent_groups(cycles) {
             let writes = swap_writes(&group);
-            if writes.len() <= BATCH_WRITES_MAX && self.write_atomically(writes).await.unwrap_or(false) {
-                group.iter().for_each(|_| self.ledger.count_change(CountedItemKind::Booking, ItemChange::Updated));
+            if writes.len() <= BATCH_WRITES_MAX
+                && self.client.write_atomically(writes).await.is_ok_and(|all| all.iter().all(Result::is_ok))
+            {
+                group.iter().for_each(|_| self.ledger.count_change(Tally::Booking, ItemChange::Updated));
             } else {
                 left.extend(group);
             }
         }
         left
     }
-
-    async fn write_atomically(&self, writes: Vec<v1::BatchWrite>) -> Result<bool, ItemError> {
-        let Some(writer) = self.client.cluster_for_writes().await? else { return Ok(true) };
-        let request = v1::WriteBatchRequest { header: None, mode: v1::BatchMode::AllOrNothing.into(), writes };
-        Ok(self.client.call_cluster(writer.write_batch(request)).await?.iter().all(Result::is_ok))
-    }
 }
 
 /// Splits the bookings into groups, so that no booking holds a slot that another group wants.
 fn independent_groups(cycles: Vec<BookingItem>) -> Vec<Vec<BookingItem>> {
     let mut neighbours: HashMap<Bytes, Vec<Bytes>> = HashMap::new();
-    for (item, holder) in
-        cycles.iter().flat_map(|item| item.finding.holders.iter().map(move |holder| (&item.finding.id, &holder.id)))
-    {
-        neighbours.entry(item.clone()).or_default().push(holder.clone());
-        neighbours.entry(holder.clone()).or_default().push(item.clone());
+    for BookingItem { finding, .. } in &cycles {
+        for holder in &finding.holders {
+            neighbours.entry(finding.id.clone()).or_default().push(holder.id.clone());
+            neighbours.entry(holder.id.clone()).or_default().push(finding.id.clone());
+        }
     }
     let order: Vec<Bytes> = cycles.iter().map(|item| item.finding.id.clone()).collect();
     let mut rest: HashMap<Bytes, BookingItem> =
@@ -57,30 +53,23 @@ fn independent_groups(cycles: Vec<BookingItem>) -> Vec<Vec<BookingItem>> {
 }
 
 /// Returns a group's writes: first the cancellations of the blocking bookings, then all bookings as the source has them.
-fn swap_writes(group: &[BookingItem]) -> Vec<v1::BatchWrite> {
+fn swap_writes(group: &[BookingItem]) -> Vec<Write> {
     let in_the_way: HashSet<&Bytes> =
         group.iter().flat_map(|item| &item.finding.holders).map(|holder| &holder.id).collect();
     let put = |item: &BookingItem, seen_version, booking, document| {
-        let appointment_id = item.finding.id.clone();
-        let booking = Some(booking);
-        let request = v1::PutAppointmentRequest {
-            appointment_id,
+        Write::PutAppointment(v1::PutAppointmentRequest {
+            appointment_id: item.finding.id.clone(),
             seen_version,
-            booking,
+            booking: Some(booking),
             document,
             replaces_document: true,
             ..Default::default()
-        };
-        v1::BatchWrite { write: Some(Write::PutAppointment(request)) }
+        })
     };
     let parked = group.iter().filter(|item| in_the_way.contains(&item.finding.id));
     let parking = parked.map(|item| {
-        put(
-            item,
-            item.finding.version,
-            bookings::cancelled_booking(&item.finding, item.wire_booking().service),
-            Bytes::new(),
-        )
+        let cancelled = bookings::cancelled_booking(&item.finding, item.wire_booking().service);
+        put(item, item.finding.version, cancelled, Bytes::new())
     });
     let moving = group.iter().map(|item| {
         let seen_version = item.finding.version + u32::from(in_the_way.contains(&item.finding.id));

@@ -30,10 +30,10 @@ impl ImportRun<'_> {
     pub(crate) async fn retire_inactive_entries(&mut self) {
         for (position, InactiveEntry { kind, id }) in std::mem::take(&mut self.inactive) {
             let request = v1::RetireEntryRequest { header: None, kind: kind.into(), id: id.to_wire(), undo: false };
-            match self.client.write(|cluster| cluster.retire_entry(request)).await {
-                Ok(_) => {}
-                Err(error) if error.refusal_code() == Some(code::STILL_BOOKED) => {}
-                Err(error) => self.ledger.add_issue(position, error),
+            if let Err(error) = self.client.write(|cluster| cluster.retire_entry(request)).await
+                && error.refusal_code() != Some(code::STILL_BOOKED)
+            {
+                self.ledger.add_issue(position, error);
             }
         }
     }

@@ -7,9 +7,11 @@ pub(crate) mod inactive;
 mod resolve;
 
 use crate::batches::{BatchReader, HaltReason};
+use crate::client::creation_outcome;
 use crate::labels::is_uuid;
-use crate::ledger::{CountedItemKind, ItemChange, ItemError, ItemOutcome};
+use crate::ledger::{ItemChange, ItemError, ItemOutcome, Tally};
 use crate::matching::single_item;
+use crate::report::push_limited;
 use crate::{ImportError, ImportRun};
 use bytes::Bytes;
 use futures_util::TryStreamExt;
@@ -27,7 +29,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 /// A unit, a professional or a room.
 #[derive(Clone, PartialEq, Debug)]
-pub(crate) struct DirectoryEntry {
+pub(crate) struct Entry {
     /// The entry's unit. For a unit, this is its own id.
     pub(crate) unit: Id,
     /// For a unit, this is its short name.
@@ -38,7 +40,7 @@ pub(crate) struct DirectoryEntry {
     pub(super) is_retired: bool,
 }
 
-impl DirectoryEntry {
+impl Entry {
     pub(crate) fn new(unit: Id, label: String, name: String, document: Bytes) -> Self {
         Self { unit, label, name, document, former_names: Vec::new(), is_retired: false }
     }
@@ -58,9 +60,9 @@ impl DirectoryEntry {
 /// The cluster's units, professionals and rooms, and those that this import has added.
 #[derive(Default)]
 pub(crate) struct ClinicDirectory {
-    pub(crate) units: BTreeMap<Id, DirectoryEntry>,
-    pub(crate) practitioners: BTreeMap<Id, DirectoryEntry>,
-    pub(crate) rooms: BTreeMap<Id, DirectoryEntry>,
+    pub(crate) units: BTreeMap<Id, Entry>,
+    pub(crate) practitioners: BTreeMap<Id, Entry>,
+    pub(crate) rooms: BTreeMap<Id, Entry>,
     pub(crate) zones: HashMap<Id, SourceZone>,
     /// The zone for units that have none.
     pub(super) default_zone: SourceZone,
@@ -99,13 +101,13 @@ impl ClinicDirectory {
         // A location that names no known unit may be the known room, so only a different name tells the two apart.
         let names_unit = room.unit.as_ref().is_some_and(|unit| self.find_unit_by_ref(unit).is_some());
         let is_other =
-            |known: &DirectoryEntry| known.unit != unit && (names_unit || known.names().all(|name| name != room.name));
+            |known: &Entry| known.unit != unit && (names_unit || known.names().all(|name| name != room.name));
         if self.rooms.get(&uuid_or_label_id(LabelKind::Room, &room.id)).is_some_and(is_other) {
             self.foreign_rooms.insert(room.id.clone());
         }
     }
 
-    pub(super) fn entries_mut(&mut self, kind: EntryKind) -> &mut BTreeMap<Id, DirectoryEntry> {
+    pub(super) fn entries_mut(&mut self, kind: EntryKind) -> &mut BTreeMap<Id, Entry> {
         match kind {
             EntryKind::Practitioner => &mut self.practitioners,
             EntryKind::Room => &mut self.rooms,
@@ -134,8 +136,7 @@ impl ImportRun<'_> {
             for v1::Unit { id: unit, slug, name, document, retired_ms, former_names } in answer.units {
                 let unit = id(&unit)?;
                 directory.unit_labels.insert(slug.clone(), unit);
-                let listed =
-                    DirectoryEntry { unit, label: slug, name, document, former_names, is_retired: retired_ms != 0 };
+                let listed = Entry { unit, label: slug, name, document, former_names, is_retired: retired_ms != 0 };
                 directory.units.insert(unit, listed);
             }
             for zone in answer.zones {
@@ -148,13 +149,13 @@ impl ImportRun<'_> {
         }
         let request = v1::ListPractitionersRequest { read, ..Default::default() };
         for one in cluster.practitioners(request).try_collect::<Vec<_>>().await? {
-            let listed = DirectoryEntry::new(id(&one.unit_id)?, one.label, one.name, one.document);
-            let listed = DirectoryEntry { former_names: one.former_names, is_retired: one.retired_ms != 0, ..listed };
+            let listed = Entry::new(id(&one.unit_id)?, one.label, one.name, one.document);
+            let listed = Entry { former_names: one.former_names, is_retired: one.retired_ms != 0, ..listed };
             directory.practitioners.insert(id(&one.id)?, listed);
         }
         for one in cluster.rooms(v1::ListRoomsRequest { read, ..Default::default() }).try_collect::<Vec<_>>().await? {
-            let listed = DirectoryEntry::new(id(&one.unit_id)?, one.label, one.name, one.document);
-            let listed = DirectoryEntry { former_names: one.former_names, is_retired: one.retired_ms != 0, ..listed };
+            let listed = Entry::new(id(&one.unit_id)?, one.label, one.name, one.document);
+            let listed = Entry { former_names: one.former_names, is_retired: one.retired_ms != 0, ..listed };
             directory.rooms.insert(id(&one.id)?, listed);
         }
         Ok(())
@@ -166,21 +167,19 @@ impl ImportRun<'_> {
         let mut of_files = HashSet::new();
         let mut batches = self.begin_phase(Phase::Organizations);
         while let Some(items) = self.next_items(&mut batches).await? {
-            for (position, item) in items {
+            for (position, item, _) in items {
                 let Item::Unit(unit) = item else { continue };
-                let id = self
-                    .directory
-                    .unit_by_extract_slug(&unit)
-                    .unwrap_or_else(|| uuid_or_label_id(LabelKind::Unit, &unit.id));
+                let id = self.directory.unit_by_extract_slug(&unit);
+                let id = id.unwrap_or_else(|| uuid_or_label_id(LabelKind::Unit, &unit.id));
                 let is_wanted =
                     self.client.options.unit.is_none() && self.directory.patient_organizations.contains(&unit.id);
                 if !(unit.is_declared || is_wanted || self.directory.units.contains_key(&id)) {
                     self.ledger.count_skipped(position);
                     continue;
                 }
-                let listed = DirectoryEntry::new(id, unit_slug(&unit, id), unit.name, unit.document);
+                let listed = Entry::new(id, unit_slug(&unit, id), unit.name, unit.document);
                 let outcome = self.import_entry(position, EntryKind::Unit, id, listed).await;
-                self.ledger.count_outcome(CountedItemKind::Unit, position, outcome);
+                self.ledger.count_outcome(Tally::Unit, position, outcome);
                 if self.directory.units.contains_key(&id) {
                     self.directory.unit_labels.entry(unit.id).or_insert(id);
                     of_files.insert(id);
@@ -189,7 +188,7 @@ impl ImportRun<'_> {
         }
         let directory = &mut self.directory;
         let in_use = directory.units.iter().filter(|(_, unit)| !unit.is_retired).map(|(id, _)| *id);
-        let default = single_item(of_files).or(self.client.caller.own_unit).or(single_item(in_use));
+        let default = single_item(of_files).or(self.client.own_unit).or(single_item(in_use));
         directory.chosen_unit = self.client.options.unit.as_deref().and_then(|text| directory.find_unit(text));
         directory.default = if self.client.options.unit.is_some() { directory.chosen_unit } else { default };
         Ok(())
@@ -217,10 +216,10 @@ impl ImportRun<'_> {
     pub(crate) async fn import_practitioners(&mut self) -> Result<(), HaltReason> {
         let mut batches = self.begin_phase(Phase::Practitioners);
         while let Some(items) = self.next_items(&mut batches).await? {
-            for (position, item) in items {
+            for (position, item, _) in items {
                 let Item::Practitioner(practitioner) = item else { continue };
                 let outcome = self.import_practitioner(position, practitioner).await;
-                self.ledger.count_outcome(CountedItemKind::Practitioner, position, outcome);
+                self.ledger.count_outcome(Tally::Practitioner, position, outcome);
             }
         }
         Ok(())
@@ -261,24 +260,19 @@ impl ImportRun<'_> {
             Some(known) if unit.is_none() => known,
             _ => self.resolve_unit(position, unit.as_ref())?,
         };
-        self.import_entry(
-            position,
-            EntryKind::Practitioner,
-            id,
-            DirectoryEntry::new(unit, label_unless_uuid(text), name, document),
-        )
-        .await
+        let entry = Entry::new(unit, label_unless_uuid(text), name, document);
+        self.import_entry(position, EntryKind::Practitioner, id, entry).await
     }
 
     pub(crate) async fn import_rooms(&mut self) -> Result<(), HaltReason> {
         let mut batches = self.begin_phase(Phase::Locations);
         while let Some(items) = self.next_items(&mut batches).await? {
-            for (position, item) in items {
+            for (position, item, _) in items {
                 let Item::Room(room) = item else { continue };
                 let is_ours = room.unit.as_ref().is_some_and(|unit| self.directory.find_unit_by_ref(unit).is_some());
                 if room.is_declared || is_ours {
                     let outcome = self.import_room(position, room).await;
-                    self.ledger.count_outcome(CountedItemKind::Room, position, outcome);
+                    self.ledger.count_outcome(Tally::Room, position, outcome);
                     continue;
                 }
                 self.ledger.count_skipped(position);
@@ -297,23 +291,12 @@ impl ImportRun<'_> {
         let id = uuid_or_label_id(LabelKind::Room, &room.id);
         let unit = self.resolve_unit(position, room.unit.as_ref())?;
         self.directory.mark_room_if_foreign(&room, unit);
-        self.import_entry(
-            position,
-            EntryKind::Room,
-            id,
-            DirectoryEntry::new(unit, label_unless_uuid(room.id), room.name, room.document),
-        )
-        .await
+        let entry = Entry::new(unit, label_unless_uuid(room.id), room.name, room.document);
+        self.import_entry(position, EntryKind::Room, id, entry).await
     }
 
     /// Registers a line's entry, or compares it with the cluster's.
-    async fn import_entry(
-        &mut self,
-        position: ExportPosition,
-        kind: EntryKind,
-        id: Id,
-        ours: DirectoryEntry,
-    ) -> ItemOutcome {
+    async fn import_entry(&mut self, position: ExportPosition, kind: EntryKind, id: Id, ours: Entry) -> ItemOutcome {
         if let Some(outcome) = self.assigned_ids.reserve_directory_entry_id(id, position) {
             return outcome;
         }
@@ -346,36 +329,32 @@ impl ImportRun<'_> {
         Ok(ItemChange::Updated)
     }
 
-    pub(crate) async fn register_entry(&mut self, kind: EntryKind, id: Id, listed: DirectoryEntry) -> ItemOutcome {
+    pub(crate) async fn register_entry(&mut self, kind: EntryKind, id: Id, listed: Entry) -> ItemOutcome {
         let client = self.client;
-        if !client.caller.may_register_places {
+        if !client.may_register_places {
             return Err(Fault::MayNotRegisterPlaces.into());
         }
-        let DirectoryEntry { label, name, document, .. } = listed.clone();
+        let Entry { label, name, document, .. } = listed.clone();
         let wire = id.to_wire();
         let unit_id = listed.unit.to_wire();
-        let outcome = match kind {
+        let written = client.write(|cluster| match kind {
             EntryKind::Practitioner => {
                 let practitioner = v1::Practitioner { id: wire, unit_id, name, label, document, ..Default::default() };
                 let request = v1::RegisterPractitionerRequest { header: None, practitioner: Some(practitioner) };
-                client.create_item(|cluster| cluster.register_practitioner(request)).await
+                cluster.register_practitioner(request)
             }
             EntryKind::Room => {
                 let room = Some(v1::Room { id: wire, unit_id, name, label, document, ..Default::default() });
-                client
-                    .create_item(|cluster| cluster.register_room(v1::RegisterRoomRequest { header: None, room }))
-                    .await
+                cluster.register_room(v1::RegisterRoomRequest { header: None, room })
             }
             EntryKind::Unit | EntryKind::Unspecified => {
                 let unit = Some(v1::Unit { id: wire, slug: label, name, document, ..Default::default() });
-                client
-                    .create_item(|cluster| cluster.register_unit(v1::RegisterUnitRequest { header: None, unit }))
-                    .await
+                cluster.register_unit(v1::RegisterUnitRequest { header: None, unit })
             }
-        };
-        let new_places = &mut self.ledger.report.new_places;
-        if matches!(outcome, Ok(ItemChange::New)) && new_places.len() < crate::ISSUES_MAX {
-            new_places.push(listed.name.clone());
+        });
+        let outcome = written.await.and_then(creation_outcome);
+        if matches!(outcome, Ok(ItemChange::New)) {
+            push_limited(&mut self.ledger.report.new_places, listed.name.clone());
         }
         if matches!(outcome, Ok(_) | Err(ItemError::Different(_))) {
             self.directory.entries_mut(kind).insert(id, listed);
@@ -405,7 +384,7 @@ fn unit_slug(unit: &Unit, id: Id) -> String {
 }
 
 /// Whether `ours` is a unit, a professional or a room with this stored document.
-fn matches_entry(kind: EntryKind, ours: &DirectoryEntry, stored: &[u8]) -> bool {
+fn matches_entry(kind: EntryKind, ours: &Entry, stored: &[u8]) -> bool {
     let Ok(line) = serde_json::from_slice::<Value>(&ours.document) else { return false };
     let id = line["id"].as_str().unwrap_or_default();
     let unit = line["managingOrganization"]["reference"].as_str().and_then(|it| referenced_id(it, "Organization"));
@@ -428,7 +407,7 @@ mod tests {
             let mut directory = ClinicDirectory::default();
             directory.rooms.insert(
                 uuid_or_label_id(LabelKind::Room, "1"),
-                DirectoryEntry::new(centro, "1".into(), "Laser".into(), Bytes::new()),
+                Entry::new(centro, "1".into(), "Laser".into(), Bytes::new()),
             );
             let room =
                 Room { id: id.into(), name: name.into(), unit: None, is_declared: false, document: Bytes::new() };

@@ -1,20 +1,18 @@
 //! Resolves an item's unit, professional and room. Tables and calendars have only names and numbers, so a professional or a room
 //! that the cluster lacks is registered when the first booking needs it.
 
-use super::{ClinicDirectory, DirectoryEntry, REMEMBERED_MAX, label_unless_uuid};
+use super::{ClinicDirectory, Entry, REMEMBERED_MAX, label_unless_uuid};
 use crate::ImportRun;
 use crate::labels::content_label;
-use crate::ledger::{CountedItemKind, ItemChange, ItemError};
+use crate::ledger::{ItemChange, ItemError, Tally};
 use crate::matching::single_item;
 use bytes::Bytes;
 use plantao_client::error::Error;
-use plantao_import_read::values::{comparison_key, single_line};
+use plantao_import_read::values::{NAME_CHARS_MAX, comparison_key, single_line};
 use plantao_import_read::{Booking, DirectoryRef, ExportPosition, Fault, Moment};
 use plantao_net::id::{Id, LabelKind, id_for_label, uuid_or_label_id};
 use plantao_proto::public::v1::EntryKind;
 
-/// The longest name that a node accepts.
-const NAME_CHARS_MAX: usize = 300;
 /// Words before a name that one program writes and another does not.
 const NAME_PREFIXES: [&str; 8] = ["dr", "dra", "doutor", "doutora", "prof", "profa", "unidade", "clinica"];
 
@@ -31,9 +29,8 @@ impl ClinicDirectory {
         let by_id = Some(uuid_or_label_id(LabelKind::Unit, text)).filter(|id| self.units.contains_key(id));
         self.unit_labels.get(text).copied().or(by_id).or_else(|| {
             let name = normalised_name(text);
-            let fits = |unit: &&DirectoryEntry| {
-                unit.names().chain([unit.label.as_str()]).any(|known| normalised_name(known) == name)
-            };
+            let fits =
+                |unit: &&Entry| unit.names().chain([unit.label.as_str()]).any(|known| normalised_name(known) == name);
             single_item(self.units.values().filter(fits)).map(|unit| unit.unit)
         })
     }
@@ -50,21 +47,19 @@ impl ClinicDirectory {
         let name = normalised_name(name);
         let is_person = kind == EntryKind::Practitioner;
         let all = if is_person { &self.practitioners } else { &self.rooms };
-        let has_name =
-            |listed: &DirectoryEntry| !name.is_empty() && listed.names().any(|known| normalised_name(known) == name);
+        let has_name = |listed: &Entry| !name.is_empty() && listed.names().any(|known| normalised_name(known) == name);
         let in_unit = || all.iter().filter(|(_, listed)| listed.unit == unit);
         // Another source may use the same number for somebody else.
-        let is_numbered = |listed: &DirectoryEntry| {
-            !label.is_empty() && listed.label == label && (name.is_empty() || has_name(listed))
-        };
+        let is_numbered =
+            |listed: &Entry| !label.is_empty() && listed.label == label && (name.is_empty() || has_name(listed));
         if let Some((id, _)) = in_unit().find(|(_, listed)| is_numbered(listed)) {
             return Ok(Some(*id));
         }
-        let may_be = |(id, listed): &(&Id, &DirectoryEntry)| {
+        let may_be = |(id, listed): &(&Id, &Entry)| {
             let known = self.codes.get(*id).unwrap_or(&listed.label);
             has_name(listed) && !(is_person && listed.unit == unit && are_different_source_codes(label, known))
         };
-        let in_use: Vec<&DirectoryEntry> =
+        let in_use: Vec<&Entry> =
             in_unit().filter(may_be).map(|(_, listed)| listed).filter(|it| !it.is_retired).collect();
         if is_person && in_use.iter().any(|other| are_different_source_codes(&in_use[0].label, &other.label)) {
             return Err(Fault::Missing { field: "practitioner_id" });
@@ -93,7 +88,7 @@ impl ImportRun<'_> {
         }
         let chosen = self.directory.chosen_unit.ok_or(Fault::UnknownUnit)?;
         if matches!(reference, DirectoryRef::Named { .. }) {
-            self.ledger.report_value_set_aside(position, Fault::OtherUnit);
+            self.ledger.report_set_aside(position, Fault::OtherUnit);
         }
         Ok(chosen)
     }
@@ -152,10 +147,9 @@ impl ImportRun<'_> {
         let field = "practitioner";
         match reference {
             Some(DirectoryRef::Id(text)) => {
-                let id = Some(self.practitioner_id(text));
-                Ok(id
-                    .filter(|id| self.directory.practitioners.contains_key(id))
-                    .ok_or(Fault::UnknownReference { field })?)
+                let id = self.practitioner_id(text);
+                let is_known = self.directory.practitioners.contains_key(&id);
+                if is_known { Ok(id) } else { Err(Fault::UnknownReference { field }.into()) }
             }
             Some(DirectoryRef::Named { code, name }) => {
                 self.ensure_entry(EntryKind::Practitioner, unit, code, name).await
@@ -186,15 +180,7 @@ impl ImportRun<'_> {
                     return Ok(id);
                 }
                 let room = self.directory.spare_rooms.get(text).ok_or(Fault::UnknownReference { field: "room" })?;
-                (
-                    id,
-                    DirectoryEntry::new(
-                        unit,
-                        label_unless_uuid(text.clone()),
-                        room.name.clone(),
-                        room.document.clone(),
-                    ),
-                )
+                (id, Entry::new(unit, label_unless_uuid(text.clone()), room.name.clone(), room.document.clone()))
             }
             None => {
                 let id = id_for_label(LabelKind::Room, &format!("{unit} {practitioner}"));
@@ -202,19 +188,12 @@ impl ImportRun<'_> {
                     return Ok(id);
                 }
                 let owner = self.directory.practitioners.get(&practitioner).map_or("", |listed| &listed.name);
-                (
-                    id,
-                    DirectoryEntry::new(
-                        unit,
-                        String::new(),
-                        single_line(&format!("Sala de {owner}"), NAME_CHARS_MAX),
-                        Bytes::new(),
-                    ),
-                )
+                let name = single_line(&format!("Sala de {owner}"), NAME_CHARS_MAX);
+                (id, Entry::new(unit, String::new(), name, Bytes::new()))
             }
         };
         let change = self.register_entry(EntryKind::Room, id, listed).await?;
-        self.ledger.count_change(CountedItemKind::Room, change);
+        self.ledger.count_change(Tally::Room, change);
         Ok(id)
     }
 
@@ -222,10 +201,7 @@ impl ImportRun<'_> {
     async fn ensure_entry(&mut self, kind: EntryKind, unit: Id, code: &str, name: &str) -> Result<Id, ItemError> {
         let (id, change) = self.find_or_register_entry(kind, unit, code, name, Bytes::new()).await?;
         if change == ItemChange::New {
-            self.ledger.count_change(
-                if kind == EntryKind::Room { CountedItemKind::Room } else { CountedItemKind::Practitioner },
-                change,
-            );
+            self.ledger.count_change(if kind == EntryKind::Room { Tally::Room } else { Tally::Practitioner }, change);
         }
         Ok(id)
     }
@@ -252,20 +228,15 @@ impl ImportRun<'_> {
                 (id, ItemChange::Unchanged)
             }
             None => {
-                let id = self
-                    .derive_entry_id(&[
-                        kind.as_str_name().as_bytes(),
-                        unit.as_bytes(),
-                        label.as_bytes(),
-                        normalised_name(name).as_bytes(),
-                    ])
-                    .await?;
+                let key = normalised_name(name);
+                let parts = [kind.as_str_name().as_bytes(), unit.as_bytes(), label.as_bytes(), key.as_bytes()];
+                let id = self.derive_entry_id(&parts).await?;
                 let name = match (name, kind) {
                     ("", EntryKind::Room) => format!("Sala {code}"),
                     ("", _) => format!("Profissional {code}"),
                     _ => name.to_owned(),
                 };
-                (id, self.register_entry(kind, id, DirectoryEntry::new(unit, label, name, document)).await?)
+                (id, self.register_entry(kind, id, Entry::new(unit, label, name, document)).await?)
             }
         };
         if self.directory.resolved.len() < REMEMBERED_MAX {

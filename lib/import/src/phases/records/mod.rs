@@ -11,10 +11,10 @@ mod write;
 
 use super::consents;
 use crate::batches::{HaltReason, ItemWithDoubt};
-use crate::client::{ImportClient, format_id, parse_id, run_concurrently};
+use crate::client::{ImportClient, parse_id, run_concurrently};
 use crate::item_ids::{IdentifiedItem, ItemCandidate};
 use crate::labels::{content_label, sha256, short_digest};
-use crate::ledger::{ChartRef, CountedItemKind, ItemChange, ItemError, ItemOutcome};
+use crate::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome, Tally};
 use crate::matching::chart_lookup::LookupPurpose;
 use crate::matching::names;
 use crate::own_items::ExportedResource;
@@ -27,7 +27,7 @@ use plantao_import_read::{ExportPosition, Fault, Item, ItemDoubt, PatientRef, Ph
 use plantao_net::id::{Id, LabelKind};
 use plantao_net::time::TIME_MS_MIN;
 use plantao_proto::public::v1::{self, HeldReason};
-use write::RecordWrite;
+use write::{RecordWrite, SourceRecord};
 
 /// Limit on the records that wait for the end of the phase. Above it, they are decided earlier.
 const WAITING_MAX: usize = 20_000;
@@ -42,9 +42,23 @@ struct ChartItem {
     legacy_document: Option<Bytes>,
 }
 
+/// An item with its final id.
+type ChartEntry = IdentifiedItem<ChartItem>;
+
 enum ChartContent {
-    Record { request: v1::AddRecordRequest, is_entered_in_error: bool, may_be_cut: bool, is_row: bool },
+    Record(SourceRecord),
     Consent(consents::SourceConsent),
+}
+
+impl ChartContent {
+    const fn kind(&self) -> Tally {
+        if matches!(self, Self::Consent(_)) { Tally::Consent } else { Tally::Record }
+    }
+
+    /// Returns the request of a record, unless the source marks the record as entered in error.
+    fn valid_record(&self) -> Option<&v1::AddRecordRequest> {
+        if let Self::Record(record) = self { (!record.is_entered_in_error).then_some(&record.request) } else { None }
+    }
 }
 
 /// Returns an item's id in the source, its patient, and the document that identifies it.
@@ -60,7 +74,7 @@ impl ImportRun<'_> {
     pub(crate) async fn import_records(&mut self) -> Result<(), HaltReason> {
         let mut batches = self.begin_phase(Phase::Records);
         let mut waiting = Vec::new();
-        while let Some(items) = self.next_items_with_doubts(&mut batches).await? {
+        while let Some(items) = self.next_items(&mut batches).await? {
             waiting.extend(self.write_chart_item_batch(items).await?);
             if waiting.len() >= WAITING_MAX {
                 Box::pin(self.match_records_without_id(std::mem::take(&mut waiting))).await?;
@@ -76,18 +90,13 @@ impl ImportRun<'_> {
     }
 
     /// Writes a batch. Returns the records without an id that must wait, because their chart has other records of the same time.
-    async fn write_chart_item_batch(
-        &mut self,
-        items: Vec<ItemWithDoubt>,
-    ) -> Result<Vec<IdentifiedItem<ChartItem>>, HaltReason> {
-        let mut candidates = self.build_chart_item_candidates(items).await?;
+    async fn write_chart_item_batch(&mut self, items: Vec<ItemWithDoubt>) -> Result<Vec<ChartEntry>, HaltReason> {
+        let mut candidates = self.chart_candidates(items).await?;
         Box::pin(self.keep_legacy_documents(&mut candidates)).await?;
         let mut findings = self.compare_candidates(&mut candidates).await?;
         let differing = candidates.iter_mut().zip(&mut findings).filter(|(_, it)| it.version != 0 && !it.is_same);
-        let jobs = differing
-            .map(|(entry, finding)| match_item_exported_from_here(self.client, entry, finding).boxed())
-            .collect();
-        run_concurrently(jobs, ITEMS_AT_ONCE).await;
+        let jobs = differing.map(|(entry, finding)| match_item_exported_from_here(self.client, entry, finding).boxed());
+        run_concurrently(jobs.collect(), ITEMS_AT_ONCE).await;
         let (waiting, ready) =
             self.assign_ids(candidates, findings).await?.into_iter().partition(|entry| !entry.finding.alike.is_empty());
         self.write_entries(ready).await?;
@@ -99,12 +108,9 @@ impl ImportRun<'_> {
     async fn keep_legacy_documents(&mut self, candidates: &mut [ItemCandidate<ChartItem>]) -> Result<(), HaltReason> {
         let (mut asked, mut queries) = (Vec::new(), Vec::new());
         for entry in candidates {
-            let (Some(document), ChartContent::Record { request, .. }) =
-                (entry.item.legacy_document.take(), &entry.item.content)
-            else {
-                continue;
-            };
-            let request = v1::AddRecordRequest { document, ..request.clone() };
+            let Some(document) = entry.item.legacy_document.take() else { continue };
+            let ChartContent::Record(record) = &entry.item.content else { continue };
+            let request = v1::AddRecordRequest { document, ..record.request.clone() };
             let sha256 = sha256(&request.document);
             let nameless = entry.query.nameless.as_ref().map(|_| record_without_id(&request));
             let query = v1::ItemQuery { id: entry.id.to_wire(), sha256, nameless, ..entry.query.clone() };
@@ -115,7 +121,7 @@ impl ImportRun<'_> {
         for ((entry, query, document), findings) in asked.into_iter().zip(findings.chunks(2)) {
             let stored = findings.iter().find(|it| it.exists && it.is_same);
             let is_known = |it: &v1::ItemFinding| it.is_dismissed || it.alike.iter().any(|other| other.has_essence);
-            if let ChartContent::Record { request, .. } = &mut entry.item.content
+            if let ChartContent::Record(SourceRecord { request, .. }) = &mut entry.item.content
                 && (stored.is_some() || findings.iter().any(is_known))
             {
                 (request.document, entry.content, entry.query) = (document, short_digest(&[&query.sha256]), query);
@@ -130,21 +136,12 @@ impl ImportRun<'_> {
     }
 
     /// Matches the waiting records to stored ones. Only after all rows is it known which stored records no row claims.
-    async fn match_records_without_id(
-        &mut self,
-        mut waiting: Vec<IdentifiedItem<ChartItem>>,
-    ) -> Result<(), HaltReason> {
+    async fn match_records_without_id(&mut self, mut waiting: Vec<ChartEntry>) -> Result<(), HaltReason> {
         let mut matched = Vec::new();
         for (at, entry) in waiting.iter_mut().enumerate() {
-            let same = entry
-                .finding
-                .alike
-                .iter()
-                .filter(|other| other.has_essence)
-                .filter_map(|it| Id::from_wire(&it.id).ok());
-            if let Some(id) =
-                same.into_iter().find(|id| self.assigned_ids.assign_id_to_unlabelled_line(*id, entry.position))
-            {
+            let same = entry.finding.alike.iter().filter(|other| other.has_essence);
+            let mut ids = same.filter_map(|it| Id::from_wire(&it.id).ok());
+            if let Some(id) = ids.find(|id| self.assigned_ids.assign_id_to_unlabelled_line(*id, entry.position)) {
                 entry.query.id = id.to_wire();
                 matched.push(at);
             }
@@ -157,23 +154,15 @@ impl ImportRun<'_> {
         }
         let mut ready = Vec::new();
         for entry in waiting {
-            let lookalike = entry
-                .finding
-                .alike
-                .iter()
-                .find(|other| Id::from_wire(&other.id).is_ok_and(|id| !self.assigned_ids.is_claimed(id)));
+            let is_unclaimed = |id| Id::from_wire(id).is_ok_and(|id| !self.assigned_ids.is_claimed(id));
+            let lookalike = entry.finding.alike.iter().find(|other| is_unclaimed(&other.id));
             let is_dated_note =
                 entry.query.nameless.as_ref().is_some_and(|it| it.kind == NOTE_KIND && it.authored_ms != TIME_MS_MIN);
             match lookalike.filter(|_| is_dated_note && self.client.options.is_update && entry.item.doubt.is_none()) {
-                Some(_) if entry.finding.is_dismissed => {
-                    self.ledger.count_change(CountedItemKind::Record, ItemChange::Unchanged)
-                }
+                Some(_) if entry.finding.is_dismissed => self.ledger.count_change(Tally::Record, ItemChange::Unchanged),
                 Some(lookalike) => {
-                    self.ledger.count_outcome(
-                        CountedItemKind::Record,
-                        entry.position,
-                        Err(ItemError::ConflictsWith(Fault::SecondNote, format_id(&lookalike.id))),
-                    );
+                    let error = ItemError::conflict(Fault::SecondNote, &lookalike.id);
+                    self.ledger.count_error(Tally::Record, entry.position, error);
                     self.hold_record(&entry, HeldReason::OtherVersion)?;
                 }
                 None => ready.push(entry),
@@ -183,7 +172,7 @@ impl ImportRun<'_> {
         self.send_markers_and_held_items().await
     }
 
-    async fn write_entries(&mut self, identified: Vec<IdentifiedItem<ChartItem>>) -> Result<(), HaltReason> {
+    async fn write_entries(&mut self, identified: Vec<ChartEntry>) -> Result<(), HaltReason> {
         let client = self.client;
         let mut certain = Vec::new();
         for entry in identified {
@@ -196,20 +185,18 @@ impl ImportRun<'_> {
             return Ok(());
         }
         let jobs = certain.into_iter().map(|entry| write_chart_item(client, entry).boxed()).collect();
-        for WriteResult { kind, position, chart, outcome, moved, is_rewritten } in
-            run_concurrently(jobs, ITEMS_AT_ONCE).await
-        {
+        for result in run_concurrently(jobs, ITEMS_AT_ONCE).await {
+            let WriteResult { kind, position, chart, outcome, moved, is_rewritten } = result;
             if let Some([from, patient, to]) = moved {
                 self.assigned_ids.record_changed_id(from, patient, to);
             }
             if is_rewritten && outcome.is_ok() {
-                self.ledger.report_value_set_aside(position, Fault::Rewritten);
+                self.ledger.report_set_aside(position, Fault::Rewritten);
             }
-            if kind == CountedItemKind::Record
-                && matches!(
-                    outcome,
-                    Err(ItemError::Call(_) | ItemError::Different(_) | ItemError::ConflictsWith(Fault::OtherRecord, _))
-                )
+            if kind == Tally::Record
+                && let Err(
+                    ItemError::Call(_) | ItemError::Different(_) | ItemError::ConflictsWith(Fault::OtherRecord, _),
+                ) = outcome
             {
                 self.mark_charts_as_incomplete(position.part, &[chart]);
             }
@@ -219,20 +206,16 @@ impl ImportRun<'_> {
     }
 
     /// Handles an entry that must not be written, and returns whether this entry is one.
-    fn hold_if_uncertain(&mut self, entry: &IdentifiedItem<ChartItem>) -> Result<bool, HaltReason> {
+    fn hold_if_uncertain(&mut self, entry: &ChartEntry) -> Result<bool, HaltReason> {
         let (ChartItem { chart, doubt, content, .. }, finding) = (&entry.item, &entry.finding);
-        let kind = if matches!(content, ChartContent::Consent(_)) {
-            CountedItemKind::Consent
-        } else {
-            CountedItemKind::Record
-        };
+        let kind = content.kind();
         match doubt {
             // A clinician has decided, and the row itself is already counted.
             Some(_) if finding.exists || finding.is_dismissed => {}
             Some(ItemDoubt::Possible { problem, is_answered }) => {
                 self.hold_record(entry, HeldReason::Meaning)?;
                 match is_answered {
-                    true => self.ledger.report_value_set_aside(entry.position, *problem),
+                    true => self.ledger.report_set_aside(entry.position, *problem),
                     false => self.ledger.add_issue(entry.position, ItemError::Problem(*problem)),
                 }
             }
@@ -242,16 +225,13 @@ impl ImportRun<'_> {
                 if self.hold_record(entry, HeldReason::Clinician)? {
                     self.ledger.report.awaiting_clinician += 1;
                 } else {
-                    self.holds.queue_chart_markers(
-                        &self.labels.clinician_marker_label(kind, chart.patient),
-                        &[*chart],
-                        HeldReason::Clinician,
-                    );
+                    let label = self.labels.clinician_marker_label(kind, chart.patient);
+                    self.holds.queue_markers(&label, &[*chart], HeldReason::Clinician);
                 }
-                self.ledger.count_outcome(kind, entry.position, Err(Fault::Denied.into()));
+                self.ledger.count_error(kind, entry.position, Fault::Denied);
             }
             None => {
-                if !matches!(content, ChartContent::Record { is_entered_in_error: false, .. }) {
+                if content.valid_record().is_none() {
                     self.holds.note_obsolete_marker(|| self.labels.clinician_marker_label(kind, chart.patient));
                 }
                 return Ok(false);
@@ -261,18 +241,16 @@ impl ImportRun<'_> {
     }
 
     /// Holds a record for a clinician's approval. Returns `false` if the entry is not a record that can be approved.
-    fn hold_record(&mut self, entry: &IdentifiedItem<ChartItem>, reason: HeldReason) -> Result<bool, HaltReason> {
-        let ChartContent::Record { request, is_entered_in_error: false, .. } = &entry.item.content else {
-            return Ok(false);
-        };
+    fn hold_record(&mut self, entry: &ChartEntry, reason: HeldReason) -> Result<bool, HaltReason> {
+        let Some(request) = entry.item.content.valid_record() else { return Ok(false) };
         let (kind, document) = (request.kind.clone(), request.document.clone());
         let record = Some(v1::HeldRecord { kind, authored_ms: request.authored_ms, document });
         let marker = holds::held_item(parse_id(&entry.finding.id)?, entry.item.chart, reason);
-        self.holds.hold_item(v1::HeldItem { record, is_nameless: entry.query.nameless.is_some(), ..marker });
+        self.holds.ready.push(v1::HeldItem { record, is_nameless: entry.query.nameless.is_some(), ..marker });
         Ok(true)
     }
 
-    async fn build_chart_item_candidates(
+    async fn chart_candidates(
         &mut self,
         items: Vec<ItemWithDoubt>,
     ) -> Result<Vec<ItemCandidate<ChartItem>>, HaltReason> {
@@ -281,32 +259,30 @@ impl ImportRun<'_> {
         let (mut candidates, mut nameless) = (Vec::new(), Vec::new());
         for (position, item, doubt) in items {
             let Some((label, who, document)) = identity_parts(&item) else { continue };
-            let kind =
-                if matches!(item, Item::Consent(_)) { CountedItemKind::Consent } else { CountedItemKind::Record };
+            let kind = if matches!(item, Item::Consent(_)) { Tally::Consent } else { Tally::Record };
             let resolved = self.resolve_chart(position, who, self.lookup_purpose(&item)).await;
             // The marker must survive a correction, which usually changes the patient's number or adds a birth date.
             let marker = || match label.as_str() {
-                "" => self.labels.chart_marker_label(
+                "" => self.labels.marker_label(
                     "nameless",
                     &[&fingerprint(document), names::first_name(&names::normalize_name(&who.name)).as_bytes()],
                 ),
-                label => self.labels.chart_marker_label("entry", &[&[kind as u8], label.as_bytes()]),
+                label => self.labels.marker_label("entry", &[&[kind as u8], label.as_bytes()]),
             };
             match resolved {
                 Ok(chart) => {
                     self.holds.note_obsolete_marker(marker);
                     self.holds.track_readable_record(position.part, chart.patient);
                     // An entry without an id is identified by its content.
-                    nameless.extend(
-                        label.is_empty().then(|| content_label("entry", &[chart.patient.as_bytes(), document])),
-                    );
-                    candidates.extend(self.build_chart_item_candidate(position, chart, doubt, item));
+                    let by_content = || content_label("entry", &[chart.patient.as_bytes(), document]);
+                    nameless.extend(label.is_empty().then(by_content));
+                    candidates.extend(self.chart_candidate(position, chart, doubt, item));
                 }
                 Err(_) if doubt == Some(ItemDoubt::Dismissed) => {}
                 Err(error) => {
                     self.holds.mark_possible_charts(marker, &error);
-                    Box::pin(self.report_held_item_if_stored(position, &item, &error)).await;
-                    self.ledger.count_outcome(kind, position, Err(error));
+                    Box::pin(self.report_if_stored(position, &item, &error)).await;
+                    self.ledger.count_error(kind, position, error);
                 }
             }
         }
@@ -323,14 +299,11 @@ impl ImportRun<'_> {
             return LookupPurpose::Chart;
         };
         let directory = &self.directory;
-        let unit = visit
-            .unit
-            .as_ref()
-            .map_or(directory.default, |unit| directory.find_unit_by_ref(unit).or(directory.chosen_unit));
-        unit.map_or(LookupPurpose::Chart, LookupPurpose::Visit)
+        let find = |unit| directory.find_unit_by_ref(unit).or(directory.chosen_unit);
+        visit.unit.as_ref().map_or(directory.default, find).map_or(LookupPurpose::Chart, LookupPurpose::Visit)
     }
 
-    fn build_chart_item_candidate(
+    fn chart_candidate(
         &mut self,
         position: ExportPosition,
         chart: ChartRef,
@@ -344,7 +317,7 @@ impl ImportRun<'_> {
             _ => (document, None),
         };
         let mut query = v1::ItemQuery { unit_id: chart.unit.to_wire(), sha256: sha256(document), ..Default::default() };
-        let (kind, id, record_kind, content) = match item {
+        let (id, record_kind, content) = match item {
             Item::Record(record) => {
                 let id = self.labels.item_id(LabelKind::Record, &record.id);
                 let unit =
@@ -367,27 +340,19 @@ impl ImportRun<'_> {
                 }
                 let is_entered_in_error = record.is_entered_in_error;
                 let may_be_cut = self.ledger.is_unterminated_line(position);
-                (
-                    CountedItemKind::Record,
-                    id,
-                    record.kind,
-                    ChartContent::Record { request, is_entered_in_error, may_be_cut, is_row },
-                )
+                let stated = SourceRecord { request, is_entered_in_error, may_be_cut, is_row };
+                (id, record.kind, ChartContent::Record(stated))
             }
             Item::Consent(consent) => {
                 let id = self.labels.item_id(LabelKind::Consent, &consent.id);
                 query.set_kind(v1::ItemKind::Consent);
-                (
-                    CountedItemKind::Consent,
-                    id,
-                    String::new(),
-                    ChartContent::Consent(self.build_source_consent(id, chart, consent)),
-                )
+                (id, String::new(), ChartContent::Consent(self.build_source_consent(id, chart, consent)))
             }
             _ => return None,
         };
-        let digest = short_digest(&[&query.sha256]);
+        let kind = content.kind();
         let item = ChartItem { chart, doubt, content, legacy_document };
+        let content = short_digest(&[&query.sha256]);
         Some(ItemCandidate {
             position,
             kind,
@@ -396,7 +361,7 @@ impl ImportRun<'_> {
             has_number: false,
             chart,
             record_kind,
-            content: digest,
+            content,
             query,
             item,
         })
@@ -410,12 +375,12 @@ async fn match_item_exported_from_here(
     finding: &mut v1::ItemFinding,
 ) {
     let document = match &mut entry.item.content {
-        ChartContent::Record { request, .. } => &mut request.document,
+        ChartContent::Record(stated) => &mut stated.request.document,
         ChartContent::Consent(stated) => &mut stated.request.document,
     };
     let Some(line) = ExportedResource::parse(document, &finding.id) else { return };
     let stored = match entry.kind {
-        CountedItemKind::Consent => line.matching_consent_document(client, finding).await,
+        Tally::Consent => line.matching_consent_document(client, finding).await,
         _ => line.matching_record_document(client, finding).await,
     };
     let stored = stored.ok().flatten();
@@ -436,21 +401,17 @@ fn record_without_id(request: &v1::AddRecordRequest) -> v1::NamelessRecord {
     }
 }
 
-fn expected_item(entry: &IdentifiedItem<ChartItem>) -> Option<ExpectedItem> {
-    let (kind, document) = match &entry.item.content {
-        ChartContent::Record { request, is_entered_in_error: false, .. } => {
-            (CountedItemKind::Record, &request.document)
-        }
-        ChartContent::Consent(stated) if stated.is_stored_as_consent() => {
-            (CountedItemKind::Consent, &stated.request.document)
-        }
-        _ => return None,
+fn expected_item(entry: &ChartEntry) -> Option<ExpectedItem> {
+    let kind = entry.item.content.kind();
+    let document = match &entry.item.content {
+        ChartContent::Consent(stated) if stated.is_stored_as_consent() => &stated.request.document,
+        content => &content.valid_record()?.document,
     };
     ExpectedItem::from_finding(kind, entry.position, &entry.finding, &entry.query.sha256, document.len() as u64)
 }
 
 struct WriteResult {
-    kind: CountedItemKind,
+    kind: Tally,
     position: ExportPosition,
     chart: ChartRef,
     outcome: ItemOutcome,
@@ -460,37 +421,21 @@ struct WriteResult {
     is_rewritten: bool,
 }
 
-async fn write_chart_item(client: &ImportClient, entry: IdentifiedItem<ChartItem>) -> WriteResult {
+async fn write_chart_item(client: &ImportClient, entry: ChartEntry) -> WriteResult {
     let IdentifiedItem { position, query, finding, item, .. } = entry;
     let ChartItem { chart, content, .. } = item;
     match content {
-        ChartContent::Record { request, is_entered_in_error, may_be_cut, is_row } => {
-            let mut record = RecordWrite {
-                client,
-                query: &query,
-                finding: &finding,
-                request,
-                may_be_cut,
-                is_row,
-                is_rewritten: false,
-            };
-            let outcome =
-                if is_entered_in_error { record.withdraw_record().await } else { record.store_record().await };
+        ChartContent::Record(record) => {
+            let mut write = RecordWrite { client, query: &query, finding: &finding, record, is_rewritten: false };
+            let outcome = if write.record.is_entered_in_error { write.withdraw().await } else { write.store().await };
             let outcome = client.ignore_concurrent_duplicate(outcome, &query).await;
-            WriteResult {
-                kind: CountedItemKind::Record,
-                position,
-                chart,
-                outcome,
-                moved: None,
-                is_rewritten: record.is_rewritten,
-            }
+            WriteResult { kind: Tally::Record, position, chart, outcome, moved: None, is_rewritten: write.is_rewritten }
         }
         ChartContent::Consent(mut stated) => {
             let outcome = Box::pin(stated.write(client, &query, &finding)).await;
             let ids = [&query.id, &stated.request.patient_id, &stated.request.consent_id].map(|id| parse_id(id).ok());
             let moved = if let [Some(from), Some(patient), Some(to)] = ids { Some([from, patient, to]) } else { None };
-            WriteResult { kind: CountedItemKind::Consent, position, chart, outcome, moved, is_rewritten: false }
+            WriteResult { kind: Tally::Consent, position, chart, outcome, moved, is_rewritten: false }
         }
     }
 }

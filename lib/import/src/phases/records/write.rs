@@ -1,7 +1,8 @@
 //! Writes one record as its source has it: adds, corrects or retracts it.
 
-use crate::client::{ImportClient, REASON_CORRECTED, check_not_truncated, format_id};
+use crate::client::{ImportClient, REASON_CORRECTED, check_not_truncated};
 use crate::ledger::{ItemChange, ItemError, ItemOutcome};
+use crate::lost_titles::parse_document;
 use bytes::Bytes;
 use plantao_import_read::values::DateOrder;
 use plantao_import_read::{Fault, values};
@@ -14,20 +15,27 @@ const REASON_ERROR: &str = "Marcado como erro no programa de origem (importaçã
 /// Shorter words are mostly articles and prepositions, which any two texts share.
 const WORD_BYTES_MIN: usize = 4;
 
-pub(super) struct RecordWrite<'a> {
-    pub(crate) client: &'a ImportClient,
-    pub(crate) query: &'a v1::ItemQuery,
-    pub(crate) finding: &'a v1::ItemFinding,
+/// A record as its source states it.
+pub(super) struct SourceRecord {
+    pub(super) is_entered_in_error: bool,
     pub(crate) request: v1::AddRecordRequest,
     pub(crate) may_be_cut: bool,
     /// The record's id is a number in a table, and another table may count from 1 again.
     pub(crate) is_row: bool,
+}
+
+pub(super) struct RecordWrite<'a> {
+    pub(crate) client: &'a ImportClient,
+    pub(crate) query: &'a v1::ItemQuery,
+    pub(crate) finding: &'a v1::ItemFinding,
+    pub(super) record: SourceRecord,
     pub(super) is_rewritten: bool,
 }
 
 impl RecordWrite<'_> {
-    pub(crate) async fn store_record(&mut self) -> ItemOutcome {
+    pub(crate) async fn store(&mut self) -> ItemOutcome {
         let finding = self.finding;
+        let SourceRecord { request, may_be_cut, is_row, .. } = &self.record;
         if !finding.exists {
             return self.add_record(finding.id.clone()).await;
         }
@@ -38,22 +46,18 @@ impl RecordWrite<'_> {
             return Ok(ItemChange::Unchanged);
         }
         self.client.check_update_allowed(finding, Vec::new())?;
-        if self.may_be_cut {
-            check_not_truncated(&self.request.document, &self.read_stored().await?)?;
+        if *may_be_cut {
+            check_not_truncated(&request.document, &self.read_stored().await?)?;
         }
         // A record's date cannot change, so a different date makes a different record.
-        if finding.authored_ms != self.request.authored_ms {
-            if self.is_row
-                && !is_revived
-                && without_dates(&self.request.document) != without_dates(&self.read_stored().await?)
-            {
-                return Err(ItemError::ConflictsWith(Fault::OtherRecord, format_id(&finding.id)));
+        if finding.authored_ms != request.authored_ms {
+            if *is_row && !is_revived && without_dates(&request.document) != without_dates(&self.read_stored().await?) {
+                return Err(ItemError::conflict(Fault::OtherRecord, &finding.id));
             }
             self.add_record(self.client.retract_item(self.query, finding).await?).await?;
             return Ok(ItemChange::Updated);
         }
-        self.is_rewritten =
-            self.is_row && !is_revived && share_no_word(&self.request.document, &self.read_stored().await?);
+        self.is_rewritten = *is_row && !is_revived && share_no_word(&request.document, &self.read_stored().await?);
         let seen_version = finding.version + u32::from(is_revived);
         if is_revived {
             self.set_withdrawn(false).await?;
@@ -61,7 +65,7 @@ impl RecordWrite<'_> {
         if !finding.is_same {
             let record_id = finding.id.clone();
             let reason = REASON_CORRECTED.to_owned();
-            let document = self.request.document.clone();
+            let document = request.document.clone();
             let request =
                 v1::AmendRecordRequest { header: None, record_id, seen_version, reason, document, authored_ms: None };
             self.client.write_batched(Write::AmendRecord(request)).await?;
@@ -70,18 +74,15 @@ impl RecordWrite<'_> {
     }
 
     async fn read_stored(&self) -> Result<Bytes, ItemError> {
-        let read = Some(self.client.read);
-        let record_id = self.finding.id.clone();
-        let request = v1::GetRecordRequest { read, record_id, version: 0 };
-        Ok(self.client.call_cluster(self.client.cluster.get_record(request)).await?.document)
+        self.client.read_record(&self.finding.id, 0).await
     }
 
     async fn add_record(&self, record_id: Bytes) -> ItemOutcome {
-        let request = v1::AddRecordRequest { record_id, ..self.request.clone() };
+        let request = v1::AddRecordRequest { record_id, ..self.record.request.clone() };
         self.client.create_batched(Write::AddRecord(request)).await
     }
 
-    pub(super) async fn withdraw_record(&self) -> ItemOutcome {
+    pub(super) async fn withdraw(&self) -> ItemOutcome {
         let finding = self.finding;
         if finding.is_withdrawn {
             return Ok(ItemChange::Unchanged);
@@ -90,7 +91,7 @@ impl RecordWrite<'_> {
             return Err(Fault::EnteredInError.into());
         }
         if finding.is_changed_by_staff {
-            return Err(ItemError::ConflictsWith(Fault::ChangedByStaff, format_id(&finding.id)));
+            return Err(ItemError::conflict(Fault::ChangedByStaff, &finding.id));
         }
         self.set_withdrawn(true).await?;
         Ok(ItemChange::Updated)
@@ -111,8 +112,7 @@ impl RecordWrite<'_> {
 /// Whether the stored row has a text, and the new row shares no word with it.
 fn share_no_word(new: &[u8], read_stored: &[u8]) -> bool {
     let [new, read_stored] = [new, read_stored].map(|document| {
-        let document: Value = serde_json::from_slice(document).unwrap_or_default();
-        let text = values::comparison_key(document["summary"].as_str().unwrap_or_default());
+        let text = values::comparison_key(parse_document(document)["summary"].as_str().unwrap_or_default());
         text.split(' ').filter(|word| word.len() >= WORD_BYTES_MIN).map(str::to_owned).collect::<HashSet<String>>()
     });
     !read_stored.is_empty() && new.is_disjoint(&read_stored)
