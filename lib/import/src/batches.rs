@@ -30,6 +30,8 @@ pub(super) enum HaltReason {
     OlderExport(u32),
 }
 
+pub(super) type PhaseResult<T> = Result<T, HaltReason>;
+
 /// An item with its place, and with the reader's doubt whether the source means it.
 pub(super) type ItemWithDoubt = (ExportPosition, Item, Option<ItemDoubt>);
 
@@ -65,7 +67,7 @@ impl BatchReader {
         Self { phase, receiver, reader: Some(reader), in_progress: 0 }
     }
 
-    pub(super) async fn next(&mut self) -> Result<Option<Vec<ExportEntry>>, HaltReason> {
+    pub(super) async fn next(&mut self) -> PhaseResult<Option<Vec<ExportEntry>>> {
         if let Some(batch) = self.receiver.recv().await {
             return Ok(Some(batch));
         }

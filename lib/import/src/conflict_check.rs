@@ -4,7 +4,7 @@ use super::client::{ImportClient, run_concurrently};
 use super::ledger::OutcomeLedger;
 use super::phases::bookings::AgendaState;
 use super::{CONCURRENCY, ImportError, ImportOptions, ImportRun, Issue, IssueKind};
-use crate::batches::HaltReason;
+use crate::batches::{HaltReason, PhaseResult};
 use crate::report::push_limited;
 use futures_util::future::BoxFuture;
 use plantao_client::connect::Cluster;
@@ -109,7 +109,7 @@ pub fn submit_conflicting_for_source<'a>(
 }
 
 impl ImportRun<'_> {
-    async fn submit_bookings(&mut self, report: &mut ConflictReport) -> Result<(), HaltReason> {
+    async fn submit_bookings(&mut self, report: &mut ConflictReport) -> PhaseResult<()> {
         self.load_directory().await?;
         let cluster = &self.client.cluster;
         let mut agenda = AgendaState::default();

@@ -13,7 +13,7 @@ use super::client::parse_id;
 use super::labels::{SourceLabels, content_label};
 use super::ledger::{ChartRef, ItemError, Tally};
 use crate::ImportRun;
-use crate::batches::HaltReason;
+use crate::batches::PhaseResult;
 use plantao_client::error::Error;
 use plantao_import_read::values::wildcard_numbers_in_name;
 use plantao_import_read::{ColumnMeaning, ExportPosition, PartFormat, PartOutline, PatientRef, Phase, ReadStatus};
@@ -116,7 +116,7 @@ pub(super) fn held_item(id: Id, chart: ChartRef, reason: HeldReason) -> v1::Held
 }
 
 impl ImportRun<'_> {
-    pub(super) async fn load_chart_markers(&mut self) -> Result<(), HaltReason> {
+    pub(super) async fn load_chart_markers(&mut self) -> PhaseResult<()> {
         let client = self.client;
         let mut page = v1::Page { size: COMPARED_MAX as u32, ..Default::default() };
         while self.holds.stored.len() < MARKERS_MAX {
@@ -142,7 +142,7 @@ impl ImportRun<'_> {
     }
 
     /// Sends the markers and held items that have accumulated since the last call.
-    pub(super) async fn send_markers_and_held_items(&mut self) -> Result<(), HaltReason> {
+    pub(super) async fn send_markers_and_held_items(&mut self) -> PhaseResult<()> {
         let (client, holds) = (self.client, &mut self.holds);
         let markers = std::mem::take(&mut holds.unresolved_markers);
         let obsolete_labels = std::mem::take(&mut holds.obsolete_labels);
@@ -183,7 +183,7 @@ impl ImportRun<'_> {
     }
 
     /// Runs after all phases. Marks the charts that unread rows name, and clears the markers whose reason has ended.
-    pub(super) async fn finish_chart_markers(&mut self) -> Result<(), HaltReason> {
+    pub(super) async fn finish_chart_markers(&mut self) -> PhaseResult<()> {
         let export = Arc::clone(&self.export);
         let stores_items = !self.client.options.is_dry_run;
         let mut whole: BTreeMap<String, Vec<u32>> = BTreeMap::new();
@@ -256,7 +256,7 @@ impl ImportRun<'_> {
         reading.await.unwrap_or_default()
     }
 
-    async fn mark_charts_of_patients(&mut self, part: u32, affected_patients: &[PatientRef]) -> Result<(), HaltReason> {
+    async fn mark_charts_of_patients(&mut self, part: u32, affected_patients: &[PatientRef]) -> PhaseResult<()> {
         for some in affected_patients.chunks(COMPARED_MAX) {
             self.resolve_labels(some.iter().collect()).await?;
             for who in some {

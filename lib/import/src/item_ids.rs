@@ -8,10 +8,10 @@ use super::client::parse_id;
 use super::labels::short_digest;
 use super::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome, Tally};
 use crate::ImportRun;
-use crate::batches::HaltReason;
+use crate::batches::PhaseResult;
 use plantao_import_read::{ExportPosition, Fault, Phase};
 use plantao_net::id::{Id, LabelKind, id_for_label};
-use plantao_proto::public::v1;
+use plantao_proto::public::v1::{self, ItemFinding};
 use plantao_text::code;
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
@@ -39,10 +39,10 @@ pub(super) struct ItemCandidate<T> {
 pub(super) struct IdentifiedItem<T> {
     pub(super) position: ExportPosition,
     pub(super) query: v1::ItemQuery,
-    pub(super) finding: v1::ItemFinding,
+    pub(super) finding: ItemFinding,
     pub(super) has_own_id: bool,
     /// The booking of another patient that this source had under the same id, in the same slot. An update cancels it.
-    pub(super) displaced: Option<v1::ItemFinding>,
+    pub(super) displaced: Option<ItemFinding>,
     pub(super) item: T,
 }
 
@@ -114,7 +114,7 @@ impl AssignedIds {
 
 impl<T> ItemCandidate<T> {
     /// Whether this source imported the stored booking for another unit.
-    fn is_stored_for_other_unit(&self, stored: &v1::ItemFinding) -> bool {
+    fn is_stored_for_other_unit(&self, stored: &ItemFinding) -> bool {
         let is_away = stored.slot.as_ref().is_some_and(|slot| slot.unit_id != self.query.unit_id);
         self.has_number && is_away && stored.is_of_source && !stored.is_same
     }
@@ -142,7 +142,7 @@ impl ImportRun<'_> {
     pub(super) async fn compare_candidates<T>(
         &self,
         candidates: &mut [ItemCandidate<T>],
-    ) -> Result<Vec<v1::ItemFinding>, HaltReason> {
+    ) -> PhaseResult<Vec<ItemFinding>> {
         candidates.iter_mut().for_each(|candidate| candidate.query.id = candidate.id.to_wire());
         Ok(self.client.compare_items(candidates.iter().map(|candidate| candidate.query.clone()).collect()).await?)
     }
@@ -151,8 +151,8 @@ impl ImportRun<'_> {
     pub(super) async fn assign_ids<T>(
         &mut self,
         candidates: Vec<ItemCandidate<T>>,
-        findings: Vec<v1::ItemFinding>,
-    ) -> Result<Vec<IdentifiedItem<T>>, HaltReason> {
+        findings: Vec<ItemFinding>,
+    ) -> PhaseResult<Vec<IdentifiedItem<T>>> {
         let client = self.client;
         let mut seconds = Vec::new();
         for (candidate, first) in candidates.iter().zip(&findings) {
@@ -216,8 +216,8 @@ impl ImportRun<'_> {
     async fn assign_per_unit_booking_id<T>(
         &mut self,
         candidate: &mut ItemCandidate<T>,
-        stored: v1::ItemFinding,
-    ) -> Result<v1::ItemFinding, HaltReason> {
+        stored: ItemFinding,
+    ) -> PhaseResult<ItemFinding> {
         if !candidate.is_stored_for_other_unit(&stored) {
             return Ok(stored);
         }
@@ -234,7 +234,7 @@ impl ImportRun<'_> {
         Ok(own)
     }
 
-    fn is_unit_transfer<T>(&self, candidate: &ItemCandidate<T>, stored: &v1::ItemFinding) -> Result<bool, HaltReason> {
+    fn is_unit_transfer<T>(&self, candidate: &ItemCandidate<T>, stored: &ItemFinding) -> PhaseResult<bool> {
         let ours = candidate.query.booking.clone().unwrap_or_default();
         let was = stored.slot.clone().unwrap_or_default();
         // A patient cannot be in two units at once, so the same start means the same visit.
@@ -250,9 +250,9 @@ impl ImportRun<'_> {
     fn assign_final_id<T>(
         &mut self,
         candidate: ItemCandidate<T>,
-        mut finding: v1::ItemFinding,
-        displaced: Option<v1::ItemFinding>,
-    ) -> Result<Option<IdentifiedItem<T>>, HaltReason> {
+        mut finding: ItemFinding,
+        displaced: Option<ItemFinding>,
+    ) -> PhaseResult<Option<IdentifiedItem<T>>> {
         if finding.is_denied {
             // A denied booking is refused. A denied record or consent waits for a clinician.
             if candidate.kind == Tally::Booking {

@@ -93,7 +93,8 @@ impl UncertainPatient {
     }
 }
 
-pub(super) type ItemOutcome = Result<ItemChange, ItemError>;
+pub(super) type ItemResult<T> = Result<T, ItemError>;
+pub(super) type ItemOutcome = ItemResult<ItemChange>;
 
 impl ItemError {
     /// A fault that concerns the stored object with this id.

@@ -1,7 +1,7 @@
 //! Finds the columns for which a stored item has a value, and which the table of an update lacks.
 
 use crate::client::ImportClient;
-use crate::ledger::ItemError;
+use crate::ledger::{ItemError, ItemResult};
 use plantao_fhir::readable::column_key;
 use plantao_import_read::{Column, Export, ExportPosition};
 use plantao_import_words::columns::extra_columns;
@@ -31,6 +31,6 @@ pub(crate) fn parse_document(document: &[u8]) -> Value {
     serde_json::from_slice(document).unwrap_or_default()
 }
 
-pub(crate) fn refuse_if_columns_lost(titles: &[String]) -> Result<(), ItemError> {
+pub(crate) fn refuse_if_columns_lost(titles: &[String]) -> ItemResult<()> {
     if titles.is_empty() { Ok(()) } else { Err(ItemError::LostColumns(titles.join(", "))) }
 }

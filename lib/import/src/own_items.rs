@@ -4,12 +4,12 @@
 //! item's own id, and it equals that item if exporting the stored item gives the same line.
 
 use crate::client::{ImportClient, parse_id};
-use crate::ledger::ItemError;
+use crate::ledger::ItemResult;
 use bytes::Bytes;
 use data_encoding::BASE64;
 use plantao_fhir_read::AUTHORSHIP_URL;
 use plantao_net::id::Id;
-use plantao_proto::public::v1;
+use plantao_proto::public::v1::{self, ItemFinding};
 use serde_json::Value;
 
 /// Limit on the versions of a record that are tried, newest first.
@@ -52,11 +52,11 @@ impl ExportedResource {
     }
 
     /// Returns the stored document of the record version that this line shows. Staff may have amended it since.
-    pub(crate) async fn matching_record_document(
+    pub(crate) async fn stored_record(
         &self,
         client: &ImportClient,
-        finding: &v1::ItemFinding,
-    ) -> Result<Option<Bytes>, ItemError> {
+        finding: &ItemFinding,
+    ) -> ItemResult<Option<Bytes>> {
         let patient = parse_id(&finding.patient_id)?;
         let authored_ms = finding.authored_ms;
         let row = plantao_fhir::RecordRow { patient, kind: &finding.record_kind, authored_ms };
@@ -75,11 +75,11 @@ impl ExportedResource {
     }
 
     /// Returns the stored document of the consent that this line shows. A revocation is ignored: nothing grants it again.
-    pub(crate) async fn matching_consent_document(
+    pub(crate) async fn stored_consent(
         &self,
         client: &ImportClient,
-        finding: &v1::ItemFinding,
-    ) -> Result<Option<Bytes>, ItemError> {
+        finding: &ItemFinding,
+    ) -> ItemResult<Option<Bytes>> {
         let stored = client.read_consent(&finding.id).await?;
         let row = plantao_fhir::ConsentRow {
             patient: parse_id(&finding.patient_id)?,

@@ -1,9 +1,9 @@
 //! Reads imported records, consents and files back, and compares them with the source by SHA-256. A dry run finds their ids.
 
 use super::client::{ImportClient, run_concurrently};
-use super::ledger::{ItemError, OutcomeLedger, Tally};
+use super::ledger::{ItemError, ItemResult, OutcomeLedger, Tally};
 use super::{CONCURRENCY, ImportError, ImportOptions, ImportRun, Importer, Issue, IssueKind, OnProgress};
-use crate::batches::HaltReason;
+use crate::batches::PhaseResult;
 use crate::report::push_limited;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
@@ -13,7 +13,7 @@ use plantao_client::images::ReadError;
 use plantao_import_read::{Export, ExportPosition, Phase};
 use plantao_net::id::Id;
 use plantao_net::time::millis;
-use plantao_proto::public::v1;
+use plantao_proto::public::v1::{self, ItemFinding};
 use plantao_text::{Phrase, code};
 use serde::Serialize;
 use sha2::{Digest, Sha256};
@@ -57,7 +57,7 @@ impl ReadBackReport {
         self.expected > 0 && self.identical == self.expected
     }
 
-    fn count_result(&mut self, file: &str, item: &ExpectedItem, is_identical: Result<bool, ItemError>) {
+    fn count_result(&mut self, file: &str, item: &ExpectedItem, is_identical: ItemResult<bool>) {
         let line = item.position.line.into();
         match is_identical {
             Ok(true) => {
@@ -96,7 +96,7 @@ impl ExpectedItem {
     pub(super) fn from_finding(
         kind: Tally,
         position: ExportPosition,
-        finding: &v1::ItemFinding,
+        finding: &ItemFinding,
         sha256: &[u8],
         bytes: u64,
     ) -> Option<Self> {
@@ -211,7 +211,7 @@ impl Importer {
 }
 
 impl ImportRun<'_> {
-    async fn collect_expected_items(&mut self, phase: Phase) -> Result<(), HaltReason> {
+    async fn collect_expected_items(&mut self, phase: Phase) -> PhaseResult<()> {
         self.expected = Some(Vec::new());
         self.import_directory_and_patients().await?;
         if phase == Phase::Images { self.import_attachments().await } else { self.import_records().await }

@@ -17,7 +17,7 @@ use super::phases::directory::ClinicDirectory;
 use super::phases::merges::SourceMerges;
 use super::source::history::SourceHistory;
 use super::{ImportError, ImportOptions, ImportReport, ImportRun, Issue, OnProgress};
-use crate::batches::{BatchReader, HaltReason, ItemWithDoubt};
+use crate::batches::{BatchReader, HaltReason, ItemWithDoubt, PhaseResult};
 use crate::extract::lines::Stage;
 use plantao_client::connect::Cluster;
 use plantao_client::services::LINEARIZABLE;
@@ -115,7 +115,7 @@ impl<'a> ImportRun<'a> {
         }
     }
 
-    async fn run_phases(&mut self) -> Result<(), HaltReason> {
+    async fn run_phases(&mut self) -> PhaseResult<()> {
         Box::pin(self.check_against_history()).await?;
         Box::pin(self.load_chart_markers()).await?;
         self.import_directory_and_patients().await?;
@@ -131,7 +131,7 @@ impl<'a> ImportRun<'a> {
     }
 
     /// Runs the phases for the directory and the patients, which all later phases refer to.
-    pub(super) async fn import_directory_and_patients(&mut self) -> Result<(), HaltReason> {
+    pub(super) async fn import_directory_and_patients(&mut self) -> PhaseResult<()> {
         Box::pin(self.load_directory()).await?;
         Box::pin(self.index_patients()).await?;
         Box::pin(self.collect_agenda_phones()).await?;
@@ -168,10 +168,7 @@ impl<'a> ImportRun<'a> {
     }
 
     /// Returns the items of the next batch. Counts the entries that are unreadable or held, and lists set-aside values.
-    pub(super) async fn next_items(
-        &mut self,
-        batches: &mut BatchReader,
-    ) -> Result<Option<Vec<ItemWithDoubt>>, HaltReason> {
+    pub(super) async fn next_items(&mut self, batches: &mut BatchReader) -> PhaseResult<Option<Vec<ItemWithDoubt>>> {
         if batches.in_progress > 0 {
             self.ledger.advance_progress(std::mem::take(&mut batches.in_progress));
         }
@@ -208,7 +205,7 @@ impl<'a> ImportRun<'a> {
         Ok(Some(items))
     }
 
-    fn check_reachable(&self) -> Result<(), HaltReason> {
+    fn check_reachable(&self) -> PhaseResult<()> {
         self.client.unreachable_reason().map_or(Ok(()), |why| Err(HaltReason::Unreachable(why.clone())))
     }
 }

@@ -3,7 +3,7 @@
 
 use super::client::item_query;
 use super::labels::content_label;
-use super::ledger::{ChartRef, ItemError};
+use super::ledger::{ChartRef, ItemError, ItemResult};
 use super::{DoubtfulStoredItem, ISSUES_MAX, ImportRun};
 use crate::matching::references::patients_of_item;
 use futures_util::TryStreamExt;
@@ -51,11 +51,7 @@ impl ImportRun<'_> {
     }
 
     /// Returns the stored objects that correspond to an item, each with its patient.
-    async fn find_stored_objects(
-        &mut self,
-        item: &Item,
-        charts: &[ChartRef],
-    ) -> Result<(Phase, Vec<(Id, Id)>), ItemError> {
+    async fn find_stored_objects(&mut self, item: &Item, charts: &[ChartRef]) -> ItemResult<(Phase, Vec<(Id, Id)>)> {
         let by_content = |kind, content: &[u8]| {
             charts.iter().map(|chart| content_label(kind, &[chart.patient.as_bytes(), content])).collect()
         };

@@ -128,15 +128,9 @@ impl Section {
         Self { topic, paths: Vec::new(), buffered_items: Vec::new(), bytes: 0 }
     }
 
-    pub(super) fn add(
-        &mut self,
-        at_ms: i64,
-        mut item: Html,
-        subtitle: &str,
-        archive: &mut ZipStream,
-    ) -> io::Result<()> {
+    pub(super) fn add(&mut self, at_ms: i64, mut item: Html, subtitle: &str, zip: &mut ZipStream) -> io::Result<()> {
         if self.bytes >= self.topic.bytes_max {
-            self.write_page(subtitle, archive)?;
+            self.write_page(subtitle, zip)?;
         }
         item.0.shrink_to_fit();
         self.bytes += item.0.len();
@@ -145,7 +139,7 @@ impl Section {
     }
 
     /// Writes the buffered items as the next page.
-    pub(super) fn write_page(&mut self, subtitle: &str, archive: &mut ZipStream) -> io::Result<()> {
+    pub(super) fn write_page(&mut self, subtitle: &str, zip: &mut ZipStream) -> io::Result<()> {
         let CopyTopic { name, title, explanation, columns, .. } = self.topic;
         let (path, title) = match self.paths.len() + 1 {
             1 => (format!("{name}.html"), (*title).to_owned()),
@@ -164,7 +158,7 @@ impl Section {
         bottom.markup("</main>\n");
         items.sort_by_key(|(at_ms, _)| *at_ms);
         let parts = std::iter::once(&top).chain(items.iter().map(|(_, item)| item)).chain([&bottom]);
-        archive.add_compressed(&path, parts.map(Html::as_bytes))?;
+        zip.add_compressed(&path, parts.map(Html::as_bytes))?;
         self.paths.push(path);
         self.bytes = 0;
         Ok(())

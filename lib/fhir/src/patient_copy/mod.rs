@@ -105,8 +105,10 @@ pub fn export_patient_copy(
         let (sender, pieces) = mpsc::sync_channel::<Vec<u8>>(PIECES_WAITING_MAX);
         let (_is_wanted, dropped) = oneshot::channel();
         let reader = cluster.clone();
-        let reading =
-            spawn_blocking(move || read_into_zip(&reader, number, ZipStream::new(sender), &on_progress, dropped));
+        let reading = spawn_blocking(move || {
+            let (archive, progress) = (ZipStream::new(sender), CopyProgress::default());
+            CopyExport { cluster: &reader, number, archive, progress, on_progress: &on_progress }.run_blocking(dropped)
+        });
         let writing = spawn_blocking(move || {
             pieces.into_iter().try_for_each(|piece| out.write_all(&piece))?;
             out.flush().map(|()| out)
@@ -120,24 +122,6 @@ pub fn export_patient_copy(
     })
 }
 
-/// Blocks until the copy is in the archive, or until the sender of `dropped` is gone.
-fn read_into_zip(
-    cluster: &Cluster,
-    number: u32,
-    archive: ZipStream,
-    on_progress: &dyn Fn(CopyProgress),
-    dropped: oneshot::Receiver<()>,
-) -> Result<CopySummary, ExportError> {
-    let export = CopyExport { cluster, number, archive, progress: CopyProgress::default(), on_progress };
-    Handle::current().block_on(async {
-        tokio::select! {
-            biased;
-            _ = dropped => Err(io::Error::from(io::ErrorKind::Interrupted).into()),
-            done = Box::pin(export.run()) => done,
-        }
-    })
-}
-
 struct CopyExport<'a> {
     cluster: &'a Cluster,
     number: u32,
@@ -147,6 +131,17 @@ struct CopyExport<'a> {
 }
 
 impl CopyExport<'_> {
+    /// Blocks until the copy is in the archive, or until the sender of `dropped` is gone.
+    fn run_blocking(self, dropped: oneshot::Receiver<()>) -> Result<CopySummary, ExportError> {
+        Handle::current().block_on(async {
+            tokio::select! {
+                biased;
+                _ = dropped => Err(io::Error::from(io::ErrorKind::Interrupted).into()),
+                done = Box::pin(self.run()) => done,
+            }
+        })
+    }
+
     async fn run(mut self) -> Result<CopySummary, ExportError> {
         let (summary, originals) = self.copy_items().await?;
         self.progress.files_total = originals.len() as u64;
@@ -183,8 +178,12 @@ impl CopyExport<'_> {
 
     async fn copy_original(&mut self, original: &PendingFile) -> Result<(), ExportError> {
         let (id, cluster) = (original.id, self.cluster);
-        let request = v1::ReadImageRequest { read: Some(LINEARIZABLE), image_id: id.to_wire(), ..Default::default() };
-        let request = v1::ReadImageRequest { copy_request: self.number, ..request };
+        let request = v1::ReadImageRequest {
+            read: Some(LINEARIZABLE),
+            image_id: id.to_wire(),
+            copy_request: self.number,
+            ..Default::default()
+        };
         self.archive.begin_uncompressed(&original.path, &original.sha256)?;
         let read = cluster.read_image(request, |piece| {
             self.archive.append(&piece)?;

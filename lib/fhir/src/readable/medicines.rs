@@ -24,18 +24,15 @@ pub struct Medicine<T> {
 
 impl<T> Medicine<T> {
     /// Groups the records of [`MEDICINE_KINDS`] by name, the newest first, and drops all others.
-    pub fn group_records(
-        mut records: Vec<T>,
-        head_and_summary: impl Fn(&T) -> (&RecordHead, &RecordSummary),
-    ) -> Vec<Self> {
+    pub fn group_records(mut records: Vec<T>, parts_of: impl Fn(&T) -> (&RecordHead, &RecordSummary)) -> Vec<Self> {
         records.sort_by_key(|record| {
-            let (head, _) = head_and_summary(record);
+            let (head, _) = parts_of(record);
             Reverse(head.authored_ms)
         });
         // Each group has the name, the word, the newest record, and whether each older record has ended.
         let mut groups: Vec<(String, &str, T, Vec<bool>)> = Vec::new();
         for record in records {
-            let (head, summary) = head_and_summary(&record);
+            let (head, summary) = parts_of(&record);
             let Some((_, state_label)) = MEDICINE_KINDS.into_iter().find(|(kind, _)| *kind == head.kind) else {
                 continue;
             };
@@ -46,7 +43,7 @@ impl<T> Medicine<T> {
             }
         }
         let medicines = groups.into_iter().filter_map(|(_, state_label, newest, older)| {
-            let (_, &RecordSummary { has_ended: is_stopped, .. }) = head_and_summary(&newest);
+            let (_, &RecordSummary { has_ended: is_stopped, .. }) = parts_of(&newest);
             let open = older.iter().filter(|has_ended| !**has_ended).count();
             let remark = match (is_stopped, open) {
                 (true, 0) => return None,

@@ -1,7 +1,7 @@
 //! A record's document in Portuguese. The summary walks the whole resource and leaves out only what is listed here as
 //! technical, so a field that nobody foresaw appears under its FHIR name instead of vanishing.
 
-use super::{format_time, join_non_empty, local_time, words};
+use super::{format_time, join_non_empty, local_time, record_kind_label, words};
 use crate::array_items;
 use data_encoding::BASE64;
 use jiff::Timestamp;
@@ -128,7 +128,7 @@ impl Fact {
 impl RecordSummary {
     /// Summarises a document. `authored_ms` is displayed above the summary, so the summary does not repeat it.
     pub fn from_document(kind: &str, document: &[u8], authored_ms: i64, zone: &TimeZone) -> Self {
-        let summary = Self { kind: words::record_kind_label(kind).to_owned(), ..Self::default() };
+        let summary = Self { kind: record_kind_label(kind).to_owned(), ..Self::default() };
         let mut reader = SummaryBuilder { summary, zone };
         let text = decode_document(document);
         let json = serde_json::from_str(&text).and_then(|value| with_exact_decimals(value, &text));
@@ -197,7 +197,7 @@ impl SummaryBuilder<'_> {
     fn read_resource(&mut self, mut resource: Map<String, Value>, authored_ms: i64) {
         self.summary.source = serde_json::to_string_pretty(&resource).unwrap_or_default();
         if let Some(kind) = resource.get("resourceType").and_then(Value::as_str) {
-            self.summary.kind = words::record_kind_label(kind).to_owned();
+            self.summary.kind = record_kind_label(kind).to_owned();
         }
         self.read_status_fields(&mut resource);
         resolve_medicine_name(&mut resource);

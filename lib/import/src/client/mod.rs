@@ -7,7 +7,7 @@ mod batch_size;
 mod batcher;
 
 use super::client::batcher::WriteBatcher;
-use super::ledger::{ItemChange, ItemError, ItemOutcome};
+use super::ledger::{ItemChange, ItemError, ItemOutcome, ItemResult};
 use super::{CONCURRENCY, ImportOptions};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
@@ -19,8 +19,8 @@ use plantao_import_read::Fault;
 use plantao_net::id::Id;
 use plantao_net::time::signed_millis;
 use plantao_proto::imports::COMPARED_MAX;
-use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
+use plantao_proto::public::v1::{self, ItemFinding};
 use plantao_text::{Phrase, code, text};
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -30,16 +30,18 @@ use tokio::sync::{OnceCell, Semaphore};
 /// This many consecutive unanswered calls end the import: the cluster is gone, and each further line would wait a minute.
 const UNANSWERED_MAX: usize = CONCURRENCY;
 
+type WriteResult = Result<WriteConfirmation, Error>;
+
 /// Why the import gave up on the cluster: the message in English, and its error code.
 pub(super) type UnreachableReason = (String, Option<u32>);
 
 pub(super) struct ImportClient {
     pub(super) options: ImportOptions,
-    /// The caller's role has this right and the next.
+    // The rights of the caller's role.
     pub(super) may_encaixe: bool,
     pub(super) may_register_places: bool,
-    /// The unit of the caller's role.
     pub(super) own_unit: Option<Id>,
+
     /// The export is a `plantaod extract` of this cluster, possibly from another of its timelines.
     pub(super) is_own_extract: bool,
     /// The export is the output of `extract`, of any cluster.
@@ -97,7 +99,7 @@ impl ImportClient {
     }
 
     /// Makes a call, unless the cluster has been given up as unreachable.
-    pub(super) async fn call_cluster<T>(&self, call: BoxFuture<'_, Result<T, Error>>) -> Result<T, ItemError> {
+    pub(super) async fn call_cluster<T>(&self, call: BoxFuture<'_, Result<T, Error>>) -> ItemResult<T> {
         let _turn = self.calls.acquire().await;
         if self.unreachable_reason().is_some() {
             return Err(ItemError::NotTried);
@@ -123,7 +125,7 @@ impl ImportClient {
     }
 
     /// Returns the handle for writes, or `None` in a dry run. The first call announces the import.
-    pub(super) async fn cluster_for_writes(&self) -> Result<Option<&Cluster>, ItemError> {
+    pub(super) async fn cluster_for_writes(&self) -> ItemResult<Option<&Cluster>> {
         if self.options.is_dry_run {
             return Ok(None);
         }
@@ -138,8 +140,8 @@ impl ImportClient {
     /// Makes a write. Returns `None` in a dry run.
     pub(super) async fn write<'a>(
         &'a self,
-        call: impl FnOnce(&'a Cluster) -> BoxFuture<'a, Result<WriteConfirmation, Error>> + Send,
-    ) -> Result<Option<WriteConfirmation>, ItemError> {
+        call: impl FnOnce(&'a Cluster) -> BoxFuture<'a, WriteResult> + Send,
+    ) -> ItemResult<Option<WriteConfirmation>> {
         match self.cluster_for_writes().await? {
             Some(writer) => self.call_cluster(call(writer)).await.map(Some),
             None => Ok(None),
@@ -147,7 +149,7 @@ impl ImportClient {
     }
 
     /// As [`Self::write`], in one batch with the writes of other items.
-    pub(super) async fn write_batched(&self, write: Write) -> Result<Option<WriteConfirmation>, ItemError> {
+    pub(super) async fn write_batched(&self, write: Write) -> ItemResult<Option<WriteConfirmation>> {
         let Some(writer) = self.cluster_for_writes().await? else { return Ok(None) };
         if let Some(answer) = self.batcher.write(write.clone()).await {
             self.track_unanswered_calls(answer.as_ref().err());
@@ -157,10 +159,7 @@ impl ImportClient {
     }
 
     /// Makes the writes in one log entry, all or none. Returns their outcomes, or none in a dry run.
-    pub(super) async fn write_atomically(
-        &self,
-        writes: Vec<Write>,
-    ) -> Result<Vec<Result<WriteConfirmation, Error>>, ItemError> {
+    pub(super) async fn write_atomically(&self, writes: Vec<Write>) -> ItemResult<Vec<WriteResult>> {
         let Some(writer) = self.cluster_for_writes().await? else { return Ok(Vec::new()) };
         let writes = writes.into_iter().map(|write| v1::BatchWrite { write: Some(write) }).collect();
         let request = v1::WriteBatchRequest { header: None, mode: v1::BatchMode::AllOrNothing.into(), writes };
@@ -184,7 +183,7 @@ impl ImportClient {
     }
 
     /// Compares items with the cluster, and returns one finding per query, in the same order.
-    pub(super) async fn compare_items(&self, queries: Vec<v1::ItemQuery>) -> Result<Vec<v1::ItemFinding>, Error> {
+    pub(super) async fn compare_items(&self, queries: Vec<v1::ItemQuery>) -> Result<Vec<ItemFinding>, Error> {
         let mut findings = Vec::with_capacity(queries.len());
         for items in queries.chunks(COMPARED_MAX) {
             let source = self.options.source.clone().unwrap_or_default();
@@ -199,7 +198,7 @@ impl ImportClient {
         Ok(findings)
     }
 
-    pub(super) async fn compare_item(&self, query: v1::ItemQuery) -> Result<v1::ItemFinding, ItemError> {
+    pub(super) async fn compare_item(&self, query: v1::ItemQuery) -> ItemResult<ItemFinding> {
         Ok(self.call_cluster(Box::pin(self.compare_items(vec![query]))).await?.swap_remove(0))
     }
 
@@ -208,38 +207,34 @@ impl ImportClient {
         self.cluster.patient_ids_for_labels(labels, self.read).await
     }
 
-    pub(super) async fn secret_id(&self, label: String) -> Result<Id, ItemError> {
+    pub(super) async fn secret_id(&self, label: String) -> ItemResult<Id> {
         Ok(self.call_cluster(Box::pin(self.keyed_ids_for_labels(&[label]))).await?.swap_remove(0))
     }
 
     /// Reads a version of a patient, where 0 is the current version. The read is audited.
-    pub(super) async fn read_patient(&self, id: Id, version: u32) -> Result<v1::Patient, ItemError> {
+    pub(super) async fn read_patient(&self, id: Id, version: u32) -> ItemResult<v1::Patient> {
         let request = v1::GetPatientRequest { read: Some(self.read), patient_id: id.to_wire(), version };
         let patient = self.call_cluster(self.cluster.get_patient(request)).await?.patient;
         Ok(patient.ok_or(Error::Protocol(Phrase("client-patient-missing-in-answer").local()))?)
     }
 
     /// Reads the document of a version of a record, where 0 is the current version.
-    pub(super) async fn read_record(&self, id: &Bytes, version: u32) -> Result<Bytes, ItemError> {
+    pub(super) async fn read_record(&self, id: &Bytes, version: u32) -> ItemResult<Bytes> {
         let request = v1::GetRecordRequest { read: Some(self.read), record_id: id.clone(), version };
         Ok(self.call_cluster(self.cluster.get_record(request)).await?.document)
     }
 
-    pub(super) async fn read_consent(&self, id: &Bytes) -> Result<v1::Consent, ItemError> {
+    pub(super) async fn read_consent(&self, id: &Bytes) -> ItemResult<v1::Consent> {
         let request = v1::GetConsentRequest { read: Some(self.read), consent_id: id.clone() };
         Ok(self.call_cluster(self.cluster.get_consent(request)).await?.consent.unwrap_or_default())
     }
 
-    pub(super) async fn main_registration(&self, id: Id) -> Result<Id, ItemError> {
+    pub(super) async fn main_registration(&self, id: Id) -> ItemResult<Id> {
         Ok(Id::from_wire(&self.read_patient(id, 0).await?.merged_into_id).unwrap_or(id))
     }
 
     /// Whether an item that differs from the source's may be replaced.
-    pub(super) fn check_update_allowed(
-        &self,
-        finding: &v1::ItemFinding,
-        fields: Vec<&'static str>,
-    ) -> Result<(), ItemError> {
+    pub(super) fn check_update_allowed(&self, finding: &ItemFinding, fields: Vec<&'static str>) -> ItemResult<()> {
         if !self.options.is_update && !self.is_own_extract {
             Err(ItemError::Different(fields))
         } else if finding.is_changed_by_staff {
@@ -255,11 +250,7 @@ impl ImportClient {
     }
 
     /// Retracts an item, and returns the id of its successor.
-    pub(super) async fn retract_item(
-        &self,
-        query: &v1::ItemQuery,
-        finding: &v1::ItemFinding,
-    ) -> Result<Bytes, ItemError> {
+    pub(super) async fn retract_item(&self, query: &v1::ItemQuery, finding: &ItemFinding) -> ItemResult<Bytes> {
         let (id, reason) = (finding.id.clone(), REASON_CORRECTED.to_owned());
         let request =
             v1::RetractItemRequest { header: None, kind: query.kind, id, seen_version: finding.version, reason };
@@ -268,7 +259,7 @@ impl ImportClient {
     }
 
     /// Notes that the label of `finding` leads to `read_patient`, unless the cluster already knows that.
-    pub(super) async fn link_label(&self, finding: &v1::ItemFinding, patient: Id) -> Result<(), ItemError> {
+    pub(super) async fn link_label(&self, finding: &ItemFinding, patient: Id) -> ItemResult<()> {
         let import_id = self.id.to_wire();
         let label_id = finding.id.clone();
         let patient_id = patient.to_wire();
@@ -280,7 +271,7 @@ impl ImportClient {
     }
 
     /// Records in this cluster the sources from which the extracted cluster had got the imported items.
-    pub(super) async fn record_origins(&self, request: v1::NoteOriginsRequest) -> Result<(), ItemError> {
+    pub(super) async fn record_origins(&self, request: v1::NoteOriginsRequest) -> ItemResult<()> {
         if self.cluster_for_writes().await?.is_some() {
             let request = v1::NoteOriginsRequest { import_id: self.id.to_wire(), ..request };
             self.call_cluster(self.cluster.note_origins(request)).await?;
@@ -322,7 +313,7 @@ impl ImportClient {
         }
     }
 
-    fn note_import(&self, import: v1::Import) -> BoxFuture<'_, Result<WriteConfirmation, Error>> {
+    fn note_import(&self, import: v1::Import) -> BoxFuture<'_, WriteResult> {
         self.cluster.note_import(v1::NoteImportRequest { header: None, import: Some(import) })
     }
 }

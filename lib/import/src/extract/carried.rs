@@ -10,10 +10,10 @@
 use super::lines::{ExtractedHeldRecord, ExtractedStateLine as Line, Stage};
 use super::removed::RemovedItems;
 use crate::ImportRun;
-use crate::batches::HaltReason;
+use crate::batches::{HaltReason, PhaseResult};
 use crate::client::ImportClient;
 use crate::labels::{agenda_label, content_label, label_by_content};
-use crate::ledger::ItemError;
+use crate::ledger::ItemResult;
 use crate::matching::unlisted::patient_query;
 use crate::phases::bookings::blocks::PendingBlock;
 use bytes::Bytes;
@@ -50,7 +50,7 @@ pub fn possible_patient_labels(who: &v1::Demographics, unit: Id) -> Vec<String> 
 
 /// Lines that are sent to the cluster together.
 #[derive(Default)]
-struct CarriedBatch {
+struct Batch {
     origins: v1::NoteOriginsRequest,
     blocks: Vec<PendingBlock>,
 }
@@ -107,7 +107,7 @@ fn from_hex(text: &str) -> Result<Bytes, Fault> {
 
 impl ImportRun<'_> {
     /// Applies the carried lines of one stage. Does nothing unless the export is the output of `extract`.
-    pub(crate) async fn apply_extracted_state(&mut self, stage: Stage) -> Result<(), HaltReason> {
+    pub(crate) async fn apply_extracted_state(&mut self, stage: Stage) -> PhaseResult<()> {
         let Some(part) = self.export.extract_state_part_index() else { return Ok(()) };
         let (sender, mut lines) = mpsc::channel(COMPARED_MAX);
         let export = Arc::clone(&self.export);
@@ -120,7 +120,7 @@ impl ImportRun<'_> {
                 if has_ended { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
             })
         });
-        let mut batch = CarriedBatch::default();
+        let mut batch = Batch::default();
         let mut position = ExportPosition { part, line: 0 };
         let mut removed = RemovedItems::default();
         while let Some((line, carried)) = lines.recv().await {
@@ -148,7 +148,7 @@ impl ImportRun<'_> {
         Box::pin(self.import_blocks(batch.blocks)).await
     }
 
-    async fn send_origins(&mut self, position: ExportPosition, batch: &mut CarriedBatch) {
+    async fn send_origins(&mut self, position: ExportPosition, batch: &mut Batch) {
         let request = std::mem::take(&mut batch.origins);
         if request != v1::NoteOriginsRequest::default() {
             self.client.record_origins(request).await.unwrap_or_else(|error| self.ledger.add_issue(position, error));
@@ -161,14 +161,9 @@ impl ImportRun<'_> {
         directory.units.contains_key(&unit).then_some(unit).ok_or(Fault::UnknownReference { field: "unit" })
     }
 
-    async fn apply_state_line(
-        &mut self,
-        position: ExportPosition,
-        carried: Line,
-        batch: &mut CarriedBatch,
-    ) -> Result<(), ItemError> {
+    async fn apply_state_line(&mut self, position: ExportPosition, line: Line, batch: &mut Batch) -> ItemResult<()> {
         let client = self.client;
-        match carried {
+        match line {
             Line::Cluster { .. } | Line::Withdrawn { .. } | Line::Undone { .. } => {}
             Line::Zone { unit, zone: name } => {
                 let unit = self.resolve_extracted_unit(&unit)?;

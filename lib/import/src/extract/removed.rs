@@ -4,12 +4,12 @@
 use crate::ImportRun;
 use crate::client::{ImportClient, item_query, parse_id};
 use crate::extract::lines::ExtractedStateLine;
-use crate::ledger::ItemError;
+use crate::ledger::{ItemError, ItemResult};
 use crate::report::RefusedRow;
 use plantao_client::error::Error;
 use plantao_import_read::{ExportPosition, Fault};
 use plantao_net::id::Id;
-use plantao_proto::public::v1::{self, ItemKind};
+use plantao_proto::public::v1::{self, ItemFinding, ItemKind};
 use std::collections::HashMap;
 
 /// The items that the other timeline has withdrawn, erased or undone.
@@ -36,7 +36,7 @@ impl RemovedItems {
 
 impl ImportClient {
     /// Reports an exported record or file that is withdrawn here. It may have been withdrawn here later, or restored there.
-    pub(crate) fn check_not_withdrawn_here(&self, finding: &v1::ItemFinding) -> Result<(), ItemError> {
+    pub(crate) fn check_not_withdrawn_here(&self, finding: &ItemFinding) -> ItemResult<()> {
         if self.is_own_extract && finding.is_withdrawn && finding.version != 0 {
             return Err(ItemError::conflict(Fault::WithdrawnHere, &finding.id));
         }

@@ -14,9 +14,9 @@
 use super::identity::{PersonIdentity, Phones};
 use super::names;
 use crate::ImportRun;
-use crate::batches::{BatchReader, HaltReason};
+use crate::batches::{BatchReader, PhaseResult};
 use crate::labels::short_digest;
-use crate::ledger::{ChartRef, ItemError, UncertainPatient};
+use crate::ledger::{ChartRef, ItemError, ItemResult, UncertainPatient};
 use plantao_import_read::{ColumnMeaning, ExportPosition, Fault, Item, PartFormat, PartOutline, PatientRef, Phase};
 use plantao_net::id::Id;
 use std::collections::HashMap;
@@ -39,6 +39,14 @@ pub(crate) enum LookupPurpose {
     Booking(Option<Id>),
 }
 
+/// A line's reference to a patient, and what the chart is needed for.
+#[derive(Clone, Copy)]
+pub(crate) struct ChartLookup<'a> {
+    pub(crate) position: ExportPosition,
+    pub(crate) who: &'a PatientRef,
+    pub(crate) purpose: LookupPurpose,
+}
+
 /// The telephone numbers that agendas give with a bare name. Two numbers may mean two namesakes.
 #[derive(Default)]
 pub(crate) struct SeenPhones {
@@ -59,7 +67,7 @@ impl SeenPhones {
 
 impl ImportRun<'_> {
     /// Reads the agendas ahead of the import, if they may identify a patient only by name and telephone.
-    pub(crate) async fn collect_agenda_phones(&mut self) -> Result<(), HaltReason> {
+    pub(crate) async fn collect_agenda_phones(&mut self) -> PhaseResult<()> {
         let has = |outline: &PartOutline, meaning| {
             outline.table.iter().flat_map(|it| &it.columns).any(|it| it.meaning == Some(meaning))
         };
@@ -84,17 +92,13 @@ impl ImportRun<'_> {
         Ok(())
     }
 
-    /// Finds the chart that `who` refers to. Its label must have been passed to [`Self::resolve_labels`].
-    pub(crate) async fn resolve_chart(
-        &mut self,
-        position: ExportPosition,
-        who: &PatientRef,
-        purpose: LookupPurpose,
-    ) -> Result<ChartRef, ItemError> {
+    /// Finds the chart that a line refers to. Its label must have been passed to [`Self::resolve_labels`].
+    pub(crate) async fn resolve_chart(&mut self, lookup: ChartLookup<'_>) -> ItemResult<ChartRef> {
+        let ChartLookup { position, who, purpose } = lookup;
         if let Some(own) = self.patient_index.chart_of_row(position).filter(|_| self.ledger.is_table_row(position)) {
             return own;
         }
-        let chart = match self.look_up_chart(position, who, purpose).await {
+        let chart = match self.look_up_chart(lookup).await {
             Err(error) if error.is_fault(UNKNOWN_PATIENT) && purpose == LookupPurpose::Chart => {
                 Err(Box::pin(self.unknown_number_error(position, who)).await)
             }
@@ -106,7 +110,7 @@ impl ImportRun<'_> {
                 chart
             }
             Err(ItemError::UncertainPatient(uncertain)) if !who.name.is_empty() => {
-                Box::pin(self.apply_decision(position, who, purpose, uncertain)).await
+                Box::pin(self.decided_chart(lookup, uncertain)).await
             }
             chart => chart,
         }
@@ -123,19 +127,15 @@ impl ImportRun<'_> {
     }
 
     /// Like [`Self::resolve_chart`], but ignores the user's decisions.
-    pub(super) async fn look_up_chart(
-        &mut self,
-        position: ExportPosition,
-        who: &PatientRef,
-        purpose: LookupPurpose,
-    ) -> Result<ChartRef, ItemError> {
+    pub(super) async fn look_up_chart(&mut self, lookup: ChartLookup<'_>) -> ItemResult<ChartRef> {
+        let ChartLookup { position, who, purpose } = lookup;
         let listed = match purpose {
             LookupPurpose::Folder if !who.id.is_empty() => self.patient_index.find_by_any_number(who),
             _ => self.patient_index.find_patient(who, self.seen_phones.phones_for(who)),
         };
         let chart = match listed? {
             Some(member) => member.chart()?,
-            None => self.find_in_cluster_cached(position, who, purpose).await?,
+            None => self.find_in_cluster_cached(lookup).await?,
         };
         if !who.possible_names.is_empty() {
             Box::pin(self.check_possible_names(position, &who.possible_names, chart)).await?;
@@ -145,7 +145,7 @@ impl ImportRun<'_> {
 
     /// Returns the charts that a reference may mean. Registers no patient, and raises no question.
     pub(crate) async fn candidate_charts(&mut self, position: ExportPosition, who: &PatientRef) -> Vec<ChartRef> {
-        match self.look_up_chart(position, who, LookupPurpose::Chart).await {
+        match self.look_up_chart(ChartLookup { position, who, purpose: LookupPurpose::Chart }).await {
             Ok(chart) => vec![chart],
             Err(ItemError::UncertainPatient(uncertain)) => uncertain.possible_charts,
             Err(_) => Vec::new(),
@@ -158,7 +158,7 @@ impl ImportRun<'_> {
         reference: &PatientRef,
         chart: ChartRef,
         header: &PatientRef,
-    ) -> Result<bool, ItemError> {
+    ) -> ItemResult<bool> {
         let listed = self.patient_index.find_by_any_number(reference).ok().flatten();
         let identity = match listed.filter(|member| member.chart().is_ok_and(|own| own == chart)) {
             Some(member) => self.patient_index.identity(member),

@@ -4,17 +4,17 @@
 //! ones. The cluster stores it under a label derived from the reference: as a note that leads to a patient, or as the
 //! registration of a new patient.
 
-use super::chart_lookup::{LookupPurpose, UNKNOWN_PATIENT};
+use super::chart_lookup::{ChartLookup, LookupPurpose, UNKNOWN_PATIENT};
 use super::incoming_patient::IncomingPatient;
 use super::unlisted::{CACHED_LOOKUPS_MAX, patient_query};
 use super::{identity, names, single_item};
 use crate::client::parse_id;
 use crate::labels::content_label;
-use crate::ledger::{ChartRef, ItemError, UncertainPatient};
+use crate::ledger::{ChartRef, ItemError, ItemResult, UncertainPatient};
 use crate::{HeldPatient, ISSUES_MAX, ImportOptions, ImportRun, Issue, PatientDecision, PersonDetails};
-use plantao_import_read::{ExportPosition, Fault, PatientRef};
+use plantao_import_read::{Fault, PatientRef};
 use plantao_net::id::Id;
-use plantao_proto::public::v1;
+use plantao_proto::public::v1::{self, ItemFinding};
 use std::collections::{BTreeSet, HashMap};
 
 #[derive(Default)]
@@ -40,13 +40,12 @@ impl PatientDecisions {
 
 impl ImportRun<'_> {
     /// Returns the chart that the user chose for this reference. Without a decision, the doubt remains, and the report asks once.
-    pub(super) async fn apply_decision(
+    pub(super) async fn decided_chart(
         &mut self,
-        position: ExportPosition,
-        who: &PatientRef,
-        purpose: LookupPurpose,
+        lookup: ChartLookup<'_>,
         uncertain: UncertainPatient,
-    ) -> Result<ChartRef, ItemError> {
+    ) -> ItemResult<ChartRef> {
+        let ChartLookup { position, who, .. } = lookup;
         if !matches!(uncertain.fault, Fault::OtherPatient | Fault::AmbiguousPatient) {
             return Err(uncertain.into());
         }
@@ -68,7 +67,7 @@ impl ImportRun<'_> {
                         Some(chart)
                     }
                     (None, Some((PatientDecision::OtherPerson, excluded))) => {
-                        Some(self.resolve_as_other_person(position, who, purpose, &label, finding, excluded).await?)
+                        Some(self.resolve_as_other_person(lookup, &label, finding, excluded).await?)
                     }
                     (stored_decision, _) => stored_decision,
                 }
@@ -89,7 +88,7 @@ impl ImportRun<'_> {
         Ok(chart)
     }
 
-    async fn stored_decision(&self, finding: &v1::ItemFinding) -> Result<Option<ChartRef>, ItemError> {
+    async fn stored_decision(&self, finding: &ItemFinding) -> ItemResult<Option<ChartRef>> {
         if finding.is_erased {
             return Err(ItemError::Erased);
         }
@@ -106,15 +105,14 @@ impl ImportRun<'_> {
     /// registered.
     async fn resolve_as_other_person(
         &mut self,
-        position: ExportPosition,
-        who: &PatientRef,
-        purpose: LookupPurpose,
+        lookup: ChartLookup<'_>,
         label: &str,
-        finding: v1::ItemFinding,
+        finding: ItemFinding,
         excluded_chart: ChartRef,
-    ) -> Result<ChartRef, ItemError> {
+    ) -> ItemResult<ChartRef> {
+        let ChartLookup { position, who, purpose } = lookup;
         let rest = PatientRef { id: String::new(), alias: String::new(), cpf: String::new(), ..who.clone() };
-        match self.look_up_chart(position, &rest, LookupPurpose::Chart).await {
+        match self.look_up_chart(ChartLookup { position, who: &rest, purpose: LookupPurpose::Chart }).await {
             Ok(chart) if chart != excluded_chart => {
                 return self.client.link_label(&finding, chart.patient).await.map(|()| chart);
             }
@@ -133,7 +131,7 @@ impl ImportRun<'_> {
             _ => excluded_chart.unit,
         };
         let own = self.demographics_from_agenda(if finding.cpf_holder_id.is_empty() { who } else { &rest });
-        let finding = v1::ItemFinding { cpf_holder_id: Default::default(), ..finding };
+        let finding = ItemFinding { cpf_holder_id: Default::default(), ..finding };
         self.register_referenced_patient(IncomingPatient::new(position, label.to_owned(), unit, own), finding).await
     }
 

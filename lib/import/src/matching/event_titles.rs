@@ -1,11 +1,11 @@
 //! Finds the patient in the title of a calendar event. The name of a known patient overrides the reader's guess.
 
-use super::chart_lookup::{LookupPurpose, UNKNOWN_PATIENT};
+use super::chart_lookup::{ChartLookup, LookupPurpose, UNKNOWN_PATIENT};
 use super::identity::PersonIdentity;
 use super::names::{has_particle_at_edge, normalize_name};
 use super::unlisted::CACHED_LOOKUPS_MAX;
 use crate::ImportRun;
-use crate::ledger::ItemError;
+use crate::ledger::ItemResult;
 use plantao_client::patients::displayed_demographics;
 use plantao_import_read::{
     Booking, BookingStatus, ExportPosition, Fault, PatientRef, TitleMatch, find_patient_in_title, is_common_name,
@@ -23,7 +23,7 @@ impl ImportRun<'_> {
         searched: &mut SearchedWordPairs,
         position: ExportPosition,
         booking: &mut Booking,
-    ) -> Result<(), ItemError> {
+    ) -> ItemResult<()> {
         let Some(title) = booking.title.clone().filter(|title| !title.text.is_empty()) else { return Ok(()) };
         let mut named = find_patient_in_title(&title.text, &|name| {
             !has_particle_at_edge(name)
@@ -36,8 +36,10 @@ impl ImportRun<'_> {
             });
         }
         let Some(TitleMatch { name, service, status, doubt }) = named else {
-            if let Some(guess) = booking.patient.as_ref().filter(|_| !title.names_a_person)
-                && matches!(self.look_up_chart(position, guess, LookupPurpose::Booking(None)).await, Err(ItemError::Problem(it)) if it.fault == UNKNOWN_PATIENT)
+            let purpose = LookupPurpose::Booking(None);
+            if let Some(who) = booking.patient.as_ref().filter(|_| !title.names_a_person)
+                && let Err(error) = self.look_up_chart(ChartLookup { position, who, purpose }).await
+                && error.is_fault(UNKNOWN_PATIENT)
             {
                 (booking.patient, booking.service) =
                     (None, values::single_line(&title.text, values::SERVICE_CHARS_MAX));
@@ -66,7 +68,7 @@ impl ImportRun<'_> {
         searched: &mut SearchedWordPairs,
         title: &str,
         guess: Option<&PatientRef>,
-    ) -> Result<(), ItemError> {
+    ) -> ItemResult<()> {
         let title = values::comparison_key(title);
         let guess = guess.map(|who| values::comparison_key(&who.name)).unwrap_or_default();
         let words: Vec<&str> = title.split(' ').filter(|word| !has_particle_at_edge(word)).collect();

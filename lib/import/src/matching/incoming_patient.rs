@@ -20,7 +20,7 @@ use super::identity::{
 use super::unlisted::patient_query;
 use crate::client::{ImportClient, check_not_truncated, parse_id};
 use crate::labels::{content_label, is_uuid, sha256};
-use crate::ledger::{ItemChange, ItemError, ItemOutcome};
+use crate::ledger::{ItemChange, ItemError, ItemOutcome, ItemResult};
 use crate::lost_titles::{columns_to_check, lost_titles, refuse_if_columns_lost};
 use crate::own_items::ExportedResource;
 use crate::{HeldPatient, PatientDecision};
@@ -29,9 +29,8 @@ use plantao_client::error::Error;
 use plantao_import_read::values::comparison_key;
 use plantao_import_read::{Export, ExportPosition, Fault};
 use plantao_net::id::Id;
-use plantao_proto::public::v1;
-use plantao_proto::public::v1::ItemFinding;
 use plantao_proto::public::v1::batch_write::Write;
+use plantao_proto::public::v1::{self, ItemFinding};
 use plantao_text::code;
 use std::sync::Arc;
 
@@ -131,7 +130,7 @@ impl IncomingPatient {
         (self, outcome)
     }
 
-    async fn link_label(&mut self, client: &ImportClient, finding: &ItemFinding, chart: Id) -> Result<(), ItemError> {
+    async fn link_label(&mut self, client: &ImportClient, finding: &ItemFinding, chart: Id) -> ItemResult<()> {
         client.link_label(finding, chart).await?;
         let id = parse_id(&finding.id)?;
         if id != chart && finding.exists && !finding.is_erased && is_uuid(&self.qualified_label) {
@@ -211,7 +210,7 @@ impl IncomingPatient {
     }
 
     /// Whether the first version of registration `id` may be another person, whom an update has overwritten.
-    async fn differs_from_first_version(&self, client: &ImportClient, id: Id) -> Result<bool, ItemError> {
+    async fn differs_from_first_version(&self, client: &ImportClient, id: Id) -> ItemResult<bool> {
         let original = PersonIdentity::from_stored(&client.read_patient(id, 1).await?);
         let ours = self.identity();
         Ok(compare_sharing_id(&ours, &original) != IdentityMatch::Same && !identity::is_correction(&ours, &original))
@@ -296,7 +295,7 @@ impl IncomingPatient {
         }
     }
 
-    async fn second_registration(&self, client: &ImportClient) -> Result<ItemFinding, ItemError> {
+    async fn second_registration(&self, client: &ImportClient) -> ItemResult<ItemFinding> {
         let name = comparison_key(&self.who.name);
         let texts = [&self.qualified_label, &name, &self.who.birth_date, &self.who.cpf].map(String::as_bytes);
         let parts = [&texts[..], &[self.unit.as_bytes()]].concat();

@@ -4,25 +4,22 @@
 use super::identity::PersonIdentity;
 use super::incoming_patient::IncomingPatient;
 use crate::ImportRun;
-use crate::ledger::ItemError;
+use crate::ledger::ItemResult;
 use plantao_net::id::Id;
-use plantao_proto::public::v1::{self, find_patients_request::By};
+use plantao_proto::public::v1::{self, ItemFinding, find_patients_request::By};
 use std::collections::HashSet;
 
 /// With more unmatched patients than this, the export is a first import rather than a set of corrections.
 pub(crate) const UNMATCHED_MAX: usize = 5_000;
 
 impl ImportRun<'_> {
-    pub(crate) fn is_unmatched(&self, incoming: &IncomingPatient, finding: &v1::ItemFinding) -> bool {
+    pub(crate) fn is_unmatched(&self, incoming: &IncomingPatient, finding: &ItemFinding) -> bool {
         let is_unknown = !finding.exists && finding.cpf_holder_id.is_empty() && finding.noted_patient_ids.is_empty();
         self.client.options.is_update && !incoming.has_id && is_unknown && !finding.is_denied
     }
 
     /// Finds for each unmatched patient a similar patient of this source whom no other row of the export matches.
-    pub(crate) async fn find_lookalikes(
-        &self,
-        newcomers: &mut [(IncomingPatient, v1::ItemFinding)],
-    ) -> Result<(), ItemError> {
+    pub(crate) async fn find_lookalikes(&self, newcomers: &mut [(IncomingPatient, ItemFinding)]) -> ItemResult<()> {
         let present = if newcomers.is_empty() { HashSet::new() } else { self.patient_index.registration_ids() };
         for (incoming, _) in newcomers {
             let identity = PersonIdentity::from_values(&incoming.who);

@@ -5,7 +5,7 @@ use super::identity::{self, IdentityMatch, NameMatch, PersonIdentity, PersonNumb
 use super::names;
 use crate::PersonDetails;
 use crate::labels::{content_label, short_digest};
-use crate::ledger::{ChartRef, ItemError, UncertainPatient};
+use crate::ledger::{ChartRef, ItemError, ItemResult, UncertainPatient};
 use plantao_import_read::values::comparison_key;
 use plantao_import_read::{ExportPosition, Fault, Patient, PatientRef, chart_number_alias};
 use plantao_net::id::Id;
@@ -48,7 +48,7 @@ pub(crate) struct IndexedPatient {
 }
 
 impl IndexedPatient {
-    pub(crate) fn chart(&self) -> Result<ChartRef, ItemError> {
+    pub(crate) fn chart(&self) -> ItemResult<ChartRef> {
         match self.state {
             MatchState::Accepted(chart) if !self.is_contested => Ok(chart),
             MatchState::Erased if !self.is_contested => Err(ItemError::Erased),
@@ -319,7 +319,7 @@ impl PatientIndex {
     }
 
     /// Returns the chart for the other items in a patient's own row, or `None` if the row is not in a table of patients.
-    pub(super) fn chart_of_row(&self, position: ExportPosition) -> Option<Result<ChartRef, ItemError>> {
+    pub(super) fn chart_of_row(&self, position: ExportPosition) -> Option<ItemResult<ChartRef>> {
         if let Some(first) = self.repetitions.get(&position) {
             let first = &self.members[*first as usize];
             let is_erased = first.state == MatchState::Erased;

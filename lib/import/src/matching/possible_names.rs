@@ -6,8 +6,8 @@ use super::identity::PersonIdentity;
 use super::references::patients_of_item;
 use super::unlisted::{CACHED_LOOKUPS_MAX, chart_of_stored};
 use crate::ImportRun;
-use crate::batches::{BatchReader, HaltReason};
-use crate::ledger::{ChartRef, ItemError, UncertainPatient};
+use crate::batches::{BatchReader, PhaseResult};
+use crate::ledger::{ChartRef, ItemResult, UncertainPatient};
 use plantao_import_read::values::comparison_key;
 use plantao_import_read::{ExportPosition, Fault, PatientRef, Phase};
 use plantao_proto::public::v1;
@@ -65,7 +65,7 @@ fn is_name_of(text: &str, patient: &v1::Patient) -> bool {
 
 impl ImportRun<'_> {
     /// Samples the columns ahead of the import, because the row with the wrong name may be the first row.
-    pub(crate) async fn sample_name_columns(&mut self) -> Result<(), HaltReason> {
+    pub(crate) async fn sample_name_columns(&mut self) -> PhaseResult<()> {
         for phase in [Phase::Records, Phase::Appointments, Phase::Images] {
             let tables = (0..).zip(self.export.outlines()).filter(|(_, outline)| outline.entries[phase as usize] > 0);
             let columns: Vec<(u32, usize)> = tables
@@ -92,7 +92,7 @@ impl ImportRun<'_> {
         Ok(())
     }
 
-    async fn sample_row_names(&mut self, position: ExportPosition, who: &PatientRef) -> Result<(), HaltReason> {
+    async fn sample_row_names(&mut self, position: ExportPosition, who: &PatientRef) -> PhaseResult<()> {
         for cell in who.possible_names.chunk_by(|(one, _), (other, _)| one == other) {
             let (column, _) = cell[0];
             if self.possible_names.column_sample(position.part, column).cells >= SAMPLE_CELLS {
@@ -125,7 +125,7 @@ impl ImportRun<'_> {
         position: ExportPosition,
         cells: &[(usize, String)],
         row_chart: ChartRef,
-    ) -> Result<(), ItemError> {
+    ) -> ItemResult<()> {
         let listed: Vec<_> = cells.iter().flat_map(|(_, text)| self.patient_index.with_partial_name(text)).collect();
         let is_listed = !listed.is_empty();
         let mut named = Vec::from_iter(listed.iter().filter_map(|member| member.possible_chart()));
@@ -148,7 +148,7 @@ impl ImportRun<'_> {
     }
 
     /// Returns the cluster's patients whom a text may name.
-    async fn patients_by_name(&mut self, part: u32, text: &str) -> Result<Vec<ChartRef>, ItemError> {
+    async fn patients_by_name(&mut self, part: u32, text: &str) -> ItemResult<Vec<ChartRef>> {
         if let Some(known) = self.possible_names.patients_by_name.get(text) {
             return Ok(known.clone());
         }

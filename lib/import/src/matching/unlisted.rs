@@ -1,22 +1,22 @@
 //! Finds patients whom the files do not list: the cluster's patients, and those whom only an agenda names.
 
-use super::chart_lookup::{LookupPurpose, UNKNOWN_PATIENT};
+use super::chart_lookup::{ChartLookup, LookupPurpose, UNKNOWN_PATIENT};
 use super::identity::{NameMatch, PersonIdentity, Verdict};
 use super::incoming_patient::IncomingPatient;
 use super::names::NameLikeness;
 use super::{identity, names};
 use crate::ImportRun;
-use crate::batches::HaltReason;
+use crate::batches::PhaseResult;
 use crate::client::{item_query, parse_id};
 use crate::labels::{agenda_label, is_uuid, sha256};
-use crate::ledger::{ChartRef, ItemChange, ItemError, Tally, UncertainPatient};
+use crate::ledger::{ChartRef, ItemChange, ItemError, ItemResult, Tally, UncertainPatient};
 use crate::report::push_limited;
 use futures_util::TryStreamExt;
 use plantao_client::error::Error;
 use plantao_import_read::values::comparison_key;
-use plantao_import_read::{ExportPosition, Fault, PatientRef, Phase, is_chart_number};
+use plantao_import_read::{Fault, PatientRef, Phase, is_chart_number};
 use plantao_net::id::Id;
-use plantao_proto::public::v1::{self, find_patients_request::By};
+use plantao_proto::public::v1::{self, ItemFinding, find_patients_request::By};
 use serde_json::json;
 use std::collections::{HashMap, HashSet};
 
@@ -51,7 +51,7 @@ pub(crate) struct ClusterPatientCache {
 
 impl ImportRun<'_> {
     /// Looks up in the cluster the labels that the files do not list.
-    pub(crate) async fn resolve_labels(&mut self, references: Vec<&PatientRef>) -> Result<(), HaltReason> {
+    pub(crate) async fn resolve_labels(&mut self, references: Vec<&PatientRef>) -> PhaseResult<()> {
         if self.cluster_patients.ids.len() > CACHED_LOOKUPS_MAX {
             self.cluster_patients.ids.clear();
         }
@@ -76,19 +76,14 @@ impl ImportRun<'_> {
         Ok(())
     }
 
-    pub(super) async fn find_in_cluster_cached(
-        &mut self,
-        position: ExportPosition,
-        who: &PatientRef,
-        purpose: LookupPurpose,
-    ) -> Result<ChartRef, ItemError> {
-        let question = (who.clone(), purpose);
+    pub(super) async fn find_in_cluster_cached(&mut self, lookup: ChartLookup<'_>) -> ItemResult<ChartRef> {
+        let question = (lookup.who.clone(), lookup.purpose);
         if let Some(answer) = self.cluster_patients.cache.get(&question) {
             return answer.clone().map_err(|uncertain| {
                 if uncertain.fault == UNKNOWN_PATIENT { UNKNOWN_PATIENT.into() } else { uncertain.into() }
             });
         }
-        let chart = Box::pin(self.find_in_cluster(position, who, purpose)).await;
+        let chart = Box::pin(self.find_in_cluster(lookup)).await;
         let answer = match &chart {
             Ok(chart) => Ok(*chart),
             Err(ItemError::UncertainPatient(uncertain)) => Err(uncertain.clone()),
@@ -102,12 +97,8 @@ impl ImportRun<'_> {
         chart
     }
 
-    async fn find_in_cluster(
-        &mut self,
-        position: ExportPosition,
-        who: &PatientRef,
-        purpose: LookupPurpose,
-    ) -> Result<ChartRef, ItemError> {
+    async fn find_in_cluster(&mut self, lookup: ChartLookup<'_>) -> ItemResult<ChartRef> {
+        let ChartLookup { who, purpose, .. } = lookup;
         if !who.id.is_empty() {
             return self.find_in_cluster_by_id(who, purpose).await;
         }
@@ -121,20 +112,15 @@ impl ImportRun<'_> {
         match purpose {
             _ if who.name.is_empty() => Err(UNKNOWN_PATIENT.into()),
             LookupPurpose::Visit(unit) | LookupPurpose::Booking(Some(unit)) => {
-                self.find_or_register_from_agenda(position, who, purpose, unit).await
+                self.find_or_register(lookup, unit).await
             }
             _ => self.find_in_cluster_by_name(who, purpose).await,
         }
     }
 
     /// Finds or registers a patient whom an agenda names.
-    async fn find_or_register_from_agenda(
-        &mut self,
-        position: ExportPosition,
-        who: &PatientRef,
-        purpose: LookupPurpose,
-        unit: Id,
-    ) -> Result<ChartRef, ItemError> {
+    async fn find_or_register(&mut self, lookup: ChartLookup<'_>, unit: Id) -> ItemResult<ChartRef> {
+        let ChartLookup { position, who, purpose } = lookup;
         let seen_phones = self.seen_phones.phones_for(who);
         let label = agenda_label(unit, &comparison_key(&who.name), &who.birth_date, &who.cpf);
         let named = self.labels.qualify_label(&label);
@@ -177,8 +163,8 @@ impl ImportRun<'_> {
     pub(super) async fn register_referenced_patient(
         &mut self,
         incoming: IncomingPatient,
-        finding: v1::ItemFinding,
-    ) -> Result<ChartRef, ItemError> {
+        finding: ItemFinding,
+    ) -> ItemResult<ChartRef> {
         if self.history.may_be_truncated(incoming.position) {
             return Err(Fault::OpenLine.into());
         }
@@ -193,7 +179,7 @@ impl ImportRun<'_> {
 
     /// Resolves a label that the files do not list. If the files list patients, the label alone is not trusted. If they list
     /// none, they continue an earlier import, provided that the label has named only one person.
-    async fn find_in_cluster_by_id(&mut self, who: &PatientRef, purpose: LookupPurpose) -> Result<ChartRef, ItemError> {
+    async fn find_in_cluster_by_id(&mut self, who: &PatientRef, purpose: LookupPurpose) -> ItemResult<ChartRef> {
         let (patient, is_shared) = match *self.cluster_patients.ids.get(&who.id).ok_or(UNKNOWN_PATIENT)? {
             PatientBehindLabel::Patient(id) => (id, false),
             PatientBehindLabel::Several(id) => (id, true),
@@ -225,7 +211,7 @@ impl ImportRun<'_> {
     }
 
     /// Checks the patient to whom a number or a CPF leads against the reference's other values.
-    async fn verify_id_holder(&self, who: &PatientRef, holder: &v1::Patient) -> Result<ChartRef, ItemError> {
+    async fn verify_id_holder(&self, who: &PatientRef, holder: &v1::Patient) -> ItemResult<ChartRef> {
         let reference = PersonIdentity::from_reference(who);
         let identity = PersonIdentity::from_stored(holder);
         let own = chart_of_stored(holder)?;
@@ -262,7 +248,7 @@ impl ImportRun<'_> {
         Ok(units)
     }
 
-    async fn find_in_cluster_by_name(&self, who: &PatientRef, purpose: LookupPurpose) -> Result<ChartRef, ItemError> {
+    async fn find_in_cluster_by_name(&self, who: &PatientRef, purpose: LookupPurpose) -> ItemResult<ChartRef> {
         // The search includes the birth date, so that a common name does not fill the result page.
         let page = match who.birth_date.split('-').collect::<Vec<_>>()[..] {
             [year, month, day] => {
@@ -300,16 +286,16 @@ impl ImportRun<'_> {
     }
 
     /// Whether an earlier import under this source's name registered the patient.
-    pub(super) async fn is_from_this_source(&self, patient: &v1::Patient) -> Result<bool, ItemError> {
+    pub(super) async fn is_from_this_source(&self, patient: &v1::Patient) -> ItemResult<bool> {
         Ok(self.client.options.source.is_some() && self.compare_patient(patient).await?.is_of_source)
     }
 
-    async fn compare_patient(&self, patient: &v1::Patient) -> Result<v1::ItemFinding, ItemError> {
+    async fn compare_patient(&self, patient: &v1::Patient) -> ItemResult<ItemFinding> {
         let query = v1::ItemQuery { sha256: sha256(&[]), ..patient_query(parse_id(&patient.id)?) };
         self.client.compare_item(v1::ItemQuery { unit_id: patient.unit_id.clone(), ..query }).await
     }
 
-    pub(super) async fn search_name(&self, name: &str) -> Result<v1::FindPatientsResponse, ItemError> {
+    pub(super) async fn search_name(&self, name: &str) -> ItemResult<v1::FindPatientsResponse> {
         let words = search_text(name);
         if words.chars().count() < NAME_CHARS_MIN {
             return Ok(v1::FindPatientsResponse::default());
@@ -317,7 +303,7 @@ impl ImportRun<'_> {
         self.search_patients(By::Name(words)).await
     }
 
-    pub(crate) async fn search_patients(&self, by: By) -> Result<v1::FindPatientsResponse, ItemError> {
+    pub(crate) async fn search_patients(&self, by: By) -> ItemResult<v1::FindPatientsResponse> {
         let request = v1::FindPatientsRequest { read: Some(self.client.read), by: Some(by) };
         self.client.call_cluster(self.client.cluster.find_patients(request)).await
     }
@@ -350,6 +336,6 @@ fn has_other_chart_number(patient: &v1::Patient, number: &str) -> bool {
     kept.iter().any(|fact| is_chart_number(&fact.label) && fact.value != number)
 }
 
-pub(super) fn chart_of_stored(patient: &v1::Patient) -> Result<ChartRef, ItemError> {
+pub(super) fn chart_of_stored(patient: &v1::Patient) -> ItemResult<ChartRef> {
     Ok(ChartRef { patient: parse_id(&patient.id)?, unit: parse_id(&patient.unit_id)? })
 }

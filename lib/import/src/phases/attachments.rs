@@ -7,10 +7,10 @@
 
 use super::consents::{has_objection, list_consents};
 use crate::ImportRun;
-use crate::batches::HaltReason;
+use crate::batches::PhaseResult;
 use crate::client::{ImportClient, item_query, parse_id, run_concurrently};
-use crate::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome, Tally, UncertainPatient};
-use crate::matching::chart_lookup::{LookupPurpose, UNKNOWN_PATIENT};
+use crate::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome, ItemResult, Tally, UncertainPatient};
+use crate::matching::chart_lookup::{ChartLookup, LookupPurpose, UNKNOWN_PATIENT};
 use crate::matching::references::patients_of_owner;
 use crate::read_back::ExpectedItem;
 use bytes::Bytes;
@@ -24,7 +24,7 @@ use plantao_import_read::{
 };
 use plantao_net::id::{Id, LabelKind};
 use plantao_net::time::{TIME_MS_MAX, TIME_MS_MIN, unix_ms};
-use plantao_proto::public::v1;
+use plantao_proto::public::v1::{self, ItemFinding};
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 use std::sync::Arc;
@@ -71,7 +71,7 @@ struct Upload {
 }
 
 impl ImportRun<'_> {
-    pub(crate) async fn import_attachments(&mut self) -> Result<(), HaltReason> {
+    pub(crate) async fn import_attachments(&mut self) -> PhaseResult<()> {
         let client = self.client;
         let mut state = AttachmentState::default();
         let mut batches = self.begin_phase(Phase::Images);
@@ -118,7 +118,7 @@ impl ImportRun<'_> {
         position: ExportPosition,
         file: Attachment,
         kind: &mut Tally,
-    ) -> Result<Option<Upload>, ItemError> {
+    ) -> ItemResult<Option<Upload>> {
         let content = self.open_attachment(&file).await?;
         *kind = if content.is_image && !file.is_document { Tally::Image } else { Tally::Document };
         let (patient, unit) = match &file.owner {
@@ -240,12 +240,12 @@ impl ImportRun<'_> {
         position: ExportPosition,
         owner: &AttachmentOwner,
         header: Option<&PatientRef>,
-    ) -> Result<ChartRef, ItemError> {
-        let need =
+    ) -> ItemResult<ChartRef> {
+        let purpose =
             if matches!(owner, AttachmentOwner::OneOf(_)) { LookupPurpose::Folder } else { LookupPurpose::Chart };
         let (mut found, mut doubt, mut faint): (Vec<(&PatientRef, ChartRef)>, _, _) = (Vec::new(), None, None);
         for who in patients_of_owner(owner) {
-            match self.resolve_chart(position, who, need).await {
+            match self.resolve_chart(ChartLookup { position, who, purpose }).await {
                 Ok(chart) => found.push((who, chart)),
                 // A folder's name need not mean a patient.
                 Err(error) if error.is_fault(UNKNOWN_PATIENT) => {}
@@ -293,7 +293,7 @@ impl ImportRun<'_> {
         upload: &mut Upload,
         kind: Tally,
         chart_files: Option<&PatientFiles>,
-    ) -> Result<v1::ItemFinding, ItemError> {
+    ) -> ItemResult<ItemFinding> {
         let (file, content) = (&upload.file, &upload.content);
         let owner = upload.patient.unwrap_or(upload.unit);
         let first_owner = self.decisions.first_registration(owner);
@@ -333,11 +333,7 @@ impl ImportRun<'_> {
         Ok(finding)
     }
 
-    async fn patient_files(
-        &self,
-        state: &mut AttachmentState,
-        chart: ChartRef,
-    ) -> Result<Arc<PatientFiles>, ItemError> {
+    async fn patient_files(&self, state: &mut AttachmentState, chart: ChartRef) -> ItemResult<Arc<PatientFiles>> {
         if let Some(known) = state.patients.get(&chart.patient) {
             return Ok(Arc::clone(known));
         }
@@ -375,7 +371,7 @@ impl ImportRun<'_> {
     }
 
     /// Gives an image the consent that covers it, or [`NO_CONSENT`].
-    fn assign_consent(&self, upload: &mut Upload, patient: Id, chart_files: &PatientFiles) -> Result<(), ItemError> {
+    fn assign_consent(&self, upload: &mut Upload, patient: Id, chart_files: &PatientFiles) -> ItemResult<()> {
         if let Some(there) = chart_files.images.iter().find(|image| image.id == upload.id.to_wire()) {
             (upload.earlier_upload, upload.consent) =
                 (Some(parse_id(&there.upload_id)?), Some(parse_id(&there.consent_id)?));
@@ -453,7 +449,7 @@ impl Upload {
 }
 
 /// Turns "not found" into an empty list, because a dry run has not registered its patients.
-fn empty_if_not_found<T>(listed: Result<Vec<T>, ItemError>) -> Result<Vec<T>, ItemError> {
+fn empty_if_not_found<T>(listed: ItemResult<Vec<T>>) -> ItemResult<Vec<T>> {
     match listed {
         Err(ItemError::Call(Error::NotFound(_))) => Ok(Vec::new()),
         listed => listed,

@@ -8,7 +8,7 @@
 use crate::ImportRun;
 use crate::client::{ImportClient, item_query};
 use crate::labels::sha256;
-use crate::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome};
+use crate::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome, ItemResult};
 use bytes::Bytes;
 use futures_util::TryStreamExt;
 use plantao_client::error::Error;
@@ -17,8 +17,8 @@ use plantao_fhir_read::{PURPOSE_SYSTEM, read_resource};
 use plantao_import_read::{Consent, ConsentAnswer, Fault, Item, Purpose};
 use plantao_net::id::Id;
 use plantao_net::time::TIME_MS_MAX;
-use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
+use plantao_proto::public::v1::{self, ItemFinding, ItemQuery};
 use std::collections::{HashMap, HashSet};
 
 const TREATMENT: i32 = v1::Purpose::Treatment as i32;
@@ -125,12 +125,12 @@ impl SourceConsent {
     pub(crate) async fn write(
         &mut self,
         client: &ImportClient,
-        query: &v1::ItemQuery,
-        finding: &v1::ItemFinding,
+        query: &ItemQuery,
+        finding: &ItemFinding,
     ) -> ItemOutcome {
         self.request.consent_id = finding.id.clone();
         if !self.is_given() {
-            return self.store_consent_refusal(client, query, finding).await;
+            return self.store_refusal(client, query, finding).await;
         }
         if !finding.exists {
             return client.ignore_concurrent_duplicate(self.grant(client).await, query).await;
@@ -154,7 +154,7 @@ impl SourceConsent {
         self.grant(client).await.map(|_| ItemChange::Updated)
     }
 
-    async fn has_terms_of(&self, client: &ImportClient, stored: &v1::Consent) -> Result<bool, ItemError> {
+    async fn has_terms_of(&self, client: &ImportClient, stored: &v1::Consent) -> ItemResult<bool> {
         let ours = &self.request;
         let has_period = (ours.valid_from_ms, ours.valid_until_ms) == (stored.valid_from_ms, stored.valid_until_ms);
         if !has_period || ours.purposes == stored.purposes {
@@ -171,12 +171,7 @@ impl SourceConsent {
         client.create_batched(Write::GrantConsent(self.request.clone())).await
     }
 
-    async fn store_consent_refusal(
-        &self,
-        client: &ImportClient,
-        query: &v1::ItemQuery,
-        finding: &v1::ItemFinding,
-    ) -> ItemOutcome {
+    async fn store_refusal(&self, client: &ImportClient, query: &ItemQuery, finding: &ItemFinding) -> ItemOutcome {
         let (patient_id, unit_id) = (self.request.patient_id.clone(), self.request.unit_id.clone());
         let was_noted = has_objection(client, &patient_id, &unit_id).await?;
         if !was_noted {
@@ -251,18 +246,18 @@ fn revocation_write(consent: &Bytes, seen_version: u32) -> Write {
 }
 
 /// Builds a partial consent from the fields of its finding.
-fn consent_from_finding(finding: &v1::ItemFinding) -> Option<v1::Consent> {
-    let v1::ItemFinding { version, is_withdrawn: revoked, .. } = *finding;
+fn consent_from_finding(finding: &ItemFinding) -> Option<v1::Consent> {
+    let ItemFinding { version, is_withdrawn: revoked, .. } = *finding;
     finding.exists.then(|| v1::Consent { id: finding.id.clone(), version, revoked, ..Default::default() })
 }
 
 /// Whether the cluster has an objection or a revoked consent of the patient.
-pub(super) async fn has_objection(client: &ImportClient, patient: &Bytes, unit: &Bytes) -> Result<bool, ItemError> {
+pub(super) async fn has_objection(client: &ImportClient, patient: &Bytes, unit: &Bytes) -> ItemResult<bool> {
     let query = item_query(v1::ItemKind::Objection, patient.clone());
-    Ok(client.compare_item(v1::ItemQuery { unit_id: unit.clone(), sha256: sha256(&[]), ..query }).await?.exists)
+    Ok(client.compare_item(ItemQuery { unit_id: unit.clone(), sha256: sha256(&[]), ..query }).await?.exists)
 }
 
-pub(super) async fn list_consents(client: &ImportClient, patient_id: &Bytes) -> Result<Vec<v1::Consent>, ItemError> {
+pub(super) async fn list_consents(client: &ImportClient, patient_id: &Bytes) -> ItemResult<Vec<v1::Consent>> {
     let patient_id = patient_id.clone();
     let request = v1::ListConsentsRequest { read: Some(client.read), patient_id, page: None, to_revoke: false };
     client.call_cluster(Box::pin(client.cluster.consents(request).try_collect())).await

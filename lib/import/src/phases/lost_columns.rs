@@ -7,7 +7,7 @@
 
 use super::bookings::{self, AgendaState, BookingItem};
 use crate::client::{ImportClient, run_concurrently};
-use crate::ledger::{ItemError, Tally};
+use crate::ledger::{ItemError, ItemResult, Tally};
 use crate::lost_titles::{columns_to_check, lost_titles, parse_document, refuse_if_columns_lost};
 use crate::{ITEMS_AT_ONCE, ImportRun};
 use futures_util::FutureExt;
@@ -21,7 +21,7 @@ const ID_TITLE: &str = "Código";
 /// A column's title, its trait, and whether a row has a value in it.
 type TrackedColumn = (&'static str, u32, bool);
 
-async fn check_booking_columns(client: &ImportClient, columns: &[Column], item: &BookingItem) -> Result<(), ItemError> {
+async fn check_booking_columns(client: &ImportClient, columns: &[Column], item: &BookingItem) -> ItemResult<()> {
     let stored = bookings::read_stored_booking(client, &item.finding.id).await?;
     let lacks = |meaning| !columns.iter().any(|it| [Some(meaning), Some(ColumnMeaning::Title)].contains(&it.meaning));
     let ours = item.wire_booking();

@@ -4,7 +4,7 @@
 //! merged before the images, which may rest on the consent of the other registration.
 
 use crate::ImportRun;
-use crate::ledger::ItemError;
+use crate::ledger::ItemResult;
 use crate::matching::patient_index::MatchState;
 use plantao_fhir_read::referenced_id;
 use plantao_import_read::{ExportPosition, Fault, Patient};
@@ -90,7 +90,7 @@ impl ImportRun<'_> {
         }
     }
 
-    async fn merge_duplicate(&self, merges: &SourceMerges, duplicate: &str) -> Result<(), ItemError> {
+    async fn merge_duplicate(&self, merges: &SourceMerges, duplicate: &str) -> ItemResult<()> {
         let imported = |label: &str| self.patient_index.by_label(label)?.chart().ok().map(|chart| chart.patient);
         // A missing duplicate is no issue: sources omit replaced registrations, and a refused line has its own issue.
         let Some(duplicate_id) = imported(duplicate) else { return Ok(()) };

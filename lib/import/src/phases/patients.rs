@@ -1,7 +1,7 @@
 //! The patient phase: it indexes the patients of the files, and then matches each one to a chart.
 
 use super::directory::REMEMBERED_MAX;
-use crate::batches::{BatchReader, HaltReason};
+use crate::batches::{BatchReader, PhaseResult};
 use crate::client::{format_id, run_concurrently};
 use crate::labels::short_digest;
 use crate::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome, Tally};
@@ -13,7 +13,7 @@ use futures_util::FutureExt;
 use plantao_client::error::Error;
 use plantao_import_read::{DirectoryRef, ExportPosition, Fault, Item, Patient, Phase};
 use plantao_net::id::Id;
-use plantao_proto::public::v1;
+use plantao_proto::public::v1::{self, ItemFinding};
 use plantao_text::code;
 
 /// From this many patients on, the first pass takes long enough to need its own progress display.
@@ -21,7 +21,7 @@ const SURVEY_SHOWN_MIN: u64 = 50_000;
 
 impl ImportRun<'_> {
     /// Fills the index of the files' patients.
-    pub(crate) async fn index_patients(&mut self) -> Result<(), HaltReason> {
+    pub(crate) async fn index_patients(&mut self) -> PhaseResult<()> {
         let count = self.export.entry_count(Phase::Patients);
         self.patient_index.reserve(usize::try_from(count).unwrap_or(0));
         let is_long = count >= SURVEY_SHOWN_MIN;
@@ -55,7 +55,7 @@ impl ImportRun<'_> {
         Ok(())
     }
 
-    pub(crate) async fn import_patients(&mut self) -> Result<(), HaltReason> {
+    pub(crate) async fn import_patients(&mut self) -> PhaseResult<()> {
         let client = self.client;
         let mut newcomers = Vec::new();
         let mut batches = self.begin_phase(Phase::Patients);
@@ -93,7 +93,7 @@ impl ImportRun<'_> {
         self.send_markers_and_held_items().await
     }
 
-    async fn resolve_patients(&mut self, patients: Vec<(IncomingPatient, v1::ItemFinding)>) {
+    async fn resolve_patients(&mut self, patients: Vec<(IncomingPatient, ItemFinding)>) {
         let client = self.client;
         let jobs = patients.into_iter().map(|(incoming, finding)| incoming.resolve_chart(client, finding).boxed());
         for (incoming, outcome) in run_concurrently(jobs.collect(), ITEMS_AT_ONCE).await {
@@ -110,11 +110,8 @@ impl ImportRun<'_> {
             }
             let is_copy = first.document == short_digest(&[&patient.document]);
             let is_harmless = is_copy && (first.position.part != position.part || patient.id.is_empty());
-            return Err(if is_harmless {
-                Ok(ItemChange::Unchanged)
-            } else {
-                Err(self.ledger.duplicate_error(first.position))
-            });
+            let duplicate = self.ledger.duplicate_error(first.position);
+            return Err(if is_harmless { Ok(ItemChange::Unchanged) } else { Err(duplicate) });
         }
         let unit = self.resolve_unit(position, patient.unit.as_ref()).map_err(|fault| Err(fault.into()))?;
         let key = self.patient_decision_locator(position, &patient);

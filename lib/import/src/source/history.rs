@@ -10,9 +10,10 @@
 //! A table is identified by its name without numbers. The history also has the user's answers about the tables.
 
 use super::shortfalls::{Shortfall, Shortfalls, UpdateScope};
-use crate::batches::HaltReason;
+use crate::batches::{HaltReason, PhaseResult};
 use crate::client::ImportClient;
 use crate::labels::{content_label, short_digest};
+use crate::ledger::OutcomeLedger;
 use crate::{ImportOptions, ImportRun, Issue, MissingBookingPolicy};
 use plantao_client::connect::Cluster;
 use plantao_client::error::Error;
@@ -97,12 +98,7 @@ impl SourceHistory {
     }
 
     /// Adds this export's tables and corrections to the notes. `request` opens or closes the `todo` item about deferred questions.
-    fn update_source_notes(
-        &mut self,
-        export: &Export,
-        accepted_parts: impl Iterator<Item = u32>,
-        request: &mut v1::NoteSourceRequest,
-    ) {
+    fn update_notes(&mut self, export: &Export, ledger: &OutcomeLedger<'_>, request: &mut v1::NoteSourceRequest) {
         let notes = &mut self.notes;
         // A source may be imported by several commands, so each table keeps its own state.
         for outline in export.outlines().iter().filter(|it| !matches!(it.status, ReadStatus::Unread(..))) {
@@ -119,7 +115,7 @@ impl SourceHistory {
             _ => {}
         }
         notes.corrections = export.corrections_for_next_export().merge_missing(&notes.corrections);
-        for outline in accepted_parts.filter_map(|part| export.outlines().get(part as usize)) {
+        for outline in ledger.accepted_parts.keys().filter_map(|part| ledger.outline(*part)) {
             notes.tables.entry(name_pattern(outline)).and_modify(|table| table.was_imported = true);
         }
         while notes.tables.len() > TABLES_MAX {
@@ -141,7 +137,7 @@ impl SourceHistory {
 }
 
 /// Reads a source's notes. They are empty if the source has no name, or the caller may not import patients.
-async fn fetch_source_notes(
+async fn fetch_notes(
     cluster: &Cluster,
     source: Option<&String>,
 ) -> Result<(v1::GetSourceResponse, SourceNotes), Error> {
@@ -157,7 +153,7 @@ async fn fetch_source_notes(
 }
 
 pub(crate) async fn fetch_corrections(cluster: &Cluster, options: &ImportOptions) -> Result<Corrections, Error> {
-    let (stored, mut notes) = fetch_source_notes(cluster, options.source.as_ref()).await?;
+    let (stored, mut notes) = fetch_notes(cluster, options.source.as_ref()).await?;
     notes.corrections.defers_questions = !stored.notes.is_empty() && !notes.has_asked_by_values;
     Ok(notes.corrections)
 }
@@ -221,10 +217,10 @@ fn unterminated_line(outline: &PartOutline) -> Option<u32> {
 
 impl ImportRun<'_> {
     /// Compares the export with the source's earlier exports, before anything is written.
-    pub(crate) async fn check_against_history(&mut self) -> Result<(), HaltReason> {
+    pub(crate) async fn check_against_history(&mut self) -> PhaseResult<()> {
         let (client, options) = (self.client, &self.client.options);
         let name = options.source.clone().unwrap_or_default();
-        (self.history.stored, self.history.notes) = fetch_source_notes(&client.cluster, Some(&name)).await?;
+        (self.history.stored, self.history.notes) = fetch_notes(&client.cluster, Some(&name)).await?;
         if name.is_empty() || self.export.has_refused_rows() {
             return Ok(());
         }
@@ -383,7 +379,7 @@ impl ImportRun<'_> {
         let mut request = v1::NoteSourceRequest { name, open_titles, ..Default::default() };
         if options.source.is_some() {
             request.shortfall = shortfall.filter(|it| *it != memory.stored.shortfall.unwrap_or_default());
-            memory.update_source_notes(&self.export, self.ledger.accepted_parts.keys().copied(), &mut request);
+            memory.update_notes(&self.export, &self.ledger, &mut request);
         }
         if self.ledger.report.stopped.is_some() {
             // The next import must not compare its export with an export that was not imported.

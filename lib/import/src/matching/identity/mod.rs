@@ -226,13 +226,9 @@ pub(super) enum NameMatch {
     Nobody,
 }
 
-/// Matches a reference against `patients`. `seen` are the telephone numbers that the files give with this name.
-pub(super) fn match_by_name(
-    reference: &PersonIdentity<'_>,
-    seen: Phones,
-    patients: &[PersonIdentity<'_>],
-) -> NameMatch {
-    let weighed = || patients.iter().map(|patient| reference.compare(patient)).enumerate();
+/// Matches a reference against `people`. `seen` are the telephone numbers that the files give with this name.
+pub(super) fn match_by_name(reference: &PersonIdentity<'_>, seen: Phones, people: &[PersonIdentity<'_>]) -> NameMatch {
+    let weighed = || people.iter().map(|patient| reference.compare(patient)).enumerate();
     // Different valid CPFs mean two people. So do different telephones, if only a part of the name agrees.
     let may_be = |it: &FieldMatches| match it.cpf {
         Some(false) => it.has_whole_name() && it.birth == Some(true),
@@ -267,7 +263,7 @@ pub(super) fn match_by_name(
     };
     match best[..] {
         [] => NameMatch::Nobody,
-        [(at, it)] if !it.has_contradiction() && is_certain(it, &patients[at]) => NameMatch::One(at),
+        [(at, it)] if !it.has_contradiction() && is_certain(it, &people[at]) => NameMatch::One(at),
         _ if best.iter().any(|(_, it)| it.has_whole_name() || it.is_confirmed() || it.phone == Some(true)) => {
             NameMatch::Doubt(indexes(&best))
         }

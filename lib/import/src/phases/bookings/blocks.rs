@@ -4,14 +4,14 @@
 //! for years leaves room for the staff's own blocks.
 
 use crate::ImportRun;
-use crate::batches::HaltReason;
+use crate::batches::PhaseResult;
 use crate::client::{ImportClient, item_query, run_concurrently};
-use crate::ledger::{ItemChange, ItemError, ItemOutcome, Tally};
+use crate::ledger::{ItemChange, ItemOutcome, ItemResult, Tally};
 use futures_util::FutureExt;
 use plantao_import_read::{Booking, BookingStatus, ExportPosition, Fault};
 use plantao_net::id::{Id, LabelKind, id_for_label};
 use plantao_net::time::unix_ms;
-use plantao_proto::public::v1;
+use plantao_proto::public::v1::{self, ItemFinding};
 use std::collections::{HashMap, HashSet};
 use std::time::SystemTime;
 
@@ -43,7 +43,7 @@ impl ImportRun<'_> {
         blocks: &mut Vec<PendingBlock>,
         position: ExportPosition,
         booking: &Booking,
-    ) -> Result<(), ItemError> {
+    ) -> ItemResult<()> {
         let unit = self.unit_of_booking(position, booking)?.ok_or(Fault::NoUnit)?;
         let (start_ms, end_ms) = (self.utc_ms_in_unit(unit, booking.start), self.utc_ms_in_unit(unit, booking.end));
         if end_ms <= start_ms {
@@ -64,7 +64,7 @@ impl ImportRun<'_> {
         Ok(())
     }
 
-    pub(crate) async fn import_blocks(&mut self, mut blocks: Vec<PendingBlock>) -> Result<(), HaltReason> {
+    pub(crate) async fn import_blocks(&mut self, mut blocks: Vec<PendingBlock>) -> PhaseResult<()> {
         blocks.sort_by_key(|block| (block.start_ms, block.position));
         let mut counts: HashMap<Id, usize> = HashMap::new();
         let mut ids = HashSet::new();
@@ -95,7 +95,7 @@ impl ImportRun<'_> {
     }
 }
 
-async fn write_block(client: &ImportClient, block: &PendingBlock, finding: v1::ItemFinding) -> ItemOutcome {
+async fn write_block(client: &ImportClient, block: &PendingBlock, finding: ItemFinding) -> ItemOutcome {
     let mut id = finding.id.clone();
     match (finding.exists, block.is_cancelled) {
         _ if finding.is_denied => return Err(Fault::Denied.into()),

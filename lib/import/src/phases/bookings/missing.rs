@@ -2,7 +2,7 @@
 //! instead of cancelling it, but an export may also be partial. So they are listed, and cancelled only if the caller says so.
 
 use super::AgendaState;
-use crate::batches::HaltReason;
+use crate::batches::PhaseResult;
 use crate::client::parse_id;
 use crate::ledger::{ItemError, Tally};
 use crate::phases::bookings;
@@ -44,7 +44,7 @@ impl AgendaCoverage {
 }
 
 impl ImportRun<'_> {
-    pub(super) async fn reconcile_missing_bookings(&mut self, agenda: &mut AgendaState) -> Result<(), HaltReason> {
+    pub(super) async fn reconcile_missing_bookings(&mut self, agenda: &mut AgendaState) -> PhaseResult<()> {
         let Some(position) = self.complete_agenda_position() else { return Ok(()) };
         let (client, coverage) = (self.client, &self.coverage);
         let has_unread_rows = coverage.has_unread_rows || self.history.has_truncated_rows();

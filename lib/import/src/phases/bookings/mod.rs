@@ -6,12 +6,12 @@ pub(crate) mod missing;
 mod overlaps;
 mod swap;
 
-use crate::batches::{HaltReason, ItemWithDoubt};
+use crate::batches::{ItemWithDoubt, PhaseResult};
 use crate::client::{ImportClient, item_query, parse_id, run_concurrently};
 use crate::item_ids::{IdentifiedItem, ItemCandidate};
 use crate::labels::{sha256, short_digest};
-use crate::ledger::{ItemChange, ItemError, ItemOutcome, Tally};
-use crate::matching::chart_lookup::{LookupPurpose, UNKNOWN_PATIENT};
+use crate::ledger::{ItemChange, ItemOutcome, ItemResult, Tally};
+use crate::matching::chart_lookup::{ChartLookup, LookupPurpose, UNKNOWN_PATIENT};
 use crate::matching::event_titles::SearchedWordPairs;
 use crate::{ITEMS_AT_ONCE, ImportRun};
 use blocks::PendingBlock;
@@ -23,7 +23,7 @@ use plantao_import_words::columns::booking_details;
 use plantao_net::id::{Id, LabelKind, id_for_label};
 use plantao_proto::imports::ENCAIXE_REASON;
 use plantao_proto::public::v1::batch_write::Write;
-use plantao_proto::public::v1::{self, AppointmentState};
+use plantao_proto::public::v1::{self, AppointmentState, ItemFinding};
 use std::collections::{HashMap, HashSet};
 
 /// Limit on the bookings that wait for the end of the phase. Above it, they are decided earlier.
@@ -33,6 +33,8 @@ const NUMBER_BYTES_MAX: usize = 16;
 /// The longest booking that a node accepts.
 pub(super) const LENGTH_MS_MAX: i64 = 24 * 60 * 60 * 1000;
 
+/// A booking with its document, before it has its final id.
+pub(crate) type BookingCandidate = ItemCandidate<Bytes>;
 /// A booking with its document.
 pub(crate) type BookingItem = IdentifiedItem<Bytes>;
 
@@ -107,7 +109,7 @@ impl BookingItem {
 }
 
 impl ImportRun<'_> {
-    pub(crate) async fn import_bookings(&mut self) -> Result<(), HaltReason> {
+    pub(crate) async fn import_bookings(&mut self) -> PhaseResult<()> {
         let mut agenda = AgendaState::default();
         let mut batches = self.begin_phase(Phase::Appointments);
         while let Some(items) = self.next_items(&mut batches).await? {
@@ -118,7 +120,7 @@ impl ImportRun<'_> {
             for item in &mut wanted {
                 let command_trait = self.command_trait_digest(item.position, &item.query.unit_id);
                 agenda.traits.extend(command_trait.map(|it| (it, true)));
-                if let Err(error) = self.cancel_booking_with_reused_id(&mut agenda, item).await {
+                if let Err(error) = self.cancel_displaced_booking(&mut agenda, item).await {
                     self.ledger.add_issue(item.position, error);
                 }
             }
@@ -139,7 +141,7 @@ impl ImportRun<'_> {
         &mut self,
         agenda: &mut AgendaState,
         items: Vec<ItemWithDoubt>,
-    ) -> Result<Vec<ItemCandidate<Bytes>>, HaltReason> {
+    ) -> PhaseResult<Vec<BookingCandidate>> {
         let bookings = Vec::from_iter(items.into_iter().filter_map(|(position, item, _)| {
             if let Item::Booking(booking) = item { Some((position, booking)) } else { None }
         }));
@@ -155,10 +157,8 @@ impl ImportRun<'_> {
                     Some(who) if !self.is_placeholder_patient(who) => {
                         self.booking_candidate(agenda, position, &booking).await.map(|candidate| {
                             if !booking.legacy_id.is_empty() {
-                                legacy_ids.push((
-                                    candidates.len(),
-                                    self.labels.item_id(LabelKind::Appointment, &booking.legacy_id),
-                                ));
+                                let id = self.labels.item_id(LabelKind::Appointment, &booking.legacy_id);
+                                legacy_ids.push((candidates.len(), id));
                             }
                             agenda.add_possible_allergy(position, &booking);
                             candidates.push(candidate);
@@ -173,16 +173,12 @@ impl ImportRun<'_> {
                 self.ledger.count_error(Tally::Booking, position, error);
             }
         }
-        self.keep_legacy_booking_ids(&mut candidates, legacy_ids).await?;
+        self.keep_legacy_ids(&mut candidates, legacy_ids).await?;
         Ok(candidates)
     }
 
     /// Early imports stored a patient's first booking under the patient's number. That booking keeps its id.
-    async fn keep_legacy_booking_ids(
-        &self,
-        candidates: &mut [ItemCandidate<Bytes>],
-        ids: Vec<(usize, Id)>,
-    ) -> Result<(), HaltReason> {
+    async fn keep_legacy_ids(&self, candidates: &mut [BookingCandidate], ids: Vec<(usize, Id)>) -> PhaseResult<()> {
         let queries = ids.iter().map(|(at, id)| v1::ItemQuery { id: id.to_wire(), ..candidates[*at].query.clone() });
         for ((at, id), finding) in ids.iter().zip(self.client.compare_items(queries.collect()).await?) {
             let item = &mut candidates[*at];
@@ -214,7 +210,7 @@ impl ImportRun<'_> {
         agenda: &mut AgendaState,
         position: ExportPosition,
         booking: &Booking,
-    ) -> Result<ItemCandidate<Bytes>, ItemError> {
+    ) -> ItemResult<BookingCandidate> {
         let unit = self.unit_of_booking(position, booking)?;
         // A refused row must not leave a patient behind, so the row is validated before its patient is registered.
         let clock = unit.unwrap_or(Id::from_bytes([0; 16]));
@@ -227,7 +223,8 @@ impl ImportRun<'_> {
         }
         let nobody = PatientRef::default();
         let who = booking.patient.as_ref().unwrap_or(&nobody);
-        let chart = match self.resolve_chart(position, who, LookupPurpose::Booking(unit)).await {
+        let lookup = ChartLookup { position, who, purpose: LookupPurpose::Booking(unit) };
+        let chart = match self.resolve_chart(lookup).await {
             Err(error) if unit.is_none() && error.is_fault(UNKNOWN_PATIENT) => return Err(Fault::NoUnit.into()),
             chart => chart?,
         };
@@ -269,11 +266,7 @@ impl ImportRun<'_> {
     }
 
     /// Cancels the old booking if the source gave its id to another patient, because a booking's patient cannot change.
-    async fn cancel_booking_with_reused_id(
-        &self,
-        agenda: &mut AgendaState,
-        item: &mut BookingItem,
-    ) -> Result<(), ItemError> {
+    async fn cancel_displaced_booking(&self, agenda: &mut AgendaState, item: &mut BookingItem) -> ItemResult<()> {
         let Some(old) = item.displaced.take() else { return Ok(()) };
         let booking = build_cancellation(self.client, &old).await?;
         let cancelled = v1::ItemQuery { id: old.id.clone(), ..booking_query(parse_id(&old.unit_id)?, booking) };
@@ -293,12 +286,12 @@ impl ImportRun<'_> {
             if item.finding.exists {
                 let is_moved = item.finding.slot != Some(item.slot());
                 let fields = vec![if is_moved { "start" } else { "status" }];
-                let settled = match item.finding.is_same {
-                    true => Some(Ok(ItemChange::Unchanged)),
-                    false => self.client.check_update_allowed(&item.finding, fields).err().map(Err),
-                };
-                if let Some(outcome) = settled {
-                    self.ledger.count_outcome(Tally::Booking, item.position, outcome);
+                if item.finding.is_same {
+                    self.ledger.count_outcome(Tally::Booking, item.position, Ok(ItemChange::Unchanged));
+                    continue;
+                }
+                if let Err(error) = self.client.check_update_allowed(&item.finding, fields) {
+                    self.ledger.count_error(Tally::Booking, item.position, error);
                     continue;
                 }
             }
@@ -336,7 +329,7 @@ pub(super) enum OverlapPolicy {
 
 pub(super) async fn put_booking(
     client: &ImportClient,
-    finding: &v1::ItemFinding,
+    finding: &ItemFinding,
     booking: Option<v1::Booking>,
     document: Bytes,
     overlap: OverlapPolicy,
@@ -355,24 +348,24 @@ pub(super) async fn put_booking(
 }
 
 /// Reads a booking from the cluster, with its service and its document.
-pub(crate) async fn read_stored_booking(client: &ImportClient, id: &Bytes) -> Result<v1::Appointment, ItemError> {
+pub(crate) async fn read_stored_booking(client: &ImportClient, id: &Bytes) -> ItemResult<v1::Appointment> {
     let request = v1::GetAppointmentRequest { read: Some(client.read), appointment_id: id.clone(), content: true };
     Ok(client.call_cluster(client.cluster.get_appointment(request)).await?.appointment.unwrap_or_default())
 }
 
 /// Builds the cancellation of a stored booking, which keeps its service.
-async fn build_cancellation(client: &ImportClient, finding: &v1::ItemFinding) -> Result<v1::Booking, ItemError> {
+async fn build_cancellation(client: &ImportClient, finding: &ItemFinding) -> ItemResult<v1::Booking> {
     Ok(cancelled_booking(finding, read_stored_booking(client, &finding.id).await?.service))
 }
 
 /// Cancels a booking, which keeps its document.
-pub(super) async fn cancel_booking(client: &ImportClient, finding: &v1::ItemFinding) -> ItemOutcome {
+pub(super) async fn cancel_booking(client: &ImportClient, finding: &ItemFinding) -> ItemOutcome {
     put_booking(client, finding, Some(build_cancellation(client, finding).await?), Bytes::new(), OverlapPolicy::Refuse)
         .await
 }
 
 /// Builds a cancelled booking with the stored patient and slot.
-pub(super) fn cancelled_booking(finding: &v1::ItemFinding, service: String) -> v1::Booking {
+pub(super) fn cancelled_booking(finding: &ItemFinding, service: String) -> v1::Booking {
     let (patient_id, slot) = (finding.patient_id.clone(), finding.slot.clone());
     v1::Booking { patient_id, slot, state: AppointmentState::Cancelled.into(), confirmed: false, service }
 }

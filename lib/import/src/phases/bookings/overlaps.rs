@@ -8,7 +8,7 @@
 
 use super::{AgendaState, BookingItem, LENGTH_MS_MAX, OverlapPolicy};
 use crate::ImportRun;
-use crate::batches::HaltReason;
+use crate::batches::PhaseResult;
 use crate::client::ImportClient;
 use crate::ledger::{ItemError, Tally};
 use bytes::Bytes;
@@ -97,7 +97,7 @@ impl SlotOccupancy {
 }
 
 impl ImportRun<'_> {
-    pub(super) async fn resolve_overlaps(&mut self, agenda: &mut AgendaState) -> Result<(), HaltReason> {
+    pub(super) async fn resolve_overlaps(&mut self, agenda: &mut AgendaState) -> PhaseResult<()> {
         for _ in 0..ROUNDS_MAX {
             let before = agenda.waiting.len();
             let waiting = self.recompare_waiting(agenda).await?;
@@ -108,7 +108,7 @@ impl ImportRun<'_> {
         }
         let waiting = self.recompare_waiting(agenda).await?;
         agenda.occupancy.reset(self.client);
-        let (cycles, rest) = split_off_cyclic_moves(&mut agenda.occupancy, waiting);
+        let (cycles, rest) = split_off_cycles(&mut agenda.occupancy, waiting);
         agenda.waiting = rest;
         agenda.waiting.extend(Box::pin(self.swap_slots(cycles)).await);
         let waiting = self.recompare_waiting(agenda).await?;
@@ -133,7 +133,7 @@ impl ImportRun<'_> {
     }
 
     /// Takes the waiting bookings, and compares them again. Reports those that staff have changed meanwhile.
-    async fn recompare_waiting(&mut self, agenda: &mut AgendaState) -> Result<Vec<BookingItem>, HaltReason> {
+    async fn recompare_waiting(&mut self, agenda: &mut AgendaState) -> PhaseResult<Vec<BookingItem>> {
         let waiting = std::mem::take(&mut agenda.waiting);
         let findings = self.client.compare_items(waiting.iter().map(|item| item.query.clone()).collect()).await?;
         let mut still = Vec::new();
@@ -173,10 +173,7 @@ impl ImportRun<'_> {
 }
 
 /// Separates the moves that are blocked only by other such moves, and assigns them their slots.
-fn split_off_cyclic_moves(
-    occupancy: &mut SlotOccupancy,
-    waiting: Vec<BookingItem>,
-) -> (Vec<BookingItem>, Vec<BookingItem>) {
+fn split_off_cycles(occupancy: &mut SlotOccupancy, waiting: Vec<BookingItem>) -> (Vec<BookingItem>, Vec<BookingItem>) {
     let mut targets = SlotOccupancy::default();
     let mut moving = HashSet::new();
     for item in waiting.iter().filter(|item| item.finding.exists && item.finding.slot != Some(item.slot())) {

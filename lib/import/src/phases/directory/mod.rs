@@ -6,7 +6,7 @@
 pub(crate) mod inactive;
 mod resolve;
 
-use crate::batches::{BatchReader, HaltReason};
+use crate::batches::{BatchReader, HaltReason, PhaseResult};
 use crate::client::creation_outcome;
 use crate::labels::is_uuid;
 use crate::ledger::{ItemChange, ItemError, ItemOutcome, Tally};
@@ -118,7 +118,7 @@ impl ClinicDirectory {
 
 impl ImportRun<'_> {
     /// Loads the cluster's directory. An identity that may not list it works with the entries in its files alone.
-    pub(crate) async fn load_directory(&mut self) -> Result<(), HaltReason> {
+    pub(crate) async fn load_directory(&mut self) -> PhaseResult<()> {
         match self.list_directory().await {
             Ok(()) | Err(Error::Denied(_) | Error::Invalid(_)) => Ok(()),
             Err(error) => Err(error.into()),
@@ -162,7 +162,7 @@ impl ImportRun<'_> {
     }
 
     /// Imports the units. The module comment says which organizations become units.
-    pub(crate) async fn import_units(&mut self) -> Result<(), HaltReason> {
+    pub(crate) async fn import_units(&mut self) -> PhaseResult<()> {
         self.check_chosen_unit().await?;
         let mut of_files = HashSet::new();
         let mut batches = self.begin_phase(Phase::Organizations);
@@ -195,7 +195,7 @@ impl ImportRun<'_> {
     }
 
     /// Refuses a unit that the caller mistyped, before anything is written.
-    async fn check_chosen_unit(&self) -> Result<(), HaltReason> {
+    async fn check_chosen_unit(&self) -> PhaseResult<()> {
         let Some(text) = &self.client.options.unit else { return Ok(()) };
         if self.directory.find_unit(text).is_some() {
             return Ok(());
@@ -213,7 +213,7 @@ impl ImportRun<'_> {
         Err(HaltReason::InvalidOption(ImportError::UnknownUnit { known }))
     }
 
-    pub(crate) async fn import_practitioners(&mut self) -> Result<(), HaltReason> {
+    pub(crate) async fn import_practitioners(&mut self) -> PhaseResult<()> {
         let mut batches = self.begin_phase(Phase::Practitioners);
         while let Some(items) = self.next_items(&mut batches).await? {
             for (position, item, _) in items {
@@ -264,7 +264,7 @@ impl ImportRun<'_> {
         self.import_entry(position, EntryKind::Practitioner, id, entry).await
     }
 
-    pub(crate) async fn import_rooms(&mut self) -> Result<(), HaltReason> {
+    pub(crate) async fn import_rooms(&mut self) -> PhaseResult<()> {
         let mut batches = self.begin_phase(Phase::Locations);
         while let Some(items) = self.next_items(&mut batches).await? {
             for (position, item, _) in items {

@@ -4,7 +4,7 @@
 use super::{ClinicDirectory, Entry, REMEMBERED_MAX, label_unless_uuid};
 use crate::ImportRun;
 use crate::labels::content_label;
-use crate::ledger::{ItemChange, ItemError, Tally};
+use crate::ledger::{ItemChange, ItemError, ItemResult, Tally};
 use crate::matching::single_item;
 use bytes::Bytes;
 use plantao_client::error::Error;
@@ -77,12 +77,8 @@ fn are_different_source_codes(one: &str, other: &str) -> bool {
 
 impl ImportRun<'_> {
     /// Resolves the unit that an item names. The caller's chosen unit replaces any unit that the cluster does not know.
-    pub(crate) fn resolve_unit(
-        &mut self,
-        position: ExportPosition,
-        reference: Option<&DirectoryRef>,
-    ) -> Result<Id, Fault> {
-        let Some(reference) = reference else { return self.directory.default.ok_or(Fault::NoUnit) };
+    pub(crate) fn resolve_unit(&mut self, position: ExportPosition, named: Option<&DirectoryRef>) -> Result<Id, Fault> {
+        let Some(reference) = named else { return self.directory.default.ok_or(Fault::NoUnit) };
         if let Some(unit) = self.directory.find_unit_by_ref(reference) {
             return Ok(unit);
         }
@@ -139,11 +135,7 @@ impl ImportRun<'_> {
         displaced.unwrap_or_else(|| uuid_or_label_id(LabelKind::Practitioner, text))
     }
 
-    pub(crate) async fn resolve_practitioner(
-        &mut self,
-        unit: Id,
-        reference: Option<&DirectoryRef>,
-    ) -> Result<Id, ItemError> {
+    pub(crate) async fn resolve_practitioner(&mut self, unit: Id, reference: Option<&DirectoryRef>) -> ItemResult<Id> {
         let field = "practitioner";
         match reference {
             Some(DirectoryRef::Id(text)) => {
@@ -169,7 +161,7 @@ impl ImportRun<'_> {
         unit: Id,
         practitioner: Id,
         reference: Option<&DirectoryRef>,
-    ) -> Result<Id, ItemError> {
+    ) -> ItemResult<Id> {
         let (id, listed) = match reference {
             Some(DirectoryRef::Named { code, name }) => {
                 return self.ensure_entry(EntryKind::Room, unit, code, name).await;
@@ -198,7 +190,7 @@ impl ImportRun<'_> {
     }
 
     /// Finds or registers the professional or room that a booking names.
-    async fn ensure_entry(&mut self, kind: EntryKind, unit: Id, code: &str, name: &str) -> Result<Id, ItemError> {
+    async fn ensure_entry(&mut self, kind: EntryKind, unit: Id, code: &str, name: &str) -> ItemResult<Id> {
         let (id, change) = self.find_or_register_entry(kind, unit, code, name, Bytes::new()).await?;
         if change == ItemChange::New {
             self.ledger.count_change(if kind == EntryKind::Room { Tally::Room } else { Tally::Practitioner }, change);
@@ -214,7 +206,7 @@ impl ImportRun<'_> {
         code: &str,
         name: &str,
         document: Bytes,
-    ) -> Result<(Id, ItemChange), ItemError> {
+    ) -> ItemResult<(Id, ItemChange)> {
         let meaning = |name: &str| (kind, unit, DirectoryRef::Named { code: code.to_owned(), name: name.to_owned() });
         if let Some(id) = self.directory.resolved.get(&meaning(name)) {
             return Ok((*id, ItemChange::Unchanged));
@@ -250,7 +242,7 @@ impl ImportRun<'_> {
     }
 
     /// Derives an entry's id, so that two concurrent imports agree. An operator may not ask for secret ids, and gets a random id.
-    async fn derive_entry_id(&self, parts: &[&[u8]]) -> Result<Id, ItemError> {
+    async fn derive_entry_id(&self, parts: &[&[u8]]) -> ItemResult<Id> {
         match self.client.secret_id(content_label("entry", parts)).await {
             Err(ItemError::Call(Error::Denied(_))) => Ok(Id::random().map_err(Error::Randomness)?),
             id => id,

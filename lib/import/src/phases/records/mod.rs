@@ -10,12 +10,12 @@
 mod write;
 
 use super::consents;
-use crate::batches::{HaltReason, ItemWithDoubt};
+use crate::batches::{ItemWithDoubt, PhaseResult};
 use crate::client::{ImportClient, parse_id, run_concurrently};
 use crate::item_ids::{IdentifiedItem, ItemCandidate};
 use crate::labels::{content_label, sha256, short_digest};
 use crate::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome, Tally};
-use crate::matching::chart_lookup::LookupPurpose;
+use crate::matching::chart_lookup::{ChartLookup, LookupPurpose};
 use crate::matching::names;
 use crate::own_items::ExportedResource;
 use crate::read_back::ExpectedItem;
@@ -26,7 +26,7 @@ use plantao_client::record_fingerprint::fingerprint;
 use plantao_import_read::{ExportPosition, Fault, Item, ItemDoubt, PatientRef, Phase};
 use plantao_net::id::{Id, LabelKind};
 use plantao_net::time::TIME_MS_MIN;
-use plantao_proto::public::v1::{self, HeldReason};
+use plantao_proto::public::v1::{self, HeldReason, ItemFinding};
 use write::{RecordWrite, SourceRecord};
 
 /// Limit on the records that wait for the end of the phase. Above it, they are decided earlier.
@@ -71,7 +71,7 @@ fn identity_parts(item: &Item) -> Option<(&String, &PatientRef, &Bytes)> {
 }
 
 impl ImportRun<'_> {
-    pub(crate) async fn import_records(&mut self) -> Result<(), HaltReason> {
+    pub(crate) async fn import_records(&mut self) -> PhaseResult<()> {
         let mut batches = self.begin_phase(Phase::Records);
         let mut waiting = Vec::new();
         while let Some(items) = self.next_items(&mut batches).await? {
@@ -84,18 +84,18 @@ impl ImportRun<'_> {
     }
 
     /// Imports records that a later phase has found, in the same way as this phase does.
-    pub(super) async fn import_late_records(&mut self, items: Vec<ItemWithDoubt>) -> Result<(), HaltReason> {
+    pub(super) async fn import_late_records(&mut self, items: Vec<ItemWithDoubt>) -> PhaseResult<()> {
         let waiting = self.write_chart_item_batch(items).await?;
         self.match_records_without_id(waiting).await
     }
 
     /// Writes a batch. Returns the records without an id that must wait, because their chart has other records of the same time.
-    async fn write_chart_item_batch(&mut self, items: Vec<ItemWithDoubt>) -> Result<Vec<ChartEntry>, HaltReason> {
+    async fn write_chart_item_batch(&mut self, items: Vec<ItemWithDoubt>) -> PhaseResult<Vec<ChartEntry>> {
         let mut candidates = self.chart_candidates(items).await?;
         Box::pin(self.keep_legacy_documents(&mut candidates)).await?;
         let mut findings = self.compare_candidates(&mut candidates).await?;
         let differing = candidates.iter_mut().zip(&mut findings).filter(|(_, it)| it.version != 0 && !it.is_same);
-        let jobs = differing.map(|(entry, finding)| match_item_exported_from_here(self.client, entry, finding).boxed());
+        let jobs = differing.map(|(entry, finding)| match_own_export(self.client, entry, finding).boxed());
         run_concurrently(jobs.collect(), ITEMS_AT_ONCE).await;
         let (waiting, ready) =
             self.assign_ids(candidates, findings).await?.into_iter().partition(|entry| !entry.finding.alike.is_empty());
@@ -105,7 +105,7 @@ impl ImportRun<'_> {
 
     /// Gives a record its legacy document if the cluster stores that form, so that a repeated import changes nothing.
     /// A dry run lists those records, so that a clinician can compare them with the source.
-    async fn keep_legacy_documents(&mut self, candidates: &mut [ItemCandidate<ChartItem>]) -> Result<(), HaltReason> {
+    async fn keep_legacy_documents(&mut self, candidates: &mut [ItemCandidate<ChartItem>]) -> PhaseResult<()> {
         let (mut asked, mut queries) = (Vec::new(), Vec::new());
         for entry in candidates {
             let Some(document) = entry.item.legacy_document.take() else { continue };
@@ -120,13 +120,13 @@ impl ImportRun<'_> {
         let findings = self.client.compare_items(queries).await?;
         for ((entry, query, document), findings) in asked.into_iter().zip(findings.chunks(2)) {
             let stored = findings.iter().find(|it| it.exists && it.is_same);
-            let is_known = |it: &v1::ItemFinding| it.is_dismissed || it.alike.iter().any(|other| other.has_essence);
+            let is_known = |it: &ItemFinding| it.is_dismissed || it.alike.iter().any(|other| other.has_essence);
             if let ChartContent::Record(SourceRecord { request, .. }) = &mut entry.item.content
                 && (stored.is_some() || findings.iter().any(is_known))
             {
                 (request.document, entry.content, entry.query) = (document, short_digest(&[&query.sha256]), query);
             }
-            let is_listed = |it: &&v1::ItemFinding| !it.is_withdrawn && !it.is_changed_by_staff;
+            let is_listed = |it: &&ItemFinding| !it.is_withdrawn && !it.is_changed_by_staff;
             if let Some(stored) = stored.filter(is_listed).filter(|_| self.client.options.is_dry_run) {
                 let ids = [parse_id(&stored.id)?, entry.chart.patient];
                 self.add_stored_in_doubt(entry.position, Phase::Records, ids, Fault::FormattedText.number());
@@ -136,7 +136,7 @@ impl ImportRun<'_> {
     }
 
     /// Matches the waiting records to stored ones. Only after all rows is it known which stored records no row claims.
-    async fn match_records_without_id(&mut self, mut waiting: Vec<ChartEntry>) -> Result<(), HaltReason> {
+    async fn match_records_without_id(&mut self, mut waiting: Vec<ChartEntry>) -> PhaseResult<()> {
         let mut matched = Vec::new();
         for (at, entry) in waiting.iter_mut().enumerate() {
             let same = entry.finding.alike.iter().filter(|other| other.has_essence);
@@ -150,7 +150,7 @@ impl ImportRun<'_> {
         for (at, finding) in matched.into_iter().zip(findings) {
             // The text is the same, so a difference in a kept cell is no reason to touch staff's work, or to ask for an update.
             let is_same = finding.is_same || finding.is_changed_by_staff || !self.client.options.is_update;
-            waiting[at].finding = v1::ItemFinding { is_same, ..finding };
+            waiting[at].finding = ItemFinding { is_same, ..finding };
         }
         let mut ready = Vec::new();
         for entry in waiting {
@@ -172,7 +172,7 @@ impl ImportRun<'_> {
         self.send_markers_and_held_items().await
     }
 
-    async fn write_entries(&mut self, identified: Vec<ChartEntry>) -> Result<(), HaltReason> {
+    async fn write_entries(&mut self, identified: Vec<ChartEntry>) -> PhaseResult<()> {
         let client = self.client;
         let mut certain = Vec::new();
         for entry in identified {
@@ -206,7 +206,7 @@ impl ImportRun<'_> {
     }
 
     /// Handles an entry that must not be written, and returns whether this entry is one.
-    fn hold_if_uncertain(&mut self, entry: &ChartEntry) -> Result<bool, HaltReason> {
+    fn hold_if_uncertain(&mut self, entry: &ChartEntry) -> PhaseResult<bool> {
         let (ChartItem { chart, doubt, content, .. }, finding) = (&entry.item, &entry.finding);
         let kind = content.kind();
         match doubt {
@@ -241,7 +241,7 @@ impl ImportRun<'_> {
     }
 
     /// Holds a record for a clinician's approval. Returns `false` if the entry is not a record that can be approved.
-    fn hold_record(&mut self, entry: &ChartEntry, reason: HeldReason) -> Result<bool, HaltReason> {
+    fn hold_record(&mut self, entry: &ChartEntry, reason: HeldReason) -> PhaseResult<bool> {
         let Some(request) = entry.item.content.valid_record() else { return Ok(false) };
         let (kind, document) = (request.kind.clone(), request.document.clone());
         let record = Some(v1::HeldRecord { kind, authored_ms: request.authored_ms, document });
@@ -250,17 +250,14 @@ impl ImportRun<'_> {
         Ok(true)
     }
 
-    async fn chart_candidates(
-        &mut self,
-        items: Vec<ItemWithDoubt>,
-    ) -> Result<Vec<ItemCandidate<ChartItem>>, HaltReason> {
+    async fn chart_candidates(&mut self, items: Vec<ItemWithDoubt>) -> PhaseResult<Vec<ItemCandidate<ChartItem>>> {
         let patients = items.iter().filter_map(|(_, item, _)| identity_parts(item)).map(|(_, who, _)| who).collect();
         self.resolve_labels(patients).await?;
         let (mut candidates, mut nameless) = (Vec::new(), Vec::new());
         for (position, item, doubt) in items {
             let Some((label, who, document)) = identity_parts(&item) else { continue };
             let kind = if matches!(item, Item::Consent(_)) { Tally::Consent } else { Tally::Record };
-            let resolved = self.resolve_chart(position, who, self.lookup_purpose(&item)).await;
+            let resolved = self.resolve_chart(ChartLookup { position, who, purpose: self.lookup_purpose(&item) }).await;
             // The marker must survive a correction, which usually changes the patient's number or adds a birth date.
             let marker = || match label.as_str() {
                 "" => self.labels.marker_label(
@@ -369,19 +366,15 @@ impl ImportRun<'_> {
 }
 
 /// Treats an entry that this cluster itself exported as the stored item. If the stored item cannot be read, the entry differs.
-async fn match_item_exported_from_here(
-    client: &ImportClient,
-    entry: &mut ItemCandidate<ChartItem>,
-    finding: &mut v1::ItemFinding,
-) {
+async fn match_own_export(client: &ImportClient, entry: &mut ItemCandidate<ChartItem>, finding: &mut ItemFinding) {
     let document = match &mut entry.item.content {
         ChartContent::Record(stated) => &mut stated.request.document,
         ChartContent::Consent(stated) => &mut stated.request.document,
     };
     let Some(line) = ExportedResource::parse(document, &finding.id) else { return };
     let stored = match entry.kind {
-        Tally::Consent => line.matching_consent_document(client, finding).await,
-        _ => line.matching_record_document(client, finding).await,
+        Tally::Consent => line.stored_consent(client, finding).await,
+        _ => line.stored_record(client, finding).await,
     };
     let stored = stored.ok().flatten();
     finding.is_same = stored.is_some();

@@ -1,13 +1,13 @@
 //! Writes one record as its source has it: adds, corrects or retracts it.
 
 use crate::client::{ImportClient, REASON_CORRECTED, check_not_truncated};
-use crate::ledger::{ItemChange, ItemError, ItemOutcome};
+use crate::ledger::{ItemChange, ItemError, ItemOutcome, ItemResult};
 use crate::lost_titles::parse_document;
 use bytes::Bytes;
 use plantao_import_read::values::DateOrder;
 use plantao_import_read::{Fault, values};
-use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
+use plantao_proto::public::v1::{self, ItemFinding};
 use serde_json::Value;
 use std::collections::HashSet;
 
@@ -27,7 +27,7 @@ pub(super) struct SourceRecord {
 pub(super) struct RecordWrite<'a> {
     pub(crate) client: &'a ImportClient,
     pub(crate) query: &'a v1::ItemQuery,
-    pub(crate) finding: &'a v1::ItemFinding,
+    pub(crate) finding: &'a ItemFinding,
     pub(super) record: SourceRecord,
     pub(super) is_rewritten: bool,
 }
@@ -73,7 +73,7 @@ impl RecordWrite<'_> {
         Ok(ItemChange::Updated)
     }
 
-    async fn read_stored(&self) -> Result<Bytes, ItemError> {
+    async fn read_stored(&self) -> ItemResult<Bytes> {
         self.client.read_record(&self.finding.id, 0).await
     }
 
@@ -97,7 +97,7 @@ impl RecordWrite<'_> {
         Ok(ItemChange::Updated)
     }
 
-    async fn set_withdrawn(&self, is_withdrawn: bool) -> Result<(), ItemError> {
+    async fn set_withdrawn(&self, is_withdrawn: bool) -> ItemResult<()> {
         let request = v1::WithdrawRecordRequest {
             header: None,
             record_id: self.finding.id.clone(),
