@@ -14,7 +14,7 @@ use crate::ledger::{ChartRef, ItemError, ItemResult, UncertainPatient};
 use crate::{HeldPatient, ISSUES_MAX, ImportOptions, ImportRun, Issue, PatientDecision, PersonDetails};
 use plantao_import_read::{Fault, PatientRef};
 use plantao_net::id::Id;
-use plantao_proto::public::v1::{self, ItemFinding};
+use plantao_proto::public::v1::ItemFinding;
 use std::collections::{BTreeSet, HashMap};
 
 #[derive(Default)]
