@@ -9,9 +9,10 @@
 
 use crate::base::id::{CopyId, KeyId, NodeId, PatientId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Order, View, ViewFault};
+use crate::base::view::{Order, View};
 use crate::model::row::{
-    Edit, KeyRange, PAGE_ROWS_MAX, decode, for_each_row, key, page_by_id, prefix, read, read_range, trailing_id,
+    Edit, KeyRange, PAGE_ROWS_MAX, ViewResult, decode, for_each_row, key, page_by_id, prefix, read, read_range,
+    row_keys, trailing_id,
 };
 use crate::model::values::{Actor, Sealed, Tag};
 use minicbor::{Decode, Encode};
@@ -200,7 +201,7 @@ impl ErasureRow {
         basis: ErasureReason,
         patients: Vec<ErasureTarget>,
         at: ClusterTime,
-    ) -> Result<Self, ViewFault> {
+    ) -> ViewResult<Self> {
         Ok(Self {
             number: privacy_head(view)?.last_number.saturating_add(1),
             basis,
@@ -215,7 +216,7 @@ impl ErasureRow {
     }
 
     /// Writes the row, and updates `PrivacyHead` and the index by patient to match the erasure's stage.
-    pub(crate) fn save(&self, edit: &mut Edit<'_>) -> Result<(), ViewFault> {
+    pub(crate) fn save(&self, edit: &mut Edit<'_>) -> ViewResult<()> {
         let mut head = privacy_head(edit)?;
         head.last_number = head.last_number.max(self.number);
         let is_open = self.is_undecided() || matches!(self.stage, ErasureProgress::Erased { purge: None, .. });
@@ -260,85 +261,66 @@ pub enum KeyHolder {
     Copy(#[n(0)] CopyId),
 }
 
-pub(crate) fn privacy_head_row_key() -> Vec<u8> {
-    key(prefix::PRIVACY_HEAD, &[])
+row_keys! {
+    pub(crate) fn privacy_head_row_key() = PRIVACY_HEAD;
+    pub(crate) fn legal_hold_row_key(patient: PatientId) = HOLD;
+    fn erasure_row_key(number: u32) = ERASURE;
+    fn erasure_of_patient_key(patient: PatientId) = ERASURE_OF_PATIENT;
+    pub(crate) fn outbox_drained_row_key(node: NodeId) = DRAINED;
+    pub(crate) fn erasure_list_row_key(id: KeyId) = ERASED_KEY;
 }
 
 /// Returns the default if the cluster has never stored this row.
-pub fn privacy_head(view: &dyn View) -> Result<PrivacyHead, ViewFault> {
+pub fn privacy_head(view: &dyn View) -> ViewResult<PrivacyHead> {
     Ok(read(view, &privacy_head_row_key())?.unwrap_or_default())
 }
 
-pub(crate) fn legal_hold_row_key(patient: PatientId) -> Vec<u8> {
-    key(prefix::HOLD, &[patient.as_bytes()])
-}
-
 /// The legal hold that was set on this registration.
-pub fn legal_hold(view: &dyn View, patient: PatientId) -> Result<Option<HoldRow>, ViewFault> {
+pub fn legal_hold(view: &dyn View, patient: PatientId) -> ViewResult<Option<HoldRow>> {
     read(view, &legal_hold_row_key(patient))
 }
 
 /// Legal holds in order of their patients' ids, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
-pub fn legal_holds(
-    view: &dyn View,
-    after: Option<PatientId>,
-    limit: usize,
-) -> Result<Vec<(PatientId, HoldRow)>, ViewFault> {
+pub fn legal_holds(view: &dyn View, after: Option<PatientId>, limit: usize) -> ViewResult<Vec<(PatientId, HoldRow)>> {
     let rows = page_by_id(view, prefix::HOLD, after.map(|id| *id.as_bytes()), limit)?;
     rows.iter().map(|(id, key, value)| Ok((PatientId::from_bytes(*id), decode(key, value)?))).collect()
 }
 
-fn erasure_row_key(number: u32) -> Vec<u8> {
-    key(prefix::ERASURE, &[&number.to_be_bytes()])
-}
-
-pub fn erasure(view: &dyn View, number: u32) -> Result<Option<ErasureRow>, ViewFault> {
+pub fn erasure(view: &dyn View, number: u32) -> ViewResult<Option<ErasureRow>> {
     read(view, &erasure_row_key(number))
 }
 
 /// Erasures below the number `before`, the newest first, at most `limit` (and [`PAGE_ROWS_MAX`]).
-pub fn erasures(view: &dyn View, before: Option<u32>, limit: usize) -> Result<Vec<ErasureRow>, ViewFault> {
-    let range = KeyRange::with_prefix(key(prefix::ERASURE, &[])).before(erasure_row_key(before.unwrap_or(u32::MAX)));
+pub fn erasures(view: &dyn View, before: Option<u32>, limit: usize) -> ViewResult<Vec<ErasureRow>> {
+    let range = KeyRange::of_kind(prefix::ERASURE).before(erasure_row_key(before.unwrap_or(u32::MAX)));
     read_range(view, range, Order::Descending, limit.min(PAGE_ROWS_MAX))
 }
 
 /// The erasures that are undecided, or whose rows are being deleted, the oldest first.
-pub fn open_erasures(view: &dyn View) -> Result<Vec<ErasureRow>, ViewFault> {
+pub fn open_erasures(view: &dyn View) -> ViewResult<Vec<ErasureRow>> {
     privacy_head(view)?.open.into_iter().filter_map(|number| erasure(view, number).transpose()).collect()
 }
 
-fn erasure_of_patient_key(patient: PatientId) -> Vec<u8> {
-    key(prefix::ERASURE_OF_PATIENT, &[patient.as_bytes()])
-}
-
 /// The number of the undecided erasure that names this registration.
-pub fn undecided_erasure_of(view: &dyn View, patient: PatientId) -> Result<Option<u32>, ViewFault> {
+pub fn undecided_erasure_of(view: &dyn View, patient: PatientId) -> ViewResult<Option<u32>> {
     read(view, &erasure_of_patient_key(patient))
 }
 
 /// Whether a doubted erasure hides this patient, whose key must not be used then.
-pub fn is_patient_hidden(view: &dyn View, patient: PatientId) -> Result<bool, ViewFault> {
+pub fn is_patient_hidden(view: &dyn View, patient: PatientId) -> ViewResult<bool> {
     let hiding = privacy_head(view)?.hiding;
     Ok(!hiding.is_empty() && undecided_erasure_of(view, patient)?.is_some_and(|number| hiding.contains(&number)))
 }
 
-pub(crate) fn outbox_drained_row_key(node: NodeId) -> Vec<u8> {
-    key(prefix::DRAINED, &[&node.get().to_be_bytes()])
-}
-
 /// Returns a unit's last report that it had no provisional writes left.
-pub fn outbox_drained_report(view: &dyn View, node: NodeId) -> Result<Option<OutboxDrained>, ViewFault> {
+pub fn outbox_drained_report(view: &dyn View, node: NodeId) -> ViewResult<Option<OutboxDrained>> {
     read(view, &outbox_drained_row_key(node))
 }
 
-pub(crate) fn erasure_list_row_key(id: KeyId) -> Vec<u8> {
-    key(prefix::ERASED_KEY, &[id.as_bytes()])
-}
-
 /// The erasure list: the id of each destroyed key and the time of its erasure, in order of the ids.
-pub fn erasure_list(view: &dyn View) -> Result<Vec<(KeyId, ClusterTime)>, ViewFault> {
+pub fn erasure_list(view: &dyn View) -> ViewResult<Vec<(KeyId, ClusterTime)>> {
     let mut list = Vec::new();
-    for_each_row(view, KeyRange::with_prefix(key(prefix::ERASED_KEY, &[])), &mut |key, value| {
+    for_each_row(view, KeyRange::of_kind(prefix::ERASED_KEY), &mut |key, value| {
         list.push((KeyId::from_bytes(trailing_id(key)?), decode(key, value)?));
         Ok(())
     })?;
@@ -360,11 +342,11 @@ pub(crate) fn theft_row_key(holder: KeyHolder) -> Vec<u8> {
 }
 
 /// Returns when an operator declared a node's server or a backup copy stolen or lost.
-pub fn declared_stolen_at(view: &dyn View, holder: KeyHolder) -> Result<Option<ClusterTime>, ViewFault> {
+pub fn declared_stolen_at(view: &dyn View, holder: KeyHolder) -> ViewResult<Option<ClusterTime>> {
     read(view, &theft_row_key(holder))
 }
 
 /// Returns when an operator declared a node's disks or a backup copy destroyed.
-pub fn declared_destroyed_at(view: &dyn View, holder: KeyHolder) -> Result<Option<ClusterTime>, ViewFault> {
+pub fn declared_destroyed_at(view: &dyn View, holder: KeyHolder) -> ViewResult<Option<ClusterTime>> {
     read(view, &destruction_row_key(holder))
 }

@@ -8,11 +8,11 @@
 //! may therefore be stale, and a reader must decrypt each object that it finds and compare the identifier.
 
 use crate::base::id::PatientId;
-use crate::base::view::{Changes, Order, View, ViewFault};
+use crate::base::view::{Changes, Order, View};
 use crate::model::level::{LEVEL_7, LEVEL_FIRST};
 use crate::model::limits::require;
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{Edit, KeyRange, PAGE_ROWS_MAX, key, prefix, put_marker, trailing_id};
+use crate::model::row::{Edit, KeyRange, PAGE_ROWS_MAX, ViewResult, key, prefix, put_marker, trailing_id};
 use crate::model::values::Tag;
 
 /// Allows 16 identifiers per object, plus 16 files that the object replaces.
@@ -40,7 +40,7 @@ pub(crate) fn index_tokens(
 }
 
 /// The objects that have had this token, at most [`PAGE_ROWS_MAX`].
-pub fn objects_with_token(view: &dyn View, token: Tag) -> Result<Vec<[u8; 16]>, ViewFault> {
+pub fn objects_with_token(view: &dyn View, token: Tag) -> ViewResult<Vec<[u8; 16]>> {
     let range = KeyRange::with_prefix(key(prefix::IDENTIFIER, &[&token.to_bytes()]));
     view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?
         .iter()
@@ -49,7 +49,7 @@ pub fn objects_with_token(view: &dyn View, token: Tag) -> Result<Vec<[u8; 16]>, 
 }
 
 /// Deletes at most `limit` of the patient's tokens, and returns how many it deleted.
-pub(crate) fn erase_tokens(edit: &mut Edit<'_>, patient: PatientId, limit: usize) -> Result<usize, ViewFault> {
+pub(crate) fn erase_tokens(edit: &mut Edit<'_>, patient: PatientId, limit: usize) -> ViewResult<usize> {
     let range = KeyRange::with_prefix(key(prefix::IDENTIFIER_BY_PATIENT, &[patient.as_bytes()]));
     let rows = edit.range(&range.from, &range.to, Order::Ascending, limit)?;
     for (patient_row_key, _) in &rows {

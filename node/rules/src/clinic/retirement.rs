@@ -5,14 +5,13 @@
 
 use crate::base::id::AppointmentId;
 use crate::base::time::{ClusterTime, Interval};
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::agenda::rows::{AgendaFilter, AgendaOwner};
 use crate::clinic::agenda::{copy_unit_blocks, rows as agenda};
 use crate::clinic::directory::{DirectoryEntry, DirectoryEntryId};
 use crate::model::audit_entry::Action;
-use crate::model::level::LEVEL_5;
 use crate::model::outcome::Rejection;
-use crate::model::row::PAGE_ROWS_MAX;
+use crate::model::row::{PAGE_ROWS_MAX, ViewResult};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::AppointmentState;
 use minicbor::{Decode, Encode};
@@ -28,16 +27,8 @@ pub struct Retire {
 }
 
 impl Rule for Retire {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         self.entry.right_on_entry(view, Action::ChangeState)
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -63,11 +54,7 @@ impl Rule for Retire {
 }
 
 /// Returns the earliest booking that has neither ended nor been closed.
-fn first_open_booking(
-    view: &dyn View,
-    entry: DirectoryEntryId,
-    now: ClusterTime,
-) -> Result<Option<AppointmentId>, ViewFault> {
+fn first_open_booking(view: &dyn View, entry: DirectoryEntryId, now: ClusterTime) -> ViewResult<Option<AppointmentId>> {
     let owner = match entry {
         DirectoryEntryId::Unit(id) => AgendaOwner::Unit(id),
         DirectoryEntryId::Practitioner(id) => AgendaOwner::Practitioner(id),

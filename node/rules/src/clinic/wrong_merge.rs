@@ -8,13 +8,14 @@
 
 use crate::base::id::PatientId;
 use crate::base::time::ClusterTime;
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::audit::rows::{AuditPosition, audit_of_patient, latest_audit_of_patient};
 use crate::clinic::imports::ImportSubject;
 use crate::clinic::imports::rows::import_mark;
 use crate::clinic::patients::rows::{merged_registrations, merged_registrations_row_key};
 use crate::clinic::records::rows::record;
 use crate::model::audit_entry::{Action, AuditEntry, Module, Object};
+use crate::model::row::ViewResult;
 use crate::model::values::Role;
 
 /// Bounds the cost of opening a chart. This many audit entries cover about fifty visits.
@@ -39,7 +40,7 @@ struct MergeEnd {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn wrong_merge_since(view: &dyn View, patient: PatientId) -> Result<Option<ClusterTime>, ViewFault> {
+pub fn wrong_merge_since(view: &dyn View, patient: PatientId) -> ViewResult<Option<ClusterTime>> {
     if view.get(&merged_registrations_row_key(patient))?.is_none() {
         return Ok(None);
     }
@@ -75,7 +76,7 @@ pub fn wrong_merge_since(view: &dyn View, patient: PatientId) -> Result<Option<C
 }
 
 /// Whether a merge of this registration may have been undone at this time or later.
-pub fn is_separated_since(view: &dyn View, patient: PatientId, since: ClusterTime) -> Result<bool, ViewFault> {
+pub fn is_separated_since(view: &dyn View, patient: PatientId, since: ClusterTime) -> ViewResult<bool> {
     if view.get(&merged_registrations_row_key(patient))?.is_none() {
         return Ok(false);
     }
@@ -96,7 +97,7 @@ impl MergeEnd {
         view: &dyn View,
         patient: PatientId,
         other: PatientId,
-    ) -> Result<Option<(ClusterTime, AuditPosition)>, ViewFault> {
+    ) -> ViewResult<Option<(ClusterTime, AuditPosition)>> {
         let mut start = self.at;
         let mut last_change = None;
         let is_complete = walk_audit_backwards(view, patient, &mut |position, entry| {
@@ -114,7 +115,7 @@ impl MergeEnd {
     }
 }
 
-fn first_audit_time(view: &dyn View, patient: PatientId) -> Result<Option<ClusterTime>, ViewFault> {
+fn first_audit_time(view: &dyn View, patient: PatientId) -> ViewResult<Option<ClusterTime>> {
     Ok(audit_of_patient(view, patient, None, 1)?.first().map(|(_, entry)| entry.at))
 }
 
@@ -149,7 +150,7 @@ fn walk_audit_backwards(
     view: &dyn View,
     patient: PatientId,
     visit: &mut dyn FnMut(AuditPosition, &AuditEntry) -> bool,
-) -> Result<bool, ViewFault> {
+) -> ViewResult<bool> {
     let mut before = None;
     for _ in 0..ENTRIES_READ_MAX / PAGE_ENTRIES {
         let page = latest_audit_of_patient(view, patient, before, PAGE_ENTRIES)?;

@@ -3,11 +3,12 @@
 use super::{Command, Envelope};
 use crate::base::id::RequestId;
 use crate::base::time::ClusterTime;
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::LEVEL_5;
 use crate::model::limits::require;
 use crate::model::outcome::{Field, Rejection};
+use crate::model::row::ViewResult;
 use crate::model::rule::{Right, Rule, RuleContext, RuleResult};
 use crate::model::values::{Actor, Role, Tag};
 use minicbor::decode::Error;
@@ -110,7 +111,7 @@ impl BatchPart {
 impl Rule for Batch {
     /// Returns the first part's right, for the audit entry of a batch that is rejected as a whole. Each part is checked
     /// separately.
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         let of_none = || Ok(Right::new(Module::Patients, Action::Amend, Object::Many));
         self.commands().next().map_or_else(of_none, |first| first.required_right(view))
     }

@@ -2,11 +2,12 @@
 
 use super::{Batch, Command};
 use crate::base::time::ClusterTime;
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::provisional::{Delivery, LostAccessPolicy, OutboxAction, RequestOrigin};
 use crate::model::level::LEVEL_5;
 use crate::model::limits::require;
 use crate::model::outcome::{Field, Rejection};
+use crate::model::row::ViewResult;
 use crate::model::rule::{Right, Rule, RuleContext, RuleResult};
 use minicbor::decode::Error;
 use minicbor::{Decode, Decoder, Encode};
@@ -26,7 +27,7 @@ pub struct Deliver {
 }
 
 impl Rule for Deliver {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         self.command.required_right(view)
     }
 

@@ -3,11 +3,12 @@
 use super::Command;
 use super::deliver::{Deliver, decode_wrapped};
 use crate::base::id::ImportId;
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::imports::{ImportAction, ImportTarget, ImportedCommand};
 use crate::model::level::LEVEL_5;
 use crate::model::limits::require;
 use crate::model::outcome::{Field, Rejection};
+use crate::model::row::ViewResult;
 use crate::model::rule::{Right, Rule, RuleContext, RuleResult};
 use minicbor::{Decode, Encode};
 
@@ -25,7 +26,7 @@ pub struct Import {
 }
 
 impl Rule for Import {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         self.command.required_right(view)
     }
 

@@ -28,7 +28,7 @@ pub(super) trait AsRule: Rule + Sized {
 impl<T: Rule> AsRule for T {}
 
 macro_rules! commands {
-    ($($(#[$comment:meta])* $number:literal $layout:ident $name:ident($type:ty),)*) => {
+    ($($(#[$comment:meta])* $number:literal $layout:ident $level:ident $name:ident($type:ty),)*) => {
         /// Everything that changes the replicated state.
         #[derive(Clone, PartialEq, Eq, Debug)]
         pub enum Command {
@@ -36,6 +36,12 @@ macro_rules! commands {
         }
 
         impl Command {
+            fn first_level(&self) -> u32 {
+                match self {
+                    $(Self::$name(_) => $level,)*
+                }
+            }
+
             fn rule(&self) -> &dyn Rule {
                 use table::AsRule;
                 match self {

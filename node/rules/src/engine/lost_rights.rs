@@ -11,12 +11,12 @@
 //! its first person still has the role.
 
 use crate::base::id::ActorId;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::clinic::people;
 use crate::clinic::people::rows::PersonRow;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_6, LEVEL_8, level};
-use crate::model::row::{Edit, Prefix, decode, prefix, read};
+use crate::model::row::{Edit, Prefix, ViewResult, decode, prefix, read};
 use crate::model::rule::{Effects, Right, RuleContext};
 use crate::model::values::Role;
 use crate::ops::certificates::rows::CertificateRow;
@@ -26,7 +26,7 @@ use minicbor::Decode;
 use std::collections::BTreeSet;
 
 /// Cancels an actor's pending actions of one kind.
-type CancelPending = fn(&RuleContext<'_>, &mut Edit<'_>, ActorId) -> Result<(), ViewFault>;
+type CancelPending = fn(&RuleContext<'_>, &mut Edit<'_>, ActorId) -> ViewResult<()>;
 
 /// Lists every kind of action that takes effect later, or gives its author a secret to use later.
 const PENDING_ACTIONS: [CancelPending; 11] = [
@@ -48,7 +48,7 @@ pub(crate) fn cancel_actions_on_lost_rights(
     context: &RuleContext<'_>,
     right: &Right,
     effects: &mut Effects,
-) -> Result<(), ViewFault> {
+) -> ViewResult<()> {
     let people = changed_rows::<PersonRow>(context.view, &effects.changes, prefix::PERSON)?;
     let certificates = changed_rows::<CertificateRow>(context.view, &effects.changes, prefix::CERTIFICATE)?;
     if people.is_empty() && certificates.is_empty() && right.module != Module::People {
@@ -99,7 +99,7 @@ fn cancel_below_level_8(
     is_changed: bool,
     people: &[(Option<PersonRow>, PersonRow)],
     edit: &mut Edit<'_>,
-) -> Result<(), ViewFault> {
+) -> ViewResult<()> {
     for (before, after) in people {
         if before.as_ref().is_some_and(|before| before.ended_at.is_none()) && after.ended_at.is_some() {
             people::drop_duty_proposals_by(context, edit, after.id)?;
@@ -120,7 +120,7 @@ fn changed_rows<T: for<'b> Decode<'b, ()>>(
     view: &dyn View,
     changes: &Changes,
     kind: Prefix,
-) -> Result<Vec<(Option<T>, T)>, ViewFault> {
+) -> ViewResult<Vec<(Option<T>, T)>> {
     let written = changes.iter().filter_map(|(key, value)| Some((key, value.as_ref()?)));
     let of_kind = written.filter(|(key, _)| key.first() == Some(&kind.byte()));
     of_kind.map(|(key, value)| Ok((read(view, key)?, decode(key, value)?))).collect()

@@ -10,7 +10,7 @@ use crate::base::id::RequestId;
 use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
 use crate::model::outcome::Outcome;
-use crate::model::row::{KeyRange, key, prefix, prefix_of, read, trailing_id};
+use crate::model::row::{KeyRange, ViewResult, prefix, prefix_of, read, row_keys, trailing_id};
 use crate::model::values::Tag;
 use minicbor::{Decode, Encode};
 
@@ -27,18 +27,15 @@ pub struct StoredOutcome {
     pub outcome: Outcome,
 }
 
-pub fn stored_outcome_row_key(request: RequestId) -> Vec<u8> {
-    key(prefix::OUTCOME, &[request.as_bytes()])
+row_keys! {
+    pub fn stored_outcome_row_key(request: RequestId) = OUTCOME;
+    /// Key of the index row that orders stored outcomes by expiry.
+    pub fn outcome_expiry_row_key(not_after: ClusterTime, request: RequestId) = OUTCOME_EXPIRY;
 }
 
 /// Returns the stored outcome of a request, unless it has been purged.
-pub fn outcome(view: &dyn View, request: RequestId) -> Result<Option<StoredOutcome>, ViewFault> {
+pub fn outcome(view: &dyn View, request: RequestId) -> ViewResult<Option<StoredOutcome>> {
     read(view, &stored_outcome_row_key(request))
-}
-
-/// Key of the index row that orders stored outcomes by expiry.
-pub fn outcome_expiry_row_key(not_after: ClusterTime, request: RequestId) -> Vec<u8> {
-    key(prefix::OUTCOME_EXPIRY, &[&not_after.to_key(), request.as_bytes()])
 }
 
 /// Lists up to `limit` stored outcomes with `not_after < now`, in expiry order, after the cursor.
@@ -47,11 +44,8 @@ pub(crate) fn expired_outcomes(
     cursor: Option<(ClusterTime, RequestId)>,
     now: ClusterTime,
     limit: usize,
-) -> Result<Vec<(ClusterTime, RequestId)>, ViewFault> {
-    let mut range = KeyRange::with_prefix(key(prefix::OUTCOME_EXPIRY, &[]));
-    if let Some((time, request)) = cursor {
-        range = range.after(&outcome_expiry_row_key(time, request));
-    }
+) -> ViewResult<Vec<(ClusterTime, RequestId)>> {
+    let range = KeyRange::of_kind(prefix::OUTCOME_EXPIRY).after_cursor(cursor.map(outcome_expiry_row_key));
     range = range.before(outcome_expiry_row_key(now, RequestId::default()));
     let rows = view.range(&range.from, &range.to, Order::Ascending, limit)?;
     rows.iter()

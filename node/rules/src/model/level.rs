@@ -22,9 +22,9 @@
 
 use crate::base::id::ActorId;
 use crate::base::time::ClusterTime;
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::model::outcome::Rejection;
-use crate::model::row::{Edit, key, prefix, read};
+use crate::model::row::{Edit, ViewResult, read, row_keys};
 use minicbor::{Decode, Encode};
 
 pub use plantao_node_types::level::{LEVEL_6, LEVEL_FIRST, LEVEL_NEWEST, LEVEL_SERVED};
@@ -60,18 +60,15 @@ pub struct LevelRow {
     pub reason: String,
 }
 
-pub fn level_key() -> Vec<u8> {
-    key(prefix::LEVEL, &[])
+row_keys! {
+    pub fn level_key() = LEVEL;
+    /// The key under which a level's row is kept once the cluster has left that level. Levels below [`LEVEL_5`] leave no row.
+    pub(crate) fn former_level_row_key(level: u32) = LEVEL;
 }
 
 /// Returns `None` while the cluster is at the first level.
-pub fn level_row(view: &dyn View) -> Result<Option<LevelRow>, ViewFault> {
+pub fn level_row(view: &dyn View) -> ViewResult<Option<LevelRow>> {
     read(view, &level_key())
-}
-
-/// The key under which a level's row is kept once the cluster has left that level. Levels below [`LEVEL_5`] leave no row.
-pub(crate) fn former_level_row_key(level: u32) -> Vec<u8> {
-    key(prefix::LEVEL, &[&level.to_be_bytes()])
 }
 
 /// Returns when the cluster reached `level`, which must be [`LEVEL_5`] or later, or `None` if the cluster is still below it.
@@ -79,7 +76,7 @@ pub(crate) fn former_level_row_key(level: u32) -> Vec<u8> {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn level_reached_at(view: &dyn View, level: u32) -> Result<Option<ClusterTime>, ViewFault> {
+pub fn level_reached_at(view: &dyn View, level: u32) -> ViewResult<Option<ClusterTime>> {
     let Some(current) = level_row(view)?.filter(|row| row.level >= level) else { return Ok(None) };
     for former in level..current.level.min(LEVEL_NEWEST) {
         if let Some(row) = read::<LevelRow>(view, &former_level_row_key(former))? {
@@ -93,12 +90,12 @@ pub fn level_reached_at(view: &dyn View, level: u32) -> Result<Option<ClusterTim
 ///
 /// # Errors
 /// The row cannot be read.
-pub fn level(view: &dyn View) -> Result<u32, ViewFault> {
+pub fn level(view: &dyn View) -> ViewResult<u32> {
     Ok(level_row(view)?.map_or(LEVEL_FIRST, |row| row.level))
 }
 
 /// Raises the level of restored rows before they receive later keys or erasures. The cluster that wrote those had reached `to`.
-pub(crate) fn raise_restored_level(edit: &mut Edit<'_>, to: u32, at: ClusterTime) -> Result<(), ViewFault> {
+pub(crate) fn raise_restored_level(edit: &mut Edit<'_>, to: u32, at: ClusterTime) -> ViewResult<()> {
     if level(edit)? < to {
         edit.put(level_key(), &LevelRow { level: to, raised_at: at, by: ActorId::default(), reason: String::new() });
     }
@@ -114,7 +111,7 @@ pub fn level_needed_to_read(command: &impl NeedsFormatLevel) -> u32 {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn check_level(view: &dyn View, command: &impl NeedsFormatLevel) -> Result<Result<(), Rejection>, ViewFault> {
+pub fn check_level(view: &dyn View, command: &impl NeedsFormatLevel) -> ViewResult<Result<(), Rejection>> {
     let needs = command.level_to_write();
     // Nearly every command takes this path, which saves reading the row.
     if needs == LEVEL_FIRST {

@@ -21,6 +21,10 @@ pub(crate) fn require(condition: bool, field: Field) -> Result<(), Rejection> {
     if condition { Ok(()) } else { Err(Rejection::Invalid { field }) }
 }
 
+pub(crate) fn reject_if(condition: bool, rejection: Rejection) -> Result<(), Rejection> {
+    if condition { Err(rejection) } else { Ok(()) }
+}
+
 /// Whether `text` consists of 1 to 32 lowercase letters, digits and hyphens.
 pub(crate) fn is_valid_name(text: &str) -> bool {
     (1..=NAME_BYTES_MAX).contains(&text.len())

@@ -7,22 +7,25 @@
 //!   └──────────┴──────────┴───────────────┴─► Rejection: nothing is written but the outcome and an audit entry
 //! ```
 
+use crate::base::cbor::encode_row;
 use crate::base::id::{ImportId, NodeId, PatientId, UnitId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, View, ViewFault};
 use crate::model::audit_entry::{Action, AuditEntry, Module, Object};
-use crate::model::level::{LEVEL_FIRST, NeedsFormatLevel};
+use crate::model::level::LEVEL_FIRST;
 use crate::model::outcome::Rejection;
+use crate::model::row::ViewResult;
 use crate::model::values::Actor;
 
 /// A command, as `apply` sees it.
 pub(crate) trait Rule {
     /// Returns the right that the command needs, which the audit trail also records. `apply` calls this first, so the rows that
     /// the command names may not exist.
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault>;
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right>;
 
     /// Returns the lowest format level whose binaries can read the whole command. Every addition to the log, even a field of an
-    /// old command, needs a new level, because a node stops at an entry that it cannot read.
+    /// old command, needs a new level, because a node stops at an entry that it cannot read. `Command` raises the result to the
+    /// level in the table of commands, so only a command with later additions implements this.
     fn required_level(&self) -> u32 {
         LEVEL_FIRST
     }
@@ -33,21 +36,23 @@ pub(crate) trait Rule {
     }
 
     /// Rejects values outside their limits. Reads no row.
-    fn check_limits(&self) -> Result<(), Rejection>;
+    fn check_limits(&self) -> Result<(), Rejection> {
+        Ok(())
+    }
 
     /// Decides the command from the current rows, and returns the changes to write.
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult;
 }
 
-impl<T: Rule> NeedsFormatLevel for T {
-    fn level_to_read(&self) -> u32 {
-        self.required_level()
-    }
-
-    fn level_to_write(&self) -> u32 {
-        Rule::level_to_write(self)
-    }
+/// Implements [`Rule::required_right`] for a command whose right depends on no row, and on no field except the object's id.
+macro_rules! requires_right {
+    ($module:expr, $action:expr, $kind:ident::$object:ident $((self.$id:tt))?) => {
+        fn required_right(&self, _: &dyn $crate::View) -> $crate::model::row::ViewResult<$crate::model::rule::Right> {
+            Ok($crate::model::rule::Right::new($module, $action, $kind::$object $((self.$id))?))
+        }
+    };
 }
+pub(crate) use requires_right;
 
 /// The units in which a right applies.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -141,11 +146,9 @@ impl Effects {
         Self { version, ..Self::default() }
     }
 
-    /// The result of a command that writes one row.
-    pub(crate) fn row(key: Vec<u8>, value: &impl minicbor::Encode<()>) -> Self {
-        let mut changes = Changes::new();
-        crate::model::row::put(&mut changes, key, value);
-        Self::changed(1, changes)
+    /// The result of a command that writes one row, and brings the object to `version`.
+    pub(crate) fn row(version: u32, key: Vec<u8>, value: &impl minicbor::Encode<()>) -> Self {
+        Self::changed(version, Changes::from([(key, Some(encode_row(value)))]))
     }
 
     /// The result of a node's bookkeeping, which gets no entry in the audit trail.

@@ -9,8 +9,8 @@
 //! time of day.
 
 use crate::base::time::ClusterTime;
-use crate::base::view::{View, ViewFault};
-use crate::model::row::{key, prefix, read};
+use crate::base::view::View;
+use crate::model::row::{ViewResult, read, row_keys};
 use minicbor::{Decode, Encode};
 
 /// The time that a majority's clocks showed when the leader last checked.
@@ -24,15 +24,13 @@ pub struct TimeOfDayRow {
     pub time_of_day: ClusterTime,
 }
 
-pub(crate) fn time_of_day_key() -> Vec<u8> {
-    key(prefix::TIME_OF_DAY, &[])
-}
+row_keys! { pub(crate) fn time_of_day_key() = TIME_OF_DAY; }
 
 /// Returns the time of day at the cluster time `at`. The two are equal unless the clocks of a majority were once ahead.
 ///
 /// # Errors
 /// The row cannot be read.
-pub fn time_of_day(view: &dyn View, at: ClusterTime) -> Result<ClusterTime, ViewFault> {
+pub fn time_of_day(view: &dyn View, at: ClusterTime) -> ViewResult<ClusterTime> {
     let row: Option<TimeOfDayRow> = read(view, &time_of_day_key())?;
     Ok(row.filter(|row| row.cluster_time == at).map_or(at, |row| row.time_of_day))
 }

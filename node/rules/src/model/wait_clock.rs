@@ -6,8 +6,8 @@
 //! ee      u64: minutes
 //! ```
 
-use crate::base::view::{View, ViewFault};
-use crate::model::row::{key, prefix, read};
+use crate::base::view::View;
+use crate::model::row::{ViewResult, read, row_keys};
 
 pub const DAY_MINUTES: u64 = 24 * 60;
 /// The waiting period of a step taken without the recovery key. It is long enough that an announcement on a Friday evening is
@@ -16,18 +16,16 @@ pub const ANNOUNCED_DAYS: u64 = 3;
 /// The leader reports the minutes in steps of this size. A change of leader loses less than one step.
 pub const STEP_MINUTES: u64 = 10;
 
-pub(crate) fn wait_clock_row_key() -> Vec<u8> {
-    key(prefix::WAIT_CLOCK, &[])
-}
+row_keys! { pub(crate) fn wait_clock_row_key() = WAIT_CLOCK; }
 
 /// The minutes that leaders have counted so far.
-pub fn current_minute(view: &dyn View) -> Result<u64, ViewFault> {
+pub fn current_minute(view: &dyn View) -> ViewResult<u64> {
     Ok(read(view, &wait_clock_row_key())?.unwrap_or(0))
 }
 
 /// Returns the minute at which a wait that begins now is over. Adds one step, because the step that is being counted began
 /// earlier.
-pub(crate) fn due_minute_after(view: &dyn View, days: u64) -> Result<u64, ViewFault> {
+pub(crate) fn due_minute_after(view: &dyn View, days: u64) -> ViewResult<u64> {
     Ok(current_minute(view)?.saturating_add(days * DAY_MINUTES + STEP_MINUTES))
 }
 

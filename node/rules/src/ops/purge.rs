@@ -7,12 +7,12 @@
 
 use crate::base::id::NodeId;
 use crate::base::time::ClusterTime;
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_5;
+use crate::model::limits::reject_if;
 use crate::model::outcome::Rejection;
-use crate::model::row::{Edit, key, prefix, read};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{Edit, ViewResult, read, row_keys};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use minicbor::{Decode, Encode};
 
 /// The counters of the purges and key changes that nodes and archives must catch up with.
@@ -40,33 +40,30 @@ pub struct LastPurge {
     pub at: ClusterTime,
 }
 
-pub(crate) fn purge_row_key() -> Vec<u8> {
-    key(prefix::PURGE, &[])
+row_keys! {
+    pub(crate) fn purge_row_key() = PURGE;
+    fn last_purge_row_key(node: NodeId) = PURGED;
 }
 
 /// Returns the counters, which are all zero in a cluster that has never erased a patient or rotated its keys.
-pub fn purge_counters(view: &dyn View) -> Result<PurgeRow, ViewFault> {
+pub fn purge_counters(view: &dyn View) -> ViewResult<PurgeRow> {
     Ok(read(view, &purge_row_key())?.unwrap_or_default())
 }
 
-fn last_purge_row_key(node: NodeId) -> Vec<u8> {
-    key(prefix::PURGED, &[&node.get().to_be_bytes()])
-}
-
 /// Returns a node's last purge, which is all zero if the node has never purged.
-pub fn last_purge(view: &dyn View, node: NodeId) -> Result<LastPurge, ViewFault> {
+pub fn last_purge(view: &dyn View, node: NodeId) -> ViewResult<LastPurge> {
     Ok(read(view, &last_purge_row_key(node))?.unwrap_or_default())
 }
 
 /// Makes each archive replace its set of keys.
-pub(crate) fn record_key_change(edit: &mut Edit<'_>, at: ClusterTime) -> Result<(), ViewFault> {
+pub(crate) fn record_key_change(edit: &mut Edit<'_>, at: ClusterTime) -> ViewResult<()> {
     let row = purge_counters(edit)?;
     edit.put(purge_row_key(), &PurgeRow { key_changes: row.key_changes.saturating_add(1), keys_changed_at: at, ..row });
     Ok(())
 }
 
 /// Requests a purge on every node, and returns the purge's number.
-pub(crate) fn request_purge(edit: &mut Edit<'_>) -> Result<u64, ViewFault> {
+pub(crate) fn request_purge(edit: &mut Edit<'_>) -> ViewResult<u64> {
     let mut row = purge_counters(edit)?;
     row.requested = row.requested.saturating_add(1);
     edit.put(purge_row_key(), &row);
@@ -79,28 +76,16 @@ pub(crate) fn request_purge(edit: &mut Edit<'_>) -> Result<u64, ViewFault> {
 pub struct NotePurged(#[n(0)] pub u64);
 
 impl Rule for NotePurged {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Privacy, Action::Erase, Object::Cluster);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        if self.0 > purge_counters(context.view)?.requested {
-            return Err(Rejection::WrongStage.into());
-        }
+        reject_if(self.0 > purge_counters(context.view)?.requested, Rejection::WrongStage)?;
         if self.0 <= last_purge(context.view, context.via)?.number {
             return Ok(Effects::unaudited(Default::default()));
         }
         Ok(Effects {
             node: Some(context.via),
-            ..Effects::row(last_purge_row_key(context.via), &LastPurge { number: self.0, at: context.now })
+            ..Effects::row(1, last_purge_row_key(context.via), &LastPurge { number: self.0, at: context.now })
         })
     }
 }

@@ -7,13 +7,12 @@
 //! A step that is marked as done covers only earlier events, so the next key rotation lists its steps again.
 
 use crate::base::time::ClusterTime;
-use crate::base::view::{Order, View, ViewFault};
+use crate::base::view::{Order, View};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_6;
 use crate::model::limits::{check_required_reason, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{Edit, KeyRange, key, prefix, read, read_range};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{Edit, KeyRange, ViewResult, read, read_range, row_keys};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use minicbor::{Decode, Encode};
 
 /// An acceptance expires, so that somebody reconsiders each accepted risk once a year.
@@ -55,21 +54,19 @@ impl TodoResolutionRow {
     }
 }
 
-pub(crate) fn todo_resolution_row_key(id: &str) -> Vec<u8> {
-    key(prefix::TODO_REMARK, &[id.as_bytes()])
-}
+row_keys! { pub(crate) fn todo_resolution_row_key(id: &str) = TODO_REMARK; }
 
 /// Returns the latest decision about each item, by id.
-pub fn todo_resolutions(view: &dyn View) -> Result<Vec<TodoResolutionRow>, ViewFault> {
+pub fn todo_resolutions(view: &dyn View) -> ViewResult<Vec<TodoResolutionRow>> {
     read_range(view, KeyRange::with_prefix(todo_resolution_row_key("")), Order::Ascending, DECISIONS_MAX)
 }
 
-pub fn todo_resolution(view: &dyn View, id: &str) -> Result<Option<TodoResolutionRow>, ViewFault> {
+pub fn todo_resolution(view: &dyn View, id: &str) -> ViewResult<Option<TodoResolutionRow>> {
     read(view, &todo_resolution_row_key(id))
 }
 
 /// When an operator last took this step.
-pub fn todo_done_at(view: &dyn View, id: &str) -> Result<Option<ClusterTime>, ViewFault> {
+pub fn todo_done_at(view: &dyn View, id: &str) -> ViewResult<Option<ClusterTime>> {
     Ok(todo_resolution(view, id)?.filter(|row| row.decision == OperatorResolution::Done).map(|row| row.at))
 }
 
@@ -85,13 +82,7 @@ pub struct SettleTodo {
 }
 
 impl Rule for SettleTodo {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_6
-    }
+    requires_right!(Module::Cluster, Action::Amend, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         let is_plain = self.id.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');

@@ -1,11 +1,11 @@
 //! Describes the clinic's rows to the store, which knows no kind of row by itself.
 
 use super::kinds::prefix;
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::agenda::rows::{cacheable_prefix_length, owner_key};
 use crate::clinic::audit::rows::{AuditPosition, audit_head, audit_row_key, newest_audit_entries};
 use crate::model::level::{level, level_key};
-use crate::model::row::{PAGE_ROWS_MAX, prefix_of};
+use crate::model::row::{PAGE_ROWS_MAX, ViewResult, prefix_of};
 use plantao_node_types::schema::RowSchema;
 
 /// A start checks this many pages at the end of the audit trail. Open agendas and watching programs resume from there.
@@ -43,7 +43,7 @@ pub fn is_never_overwritten(key: &[u8]) -> bool {
 }
 
 /// Returns the key from which the audit trail's sequence numbers are found to run up to its head without a gap.
-fn gapless_audit_start_key(view: &dyn View) -> Result<Vec<u8>, ViewFault> {
+fn gapless_audit_start_key(view: &dyn View) -> ViewResult<Vec<u8>> {
     let head = audit_head(view)?;
     let mut oldest = AuditPosition { index: head.index + 1, ordinal: 0 };
     let mut wanted = head.sequence;

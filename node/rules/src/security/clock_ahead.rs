@@ -1,13 +1,13 @@
 //! The command that tracks [the time of day](crate::model::time_of_day) while cluster time is ahead of it and stands still.
 
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::clinic::people;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_6;
+use crate::model::limits::reject_if;
 use crate::model::outcome::Rejection;
-use crate::model::row::put;
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{ViewResult, put};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use crate::model::time_of_day::{TimeOfDayRow, time_of_day, time_of_day_key};
 use crate::ops::members;
 use minicbor::{Decode, Encode};
@@ -21,30 +21,18 @@ impl NoteTimeOfDay {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn is_plausible(self, view: &dyn View) -> Result<bool, ViewFault> {
+    pub fn is_plausible(self, view: &dyn View) -> ViewResult<bool> {
         Ok(members::rows::cluster(view)?.is_some_and(|cluster| cluster.created_at <= self.0))
     }
 }
 
 impl Rule for NoteTimeOfDay {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_6
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Cluster, Action::ChangeState, Object::Cluster);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let day = self.0.min(context.now);
         let mut changes = Changes::new();
-        if !self.is_plausible(context.view)? {
-            return Err(Rejection::TimeOutOfRange.into());
-        }
+        reject_if(!self.is_plausible(context.view)?, Rejection::TimeOutOfRange)?;
         put(&mut changes, time_of_day_key(), &TimeOfDayRow { cluster_time: context.now, time_of_day: day });
         // A lockout or session that began while the clocks were ahead would otherwise last until the real date catches up.
         for mut person in people::rows::people(context.view)? {

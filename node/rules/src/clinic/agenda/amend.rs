@@ -4,13 +4,14 @@ use super::commands::load_at_version;
 use super::rows::{self, AppointmentRow, Correction};
 use super::texts::{TextKind, check_text};
 use crate::base::id::AppointmentId;
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::identifiers;
 use crate::clinic::identifiers::IdentifierTokens;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_7};
 use crate::model::limits::check_content_sizes;
 use crate::model::outcome::Rejection;
+use crate::model::row::ViewResult;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::{AppointmentState, Sealed};
 use minicbor::{Decode, Encode};
@@ -42,7 +43,7 @@ pub enum BookingAmendment {
 }
 
 impl Rule for AmendAppointment {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         let row = rows::appointment(view, self.appointment)?;
         Ok(Right {
             unit: row.as_ref().map(|row| row.slot.unit),

@@ -3,7 +3,8 @@
 use super::rows::{self, AppointmentRow, AppointmentVersionRow};
 use crate::base::id::AppointmentId;
 use crate::base::time::ClusterTime;
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
+use crate::model::row::ViewResult;
 use crate::model::values::AppointmentState::{Arrived, Closed};
 
 /// Returns the booking version that recorded the check-in. `None` if the patient has not arrived, the check-in was undone, or
@@ -15,7 +16,7 @@ pub fn arrival_booking_version(
     view: &dyn View,
     id: AppointmentId,
     row: &AppointmentRow,
-) -> Result<Option<AppointmentVersionRow>, ViewFault> {
+) -> ViewResult<Option<AppointmentVersionRow>> {
     let mut earliest = None;
     for number in (1..=row.version).rev() {
         match rows::appointment_version(view, id, number)? {

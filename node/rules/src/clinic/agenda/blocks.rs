@@ -4,13 +4,13 @@
 use super::overlap::first_overlapping_booking;
 use crate::base::id::{AppointmentId, RoomId, UnitId};
 use crate::base::time::{ClusterTime, Interval};
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::directory;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_4, LEVEL_5};
 use crate::model::limits::require;
 use crate::model::outcome::{Field, Rejection, Resource};
-use crate::model::row::{key, prefix, read};
+use crate::model::row::{ViewResult, key, prefix, read};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::time_of_day::time_of_day;
 use crate::model::values::Sealed;
@@ -71,22 +71,22 @@ pub(super) fn room_blocks_row_key(id: RoomId) -> Vec<u8> {
 }
 
 /// Returns the blocked times of a professional or room that overlap `during`.
-pub fn overlapping_blocks(view: &dyn View, resource: Resource, during: Interval) -> Result<Vec<Block>, ViewFault> {
+pub fn overlapping_blocks(view: &dyn View, resource: Resource, during: Interval) -> ViewResult<Vec<Block>> {
     let all = resource_blocks(view, resource)?;
     Ok(all.into_iter().filter(|block| block.during.start < during.end && during.start < block.during.end).collect())
 }
 
-pub(crate) fn block(view: &dyn View, resource: Resource, id: AppointmentId) -> Result<Option<Block>, ViewFault> {
+pub(crate) fn block(view: &dyn View, resource: Resource, id: AppointmentId) -> ViewResult<Option<Block>> {
     Ok(resource_blocks(view, resource)?.into_iter().find(|block| block.id == id))
 }
 
-fn resource_blocks(view: &dyn View, resource: Resource) -> Result<Vec<Block>, ViewFault> {
+fn resource_blocks(view: &dyn View, resource: Resource) -> ViewResult<Vec<Block>> {
     Ok(blocks_key(resource).map_or(Ok(None), |key| read(view, &key))?.unwrap_or_default())
 }
 
 impl BlockTime {
     /// Returns the unit whose key encrypts the block's reason.
-    pub fn unit(&self, view: &dyn View) -> Result<Option<UnitId>, ViewFault> {
+    pub fn unit(&self, view: &dyn View) -> ViewResult<Option<UnitId>> {
         Ok(match self.resource {
             Resource::Practitioner(id) => directory::rows::practitioner(view, id)?.map(|row| row.unit),
             Resource::Room(id) => directory::rows::room(view, id)?.map(|row| row.unit),
@@ -96,7 +96,7 @@ impl BlockTime {
 }
 
 impl Rule for BlockTime {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         let object = match self.resource {
             Resource::Practitioner(id) => Object::Practitioner(id),
             Resource::Room(id) => Object::Room(id),
@@ -134,6 +134,6 @@ impl Rule for BlockTime {
             require(all.len() < BLOCKS_MAX, Field::Content)?;
             all.push(self.block.clone());
         }
-        Ok(Effects::row(key, &all))
+        Ok(Effects::row(1, key, &all))
     }
 }

@@ -6,13 +6,14 @@ use super::texts::BookingTexts;
 use super::vacancy::{check_directory_entries, check_slot_is_free};
 use crate::base::id::{AppointmentId, PatientId};
 use crate::base::planted::{Bug, planted};
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::identifiers::IdentifierTokens;
 use crate::clinic::{identifiers, patients};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_4, LEVEL_7, LEVEL_8, level};
 use crate::model::limits::{check_content_sizes, check_not_nil};
 use crate::model::outcome::{ObjectKind, Rejection};
+use crate::model::row::ViewResult;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::model::values::{AppointmentState, Sealed};
 use minicbor::{Decode, Encode};
@@ -38,7 +39,7 @@ pub struct Book {
 }
 
 impl Rule for Book {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         Ok(Right {
             unit: Some(self.slot.unit),
             patient: Some(self.patient),
@@ -106,7 +107,7 @@ pub struct MoveAppointment {
 }
 
 impl Rule for MoveAppointment {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         let row = rows::appointment(view, self.appointment)?;
         Ok(Right {
             unit: Some(row.as_ref().map_or(self.slot.unit, |row| row.slot.unit)),
@@ -167,7 +168,7 @@ pub struct ChangeAppointmentState {
 }
 
 impl Rule for ChangeAppointmentState {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         let row = rows::appointment(view, self.appointment)?;
         Ok(Right {
             unit: row.as_ref().map(|row| row.slot.unit),

@@ -4,8 +4,9 @@ use super::rows::{self, AgendaEntry, Occupancy};
 use crate::base::id::AppointmentId;
 use crate::base::planted::{Bug, planted};
 use crate::base::time::{ClusterTime, Interval};
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::model::outcome::Resource;
+use crate::model::row::ViewResult;
 
 /// Returns the resource's earliest held booking that overlaps `interval`, ignoring `except`. Ties go to the smaller id.
 pub fn first_overlapping_booking(
@@ -13,7 +14,7 @@ pub fn first_overlapping_booking(
     resource: Resource,
     interval: Interval,
     except: Option<AppointmentId>,
-) -> Result<Option<AgendaEntry>, ViewFault> {
+) -> ViewResult<Option<AgendaEntry>> {
     let interval = match planted(Bug::ClosedInterval) {
         true => Interval { end: ClusterTime::saturating_from_millis(interval.end.millis() + 1), ..interval },
         false => interval,

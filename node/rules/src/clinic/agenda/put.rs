@@ -6,13 +6,14 @@ use super::slot::{self, Overlap, Slot};
 use super::texts::{BookingTexts, check_text};
 use super::vacancy::{check_directory_entries, check_slot_is_free, needs_free_slot};
 use crate::base::id::{AppointmentId, PatientId};
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::identifiers::IdentifierTokens;
 use crate::clinic::{identifiers, patients};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_7};
 use crate::model::limits::{check_content_sizes, check_not_nil, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
+use crate::model::row::ViewResult;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::{AppointmentState, Sealed};
 use minicbor::{Decode, Encode};
@@ -53,7 +54,7 @@ pub struct PutAppointment {
 }
 
 impl Rule for PutAppointment {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         let row = rows::appointment(view, self.appointment)?;
         let action = match &row {
             _ if self.overlap != Overlap::Refuse && self.retained_encaixe_reason(row.as_ref()).is_none() => {

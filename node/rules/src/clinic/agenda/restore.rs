@@ -20,13 +20,12 @@ use super::texts::BookingTexts;
 use super::vacancy::{booking_restore_conflicts, check_directory_entries};
 use crate::base::id::{AppointmentId, RestoreId, UnitId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, Overlay, View, ViewFault};
+use crate::base::view::{Changes, Overlay, View};
 use crate::clinic::{directory, patients};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_3;
-use crate::model::limits::{check_content_sizes, check_not_nil, check_time_range, require};
+use crate::model::limits::{check_content_sizes, check_not_nil, check_time_range, reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::put;
+use crate::model::row::{ViewResult, put};
 use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::model::values::{AppointmentState, Sealed};
 use minicbor::{Decode, Encode};
@@ -107,12 +106,8 @@ struct FreedBooking {
 
 impl Rule for ReturnAppointments {
     /// Checks only the command's unit. [`Self::decide`] checks the right in each booking's units.
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         Ok(Right { unit: Some(self.unit), ..Right::new(Module::Agenda, Action::Restore, Object::Many) })
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_3
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -121,9 +116,7 @@ impl Rule for ReturnAppointments {
         require((1..=RESTORE_BOOKINGS_MAX).contains(&self.items.len()), Field::Size)?;
         check_time_range(&[self.at])?;
         check_content_sizes(&[&self.reason])?;
-        if self.reason.as_bytes().is_empty() {
-            return Err(Rejection::ReasonMissing);
-        }
+        reject_if(self.reason.as_bytes().is_empty(), Rejection::ReasonMissing)?;
         self.items.iter().try_for_each(|item| match &item.to {
             RestoreTarget::Archived(archived) => {
                 slot::check_slot_limits(&archived.slot, &Overlap::from_reason(archived.encaixe.clone()))

@@ -4,19 +4,19 @@
 use super::blocks::{BLOCKS_MAX, Block, overlapping_blocks, room_blocks_row_key};
 use crate::base::id::{RoomId, UnitId};
 use crate::base::time::{ClusterTime, Interval};
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::clinic::directory;
 use crate::clinic::directory::rows::rooms;
 use crate::model::audit_entry::Object;
 use crate::model::level::{LEVEL_5, level};
 use crate::model::limits::{check_content_sizes, check_not_nil};
 use crate::model::outcome::{Rejection, Resource};
-use crate::model::row::{PAGE_ROWS_MAX, put, read};
+use crate::model::row::{PAGE_ROWS_MAX, ViewResult, put, read};
 use crate::model::rule::{Right, Rule, RuleContext, RuleResult};
 
 /// Registers a room with the directory's rule, and copies the unit-wide blocks to the new room.
 impl Rule for directory::RegisterRoom {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         Ok(directory::create_right_in_unit(self.unit, Object::Room(self.room)))
     }
 
@@ -40,7 +40,7 @@ pub(crate) fn copy_unit_blocks(
     unit: UnitId,
     room: RoomId,
     changes: &mut Changes,
-) -> Result<(), ViewFault> {
+) -> ViewResult<()> {
     let shared = unit_wide_blocks(context.view, unit, Interval { start: context.now, end: ClusterTime::MAX })?;
     if !shared.is_empty() {
         let mut room_blocks: Vec<Block> = read(context.view, &room_blocks_row_key(room))?.unwrap_or_default();
@@ -51,7 +51,7 @@ pub(crate) fn copy_unit_blocks(
     Ok(())
 }
 
-fn unit_wide_blocks(view: &dyn View, unit: UnitId, during: Interval) -> Result<Vec<Block>, ViewFault> {
+fn unit_wide_blocks(view: &dyn View, unit: UnitId, during: Interval) -> ViewResult<Vec<Block>> {
     let mut in_use =
         rooms(view, Some(unit), None, PAGE_ROWS_MAX)?.into_iter().filter(|(_, row)| row.retired_at.is_none());
     let Some((first, _)) = in_use.next() else { return Ok(Vec::new()) };

@@ -6,11 +6,13 @@ use super::slot::{Overlap, Slot};
 use crate::base::id::{AppointmentId, PatientId};
 use crate::base::planted::{Bug, planted};
 use crate::base::time::{ClusterTime, Interval};
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::directory::{DirectoryEntry, DirectoryEntryId};
 use crate::clinic::patients;
 use crate::model::level::{LEVEL_8, level};
+use crate::model::limits::reject_if;
 use crate::model::outcome::{Rejection, Resource};
+use crate::model::row::ViewResult;
 use crate::model::rule::RuleError;
 use crate::model::values::AppointmentState;
 
@@ -29,7 +31,7 @@ pub struct SlotConflict {
 }
 
 /// Whether the unit, the professional or the room of a slot was retired before the slot's end.
-pub fn is_slot_retired(view: &dyn View, slot: &Slot) -> Result<bool, ViewFault> {
+pub fn is_slot_retired(view: &dyn View, slot: &Slot) -> ViewResult<bool> {
     let entries = directory_entries(view, slot)?.map(|(_, entry)| entry);
     Ok(entries.iter().flatten().any(|entry| is_retired_before_end(entry, slot)))
 }
@@ -38,9 +40,7 @@ pub fn is_slot_retired(view: &dyn View, slot: &Slot) -> Result<bool, ViewFault> 
 pub(super) fn check_directory_entries(view: &dyn View, slot: &Slot) -> Result<(), RuleError> {
     for (place, entry) in directory_entries(view, slot)? {
         let entry = entry.ok_or(Rejection::Unknown { what: place.kind() })?;
-        if matches!(place, DirectoryEntryId::Room(_)) && entry.unit != slot.unit {
-            return Err(Rejection::WrongUnit.into());
-        }
+        reject_if(matches!(place, DirectoryEntryId::Room(_)) && entry.unit != slot.unit, Rejection::WrongUnit)?;
         if is_retired_before_end(&entry, slot) {
             return Err(Rejection::Retired { what: place.kind() }.into());
         }
@@ -53,10 +53,7 @@ fn is_retired_before_end(entry: &DirectoryEntry, slot: &Slot) -> bool {
     entry.retired_at.is_some_and(|at| at < slot.interval.end)
 }
 
-fn directory_entries(
-    view: &dyn View,
-    slot: &Slot,
-) -> Result<[(DirectoryEntryId, Option<DirectoryEntry>); 3], ViewFault> {
+fn directory_entries(view: &dyn View, slot: &Slot) -> ViewResult<[(DirectoryEntryId, Option<DirectoryEntry>); 3]> {
     let read = |place: DirectoryEntryId| place.load_entry(view).map(|entry| (place, entry));
     Ok([
         read(DirectoryEntryId::Unit(slot.unit))?,
@@ -90,7 +87,7 @@ pub fn first_conflict(
     patient: Option<PatientId>,
     overlap: &Overlap,
     except: Option<AppointmentId>,
-) -> Result<Option<SlotConflict>, ViewFault> {
+) -> ViewResult<Option<SlotConflict>> {
     let shared = [Resource::Practitioner(slot.practitioner), Resource::Room(slot.room)];
     let shared = shared.into_iter().filter(|_| *overlap == Overlap::Refuse);
     let registrations = patient.map(|patient| patients::rows::merged_registrations(view, patient)).transpose()?;
@@ -124,7 +121,7 @@ pub fn free_start_times(
     hours: Interval,
     patient: Option<PatientId>,
     except: Option<AppointmentId>,
-) -> Result<Vec<ClusterTime>, ViewFault> {
+) -> ViewResult<Vec<ClusterTime>> {
     let multiple_from = |ms: i64, step: i64| (ms + step - 1).div_euclid(step) * step;
     let length_ms = slot.interval.length_ms();
     let mut start_ms = hours.start.millis();
@@ -162,7 +159,7 @@ pub fn booking_restore_conflicts(
     id: AppointmentId,
     patient: PatientId,
     target: &AppointmentVersionRow,
-) -> Result<Vec<(Resource, AppointmentId)>, ViewFault> {
+) -> ViewResult<Vec<(Resource, AppointmentId)>> {
     let Slot { practitioner, room, interval, .. } = target.slot;
     let mut conflicts = Vec::new();
     let is_new_slot =

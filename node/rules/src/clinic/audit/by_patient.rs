@@ -13,11 +13,11 @@
 use super::rows::{AuditPosition, audit_by_patient_key, opened_agenda_row_key, position_of_key, run_containing};
 use crate::base::id::PatientId;
 use crate::base::time::{ClusterTime, Interval};
-use crate::base::view::{Order, View, ViewFault};
+use crate::base::view::{Order, View};
 use crate::clinic::agenda::rows::{AgendaCursor, AgendaFilter, AgendaOwner};
 use crate::clinic::agenda::{Slot, rows as agenda};
 use crate::model::audit_entry::{AuditEntry, Object};
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, next_key};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, ViewResult, next_key};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
@@ -36,7 +36,7 @@ pub fn visit_patient_audit(
     registrations: &[PatientId],
     first: AuditPosition,
     visit: &mut dyn FnMut(AuditEntry) -> ControlFlow<()>,
-) -> Result<(), ViewFault> {
+) -> ViewResult<()> {
     let slots = slot_history(view, registrations)?;
     let patient_ranges =
         registrations.iter().map(|id| [first, LAST_POSITION].map(|position| audit_by_patient_key(*id, position)));
@@ -70,7 +70,7 @@ fn scan_index_range(
     view: &dyn View,
     range: KeyRange,
     next: &mut BTreeMap<AuditPosition, Vec<KeyRange>>,
-) -> Result<(), ViewFault> {
+) -> ViewResult<()> {
     let marks = view.range(&range.from, &range.to, Order::Ascending, INDEX_ROWS_PER_SCAN)?;
     for (mark, _) in &marks {
         next.entry(position_of_key(mark)?).or_default();
@@ -82,7 +82,7 @@ fn scan_index_range(
 }
 
 /// Lists each slot that this person's bookings have had, with the period during which the booking had that slot.
-fn slot_history(view: &dyn View, registrations: &[PatientId]) -> Result<Vec<(Slot, Interval)>, ViewFault> {
+fn slot_history(view: &dyn View, registrations: &[PatientId]) -> ViewResult<Vec<(Slot, Interval)>> {
     let ever = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
     let mut slots = Vec::new();
     for patient in registrations {
@@ -116,7 +116,7 @@ fn opened_agenda_ranges(
     view: &dyn View,
     slots: &[(Slot, Interval)],
     first: AuditPosition,
-) -> Result<BTreeSet<[Vec<u8>; 2]>, ViewFault> {
+) -> ViewResult<BTreeSet<[Vec<u8>; 2]>> {
     let mut ranges = BTreeSet::new();
     for (unit, start, end) in
         BTreeSet::from_iter(slots.iter().map(|(it, _)| (it.unit, it.interval.start, it.interval.end)))

@@ -3,10 +3,10 @@
 use super::rows::{self, AuditHead, AuditPosition};
 use super::run::{RUN_ENTRIES_MAX, RunWithDigests, entry_digest};
 use crate::base::planted::{Bug, planted};
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::audit_entry::AuditEntry;
 use crate::model::level::{LEVEL_6, level};
-use crate::model::row::{put, put_marker};
+use crate::model::row::{ViewResult, put, put_marker};
 use plantao_text::text;
 
 /// Returns the audit trail's digest after log entry `index`, which `view` must have applied. `None` if the entries around that
@@ -14,7 +14,7 @@ use plantao_text::text;
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn chain_digest_at(view: &dyn View, index: u64) -> Result<Option<[u8; 32]>, ViewFault> {
+pub fn chain_digest_at(view: &dyn View, index: u64) -> ViewResult<Option<[u8; 32]>> {
     let head = rows::audit_head(view)?;
     if head.index <= index {
         return Ok(Some(head.digest));
@@ -106,7 +106,7 @@ impl AuditAppender {
     }
 
     /// Writes the entries and the head, and returns the entries. `view` must show the rows from before this log entry.
-    pub(crate) fn finish(self, view: &dyn View, changes: &mut Changes) -> Result<Vec<AuditEntry>, ViewFault> {
+    pub(crate) fn finish(self, view: &dyn View, changes: &mut Changes) -> ViewResult<Vec<AuditEntry>> {
         let is_shared = self.entries.len() > 1 && level(view)? >= LEVEL_6;
         let run_length = if is_shared { usize::from(RUN_ENTRIES_MAX) } else { 1 };
         let runs = self.entries.chunks(run_length).zip(self.digests.chunks(run_length));

@@ -3,12 +3,12 @@
 use super::rows;
 use crate::base::id::{JournalId, NodeId, PatientId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::Changes;
 use crate::model::audit_entry::{Action, AuditEntry, Module, Object};
-use crate::model::limits::{check_not_nil, check_time_range, require};
+use crate::model::limits::{check_not_nil, check_time_range, reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::put;
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use crate::model::values::Actor;
 use crate::ops::members;
 use minicbor::{Decode, Encode};
@@ -100,9 +100,7 @@ pub struct NoteReads {
 }
 
 impl Rule for NoteReads {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Audit, Action::Create, Object::Node(self.node)))
-    }
+    requires_right!(Module::Audit, Action::Create, Object::Node(self.node));
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_not_nil(&[self.journal.is_nil()])?;
@@ -112,12 +110,8 @@ impl Rule for NoteReads {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let (node, journal) = (self.node, self.journal);
-        if node != context.via {
-            return Err(Rejection::Invalid { field: Field::Node }.into());
-        }
-        if members::rows::node(context.view, node)?.is_none() {
-            return Err(Rejection::Unknown { what: ObjectKind::Node }.into());
-        }
+        require(node == context.via, Field::Node)?;
+        reject_if(members::rows::node(context.view, node)?.is_none(), Rejection::Unknown { what: ObjectKind::Node })?;
         let before = rows::last_journal_sequence(context.view, node, journal)?;
         let mut last = before;
         let mut entries = Vec::new();

@@ -13,7 +13,7 @@ use crate::base::id::{JournalId, NodeId, PatientId, RequestId, UnitId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
 use crate::model::audit_entry::AuditEntry;
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, prefix_of, read};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, ViewResult, decode, key, prefix, prefix_of, read, row_keys};
 use minicbor::{Decode, Encode};
 
 /// The end of the audit trail. Other state that changes with every log entry shares this row, to save a write.
@@ -40,12 +40,14 @@ pub struct AuditHead {
     pub purged_request: Option<RequestId>,
 }
 
-pub fn audit_head_row_key() -> Vec<u8> {
-    key(prefix::AUDIT_HEAD, &[])
+row_keys! {
+    pub fn audit_head_row_key() = AUDIT_HEAD;
+    /// Key of a journal's last sequence.
+    pub fn journal_row_key(node: NodeId, journal: JournalId) = JOURNAL;
 }
 
 /// Returns the audit trail's head, or the default for an empty trail.
-pub fn audit_head(view: &dyn View) -> Result<AuditHead, ViewFault> {
+pub fn audit_head(view: &dyn View) -> ViewResult<AuditHead> {
     Ok(read(view, &audit_head_row_key())?.unwrap_or_default())
 }
 
@@ -68,7 +70,7 @@ pub fn audit_by_patient_key(patient: PatientId, position: AuditPosition) -> Vec<
     key(prefix::AUDIT_BY_PATIENT, &[patient.as_bytes(), &position.index.to_be_bytes(), &position.ordinal.to_be_bytes()])
 }
 
-pub(super) fn position_of_key(key: &[u8]) -> Result<AuditPosition, ViewFault> {
+pub(super) fn position_of_key(key: &[u8]) -> ViewResult<AuditPosition> {
     let fault = || ViewFault::Row { prefix: prefix_of(key) };
     let (rest, ordinal) = key.split_last_chunk::<2>().ok_or_else(fault)?;
     let index = rest.last_chunk::<8>().ok_or_else(fault)?;
@@ -103,7 +105,7 @@ impl AuditPosition {
     }
 }
 
-fn decode_run(key: &[u8], value: &[u8]) -> Result<Vec<PositionedEntry>, ViewFault> {
+fn decode_run(key: &[u8], value: &[u8]) -> ViewResult<Vec<PositionedEntry>> {
     let first = position_of_key(key)?;
     let AuditRun(entries) = decode(key, value)?;
     Ok((first.ordinal..=u16::MAX).map(|ordinal| AuditPosition { ordinal, ..first }).zip(entries).collect())
@@ -116,7 +118,7 @@ fn scan_entries(
     order: Order,
     limit: usize,
     is_wanted: &dyn Fn(AuditPosition) -> bool,
-) -> Result<Vec<PositionedEntry>, ViewFault> {
+) -> ViewResult<Vec<PositionedEntry>> {
     let limit = limit.min(PAGE_ROWS_MAX);
     let mut matches = Vec::new();
     while matches.len() < limit {
@@ -148,7 +150,7 @@ fn entries_from(
     first: AuditPosition,
     index_end: u64,
     limit: usize,
-) -> Result<Vec<PositionedEntry>, ViewFault> {
+) -> ViewResult<Vec<PositionedEntry>> {
     let range = KeyRange {
         from: audit_row_key(first.run_start()),
         to: audit_row_key(AuditPosition { index: index_end, ordinal: 0 }),
@@ -157,14 +159,14 @@ fn entries_from(
 }
 
 /// Loads the entry that an index key points to. The key ends with the entry's position.
-fn indexed_entry(view: &dyn View, mark: &[u8]) -> Result<PositionedEntry, ViewFault> {
+fn indexed_entry(view: &dyn View, mark: &[u8]) -> ViewResult<PositionedEntry> {
     let wanted = position_of_key(mark)?;
     let entry = run_containing(view, wanted)?.into_iter().find(|(position, _)| *position == wanted);
     entry.ok_or(ViewFault::Row { prefix: prefix_of(mark) })
 }
 
 /// Returns all entries of the row that contains the position `wanted`.
-pub(super) fn run_containing(view: &dyn View, wanted: AuditPosition) -> Result<Vec<PositionedEntry>, ViewFault> {
+pub(super) fn run_containing(view: &dyn View, wanted: AuditPosition) -> ViewResult<Vec<PositionedEntry>> {
     for key in [wanted, wanted.run_start()].map(audit_row_key) {
         let run = view.get(&key)?.map(|value| decode_run(&key, &value)).transpose()?.unwrap_or_default();
         if run.iter().any(|(position, _)| *position == wanted) {
@@ -180,7 +182,7 @@ pub fn audit_entries(
     from: AuditStart,
     index_end: u64,
     limit: usize,
-) -> Result<Vec<(AuditPosition, AuditEntry)>, ViewFault> {
+) -> ViewResult<Vec<(AuditPosition, AuditEntry)>> {
     let first = match from {
         AuditStart::Index(index) => AuditPosition { index, ordinal: 0 },
         AuditStart::After(AuditPosition { index, ordinal }) => match ordinal.checked_add(1) {
@@ -196,17 +198,14 @@ pub fn newest_audit_entries(
     view: &dyn View,
     before: Option<AuditPosition>,
     limit: usize,
-) -> Result<Vec<(AuditPosition, AuditEntry)>, ViewFault> {
-    let mut range = KeyRange::with_prefix(key(prefix::AUDIT, &[]));
-    if let Some(before) = before {
-        range = range.before(audit_row_key(before));
-    }
+) -> ViewResult<Vec<(AuditPosition, AuditEntry)>> {
+    let range = KeyRange::of_kind(prefix::AUDIT).before_cursor(before.map(audit_row_key));
     scan_entries(view, range, Order::Descending, limit, &|position| before.is_none_or(|before| position < before))
 }
 
 /// Returns the position of the first entry with at least this sequence, or `None` past the end. Sequence and log index grow
 /// together, so this is a binary search over log indexes: about two reads per doubling of the log.
-pub fn position_of_sequence(view: &dyn View, sequence: u64) -> Result<Option<AuditPosition>, ViewFault> {
+pub fn position_of_sequence(view: &dyn View, sequence: u64) -> ViewResult<Option<AuditPosition>> {
     let head = audit_head(view)?;
     if sequence > head.sequence {
         return Ok(None);
@@ -234,7 +233,7 @@ pub fn audit_from_sequence(
     view: &dyn View,
     sequence: u64,
     limit: usize,
-) -> Result<Vec<(AuditPosition, AuditEntry)>, ViewFault> {
+) -> ViewResult<Vec<(AuditPosition, AuditEntry)>> {
     let Some(position) = position_of_sequence(view, sequence)? else { return Ok(Vec::new()) };
     entries_from(view, position, u64::MAX, limit)
 }
@@ -245,11 +244,9 @@ pub fn audit_of_patient(
     patient: PatientId,
     after: Option<AuditPosition>,
     limit: usize,
-) -> Result<Vec<(AuditPosition, AuditEntry)>, ViewFault> {
-    let mut range = KeyRange::with_prefix(key(prefix::AUDIT_BY_PATIENT, &[patient.as_bytes()]));
-    if let Some(after) = after {
-        range = range.after(&audit_by_patient_key(patient, after));
-    }
+) -> ViewResult<Vec<(AuditPosition, AuditEntry)>> {
+    let cursor = after.map(|after| audit_by_patient_key(patient, after));
+    let range = KeyRange::with_prefix(key(prefix::AUDIT_BY_PATIENT, &[patient.as_bytes()])).after_cursor(cursor);
     let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
     rows.iter().map(|(mark, _)| indexed_entry(view, mark)).collect()
 }
@@ -260,28 +257,21 @@ pub(crate) fn latest_audit_of_patient(
     patient: PatientId,
     before: Option<AuditPosition>,
     limit: usize,
-) -> Result<Vec<(AuditPosition, AuditEntry)>, ViewFault> {
-    let mut range = KeyRange::with_prefix(key(prefix::AUDIT_BY_PATIENT, &[patient.as_bytes()]));
-    if let Some(before) = before {
-        range = range.before(audit_by_patient_key(patient, before));
-    }
+) -> ViewResult<Vec<(AuditPosition, AuditEntry)>> {
+    let cursor = before.map(|before| audit_by_patient_key(patient, before));
+    let range = KeyRange::with_prefix(key(prefix::AUDIT_BY_PATIENT, &[patient.as_bytes()])).before_cursor(cursor);
     let rows = view.range(&range.from, &range.to, Order::Descending, limit.min(PAGE_ROWS_MAX))?;
     rows.iter().map(|(mark, _)| indexed_entry(view, mark)).collect()
 }
 
-/// Key of a journal's last sequence.
-pub fn journal_row_key(node: NodeId, journal: JournalId) -> Vec<u8> {
-    key(prefix::JOURNAL, &[&node.get().to_be_bytes(), journal.as_bytes()])
-}
-
 /// Returns the sequence of the journal's last read that reached the audit trail, or 0 if none has.
-pub fn last_journal_sequence(view: &dyn View, node: NodeId, journal: JournalId) -> Result<u64, ViewFault> {
+pub fn last_journal_sequence(view: &dyn View, node: NodeId, journal: JournalId) -> ViewResult<u64> {
     Ok(read(view, &journal_row_key(node, journal))?.unwrap_or_default())
 }
 
 /// Returns a log index below which no change has a time of `since` or later. The search relies on changes being ordered by time.
 /// It skips reads, because a node may report them days later.
-pub fn log_index_at_time(view: &dyn View, since: ClusterTime) -> Result<u64, ViewFault> {
+pub fn log_index_at_time(view: &dyn View, since: ClusterTime) -> ViewResult<u64> {
     /// After skipping this many log entries of reads, the search settles for an earlier index.
     const SKIPPED_READS_MAX: usize = 5_000;
     let mut low = 0;

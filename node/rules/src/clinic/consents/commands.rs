@@ -3,13 +3,13 @@
 use super::rows::{self, ConsentRow, ConsentVersionRow, Purpose};
 use crate::base::id::{ConsentId, PatientId, UnitId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::clinic::{directory, patients};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_6, LEVEL_7, LEVEL_FIRST, level};
-use crate::model::limits::{check_content_sizes, check_not_nil, check_time_range, require};
+use crate::model::limits::{check_content_sizes, check_not_nil, check_time_range, reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::{put, put_marker};
+use crate::model::row::{ViewResult, put, put_marker};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::time_of_day::time_of_day;
 use crate::model::values::Sealed;
@@ -31,12 +31,7 @@ pub fn covers_purpose_at(row: &ConsentRow, purpose: Purpose, at: ClusterTime) ->
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn covers_purpose_now(
-    view: &dyn View,
-    row: &ConsentRow,
-    purpose: Purpose,
-    at: ClusterTime,
-) -> Result<bool, ViewFault> {
+pub fn covers_purpose_now(view: &dyn View, row: &ConsentRow, purpose: Purpose, at: ClusterTime) -> ViewResult<bool> {
     Ok(row.revoked_at.is_none_or(|revoked| at < revoked)
         && covers_purpose_at(row, purpose, time_of_day(view, at)?.max(row.valid_from.min(at))))
 }
@@ -66,7 +61,7 @@ pub struct GrantConsent {
 }
 
 impl Rule for GrantConsent {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         Ok(Right {
             unit: Some(self.unit),
             patient: Some(self.patient),
@@ -112,9 +107,7 @@ impl Rule for GrantConsent {
                 (false, _) => Err(Rejection::Exists { what: ObjectKind::Consent }.into()),
             };
         }
-        if directory::rows::unit(context.view, unit)?.is_none() {
-            return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
-        }
+        reject_if(directory::rows::unit(context.view, unit)?.is_none(), Rejection::Unknown { what: ObjectKind::Unit })?;
         patients::check_patient_active(context.view, patient)?;
         let purposes = self.purposes.clone();
         let row = ConsentRow { patient, unit, purposes, valid_from, valid_until, revoked_at: None, version: 1 };
@@ -143,7 +136,7 @@ pub struct RevokeConsent {
 }
 
 impl Rule for RevokeConsent {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         let row = rows::consent(view, self.consent)?;
         Ok(Right {
             unit: row.as_ref().map(|row| row.unit),
@@ -160,15 +153,9 @@ impl Rule for RevokeConsent {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let id = self.consent;
         let row = rows::consent(context.view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Consent })?;
-        if !context.actor.may_see_chart_of(row.unit) {
-            return Err(Rejection::Denied.into());
-        }
-        if row.revoked_at.is_some() {
-            return Err(Rejection::Revoked.into());
-        }
-        if row.version != self.seen_version {
-            return Err(Rejection::StaleVersion { current: row.version }.into());
-        }
+        reject_if(!context.actor.may_see_chart_of(row.unit), Rejection::Denied)?;
+        reject_if(row.revoked_at.is_some(), Rejection::Revoked)?;
+        reject_if(row.version != self.seen_version, Rejection::StaleVersion { current: row.version })?;
         let next = row.version.saturating_add(1);
         let version_row =
             ConsentVersionRow { at: context.now, by: context.actor.id, revokes: true, content: self.reason.clone() };

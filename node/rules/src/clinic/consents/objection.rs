@@ -3,11 +3,11 @@
 
 use super::rows::{self, ObjectionRow};
 use crate::base::id::{PatientId, UnitId};
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::{directory, patients};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_5;
 use crate::model::outcome::{ObjectKind, Rejection};
+use crate::model::row::ViewResult;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use minicbor::{Decode, Encode};
 
@@ -22,20 +22,12 @@ pub struct NoteObjection {
 }
 
 impl Rule for NoteObjection {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         Ok(Right {
             unit: Some(self.unit),
             patient: Some(self.patient),
             ..Right::new(Module::Consents, Action::Revoke, Object::Many)
         })
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -45,6 +37,6 @@ impl Rule for NoteObjection {
         if context.view.get(&key)?.is_some() {
             return Ok(Effects::unchanged(1));
         }
-        Ok(Effects::row(key, &ObjectionRow { at: context.now, by: context.actor.id, unit: self.unit }))
+        Ok(Effects::row(1, key, &ObjectionRow { at: context.now, by: context.actor.id, unit: self.unit }))
     }
 }

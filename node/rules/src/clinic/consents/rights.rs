@@ -1,8 +1,9 @@
 //! Access rights for reading, recording and revoking consents.
 
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::model::audit_entry::Action;
 use crate::model::level::{LEVEL_8, level};
+use crate::model::row::ViewResult;
 use crate::model::rule::RightScope;
 use crate::model::values::{Actor, Role};
 
@@ -19,7 +20,7 @@ pub(crate) const fn scope(role: Role, action: Action) -> RightScope {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn may_record_revocation(view: &dyn View, actor: &Actor) -> Result<bool, ViewFault> {
+pub fn may_record_revocation(view: &dyn View, actor: &Actor) -> ViewResult<bool> {
     let is_staff_role = matches!(actor.role, Role::Reception | Role::Clinician | Role::Manager | Role::Dpo);
     Ok(is_staff_role && actor.via_program.is_some() && level(view)? >= LEVEL_8)
 }

@@ -12,7 +12,7 @@ use crate::base::id::{ActorId, ConsentId, PatientId, UnitId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
 use crate::clinic::patients::rows::merged_registrations;
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, key, prefix, prefix_of, read, trailing_id};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, ViewResult, key, prefix, prefix_of, read, row_keys, trailing_id};
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
 
@@ -82,26 +82,22 @@ pub struct ConsentVersionRow {
     pub content: Sealed,
 }
 
-pub fn consent_row_key(id: ConsentId) -> Vec<u8> {
-    key(prefix::CONSENT, &[id.as_bytes()])
+row_keys! {
+    pub fn consent_row_key(id: ConsentId) = CONSENT;
+    pub fn consent_version_key(id: ConsentId, version: u32) = CONSENT_VERSION;
+    /// Key of a consent's row in the index by patient.
+    pub fn consent_by_patient_key(patient: PatientId, id: ConsentId) = CONSENT_BY_PATIENT;
+    pub(crate) fn import_undo_marker_key(id: ConsentId) = CONSENT_UNDONE;
+    pub(crate) fn objection_row_key(patient: PatientId) = OBJECTION;
 }
 
-pub fn consent(view: &dyn View, id: ConsentId) -> Result<Option<ConsentRow>, ViewFault> {
+pub fn consent(view: &dyn View, id: ConsentId) -> ViewResult<Option<ConsentRow>> {
     read(view, &consent_row_key(id))
 }
 
-pub fn consent_version_key(id: ConsentId, version: u32) -> Vec<u8> {
-    key(prefix::CONSENT_VERSION, &[id.as_bytes(), &version.to_be_bytes()])
-}
-
 /// Returns one version of a consent, counted from 1.
-pub fn consent_version(view: &dyn View, id: ConsentId, version: u32) -> Result<Option<ConsentVersionRow>, ViewFault> {
+pub fn consent_version(view: &dyn View, id: ConsentId, version: u32) -> ViewResult<Option<ConsentVersionRow>> {
     read(view, &consent_version_key(id, version))
-}
-
-/// Key of a consent's row in the index by patient.
-pub fn consent_by_patient_key(patient: PatientId, id: ConsentId) -> Vec<u8> {
-    key(prefix::CONSENT_BY_PATIENT, &[patient.as_bytes(), id.as_bytes()])
 }
 
 /// Consents of a patient in order of their id, revoked ones too, after `after`, up to `limit` (and [`PAGE_ROWS_MAX`]).
@@ -110,11 +106,9 @@ pub fn consents_of_patient(
     patient: PatientId,
     after: Option<ConsentId>,
     limit: usize,
-) -> Result<Vec<(ConsentId, ConsentRow)>, ViewFault> {
-    let mut range = KeyRange::with_prefix(key(prefix::CONSENT_BY_PATIENT, &[patient.as_bytes()]));
-    if let Some(after) = after {
-        range = range.after(&consent_by_patient_key(patient, after));
-    }
+) -> ViewResult<Vec<(ConsentId, ConsentRow)>> {
+    let cursor = after.map(|after| consent_by_patient_key(patient, after));
+    let range = KeyRange::with_prefix(key(prefix::CONSENT_BY_PATIENT, &[patient.as_bytes()])).after_cursor(cursor);
     let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
     rows.iter()
         .map(|(mark, _)| {
@@ -125,12 +119,8 @@ pub fn consents_of_patient(
         .collect()
 }
 
-pub(crate) fn import_undo_marker_key(id: ConsentId) -> Vec<u8> {
-    key(prefix::CONSENT_UNDONE, &[id.as_bytes()])
-}
-
 /// Whether the consent was revoked by the undo of an import rather than by the patient.
-pub(crate) fn is_revoked_by_undo(view: &dyn View, id: ConsentId) -> Result<bool, ViewFault> {
+pub(crate) fn is_revoked_by_undo(view: &dyn View, id: ConsentId) -> ViewResult<bool> {
     Ok(view.get(&import_undo_marker_key(id))?.is_some())
 }
 
@@ -145,12 +135,8 @@ pub struct ObjectionRow {
     pub unit: UnitId,
 }
 
-pub(crate) fn objection_row_key(patient: PatientId) -> Vec<u8> {
-    key(prefix::OBJECTION, &[patient.as_bytes()])
-}
-
 /// Whether an objection is noted for any registration of this person.
-pub fn has_objection(view: &dyn View, patient: PatientId) -> Result<bool, ViewFault> {
+pub fn has_objection(view: &dyn View, patient: PatientId) -> ViewResult<bool> {
     for id in merged_registrations(view, patient)? {
         if view.get(&objection_row_key(id))?.is_some() {
             return Ok(true);

@@ -2,12 +2,11 @@
 
 use super::rows::{self, PractitionerRow, RoomRow, UnitRow};
 use crate::base::id::{PractitionerId, RoomId, UnitId};
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_4;
-use crate::model::limits::{check_content_sizes, check_not_nil, is_valid_name, require};
+use crate::model::limits::{check_content_sizes, check_not_nil, is_valid_name, reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::{put, put_marker};
+use crate::model::row::{ViewResult, put, put_marker};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::Sealed;
 use crate::ops::keys;
@@ -32,7 +31,7 @@ pub struct RegisterUnit {
 }
 
 impl Rule for RegisterUnit {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         Ok(create_right_in_unit(self.unit, Object::Unit(self.unit)))
     }
 
@@ -79,7 +78,7 @@ pub struct RegisterPractitioner {
 }
 
 impl Rule for RegisterPractitioner {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         Ok(create_right_in_unit(self.unit, Object::Practitioner(self.practitioner)))
     }
 
@@ -93,9 +92,7 @@ impl Rule for RegisterPractitioner {
         if let Some(row) = rows::practitioner(context.view, id)? {
             return unchanged_or_exists(row.unit == unit, ObjectKind::Practitioner);
         }
-        if rows::unit(context.view, unit)?.is_none() {
-            return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
-        }
+        reject_if(rows::unit(context.view, unit)?.is_none(), Rejection::Unknown { what: ObjectKind::Unit })?;
         let registered_at = context.now;
         let registered_by = context.actor.id;
         let row =
@@ -125,9 +122,7 @@ impl RegisterRoom {
         if let Some(row) = rows::room(context.view, id)? {
             return unchanged_or_exists(row.unit == unit, ObjectKind::Room);
         }
-        if rows::unit(context.view, unit)?.is_none() {
-            return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
-        }
+        reject_if(rows::unit(context.view, unit)?.is_none(), Rejection::Unknown { what: ObjectKind::Unit })?;
         let registered_at = context.now;
         let registered_by = context.actor.id;
         let row = RoomRow { unit, registered_at, registered_by, content: self.content.clone(), retired_at: None };
@@ -143,12 +138,8 @@ impl RegisterRoom {
 pub struct SetUnitZone(#[n(0)] pub UnitId, #[n(1)] pub String);
 
 impl Rule for SetUnitZone {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         Ok(Right { action: Action::Amend, ..create_right_in_unit(self.0, Object::Unit(self.0)) })
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_4
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -157,9 +148,7 @@ impl Rule for SetUnitZone {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         rows::unit(context.view, self.0)?.ok_or(Rejection::Unknown { what: ObjectKind::Unit })?;
-        let mut changes = Changes::new();
-        put(&mut changes, rows::unit_zone_row_key(self.0), &self.1);
-        Ok(Effects::changed(1, changes))
+        Ok(Effects::row(1, rows::unit_zone_row_key(self.0), &self.1))
     }
 }
 

@@ -4,11 +4,11 @@
 use super::rows::{self, PractitionerRow, RoomRow, UnitRow};
 use crate::base::id::{PractitionerId, RoomId, UnitId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_5;
 use crate::model::limits::check_content_sizes;
 use crate::model::outcome::{ObjectKind, Rejection};
+use crate::model::row::ViewResult;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
@@ -57,7 +57,7 @@ impl DirectoryEntryId {
     }
 
     /// Loads the entry, if it is registered.
-    pub fn load_entry(self, view: &dyn View) -> Result<Option<DirectoryEntry>, ViewFault> {
+    pub fn load_entry(self, view: &dyn View) -> ViewResult<Option<DirectoryEntry>> {
         let entry = |unit, content, retired_at| DirectoryEntry { unit, content, retired_at };
         Ok(match self {
             Self::Unit(id) => rows::unit(view, id)?.map(|row| entry(id, row.content, row.retired_at)),
@@ -78,20 +78,20 @@ impl DirectoryEntryId {
         Ok(match self {
             Self::Unit(id) => {
                 let row = rows::unit(view, id)?.ok_or(unknown)?;
-                Effects::row(rows::unit_row_key(id), &UnitRow { content, retired_at, ..row })
+                Effects::row(1, rows::unit_row_key(id), &UnitRow { content, retired_at, ..row })
             }
             Self::Practitioner(id) => {
                 let row = rows::practitioner(view, id)?.ok_or(unknown)?;
-                Effects::row(rows::practitioner_row_key(id), &PractitionerRow { content, retired_at, ..row })
+                Effects::row(1, rows::practitioner_row_key(id), &PractitionerRow { content, retired_at, ..row })
             }
             Self::Room(id) => {
                 let row = rows::room(view, id)?.ok_or(unknown)?;
-                Effects::row(rows::room_row_key(id), &RoomRow { content, retired_at, ..row })
+                Effects::row(1, rows::room_row_key(id), &RoomRow { content, retired_at, ..row })
             }
         })
     }
 
-    pub(crate) fn right_on_entry(self, view: &dyn View, action: Action) -> Result<Right, ViewFault> {
+    pub(crate) fn right_on_entry(self, view: &dyn View, action: Action) -> ViewResult<Right> {
         let object = match self {
             Self::Unit(id) => Object::Unit(id),
             Self::Practitioner(id) => Object::Practitioner(id),
@@ -115,12 +115,8 @@ pub struct Rename {
 }
 
 impl Rule for Rename {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         self.entry.right_on_entry(view, Action::Amend)
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

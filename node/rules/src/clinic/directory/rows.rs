@@ -15,7 +15,8 @@ use crate::base::id::{ActorId, PractitionerId, RoomId, UnitId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
 use crate::model::row::{
-    KeyRange, PAGE_ROWS_MAX, Prefix, RowsWithIds, decode, key, page_by_id, prefix, read, trailing_id,
+    KeyRange, PAGE_ROWS_MAX, Prefix, RowsWithIds, ViewResult, decode, key, page_by_id, prefix, read, row_keys,
+    trailing_id,
 };
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
@@ -72,49 +73,40 @@ pub struct RoomRow {
     pub retired_at: Option<ClusterTime>,
 }
 
-pub fn unit_row_key(id: UnitId) -> Vec<u8> {
-    key(prefix::UNIT, &[id.as_bytes()])
+row_keys! {
+    pub fn unit_row_key(id: UnitId) = UNIT;
+    pub(super) fn unit_zone_row_key(id: UnitId) = UNIT_ZONE;
+    /// Key of the row that maps a slug to its unit.
+    pub fn unit_slug_row_key(slug: &str) = UNIT_SLUG;
+    pub fn practitioner_row_key(id: PractitionerId) = PRACTITIONER;
+    /// Key of a professional's row in the index by unit.
+    pub fn practitioner_by_unit_key(unit: UnitId, id: PractitionerId) = PRACTITIONER_BY_UNIT;
+    pub fn room_row_key(id: RoomId) = ROOM;
+    /// Key of a room's row in the index by unit.
+    pub fn room_by_unit_key(unit: UnitId, id: RoomId) = ROOM_BY_UNIT;
 }
 
-pub fn unit(view: &dyn View, id: UnitId) -> Result<Option<UnitRow>, ViewFault> {
+pub fn unit(view: &dyn View, id: UnitId) -> ViewResult<Option<UnitRow>> {
     read(view, &unit_row_key(id))
 }
 
-pub(super) fn unit_zone_row_key(id: UnitId) -> Vec<u8> {
-    key(prefix::UNIT_ZONE, &[id.as_bytes()])
-}
-
 /// The name of a unit's time zone, if one was set. No rule reads it.
-pub fn unit_zone(view: &dyn View, id: UnitId) -> Result<Option<String>, ViewFault> {
+pub fn unit_zone(view: &dyn View, id: UnitId) -> ViewResult<Option<String>> {
     read(view, &unit_zone_row_key(id))
 }
 
-/// Key of the row that maps a slug to its unit.
-pub fn unit_slug_row_key(slug: &str) -> Vec<u8> {
-    key(prefix::UNIT_SLUG, &[slug.as_bytes()])
-}
-
-pub fn unit_by_slug(view: &dyn View, slug: &str) -> Result<Option<UnitId>, ViewFault> {
+pub fn unit_by_slug(view: &dyn View, slug: &str) -> ViewResult<Option<UnitId>> {
     read(view, &unit_slug_row_key(slug))
 }
 
 /// Units in order of their id, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
-pub fn units(view: &dyn View, after: Option<UnitId>, limit: usize) -> Result<Vec<(UnitId, UnitRow)>, ViewFault> {
+pub fn units(view: &dyn View, after: Option<UnitId>, limit: usize) -> ViewResult<Vec<(UnitId, UnitRow)>> {
     let rows = page_by_id(view, prefix::UNIT, after.map(|id| *id.as_bytes()), limit)?;
     rows.into_iter().map(|(id, key, value)| Ok((UnitId::from_bytes(id), decode(&key, &value)?))).collect()
 }
 
-pub fn practitioner_row_key(id: PractitionerId) -> Vec<u8> {
-    key(prefix::PRACTITIONER, &[id.as_bytes()])
-}
-
-pub fn practitioner(view: &dyn View, id: PractitionerId) -> Result<Option<PractitionerRow>, ViewFault> {
+pub fn practitioner(view: &dyn View, id: PractitionerId) -> ViewResult<Option<PractitionerRow>> {
     read(view, &practitioner_row_key(id))
-}
-
-/// Key of a professional's row in the index by unit.
-pub fn practitioner_by_unit_key(unit: UnitId, id: PractitionerId) -> Vec<u8> {
-    key(prefix::PRACTITIONER_BY_UNIT, &[unit.as_bytes(), id.as_bytes()])
 }
 
 /// Professionals in order of their id, of one unit or of all, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -123,23 +115,14 @@ pub fn practitioners(
     unit_filter: Option<UnitId>,
     after: Option<PractitionerId>,
     limit: usize,
-) -> Result<Vec<(PractitionerId, PractitionerRow)>, ViewFault> {
+) -> ViewResult<Vec<(PractitionerId, PractitionerRow)>> {
     let after = after.map(|id| *id.as_bytes());
     let rows = PRACTITIONERS.page(view, unit_filter, after, limit)?;
     rows.into_iter().map(|(id, key, value)| Ok((PractitionerId::from_bytes(id), decode(&key, &value)?))).collect()
 }
 
-pub fn room_row_key(id: RoomId) -> Vec<u8> {
-    key(prefix::ROOM, &[id.as_bytes()])
-}
-
-pub fn room(view: &dyn View, id: RoomId) -> Result<Option<RoomRow>, ViewFault> {
+pub fn room(view: &dyn View, id: RoomId) -> ViewResult<Option<RoomRow>> {
     read(view, &room_row_key(id))
-}
-
-/// Key of a room's row in the index by unit.
-pub fn room_by_unit_key(unit: UnitId, id: RoomId) -> Vec<u8> {
-    key(prefix::ROOM_BY_UNIT, &[unit.as_bytes(), id.as_bytes()])
 }
 
 /// Rooms in order of their id, of one unit or of all, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -148,7 +131,7 @@ pub fn rooms(
     unit_filter: Option<UnitId>,
     after: Option<RoomId>,
     limit: usize,
-) -> Result<Vec<(RoomId, RoomRow)>, ViewFault> {
+) -> ViewResult<Vec<(RoomId, RoomRow)>> {
     let after = after.map(|id| *id.as_bytes());
     let rows = ROOMS.page(view, unit_filter, after, limit)?;
     rows.into_iter().map(|(id, key, value)| Ok((RoomId::from_bytes(id), decode(&key, &value)?))).collect()
@@ -172,12 +155,10 @@ impl UnitIndexedTable {
         unit_filter: Option<UnitId>,
         after: Option<[u8; 16]>,
         limit: usize,
-    ) -> Result<RowsWithIds, ViewFault> {
+    ) -> ViewResult<RowsWithIds> {
         let Some(unit) = unit_filter else { return page_by_id(view, self.rows, after, limit) };
-        let mut range = KeyRange::with_prefix(key(self.marks, &[unit.as_bytes()]));
-        if let Some(after) = after {
-            range = range.after(&key(self.marks, &[unit.as_bytes(), &after]));
-        }
+        let cursor = after.map(|after| key(self.marks, &[unit.as_bytes(), &after]));
+        let range = KeyRange::with_prefix(key(self.marks, &[unit.as_bytes()])).after_cursor(cursor);
         let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
         rows.into_iter()
             .map(|(mark, _)| {

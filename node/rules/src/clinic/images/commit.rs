@@ -12,11 +12,11 @@ use super::status;
 use super::upload::{check_patient_active_if_any, put_part};
 use crate::base::id::{ImageId, UploadId};
 use crate::base::planted::{Bug, planted};
-use crate::base::view::{Changes, Overlay, View, ViewFault};
+use crate::base::view::{Changes, Overlay, View};
 use crate::model::audit_entry::Action;
-use crate::model::limits::require;
+use crate::model::limits::{reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::{delete, put, put_marker};
+use crate::model::row::{ViewResult, delete, put, put_marker};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
@@ -39,7 +39,7 @@ pub struct CommitUpload {
 }
 
 impl Rule for CommitUpload {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         right_on_upload(view, self.upload, Action::Commit)
     }
 
@@ -53,9 +53,7 @@ impl Rule for CommitUpload {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let id = self.upload;
         let receipts = &self.receipts;
-        if receipts.iter().any(|receipt| receipt.upload != id) {
-            return Err(Rejection::Invalid { field: Field::Receipts }.into());
-        }
+        reject_if(receipts.iter().any(|receipt| receipt.upload != id), Rejection::Invalid { field: Field::Receipts })?;
         let row = rows::upload(context.view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Upload })?;
         if matches!(row.state, UploadState::Committed(_)) {
             return Ok(Effects::unchanged(1));
@@ -86,12 +84,8 @@ fn commit_open_upload(
     extracted: Option<&Sealed>,
 ) -> RuleResult {
     let view = context.view;
-    if row.state != UploadState::Open {
-        return Err(Rejection::UploadClosed.into());
-    }
-    if context.now >= row.lease_until {
-        return Err(Rejection::LeaseOver.into());
-    }
+    reject_if(row.state != UploadState::Open, Rejection::UploadClosed)?;
+    reject_if(context.now >= row.lease_until, Rejection::LeaseOver)?;
     check_patient_active_if_any(view, row.patient)?;
     check_consent(view, context.now, row.category(), row.patient, row.consent)?;
 

@@ -14,14 +14,15 @@ use super::category::FileCategory;
 use super::rows::ImageRow;
 use crate::base::id::{ConsentId, PatientId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::consents::covers_purpose_now;
 use crate::clinic::consents::rows::{
     ConsentRow, Purpose, consent, consents_of_patient, has_objection, is_revoked_by_undo,
 };
 use crate::clinic::patients::rows::merged_registrations;
+use crate::model::limits::reject_if;
 use crate::model::outcome::{ObjectKind, Rejection};
-use crate::model::row::PAGE_ROWS_MAX;
+use crate::model::row::{PAGE_ROWS_MAX, ViewResult};
 use crate::model::rule::RuleError;
 
 /// Rejects another patient's consent. For an image, also rejects what the table in the module comment does not allow.
@@ -38,16 +39,12 @@ pub(super) fn check_consent(
         return if is_refused { Err(Rejection::NoImageConsent.into()) } else { Ok(()) };
     };
     let row = consent(view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Consent })?;
-    if !merged_registrations(view, patient)?.contains(&row.patient) {
-        return Err(Rejection::NoImageConsent.into());
-    }
+    reject_if(!merged_registrations(view, patient)?.contains(&row.patient), Rejection::NoImageConsent)?;
     if category != FileCategory::Images {
         // A consent form proves what was signed, even after the consent has ended.
         return Ok(());
     }
-    if row.revoked_at.is_some() {
-        return Err(Rejection::Revoked.into());
-    }
+    reject_if(row.revoked_at.is_some(), Rejection::Revoked)?;
     if covers_purpose_now(view, &row, Purpose::ClinicalImages, at)? {
         Ok(())
     } else {
@@ -57,13 +54,13 @@ pub(super) fn check_consent(
 
 /// Whether even an import needs a consent for this patient's images. Any revocation counts, because another system may have
 /// recorded the wrong purpose for a consent.
-pub fn import_needs_consent(view: &dyn View, patient: PatientId) -> Result<bool, ViewFault> {
+pub fn import_needs_consent(view: &dyn View, patient: PatientId) -> ViewResult<bool> {
     Ok(has_objection(view, patient)? || has_revoked_consent(view, patient, &|row| row.revoked_at.is_some())?)
 }
 
 /// Returns the rejection if the file is withdrawn, or if a revocation or objection blocks reading it at `at`. An expired consent
 /// blocks only new images: images taken under it remain part of the chart.
-pub fn file_read_rejection(view: &dyn View, image: &ImageRow, at: ClusterTime) -> Result<Option<Rejection>, ViewFault> {
+pub fn file_read_rejection(view: &dyn View, image: &ImageRow, at: ClusterTime) -> ViewResult<Option<Rejection>> {
     if image.withdrawal.is_some() {
         return Ok(Some(Rejection::FileWithdrawn));
     }
@@ -89,13 +86,13 @@ fn has_revoked_consent(
     view: &dyn View,
     patient: PatientId,
     predicate: &dyn Fn(&ConsentRow) -> bool,
-) -> Result<bool, ViewFault> {
+) -> ViewResult<bool> {
     any_consent_matches(view, patient, &|id, row| Ok(predicate(row) && !is_revoked_by_undo(view, id)?))
 }
 
-type ConsentPredicate<'a> = &'a dyn Fn(ConsentId, &ConsentRow) -> Result<bool, ViewFault>;
+type ConsentPredicate<'a> = &'a dyn Fn(ConsentId, &ConsentRow) -> ViewResult<bool>;
 
-fn any_consent_matches(view: &dyn View, patient: PatientId, test: ConsentPredicate<'_>) -> Result<bool, ViewFault> {
+fn any_consent_matches(view: &dyn View, patient: PatientId, test: ConsentPredicate<'_>) -> ViewResult<bool> {
     for registration in merged_registrations(view, patient)? {
         let mut after = None;
         loop {

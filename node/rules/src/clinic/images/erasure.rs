@@ -6,10 +6,10 @@ use super::rows::{self, ImageCounters, ImageRow, PartId, UploadRow, UploadState}
 use super::upload::close_upload;
 use crate::base::id::{ImageId, UploadId};
 use crate::base::view::{Changes, View, ViewFault};
-use crate::model::row::{PAGE_ROWS_MAX, delete, prefix, put};
+use crate::model::row::{PAGE_ROWS_MAX, ViewResult, delete, prefix, put};
 
 /// Deletes a committed image or document.
-pub(crate) fn erase_file(view: &dyn View, id: ImageId, row: &ImageRow) -> Result<Changes, ViewFault> {
+pub(crate) fn erase_file(view: &dyn View, id: ImageId, row: &ImageRow) -> ViewResult<Changes> {
     let mut changes = Changes::new();
     super::commit::add_to_indexes(&mut changes, id, row);
     changes.values_mut().for_each(|mark| *mark = None);
@@ -24,7 +24,7 @@ pub(crate) fn erase_file(view: &dyn View, id: ImageId, row: &ImageRow) -> Result
 }
 
 /// Closes a committed upload. No node has to hold its chunks from then on.
-pub(crate) fn discard_upload(view: &dyn View, id: UploadId) -> Result<Changes, ViewFault> {
+pub(crate) fn discard_upload(view: &dyn View, id: UploadId) -> ViewResult<Changes> {
     let Some(upload @ UploadRow { state: UploadState::Committed(at), .. }) = rows::upload(view, id)? else {
         return Err(ViewFault::Row { prefix: prefix::UPLOAD.byte() });
     };
@@ -42,7 +42,7 @@ pub(crate) fn discard_upload(view: &dyn View, id: UploadId) -> Result<Changes, V
 }
 
 /// Ends an upload that is still open.
-pub(crate) fn erase_upload(view: &dyn View, id: UploadId, row: UploadRow) -> Result<Changes, ViewFault> {
+pub(crate) fn erase_upload(view: &dyn View, id: UploadId, row: UploadRow) -> ViewResult<Changes> {
     debug_assert_eq!(row.state, UploadState::Open);
     let mut head = rows::image_counters(view)?;
     let mut changes = Changes::new();

@@ -7,11 +7,11 @@ use super::rows::{self, ImageRow};
 use super::upload::{NewImage, check_new_file};
 use crate::base::id::{ActorId, ImageId, UploadId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::audit_entry::Action;
 use crate::model::limits::require;
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::put;
+use crate::model::row::{ViewResult, put};
 use crate::model::rule::RuleError;
 use crate::model::values::{Actor, Sealed};
 
@@ -20,12 +20,7 @@ impl NewImage {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn upload_rejection(
-        &self,
-        view: &dyn View,
-        at: ClusterTime,
-        actor: &Actor,
-    ) -> Result<Option<Rejection>, ViewFault> {
+    pub fn upload_rejection(&self, view: &dyn View, at: ClusterTime, actor: &Actor) -> ViewResult<Option<Rejection>> {
         let right_scope = match self.category() {
             FileCategory::Images => scope(actor.role, Action::Create),
             FileCategory::Documents => document_scope(actor.role, Action::Create),

@@ -9,11 +9,11 @@ use super::rows::{self, ChunkDirectoryRef, ImageCounters, PartId, TombstoneRow, 
 use crate::base::id::{ChunkId, NodeId, PatientId, UploadId};
 use crate::base::planted::{Bug, planted};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::limits::require;
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::{PAGE_ROWS_MAX, delete, put};
+use crate::model::row::{PAGE_ROWS_MAX, ViewResult, delete, put};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::ops::members::rows::{chunk_store, chunk_stores};
 use minicbor::{Decode, Encode};
@@ -29,7 +29,7 @@ pub struct ChunkWithTombstoneEpoch {
 }
 
 /// Returns the latest deletion epoch. A node reads it from its own state *before* it verifies the bytes for a receipt.
-pub fn gc_epoch(view: &dyn View) -> Result<u64, ViewFault> {
+pub fn gc_epoch(view: &dyn View) -> ViewResult<u64> {
     Ok(rows::image_counters(view)?.epoch)
 }
 
@@ -39,7 +39,7 @@ pub fn gc_epoch(view: &dyn View) -> Result<u64, ViewFault> {
 ///
 /// # Errors
 /// The rows cannot be read: nothing is unlinked then.
-pub fn may_unlink_chunk(view: &dyn View, target: ChunkWithTombstoneEpoch) -> Result<bool, ViewFault> {
+pub fn may_unlink_chunk(view: &dyn View, target: ChunkWithTombstoneEpoch) -> ViewResult<bool> {
     let Some(tombstone) = rows::tombstone(view, target.chunk)?.filter(|row| row.epoch == target.epoch) else {
         return Ok(false);
     };
@@ -57,7 +57,7 @@ struct TombstoneBatch {
 }
 
 impl TombstoneBatch {
-    fn new(context: &RuleContext<'_>, patient: Option<PatientId>) -> Result<Self, ViewFault> {
+    fn new(context: &RuleContext<'_>, patient: Option<PatientId>) -> ViewResult<Self> {
         let mut head = rows::image_counters(context.view)?;
         head.epoch = head.epoch.saturating_add(1);
         let stores = chunk_stores(context.view, None, PAGE_ROWS_MAX)?;
@@ -91,12 +91,8 @@ pub struct DropPart {
 }
 
 impl Rule for DropPart {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         right_on_upload(view, self.upload, Action::Expire)
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -145,7 +141,7 @@ pub struct PutTombstones {
 }
 
 impl Rule for PutTombstones {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         Ok(right_to_note_copies(self.node))
     }
 
@@ -179,7 +175,7 @@ pub struct FinishGc {
 }
 
 impl Rule for FinishGc {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         Ok(right_to_note_copies(self.node))
     }
 
@@ -229,9 +225,7 @@ fn check_chunk_count(chunks: &[ChunkWithTombstoneEpoch]) -> Result<(), Rejection
 }
 
 fn check_sender_owns_store(context: &RuleContext<'_>, node: NodeId) -> Result<(), RuleError> {
-    if node != context.via {
-        return Err(Rejection::Invalid { field: Field::Node }.into());
-    }
+    require(node == context.via, Field::Node)?;
     chunk_store(context.view, node)?.ok_or(Rejection::Unknown { what: ObjectKind::Store })?;
     Ok(())
 }

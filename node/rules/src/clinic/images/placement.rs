@@ -6,11 +6,12 @@ use super::rights::right_on_upload;
 use super::rows::{self, ExpectedPartRow, PartId, PartRow, UploadRow, UploadState};
 use crate::base::id::{NodeId, UploadId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::audit_entry::Action;
 use crate::model::level::{LEVEL_8, level};
+use crate::model::limits::reject_if;
 use crate::model::outcome::{ObjectKind, Rejection};
-use crate::model::row::{PAGE_ROWS_MAX, delete, put};
+use crate::model::row::{PAGE_ROWS_MAX, ViewResult, delete, put};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::ops::members;
 use crate::ops::members::rows::{ChunkTotals, StoreRow};
@@ -31,9 +32,7 @@ fn check_sites(view: &dyn View, placement: &[NodeId], sites_min: u32) -> Result<
         members::rows::live_store(view, *node)?.ok_or(Rejection::Unknown { what: ObjectKind::Store })?;
         sites.insert(row.description.site);
     }
-    if sites.len() < sites_min as usize {
-        return Err(Rejection::NoSecondSite.into());
-    }
+    reject_if(sites.len() < sites_min as usize, Rejection::NoSecondSite)?;
     Ok(nodes.into_iter().collect())
 }
 
@@ -48,7 +47,7 @@ pub struct RePlace {
 }
 
 impl Rule for RePlace {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         right_on_upload(view, self.upload, Action::Amend)
     }
 
@@ -59,9 +58,7 @@ impl Rule for RePlace {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let id = self.upload;
         let row = rows::upload(context.view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Upload })?;
-        if row.state == UploadState::Closed {
-            return Err(Rejection::UploadClosed.into());
-        }
+        reject_if(row.state == UploadState::Closed, Rejection::UploadClosed)?;
         // A cluster with one site must be able to move its files to a new server.
         let sites_min = if row.is_committed() && level(context.view)? >= LEVEL_8 { 1 } else { SITES_MIN };
         let placement = check_sites(context.view, &self.placement, sites_min)?;
@@ -98,7 +95,7 @@ impl<'a> StoreAccounting<'a> {
         Self { view, stores: BTreeMap::new() }
     }
 
-    fn cached_store(&mut self, node: NodeId) -> Result<Option<&mut StoreRow>, ViewFault> {
+    fn cached_store(&mut self, node: NodeId) -> ViewResult<Option<&mut StoreRow>> {
         if !self.stores.contains_key(&node)
             && let Some(row) = members::rows::chunk_store(self.view, node)?
         {
@@ -115,7 +112,7 @@ impl<'a> StoreAccounting<'a> {
         committed_at: ClusterTime,
         part_id: PartId,
         part: &PartRow,
-    ) -> Result<(), ViewFault> {
+    ) -> ViewResult<()> {
         let received = rows::receipt(self.view, part_id, node)?.map(|receipt| receipt.incarnation);
         // The count fits, because a part has at most 512 chunks.
         let chunks = u32::try_from(part.chunks.len()).unwrap_or(u32::MAX);
@@ -130,7 +127,7 @@ impl<'a> StoreAccounting<'a> {
         node: NodeId,
         row: &ExpectedPartRow,
         change: fn(ChunkTotals, ChunkTotals) -> ChunkTotals,
-    ) -> Result<(), ViewFault> {
+    ) -> ViewResult<()> {
         let Some(store) = self.cached_store(node)? else { return Ok(()) };
         store.expected = change(store.expected, row.totals());
         if row.received == Some(store.incarnation) {
@@ -146,7 +143,7 @@ impl<'a> StoreAccounting<'a> {
         node: NodeId,
         committed_at: ClusterTime,
         part_id: PartId,
-    ) -> Result<(), ViewFault> {
+    ) -> ViewResult<()> {
         let Some(row) = rows::expected_part(self.view, node, committed_at, part_id)? else { return Ok(()) };
         delete(changes, rows::expected_part_row_key(node, committed_at, part_id));
         self.update_totals(node, &row, ChunkTotals::minus)
@@ -159,7 +156,7 @@ impl<'a> StoreAccounting<'a> {
         node: NodeId,
         committed_at: ClusterTime,
         part_id: PartId,
-    ) -> Result<(), ViewFault> {
+    ) -> ViewResult<()> {
         let Some(mut row) = rows::expected_part(self.view, node, committed_at, part_id)? else { return Ok(()) };
         let Some(store) = self.cached_store(node)? else { return Ok(()) };
         if row.received != Some(store.incarnation) {

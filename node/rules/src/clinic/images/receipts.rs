@@ -6,11 +6,11 @@ use super::placement::StoreAccounting;
 use super::rights::right_on_upload;
 use super::rows::{self, ImageCounters, PartId, ReceiptRow, UploadState};
 use crate::base::id::{NodeId, PartDigest, StoreIncarnation, UploadId};
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::limits::require;
+use crate::model::limits::{reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::put;
+use crate::model::row::{ViewResult, put};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::ops::members;
 use minicbor::{Decode, Encode};
@@ -48,7 +48,7 @@ pub struct PutReceipts {
 }
 
 impl Rule for PutReceipts {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         match self.receipts.first() {
             Some(first) if self.receipts.iter().all(|receipt| receipt.upload == first.upload) => {
                 right_on_upload(view, first.upload, Action::NoteCopies)
@@ -113,13 +113,9 @@ fn check_receipt(
     receipt: &Receipt,
 ) -> Result<UploadState, RuleError> {
     let upload = rows::upload(view, part_id.upload)?.ok_or(Rejection::Unknown { what: ObjectKind::Upload })?;
-    if upload.state == UploadState::Closed {
-        return Err(Rejection::UploadClosed.into());
-    }
+    reject_if(upload.state == UploadState::Closed, Rejection::UploadClosed)?;
     let store = members::rows::live_store(view, receipt.node)?.ok_or(Rejection::StoreRefused)?;
-    if store.incarnation != receipt.incarnation {
-        return Err(Rejection::StoreRefused.into());
-    }
+    reject_if(store.incarnation != receipt.incarnation, Rejection::StoreRefused)?;
     let part = rows::part(view, part_id)?.ok_or(Rejection::Unknown { what: ObjectKind::Part })?;
     // No node can have applied an epoch that this state has not reached yet.
     if part.digest != receipt.digest || !(part.epoch..=head.epoch).contains(&receipt.gc_epoch) {

@@ -9,7 +9,7 @@ use super::rows::{self, PartId, UploadRow, UploadState};
 use super::upload::put_part;
 use crate::base::id::{ImageId, NodeId, UnitId, UploadId};
 use crate::base::view::{Changes, ViewFault};
-use crate::model::limits::{check_not_nil, require};
+use crate::model::limits::{check_not_nil, reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{Edit, prefix};
 use crate::model::rule::{RuleContext, RuleError};
@@ -53,9 +53,7 @@ pub(crate) fn store_restic_file(
 ) -> Result<Changes, RuleError> {
     let id = new.upload;
     let mut edit = Edit::new(context.view);
-    if rows::upload(context.view, id)?.is_some() {
-        return Err(Rejection::Exists { what: ObjectKind::Upload }.into());
-    }
+    reject_if(rows::upload(context.view, id)?.is_some(), Rejection::Exists { what: ObjectKind::Upload })?;
     let placement: BTreeSet<NodeId> = new.placement.iter().copied().collect();
     for node in &placement {
         members::rows::live_store(context.view, *node)?.ok_or(Rejection::Unknown { what: ObjectKind::Store })?;

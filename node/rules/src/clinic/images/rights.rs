@@ -3,8 +3,9 @@
 use super::category::FileCategory;
 use super::rows::{self, ImageRow};
 use crate::base::id::{ImageId, PatientId, UnitId, UploadId};
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::row::ViewResult;
 use crate::model::rule::{Right, RightScope};
 use crate::model::values::{Actor, Role};
 
@@ -61,7 +62,7 @@ pub(super) fn right_on_file(
 }
 
 /// An action on an upload needs the same right as that action on the resulting image.
-pub(super) fn right_on_upload(view: &dyn View, upload: UploadId, action: Action) -> Result<Right, ViewFault> {
+pub(super) fn right_on_upload(view: &dyn View, upload: UploadId, action: Action) -> ViewResult<Right> {
     Ok(match rows::upload(view, upload)? {
         Some(row) if row.is_backup() => {
             Right { unit: Some(row.unit), ..Right::new(Module::Backups, action, Object::Many) }
@@ -71,7 +72,7 @@ pub(super) fn right_on_upload(view: &dyn View, upload: UploadId, action: Action)
     })
 }
 
-pub(super) fn right_on_image(view: &dyn View, id: ImageId, action: Action) -> Result<Right, ViewFault> {
+pub(super) fn right_on_image(view: &dyn View, id: ImageId, action: Action) -> ViewResult<Right> {
     Ok(match rows::image(view, id)? {
         Some(row) => right_on_file(row.category(), id, row.patient, row.unit, action),
         None => Right::new(Module::Images, action, Object::Image(id)),

@@ -4,8 +4,8 @@
 use super::limits::{COPIES_WANTED, SITES_MIN};
 use super::rows::{self, PartId, PartRow, ReceiptRow};
 use crate::base::id::{DiskId, NodeId, StoreIncarnation, UploadId};
-use crate::base::view::{View, ViewFault};
-use crate::model::row::PAGE_ROWS_MAX;
+use crate::base::view::View;
+use crate::model::row::{PAGE_ROWS_MAX, ViewResult};
 use crate::ops::members;
 use crate::ops::members::rows::StoreRow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,7 +26,7 @@ pub struct ChunkHolder {
 }
 
 impl ChunkHolder {
-    fn read_for(view: &dyn View, node: NodeId) -> Result<Option<Self>, ViewFault> {
+    fn read_for(view: &dyn View, node: NodeId) -> ViewResult<Option<Self>> {
         let Some((store, row)) = members::rows::live_store(view, node)?.zip(members::rows::node(view, node)?) else {
             return Ok(None);
         };
@@ -47,7 +47,7 @@ pub struct ChunkHolders {
 
 impl ChunkHolders {
     /// Reads the current holders, at most [`PAGE_ROWS_MAX`].
-    pub fn read(view: &dyn View) -> Result<Self, ViewFault> {
+    pub fn read(view: &dyn View) -> ViewResult<Self> {
         let mut holders = BTreeMap::new();
         for (node, _) in members::rows::chunk_stores(view, None, PAGE_ROWS_MAX)? {
             if let Some(holder) = ChunkHolder::read_for(view, node)? {
@@ -58,7 +58,7 @@ impl ChunkHolders {
     }
 
     /// The holders that may take further files, because they are not leaving the cluster.
-    pub fn read_non_leaving(view: &dyn View) -> Result<Self, ViewFault> {
+    pub fn read_non_leaving(view: &dyn View) -> ViewResult<Self> {
         let leaving = members::layout::leaving_members(view)?;
         Ok(Self::read(view)?.filtered(|node| !leaving.contains_key(node)))
     }
@@ -85,7 +85,7 @@ pub struct CopyCounts {
 }
 
 /// Counts the copies of one part. Receipts of lost stores, and receipts older than the part's deletion epoch, are ignored.
-pub(super) fn copies_of_part(view: &dyn View, part_id: PartId, part: &PartRow) -> Result<CopyCounts, ViewFault> {
+pub(super) fn copies_of_part(view: &dyn View, part_id: PartId, part: &PartRow) -> ViewResult<CopyCounts> {
     let receipts = rows::receipts(view, part_id)?;
     let mut holders = BTreeMap::new();
     for (node, _) in &receipts {
@@ -115,7 +115,7 @@ fn count_copies(holders: &ChunkHolders, part: &PartRow, receipts: &[(NodeId, Rec
 
 impl CopyCounts {
     /// Counts the copies of an upload's stored parts. An upload without parts has no copies.
-    pub fn read_for(view: &dyn View, holders: &ChunkHolders, upload: UploadId) -> Result<Self, ViewFault> {
+    pub fn read_for(view: &dyn View, holders: &ChunkHolders, upload: UploadId) -> ViewResult<Self> {
         let mut weakest: Option<Self> = None;
         for (part, part_row) in rows::parts(view, upload, None, PAGE_ROWS_MAX)? {
             let part_counts = count_copies(holders, &part_row, &rows::receipts(view, PartId { upload, part })?);

@@ -14,15 +14,15 @@ use super::rows::{self, ChunkRow, ImageCounters, PartId, PartRow, UploadRow, Upl
 use crate::base::id::*;
 use crate::base::planted::{Bug, planted};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::clinic::identifiers::IdentifierTokens;
 use crate::clinic::{agenda, directory, identifiers, patients};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_7, LEVEL_FIRST};
-use crate::model::limits::{check_content_sizes, check_not_nil, check_time_range, is_valid_kind, require};
+use crate::model::limits::{check_content_sizes, check_not_nil, check_time_range, is_valid_kind, reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::{delete, put, put_marker};
-use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::model::row::{ViewResult, delete, put, put_marker};
+use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleError, RuleResult, requires_right};
 use crate::model::values::Sealed;
 use crate::ops::keys::rows::KeyOwner;
 use minicbor::{Decode, Encode};
@@ -128,7 +128,7 @@ pub struct OpenUpload {
 }
 
 impl Rule for OpenUpload {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         let new = &self.image;
         Ok(right_on_file(new.category(), new.image, new.patient, new.unit, Action::Create))
     }
@@ -168,15 +168,11 @@ impl Rule for OpenUpload {
                 },
             };
         }
-        if rows::upload_of_image(view, new.image)?.is_some() {
-            return Err(Rejection::Exists { what: ObjectKind::Image }.into());
-        }
+        reject_if(rows::upload_of_image(view, new.image)?.is_some(), Rejection::Exists { what: ObjectKind::Image })?;
         check_new_file(view, context.now, new)?;
         let placement = placement::check_two_sites(view, &self.placement)?;
         let mut head = rows::image_counters(view)?;
-        if head.open_uploads >= OPEN_UPLOADS_MAX {
-            return Err(Rejection::TooManyUploads.into());
-        }
+        reject_if(head.open_uploads >= OPEN_UPLOADS_MAX, Rejection::TooManyUploads)?;
         head.open_uploads = head.open_uploads.saturating_add(1);
         let row = UploadRow {
             image: new.image,
@@ -219,7 +215,7 @@ pub struct RenewIntent {
 }
 
 impl Rule for RenewIntent {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         right_on_upload(view, self.upload, Action::Amend)
     }
 
@@ -256,7 +252,7 @@ pub struct PutManifestPart {
 }
 
 impl Rule for PutManifestPart {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         right_on_upload(view, self.upload, Action::Amend)
     }
 
@@ -277,12 +273,8 @@ pub struct AbandonUpload {
 }
 
 impl Rule for AbandonUpload {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         right_on_upload(view, self.upload, Action::Discard)
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -314,13 +306,7 @@ impl<C> Decode<'_, C> for ExpireIntents {
 }
 
 impl Rule for ExpireIntents {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Images, Action::Expire, Object::Many))
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Images, Action::Expire, Object::Many);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let expired = rows::expired_uploads(context.view, context.now, EXPIRED_MAX)?;
@@ -346,9 +332,7 @@ impl Rule for ExpireIntents {
 
 /// Rejects a file whose unit, patient, booking or consent is not valid for it.
 pub(super) fn check_new_file(view: &dyn View, at: ClusterTime, new: &NewImage) -> Result<(), RuleError> {
-    if directory::rows::unit(view, new.unit)?.is_none() {
-        return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
-    }
+    reject_if(directory::rows::unit(view, new.unit)?.is_none(), Rejection::Unknown { what: ObjectKind::Unit })?;
     check_patient_active_if_any(view, new.patient)?;
     if let Some((visit, patient)) = new.visit.zip(new.patient) {
         let row =
@@ -379,9 +363,7 @@ pub(super) fn put_part(context: &RuleContext<'_>, id: UploadId, part: u32, chunk
         let exists = Rejection::Exists { what: ObjectKind::Part };
         return if stored_part.chunks == chunks { Ok(Effects::unchanged(0)) } else { Err(exists.into()) };
     }
-    if !is_valid_part(row.bytes, part, chunks) {
-        return Err(Rejection::Invalid { field: Field::Chunks }.into());
-    }
+    reject_if(!is_valid_part(row.bytes, part, chunks), Rejection::Invalid { field: Field::Chunks })?;
     let distinct: BTreeMap<ChunkId, u32> = chunks.iter().map(|entry| (entry.chunk, entry.stored_bytes)).collect();
     let mut changes = Changes::new();
     let head = remove_tombstones(context.view, distinct.keys(), &mut changes)?;
@@ -423,7 +405,7 @@ pub(super) fn close_upload(
     row: UploadRow,
     head: &mut ImageCounters,
     changes: &mut Changes,
-) -> Result<(), ViewFault> {
+) -> ViewResult<()> {
     head.open_uploads = head.open_uploads.saturating_sub((row.state == UploadState::Open).into());
     delete(changes, rows::upload_lease_row_key(row.lease_until, id));
     if let Some(patient) = row.patient {

@@ -7,10 +7,11 @@ use super::rows::{self, ImageRow, Withdrawal};
 use super::upload::check_patient_active_if_any;
 use crate::base::id::ImageId;
 use crate::base::time::ClusterTime;
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::model::audit_entry::Action;
-use crate::model::level::LEVEL_5;
+use crate::model::limits::reject_if;
 use crate::model::outcome::{ObjectKind, Rejection};
+use crate::model::row::ViewResult;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::{Role, Sealed};
 use minicbor::{Decode, Encode};
@@ -39,12 +40,8 @@ pub struct WithdrawFile {
 }
 
 impl Rule for WithdrawFile {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         right_on_image(view, self.image, Action::Withdraw)
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -57,17 +54,13 @@ impl Rule for WithdrawFile {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let row = rows::image(context.view, self.image)?.ok_or(Rejection::Unknown { what: ObjectKind::Image })?;
-        if context.actor.role == Role::Reception && row.sent_by != context.actor.id {
-            return Err(Rejection::Denied.into());
-        }
-        if self.reason.is_none() && row.category() != FileCategory::UnitDocuments {
-            return Err(Rejection::PartOfChart.into());
-        }
+        reject_if(context.actor.role == Role::Reception && row.sent_by != context.actor.id, Rejection::Denied)?;
+        reject_if(self.reason.is_none() && row.category() != FileCategory::UnitDocuments, Rejection::PartOfChart)?;
         if row.withdrawal.is_some() {
             return Ok(Effects::unchanged(1));
         }
         let withdrawal = Some(Withdrawal { at: context.now, by: context.actor.id, reason: self.reason.clone() });
-        Ok(Effects::row(rows::image_row_key(self.image), &ImageRow { withdrawal, ..row }))
+        Ok(Effects::row(1, rows::image_row_key(self.image), &ImageRow { withdrawal, ..row }))
     }
 }
 
@@ -80,16 +73,8 @@ pub struct ReinstateFile {
 }
 
 impl Rule for ReinstateFile {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         right_on_image(view, self.image, Action::Restore)
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -98,9 +83,7 @@ impl Rule for ReinstateFile {
             return Ok(Effects::unchanged(1));
         }
         check_patient_active_if_any(context.view, row.patient)?;
-        if row.restorable_until().is_some_and(|until| context.now >= until) {
-            return Err(Rejection::RemovedForGood.into());
-        }
-        Ok(Effects::row(rows::image_row_key(self.image), &ImageRow { withdrawal: None, ..row }))
+        reject_if(row.restorable_until().is_some_and(|until| context.now >= until), Rejection::RemovedForGood)?;
+        Ok(Effects::row(1, rows::image_row_key(self.image), &ImageRow { withdrawal: None, ..row }))
     }
 }

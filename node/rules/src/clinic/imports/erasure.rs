@@ -4,9 +4,9 @@ use super::labels;
 use super::rows::{self, ImportMark, ImportOrigin, ImportSubject, ItemCursor};
 use super::versions::{successor_subject, version_and_mark};
 use crate::base::id::PatientId;
-use crate::base::view::{View as _, ViewFault};
+use crate::base::view::View as _;
 use crate::clinic::patients::rows::is_erased;
-use crate::model::row::Edit;
+use crate::model::row::{Edit, ViewResult};
 use std::collections::BTreeSet;
 
 /// Deletes the import items of an erased object, so that no undo looks for the object, and adds their sources' names to
@@ -18,7 +18,7 @@ pub(crate) fn erase_import_items(
     edit: &mut Edit<'_>,
     subject: ImportSubject,
     sources: &mut BTreeSet<String>,
-) -> Result<(), ViewFault> {
+) -> ViewResult<()> {
     let Some(newest) = rows::import_mark(edit, subject)? else { return Ok(()) };
     if !newest.is_superseded && !matches!(subject, ImportSubject::Patient(_)) {
         edit.delete(rows::import_mark_row_key(subject));
@@ -42,7 +42,7 @@ pub(crate) fn erase_import_items(
 
 /// Lets imports bring a label's erased patients again, under new ids. Returns whether that changed anything, or `None` if the
 /// label has no erased patient.
-pub(crate) fn release_erased_label(edit: &mut Edit<'_>, label: PatientId) -> Result<Option<bool>, ViewFault> {
+pub(crate) fn release_erased_label(edit: &mut Edit<'_>, label: PatientId) -> ViewResult<Option<bool>> {
     let notes = labels::stored_label_links(edit, label)?;
     let mut is_new = None;
     if notes.iter().any(|(patient, _)| *patient == label) {

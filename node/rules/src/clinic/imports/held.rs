@@ -21,11 +21,11 @@ use crate::base::view::{Changes, Order, View, ViewFault};
 use crate::clinic::records::{AddRecord, check_new_record};
 use crate::clinic::{patients, records};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_6;
-use crate::model::limits::{check_not_nil, require};
+use crate::model::limits::{check_not_nil, reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{
-    Edit, KeyRange, PAGE_ROWS_MAX, decode, delete, key, prefix, prefix_of, put, read, trailing_id,
+    Edit, KeyRange, PAGE_ROWS_MAX, ViewResult, decode, delete, key, prefix, prefix_of, put, read, read_entries,
+    trailing_id,
 };
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::{Sealed, Tag};
@@ -120,7 +120,7 @@ pub struct HoldItem {
 }
 
 impl Rule for HoldItem {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         let HeldItemKey { patient, .. } = self.key;
         Ok(Right {
             unit: Some(self.row.unit),
@@ -128,10 +128,6 @@ impl Rule for HoldItem {
             is_for_any_unit: true,
             ..Right::new(Module::Patients, Action::Hold, Object::Patient(patient))
         })
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_6
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -146,9 +142,7 @@ impl Rule for HoldItem {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let import = rows::import(context.view, self.row.import)?.filter(|row| row.undone_at.is_none());
         let import = import.ok_or(Rejection::ImportClosed)?;
-        if import.author.id != context.actor.id {
-            return Err(Rejection::Denied.into());
-        }
+        reject_if(import.author.id != context.actor.id, Rejection::Denied)?;
         patients::check_patient_active(context.view, self.key.patient)?;
         if held_item(context.view, self.key)?.is_some_and(|row| row.is_dismissed_for_text(self.row.text_digest))
             || records::rows::record(context.view, self.key.item)?.is_some()
@@ -187,7 +181,7 @@ pub struct SettleHeld {
 }
 
 impl Rule for SettleHeld {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         let HeldItemKey { patient, item } = self.key;
         let right = match self.verdict {
             HeldVerdict::Cleared => Right::new(Module::Patients, Action::Discard, Object::Patient(patient)),
@@ -196,14 +190,6 @@ impl Rule for SettleHeld {
         };
         let unit = held_item(view, self.key)?.map(|row| row.unit);
         Ok(Right { unit, patient: Some(patient), is_for_any_unit: true, ..right })
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_6
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -248,7 +234,7 @@ impl HeldItemRow {
 }
 
 /// Deletes the rows of an item, if it has any.
-pub(super) fn delete_held_item(view: &dyn View, key: HeldItemKey) -> Result<Changes, ViewFault> {
+pub(super) fn delete_held_item(view: &dyn View, key: HeldItemKey) -> ViewResult<Changes> {
     let mut changes = Changes::new();
     if let Some(row) = held_item(view, key)? {
         delete(&mut changes, held_item_row_key(key));
@@ -263,7 +249,7 @@ pub(crate) fn erase_held_items(
     patient: PatientId,
     limit: usize,
     sources: &mut BTreeSet<String>,
-) -> Result<usize, ViewFault> {
+) -> ViewResult<usize> {
     let all = held_items_of_patient(edit, patient, None, limit)?;
     for (item, row) in &all {
         if row.record.is_some() {
@@ -274,7 +260,7 @@ pub(crate) fn erase_held_items(
     Ok(all.len())
 }
 
-fn source_name(view: &dyn View, row: &HeldItemRow) -> Result<String, ViewFault> {
+fn source_name(view: &dyn View, row: &HeldItemRow) -> ViewResult<String> {
     Ok(rows::import(view, row.import)?.map(|import| import.source).unwrap_or_default())
 }
 
@@ -291,7 +277,7 @@ fn undecided_item_index_key(
 }
 
 /// Returns a held item, even if it was dismissed.
-pub fn held_item(view: &dyn View, key: HeldItemKey) -> Result<Option<HeldItemRow>, ViewFault> {
+pub fn held_item(view: &dyn View, key: HeldItemKey) -> ViewResult<Option<HeldItemRow>> {
     read(view, &held_item_row_key(key))
 }
 
@@ -301,13 +287,12 @@ pub fn held_items_of_patient(
     patient: PatientId,
     after: Option<RecordId>,
     limit: usize,
-) -> Result<Vec<(RecordId, HeldItemRow)>, ViewFault> {
-    let mut range = KeyRange::with_prefix(key(prefix::IMPORT_HELD, &[patient.as_bytes()]));
-    if let Some(item) = after {
-        range = range.after(&held_item_row_key(HeldItemKey { patient, item }));
-    }
-    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    rows.iter().map(|(key, value)| Ok((RecordId::from_bytes(trailing_id(key)?), decode(key, value)?))).collect()
+) -> ViewResult<Vec<(RecordId, HeldItemRow)>> {
+    let cursor = after.map(|item| held_item_row_key(HeldItemKey { patient, item }));
+    let range = KeyRange::with_prefix(key(prefix::IMPORT_HELD, &[patient.as_bytes()])).after_cursor(cursor);
+    read_entries(view, range, Order::Ascending, limit.min(PAGE_ROWS_MAX), |key| {
+        trailing_id(key).map(RecordId::from_bytes)
+    })
 }
 
 /// An entry of a list of waiting items.
@@ -327,7 +312,7 @@ pub fn undecided_held_items(
     source: Option<&str>,
     after: &[u8],
     limit: usize,
-) -> Result<Vec<UndecidedItem>, ViewFault> {
+) -> ViewResult<Vec<UndecidedItem>> {
     let source = source.map(|name| [name.as_bytes(), &[0]].concat()).unwrap_or_default();
     let range = KeyRange::with_prefix(key(prefix::IMPORT_WAITING, &[&[list as u8], &source])).after(after);
     if range.from >= range.to {

@@ -8,14 +8,15 @@
 use super::held::{HeldItemKey, HeldReason, held_item};
 use super::rows::{self, ImportSubject};
 use crate::base::id::{ImportId, PatientId, RecordId};
-use crate::base::view::{Changes, Order, View, ViewFault};
+use crate::base::view::{Changes, Order, View};
 use crate::clinic::{erasure_rows, patients};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_5;
-use crate::model::limits::{check_not_nil, require};
+use crate::model::limits::{check_not_nil, reject_if, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{Edit, KeyRange, decode, for_each_row, key, prefix, put, trailing_id};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{
+    Edit, KeyRange, ViewResult, decode, for_each_row, key, prefix, put, read_entries, row_keys, trailing_id,
+};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use minicbor::{Decode, Encode};
 
 /// The most notes for one label. Far fewer people ever share a patient number.
@@ -36,13 +37,7 @@ pub struct NoteLabel {
 }
 
 impl Rule for NoteLabel {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Patients, Action::Create, Object::Many))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
+    requires_right!(Module::Patients, Action::Create, Object::Many);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_not_nil(&[self.import.is_nil(), self.label.is_nil(), self.patient.is_nil()])?;
@@ -51,9 +46,7 @@ impl Rule for NoteLabel {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let row = rows::import(context.view, self.import)?.filter(|row| row.undone_at.is_none());
-        if row.ok_or(Rejection::ImportClosed)?.author.id != context.actor.id {
-            return Err(Rejection::Denied.into());
-        }
+        reject_if(row.ok_or(Rejection::ImportClosed)?.author.id != context.actor.id, Rejection::Denied)?;
         patients::check_patient_active(context.view, self.patient)?;
         let mut changes = Changes::new();
         if !valid_label_registrations(context.view, self.label)?.contains(&self.patient) {
@@ -85,7 +78,7 @@ pub struct LabelRegistrations {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn label_registrations(view: &dyn View, label: PatientId) -> Result<LabelRegistrations, ViewFault> {
+pub fn label_registrations(view: &dyn View, label: PatientId) -> ViewResult<LabelRegistrations> {
     let others = valid_label_registrations(view, label)?;
     let label_patient = patients::rows::patient(view, label)?.map(|_| label);
     let all: Vec<PatientId> = label_patient.into_iter().chain(others.iter().copied()).collect();
@@ -112,12 +105,12 @@ pub fn label_registrations(view: &dyn View, label: PatientId) -> Result<LabelReg
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn is_erased_or_hidden(view: &dyn View, patient: PatientId) -> Result<bool, ViewFault> {
+pub fn is_erased_or_hidden(view: &dyn View, patient: PatientId) -> ViewResult<bool> {
     Ok(patients::rows::is_erased(view, patient)? || erasure_rows::is_patient_hidden(view, patient)?)
 }
 
 /// Lists the registrations that a label's notes lead to. Skips notes of undone imports, and undone or released registrations.
-pub(super) fn valid_label_registrations(view: &dyn View, label: PatientId) -> Result<Vec<PatientId>, ViewFault> {
+pub(super) fn valid_label_registrations(view: &dyn View, label: PatientId) -> ViewResult<Vec<PatientId>> {
     let mut patients_of_label = Vec::new();
     for (patient, import) in stored_label_links(view, label)?.into_iter().filter(|(patient, _)| *patient != label) {
         let erased_at = patients::rows::patient(view, patient)?.and_then(|row| row.erased_at);
@@ -133,19 +126,16 @@ pub(super) fn valid_label_registrations(view: &dyn View, label: PatientId) -> Re
 }
 
 /// Lists all of a label's notes, each with the import that stored it.
-pub(super) fn stored_label_links(view: &dyn View, label: PatientId) -> Result<Vec<(PatientId, ImportId)>, ViewFault> {
+pub(super) fn stored_label_links(view: &dyn View, label: PatientId) -> ViewResult<Vec<(PatientId, ImportId)>> {
     let range = KeyRange::with_prefix(key(prefix::IMPORT_LABEL, &[label.as_bytes()]));
-    let rows = view.range(&range.from, &range.to, Order::Ascending, NOTES_MAX)?;
-    rows.iter().map(|(key, value)| Ok((PatientId::from_bytes(trailing_id(key)?), decode(key, value)?))).collect()
+    read_entries(view, range, Order::Ascending, NOTES_MAX, |key| trailing_id(key).map(PatientId::from_bytes))
 }
 
-pub(super) fn label_link_row_key(label: PatientId, patient: PatientId) -> Vec<u8> {
-    key(prefix::IMPORT_LABEL, &[label.as_bytes(), patient.as_bytes()])
-}
+row_keys! { pub(super) fn label_link_row_key(label: PatientId, patient: PatientId) = IMPORT_LABEL; }
 
 /// Copies the notes that lead to erased patients from `newest` into rows that were restored to an earlier time.
-pub(crate) fn copy_erased_label_links(edit: &mut Edit<'_>, newest: &dyn View) -> Result<(), ViewFault> {
-    for_each_row(newest, KeyRange::with_prefix(vec![prefix::IMPORT_LABEL.byte()]), &mut |key, value| {
+pub(crate) fn copy_erased_label_links(edit: &mut Edit<'_>, newest: &dyn View) -> ViewResult<()> {
+    for_each_row(newest, KeyRange::of_kind(prefix::IMPORT_LABEL), &mut |key, value| {
         if patients::rows::is_erased(newest, PatientId::from_bytes(trailing_id(key)?))? {
             edit.put(key.to_vec(), &decode::<ImportId>(key, value)?);
         }

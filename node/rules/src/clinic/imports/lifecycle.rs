@@ -8,13 +8,12 @@ use super::source_state::is_source_name;
 use super::sources;
 use crate::base::id::ImportId;
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::Changes;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_5;
 use crate::model::limits::{check_not_nil, check_time_range, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{put, put_marker};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use minicbor::{Decode, Encode};
 
 /// The longest interval in which a source can be expected: 366 days.
@@ -47,13 +46,7 @@ pub struct NoteImport {
 }
 
 impl Rule for NoteImport {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Patients, Action::Create, Object::Many))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
+    requires_right!(Module::Patients, Action::Create, Object::Many);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_not_nil(&[self.import.is_nil()])?;
@@ -108,17 +101,7 @@ impl NoteImport {
 pub struct BeginUndo(#[n(0)] pub ImportId);
 
 impl Rule for BeginUndo {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Patients, Action::Withdraw, Object::Many))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Patients, Action::Withdraw, Object::Many);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let row = rows::import(context.view, self.0)?.filter(|row| row.is_visible_to(&context.actor));

@@ -5,11 +5,12 @@ use super::held::{self, HeldItemKey};
 use super::rows::{self, ImportItem, ImportMark, ImportRow, ImportSubject, ItemCursor, UnversionedMarkDetail};
 use super::versions::{VersionAndMark, block_version_and_mark, version_and_mark};
 use crate::base::id::ImportId;
-use crate::base::view::{Overlay, View, ViewFault};
+use crate::base::view::{Overlay, View};
 use crate::clinic::agenda::BlockTime;
 use crate::clinic::{agenda, consents};
+use crate::model::limits::reject_if;
 use crate::model::outcome::{ObjectKind, Rejection};
-use crate::model::row::{delete, put, put_marker};
+use crate::model::row::{ViewResult, delete, put, put_marker};
 use crate::model::rule::{Effects, Rule, RuleContext, RuleError, RuleResult};
 use minicbor::{Decode, Encode};
 
@@ -50,9 +51,7 @@ impl ImportedCommand<'_> {
     pub(crate) fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let context = &RuleContext { import: Some(self.import), ..*context };
         let row = rows::import(context.view, self.import)?.ok_or(Rejection::ImportClosed)?;
-        if row.undone_at.is_some() != (self.action == ImportAction::Undo) {
-            return Err(Rejection::ImportClosed.into());
-        }
+        reject_if(row.undone_at.is_some() != (self.action == ImportAction::Undo), Rejection::ImportClosed)?;
         match (self.action, self.targets.as_slice()) {
             (ImportAction::Undo, _) => self.decide_undo(context),
             (_, [target]) if row.author.id == context.actor.id => self.decide_write(context, row, target),
@@ -123,7 +122,7 @@ impl ImportedCommand<'_> {
         subject: ImportSubject,
         new_version: u32,
         current: &VersionAndMark,
-    ) -> Result<ImportItem, ViewFault> {
+    ) -> ViewResult<ImportItem> {
         let (before, is_counted) = match subject {
             ImportSubject::Merge(id) => {
                 let patient = rows::import_mark(view, ImportSubject::Patient(id))?;
@@ -202,7 +201,7 @@ impl ImportTarget {
 }
 
 /// Builds the mark that an undo will restore. A block has no versions, so the mark stores the block's current content.
-fn mark_before_write(view: &dyn View, current: &VersionAndMark) -> Result<ImportMark, ViewFault> {
+fn mark_before_write(view: &dyn View, current: &VersionAndMark) -> ViewResult<ImportMark> {
     let mut mark = current.to_current_mark();
     if let Some(UnversionedMarkDetail::Block(written)) = &mut mark.detail {
         *written = match agenda::block(view, written.resource, written.block.id)? {

@@ -11,14 +11,13 @@ use super::rows::{self, ImportMark, ImportOrigin, ImportRow, ImportSubject};
 use super::source_state::is_source_name;
 use super::versions::version_and_mark;
 use crate::base::id::{ImportId, PatientId};
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::patients;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_6;
 use crate::model::limits::{check_not_nil, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{Edit, KeyRange, for_each_row, prefix, trailing_id};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::model::row::{Edit, KeyRange, ViewResult, for_each_row, prefix, trailing_id};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleError, RuleResult, requires_right};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
@@ -44,13 +43,7 @@ pub struct NoteOrigin {
 }
 
 impl Rule for NoteOrigin {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Patients, Action::Create, Object::Many))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_6
-    }
+    requires_right!(Module::Patients, Action::Create, Object::Many);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         let ImportOrigin { source, source_digests: digests, label, .. } = &self.origin;
@@ -111,13 +104,7 @@ pub struct NoteErasedLabel {
 }
 
 impl Rule for NoteErasedLabel {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Patients, Action::Create, Object::Many))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_6
-    }
+    requires_right!(Module::Patients, Action::Create, Object::Many);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_not_nil(&[self.label.is_nil()])
@@ -145,7 +132,7 @@ pub(crate) fn load_own_import(context: &RuleContext<'_>, import: ImportId) -> Re
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn patient_of_label(view: &dyn View, label: PatientId) -> Result<PatientId, ViewFault> {
+pub fn patient_of_label(view: &dyn View, label: PatientId) -> ViewResult<PatientId> {
     for (patient, _) in stored_label_links(view, label)? {
         let mark = rows::import_mark(view, ImportSubject::Patient(patient))?.filter(|mark| !mark.is_superseded);
         if mark.and_then(|mark| mark.origin?.label) == Some(label) {
@@ -159,9 +146,9 @@ pub fn patient_of_label(view: &dyn View, label: PatientId) -> Result<PatientId, 
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn all_label_links(view: &dyn View) -> Result<BTreeMap<PatientId, Vec<PatientId>>, ViewFault> {
+pub fn all_label_links(view: &dyn View) -> ViewResult<BTreeMap<PatientId, Vec<PatientId>>> {
     let mut notes: BTreeMap<PatientId, Vec<PatientId>> = BTreeMap::new();
-    for_each_row(view, KeyRange::with_prefix(vec![prefix::IMPORT_LABEL.byte()]), &mut |key, _| {
+    for_each_row(view, KeyRange::of_kind(prefix::IMPORT_LABEL), &mut |key, _| {
         let label = trailing_id(key.split_last_chunk::<16>().map_or(key, |(start, _)| start))?;
         notes.entry(PatientId::from_bytes(label)).or_default().push(PatientId::from_bytes(trailing_id(key)?));
         Ok(())

@@ -14,7 +14,9 @@ use crate::base::id::{AppointmentId, ConsentId, ImageId, ImportId, PatientId, Re
 use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
 use crate::clinic::agenda::BlockTime;
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, prefix_of, read, trailing_id};
+use crate::model::row::{
+    KeyRange, PAGE_ROWS_MAX, ViewResult, key, prefix, prefix_of, read, read_range, row_keys, trailing_id,
+};
 use crate::model::values::{Actor, Tag};
 use minicbor::{Decode, Encode};
 
@@ -173,7 +175,7 @@ impl ImportMark {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn source(&self, view: &dyn View) -> Result<Option<String>, ViewFault> {
+    pub fn source(&self, view: &dyn View) -> ViewResult<Option<String>> {
         if let Some(origin) = &self.origin {
             return Ok(origin.source.clone());
         }
@@ -229,16 +231,13 @@ pub struct ItemCursor {
     pub number: u64,
 }
 
-pub(super) fn import_row_key(id: ImportId) -> Vec<u8> {
-    key(prefix::IMPORT, &[id.as_bytes()])
+row_keys! {
+    pub(super) fn import_row_key(id: ImportId) = IMPORT;
+    pub(super) fn import_by_time_key(started_at: ClusterTime, id: ImportId) = IMPORT_BY_TIME;
 }
 
-pub fn import(view: &dyn View, id: ImportId) -> Result<Option<ImportRow>, ViewFault> {
+pub fn import(view: &dyn View, id: ImportId) -> ViewResult<Option<ImportRow>> {
     read(view, &import_row_key(id))
-}
-
-pub(super) fn import_by_time_key(started_at: ClusterTime, id: ImportId) -> Vec<u8> {
-    key(prefix::IMPORT_BY_TIME, &[&started_at.to_key(), id.as_bytes()])
 }
 
 /// Imports, the newest first, beyond `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -246,11 +245,8 @@ pub fn imports(
     view: &dyn View,
     after: Option<(ClusterTime, ImportId)>,
     limit: usize,
-) -> Result<Vec<(ImportId, ImportRow)>, ViewFault> {
-    let mut range = KeyRange::with_prefix(key(prefix::IMPORT_BY_TIME, &[]));
-    if let Some((started_at, id)) = after {
-        range = range.before(import_by_time_key(started_at, id));
-    }
+) -> ViewResult<Vec<(ImportId, ImportRow)>> {
+    let range = KeyRange::of_kind(prefix::IMPORT_BY_TIME).before_cursor(after.map(import_by_time_key));
     let rows = view.range(&range.from, &range.to, Order::Descending, limit.min(PAGE_ROWS_MAX))?;
     rows.iter()
         .map(|(mark, _)| {
@@ -265,7 +261,7 @@ pub(crate) fn import_mark_row_key(subject: ImportSubject) -> Vec<u8> {
 }
 
 /// Returns an object's stored mark. [`version_and_mark`](crate::clinic::imports::version_and_mark) compares it with the object's current state.
-pub fn import_mark(view: &dyn View, subject: ImportSubject) -> Result<Option<ImportMark>, ViewFault> {
+pub fn import_mark(view: &dyn View, subject: ImportSubject) -> ViewResult<Option<ImportMark>> {
     read(view, &import_mark_row_key(subject))
 }
 
@@ -274,7 +270,7 @@ pub(super) fn import_item_row_key(import: ImportId, cursor: ItemCursor) -> Vec<u
 }
 
 /// Returns an item, unless it has been undone.
-pub fn import_item(view: &dyn View, import: ImportId, cursor: ItemCursor) -> Result<Option<ImportItem>, ViewFault> {
+pub fn import_item(view: &dyn View, import: ImportId, cursor: ItemCursor) -> ViewResult<Option<ImportItem>> {
     read(view, &import_item_row_key(import, cursor))
 }
 
@@ -284,11 +280,8 @@ pub fn import_items(
     import: ImportId,
     after: Option<ItemCursor>,
     limit: usize,
-) -> Result<Vec<ImportItem>, ViewFault> {
-    let mut range = KeyRange::with_prefix(key(prefix::IMPORT_ITEM, &[import.as_bytes()]));
-    if let Some(after) = after {
-        range = range.after(&import_item_row_key(import, after));
-    }
-    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    rows.iter().map(|(key, value)| decode(key, value)).collect()
+) -> ViewResult<Vec<ImportItem>> {
+    let cursor = after.map(|after| import_item_row_key(import, after));
+    let range = KeyRange::with_prefix(key(prefix::IMPORT_ITEM, &[import.as_bytes()])).after_cursor(cursor);
+    read_range(view, range, Order::Ascending, limit.min(PAGE_ROWS_MAX))
 }

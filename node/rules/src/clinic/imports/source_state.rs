@@ -8,12 +8,11 @@
 //! applies to earlier imports, without changing any stored document.
 
 use crate::base::id::UnitId;
-use crate::base::view::{Changes, Order, View, ViewFault};
+use crate::base::view::{Changes, Order, View};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_6;
 use crate::model::limits::{check_content_sizes, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{KeyRange, decode, key, prefix, put, read};
+use crate::model::row::{KeyRange, ViewResult, decode, put, read, row_keys};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
@@ -83,12 +82,8 @@ pub struct NoteSource {
 }
 
 impl Rule for NoteSource {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         Ok(Right { is_for_any_unit: true, ..Right::new(Module::Patients, Action::Amend, Object::Many) })
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_6
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -120,17 +115,15 @@ impl Rule for NoteSource {
     }
 }
 
-pub(super) fn source_state_row_key(name: &str) -> Vec<u8> {
-    key(prefix::IMPORT_MEMORY, &[name.as_bytes()])
-}
+row_keys! { pub(super) fn source_state_row_key(name: &str) = IMPORT_MEMORY; }
 
 /// Returns a source's stored state, or the default if there is none.
-pub fn source_state(view: &dyn View, name: &str) -> Result<SourceState, ViewFault> {
+pub fn source_state(view: &dyn View, name: &str) -> ViewResult<SourceState> {
     Ok(read(view, &source_state_row_key(name))?.unwrap_or_default())
 }
 
 /// Returns the stored state of all sources, ordered by name.
-pub fn source_states(view: &dyn View) -> Result<Vec<(String, SourceState)>, ViewFault> {
+pub fn source_states(view: &dyn View) -> ViewResult<Vec<(String, SourceState)>> {
     let range = KeyRange::with_prefix(source_state_row_key(""));
     let rows = view.range(&range.from, &range.to, Order::Ascending, SOURCES_MAX)?;
     let name = |key: &[u8]| String::from_utf8_lossy(key.get(1..).unwrap_or_default()).into_owned();

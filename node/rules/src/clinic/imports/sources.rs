@@ -3,10 +3,10 @@
 use super::rows::ImportRow;
 use super::source_state::{SOURCES_MAX, source_state_row_key};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, Order, View, ViewFault};
+use crate::base::view::{Changes, Order, View};
 use crate::model::limits::require;
 use crate::model::outcome::Field;
-use crate::model::row::{KeyRange, decode, delete, key, prefix, put, read};
+use crate::model::row::{KeyRange, ViewResult, decode, delete, put, read, row_keys};
 use crate::model::rule::{RuleContext, RuleError};
 use minicbor::{Decode, Encode};
 
@@ -76,7 +76,7 @@ impl StoredSource {
 }
 
 /// The sources that are expected again, by name.
-pub fn regular_sources(view: &dyn View) -> Result<Vec<(String, RegularSource)>, ViewFault> {
+pub fn regular_sources(view: &dyn View) -> ViewResult<Vec<(String, RegularSource)>> {
     Ok(stored_sources(view)?
         .into_iter()
         .filter_map(|(name, source)| Some((name, source.as_regular_source()?)))
@@ -114,7 +114,7 @@ pub(super) fn update_source(
 }
 
 /// Evicts the oldest irregular source if the table is full. Returns whether a new source fits.
-fn make_room_for_source(view: &dyn View, changes: &mut Changes) -> Result<bool, ViewFault> {
+fn make_room_for_source(view: &dyn View, changes: &mut Changes) -> ViewResult<bool> {
     let known = stored_sources(view)?;
     if known.len() < SOURCES_MAX {
         return Ok(true);
@@ -132,11 +132,9 @@ fn make_room_for_source(view: &dyn View, changes: &mut Changes) -> Result<bool, 
     Ok(oldest.is_some())
 }
 
-fn source_row_key(name: &str) -> Vec<u8> {
-    key(prefix::IMPORT_SOURCE, &[name.as_bytes()])
-}
+row_keys! { fn source_row_key(name: &str) = IMPORT_SOURCE; }
 
-fn stored_sources(view: &dyn View) -> Result<Vec<(String, StoredSource)>, ViewFault> {
+fn stored_sources(view: &dyn View) -> ViewResult<Vec<(String, StoredSource)>> {
     let range = KeyRange::with_prefix(source_row_key(""));
     let rows = view.range(&range.from, &range.to, Order::Ascending, SOURCES_MAX)?;
     let name = |key: &[u8]| String::from_utf8_lossy(key.get(1..).unwrap_or_default()).into_owned();

@@ -14,14 +14,14 @@ use super::rows::{ImportItem, ImportSubject, UnversionedMarkDetail};
 use super::versions::version_and_mark;
 use super::withdrawal::all_patient_objects_match;
 use crate::base::id::{AppointmentId, ConsentId, ImageId, ImportId, PatientId, RecordId, UnitId, UploadId};
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::agenda::rows::Occupancy;
 use crate::clinic::agenda::{BlockTime, BookingToRestore, RESTORE_BOOKINGS_MAX, RestoreTarget};
 use crate::clinic::patients::MergePatients;
 use crate::clinic::{agenda, consents, images, patients, records};
 use crate::model::audit_entry::{Action, Module};
 use crate::model::limits::NO_TOKEN;
-use crate::model::row::PAGE_ROWS_MAX;
+use crate::model::row::{PAGE_ROWS_MAX, ViewResult};
 use crate::model::rule::RuleError;
 use crate::model::values::Tag;
 
@@ -88,7 +88,7 @@ pub struct UndoPlanner<'a> {
     pub has_right: &'a dyn Fn(Module, Action, Option<UnitId>) -> bool,
 }
 
-pub(super) type PlanResult = Result<UndoAction, ViewFault>;
+pub(super) type PlanResult = ViewResult<UndoAction>;
 
 impl UndoPlanner<'_> {
     /// Plans the undo of `item`.
@@ -146,7 +146,7 @@ impl UndoPlanner<'_> {
 
     /// Whether the item's object or patient is erased. An erasure deletes only the items that it can reach from an object's mark,
     /// so other items can outlive their object.
-    fn is_erased(&self, subject: ImportSubject) -> Result<bool, ViewFault> {
+    fn is_erased(&self, subject: ImportSubject) -> ViewResult<bool> {
         let view = self.view;
         let patient = match subject {
             ImportSubject::Patient(id) | ImportSubject::Merge(id) => Some(id),
@@ -172,7 +172,7 @@ impl UndoPlanner<'_> {
         if (self.has_right)(module, action, unit) { undo_action } else { UndoAction::Leave(UndoSkipReason::Denied) }
     }
 
-    fn undoable_item(&self, subject: ImportSubject) -> Result<Option<ImportItem>, ViewFault> {
+    fn undoable_item(&self, subject: ImportSubject) -> ViewResult<Option<ImportItem>> {
         version_and_mark(self.view, subject)?.undoable_item(self.view, self.import, subject)
     }
 
@@ -295,7 +295,7 @@ impl UndoPlanner<'_> {
     }
 
     /// Whether the object will be permanently out of use after this undo.
-    fn is_gone_after_undo(&self, subject: ImportSubject) -> Result<bool, ViewFault> {
+    fn is_gone_after_undo(&self, subject: ImportSubject) -> ViewResult<bool> {
         let current = version_and_mark(self.view, subject)?;
         if let (ImportSubject::File(id), 0) = (subject, current.version) {
             return Ok(
@@ -329,7 +329,7 @@ impl UndoPlanner<'_> {
     }
 
     /// Whether this undo frees `holder`'s CPF before it reaches the item `waiting`.
-    fn undo_frees_cpf(&self, holder: PatientId, cpf: Tag, waiting: &ImportItem, depth: u32) -> Result<bool, ViewFault> {
+    fn undo_frees_cpf(&self, holder: PatientId, cpf: Tag, waiting: &ImportItem, depth: u32) -> ViewResult<bool> {
         let item = self.undoable_item(ImportSubject::Patient(holder))?.filter(|item| item.number > waiting.number);
         let Some((item, depth)) = item.zip(depth.checked_sub(1)) else { return Ok(false) };
         Ok(match self.plan_item_undo(&item, depth)? {
@@ -339,13 +339,13 @@ impl UndoPlanner<'_> {
         })
     }
 
-    fn cpf_token_at_version(&self, id: PatientId, version: u32) -> Result<Option<Tag>, ViewFault> {
+    fn cpf_token_at_version(&self, id: PatientId, version: u32) -> ViewResult<Option<Tag>> {
         let first =
             patients::rows::patient_version(self.view, id, version)?.and_then(|row| row.tokens.first().copied());
         Ok(first.filter(|token| *token != NO_TOKEN))
     }
 
-    fn unit_of_patient(&self, id: PatientId) -> Result<Option<UnitId>, ViewFault> {
+    fn unit_of_patient(&self, id: PatientId) -> ViewResult<Option<UnitId>> {
         Ok(patients::rows::patient(self.view, id)?.map(|row| row.unit))
     }
 }

@@ -10,10 +10,11 @@
 use super::rows::{self, ImportItem, ImportMark, ImportSubject, ItemCursor, UnversionedMarkDetail};
 use crate::base::digest;
 use crate::base::id::{AppointmentId, ConsentId, ImageId, ImportId, PatientId, RecordId};
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::agenda::BlockTime;
 use crate::clinic::{agenda, audit, consents, images, patients, records};
 use crate::model::outcome::Resource;
+use crate::model::row::ViewResult;
 use crate::model::time_of_day::time_of_day;
 
 /// The most successors that one lookup follows. No object has this many corrections and undos.
@@ -57,7 +58,7 @@ impl VersionAndMark {
         view: &dyn View,
         import: ImportId,
         subject: ImportSubject,
-    ) -> Result<Option<ImportItem>, ViewFault> {
+    ) -> ViewResult<Option<ImportItem>> {
         if self.mark.import != Some(import) || self.version != self.mark.version {
             return Ok(None);
         }
@@ -69,7 +70,7 @@ impl VersionAndMark {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn version_and_mark(view: &dyn View, subject: ImportSubject) -> Result<VersionAndMark, ViewFault> {
+pub fn version_and_mark(view: &dyn View, subject: ImportSubject) -> ViewResult<VersionAndMark> {
     let mark = rows::import_mark(view, subject)?.unwrap_or(ImportMark::NONE);
     let version = match (subject, &mark.detail) {
         (ImportSubject::File(id), _) => return file_version_and_mark(view, id, mark),
@@ -92,11 +93,7 @@ pub fn version_and_mark(view: &dyn View, subject: ImportSubject) -> Result<Versi
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn block_version_and_mark(
-    view: &dyn View,
-    id: AppointmentId,
-    resource: Resource,
-) -> Result<VersionAndMark, ViewFault> {
+pub fn block_version_and_mark(view: &dyn View, id: AppointmentId, resource: Resource) -> ViewResult<VersionAndMark> {
     let marked = version_and_mark(view, ImportSubject::Block(id))?;
     if marked.version != 0 {
         return Ok(marked);
@@ -113,7 +110,7 @@ pub fn block_version_and_mark(
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn current_import_subject(view: &dyn View, mut subject: ImportSubject) -> Result<ImportSubject, ViewFault> {
+pub fn current_import_subject(view: &dyn View, mut subject: ImportSubject) -> ViewResult<ImportSubject> {
     for _ in 0..SUCCESSORS_MAX {
         if !rows::import_mark(view, subject)?.is_some_and(|mark| mark.is_superseded) {
             break;
@@ -137,7 +134,7 @@ pub(super) fn successor_subject(subject: ImportSubject) -> ImportSubject {
     }
 }
 
-fn file_version_and_mark(view: &dyn View, id: ImageId, mark: ImportMark) -> Result<VersionAndMark, ViewFault> {
+fn file_version_and_mark(view: &dyn View, id: ImageId, mark: ImportMark) -> ViewResult<VersionAndMark> {
     let upload = match images::rows::upload_of_image(view, id)? {
         Some(upload) => images::rows::upload(view, upload)?,
         None => None,
@@ -148,7 +145,7 @@ fn file_version_and_mark(view: &dyn View, id: ImageId, mark: ImportMark) -> Resu
     Ok(VersionAndMark { version, mark: if is_foreign_upload { ImportMark::NONE } else { mark } })
 }
 
-fn block_matches_mark(view: &dyn View, written: &BlockTime) -> Result<bool, ViewFault> {
+fn block_matches_mark(view: &dyn View, written: &BlockTime) -> ViewResult<bool> {
     Ok(match agenda::block(view, written.resource, written.block.id)? {
         Some(block) => !written.remove && block == written.block,
         None => {

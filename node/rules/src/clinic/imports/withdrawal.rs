@@ -4,7 +4,7 @@ use super::rows::ImportSubject;
 use super::versions::version_and_mark;
 use crate::base::id::PatientId;
 use crate::base::time::{ClusterTime, Interval};
-use crate::base::view::{Order, View, ViewFault};
+use crate::base::view::{Order, View};
 use crate::clinic::agenda::rows as agenda;
 use crate::clinic::agenda::rows::{AgendaCursor, AgendaFilter, AgendaOwner};
 use crate::clinic::consents::rows as consents;
@@ -14,10 +14,9 @@ use crate::clinic::patients;
 use crate::clinic::records::rows as records;
 use crate::clinic::records::rows::RecordCursor;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_5;
 use crate::model::limits::require;
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::PAGE_ROWS_MAX;
+use crate::model::row::{PAGE_ROWS_MAX, ViewResult};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use minicbor::{Decode, Encode};
 
@@ -27,20 +26,12 @@ use minicbor::{Decode, Encode};
 pub struct WithdrawPatient(#[n(0)] pub PatientId);
 
 impl Rule for WithdrawPatient {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         Ok(Right {
             unit: patients::rows::patient(view, self.0)?.map(|row| row.unit),
             patient: Some(self.0),
             ..Right::new(Module::Patients, Action::Withdraw, Object::Patient(self.0))
         })
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -63,8 +54,8 @@ impl Rule for WithdrawPatient {
 pub(super) fn all_patient_objects_match(
     view: &dyn View,
     patient: PatientId,
-    is_match: &dyn Fn(ImportSubject) -> Result<bool, ViewFault>,
-) -> Result<bool, ViewFault> {
+    is_match: &dyn Fn(ImportSubject) -> ViewResult<bool>,
+) -> ViewResult<bool> {
     let order = Order::Ascending;
     let limit = PAGE_ROWS_MAX;
     let ever = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
@@ -108,9 +99,9 @@ pub(super) fn all_patient_objects_match(
 
 /// Checks every entry of a paged list with `is_match`. Each entry comes with the cursor for the following entries.
 fn all_pages_match<C: Copy>(
-    page: impl Fn(Option<C>) -> Result<Vec<(ImportSubject, C)>, ViewFault>,
-    is_match: &dyn Fn(ImportSubject) -> Result<bool, ViewFault>,
-) -> Result<bool, ViewFault> {
+    page: impl Fn(Option<C>) -> ViewResult<Vec<(ImportSubject, C)>>,
+    is_match: &dyn Fn(ImportSubject) -> ViewResult<bool>,
+) -> ViewResult<bool> {
     let mut after = None;
     loop {
         let entries = page(after)?;

@@ -3,13 +3,13 @@
 use super::rows::{self, PatientRow, PatientTokenRow, PatientVersionRow};
 use crate::base::id::{PatientId, UnitId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::clinic::directory;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_FIRST, level};
-use crate::model::limits::{NO_TOKEN, check_content_sizes, check_not_nil, require};
+use crate::model::limits::{NO_TOKEN, check_content_sizes, check_not_nil, reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::{delete, put};
+use crate::model::row::{ViewResult, delete, put};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::model::values::{Sealed, Tag};
 use crate::ops::keys;
@@ -42,7 +42,7 @@ pub struct RegisterPatient {
 }
 
 impl Rule for RegisterPatient {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         Ok(Right { unit: Some(self.unit), ..right_on_patient(Action::Create, self.patient) })
     }
 
@@ -68,9 +68,7 @@ impl RegisterPatient {
             let exists = Rejection::Exists { what: ObjectKind::Patient };
             return if is_same { Ok(Effects::unchanged(row.version)) } else { Err(exists.into()) };
         }
-        if directory::rows::unit(context.view, unit)?.is_none() {
-            return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
-        }
+        reject_if(directory::rows::unit(context.view, unit)?.is_none(), Rejection::Unknown { what: ObjectKind::Unit })?;
         keys::check_key_epoch(context.view, &self.key)?;
         check_cpf_unique(context.view, id, tokens)?;
         let row = PatientRow { unit, version: 1, registered_at: context.now, withdrawn_at: None, erased_at: None };
@@ -103,7 +101,7 @@ pub struct AmendPatient {
 }
 
 impl Rule for AmendPatient {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         let unit = rows::patient(view, self.patient)?.map(|row| row.unit);
         Ok(Right { unit, is_for_any_unit: level(view)? >= LEVEL_4, ..right_on_patient(Action::Amend, self.patient) })
     }
@@ -121,9 +119,7 @@ impl Rule for AmendPatient {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let id = self.patient;
         let row = check_patient_active(context.view, id)?;
-        if row.version != self.seen_version {
-            return Err(Rejection::StaleVersion { current: row.version }.into());
-        }
+        reject_if(row.version != self.seen_version, Rejection::StaleVersion { current: row.version })?;
         check_cpf_unique(context.view, id, &self.tokens)?;
         let before = rows::patient_version(context.view, id, row.version)?;
         let next = row.version.saturating_add(1);
@@ -158,7 +154,7 @@ pub(crate) fn withdraw_patient(
     at: ClusterTime,
     id: PatientId,
     row: PatientRow,
-) -> Result<Changes, ViewFault> {
+) -> ViewResult<Changes> {
     let current = rows::patient_version(view, id, row.version)?;
     let mut changes = Changes::new();
     replace_search_tokens(&mut changes, id, current.as_ref().map_or(&[], |version| &version.tokens), &[]);

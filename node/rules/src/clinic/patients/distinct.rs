@@ -4,12 +4,11 @@
 
 use super::commands::check_patient_active;
 use crate::base::id::PatientId;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_7;
 use crate::model::limits::require;
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{key, prefix, put, read};
+use crate::model::row::{ViewResult, put, read, row_keys};
 use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleResult};
 use minicbor::{Decode, Encode};
 
@@ -29,13 +28,9 @@ pub struct TellApart {
 
 impl Rule for TellApart {
     /// Staff of any unit may decide, because whoever sees the patient can tell, wherever the two were registered.
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         let right = Right::new(Module::Patients, Action::Review, Object::Patient(self.pair[1]));
         Ok(Right { is_for_any_unit: true, patient: Some(self.pair[0]), ..right })
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_7
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -67,11 +62,9 @@ impl Rule for TellApart {
     }
 }
 
-pub(crate) fn distinct_registrations_row_key(id: PatientId) -> Vec<u8> {
-    key(prefix::TOLD_APART, &[id.as_bytes()])
-}
+row_keys! { pub(crate) fn distinct_registrations_row_key(id: PatientId) = TOLD_APART; }
 
 /// Returns the registrations that somebody has marked as a different person from `id`.
-pub fn distinct_registrations(view: &dyn View, id: PatientId) -> Result<Vec<PatientId>, ViewFault> {
+pub fn distinct_registrations(view: &dyn View, id: PatientId) -> ViewResult<Vec<PatientId>> {
     Ok(read(view, &distinct_registrations_row_key(id))?.unwrap_or_default())
 }

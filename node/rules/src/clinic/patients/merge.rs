@@ -7,12 +7,11 @@
 use super::commands::check_patient_active;
 use super::rows;
 use crate::base::id::PatientId;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_4;
-use crate::model::limits::{NO_TOKEN, require};
+use crate::model::limits::{NO_TOKEN, reject_if, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::put;
+use crate::model::row::{ViewResult, put};
 use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::model::values::Tag;
 use minicbor::{Decode, Encode};
@@ -35,7 +34,7 @@ pub struct MergePatients {
 }
 
 impl Rule for MergePatients {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         let unit = |id| Ok(rows::patient(view, id)?.map(|row| row.unit));
         let right = Right::new(
             Module::Patients,
@@ -43,10 +42,6 @@ impl Rule for MergePatients {
             Object::Patient(self.duplicate),
         );
         Ok(Right { unit: unit(self.duplicate)?, second_unit: unit(self.main)?, patient: Some(self.duplicate), ..right })
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_4
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -76,9 +71,7 @@ impl Rule for MergePatients {
         } else {
             // An undo separates only one registration. So the duplicate may not bring others along, which would stay in a
             // stranger's chart.
-            if rows::merged_registrations(context.view, self.duplicate)?.len() > 1 {
-                return Err(Rejection::NotOnePerson.into());
-            }
+            reject_if(rows::merged_registrations(context.view, self.duplicate)?.len() > 1, Rejection::NotOnePerson)?;
             group.push(self.duplicate);
             check_same_person(context.view, &group)?;
         }
@@ -101,14 +94,12 @@ fn check_same_person(view: &dyn View, group: &[PatientId]) -> Result<(), RuleErr
 pub(crate) fn check_separable(view: &dyn View, leaving: PatientId, staying: &[PatientId]) -> Result<(), RuleError> {
     let Some(token) = cpf_token(view, leaving)? else { return Ok(()) };
     for id in staying {
-        if cpf_token(view, *id)? == Some(token) {
-            return Err(Rejection::Duplicate { patient: *id, token }.into());
-        }
+        reject_if(cpf_token(view, *id)? == Some(token), Rejection::Duplicate { patient: *id, token })?;
     }
     Ok(())
 }
 
-fn cpf_token(view: &dyn View, id: PatientId) -> Result<Option<Tag>, ViewFault> {
+fn cpf_token(view: &dyn View, id: PatientId) -> ViewResult<Option<Tag>> {
     let version = rows::patient(view, id)?.map_or(0, |row| row.version);
     let first = rows::patient_version(view, id, version)?.and_then(|row| row.tokens.first().copied());
     Ok(first.filter(|token| *token != NO_TOKEN))

@@ -9,8 +9,10 @@
 
 use crate::base::id::{ActorId, PatientId, UnitId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Order, View, ViewFault};
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, page_by_id, prefix, read, trailing_id};
+use crate::base::view::{Order, View};
+use crate::model::row::{
+    KeyRange, PAGE_ROWS_MAX, ViewResult, decode, key, page_by_id, prefix, read, read_entries, row_keys, trailing_id,
+};
 use crate::model::values::{Sealed, Tag};
 use minicbor::{Decode, Encode};
 
@@ -59,30 +61,29 @@ pub struct PatientTokenRow {
     pub unique: bool,
 }
 
-pub fn patient_row_key(id: PatientId) -> Vec<u8> {
-    key(prefix::PATIENT, &[id.as_bytes()])
+row_keys! {
+    pub fn patient_row_key(id: PatientId) = PATIENT;
+    pub fn patient_version_key(id: PatientId, version: u32) = PATIENT_VERSION;
+    pub fn patient_token_row_key(token: &Tag, id: PatientId) = PATIENT_TOKEN;
+    pub(crate) fn merged_registrations_row_key(id: PatientId) = SAME_PERSON;
 }
 
-pub fn patient(view: &dyn View, id: PatientId) -> Result<Option<PatientRow>, ViewFault> {
+pub fn patient(view: &dyn View, id: PatientId) -> ViewResult<Option<PatientRow>> {
     read(view, &patient_row_key(id))
 }
 
 /// Whether an erasure, or the undo of an import, took this registration out of use.
-pub fn is_withdrawn(view: &dyn View, id: PatientId) -> Result<bool, ViewFault> {
+pub fn is_withdrawn(view: &dyn View, id: PatientId) -> ViewResult<bool> {
     Ok(patient(view, id)?.is_some_and(|row| row.withdrawn_at.is_some()))
 }
 
 /// Whether this patient was erased.
-pub fn is_erased(view: &dyn View, id: PatientId) -> Result<bool, ViewFault> {
+pub fn is_erased(view: &dyn View, id: PatientId) -> ViewResult<bool> {
     Ok(patient(view, id)?.is_some_and(|row| row.erased_at.is_some()))
 }
 
-pub fn patient_version_key(id: PatientId, version: u32) -> Vec<u8> {
-    key(prefix::PATIENT_VERSION, &[id.as_bytes(), &version.to_be_bytes()])
-}
-
 /// Returns one version of a patient's demographics. Versions count from 1.
-pub fn patient_version(view: &dyn View, id: PatientId, version: u32) -> Result<Option<PatientVersionRow>, ViewFault> {
+pub fn patient_version(view: &dyn View, id: PatientId, version: u32) -> ViewResult<Option<PatientVersionRow>> {
     read(view, &patient_version_key(id, version))
 }
 
@@ -91,7 +92,7 @@ pub fn patients(
     view: &dyn View,
     mut after: Option<PatientId>,
     limit: usize,
-) -> Result<Vec<(PatientId, PatientRow)>, ViewFault> {
+) -> ViewResult<Vec<(PatientId, PatientRow)>> {
     let limit = limit.min(PAGE_ROWS_MAX);
     let mut page = Vec::new();
     while page.len() < limit {
@@ -111,13 +112,9 @@ pub fn patients(
 }
 
 /// The ids of all registrations, withdrawn and erased ones too, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
-pub fn all_patient_ids(view: &dyn View, after: Option<PatientId>, limit: usize) -> Result<Vec<PatientId>, ViewFault> {
+pub fn all_patient_ids(view: &dyn View, after: Option<PatientId>, limit: usize) -> ViewResult<Vec<PatientId>> {
     let rows = page_by_id(view, prefix::PATIENT, after.map(|id| *id.as_bytes()), limit)?;
     Ok(rows.into_iter().map(|(id, ..)| PatientId::from_bytes(id)).collect())
-}
-
-pub fn patient_token_row_key(token: &Tag, id: PatientId) -> Vec<u8> {
-    key(prefix::PATIENT_TOKEN, &[&token.to_bytes(), id.as_bytes()])
 }
 
 /// Patients who hold a token now, in order of their id, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -126,20 +123,15 @@ pub fn patients_by_token(
     token: &Tag,
     after: Option<PatientId>,
     limit: usize,
-) -> Result<Vec<(PatientId, PatientTokenRow)>, ViewFault> {
-    let mut range = KeyRange::with_prefix(key(prefix::PATIENT_TOKEN, &[&token.to_bytes()]));
-    if let Some(after) = after {
-        range = range.after(&patient_token_row_key(token, after));
-    }
-    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    rows.iter().map(|(key, value)| Ok((PatientId::from_bytes(trailing_id(key)?), decode(key, value)?))).collect()
-}
-
-pub(crate) fn merged_registrations_row_key(id: PatientId) -> Vec<u8> {
-    key(prefix::SAME_PERSON, &[id.as_bytes()])
+) -> ViewResult<Vec<(PatientId, PatientTokenRow)>> {
+    let cursor = after.map(|after| patient_token_row_key(token, after));
+    let range = KeyRange::with_prefix(key(prefix::PATIENT_TOKEN, &[&token.to_bytes()])).after_cursor(cursor);
+    read_entries(view, range, Order::Ascending, limit.min(PAGE_ROWS_MAX), |key| {
+        trailing_id(key).map(PatientId::from_bytes)
+    })
 }
 
 /// All registrations that were merged with this one, itself included, the main one first.
-pub fn merged_registrations(view: &dyn View, id: PatientId) -> Result<Vec<PatientId>, ViewFault> {
+pub fn merged_registrations(view: &dyn View, id: PatientId) -> ViewResult<Vec<PatientId>> {
     Ok(read(view, &merged_registrations_row_key(id))?.unwrap_or_else(|| vec![id]))
 }

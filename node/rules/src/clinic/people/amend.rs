@@ -10,14 +10,13 @@ use super::manage::{check_oversees, check_units_exist, has_other_manager, is_onl
 use super::rows::{self, Credentials, PersonRow, expiring_invitation};
 use super::takeover::{check_manager_agrees, needs_manager_approval};
 use crate::base::id::{ActorId, PractitionerId};
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::directory;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_5;
 use crate::model::limits::check_content_sizes;
 use crate::model::outcome::{ObjectKind, Rejection};
-use crate::model::row::Edit;
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{Edit, ViewResult};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult, requires_right};
 use crate::model::values::{Role, Sealed, Tag};
 use crate::ops::notices::{SensitiveKind, announce_sensitive_change};
 use minicbor::{Decode, Encode};
@@ -52,13 +51,7 @@ pub enum AgendaColumn {
 }
 
 impl Rule for AmendPerson {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::People, Action::ChangeState, Object::Person(self.id)))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
+    requires_right!(Module::People, Action::ChangeState, Object::Person(self.id));
 
     fn check_limits(&self) -> Result<(), Rejection> {
         self.duties.as_ref().map_or(Ok(()), Duties::check_limits)?;
@@ -91,7 +84,7 @@ impl Rule for AmendPerson {
             }
             row.proposal = Some(proposal);
         }
-        Ok(if row == before { Effects::unchanged(1) } else { Effects::row(rows::person_row_key(row.id), &row) })
+        Ok(if row == before { Effects::unchanged(1) } else { Effects::row(1, rows::person_row_key(row.id), &row) })
     }
 }
 
@@ -109,13 +102,9 @@ pub struct SettleDuties {
 }
 
 impl Rule for SettleDuties {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         let action = if self.decline { Action::Discard } else { Action::Confirm };
         Ok(Right::new(Module::People, action, Object::Person(self.id)))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -127,7 +116,7 @@ impl Rule for SettleDuties {
         check_oversees(context, &row.units)?;
         let proposal = row.proposal.take().filter(|one| one.duties == self.duties).ok_or(Rejection::OtherProposal)?;
         if self.decline {
-            return Ok(Effects::row(rows::person_row_key(row.id), &row));
+            return Ok(Effects::row(1, rows::person_row_key(row.id), &row));
         }
         check_oversees(context, &proposal.duties.units)?;
         // A clinic with one manager has nobody else who could answer what an operator proposes for that manager.
@@ -144,11 +133,7 @@ impl Rule for SettleDuties {
 
 /// Drops the proposals that `author` made. The author of a promotion holds its link, and could regain access once somebody
 /// confirms it.
-pub(crate) fn drop_duty_proposals_by(
-    _: &RuleContext<'_>,
-    edit: &mut Edit<'_>,
-    author: ActorId,
-) -> Result<(), ViewFault> {
+pub(crate) fn drop_duty_proposals_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult<()> {
     for row in rows::people(edit)? {
         if row.proposal.as_ref().is_some_and(|proposal| proposal.by.id == author) {
             edit.put(rows::person_row_key(row.id), &PersonRow { proposal: None, ..row });
@@ -159,7 +144,7 @@ pub(crate) fn drop_duty_proposals_by(
 
 /// Whether new duties apply without a second person. As with invitations, a manager decides alone about staff, and the first
 /// manager needs no approval.
-fn needs_no_second_person(context: &RuleContext<'_>, row: &PersonRow, duties: &Duties) -> Result<bool, ViewFault> {
+fn needs_no_second_person(context: &RuleContext<'_>, row: &PersonRow, duties: &Duties) -> ViewResult<bool> {
     if context.actor.id == row.id {
         return Ok(false);
     }
@@ -196,7 +181,7 @@ fn apply_new_duties(
     let Duties { role, other_roles, units } = duties;
     let other_roles = (!other_roles.is_empty()).then_some(other_roles);
     let row = PersonRow { role, other_roles, units, proposal: None, ..row };
-    let mut effects = Effects::row(rows::person_row_key(row.id), &row);
+    let mut effects = Effects::row(1, rows::person_row_key(row.id), &row);
     if let Some(announcement) = announcement {
         announce_sensitive_change(context, &mut effects.changes, announcement)?;
     }

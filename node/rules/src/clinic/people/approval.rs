@@ -3,9 +3,11 @@
 
 use super::rows::{self, PersonRow};
 use crate::base::id::ActorId;
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::model::level::{LEVEL_6, level};
+use crate::model::limits::reject_if;
 use crate::model::outcome::Rejection;
+use crate::model::row::ViewResult;
 use crate::model::rule::{RuleContext, RuleError};
 use crate::model::values::{Actor, Role};
 
@@ -52,7 +54,7 @@ pub(crate) fn check_different_reviewer(
 }
 
 /// Whether a person has not left, and still has one of these roles.
-pub(crate) fn still_has_role(view: &dyn View, id: ActorId, roles: &[Role]) -> Result<bool, ViewFault> {
+pub(crate) fn still_has_role(view: &dyn View, id: ActorId, roles: &[Role]) -> ViewResult<bool> {
     Ok(rows::person(view, id)?.is_some_and(|row| has_any_role(&row, roles)))
 }
 
@@ -65,9 +67,7 @@ pub(crate) fn check_first_approver_role(view: &dyn View, first: &Actor) -> Resul
 /// Refuses a person who is no longer entitled to their role. Also refuses a certificate, and a person whom a program
 /// names: one human can hold several of those.
 pub(crate) fn check_signed_in_person(view: &dyn View, actor: &Actor) -> Result<(), RuleError> {
-    if !is_signed_in(actor) {
-        return Err(Rejection::NeedsOwnSession.into());
-    }
+    reject_if(!is_signed_in(actor), Rejection::NeedsOwnSession)?;
     if still_has_role(view, actor.id, &[actor.role])? { Ok(()) } else { Err(Rejection::Denied.into()) }
 }
 

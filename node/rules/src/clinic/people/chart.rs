@@ -6,17 +6,17 @@ use super::manage::check_oversees;
 use super::rows::{self, EmergencyAccessRow, add_ms};
 use crate::base::id::{ActorId, AppointmentId, PatientId, UnitId};
 use crate::base::time::{ClusterTime, Interval};
-use crate::base::view::{Order, View, ViewFault};
+use crate::base::view::{Order, View};
 use crate::clinic::agenda::rows::{AgendaFilter, AgendaOwner};
 use crate::clinic::agenda::{Slot, arrival_booking_version, rows as agenda};
 use crate::clinic::patients::rows as patients;
 use crate::clinic::records::rows as records;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::{LEVEL_4, LEVEL_5, level};
+use crate::model::level::{LEVEL_5, level};
 use crate::model::limits::check_encrypted_reason;
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::{PAGE_ROWS_MAX, read};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{PAGE_ROWS_MAX, ViewResult, read};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult, requires_right};
 use crate::model::time_of_day::time_of_day;
 use crate::model::values::{Actor, AppointmentState, Sealed};
 use minicbor::{Decode, Encode};
@@ -32,7 +32,7 @@ pub fn may_open_chart(
     patient: PatientId,
     now: ClusterTime,
     window_ms: i64,
-) -> Result<bool, ViewFault> {
+) -> ViewResult<bool> {
     let at = now;
     let now = time_of_day(view, now)?;
     let window = Interval { start: add_ms(now, -window_ms), end: add_ms(now, window_ms) };
@@ -45,12 +45,7 @@ pub fn may_open_chart(
 }
 
 /// Whether an emergency access of the reader opens this chart at this time.
-pub fn has_emergency_access(
-    view: &dyn View,
-    reader: &Actor,
-    patient: PatientId,
-    at: ClusterTime,
-) -> Result<bool, ViewFault> {
+pub fn has_emergency_access(view: &dyn View, reader: &Actor, patient: PatientId, at: ClusterTime) -> ViewResult<bool> {
     let now = time_of_day(view, at)?;
     let registrations = patients::merged_registrations(view, patient)?;
     // An access that is dated far ahead, because the clocks were ahead at the time, counts as ended.
@@ -61,12 +56,7 @@ pub fn has_emergency_access(
         .any(|row| row.actor.id == reader.id && registrations.contains(&row.patient)))
 }
 
-fn has_booking_in_window(
-    view: &dyn View,
-    reader: &Actor,
-    patient: PatientId,
-    window: Interval,
-) -> Result<bool, ViewFault> {
+fn has_booking_in_window(view: &dyn View, reader: &Actor, patient: PatientId, window: Interval) -> ViewResult<bool> {
     let bookings =
         agenda::agenda_bookings(view, AgendaOwner::Patient(patient), window, AgendaFilter::All, None, PAGE_ROWS_MAX)?;
     let is_near =
@@ -89,12 +79,7 @@ fn has_booking_in_window(
 }
 
 /// The slot that a booking would hold without the reader's changes; `None` if it would be cancelled.
-fn slot_set_by_others(
-    view: &dyn View,
-    reader: &Actor,
-    id: AppointmentId,
-    versions: u32,
-) -> Result<Option<Slot>, ViewFault> {
+fn slot_set_by_others(view: &dyn View, reader: &Actor, id: AppointmentId, versions: u32) -> ViewResult<Option<Slot>> {
     let mut before = None;
     let mut chosen = None;
     let mut is_cancelled = false;
@@ -109,12 +94,7 @@ fn slot_set_by_others(
     Ok(chosen.filter(|_| !is_cancelled))
 }
 
-fn has_record_in_window(
-    view: &dyn View,
-    reader: &Actor,
-    patient: PatientId,
-    window: Interval,
-) -> Result<bool, ViewFault> {
+fn has_record_in_window(view: &dyn View, reader: &Actor, patient: PatientId, window: Interval) -> ViewResult<bool> {
     for (id, row) in records::records_of_patient(view, patient, Some(window), Order::Descending, None, PAGE_ROWS_MAX)? {
         if row.withdrawn_in.is_none()
             && is_readers_unit(reader, row.unit)
@@ -136,17 +116,13 @@ fn is_readers_unit(reader: &Actor, unit: UnitId) -> bool {
 pub struct BreakGlass(#[n(0)] pub PatientId, #[n(1)] pub Sealed);
 
 impl Rule for BreakGlass {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         let unit = patients::patient(view, self.0)?.map(|row| row.unit);
         Ok(Right {
             patient: Some(self.0),
             unit,
             ..Right::new(Module::Records, Action::Emergency, Object::Patient(self.0))
         })
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_4
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -165,12 +141,12 @@ impl Rule for BreakGlass {
             reason: reason.clone(),
             reviewed_by: None,
         };
-        Ok(Effects::row(rows::emergency_access_row_key(at, context.actor.id), &row))
+        Ok(Effects::row(1, rows::emergency_access_row_key(at, context.actor.id), &row))
     }
 }
 
 /// Returns the start of a new emergency access. Two accesses in one millisecond need distinct keys, so the later one is shifted.
-fn unique_emergency_start(context: &RuleContext<'_>) -> Result<ClusterTime, ViewFault> {
+fn unique_emergency_start(context: &RuleContext<'_>) -> ViewResult<ClusterTime> {
     // An access that a cut-off unit delivers late keeps its original time, or it would open the chart again.
     let start = time_of_day(context.view, context.made_at.unwrap_or(context.now))?;
     let later = rows::emergency_accesses(context.view, start)?;
@@ -187,17 +163,7 @@ fn unique_emergency_start(context: &RuleContext<'_>) -> Result<ClusterTime, View
 pub struct ReviewEmergency(#[n(0)] pub ClusterTime, #[n(1)] pub ActorId);
 
 impl Rule for ReviewEmergency {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::People, Action::Review, Object::Person(self.1)))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_4
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::People, Action::Review, Object::Person(self.1));
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let key = rows::emergency_access_row_key(self.0, self.1);
@@ -208,6 +174,6 @@ impl Rule for ReviewEmergency {
                 includes_units(&other.units, row.actor.unit.as_slice())
             })?;
         }
-        Ok(Effects::row(key, &EmergencyAccessRow { reviewed_by: row.reviewed_by.or(Some(context.actor.id)), ..row }))
+        Ok(Effects::row(1, key, &EmergencyAccessRow { reviewed_by: row.reviewed_by.or(Some(context.actor.id)), ..row }))
     }
 }

@@ -6,14 +6,14 @@ use super::is_staff;
 use super::rows::{self, Credentials, PEOPLE_MAX, PersonRow, expiring_invitation};
 use super::takeover::{self, RESTORE_APPROVER};
 use crate::base::id::{ActorId, UnitId};
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::clinic::directory;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_4, LEVEL_5, LEVEL_7, LEVEL_8, level};
 use crate::model::limits::{check_content_sizes, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::{Edit, put};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::model::row::{Edit, ViewResult, put};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult, requires_right};
 use crate::model::values::{Actor, Role, Sealed, Tag};
 use crate::ops::notices::{SensitiveKind, announce_in_edit};
 use minicbor::{Decode, Encode};
@@ -42,9 +42,7 @@ pub struct InvitePerson {
 }
 
 impl Rule for InvitePerson {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::People, Action::Create, Object::Person(self.id)))
-    }
+    requires_right!(Module::People, Action::Create, Object::Person(self.id));
 
     fn required_level(&self) -> u32 {
         if self.other_roles.is_some() { LEVEL_5 } else { LEVEL_4 }
@@ -116,13 +114,13 @@ impl AccessChange {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn recovery_key_confirmation(view: &dyn View) -> Result<Self, ViewFault> {
+    pub fn recovery_key_confirmation(view: &dyn View) -> ViewResult<Self> {
         Ok(if level(view)? >= LEVEL_8 { Self::Vouch } else { Self::Confirm })
     }
 }
 
 impl Rule for ManagePerson {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         let action = match self.1 {
             AccessChange::Confirm | AccessChange::Vouch => Action::Confirm,
             AccessChange::Reset(_) => Action::Reset,
@@ -134,10 +132,6 @@ impl Rule for ManagePerson {
 
     fn required_level(&self) -> u32 {
         if self.1 == AccessChange::Vouch { LEVEL_8 } else { LEVEL_4 }
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -154,7 +148,11 @@ impl Rule for ManagePerson {
         let is_manager = row.role == Role::Manager;
         let (row, announcement) = match self.1 {
             AccessChange::Keep => {
-                return Ok(Effects::row(rows::person_row_key(row.id), &PersonRow { reviewed_at: context.now, ..row }));
+                return Ok(Effects::row(
+                    1,
+                    rows::person_row_key(row.id),
+                    &PersonRow { reviewed_at: context.now, ..row },
+                ));
             }
             AccessChange::Reset(invitation) => {
                 let announcement = is_manager.then_some(SensitiveKind::ManagerReset);
@@ -200,11 +198,7 @@ fn save_person(
 }
 
 /// Cancels the unused invitations and resets that `author` made, because the author holds their links.
-pub(crate) fn cancel_invitations_by(
-    _: &RuleContext<'_>,
-    edit: &mut Edit<'_>,
-    author: ActorId,
-) -> Result<(), ViewFault> {
+pub(crate) fn cancel_invitations_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult<()> {
     for row in rows::people(edit)? {
         let link_holder = row.access.invited_by.or(row.first_approver.map(|first| first.id));
         if row.access.invitation.is_some() && link_holder == Some(author) {
@@ -224,13 +218,7 @@ pub(crate) fn cancel_invitations_by(
 pub struct NoteName(#[n(0)] pub ActorId, #[n(1)] pub Sealed);
 
 impl Rule for NoteName {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::People, Action::Amend, Object::Person(self.0)))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_4
-    }
+    requires_right!(Module::People, Action::Amend, Object::Person(self.0));
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_content_sizes(&[&self.1])
@@ -239,14 +227,14 @@ impl Rule for NoteName {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         Ok(match rows::program_asserted_name(context.view, self.0)? {
             Some(_) => Effects::unchanged(1),
-            None => Effects::row(rows::asserted_name_row_key(self.0), &self.1),
+            None => Effects::row(1, rows::asserted_name_row_key(self.0), &self.1),
         })
     }
 }
 
 /// Whether the actor's units include all of `units`, where an empty list means the whole cluster. A person whom a program merely
 /// asserts oversees nothing.
-pub fn oversees_units(view: &dyn View, actor: &Actor, units: &[UnitId]) -> Result<bool, ViewFault> {
+pub fn oversees_units(view: &dyn View, actor: &Actor, units: &[UnitId]) -> ViewResult<bool> {
     let own = match actor.via_program {
         None => Some(Vec::from_iter(actor.unit)),
         Some(via_program) => rows::person(view, actor.id)?
@@ -257,7 +245,7 @@ pub fn oversees_units(view: &dyn View, actor: &Actor, units: &[UnitId]) -> Resul
 }
 
 /// Ends all sessions and invitations. `exposure` says whether a stranger may know a person's authenticator.
-pub(crate) fn sign_out_all(view: &dyn View, exposure: fn(&Credentials) -> Option<bool>) -> Result<Changes, ViewFault> {
+pub(crate) fn sign_out_all(view: &dyn View, exposure: fn(&Credentials) -> Option<bool>) -> ViewResult<Changes> {
     let mut changes = Changes::new();
     for row in rows::people(view)? {
         let is_exposed = exposure(&row.access);
@@ -286,13 +274,13 @@ pub(super) fn load_active_person(view: &dyn View, id: ActorId) -> Result<PersonR
     Ok(row.ok_or(Rejection::Unknown { what: ObjectKind::Person })?)
 }
 
-fn may_be_reinvited(view: &dyn View, row: &PersonRow) -> Result<bool, ViewFault> {
+fn may_be_reinvited(view: &dyn View, row: &PersonRow) -> ViewResult<bool> {
     Ok(row.ended_at.is_some() && level(view)? >= LEVEL_5)
 }
 
 /// Returns the row with a new invitation. The holder of the link can become this person, so a reset needs the same approval as an
 /// invitation.
-fn with_new_invitation(context: &RuleContext<'_>, row: PersonRow, digest: Tag) -> Result<PersonRow, ViewFault> {
+fn with_new_invitation(context: &RuleContext<'_>, row: PersonRow, digest: Tag) -> ViewResult<PersonRow> {
     let is_enough = (is_staff(row.role) && context.actor.role == Role::Manager)
         || (is_only_manager(context.view, &row)? && !takeover::needs_manager_approval(context.view, row.role)?);
     let invitation = Some(expiring_invitation(digest, context.now));
@@ -307,12 +295,12 @@ fn with_new_invitation(context: &RuleContext<'_>, row: PersonRow, digest: Tag) -
     })
 }
 
-pub(super) fn is_only_manager(view: &dyn View, row: &PersonRow) -> Result<bool, ViewFault> {
+pub(super) fn is_only_manager(view: &dyn View, row: &PersonRow) -> ViewResult<bool> {
     Ok(row.role == Role::Manager && !has_other_manager(view, row)?)
 }
 
 /// Managers who await confirmation count too. Otherwise, resetting the managers one by one would make the last one the only one.
-pub(super) fn has_other_manager(view: &dyn View, row: &PersonRow) -> Result<bool, ViewFault> {
+pub(super) fn has_other_manager(view: &dyn View, row: &PersonRow) -> ViewResult<bool> {
     let is_other = |one: &PersonRow| one.id != row.id && one.role == Role::Manager && one.ended_at.is_none();
     Ok(rows::people(view)?.iter().any(is_other))
 }

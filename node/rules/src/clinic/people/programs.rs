@@ -14,13 +14,13 @@ use super::manage::{check_oversees, check_units_exist};
 use super::rows::{add_ms, asserted_name_row_key};
 use crate::base::id::{ActorId, UnitId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, Order, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_6, LEVEL_7, LEVEL_8, level};
-use crate::model::limits::{check_content_sizes, require};
+use crate::model::limits::{check_content_sizes, reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::{Edit, KeyRange, key, prefix, put, read, read_range};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::model::row::{Edit, ViewResult, prefix, put, read, read_all, row_keys};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult, requires_right};
 use crate::model::time_of_day::time_of_day;
 use crate::model::values::{Actor, Role, Sealed, Tag};
 use crate::ops::members::countries::{check_transfer_basis, is_country};
@@ -172,22 +172,20 @@ impl ProgramRow {
     }
 }
 
-fn program_row_key(id: ActorId) -> Vec<u8> {
-    key(prefix::PROGRAM, &[id.as_bytes()])
-}
+row_keys! { fn program_row_key(id: ActorId) = PROGRAM; }
 
-pub fn program(view: &dyn View, id: ActorId) -> Result<Option<ProgramRow>, ViewFault> {
+pub fn program(view: &dyn View, id: ActorId) -> ViewResult<Option<ProgramRow>> {
     read(view, &program_row_key(id))
 }
 
 /// Returns all programs that were ever registered.
-pub fn programs(view: &dyn View) -> Result<Vec<ProgramRow>, ViewFault> {
-    read_range(view, KeyRange::with_prefix(key(prefix::PROGRAM, &[])), Order::Ascending, PROGRAMS_MAX)
+pub fn programs(view: &dyn View) -> ViewResult<Vec<ProgramRow>> {
+    read_all(view, prefix::PROGRAM, PROGRAMS_MAX)
 }
 
 /// Returns the changes that clear every program's secret in a restore. A backup cannot know which secrets leaked and were revoked
 /// after it was made.
-pub fn clear_program_secrets(restored: &dyn View) -> Result<Changes, ViewFault> {
+pub fn clear_program_secrets(restored: &dyn View) -> ViewResult<Changes> {
     let mut changes = Changes::new();
     for restored_row in programs(restored)? {
         let row = ProgramRow { secret: None, proposal: None, tokens: Vec::new(), ..restored_row };
@@ -196,11 +194,7 @@ pub fn clear_program_secrets(restored: &dyn View) -> Result<Changes, ViewFault> 
     Ok(changes)
 }
 
-pub(crate) fn drop_grant_proposals_by(
-    _: &RuleContext<'_>,
-    edit: &mut Edit<'_>,
-    author: ActorId,
-) -> Result<(), ViewFault> {
+pub(crate) fn drop_grant_proposals_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult<()> {
     for row in programs(edit)?.into_iter().filter(|row| row.proposal.is_some_and(|requested| requested.by.id == author))
     {
         edit.put(program_row_key(row.id), &ProgramRow { proposal: None, ..row });
@@ -210,7 +204,7 @@ pub(crate) fn drop_grant_proposals_by(
 
 /// Marks the secrets that a former manager may know. Revoking a secret would stop its program, so it is only marked. Any manager
 /// may have seen a secret from below level 8.
-pub(crate) fn mark_secrets_exposed(edit: &mut Edit<'_>, former_manager: ActorId) -> Result<(), ViewFault> {
+pub(crate) fn mark_secrets_exposed(edit: &mut Edit<'_>, former_manager: ActorId) -> ViewResult<()> {
     for row in programs(edit)? {
         if row.secret.is_some() && row.seen_by.is_none_or(|manager| manager == former_manager) {
             edit.put(program_row_key(row.id), &ProgramRow { is_exposed: Some(true), ..row });
@@ -255,7 +249,7 @@ pub enum ProgramStep {
 }
 
 impl Rule for ManageProgram {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         let action = match self.1 {
             ProgramStep::Register { .. } => Action::Create,
             ProgramStep::NewSecret(_) => Action::Reset,
@@ -285,9 +279,7 @@ impl Rule for ManageProgram {
         // A secret opens charts, which operators must not read. They may only take access away.
         if self.1 != ProgramStep::End {
             check_signed_in_person(context.view, &context.actor)?;
-            if context.actor.role == Role::Operator {
-                return Err(Rejection::Denied.into());
-            }
+            reject_if(context.actor.role == Role::Operator, Rejection::Denied)?;
         }
         let stored = program(context.view, self.0)?;
         for grant in stored.iter().map(|row| row.grant).chain(self.1.grant()) {
@@ -297,7 +289,7 @@ impl Rule for ManageProgram {
         let version = stored.as_ref().map_or(1, |row| row.version.saturating_add(1));
         require(stored.is_some() || programs(context.view)?.len() < PROGRAMS_MAX, Field::Content)?;
         let row = ProgramRow { version, ..self.row_after_step(context, stored.filter(|row| !row.is_ended))? };
-        let mut effects = Effects::row(program_row_key(self.0), &row);
+        let mut effects = Effects::row(1, program_row_key(self.0), &row);
         if let ProgramStep::Register { name, .. } = &self.1 {
             put(&mut effects.changes, asserted_name_row_key(self.0), name);
         }
@@ -382,17 +374,7 @@ pub struct IssueToken {
 }
 
 impl Rule for IssueToken {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::People, Action::SignIn, Object::Person(self.program)))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_6
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::People, Action::SignIn, Object::Person(self.program));
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let now = time_of_day(context.view, context.now)?;
@@ -401,6 +383,6 @@ impl Rule for IssueToken {
         row.tokens.retain(|(token, until)| now < *until && *token != self.token);
         row.tokens.push((self.token, add_ms(now, TOKEN_MS)));
         row.tokens.drain(..row.tokens.len().saturating_sub(TOKENS_MAX));
-        Ok(Effects::row(program_row_key(row.id), &row))
+        Ok(Effects::row(1, program_row_key(row.id), &row))
     }
 }

@@ -8,8 +8,8 @@
 use super::duties::{Duties, DutiesProposal};
 use crate::base::id::{ActorId, PatientId, PractitionerId, UnitId};
 use crate::base::time::{ClusterTime, Interval};
-use crate::base::view::{Order, View, ViewFault};
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, key, prefix, read, read_range};
+use crate::base::view::{Order, View};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, ViewResult, key, prefix, read, read_all, read_range, row_keys};
 use crate::model::values::{Actor, Role, Sealed, Tag};
 use minicbor::{Decode, Encode};
 
@@ -201,36 +201,29 @@ impl PersonRow {
     }
 }
 
-#[must_use]
-pub fn person_row_key(id: ActorId) -> Vec<u8> {
-    key(prefix::PERSON, &[id.as_bytes()])
+row_keys! {
+    pub fn person_row_key(id: ActorId) = PERSON;
+    pub(super) fn emergency_access_row_key(at: ClusterTime, actor: ActorId) = EMERGENCY;
+    pub(super) fn asserted_name_row_key(id: ActorId) = ASSERTED_NAME;
 }
 
-pub fn person(view: &dyn View, id: ActorId) -> Result<Option<PersonRow>, ViewFault> {
+pub fn person(view: &dyn View, id: ActorId) -> ViewResult<Option<PersonRow>> {
     read(view, &person_row_key(id))
 }
 
 /// Returns all people, including those who have left.
-pub fn people(view: &dyn View) -> Result<Vec<PersonRow>, ViewFault> {
-    read_range(view, KeyRange::with_prefix(key(prefix::PERSON, &[])), Order::Ascending, PEOPLE_MAX)
-}
-
-pub(super) fn emergency_access_row_key(at: ClusterTime, actor: ActorId) -> Vec<u8> {
-    key(prefix::EMERGENCY, &[&at.to_key(), actor.as_bytes()])
+pub fn people(view: &dyn View) -> ViewResult<Vec<PersonRow>> {
+    read_all(view, prefix::PERSON, PEOPLE_MAX)
 }
 
 /// The last thousand emergency accesses from `since` on, newest first.
-pub fn emergency_accesses(view: &dyn View, since: ClusterTime) -> Result<Vec<EmergencyAccessRow>, ViewFault> {
-    let range = KeyRange::with_prefix(key(prefix::EMERGENCY, &[])).after(&key(prefix::EMERGENCY, &[&since.to_key()]));
+pub fn emergency_accesses(view: &dyn View, since: ClusterTime) -> ViewResult<Vec<EmergencyAccessRow>> {
+    let range = KeyRange::of_kind(prefix::EMERGENCY).after(&key(prefix::EMERGENCY, &[&since.to_key()]));
     read_range(view, range, Order::Descending, PAGE_ROWS_MAX)
 }
 
-pub(super) fn asserted_name_row_key(id: ActorId) -> Vec<u8> {
-    key(prefix::ASSERTED_NAME, &[id.as_bytes()])
-}
-
 /// The name that a program first gave for a person.
-pub fn program_asserted_name(view: &dyn View, id: ActorId) -> Result<Option<Sealed>, ViewFault> {
+pub fn program_asserted_name(view: &dyn View, id: ActorId) -> ViewResult<Option<Sealed>> {
     read(view, &asserted_name_row_key(id))
 }
 
@@ -239,7 +232,7 @@ pub(super) fn failed_sign_ins_row_key(at: ClusterTime) -> Vec<u8> {
 }
 
 /// Failed sign-ins on the days (UTC) of `period`.
-pub fn failed_sign_ins(view: &dyn View, period: Interval) -> Result<u64, ViewFault> {
+pub fn failed_sign_ins(view: &dyn View, period: Interval) -> ViewResult<u64> {
     let range = KeyRange {
         from: failed_sign_ins_row_key(period.start),
         to: crate::model::row::next_key(&failed_sign_ins_row_key(period.end)),

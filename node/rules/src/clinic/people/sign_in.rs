@@ -5,12 +5,12 @@ use super::rows::{self, Credentials, ExpiringSecret, PersonRow, add_ms};
 use crate::base::digest;
 use crate::base::id::ActorId;
 use crate::base::time::ClusterTime;
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, LEVEL_8, level};
 use crate::model::limits::{check_content_sizes, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::read;
+use crate::model::row::{ViewResult, read};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::time_of_day::time_of_day;
 use crate::model::values::{Sealed, Tag};
@@ -36,7 +36,7 @@ impl Authenticate {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn new(view: &dyn View, person: ActorId, step: AuthStep, is_outside: bool) -> Result<Self, ViewFault> {
+    pub fn new(view: &dyn View, person: ActorId, step: AuthStep, is_outside: bool) -> ViewResult<Self> {
         Ok(Self(person, step, (is_outside && level(view)? >= LEVEL_8).then_some(true)))
     }
 
@@ -53,10 +53,10 @@ impl Authenticate {
     }
 
     /// Rejects the attempt, and counts it for the day and for the person, if the login exists.
-    fn record_failure(&self, view: &dyn View, row: Option<PersonRow>, at: ClusterTime) -> Result<Effects, ViewFault> {
+    fn record_failure(&self, view: &dyn View, row: Option<PersonRow>, at: ClusterTime) -> ViewResult<Effects> {
         let day_key = rows::failed_sign_ins_row_key(at);
         let failures_of_day = read::<u32>(view, &day_key)?.unwrap_or(0).saturating_add(1);
-        let mut effects = Effects::row(day_key, &failures_of_day);
+        let mut effects = Effects::row(1, day_key, &failures_of_day);
         // Attempts during a lockout do not prolong it.
         if let Some(mut row) = row.filter(|row| !row.is_locked(at)) {
             row.access.failures += 1;
@@ -74,7 +74,7 @@ impl Authenticate {
     }
 
     fn save_person(&self, row: PersonRow) -> Effects {
-        Effects::row(rows::person_row_key(row.id), &self.swap_failures_if_outside(row))
+        Effects::row(1, rows::person_row_key(row.id), &self.swap_failures_if_outside(row))
     }
 }
 
@@ -83,7 +83,7 @@ impl Authenticate {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn router_counts_as_inside(view: &dyn View) -> Result<bool, ViewFault> {
+pub fn router_counts_as_inside(view: &dyn View) -> ViewResult<bool> {
     Ok(level(view)? < LEVEL_8)
 }
 
@@ -158,7 +158,7 @@ pub enum SecondFactor {
 }
 
 impl Rule for Authenticate {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         let action = match self.1 {
             AuthStep::Enrol { .. } | AuthStep::ChangePassword { .. } => Action::Amend,
             AuthStep::SignIn { .. } | AuthStep::Fail => Action::SignIn,

@@ -13,10 +13,11 @@
 use super::approval::is_signed_in;
 use super::rows::{self, Credentials, PersonRow, expiring_invitation};
 use crate::base::id::ActorId;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::level::{LEVEL_8, level};
+use crate::model::limits::reject_if;
 use crate::model::outcome::Rejection;
-use crate::model::row::{Edit, KeyRange, decode, for_each_row, key, prefix, trailing_id};
+use crate::model::row::{Edit, KeyRange, ViewResult, decode, for_each_row, row_keys, trailing_id};
 use crate::model::rule::{RuleContext, RuleError};
 use crate::model::values::{Actor, Role, ViaProgram};
 use crate::model::wait_clock;
@@ -34,7 +35,7 @@ pub(super) const RESTORE_APPROVER: Actor = {
 };
 
 /// Whether an invitation link for this role needs more than an operator's approval.
-pub(super) fn needs_manager_approval(view: &dyn View, role: Role) -> Result<bool, ViewFault> {
+pub(super) fn needs_manager_approval(view: &dyn View, role: Role) -> ViewResult<bool> {
     Ok(role == Role::Manager && level(view)? >= LEVEL_8 && rows::people(view)?.iter().any(has_been_manager))
 }
 
@@ -53,9 +54,7 @@ pub(crate) fn mark_former_manager(edit: &mut Edit<'_>, before: &PersonRow, after
 pub(super) fn check_manager_agrees(context: &RuleContext<'_>, first: Actor, role: Role) -> Result<(), RuleError> {
     let is_needed =
         needs_manager_approval(context.view, role)? || first == RESTORE_APPROVER && level(context.view)? >= LEVEL_8;
-    if is_needed && !is_manager(&first) && !is_manager(&context.actor) {
-        return Err(Rejection::NeedsManager.into());
-    }
+    reject_if(is_needed && !is_manager(&first) && !is_manager(&context.actor), Rejection::NeedsManager)?;
     Ok(())
 }
 
@@ -68,7 +67,7 @@ pub(super) fn start_invitation_wait(
     context: &RuleContext<'_>,
     edit: &mut Edit<'_>,
     row: &PersonRow,
-) -> Result<bool, ViewFault> {
+) -> ViewResult<bool> {
     let could_confirm =
         |other: &PersonRow| other.id != row.id && other.role == Role::Manager && other.is_enrolled_and_confirmed();
     let waits =
@@ -82,7 +81,7 @@ pub(super) fn start_invitation_wait(
     Ok(waits)
 }
 
-pub(super) fn cancel_invitation_wait(edit: &mut Edit<'_>, person: ActorId) -> Result<(), ViewFault> {
+pub(super) fn cancel_invitation_wait(edit: &mut Edit<'_>, person: ActorId) -> ViewResult<()> {
     if edit.get(&invitation_wait_row_key(person))?.is_some() {
         edit.delete(invitation_wait_row_key(person));
     }
@@ -90,11 +89,7 @@ pub(super) fn cancel_invitation_wait(edit: &mut Edit<'_>, person: ActorId) -> Re
 }
 
 /// Activates the links whose waiting period is over at this minute.
-pub(crate) fn activate_due_invitations(
-    context: &RuleContext<'_>,
-    edit: &mut Edit<'_>,
-    minute: u64,
-) -> Result<(), ViewFault> {
+pub(crate) fn activate_due_invitations(context: &RuleContext<'_>, edit: &mut Edit<'_>, minute: u64) -> ViewResult<()> {
     for (person, _) in manager_invitation_waits(context.view)?.into_iter().filter(|(_, due)| *due <= minute) {
         edit.delete(invitation_wait_row_key(person));
         let Some(row) = rows::person(context.view, person)?.filter(|row| row.role == Role::Manager) else { continue };
@@ -109,7 +104,7 @@ pub(crate) fn activate_due_invitations(
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn manager_invitation_waits(view: &dyn View) -> Result<Vec<(ActorId, u64)>, ViewFault> {
+pub fn manager_invitation_waits(view: &dyn View) -> ViewResult<Vec<(ActorId, u64)>> {
     let mut waits = Vec::new();
     for_each_row(
         view,
@@ -122,16 +117,14 @@ pub fn manager_invitation_waits(view: &dyn View) -> Result<Vec<(ActorId, u64)>, 
     Ok(waits)
 }
 
-fn invitation_wait_row_key(person: ActorId) -> Vec<u8> {
-    key(prefix::WAIT_CLOCK, &[person.as_bytes()])
-}
+row_keys! { fn invitation_wait_row_key(person: ActorId) = WAIT_CLOCK; }
 
 /// Returns the changes that make everybody but `manager` await a confirmation after a restore. A backup cannot know who left
 /// after it was made.
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn require_readmission(restored: &dyn View, manager: Option<ActorId>) -> Result<Changes, ViewFault> {
+pub fn require_readmission(restored: &dyn View, manager: Option<ActorId>) -> ViewResult<Changes> {
     let mut edit = Edit::new(restored);
     for row in rows::people(restored)? {
         cancel_invitation_wait(&mut edit, row.id)?;

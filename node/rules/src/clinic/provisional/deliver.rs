@@ -7,13 +7,13 @@ use super::rows::{self, DeliveryResultRow, DeliveryState, PendingItemTopic, Pend
 use crate::base::digest;
 use crate::base::id::{PatientId, RequestId, UnitId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::clinic::patients::{RegisterPatient, TOKENS_MAX};
 use crate::clinic::people;
 use crate::model::audit_entry::Object;
-use crate::model::limits::{NO_TOKEN, check_not_nil, require};
+use crate::model::limits::{NO_TOKEN, check_not_nil, reject_if, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::put;
+use crate::model::row::{ViewResult, put};
 use crate::model::rule::{Rule, RuleContext, RuleError, RuleResult};
 use crate::model::values::{Actor, Tag};
 use crate::ops::certificates;
@@ -102,14 +102,10 @@ pub(crate) struct Delivery<'a> {
 
 impl Delivery<'_> {
     pub(crate) fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        if rows::delivery_result(context.view, self.origin.request)?.is_some() {
-            return Err(Rejection::Delivered.into());
-        }
+        reject_if(rows::delivery_result(context.view, self.origin.request)?.is_some(), Rejection::Delivered)?;
         let has_left = self.lost_access_policy != Some(LostAccessPolicy::Records)
             && has_lost_access(context.view, &context.actor, &self.origin.certificate)?;
-        if has_left && self.lost_access_policy == Some(LostAccessPolicy::Changes) {
-            return Err(Rejection::NeedsApproval.into());
-        }
+        reject_if(has_left && self.lost_access_policy == Some(LostAccessPolicy::Changes), Rejection::NeedsApproval)?;
         let mut effects = match (self.rule.decide(context), self.registration) {
             (Err(RuleError::Rejected(Rejection::Duplicate { patient, .. })), Some(new)) => {
                 self.register_despite_duplicate(context, new, patient)?
@@ -146,7 +142,7 @@ impl Delivery<'_> {
     }
 
     /// Counts this request in a review item. All additions by one author in one unit share one item.
-    fn add_to_review_item(&self, context: &RuleContext<'_>, changes: &mut Changes) -> Result<(), ViewFault> {
+    fn add_to_review_item(&self, context: &RuleContext<'_>, changes: &mut Changes) -> ViewResult<()> {
         let hash =
             digest::of_bytes(&[b"review", &context.actor.id.as_bytes()[..], self.origin.unit.as_bytes()].concat());
         let id = RequestId::from_bytes(hash.first_chunk().copied().unwrap_or_default());
@@ -165,7 +161,7 @@ impl Delivery<'_> {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn has_lost_access(view: &dyn View, actor: &Actor, certificate: &str) -> Result<bool, ViewFault> {
+pub fn has_lost_access(view: &dyn View, actor: &Actor, certificate: &str) -> ViewResult<bool> {
     if certificates::rows::certificate(view, certificate)?.is_some_and(|row| row.revoked_at.is_some()) {
         return Ok(true);
     }

@@ -3,11 +3,10 @@
 
 use super::rows::{self, DeliveryResultRow, DeliveryState};
 use crate::base::id::RequestId;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_5;
 use crate::model::outcome::Rejection;
-use crate::model::row::{delete, put};
+use crate::model::row::{ViewResult, delete, put};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use minicbor::{Decode, Encode};
 
@@ -25,7 +24,7 @@ pub struct Resolve {
 }
 
 impl Rule for Resolve {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         let item = rows::pending_item(view, self.id)?;
         let action = if self.discard { Action::Discard } else { Action::Confirm };
         Ok(Right {
@@ -33,14 +32,6 @@ impl Rule for Resolve {
             patient: item.and_then(|item| item.patient),
             ..Right::new(Module::Pending, action, Object::Pending(self.id))
         })
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {

@@ -8,12 +8,11 @@ use super::deliver::RequestOrigin;
 use super::rows::{self, DeliveryState, PendingItemTopic, PendingRequestRow, PendingRow};
 use crate::base::id::{PatientId, RequestId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_5;
 use crate::model::limits::check_content_sizes;
 use crate::model::outcome::Rejection;
-use crate::model::row::put;
+use crate::model::row::{ViewResult, put};
 use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::{Actor, Sealed};
 use crate::ops::keys::rows::KeyOwner;
@@ -78,13 +77,9 @@ pub struct HeldRequest {
 }
 
 impl Rule for NoteDelivery {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         let right = Right::new(Module::Pending, Action::Hold, Object::Pending(self.origin.request));
         Ok(Right { unit: Some(self.origin.unit), ..right })
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -146,7 +141,7 @@ impl NoteDelivery {
     }
 
     /// Returns the pending item that includes this request: the one that it joins, or a new one.
-    fn pending_item_for(&self, context: &RuleContext<'_>, held: &HeldRequest) -> Result<PendingRow, ViewFault> {
+    fn pending_item_for(&self, context: &RuleContext<'_>, held: &HeldRequest) -> ViewResult<PendingRow> {
         let HeldRequest { topic, code, author, patient, object, .. } = *held;
         let new = PendingRow { code, author, patient, ..self.origin.new_pending_item(context, topic, object) };
         let open = held.joins.map(|id| rows::pending_item(context.view, id)).transpose()?.flatten();

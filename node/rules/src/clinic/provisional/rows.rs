@@ -9,10 +9,12 @@
 
 use crate::base::id::{NodeId, PatientId, RequestId, UnitId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, Order, View, ViewFault};
+use crate::base::view::{Changes, Order, View};
 use crate::clinic::directory;
 use crate::model::audit_entry::Object;
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, key, prefix, put, put_marker, read, read_range, trailing_id};
+use crate::model::row::{
+    KeyRange, PAGE_ROWS_MAX, ViewResult, key, prefix, put, put_marker, read, read_range, row_keys, trailing_id,
+};
 use crate::model::values::{Actor, Sealed, Tag};
 use crate::ops::keys::rows::KeyOwner;
 use crate::ops::members;
@@ -169,24 +171,20 @@ pub struct PendingRequestRow {
     pub content: Sealed,
 }
 
-pub(super) fn delivery_result_row_key(request: RequestId) -> Vec<u8> {
-    key(prefix::REQUEST_RESULT, &[request.as_bytes()])
+row_keys! {
+    pub(super) fn delivery_result_row_key(request: RequestId) = REQUEST_RESULT;
+    pub(super) fn pending_item_row_key(id: RequestId) = PENDING;
+    pub(super) fn pending_by_unit_key(unit: UnitId, id: RequestId) = PENDING_BY_UNIT;
+    pub(super) fn pending_request_row_key(id: RequestId, step: u32) = PENDING_STEP;
+    pub(super) fn served_unit_row_key(node: NodeId) = SERVED_UNIT;
 }
 
 /// Returns the result of a provisional request; `None` until the request is delivered.
-pub fn delivery_result(view: &dyn View, request: RequestId) -> Result<Option<DeliveryResultRow>, ViewFault> {
+pub fn delivery_result(view: &dyn View, request: RequestId) -> ViewResult<Option<DeliveryResultRow>> {
     read(view, &delivery_result_row_key(request))
 }
 
-pub(super) fn pending_item_row_key(id: RequestId) -> Vec<u8> {
-    key(prefix::PENDING, &[id.as_bytes()])
-}
-
-pub(super) fn pending_by_unit_key(unit: UnitId, id: RequestId) -> Vec<u8> {
-    key(prefix::PENDING_BY_UNIT, &[unit.as_bytes(), id.as_bytes()])
-}
-
-pub fn pending_item(view: &dyn View, id: RequestId) -> Result<Option<PendingRow>, ViewFault> {
+pub fn pending_item(view: &dyn View, id: RequestId) -> ViewResult<Option<PendingRow>> {
     read(view, &pending_item_row_key(id))
 }
 
@@ -196,21 +194,19 @@ pub fn pending_items(
     unit: Option<UnitId>,
     after: Option<RequestId>,
     limit: usize,
-) -> Result<Vec<PendingRow>, ViewFault> {
+) -> ViewResult<Vec<PendingRow>> {
     let start = match unit {
         Some(unit) => key(prefix::PENDING_BY_UNIT, &[unit.as_bytes()]),
         None => key(prefix::PENDING, &[]),
     };
-    let mut range = KeyRange::with_prefix(start.clone());
-    if let Some(after) = after {
-        range = range.after(&[start.as_slice(), after.as_bytes()].concat());
-    }
+    let cursor = after.map(|after| [start.as_slice(), after.as_bytes()].concat());
+    let range = KeyRange::with_prefix(start.clone()).after_cursor(cursor);
     let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
     // An item may be resolved between the two reads.
     rows.iter().filter_map(|(key, _)| pending_item_by_index_key(view, key).transpose()).collect()
 }
 
-fn pending_item_by_index_key(view: &dyn View, key: &[u8]) -> Result<Option<PendingRow>, ViewFault> {
+fn pending_item_by_index_key(view: &dyn View, key: &[u8]) -> ViewResult<Option<PendingRow>> {
     pending_item(view, RequestId::from_bytes(trailing_id(key)?))
 }
 
@@ -219,12 +215,8 @@ pub(super) fn put_pending_item(changes: &mut Changes, row: &PendingRow) {
     put_marker(changes, pending_by_unit_key(row.unit, row.id));
 }
 
-pub(super) fn pending_request_row_key(id: RequestId, step: u32) -> Vec<u8> {
-    key(prefix::PENDING_STEP, &[id.as_bytes(), &step.to_be_bytes()])
-}
-
 /// The requests that an item holds, in the order in which they were made.
-pub fn pending_requests(view: &dyn View, id: RequestId) -> Result<Vec<PendingRequestRow>, ViewFault> {
+pub fn pending_requests(view: &dyn View, id: RequestId) -> ViewResult<Vec<PendingRequestRow>> {
     read_range(
         view,
         KeyRange::with_prefix(key(prefix::PENDING_STEP, &[id.as_bytes()])),
@@ -233,18 +225,14 @@ pub fn pending_requests(view: &dyn View, id: RequestId) -> Result<Vec<PendingReq
     )
 }
 
-pub(super) fn served_unit_row_key(node: NodeId) -> Vec<u8> {
-    key(prefix::SERVED_UNIT, &[&node.get().to_be_bytes()])
-}
-
 /// Returns the unit that a node has declared that it serves.
-pub fn declared_served_unit(view: &dyn View, node: NodeId) -> Result<Option<UnitId>, ViewFault> {
+pub fn declared_served_unit(view: &dyn View, node: NodeId) -> ViewResult<Option<UnitId>> {
     read(view, &served_unit_row_key(node))
 }
 
 /// Returns the unit whose provisional work a node accepts: the declared unit, or else the one named like the node's site, or else
 /// the one named like the node. An off-site node has none.
-pub fn effective_served_unit(view: &dyn View, node: NodeId) -> Result<Option<UnitId>, ViewFault> {
+pub fn effective_served_unit(view: &dyn View, node: NodeId) -> ViewResult<Option<UnitId>> {
     let Some(row) = members::rows::node(view, node)?.filter(|row| row.description.keyed) else { return Ok(None) };
     if let Some(unit) = declared_served_unit(view, node)? {
         return Ok(Some(unit));

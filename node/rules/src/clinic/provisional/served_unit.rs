@@ -4,13 +4,12 @@
 
 use super::rows;
 use crate::base::id::UnitId;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::Changes;
 use crate::clinic::directory;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_5;
 use crate::model::outcome::{ObjectKind, Rejection};
 use crate::model::row::{delete, put};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use minicbor::{Decode, Encode};
 
 /// The proposing node accepts the provisional work of this unit. With `None`, the node's site or name identifies the unit again.
@@ -18,17 +17,7 @@ use minicbor::{Decode, Encode};
 pub struct ServeUnit(#[n(0)] pub Option<UnitId>);
 
 impl Rule for ServeUnit {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Cluster, Action::ChangeState, Object::Cluster);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let key = rows::served_unit_row_key(context.via);

@@ -4,13 +4,13 @@ use super::rows::{self, RecordRow, RecordVersionRow};
 use crate::base::id::{PatientId, RecordId, UnitId};
 use crate::base::planted::{Bug, planted};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::clinic::{directory, patients};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_7, LEVEL_FIRST};
-use crate::model::limits::{check_content_sizes, check_not_nil, check_time_range, is_valid_kind, require};
+use crate::model::limits::{check_content_sizes, check_not_nil, check_time_range, is_valid_kind, reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::{delete, put, put_marker};
+use crate::model::row::{ViewResult, delete, put, put_marker};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
@@ -38,7 +38,7 @@ pub struct AddRecord {
 }
 
 impl Rule for AddRecord {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         Ok(Right {
             unit: Some(self.unit),
             patient: Some(self.patient),
@@ -61,9 +61,7 @@ impl Rule for AddRecord {
             let exists = Rejection::Exists { what: ObjectKind::Record };
             return if is_same { Ok(Effects::unchanged(row.version)) } else { Err(exists.into()) };
         }
-        if directory::rows::unit(context.view, unit)?.is_none() {
-            return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
-        }
+        reject_if(directory::rows::unit(context.view, unit)?.is_none(), Rejection::Unknown { what: ObjectKind::Unit })?;
         patients::check_patient_active(context.view, patient)?;
         let row = RecordRow { patient, unit, kind: self.kind.clone(), authored_at, version: 1, withdrawn_in: None };
         let version = RecordVersionRow {
@@ -116,7 +114,7 @@ pub struct AmendRecord {
 }
 
 impl Rule for AmendRecord {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         right_on_record(view, self.record, Action::Amend)
     }
 
@@ -157,7 +155,7 @@ pub struct WithdrawRecord {
 }
 
 impl Rule for WithdrawRecord {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         let action = if self.undo { Action::Amend } else { Action::Withdraw };
         right_on_record(view, self.record, action)
     }
@@ -182,7 +180,7 @@ impl Rule for WithdrawRecord {
     }
 }
 
-fn right_on_record(view: &dyn View, id: RecordId, action: Action) -> Result<Right, ViewFault> {
+fn right_on_record(view: &dyn View, id: RecordId, action: Action) -> ViewResult<Right> {
     let row = rows::record(view, id)?;
     Ok(Right {
         unit: row.as_ref().map(|row| row.unit),

@@ -9,7 +9,9 @@
 use crate::base::id::{ActorId, PatientId, RecordId, UnitId};
 use crate::base::time::{ClusterTime, Interval};
 use crate::base::view::{Order, View, ViewFault};
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, for_each_patient_key, key, prefix, prefix_of, read, trailing_id};
+use crate::model::row::{
+    KeyRange, PAGE_ROWS_MAX, ViewResult, for_each_patient_key, key, prefix, prefix_of, read, row_keys, trailing_id,
+};
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
 use std::ops::RangeInclusive;
@@ -60,36 +62,30 @@ pub struct RecordVersionRow {
     pub former_date: Option<ClusterTime>,
 }
 
-pub fn record_row_key(id: RecordId) -> Vec<u8> {
-    key(prefix::RECORD, &[id.as_bytes()])
+row_keys! {
+    pub fn record_row_key(id: RecordId) = RECORD;
+    pub fn record_version_key(id: RecordId, version: u32) = RECORD_VERSION;
+    /// The key of the index row that orders a patient's records by time.
+    pub fn record_by_patient_key(patient: PatientId, authored_at: ClusterTime, id: RecordId) = RECORD_BY_PATIENT;
 }
 
-pub fn record(view: &dyn View, id: RecordId) -> Result<Option<RecordRow>, ViewFault> {
+pub fn record(view: &dyn View, id: RecordId) -> ViewResult<Option<RecordRow>> {
     read(view, &record_row_key(id))
 }
 
-pub fn record_version_key(id: RecordId, version: u32) -> Vec<u8> {
-    key(prefix::RECORD_VERSION, &[id.as_bytes(), &version.to_be_bytes()])
-}
-
 /// Returns one version of a record. Versions count from 1.
-pub fn record_version(view: &dyn View, id: RecordId, version: u32) -> Result<Option<RecordVersionRow>, ViewFault> {
+pub fn record_version(view: &dyn View, id: RecordId, version: u32) -> ViewResult<Option<RecordVersionRow>> {
     read(view, &record_version_key(id, version))
 }
 
 /// The date that a record had at `version`, if a later version has changed it.
-pub fn former_date(view: &dyn View, id: RecordId, version: u32) -> Result<Option<ClusterTime>, ViewFault> {
+pub fn former_date(view: &dyn View, id: RecordId, version: u32) -> ViewResult<Option<ClusterTime>> {
     for later in version.saturating_add(1)..=record(view, id)?.map_or(0, |row| row.version) {
         if let Some(date) = record_version(view, id, later)?.and_then(|row| row.former_date) {
             return Ok(Some(date));
         }
     }
     Ok(None)
-}
-
-/// The key of the index row that orders a patient's records by time.
-pub fn record_by_patient_key(patient: PatientId, authored_at: ClusterTime, id: RecordId) -> Vec<u8> {
-    key(prefix::RECORD_BY_PATIENT, &[patient.as_bytes(), &authored_at.to_key(), id.as_bytes()])
 }
 
 /// A cursor into a patient's records: the last record of a page.
@@ -108,7 +104,7 @@ pub fn records_of_patient(
     order: Order,
     after: Option<RecordCursor>,
     limit: usize,
-) -> Result<Vec<(RecordId, RecordRow)>, ViewFault> {
+) -> ViewResult<Vec<(RecordId, RecordRow)>> {
     let nil = RecordId::default();
     let mut range = KeyRange::with_prefix(key(prefix::RECORD_BY_PATIENT, &[patient.as_bytes()]));
     if let Some(Interval { start, end }) = authored {
@@ -132,7 +128,7 @@ pub fn for_each_patient_record(
     view: &dyn View,
     patients: &RangeInclusive<PatientId>,
     visit: &mut dyn FnMut(PatientId, RecordCursor),
-) -> Result<(), ViewFault> {
+) -> ViewResult<()> {
     for_each_patient_key(view, &[prefix::RECORD_BY_PATIENT.byte()], patients, |patient, mark| {
         let time = mark.split_last_chunk::<16>().and_then(|(start, _)| start.last_chunk());
         let authored_at = ClusterTime::from_key(*time.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?);

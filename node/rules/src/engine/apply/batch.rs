@@ -2,11 +2,12 @@
 
 use super::{RequestAdmission, admit_request, audit_entry, decide_and_audit, store_outcome, stored_outcome_for_retry};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, Overlay, View, ViewFault};
+use crate::base::view::{Changes, Overlay, View};
 use crate::clinic::audit::AuditAppender;
 use crate::command::{Batch, BatchGrouping, BatchPart, Command, Envelope};
 use crate::model::level;
 use crate::model::outcome::{Field, Outcome, PartOutcome, Rejection};
+use crate::model::row::ViewResult;
 use crate::model::rule::Rule;
 use crate::model::values::Actor;
 
@@ -19,8 +20,8 @@ pub(super) fn decide_batch(
     batch: &Batch,
     trail: &mut AuditAppender,
     changes: &mut Changes,
-) -> Result<Outcome, ViewFault> {
-    if let Err(rejection) = level::check_level(view, batch)?.and_then(|()| batch.check_limits()) {
+) -> ViewResult<Outcome> {
+    if let Err(rejection) = level::check_level(view, &envelope.command)?.and_then(|()| batch.check_limits()) {
         trail.append_entry(changes, audit_entry(&batch.required_right(view)?, envelope, now, Err(&rejection)));
         return Ok(Outcome::Rejected(rejection));
     }
@@ -68,7 +69,7 @@ struct PartResult {
 }
 
 impl BatchState<'_> {
-    fn decide_part(&mut self, part: &BatchPart) -> Result<PartResult, ViewFault> {
+    fn decide_part(&mut self, part: &BatchPart) -> ViewResult<PartResult> {
         let envelope = match (part, self.envelope_of(part)) {
             (BatchPart::Refused(rejection), _) => {
                 return Ok(PartResult { part_outcome: PartOutcome::Rejected(rejection.clone()), stops_batch: false });

@@ -18,7 +18,7 @@ mod batch;
 use crate::base::id::{LogId, UnitId};
 use crate::base::planted::{Bug, planted};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, Overlay, View, ViewFault, merge_changes};
+use crate::base::view::{Changes, Overlay, View, merge_changes};
 use crate::clinic::audit::AuditAppender;
 use crate::clinic::audit::rows::audit_head;
 use crate::command::{Command, Envelope};
@@ -28,7 +28,7 @@ use crate::engine::stored_outcomes::StoredOutcome;
 use crate::model::audit_entry::{Action, AuditEntry, Object};
 use crate::model::level;
 use crate::model::outcome::{Field, Outcome, Rejection};
-use crate::model::row::{delete, put, put_marker};
+use crate::model::row::{ViewResult, delete, put, put_marker};
 use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::model::values::Actor;
 use crate::ops::members;
@@ -53,7 +53,7 @@ pub struct ApplyOutput {
 ///
 /// # Errors
 /// The rows cannot be read or trusted. There is no outcome then, and the node must stop applying.
-pub fn apply(view: &dyn View, log_id: LogId, envelope: &Envelope) -> Result<ApplyOutput, ViewFault> {
+pub fn apply(view: &dyn View, log_id: LogId, envelope: &Envelope) -> ViewResult<ApplyOutput> {
     let has_cluster = view.get(&members::rows::cluster_row_key())?.is_some();
     if !has_cluster && !matches!(envelope.command, Command::CreateCluster(_)) {
         return Ok(ApplyOutput::without_changes(Outcome::Rejected(Rejection::WrongClusterState)));
@@ -105,7 +105,7 @@ enum RequestAdmission {
 }
 
 /// Runs steps 2 to 5 of the module comment: request validity, expiry, lifetime and retry detection.
-fn admit_request(view: &dyn View, now: ClusterTime, envelope: &Envelope) -> Result<RequestAdmission, ViewFault> {
+fn admit_request(view: &dyn View, now: ClusterTime, envelope: &Envelope) -> ViewResult<RequestAdmission> {
     let Envelope { request_id, content_tag, not_after, .. } = envelope;
     let lifetime_ms = not_after.millis().saturating_sub(now.millis());
     Ok(if request_id.is_nil() {
@@ -157,7 +157,7 @@ fn purge_outcomes_if_due(
     command: &Command,
     trail: &mut AuditAppender,
     changes: Changes,
-) -> Result<Changes, ViewFault> {
+) -> ViewResult<Changes> {
     let requests = if let Command::Batch(batch) = command { batch.request_count() } else { 0 };
     if !log_index.is_multiple_of(PURGE_INTERVAL_ENTRIES) && requests == 0 {
         return Ok(changes);
@@ -171,12 +171,7 @@ fn purge_outcomes_if_due(
 
 /// Deletes the outcomes of requests that have expired. The audit trail's head stores how far the purge got, because a search from
 /// the start would have to skip everything deleted so far.
-fn purge_outcomes(
-    view: &dyn View,
-    now: ClusterTime,
-    trail: &mut AuditAppender,
-    limit: usize,
-) -> Result<Changes, ViewFault> {
+fn purge_outcomes(view: &dyn View, now: ClusterTime, trail: &mut AuditAppender, limit: usize) -> ViewResult<Changes> {
     let head = trail.head();
     let mut changes = Changes::new();
     let (now, cursor) = match planted(Bug::OutcomePurgedEarly) {
@@ -200,7 +195,7 @@ fn decide_and_audit(
     envelope: &Envelope,
     trail: &mut AuditAppender,
     changes: &mut Changes,
-) -> Result<Outcome, ViewFault> {
+) -> ViewResult<Outcome> {
     // The required right also names the action and the object of the audit entry.
     let mut required_right = envelope.command.required_right(view)?;
     match check_and_decide(view, now, envelope, &required_right)? {
@@ -250,7 +245,7 @@ fn check_and_decide(
     now: ClusterTime,
     envelope: &Envelope,
     required_right: &Right,
-) -> Result<RuleResult, ViewFault> {
+) -> ViewResult<RuleResult> {
     let Envelope { actor, via, ref command, .. } = *envelope;
     Ok(if !has_right(view, &actor, required_right)? {
         Err(Rejection::Denied.into())
@@ -279,7 +274,7 @@ fn capped_provisional_time(envelope: &Envelope, now: ClusterTime) -> Option<Clus
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn retry_or_admission_refusal(view: &dyn View, envelope: &Envelope) -> Result<Option<Outcome>, ViewFault> {
+pub fn retry_or_admission_refusal(view: &dyn View, envelope: &Envelope) -> ViewResult<Option<Outcome>> {
     Ok(match admit_request(view, envelope.proposed_at, envelope)? {
         RequestAdmission::New => None,
         RequestAdmission::Retry(stored) => Some(stored.outcome),
@@ -291,7 +286,7 @@ pub fn retry_or_admission_refusal(view: &dyn View, envelope: &Envelope) -> Resul
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn predict_outcome(view: &dyn View, envelope: &Envelope) -> Result<(Outcome, Changes), ViewFault> {
+pub fn predict_outcome(view: &dyn View, envelope: &Envelope) -> ViewResult<(Outcome, Changes)> {
     match check_and_decide(view, envelope.proposed_at, envelope, &envelope.command.required_right(view)?)? {
         Err(RuleError::Fault(fault)) => Err(fault),
         Err(RuleError::Rejected(rejection)) => Ok((Outcome::Rejected(rejection), Changes::new())),
@@ -306,7 +301,7 @@ pub fn predict_outcome(view: &dyn View, envelope: &Envelope) -> Result<(Outcome,
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn stays_in_unit(view: &dyn View, command: &Command, unit: UnitId) -> Result<bool, ViewFault> {
+pub fn stays_in_unit(view: &dyn View, command: &Command, unit: UnitId) -> ViewResult<bool> {
     let required_right = command.required_right(view)?;
     let is_shared = required_right.is_for_any_unit || required_right.action == Action::Emergency;
     Ok(is_shared
@@ -317,13 +312,13 @@ pub fn stays_in_unit(view: &dyn View, command: &Command, unit: UnitId) -> Result
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn actor_has_right(view: &dyn View, envelope: &Envelope) -> Result<bool, ViewFault> {
+pub fn actor_has_right(view: &dyn View, envelope: &Envelope) -> ViewResult<bool> {
     has_right(view, &envelope.actor, &envelope.command.required_right(view)?)
 }
 
 /// Checks the actor's right. An unknown object has no unit and is checked against the actor's own, so only an actor who has the
 /// right learns from the rule that the object does not exist.
-fn has_right(view: &dyn View, actor: &Actor, required_right: &Right) -> Result<bool, ViewFault> {
+fn has_right(view: &dyn View, actor: &Actor, required_right: &Right) -> ViewResult<bool> {
     let allowed = |unit: Option<UnitId>| {
         check_access(actor, required_right.module, required_right.action, unit) == AccessDecision::Allowed
     };

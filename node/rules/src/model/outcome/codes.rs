@@ -1,7 +1,8 @@
-//! The error code of each rejection.
+//! The error code and the message of each rejection.
 
 use super::Rejection;
-use plantao_text::code;
+use plantao_text::{Phrase, code, text};
+use std::fmt;
 
 impl Rejection {
     /// The stable number of this refusal, as printed after `PLT-` and explained in `docs/reference/errors.md`.
@@ -95,3 +96,39 @@ impl Rejection {
         }
     }
 }
+
+/// A rejection without an arm of its own has the message of its code.
+impl fmt::Display for Rejection {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Unknown { what } => write!(f, "{}", text!("code-UNKNOWN_OBJECT.unknown", what)),
+            Self::Exists { what } => write!(f, "{}", text!("code-ALREADY_EXISTS.detail", what)),
+            Self::StaleVersion { current } => write!(f, "{}", text!("code-STALE_VERSION.detail", current)),
+            Self::InvalidTransition { from, to } => write!(
+                f,
+                "{}",
+                text!("code-WRONG_BOOKING_STATE.detail", from = format!("{from:?}"), to = format!("{to:?}"))
+            ),
+            Self::Invalid { field } => write!(f, "{}", text!("code-INVALID_VALUE.invalid", field)),
+            Self::ManifestIncomplete { part } => write!(f, "{}", text!("code-MANIFEST_INCOMPLETE.detail", part)),
+            Self::TooFewSites { part, sites } => write!(f, "{}", text!("code-TOO_FEW_SITES.detail", part, sites)),
+            Self::TooManyUploads => write!(f, "{}", Phrase("code-TOO_MANY_UPLOADS.detail")),
+            Self::Drained { node } => write!(f, "{}", text!("code-NODE_DRAINED.detail", node)),
+            Self::Keyless { node } => write!(f, "{}", text!("code-NODE_WITHOUT_ROOT_KEY.detail", node)),
+            Self::TooFewVoters { voters } => write!(f, "{}", text!("code-TOO_FEW_VOTERS.detail", voters)),
+            Self::NodeRemoved => write!(f, "{}", Phrase("code-NODE_REMOVED.detail")),
+            Self::LevelTooLow { needs, level } => write!(f, "{}", text!("code-LEVEL_TOO_LOW.detail", needs, level)),
+            Self::MemberTooOld { node, .. } => write!(f, "{}", text!("code-MEMBER_TOO_OLD.detail", node)),
+            Self::ProgramTooOld { needs } => write!(f, "{}", text!("code-PROGRAM_TOO_OLD.detail", needs)),
+            Self::Retired { what } => write!(f, "{}", text!("code-RETIRED.detail", what)),
+            Self::OtherMaintenance { node } => write!(f, "{}", text!("code-OTHER_MAINTENANCE.detail", node)),
+            _ => {
+                let (_, message) =
+                    code::ALL.iter().find(|(code, _)| *code == self.code()).expect("`ALL` lists every code");
+                write!(f, "{}", Phrase(message))
+            }
+        }
+    }
+}
+
+impl std::error::Error for Rejection {}

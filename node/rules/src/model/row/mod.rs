@@ -1,5 +1,6 @@
 //! Helpers that build row keys and read row values, for the `rows` module of every area. `table` declares the kinds of rows.
 
+mod keys;
 mod table;
 
 use crate::base::cbor;
@@ -8,6 +9,7 @@ use crate::base::view::{Changes, Order, Overlay, View, ViewFault};
 use minicbor::{Decode, Encode};
 use std::ops::RangeInclusive;
 
+pub(crate) use keys::{KeyPart, row_keys};
 pub(crate) use table::with_table;
 
 macro_rules! prefixes {
@@ -37,6 +39,9 @@ impl Prefix {
 /// A page holds at most this many rows, whatever limit the caller asks for.
 pub const PAGE_ROWS_MAX: usize = 1_000;
 
+/// The result of reading rows.
+pub type ViewResult<T> = Result<T, ViewFault>;
+
 /// Keys with `from <= key < to`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct KeyRange {
@@ -60,6 +65,21 @@ impl KeyRange {
             self.from = next;
         }
         self
+    }
+
+    /// All keys of one kind of row.
+    pub(crate) fn of_kind(kind: Prefix) -> Self {
+        Self::with_prefix(vec![kind.byte()])
+    }
+
+    /// Like [`Self::after`], if there is a cursor.
+    pub(crate) fn after_cursor(self, cursor: Option<Vec<u8>>) -> Self {
+        if let Some(key) = cursor { self.after(&key) } else { self }
+    }
+
+    /// Like [`Self::before`], if there is a cursor.
+    pub(crate) fn before_cursor(self, cursor: Option<Vec<u8>>) -> Self {
+        if let Some(key) = cursor { self.before(key) } else { self }
     }
 
     /// Narrows the range to the keys that follow `position` when rows are read in `order`. `position` need not exist.
@@ -119,22 +139,22 @@ pub(crate) fn prefix_of(key: &[u8]) -> u8 {
 }
 
 /// Reads one row; `None` if there is none.
-pub(crate) fn read<T: for<'b> Decode<'b, ()>>(view: &dyn View, key: &[u8]) -> Result<Option<T>, ViewFault> {
+pub(crate) fn read<T: for<'b> Decode<'b, ()>>(view: &dyn View, key: &[u8]) -> ViewResult<Option<T>> {
     view.get(key)?.map(|value| decode(key, &value)).transpose()
 }
 
-pub(crate) fn decode<T: for<'b> Decode<'b, ()>>(key: &[u8], value: &[u8]) -> Result<T, ViewFault> {
+pub(crate) fn decode<T: for<'b> Decode<'b, ()>>(key: &[u8], value: &[u8]) -> ViewResult<T> {
     cbor::decode_row(value).map_err(|_| ViewFault::Row { prefix: prefix_of(key) })
 }
 
 /// Returns the node id at the end of a key.
-pub(crate) fn trailing_node_id(key: &[u8]) -> Result<NodeId, ViewFault> {
+pub(crate) fn trailing_node_id(key: &[u8]) -> ViewResult<NodeId> {
     let id = key.last_chunk::<8>().ok_or(ViewFault::Row { prefix: prefix_of(key) })?;
     Ok(NodeId(u64::from_be_bytes(*id)))
 }
 
 /// The 16 bytes of an id at the end of a key.
-pub(crate) fn trailing_id(key: &[u8]) -> Result<[u8; 16], ViewFault> {
+pub(crate) fn trailing_id(key: &[u8]) -> ViewResult<[u8; 16]> {
     key.last_chunk::<16>().copied().ok_or(ViewFault::Row { prefix: prefix_of(key) })
 }
 
@@ -147,11 +167,8 @@ pub(crate) fn page_by_id(
     prefix: Prefix,
     after: Option<[u8; 16]>,
     limit: usize,
-) -> Result<RowsWithIds, ViewFault> {
-    let mut range = KeyRange::with_prefix(key(prefix, &[]));
-    if let Some(after) = after {
-        range = range.after(&key(prefix, &[&after]));
-    }
+) -> ViewResult<RowsWithIds> {
+    let range = KeyRange::of_kind(prefix).after_cursor(after.map(|after| key(prefix, &[&after])));
     let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
     rows.into_iter().map(|(key, value)| Ok((trailing_id(&key)?, key, value))).collect()
 }
@@ -173,10 +190,10 @@ pub(crate) fn delete(changes: &mut Changes, key: Vec<u8>) {
 pub(crate) type Edit<'a> = Overlay<'a, dyn View + 'a>;
 
 /// A callback that receives the key and the value of a row.
-pub(crate) type RowVisitor<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> Result<(), ViewFault>;
+pub(crate) type RowVisitor<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> ViewResult<()>;
 
 /// Calls `visit` for each row of a range, page by page.
-pub(crate) fn for_each_row(view: &dyn View, mut range: KeyRange, visit: RowVisitor<'_>) -> Result<(), ViewFault> {
+pub(crate) fn for_each_row(view: &dyn View, mut range: KeyRange, visit: RowVisitor<'_>) -> ViewResult<()> {
     loop {
         let page = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
         page.iter().try_for_each(|(key, value)| visit(key, value))?;
@@ -192,8 +209,8 @@ pub(crate) fn for_each_patient_key(
     view: &dyn View,
     start: &[u8],
     patients: &RangeInclusive<PatientId>,
-    mut visit: impl FnMut(PatientId, &[u8]) -> Result<(), ViewFault>,
-) -> Result<(), ViewFault> {
+    mut visit: impl FnMut(PatientId, &[u8]) -> ViewResult<()>,
+) -> ViewResult<()> {
     let [from, last] = [patients.start(), patients.end()].map(|id| [start, id.as_bytes()].concat());
     for_each_row(view, KeyRange { from, to: after_prefix(&last) }, &mut |key, _| {
         visit(PatientId::from_bytes(trailing_id(key.get(..last.len()).unwrap_or_default())?), key)
@@ -206,8 +223,25 @@ pub(crate) fn read_range<T: for<'b> Decode<'b, ()>>(
     range: KeyRange,
     order: Order,
     limit: usize,
-) -> Result<Vec<T>, ViewFault> {
+) -> ViewResult<Vec<T>> {
     view.range(&range.from, &range.to, order, limit)?.iter().map(|(key, value)| decode(key, value)).collect()
+}
+
+/// Returns the decoded values of the first `limit` rows of one kind.
+pub(crate) fn read_all<T: for<'b> Decode<'b, ()>>(view: &dyn View, kind: Prefix, limit: usize) -> ViewResult<Vec<T>> {
+    read_range(view, KeyRange::of_kind(kind), Order::Ascending, limit)
+}
+
+/// Like [`read_range`], but pairs each value with the id that `id_of` finds in the row's key.
+pub(crate) fn read_entries<I, T: for<'b> Decode<'b, ()>>(
+    view: &dyn View,
+    range: KeyRange,
+    order: Order,
+    limit: usize,
+    id_of: impl Fn(&[u8]) -> ViewResult<I>,
+) -> ViewResult<Vec<(I, T)>> {
+    let rows = view.range(&range.from, &range.to, order, limit)?;
+    rows.iter().map(|(key, value)| Ok((id_of(key)?, decode(key, value)?))).collect()
 }
 
 #[cfg(test)]

@@ -2,13 +2,13 @@
 
 use super::rows::{self, COPIES_MAX, CopyContent, CopyRow, DrillResult, DrillRow, DrillScenario};
 use crate::base::id::CopyId;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_3, LEVEL_5, LEVEL_8, level};
 use crate::model::limits::{check_not_nil, check_time_range, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{delete, put};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{ViewResult, delete, put};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use crate::ops::members::layout::is_removed;
 use minicbor::{Decode, Encode};
 
@@ -31,13 +31,7 @@ pub struct NoteCopy {
 }
 
 impl Rule for NoteCopy {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::NoteCopies, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_3
-    }
+    requires_right!(Module::Cluster, Action::NoteCopies, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_not_nil(&[self.copy.is_nil()])?;
@@ -82,17 +76,7 @@ pub struct BeginDrill {
 }
 
 impl Rule for BeginDrill {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::Drill, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_3
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Cluster, Action::Drill, Object::Cluster);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let last = rows::drills(context.view, 1)?.pop();
@@ -103,9 +87,7 @@ impl Rule for BeginDrill {
         }
         let number = last.map_or(1, |last| last.number.saturating_add(1));
         let row = DrillRow { number, scenario: self.scenario, node: context.via, started_at: context.now, end: None };
-        let mut changes = Changes::new();
-        put(&mut changes, rows::drill_row_key(number), &row);
-        Ok(Effects::changed(number, changes))
+        Ok(Effects::row(number, rows::drill_row_key(number), &row))
     }
 }
 
@@ -123,7 +105,7 @@ impl EndDrill {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn new(view: &dyn View, number: u32, mut result: DrillResult) -> Result<Self, ViewFault> {
+    pub fn new(view: &dyn View, number: u32, mut result: DrillResult) -> ViewResult<Self> {
         let stores_messages = level(view)? >= LEVEL_8;
         result.finding.truncate(result.finding.floor_char_boundary(FINDING_BYTES_MAX));
         result.message = result.message.filter(|message| stores_messages && message.len() <= MESSAGE_BYTES_MAX);
@@ -132,9 +114,7 @@ impl EndDrill {
 }
 
 impl Rule for EndDrill {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::Drill, Object::Cluster))
-    }
+    requires_right!(Module::Cluster, Action::Drill, Object::Cluster);
 
     fn required_level(&self) -> u32 {
         if self.result.message.is_some() { LEVEL_8 } else { LEVEL_3 }
@@ -152,12 +132,10 @@ impl Rule for EndDrill {
         if row.end.is_some() {
             return Ok(Effects::unchanged(self.number));
         }
-        let mut changes = Changes::new();
-        put(
-            &mut changes,
+        Ok(Effects::row(
+            self.number,
             rows::drill_row_key(self.number),
             &DrillRow { end: Some((context.now, self.result.clone())), ..row },
-        );
-        Ok(Effects::changed(self.number, changes))
+        ))
     }
 }

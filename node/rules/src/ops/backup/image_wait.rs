@@ -2,12 +2,11 @@
 //! an operator has restored those too, a chunk that no node has does not count as lost.
 
 use super::rows::{awaits_image_restore, image_wait_row_key};
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, level};
-use crate::model::outcome::Rejection;
-use crate::model::row::put_marker;
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{ViewResult, put_marker};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use minicbor::{Decode, Encode};
 
 /// Marks restored rows as waiting for images. A cluster below format level 5 must not get this row, and has no computers'
@@ -15,7 +14,7 @@ use minicbor::{Decode, Encode};
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn mark_awaiting_image_restore(view: &dyn View) -> Result<Changes, ViewFault> {
+pub fn mark_awaiting_image_restore(view: &dyn View) -> ViewResult<Changes> {
     let mut changes = Changes::new();
     if level(view)? >= LEVEL_5 {
         put_marker(&mut changes, image_wait_row_key());
@@ -34,17 +33,7 @@ pub fn clear_awaiting_image_restore() -> Changes {
 pub struct EndImageWait;
 
 impl Rule for EndImageWait {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Cluster, Action::Amend, Object::Cluster);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         if !awaits_image_restore(context.view)? {

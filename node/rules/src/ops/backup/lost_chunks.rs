@@ -5,13 +5,13 @@
 
 use super::rows::lost_chunk_row_key;
 use crate::base::id::ChunkId;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_6, level};
 use crate::model::limits::require;
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::put_marker;
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{ViewResult, put_marker};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use minicbor::{Decode, Encode};
 
 /// The most chunks in one command.
@@ -21,7 +21,7 @@ pub const LOST_CHUNKS_MAX: usize = 256;
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn mark_chunks_lost(view: &dyn View, chunks: &[ChunkId]) -> Result<Changes, ViewFault> {
+pub fn mark_chunks_lost(view: &dyn View, chunks: &[ChunkId]) -> ViewResult<Changes> {
     let mut changes = Changes::new();
     if level(view)? >= LEVEL_6 {
         chunks.iter().for_each(|chunk| put_marker(&mut changes, lost_chunk_row_key(*chunk)));
@@ -34,13 +34,7 @@ pub fn mark_chunks_lost(view: &dyn View, chunks: &[ChunkId]) -> Result<Changes, 
 pub struct GiveUpChunks(#[n(0)] pub Vec<ChunkId>);
 
 impl Rule for GiveUpChunks {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_6
-    }
+    requires_right!(Module::Cluster, Action::Amend, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require((1..=LOST_CHUNKS_MAX).contains(&self.0.len()), Field::Chunks)

@@ -4,12 +4,12 @@ use super::commands::{check_backup_copy_content, check_path};
 use super::rows::{self, COPIES_MAX, CopyCheckSummary, CopyContent, CopyMedium, CopyRow};
 use crate::base::id::CopyId;
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::View;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_6, LEVEL_8, level};
-use crate::model::limits::{check_not_nil, require};
+use crate::model::limits::{check_not_nil, reject_if, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::put;
+use crate::model::row::ViewResult;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::ops::members::rows::cluster;
 use minicbor::{Decode, Encode};
@@ -80,12 +80,12 @@ pub enum TrialRestoreKey {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn can_record_backup_checks(view: &dyn View) -> Result<bool, ViewFault> {
+pub fn can_record_backup_checks(view: &dyn View) -> ViewResult<bool> {
     Ok(level(view)? >= LEVEL_8)
 }
 
 impl Rule for ReportCopy {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         // Only nodes have the right `ChangeState`, and only operators have `NoteCopies`.
         let action = if self.is_unattended { Action::ChangeState } else { Action::NoteCopies };
         Ok(Right::new(Module::Cluster, action, Object::Cluster))
@@ -121,9 +121,7 @@ impl Rule for ReportCopy {
             }
             (CopyEvent::Failed(code), Some(row)) => CopyRow { failure: Some(*code), ..row },
             (CopyEvent::Checked(check), Some(row)) => {
-                if check.has_used_recovery_key() && self.is_unattended {
-                    return Err(Rejection::Denied.into());
-                }
+                reject_if(check.has_used_recovery_key() && self.is_unattended, Rejection::Denied)?;
                 CopyRow { checks: Some(check.added_to(row.checks.unwrap_or_default(), context.now)), ..row }
             }
             (CopyEvent::Reconnected, Some(row)) => {
@@ -137,9 +135,7 @@ impl Rule for ReportCopy {
             }
             _ => return Ok(Effects::unchanged(0)),
         };
-        let mut changes = Changes::new();
-        put(&mut changes, rows::archive_copy_row_key(self.copy), &row);
-        Ok(Effects::changed(0, changes))
+        Ok(Effects::row(0, rows::archive_copy_row_key(self.copy), &row))
     }
 }
 

@@ -3,8 +3,8 @@
 
 use crate::base::id::NodeId;
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, View, ViewFault};
-use crate::model::row::{PAGE_ROWS_MAX, delete, put};
+use crate::base::view::{Changes, View};
+use crate::model::row::{PAGE_ROWS_MAX, ViewResult, delete, put};
 use crate::ops::leadership::rows::{handover_row_key, leadership_policy_row_key};
 use crate::ops::members::rows;
 use crate::ops::members::rows::{ClusterRow, LayoutRow, NodeDescription, NodeRow};
@@ -28,11 +28,7 @@ pub struct FirstRestoredNode {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn prepare_restore(
-    view: &dyn View,
-    mut cluster: ClusterRow,
-    first: FirstRestoredNode,
-) -> Result<Changes, ViewFault> {
+pub fn prepare_restore(view: &dyn View, mut cluster: ClusterRow, first: FirstRestoredNode) -> ViewResult<Changes> {
     let FirstRestoredNode { node, description, next_node, at } = first;
     if cluster.dropped_by_recovery(node)
         && let Some(newest) = cluster.recoveries.as_mut().and_then(|recoveries| recoveries.last_mut())
@@ -61,7 +57,7 @@ const MAIL_HELD: &str = "mail-held";
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn pause_mail_after_restore(view: &dyn View, at: ClusterTime) -> Result<Changes, ViewFault> {
+pub fn pause_mail_after_restore(view: &dyn View, at: ClusterTime) -> ViewResult<Changes> {
     let mut changes = Changes::new();
     let MailSettings { server, monitor, .. } = mail_settings(view)?;
     if !server.is_empty() || monitor.is_some() {
@@ -79,7 +75,7 @@ pub fn pause_mail_after_restore(view: &dyn View, at: ClusterTime) -> Result<Chan
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn is_mail_held(view: &dyn View) -> Result<bool, ViewFault> {
+pub fn is_mail_held(view: &dyn View) -> ViewResult<bool> {
     Ok(todo_done_at(view, MAIL_HELD)?.is_some() && todo_done_at(view, REAL_CLUSTER)?.is_none())
 }
 
@@ -87,7 +83,7 @@ pub fn is_mail_held(view: &dyn View) -> Result<bool, ViewFault> {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn active_mail_settings(view: &dyn View) -> Result<MailSettings, ViewFault> {
+pub fn active_mail_settings(view: &dyn View) -> ViewResult<MailSettings> {
     let stored = mail_settings(view)?;
     Ok(if is_mail_held(view)? { MailSettings { contact: stored.contact, ..MailSettings::default() } } else { stored })
 }
@@ -97,7 +93,7 @@ pub fn active_mail_settings(view: &dyn View) -> Result<MailSettings, ViewFault> 
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn disable_mail(view: &dyn View) -> Result<Changes, ViewFault> {
+pub fn disable_mail(view: &dyn View) -> ViewResult<Changes> {
     let mut changes = Changes::new();
     let MailSettings { server, contact, monitor, .. } = mail_settings(view)?;
     // A cluster below format level 4 must not get this row.

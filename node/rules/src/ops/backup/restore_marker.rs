@@ -2,7 +2,8 @@
 
 use crate::base::digest;
 use crate::base::time::ClusterTime;
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
+use crate::model::row::ViewResult;
 use crate::model::values::Tag;
 use crate::ops::members::rows;
 
@@ -21,7 +22,7 @@ pub fn restore_reason_tag(random: [u8; 16]) -> Tag {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn last_restored_at(view: &dyn View) -> Result<Option<ClusterTime>, ViewFault> {
+pub fn last_restored_at(view: &dyn View) -> ViewResult<Option<ClusterTime>> {
     let recoveries = rows::cluster(view)?.and_then(|cluster| cluster.recoveries).unwrap_or_default();
     Ok(recoveries.iter().rfind(|row| row.recovery.reason.to_bytes().starts_with(&restore_marker())).map(|row| row.at))
 }

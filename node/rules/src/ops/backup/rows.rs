@@ -10,9 +10,9 @@
 
 use crate::base::id::{ChunkId, CopyId, NodeId};
 use crate::base::time::{ClusterTime, Interval};
-use crate::base::view::{Order, View, ViewFault};
+use crate::base::view::{Order, View};
 use crate::model::audit_entry::Module;
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, page_by_id, prefix, read};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, ViewResult, decode, page_by_id, prefix, read, read_range, row_keys};
 use minicbor::bytes::ByteVec;
 use minicbor::{Decode, Encode};
 
@@ -21,21 +21,21 @@ pub(super) const COPIES_MAX: usize = 100;
 /// After this time a drill counts as stopped, so that a node lost during a drill does not block the next drill.
 pub const DRILL_MS_MAX: i64 = 4 * 60 * 60 * 1000;
 
-pub(super) fn image_wait_row_key() -> Vec<u8> {
-    key(prefix::IMAGE_WAIT, &[])
+row_keys! {
+    pub(super) fn image_wait_row_key() = IMAGE_WAIT;
+    pub(super) fn lost_chunk_row_key(chunk: ChunkId) = GIVEN_UP;
+    pub fn archive_copy_row_key(id: CopyId) = ARCHIVE_COPY;
+    pub(crate) fn forgotten_copy_row_key(id: CopyId) = FORGOTTEN_COPY;
+    pub fn drill_row_key(number: u32) = DRILL;
 }
 
 /// Whether a restore has left the images on the backup copy, and no operator has restored them yet.
-pub fn awaits_image_restore(view: &dyn View) -> Result<bool, ViewFault> {
+pub fn awaits_image_restore(view: &dyn View) -> ViewResult<bool> {
     Ok(view.get(&image_wait_row_key())?.is_some())
 }
 
-pub(super) fn lost_chunk_row_key(chunk: ChunkId) -> Vec<u8> {
-    key(prefix::GIVEN_UP, &[chunk.as_bytes()])
-}
-
 /// Whether an operator has accepted that this chunk is lost. A backup copy without such a chunk still counts as complete.
-pub fn is_chunk_lost(view: &dyn View, chunk: ChunkId) -> Result<bool, ViewFault> {
+pub fn is_chunk_lost(view: &dyn View, chunk: ChunkId) -> ViewResult<bool> {
     Ok(view.get(&lost_chunk_row_key(chunk))?.is_some())
 }
 
@@ -312,37 +312,23 @@ impl DrillRow {
     }
 }
 
-pub fn archive_copy_row_key(id: CopyId) -> Vec<u8> {
-    key(prefix::ARCHIVE_COPY, &[id.as_bytes()])
-}
-
 /// All copies that are in use.
-pub fn archive_copies(view: &dyn View) -> Result<Vec<(CopyId, CopyRow)>, ViewFault> {
+pub fn archive_copies(view: &dyn View) -> ViewResult<Vec<(CopyId, CopyRow)>> {
     let rows = page_by_id(view, prefix::ARCHIVE_COPY, None, COPIES_MAX)?;
     rows.iter().map(|(id, key, value)| Ok((CopyId::from_bytes(*id), decode(key, value)?))).collect()
 }
 
-pub(crate) fn forgotten_copy_row_key(id: CopyId) -> Vec<u8> {
-    key(prefix::FORGOTTEN_COPY, &[id.as_bytes()])
-}
-
 /// The copies that were taken out of use. They may still hold the keys of patients who are erased later.
-pub fn forgotten_copies(view: &dyn View) -> Result<Vec<(CopyId, CopyRow)>, ViewFault> {
+pub fn forgotten_copies(view: &dyn View) -> ViewResult<Vec<(CopyId, CopyRow)>> {
     let rows = page_by_id(view, prefix::FORGOTTEN_COPY, None, PAGE_ROWS_MAX)?;
     rows.iter().map(|(id, key, value)| Ok((CopyId::from_bytes(*id), decode(key, value)?))).collect()
 }
 
-pub fn drill_row_key(number: u32) -> Vec<u8> {
-    key(prefix::DRILL, &[&number.to_be_bytes()])
-}
-
-pub fn drill(view: &dyn View, number: u32) -> Result<Option<DrillRow>, ViewFault> {
+pub fn drill(view: &dyn View, number: u32) -> ViewResult<Option<DrillRow>> {
     read(view, &drill_row_key(number))
 }
 
 /// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) drills, newest first.
-pub fn drills(view: &dyn View, limit: usize) -> Result<Vec<DrillRow>, ViewFault> {
-    let range = KeyRange::with_prefix(key(prefix::DRILL, &[]));
-    let rows = view.range(&range.from, &range.to, Order::Descending, limit.min(PAGE_ROWS_MAX))?;
-    rows.iter().map(|(key, value)| decode(key, value)).collect()
+pub fn drills(view: &dyn View, limit: usize) -> ViewResult<Vec<DrillRow>> {
+    read_range(view, KeyRange::of_kind(prefix::DRILL), Order::Descending, limit.min(PAGE_ROWS_MAX))
 }

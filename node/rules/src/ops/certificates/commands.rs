@@ -1,13 +1,13 @@
 //! Admitting, extending and revoking certificates.
 
 use super::rows::{self, CERTIFICATES_MAX, Certificate, CertificateRow, CertificateValidity, Lease, LeaseClock};
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::Changes;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::{LEVEL_4, LEVEL_7, level};
+use crate::model::level::{LEVEL_7, level};
 use crate::model::limits::{check_time_range, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{delete, put};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{ViewResult, delete, put};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use minicbor::{Decode, Encode};
 
 /// The most certificates in one command.
@@ -21,13 +21,7 @@ const IDENTITY_BYTES_MAX: usize = 320;
 pub struct AdmitCertificate(#[n(0)] pub Certificate);
 
 impl Rule for AdmitCertificate {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Keys, Action::Create, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_4
-    }
+    requires_right!(Module::Keys, Action::Create, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_certificates(std::slice::from_ref(&self.0))
@@ -53,13 +47,7 @@ impl Rule for AdmitCertificate {
 pub struct RevokeCertificates(#[n(0)] pub Vec<Certificate>);
 
 impl Rule for RevokeCertificates {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Keys, Action::Amend, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_4
-    }
+    requires_right!(Module::Keys, Action::Amend, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_certificates(&self.0)
@@ -83,13 +71,7 @@ impl Rule for RevokeCertificates {
 pub struct NoteCertificateUse(#[n(0)] pub Vec<Certificate>);
 
 impl Rule for NoteCertificateUse {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_4
-    }
+    requires_right!(Module::Cluster, Action::ChangeState, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_certificates(&self.0)
@@ -134,14 +116,14 @@ struct CertificateTableEdit<'a> {
 }
 
 impl<'a> CertificateTableEdit<'a> {
-    fn open(context: &'a RuleContext<'a>) -> Result<Self, ViewFault> {
+    fn open(context: &'a RuleContext<'a>) -> ViewResult<Self> {
         let before = rows::lease_clock(context.view)?;
         Ok(Self { context, before, clock: before.advanced_to(context.now), added: 0, changes: Changes::new() })
     }
 
     /// Builds a new row, or returns `None` if the table is full. Expired certificates of the same identity are deleted, so that
     /// monthly renewals do not fill the table.
-    fn new_row(&mut self, certificate: &Certificate) -> Result<Option<CertificateRow>, ViewFault> {
+    fn new_row(&mut self, certificate: &Certificate) -> ViewResult<Option<CertificateRow>> {
         let all = rows::certificates(self.context.view)?;
         if all.len() + self.added >= CERTIFICATES_MAX {
             return Ok(None);

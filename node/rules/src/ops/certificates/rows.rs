@@ -8,8 +8,8 @@
 use crate::base::digest;
 use crate::base::id::ActorId;
 use crate::base::time::ClusterTime;
-use crate::base::view::{Order, View, ViewFault};
-use crate::model::row::{KeyRange, key, prefix, read, read_range};
+use crate::base::view::View;
+use crate::model::row::{ViewResult, prefix, read, read_all, row_keys};
 use minicbor::{Decode, Encode};
 
 /// A lease ends this many lease days after the last use: longer than any holiday or repair.
@@ -137,25 +137,20 @@ impl LeaseClock {
     }
 }
 
-pub(super) fn lease_clock_row_key() -> Vec<u8> {
-    key(prefix::LEASE_CLOCK, &[])
+row_keys! {
+    pub(super) fn lease_clock_row_key() = LEASE_CLOCK;
+    pub fn certificate_key(serial: &str) = CERTIFICATE;
 }
 
-pub fn lease_clock(view: &dyn View) -> Result<LeaseClock, ViewFault> {
+pub fn lease_clock(view: &dyn View) -> ViewResult<LeaseClock> {
     Ok(read(view, &lease_clock_row_key())?.unwrap_or_default())
 }
 
-#[must_use]
-pub fn certificate_key(serial: &str) -> Vec<u8> {
-    key(prefix::CERTIFICATE, &[serial.as_bytes()])
-}
-
-pub fn certificate(view: &dyn View, serial: &str) -> Result<Option<CertificateRow>, ViewFault> {
+pub fn certificate(view: &dyn View, serial: &str) -> ViewResult<Option<CertificateRow>> {
     read(view, &certificate_key(serial))
 }
 
 /// All certificates, by serial number.
-pub fn certificates(view: &dyn View) -> Result<Vec<CertificateRow>, ViewFault> {
-    let range = KeyRange::with_prefix(key(prefix::CERTIFICATE, &[]));
-    read_range(view, range, Order::Ascending, CERTIFICATES_MAX)
+pub fn certificates(view: &dyn View) -> ViewResult<Vec<CertificateRow>> {
+    read_all(view, prefix::CERTIFICATE, CERTIFICATES_MAX)
 }

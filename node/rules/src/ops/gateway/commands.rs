@@ -4,13 +4,13 @@ use super::rows::{self, BROWSERS_MAX, Browser, BrowserStatus, GATEWAY_USES_MAX, 
 use crate::base::digest;
 use crate::base::id::{ActorId, NodeId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_6, LEVEL_7, LEVEL_8, level};
-use crate::model::limits::{check_content_sizes, check_reason, require};
+use crate::model::limits::{check_content_sizes, check_reason, reject_if, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{delete, put, read};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{ViewResult, delete, put, read};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult, requires_right};
 use crate::model::time_of_day::time_of_day;
 use crate::model::values::{Role, Sealed, Tag};
 use crate::ops::lock::rows::unlock_order;
@@ -22,13 +22,7 @@ use std::collections::BTreeMap;
 const TEXT_BYTES_MAX: usize = 512;
 
 impl Rule for GatewayConfig {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_6
-    }
+    requires_right!(Module::Cluster, Action::Amend, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         let is_single_line = |text: &&String| text.len() <= TEXT_BYTES_MAX && !text.chars().any(char::is_control);
@@ -72,9 +66,7 @@ pub struct RenewGateway {
 }
 
 impl Rule for RenewGateway {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(node_report_right())
-    }
+    requires_right!(Module::Cluster, Action::ChangeState, Object::Cluster);
 
     fn required_level(&self) -> u32 {
         if self.thumbprint.is_some() { LEVEL_7 } else { LEVEL_6 }
@@ -94,7 +86,7 @@ impl Rule for RenewGateway {
             thumbprint: self.thumbprint.clone().unwrap_or(gateway.thumbprint),
             ..gateway
         });
-        Ok(renewed.map_or(Effects::unchanged(1), |gateway| Effects::row(rows::gateway_config_row_key(), &gateway)))
+        Ok(renewed.map_or(Effects::unchanged(1), |gateway| Effects::row(1, rows::gateway_config_row_key(), &gateway)))
     }
 }
 
@@ -117,15 +109,13 @@ impl NoteBrowser {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn new(view: &dyn View, id: Tag, kind: String, person: ActorId) -> Result<Self, ViewFault> {
+    pub fn new(view: &dyn View, id: Tag, kind: String, person: ActorId) -> ViewResult<Self> {
         Ok(Self { id, kind, person: (level(view)? >= LEVEL_8).then_some(person) })
     }
 }
 
 impl Rule for NoteBrowser {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(node_report_right())
-    }
+    requires_right!(Module::Cluster, Action::ChangeState, Object::Cluster);
 
     fn required_level(&self) -> u32 {
         if self.person.is_some() { LEVEL_8 } else { LEVEL_6 }
@@ -195,26 +185,14 @@ pub struct NoteGatewayUse {
 }
 
 impl Rule for NoteGatewayUse {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(node_report_right())
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_6
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Cluster, Action::ChangeState, Object::Cluster);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let now = time_of_day(context.view, context.now)?;
         let mut changes = Changes::new();
         // Check again, because the node decided from its own rows, which may lack a removal.
         let browser = rows::browser(context.view, &self.browser)?.ok_or(Rejection::Denied)?;
-        if browser.status(context.view, now)? != BrowserStatus::Allowed {
-            return Err(Rejection::Denied.into());
-        }
+        reject_if(browser.status(context.view, now)? != BrowserStatus::Allowed, Rejection::Denied)?;
         if self.is_first {
             announce_sensitive_change(context, &mut changes, SensitiveKind::GatewayUsed)?;
         }
@@ -243,16 +221,12 @@ pub struct JudgeBrowsers {
 }
 
 impl Rule for JudgeBrowsers {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         Ok(Right::new(
             Module::People,
             if self.lifts_suspension { Action::Confirm } else { Action::Revoke },
             Object::Cluster,
         ))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_6
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -283,8 +257,4 @@ impl Rule for JudgeBrowsers {
 pub(super) fn check_is_manager(context: &RuleContext<'_>) -> Result<(), Rejection> {
     let is_signed_in = context.actor.via_program.is_some_and(|via_program| !via_program.is_asserted);
     if context.actor.role == Role::Manager && is_signed_in { Ok(()) } else { Err(Rejection::Denied) }
-}
-
-pub(super) fn node_report_right() -> Right {
-    Right::new(Module::Cluster, Action::ChangeState, Object::Cluster)
 }

@@ -3,17 +3,16 @@
 //! A [`super::Browser`] exists only once its service worker has reached the gateway. A *device* is identified by a cookie, so the
 //! cluster also knows the browsers that never get that far. A device grants no access.
 
-use super::commands::{browser_to_evict, check_is_manager, node_report_right};
+use super::commands::{browser_to_evict, check_is_manager};
 use super::rows::{self, BROWSERS_MAX, BrowserStatus, DAY_MS};
 use crate::base::id::{ActorId, NodeId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, Order, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_7;
 use crate::model::limits::check_reason;
 use crate::model::outcome::Rejection;
-use crate::model::row::{KeyRange, delete, key, prefix, put, read, read_range};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{ViewResult, delete, prefix, put, read, read_all, row_keys};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use crate::model::time_of_day::time_of_day;
 use crate::model::values::Tag;
 use minicbor::{Decode, Encode};
@@ -98,7 +97,7 @@ impl ClinicDevice {
         view: &dyn View,
         gateway_fingerprint: u64,
         now: ClusterTime,
-    ) -> Result<bool, ViewFault> {
+    ) -> ViewResult<bool> {
         // Every browser on Apple's phones and tablets is Safari inside.
         let is_safari = ["Safari", "iPhone", "iPad"].iter().any(|word| self.last_use.kind.contains(word));
         let fresh_ms = if is_safari { SAFARI_KEEPS_MS } else { i64::from(WATCHED_DAYS) * DAY_MS };
@@ -129,13 +128,7 @@ impl ClinicDevice {
 }
 
 impl Rule for NoteDevice {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(node_report_right())
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_7
-    }
+    requires_right!(Module::Cluster, Action::ChangeState, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_reason(&self.kind)
@@ -171,17 +164,7 @@ impl Rule for NoteDevice {
 pub struct NoteWebAppFingerprint(#[n(0)] pub u64);
 
 impl Rule for NoteWebAppFingerprint {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(node_report_right())
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_7
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Cluster, Action::ChangeState, Object::Cluster);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut changes = Changes::new();
@@ -211,34 +194,22 @@ pub struct ExcuseDevice {
 }
 
 impl Rule for ExcuseDevice {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::People, Action::Confirm, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_7
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::People, Action::Confirm, Object::Cluster);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         check_is_manager(context)?;
         let row = device(context.view, &self.id)?.map(|known| ClinicDevice { is_excused: self.is_excused, ..known });
-        Ok(row.map_or(Effects::unchanged(0), |row| Effects::row(device_row_key(&self.id), &row)))
+        Ok(row.map_or(Effects::unchanged(0), |row| Effects::row(1, device_row_key(&self.id), &row)))
     }
 }
 
-fn device_row_key(id: &Tag) -> Vec<u8> {
-    key(prefix::DEVICE, &[&id.to_bytes()])
-}
+row_keys! { fn device_row_key(id: &Tag) = DEVICE; }
 
-pub fn device(view: &dyn View, id: &Tag) -> Result<Option<ClinicDevice>, ViewFault> {
+pub fn device(view: &dyn View, id: &Tag) -> ViewResult<Option<ClinicDevice>> {
     read(view, &device_row_key(id))
 }
 
 /// Returns all devices, including idle ones.
-pub fn devices(view: &dyn View) -> Result<Vec<ClinicDevice>, ViewFault> {
-    read_range(view, KeyRange::with_prefix(key(prefix::DEVICE, &[])), Order::Ascending, BROWSERS_MAX)
+pub fn devices(view: &dyn View) -> ViewResult<Vec<ClinicDevice>> {
+    read_all(view, prefix::DEVICE, BROWSERS_MAX)
 }

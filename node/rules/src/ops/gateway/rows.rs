@@ -9,9 +9,9 @@
 
 use crate::base::id::{ActorId, NodeId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Order, View, ViewFault};
+use crate::base::view::View;
 use crate::model::level::{LEVEL_8, level};
-use crate::model::row::{KeyRange, key, prefix, read, read_range};
+use crate::model::row::{ViewResult, key, prefix, read, read_all, row_keys};
 use crate::model::values::{Sealed, Tag};
 use crate::ops::lock;
 use crate::ops::lock::rows::unlock_order;
@@ -145,7 +145,7 @@ pub enum BrowserStatus {
 
 impl Browser {
     /// Returns the browser's status at the time of day `now`.
-    pub fn status(&self, view: &dyn View, now: ClusterTime) -> Result<BrowserStatus, ViewFault> {
+    pub fn status(&self, view: &dyn View, now: ClusterTime) -> ViewResult<BrowserStatus> {
         let order = unlock_order(view, self.node)?;
         Ok(if self.has_lapsed(now) {
             BrowserStatus::Lapsed
@@ -161,36 +161,33 @@ impl Browser {
     }
 }
 
-pub(super) fn gateway_config_row_key() -> Vec<u8> {
-    key(prefix::GATEWAY, &[])
+row_keys! {
+    pub(super) fn gateway_config_row_key() = GATEWAY;
+    pub(super) fn browser_row_key(id: &Tag) = BROWSER;
 }
 
 /// Returns the gateway's settings, if an operator has ever configured it.
-pub fn gateway_config(view: &dyn View) -> Result<Option<GatewayConfig>, ViewFault> {
+pub fn gateway_config(view: &dyn View) -> ViewResult<Option<GatewayConfig>> {
     read(view, &gateway_config_row_key())
 }
 
-pub(super) fn browser_row_key(id: &Tag) -> Vec<u8> {
-    key(prefix::BROWSER, &[&id.to_bytes()])
-}
-
 /// Returns a browser's row, even if the browser has lapsed.
-pub fn browser(view: &dyn View, id: &Tag) -> Result<Option<Browser>, ViewFault> {
+pub fn browser(view: &dyn View, id: &Tag) -> ViewResult<Option<Browser>> {
     read(view, &browser_row_key(id))
 }
 
 /// Whether a person has signed in with this browser inside the clinic. Always true below format level 8, which does not record
 /// people.
-pub fn has_signed_in_at_clinic(view: &dyn View, id: &Tag, person: ActorId) -> Result<bool, ViewFault> {
+pub fn has_signed_in_at_clinic(view: &dyn View, id: &Tag, person: ActorId) -> ViewResult<bool> {
     Ok(level(view)? < LEVEL_8 || browser(view, id)?.and_then(|row| row.people).is_some_and(|all| all.contains(&person)))
 }
 
 /// Returns all browsers, including lapsed ones.
-pub fn browsers(view: &dyn View) -> Result<Vec<Browser>, ViewFault> {
-    read_range(view, KeyRange::with_prefix(key(prefix::BROWSER, &[])), Order::Ascending, BROWSERS_MAX)
+pub fn browsers(view: &dyn View) -> ViewResult<Vec<Browser>> {
+    read_all(view, prefix::BROWSER, BROWSERS_MAX)
 }
 
 /// Returns all stored uses of the gateway, oldest day first.
-pub fn gateway_uses(view: &dyn View) -> Result<Vec<GatewayUse>, ViewFault> {
-    read_range(view, KeyRange::with_prefix(key(prefix::GATEWAY_USE, &[])), Order::Ascending, GATEWAY_USES_MAX)
+pub fn gateway_uses(view: &dyn View) -> ViewResult<Vec<GatewayUse>> {
+    read_all(view, prefix::GATEWAY_USE, GATEWAY_USES_MAX)
 }

@@ -1,9 +1,9 @@
 //! Checks that a new wrapped key can be unwrapped, and stores it.
 
 use super::rows::{self, KeyOwner, WrappedKey};
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::put;
+use crate::model::row::{ViewResult, put};
 use crate::model::rule::RuleError;
 use minicbor::bytes::ByteVec;
 
@@ -23,7 +23,7 @@ pub(crate) fn store_data_key(
     changes: &mut Changes,
     owner: KeyOwner,
     key: &WrappedKey,
-) -> Result<(), ViewFault> {
+) -> ViewResult<()> {
     let row = rows::data_key_row_key(owner);
     if rows::rewrap_cursor(view)?.is_some_and(|cursor| row < cursor) && is_of_former_epoch(view, key)? {
         put(changes, rows::rewrap_cursor_key(), &ByteVec::from(row.clone()));
@@ -32,7 +32,7 @@ pub(crate) fn store_data_key(
     Ok(())
 }
 
-fn is_of_former_epoch(view: &dyn View, key: &WrappedKey) -> Result<bool, ViewFault> {
+fn is_of_former_epoch(view: &dyn View, key: &WrappedKey) -> ViewResult<bool> {
     let former = rows::data_key(view, KeyOwner::FormerEpoch)?;
     Ok(former.is_some_and(|former| key.epoch.checked_add(1) == Some(former.epoch)))
 }

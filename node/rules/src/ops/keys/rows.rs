@@ -10,7 +10,7 @@
 
 use crate::base::id::{PatientId, UnitId};
 use crate::base::view::{Order, Row, View, ViewFault};
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, read, read_range};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, ViewResult, decode, key, prefix, read, read_all, row_keys};
 use crate::model::values::Sealed;
 use minicbor::bytes::ByteVec;
 
@@ -19,22 +19,22 @@ pub use plantao_node_types::keys::{ClusterSigningKeys, KeyOwner, WrappedKey};
 /// The prefix that [`data_key_row_key`] gives to the row keys of all patients' data keys.
 pub const PATIENT_KEYS: [u8; 2] = [prefix::DATA_KEY.byte(), 0];
 
-pub fn recovery_slot_row_key() -> Vec<u8> {
-    key(prefix::RECOVERY_SLOT, &[])
+row_keys! {
+    pub fn recovery_slot_row_key() = RECOVERY_SLOT;
+    /// Row key of an epoch's key-encryption key.
+    pub fn epoch_key_row_key(epoch: u32) = EPOCH_KEY;
+    pub(crate) fn rewrap_cursor_key() = REWRAP_CURSOR;
+    /// Key of the row that the rotation to an epoch wrote.
+    pub fn cluster_signing_keys_row_key(epoch: u32) = CLUSTER_KEYS;
 }
 
 /// Returns the root key, wrapped by the recovery key.
-pub fn recovery_slot(view: &dyn View) -> Result<Option<Sealed>, ViewFault> {
+pub fn recovery_slot(view: &dyn View) -> ViewResult<Option<Sealed>> {
     read(view, &recovery_slot_row_key())
 }
 
-/// Row key of an epoch's key-encryption key.
-pub fn epoch_key_row_key(epoch: u32) -> Vec<u8> {
-    key(prefix::EPOCH_KEY, &[&epoch.to_be_bytes()])
-}
-
 /// The key-encryption key of an epoch, wrapped by the root key.
-pub fn epoch_key(view: &dyn View, epoch: u32) -> Result<Option<Sealed>, ViewFault> {
+pub fn epoch_key(view: &dyn View, epoch: u32) -> ViewResult<Option<Sealed>> {
     read(view, &epoch_key_row_key(epoch))
 }
 
@@ -70,28 +70,28 @@ pub fn data_key_owner(row: &[u8]) -> Option<KeyOwner> {
 }
 
 /// The wrapped data key of a patient or unit, or one of the cluster's own.
-pub fn data_key(view: &dyn View, owner: KeyOwner) -> Result<Option<WrappedKey>, ViewFault> {
+pub fn data_key(view: &dyn View, owner: KeyOwner) -> ViewResult<Option<WrappedKey>> {
     read(view, &data_key_row_key(owner))
 }
 
 /// The data keys from the row `from` on, at most `limit` (and [`PAGE_ROWS_MAX`]). An empty `from` is the beginning.
-pub fn data_keys(view: &dyn View, from: &[u8], limit: usize) -> Result<Vec<(KeyOwner, WrappedKey)>, ViewFault> {
-    let range = KeyRange::with_prefix(key(prefix::DATA_KEY, &[]));
+pub fn data_keys(view: &dyn View, from: &[u8], limit: usize) -> ViewResult<Vec<(KeyOwner, WrappedKey)>> {
+    let range = KeyRange::of_kind(prefix::DATA_KEY);
     let rows = view.range(from.max(&range.from), &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
     let owner = |row: &[u8]| data_key_owner(row).ok_or(ViewFault::Row { prefix: prefix::DATA_KEY.byte() });
     rows.iter().map(|(row, value)| Ok((owner(row)?, decode(row, value)?))).collect()
 }
 
 /// The data keys that belong to no patient and no unit: two, and two more for each rotation.
-pub fn cluster_data_keys(view: &dyn View) -> Result<Vec<(KeyOwner, WrappedKey)>, ViewFault> {
+pub fn cluster_data_keys(view: &dyn View) -> ViewResult<Vec<(KeyOwner, WrappedKey)>> {
     data_keys(view, &data_key_row_key(KeyOwner::Search), PAGE_ROWS_MAX)
 }
 
 /// Returns every row that holds a key, in order: about 200 bytes per patient.
-pub fn key_rows(view: &dyn View) -> Result<Vec<Row>, ViewFault> {
+pub fn key_rows(view: &dyn View) -> ViewResult<Vec<Row>> {
     let wrapped = KeyRange { from: recovery_slot_row_key(), to: vec![prefix::DATA_KEY.byte() + 1] };
     let mut all_rows = Vec::new();
-    for mut range in [wrapped, KeyRange::with_prefix(key(prefix::CLUSTER_KEYS, &[]))] {
+    for mut range in [wrapped, KeyRange::of_kind(prefix::CLUSTER_KEYS)] {
         loop {
             let page = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
             let Some((last, _)) = page.last() else { break };
@@ -102,21 +102,12 @@ pub fn key_rows(view: &dyn View) -> Result<Vec<Row>, ViewFault> {
     Ok(all_rows)
 }
 
-pub(crate) fn rewrap_cursor_key() -> Vec<u8> {
-    key(prefix::REWRAP_CURSOR, &[])
-}
-
 /// Returns the first row whose data key may still be wrapped under the former epoch, or `None` if rewrapping is complete.
-pub fn rewrap_cursor(view: &dyn View) -> Result<Option<Vec<u8>>, ViewFault> {
+pub fn rewrap_cursor(view: &dyn View) -> ViewResult<Option<Vec<u8>>> {
     Ok(read::<ByteVec>(view, &rewrap_cursor_key())?.map(Vec::from))
 }
 
-/// Key of the row that the rotation to an epoch wrote.
-pub fn cluster_signing_keys_row_key(epoch: u32) -> Vec<u8> {
-    key(prefix::CLUSTER_KEYS, &[&epoch.to_be_bytes()])
-}
-
 /// Returns the signing keys of each rotation, oldest first.
-pub fn cluster_signing_keys(view: &dyn View) -> Result<Vec<ClusterSigningKeys>, ViewFault> {
-    read_range(view, KeyRange::with_prefix(key(prefix::CLUSTER_KEYS, &[])), Order::Ascending, PAGE_ROWS_MAX)
+pub fn cluster_signing_keys(view: &dyn View) -> ViewResult<Vec<ClusterSigningKeys>> {
+    read_all(view, prefix::CLUSTER_KEYS, PAGE_ROWS_MAX)
 }

@@ -6,13 +6,13 @@ use super::rows::{
 };
 use crate::base::id::{ActorId, NodeId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_8, LEVEL_FIRST};
-use crate::model::limits::{check_reason, check_time_range};
+use crate::model::limits::{check_reason, check_time_range, reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::{Edit, delete, put};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::model::row::{Edit, ViewResult, delete, put};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult, requires_right};
 use crate::model::values::Actor;
 use crate::ops::members;
 use minicbor::{Decode, Encode};
@@ -108,18 +108,10 @@ impl LeadershipPolicyChange {
 
 /// Records how a leader came to lead. Only the first report of each term is stored.
 impl Rule for LeaderChangeReport {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Node(self.to)))
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Cluster, Action::ChangeState, Object::Node(self.to));
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        if self.to != context.via {
-            return Err(Rejection::Invalid { field: Field::Node }.into());
-        }
+        require(self.to == context.via, Field::Node)?;
         if let Some(row) = rows::leader_change(context.view, self.term)? {
             let is_same = row.report.to == self.to;
             return if is_same {
@@ -175,9 +167,7 @@ pub struct BeginHandover {
 }
 
 impl Rule for BeginHandover {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::Move, Object::Node(self.to)))
-    }
+    requires_right!(Module::Cluster, Action::Move, Object::Node(self.to));
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_reason(&self.reason)
@@ -189,9 +179,7 @@ impl Rule for BeginHandover {
         let cause = self.cause;
         check_may_lead(context.view, to, context.now)?;
         let row = HandoverRow { to, term, cause, reason: self.reason.clone(), by: context.actor.id, at: context.now };
-        let mut changes = Changes::new();
-        put(&mut changes, rows::handover_row_key(), &row);
-        Ok(Effects::changed(0, changes))
+        Ok(Effects::row(0, rows::handover_row_key(), &row))
     }
 }
 
@@ -206,7 +194,7 @@ pub struct SetLeadershipPolicy {
 }
 
 impl Rule for SetLeadershipPolicy {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         let object = self.change.node().map_or(Object::Cluster, Object::Node);
         Ok(Right::new(Module::Cluster, Action::Amend, object))
     }
@@ -233,19 +221,13 @@ impl Rule for SetLeadershipPolicy {
         if after == before {
             return Ok(Effects::unchanged(0));
         }
-        let mut changes = Changes::new();
-        put(&mut changes, rows::leadership_policy_row_key(), &after);
-        Ok(Effects::changed(0, changes))
+        Ok(Effects::row(0, rows::leadership_policy_row_key(), &after))
     }
 }
 
 /// Cancels the author's schedule, pause and maintenance windows. Drains and the preferred leader stay: they have no author and no
 /// end.
-pub(crate) fn cancel_policy_changes_by(
-    _: &RuleContext<'_>,
-    edit: &mut Edit<'_>,
-    author: ActorId,
-) -> Result<(), ViewFault> {
+pub(crate) fn cancel_policy_changes_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult<()> {
     let before = rows::leadership_policy(edit)?;
     let mut policy = before.clone();
     policy.schedule.take_if(|schedule| schedule.by == author);
@@ -261,9 +243,7 @@ pub(crate) fn cancel_policy_changes_by(
 /// Rejects a node that is unknown or drained.
 fn check_may_lead(view: &dyn View, node: NodeId, at: ClusterTime) -> Result<(), RuleError> {
     is_keyed_node(view, node)?;
-    if rows::leadership_policy(view)?.is_drained(node, at) {
-        return Err(Rejection::Drained { node }.into());
-    }
+    reject_if(rows::leadership_policy(view)?.is_drained(node, at), Rejection::Drained { node })?;
     Ok(())
 }
 
@@ -289,9 +269,7 @@ fn policy_after_change(
     match change {
         LeadershipPolicyChange::Prefer { node: None } => policy.preferred = None,
         LeadershipPolicyChange::Prefer { node: Some(node) } => {
-            if !is_keyed_node(view, *node)? {
-                return Err(Rejection::Keyless { node: *node }.into());
-            }
+            reject_if(!is_keyed_node(view, *node)?, Rejection::Keyless { node: *node })?;
             check_may_lead(view, *node, at)?;
             policy.preferred = Some(*node);
         }
@@ -302,9 +280,7 @@ fn policy_after_change(
         LeadershipPolicyChange::Drain { node } => {
             is_keyed_node(view, *node)?;
             if let Err(place) = policy.drained.binary_search(node) {
-                if policy.drained.len() >= DRAINED_MAX {
-                    return Err(Rejection::Invalid { field: Field::Node }.into());
-                }
+                reject_if(policy.drained.len() >= DRAINED_MAX, Rejection::Invalid { field: Field::Node })?;
                 policy.drained.insert(place, *node);
             }
         }

@@ -8,8 +8,8 @@
 
 use crate::base::id::{ActorId, NodeId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Order, View, ViewFault};
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, read};
+use crate::base::view::{Order, View};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, ViewResult, prefix, read, read_range, row_keys};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
 
@@ -202,35 +202,27 @@ impl LeadershipPolicy {
     }
 }
 
-pub fn leader_change_row_key(term: u64) -> Vec<u8> {
-    key(prefix::LEADERSHIP, &[&term.to_be_bytes()])
+row_keys! {
+    pub fn leader_change_row_key(term: u64) = LEADERSHIP;
+    pub fn handover_row_key() = HANDOVER;
+    pub fn leadership_policy_row_key() = LEADERSHIP_POLICY;
 }
 
 /// Returns the leader change that began `term`, if its row is still kept.
-pub fn leader_change(view: &dyn View, term: u64) -> Result<Option<LeaderChangeRow>, ViewFault> {
+pub fn leader_change(view: &dyn View, term: u64) -> ViewResult<Option<LeaderChangeRow>> {
     read(view, &leader_change_row_key(term))
 }
 
 /// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) leader changes, latest term first.
-pub fn leader_changes(view: &dyn View, limit: usize) -> Result<Vec<LeaderChangeRow>, ViewFault> {
-    let range = KeyRange::with_prefix(key(prefix::LEADERSHIP, &[]));
-    let rows = view.range(&range.from, &range.to, Order::Descending, limit.min(PAGE_ROWS_MAX))?;
-    rows.iter().map(|(key, value)| decode(key, value)).collect()
-}
-
-pub fn handover_row_key() -> Vec<u8> {
-    key(prefix::HANDOVER, &[])
+pub fn leader_changes(view: &dyn View, limit: usize) -> ViewResult<Vec<LeaderChangeRow>> {
+    read_range(view, KeyRange::of_kind(prefix::LEADERSHIP), Order::Descending, limit.min(PAGE_ROWS_MAX))
 }
 
 /// Returns the last announced handover, unless the leader of a later term has reported since.
-pub fn handover(view: &dyn View) -> Result<Option<HandoverRow>, ViewFault> {
+pub fn handover(view: &dyn View) -> ViewResult<Option<HandoverRow>> {
     read(view, &handover_row_key())
 }
 
-pub fn leadership_policy_row_key() -> Vec<u8> {
-    key(prefix::LEADERSHIP_POLICY, &[])
-}
-
-pub fn leadership_policy(view: &dyn View) -> Result<LeadershipPolicy, ViewFault> {
+pub fn leadership_policy(view: &dyn View) -> ViewResult<LeadershipPolicy> {
     Ok(read(view, &leadership_policy_row_key())?.unwrap_or_default())
 }

@@ -2,13 +2,12 @@
 
 use super::rows::{self, LockReport, LockRow, UnlockOrder};
 use crate::base::id::NodeId;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_6;
-use crate::model::limits::require;
+use crate::model::limits::{reject_if, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::delete;
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{ViewResult, delete};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult, requires_right};
 use crate::model::values::Role;
 use minicbor::{Decode, Encode};
 
@@ -21,13 +20,7 @@ const IDENTITY_BYTES_MAX: usize = 256;
 pub struct NoteLock(#[n(0)] pub Option<LockReport>);
 
 impl Rule for NoteLock {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_6
-    }
+    requires_right!(Module::Cluster, Action::ChangeState, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         let Some(LockReport { unlock_servers, operators, .. }) = &self.0 else { return Ok(()) };
@@ -44,6 +37,7 @@ impl Rule for NoteLock {
         // After a restore, a new server may have the node id of a stolen one.
         let same_key_row = rows::server_lock(context.view, context.via)?.filter(|row| row.lock.key == lock.key);
         Ok(Effects::row(
+            1,
             rows::lock_row_key(context.via),
             &LockRow { lock, order: same_key_row.map(|row| row.order).unwrap_or_default() },
         ))
@@ -64,7 +58,7 @@ pub struct OrderLock {
 }
 
 impl Rule for OrderLock {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         let (module, action) = match self.by {
             Role::Manager => (Module::People, if self.order.blocks { Action::Revoke } else { Action::Confirm }),
             Role::Node => (Module::Cluster, Action::ChangeState),
@@ -73,22 +67,12 @@ impl Rule for OrderLock {
         Ok(Right::new(module, action, Object::Node(self.node)))
     }
 
-    fn required_level(&self) -> u32 {
-        LEVEL_6
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
-
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        if context.actor.role != self.by {
-            return Err(Rejection::Denied.into());
-        }
+        reject_if(context.actor.role != self.by, Rejection::Denied)?;
         let row = rows::server_lock(context.view, self.node)?.ok_or(Rejection::Invalid { field: Field::Node })?;
         if row.order >= self.order {
             return Ok(Effects::unchanged(0));
         }
-        Ok(Effects::row(rows::lock_row_key(self.node), &LockRow { order: self.order, ..row }))
+        Ok(Effects::row(1, rows::lock_row_key(self.node), &LockRow { order: self.order, ..row }))
     }
 }

@@ -5,8 +5,8 @@
 //! ```
 
 use crate::base::id::NodeId;
-use crate::base::view::{View, ViewFault};
-use crate::model::row::{key, prefix, read};
+use crate::base::view::View;
+use crate::model::row::{ViewResult, read, row_keys};
 use crate::model::values::Tag;
 use minicbor::{Decode, Encode};
 
@@ -48,16 +48,14 @@ pub struct LockRow {
     pub order: UnlockOrder,
 }
 
-pub(super) fn lock_row_key(node: NodeId) -> Vec<u8> {
-    key(prefix::LOCK, &[&node.get().to_be_bytes()])
-}
+row_keys! { pub(super) fn lock_row_key(node: NodeId) = LOCK; }
 
 /// Returns `None` for a server that has no lock.
-pub fn server_lock(view: &dyn View, node: NodeId) -> Result<Option<LockRow>, ViewFault> {
+pub fn server_lock(view: &dyn View, node: NodeId) -> ViewResult<Option<LockRow>> {
     read(view, &lock_row_key(node))
 }
 
 /// Returns the latest order to block or allow this server.
-pub fn unlock_order(view: &dyn View, node: NodeId) -> Result<UnlockOrder, ViewFault> {
+pub fn unlock_order(view: &dyn View, node: NodeId) -> ViewResult<UnlockOrder> {
     Ok(server_lock(view, node)?.map(|row| row.order).unwrap_or_default())
 }

@@ -7,14 +7,14 @@ use super::countries::{check_transfer_basis, is_country};
 use super::rows::{self, DesiredRole, DesiredRoleRow, Replacement};
 use crate::base::id::{ActorId, ClusterId, NodeId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::Changes;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level;
 use crate::model::level::{LEVEL_3, LEVEL_8, LEVEL_FIRST, LevelRow};
-use crate::model::limits::{check_content_sizes, check_not_nil, check_time_range, is_valid_name, require};
+use crate::model::limits::{check_content_sizes, check_not_nil, check_time_range, is_valid_name, reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::{Edit, delete, put};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{Edit, ViewResult, delete, put};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use crate::model::values::{Sealed, Tag};
 use crate::ops::keys::rows::{KeyOwner, WrappedKey, data_key_row_key, epoch_key_row_key, recovery_slot_row_key};
 use minicbor::{Decode, Encode};
@@ -55,9 +55,7 @@ pub struct CreateCluster {
 }
 
 impl Rule for CreateCluster {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::Create, Object::Cluster))
-    }
+    requires_right!(Module::Cluster, Action::Create, Object::Cluster);
 
     fn required_level(&self) -> u32 {
         self.level.map_or(LEVEL_FIRST, |level| level.max(LEVEL_3))
@@ -78,9 +76,7 @@ impl Rule for CreateCluster {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let Self { recovery_slot, epoch_key, search_key, tag_key, first_node, .. } = self;
-        if rows::cluster(context.view)?.is_some() {
-            return Err(Rejection::WrongClusterState.into());
-        }
+        reject_if(rows::cluster(context.view)?.is_some(), Rejection::WrongClusterState)?;
         let frames = [recovery_slot, epoch_key, &search_key.frame, &tag_key.frame];
         if search_key.epoch != tag_key.epoch || frames.iter().any(|frame| frame.as_bytes().is_empty()) {
             return Err(Rejection::Invalid { field: Field::Content }.into());
@@ -129,9 +125,7 @@ pub struct CreateJoinToken {
 }
 
 impl Rule for CreateJoinToken {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
-    }
+    requires_right!(Module::Cluster, Action::Amend, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_time_range(&[self.not_after])
@@ -152,27 +146,19 @@ pub(super) fn create_join_token(context: &RuleContext<'_>, token: JoinTokenRow) 
     if let Some(row) = rows::join_token(context.view, &token.token)? {
         return if row == token { Ok(Effects::unchanged(0)) } else { Err(Rejection::TokenRefused.into()) };
     }
-    if token.not_after < context.now {
-        return Err(Rejection::TokenRefused.into());
-    }
+    reject_if(token.not_after < context.now, Rejection::TokenRefused)?;
     let unspent = rows::join_tokens(context.view, TOKENS_MAX)?;
     let outdated = unspent.iter().filter(|row| row.not_after < context.now).take(PURGED_TOKENS_MAX);
     let mut changes = Changes::new();
     for row in outdated {
         delete(&mut changes, rows::join_token_row_key(&row.token));
     }
-    if unspent.len() == TOKENS_MAX && changes.is_empty() {
-        return Err(Rejection::TokenRefused.into());
-    }
+    reject_if(unspent.len() == TOKENS_MAX && changes.is_empty(), Rejection::TokenRefused)?;
     put(&mut changes, rows::join_token_row_key(&token.token), &token);
     Ok(Effects::changed(0, changes))
 }
 
-pub(crate) fn revoke_join_tokens_by(
-    _: &RuleContext<'_>,
-    edit: &mut Edit<'_>,
-    author: ActorId,
-) -> Result<(), ViewFault> {
+pub(crate) fn revoke_join_tokens_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult<()> {
     let authors_tokens = rows::join_tokens(edit, TOKENS_MAX)?.into_iter().filter(|row| row.made_by == Some(author));
     authors_tokens.for_each(|row| edit.delete(rows::join_token_row_key(&row.token)));
     Ok(())
@@ -194,9 +180,7 @@ pub struct RedeemJoinToken {
 }
 
 impl Rule for RedeemJoinToken {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::Join, Object::Cluster))
-    }
+    requires_right!(Module::Cluster, Action::Join, Object::Cluster);
 
     fn required_level(&self) -> u32 {
         if self.level.is_some() { 2 } else { LEVEL_FIRST }
@@ -210,13 +194,9 @@ impl Rule for RedeemJoinToken {
         let Self { token, node, level } = self;
         let cluster = rows::cluster(context.view)?.ok_or(Rejection::WrongClusterState)?;
         let row = rows::join_token(context.view, token)?.ok_or(Rejection::TokenRefused)?;
-        if row.not_after < context.now {
-            return Err(Rejection::TokenRefused.into());
-        }
+        reject_if(row.not_after < context.now, Rejection::TokenRefused)?;
         let needs = level::level(context.view)?;
-        if level.unwrap_or(LEVEL_FIRST) < needs {
-            return Err(Rejection::ProgramTooOld { needs }.into());
-        }
+        reject_if(level.unwrap_or(LEVEL_FIRST) < needs, Rejection::ProgramTooOld { needs })?;
         check_transfer_basis(context.view, &node.country)?;
         let id = cluster.next_node;
         let description =
@@ -246,27 +226,17 @@ pub struct NoteRootHanded {
 }
 
 impl Rule for NoteRootHanded {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Keys, Action::HandKey, Object::Node(self.node)))
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Keys, Action::HandKey, Object::Node(self.node));
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let id = self.node;
         let mut row = rows::node(context.view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
-        if !row.description.keyed {
-            return Err(Rejection::Invalid { field: Field::Node }.into());
-        }
+        require(row.description.keyed, Field::Node)?;
         if row.root_handed {
             return Ok(Effects::unchanged(0));
         }
         row.root_handed = true;
-        let mut changes = Changes::new();
-        put(&mut changes, rows::node_row_key(id), &row);
-        Ok(Effects::changed(0, changes))
+        Ok(Effects::row(0, rows::node_row_key(id), &row))
     }
 }
 

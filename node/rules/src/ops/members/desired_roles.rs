@@ -3,9 +3,11 @@
 use super::rows::{self, DesiredRole, DesiredRoleRow, LayoutRow, MemberChange, NODES_MAX, NodeRow};
 use crate::base::id::NodeId;
 use crate::base::time::ClusterTime;
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::model::level::{LEVEL_8, level};
+use crate::model::limits::reject_if;
 use crate::model::outcome::{ObjectKind, Rejection};
+use crate::model::row::ViewResult;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A cluster with fewer voters cannot survive the loss of any voter.
@@ -19,7 +21,7 @@ pub type DesiredRoles = BTreeMap<NodeId, DesiredRole>;
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn effective_roles(view: &dyn View) -> Result<DesiredRoles, ViewFault> {
+pub fn effective_roles(view: &dyn View) -> ViewResult<DesiredRoles> {
     let cluster = rows::cluster(view)?;
     let decided: BTreeMap<NodeId, DesiredRoleRow> = rows::desired_roles(view, NODES_MAX)?.into_iter().collect();
     let nodes = rows::every_node(view)?;
@@ -37,7 +39,7 @@ pub fn effective_roles(view: &dyn View) -> Result<DesiredRoles, ViewFault> {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn is_removed(view: &dyn View, node: NodeId) -> Result<bool, ViewFault> {
+pub fn is_removed(view: &dyn View, node: NodeId) -> ViewResult<bool> {
     let decided = rows::desired_role(view, node)?.is_some_and(|row| row.role == DesiredRole::Removed);
     Ok(decided || rows::cluster(view)?.is_some_and(|cluster| cluster.dropped_by_recovery(node)))
 }
@@ -46,7 +48,7 @@ pub fn is_removed(view: &dyn View, node: NodeId) -> Result<bool, ViewFault> {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn members_with_root_key(view: &dyn View) -> Result<BTreeSet<NodeId>, ViewFault> {
+pub fn members_with_root_key(view: &dyn View) -> ViewResult<BTreeSet<NodeId>> {
     let effective_roles = effective_roles(view)?;
     let keyed = rows::every_node(view)?.into_iter().filter(|(_, row)| row.description.keyed).map(|(id, _)| id);
     Ok(keyed.filter(|id| effective_roles.get(id) != Some(&DesiredRole::Removed)).collect())
@@ -56,7 +58,7 @@ pub fn members_with_root_key(view: &dyn View) -> Result<BTreeSet<NodeId>, ViewFa
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn role_for_departing_member(view: &dyn View) -> Result<DesiredRole, ViewFault> {
+pub fn role_for_departing_member(view: &dyn View) -> ViewResult<DesiredRole> {
     Ok(if level(view)? >= LEVEL_8 { DesiredRole::Leaving } else { DesiredRole::Removed })
 }
 
@@ -65,7 +67,7 @@ pub fn role_for_departing_member(view: &dyn View) -> Result<DesiredRole, ViewFau
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn leaving_members(view: &dyn View) -> Result<BTreeMap<NodeId, ClusterTime>, ViewFault> {
+pub fn leaving_members(view: &dyn View) -> ViewResult<BTreeMap<NodeId, ClusterTime>> {
     let mut leaving_members = BTreeMap::new();
     for (node, row) in rows::desired_roles(view, NODES_MAX)? {
         let departing = match (row.role, row.replaces) {
@@ -84,7 +86,7 @@ pub fn leaving_members(view: &dyn View) -> Result<BTreeMap<NodeId, ClusterTime>,
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn sites_of_staying_members(view: &dyn View) -> Result<BTreeMap<NodeId, String>, ViewFault> {
+pub fn sites_of_staying_members(view: &dyn View) -> ViewResult<BTreeMap<NodeId, String>> {
     let effective_roles = effective_roles(view)?;
     let leaving_members = leaving_members(view)?;
     let stays =
@@ -106,9 +108,7 @@ pub fn roles_after(effective_roles: &DesiredRoles, changes: &[MemberChange]) -> 
     let mut roles_after = effective_roles.clone();
     for change in changes {
         let role = roles_after.get_mut(&change.node).ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
-        if *role == DesiredRole::Removed && change.to != DesiredRole::Removed {
-            return Err(Rejection::NodeRemoved);
-        }
+        reject_if(*role == DesiredRole::Removed && change.to != DesiredRole::Removed, Rejection::NodeRemoved)?;
         *role = change.to;
     }
     Ok(roles_after)
@@ -132,7 +132,7 @@ pub fn preview_changes(
     changes: &[MemberChange],
     version: u32,
     allow_fewer_voters: bool,
-) -> Result<Result<MembershipPreview, Rejection>, ViewFault> {
+) -> ViewResult<Result<MembershipPreview, Rejection>> {
     let layout = rows::layout(view)?;
     let before = effective_roles(view)?;
     let is_staged = changes.is_empty();

@@ -21,13 +21,13 @@ use super::rows::{self, ChunkTotals, JoinTokenRow, NODES_MAX};
 use super::stores::retire_store;
 use crate::base::id::NodeId;
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_7, LEVEL_8, LEVEL_FIRST, level};
-use crate::model::limits::{check_required_reason, check_time_range, require};
+use crate::model::limits::{check_required_reason, check_time_range, reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::{delete, put};
-use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{ViewResult, delete, put};
+use crate::model::rule::{AffectedObject, Effects, Rule, RuleContext, RuleResult, requires_right};
 use crate::model::values::Tag;
 use crate::ops::notices::{SensitiveKind, announce_sensitive_change};
 use minicbor::{Decode, Encode};
@@ -60,9 +60,7 @@ pub struct ChangeMembers {
 }
 
 impl Rule for ChangeMembers {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
-    }
+    requires_right!(Module::Cluster, Action::Amend, Object::Cluster);
 
     fn required_level(&self) -> u32 {
         if self.changes.iter().any(|change| change.to == DesiredRole::Leaving) { LEVEL_8 } else { LEVEL_FIRST }
@@ -108,9 +106,7 @@ pub struct StageLayout {
 }
 
 impl Rule for StageLayout {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
-    }
+    requires_right!(Module::Cluster, Action::Amend, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require(self.changes.len() <= CHANGES_MAX, Field::Node)
@@ -119,9 +115,7 @@ impl Rule for StageLayout {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let changes = &self.changes;
         let layout = rows::layout(context.view)?;
-        if self.seen_version != layout.version {
-            return Err(Rejection::StaleVersion { current: layout.version }.into());
-        }
+        reject_if(self.seen_version != layout.version, Rejection::StaleVersion { current: layout.version })?;
         let current_roles = effective_roles(context.view)?;
         let mut staged: BTreeMap<NodeId, DesiredRole> = BTreeMap::new();
         if !changes.is_empty() {
@@ -135,9 +129,7 @@ impl Rule for StageLayout {
         if staged == layout.staged {
             return Ok(Effects::unchanged(layout.version));
         }
-        if staged.len() > CHANGES_MAX {
-            return Err(Rejection::Invalid { field: Field::Node }.into());
-        }
+        reject_if(staged.len() > CHANGES_MAX, Rejection::Invalid { field: Field::Node })?;
         let mut changed = Changes::new();
         let by = Some(context.actor.id);
         let version = put_next_layout_version(&mut changed, LayoutRow { staged, staged_by: by, ..layout });
@@ -163,9 +155,7 @@ pub struct PlanReplacement {
 }
 
 impl Rule for PlanReplacement {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::Amend, Object::Node(self.node)))
-    }
+    requires_right!(Module::Cluster, Action::Amend, Object::Node(self.node));
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_time_range(&[self.not_after])?;
@@ -176,15 +166,11 @@ impl Rule for PlanReplacement {
         let (token, node) = (self.token, self.node);
         let roles = effective_roles(context.view)?;
         let role = *roles.get(&node).ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
-        if role == DesiredRole::Removed {
-            return Err(Rejection::NodeRemoved.into());
-        }
+        reject_if(role == DesiredRole::Removed, Rejection::NodeRemoved)?;
         let under_way = rows::desired_roles(context.view, NODES_MAX)?
             .iter()
             .any(|(_, row)| row.replaces == Some(node) && row.role != DesiredRole::Removed);
-        if under_way {
-            return Err(Rejection::ReplacementUnderWay.into());
-        }
+        reject_if(under_way, Rejection::ReplacementUnderWay)?;
         let description =
             rows::node(context.view, node)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?.description;
         let replaces = Some(Replacement { node, by: context.actor.id, reason: self.reason.clone() });
@@ -215,13 +201,7 @@ pub struct SucceedMember {
 }
 
 impl Rule for SucceedMember {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Node(self.old)))
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Cluster, Action::ChangeState, Object::Node(self.old));
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let (old, new) = (self.old, self.new);
@@ -233,9 +213,7 @@ impl Rule for SucceedMember {
         if matches!(old_role, DesiredRole::Leaving | DesiredRole::Removed) || old == new {
             return Ok(Effects::unchanged(layout.version));
         }
-        if matches!(new_role, DesiredRole::Leaving | DesiredRole::Removed) {
-            return Err(Rejection::NodeRemoved.into());
-        }
+        reject_if(matches!(new_role, DesiredRole::Leaving | DesiredRole::Removed), Rejection::NodeRemoved)?;
         let old_role_after =
             if self.keep_old { DesiredRole::Learner } else { role_for_departing_member(context.view)? };
         let new_role_after = if old_role == DesiredRole::Voter { DesiredRole::Voter } else { new_role };
@@ -274,24 +252,14 @@ impl ReleaseMember {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn at_file_count_start(view: &dyn View, node: NodeId) -> Result<Self, ViewFault> {
+    pub fn at_file_count_start(view: &dyn View, node: NodeId) -> ViewResult<Self> {
         let received = rows::live_store(view, node)?.map(|store| store.received).unwrap_or_default();
         Ok(Self { node, version: rows::layout(view)?.version, received })
     }
 }
 
 impl Rule for ReleaseMember {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Node(self.node)))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_8
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Cluster, Action::ChangeState, Object::Node(self.node));
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let layout = rows::layout(context.view)?;
@@ -317,7 +285,7 @@ fn set_desired_role(
     change: MemberChange,
     reason: &str,
     changes: &mut Changes,
-) -> Result<(), ViewFault> {
+) -> ViewResult<()> {
     let before = rows::desired_role(context.view, change.node)?;
     let row = DesiredRoleRow {
         role: change.to,
@@ -335,7 +303,7 @@ fn put_desired_role(
     node: NodeId,
     row: DesiredRoleRow,
     changes: &mut Changes,
-) -> Result<(), ViewFault> {
+) -> ViewResult<()> {
     put(changes, rows::desired_role_row_key(node), &row);
     if row.role == DesiredRole::Removed
         && let Some(store) = rows::live_store(context.view, node)?

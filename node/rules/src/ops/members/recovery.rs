@@ -9,12 +9,12 @@
 use super::rows::{self, StoreRow};
 use super::stores::retire_store;
 use crate::base::id::NodeId;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::limits::{MEMBERS_MAX, require};
+use crate::model::limits::{MEMBERS_MAX, reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::put;
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{ViewResult, put};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 
 pub use super::rows::{ClusterRow, Recovery, RecoveryRow};
 
@@ -44,10 +44,8 @@ impl ClusterRow {
 /// Records a quorum recovery. Retires the chunk directories of the dropped nodes, so that their copies no longer count and are
 /// rebuilt elsewhere.
 impl Rule for Recovery {
-    /// A recovery counts as creating the cluster again. The audit trail records the incarnation as the version.
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::Create, Object::Cluster))
-    }
+    // A recovery counts as creating the cluster again. The audit trail records the incarnation as the version.
+    requires_right!(Module::Cluster, Action::Create, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         let counts = [self.kept.len(), self.dropped_voters.len()];
@@ -56,12 +54,8 @@ impl Rule for Recovery {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut cluster = rows::cluster(context.view)?.ok_or(Rejection::WrongClusterState)?;
-        if self.incarnation <= cluster.incarnation() {
-            return Err(Rejection::WrongClusterState.into());
-        }
-        if !self.kept.contains(&context.via) {
-            return Err(Rejection::Invalid { field: Field::Node }.into());
-        }
+        reject_if(self.incarnation <= cluster.incarnation(), Rejection::WrongClusterState)?;
+        require(self.kept.contains(&context.via), Field::Node)?;
         for kept in &self.kept {
             if rows::node(context.view, *kept)?.is_none() || cluster.dropped_by_recovery(*kept) {
                 return Err(Rejection::Unknown { what: ObjectKind::Node }.into());
@@ -83,7 +77,7 @@ impl Rule for Recovery {
 }
 
 /// Returns the live chunk directories of the nodes that are not in `kept`.
-fn stores_of_dropped_nodes(view: &dyn View, kept: &[NodeId]) -> Result<Vec<(NodeId, StoreRow)>, ViewFault> {
+fn stores_of_dropped_nodes(view: &dyn View, kept: &[NodeId]) -> ViewResult<Vec<(NodeId, StoreRow)>> {
     let mut stores = Vec::new();
     let mut after = None;
     loop {

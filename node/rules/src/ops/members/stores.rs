@@ -4,12 +4,12 @@
 use super::desired_roles::is_removed;
 use super::rows::{self, ChunkTotals, StoreRow};
 use crate::base::id::{DiskId, NodeId, StoreIncarnation};
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::Changes;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::limits::{check_not_nil, is_valid_name, require};
+use crate::model::limits::{check_not_nil, is_valid_name, reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::put;
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use minicbor::{Decode, Encode};
 
 /// Registers the proposing node's chunk directory. A new directory replaces the previous one, whose receipts no longer count; the
@@ -31,9 +31,7 @@ pub struct RegisterStore {
 }
 
 impl Rule for RegisterStore {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Images, Action::NoteCopies, Object::Node(self.node)))
-    }
+    requires_right!(Module::Images, Action::NoteCopies, Object::Node(self.node));
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_not_nil(&[self.incarnation.is_nil()])?;
@@ -44,23 +42,15 @@ impl Rule for RegisterStore {
         let node = self.node;
         let incarnation = self.incarnation;
         let disk = self.disk;
-        if node != context.via {
-            return Err(Rejection::Invalid { field: Field::Node }.into());
-        }
-        if rows::node(context.view, node)?.is_none() {
-            return Err(Rejection::Unknown { what: ObjectKind::Node }.into());
-        }
+        require(node == context.via, Field::Node)?;
+        reject_if(rows::node(context.view, node)?.is_none(), Rejection::Unknown { what: ObjectKind::Node })?;
         // A removed node's copies would count, although nobody reads from that node any more.
-        if is_removed(context.view, node)? {
-            return Err(Rejection::StoreRefused.into());
-        }
+        reject_if(is_removed(context.view, node)?, Rejection::StoreRefused)?;
         let before = rows::chunk_store(context.view, node)?;
         let mut changes = Changes::new();
         let row = match before {
             Some(row) if row.incarnation == incarnation => {
-                if row.retired_at.is_some() {
-                    return Err(Rejection::StoreRefused.into());
-                }
+                reject_if(row.retired_at.is_some(), Rejection::StoreRefused)?;
                 if row.disk == disk && row.medium == self.medium {
                     return Ok(Effects::unchanged(0));
                 }
@@ -99,19 +89,11 @@ pub struct RetireStore {
 }
 
 impl Rule for RetireStore {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::Amend, Object::Node(self.node)))
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Cluster, Action::Amend, Object::Node(self.node));
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let row = rows::chunk_store(context.view, self.node)?.ok_or(Rejection::Unknown { what: ObjectKind::Store })?;
-        if row.incarnation != self.incarnation {
-            return Err(Rejection::StoreRefused.into());
-        }
+        reject_if(row.incarnation != self.incarnation, Rejection::StoreRefused)?;
         if row.retired_at.is_some() {
             return Ok(Effects::unchanged(0));
         }

@@ -5,13 +5,13 @@ use super::rows::{self, MailSettings, Notice, Outage, Password};
 use super::{NoticeIncident, SensitiveKind, announce_sensitive_change};
 use crate::base::id::NodeId;
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, Order, View, ViewFault};
+use crate::base::view::{Changes, Order};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_4, LEVEL_5, LEVEL_7};
 use crate::model::limits::{check_reason, check_time_range, require};
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::{delete, prefix, put};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use minicbor::{Decode, Encode};
 
 const OUTAGES_KEPT_MS: i64 = 400 * 86_400_000;
@@ -19,13 +19,7 @@ const RECIPIENTS_MAX: usize = 20;
 const TEXT_BYTES_MAX: usize = 16 << 10;
 
 impl Rule for Outage {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_4
-    }
+    requires_right!(Module::Cluster, Action::ChangeState, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_time_range(&[self.during.start, self.during.end])?;
@@ -48,9 +42,7 @@ impl Rule for Outage {
 }
 
 impl Rule for MailSettings {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
-    }
+    requires_right!(Module::Cluster, Action::Amend, Object::Cluster);
 
     fn required_level(&self) -> u32 {
         if self.monitor.is_some() { LEVEL_7 } else { LEVEL_4 }
@@ -94,9 +86,7 @@ pub struct QueueNotice {
 }
 
 impl Rule for QueueNotice {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
-    }
+    requires_right!(Module::Cluster, Action::ChangeState, Object::Cluster);
 
     fn required_level(&self) -> u32 {
         match &self.notice {
@@ -137,13 +127,7 @@ impl Rule for QueueNotice {
 pub struct NoteSent(#[n(0)] pub ClusterTime, #[n(1)] pub String);
 
 impl Rule for NoteSent {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_4
-    }
+    requires_right!(Module::Cluster, Action::ChangeState, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_reason(&self.1)
@@ -159,13 +143,7 @@ impl Rule for NoteSent {
 pub struct NoteServed(#[n(0)] pub ClusterTime, #[n(1)] pub String, #[n(2)] pub Vec<String>);
 
 impl Rule for NoteServed {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
+    requires_right!(Module::Cluster, Action::ChangeState, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_reason(&self.1)?;

@@ -9,8 +9,8 @@
 use super::{NoticeIncident, SensitiveChange};
 use crate::base::id::NodeId;
 use crate::base::time::{ClusterTime, Interval};
-use crate::base::view::{Order, View, ViewFault};
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, key, prefix, read, read_range};
+use crate::base::view::{Order, View};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, ViewResult, prefix, read, read_all, read_range, row_keys};
 use minicbor::{Decode, Encode};
 
 /// Limits the outbox, so that a mail server that is down for months cannot fill the disks.
@@ -137,56 +137,44 @@ pub struct Outage {
     pub was_stopped: bool,
 }
 
-pub(crate) fn mail_settings_row_key() -> Vec<u8> {
-    key(prefix::MAIL, &[])
+row_keys! {
+    pub(crate) fn mail_settings_row_key() = MAIL;
+    pub(super) fn incident_row_key(topic: &str) = INCIDENT;
+    pub(crate) fn notice_row_key(at: ClusterTime, id: &str) = NOTICE;
+    pub(super) fn sensitive_change_row_key(number: u64) = SENSITIVE_CHANGE;
+    pub(super) fn outage_row_key(end: ClusterTime, node: NodeId) = OUTAGE;
 }
 
-pub fn mail_settings(view: &dyn View) -> Result<MailSettings, ViewFault> {
+pub fn mail_settings(view: &dyn View) -> ViewResult<MailSettings> {
     Ok(read(view, &mail_settings_row_key())?.unwrap_or_default())
 }
 
-pub(super) fn incident_row_key(topic: &str) -> Vec<u8> {
-    key(prefix::INCIDENT, &[topic.as_bytes()])
-}
-
 /// The latest incident of a topic.
-pub fn incident(view: &dyn View, topic: &str) -> Result<Option<NoticeIncident>, ViewFault> {
+pub fn incident(view: &dyn View, topic: &str) -> ViewResult<Option<NoticeIncident>> {
     read(view, &incident_row_key(topic))
 }
 
 /// The latest incident of each topic.
-pub fn incidents(view: &dyn View) -> Result<Vec<NoticeIncident>, ViewFault> {
-    read_range(view, KeyRange::with_prefix(key(prefix::INCIDENT, &[])), Order::Ascending, PAGE_ROWS_MAX)
-}
-
-pub(crate) fn notice_row_key(at: ClusterTime, id: &str) -> Vec<u8> {
-    key(prefix::NOTICE, &[&at.to_key(), id.as_bytes()])
+pub fn incidents(view: &dyn View) -> ViewResult<Vec<NoticeIncident>> {
+    read_all(view, prefix::INCIDENT, PAGE_ROWS_MAX)
 }
 
 /// Returns the unsent notices, oldest first.
-pub fn unsent_notices(view: &dyn View) -> Result<Vec<Notice>, ViewFault> {
-    read_range(view, KeyRange::with_prefix(key(prefix::NOTICE, &[])), Order::Ascending, OUTBOX_MAX)
+pub fn unsent_notices(view: &dyn View) -> ViewResult<Vec<Notice>> {
+    read_all(view, prefix::NOTICE, OUTBOX_MAX)
 }
 
-pub(super) fn notice(view: &dyn View, at: ClusterTime, id: &str) -> Result<Option<Notice>, ViewFault> {
+pub(super) fn notice(view: &dyn View, at: ClusterTime, id: &str) -> ViewResult<Option<Notice>> {
     read(view, &notice_row_key(at, id))
 }
 
-pub(super) fn sensitive_change_row_key(number: u64) -> Vec<u8> {
-    key(prefix::SENSITIVE_CHANGE, &[&number.to_be_bytes()])
-}
-
 /// The latest sensitive changes, newest first.
-pub fn sensitive_changes(view: &dyn View, limit: usize) -> Result<Vec<SensitiveChange>, ViewFault> {
-    read_range(view, KeyRange::with_prefix(key(prefix::SENSITIVE_CHANGE, &[])), Order::Descending, limit)
-}
-
-pub(super) fn outage_row_key(end: ClusterTime, node: NodeId) -> Vec<u8> {
-    key(prefix::OUTAGE, &[&end.to_key(), &node.get().to_be_bytes()])
+pub fn sensitive_changes(view: &dyn View, limit: usize) -> ViewResult<Vec<SensitiveChange>> {
+    read_range(view, KeyRange::of_kind(prefix::SENSITIVE_CHANGE), Order::Descending, limit)
 }
 
 /// The outages that ended after `since`, newest first.
-pub fn outages(view: &dyn View, since: ClusterTime) -> Result<Vec<Outage>, ViewFault> {
-    let range = KeyRange::with_prefix(key(prefix::OUTAGE, &[])).after(&outage_row_key(since, NodeId(0)));
+pub fn outages(view: &dyn View, since: ClusterTime) -> ViewResult<Vec<Outage>> {
+    let range = KeyRange::of_kind(prefix::OUTAGE).after(&outage_row_key(since, NodeId(0)));
     read_range(view, range, Order::Descending, OUTAGES_READ_MAX)
 }

@@ -10,9 +10,9 @@
 use super::outbox::enqueue_notices;
 use super::rows::{self, Notice};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, ViewFault};
+use crate::base::view::Changes;
 use crate::model::level::{LEVEL_5, level};
-use crate::model::row::{Edit, delete, put};
+use crate::model::row::{Edit, ViewResult, delete, put};
 use crate::model::rule::RuleContext;
 use crate::model::values::Role;
 use minicbor::{Decode, Encode};
@@ -132,11 +132,7 @@ pub enum SensitiveKind {
 }
 
 /// Like [`announce_sensitive_change`], but reads from and writes to `rows`, so it sees their pending changes.
-pub(crate) fn announce_in_edit(
-    context: &RuleContext<'_>,
-    rows: &mut Edit<'_>,
-    kind: SensitiveKind,
-) -> Result<(), ViewFault> {
+pub(crate) fn announce_in_edit(context: &RuleContext<'_>, rows: &mut Edit<'_>, kind: SensitiveKind) -> ViewResult<()> {
     let mut changes = Changes::new();
     announce_sensitive_change(&RuleContext { view: rows, ..*context }, &mut changes, kind)?;
     rows.write(changes);
@@ -148,7 +144,7 @@ pub(crate) fn announce_sensitive_change(
     context: &RuleContext<'_>,
     changes: &mut Changes,
     kind: SensitiveKind,
-) -> Result<(), ViewFault> {
+) -> ViewResult<()> {
     if level(context.view)? < LEVEL_5 {
         return Ok(());
     }

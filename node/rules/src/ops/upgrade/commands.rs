@@ -1,14 +1,14 @@
 //! The command that raises the format level.
 
 use crate::base::id::NodeId;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level;
 use crate::model::level::{LEVEL_5, LEVEL_FIRST, LevelRow};
-use crate::model::limits::{check_required_reason, require};
+use crate::model::limits::{check_required_reason, reject_if, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::put;
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{ViewResult, put};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use crate::ops::members::layout;
 use crate::ops::members::layout::DesiredRole;
 use minicbor::{Decode, Encode};
@@ -30,7 +30,7 @@ pub struct NodeLevelSupport {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn nodes_needing_level_check(view: &dyn View) -> Result<Vec<NodeId>, ViewFault> {
+pub fn nodes_needing_level_check(view: &dyn View) -> ViewResult<Vec<NodeId>> {
     let roles = layout::effective_roles(view)?;
     Ok(roles.into_iter().filter(|(_, role)| *role != DesiredRole::Removed).map(|(node, _)| node).collect())
 }
@@ -53,10 +53,8 @@ pub struct RaiseLevel {
 }
 
 impl Rule for RaiseLevel {
-    /// The audit trail records the new level as the version.
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
-    }
+    // The audit trail records the new level as the version.
+    requires_right!(Module::Cluster, Action::Amend, Object::Cluster);
 
     fn required_level(&self) -> u32 {
         self.to
@@ -78,14 +76,10 @@ impl Rule for RaiseLevel {
         if to <= current {
             return Ok(Effects::unchanged(current));
         }
-        if seen != current {
-            return Err(Rejection::StaleVersion { current }.into());
-        }
+        reject_if(seen != current, Rejection::StaleVersion { current })?;
         for node in nodes_needing_level_check(context.view)? {
             let newest = self.programs.iter().find(|program| program.node == node).map_or(0, |program| program.newest);
-            if newest < to {
-                return Err(Rejection::MemberTooOld { node, newest }.into());
-            }
+            reject_if(newest < to, Rejection::MemberTooOld { node, newest })?;
         }
         let row = LevelRow { level: to, raised_at: context.now, by: context.actor.id, reason: self.reason.clone() };
         let mut changes = Changes::new();

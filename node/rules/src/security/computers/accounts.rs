@@ -1,15 +1,14 @@
 //! Commands that create, change, renew and close a computer's backup account.
 
-use super::rights::{computer_rule_basics, load_active_computer, load_computer};
+use super::rights::{load_active_computer, load_computer, requires_right_on_computer};
 use super::rows::{self, BackupAccount, ComputerRow};
 use crate::base::id::{ComputerId, UnitId};
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::clinic::directory;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_5;
-use crate::model::limits::{check_content_sizes, check_not_nil, is_valid_name, require};
+use crate::model::limits::{check_content_sizes, check_not_nil, is_valid_name, reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::Edit;
+use crate::model::row::{Edit, ViewResult};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::ops::members::rows::cluster;
 use crate::ops::notices::{SensitiveKind, announce_in_edit};
@@ -26,7 +25,7 @@ const INTERVAL_MS_MAX: u64 = 366 * 24 * 60 * 60 * 1_000;
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn check_backup_account_usable(view: &dyn View, row: &ComputerRow) -> Result<Result<(), Rejection>, ViewFault> {
+pub fn check_backup_account_usable(view: &dyn View, row: &ComputerRow) -> ViewResult<Result<(), Rejection>> {
     Ok(if row.removed_at.is_some() {
         Err(Rejection::ComputerRemoved)
     } else if is_account_current(view, &row.account)? {
@@ -36,7 +35,7 @@ pub fn check_backup_account_usable(view: &dyn View, row: &ComputerRow) -> Result
     })
 }
 
-pub(super) fn is_account_current(view: &dyn View, account: &BackupAccount) -> Result<bool, ViewFault> {
+pub(super) fn is_account_current(view: &dyn View, account: &BackupAccount) -> ViewResult<bool> {
     let Some(cluster_row) = cluster(view)? else { return Ok(false) };
     Ok((first_unexposed_epoch(view, cluster_row.epoch)?..=cluster_row.epoch).contains(&account.epoch))
 }
@@ -44,9 +43,7 @@ pub(super) fn is_account_current(view: &dyn View, account: &BackupAccount) -> Re
 /// Loads the computer's row, and checks that the command comes from that computer and that its account works.
 pub(super) fn load_calling_computer(context: &RuleContext<'_>, computer: &str) -> Result<ComputerRow, RuleError> {
     let row = load_computer(context.view, computer)?;
-    if context.actor != row.actor() {
-        return Err(Rejection::Denied.into());
-    }
+    reject_if(context.actor != row.actor(), Rejection::Denied)?;
     check_backup_account_usable(context.view, &row)??;
     Ok(row)
 }
@@ -56,7 +53,7 @@ pub(super) fn load_calling_computer(context: &RuleContext<'_>, computer: &str) -
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn carry_over_accounts(restored: &dyn View, newest: &dyn View) -> Result<Changes, ViewFault> {
+pub fn carry_over_accounts(restored: &dyn View, newest: &dyn View) -> ViewResult<Changes> {
     let mut edit = Edit::new(restored);
     for restored_row in rows::computers(restored)? {
         let account =
@@ -75,7 +72,7 @@ pub fn carry_over_accounts(restored: &dyn View, newest: &dyn View) -> Result<Cha
 
 /// Writes a computer's row, unless it is unchanged.
 pub(super) fn save_computer(before: &ComputerRow, row: &ComputerRow) -> Effects {
-    if before == row { Effects::unchanged(1) } else { Effects::row(rows::computer_row_key(&row.name), row) }
+    if before == row { Effects::unchanged(1) } else { Effects::row(1, rows::computer_row_key(&row.name), row) }
 }
 
 fn check_quota_and_interval(quota_bytes: Option<u64>, interval_ms: Option<u64>) -> Result<(), Rejection> {
@@ -105,13 +102,9 @@ pub struct AddComputer {
 }
 
 impl Rule for AddComputer {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         let id = rows::computer(view, &self.computer)?.map_or(self.id, |row| row.id);
         Ok(Right { unit: Some(self.unit), ..Right::new(Module::Backups, Action::Create, Object::Computer(id)) })
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -141,7 +134,7 @@ impl Rule for AddComputer {
             interval_ms: self.interval_ms,
             ..ComputerRow::default()
         };
-        Ok(Effects::row(rows::computer_row_key(&row.name), &row))
+        Ok(Effects::row(1, rows::computer_row_key(&row.name), &row))
     }
 }
 
@@ -160,7 +153,7 @@ pub struct ChangeComputer {
 }
 
 impl Rule for ChangeComputer {
-    computer_rule_basics!(Amend);
+    requires_right_on_computer!(Action::Amend);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_quota_and_interval(self.quota_bytes, self.interval_ms)
@@ -188,7 +181,7 @@ pub struct RenewAccount {
 }
 
 impl Rule for RenewAccount {
-    computer_rule_basics!(Reset);
+    requires_right_on_computer!(Action::Reset);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_content_sizes(&[&self.account.secrets])
@@ -216,11 +209,7 @@ pub struct RemoveComputer {
 }
 
 impl Rule for RemoveComputer {
-    computer_rule_basics!(Withdraw);
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right_on_computer!(Action::Withdraw);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let row = load_computer(context.view, &self.computer)?;

@@ -1,15 +1,16 @@
 //! Tracks how much of a repository is stored at two sites, and records files that no site has.
 
 use super::deletion::delete_file_permanently;
-use super::rights::{computer_rule_basics, load_computer};
+use super::rights::{load_computer, requires_right_on_computer};
 use super::rows::{self, CopyProgress, FileArrival, FileKind, RepositoryDamage};
 use crate::base::id::ComputerId;
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::images::rows::ChunkDirectoryRef;
 use crate::clinic::images::{ChunkHolders, CopyCounts, SITES_MIN};
+use crate::model::audit_entry::Action;
 use crate::model::limits::require;
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{Edit, read};
+use crate::model::row::{Edit, ViewResult, read};
 use crate::model::rule::{Effects, Rule, RuleContext, RuleResult};
 use minicbor::{Decode, Encode};
 
@@ -19,11 +20,7 @@ const FILES_PER_COUNT_MAX: usize = 256;
 pub const LOST_FILES_MAX: usize = 64;
 
 /// Returns how far the repository is stored at two sites. After the loss of a store, the count starts again from zero.
-pub(super) fn copy_progress(
-    view: &dyn View,
-    holders: &ChunkHolders,
-    computer: ComputerId,
-) -> Result<CopyProgress, ViewFault> {
+pub(super) fn copy_progress(view: &dyn View, holders: &ChunkHolders, computer: ComputerId) -> ViewResult<CopyProgress> {
     let counts = |store: &ChunkDirectoryRef| {
         holders.by_node.get(&store.node).is_some_and(|holder| holder.incarnation == store.incarnation)
     };
@@ -35,7 +32,7 @@ pub(super) fn copy_progress(
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn replicated_file_number_end(view: &dyn View, computer: ComputerId) -> Result<u64, ViewFault> {
+pub fn replicated_file_number_end(view: &dyn View, computer: ComputerId) -> ViewResult<u64> {
     Ok(read::<CopyProgress>(view, &rows::copy_progress_row_key(computer))?.map_or(0, |row| row.below))
 }
 
@@ -48,7 +45,7 @@ pub fn files_awaiting_copy(
     holders: &ChunkHolders,
     computer: ComputerId,
     limit: usize,
-) -> Result<Vec<FileArrival>, ViewFault> {
+) -> ViewResult<Vec<FileArrival>> {
     rows::file_arrivals(view, computer, copy_progress(view, holders, computer)?.below, limit)
 }
 
@@ -56,7 +53,7 @@ pub fn files_awaiting_copy(
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn is_at_two_sites(view: &dyn View, holders: &ChunkHolders, file: &FileArrival) -> Result<bool, ViewFault> {
+pub fn is_at_two_sites(view: &dyn View, holders: &ChunkHolders, file: &FileArrival) -> ViewResult<bool> {
     Ok(CopyCounts::read_for(view, holders, file.upload)?.sites >= SITES_MIN)
 }
 
@@ -69,11 +66,7 @@ pub struct NoteBackupCopied {
 }
 
 impl Rule for NoteBackupCopied {
-    computer_rule_basics!(NoteCopies);
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right_on_computer!(Action::NoteCopies);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let computer = load_computer(context.view, &self.computer)?.id;
@@ -111,7 +104,7 @@ pub struct NoteBackupLost {
 }
 
 impl Rule for NoteBackupLost {
-    computer_rule_basics!(Expire);
+    requires_right_on_computer!(Action::Expire);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require(self.numbers.len() <= LOST_FILES_MAX, Field::Chunks)

@@ -9,7 +9,7 @@
 
 use super::accounts::load_calling_computer;
 use super::files::{into_effects, quota_charge, remove_from_deleted_index, undelete_file};
-use super::rights::{computer_rule_basics, load_active_computer, load_computer};
+use super::rights::{load_active_computer, load_computer, requires_right_on_computer};
 use super::rows::{self, ComputerRow, FileContent, FileKind, FileName, FileRow, PruneDeletions, RepositoryDamage};
 use super::snapshots::last_complete_snapshot;
 use crate::base::id::ActorId;
@@ -17,10 +17,11 @@ use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
 use crate::clinic::images;
 use crate::clinic::images::RESTORABLE_MS;
+use crate::model::audit_entry::Action;
 use crate::model::level::{LEVEL_6, LEVEL_7, LEVEL_8, level};
-use crate::model::limits::require;
+use crate::model::limits::{reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::{Edit, prefix};
+use crate::model::row::{Edit, ViewResult, prefix};
 use crate::model::rule::{Effects, Rule, RuleContext, RuleResult};
 use crate::ops::backup;
 use crate::ops::notices::{SensitiveKind, announce_in_edit};
@@ -45,7 +46,7 @@ pub struct AllowPruning {
 }
 
 impl Rule for AllowPruning {
-    computer_rule_basics!(ChangeState);
+    requires_right_on_computer!(Action::ChangeState);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require(self.for_ms <= PRUNING_MS_MAX, Field::Period)
@@ -80,11 +81,7 @@ impl Rule for AllowPruning {
     }
 }
 
-pub(crate) fn cancel_pruning_by(
-    context: &RuleContext<'_>,
-    edit: &mut Edit<'_>,
-    author: ActorId,
-) -> Result<(), ViewFault> {
+pub(crate) fn cancel_pruning_by(context: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult<()> {
     for row in rows::computers(edit)? {
         if row.pruning_by == Some(author) && row.may_prune(context.now) {
             edit.put(rows::computer_row_key(&row.name), &ComputerRow { pruning_until: None, ..row });
@@ -94,7 +91,7 @@ pub(crate) fn cancel_pruning_by(
 }
 
 /// Clears the damage once restic has deleted every index file that may reference a lost pack.
-fn clear_damage_if_repaired(view: &dyn View, row: &mut ComputerRow) -> Result<(), ViewFault> {
+fn clear_damage_if_repaired(view: &dyn View, row: &mut ComputerRow) -> ViewResult<()> {
     if let Some(below) = row.damage.and_then(|damage| damage.replace_below)
         && rows::undeleted_file_times(view, row.id, FileKind::Index, 0..below, 1)?.is_empty()
     {
@@ -114,20 +111,14 @@ pub struct DeleteBackupFile {
 }
 
 impl Rule for DeleteBackupFile {
-    computer_rule_basics!(Revoke);
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right_on_computer!(Action::Revoke);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut computer = load_calling_computer(context, &self.computer)?;
         let mut edit = Edit::new(context.view);
         let FileName { kind, .. } = self.file;
         let is_pruning_without_permission = kind != FileKind::Lock && !computer.may_prune(context.now);
-        if kind == FileKind::Config || is_pruning_without_permission {
-            return Err(Rejection::AppendOnly.into());
-        }
+        reject_if(kind == FileKind::Config || is_pruning_without_permission, Rejection::AppendOnly)?;
         let Some(row) = rows::backup_file(context.view, computer.id, self.file)?.filter(|row| row.deleted_at.is_none())
         else {
             return Ok(Effects::unaudited(edit.into_changes()));
@@ -159,9 +150,7 @@ impl Rule for DeleteBackupFile {
 /// Rejects the deletion of the last complete snapshot, and undoes the pruning. `restic forget --prune` would continue after a
 /// plain rejection, and delete that snapshot's data.
 fn refuse_and_undo_pruning(context: &RuleContext<'_>, mut computer: ComputerRow) -> RuleResult {
-    if level(context.view)? < LEVEL_7 {
-        return Err(Rejection::AppendOnly.into());
-    }
+    reject_if(level(context.view)? < LEVEL_7, Rejection::AppendOnly)?;
     let mut edit = Edit::new(context.view);
     (computer.pruning_until, computer.undoing_since) = (None, computer.undoing_since.or(computer.pruning_since));
     announce_in_edit(context, &mut edit, SensitiveKind::PruningUndone)?;
@@ -180,7 +169,7 @@ fn continue_prune_undo(mut edit: Edit<'_>, mut computer: ComputerRow) -> RuleRes
 }
 
 /// Undeletes files newest first. restic deletes snapshots, then the index, then packs, so no snapshot returns before its data.
-fn undelete_files_since(edit: &mut Edit<'_>, computer: &mut ComputerRow, since: ClusterTime) -> Result<u32, ViewFault> {
+fn undelete_files_since(edit: &mut Edit<'_>, computer: &mut ComputerRow, since: ClusterTime) -> ViewResult<u32> {
     let mut restored = 0;
     for file in
         rows::deleted_files_during(edit, computer.id, since..ClusterTime::MAX, Order::Descending, UNDELETED_FILES_MAX)?
@@ -193,7 +182,7 @@ fn undelete_files_since(edit: &mut Edit<'_>, computer: &mut ComputerRow, since: 
 }
 
 /// Whether restic has pruned below format level 7, at a time when it may have tried to forget the last complete snapshot.
-pub(super) fn may_have_pruned_needed_data(view: &dyn View, row: &ComputerRow) -> Result<bool, ViewFault> {
+pub(super) fn may_have_pruned_needed_data(view: &dyn View, row: &ComputerRow) -> ViewResult<bool> {
     let is_unguarded = row.pruning_since.is_none() && row.deleted_files > 0;
     let Some(last) = last_complete_snapshot(view, row, 0..u64::MAX)?.filter(|_| is_unguarded) else { return Ok(false) };
     let later =
@@ -205,12 +194,7 @@ pub(super) fn may_have_pruned_needed_data(view: &dyn View, row: &ComputerRow) ->
 }
 
 /// Tracks whether restic's index may reference a deleted pack.
-fn track_pruned_file(
-    view: &dyn View,
-    computer: &mut ComputerRow,
-    kind: FileKind,
-    number: u64,
-) -> Result<(), ViewFault> {
+fn track_pruned_file(view: &dyn View, computer: &mut ComputerRow, kind: FileKind, number: u64) -> ViewResult<()> {
     match kind {
         FileKind::Index => computer.deletions = Some(PruneDeletions::Index),
         // A pack that arrived after the last index file is not in any index.
@@ -236,7 +220,7 @@ pub(super) fn delete_file_permanently(
     edit: &mut Edit<'_>,
     computer: &mut ComputerRow,
     file: FileName,
-) -> Result<(), ViewFault> {
+) -> ViewResult<()> {
     let Some(row) = rows::backup_file(edit, computer.id, file)? else { return Ok(()) };
     if let FileContent::Chunks(upload) = row.content {
         edit.write(images::discard_upload(edit, upload)?);
@@ -262,19 +246,13 @@ pub struct RestoreDeleted {
 }
 
 impl Rule for RestoreDeleted {
-    computer_rule_basics!(Restore);
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right_on_computer!(Action::Restore);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let before = load_computer(context.view, &self.computer)?;
         let mut edit = Edit::new(context.view);
         let at = expiry_reference_time(context.view, context.now)?;
-        if is_past_restore_window(&before, at) {
-            return Err(Rejection::Unknown { what: ObjectKind::Computer }.into());
-        }
+        reject_if(is_past_restore_window(&before, at), Rejection::Unknown { what: ObjectKind::Computer })?;
         let mut computer = ComputerRow { removed_at: None, pruning_until: None, ..before.clone() };
         let restored = undelete_files_since(&mut edit, &mut computer, self.since.max(restore_window_start(at)))?;
         if computer == before {
@@ -287,7 +265,7 @@ impl Rule for RestoreDeleted {
 
 /// Returns the time against which deleted files expire. It is zero for 30 days after a cluster restore, so that files restored
 /// from an old disk do not expire before an operator can undelete them.
-fn expiry_reference_time(view: &dyn View, at: ClusterTime) -> Result<ClusterTime, ViewFault> {
+fn expiry_reference_time(view: &dyn View, at: ClusterTime) -> ViewResult<ClusterTime> {
     let is_recent = backup::last_restored_at(view)?.is_some_and(|restored| at < rows::restorable_until(restored));
     Ok(if is_recent { ClusterTime::default() } else { at })
 }
@@ -301,12 +279,7 @@ fn is_past_restore_window(computer: &ComputerRow, at: ClusterTime) -> bool {
     computer.restorable_until().is_some_and(|until| at >= until)
 }
 
-fn expired_files(
-    view: &dyn View,
-    computer: &ComputerRow,
-    at: ClusterTime,
-    limit: usize,
-) -> Result<Vec<FileName>, ViewFault> {
+fn expired_files(view: &dyn View, computer: &ComputerRow, at: ClusterTime, limit: usize) -> ViewResult<Vec<FileName>> {
     if !is_past_restore_window(computer, at) {
         return rows::deleted_files_during(
             view,
@@ -330,7 +303,7 @@ fn expired_files(
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn is_expiry_due(view: &dyn View, computer: &ComputerRow, at: ClusterTime) -> Result<bool, ViewFault> {
+pub fn is_expiry_due(view: &dyn View, computer: &ComputerRow, at: ClusterTime) -> ViewResult<bool> {
     let at = expiry_reference_time(view, at)?;
     Ok(computer.undoing_since.is_some()
         || is_past_restore_window(computer, at)
@@ -346,11 +319,7 @@ pub struct ExpireBackupFiles {
 }
 
 impl Rule for ExpireBackupFiles {
-    computer_rule_basics!(Expire);
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right_on_computer!(Action::Expire);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut computer = load_computer(context.view, &self.computer)?;

@@ -2,20 +2,20 @@
 //! disk.
 
 use super::accounts::load_calling_computer;
-use super::rights::right_on_computer;
+use super::rights::requires_right_on_computer;
 use super::rows::{
     self, ComputerRow, FileArrival, FileContent, FileKind, FileName, FileRow, PruneDeletions, RepositoryDamage,
     SnapshotFlaw,
 };
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::images;
 use crate::clinic::images::ResticFileUpload;
 use crate::model::audit_entry::Action;
 use crate::model::level::{LEVEL_5, LEVEL_6};
 use crate::model::limits::{check_content_sizes, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{Edit, PAGE_ROWS_MAX};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{Edit, PAGE_ROWS_MAX, ViewResult};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult};
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
 
@@ -54,7 +54,7 @@ pub fn check_file_admission(
     computer: &ComputerRow,
     file: FileName,
     bytes: u64,
-) -> Result<Result<FileAdmission, Rejection>, ViewFault> {
+) -> ViewResult<Result<FileAdmission, Rejection>> {
     if let Some(row) = rows::backup_file(view, computer.id, file)? {
         return Ok(Ok(FileAdmission::Known(row)));
     }
@@ -106,9 +106,7 @@ pub struct StoreBackupFile {
 }
 
 impl Rule for StoreBackupFile {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        right_on_computer(view, &self.computer, Action::Commit)
-    }
+    requires_right_on_computer!(Action::Commit);
 
     fn required_level(&self) -> u32 {
         if self.flaw.is_some() { LEVEL_6 } else { LEVEL_5 }
@@ -169,7 +167,7 @@ impl Rule for StoreBackupFile {
 
 /// Whether a key file may be added. restic stops at the first key that it cannot parse, so one more key could hide every
 /// snapshot. `restic init` stores its key before the config, and any later key needs a pruning window.
-fn accepts_key_files(context: &RuleContext<'_>, computer: &ComputerRow) -> Result<bool, ViewFault> {
+fn accepts_key_files(context: &RuleContext<'_>, computer: &ComputerRow) -> ViewResult<bool> {
     Ok(computer.may_prune(context.now)
         || rows::undeleted_file_times(context.view, computer.id, FileKind::Config, 0..u64::MAX, 1)?.is_empty())
 }
@@ -179,7 +177,7 @@ fn accepts_key_files(context: &RuleContext<'_>, computer: &ComputerRow) -> Resul
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn first_visible_restic_key(view: &dyn View, computer: &ComputerRow) -> Result<u64, ViewFault> {
+pub fn first_visible_restic_key(view: &dyn View, computer: &ComputerRow) -> ViewResult<u64> {
     let config = FileName { kind: FileKind::Config, sha256: [0; 32] };
     let Some(config) = rows::backup_file(view, computer.id, config)? else { return Ok(u64::MAX) };
     let keys = rows::backup_files(view, computer.id, FileKind::Key, None, PAGE_ROWS_MAX)?;

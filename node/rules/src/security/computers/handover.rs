@@ -2,15 +2,14 @@
 //! them, a manager confirms, and the operator collects them once.
 
 use super::accounts::{check_backup_account_usable, save_computer};
-use super::rights::{computer_rule_basics, load_active_computer, right_on_computer};
+use super::rights::{load_active_computer, requires_right_on_computer, right_on_computer};
 use super::rows::{self, ComputerRow, PasswordHandover};
 use crate::base::id::ActorId;
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::people;
 use crate::model::audit_entry::Action;
-use crate::model::level::LEVEL_5;
 use crate::model::outcome::Rejection;
-use crate::model::row::Edit;
+use crate::model::row::{Edit, ViewResult};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::ops::notices::{SensitiveKind, announce_in_edit};
 use minicbor::{Decode, Encode};
@@ -31,11 +30,7 @@ pub struct AskHandover {
 }
 
 impl Rule for AskHandover {
-    computer_rule_basics!(Review);
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right_on_computer!(Action::Review);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let row = load_active_computer(context.view, &self.computer)?;
@@ -63,16 +58,8 @@ pub struct DecideHandover {
 }
 
 impl Rule for DecideHandover {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         right_on_computer(view, &self.computer, if self.is_confirmed { Action::Confirm } else { Action::Discard })
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -87,7 +74,7 @@ impl Rule for DecideHandover {
     }
 }
 
-pub(crate) fn cancel_handovers_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+pub(crate) fn cancel_handovers_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult<()> {
     for row in rows::computers(edit)? {
         if row.handover.is_some_and(|open| open.requested_by == author || open.confirmed_by == Some(author)) {
             edit.put(rows::computer_row_key(&row.name), &ComputerRow { handover: None, ..row });
@@ -109,11 +96,7 @@ pub struct CollectSecrets {
 }
 
 impl Rule for CollectSecrets {
-    computer_rule_basics!(HandKey);
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right_on_computer!(Action::HandKey);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let row = load_active_computer(context.view, &self.computer)?;

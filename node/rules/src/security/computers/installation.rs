@@ -4,10 +4,10 @@
 use super::accounts::{load_calling_computer, save_computer};
 use super::rights::right_on_computer;
 use super::rows::ComputerRow;
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::model::audit_entry::Action;
 use crate::model::level::{LEVEL_8, level};
-use crate::model::outcome::Rejection;
+use crate::model::row::ViewResult;
 use crate::model::rule::{Right, Rule, RuleContext, RuleResult};
 use minicbor::{Decode, Encode};
 
@@ -26,21 +26,13 @@ pub struct NoteInstallation {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn can_record_installations(view: &dyn View) -> Result<bool, ViewFault> {
+pub fn can_record_installations(view: &dyn View) -> ViewResult<bool> {
     Ok(level(view)? >= LEVEL_8)
 }
 
 impl Rule for NoteInstallation {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         right_on_computer(view, &self.computer, if self.installation.is_some() { Action::Commit } else { Action::Hold })
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_8
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {

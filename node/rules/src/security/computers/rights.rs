@@ -2,9 +2,10 @@
 //! repository.
 
 use super::rows::{self, ComputerRow};
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::outcome::{ObjectKind, Rejection};
+use crate::model::row::ViewResult;
 use crate::model::rule::{Right, RightScope, RuleError};
 use crate::model::values::Role;
 
@@ -26,7 +27,7 @@ pub(crate) const fn scope(role: Role, action: Action) -> RightScope {
     }
 }
 
-pub(super) fn right_on_computer(view: &dyn View, computer: &str, action: Action) -> Result<Right, ViewFault> {
+pub(super) fn right_on_computer(view: &dyn View, computer: &str, action: Action) -> ViewResult<Right> {
     Ok(match rows::computer(view, computer)? {
         Some(row) => Right { unit: Some(row.unit), ..Right::new(Module::Backups, action, Object::Computer(row.id)) },
         None => Right::new(Module::Backups, action, Object::Many),
@@ -43,19 +44,13 @@ pub(super) fn load_active_computer(view: &dyn View, computer: &str) -> Result<Co
     if row.removed_at.is_some() { Err(Rejection::ComputerRemoved.into()) } else { Ok(row) }
 }
 
-/// Implements `right` and `level` of [`Rule`](crate::model::rule::Rule) for a command with a `computer` field, given its action.
-macro_rules! computer_rule_basics {
-    ($action:ident) => {
-        fn required_right(
-            &self,
-            view: &dyn crate::base::view::View,
-        ) -> Result<crate::model::rule::Right, crate::base::view::ViewFault> {
-            super::rights::right_on_computer(view, &self.computer, crate::model::audit_entry::Action::$action)
-        }
-
-        fn required_level(&self) -> u32 {
-            crate::model::level::LEVEL_5
+/// Implements [`required_right`](crate::model::rule::Rule::required_right) for a command with a `computer` field, given its
+/// action.
+macro_rules! requires_right_on_computer {
+    ($action:expr) => {
+        fn required_right(&self, view: &dyn $crate::View) -> Result<$crate::model::rule::Right, $crate::ViewFault> {
+            super::rights::right_on_computer(view, &self.computer, $action)
         }
     };
 }
-pub(super) use computer_rule_basics;
+pub(super) use requires_right_on_computer;

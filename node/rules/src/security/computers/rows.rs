@@ -15,7 +15,10 @@ use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
 use crate::clinic::images::RESTORABLE_MS;
 use crate::clinic::images::rows::ChunkDirectoryRef;
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, read, read_range, trailing_node_id};
+use crate::model::row::{
+    KeyRange, PAGE_ROWS_MAX, ViewResult, decode, key, prefix, read, read_all, read_entries, read_range, row_keys,
+    trailing_node_id,
+};
 use crate::model::values::{Actor, Role, Sealed, Tag};
 use minicbor::{Decode, Encode};
 use std::ops::Range;
@@ -323,18 +326,22 @@ pub struct ResticServerRow {
     pub ca_pem: String,
 }
 
-pub(super) fn computer_row_key(name: &str) -> Vec<u8> {
-    key(prefix::COMPUTER, &[name.as_bytes()])
+row_keys! {
+    pub(super) fn computer_row_key(name: &str) = COMPUTER;
+    pub(super) fn arrival_row_key(computer: ComputerId, number: u64) = REPOSITORY_ARRIVAL;
+    pub(super) fn deleted_index_key(computer: ComputerId, at: ClusterTime, number: u64) = REPOSITORY_DELETED;
+    pub(super) fn copy_progress_row_key(computer: ComputerId) = REPOSITORY_COPIED;
+    pub(super) fn restic_server_row_key(node: NodeId) = REPOSITORY_SERVER;
 }
 
 /// Returns a computer's row, even if the computer was removed.
-pub fn computer(view: &dyn View, name: &str) -> Result<Option<ComputerRow>, ViewFault> {
+pub fn computer(view: &dyn View, name: &str) -> ViewResult<Option<ComputerRow>> {
     read(view, &computer_row_key(name))
 }
 
 /// All computers, by name.
-pub fn computers(view: &dyn View) -> Result<Vec<ComputerRow>, ViewFault> {
-    read_range(view, KeyRange::with_prefix(key(prefix::COMPUTER, &[])), Order::Ascending, PAGE_ROWS_MAX)
+pub fn computers(view: &dyn View) -> ViewResult<Vec<ComputerRow>> {
+    read_all(view, prefix::COMPUTER, PAGE_ROWS_MAX)
 }
 
 pub(super) fn file_row_key(computer: ComputerId, file: FileName) -> Vec<u8> {
@@ -342,7 +349,7 @@ pub(super) fn file_row_key(computer: ComputerId, file: FileName) -> Vec<u8> {
 }
 
 /// Returns a file's row, even if the file is deleted.
-pub fn backup_file(view: &dyn View, computer: ComputerId, file: FileName) -> Result<Option<FileRow>, ViewFault> {
+pub fn backup_file(view: &dyn View, computer: ComputerId, file: FileName) -> ViewResult<Option<FileRow>> {
     read(view, &file_row_key(computer, file))
 }
 
@@ -353,11 +360,10 @@ pub fn backup_files(
     kind: FileKind,
     after: Option<[u8; 32]>,
     limit: usize,
-) -> Result<Vec<(FileName, FileRow)>, ViewFault> {
-    let mut range = KeyRange::with_prefix(key(prefix::REPOSITORY_FILE, &[computer.as_bytes(), &[kind as u8]]));
-    if let Some(sha256) = after {
-        range = range.after(&file_row_key(computer, FileName { kind, sha256 }));
-    }
+) -> ViewResult<Vec<(FileName, FileRow)>> {
+    let cursor = after.map(|sha256| file_row_key(computer, FileName { kind, sha256 }));
+    let range =
+        KeyRange::with_prefix(key(prefix::REPOSITORY_FILE, &[computer.as_bytes(), &[kind as u8]])).after_cursor(cursor);
     let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
     let named = |(key, value): &(Vec<u8>, Vec<u8>)| {
         let sha256 = *key.last_chunk().ok_or(ViewFault::Row { prefix: prefix::REPOSITORY_FILE.byte() })?;
@@ -366,23 +372,10 @@ pub fn backup_files(
     rows.iter().map(named).collect()
 }
 
-pub(super) fn arrival_row_key(computer: ComputerId, number: u64) -> Vec<u8> {
-    key(prefix::REPOSITORY_ARRIVAL, &[computer.as_bytes(), &number.to_be_bytes()])
-}
-
 /// Lists chunked files from number `from` on, including deleted ones, at most `limit` (and [`PAGE_ROWS_MAX`]).
-pub fn file_arrivals(
-    view: &dyn View,
-    computer: ComputerId,
-    from: u64,
-    limit: usize,
-) -> Result<Vec<FileArrival>, ViewFault> {
+pub fn file_arrivals(view: &dyn View, computer: ComputerId, from: u64, limit: usize) -> ViewResult<Vec<FileArrival>> {
     let range = KeyRange { from: arrival_row_key(computer, from), to: arrival_row_key(computer, u64::MAX) };
     read_range(view, range, Order::Ascending, limit.min(PAGE_ROWS_MAX))
-}
-
-pub(super) fn deleted_index_key(computer: ComputerId, at: ClusterTime, number: u64) -> Vec<u8> {
-    key(prefix::REPOSITORY_DELETED, &[computer.as_bytes(), &at.to_key(), &number.to_be_bytes()])
 }
 
 /// Lists the files that were deleted in the period `during`, ordered by deletion time.
@@ -392,7 +385,7 @@ pub(super) fn deleted_files_during(
     during: Range<ClusterTime>,
     order: Order,
     limit: usize,
-) -> Result<Vec<FileName>, ViewFault> {
+) -> ViewResult<Vec<FileName>> {
     let range =
         KeyRange { from: deleted_index_key(computer, during.start, 0), to: deleted_index_key(computer, during.end, 0) };
     read_range(view, range, order, limit)
@@ -409,7 +402,7 @@ pub(super) fn undeleted_file_times(
     kind: FileKind,
     numbers: Range<u64>,
     limit: usize,
-) -> Result<Vec<ClusterTime>, ViewFault> {
+) -> ViewResult<Vec<ClusterTime>> {
     if numbers.is_empty() {
         return Ok(Vec::new());
     }
@@ -424,7 +417,7 @@ pub(super) fn undeleted_file_arrivals(
     kind: FileKind,
     numbers: Range<u64>,
     limit: usize,
-) -> Result<Vec<FileArrival>, ViewFault> {
+) -> ViewResult<Vec<FileArrival>> {
     if numbers.is_empty() {
         return Ok(Vec::new());
     }
@@ -437,17 +430,7 @@ pub(super) fn undeleted_file_arrivals(
     view.range(&from, &to, Order::Descending, limit)?.iter().map(arrival).collect()
 }
 
-pub(super) fn copy_progress_row_key(computer: ComputerId) -> Vec<u8> {
-    key(prefix::REPOSITORY_COPIED, &[computer.as_bytes()])
-}
-
-pub(super) fn restic_server_row_key(node: NodeId) -> Vec<u8> {
-    key(prefix::REPOSITORY_SERVER, &[&node.get().to_be_bytes()])
-}
-
 /// Returns the address of the web app that last connected to each node, including nodes that have left.
-pub fn restic_servers(view: &dyn View) -> Result<Vec<(NodeId, ResticServerRow)>, ViewFault> {
-    let range = KeyRange::with_prefix(key(prefix::REPOSITORY_SERVER, &[]));
-    let rows = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
-    rows.iter().map(|(key, value)| Ok((trailing_node_id(key)?, decode(key, value)?))).collect()
+pub fn restic_servers(view: &dyn View) -> ViewResult<Vec<(NodeId, ResticServerRow)>> {
+    read_entries(view, KeyRange::of_kind(prefix::REPOSITORY_SERVER), Order::Ascending, PAGE_ROWS_MAX, trailing_node_id)
 }

@@ -1,13 +1,11 @@
 //! Records where restic reaches each node's web app, so that any node can give an operator the address.
 
 use super::rows::{self, ResticServerRow};
-use crate::base::view::{View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_5;
 use crate::model::limits::require;
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::Edit;
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use minicbor::{Decode, Encode};
 
 const ADDRESS_BYTES_MAX: usize = 260;
@@ -18,13 +16,7 @@ const PEM_BYTES_MAX: usize = 4 << 10;
 pub struct NoteBackupServer(#[n(0)] pub ResticServerRow);
 
 impl Rule for NoteBackupServer {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Backups, Action::NoteCopies, Object::Many))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
+    requires_right!(Module::Backups, Action::NoteCopies, Object::Many);
 
     /// Both values end up in scripts that run as root, so neither may contain a quote or another shell metacharacter.
     fn check_limits(&self) -> Result<(), Rejection> {

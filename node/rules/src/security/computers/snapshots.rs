@@ -10,15 +10,15 @@
 //! incomplete.
 
 use super::accounts::{load_calling_computer, save_computer};
-use super::rights::right_on_computer;
+use super::rights::requires_right_on_computer;
 use super::rows::{self, ComputerRow, FileKind, FileName, FileRow, SnapshotFlaw};
 use crate::base::time::ClusterTime;
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::model::audit_entry::Action;
 use crate::model::level::{LEVEL_5, LEVEL_6, level_reached_at};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{Edit, PAGE_ROWS_MAX};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{Edit, PAGE_ROWS_MAX, ViewResult};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult};
 use minicbor::{Decode, Encode};
 use std::ops::Range;
 
@@ -40,7 +40,7 @@ pub struct ResticSnapshot {
 }
 
 impl ResticSnapshot {
-    fn from_file(view: &dyn View, computer: &ComputerRow, id: [u8; 32], row: &FileRow) -> Result<Self, ViewFault> {
+    fn from_file(view: &dyn View, computer: &ComputerRow, id: [u8; 32], row: &FileRow) -> ViewResult<Self> {
         let is_soon_after = |failed_at: ClusterTime| {
             (0..SAME_RUN_MS).contains(&failed_at.millis().saturating_sub(row.stored_at.millis()))
         };
@@ -60,7 +60,7 @@ pub fn snapshots(
     view: &dyn View,
     computer: &ComputerRow,
     as_of: Option<ClusterTime>,
-) -> Result<Vec<ResticSnapshot>, ViewFault> {
+) -> ViewResult<Vec<ResticSnapshot>> {
     let mut all = Vec::new();
     let mut after = None;
     while let page @ [.., (last, _)] =
@@ -80,7 +80,7 @@ pub(super) fn last_complete_snapshot(
     view: &dyn View,
     computer: &ComputerRow,
     mut numbers: Range<u64>,
-) -> Result<Option<ResticSnapshot>, ViewFault> {
+) -> ViewResult<Option<ResticSnapshot>> {
     while let page @ [.., oldest] =
         &rows::undeleted_file_arrivals(view, computer.id, FileKind::Snapshot, numbers.clone(), SNAPSHOTS_PER_SCAN)?[..]
     {
@@ -107,17 +107,7 @@ pub struct ReportBackupComplete {
 }
 
 impl Rule for ReportBackupComplete {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        right_on_computer(view, &self.computer, Action::Commit)
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_6
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right_on_computer!(Action::Commit);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let computer = load_calling_computer(context, &self.computer)?;
@@ -145,9 +135,7 @@ pub struct ReportBackupFailure {
 }
 
 impl Rule for ReportBackupFailure {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        right_on_computer(view, &self.computer, Action::Hold)
-    }
+    requires_right_on_computer!(Action::Hold);
 
     fn required_level(&self) -> u32 {
         if self.snapshot.is_some() { LEVEL_6 } else { LEVEL_5 }

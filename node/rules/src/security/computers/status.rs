@@ -8,6 +8,7 @@ use super::snapshots::last_complete_snapshot;
 use crate::base::time::ClusterTime;
 use crate::base::view::{View, ViewFault};
 use crate::clinic::images::ChunkHolders;
+use crate::model::row::ViewResult;
 
 /// How safe the newest complete backup of a computer is.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -43,12 +44,7 @@ pub struct BackupStatus {
 impl BackupStatus {
     /// # Errors
     /// The rows cannot be read.
-    pub fn compute(
-        view: &dyn View,
-        holders: &ChunkHolders,
-        row: &ComputerRow,
-        now: ClusterTime,
-    ) -> Result<Self, ViewFault> {
+    pub fn compute(view: &dyn View, holders: &ChunkHolders, row: &ComputerRow, now: ClusterTime) -> ViewResult<Self> {
         let copied = copy_progress(view, holders, row.id)?;
         let newest = |numbers| Ok::<_, ViewFault>(last_complete_snapshot(view, row, numbers)?.map(|one| one.stored_at));
         let is_damaged =

@@ -5,7 +5,7 @@
 
 use crate::base::id::{ActorId, AppointmentId, PatientId, UnitId};
 use crate::base::time::{ClusterTime, Interval};
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::agenda::rows as agenda;
 use crate::clinic::agenda::rows::{AgendaCursor, AgendaFilter, AgendaOwner};
 use crate::clinic::audit::rows::newest_audit_entries;
@@ -14,7 +14,7 @@ use crate::clinic::patients::rows as patients;
 use crate::model::audit_entry::{Action, AuditEntry, Object};
 use crate::model::limits::{check_required_reason, check_time_range, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::PAGE_ROWS_MAX;
+use crate::model::row::{PAGE_ROWS_MAX, ViewResult};
 use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -93,7 +93,7 @@ impl AffectedScope {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn affected_patients(view: &dyn View, scope: &AffectedScope) -> Result<BTreeSet<PatientId>, ViewFault> {
+pub fn affected_patients(view: &dyn View, scope: &AffectedScope) -> ViewResult<BTreeSet<PatientId>> {
     let registrations = match scope {
         AffectedScope::Actors { ids, period } => patients_touched_by(view, ids, *period)?,
         AffectedScope::Lost { until, .. } => patients_registered_before(view, *until)?,
@@ -112,7 +112,7 @@ pub fn affected_patients(view: &dyn View, scope: &AffectedScope) -> Result<BTree
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn affected_may_have_changed(view: &dyn View, scope: &AffectedScope, seen: u64) -> Result<bool, ViewFault> {
+pub fn affected_may_have_changed(view: &dyn View, scope: &AffectedScope, seen: u64) -> ViewResult<bool> {
     let mut before = None;
     loop {
         let page = newest_audit_entries(view, before, PAGE_ROWS_MAX)?;
@@ -129,7 +129,7 @@ pub fn affected_may_have_changed(view: &dyn View, scope: &AffectedScope, seen: u
     }
 }
 
-fn patients_registered_before(view: &dyn View, until: ClusterTime) -> Result<BTreeSet<PatientId>, ViewFault> {
+fn patients_registered_before(view: &dyn View, until: ClusterTime) -> ViewResult<BTreeSet<PatientId>> {
     let mut patient_ids = BTreeSet::new();
     let mut after = None;
     loop {
@@ -143,7 +143,7 @@ fn patients_registered_before(view: &dyn View, until: ClusterTime) -> Result<BTr
     }
 }
 
-fn patients_touched_by(view: &dyn View, ids: &[ActorId], period: Interval) -> Result<BTreeSet<PatientId>, ViewFault> {
+fn patients_touched_by(view: &dyn View, ids: &[ActorId], period: Interval) -> ViewResult<BTreeSet<PatientId>> {
     let is_theirs = |entry: &AuditEntry| {
         let is_named =
             ids.contains(&entry.actor.id) || entry.actor.via_program.is_some_and(|by| ids.contains(&by.program));
@@ -189,7 +189,7 @@ fn add_opened_agenda_bookings(
     view: &dyn View,
     opened_agendas: &OpenedAgendas,
     bookings: &mut BTreeSet<AppointmentId>,
-) -> Result<(), ViewFault> {
+) -> ViewResult<()> {
     let days = opened_agendas.iter().flat_map(|(unit, all)| all.iter().map(|(days, _)| (*unit, *days)));
     for (unit, days) in days.collect::<BTreeSet<_>>() {
         let mut after = None;
@@ -209,7 +209,7 @@ fn patient_if_shown(
     view: &dyn View,
     id: AppointmentId,
     opened_agendas: &OpenedAgendas,
-) -> Result<Option<PatientId>, ViewFault> {
+) -> ViewResult<Option<PatientId>> {
     let Some(row) = agenda::appointment(view, id)? else { return Ok(None) };
     let mut end = ClusterTime::MAX;
     for number in (1..=row.version).rev() {

@@ -6,14 +6,14 @@ use super::cases::{
 };
 use crate::base::id::{ActorId, MatterId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, Order, View, ViewFault};
+use crate::base::view::{Changes, Order, View};
 use crate::clinic::people::check_different_reviewer;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::{LEVEL_5, LEVEL_6, level};
+use crate::model::level::{LEVEL_6, level};
 use crate::model::limits::{check_encrypted_reason, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{Edit, KeyRange, key, prefix, read, read_range};
-use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{Edit, KeyRange, ViewResult, key, prefix, read, read_range, row_keys};
+use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleResult, requires_right};
 use crate::model::values::Sealed;
 use crate::ops::notices;
 use crate::ops::notices::Notice;
@@ -83,7 +83,7 @@ impl UnusualUse {
 }
 
 /// Whether an alert covers this use already.
-pub fn is_alert_raised(view: &dyn View, usage: &UnusualUse) -> Result<bool, ViewFault> {
+pub fn is_alert_raised(view: &dyn View, usage: &UnusualUse) -> ViewResult<bool> {
     let dedup_window_ms = usage.kind.dedup_window_ms();
     Ok(!view
         .range(&usage.dedup_key(-dedup_window_ms), &usage.dedup_key(dedup_window_ms), Order::Ascending, 1)?
@@ -91,7 +91,7 @@ pub fn is_alert_raised(view: &dyn View, usage: &UnusualUse) -> Result<bool, View
 }
 
 /// Returns the alert that covers this use, if the alert's count is lower than the use's.
-pub fn alert_with_lower_count(view: &dyn View, usage: &UnusualUse) -> Result<Option<AlertRow>, ViewFault> {
+pub fn alert_with_lower_count(view: &dyn View, usage: &UnusualUse) -> ViewResult<Option<AlertRow>> {
     if level(view)? < LEVEL_6 {
         return Ok(None);
     }
@@ -152,7 +152,7 @@ fn alert_scan_row_key() -> Vec<u8> {
 }
 
 /// Returns how far the audit trail has been searched for alerts.
-pub fn alert_scan(view: &dyn View) -> Result<AlertScanProgress, ViewFault> {
+pub fn alert_scan(view: &dyn View) -> ViewResult<AlertScanProgress> {
     Ok(read(view, &alert_scan_row_key())?.unwrap_or_default())
 }
 
@@ -170,12 +170,10 @@ pub struct ProgramBusiestHour {
     pub charts: u32,
 }
 
-fn busiest_hour_row_key(program: ActorId, day: u32) -> Vec<u8> {
-    key(prefix::PROGRAM_PEAK, &[program.as_bytes(), &day.to_be_bytes()])
-}
+row_keys! { fn busiest_hour_row_key(program: ActorId, day: u32) = PROGRAM_PEAK; }
 
 /// Returns the number of charts in a program's busiest hour of the thirty days before `day`.
-pub fn recent_hourly_charts_max(view: &dyn View, program: ActorId, day: u32) -> Result<u32, ViewFault> {
+pub fn recent_hourly_charts_max(view: &dyn View, program: ActorId, day: u32) -> ViewResult<u32> {
     let range = KeyRange {
         from: busiest_hour_row_key(program, day.saturating_sub(PEAK_DAYS)),
         to: busiest_hour_row_key(program, day),
@@ -212,13 +210,7 @@ pub struct NoteUse {
 }
 
 impl Rule for NoteUse {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Audit, Action::Create, Object::Many))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
+    requires_right!(Module::Audit, Action::Create, Object::Many);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require(self.peaks.len() <= PEAKS_MAX, Field::Content)?;
@@ -272,7 +264,7 @@ impl Rule for NoteUse {
 fn record_busiest_hour(
     edit: &mut Edit<'_>,
     ProgramBusiestHour { program, day, charts }: ProgramBusiestHour,
-) -> Result<(), ViewFault> {
+) -> ViewResult<()> {
     let known: u32 = read(edit, &busiest_hour_row_key(program, day))?.unwrap_or(0);
     edit.put(busiest_hour_row_key(program, day), &known.max(charts));
     // Each new day deletes up to two peaks that no comparison needs any more.
@@ -288,12 +280,8 @@ fn record_busiest_hour(
 pub struct ReviewAlert(#[n(0)] pub u32, #[n(1)] pub Sealed);
 
 impl Rule for ReviewAlert {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         right_on_case::<AlertRow>(view, self.0, Action::Review)
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

@@ -2,10 +2,10 @@
 
 use crate::base::id::{ActorId, MatterId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Order, View, ViewFault};
+use crate::base::view::{Order, View};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::outcome::{ObjectKind, Rejection};
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, key, prefix, read, read_range};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, ViewResult, key, prefix, read, read_range};
 use crate::model::rule::{Effects, Right, RuleContext, RuleError};
 use minicbor::{Decode, Encode};
 
@@ -45,12 +45,12 @@ pub(super) fn case_key<T: PrivacyCase>(number: u32) -> Vec<u8> {
     key(prefix::MATTER, &[&[T::KIND], &number.to_be_bytes()])
 }
 
-pub fn privacy_case<T: PrivacyCase>(view: &dyn View, number: u32) -> Result<Option<T>, ViewFault> {
+pub fn privacy_case<T: PrivacyCase>(view: &dyn View, number: u32) -> ViewResult<Option<T>> {
     read(view, &case_key::<T>(number))
 }
 
 /// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) rows with numbers below `before`, newest first.
-pub fn privacy_cases<T: PrivacyCase>(view: &dyn View, before: Option<u32>, limit: usize) -> Result<Vec<T>, ViewFault> {
+pub fn privacy_cases<T: PrivacyCase>(view: &dyn View, before: Option<u32>, limit: usize) -> ViewResult<Vec<T>> {
     let range = KeyRange::with_prefix(key(prefix::MATTER, &[&[T::KIND]]));
     read_range(
         view,
@@ -65,10 +65,7 @@ pub(super) fn load_case<T: PrivacyCase>(view: &dyn View, number: u32) -> Result<
 }
 
 /// Returns the number for a new row, or `Err` with the outcome to return if `object` already has a row.
-pub(super) fn next_case_number<T: PrivacyCase>(
-    view: &dyn View,
-    object: Object,
-) -> Result<Result<u32, Effects>, ViewFault> {
+pub(super) fn next_case_number<T: PrivacyCase>(view: &dyn View, object: Object) -> ViewResult<Result<u32, Effects>> {
     let newest = privacy_cases::<T>(view, None, REPEATS_SEARCHED)?;
     Ok(match newest.iter().find(|row| row.object() == object) {
         Some(row) => Err(Effects::unchanged(row.number())),
@@ -78,10 +75,10 @@ pub(super) fn next_case_number<T: PrivacyCase>(
 
 /// Saves the row. The outcome's version is the row's number.
 pub(super) fn save_case<T: PrivacyCase>(row: &T) -> Effects {
-    Effects { version: row.number(), ..Effects::row(case_key::<T>(row.number()), row) }
+    Effects { version: row.number(), ..Effects::row(1, case_key::<T>(row.number()), row) }
 }
 
-pub(super) fn right_on_case<T: PrivacyCase>(view: &dyn View, number: u32, action: Action) -> Result<Right, ViewFault> {
+pub(super) fn right_on_case<T: PrivacyCase>(view: &dyn View, number: u32, action: Action) -> ViewResult<Right> {
     Ok(Right::new(Module::Privacy, action, privacy_case::<T>(view, number)?.map_or(Object::Many, |row| row.object())))
 }
 

@@ -6,14 +6,14 @@ use super::cases::{
 };
 use crate::base::id::{ActorId, MatterId, PatientId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::imports::is_erased_or_hidden;
 use crate::clinic::patients::rows::patient;
 use crate::clinic::people::rows::person;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_5;
-use crate::model::limits::check_time_range;
+use crate::model::limits::{check_time_range, reject_if};
 use crate::model::outcome::{ObjectKind, Rejection};
+use crate::model::row::ViewResult;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::{Actor, Role};
 use minicbor::{Decode, Encode};
@@ -84,13 +84,9 @@ pub struct OpenCopy {
 }
 
 impl Rule for OpenCopy {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         let right = Right::new(Module::Privacy, Action::Create, Object::CopyRequest(self.id));
         Ok(Right { patient: Some(self.patient), ..right })
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -103,9 +99,7 @@ impl Rule for OpenCopy {
             Err(effects) => return Ok(effects),
         };
         patient(context.view, self.patient)?.ok_or(Rejection::Unknown { what: ObjectKind::Patient })?;
-        if is_erased_or_hidden(context.view, self.patient)? {
-            return Err(Rejection::PatientErased.into());
-        }
+        reject_if(is_erased_or_hidden(context.view, self.patient)?, Rejection::PatientErased)?;
         if person(context.view, self.clinician)?
             .is_some_and(|row| row.ended_at.is_some() || !row.duties().roles().contains(&Role::Clinician))
         {
@@ -127,16 +121,8 @@ impl Rule for OpenCopy {
 pub struct NoteExported(#[n(0)] pub u32);
 
 impl Rule for NoteExported {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         right_on_copy_request(view, self.0, Action::Commit)
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -157,16 +143,8 @@ pub struct EndCopy {
 }
 
 impl Rule for EndCopy {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         right_on_copy_request(view, self.number, Action::Amend)
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -183,7 +161,7 @@ impl Rule for EndCopy {
 }
 
 /// The right names the patient, so that the patient's own audit trail shows each step.
-fn right_on_copy_request(view: &dyn View, number: u32, action: Action) -> Result<Right, ViewFault> {
+fn right_on_copy_request(view: &dyn View, number: u32, action: Action) -> ViewResult<Right> {
     let patient = privacy_case::<CopyRequestRow>(view, number)?.map(|row| row.request.patient);
     Ok(Right { patient, ..right_on_case::<CopyRequestRow>(view, number, action)? })
 }

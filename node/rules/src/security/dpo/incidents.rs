@@ -10,13 +10,13 @@ use super::cases::{Attribution, PrivacyCase, check_case_id, load_case, next_case
 use super::settings::{PrivacySettings, privacy_settings};
 use crate::base::id::MatterId;
 use crate::base::time::ClusterTime;
-use crate::base::view::{Order, View, ViewFault};
+use crate::base::view::{Order, View};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_6, level};
-use crate::model::limits::{check_time_range, require};
+use crate::model::limits::{check_time_range, reject_if, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{KeyRange, key, prefix, put, read_range};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{KeyRange, ViewResult, key, prefix, put, read_range};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult, requires_right};
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
 
@@ -275,7 +275,7 @@ impl IncidentRow {
 }
 
 /// All entries of one file, the oldest first.
-pub fn incident_entries(view: &dyn View, number: u32) -> Result<Vec<IncidentEntryRow>, ViewFault> {
+pub fn incident_entries(view: &dyn View, number: u32) -> ViewResult<Vec<IncidentEntryRow>> {
     let range = KeyRange::with_prefix(key(prefix::INCIDENT_ENTRY, &[&number.to_be_bytes()]));
     read_range(view, range, Order::Ascending, ENTRIES_MAX as usize)
 }
@@ -300,13 +300,7 @@ pub struct OpenIncident {
 }
 
 impl Rule for OpenIncident {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Privacy, Action::Create, Object::Incident(self.id)))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
+    requires_right!(Module::Privacy, Action::Create, Object::Incident(self.id));
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_case_id(self.id).and(check_time_range(&[self.known_at]))?;
@@ -333,9 +327,7 @@ impl Rule for OpenIncident {
         });
         if let Some(alert) = self.alert {
             let row = load_case::<AlertRow>(context.view, alert)?;
-            if row.incident.is_some() {
-                return Err(Rejection::WrongStage.into());
-            }
+            reject_if(row.incident.is_some(), Rejection::WrongStage)?;
             let row = AlertRow { incident: Some(number), ..row };
             // An officer may report an incident about her own login. The alert then still waits for somebody else.
             let is_waiting = row.reviewed.is_none() && row.usage.actor != Some(context.actor.id);
@@ -364,7 +356,7 @@ pub struct AddIncidentEntry {
 }
 
 impl Rule for AddIncidentEntry {
-    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         right_on_case::<IncidentRow>(view, self.number, Action::Amend)
     }
 

@@ -1,14 +1,13 @@
 //! People confirm where each node and copy is, and record why data may leave Brazil.
 
 use super::cases::Attribution;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::clinic::erasure_rows::KeyHolder;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_5;
-use crate::model::limits::{check_reason, require};
+use crate::model::limits::{check_reason, reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::{key, prefix, read};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{ViewResult, key, prefix, read};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult, requires_right};
 use crate::ops::backup::rows::archive_copies;
 use crate::ops::members::countries::{HOME_COUNTRY, check_transfer_basis, is_country, transfer_basis_row_key};
 use crate::ops::members::rows::node;
@@ -32,7 +31,7 @@ fn holder_country_row_key(holder: KeyHolder) -> Vec<u8> {
 }
 
 /// Returns `None` while nobody has confirmed the holder's country.
-pub fn confirmed_holder_country(view: &dyn View, holder: KeyHolder) -> Result<Option<Residence>, ViewFault> {
+pub fn confirmed_holder_country(view: &dyn View, holder: KeyHolder) -> ViewResult<Option<Residence>> {
     read(view, &holder_country_row_key(holder))
 }
 
@@ -41,13 +40,9 @@ pub fn confirmed_holder_country(view: &dyn View, holder: KeyHolder) -> Result<Op
 pub struct DeclareCountry(#[n(0)] pub KeyHolder, #[n(1)] pub String);
 
 impl Rule for DeclareCountry {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         let object = if let KeyHolder::Node(node) = self.0 { Object::Node(node) } else { Object::Cluster };
         Ok(Right::new(Module::Privacy, Action::Move, object))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -61,11 +56,10 @@ impl Rule for DeclareCountry {
                 (archive_copies(context.view)?.iter().any(|(copy, _)| *copy == id), ObjectKind::Copy)
             }
         };
-        if !is_known {
-            return Err(Rejection::Unknown { what }.into());
-        }
+        reject_if(!is_known, Rejection::Unknown { what })?;
         check_transfer_basis(context.view, &self.1)?;
         Ok(Effects::row(
+            1,
             holder_country_row_key(self.0),
             &Residence { country: self.1.clone(), signed: Attribution::from_context(context) },
         ))
@@ -84,13 +78,7 @@ pub struct SetTransferBasis {
 }
 
 impl Rule for SetTransferBasis {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Privacy, Action::Move, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
+    requires_right!(Module::Privacy, Action::Move, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require(is_country(&self.country) && self.country != HOME_COUNTRY, Field::Country)
@@ -100,7 +88,7 @@ impl Rule for SetTransferBasis {
     fn decide(&self, _: &RuleContext<'_>) -> RuleResult {
         Ok(match self.basis.trim() {
             "" => Effects::changed(1, Changes::from([(transfer_basis_row_key(&self.country), None)])),
-            basis => Effects::row(transfer_basis_row_key(&self.country), &basis),
+            basis => Effects::row(1, transfer_basis_row_key(&self.country), &basis),
         })
     }
 }

@@ -3,16 +3,16 @@
 use super::cases::{Attribution, PrivacyCase, check_case_id, next_case_number, save_case};
 use crate::base::id::{ActorId, MatterId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Order, View, ViewFault};
+use crate::base::view::{Order, View};
 use crate::clinic::people::programs::ProgramGrant;
 use crate::clinic::people::rows::people;
 use crate::clinic::people::{Duties, programs};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::{LEVEL_5, LEVEL_6, level};
+use crate::model::level::{LEVEL_6, level};
 use crate::model::limits::check_content_sizes;
 use crate::model::outcome::Rejection;
-use crate::model::row::{KeyRange, key, prefix, put, read_range};
-use crate::model::rule::{Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{KeyRange, ViewResult, key, prefix, put, read_range};
+use crate::model::rule::{Rule, RuleContext, RuleResult, requires_right};
 use crate::model::values::Sealed;
 use crate::ops::backup::last_restored_at;
 use crate::ops::certificates::rows::{CertificateValidity, Lease, certificates, lease_clock};
@@ -88,7 +88,7 @@ pub enum Grantee {
 }
 
 /// Returns every person and program, each with whether it has access now. Nodes are not included.
-pub fn grantees(view: &dyn View, now: ClusterTime) -> Result<Vec<(Grantee, bool)>, ViewFault> {
+pub fn grantees(view: &dyn View, now: ClusterTime) -> ViewResult<Vec<(Grantee, bool)>> {
     let clock = lease_clock(view)?.advanced_to(now);
     let mut programs = BTreeMap::<_, (bool, Option<u32>)>::new();
     for row in certificates(view)?.into_iter().filter(|row| row.certificate.identity.split('/').nth(3) == Some("unit"))
@@ -124,7 +124,7 @@ pub fn grantees(view: &dyn View, now: ClusterTime) -> Result<Vec<(Grantee, bool)
 }
 
 /// Returns everybody who had access when the review with this number was signed.
-pub fn reviewed_grantees(view: &dyn View, number: u32) -> Result<Vec<Grantee>, ViewFault> {
+pub fn reviewed_grantees(view: &dyn View, number: u32) -> ViewResult<Vec<Grantee>> {
     read_range(
         view,
         KeyRange::with_prefix(key(prefix::REVIEWED, &[&number.to_be_bytes()])),
@@ -145,13 +145,7 @@ pub struct SignReview {
 }
 
 impl Rule for SignReview {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Privacy, Action::Review, Object::AccessReview(self.id)))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
+    requires_right!(Module::Privacy, Action::Review, Object::AccessReview(self.id));
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_case_id(self.id).and(check_content_sizes(&[&self.remarks]))

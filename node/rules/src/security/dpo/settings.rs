@@ -1,12 +1,11 @@
 //! The data protection officer's settings: alert thresholds, the calendar for deadlines, and the statement in the data inventory.
 
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_5;
 use crate::model::limits::{check_content_sizes, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{key, prefix, read};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{ViewResult, key, prefix, read};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
 use std::ops::RangeInclusive;
@@ -74,12 +73,12 @@ impl PrivacySettings {
 }
 
 /// Returns the officer's settings, or the defaults if there are none.
-pub fn privacy_settings(view: &dyn View) -> Result<PrivacySettings, ViewFault> {
+pub fn privacy_settings(view: &dyn View) -> ViewResult<PrivacySettings> {
     Ok(read(view, &key(prefix::DPO, &[&[0]]))?.unwrap_or_default())
 }
 
 /// Returns the officer's latest statement for the data inventory.
-pub fn inventory_statement(view: &dyn View) -> Result<Option<SetStatement>, ViewFault> {
+pub fn inventory_statement(view: &dyn View) -> ViewResult<Option<SetStatement>> {
     read(view, &key(prefix::DPO, &[&[1]]))
 }
 
@@ -88,13 +87,7 @@ pub fn inventory_statement(view: &dyn View) -> Result<Option<SetStatement>, View
 pub struct SetPrivacySettings(#[n(0)] pub PrivacySettings);
 
 impl Rule for SetPrivacySettings {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Privacy, Action::Amend, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
+    requires_right!(Module::Privacy, Action::Amend, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         let PrivacySettings { charts_per_hour, night: (start, end), failed_sign_ins, refused_reads, holidays, .. } =
@@ -105,7 +98,7 @@ impl Rule for SetPrivacySettings {
     }
 
     fn decide(&self, _: &RuleContext<'_>) -> RuleResult {
-        Ok(Effects::row(key(prefix::DPO, &[&[0]]), &self.0))
+        Ok(Effects::row(1, key(prefix::DPO, &[&[0]]), &self.0))
     }
 }
 
@@ -121,19 +114,13 @@ pub struct SetStatement {
 }
 
 impl Rule for SetStatement {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Privacy, Action::Amend, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
+    requires_right!(Module::Privacy, Action::Amend, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_content_sizes(&[&self.content])
     }
 
     fn decide(&self, _: &RuleContext<'_>) -> RuleResult {
-        Ok(Effects::row(key(prefix::DPO, &[&[1]]), self))
+        Ok(Effects::row(1, key(prefix::DPO, &[&[1]]), self))
     }
 }

@@ -2,12 +2,11 @@
 //! declaration.
 
 use super::rows::KeyHolder;
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::erasure_rows;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::{LEVEL_5, LEVEL_6};
 use crate::model::outcome::{ObjectKind, Rejection};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleError, RuleResult, requires_right};
 use crate::ops::backup::rows::{archive_copies, forgotten_copies};
 use crate::ops::members::layout::is_removed;
 use minicbor::{Decode, Encode};
@@ -17,24 +16,14 @@ use minicbor::{Decode, Encode};
 pub struct DeclareDestroyed(#[n(0)] pub KeyHolder);
 
 impl Rule for DeclareDestroyed {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Privacy, Action::NoteCopies, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Privacy, Action::NoteCopies, Object::Cluster);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         check_key_holder_unused(context.view, self.0)?;
         if erasure_rows::declared_destroyed_at(context.view, self.0)?.is_some() {
             return Ok(Effects::unchanged(1));
         }
-        Ok(Effects::row(erasure_rows::destruction_row_key(self.0), &context.now))
+        Ok(Effects::row(1, erasure_rows::destruction_row_key(self.0), &context.now))
     }
 }
 
@@ -43,24 +32,14 @@ impl Rule for DeclareDestroyed {
 pub struct DeclareStolen(#[n(0)] pub KeyHolder);
 
 impl Rule for DeclareStolen {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Privacy, Action::NoteCopies, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_6
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Privacy, Action::NoteCopies, Object::Cluster);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         check_key_holder_unused(context.view, self.0)?;
         if erasure_rows::declared_stolen_at(context.view, self.0)?.is_some() {
             return Ok(Effects::unchanged(1));
         }
-        Ok(Effects::row(erasure_rows::theft_row_key(self.0), &context.now))
+        Ok(Effects::row(1, erasure_rows::theft_row_key(self.0), &context.now))
     }
 }
 

@@ -6,14 +6,13 @@ use super::sweep::{delete_patient_objects, destroy_patient_key};
 use super::wait::units_lacking_outbox_report;
 use crate::base::id::PatientId;
 use crate::base::planted::{Bug, planted};
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::erasure_rows;
 use crate::clinic::{imports, patients, people};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_5;
 use crate::model::outcome::Rejection;
-use crate::model::row::Edit;
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::model::row::{Edit, ViewResult};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult, requires_right};
 use crate::model::values::Role;
 use crate::model::wait_clock;
 use crate::ops::notices::SensitiveKind;
@@ -29,17 +28,7 @@ const SWEEP_OBJECTS_MAX: usize = 128;
 pub struct Erase(#[n(0)] pub u32);
 
 impl Rule for Erase {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Privacy, Action::Erase, Object::Cluster);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let Some(row @ ErasureRow { stage: ErasureProgress::Waiting(due), .. }) =
@@ -64,7 +53,7 @@ impl Rule for Erase {
     }
 }
 
-fn cancellation_cause(context: &RuleContext<'_>, row: &ErasureRow) -> Result<Option<CancellationCause>, ViewFault> {
+fn cancellation_cause(context: &RuleContext<'_>, row: &ErasureRow) -> ViewResult<Option<CancellationCause>> {
     let officer = row.requested_by;
     let manager = row.confirmed.map(|(manager, _)| manager);
     for (person, role) in [(officer, Role::Dpo), (manager, Role::Manager)] {
@@ -109,17 +98,7 @@ pub(super) fn destroy_patient_keys(context: &RuleContext<'_>, mut edit: Edit<'_>
 pub struct Sweep(#[n(0)] pub u32);
 
 impl Rule for Sweep {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Privacy, Action::Erase, Object::Cluster);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let Some(mut row @ ErasureRow { stage: ErasureProgress::Erased { at, purge: None }, .. }) =
@@ -149,16 +128,8 @@ impl Rule for Sweep {
 pub struct ReleasePatient(#[n(0)] pub PatientId);
 
 impl Rule for ReleasePatient {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         Ok(Right { patient: Some(self.0), ..Right::new(Module::Privacy, Action::Restore, Object::Patient(self.0)) })
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {

@@ -6,11 +6,11 @@
 use super::rows::{ErasureProgress, KeyHolder};
 use crate::base::id::{CopyId, NodeId};
 use crate::base::time::{ClusterTime, Interval};
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::clinic::erasure_rows;
 use crate::model::level;
 use crate::model::level::LEVEL_5;
-use crate::model::row::Edit;
+use crate::model::row::{Edit, ViewResult};
 use crate::ops::backup::rows::{
     CopyContent, CopyKind, CopyMedium, CopyRow, archive_copies, archive_copy_row_key, forgotten_copy_row_key,
 };
@@ -22,7 +22,7 @@ use crate::ops::purge;
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn record_replaced_server(view: &dyn View, node: NodeId, at: ClusterTime) -> Result<Changes, ViewFault> {
+pub fn record_replaced_server(view: &dyn View, node: NodeId, at: ClusterTime) -> ViewResult<Changes> {
     let mut edit = Edit::new(view);
     if level::level(view)? >= LEVEL_5
         && let Some(row) = members::node(view, node)?
@@ -44,12 +44,7 @@ pub fn record_replaced_server(view: &dyn View, node: NodeId, at: ClusterTime) ->
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn record_restore_source(
-    view: &dyn View,
-    copy: CopyId,
-    mut place: String,
-    at: ClusterTime,
-) -> Result<Changes, ViewFault> {
+pub fn record_restore_source(view: &dyn View, copy: CopyId, mut place: String, at: ClusterTime) -> ViewResult<Changes> {
     let mut edit = Edit::new(view);
     let is_known =
         archive_copies(view)?.iter().any(|(id, _)| *id == copy) || view.get(&forgotten_copy_row_key(copy))?.is_some();
@@ -67,7 +62,7 @@ pub fn record_restore_source(
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn record_oldest_keys_time(view: &dyn View, copy: CopyId, keys_from: ClusterTime) -> Result<Changes, ViewFault> {
+pub fn record_oldest_keys_time(view: &dyn View, copy: CopyId, keys_from: ClusterTime) -> ViewResult<Changes> {
     let mut edit = Edit::new(view);
     if let Some((_, mut row)) = archive_copies(view)?.into_iter().find(|(id, _)| *id == copy)
         && let Some(medium) = &mut row.medium
@@ -82,12 +77,7 @@ pub fn record_oldest_keys_time(view: &dyn View, copy: CopyId, keys_from: Cluster
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn record_last_copy_update(
-    view: &dyn View,
-    copy: CopyId,
-    at: ClusterTime,
-    bytes: u64,
-) -> Result<Changes, ViewFault> {
+pub fn record_last_copy_update(view: &dyn View, copy: CopyId, at: ClusterTime, bytes: u64) -> ViewResult<Changes> {
     let mut edit = Edit::new(view);
     if let Some((_, mut row)) = archive_copies(view)?.into_iter().find(|(id, row)| *id == copy && row.backed_up_at < at)
     {
@@ -99,11 +89,7 @@ pub fn record_last_copy_update(
 }
 
 /// Records the servers and the copies that were added after the restored time.
-pub(super) fn record_later_key_holders(
-    edit: &mut Edit<'_>,
-    newest: &dyn View,
-    at: ClusterTime,
-) -> Result<(), ViewFault> {
+pub(super) fn record_later_key_holders(edit: &mut Edit<'_>, newest: &dyn View, at: ClusterTime) -> ViewResult<()> {
     if level::level(edit)? < LEVEL_5 {
         return Ok(());
     }
@@ -140,7 +126,7 @@ fn record_former_server(
     node: NodeId,
     row: &NodeRow,
     at: ClusterTime,
-) -> Result<(), ViewFault> {
+) -> ViewResult<()> {
     let content = CopyContent {
         location: format!("{}{FORMER_SERVER_SUFFIX}", row.description.name),
         period: Interval { start: row.joined_at, end: at },

@@ -2,16 +2,16 @@
 
 use super::rows::HoldRow;
 use crate::base::id::{ActorId, PatientId};
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::clinic::erasure_rows;
 use crate::clinic::patients::rows::patient;
 use crate::clinic::people;
 use crate::clinic::people::{PartyBarredFromApproving, SUPERVISORS};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::{LEVEL_5, LEVEL_6, level};
+use crate::model::level::{LEVEL_6, level};
 use crate::model::limits::check_encrypted_reason;
 use crate::model::outcome::{ObjectKind, Rejection};
-use crate::model::row::{Edit, KeyRange, decode, for_each_row, prefix};
+use crate::model::row::{Edit, KeyRange, ViewResult, decode, for_each_row, prefix};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::{Actor, Sealed};
 use minicbor::{Decode, Encode};
@@ -22,12 +22,8 @@ use minicbor::{Decode, Encode};
 pub struct SetHold(#[n(0)] pub PatientId, #[n(1)] pub Sealed);
 
 impl Rule for SetHold {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         Ok(Right { patient: Some(self.0), ..Right::new(Module::Privacy, Action::Block, Object::Patient(self.0)) })
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -39,7 +35,7 @@ impl Rule for SetHold {
             return Err(Rejection::PatientErased.into());
         }
         let row = HoldRow { at: context.now, by: context.actor, reason: self.1.clone(), lifted_by: None };
-        Ok(Effects::row(erasure_rows::legal_hold_row_key(self.0), &row))
+        Ok(Effects::row(1, erasure_rows::legal_hold_row_key(self.0), &row))
     }
 }
 
@@ -48,16 +44,8 @@ impl Rule for SetHold {
 pub struct LiftHold(#[n(0)] pub PatientId);
 
 impl Rule for LiftHold {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         Ok(Right { patient: Some(self.0), ..Right::new(Module::Privacy, Action::Revoke, Object::Patient(self.0)) })
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -65,6 +53,7 @@ impl Rule for LiftHold {
         let row = erasure_rows::legal_hold(context.view, self.0)?.ok_or(Rejection::WrongStage)?;
         let Some(first) = first_lift_approver(context.view, &row)? else {
             return Ok(Effects::row(
+                1,
                 erasure_rows::legal_hold_row_key(self.0),
                 &HoldRow { lifted_by: Some(context.actor), ..row },
             ));
@@ -79,7 +68,7 @@ impl Rule for LiftHold {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn first_lift_approver(view: &dyn View, hold: &HoldRow) -> Result<Option<Actor>, ViewFault> {
+pub fn first_lift_approver(view: &dyn View, hold: &HoldRow) -> ViewResult<Option<Actor>> {
     let Some(first) = hold.lifted_by else { return Ok(None) };
     Ok((level(view)? < LEVEL_6 || people::still_has_role(view, first.id, SUPERVISORS)?).then_some(first))
 }
@@ -88,8 +77,8 @@ pub(crate) fn drop_lift_approvals_by(
     context: &RuleContext<'_>,
     edit: &mut Edit<'_>,
     author: ActorId,
-) -> Result<(), ViewFault> {
-    for_each_row(context.view, KeyRange::with_prefix(vec![prefix::HOLD.byte()]), &mut |key, value| {
+) -> ViewResult<()> {
+    for_each_row(context.view, KeyRange::of_kind(prefix::HOLD), &mut |key, value| {
         let row: HoldRow = decode(key, value)?;
         if row.lifted_by.is_some_and(|first| first.id == author) {
             edit.put(key.to_vec(), &HoldRow { lifted_by: None, ..row });

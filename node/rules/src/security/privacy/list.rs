@@ -9,16 +9,15 @@ use super::rows::{
 use super::sweep::add_to_erasure_list;
 use crate::base::id::{KeyId, PatientId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::audit::rows::audit_of_patient;
 use crate::clinic::erasure_rows;
 use crate::clinic::patients::rows::is_erased;
 use crate::model::audit_entry::{Action, AuditEntry, Module, Object};
-use crate::model::level::LEVEL_5;
-use crate::model::limits::{check_time_range, require};
+use crate::model::limits::{check_time_range, reject_if, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{Edit, KeyRange, PAGE_ROWS_MAX, decode, for_each_row, trailing_id};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{Edit, KeyRange, PAGE_ROWS_MAX, ViewResult, decode, for_each_row, trailing_id};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use crate::model::values::Role;
 use crate::ops::keys::rows::{KeyOwner, PATIENT_KEYS, WrappedKey, data_key};
 use crate::ops::members::rows::cluster;
@@ -47,10 +46,7 @@ pub struct ErasureListEntry {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn resolve_list_entries(
-    view: &dyn View,
-    list: &BTreeMap<KeyId, ClusterTime>,
-) -> Result<Vec<ErasureListEntry>, ViewFault> {
+pub fn resolve_list_entries(view: &dyn View, list: &BTreeMap<KeyId, ClusterTime>) -> ViewResult<Vec<ErasureListEntry>> {
     let mut patients = BTreeMap::new();
     if !list.is_empty() {
         for_each_row(view, KeyRange::with_prefix(PATIENT_KEYS.to_vec()), &mut |row, value| {
@@ -68,7 +64,7 @@ pub fn resolve_list_entries(
 }
 
 /// The patients of these list entries who are not erased yet.
-pub(super) fn unerased_targets(view: &dyn View, entries: &[ErasureListEntry]) -> Result<Vec<ErasureTarget>, ViewFault> {
+pub(super) fn unerased_targets(view: &dyn View, entries: &[ErasureListEntry]) -> ViewResult<Vec<ErasureTarget>> {
     let mut targets = Vec::new();
     for (patient, key) in entries.iter().filter_map(|list_entry| Some((list_entry.patient?, list_entry.key))) {
         if data_key(view, KeyOwner::Patient(patient))?.is_some_and(|own| own.key_id == key)
@@ -84,7 +80,7 @@ pub(super) fn unerased_targets(view: &dyn View, entries: &[ErasureListEntry]) ->
 pub(super) fn unhidden_erasure_targets(
     view: &dyn View,
     entries: &[ErasureListEntry],
-) -> Result<Vec<ErasureTarget>, ViewFault> {
+) -> ViewResult<Vec<ErasureTarget>> {
     let mut targets = Vec::new();
     for one in unerased_targets(view, entries)? {
         targets.extend((!erasure_rows::is_patient_hidden(view, one.patient)?).then_some(one));
@@ -97,7 +93,7 @@ pub(super) fn unhidden_erasure_targets(
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn is_changed_since_restore(view: &dyn View, list_entry: &ErasureListEntry) -> Result<bool, ViewFault> {
+pub fn is_changed_since_restore(view: &dyn View, list_entry: &ErasureListEntry) -> ViewResult<bool> {
     let recoveries = cluster(view)?.and_then(|row| row.recoveries).unwrap_or_default();
     let restored_at = recoveries.iter().map(|row| row.at).find(|at| *at >= list_entry.at);
     let (Some(patient), Some(restored_at)) = (list_entry.patient, restored_at) else { return Ok(false) };
@@ -135,13 +131,7 @@ pub struct LoadErasureList {
 }
 
 impl Rule for LoadErasureList {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Privacy, Action::Restore, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
+    requires_right!(Module::Privacy, Action::Restore, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require(self.entries.len() <= LIST_ENTRIES_MAX, Field::Patients)?;
@@ -158,9 +148,7 @@ impl Rule for LoadErasureList {
             );
         }
         for list_entry in self.entries.iter().filter(|_| self.is_verified) {
-            if is_changed_since_restore(context.view, list_entry)? {
-                return Err(Rejection::WrongStage.into());
-            }
+            reject_if(is_changed_since_restore(context.view, list_entry)?, Rejection::WrongStage)?;
             add_to_erasure_list(&mut edit, list_entry.key, list_entry.at)?;
         }
         let patients = if self.is_verified {
@@ -221,13 +209,7 @@ fn hide_unverified_list_patients(
 pub struct SignErasureList(#[n(0)] pub ListSignature);
 
 impl Rule for SignErasureList {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
+    requires_right!(Module::Privacy, Action::Erase, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_time_range(&[self.0.until])

@@ -3,17 +3,16 @@
 use super::retention::retention_period;
 use super::rows::{CancellationCause, ErasureProgress, ErasureReason, ErasureRow, ErasureTarget};
 use crate::base::id::{ActorId, PatientId};
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::erasure_rows;
 use crate::clinic::people::PartyBarredFromApproving;
 use crate::clinic::provisional::rows::PendingRow;
 use crate::clinic::{patients, people};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_5;
-use crate::model::limits::require;
+use crate::model::limits::{reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::{Edit, KeyRange, decode, for_each_row, prefix};
-use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::model::row::{Edit, KeyRange, ViewResult, decode, for_each_row, prefix};
+use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleError, RuleResult, requires_right};
 use crate::model::time_of_day::time_of_day;
 use crate::model::values::Role;
 use crate::model::wait_clock;
@@ -40,13 +39,7 @@ pub struct RequestErasure {
 }
 
 impl Rule for RequestErasure {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Privacy, Action::Create, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
+    requires_right!(Module::Privacy, Action::Create, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require((1..=PATIENTS_MAX).contains(&self.patients.len()), Field::Patients)?;
@@ -79,17 +72,7 @@ impl Rule for RequestErasure {
 pub struct ConfirmErasure(#[n(0)] pub u32);
 
 impl Rule for ConfirmErasure {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Privacy, Action::Confirm, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Privacy, Action::Confirm, Object::Cluster);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         people::check_signed_in_person(context.view, &context.actor)?;
@@ -117,17 +100,7 @@ impl Rule for ConfirmErasure {
 pub struct CancelErasure(#[n(0)] pub u32);
 
 impl Rule for CancelErasure {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Privacy, Action::Discard, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Privacy, Action::Discard, Object::Cluster);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let row = load_undecided_erasure(context.view, self.0)?;
@@ -159,7 +132,7 @@ pub(crate) fn cancel_outdated_erasures(
     context: &RuleContext<'_>,
     right: &Right,
     effects: &mut Effects,
-) -> Result<(), ViewFault> {
+) -> ViewResult<()> {
     let cause = match (right.module, right.action) {
         _ if !effects.changed || context.actor.role == Role::Node => return Ok(()),
         (Module::Privacy, Action::Block) => CancellationCause::Hold,
@@ -185,11 +158,7 @@ pub(crate) fn cancel_outdated_erasures(
     Ok(())
 }
 
-pub(crate) fn cancel_erasures_by(
-    context: &RuleContext<'_>,
-    edit: &mut Edit<'_>,
-    author: ActorId,
-) -> Result<(), ViewFault> {
+pub(crate) fn cancel_erasures_by(context: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult<()> {
     let mut authors_erasures = erasure_rows::open_erasures(edit)?;
     authors_erasures.retain(|row| {
         let mut people = row.requested_by.into_iter().chain(row.confirmed.map(|(manager, _)| manager));
@@ -199,11 +168,7 @@ pub(crate) fn cancel_erasures_by(
 }
 
 /// Discards `author`'s agreement to cancel a doubted erasure, if it still awaits the second person.
-pub(crate) fn drop_cancel_approvals_by(
-    _: &RuleContext<'_>,
-    edit: &mut Edit<'_>,
-    author: ActorId,
-) -> Result<(), ViewFault> {
+pub(crate) fn drop_cancel_approvals_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult<()> {
     for row in erasure_rows::open_erasures(edit)? {
         if row.is_undecided() && row.cancelled_by.is_some_and(|first| first.id == author) {
             ErasureRow { cancelled_by: None, ..row }.save(edit)?;
@@ -217,7 +182,7 @@ fn cancel_erasures(
     edit: &mut Edit<'_>,
     all: Vec<ErasureRow>,
     cause: CancellationCause,
-) -> Result<(), ViewFault> {
+) -> ViewResult<()> {
     if all.is_empty() {
         return Ok(());
     }
@@ -266,16 +231,12 @@ pub(super) fn check_erasure_targets(
             if erasure_rows::legal_hold(context.view, patient)?.is_some() {
                 return Err(Rejection::OnHold { patient: person }.into());
             }
-            if pending.contains(&patient) {
-                return Err(Rejection::HasPendingItem { patient: person }.into());
-            }
+            reject_if(pending.contains(&patient), Rejection::HasPendingItem { patient: person })?;
             targets.push(ErasureTarget { patient, has_chart: period.has_chart, last_entry: period.last_entry });
         }
         let is_bound = basis == ErasureReason::Expired || (basis == ErasureReason::Request && period.has_chart);
         let now = time_of_day(context.view, context.now)?;
-        if is_bound && now < period.until {
-            return Err(Rejection::StillRetained { patient: person, until: period.until }.into());
-        }
+        reject_if(is_bound && now < period.until, Rejection::StillRetained { patient: person, until: period.until })?;
         if let Some((_, first)) = period.last_held.filter(|(start, _)| basis == ErasureReason::Request && *start > now)
         {
             return Err(Rejection::StillBooked { first }.into());
@@ -285,9 +246,9 @@ pub(super) fn check_erasure_targets(
 }
 
 /// Returns the patients with a pending item. Such an item may hold a chart entry that nobody has seen yet.
-fn patients_with_pending_items(view: &dyn View) -> Result<BTreeSet<PatientId>, ViewFault> {
+fn patients_with_pending_items(view: &dyn View) -> ViewResult<BTreeSet<PatientId>> {
     let mut patients = BTreeSet::new();
-    for_each_row(view, KeyRange::with_prefix(vec![prefix::PENDING.byte()]), &mut |key, value| {
+    for_each_row(view, KeyRange::of_kind(prefix::PENDING), &mut |key, value| {
         let item: PendingRow = decode(key, value)?;
         patients.extend(item.patient.into_iter().chain(item.other_patient));
         Ok(())

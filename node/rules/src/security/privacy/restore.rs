@@ -8,14 +8,14 @@ use super::sweep::{add_to_erasure_list, delete_patient_objects, destroy_patient_
 use super::tokens::carry_over_erasure_tokens;
 use crate::base::id::{KeyId, PatientId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::clinic::erasure_rows;
 use crate::clinic::imports;
 use crate::clinic::imports::ImportSubject;
 use crate::clinic::patients::rows as patients;
 use crate::model::level;
 use crate::model::level::LEVEL_5;
-use crate::model::row::{Edit, KeyRange, PAGE_ROWS_MAX, decode, for_each_row, key, prefix, trailing_id};
+use crate::model::row::{Edit, KeyRange, PAGE_ROWS_MAX, ViewResult, decode, for_each_row, prefix, trailing_id};
 use crate::ops::keys::rows::{KeyOwner, data_key_row_key};
 use crate::ops::purge;
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,10 +24,7 @@ use std::collections::{BTreeMap, BTreeSet};
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn erase_listed_patients(
-    view: &dyn View,
-    list: &BTreeMap<KeyId, ClusterTime>,
-) -> Result<(Changes, u64), ViewFault> {
+pub fn erase_listed_patients(view: &dyn View, list: &BTreeMap<KeyId, ClusterTime>) -> ViewResult<(Changes, u64)> {
     let mut edit = Edit::new(view);
     let mut erased = 0;
     for entry in resolve_list_entries(view, list)? {
@@ -50,7 +47,7 @@ pub fn hide_listed_patients(
     view: &dyn View,
     list: &BTreeMap<KeyId, ClusterTime>,
     at: ClusterTime,
-) -> Result<(Changes, u64), ViewFault> {
+) -> ViewResult<(Changes, u64)> {
     let mut edit = Edit::new(view);
     let hidden = unhidden_erasure_targets(view, &resolve_list_entries(view, list)?)?;
     for patients in hidden.chunks(super::PATIENTS_MAX) {
@@ -64,7 +61,7 @@ pub fn hide_listed_patients(
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn cancel_undecided_erasures(view: &dyn View, at: ClusterTime) -> Result<Changes, ViewFault> {
+pub fn cancel_undecided_erasures(view: &dyn View, at: ClusterTime) -> ViewResult<Changes> {
     let mut edit = Edit::new(view);
     for row in erasure_rows::open_erasures(view)?.into_iter().filter(ErasureRow::is_undecided) {
         let row = match row.basis {
@@ -81,7 +78,7 @@ pub fn cancel_undecided_erasures(view: &dyn View, at: ClusterTime) -> Result<Cha
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn carry_over_privacy_rows(restored: &dyn View, newest: &dyn View, at: ClusterTime) -> Result<Changes, ViewFault> {
+pub fn carry_over_privacy_rows(restored: &dyn View, newest: &dyn View, at: ClusterTime) -> ViewResult<Changes> {
     let mut edit = Edit::new(restored);
     let is_used = newest.get(&erasure_rows::privacy_head_row_key())?.is_some()
         || !erasure_rows::legal_holds(newest, None, 1)?.is_empty();
@@ -91,7 +88,7 @@ pub fn carry_over_privacy_rows(restored: &dyn View, newest: &dyn View, at: Clust
         return Ok(Changes::new());
     }
     record_later_key_holders(&mut edit, newest, at)?;
-    let of_kind = |prefix| KeyRange::with_prefix(key(prefix, &[]));
+    let of_kind = |prefix| KeyRange::of_kind(prefix);
     let copy = |edit: &mut Edit<'_>, key: Vec<u8>| {
         edit.write(Changes::from_iter(newest.get(&key)?.map(|value| (key, Some(value)))));
         Ok(())

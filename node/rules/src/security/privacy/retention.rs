@@ -6,7 +6,7 @@
 use super::rows::{CHART_YEARS_MIN, PrivacyHead};
 use crate::base::id::{AppointmentId, PatientId};
 use crate::base::time::{ClusterTime, Interval};
-use crate::base::view::{Order, View, ViewFault};
+use crate::base::view::{Order, View};
 use crate::clinic::agenda::rows as agenda;
 use crate::clinic::agenda::rows::{AgendaCursor, AgendaFilter, AgendaOwner, Occupancy};
 use crate::clinic::erasure_rows;
@@ -16,11 +16,10 @@ use crate::clinic::patients::rows as patients;
 use crate::clinic::records::rows as records;
 use crate::clinic::records::rows::RecordCursor;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_5;
 use crate::model::limits::require;
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::PAGE_ROWS_MAX;
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{PAGE_ROWS_MAX, ViewResult};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use crate::model::time_of_day::time_of_day;
 use crate::model::values::AppointmentState;
 use minicbor::{Decode, Encode};
@@ -49,7 +48,7 @@ pub struct RetentionPeriod {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn retention_period(view: &dyn View, patient: PatientId) -> Result<Option<RetentionPeriod>, ViewFault> {
+pub fn retention_period(view: &dyn View, patient: PatientId) -> ViewResult<Option<RetentionPeriod>> {
     if patients::patient(view, patient)?.is_none_or(|row| row.erased_at.is_some()) {
         return Ok(None);
     }
@@ -86,11 +85,7 @@ pub fn retention_period(view: &dyn View, patient: PatientId) -> Result<Option<Re
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn expired_retentions(
-    view: &dyn View,
-    page: &[PatientId],
-    now: ClusterTime,
-) -> Result<Vec<RetentionPeriod>, ViewFault> {
+pub fn expired_retentions(view: &dyn View, page: &[PatientId], now: ClusterTime) -> ViewResult<Vec<RetentionPeriod>> {
     let Some(range) = page.first().zip(page.last()).map(|(first, last)| *first..=*last) else { return Ok(Vec::new()) };
     let now = time_of_day(view, now)?;
     let mut recent = BTreeSet::new();
@@ -120,7 +115,7 @@ struct LatestActivity {
 }
 
 impl LatestActivity {
-    fn add_bookings(&mut self, view: &dyn View, patient: PatientId) -> Result<(), ViewFault> {
+    fn add_bookings(&mut self, view: &dyn View, patient: PatientId) -> ViewResult<()> {
         let mut after = None;
         loop {
             let page = agenda::agenda_bookings(
@@ -149,7 +144,7 @@ impl LatestActivity {
     }
 
     /// An amendment counts from the time at which it was stored.
-    fn add_records(&mut self, view: &dyn View, patient: PatientId) -> Result<(), ViewFault> {
+    fn add_records(&mut self, view: &dyn View, patient: PatientId) -> ViewResult<()> {
         let mut after = None;
         loop {
             let page = records::records_of_patient(view, patient, None, Order::Ascending, after, PAGE_ROWS_MAX)?;
@@ -168,8 +163,8 @@ impl LatestActivity {
 
     fn add_files(
         &mut self,
-        list: impl Fn(Option<ImageCursor>) -> Result<Vec<(crate::base::id::ImageId, ImageRow)>, ViewFault>,
-    ) -> Result<(), ViewFault> {
+        list: impl Fn(Option<ImageCursor>) -> ViewResult<Vec<(crate::base::id::ImageId, ImageRow)>>,
+    ) -> ViewResult<()> {
         let mut after = None;
         loop {
             let page = list(after)?;
@@ -209,13 +204,7 @@ fn years_after(time: ClusterTime, years: u16) -> ClusterTime {
 pub struct SetRetention(#[n(0)] pub u16);
 
 impl Rule for SetRetention {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Privacy, Action::Amend, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
+    requires_right!(Module::Privacy, Action::Amend, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require((CHART_YEARS_MIN..=CHART_YEARS_MAX).contains(&self.0), Field::Years)
@@ -223,7 +212,7 @@ impl Rule for SetRetention {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let head = PrivacyHead { chart_years: Some(self.0), ..erasure_rows::privacy_head(context.view)? };
-        Ok(Effects::row(erasure_rows::privacy_head_row_key(), &head))
+        Ok(Effects::row(1, erasure_rows::privacy_head_row_key(), &head))
     }
 }
 

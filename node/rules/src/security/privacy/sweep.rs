@@ -3,7 +3,7 @@
 use super::retention::ALL_TIME;
 use crate::base::id::{KeyId, PatientId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Order, View, ViewFault};
+use crate::base::view::{Order, View};
 use crate::clinic::agenda::rows as agenda;
 use crate::clinic::agenda::rows::{AgendaFilter, AgendaOwner};
 use crate::clinic::consents::rows as consents;
@@ -13,12 +13,12 @@ use crate::clinic::imports::ImportSubject;
 use crate::clinic::patients::rows::PatientRow;
 use crate::clinic::records::rows as records;
 use crate::clinic::{images, imports, patients};
-use crate::model::row::Edit;
+use crate::model::row::{Edit, ViewResult};
 use crate::ops::keys::rows::{KeyOwner, data_key, data_key_row_key};
 use std::collections::BTreeSet;
 
 /// Makes the patient unreadable and unfindable at once, and adds the key to the erasure list.
-pub(super) fn destroy_patient_key(edit: &mut Edit<'_>, id: PatientId, at: ClusterTime) -> Result<(), ViewFault> {
+pub(super) fn destroy_patient_key(edit: &mut Edit<'_>, id: PatientId, at: ClusterTime) -> ViewResult<()> {
     let Some(row) = patients::rows::patient(edit, id)?.filter(|row| row.erased_at.is_none()) else { return Ok(()) };
     edit.write(patients::withdraw_patient(edit, at, id, PatientRow { erased_at: Some(at), ..row })?);
     edit.delete(erasure_rows::legal_hold_row_key(id));
@@ -30,7 +30,7 @@ pub(super) fn destroy_patient_key(edit: &mut Edit<'_>, id: PatientId, at: Cluste
 }
 
 /// Adds a key to the erasure list, unless it is there.
-pub(super) fn add_to_erasure_list(edit: &mut Edit<'_>, key: KeyId, at: ClusterTime) -> Result<(), ViewFault> {
+pub(super) fn add_to_erasure_list(edit: &mut Edit<'_>, key: KeyId, at: ClusterTime) -> ViewResult<()> {
     if edit.get(&erasure_rows::erasure_list_row_key(key))?.is_none() {
         let mut head = erasure_rows::privacy_head(edit)?;
         head.list_length = head.list_length.saturating_add(1);
@@ -47,7 +47,7 @@ pub(super) fn delete_patient_objects(
     patient: PatientId,
     limit: usize,
     sources: &mut BTreeSet<String>,
-) -> Result<usize, ViewFault> {
+) -> ViewResult<usize> {
     let side_rows = imports::erase_held_items(edit, patient, limit, sources)?;
     let side_rows = side_rows + crate::clinic::identifiers::erase_tokens(edit, patient, limit - side_rows)?;
     let limit = limit - side_rows;
@@ -101,7 +101,7 @@ pub(super) fn delete_patient_objects(
 
 /// Unlinks an erased registration from the others. An erasure list names each registration separately, so after a restore an
 /// erased one may be merged with some that stay.
-fn unlink_erased_patient(edit: &mut Edit<'_>, erased: PatientId) -> Result<(), ViewFault> {
+fn unlink_erased_patient(edit: &mut Edit<'_>, erased: PatientId) -> ViewResult<()> {
     let mut staying = Vec::new();
     for id in patients::rows::merged_registrations(edit, erased)? {
         staying.extend((!patients::rows::is_erased(edit, id)?).then_some(id));

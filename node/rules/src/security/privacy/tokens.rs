@@ -16,7 +16,7 @@
 
 use crate::base::id::{ImportId, PatientId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, Order, View, ViewFault};
+use crate::base::view::{Changes, Order, View};
 use crate::clinic::imports::ImportSubject;
 use crate::clinic::{imports, patients};
 use crate::model::audit_entry::{Action, Module, Object};
@@ -25,9 +25,9 @@ use crate::model::level::{LEVEL_7, LEVEL_8};
 use crate::model::limits::{check_content_sizes, require};
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::{
-    Edit, KeyRange, PAGE_ROWS_MAX, for_each_row, key, prefix, put, put_marker, read_range, trailing_id,
+    Edit, KeyRange, PAGE_ROWS_MAX, ViewResult, for_each_row, key, prefix, put, put_marker, read_all, trailing_id,
 };
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult, requires_right};
 use crate::model::values::{Sealed, Tag};
 use minicbor::{Decode, Encode};
 
@@ -58,7 +58,7 @@ impl NoteErasureTokens {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn token_rows_for_restore(&self, restored: &dyn View) -> Result<Changes, ViewFault> {
+    pub fn token_rows_for_restore(&self, restored: &dyn View) -> ViewResult<Changes> {
         Ok(if level::level(restored)? < LEVEL_7 { Changes::new() } else { self.rows() })
     }
 
@@ -70,12 +70,8 @@ impl NoteErasureTokens {
 }
 
 impl Rule for NoteErasureTokens {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         Ok(Right::new(Module::Privacy, if self.is_listed { Action::Restore } else { Action::Erase }, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_7
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -103,13 +99,7 @@ pub struct NoteForeignTokens {
 }
 
 impl Rule for NoteForeignTokens {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Patients, Action::Create, Object::Many))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_8
-    }
+    requires_right!(Module::Patients, Action::Create, Object::Many);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require(self.keys.len() <= FOREIGN_KEYS_MAX && self.tokens.len() <= PAGE_ROWS_MAX, Field::Tokens)?;
@@ -135,8 +125,8 @@ impl Rule for NoteForeignTokens {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn foreign_erasure_keys(view: &dyn View) -> Result<Vec<Sealed>, ViewFault> {
-    read_range(view, KeyRange::with_prefix(key(prefix::ERASURE_KEY, &[])), Order::Ascending, FOREIGN_KEYS_MAX)
+pub fn foreign_erasure_keys(view: &dyn View) -> ViewResult<Vec<Sealed>> {
+    read_all(view, prefix::ERASURE_KEY, FOREIGN_KEYS_MAX)
 }
 
 /// Whether any of the tokens belongs to an erased or hidden patient. An import passes the id of its `label`, which the officer
@@ -144,7 +134,7 @@ pub fn foreign_erasure_keys(view: &dyn View) -> Result<Vec<Sealed>, ViewFault> {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn matches_erased_patient(view: &dyn View, tokens: &[Tag], label: Option<PatientId>) -> Result<bool, ViewFault> {
+pub fn matches_erased_patient(view: &dyn View, tokens: &[Tag], label: Option<PatientId>) -> ViewResult<bool> {
     for token in tokens {
         for patient in patients_with_erasure_token(view, *token)? {
             if is_erased(view, patient)? && !label.map_or(Ok(false), |label| is_label_released(view, patient, label))? {
@@ -159,8 +149,8 @@ pub fn matches_erased_patient(view: &dyn View, tokens: &[Tag], label: Option<Pat
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn tokens_of_erased_patients(view: &dyn View) -> Result<Vec<Tag>, ViewFault> {
-    let range = KeyRange::with_prefix(key(prefix::ERASURE_TOKEN, &[]));
+pub fn tokens_of_erased_patients(view: &dyn View) -> ViewResult<Vec<Tag>> {
+    let range = KeyRange::of_kind(prefix::ERASURE_TOKEN);
     let mut tokens = Vec::new();
     for_each_row(
         view,
@@ -176,7 +166,7 @@ pub fn tokens_of_erased_patients(view: &dyn View) -> Result<Vec<Tag>, ViewFault>
 }
 
 /// Lets imports register the person of this label, although they have the tokens of an erased patient.
-pub(super) fn allow_erased_label_reimport(edit: &mut Edit<'_>, label: PatientId) -> Result<(), ViewFault> {
+pub(super) fn allow_erased_label_reimport(edit: &mut Edit<'_>, label: PatientId) -> ViewResult<()> {
     if level::level(edit)? >= LEVEL_8 {
         let mut changes = Changes::new();
         put_marker(&mut changes, erasure_token_row_key(RELEASED_TOKEN, current_patient_id(edit, label)?));
@@ -186,15 +176,15 @@ pub(super) fn allow_erased_label_reimport(edit: &mut Edit<'_>, label: PatientId)
 }
 
 /// Whether the officer has released `label`. At every level, a release gives the erased registration's own label a new id.
-fn is_label_released(view: &dyn View, erased: PatientId, label: PatientId) -> Result<bool, ViewFault> {
+fn is_label_released(view: &dyn View, erased: PatientId, label: PatientId) -> ViewResult<bool> {
     Ok(current_patient_id(view, erased)? == label || view.get(&erasure_token_row_key(RELEASED_TOKEN, label))?.is_some())
 }
 
-fn current_patient_id(view: &dyn View, label: PatientId) -> Result<PatientId, ViewFault> {
+fn current_patient_id(view: &dyn View, label: PatientId) -> ViewResult<PatientId> {
     Ok(PatientId::from_bytes(imports::current_import_subject(view, ImportSubject::Patient(label))?.id()))
 }
 
-fn is_erased(view: &dyn View, patient: PatientId) -> Result<bool, ViewFault> {
+fn is_erased(view: &dyn View, patient: PatientId) -> ViewResult<bool> {
     Ok(patient == FOREIGN_PATIENT || imports::is_erased_or_hidden(view, patient)?)
 }
 
@@ -206,20 +196,16 @@ fn erasure_token_row_key(Tag(token): Tag, patient: PatientId) -> Vec<u8> {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn patients_with_erasure_token(view: &dyn View, token: Tag) -> Result<Vec<PatientId>, ViewFault> {
+pub fn patients_with_erasure_token(view: &dyn View, token: Tag) -> ViewResult<Vec<PatientId>> {
     let range = KeyRange::with_prefix(key(prefix::ERASURE_TOKEN, &[&token.to_bytes()]));
     let rows = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
     rows.iter().map(|(key, _)| trailing_id(key).map(PatientId::from_bytes)).collect()
 }
 
 /// Copies the `newest` tokens into rows that are restored to an earlier time.
-pub(super) fn carry_over_erasure_tokens(
-    edit: &mut Edit<'_>,
-    newest: &dyn View,
-    at: ClusterTime,
-) -> Result<(), ViewFault> {
+pub(super) fn carry_over_erasure_tokens(edit: &mut Edit<'_>, newest: &dyn View, at: ClusterTime) -> ViewResult<()> {
     let mut changes = Changes::new();
-    for_each_row(newest, KeyRange::with_prefix(key(prefix::ERASURE_TOKEN, &[])), &mut |key, _| {
+    for_each_row(newest, KeyRange::of_kind(prefix::ERASURE_TOKEN), &mut |key, _| {
         put_marker(&mut changes, key.to_vec());
         Ok(())
     })?;

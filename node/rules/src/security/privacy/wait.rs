@@ -3,15 +3,14 @@
 use super::rows::{ErasureProgress, OutboxDrained};
 use crate::base::id::NodeId;
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::clinic::erasure_rows;
 use crate::clinic::people;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::LEVEL_5;
 use crate::model::limits::require;
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::Edit;
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{Edit, ViewResult};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use crate::model::wait_clock;
 use crate::ops::members::layout;
 use crate::ops::notices::{SensitiveKind, announce_in_edit};
@@ -34,13 +33,7 @@ pub struct CountMinutes {
 }
 
 impl Rule for CountMinutes {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
+    requires_right!(Module::Privacy, Action::Erase, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require((1..=wait_clock::DAY_MINUTES).contains(&self.minutes), Field::Content)
@@ -68,13 +61,13 @@ impl Rule for CountMinutes {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn has_unexpired_waiting_period(view: &dyn View) -> Result<bool, ViewFault> {
+pub fn has_unexpired_waiting_period(view: &dyn View) -> ViewResult<bool> {
     let now = wait_clock::current_minute(view)?;
     Ok(wait_deadlines(view)?.into_iter().any(|(due, _)| due > now))
 }
 
 /// Returns the minute at which each wait ends, with the kind of its daily e-mail.
-fn wait_deadlines(view: &dyn View) -> Result<Vec<(u64, SensitiveKind)>, ViewFault> {
+fn wait_deadlines(view: &dyn View) -> ViewResult<Vec<(u64, SensitiveKind)>> {
     let erasures = erasure_rows::open_erasures(view)?.into_iter().filter_map(|row| match row.stage {
         ErasureProgress::Waiting(due) => Some((due, SensitiveKind::ErasureWaits)),
         _ => None,
@@ -90,22 +83,12 @@ fn wait_deadlines(view: &dyn View) -> Result<Vec<(u64, SensitiveKind)>, ViewFaul
 pub struct NoteDrained(#[n(0)] pub u64);
 
 impl Rule for NoteDrained {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Privacy, Action::Erase, Object::Cluster);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         require(self.0 <= wait_clock::current_minute(context.view)?, Field::Content)?;
         let drained = OutboxDrained { minute: self.0, at: context.now };
-        Ok(Effects::unaudited(Effects::row(erasure_rows::outbox_drained_row_key(context.via), &drained).changes))
+        Ok(Effects::unaudited(Effects::row(1, erasure_rows::outbox_drained_row_key(context.via), &drained).changes))
     }
 }
 
@@ -114,7 +97,7 @@ impl Rule for NoteDrained {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn units_lacking_outbox_report(view: &dyn View, due: u64, now: ClusterTime) -> Result<Vec<NodeId>, ViewFault> {
+pub fn units_lacking_outbox_report(view: &dyn View, due: u64, now: ClusterTime) -> ViewResult<Vec<NodeId>> {
     let counts = |report: OutboxDrained| {
         report.minute >= due && now.millis().saturating_sub(report.at.millis()) <= DRAINED_REPORT_TTL_MS
     };

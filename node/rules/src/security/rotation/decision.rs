@@ -2,14 +2,14 @@
 
 use super::rows::{self, RotationCause, RotationRow, RotationStage};
 use crate::base::id::{ActorId, KeyId, NodeId};
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::people;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_6};
-use crate::model::limits::{MEMBERS_MAX, check_content_sizes, check_not_nil, require};
+use crate::model::limits::{MEMBERS_MAX, check_content_sizes, check_not_nil, reject_if, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{Edit, PAGE_ROWS_MAX};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
+use crate::model::row::{Edit, PAGE_ROWS_MAX, ViewResult};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleError, RuleResult, requires_right};
 use crate::model::values::Sealed;
 use crate::model::wait_clock;
 use crate::ops::keys;
@@ -39,9 +39,7 @@ pub struct ProposeRotation {
 }
 
 impl Rule for ProposeRotation {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Keys, Action::Create, Object::Cluster))
-    }
+    requires_right!(Module::Keys, Action::Create, Object::Cluster);
 
     fn required_level(&self) -> u32 {
         if self.cause == RotationCause::NotExposed { LEVEL_6 } else { LEVEL_5 }
@@ -94,22 +92,13 @@ pub struct NoteRecoveryKeyCheck {
 }
 
 impl Rule for NoteRecoveryKeyCheck {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Keys, Action::Amend, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Keys, Action::Amend, Object::Cluster);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         Ok(match self.proposed {
-            None => Effects::row(rows::recovery_check_row_key(), &context.now),
+            None => Effects::row(1, rows::recovery_check_row_key(), &context.now),
             Some(root) => Effects::row(
+                1,
                 rows::rotation_row_key(),
                 &RotationRow { is_recovery_key_typed: true, ..load_proposed(context.view, root)? },
             ),
@@ -122,24 +111,12 @@ impl Rule for NoteRecoveryKeyCheck {
 pub struct ConfirmRotation(#[n(0)] pub KeyId);
 
 impl Rule for ConfirmRotation {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Keys, Action::Confirm, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Keys, Action::Confirm, Object::Cluster);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         people::check_signed_in_person(context.view, &context.actor)?;
         let row = load_proposed(context.view, self.0)?;
-        if !row.is_recovery_key_typed {
-            return Err(Rejection::WrongStage.into());
-        }
+        reject_if(!row.is_recovery_key_typed, Rejection::WrongStage)?;
         if row.confirmed_by.is_some() {
             return Ok(Effects::unchanged(row.epoch));
         }
@@ -161,17 +138,7 @@ impl Rule for ConfirmRotation {
 pub struct CancelRotation(#[n(0)] pub KeyId);
 
 impl Rule for CancelRotation {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Keys, Action::Discard, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
-
-    fn check_limits(&self) -> Result<(), Rejection> {
-        Ok(())
-    }
+    requires_right!(Module::Keys, Action::Discard, Object::Cluster);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let row = load_proposed(context.view, self.0)?;
@@ -181,7 +148,7 @@ impl Rule for CancelRotation {
     }
 }
 
-fn cancel_rotation(context: &RuleContext<'_>, edit: &mut Edit<'_>, row: &RotationRow) -> Result<(), ViewFault> {
+fn cancel_rotation(context: &RuleContext<'_>, edit: &mut Edit<'_>, row: &RotationRow) -> ViewResult<()> {
     edit.put(rows::rotation_row_key(), &RotationRow { stage: RotationStage::Cancelled(context.now), ..row.clone() });
     announce_in_edit(context, edit, SensitiveKind::RotationCancelled)
 }
@@ -192,7 +159,7 @@ pub(crate) fn revoke_rotation_steps_by(
     context: &RuleContext<'_>,
     edit: &mut Edit<'_>,
     author: ActorId,
-) -> Result<(), ViewFault> {
+) -> ViewResult<()> {
     let Some(row) = rows::rotation(edit)?.filter(|row| row.stage == RotationStage::Proposed) else { return Ok(()) };
     if row.proposed_by.id == author {
         cancel_rotation(context, edit, &row)?;
@@ -207,20 +174,14 @@ pub(crate) fn revoke_rotation_steps_by(
 pub struct NoteRoot(#[n(0)] pub KeyId);
 
 impl Rule for NoteRoot {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Keys, Action::HandKey, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
+    requires_right!(Module::Keys, Action::HandKey, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_not_nil(&[self.0.is_nil()])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        Ok(Effects { node: Some(context.via), ..Effects::row(rows::root_key_report_row_key(context.via), &self.0) })
+        Ok(Effects { node: Some(context.via), ..Effects::row(1, rows::root_key_report_row_key(context.via), &self.0) })
     }
 }
 

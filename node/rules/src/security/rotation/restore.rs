@@ -2,9 +2,9 @@
 
 use super::rows::{self, RotationRow, RotationStage};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::model::level::{LEVEL_5, raise_restored_level};
-use crate::model::row::Edit;
+use crate::model::row::{Edit, ViewResult};
 use crate::ops::keys::rows as keys;
 use crate::ops::keys::rows::KeyOwner;
 use crate::ops::members::rows::{ClusterRow, cluster, cluster_row_key};
@@ -15,7 +15,7 @@ use minicbor::bytes::ByteVec;
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn adjust_restored_rotation_rows(view: &dyn View, epoch: u32, at: ClusterTime) -> Result<Changes, ViewFault> {
+pub fn adjust_restored_rotation_rows(view: &dyn View, epoch: u32, at: ClusterTime) -> ViewResult<Changes> {
     let mut edit = Edit::new(view);
     let Some(cluster_row) = cluster(view)? else { return Ok(Changes::new()) };
     if cluster_row.epoch != epoch {

@@ -10,8 +10,8 @@
 
 use crate::base::id::{KeyId, NodeId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{View, ViewFault};
-use crate::model::row::{key, prefix, read};
+use crate::base::view::View;
+use crate::model::row::{ViewResult, read, row_keys};
 use crate::model::time_of_day::time_of_day;
 use crate::model::values::{Actor, Sealed};
 use crate::model::wait_clock;
@@ -99,58 +99,46 @@ impl RotationRow {
     }
 
     /// The minutes that a confirmed rotation still waits; `None` unless it is confirmed and not yet switched.
-    pub fn minutes_left(&self, view: &dyn View) -> Result<Option<u64>, ViewFault> {
+    pub fn minutes_left(&self, view: &dyn View) -> ViewResult<Option<u64>> {
         let is_waiting = self.stage == RotationStage::Proposed && self.confirmed_by.is_some();
         let left = self.due_minute.saturating_sub(wait_clock::current_minute(view)?);
         Ok(is_waiting.then_some(left))
     }
 }
 
-pub(super) fn rotation_row_key() -> Vec<u8> {
-    key(prefix::ROTATION, &[])
+row_keys! {
+    pub(super) fn rotation_row_key() = ROTATION;
+    pub(super) fn routine_rotation_row_key(epoch: u32) = UNEXPOSED_EPOCH;
+    pub(super) fn root_key_report_row_key(node: NodeId) = ROOT_HELD;
+    pub(super) fn recovery_check_row_key() = RECOVERY_KEY_CHECKED;
+    pub(super) fn recovery_creation_row_key(epoch: u32) = RECOVERY_KEY_CHECKED;
 }
 
 /// The latest rotation.
-pub fn rotation(view: &dyn View) -> Result<Option<RotationRow>, ViewFault> {
+pub fn rotation(view: &dyn View) -> ViewResult<Option<RotationRow>> {
     read(view, &rotation_row_key())
 }
 
-pub(super) fn routine_rotation_row_key(epoch: u32) -> Vec<u8> {
-    key(prefix::UNEXPOSED_EPOCH, &[&epoch.to_be_bytes()])
-}
-
 /// The first epoch whose secrets are still safe in `epoch`: no rotation since then followed an exposure or a loss.
-pub fn first_unexposed_epoch(view: &dyn View, mut epoch: u32) -> Result<u32, ViewFault> {
+pub fn first_unexposed_epoch(view: &dyn View, mut epoch: u32) -> ViewResult<u32> {
     while epoch > 1 && view.get(&routine_rotation_row_key(epoch))?.is_some() {
         epoch -= 1;
     }
     Ok(epoch)
 }
 
-pub(super) fn root_key_report_row_key(node: NodeId) -> Vec<u8> {
-    key(prefix::ROOT_HELD, &[&node.get().to_be_bytes()])
-}
-
 /// The newest root key that a unit has reported; `None` before the first rotation.
-pub fn newest_root_key_of(view: &dyn View, node: NodeId) -> Result<Option<KeyId>, ViewFault> {
+pub fn newest_root_key_of(view: &dyn View, node: NodeId) -> ViewResult<Option<KeyId>> {
     read(view, &root_key_report_row_key(node))
 }
 
-pub(super) fn recovery_check_row_key() -> Vec<u8> {
-    key(prefix::RECOVERY_KEY_CHECKED, &[])
-}
-
 /// Returns when somebody last typed the current recovery key. The installation counts as the first time.
-pub fn recovery_key_checked_at(view: &dyn View) -> Result<Option<ClusterTime>, ViewFault> {
+pub fn recovery_key_checked_at(view: &dyn View) -> ViewResult<Option<ClusterTime>> {
     Ok(read(view, &recovery_check_row_key())?.or(cluster(view)?.map(|row| row.created_at)))
 }
 
-pub(super) fn recovery_creation_row_key(epoch: u32) -> Vec<u8> {
-    key(prefix::RECOVERY_KEY_CHECKED, &[&epoch.to_be_bytes()])
-}
-
 /// Returns when the recovery key with this number was made, if that is known. A recovery key has the number of its epoch.
-pub fn recovery_key_made_at(view: &dyn View, number: u32) -> Result<Option<ClusterTime>, ViewFault> {
+pub fn recovery_key_made_at(view: &dyn View, number: u32) -> ViewResult<Option<ClusterTime>> {
     if number == 1 {
         return Ok(cluster(view)?.map(|row| row.created_at));
     }
@@ -159,7 +147,7 @@ pub fn recovery_key_made_at(view: &dyn View, number: u32) -> Result<Option<Clust
 }
 
 /// Whether the operator should type the recovery key again.
-pub fn is_recovery_key_check_due(view: &dyn View, now: ClusterTime) -> Result<bool, ViewFault> {
+pub fn is_recovery_key_check_due(view: &dyn View, now: ClusterTime) -> ViewResult<bool> {
     let now = time_of_day(view, now)?;
     Ok(recovery_key_checked_at(view)?
         .is_some_and(|at| now.millis().saturating_sub(at.millis()) > RECOVERY_KEY_CHECK_EVERY_MS))

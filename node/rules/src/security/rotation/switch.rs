@@ -3,14 +3,14 @@
 use super::decision::load_proposed;
 use super::rows::{self, RotationCause, RotationRow, RotationStage};
 use crate::base::planted::{Bug, planted};
-use crate::base::view::{View, ViewFault};
+use crate::base::view::View;
 use crate::clinic::people;
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::level::{LEVEL_5, LEVEL_6, level};
+use crate::model::level::{LEVEL_6, level};
 use crate::model::limits::{check_content_sizes, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{Edit, PAGE_ROWS_MAX};
-use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
+use crate::model::row::{Edit, PAGE_ROWS_MAX, ViewResult};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use crate::ops::keys::rows as keys;
 use crate::ops::keys::rows::{KeyOwner, WrappedKey};
 use crate::ops::members::rows::{ClusterRow, cluster, cluster_row_key};
@@ -25,13 +25,7 @@ pub use plantao_node_types::keys::SwitchKeys;
 pub const REWRAP_KEYS_MAX: usize = 256;
 
 impl Rule for SwitchKeys {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Keys, Action::HandKey, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
+    requires_right!(Module::Keys, Action::HandKey, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         check_content_sizes(&[&self.epoch_key, &self.former_epoch.frame, &self.generation.frame, &self.archive.frame])
@@ -89,13 +83,7 @@ impl Rule for SwitchKeys {
 pub struct RewrapKeys(#[n(0)] pub Vec<(KeyOwner, WrappedKey)>);
 
 impl Rule for RewrapKeys {
-    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right::new(Module::Keys, Action::HandKey, Object::Cluster))
-    }
-
-    fn required_level(&self) -> u32 {
-        LEVEL_5
-    }
+    requires_right!(Module::Keys, Action::HandKey, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require(
@@ -140,7 +128,7 @@ impl Rule for RewrapKeys {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn keys_to_rewrap(view: &dyn View) -> Result<Option<Vec<(KeyOwner, WrappedKey)>>, ViewFault> {
+pub fn keys_to_rewrap(view: &dyn View) -> ViewResult<Option<Vec<(KeyOwner, WrappedKey)>>> {
     let Some(cursor) = keys::rewrap_cursor(view)? else { return Ok(None) };
     let epoch = cluster(view)?.map_or(0, |row| row.epoch);
     let page = keys::data_keys(view, &cursor, PAGE_ROWS_MAX)?.into_iter();

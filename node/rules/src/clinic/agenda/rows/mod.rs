@@ -21,7 +21,8 @@ use crate::base::time::{ClusterTime, Interval};
 use crate::base::view::{Changes, Order, View, ViewFault};
 use crate::model::outcome::Resource;
 use crate::model::row::{
-    KeyRange, PAGE_ROWS_MAX, delete, for_each_patient_key, key, prefix, prefix_of, put, put_marker, read,
+    KeyRange, PAGE_ROWS_MAX, ViewResult, delete, for_each_patient_key, key, prefix, prefix_of, put, put_marker, read,
+    row_keys,
 };
 use crate::model::rule::RuleContext;
 use crate::model::values::{AppointmentState, Sealed};
@@ -205,11 +206,9 @@ impl LengthClass {
     }
 }
 
-pub fn appointment_row_key(id: AppointmentId) -> Vec<u8> {
-    key(prefix::APPOINTMENT, &[id.as_bytes()])
-}
+row_keys! { pub fn appointment_row_key(id: AppointmentId) = APPOINTMENT; }
 
-pub fn appointment(view: &dyn View, id: AppointmentId) -> Result<Option<AppointmentRow>, ViewFault> {
+pub fn appointment(view: &dyn View, id: AppointmentId) -> ViewResult<Option<AppointmentRow>> {
     read(view, &appointment_row_key(id))
 }
 
@@ -240,7 +239,7 @@ pub fn long_booking_count_key(agenda: AgendaOwner, class: LengthClass) -> Vec<u8
 
 /// Returns how many held bookings of a long class an agenda has. Every search reads this row, so it stays in memory, whereas even
 /// an empty range scan would cost the storage engine as much as many row reads.
-pub fn long_booking_count(view: &dyn View, owner: AgendaOwner, class: LengthClass) -> Result<u64, ViewFault> {
+pub fn long_booking_count(view: &dyn View, owner: AgendaOwner, class: LengthClass) -> ViewResult<u64> {
     Ok(read(view, &long_booking_count_key(owner, class))?.unwrap_or(0))
 }
 
@@ -287,7 +286,7 @@ impl AgendaEntry {
     ///
     /// # Errors
     /// The key is not an agenda index key.
-    pub fn from_key(key: &[u8]) -> Result<Self, ViewFault> {
+    pub fn from_key(key: &[u8]) -> ViewResult<Self> {
         let fault = || ViewFault::Row { prefix: prefix_of(key) };
         if key.len() != AGENDA_KEY_BYTES {
             return Err(fault());
@@ -326,7 +325,7 @@ pub fn agenda_bookings(
     filter: AgendaFilter,
     after: Option<AgendaCursor>,
     limit: usize,
-) -> Result<Vec<(AppointmentId, AppointmentRow)>, ViewFault> {
+) -> ViewResult<Vec<(AppointmentId, AppointmentRow)>> {
     let mut entries = Vec::new();
     for (occupancy, hidden_by) in [(Occupancy::Held, AgendaFilter::Freed), (Occupancy::Freed, AgendaFilter::Held)] {
         if filter != hidden_by {
@@ -345,7 +344,7 @@ pub fn for_each_patient_booking(
     view: &dyn View,
     patients: &RangeInclusive<PatientId>,
     visit: &mut dyn FnMut(PatientId, AgendaEntry),
-) -> Result<(), ViewFault> {
+) -> ViewResult<()> {
     let (kind, _) = AgendaOwner::Patient(*patients.start()).key_parts();
     for_each_patient_key(view, &[prefix::AGENDA.byte(), kind], patients, |patient, key| {
         AgendaEntry::from_key(key).map(|entry| visit(patient, entry))
@@ -360,7 +359,7 @@ pub fn agenda_index_entries(
     interval: Interval,
     after: Option<AgendaCursor>,
     limit: usize,
-) -> Result<Vec<AgendaEntry>, ViewFault> {
+) -> ViewResult<Vec<AgendaEntry>> {
     let limit = limit.min(PAGE_ROWS_MAX);
     let mut entries = Vec::new();
     // The first `limit` entries overall are among the first `limit` entries of each class.
@@ -386,7 +385,7 @@ fn scan_overlapping(
     mut range: KeyRange,
     interval: Interval,
     limit: usize,
-) -> Result<Vec<AgendaEntry>, ViewFault> {
+) -> ViewResult<Vec<AgendaEntry>> {
     let mut entries = Vec::new();
     // Bookings that end before the interval are skipped, so a page may take several scans.
     while entries.len() < limit {
@@ -434,7 +433,7 @@ fn update_long_counters(
     changes: &mut Changes,
     before: Option<&AppointmentRow>,
     after: Option<&AppointmentRow>,
-) -> Result<(), ViewFault> {
+) -> ViewResult<()> {
     let (old, new) =
         (before.map(long_booking_counters).unwrap_or_default(), after.map(long_booking_counters).unwrap_or_default());
     for &(owner, class) in old.symmetric_difference(&new) {
@@ -454,7 +453,7 @@ pub(super) fn write_booking(
     id: AppointmentId,
     before: Option<&AppointmentRow>,
     after: &AppointmentRow,
-) -> Result<Changes, ViewFault> {
+) -> ViewResult<Changes> {
     let mut changes = Changes::new();
     let place = |row: &AppointmentRow| (row.slot, Occupancy::for_state(row.state));
     if before.map(place) != Some(place(after)) {
@@ -473,7 +472,7 @@ pub(super) fn write_booking(
 }
 
 /// Returns the changes that free a booking's slot, before the booking takes another one ([`take_slot`]).
-pub(super) fn free_slot(view: &dyn View, id: AppointmentId, row: &AppointmentRow) -> Result<Changes, ViewFault> {
+pub(super) fn free_slot(view: &dyn View, id: AppointmentId, row: &AppointmentRow) -> ViewResult<Changes> {
     let mut changes = Changes::new();
     for key in index_keys(id, row) {
         delete(&mut changes, key);
@@ -483,7 +482,7 @@ pub(super) fn free_slot(view: &dyn View, id: AppointmentId, row: &AppointmentRow
 }
 
 /// Deletes a booking with its versions.
-pub(crate) fn erase_booking(view: &dyn View, id: AppointmentId, row: &AppointmentRow) -> Result<Changes, ViewFault> {
+pub(crate) fn erase_booking(view: &dyn View, id: AppointmentId, row: &AppointmentRow) -> ViewResult<Changes> {
     let mut changes = free_slot(view, id, row)?;
     delete(&mut changes, appointment_row_key(id));
     (1..=row.version).for_each(|version| delete(&mut changes, appointment_version_key(id, version)));
@@ -492,7 +491,7 @@ pub(crate) fn erase_booking(view: &dyn View, id: AppointmentId, row: &Appointmen
 
 /// Removes a cancelled booking from the agendas of its unit, professional and room. It stays in the patient's agenda, which the
 /// audit trail uses to find out who has seen the patient's name.
-pub(crate) fn remove_from_unit_agendas(view: &dyn View, id: AppointmentId) -> Result<Changes, ViewFault> {
+pub(crate) fn remove_from_unit_agendas(view: &dyn View, id: AppointmentId) -> ViewResult<Changes> {
     let mut changes = Changes::new();
     if let Some(row) = appointment(view, id)? {
         for owner in agenda_owners(&row).into_iter().filter(|owner| !matches!(owner, AgendaOwner::Patient(_))) {
@@ -503,7 +502,7 @@ pub(crate) fn remove_from_unit_agendas(view: &dyn View, id: AppointmentId) -> Re
 }
 
 /// Returns the changes that give a booking a slot after [`free_slot`]. The caller must add the version row.
-pub(super) fn take_slot(view: &dyn View, id: AppointmentId, row: &AppointmentRow) -> Result<Changes, ViewFault> {
+pub(super) fn take_slot(view: &dyn View, id: AppointmentId, row: &AppointmentRow) -> ViewResult<Changes> {
     let mut changes = Changes::new();
     for key in index_keys(id, row) {
         put_marker(&mut changes, key);

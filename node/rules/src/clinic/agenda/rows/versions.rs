@@ -10,10 +10,10 @@
 use super::{AppointmentRow, Correction};
 use crate::base::id::{ActorId, AppointmentId, RestoreId, UnitId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, View, ViewFault};
+use crate::base::view::{Changes, View};
 use crate::clinic::agenda::{BookingTexts, Slot};
 use crate::model::level;
-use crate::model::row::{key, prefix, put, read};
+use crate::model::row::{ViewResult, put, read, row_keys};
 use crate::model::rule::RuleContext;
 use crate::model::values::{AppointmentState, Sealed};
 use minicbor::{Decode, Encode};
@@ -102,8 +102,9 @@ pub struct RestoreRow {
     pub reason: Sealed,
 }
 
-pub fn appointment_version_key(id: AppointmentId, version: u32) -> Vec<u8> {
-    key(prefix::APPOINTMENT_VERSION, &[id.as_bytes(), &version.to_be_bytes()])
+row_keys! {
+    pub fn appointment_version_key(id: AppointmentId, version: u32) = APPOINTMENT_VERSION;
+    pub fn restore_row_key(id: RestoreId) = RESTORE;
 }
 
 /// Returns one version of a booking, counted from 1. `None` for a version that was replaced below format level 3. The current
@@ -112,7 +113,7 @@ pub fn appointment_version(
     view: &dyn View,
     id: AppointmentId,
     version: u32,
-) -> Result<Option<AppointmentVersionRow>, ViewFault> {
+) -> ViewResult<Option<AppointmentVersionRow>> {
     if let Some(row) = read(view, &appointment_version_key(id, version))? {
         return Ok(Some(row));
     }
@@ -120,11 +121,7 @@ pub fn appointment_version(
     Ok(current.as_ref().map(AppointmentVersionRow::from_booking))
 }
 
-pub fn restore_row_key(id: RestoreId) -> Vec<u8> {
-    key(prefix::RESTORE, &[id.as_bytes()])
-}
-
-pub fn booking_restore(view: &dyn View, id: RestoreId) -> Result<Option<RestoreRow>, ViewFault> {
+pub fn booking_restore(view: &dyn View, id: RestoreId) -> ViewResult<Option<RestoreRow>> {
     read(view, &restore_row_key(id))
 }
 
@@ -135,7 +132,7 @@ pub(super) fn put_version_row(
     id: AppointmentId,
     before: Option<&AppointmentRow>,
     after: &AppointmentRow,
-) -> Result<(), ViewFault> {
+) -> ViewResult<()> {
     let view = context.view;
     if level::level(view)? < level::LEVEL_3 {
         return Ok(());
@@ -165,7 +162,7 @@ pub(in crate::clinic::agenda) fn ensure_version_row(
     changes: &mut Changes,
     id: AppointmentId,
     row: &AppointmentRow,
-) -> Result<AppointmentVersionRow, ViewFault> {
+) -> ViewResult<AppointmentVersionRow> {
     let key = appointment_version_key(id, row.version);
     if let Some(version) = read(view, &key)? {
         return Ok(version);

@@ -10,7 +10,9 @@ use super::{PartId, UploadState, upload};
 use crate::base::id::{ChunkId, NodeId, PatientId, StoreIncarnation, UploadId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, next_key, prefix, prefix_of, read};
+use crate::model::row::{
+    KeyRange, PAGE_ROWS_MAX, ViewResult, decode, key, next_key, prefix, prefix_of, read, read_entries, row_keys,
+};
 use crate::ops::members::rows::ChunkTotals;
 use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
@@ -82,34 +84,22 @@ pub fn parts_of_chunk(
     chunk: ChunkId,
     after: Option<PartId>,
     limit: usize,
-) -> Result<Vec<(PartId, ChunkRow)>, ViewFault> {
-    let mut range = KeyRange::with_prefix(key(prefix::CHUNK, &[chunk.as_bytes()]));
-    if let Some(after) = after {
-        range = range.after(&chunk_reference_row_key(chunk, after));
-    }
-    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    rows.iter().map(|(key, value)| Ok((PartId::from_key_suffix(key)?, decode(key, value)?))).collect()
+) -> ViewResult<Vec<(PartId, ChunkRow)>> {
+    let cursor = after.map(|after| chunk_reference_row_key(chunk, after));
+    let range = KeyRange::with_prefix(key(prefix::CHUNK, &[chunk.as_bytes()])).after_cursor(cursor);
+    read_entries(view, range, Order::Ascending, limit.min(PAGE_ROWS_MAX), PartId::from_key_suffix)
 }
 
-pub fn tombstone_row_key(chunk: ChunkId) -> Vec<u8> {
-    key(prefix::TOMBSTONE, &[chunk.as_bytes()])
-}
+row_keys! { pub fn tombstone_row_key(chunk: ChunkId) = TOMBSTONE; }
 
 /// Returns a chunk's tombstone, which exists only while it waits for nodes.
-pub fn tombstone(view: &dyn View, chunk: ChunkId) -> Result<Option<TombstoneRow>, ViewFault> {
+pub fn tombstone(view: &dyn View, chunk: ChunkId) -> ViewResult<Option<TombstoneRow>> {
     read(view, &tombstone_row_key(chunk))
 }
 
 /// Tombstones in order of their chunks, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
-pub fn tombstones(
-    view: &dyn View,
-    after: Option<ChunkId>,
-    limit: usize,
-) -> Result<Vec<(ChunkId, TombstoneRow)>, ViewFault> {
-    let mut range = KeyRange::with_prefix(key(prefix::TOMBSTONE, &[]));
-    if let Some(after) = after {
-        range = range.after(&tombstone_row_key(after));
-    }
+pub fn tombstones(view: &dyn View, after: Option<ChunkId>, limit: usize) -> ViewResult<Vec<(ChunkId, TombstoneRow)>> {
+    let range = KeyRange::of_kind(prefix::TOMBSTONE).after_cursor(after.map(tombstone_row_key));
     let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
     rows.iter()
         .map(|(key, value)| {
@@ -132,7 +122,7 @@ pub fn expected_part(
     node: NodeId,
     committed_at: ClusterTime,
     part_id: PartId,
-) -> Result<Option<ExpectedPartRow>, ViewFault> {
+) -> ViewResult<Option<ExpectedPartRow>> {
     read(view, &expected_part_row_key(node, committed_at, part_id))
 }
 
@@ -152,7 +142,7 @@ pub fn expected_parts(
     order: Order,
     after: Option<ExpectedPartCursor>,
     limit: usize,
-) -> Result<Vec<(ExpectedPartCursor, ExpectedPartRow)>, ViewFault> {
+) -> ViewResult<Vec<(ExpectedPartCursor, ExpectedPartRow)>> {
     let mut range = KeyRange::with_prefix(key(prefix::EXPECTED, &[&node.get().to_be_bytes()]));
     if let Some(ExpectedPartCursor { committed_at, part_id }) = after {
         let place = expected_part_row_key(node, committed_at, part_id);
@@ -198,7 +188,7 @@ pub struct PlacedChunks {
 impl PlacedChunks {
     /// Scans all chunks.
     pub fn all() -> Self {
-        Self::within(KeyRange::with_prefix(key(prefix::CHUNK, &[])))
+        Self::within(KeyRange::of_kind(prefix::CHUNK))
     }
 
     /// Scans the chunks whose id begins with this byte.
@@ -212,7 +202,7 @@ impl PlacedChunks {
 
     /// Returns the next chunks, read from at most `rows_max` rows (and [`PAGE_ROWS_MAX`]), or `None` at the end. A page may be
     /// empty before the end.
-    pub fn next_page(&mut self, view: &dyn View, rows_max: usize) -> Result<Option<Vec<PlacedChunk>>, ViewFault> {
+    pub fn next_page(&mut self, view: &dyn View, rows_max: usize) -> ViewResult<Option<Vec<PlacedChunk>>> {
         if self.done {
             return Ok(self.last.take().map(|last| vec![last]));
         }
@@ -248,7 +238,7 @@ impl PlacedChunks {
     }
 
     /// Returns an upload's placement, or no nodes if the upload is not committed.
-    fn placement(&mut self, view: &dyn View, id: UploadId) -> Result<Arc<[NodeId]>, ViewFault> {
+    fn placement(&mut self, view: &dyn View, id: UploadId) -> ViewResult<Arc<[NodeId]>> {
         if let Some(known) = self.placed.get(&id) {
             return Ok(Arc::clone(known));
         }
@@ -282,7 +272,7 @@ impl ExpectedChunks {
     }
 
     /// Returns the next chunks with their stored sizes. See [`PlacedChunks::next_page`].
-    pub fn next_page(&mut self, view: &dyn View, rows_max: usize) -> Result<Option<Vec<(ChunkId, u32)>>, ViewFault> {
+    pub fn next_page(&mut self, view: &dyn View, rows_max: usize) -> ViewResult<Option<Vec<(ChunkId, u32)>>> {
         let page = self.placed.next_page(view, rows_max)?;
         let is_placed_here = |chunk: &PlacedChunk| chunk.nodes.contains(&self.node);
         Ok(page.map(|page| page.iter().filter(|chunk| is_placed_here(chunk)).map(|c| (c.id, c.stored_bytes)).collect()))
@@ -290,6 +280,6 @@ impl ExpectedChunks {
 }
 
 /// Whether any part references the chunk.
-pub fn is_chunk_referenced(view: &dyn View, chunk: ChunkId) -> Result<bool, ViewFault> {
+pub fn is_chunk_referenced(view: &dyn View, chunk: ChunkId) -> ViewResult<bool> {
     Ok(!parts_of_chunk(view, chunk, None, 1)?.is_empty())
 }

@@ -20,7 +20,8 @@ use crate::base::id::*;
 use crate::base::time::{ClusterTime, Interval};
 use crate::base::view::{Order, View, ViewFault};
 use crate::model::row::{
-    KeyRange, PAGE_ROWS_MAX, decode, key, next_key, page_by_id, prefix, prefix_of, read, trailing_id, trailing_node_id,
+    KeyRange, PAGE_ROWS_MAX, ViewResult, decode, key, next_key, page_by_id, prefix, prefix_of, read, read_entries,
+    row_keys, trailing_id, trailing_node_id,
 };
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
@@ -242,67 +243,62 @@ pub struct PartId {
 
 impl PartId {
     /// Parses the upload id and part number from the last 20 bytes of a key.
-    fn from_key_suffix(key: &[u8]) -> Result<Self, ViewFault> {
+    fn from_key_suffix(key: &[u8]) -> ViewResult<Self> {
         let fault = || ViewFault::Row { prefix: prefix_of(key) };
         let (rest, part) = key.split_last_chunk::<4>().ok_or_else(fault)?;
         Ok(Self { upload: UploadId::from_bytes(trailing_id(rest)?), part: u32::from_be_bytes(*part) })
     }
 }
 
-pub fn image_counters_row_key() -> Vec<u8> {
-    key(prefix::IMAGES_HEAD, &[])
+row_keys! {
+    pub fn image_counters_row_key() = IMAGES_HEAD;
+    pub fn upload_row_key(id: UploadId) = UPLOAD;
+    /// Key of an open upload's row in the index by lease expiry.
+    pub fn upload_lease_row_key(until: ClusterTime, id: UploadId) = UPLOAD_LEASE;
+    /// Key of an open upload's row in the index by patient.
+    pub fn upload_by_patient_key(patient: PatientId, id: UploadId) = UPLOAD_BY_PATIENT;
+    /// Key of a closed upload's row in the index of uploads whose parts wait to be dropped.
+    pub fn upload_closed_row_key(id: UploadId) = UPLOAD_CLOSED;
+    pub fn image_row_key(id: ImageId) = IMAGE;
+    /// Key of the row that reserves an image's id from the moment its upload is opened.
+    pub fn image_reservation_row_key(id: ImageId) = IMAGE_CLAIM;
+    /// Key of an image's row in the index by patient.
+    pub fn image_by_patient_key(patient: PatientId, taken_at: ClusterTime, id: ImageId) = IMAGE_BY_PATIENT;
+    /// Key of an image's row in the index by unit.
+    pub fn image_by_unit_key(unit: UnitId, committed_at: ClusterTime, id: ImageId) = IMAGE_BY_UNIT;
+    /// Key of a document's row in the index by patient.
+    pub fn document_by_patient_key(patient: PatientId, taken_at: ClusterTime, id: ImageId) = DOCUMENT_BY_PATIENT;
+    /// Key of a unit document's row in the index by unit.
+    pub fn document_by_unit_key(unit: UnitId, taken_at: ClusterTime, id: ImageId) = DOCUMENT_BY_UNIT;
 }
 
-pub fn image_counters(view: &dyn View) -> Result<ImageCounters, ViewFault> {
+pub fn image_counters(view: &dyn View) -> ViewResult<ImageCounters> {
     Ok(read(view, &image_counters_row_key())?.unwrap_or_default())
 }
 
-pub fn upload_row_key(id: UploadId) -> Vec<u8> {
-    key(prefix::UPLOAD, &[id.as_bytes()])
-}
-
 /// An upload that is open, committed, or closed and not yet dropped.
-pub fn upload(view: &dyn View, id: UploadId) -> Result<Option<UploadRow>, ViewFault> {
+pub fn upload(view: &dyn View, id: UploadId) -> ViewResult<Option<UploadRow>> {
     read(view, &upload_row_key(id))
 }
 
 /// Lists uploads of every state in id order after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]). The committed uploads are
 /// everything that nodes must hold: images, documents and backups.
-pub fn uploads(
-    view: &dyn View,
-    after: Option<UploadId>,
-    limit: usize,
-) -> Result<Vec<(UploadId, UploadRow)>, ViewFault> {
+pub fn uploads(view: &dyn View, after: Option<UploadId>, limit: usize) -> ViewResult<Vec<(UploadId, UploadRow)>> {
     let rows = page_by_id(view, prefix::UPLOAD, after.map(|id| *id.as_bytes()), limit)?;
     rows.into_iter().map(|(id, key, value)| Ok((UploadId::from_bytes(id), decode(&key, &value)?))).collect()
 }
 
-/// Key of an open upload's row in the index by lease expiry.
-pub fn upload_lease_row_key(until: ClusterTime, id: UploadId) -> Vec<u8> {
-    key(prefix::UPLOAD_LEASE, &[&until.to_key(), id.as_bytes()])
-}
-
 /// Open uploads by the end of their leases, the earliest first, at most `limit` (and [`PAGE_ROWS_MAX`]).
-pub fn open_uploads(view: &dyn View, limit: usize) -> Result<Vec<(UploadId, UploadRow)>, ViewFault> {
-    let range = KeyRange::with_prefix(key(prefix::UPLOAD_LEASE, &[]));
+pub fn open_uploads(view: &dyn View, limit: usize) -> ViewResult<Vec<(UploadId, UploadRow)>> {
+    let range = KeyRange::of_kind(prefix::UPLOAD_LEASE);
     rows_by_index(view, &range, Order::Ascending, limit, upload)
 }
 
 /// Lists open uploads whose lease has expired at `at`, earliest expiry first, at most `limit` (and [`PAGE_ROWS_MAX`]).
-pub fn expired_uploads(
-    view: &dyn View,
-    at: ClusterTime,
-    limit: usize,
-) -> Result<Vec<(UploadId, UploadRow)>, ViewFault> {
+pub fn expired_uploads(view: &dyn View, at: ClusterTime, limit: usize) -> ViewResult<Vec<(UploadId, UploadRow)>> {
     let next = ClusterTime::saturating_from_millis(at.millis().saturating_add(1));
-    let range =
-        KeyRange::with_prefix(key(prefix::UPLOAD_LEASE, &[])).before(upload_lease_row_key(next, UploadId::default()));
+    let range = KeyRange::of_kind(prefix::UPLOAD_LEASE).before(upload_lease_row_key(next, UploadId::default()));
     rows_by_index(view, &range, Order::Ascending, limit, upload)
-}
-
-/// Key of an open upload's row in the index by patient.
-pub fn upload_by_patient_key(patient: PatientId, id: UploadId) -> Vec<u8> {
-    key(prefix::UPLOAD_BY_PATIENT, &[patient.as_bytes(), id.as_bytes()])
 }
 
 /// Open uploads of a patient in order of their id, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -310,49 +306,36 @@ pub fn open_uploads_of_patient(
     view: &dyn View,
     patient: PatientId,
     limit: usize,
-) -> Result<Vec<(UploadId, UploadRow)>, ViewFault> {
+) -> ViewResult<Vec<(UploadId, UploadRow)>> {
     let range = KeyRange::with_prefix(key(prefix::UPLOAD_BY_PATIENT, &[patient.as_bytes()]));
     rows_by_index(view, &range, Order::Ascending, limit, upload)
 }
 
 /// Whether the patient has an open upload, which may reuse chunks of the patient's other uploads. Deletion of a unit's chunks
 /// does not wait like this: a unit's uploads may never pause, and receipt epochs alone keep a deletion safe.
-pub fn has_open_upload(view: &dyn View, patient: Option<PatientId>) -> Result<bool, ViewFault> {
+pub fn has_open_upload(view: &dyn View, patient: Option<PatientId>) -> ViewResult<bool> {
     patient.map_or(Ok(false), |patient| Ok(!open_uploads_of_patient(view, patient, 1)?.is_empty()))
 }
 
-/// Key of a closed upload's row in the index of uploads whose parts wait to be dropped.
-pub fn upload_closed_row_key(id: UploadId) -> Vec<u8> {
-    key(prefix::UPLOAD_CLOSED, &[id.as_bytes()])
-}
-
 /// Closed uploads whose parts wait to be dropped, in order of their id, at most `limit` (and [`PAGE_ROWS_MAX`]).
-pub fn closed_uploads(view: &dyn View, limit: usize) -> Result<Vec<(UploadId, UploadRow)>, ViewFault> {
-    rows_by_index(view, &KeyRange::with_prefix(key(prefix::UPLOAD_CLOSED, &[])), Order::Ascending, limit, upload)
+pub fn closed_uploads(view: &dyn View, limit: usize) -> ViewResult<Vec<(UploadId, UploadRow)>> {
+    rows_by_index(view, &KeyRange::of_kind(prefix::UPLOAD_CLOSED), Order::Ascending, limit, upload)
 }
 
 pub fn part_key(part_id: PartId) -> Vec<u8> {
     key(prefix::PART, &[part_id.upload.as_bytes(), &part_id.part.to_be_bytes()])
 }
 
-pub fn part(view: &dyn View, part_id: PartId) -> Result<Option<PartRow>, ViewFault> {
+pub fn part(view: &dyn View, part_id: PartId) -> ViewResult<Option<PartRow>> {
     read(view, &part_key(part_id))
 }
 
 /// Lists an upload's stored parts in order after `after`, with the thumbnail last, at most `limit` (and [`PAGE_ROWS_MAX`]). An
 /// image of an allowed size has at most five parts.
-pub fn parts(
-    view: &dyn View,
-    upload: UploadId,
-    after: Option<u32>,
-    limit: usize,
-) -> Result<Vec<(u32, PartRow)>, ViewFault> {
-    let mut range = KeyRange::with_prefix(key(prefix::PART, &[upload.as_bytes()]));
-    if let Some(part) = after {
-        range = range.after(&part_key(PartId { upload, part }));
-    }
-    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    rows.iter().map(|(key, value)| Ok((PartId::from_key_suffix(key)?.part, decode(key, value)?))).collect()
+pub fn parts(view: &dyn View, upload: UploadId, after: Option<u32>, limit: usize) -> ViewResult<Vec<(u32, PartRow)>> {
+    let cursor = after.map(|part| part_key(PartId { upload, part }));
+    let range = KeyRange::with_prefix(key(prefix::PART, &[upload.as_bytes()])).after_cursor(cursor);
+    read_entries(view, range, Order::Ascending, limit.min(PAGE_ROWS_MAX), |key| Ok(PartId::from_key_suffix(key)?.part))
 }
 
 pub fn receipt_row_key(part_id: PartId, node: NodeId) -> Vec<u8> {
@@ -360,60 +343,30 @@ pub fn receipt_row_key(part_id: PartId, node: NodeId) -> Vec<u8> {
 }
 
 /// Returns a node's latest receipt for a part. The receipt may be from a directory that has since been lost.
-pub fn receipt(view: &dyn View, part_id: PartId, node: NodeId) -> Result<Option<ReceiptRow>, ViewFault> {
+pub fn receipt(view: &dyn View, part_id: PartId, node: NodeId) -> ViewResult<Option<ReceiptRow>> {
     read(view, &receipt_row_key(part_id, node))
 }
 
 /// Receipts for a part in order of the nodes' numbers, at most [`PAGE_ROWS_MAX`].
-pub fn receipts(view: &dyn View, part_id: PartId) -> Result<Vec<(NodeId, ReceiptRow)>, ViewFault> {
+pub fn receipts(view: &dyn View, part_id: PartId) -> ViewResult<Vec<(NodeId, ReceiptRow)>> {
     let range = KeyRange::with_prefix(key(prefix::RECEIPT, &[part_id.upload.as_bytes(), &part_id.part.to_be_bytes()]));
-    let rows = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
-    rows.iter().map(|(key, value)| Ok((trailing_node_id(key)?, decode(key, value)?))).collect()
-}
-
-pub fn image_row_key(id: ImageId) -> Vec<u8> {
-    key(prefix::IMAGE, &[id.as_bytes()])
+    read_entries(view, range, Order::Ascending, PAGE_ROWS_MAX, trailing_node_id)
 }
 
 /// Returns a committed image. An image has no row while its upload is open.
-pub fn image(view: &dyn View, id: ImageId) -> Result<Option<ImageRow>, ViewFault> {
+pub fn image(view: &dyn View, id: ImageId) -> ViewResult<Option<ImageRow>> {
     read(view, &image_row_key(id))
 }
 
 /// Images in order of their id, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
-pub fn images(view: &dyn View, after: Option<ImageId>, limit: usize) -> Result<Vec<(ImageId, ImageRow)>, ViewFault> {
+pub fn images(view: &dyn View, after: Option<ImageId>, limit: usize) -> ViewResult<Vec<(ImageId, ImageRow)>> {
     let rows = page_by_id(view, prefix::IMAGE, after.map(|id| *id.as_bytes()), limit)?;
     rows.into_iter().map(|(id, key, value)| Ok((ImageId::from_bytes(id), decode(&key, &value)?))).collect()
 }
 
-/// Key of the row that reserves an image's id from the moment its upload is opened.
-pub fn image_reservation_row_key(id: ImageId) -> Vec<u8> {
-    key(prefix::IMAGE_CLAIM, &[id.as_bytes()])
-}
-
 /// The upload that became this image or may become it.
-pub fn upload_of_image(view: &dyn View, id: ImageId) -> Result<Option<UploadId>, ViewFault> {
+pub fn upload_of_image(view: &dyn View, id: ImageId) -> ViewResult<Option<UploadId>> {
     read(view, &image_reservation_row_key(id))
-}
-
-/// Key of an image's row in the index by patient.
-pub fn image_by_patient_key(patient: PatientId, taken_at: ClusterTime, id: ImageId) -> Vec<u8> {
-    key(prefix::IMAGE_BY_PATIENT, &[patient.as_bytes(), &taken_at.to_key(), id.as_bytes()])
-}
-
-/// Key of an image's row in the index by unit.
-pub fn image_by_unit_key(unit: UnitId, committed_at: ClusterTime, id: ImageId) -> Vec<u8> {
-    key(prefix::IMAGE_BY_UNIT, &[unit.as_bytes(), &committed_at.to_key(), id.as_bytes()])
-}
-
-/// Key of a document's row in the index by patient.
-pub fn document_by_patient_key(patient: PatientId, taken_at: ClusterTime, id: ImageId) -> Vec<u8> {
-    key(prefix::DOCUMENT_BY_PATIENT, &[patient.as_bytes(), &taken_at.to_key(), id.as_bytes()])
-}
-
-/// Key of a unit document's row in the index by unit.
-pub fn document_by_unit_key(unit: UnitId, taken_at: ClusterTime, id: ImageId) -> Vec<u8> {
-    key(prefix::DOCUMENT_BY_UNIT, &[unit.as_bytes(), &taken_at.to_key(), id.as_bytes()])
 }
 
 /// A pagination cursor for a list of images by time: the last image of the previous page.
@@ -433,7 +386,7 @@ pub fn images_of_patient(
     order: Order,
     after: Option<ImageCursor>,
     limit: usize,
-) -> Result<Vec<(ImageId, ImageRow)>, ViewFault> {
+) -> ViewResult<Vec<(ImageId, ImageRow)>> {
     images_by_time(view, |at, id| image_by_patient_key(patient, at, id), taken, order, after, limit)
 }
 
@@ -445,7 +398,7 @@ pub fn images_of_unit(
     order: Order,
     after: Option<ImageCursor>,
     limit: usize,
-) -> Result<Vec<(ImageId, ImageRow)>, ViewFault> {
+) -> ViewResult<Vec<(ImageId, ImageRow)>> {
     images_by_time(view, |at, id| image_by_unit_key(unit, at, id), committed, order, after, limit)
 }
 
@@ -456,7 +409,7 @@ pub fn documents_of_patient(
     order: Order,
     after: Option<ImageCursor>,
     limit: usize,
-) -> Result<Vec<(ImageId, ImageRow)>, ViewFault> {
+) -> ViewResult<Vec<(ImageId, ImageRow)>> {
     images_by_time(view, |at, id| document_by_patient_key(patient, at, id), None, order, after, limit)
 }
 
@@ -467,7 +420,7 @@ pub fn documents_of_unit(
     order: Order,
     after: Option<ImageCursor>,
     limit: usize,
-) -> Result<Vec<(ImageId, ImageRow)>, ViewFault> {
+) -> ViewResult<Vec<(ImageId, ImageRow)>> {
     images_by_time(view, |at, id| document_by_unit_key(unit, at, id), None, order, after, limit)
 }
 
@@ -478,7 +431,7 @@ fn images_by_time(
     order: Order,
     after: Option<ImageCursor>,
     limit: usize,
-) -> Result<Vec<(ImageId, ImageRow)>, ViewFault> {
+) -> ViewResult<Vec<(ImageId, ImageRow)>> {
     let nil = ImageId::default();
     let last = mark_of(ClusterTime::MAX, ImageId::from_bytes([0xff; 16]));
     let mut range = KeyRange { from: mark_of(ClusterTime::MIN, nil), to: next_key(&last) };
@@ -498,8 +451,8 @@ fn rows_by_index<I: IdFromBytes, T>(
     range: &KeyRange,
     order: Order,
     limit: usize,
-    read: impl Fn(&dyn View, I) -> Result<Option<T>, ViewFault>,
-) -> Result<Vec<(I, T)>, ViewFault> {
+    read: impl Fn(&dyn View, I) -> ViewResult<Option<T>>,
+) -> ViewResult<Vec<(I, T)>> {
     let rows = view.range(&range.from, &range.to, order, limit.min(PAGE_ROWS_MAX))?;
     rows.iter()
         .map(|(mark, _)| {

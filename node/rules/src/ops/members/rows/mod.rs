@@ -10,8 +10,10 @@ pub mod stores;
 
 use crate::base::id::{ActorId, ClusterId, NodeId};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Order, View, ViewFault};
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, read, trailing_node_id};
+use crate::base::view::{Order, View};
+use crate::model::row::{
+    KeyRange, PAGE_ROWS_MAX, ViewResult, prefix, read, read_all, read_entries, row_keys, trailing_node_id,
+};
 use crate::model::values::Tag;
 use minicbor::{Decode, Encode};
 
@@ -204,76 +206,57 @@ pub struct LayoutRow {
     pub staged_by: Option<ActorId>,
 }
 
-pub fn cluster_row_key() -> Vec<u8> {
-    key(prefix::CLUSTER, &[])
+row_keys! {
+    pub fn cluster_row_key() = CLUSTER;
+    pub fn node_row_key(id: NodeId) = NODE;
+    pub fn join_token_row_key(token: &Tag) = JOIN_TOKEN;
+    pub fn desired_role_row_key(node: NodeId) = DESIRED_ROLE;
+    pub fn layout_row_key() = LAYOUT;
 }
 
 /// The cluster; `None` before it is created.
-pub fn cluster(view: &dyn View) -> Result<Option<ClusterRow>, ViewFault> {
+pub fn cluster(view: &dyn View) -> ViewResult<Option<ClusterRow>> {
     read(view, &cluster_row_key())
 }
 
-pub fn node_row_key(id: NodeId) -> Vec<u8> {
-    key(prefix::NODE, &[&id.get().to_be_bytes()])
-}
-
 /// Returns a node that has ever joined. Raft's membership decides whether it is still a member.
-pub fn node(view: &dyn View, id: NodeId) -> Result<Option<NodeRow>, ViewFault> {
+pub fn node(view: &dyn View, id: NodeId) -> ViewResult<Option<NodeRow>> {
     read(view, &node_row_key(id))
 }
 
 /// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) nodes with ids above `after`, in id order.
-pub fn nodes(view: &dyn View, after: Option<NodeId>, limit: usize) -> Result<Vec<(NodeId, NodeRow)>, ViewFault> {
-    let mut range = KeyRange::with_prefix(key(prefix::NODE, &[]));
-    if let Some(after) = after {
-        range = range.after(&node_row_key(after));
-    }
-    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    rows.iter().map(|(key, value)| Ok((trailing_node_id(key)?, decode(key, value)?))).collect()
+pub fn nodes(view: &dyn View, after: Option<NodeId>, limit: usize) -> ViewResult<Vec<(NodeId, NodeRow)>> {
+    let range = KeyRange::of_kind(prefix::NODE).after_cursor(after.map(node_row_key));
+    read_entries(view, range, Order::Ascending, limit.min(PAGE_ROWS_MAX), trailing_node_id)
 }
 
 /// Returns every node that ever joined, including those that left, in id order.
-pub fn every_node(view: &dyn View) -> Result<Vec<(NodeId, NodeRow)>, ViewFault> {
+pub fn every_node(view: &dyn View) -> ViewResult<Vec<(NodeId, NodeRow)>> {
     nodes(view, None, NODES_MAX)
 }
 
-pub fn join_token_row_key(token: &Tag) -> Vec<u8> {
-    key(prefix::JOIN_TOKEN, &[&token.to_bytes()])
-}
-
 /// Returns an unspent join token, which may have expired.
-pub fn join_token(view: &dyn View, token: &Tag) -> Result<Option<JoinTokenRow>, ViewFault> {
+pub fn join_token(view: &dyn View, token: &Tag) -> ViewResult<Option<JoinTokenRow>> {
     read(view, &join_token_row_key(token))
 }
 
 /// Join tokens that were not spent, in order of their digest, at most `limit` (and [`PAGE_ROWS_MAX`]).
-pub fn join_tokens(view: &dyn View, limit: usize) -> Result<Vec<JoinTokenRow>, ViewFault> {
-    let range = KeyRange::with_prefix(key(prefix::JOIN_TOKEN, &[]));
-    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    rows.iter().map(|(key, value)| decode(key, value)).collect()
-}
-
-pub fn desired_role_row_key(node: NodeId) -> Vec<u8> {
-    key(prefix::DESIRED_ROLE, &[&node.get().to_be_bytes()])
+pub fn join_tokens(view: &dyn View, limit: usize) -> ViewResult<Vec<JoinTokenRow>> {
+    read_all(view, prefix::JOIN_TOKEN, limit.min(PAGE_ROWS_MAX))
 }
 
 /// Returns the latest decision on a node's role. `None` means that the node keeps the role with which it joined.
-pub fn desired_role(view: &dyn View, node: NodeId) -> Result<Option<DesiredRoleRow>, ViewFault> {
+pub fn desired_role(view: &dyn View, node: NodeId) -> ViewResult<Option<DesiredRoleRow>> {
     read(view, &desired_role_row_key(node))
 }
 
 /// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) decided roles, in node id order.
-pub fn desired_roles(view: &dyn View, limit: usize) -> Result<Vec<(NodeId, DesiredRoleRow)>, ViewFault> {
-    let range = KeyRange::with_prefix(key(prefix::DESIRED_ROLE, &[]));
-    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    rows.iter().map(|(key, value)| Ok((trailing_node_id(key)?, decode(key, value)?))).collect()
-}
-
-pub fn layout_row_key() -> Vec<u8> {
-    key(prefix::LAYOUT, &[])
+pub fn desired_roles(view: &dyn View, limit: usize) -> ViewResult<Vec<(NodeId, DesiredRoleRow)>> {
+    let range = KeyRange::of_kind(prefix::DESIRED_ROLE);
+    read_entries(view, range, Order::Ascending, limit.min(PAGE_ROWS_MAX), trailing_node_id)
 }
 
 /// Returns the layout's version and the staged changes. The version is 0 before the first change.
-pub fn layout(view: &dyn View) -> Result<LayoutRow, ViewFault> {
+pub fn layout(view: &dyn View) -> ViewResult<LayoutRow> {
     Ok(read(view, &layout_row_key())?.unwrap_or_default())
 }

@@ -7,8 +7,8 @@
 
 use crate::base::id::{DiskId, NodeId, StoreIncarnation};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Order, View, ViewFault};
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, read, trailing_node_id};
+use crate::base::view::{Order, View};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, ViewResult, prefix, read, read_entries, row_keys, trailing_node_id};
 use minicbor::{Decode, Encode};
 
 /// Parts, chunks and bytes. A chunk that two parts name counts twice.
@@ -69,40 +69,29 @@ impl ChunkTotals {
     }
 }
 
-pub fn store_row_key(node: NodeId) -> Vec<u8> {
-    key(prefix::STORE, &[&node.get().to_be_bytes()])
+row_keys! {
+    pub fn store_row_key(node: NodeId) = STORE;
+    /// The key of the permanent row that maps a directory's incarnation to its node.
+    pub fn store_incarnation_row_key(incarnation: StoreIncarnation) = STORE_INCARNATION;
 }
 
 /// The last chunk store that a node registered; it may be retired.
-pub fn chunk_store(view: &dyn View, node: NodeId) -> Result<Option<StoreRow>, ViewFault> {
+pub fn chunk_store(view: &dyn View, node: NodeId) -> ViewResult<Option<StoreRow>> {
     read(view, &store_row_key(node))
 }
 
 /// The chunk store of a node, if it has one that is not retired.
-pub fn live_store(view: &dyn View, node: NodeId) -> Result<Option<StoreRow>, ViewFault> {
+pub fn live_store(view: &dyn View, node: NodeId) -> ViewResult<Option<StoreRow>> {
     Ok(chunk_store(view, node)?.filter(|store| store.retired_at.is_none()))
 }
 
 /// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) stores, retired ones included, of nodes above `after`, in node id order.
-pub fn chunk_stores(
-    view: &dyn View,
-    after: Option<NodeId>,
-    limit: usize,
-) -> Result<Vec<(NodeId, StoreRow)>, ViewFault> {
-    let mut range = KeyRange::with_prefix(key(prefix::STORE, &[]));
-    if let Some(after) = after {
-        range = range.after(&store_row_key(after));
-    }
-    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    rows.iter().map(|(key, value)| Ok((trailing_node_id(key)?, decode(key, value)?))).collect()
-}
-
-/// The key of the permanent row that maps a directory's incarnation to its node.
-pub fn store_incarnation_row_key(incarnation: StoreIncarnation) -> Vec<u8> {
-    key(prefix::STORE_INCARNATION, &[incarnation.as_bytes()])
+pub fn chunk_stores(view: &dyn View, after: Option<NodeId>, limit: usize) -> ViewResult<Vec<(NodeId, StoreRow)>> {
+    let range = KeyRange::of_kind(prefix::STORE).after_cursor(after.map(store_row_key));
+    read_entries(view, range, Order::Ascending, limit.min(PAGE_ROWS_MAX), trailing_node_id)
 }
 
 /// The node that registered this directory, now or before.
-pub fn node_of_store_incarnation(view: &dyn View, incarnation: StoreIncarnation) -> Result<Option<NodeId>, ViewFault> {
+pub fn node_of_store_incarnation(view: &dyn View, incarnation: StoreIncarnation) -> ViewResult<Option<NodeId>> {
     read(view, &store_incarnation_row_key(incarnation))
 }
