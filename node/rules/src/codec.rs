@@ -13,7 +13,7 @@
 use crate::base::cbor::{append_cbor, decode_cbor, strip_version};
 use crate::base::id::{NodeId, RequestId};
 use crate::base::time::ClusterTime;
-use crate::command::{Command, Envelope};
+use crate::command::Envelope;
 use crate::model::outcome::Outcome;
 use crate::model::values::{Actor, Tag};
 use minicbor::{Decode, Encode};
@@ -31,24 +31,9 @@ const STAMP_BYTES: usize = 8;
 const ENVELOPE_BYTES_USUAL: usize = 1024;
 const OUTCOME_BYTES_USUAL: usize = 64;
 
-#[derive(Encode)]
-struct EnvelopeBodyRef<'a> {
-    #[n(0)]
-    request_id: &'a RequestId,
-    #[n(1)]
-    content_tag: &'a Tag,
-    #[n(2)]
-    actor: &'a Actor,
-    #[n(3)]
-    via: NodeId,
-    #[n(4)]
-    not_after: ClusterTime,
-    #[n(5)]
-    command: &'a Command,
-}
-
-#[derive(Decode)]
-struct EnvelopeBody {
+/// The command is borrowed for encoding, and owned after decoding.
+#[derive(Encode, Decode)]
+struct EnvelopeBody<T> {
     #[n(0)]
     request_id: RequestId,
     #[n(1)]
@@ -60,7 +45,7 @@ struct EnvelopeBody {
     #[n(4)]
     not_after: ClusterTime,
     #[n(5)]
-    command: Command,
+    command: T,
 }
 
 /// Encodes an envelope as a log entry. The proposer must check the length against [`ENTRY_BYTES_MAX`], because every decoder
@@ -69,15 +54,8 @@ pub fn encode_envelope(envelope: &Envelope) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(ENVELOPE_BYTES_USUAL);
     bytes.push(ENVELOPE_VERSION);
     bytes.extend_from_slice(&envelope.proposed_at.millis().to_be_bytes());
-    let rest = EnvelopeBodyRef {
-        request_id: &envelope.request_id,
-        content_tag: &envelope.content_tag,
-        actor: &envelope.actor,
-        via: envelope.via,
-        not_after: envelope.not_after,
-        command: &envelope.command,
-    };
-    append_cbor(bytes, &rest)
+    let Envelope { request_id, content_tag, actor, via, not_after, ref command, .. } = *envelope;
+    append_cbor(bytes, &EnvelopeBody { request_id, content_tag, actor, via, not_after, command })
 }
 
 /// Writes the leader's time into an encoded envelope.

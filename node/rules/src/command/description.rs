@@ -14,7 +14,7 @@ use crate::clinic::imports::{ImportAction, ImportSubject, ImportTarget, Unversio
 use crate::clinic::patients::{AmendPatient, RegisterPatient};
 use crate::clinic::people::{AccessChange, AuthStep, Authenticate, BreakGlass, ManagePerson, NoteName};
 use crate::clinic::provisional::OutboxAction;
-use crate::clinic::records::{AddRecord, AmendRecord};
+use crate::clinic::records::{AddRecord, AmendRecord, WithdrawRecord};
 use crate::model::audit_entry::Object;
 
 /// The facts about a write that batches, imports and outboxes need without reading a row.
@@ -90,80 +90,48 @@ impl Command {
         let whole = |subject| vec![ImportTarget { subject, detail: None, replaces_content: true }];
         let partly = |subject| vec![ImportTarget { subject, detail: None, replaces_content: false }];
         let unmarked = |description| (description, Vec::new());
-        match self {
+        let creation = CommandDescription::for_creation;
+        let new_version = CommandDescription::for_new_version;
+        let outbox_write = |action, object| unmarked(CommandDescription::for_outbox_write(action, object));
+        let import_only = |actions| CommandDescription::STANDALONE.with_import_actions(actions);
+        match *self {
             Self::RegisterPatient(RegisterPatient { patient, .. }) => (
-                CommandDescription::for_creation(OutboxAction::RegisterPatient, Object::Patient(*patient), *patient)
+                creation(OutboxAction::RegisterPatient, Object::Patient(patient), patient)
                     .with_import_actions(&[Write]),
-                whole(ImportSubject::Patient(*patient)),
+                whole(ImportSubject::Patient(patient)),
             ),
-            Self::AmendPatient(AmendPatient { patient, seen_version, .. }) => (
-                CommandDescription::for_new_version(
-                    OutboxAction::AmendPatient,
-                    Object::Patient(*patient),
-                    *seen_version,
-                )
-                .with_import_actions(&[Write, Undo]),
-                whole(ImportSubject::Patient(*patient)),
-            ),
-            Self::MergePatients(merge) => {
+            Self::AmendPatient(AmendPatient { patient, seen_version, .. }) => {
+                let change = new_version(OutboxAction::AmendPatient, Object::Patient(patient), seen_version);
+                (change.with_import_actions(&[Write, Undo]), whole(ImportSubject::Patient(patient)))
+            }
+            Self::MergePatients(ref merge) if merge.undo => {
+                (import_only(&[Undo]), partly(ImportSubject::Merge(merge.duplicate)))
+            }
+            Self::MergePatients(ref merge) => {
                 let subject = ImportSubject::Merge(merge.duplicate);
-                if merge.undo {
-                    (CommandDescription::STANDALONE.with_import_actions(&[Undo]), partly(subject))
-                } else {
-                    (
-                        CommandDescription::STANDALONE.with_import_actions(&[Write]),
-                        vec![ImportTarget {
-                            subject,
-                            detail: Some(UnversionedMarkDetail::Main(merge.main)),
-                            replaces_content: true,
-                        }],
-                    )
-                }
+                let detail = Some(UnversionedMarkDetail::Main(merge.main));
+                (import_only(&[Write]), vec![ImportTarget { subject, detail, replaces_content: true }])
             }
             Self::WithdrawPatient(WithdrawPatient(patient)) => (
-                CommandDescription::for_object(Object::Patient(*patient)).with_import_actions(&[Undo]),
-                partly(ImportSubject::Patient(*patient)),
+                CommandDescription::for_object(Object::Patient(patient)).with_import_actions(&[Undo]),
+                partly(ImportSubject::Patient(patient)),
             ),
 
-            Self::Book(Book { appointment, patient, .. }) => unmarked(CommandDescription::for_creation(
-                OutboxAction::Book,
-                Object::Appointment(*appointment),
-                *patient,
-            )),
+            Self::Book(Book { appointment, patient, .. }) => {
+                unmarked(creation(OutboxAction::Book, Object::Appointment(appointment), patient))
+            }
             Self::MoveAppointment(MoveAppointment { appointment, seen_version, .. }) => {
-                unmarked(CommandDescription::for_new_version(
-                    OutboxAction::Move,
-                    Object::Appointment(*appointment),
-                    *seen_version,
-                ))
+                unmarked(new_version(OutboxAction::Move, Object::Appointment(appointment), seen_version))
             }
             Self::ChangeAppointmentState(ChangeAppointmentState { appointment, seen_version, .. }) => {
-                unmarked(CommandDescription::for_new_version(
-                    OutboxAction::ChangeState,
-                    Object::Appointment(*appointment),
-                    *seen_version,
-                ))
+                unmarked(new_version(OutboxAction::ChangeState, Object::Appointment(appointment), seen_version))
             }
-            Self::AmendAppointment(AmendAppointment {
-                appointment,
-                seen_version,
-                amendment: BookingAmendment::Document(..),
-            }) => {
-                let change = CommandDescription::for_new_version(
-                    OutboxAction::AmendBooking,
-                    Object::Appointment(*appointment),
-                    *seen_version,
-                );
-                unmarked(CommandDescription { outbox: None, ..change })
+            Self::AmendAppointment(AmendAppointment { appointment, seen_version, ref amendment }) => {
+                let change = new_version(OutboxAction::AmendBooking, Object::Appointment(appointment), seen_version);
+                let is_document = matches!(amendment, BookingAmendment::Document(..));
+                unmarked(if is_document { CommandDescription { outbox: None, ..change } } else { change })
             }
-            Self::AmendAppointment(AmendAppointment { appointment, seen_version, .. }) => {
-                unmarked(CommandDescription::for_new_version(
-                    OutboxAction::AmendBooking,
-                    Object::Appointment(*appointment),
-                    *seen_version,
-                ))
-            }
-            Self::PutAppointment(put) => (
+            Self::PutAppointment(ref put) => (
                 CommandDescription {
                     patient: Some(put.patient),
                     is_creation: put.seen_version == 0,
@@ -172,72 +140,44 @@ impl Command {
                 },
                 whole(ImportSubject::Booking(put.appointment)),
             ),
-            Self::ReturnAppointments(ReturnAppointments { items, .. }) => (
-                CommandDescription::STANDALONE.with_import_actions(&[Undo]),
-                items.iter().flat_map(|item| partly(ImportSubject::Booking(item.appointment))).collect(),
-            ),
-            Self::BlockTime(blocking) => {
+            Self::ReturnAppointments(ReturnAppointments { ref items, .. }) => {
+                let targets = items.iter().flat_map(|item| partly(ImportSubject::Booking(item.appointment)));
+                (import_only(&[Undo]), targets.collect())
+            }
+            Self::BlockTime(ref blocking) => {
                 let subject = ImportSubject::Block(blocking.block.id);
                 let detail = Some(UnversionedMarkDetail::Block(blocking.clone()));
-                (
-                    CommandDescription::STANDALONE.with_import_actions(if blocking.remove {
-                        &[Write, Retract, Undo]
-                    } else {
-                        &[Write, Undo]
-                    }),
-                    vec![ImportTarget { subject, detail, replaces_content: !blocking.remove }],
-                )
+                let description = import_only(if blocking.remove { &[Write, Retract, Undo] } else { &[Write, Undo] });
+                (description, vec![ImportTarget { subject, detail, replaces_content: !blocking.remove }])
             }
 
             Self::AddRecord(AddRecord { record, patient, .. }) => (
-                CommandDescription::for_creation(OutboxAction::AddRecord, Object::Record(*record), *patient)
-                    .with_import_actions(&[Write]),
-                whole(ImportSubject::Record(*record)),
+                creation(OutboxAction::AddRecord, Object::Record(record), patient).with_import_actions(&[Write]),
+                whole(ImportSubject::Record(record)),
             ),
-            Self::AmendRecord(AmendRecord { record, seen_version, .. }) => (
-                CommandDescription::for_new_version(OutboxAction::AmendRecord, Object::Record(*record), *seen_version)
-                    .with_import_actions(&[Write, Undo]),
-                whole(ImportSubject::Record(*record)),
-            ),
-            Self::WithdrawRecord(withdraw) => (
-                CommandDescription::for_new_version(
-                    OutboxAction::WithdrawRecord,
-                    Object::Record(withdraw.record),
-                    withdraw.seen_version,
-                )
-                .with_import_actions(if withdraw.undo {
-                    &[Write, Undo]
-                } else {
-                    &[Write, Retract, Undo]
-                }),
-                partly(ImportSubject::Record(withdraw.record)),
-            ),
+            Self::AmendRecord(AmendRecord { record, seen_version, .. }) => {
+                let change = new_version(OutboxAction::AmendRecord, Object::Record(record), seen_version);
+                (change.with_import_actions(&[Write, Undo]), whole(ImportSubject::Record(record)))
+            }
+            Self::WithdrawRecord(WithdrawRecord { record, seen_version, undo, .. }) => {
+                let change = new_version(OutboxAction::WithdrawRecord, Object::Record(record), seen_version);
+                let actions: &[_] = if undo { &[Write, Undo] } else { &[Write, Retract, Undo] };
+                (change.with_import_actions(actions), partly(ImportSubject::Record(record)))
+            }
             Self::GrantConsent(GrantConsent { consent, patient, .. }) => (
-                CommandDescription::for_creation(OutboxAction::GrantConsent, Object::Consent(*consent), *patient)
-                    .with_import_actions(&[Write]),
-                whole(ImportSubject::Consent(*consent)),
+                creation(OutboxAction::GrantConsent, Object::Consent(consent), patient).with_import_actions(&[Write]),
+                whole(ImportSubject::Consent(consent)),
             ),
-            Self::RevokeConsent(RevokeConsent { consent, seen_version, .. }) => (
-                CommandDescription::for_new_version(
-                    OutboxAction::RevokeConsent,
-                    Object::Consent(*consent),
-                    *seen_version,
-                )
-                .with_import_actions(&[Write, Retract, Undo]),
-                partly(ImportSubject::Consent(*consent)),
-            ),
+            Self::RevokeConsent(RevokeConsent { consent, seen_version, .. }) => {
+                let change = new_version(OutboxAction::RevokeConsent, Object::Consent(consent), seen_version);
+                (change.with_import_actions(&[Write, Retract, Undo]), partly(ImportSubject::Consent(consent)))
+            }
 
-            Self::OpenUpload(OpenUpload { image, .. }) => (
-                CommandDescription {
-                    patient: image.patient,
-                    ..CommandDescription::STANDALONE.with_import_actions(&[Write])
-                },
+            Self::OpenUpload(OpenUpload { ref image, .. }) => (
+                CommandDescription { patient: image.patient, ..import_only(&[Write]) },
                 whole(ImportSubject::File(image.image)),
             ),
-            Self::WithdrawFile(withdraw) => (
-                CommandDescription::STANDALONE.with_import_actions(&[Undo]),
-                partly(ImportSubject::File(withdraw.image)),
-            ),
+            Self::WithdrawFile(ref withdraw) => (import_only(&[Undo]), partly(ImportSubject::File(withdraw.image))),
             Self::AbandonUpload(_)
             | Self::Import(_)
             | Self::Deliver(_)
@@ -249,26 +189,16 @@ impl Command {
                 unmarked(CommandDescription { fits_a_batch: true, ..CommandDescription::STANDALONE })
             }
 
-            Self::BreakGlass(BreakGlass(patient, _)) => {
-                unmarked(CommandDescription::for_outbox_write(OutboxAction::Emergency, Object::Patient(*patient)))
+            Self::BreakGlass(BreakGlass(patient, _)) => outbox_write(OutboxAction::Emergency, Object::Patient(patient)),
+            Self::NoteName(NoteName(person, _)) => outbox_write(OutboxAction::NoteName, Object::Person(person)),
+            Self::ManagePerson(ManagePerson(person, AccessChange::End)) => {
+                outbox_write(OutboxAction::EndAccess, Object::Person(person))
             }
-            Self::NoteName(NoteName(person, _)) => {
-                unmarked(CommandDescription::for_outbox_write(OutboxAction::NoteName, Object::Person(*person)))
-            }
-            Self::ManagePerson(ManagePerson(person, change)) => unmarked(match change {
-                AccessChange::End => {
-                    CommandDescription::for_outbox_write(OutboxAction::EndAccess, Object::Person(*person))
-                }
-                AccessChange::Confirm | AccessChange::Reset(_) | AccessChange::Keep | AccessChange::Vouch => {
-                    CommandDescription::STANDALONE
-                }
-            }),
-            Self::Authenticate(Authenticate(person, step, _)) => unmarked(match step {
-                AuthStep::SignIn { .. } | AuthStep::Extend { .. } | AuthStep::Fail | AuthStep::SignOut(_) => {
-                    CommandDescription::for_outbox_write(OutboxAction::SignIn, Object::Person(*person))
-                }
-                AuthStep::Enrol { .. } | AuthStep::ChangePassword { .. } => CommandDescription::STANDALONE,
-            }),
+            Self::Authenticate(Authenticate(
+                person,
+                AuthStep::SignIn { .. } | AuthStep::Extend { .. } | AuthStep::Fail | AuthStep::SignOut(_),
+                _,
+            )) => outbox_write(OutboxAction::SignIn, Object::Person(person)),
 
             _ => unmarked(CommandDescription::STANDALONE),
         }

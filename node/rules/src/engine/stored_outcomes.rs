@@ -8,7 +8,7 @@
 
 use crate::base::id::RequestId;
 use crate::base::time::ClusterTime;
-use crate::base::view::{Order, View, ViewFault};
+use crate::base::view::{Order, Row, View, ViewFault};
 use crate::model::outcome::Outcome;
 use crate::model::row::{KeyRange, ViewResult, prefix, prefix_of, read, row_keys, trailing_id};
 use crate::model::values::Tag;
@@ -45,14 +45,13 @@ pub(crate) fn expired_outcomes(
     now: ClusterTime,
     limit: usize,
 ) -> ViewResult<Vec<(ClusterTime, RequestId)>> {
-    let range = KeyRange::of_kind(prefix::OUTCOME_EXPIRY).after_cursor(cursor.map(outcome_expiry_row_key));
-    range = range.before(outcome_expiry_row_key(now, RequestId::default()));
+    let cursor = cursor.map(|(time, request)| outcome_expiry_row_key(time, request));
+    let end = outcome_expiry_row_key(now, RequestId::default());
+    let range = KeyRange::of_kind(prefix::OUTCOME_EXPIRY).after_cursor(cursor).before(end);
     let rows = view.range(&range.from, &range.to, Order::Ascending, limit)?;
-    rows.iter()
-        .map(|(mark, _)| {
-            let time = mark.get(1..).and_then(<[u8]>::first_chunk::<8>);
-            let time = time.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?;
-            Ok((ClusterTime::from_key(*time), RequestId::from_bytes(trailing_id(mark)?)))
-        })
-        .collect()
+    let expiry = |(mark, _): &Row| {
+        let time = mark.get(1..).and_then(<[u8]>::first_chunk).ok_or(ViewFault::Row { prefix: prefix_of(mark) })?;
+        Ok((ClusterTime::from_key(*time), RequestId::from_bytes(trailing_id(mark)?)))
+    };
+    rows.iter().map(expiry).collect()
 }

@@ -140,6 +140,13 @@ pub(crate) struct AffectedObject {
     pub(crate) version: Option<u32>,
 }
 
+impl AffectedObject {
+    /// An object of no patient and no unit, which has the command's version.
+    pub(crate) fn new(object: Object) -> Self {
+        Self { object, patient: None, unit: None, version: None }
+    }
+}
+
 impl Effects {
     /// The result of a command that finds the state already as it asks.
     pub(crate) fn unchanged(version: u32) -> Self {

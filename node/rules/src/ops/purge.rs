@@ -83,9 +83,7 @@ impl Rule for NotePurged {
         if self.0 <= last_purge(context.view, context.via)?.number {
             return Ok(Effects::unaudited(Default::default()));
         }
-        Ok(Effects {
-            node: Some(context.via),
-            ..Effects::row(1, last_purge_row_key(context.via), &LastPurge { number: self.0, at: context.now })
-        })
+        let last = LastPurge { number: self.0, at: context.now };
+        Ok(Effects { node: Some(context.via), ..Effects::row(1, last_purge_row_key(context.via), &last) })
     }
 }

@@ -7,11 +7,11 @@
 //! A step that is marked as done covers only earlier events, so the next key rotation lists its steps again.
 
 use crate::base::time::ClusterTime;
-use crate::base::view::{Order, View};
+use crate::base::view::View;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::limits::{check_required_reason, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{Edit, KeyRange, ViewResult, read, read_range, row_keys};
+use crate::model::row::{Edit, ViewResult, read, read_all, row_keys};
 use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use minicbor::{Decode, Encode};
 
@@ -58,7 +58,7 @@ row_keys! { pub(crate) fn todo_resolution_row_key(id: &str) = TODO_REMARK; }
 
 /// Returns the latest decision about each item, by id.
 pub fn todo_resolutions(view: &dyn View) -> ViewResult<Vec<TodoResolutionRow>> {
-    read_range(view, KeyRange::with_prefix(todo_resolution_row_key("")), Order::Ascending, DECISIONS_MAX)
+    read_all(view, prefix::TODO_REMARK, DECISIONS_MAX)
 }
 
 pub fn todo_resolution(view: &dyn View, id: &str) -> ViewResult<Option<TodoResolutionRow>> {
@@ -102,10 +102,8 @@ impl Rule for SettleTodo {
         ended.iter().for_each(|row| edit.delete(todo_resolution_row_key(&row.id)));
         if let Some(decision) = self.decision.clone() {
             require(kept.len() < DECISIONS_MAX, Field::Content)?;
-            edit.put(
-                todo_resolution_row_key(&self.id),
-                &TodoResolutionRow { id: self.id.clone(), decision, at: context.now },
-            );
+            let row = TodoResolutionRow { id: self.id.clone(), decision, at: context.now };
+            edit.put(todo_resolution_row_key(&self.id), &row);
         }
         Ok(Effects::changed(0, edit.into_changes()))
     }

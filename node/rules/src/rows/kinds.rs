@@ -162,9 +162,7 @@ impl RowValue for Marker {
     const IS_MARK: bool = true;
 
     fn reencode(bytes: &[u8]) -> Result<ReencodedValue, DecodeError> {
-        bytes
-            .is_empty()
-            .then_some(ReencodedValue { bytes: Vec::new(), is_same_value: true })
-            .ok_or(DecodeError::Trailing)
+        let empty = ReencodedValue { bytes: Vec::new(), is_same_value: true };
+        if bytes.is_empty() { Ok(empty) } else { Err(DecodeError::Trailing) }
     }
 }

@@ -45,11 +45,8 @@ pub enum BookingAmendment {
 impl Rule for AmendAppointment {
     fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         let row = rows::appointment(view, self.appointment)?;
-        Ok(Right {
-            unit: row.as_ref().map(|row| row.slot.unit),
-            patient: row.map(|row| row.patient),
-            ..Right::new(Module::Agenda, Action::Amend, Object::Appointment(self.appointment))
-        })
+        let right = Right::new(Module::Agenda, Action::Amend, Object::Appointment(self.appointment));
+        Ok(Right { unit: row.as_ref().map(|row| row.slot.unit), patient: row.map(|row| row.patient), ..right })
     }
 
     fn required_level(&self) -> u32 {

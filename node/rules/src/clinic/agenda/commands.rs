@@ -40,11 +40,8 @@ pub struct Book {
 
 impl Rule for Book {
     fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
-        Ok(Right {
-            unit: Some(self.slot.unit),
-            patient: Some(self.patient),
-            ..booking_right(action_needed_for_overlap(&self.overlap, Action::Create), self.appointment)
-        })
+        let right = booking_right(action_needed_for_overlap(&self.overlap, Action::Create), self.appointment);
+        Ok(Right { unit: Some(self.slot.unit), patient: Some(self.patient), ..right })
     }
 
     fn required_level(&self) -> u32 {
@@ -170,11 +167,8 @@ pub struct ChangeAppointmentState {
 impl Rule for ChangeAppointmentState {
     fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         let row = rows::appointment(view, self.appointment)?;
-        Ok(Right {
-            unit: row.as_ref().map(|row| row.slot.unit),
-            patient: row.map(|row| row.patient),
-            ..booking_right(Action::ChangeState, self.appointment)
-        })
+        let right = booking_right(Action::ChangeState, self.appointment);
+        Ok(Right { unit: row.as_ref().map(|row| row.slot.unit), patient: row.map(|row| row.patient), ..right })
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

@@ -62,11 +62,8 @@ pub struct GrantConsent {
 
 impl Rule for GrantConsent {
     fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
-        Ok(Right {
-            unit: Some(self.unit),
-            patient: Some(self.patient),
-            ..Right::new(Module::Consents, Action::Create, Object::Consent(self.consent))
-        })
+        let right = Right::new(Module::Consents, Action::Create, Object::Consent(self.consent));
+        Ok(Right { unit: Some(self.unit), patient: Some(self.patient), ..right })
     }
 
     fn required_level(&self) -> u32 {

@@ -23,11 +23,8 @@ pub struct NoteObjection {
 
 impl Rule for NoteObjection {
     fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
-        Ok(Right {
-            unit: Some(self.unit),
-            patient: Some(self.patient),
-            ..Right::new(Module::Consents, Action::Revoke, Object::Many)
-        })
+        let right = Right::new(Module::Consents, Action::Revoke, Object::Many);
+        Ok(Right { unit: Some(self.unit), patient: Some(self.patient), ..right })
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {

@@ -97,10 +97,8 @@ impl DirectoryEntryId {
             Self::Practitioner(id) => Object::Practitioner(id),
             Self::Room(id) => Object::Room(id),
         };
-        Ok(Right {
-            unit: self.load_entry(view)?.map(|entry| entry.unit),
-            ..Right::new(Module::Directory, action, object)
-        })
+        let right = Right::new(Module::Directory, action, object);
+        Ok(Right { unit: self.load_entry(view)?.map(|entry| entry.unit), ..right })
     }
 }
 

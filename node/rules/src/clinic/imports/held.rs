@@ -122,12 +122,8 @@ pub struct HoldItem {
 impl Rule for HoldItem {
     fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
         let HeldItemKey { patient, .. } = self.key;
-        Ok(Right {
-            unit: Some(self.row.unit),
-            patient: Some(patient),
-            is_for_any_unit: true,
-            ..Right::new(Module::Patients, Action::Hold, Object::Patient(patient))
-        })
+        let right = Right::new(Module::Patients, Action::Hold, Object::Patient(patient));
+        Ok(Right { unit: Some(self.row.unit), patient: Some(patient), is_for_any_unit: true, ..right })
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

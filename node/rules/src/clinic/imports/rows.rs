@@ -246,7 +246,8 @@ pub fn imports(
     after: Option<(ClusterTime, ImportId)>,
     limit: usize,
 ) -> ViewResult<Vec<(ImportId, ImportRow)>> {
-    let range = KeyRange::of_kind(prefix::IMPORT_BY_TIME).before_cursor(after.map(import_by_time_key));
+    let cursor = after.map(|(started_at, id)| import_by_time_key(started_at, id));
+    let range = KeyRange::of_kind(prefix::IMPORT_BY_TIME).before_cursor(cursor);
     let rows = view.range(&range.from, &range.to, Order::Descending, limit.min(PAGE_ROWS_MAX))?;
     rows.iter()
         .map(|(mark, _)| {

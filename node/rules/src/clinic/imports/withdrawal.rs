@@ -27,11 +27,8 @@ pub struct WithdrawPatient(#[n(0)] pub PatientId);
 
 impl Rule for WithdrawPatient {
     fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
-        Ok(Right {
-            unit: patients::rows::patient(view, self.0)?.map(|row| row.unit),
-            patient: Some(self.0),
-            ..Right::new(Module::Patients, Action::Withdraw, Object::Patient(self.0))
-        })
+        let right = Right::new(Module::Patients, Action::Withdraw, Object::Patient(self.0));
+        Ok(Right { unit: patients::rows::patient(view, self.0)?.map(|row| row.unit), patient: Some(self.0), ..right })
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {

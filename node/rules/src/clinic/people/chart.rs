@@ -118,11 +118,8 @@ pub struct BreakGlass(#[n(0)] pub PatientId, #[n(1)] pub Sealed);
 impl Rule for BreakGlass {
     fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         let unit = patients::patient(view, self.0)?.map(|row| row.unit);
-        Ok(Right {
-            patient: Some(self.0),
-            unit,
-            ..Right::new(Module::Records, Action::Emergency, Object::Patient(self.0))
-        })
+        let right = Right::new(Module::Records, Action::Emergency, Object::Patient(self.0));
+        Ok(Right { patient: Some(self.0), unit, ..right })
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {

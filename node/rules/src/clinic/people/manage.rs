@@ -148,11 +148,8 @@ impl Rule for ManagePerson {
         let is_manager = row.role == Role::Manager;
         let (row, announcement) = match self.1 {
             AccessChange::Keep => {
-                return Ok(Effects::row(
-                    1,
-                    rows::person_row_key(row.id),
-                    &PersonRow { reviewed_at: context.now, ..row },
-                ));
+                let row = PersonRow { reviewed_at: context.now, ..row };
+                return Ok(Effects::row(1, rows::person_row_key(row.id), &row));
             }
             AccessChange::Reset(invitation) => {
                 let announcement = is_manager.then_some(SensitiveKind::ManagerReset);

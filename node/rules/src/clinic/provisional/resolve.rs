@@ -27,11 +27,8 @@ impl Rule for Resolve {
     fn required_right(&self, view: &dyn View) -> ViewResult<Right> {
         let item = rows::pending_item(view, self.id)?;
         let action = if self.discard { Action::Discard } else { Action::Confirm };
-        Ok(Right {
-            unit: item.as_ref().map(|item| item.unit),
-            patient: item.and_then(|item| item.patient),
-            ..Right::new(Module::Pending, action, Object::Pending(self.id))
-        })
+        let right = Right::new(Module::Pending, action, Object::Pending(self.id));
+        Ok(Right { unit: item.as_ref().map(|item| item.unit), patient: item.and_then(|item| item.patient), ..right })
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {

@@ -39,11 +39,8 @@ pub struct AddRecord {
 
 impl Rule for AddRecord {
     fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
-        Ok(Right {
-            unit: Some(self.unit),
-            patient: Some(self.patient),
-            ..Right::new(Module::Records, Action::Create, Object::Record(self.record))
-        })
+        let right = Right::new(Module::Records, Action::Create, Object::Record(self.record));
+        Ok(Right { unit: Some(self.unit), patient: Some(self.patient), ..right })
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -182,11 +179,8 @@ impl Rule for WithdrawRecord {
 
 fn right_on_record(view: &dyn View, id: RecordId, action: Action) -> ViewResult<Right> {
     let row = rows::record(view, id)?;
-    Ok(Right {
-        unit: row.as_ref().map(|row| row.unit),
-        patient: row.map(|row| row.patient),
-        ..Right::new(Module::Records, action, Object::Record(id))
-    })
+    let right = Right::new(Module::Records, action, Object::Record(id));
+    Ok(Right { unit: row.as_ref().map(|row| row.unit), patient: row.map(|row| row.patient), ..right })
 }
 
 fn check_amendment(reason: &Sealed, content: &Sealed, authored_at: Option<ClusterTime>) -> Result<(), Rejection> {

@@ -1,6 +1,8 @@
 //! Decides the parts of a batch in order, each by the same steps as a command that comes alone.
 
-use super::{RequestAdmission, admit_request, audit_entry, decide_and_audit, store_outcome, stored_outcome_for_retry};
+use super::{
+    RequestAdmission, admit_request, decide_and_audit, rejection_entry, store_outcome, stored_outcome_for_retry,
+};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, Overlay, View};
 use crate::clinic::audit::AuditAppender;
@@ -22,7 +24,7 @@ pub(super) fn decide_batch(
     changes: &mut Changes,
 ) -> ViewResult<Outcome> {
     if let Err(rejection) = level::check_level(view, &envelope.command)?.and_then(|()| batch.check_limits()) {
-        trail.append_entry(changes, audit_entry(&batch.required_right(view)?, envelope, now, Err(&rejection)));
+        trail.append_entry(changes, rejection_entry(view, now, envelope, &rejection)?);
         return Ok(Outcome::Rejected(rejection));
     }
     let mut state =
@@ -32,10 +34,7 @@ pub(super) fn decide_batch(
         if let (PartOutcome::Rejected(rejection), BatchGrouping::AllOrNothing) = (&part_outcome, batch.grouping) {
             // The audit trail gets only this rejection, because the rest of the batch is discarded.
             if let Some(refused) = state.envelope_of(part) {
-                trail.append_entry(
-                    changes,
-                    audit_entry(&refused.command.required_right(&state.rows)?, &refused, now, Err(rejection)),
-                );
+                trail.append_entry(changes, rejection_entry(&state.rows, now, &refused, rejection)?);
             }
             let mut outcomes = vec![BATCH_BROKEN; state.outcomes.len()];
             outcomes.push(part_outcome);
@@ -97,9 +96,7 @@ impl BatchState<'_> {
                 retry_output.outcome
             }
             RequestAdmission::Refused(rejection) => {
-                let required_right = envelope.command.required_right(&self.rows)?;
-                self.trail
-                    .append_entry(&mut changes, audit_entry(&required_right, &envelope, self.now, Err(&rejection)));
+                self.trail.append_entry(&mut changes, rejection_entry(&self.rows, self.now, &envelope, &rejection)?);
                 stops_batch = true;
                 Outcome::Rejected(rejection)
             }

@@ -25,8 +25,9 @@ use crate::command::{Command, Envelope};
 use crate::engine::access::{AccessDecision, check_access};
 use crate::engine::stored_outcomes;
 use crate::engine::stored_outcomes::StoredOutcome;
-use crate::model::audit_entry::{Action, AuditEntry, Object};
+use crate::model::audit_entry::{Action, AuditEntry, Module, Object};
 use crate::model::level;
+use crate::model::limits::reject_if;
 use crate::model::outcome::{Field, Outcome, Rejection};
 use crate::model::row::{ViewResult, delete, put, put_marker};
 use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleError, RuleResult};
@@ -67,8 +68,7 @@ pub fn apply(view: &dyn View, log_id: LogId, envelope: &Envelope) -> ViewResult<
     let final_outcome = match admit_request(view, now, envelope)? {
         RequestAdmission::Retry(stored) => return Ok(stored_outcome_for_retry(envelope, stored)),
         RequestAdmission::Refused(rejection) => {
-            let required_right = envelope.command.required_right(view)?;
-            trail.append_entry(&mut changes, audit_entry(&required_right, envelope, now, Err(&rejection)));
+            trail.append_entry(&mut changes, rejection_entry(view, now, envelope, &rejection)?);
             Outcome::Rejected(rejection)
         }
         RequestAdmission::New => {
@@ -198,71 +198,59 @@ fn decide_and_audit(
 ) -> ViewResult<Outcome> {
     // The required right also names the action and the object of the audit entry.
     let mut required_right = envelope.command.required_right(view)?;
-    match check_and_decide(view, now, envelope, &required_right)? {
-        Err(RuleError::Fault(fault)) => Err(fault),
-        Err(RuleError::Rejected(rejection)) => {
-            trail.append_entry(changes, audit_entry(&required_right, envelope, now, Err(&rejection)));
-            Ok(Outcome::Rejected(rejection))
-        }
-        // This kind of rejection still writes rows, such as the count of failed sign-ins.
-        Ok(Effects { refusal: Some(rejection), changes: rule_changes, .. }) => {
-            merge_changes(changes, rule_changes);
-            trail.append_entry(changes, audit_entry(&required_right, envelope, now, Err(&rejection)));
-            Ok(Outcome::Rejected(rejection))
-        }
-        Ok(Effects { version, changed, node, affected, reads, changes: rule_changes, refusal: None }) => {
-            merge_changes(changes, rule_changes);
-            if let Some(node) = node {
-                required_right.object = Object::Node(node);
+    let Effects { version, changed, node, affected, reads, changes: rule_changes, refusal } =
+        check_and_decide(view, now, envelope, &required_right)?;
+    // Some rejections still write rows, such as the count of failed sign-ins.
+    merge_changes(changes, rule_changes);
+    if let Some(rejection) = refusal {
+        trail.append_entry(changes, audit_entry(&required_right, envelope, now, Err(&rejection)));
+        return Ok(Outcome::Rejected(rejection));
+    }
+    required_right.object = node.map_or(required_right.object, Object::Node);
+    let accepted = audit_entry(&required_right, envelope, now, Ok(version));
+    match reads {
+        // A node's report of reads is audited as those reads. Bookkeeping has an empty list, and gets no entry.
+        Some(reads) => reads.into_iter().for_each(|entry| trail.append_entry(changes, entry)),
+        None if affected.is_empty() => {
+            trail.append_entry(changes, accepted.clone());
+            // When a booking moves between units, the screens of both units must be notified.
+            if required_right.second_unit.is_some() && required_right.second_unit != required_right.unit {
+                trail.append_entry(changes, AuditEntry { unit: required_right.second_unit, ..accepted });
             }
-            let accepted = audit_entry(&required_right, envelope, now, Ok(version));
-            match reads {
-                // A node's report of reads is audited as those reads. Bookkeeping has an empty list, and gets no entry.
-                Some(reads) => reads.into_iter().for_each(|entry| trail.append_entry(changes, entry)),
-                None if affected.is_empty() => {
-                    trail.append_entry(changes, accepted.clone());
-                    // When a booking moves between units, the screens of both units must be notified.
-                    if required_right.second_unit.is_some() && required_right.second_unit != required_right.unit {
-                        trail.append_entry(changes, AuditEntry { unit: required_right.second_unit, ..accepted });
-                    }
-                }
-                None => {
-                    for AffectedObject { object, patient, unit, version } in affected {
-                        let version = version.unwrap_or(accepted.version);
-                        trail.append_entry(changes, AuditEntry { object, patient, unit, version, ..accepted.clone() });
-                    }
-                }
+        }
+        None => {
+            for AffectedObject { object, patient, unit, version } in affected {
+                let version = version.unwrap_or(accepted.version);
+                trail.append_entry(changes, AuditEntry { object, patient, unit, version, ..accepted.clone() });
             }
-            Ok(Outcome::Confirmed { version, changed, node })
         }
     }
+    Ok(Outcome::Confirmed { version, changed, node })
 }
 
-/// Checks the right, the format level and the limits, and runs the command's rule. If the rule accepts, also cancels the erasures
-/// and pending actions that the command makes obsolete.
-fn check_and_decide(
-    view: &dyn View,
-    now: ClusterTime,
-    envelope: &Envelope,
-    required_right: &Right,
-) -> ViewResult<RuleResult> {
+/// Returns the command's effects, with any rejection as their `refusal`. If the rule accepts, also cancels the erasures and
+/// pending actions that the command makes obsolete.
+fn check_and_decide(view: &dyn View, now: ClusterTime, envelope: &Envelope, right: &Right) -> ViewResult<Effects> {
     let Envelope { actor, via, ref command, .. } = *envelope;
-    Ok(if !has_right(view, &actor, required_right)? {
-        Err(Rejection::Denied.into())
-    } else if let Err(rejection) = level::check_level(view, command)? {
-        Err(rejection.into())
-    } else if let Err(rejection) = command.check_limits() {
-        Err(rejection.into())
-    } else {
-        let context =
-            RuleContext { view, now, actor, via, made_at: capped_provisional_time(envelope, now), import: None };
-        let mut result = command.decide(&context);
-        if let Ok(effects @ Effects { refusal: None, .. }) = &mut result {
-            crate::security::privacy::cancel_outdated_erasures(&context, required_right, effects)?;
-            crate::engine::lost_rights::cancel_actions_on_lost_rights(&context, required_right, effects)?;
-        }
-        result
-    })
+    let context = RuleContext { view, now, actor, via, made_at: capped_provisional_time(envelope, now), import: None };
+    let mut effects = match run_rule(&context, command, right) {
+        Ok(effects) => effects,
+        Err(RuleError::Rejected(rejection)) => Effects { refusal: Some(rejection), ..Effects::default() },
+        Err(RuleError::Fault(fault)) => return Err(fault),
+    };
+    if effects.refusal.is_none() {
+        crate::security::privacy::cancel_outdated_erasures(&context, right, &mut effects)?;
+        crate::engine::lost_rights::cancel_actions_on_lost_rights(&context, right, &mut effects)?;
+    }
+    Ok(effects)
+}
+
+/// Checks the right, the format level and the limits, and runs the command's rule.
+fn run_rule(context: &RuleContext<'_>, command: &Command, right: &Right) -> RuleResult {
+    reject_if(!has_right(context.view, &context.actor, right)?, Rejection::Denied)?;
+    level::check_level(context.view, command)??;
+    command.check_limits()?;
+    command.decide(context)
 }
 
 /// Returns when a cut-off unit accepted the command. That unit's clock is unchecked, so the time is capped at cluster time.
@@ -287,14 +275,9 @@ pub fn retry_or_admission_refusal(view: &dyn View, envelope: &Envelope) -> ViewR
 /// # Errors
 /// The rows cannot be read.
 pub fn predict_outcome(view: &dyn View, envelope: &Envelope) -> ViewResult<(Outcome, Changes)> {
-    match check_and_decide(view, envelope.proposed_at, envelope, &envelope.command.required_right(view)?)? {
-        Err(RuleError::Fault(fault)) => Err(fault),
-        Err(RuleError::Rejected(rejection)) => Ok((Outcome::Rejected(rejection), Changes::new())),
-        Ok(Effects { refusal: Some(rejection), changes, .. }) => Ok((Outcome::Rejected(rejection), changes)),
-        Ok(Effects { version, changed, node, changes, .. }) => {
-            Ok((Outcome::Confirmed { version, changed, node }, changes))
-        }
-    }
+    let Effects { version, changed, node, changes, refusal, .. } =
+        check_and_decide(view, envelope.proposed_at, envelope, &envelope.command.required_right(view)?)?;
+    Ok((refusal.map_or(Outcome::Confirmed { version, changed, node }, Outcome::Rejected), changes))
 }
 
 /// Whether a command touches no data that belongs to another unit. Patients belong to all units.
@@ -302,10 +285,9 @@ pub fn predict_outcome(view: &dyn View, envelope: &Envelope) -> ViewResult<(Outc
 /// # Errors
 /// The rows cannot be read.
 pub fn stays_in_unit(view: &dyn View, command: &Command, unit: UnitId) -> ViewResult<bool> {
-    let required_right = command.required_right(view)?;
-    let is_shared = required_right.is_for_any_unit || required_right.action == Action::Emergency;
-    Ok(is_shared
-        || [required_right.unit, required_right.second_unit].into_iter().flatten().all(|touched| touched == unit))
+    let right = command.required_right(view)?;
+    let is_shared = right.is_for_any_unit || right.action == Action::Emergency;
+    Ok(is_shared || [right.unit, right.second_unit].into_iter().flatten().all(|touched| touched == unit))
 }
 
 /// Whether the table of rights lets the envelope's actor send its command. The rule may still refuse it.
@@ -318,39 +300,36 @@ pub fn actor_has_right(view: &dyn View, envelope: &Envelope) -> ViewResult<bool>
 
 /// Checks the actor's right. An unknown object has no unit and is checked against the actor's own, so only an actor who has the
 /// right learns from the rule that the object does not exist.
-fn has_right(view: &dyn View, actor: &Actor, required_right: &Right) -> ViewResult<bool> {
-    let allowed = |unit: Option<UnitId>| {
-        check_access(actor, required_right.module, required_right.action, unit) == AccessDecision::Allowed
-    };
+fn has_right(view: &dyn View, actor: &Actor, right: &Right) -> ViewResult<bool> {
+    let allowed = |unit| check_access(actor, right.module, right.action, unit) == AccessDecision::Allowed;
     // A patient may walk into any unit, so for an `is_for_any_unit` right, the actor's own unit is enough.
-    let unit = if required_right.is_for_any_unit { actor.unit } else { required_right.unit.or(actor.unit) };
-    if allowed(unit) && (required_right.second_unit.is_none() || allowed(required_right.second_unit)) {
+    let unit = if right.is_for_any_unit { actor.unit } else { right.unit.or(actor.unit) };
+    if allowed(unit) && (right.second_unit.is_none() || allowed(right.second_unit)) {
         return Ok(true);
     }
-    let is_revocation =
-        required_right.module == crate::model::audit_entry::Module::Consents && required_right.action == Action::Revoke;
+    let is_revocation = right.module == Module::Consents && right.action == Action::Revoke;
     Ok(is_revocation && crate::clinic::consents::may_record_revocation(view, actor)?)
 }
 
+/// Builds the audit entry of a command that was rejected without a decision of its rule.
+fn rejection_entry(view: &dyn View, now: ClusterTime, envelope: &Envelope, why: &Rejection) -> ViewResult<AuditEntry> {
+    Ok(audit_entry(&envelope.command.required_right(view)?, envelope, now, Err(why)))
+}
+
 /// Builds the audit entry of a command. `AuditAppender::add` fills in its position in the chain.
-fn audit_entry(
-    required_right: &Right,
-    envelope: &Envelope,
-    now: ClusterTime,
-    result: Result<u32, &Rejection>,
-) -> AuditEntry {
+fn audit_entry(right: &Right, envelope: &Envelope, now: ClusterTime, result: Result<u32, &Rejection>) -> AuditEntry {
     AuditEntry {
         sequence: 0,
         index: 0,
         at: now,
         actor: envelope.actor,
         via: envelope.via,
-        module: required_right.module,
-        action: required_right.action,
-        object: required_right.object,
+        module: right.module,
+        action: right.action,
+        object: right.object,
         version: result.unwrap_or(0),
-        patient: required_right.patient,
-        unit: required_right.unit,
+        patient: right.patient,
+        unit: right.unit,
         request_id: Some(envelope.request_id),
         refusal: result.err().map_or(0, Rejection::code),
         previous: [0; 32],

@@ -104,11 +104,10 @@ impl fmt::Display for Rejection {
             Self::Unknown { what } => write!(f, "{}", text!("code-UNKNOWN_OBJECT.unknown", what)),
             Self::Exists { what } => write!(f, "{}", text!("code-ALREADY_EXISTS.detail", what)),
             Self::StaleVersion { current } => write!(f, "{}", text!("code-STALE_VERSION.detail", current)),
-            Self::InvalidTransition { from, to } => write!(
-                f,
-                "{}",
-                text!("code-WRONG_BOOKING_STATE.detail", from = format!("{from:?}"), to = format!("{to:?}"))
-            ),
+            Self::InvalidTransition { from, to } => {
+                let [from, to] = [from, to].map(|state| format!("{state:?}"));
+                write!(f, "{}", text!("code-WRONG_BOOKING_STATE.detail", from, to))
+            }
             Self::Invalid { field } => write!(f, "{}", text!("code-INVALID_VALUE.invalid", field)),
             Self::ManifestIncomplete { part } => write!(f, "{}", text!("code-MANIFEST_INCOMPLETE.detail", part)),
             Self::TooFewSites { part, sites } => write!(f, "{}", text!("code-TOO_FEW_SITES.detail", part, sites)),

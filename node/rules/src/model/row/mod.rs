@@ -54,16 +54,12 @@ pub struct KeyRange {
 impl KeyRange {
     /// All keys that begin with `start`.
     pub fn with_prefix(start: Vec<u8>) -> Self {
-        let to = after_prefix(&start);
-        Self { from: start, to }
+        Self { to: after_prefix(&start), from: start }
     }
 
     /// Narrows the range to the keys after `key`, which need not exist.
     pub fn after(mut self, key: &[u8]) -> Self {
-        let next = next_key(key);
-        if next > self.from {
-            self.from = next;
-        }
+        self.from = self.from.max(next_key(key));
         self
     }
 
@@ -98,19 +94,14 @@ impl KeyRange {
 
     /// Narrows the range to the keys before `key`, which need not exist.
     pub fn before(mut self, key: Vec<u8>) -> Self {
-        if key < self.to {
-            self.to = key;
-        }
+        self.to = self.to.min(key);
         self
     }
 }
 
 /// The smallest key after `key`.
 pub fn next_key(key: &[u8]) -> Vec<u8> {
-    let mut next = Vec::with_capacity(key.len() + 1);
-    next.extend_from_slice(key);
-    next.push(0);
-    next
+    [key, &[0]].concat()
 }
 
 /// The smallest key that is larger than every key beginning with `start`; prefixes end at 0xEF, so there always is one.

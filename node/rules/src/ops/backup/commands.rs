@@ -132,10 +132,7 @@ impl Rule for EndDrill {
         if row.end.is_some() {
             return Ok(Effects::unchanged(self.number));
         }
-        Ok(Effects::row(
-            self.number,
-            rows::drill_row_key(self.number),
-            &DrillRow { end: Some((context.now, self.result.clone())), ..row },
-        ))
+        let row = DrillRow { end: Some((context.now, self.result.clone())), ..row };
+        Ok(Effects::row(self.number, rows::drill_row_key(self.number), &row))
     }
 }

@@ -152,14 +152,14 @@ impl ReportCopy {
         let incarnation = cluster(context.view)?.map_or(0, |row| row.incarnation());
         let allows = |row: &CopyRow| row.auto_backup_volume(incarnation) == Some(medium.volume.as_str());
         // An unknown copy id is accepted on a clone of a confirmed disk, which has the same file system UUID.
-        if self.is_unattended && !before.map_or_else(|| copies.iter().any(|(_, row)| allows(row)), allows) {
-            return Err(Rejection::Denied.into());
-        }
+        let is_confirmed = before.map_or_else(|| copies.iter().any(|(_, row)| allows(row)), allows);
+        reject_if(self.is_unattended && !is_confirmed, Rejection::Denied)?;
         let connection = before.and_then(|row| row.medium.as_ref()).map_or(0, |medium| medium.connection);
         let is_here = before.is_some_and(|row| row.plugged_into == Some(context.via));
         let is_same_connection =
             (connection != 0 && connection == medium.connection) || (self.is_unattended && is_here);
         let still_connected = before.filter(|_| is_same_connection);
+        let unattended_node = self.is_unattended.then_some(context.via);
         // A report without a name keeps the stored name.
         let name = medium.name.clone().or(before.and_then(CopyRow::name).map(str::to_owned));
         // An earlier trial restore proves nothing about data of another timeline, or under another recovery key.
@@ -173,10 +173,7 @@ impl ReportCopy {
             medium: Some(CopyMedium { name, ..medium.clone() }),
             confirmed_incarnation: Some(incarnation),
             connected_since: still_connected.and_then(|row| row.connected_since).or(Some(context.now)),
-            plugged_into: self
-                .is_unattended
-                .then_some(context.via)
-                .or(still_connected.and_then(|row| row.plugged_into)),
+            plugged_into: unattended_node.or(still_connected.and_then(|row| row.plugged_into)),
             ..CopyRow::new(content.clone(), context.now)
         })
     }

@@ -61,11 +61,8 @@ pub fn pause_mail_after_restore(view: &dyn View, at: ClusterTime) -> ViewResult<
     let mut changes = Changes::new();
     let MailSettings { server, monitor, .. } = mail_settings(view)?;
     if !server.is_empty() || monitor.is_some() {
-        put(
-            &mut changes,
-            todo_resolution_row_key(MAIL_HELD),
-            &TodoResolutionRow { id: MAIL_HELD.to_owned(), decision: OperatorResolution::Done, at },
-        );
+        let row = TodoResolutionRow { id: MAIL_HELD.to_owned(), decision: OperatorResolution::Done, at };
+        put(&mut changes, todo_resolution_row_key(MAIL_HELD), &row);
         delete(&mut changes, todo_resolution_row_key(REAL_CLUSTER));
     }
     Ok(changes)

@@ -134,12 +134,8 @@ impl<'a> CertificateTableEdit<'a> {
             }
         }
         self.added += 1;
-        Ok(Some(CertificateRow {
-            certificate: certificate.clone(),
-            used_day: self.clock.day,
-            revoked_at: None,
-            admitted_by: None,
-        }))
+        let certificate = certificate.clone();
+        Ok(Some(CertificateRow { certificate, used_day: self.clock.day, revoked_at: None, admitted_by: None }))
     }
 
     fn put(&mut self, row: &CertificateRow) {

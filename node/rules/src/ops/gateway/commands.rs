@@ -137,21 +137,12 @@ impl Rule for NoteBrowser {
             let people = (!people.is_empty()).then_some(people);
             let others = rows::browsers(context.view)?.into_iter().filter(|other| other.id != self.id);
             let (lapsed, kept): (Vec<_>, Vec<_>) = others.partition(|other| other.has_lapsed(now));
-            for stale_browser in lapsed.iter().chain(browser_to_evict(&kept, |other| (other.node, other.signed_in_at)))
-            {
-                delete(&mut changes, rows::browser_row_key(&stale_browser.id));
+            for stale in lapsed.iter().chain(browser_to_evict(&kept, |other| (other.node, other.signed_in_at))) {
+                delete(&mut changes, rows::browser_row_key(&stale.id));
             }
-            let id = self.id;
-            let kind = self.kind.clone();
-            let browser = Browser {
-                id,
-                node: context.via,
-                kind,
-                signed_in_at: now,
-                used_gateway_at,
-                confirmed_order: None,
-                people,
-            };
+            let Self { id, kind, .. } = self.clone();
+            let node = context.via;
+            let browser = Browser { id, node, kind, signed_in_at: now, used_gateway_at, confirmed_order: None, people };
             put(&mut changes, rows::browser_row_key(&id), &browser);
         }
         Ok(Effects::unaudited(changes))
@@ -164,10 +155,8 @@ pub(super) fn browser_to_evict<T>(browsers: &[T], last_use: fn(&T) -> (NodeId, C
     let mut counts = BTreeMap::<NodeId, usize>::new();
     browsers.iter().map(last_use).for_each(|(node, _)| *counts.entry(node).or_default() += 1);
     let (busiest, _) = counts.into_iter().max_by_key(|(_, count)| *count).filter(|_| browsers.len() >= BROWSERS_MAX)?;
-    browsers
-        .iter()
-        .filter(|browser| matches!(last_use(browser), (node, _) if node == busiest))
-        .min_by_key(|browser| last_use(browser))
+    let of_busiest = browsers.iter().filter(|browser| matches!(last_use(browser), (node, _) if node == busiest));
+    of_busiest.min_by_key(|browser| last_use(browser))
 }
 
 /// Records that a node admits this browser at the gateway.
@@ -222,11 +211,8 @@ pub struct JudgeBrowsers {
 
 impl Rule for JudgeBrowsers {
     fn required_right(&self, _: &dyn View) -> ViewResult<Right> {
-        Ok(Right::new(
-            Module::People,
-            if self.lifts_suspension { Action::Confirm } else { Action::Revoke },
-            Object::Cluster,
-        ))
+        let action = if self.lifts_suspension { Action::Confirm } else { Action::Revoke };
+        Ok(Right::new(Module::People, action, Object::Cluster))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -242,11 +228,8 @@ impl Rule for JudgeBrowsers {
             if !self.lifts_suspension {
                 delete(&mut changes, rows::browser_row_key(id));
             } else if browser.status(context.view, now)? == BrowserStatus::Suspended {
-                put(
-                    &mut changes,
-                    rows::browser_row_key(id),
-                    &Browser { confirmed_order: Some(unlock_order(context.view, browser.node)?), ..browser },
-                );
+                let confirmed_order = Some(unlock_order(context.view, browser.node)?);
+                put(&mut changes, rows::browser_row_key(id), &Browser { confirmed_order, ..browser });
             }
         }
         Ok(if changes.is_empty() { Effects::unchanged(0) } else { Effects::changed(0, changes) })

@@ -101,10 +101,8 @@ impl ClinicDevice {
         // Every browser on Apple's phones and tablets is Safari inside.
         let is_safari = ["Safari", "iPhone", "iPad"].iter().any(|word| self.last_use.kind.contains(word));
         let fresh_ms = if is_safari { SAFARI_KEEPS_MS } else { i64::from(WATCHED_DAYS) * DAY_MS };
-        let evidence = self
-            .last_use
-            .evidence
-            .filter(|evidence| evidence.gateway_fingerprint == gateway_fingerprint && self.idle_ms(now) <= fresh_ms);
+        let evidence = self.last_use.evidence.filter(|evidence| evidence.gateway_fingerprint == gateway_fingerprint);
+        let evidence = evidence.filter(|_| self.idle_ms(now) <= fresh_ms);
         let browser = evidence.map(|evidence| rows::browser(view, &evidence.browser)).transpose()?.flatten();
         Ok(browser.map(|browser| browser.status(view, now)).transpose()? == Some(BrowserStatus::Allowed))
     }
@@ -146,10 +144,8 @@ impl Rule for NoteDevice {
                 (other.node, other.last_use.person, &other.last_use.kind) == (context.via, self.person, &self.kind)
                     && other.last_use.evidence.is_some_and(|evidence| evidence.gateway_fingerprint == VOID_FINGERPRINT)
             });
-            for stale_device in
-                old.iter().chain(former).chain(browser_to_evict(&kept, |other| (other.node, other.used_at)))
-            {
-                delete(&mut changes, device_row_key(&stale_device.last_use.id));
+            for stale in old.iter().chain(former).chain(browser_to_evict(&kept, |other| (other.node, other.used_at))) {
+                delete(&mut changes, device_row_key(&stale.last_use.id));
             }
         }
         let (days, is_excused) = stored_device.map_or((0, false), |row| (row.usage_day_bits(now), row.is_excused));
@@ -168,14 +164,12 @@ impl Rule for NoteWebAppFingerprint {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut changes = Changes::new();
-        for mut device in
-            devices(context.view)?.into_iter().filter(|device| device.is_reach_evidence_outdated(context.via, self.0))
-        {
-            device.last_use.evidence = device.last_use.evidence.map(|evidence| GatewayReachEvidence {
-                gateway_fingerprint: VOID_FINGERPRINT,
-                web_app_fingerprint: self.0,
-                ..evidence
-            });
+        let is_outdated = |device: &ClinicDevice| device.is_reach_evidence_outdated(context.via, self.0);
+        for mut device in devices(context.view)?.into_iter().filter(is_outdated) {
+            if let Some(evidence) = &mut device.last_use.evidence {
+                evidence.gateway_fingerprint = VOID_FINGERPRINT;
+                evidence.web_app_fingerprint = self.0;
+            }
             put(&mut changes, device_row_key(&device.last_use.id), &device);
         }
         Ok(Effects::unaudited(changes))

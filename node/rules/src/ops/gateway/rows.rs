@@ -125,10 +125,8 @@ pub struct GatewayUse {
 impl GatewayUse {
     pub(super) fn key(&self) -> Vec<u8> {
         let person = self.person.as_ref().map_or(&[][..], |id| id.as_bytes());
-        key(
-            prefix::GATEWAY_USE,
-            &[&(self.first_at.millis() / DAY_MS).to_be_bytes(), &self.browser.id.to_bytes(), person],
-        )
+        let day = self.first_at.millis() / DAY_MS;
+        key(prefix::GATEWAY_USE, &[&day.to_be_bytes(), &self.browser.id.to_bytes(), person])
     }
 }
 

@@ -2,18 +2,16 @@
 
 use super::rows::{self, KeyOwner, WrappedKey};
 use crate::base::view::{Changes, View};
-use crate::model::outcome::{Field, Rejection};
+use crate::model::limits::require;
+use crate::model::outcome::Field;
 use crate::model::row::{ViewResult, put};
 use crate::model::rule::RuleError;
 use minicbor::bytes::ByteVec;
 
 /// Rejects a data key that is wrapped under an unknown epoch, because nobody could ever unwrap it.
 pub(crate) fn check_key_epoch(view: &dyn View, key: &WrappedKey) -> Result<(), RuleError> {
-    if key.frame.as_bytes().is_empty() || rows::epoch_key(view, key.epoch)?.is_none() && !is_of_former_epoch(view, key)?
-    {
-        return Err(Rejection::Invalid { field: Field::Content }.into());
-    }
-    Ok(())
+    require(!key.frame.as_bytes().is_empty(), Field::Content)?;
+    Ok(require(rows::epoch_key(view, key.epoch)?.is_some() || is_of_former_epoch(view, key)?, Field::Content)?)
 }
 
 /// Stores the key of a new patient or unit. If a node wrapped it under the former epoch, because it had not seen a rotation yet,

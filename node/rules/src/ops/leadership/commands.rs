@@ -13,7 +13,6 @@ use crate::model::limits::{check_reason, check_time_range, reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{Edit, ViewResult, delete, put};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult, requires_right};
-use crate::model::values::Actor;
 use crate::ops::members;
 use minicbor::{Decode, Encode};
 
@@ -113,12 +112,8 @@ impl Rule for LeaderChangeReport {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         require(self.to == context.via, Field::Node)?;
         if let Some(row) = rows::leader_change(context.view, self.term)? {
-            let is_same = row.report.to == self.to;
-            return if is_same {
-                Ok(Effects::unchanged(0))
-            } else {
-                Err(Rejection::Invalid { field: Field::Node }.into())
-            };
+            require(row.report.to == self.to, Field::Node)?;
+            return Ok(Effects::unchanged(0));
         }
         let history = rows::leader_changes(context.view, LEADER_CHANGES_MAX)?;
         let is_full = history.len() >= LEADER_CHANGES_MAX;
@@ -174,9 +169,7 @@ impl Rule for BeginHandover {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let to = self.to;
-        let term = self.term;
-        let cause = self.cause;
+        let Self { to, term, cause, .. } = *self;
         check_may_lead(context.view, to, context.now)?;
         let row = HandoverRow { to, term, cause, reason: self.reason.clone(), by: context.actor.id, at: context.now };
         Ok(Effects::row(0, rows::handover_row_key(), &row))
@@ -216,8 +209,7 @@ impl Rule for SetLeadershipPolicy {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let before = rows::leadership_policy(context.view)?;
-        let after =
-            policy_after_change(context.view, context.now, &context.actor, &before, &self.change, &self.reason)?;
+        let after = policy_after_change(context, &before, self)?;
         if after == before {
             return Ok(Effects::unchanged(0));
         }
@@ -243,8 +235,7 @@ pub(crate) fn cancel_policy_changes_by(_: &RuleContext<'_>, edit: &mut Edit<'_>,
 /// Rejects a node that is unknown or drained.
 fn check_may_lead(view: &dyn View, node: NodeId, at: ClusterTime) -> Result<(), RuleError> {
     is_keyed_node(view, node)?;
-    reject_if(rows::leadership_policy(view)?.is_drained(node, at), Rejection::Drained { node })?;
-    Ok(())
+    Ok(reject_if(rows::leadership_policy(view)?.is_drained(node, at), Rejection::Drained { node })?)
 }
 
 /// Whether the node may hold the root key. Rejects an unknown node, and some callers need only that check.
@@ -254,17 +245,15 @@ fn is_keyed_node(view: &dyn View, node: NodeId) -> Result<bool, RuleError> {
 }
 
 fn policy_after_change(
-    view: &dyn View,
-    at: ClusterTime,
-    actor: &Actor,
+    context: &RuleContext<'_>,
     before: &LeadershipPolicy,
-    change: &LeadershipPolicyChange,
-    reason: &str,
+    SetLeadershipPolicy { change, reason }: &SetLeadershipPolicy,
 ) -> Result<LeadershipPolicy, RuleError> {
+    let RuleContext { view, now: at, actor, .. } = *context;
     let mut policy = before.clone();
     let pause = |until: ClusterTime| {
         check_future_within(at, until, PAUSE_MS_MAX)?;
-        Ok::<_, Rejection>(PauseWindow { since: at, until, reason: reason.to_owned(), by: actor.id })
+        Ok::<_, Rejection>(PauseWindow { since: at, until, reason: reason.clone(), by: actor.id })
     };
     match change {
         LeadershipPolicyChange::Prefer { node: None } => policy.preferred = None,
@@ -280,7 +269,7 @@ fn policy_after_change(
         LeadershipPolicyChange::Drain { node } => {
             is_keyed_node(view, *node)?;
             if let Err(place) = policy.drained.binary_search(node) {
-                reject_if(policy.drained.len() >= DRAINED_MAX, Rejection::Invalid { field: Field::Node })?;
+                require(policy.drained.len() < DRAINED_MAX, Field::Node)?;
                 policy.drained.insert(place, *node);
             }
         }
@@ -302,10 +291,9 @@ fn policy_after_change(
                 check_may_lead(view, *to, at)?;
             }
             check_future_within(at, *time, SCHEDULE_MS_MAX)?;
-            if before.schedule.as_ref().is_some_and(|waiting| !waiting.is_missed(at)) {
-                return Err(Rejection::AlreadyScheduled.into());
-            }
-            policy.schedule = Some(ScheduledSwitchover { at: *time, to: *to, reason: reason.to_owned(), by: actor.id });
+            let is_scheduled = before.schedule.as_ref().is_some_and(|waiting| !waiting.is_missed(at));
+            reject_if(is_scheduled, Rejection::AlreadyScheduled)?;
+            policy.schedule = Some(ScheduledSwitchover { at: *time, to: *to, reason: reason.clone(), by: actor.id });
         }
         LeadershipPolicyChange::CancelSchedule => policy.schedule = None,
     }

@@ -6,7 +6,7 @@ use crate::base::view::{Changes, View};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::limits::{reject_if, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{ViewResult, delete};
+use crate::model::row::ViewResult;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult, requires_right};
 use crate::model::values::Role;
 use minicbor::{Decode, Encode};
@@ -30,17 +30,12 @@ impl Rule for NoteLock {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let Some(lock) = self.0.clone() else {
-            let mut changes = Changes::new();
-            delete(&mut changes, rows::lock_row_key(context.via));
-            return Ok(Effects::changed(0, changes));
+            return Ok(Effects::changed(0, Changes::from([(rows::lock_row_key(context.via), None)])));
         };
         // After a restore, a new server may have the node id of a stolen one.
         let same_key_row = rows::server_lock(context.view, context.via)?.filter(|row| row.lock.key == lock.key);
-        Ok(Effects::row(
-            1,
-            rows::lock_row_key(context.via),
-            &LockRow { lock, order: same_key_row.map(|row| row.order).unwrap_or_default() },
-        ))
+        let order = same_key_row.map(|row| row.order).unwrap_or_default();
+        Ok(Effects::row(1, rows::lock_row_key(context.via), &LockRow { lock, order }))
     }
 }
 

@@ -78,9 +78,8 @@ impl Rule for CreateCluster {
         let Self { recovery_slot, epoch_key, search_key, tag_key, first_node, .. } = self;
         reject_if(rows::cluster(context.view)?.is_some(), Rejection::WrongClusterState)?;
         let frames = [recovery_slot, epoch_key, &search_key.frame, &tag_key.frame];
-        if search_key.epoch != tag_key.epoch || frames.iter().any(|frame| frame.as_bytes().is_empty()) {
-            return Err(Rejection::Invalid { field: Field::Content }.into());
-        }
+        require(search_key.epoch == tag_key.epoch, Field::Content)?;
+        require(frames.iter().all(|frame| !frame.as_bytes().is_empty()), Field::Content)?;
         let first = NodeId(1);
         let row = ClusterRow {
             cluster_id: self.cluster_id,
@@ -132,10 +131,7 @@ impl Rule for CreateJoinToken {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let token = self.token;
-        let not_after = self.not_after;
-        let keyed = self.keyed;
-        let voter = self.voter;
+        let Self { token, not_after, keyed, voter } = *self;
         create_join_token(context, JoinTokenRow { token, not_after, keyed, voter, replaces: None, made_by: None })
     }
 }
@@ -206,8 +202,7 @@ impl Rule for RedeemJoinToken {
         if let Some(Replacement { node: old, by, reason }) = row.replaces {
             // The replacement is a learner until the leader reports that it has caught up.
             let role = DesiredRole::Learner;
-            let replaces = Some(old);
-            let row = DesiredRoleRow { role, changed_at: context.now, by, reason, replaces };
+            let row = DesiredRoleRow { role, changed_at: context.now, by, reason, replaces: Some(old) };
             put(&mut changes, rows::desired_role_row_key(id), &row);
         }
         delete(&mut changes, rows::join_token_row_key(token));
@@ -229,14 +224,12 @@ impl Rule for NoteRootHanded {
     requires_right!(Module::Keys, Action::HandKey, Object::Node(self.node));
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let id = self.node;
-        let mut row = rows::node(context.view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
+        let row = rows::node(context.view, self.node)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
         require(row.description.keyed, Field::Node)?;
         if row.root_handed {
             return Ok(Effects::unchanged(0));
         }
-        row.root_handed = true;
-        Ok(Effects::row(0, rows::node_row_key(id), &row))
+        Ok(Effects::row(0, rows::node_row_key(self.node), &NodeRow { root_handed: true, ..row }))
     }
 }
 

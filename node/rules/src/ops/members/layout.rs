@@ -72,15 +72,11 @@ impl Rule for ChangeMembers {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let changes = &self.changes;
-        let is_staged = changes.is_empty();
+        let is_staged = self.changes.is_empty();
         let MembershipPreview { layout, before, roles_after: wanted } =
-            preview_changes(context.view, changes, self.version, self.allow_fewer_voters)??;
-        let role_changes: Vec<MemberChange> = wanted
-            .iter()
-            .filter(|(node, to)| before.get(node) != Some(to))
-            .map(|(node, to)| MemberChange { node: *node, to: *to })
-            .collect();
+            preview_changes(context.view, &self.changes, self.version, self.allow_fewer_voters)??;
+        let differing = wanted.iter().filter(|(node, to)| before.get(node) != Some(to));
+        let role_changes = Vec::from_iter(differing.map(|(&node, &to)| MemberChange { node, to }));
         if role_changes.is_empty() && !is_staged {
             return Ok(Effects::unchanged(layout.version));
         }
@@ -119,17 +115,15 @@ impl Rule for StageLayout {
         let current_roles = effective_roles(context.view)?;
         let mut staged: BTreeMap<NodeId, DesiredRole> = BTreeMap::new();
         if !changes.is_empty() {
-            staged.extend(layout.staged.iter().map(|change| (change.node, change.to)));
-            staged.extend(changes.iter().map(|change| (change.node, change.to)));
+            staged.extend(layout.staged.iter().chain(changes).map(|change| (change.node, change.to)));
         }
-        let staged: Vec<MemberChange> = staged.into_iter().map(|(node, to)| MemberChange { node, to }).collect();
+        let mut staged: Vec<MemberChange> = staged.into_iter().map(|(node, to)| MemberChange { node, to }).collect();
         let wanted = roles_after(&current_roles, &staged)?;
-        let staged: Vec<MemberChange> =
-            staged.into_iter().filter(|change| current_roles.get(&change.node) != wanted.get(&change.node)).collect();
+        staged.retain(|change| current_roles.get(&change.node) != wanted.get(&change.node));
         if staged == layout.staged {
             return Ok(Effects::unchanged(layout.version));
         }
-        reject_if(staged.len() > CHANGES_MAX, Rejection::Invalid { field: Field::Node })?;
+        require(staged.len() <= CHANGES_MAX, Field::Node)?;
         let mut changed = Changes::new();
         let by = Some(context.actor.id);
         let version = put_next_layout_version(&mut changed, LayoutRow { staged, staged_by: by, ..layout });
@@ -167,14 +161,13 @@ impl Rule for PlanReplacement {
         let roles = effective_roles(context.view)?;
         let role = *roles.get(&node).ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
         reject_if(role == DesiredRole::Removed, Rejection::NodeRemoved)?;
-        let under_way = rows::desired_roles(context.view, NODES_MAX)?
-            .iter()
-            .any(|(_, row)| row.replaces == Some(node) && row.role != DesiredRole::Removed);
+        let decided = rows::desired_roles(context.view, NODES_MAX)?;
+        let under_way = decided.iter().any(|(_, row)| row.replaces == Some(node) && row.role != DesiredRole::Removed);
         reject_if(under_way, Rejection::ReplacementUnderWay)?;
-        let description =
-            rows::node(context.view, node)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?.description;
+        let keyed =
+            rows::node(context.view, node)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?.description.keyed;
         let replaces = Some(Replacement { node, by: context.actor.id, reason: self.reason.clone() });
-        let keyed = description.keyed;
+
         let voter = role == DesiredRole::Voter;
         let row = JoinTokenRow { token, not_after: self.not_after, keyed, voter, replaces, made_by: None };
         let mut effects = create_join_token(context, row)?;
@@ -269,12 +262,8 @@ impl Rule for ReleaseMember {
             return Err(Rejection::StaleVersion { current: layout.version }.into());
         }
         let mut changes = Changes::new();
-        put_desired_role(
-            context,
-            self.node,
-            DesiredRoleRow { role: DesiredRole::Removed, changed_at: context.now, ..row },
-            &mut changes,
-        )?;
+        let row = DesiredRoleRow { role: DesiredRole::Removed, changed_at: context.now, ..row };
+        put_desired_role(context, self.node, row, &mut changes)?;
         let version = put_next_layout_version(&mut changes, layout);
         Ok(Effects::changed(version, changes))
     }
@@ -316,9 +305,7 @@ fn put_desired_role(
 /// Returns the staged changes that would still change a role.
 fn still_effective_changes(staged: &[MemberChange], current_roles: &DesiredRoles) -> Vec<MemberChange> {
     let changes = |change: &&MemberChange| {
-        current_roles
-            .get(&change.node)
-            .is_some_and(|old_role| *old_role != DesiredRole::Removed && *old_role != change.to)
+        current_roles.get(&change.node).is_some_and(|role| *role != DesiredRole::Removed && *role != change.to)
     };
     staged.iter().filter(changes).copied().collect()
 }
@@ -331,11 +318,6 @@ fn put_next_layout_version(changes: &mut Changes, layout: LayoutRow) -> u32 {
 
 /// Adds an audit trail entry for each changed node.
 fn with_affected_nodes(effects: Effects, changes: &[MemberChange]) -> Effects {
-    let affected = |change: &MemberChange| AffectedObject {
-        object: Object::Node(change.node),
-        patient: None,
-        unit: None,
-        version: None,
-    };
+    let affected = |change: &MemberChange| AffectedObject::new(Object::Node(change.node));
     Effects { affected: changes.iter().map(affected).collect(), ..effects }
 }

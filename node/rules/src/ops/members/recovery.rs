@@ -57,9 +57,8 @@ impl Rule for Recovery {
         reject_if(self.incarnation <= cluster.incarnation(), Rejection::WrongClusterState)?;
         require(self.kept.contains(&context.via), Field::Node)?;
         for kept in &self.kept {
-            if rows::node(context.view, *kept)?.is_none() || cluster.dropped_by_recovery(*kept) {
-                return Err(Rejection::Unknown { what: ObjectKind::Node }.into());
-            }
+            let is_gone = rows::node(context.view, *kept)?.is_none() || cluster.dropped_by_recovery(*kept);
+            reject_if(is_gone, Rejection::Unknown { what: ObjectKind::Node })?;
         }
         let mut changes = Changes::new();
         for (node, row) in stores_of_dropped_nodes(context.view, &self.kept)? {
@@ -85,9 +84,7 @@ fn stores_of_dropped_nodes(view: &dyn View, kept: &[NodeId]) -> ViewResult<Vec<(
         let Some((last, _)) = page.last() else { return Ok(stores) };
         after = Some(*last);
         for (node, _) in page.into_iter().filter(|(node, _)| !kept.contains(node)) {
-            if let Some(row) = rows::live_store(view, node)? {
-                stores.push((node, row));
-            }
+            stores.extend(rows::live_store(view, node)?.map(|row| (node, row)));
         }
     }
 }

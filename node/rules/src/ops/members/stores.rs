@@ -39,16 +39,13 @@ impl Rule for RegisterStore {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let node = self.node;
-        let incarnation = self.incarnation;
-        let disk = self.disk;
+        let Self { node, incarnation, disk, .. } = *self;
         require(node == context.via, Field::Node)?;
         reject_if(rows::node(context.view, node)?.is_none(), Rejection::Unknown { what: ObjectKind::Node })?;
         // A removed node's copies would count, although nobody reads from that node any more.
         reject_if(is_removed(context.view, node)?, Rejection::StoreRefused)?;
-        let before = rows::chunk_store(context.view, node)?;
         let mut changes = Changes::new();
-        let row = match before {
+        let row = match rows::chunk_store(context.view, node)? {
             Some(row) if row.incarnation == incarnation => {
                 reject_if(row.retired_at.is_some(), Rejection::StoreRefused)?;
                 if row.disk == disk && row.medium == self.medium {

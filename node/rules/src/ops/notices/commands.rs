@@ -29,10 +29,8 @@ impl Rule for Outage {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         require(self.node == context.via, Field::Node)?;
         let mut changes = Changes::new();
-        let kept = rows::outage_row_key(
-            ClusterTime::saturating_from_millis(context.now.millis() - OUTAGES_KEPT_MS),
-            NodeId(0),
-        );
+        let kept_from = ClusterTime::saturating_from_millis(context.now.millis() - OUTAGES_KEPT_MS);
+        let kept = rows::outage_row_key(kept_from, NodeId(0));
         for (old, _) in context.view.range(&[prefix::OUTAGE.byte()], &kept, Order::Ascending, 2)? {
             delete(&mut changes, old);
         }
@@ -102,12 +100,8 @@ impl Rule for QueueNotice {
             require(notice.change.is_none() && notice.former_mail.is_none(), Field::Content)?;
             check_recipients(notice.done_recipients.as_deref().unwrap_or_default())?;
         }
-        let texts = self
-            .notice
-            .iter()
-            .flat_map(|notice| [&notice.id, &notice.subject, &notice.body])
-            .chain([&self.incident.title]);
-        require(texts.map(String::len).sum::<usize>() <= TEXT_BYTES_MAX, Field::Content)
+        let texts = self.notice.iter().flat_map(|notice| [&notice.id, &notice.subject, &notice.body]);
+        require(texts.chain([&self.incident.title]).map(String::len).sum::<usize>() <= TEXT_BYTES_MAX, Field::Content)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -155,11 +149,8 @@ impl Rule for NoteServed {
         if let Some(notice) = rows::notice(context.view, self.0, &self.1)? {
             let mut served = notice.mail_settings(&rows::mail_settings(context.view)?).to.clone();
             served.retain(|to| notice.is_done_for(to) || self.2.contains(to));
-            put(
-                &mut changes,
-                rows::notice_row_key(self.0, &self.1),
-                &Notice { done_recipients: Some(served), ..notice },
-            );
+            let notice = Notice { done_recipients: Some(served), ..notice };
+            put(&mut changes, rows::notice_row_key(self.0, &self.1), &notice);
         }
         Ok(Effects::unaudited(changes))
     }

@@ -71,7 +71,7 @@ impl Rule for RaiseLevel {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let (seen, to) = (self.seen, self.to);
+        let Self { seen, to, .. } = *self;
         let current = level::level(context.view)?;
         if to <= current {
             return Ok(Effects::unchanged(current));

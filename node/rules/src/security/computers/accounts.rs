@@ -55,17 +55,14 @@ pub(super) fn load_calling_computer(context: &RuleContext<'_>, computer: &str) -
 /// The rows cannot be read.
 pub fn carry_over_accounts(restored: &dyn View, newest: &dyn View) -> ViewResult<Changes> {
     let mut edit = Edit::new(restored);
-    for restored_row in rows::computers(restored)? {
-        let account =
-            match rows::computer(newest, &restored_row.name)?.filter(|newest_row| newest_row.id == restored_row.id) {
-                Some(newest_row) if newest_row.removed_at.is_none() => newest_row.account,
-                // The computer was removed since. Its backups are restored, but its account works only after a renewal.
-                _ => BackupAccount { epoch: 0, ..restored_row.account.clone() },
-            };
-        edit.put(
-            rows::computer_row_key(&restored_row.name),
-            &ComputerRow { account, handover: None, pruning_until: None, ..restored_row },
-        );
+    for row in rows::computers(restored)? {
+        let account = match rows::computer(newest, &row.name)?.filter(|newest_row| newest_row.id == row.id) {
+            Some(newest_row) if newest_row.removed_at.is_none() => newest_row.account,
+            // The computer was removed since. Its backups are restored, but its account works only after a renewal.
+            _ => BackupAccount { epoch: 0, ..row.account.clone() },
+        };
+        let row = ComputerRow { account, handover: None, pruning_until: None, ..row };
+        edit.put(rows::computer_row_key(&row.name), &row);
     }
     Ok(edit.into_changes())
 }
@@ -73,6 +70,14 @@ pub fn carry_over_accounts(restored: &dyn View, newest: &dyn View) -> ViewResult
 /// Writes a computer's row, unless it is unchanged.
 pub(super) fn save_computer(before: &ComputerRow, row: &ComputerRow) -> Effects {
     if before == row { Effects::unchanged(1) } else { Effects::row(1, rows::computer_row_key(&row.name), row) }
+}
+
+/// Returns the changes that write a computer's row and announce it.
+pub(super) fn announced_save(context: &RuleContext<'_>, row: &ComputerRow, kind: SensitiveKind) -> ViewResult<Changes> {
+    let mut edit = Edit::new(context.view);
+    edit.put(rows::computer_row_key(&row.name), row);
+    announce_in_edit(context, &mut edit, kind)?;
+    Ok(edit.into_changes())
 }
 
 fn check_quota_and_interval(quota_bytes: Option<u64>, interval_ms: Option<u64>) -> Result<(), Rejection> {
@@ -162,10 +167,8 @@ impl Rule for ChangeComputer {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let row = load_active_computer(context.view, &self.computer)?;
         let quota_bytes = self.quota_bytes.unwrap_or(row.quota_bytes);
-        Ok(save_computer(
-            &row,
-            &ComputerRow { quota_bytes, interval_ms: self.interval_ms.unwrap_or(row.interval_ms), ..row.clone() },
-        ))
+        let interval_ms = self.interval_ms.unwrap_or(row.interval_ms);
+        Ok(save_computer(&row, &ComputerRow { quota_bytes, interval_ms, ..row.clone() }))
     }
 }
 
@@ -194,9 +197,8 @@ impl Rule for RenewAccount {
         }
         // The old password no longer works, so no existing installation of the script does either.
         let account = self.account.clone();
-        let installation = None;
-        let second_writer_at = None;
-        Ok(save_computer(&row, &ComputerRow { account, installation, second_writer_at, ..row.clone() }))
+
+        Ok(save_computer(&row, &ComputerRow { account, installation: None, second_writer_at: None, ..row.clone() }))
     }
 }
 
@@ -216,10 +218,7 @@ impl Rule for RemoveComputer {
         if row.removed_at.is_some() {
             return Ok(Effects::unchanged(1));
         }
-        let mut edit = Edit::new(context.view);
         let row = ComputerRow { removed_at: Some(context.now), handover: None, pruning_until: None, ..row };
-        edit.put(rows::computer_row_key(&row.name), &row);
-        announce_in_edit(context, &mut edit, SensitiveKind::ComputerRemoved)?;
-        Ok(Effects::changed(1, edit.into_changes()))
+        Ok(Effects::changed(1, announced_save(context, &row, SensitiveKind::ComputerRemoved)?))
     }
 }

@@ -80,10 +80,8 @@ impl Rule for NoteBackupCopied {
         }
         let mut edit = Edit::new(context.view);
         if let Some(FileArrival { number, arrived_bytes, .. }) = last {
-            let stores = holders
-                .by_node
-                .iter()
-                .map(|(&node, holder)| ChunkDirectoryRef { node, incarnation: holder.incarnation });
+            let by_node = holders.by_node.iter();
+            let stores = by_node.map(|(&node, holder)| ChunkDirectoryRef { node, incarnation: holder.incarnation });
             let row = CopyProgress { below: number.saturating_add(1), arrived_bytes, stores: stores.collect() };
             edit.put(rows::copy_progress_row_key(computer), &row);
         }

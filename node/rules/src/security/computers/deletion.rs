@@ -119,10 +119,8 @@ impl Rule for DeleteBackupFile {
         let FileName { kind, .. } = self.file;
         let is_pruning_without_permission = kind != FileKind::Lock && !computer.may_prune(context.now);
         reject_if(kind == FileKind::Config || is_pruning_without_permission, Rejection::AppendOnly)?;
-        let Some(row) = rows::backup_file(context.view, computer.id, self.file)?.filter(|row| row.deleted_at.is_none())
-        else {
-            return Ok(Effects::unaudited(edit.into_changes()));
-        };
+        let in_use = rows::backup_file(context.view, computer.id, self.file)?.filter(|row| row.deleted_at.is_none());
+        let Some(row) = in_use else { return Ok(Effects::unaudited(edit.into_changes())) };
         if kind == FileKind::Lock {
             delete_file_permanently(&mut edit, &mut computer, self.file)?;
             return Ok(into_effects(kind, edit));
@@ -171,14 +169,17 @@ fn continue_prune_undo(mut edit: Edit<'_>, mut computer: ComputerRow) -> RuleRes
 /// Undeletes files newest first. restic deletes snapshots, then the index, then packs, so no snapshot returns before its data.
 fn undelete_files_since(edit: &mut Edit<'_>, computer: &mut ComputerRow, since: ClusterTime) -> ViewResult<u32> {
     let mut restored = 0;
-    for file in
-        rows::deleted_files_during(edit, computer.id, since..ClusterTime::MAX, Order::Descending, UNDELETED_FILES_MAX)?
-    {
+    for file in newest_deleted_files(edit, computer, since)? {
         let row = rows::backup_file(edit, computer.id, file)?;
         undelete_file(edit, computer, file, row.ok_or(ViewFault::Row { prefix: prefix::REPOSITORY_DELETED.byte() })?);
         restored += 1;
     }
     Ok(restored)
+}
+
+/// Lists as many files as one log entry can undelete.
+fn newest_deleted_files(view: &dyn View, computer: &ComputerRow, since: ClusterTime) -> ViewResult<Vec<FileName>> {
+    rows::deleted_files_during(view, computer.id, since..ClusterTime::MAX, Order::Descending, UNDELETED_FILES_MAX)
 }
 
 /// Whether restic has pruned below format level 7, at a time when it may have tried to forget the last complete snapshot.
@@ -188,8 +189,7 @@ pub(super) fn may_have_pruned_needed_data(view: &dyn View, row: &ComputerRow) ->
     let later =
         rows::undeleted_file_times(view, row.id, FileKind::Snapshot, last.number + 1..u64::MAX, UNDELETED_FILES_MAX)?;
     let Some(since) = later.last() else { return Ok(false) };
-    let deleted =
-        rows::deleted_files_during(view, row.id, *since..ClusterTime::MAX, Order::Descending, UNDELETED_FILES_MAX)?;
+    let deleted = newest_deleted_files(view, row, *since)?;
     Ok(deleted.iter().any(|file| matches!(file.kind, FileKind::Index | FileKind::Pack)))
 }
 
@@ -281,13 +281,8 @@ fn is_past_restore_window(computer: &ComputerRow, at: ClusterTime) -> bool {
 
 fn expired_files(view: &dyn View, computer: &ComputerRow, at: ClusterTime, limit: usize) -> ViewResult<Vec<FileName>> {
     if !is_past_restore_window(computer, at) {
-        return rows::deleted_files_during(
-            view,
-            computer.id,
-            ClusterTime::MIN..restore_window_start(at),
-            Order::Ascending,
-            limit,
-        );
+        let during = ClusterTime::MIN..restore_window_start(at);
+        return rows::deleted_files_during(view, computer.id, during, Order::Ascending, limit);
     }
     let mut files = Vec::new();
     for kind in FileKind::ALL {

@@ -1,7 +1,7 @@
 //! Hands a computer's passwords to an operator. The passwords decrypt all of the computer's backups, so an operator requests
 //! them, a manager confirms, and the operator collects them once.
 
-use super::accounts::{check_backup_account_usable, save_computer};
+use super::accounts::{announced_save, check_backup_account_usable, save_computer};
 use super::rights::{load_active_computer, requires_right_on_computer, right_on_computer};
 use super::rows::{self, ComputerRow, PasswordHandover};
 use crate::base::id::ActorId;
@@ -11,15 +11,8 @@ use crate::model::audit_entry::Action;
 use crate::model::outcome::Rejection;
 use crate::model::row::{Edit, ViewResult};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
-use crate::ops::notices::{SensitiveKind, announce_in_edit};
+use crate::ops::notices::SensitiveKind;
 use minicbor::{Decode, Encode};
-
-fn save_and_announce(context: &RuleContext<'_>, row: &ComputerRow, kind: SensitiveKind, version: u32) -> RuleResult {
-    let mut edit = Edit::new(context.view);
-    edit.put(rows::computer_row_key(&row.name), row);
-    announce_in_edit(context, &mut edit, kind)?;
-    Ok(Effects::changed(version, edit.into_changes()))
-}
 
 /// An operator requests the passwords, which cancels another operator's request. The outcome's version is the handover's number.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
@@ -40,7 +33,7 @@ impl Rule for AskHandover {
         let handover =
             Some(PasswordHandover { requested_by: context.actor.id, requested_at: context.now, confirmed_by: None });
         let row = ComputerRow { handovers: row.handovers.saturating_add(1), handover, ..row };
-        save_and_announce(context, &row, SensitiveKind::HandoverAsked, row.handovers)
+        Ok(Effects::changed(row.handovers, announced_save(context, &row, SensitiveKind::HandoverAsked)?))
     }
 }
 
@@ -106,6 +99,6 @@ impl Rule for CollectSecrets {
             return Err(Rejection::HandoverUnconfirmed.into());
         }
         let row = ComputerRow { handover: None, ..row };
-        save_and_announce(context, &row, SensitiveKind::HandedOver, row.account.version)
+        Ok(Effects::changed(row.account.version, announced_save(context, &row, SensitiveKind::HandedOver)?))
     }
 }

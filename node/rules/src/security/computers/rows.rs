@@ -16,7 +16,7 @@ use crate::base::view::{Order, View, ViewFault};
 use crate::clinic::images::RESTORABLE_MS;
 use crate::clinic::images::rows::ChunkDirectoryRef;
 use crate::model::row::{
-    KeyRange, PAGE_ROWS_MAX, ViewResult, decode, key, prefix, read, read_all, read_entries, read_range, row_keys,
+    KeyRange, PAGE_ROWS_MAX, ViewResult, key, prefix, read, read_all, read_entries, read_range, row_keys,
     trailing_node_id,
 };
 use crate::model::values::{Actor, Role, Sealed, Tag};
@@ -364,12 +364,10 @@ pub fn backup_files(
     let cursor = after.map(|sha256| file_row_key(computer, FileName { kind, sha256 }));
     let range =
         KeyRange::with_prefix(key(prefix::REPOSITORY_FILE, &[computer.as_bytes(), &[kind as u8]])).after_cursor(cursor);
-    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    let named = |(key, value): &(Vec<u8>, Vec<u8>)| {
+    read_entries(view, range, Order::Ascending, limit.min(PAGE_ROWS_MAX), |key| {
         let sha256 = *key.last_chunk().ok_or(ViewFault::Row { prefix: prefix::REPOSITORY_FILE.byte() })?;
-        Ok((FileName { kind, sha256 }, decode(key, value)?))
-    };
-    rows.iter().map(named).collect()
+        Ok(FileName { kind, sha256 })
+    })
 }
 
 /// Lists chunked files from number `from` on, including deleted ones, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -386,9 +384,8 @@ pub(super) fn deleted_files_during(
     order: Order,
     limit: usize,
 ) -> ViewResult<Vec<FileName>> {
-    let range =
-        KeyRange { from: deleted_index_key(computer, during.start, 0), to: deleted_index_key(computer, during.end, 0) };
-    read_range(view, range, order, limit)
+    let [from, to] = [during.start, during.end].map(|at| deleted_index_key(computer, at, 0));
+    read_range(view, KeyRange { from, to }, order, limit)
 }
 
 pub(super) fn in_use_index_key(computer: ComputerId, kind: FileKind, number: u64) -> Vec<u8> {

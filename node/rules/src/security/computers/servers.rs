@@ -4,7 +4,6 @@ use super::rows::{self, ResticServerRow};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::limits::require;
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::Edit;
 use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use minicbor::{Decode, Encode};
 
@@ -27,8 +26,6 @@ impl Rule for NoteBackupServer {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let mut edit = Edit::new(context.view);
-        edit.put(rows::restic_server_row_key(context.via), &self.0);
-        Ok(Effects::unaudited(edit.into_changes()))
+        Ok(Effects::unaudited(Effects::row(1, rows::restic_server_row_key(context.via), &self.0).changes))
     }
 }

@@ -12,12 +12,13 @@ use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_6, level};
 use crate::model::limits::{check_encrypted_reason, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{Edit, KeyRange, ViewResult, key, prefix, read, read_range, row_keys};
+use crate::model::row::{Edit, KeyRange, ViewResult, key, prefix, put, read, read_range, row_keys};
 use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleResult, requires_right};
 use crate::model::values::Sealed;
 use crate::ops::notices;
 use crate::ops::notices::Notice;
 use minicbor::{Decode, Encode};
+use std::ops::Range;
 
 const HOUR_MS: i64 = 3_600_000;
 /// A program's use is compared with its use in this many preceding days.
@@ -76,6 +77,11 @@ pub struct UnusualUse {
 }
 
 impl UnusualUse {
+    /// The keys of the uses that count as the same event as this one.
+    fn dedup_window(&self) -> Range<Vec<u8>> {
+        self.dedup_key(-self.kind.dedup_window_ms())..self.dedup_key(self.kind.dedup_window_ms())
+    }
+
     fn dedup_key(&self, shift_ms: i64) -> Vec<u8> {
         let at = ClusterTime::saturating_from_millis(self.at.millis().saturating_add(shift_ms));
         key(prefix::ALERT_MARK, &[&[self.kind as u8], self.actor.unwrap_or_default().as_bytes(), &at.to_key()])
@@ -84,10 +90,8 @@ impl UnusualUse {
 
 /// Whether an alert covers this use already.
 pub fn is_alert_raised(view: &dyn View, usage: &UnusualUse) -> ViewResult<bool> {
-    let dedup_window_ms = usage.kind.dedup_window_ms();
-    Ok(!view
-        .range(&usage.dedup_key(-dedup_window_ms), &usage.dedup_key(dedup_window_ms), Order::Ascending, 1)?
-        .is_empty())
+    let window = usage.dedup_window();
+    Ok(!view.range(&window.start, &window.end, Order::Ascending, 1)?.is_empty())
 }
 
 /// Returns the alert that covers this use, if the alert's count is lower than the use's.
@@ -95,14 +99,9 @@ pub fn alert_with_lower_count(view: &dyn View, usage: &UnusualUse) -> ViewResult
     if level(view)? < LEVEL_6 {
         return Ok(None);
     }
-    let covers = |row: &AlertRow| {
-        (usage.dedup_key(-usage.kind.dedup_window_ms())..usage.dedup_key(usage.kind.dedup_window_ms()))
-            .contains(&row.usage.dedup_key(0))
-    };
-    Ok(privacy_cases(view, None, UPDATED_ALERTS_MAX)?
-        .into_iter()
-        .find(covers)
-        .filter(|row| row.usage.count < usage.count))
+    let covers = |row: &AlertRow| usage.dedup_window().contains(&row.usage.dedup_key(0));
+    let covering = privacy_cases(view, None, UPDATED_ALERTS_MAX)?.into_iter().find(covers);
+    Ok(covering.filter(|row| row.usage.count < usage.count))
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
@@ -174,11 +173,8 @@ row_keys! { fn busiest_hour_row_key(program: ActorId, day: u32) = PROGRAM_PEAK; 
 
 /// Returns the number of charts in a program's busiest hour of the thirty days before `day`.
 pub fn recent_hourly_charts_max(view: &dyn View, program: ActorId, day: u32) -> ViewResult<u32> {
-    let range = KeyRange {
-        from: busiest_hour_row_key(program, day.saturating_sub(PEAK_DAYS)),
-        to: busiest_hour_row_key(program, day),
-    };
-    Ok(read_range(view, range, Order::Ascending, PEAK_DAYS as usize)?.into_iter().max().unwrap_or(0))
+    let [from, to] = [day.saturating_sub(PEAK_DAYS), day].map(|day| busiest_hour_row_key(program, day));
+    Ok(read_range(view, KeyRange { from, to }, Order::Ascending, PEAK_DAYS as usize)?.into_iter().max().unwrap_or(0))
 }
 
 /// A new alert with its e-mail.
@@ -238,12 +234,7 @@ impl Rule for NoteUse {
                 Notice { id: format!("alert-{number}.{id}"), at: context.now, subject, body, ..Notice::default() };
             edit.write(notices::queue_notice_if_mail_is_on(context.view, notice)?);
             state.waiting = state.waiting.saturating_add(1);
-            affected.push(AffectedObject {
-                object: Object::Alert(id),
-                patient: None,
-                unit: None,
-                version: Some(number),
-            });
+            affected.push(AffectedObject { version: Some(number), ..AffectedObject::new(Object::Alert(id)) });
         }
         if let Some(NewAlert { usage, .. }) = &self.alert
             && let Some(mut row) = alert_with_lower_count(context.view, usage)?
@@ -253,18 +244,15 @@ impl Rule for NoteUse {
         }
         edit.put(alert_scan_row_key(), &state);
         let changes = edit.into_changes();
-        Ok(if affected.is_empty() {
-            Effects::unaudited(changes)
-        } else {
-            Effects { affected, ..Effects::changed(0, changes) }
-        })
+        if affected.is_empty() {
+            return Ok(Effects::unaudited(changes));
+        }
+        Ok(Effects { affected, ..Effects::changed(0, changes) })
     }
 }
 
-fn record_busiest_hour(
-    edit: &mut Edit<'_>,
-    ProgramBusiestHour { program, day, charts }: ProgramBusiestHour,
-) -> ViewResult<()> {
+fn record_busiest_hour(edit: &mut Edit<'_>, peak: ProgramBusiestHour) -> ViewResult<()> {
+    let ProgramBusiestHour { program, day, charts } = peak;
     let known: u32 = read(edit, &busiest_hour_row_key(program, day))?.unwrap_or(0);
     edit.put(busiest_hour_row_key(program, day), &known.max(charts));
     // Each new day deletes up to two peaks that no comparison needs any more.
@@ -303,12 +291,9 @@ pub(super) fn review_alert(context: &RuleContext<'_>, row: AlertRow, explanation
     if let Some(reviewed) = row.usage.actor {
         check_different_reviewer(context, reviewed, |_| true)?;
     }
-    let state = alert_scan(context.view)?;
+    let mut state = alert_scan(context.view)?;
+    state.waiting = state.waiting.saturating_sub(1);
     let mut effects = save_case(&AlertRow { reviewed: Some((Attribution::from_context(context), explanation)), ..row });
-    crate::model::row::put(
-        &mut effects.changes,
-        alert_scan_row_key(),
-        &AlertScanProgress { waiting: state.waiting.saturating_sub(1), ..state },
-    );
+    put(&mut effects.changes, alert_scan_row_key(), &state);
     Ok(effects)
 }

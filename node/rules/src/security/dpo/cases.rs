@@ -52,12 +52,8 @@ pub fn privacy_case<T: PrivacyCase>(view: &dyn View, number: u32) -> ViewResult<
 /// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) rows with numbers below `before`, newest first.
 pub fn privacy_cases<T: PrivacyCase>(view: &dyn View, before: Option<u32>, limit: usize) -> ViewResult<Vec<T>> {
     let range = KeyRange::with_prefix(key(prefix::MATTER, &[&[T::KIND]]));
-    read_range(
-        view,
-        range.before(case_key::<T>(before.unwrap_or(u32::MAX))),
-        Order::Descending,
-        limit.min(PAGE_ROWS_MAX),
-    )
+    let range = range.before(case_key::<T>(before.unwrap_or(u32::MAX)));
+    read_range(view, range, Order::Descending, limit.min(PAGE_ROWS_MAX))
 }
 
 pub(super) fn load_case<T: PrivacyCase>(view: &dyn View, number: u32) -> Result<T, RuleError> {
@@ -75,7 +71,7 @@ pub(super) fn next_case_number<T: PrivacyCase>(view: &dyn View, object: Object) 
 
 /// Saves the row. The outcome's version is the row's number.
 pub(super) fn save_case<T: PrivacyCase>(row: &T) -> Effects {
-    Effects { version: row.number(), ..Effects::row(1, case_key::<T>(row.number()), row) }
+    Effects::row(row.number(), case_key::<T>(row.number()), row)
 }
 
 pub(super) fn right_on_case<T: PrivacyCase>(view: &dyn View, number: u32, action: Action) -> ViewResult<Right> {

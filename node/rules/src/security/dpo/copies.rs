@@ -9,7 +9,7 @@ use crate::base::time::ClusterTime;
 use crate::base::view::View;
 use crate::clinic::imports::is_erased_or_hidden;
 use crate::clinic::patients::rows::patient;
-use crate::clinic::people::rows::person;
+use crate::clinic::people::rows::{PersonRow, person};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::limits::{check_time_range, reject_if};
 use crate::model::outcome::{ObjectKind, Rejection};
@@ -100,19 +100,11 @@ impl Rule for OpenCopy {
         };
         patient(context.view, self.patient)?.ok_or(Rejection::Unknown { what: ObjectKind::Patient })?;
         reject_if(is_erased_or_hidden(context.view, self.patient)?, Rejection::PatientErased)?;
-        if person(context.view, self.clinician)?
-            .is_some_and(|row| row.ended_at.is_some() || !row.duties().roles().contains(&Role::Clinician))
-        {
-            return Err(Rejection::NoClinician.into());
-        }
+        let is_unfit = |row: PersonRow| row.ended_at.is_some() || !row.duties().roles().contains(&Role::Clinician);
+        reject_if(person(context.view, self.clinician)?.is_some_and(is_unfit), Rejection::NoClinician)?;
         let request = Self { received_at: self.received_at.min(context.now), ..*self };
-        Ok(save_case(&CopyRequestRow {
-            number,
-            request,
-            opened: Attribution::from_context(context),
-            exported_at: None,
-            ended: None,
-        }))
+        let opened = Attribution::from_context(context);
+        Ok(save_case(&CopyRequestRow { number, request, opened, exported_at: None, ended: None }))
     }
 }
 

@@ -211,10 +211,8 @@ impl IncidentRow {
         };
         let may_follow_closing =
             matches!(step, IncidentStep::Note(_) | IncidentStep::Decide(IncidentDutyStep::DeclarationSent));
-        require(
-            self.incident_entries < if matches!(step, IncidentStep::Decide(_)) { ENTRIES_MAX } else { NOTES_MAX },
-            Field::Content,
-        )?;
+        let entries_max = if matches!(step, IncidentStep::Decide(_)) { ENTRIES_MAX } else { NOTES_MAX };
+        require(self.incident_entries < entries_max, Field::Content)?;
         if self.decided_at(IncidentDutyStep::Closed).is_some() && !may_follow_closing {
             return Err(Rejection::IncidentIncomplete);
         }
@@ -246,17 +244,9 @@ impl IncidentRow {
     /// Reopens the duties because the notices sent so far miss patients. Those must be notified, and the ANPD needs a
     /// supplement.
     fn reopen_notices(&mut self) {
-        self.decisions.retain(|(decision, _)| {
-            !matches!(
-                decision,
-                IncidentDutyStep::PatientsNotified
-                    | IncidentDutyStep::SupplementSent
-                    | IncidentDutyStep::DeclarationSent
-            )
-        });
-        for (decision, _) in
-            self.decisions.iter_mut().filter(|(decision, _)| *decision == IncidentDutyStep::RegulatorNotified)
-        {
+        use IncidentDutyStep::{DeclarationSent, PatientsNotified, RegulatorNotified, SupplementSent};
+        self.decisions.retain(|(decision, _)| !matches!(decision, PatientsNotified | SupplementSent | DeclarationSent));
+        for (decision, _) in self.decisions.iter_mut().filter(|(decision, _)| *decision == RegulatorNotified) {
             *decision = IncidentDutyStep::RegulatorNotifiedInPart;
         }
     }

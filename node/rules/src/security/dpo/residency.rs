@@ -58,11 +58,8 @@ impl Rule for DeclareCountry {
         };
         reject_if(!is_known, Rejection::Unknown { what })?;
         check_transfer_basis(context.view, &self.1)?;
-        Ok(Effects::row(
-            1,
-            holder_country_row_key(self.0),
-            &Residence { country: self.1.clone(), signed: Attribution::from_context(context) },
-        ))
+        let row = Residence { country: self.1.clone(), signed: Attribution::from_context(context) };
+        Ok(Effects::row(1, holder_country_row_key(self.0), &row))
     }
 }
 

@@ -100,14 +100,14 @@ pub fn grantees(view: &dyn View, now: ClusterTime) -> ViewResult<Vec<(Grantee, b
     }
     let is_detailed = level(view)? >= LEVEL_6;
     let restored_at = last_restored_at(view)?.filter(|_| is_detailed);
+    let days_since =
+        |at: ClusterTime| u32::try_from(now.millis().saturating_sub(at.millis()) / 86_400_000).unwrap_or(0);
     let people = people(view)?.into_iter().map(|row| {
         let person = Grantee::Person {
             id: row.id,
             duties: row.duties(),
             is_unreviewed: row.needs_review(now, restored_at),
-            idle_days: row
-                .signed_in_at
-                .map(|at| u32::try_from(now.millis().saturating_sub(at.millis()) / 86_400_000).unwrap_or(0)),
+            idle_days: row.signed_in_at.map(days_since),
             is_invited: is_detailed.then_some(row.access.secrets.as_bytes().is_empty()),
         };
         (person, row.ended_at.is_none())
@@ -125,12 +125,8 @@ pub fn grantees(view: &dyn View, now: ClusterTime) -> ViewResult<Vec<(Grantee, b
 
 /// Returns everybody who had access when the review with this number was signed.
 pub fn reviewed_grantees(view: &dyn View, number: u32) -> ViewResult<Vec<Grantee>> {
-    read_range(
-        view,
-        KeyRange::with_prefix(key(prefix::REVIEWED, &[&number.to_be_bytes()])),
-        Order::Ascending,
-        GRANTEES_MAX,
-    )
+    let range = KeyRange::with_prefix(key(prefix::REVIEWED, &[&number.to_be_bytes()]));
+    read_range(view, range, Order::Ascending, GRANTEES_MAX)
 }
 
 /// The officer or a manager signs a review.

@@ -10,6 +10,7 @@ use crate::base::view::View;
 use crate::clinic::erasure_rows;
 use crate::clinic::{imports, patients, people};
 use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::limits::reject_if;
 use crate::model::outcome::Rejection;
 use crate::model::row::{Edit, ViewResult};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult, requires_right};
@@ -31,22 +32,13 @@ impl Rule for Erase {
     requires_right!(Module::Privacy, Action::Erase, Object::Cluster);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let Some(row @ ErasureRow { stage: ErasureProgress::Waiting(due), .. }) =
-            erasure_rows::erasure(context.view, self.0)?
-        else {
-            return Err(Rejection::WrongStage.into());
-        };
-        if wait_clock::current_minute(context.view)? < due
-            || !units_lacking_outbox_report(context.view, due, context.now)?.is_empty()
-        {
-            return Err(Rejection::StillWaiting.into());
-        }
+        let row = erasure_rows::erasure(context.view, self.0)?.ok_or(Rejection::WrongStage)?;
+        let ErasureProgress::Waiting(due) = row.stage else { return Err(Rejection::WrongStage.into()) };
+        reject_if(wait_clock::current_minute(context.view)? < due, Rejection::StillWaiting)?;
+        reject_if(!units_lacking_outbox_report(context.view, due, context.now)?.is_empty(), Rejection::StillWaiting)?;
         if let Some(cause) = cancellation_cause(context, &row)? {
-            let cancelled = save_erasure(
-                context,
-                &cancelled_or_reset_erasure(row, context, cause),
-                Some(SensitiveKind::ErasureCancelled),
-            )?;
+            let row = cancelled_or_reset_erasure(row, context.now, cause);
+            let cancelled = save_erasure(context, &row, Some(SensitiveKind::ErasureCancelled))?;
             return Ok(Effects { refusal: Some(Rejection::WrongStage), ..cancelled });
         }
         destroy_patient_keys(context, Edit::new(context.view), row)
@@ -66,14 +58,10 @@ fn cancellation_cause(context: &RuleContext<'_>, row: &ErasureRow) -> ViewResult
         // An erasure list that was loaded meanwhile may have erased some of the patients.
         remaining_patients.extend((!patients::rows::is_erased(context.view, *patient)?).then_some(*patient));
     }
+    let is_covered = |one: &ErasureTarget| remaining_patients.contains(&one.patient);
     match check_erasure_targets(context, row.basis, &Vec::from_iter(remaining_patients.iter().copied())) {
         // An erasure list names each registration separately, so it need not include the merged ones.
-        Ok(targets)
-            if row.basis == ErasureReason::Doubted
-                || targets.iter().all(|one| remaining_patients.contains(&one.patient)) =>
-        {
-            Ok(None)
-        }
+        Ok(targets) if row.basis == ErasureReason::Doubted || targets.iter().all(is_covered) => Ok(None),
         Err(RuleError::Fault(fault)) => Err(fault),
         Err(RuleError::Rejected(Rejection::OnHold { .. })) => Ok(Some(CancellationCause::Hold)),
         Ok(_) | Err(RuleError::Rejected(_)) => Ok(Some(CancellationCause::PatientChanged)),
@@ -101,11 +89,8 @@ impl Rule for Sweep {
     requires_right!(Module::Privacy, Action::Erase, Object::Cluster);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let Some(mut row @ ErasureRow { stage: ErasureProgress::Erased { at, purge: None }, .. }) =
-            erasure_rows::erasure(context.view, self.0)?
-        else {
-            return Err(Rejection::WrongStage.into());
-        };
+        let mut row = erasure_rows::erasure(context.view, self.0)?.ok_or(Rejection::WrongStage)?;
+        let ErasureProgress::Erased { at, purge: None } = row.stage else { return Err(Rejection::WrongStage.into()) };
         let mut sources = BTreeSet::from_iter(std::mem::take(&mut row.sources));
         let mut edit = Edit::new(context.view);
         let mut objects_left = SWEEP_OBJECTS_MAX;

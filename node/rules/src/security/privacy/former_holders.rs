@@ -50,9 +50,7 @@ pub fn record_restore_source(view: &dyn View, copy: CopyId, mut place: String, a
         archive_copies(view)?.iter().any(|(id, _)| *id == copy) || view.get(&forgotten_copy_row_key(copy))?.is_some();
     if level::level(view)? >= LEVEL_5 && !is_known {
         place.retain(|sign| !sign.is_control());
-        let content =
-            CopyContent { location: place, period: Interval { start: at, end: at }, bytes: 0, missing_chunks: 0 };
-        edit.put(forgotten_copy_row_key(copy), &CopyRow::new(content, at));
+        edit.put(forgotten_copy_row_key(copy), &unmeasured_copy(place, at, at));
     }
     Ok(edit.into_changes())
 }
@@ -111,6 +109,11 @@ pub(super) fn record_later_key_holders(edit: &mut Edit<'_>, newest: &dyn View, a
 /// The suffix of the `location` of a copy that stands for a server from before a restore.
 pub const FORMER_SERVER_SUFFIX: &str = " (computador anterior, former computer)";
 
+/// Builds the row of a copy of which only the location and the period are known.
+fn unmeasured_copy(location: String, start: ClusterTime, end: ClusterTime) -> CopyRow {
+    CopyRow::new(CopyContent { location, period: Interval { start, end }, bytes: 0, missing_chunks: 0 }, end)
+}
+
 fn former_server_id(node: NodeId, row: &NodeRow) -> CopyId {
     let mut id = [0; 16];
     let mut hasher = blake3::Hasher::new();
@@ -127,12 +130,7 @@ fn record_former_server(
     row: &NodeRow,
     at: ClusterTime,
 ) -> ViewResult<()> {
-    let content = CopyContent {
-        location: format!("{}{FORMER_SERVER_SUFFIX}", row.description.name),
-        period: Interval { start: row.joined_at, end: at },
-        bytes: 0,
-        missing_chunks: 0,
-    };
+    let copy = unmeasured_copy(format!("{}{FORMER_SERVER_SUFFIX}", row.description.name), row.joined_at, at);
     let purged = purge::last_purge(known, node)?;
     let is_sweeping =
         erasure_rows::open_erasures(known)?.iter().any(|row| matches!(row.stage, ErasureProgress::Erased { .. }));
@@ -147,6 +145,6 @@ fn record_former_server(
         name: None,
         recovery_key_number: None,
     });
-    edit.put(forgotten_copy_row_key(former_server_id(node, row)), &CopyRow { medium, ..CopyRow::new(content, at) });
+    edit.put(forgotten_copy_row_key(former_server_id(node, row)), &CopyRow { medium, ..copy });
     Ok(())
 }

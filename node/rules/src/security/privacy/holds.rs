@@ -9,7 +9,7 @@ use crate::clinic::people;
 use crate::clinic::people::{PartyBarredFromApproving, SUPERVISORS};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_6, level};
-use crate::model::limits::check_encrypted_reason;
+use crate::model::limits::{check_encrypted_reason, reject_if};
 use crate::model::outcome::{ObjectKind, Rejection};
 use crate::model::row::{Edit, KeyRange, ViewResult, decode, for_each_row, prefix};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
@@ -31,9 +31,8 @@ impl Rule for SetHold {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        if patient(context.view, self.0)?.ok_or(Rejection::Unknown { what: ObjectKind::Patient })?.erased_at.is_some() {
-            return Err(Rejection::PatientErased.into());
-        }
+        let patient = patient(context.view, self.0)?.ok_or(Rejection::Unknown { what: ObjectKind::Patient })?;
+        reject_if(patient.erased_at.is_some(), Rejection::PatientErased)?;
         let row = HoldRow { at: context.now, by: context.actor, reason: self.1.clone(), lifted_by: None };
         Ok(Effects::row(1, erasure_rows::legal_hold_row_key(self.0), &row))
     }
@@ -52,11 +51,8 @@ impl Rule for LiftHold {
         people::check_signed_in_person(context.view, &context.actor)?;
         let row = erasure_rows::legal_hold(context.view, self.0)?.ok_or(Rejection::WrongStage)?;
         let Some(first) = first_lift_approver(context.view, &row)? else {
-            return Ok(Effects::row(
-                1,
-                erasure_rows::legal_hold_row_key(self.0),
-                &HoldRow { lifted_by: Some(context.actor), ..row },
-            ));
+            let row = HoldRow { lifted_by: Some(context.actor), ..row };
+            return Ok(Effects::row(1, erasure_rows::legal_hold_row_key(self.0), &row));
         };
         people::check_different_person(context, PartyBarredFromApproving::Login(first.id))?;
         Ok(Effects::changed(2, Changes::from([(erasure_rows::legal_hold_row_key(self.0), None)])))

@@ -57,10 +57,8 @@ pub fn resolve_list_entries(view: &dyn View, list: &BTreeMap<KeyId, ClusterTime>
             Ok(())
         })?;
     }
-    Ok(list
-        .iter()
-        .map(|(key, at)| ErasureListEntry { key: *key, at: *at, patient: patients.get(key).copied() })
-        .collect())
+    let entry = |(&key, &at)| ErasureListEntry { key, at, patient: patients.get(&key).copied() };
+    Ok(list.iter().map(entry).collect())
 }
 
 /// The patients of these list entries who are not erased yet.
@@ -142,26 +140,21 @@ impl Rule for LoadErasureList {
         let mut edit = Edit::new(context.view);
         if self.entries.is_empty() {
             let list_checked_incarnation = cluster(context.view)?.map_or(0, |row| row.incarnation());
-            edit.put(
-                erasure_rows::privacy_head_row_key(),
-                &PrivacyHead { list_checked_incarnation, ..erasure_rows::privacy_head(context.view)? },
-            );
+            let head = PrivacyHead { list_checked_incarnation, ..erasure_rows::privacy_head(context.view)? };
+            edit.put(erasure_rows::privacy_head_row_key(), &head);
         }
         for list_entry in self.entries.iter().filter(|_| self.is_verified) {
             reject_if(is_changed_since_restore(context.view, list_entry)?, Rejection::WrongStage)?;
             add_to_erasure_list(&mut edit, list_entry.key, list_entry.at)?;
         }
-        let patients = if self.is_verified {
-            unerased_targets(context.view, &self.entries)?
-        } else {
-            unhidden_erasure_targets(context.view, &self.entries)?
-        };
+        let find_targets = if self.is_verified { unerased_targets } else { unhidden_erasure_targets };
+        let patients = find_targets(context.view, &self.entries)?;
         if patients.is_empty() {
             Ok(Effects::changed(0, edit.into_changes()))
         } else if self.is_verified {
             erase_verified_patients(context, edit, patients)
         } else {
-            hide_unverified_list_patients(context, edit, patients)
+            hide_unverified_patients(context, edit, patients)
         }
     }
 }
@@ -185,17 +178,13 @@ fn erase_verified_patients(context: &RuleContext<'_>, mut edit: Edit<'_>, patien
 }
 
 /// Opens a doubted erasure, which hides the patients of an unverified list until two people decide.
-fn hide_unverified_list_patients(
-    context: &RuleContext<'_>,
-    mut edit: Edit<'_>,
-    patients: Vec<ErasureTarget>,
-) -> RuleResult {
+fn hide_unverified_patients(context: &RuleContext<'_>, mut edit: Edit<'_>, patients: Vec<ErasureTarget>) -> RuleResult {
     // A registration is in at most one undecided erasure, so stop the other one. Any step of that erasure would unhide
     // the patient.
     for one in &patients {
         let number = erasure_rows::undecided_erasure_of(&edit, one.patient)?;
         if let Some(other) = number.map(|number| erasure_rows::erasure(&edit, number)).transpose()?.flatten() {
-            cancelled_or_reset_erasure(other, context, CancellationCause::Restore).save(&mut edit)?;
+            cancelled_or_reset_erasure(other, context.now, CancellationCause::Restore).save(&mut edit)?;
         }
     }
     let row = ErasureRow::new(context.view, ErasureReason::Doubted, patients, context.now)?;

@@ -3,6 +3,7 @@
 use super::retention::retention_period;
 use super::rows::{CancellationCause, ErasureProgress, ErasureReason, ErasureRow, ErasureTarget};
 use crate::base::id::{ActorId, PatientId};
+use crate::base::time::ClusterTime;
 use crate::base::view::View;
 use crate::clinic::erasure_rows;
 use crate::clinic::people::PartyBarredFromApproving;
@@ -52,17 +53,13 @@ impl Rule for RequestErasure {
             return Err(Rejection::TooManyErasures.into());
         }
         let targets = check_erasure_targets(context, self.basis, &self.patients)?;
-        for ErasureTarget { patient, .. } in &targets {
-            if erasure_rows::undecided_erasure_of(context.view, *patient)?.is_some() {
-                return Err(Rejection::AlreadyRequested { patient: *patient }.into());
-            }
+        for &ErasureTarget { patient, .. } in &targets {
+            let is_requested = erasure_rows::undecided_erasure_of(context.view, patient)?.is_some();
+            reject_if(is_requested, Rejection::AlreadyRequested { patient })?;
         }
         let row = ErasureRow::new(context.view, self.basis, targets, context.now)?;
-        save_erasure(
-            context,
-            &ErasureRow { requested_by: Some(context.actor), ..row },
-            Some(SensitiveKind::ErasureRequested),
-        )
+        let row = ErasureRow { requested_by: Some(context.actor), ..row };
+        save_erasure(context, &row, Some(SensitiveKind::ErasureRequested))
     }
 }
 
@@ -106,23 +103,15 @@ impl Rule for CancelErasure {
         let row = load_undecided_erasure(context.view, self.0)?;
         if row.basis == ErasureReason::Doubted {
             people::check_signed_in_person(context.view, &context.actor)?;
-            match row.cancelled_by {
-                None => {
-                    return save_erasure(
-                        context,
-                        &ErasureRow { cancelled_by: Some(context.actor), ..reset_approvals(row) },
-                        None,
-                    );
-                }
-                Some(first) => people::check_different_person(context, PartyBarredFromApproving::Login(first.id))?,
-            }
+            let Some(first) = row.cancelled_by else {
+                let row = ErasureRow { cancelled_by: Some(context.actor), ..reset_approvals(row) };
+                return save_erasure(context, &row, None);
+            };
+            people::check_different_person(context, PartyBarredFromApproving::Login(first.id))?;
         }
         let stage = ErasureProgress::Cancelled(context.now, CancellationCause::Person);
-        save_erasure(
-            context,
-            &ErasureRow { cancelled_by: Some(context.actor), stage, ..row },
-            Some(SensitiveKind::ErasureCancelled),
-        )
+        let row = ErasureRow { cancelled_by: Some(context.actor), stage, ..row };
+        save_erasure(context, &row, Some(SensitiveKind::ErasureCancelled))
     }
 }
 
@@ -186,23 +175,19 @@ fn cancel_erasures(
     if all.is_empty() {
         return Ok(());
     }
-    all.into_iter().try_for_each(|row| cancelled_or_reset_erasure(row, context, cause).save(edit))?;
+    all.into_iter().try_for_each(|row| cancelled_or_reset_erasure(row, context.now, cause).save(edit))?;
     announce_in_edit(context, edit, SensitiveKind::ErasureCancelled)
 }
 
 /// Returns the erasure as cancelled. A doubted erasure instead keeps hiding its patients, and two people must decide again.
-pub(super) fn cancelled_or_reset_erasure(
-    row: ErasureRow,
-    context: &RuleContext<'_>,
-    cause: CancellationCause,
-) -> ErasureRow {
+pub(super) fn cancelled_or_reset_erasure(row: ErasureRow, at: ClusterTime, cause: CancellationCause) -> ErasureRow {
     match row.basis {
         ErasureReason::Doubted => reset_approvals(row),
-        _ => ErasureRow { stage: ErasureProgress::Cancelled(context.now, cause), ..row },
+        _ => ErasureRow { stage: ErasureProgress::Cancelled(at, cause), ..row },
     }
 }
 
-pub(super) fn reset_approvals(row: ErasureRow) -> ErasureRow {
+fn reset_approvals(row: ErasureRow) -> ErasureRow {
     ErasureRow { requested_by: None, confirmed: None, stage: ErasureProgress::Requested, ..row }
 }
 
@@ -219,13 +204,8 @@ pub(super) fn check_erasure_targets(
             continue;
         }
         let Some(period) = retention_period(context.view, person)? else {
-            let is_erased = patients::rows::is_erased(context.view, person)?;
-            return Err(if is_erased {
-                Rejection::PatientErased
-            } else {
-                Rejection::Unknown { what: ObjectKind::Patient }
-            }
-            .into());
+            reject_if(patients::rows::is_erased(context.view, person)?, Rejection::PatientErased)?;
+            return Err(Rejection::Unknown { what: ObjectKind::Patient }.into());
         };
         for &patient in &period.registrations {
             if erasure_rows::legal_hold(context.view, patient)?.is_some() {
@@ -275,14 +255,10 @@ pub(super) fn save_erasure(
 
 /// Builds the result. Each patient's audit trail gets an entry, whose version is the erasure's number.
 pub(super) fn erasure_effects(row: &ErasureRow, edit: Edit<'_>) -> Effects {
-    let affected = |ErasureTarget { patient, .. }: &ErasureTarget| AffectedObject {
-        object: Object::Patient(*patient),
-        patient: Some(*patient),
-        unit: None,
-        version: None,
+    let affected = |&ErasureTarget { patient, .. }| AffectedObject {
+        patient: Some(patient),
+        ..AffectedObject::new(Object::Patient(patient))
     };
-    Effects {
-        affected: row.patients.iter().map(affected).collect(),
-        ..Effects::changed(row.number, edit.into_changes())
-    }
+    let affected = row.patients.iter().map(affected).collect();
+    Effects { affected, ..Effects::changed(row.number, edit.into_changes()) }
 }

@@ -2,8 +2,8 @@
 
 use super::former_holders::record_later_key_holders;
 use super::list::{resolve_list_entries, unhidden_erasure_targets};
-use super::request::reset_approvals;
-use super::rows::{CancellationCause, ErasureProgress, ErasureReason, ErasureRow, PrivacyHead};
+use super::request::cancelled_or_reset_erasure;
+use super::rows::{CancellationCause, ErasureReason, ErasureRow, PrivacyHead};
 use super::sweep::{add_to_erasure_list, delete_patient_objects, destroy_patient_key};
 use super::tokens::carry_over_erasure_tokens;
 use crate::base::id::{KeyId, PatientId};
@@ -64,11 +64,7 @@ pub fn hide_listed_patients(
 pub fn cancel_undecided_erasures(view: &dyn View, at: ClusterTime) -> ViewResult<Changes> {
     let mut edit = Edit::new(view);
     for row in erasure_rows::open_erasures(view)?.into_iter().filter(ErasureRow::is_undecided) {
-        let row = match row.basis {
-            ErasureReason::Doubted => reset_approvals(row),
-            _ => ErasureRow { stage: ErasureProgress::Cancelled(at, CancellationCause::Restore), ..row },
-        };
-        row.save(&mut edit)?;
+        cancelled_or_reset_erasure(row, at, CancellationCause::Restore).save(&mut edit)?;
     }
     Ok(edit.into_changes())
 }
@@ -88,7 +84,7 @@ pub fn carry_over_privacy_rows(restored: &dyn View, newest: &dyn View, at: Clust
         return Ok(Changes::new());
     }
     record_later_key_holders(&mut edit, newest, at)?;
-    let of_kind = |prefix| KeyRange::of_kind(prefix);
+    let of_kind = KeyRange::of_kind;
     let copy = |edit: &mut Edit<'_>, key: Vec<u8>| {
         edit.write(Changes::from_iter(newest.get(&key)?.map(|value| (key, Some(value)))));
         Ok(())
@@ -103,11 +99,8 @@ pub fn carry_over_privacy_rows(restored: &dyn View, newest: &dyn View, at: Clust
     for_each_row(newest, of_kind(prefix::PATIENT), &mut |key, value| {
         let id = PatientId::from_bytes(trailing_id(key)?);
         if decode::<patients::PatientRow>(key, value)?.erased_at.is_some() && restored.get(key)?.is_none() {
-            let stub = [
-                key.to_vec(),
-                data_key_row_key(KeyOwner::Patient(id)),
-                imports::rows::import_mark_row_key(ImportSubject::Patient(id)),
-            ];
+            let mark = imports::rows::import_mark_row_key(ImportSubject::Patient(id));
+            let stub = [key.to_vec(), data_key_row_key(KeyOwner::Patient(id)), mark];
             stub.into_iter().try_for_each(|key| copy(&mut edit, key))?;
         }
         Ok(())
@@ -121,10 +114,8 @@ pub fn carry_over_privacy_rows(restored: &dyn View, newest: &dyn View, at: Clust
         for_each_row(newest, of_kind(prefix::PURGED), &mut |key, _| copy(&mut edit, key.to_vec()))?;
         copy(&mut edit, purge::purge_row_key())?;
         let chart_years = erasure_rows::privacy_head(newest)?.chart_years;
-        edit.put(
-            erasure_rows::privacy_head_row_key(),
-            &PrivacyHead { chart_years, ..erasure_rows::privacy_head(&edit)? },
-        );
+        let head = PrivacyHead { chart_years, ..erasure_rows::privacy_head(&edit)? };
+        edit.put(erasure_rows::privacy_head_row_key(), &head);
     }
     Ok(edit.into_changes())
 }

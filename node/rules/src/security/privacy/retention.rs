@@ -4,7 +4,7 @@
 //! time at which the cluster stored it.
 
 use super::rows::{CHART_YEARS_MIN, PrivacyHead};
-use crate::base::id::{AppointmentId, PatientId};
+use crate::base::id::{AppointmentId, ImageId, PatientId};
 use crate::base::time::{ClusterTime, Interval};
 use crate::base::view::{Order, View};
 use crate::clinic::agenda::rows as agenda;
@@ -54,30 +54,23 @@ pub fn retention_period(view: &dyn View, patient: PatientId) -> ViewResult<Optio
     }
     let registrations = patients::merged_registrations(view, patient)?;
     let mut latest = LatestActivity::default();
-    for id in &registrations {
-        let Some(row) = patients::patient(view, *id)? else { continue };
+    for &id in &registrations {
+        let Some(row) = patients::patient(view, id)? else { continue };
         latest.registration = latest.registration.max(Some(row.registered_at));
         // Undoing an import withdrew everything that it had brought, so that data is not a chart of this clinic.
         if row.withdrawn_at.is_none() {
-            latest.add_bookings(view, *id)?;
-            latest.add_records(view, *id)?;
-            latest.add_files(|after| {
-                images::images_of_patient(view, *id, None, Order::Ascending, after, PAGE_ROWS_MAX)
-            })?;
+            latest.add_bookings(view, id)?;
+            latest.add_records(view, id)?;
             latest
-                .add_files(|after| images::documents_of_patient(view, *id, Order::Ascending, after, PAGE_ROWS_MAX))?;
+                .add_files(|after| images::images_of_patient(view, id, None, Order::Ascending, after, PAGE_ROWS_MAX))?;
+            latest.add_files(|after| images::documents_of_patient(view, id, Order::Ascending, after, PAGE_ROWS_MAX))?;
         }
     }
     let last_entry = latest.chart.or(latest.booking).or(latest.registration).unwrap_or_default();
-    let years = if latest.chart.is_some() { erasure_rows::privacy_head(view)?.chart_years() } else { NO_CHART_YEARS };
+    let has_chart = latest.chart.is_some();
+    let years = if has_chart { erasure_rows::privacy_head(view)?.chart_years() } else { NO_CHART_YEARS };
     let until = years_after(last_entry, years).max(years_after(latest.booking.unwrap_or(last_entry), NO_CHART_YEARS));
-    Ok(Some(RetentionPeriod {
-        registrations,
-        has_chart: latest.chart.is_some(),
-        last_entry,
-        until,
-        last_held: latest.last_held,
-    }))
+    Ok(Some(RetentionPeriod { registrations, has_chart, last_entry, until, last_held: latest.last_held }))
 }
 
 /// Returns the expired retention periods of the main registrations in `page`, which must be sorted. A recent record or booking
@@ -116,16 +109,10 @@ struct LatestActivity {
 
 impl LatestActivity {
     fn add_bookings(&mut self, view: &dyn View, patient: PatientId) -> ViewResult<()> {
+        let owner = AgendaOwner::Patient(patient);
         let mut after = None;
         loop {
-            let page = agenda::agenda_bookings(
-                view,
-                AgendaOwner::Patient(patient),
-                ALL_TIME,
-                AgendaFilter::All,
-                after,
-                PAGE_ROWS_MAX,
-            )?;
+            let page = agenda::agenda_bookings(view, owner, ALL_TIME, AgendaFilter::All, after, PAGE_ROWS_MAX)?;
             for (id, row) in &page {
                 let start = row.slot.interval.start;
                 self.booking = self.booking.max(Some(start));
@@ -163,7 +150,7 @@ impl LatestActivity {
 
     fn add_files(
         &mut self,
-        list: impl Fn(Option<ImageCursor>) -> ViewResult<Vec<(crate::base::id::ImageId, ImageRow)>>,
+        list: impl Fn(Option<ImageCursor>) -> ViewResult<Vec<(ImageId, ImageRow)>>,
     ) -> ViewResult<()> {
         let mut after = None;
         loop {

@@ -52,9 +52,8 @@ pub(super) fn delete_patient_objects(
     let side_rows = side_rows + crate::clinic::identifiers::erase_tokens(edit, patient, limit - side_rows)?;
     let limit = limit - side_rows;
     let mut deleted = Vec::new();
-    for (id, row) in
-        agenda::agenda_bookings(edit, AgendaOwner::Patient(patient), ALL_TIME, AgendaFilter::All, None, limit)?
-    {
+    let owner = AgendaOwner::Patient(patient);
+    for (id, row) in agenda::agenda_bookings(edit, owner, ALL_TIME, AgendaFilter::All, None, limit)? {
         edit.write(agenda::erase_booking(edit, id, &row)?);
         deleted.push(ImportSubject::Booking(id));
     }
@@ -69,13 +68,8 @@ pub(super) fn delete_patient_objects(
         edit.write(images::erase_upload(edit, id, row)?);
     }
     let mut stored = files::images_of_patient(edit, patient, None, Order::Ascending, None, limit - deleted.len())?;
-    stored.extend(files::documents_of_patient(
-        edit,
-        patient,
-        Order::Ascending,
-        None,
-        limit - deleted.len() - stored.len(),
-    )?);
+    let documents_max = limit - deleted.len() - stored.len();
+    stored.extend(files::documents_of_patient(edit, patient, Order::Ascending, None, documents_max)?);
     for (id, row) in stored {
         edit.write(images::erase_file(edit, id, &row)?);
         deleted.push(ImportSubject::File(id));

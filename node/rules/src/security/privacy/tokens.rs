@@ -150,18 +150,14 @@ pub fn matches_erased_patient(view: &dyn View, tokens: &[Tag], label: Option<Pat
 /// # Errors
 /// The rows cannot be read.
 pub fn tokens_of_erased_patients(view: &dyn View) -> ViewResult<Vec<Tag>> {
-    let range = KeyRange::of_kind(prefix::ERASURE_TOKEN);
+    let released = key(prefix::ERASURE_TOKEN, &[&RELEASED_TOKEN.to_bytes()]);
     let mut tokens = Vec::new();
-    for_each_row(
-        view,
-        range.after_prefix(&key(prefix::ERASURE_TOKEN, &[&RELEASED_TOKEN.to_bytes()])),
-        &mut |key, _| {
-            if is_erased(view, PatientId::from_bytes(trailing_id(key)?))? {
-                tokens.extend(key.get(1..).and_then(<[u8]>::first_chunk).copied().map(Tag));
-            }
-            Ok(())
-        },
-    )?;
+    for_each_row(view, KeyRange::of_kind(prefix::ERASURE_TOKEN).after_prefix(&released), &mut |key, _| {
+        if is_erased(view, PatientId::from_bytes(trailing_id(key)?))? {
+            tokens.extend(key.get(1..).and_then(<[u8]>::first_chunk).copied().map(Tag));
+        }
+        Ok(())
+    })?;
     Ok(tokens)
 }
 

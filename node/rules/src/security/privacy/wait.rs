@@ -47,10 +47,8 @@ impl Rule for CountMinutes {
         let now = self.seen.saturating_add(self.minutes);
         edit.put(wait_clock::wait_clock_row_key(), &now);
         people::activate_due_invitations(context, &mut edit, now)?;
-        let mut announcements: Vec<_> = wait_deadlines(context.view)?
-            .into_iter()
-            .filter(|(due, _)| wait_clock::countdown_loses_a_day(*due, self.seen, now))
-            .collect();
+        let mut announcements = wait_deadlines(context.view)?;
+        announcements.retain(|(due, _)| wait_clock::countdown_loses_a_day(*due, self.seen, now));
         announcements.dedup_by_key(|(_, kind)| *kind);
         announcements.into_iter().try_for_each(|(_, kind)| announce_in_edit(context, &mut edit, kind))?;
         Ok(Effects::unaudited(edit.into_changes()))

@@ -54,12 +54,10 @@ impl Rule for ProposeRotation {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         // A restore may leave keys under the former epoch without a rotation's row. A second switch would lose them.
         let is_rewrapping = keys::rows::rewrap_cursor(context.view)?.is_some();
-        if is_rewrapping || rows::rotation(context.view)?.is_some_and(|row| row.is_under_way()) {
-            return Err(Rejection::RotationUnderWay.into());
-        }
-        if self.units.iter().copied().collect::<BTreeSet<_>>() != layout::members_with_root_key(context.view)? {
-            return Err(Rejection::OtherUnits.into());
-        }
+        reject_if(is_rewrapping, Rejection::RotationUnderWay)?;
+        reject_if(rows::rotation(context.view)?.is_some_and(|row| row.is_under_way()), Rejection::RotationUnderWay)?;
+        let units: BTreeSet<_> = self.units.iter().copied().collect();
+        reject_if(units != layout::members_with_root_key(context.view)?, Rejection::OtherUnits)?;
         let epoch = cluster(context.view)?.map_or(0, |row| row.epoch).saturating_add(1);
         require(epoch <= EPOCHS_MAX, Field::Content)?;
         let row = RotationRow {
@@ -95,14 +93,11 @@ impl Rule for NoteRecoveryKeyCheck {
     requires_right!(Module::Keys, Action::Amend, Object::Cluster);
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        Ok(match self.proposed {
-            None => Effects::row(1, rows::recovery_check_row_key(), &context.now),
-            Some(root) => Effects::row(
-                1,
-                rows::rotation_row_key(),
-                &RotationRow { is_recovery_key_typed: true, ..load_proposed(context.view, root)? },
-            ),
-        })
+        let Some(root) = self.proposed else {
+            return Ok(Effects::row(1, rows::recovery_check_row_key(), &context.now));
+        };
+        let row = RotationRow { is_recovery_key_typed: true, ..load_proposed(context.view, root)? };
+        Ok(Effects::row(1, rows::rotation_row_key(), &row))
     }
 }
 

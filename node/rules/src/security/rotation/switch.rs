@@ -61,10 +61,8 @@ impl Rule for SwitchKeys {
         if level(context.view)? >= LEVEL_6 {
             edit.put(rows::recovery_creation_row_key(epoch), &row.proposed_at);
         }
-        edit.put(
-            rows::rotation_row_key(),
-            &RotationRow { stage: RotationStage::Switched { at: context.now, purge: None }, ..row },
-        );
+        let stage = RotationStage::Switched { at: context.now, purge: None };
+        edit.put(rows::rotation_row_key(), &RotationRow { stage, ..row });
         if row.cause == RotationCause::NotExposed {
             edit.put(rows::routine_rotation_row_key(epoch), &context.now);
             edit.write(people::sign_out_all(context.view, |access| access.is_exposed)?);
@@ -86,10 +84,8 @@ impl Rule for RewrapKeys {
     requires_right!(Module::Keys, Action::HandKey, Object::Cluster);
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        require(
-            self.0.len() <= REWRAP_KEYS_MAX && self.0.iter().all(|(_, key)| !key.frame.as_bytes().is_empty()),
-            Field::Content,
-        )
+        require(self.0.len() <= REWRAP_KEYS_MAX, Field::Content)?;
+        require(self.0.iter().all(|(_, key)| !key.frame.as_bytes().is_empty()), Field::Content)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
