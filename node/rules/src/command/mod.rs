@@ -103,7 +103,7 @@ commands! {
     62 Nested LEVEL_5 WithdrawFile(images::WithdrawFile),
     63 Nested LEVEL_5 ReinstateFile(images::ReinstateFile),
     70 Nested LEVEL_5 WithdrawRecord(records::WithdrawRecord),
-    75 Nested LEVEL_FIRST AmendAppointment(agenda::AmendAppointment),
+    75 Nested LEVEL_5 AmendAppointment(agenda::AmendAppointment),
     80 Nested LEVEL_5 Rename(directory::Rename),
     81 Nested LEVEL_5 Retire(retirement::Retire),
     82 Nested LEVEL_5 AmendPerson(people::AmendPerson),

@@ -11,7 +11,7 @@ use crate::base::view::View;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::limits::{check_required_reason, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{Edit, ViewResult, read, read_all, row_keys};
+use crate::model::row::{Edit, ViewResult, prefix, read, read_all, row_keys};
 use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
 use minicbor::{Decode, Encode};
 

@@ -111,11 +111,8 @@ impl AuditAppender {
         let run_length = if is_shared { usize::from(RUN_ENTRIES_MAX) } else { 1 };
         let runs = self.entries.chunks(run_length).zip(self.digests.chunks(run_length));
         for (ordinal, (entries, digests)) in (0..=u16::MAX).step_by(run_length).zip(runs) {
-            put(
-                changes,
-                rows::audit_row_key(AuditPosition { index: self.index, ordinal }),
-                &RunWithDigests { entries, digests },
-            );
+            let run = RunWithDigests { entries, digests };
+            put(changes, rows::audit_row_key(AuditPosition { index: self.index, ordinal }), &run);
         }
         put(changes, rows::audit_head_row_key(), &self.head);
         Ok(self.entries)

@@ -158,11 +158,8 @@ impl Rule for RevokeConsent {
             ConsentVersionRow { at: context.now, by: context.actor.id, revokes: true, content: self.reason.clone() };
         let mut changes = Changes::new();
         put(&mut changes, rows::consent_version_key(id, next), &version_row);
-        put(
-            &mut changes,
-            rows::consent_row_key(id),
-            &ConsentRow { revoked_at: Some(context.now), version: next, ..row },
-        );
+        let revoked = ConsentRow { revoked_at: Some(context.now), version: next, ..row };
+        put(&mut changes, rows::consent_row_key(id), &revoked);
         Ok(Effects::changed(next, changes))
     }
 }

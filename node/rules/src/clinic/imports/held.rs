@@ -199,11 +199,8 @@ impl Rule for SettleHeld {
             HeldVerdict::Dismissed => {
                 // A clinician cannot dismiss this reason: only the person who imports can say who has a patient number.
                 require(row.reason != HeldReason::Number, Field::Kind)?;
-                put(
-                    &mut changes,
-                    held_item_row_key(self.key),
-                    &HeldItemRow { record: None, is_dismissed: true, ..row },
-                );
+                let dismissed = HeldItemRow { record: None, is_dismissed: true, ..row };
+                put(&mut changes, held_item_row_key(self.key), &dismissed);
             }
             HeldVerdict::Approved => {
                 let HeldRecord { kind, authored_at, content } =

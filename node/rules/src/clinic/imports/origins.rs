@@ -61,10 +61,8 @@ impl Rule for NoteOrigin {
             if current.version == 0 && rows::import_mark(context.view, self.subject)?.is_none() {
                 let origin = Some(ImportOrigin { label: None, ..self.origin.clone() });
                 let is_superseded = self.is_superseded;
-                edit.put(
-                    rows::import_mark_row_key(self.subject),
-                    &ImportMark { origin, is_superseded, ..ImportMark::NONE },
-                );
+                let mark = ImportMark { origin, is_superseded, ..ImportMark::NONE };
+                edit.put(rows::import_mark_row_key(self.subject), &mark);
             }
             return Ok(Effects::unaudited(edit.into_changes()));
         }
@@ -84,10 +82,8 @@ impl Rule for NoteOrigin {
         }
         let overridden_version =
             current.mark.overridden_version.or(self.is_changed_by_staff.then_some(current.mark.version));
-        edit.put(
-            rows::import_mark_row_key(self.subject),
-            &ImportMark { origin: Some(origin), overridden_version, ..current.mark },
-        );
+        let mark = ImportMark { origin: Some(origin), overridden_version, ..current.mark };
+        edit.put(rows::import_mark_row_key(self.subject), &mark);
         Ok(Effects::unaudited(edit.into_changes()))
     }
 }

@@ -201,10 +201,8 @@ pub(crate) fn cancel_invitations_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, au
         if row.access.invitation.is_some() && link_holder == Some(author) {
             takeover::cancel_invitation_wait(edit, row.id)?;
             let first_approver = row.first_approver.filter(|first| *first == RESTORE_APPROVER);
-            edit.put(
-                rows::person_row_key(row.id),
-                &PersonRow { first_approver, access: Credentials::default(), ..row },
-            );
+            let reset = PersonRow { first_approver, access: Credentials::default(), ..row };
+            edit.put(rows::person_row_key(row.id), &reset);
         }
     }
     Ok(())

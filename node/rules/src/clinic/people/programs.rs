@@ -269,10 +269,9 @@ impl Rule for ManageProgram {
         if let ProgramStep::Register { name, country, .. } = &self.1 {
             require(is_country(country), Field::Country).and(check_content_sizes(&[name]))?;
         }
-        require(
-            self.1.grant().is_none_or(|grant| matches!(grant.role, Role::Integration | Role::Reception)),
-            Field::Kind,
-        )
+        let has_program_role =
+            self.1.grant().is_none_or(|grant| matches!(grant.role, Role::Integration | Role::Reception));
+        require(has_program_role, Field::Kind)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {

@@ -73,10 +73,8 @@ pub(super) fn start_invitation_wait(
     let waits =
         needs_manager_approval(context.view, row.role)? && !rows::people(context.view)?.iter().any(could_confirm);
     if waits {
-        edit.put(
-            invitation_wait_row_key(row.id),
-            &wait_clock::due_minute_after(context.view, wait_clock::ANNOUNCED_DAYS)?,
-        );
+        let due_minute = wait_clock::due_minute_after(context.view, wait_clock::ANNOUNCED_DAYS)?;
+        edit.put(invitation_wait_row_key(row.id), &due_minute);
     }
     Ok(waits)
 }

@@ -51,11 +51,8 @@ impl Rule for Resolve {
             if let Some(row @ DeliveryResultRow { state: DeliveryState::Held { .. }, .. }) =
                 rows::delivery_result(context.view, request)?
             {
-                put(
-                    &mut changes,
-                    rows::delivery_result_row_key(request),
-                    &DeliveryResultRow { state, decided_at: context.now, ..row },
-                );
+                let decided = DeliveryResultRow { state, decided_at: context.now, ..row };
+                put(&mut changes, rows::delivery_result_row_key(request), &decided);
             }
         }
         Ok(Effects::changed(item.count, changes))

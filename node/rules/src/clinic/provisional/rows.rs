@@ -217,12 +217,8 @@ pub(super) fn put_pending_item(changes: &mut Changes, row: &PendingRow) {
 
 /// The requests that an item holds, in the order in which they were made.
 pub fn pending_requests(view: &dyn View, id: RequestId) -> ViewResult<Vec<PendingRequestRow>> {
-    read_range(
-        view,
-        KeyRange::with_prefix(key(prefix::PENDING_STEP, &[id.as_bytes()])),
-        Order::Ascending,
-        PAGE_ROWS_MAX,
-    )
+    let range = KeyRange::with_prefix(key(prefix::PENDING_STEP, &[id.as_bytes()]));
+    read_range(view, range, Order::Ascending, PAGE_ROWS_MAX)
 }
 
 /// Returns the unit that a node has declared that it serves.

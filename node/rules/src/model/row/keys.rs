@@ -7,7 +7,6 @@
 
 use crate::base::id;
 use crate::base::time::ClusterTime;
-use crate::model::row::row_keys;
 use crate::model::values::Tag;
 
 /// Defines a function for each line `fn name(arguments) = PREFIX;`.

@@ -10,10 +10,11 @@ use crate::base::view::{Changes, View};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_8, LEVEL_FIRST};
 use crate::model::limits::{check_reason, check_time_range, reject_if, require};
-use crate::model::outcome::{Field, ObjectKind, Rejection};
+use crate::model::outcome::{Field, Rejection};
 use crate::model::row::{Edit, ViewResult, delete, put};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult, requires_right};
 use crate::ops::members;
+use crate::ops::members::cluster::load_node;
 use minicbor::{Decode, Encode};
 
 /// Only this many of the newest leader changes are kept.
@@ -234,14 +235,8 @@ pub(crate) fn cancel_policy_changes_by(_: &RuleContext<'_>, edit: &mut Edit<'_>,
 
 /// Rejects a node that is unknown or drained.
 fn check_may_lead(view: &dyn View, node: NodeId, at: ClusterTime) -> Result<(), RuleError> {
-    is_keyed_node(view, node)?;
+    load_node(view, node)?;
     Ok(reject_if(rows::leadership_policy(view)?.is_drained(node, at), Rejection::Drained { node })?)
-}
-
-/// Whether the node may hold the root key. Rejects an unknown node, and some callers need only that check.
-fn is_keyed_node(view: &dyn View, node: NodeId) -> Result<bool, RuleError> {
-    let row = members::rows::node(view, node)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
-    Ok(row.description.keyed)
 }
 
 fn policy_after_change(
@@ -258,7 +253,7 @@ fn policy_after_change(
     match change {
         LeadershipPolicyChange::Prefer { node: None } => policy.preferred = None,
         LeadershipPolicyChange::Prefer { node: Some(node) } => {
-            reject_if(!is_keyed_node(view, *node)?, Rejection::Keyless { node: *node })?;
+            reject_if(!load_node(view, *node)?.description.keyed, Rejection::Keyless { node: *node })?;
             check_may_lead(view, *node, at)?;
             policy.preferred = Some(*node);
         }
@@ -267,7 +262,7 @@ fn policy_after_change(
         LeadershipPolicyChange::StartMaintenance { until } => policy.maintenance = Some(pause(*until)?),
         LeadershipPolicyChange::StopMaintenance => policy.maintenance = None,
         LeadershipPolicyChange::Drain { node } => {
-            is_keyed_node(view, *node)?;
+            load_node(view, *node)?;
             if let Err(place) = policy.drained.binary_search(node) {
                 require(policy.drained.len() < DRAINED_MAX, Field::Node)?;
                 policy.drained.insert(place, *node);
@@ -278,7 +273,7 @@ fn policy_after_change(
             policy.node_maintenance.take_if(|maintenance| maintenance.node == *node);
         }
         LeadershipPolicyChange::StartNodeMaintenance { node, until } => {
-            is_keyed_node(view, *node)?;
+            load_node(view, *node)?;
             if let Some(other) = before.node_in_maintenance(at).filter(|other| other != node)
                 && !members::layout::is_removed(view, other)?
             {

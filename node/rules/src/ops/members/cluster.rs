@@ -7,14 +7,14 @@ use super::countries::{check_transfer_basis, is_country};
 use super::rows::{self, DesiredRole, DesiredRoleRow, Replacement};
 use crate::base::id::{ActorId, ClusterId, NodeId};
 use crate::base::time::ClusterTime;
-use crate::base::view::Changes;
+use crate::base::view::{Changes, View};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level;
 use crate::model::level::{LEVEL_3, LEVEL_8, LEVEL_FIRST, LevelRow};
 use crate::model::limits::{check_content_sizes, check_not_nil, check_time_range, is_valid_name, reject_if, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{Edit, ViewResult, delete, put};
-use crate::model::rule::{Effects, Rule, RuleContext, RuleResult, requires_right};
+use crate::model::rule::{Effects, Rule, RuleContext, RuleError, RuleResult, requires_right};
 use crate::model::values::{Sealed, Tag};
 use crate::ops::keys::rows::{KeyOwner, WrappedKey, data_key_row_key, epoch_key_row_key, recovery_slot_row_key};
 use minicbor::{Decode, Encode};
@@ -224,13 +224,18 @@ impl Rule for NoteRootHanded {
     requires_right!(Module::Keys, Action::HandKey, Object::Node(self.node));
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let row = rows::node(context.view, self.node)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
+        let row = load_node(context.view, self.node)?;
         require(row.description.keyed, Field::Node)?;
         if row.root_handed {
             return Ok(Effects::unchanged(0));
         }
         Ok(Effects::row(0, rows::node_row_key(self.node), &NodeRow { root_handed: true, ..row }))
     }
+}
+
+/// Loads a node that has ever joined, and rejects any other.
+pub(crate) fn load_node(view: &dyn View, node: NodeId) -> Result<NodeRow, RuleError> {
+    Ok(rows::node(view, node)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?)
 }
 
 fn check_node_description(node: &NodeDescription) -> Result<(), Rejection> {

@@ -16,7 +16,7 @@
 //! Below format level 8 no member can be leaving, so a replacement takes its place only after the files are copied, and
 //! a removal that must wait is refused.
 
-use super::cluster::{self, create_join_token};
+use super::cluster::{self, create_join_token, load_node};
 use super::rows::{self, ChunkTotals, JoinTokenRow, NODES_MAX};
 use super::stores::retire_store;
 use crate::base::id::NodeId;
@@ -164,8 +164,7 @@ impl Rule for PlanReplacement {
         let decided = rows::desired_roles(context.view, NODES_MAX)?;
         let under_way = decided.iter().any(|(_, row)| row.replaces == Some(node) && row.role != DesiredRole::Removed);
         reject_if(under_way, Rejection::ReplacementUnderWay)?;
-        let keyed =
-            rows::node(context.view, node)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?.description.keyed;
+        let keyed = load_node(context.view, node)?.description.keyed;
         let replaces = Some(Replacement { node, by: context.actor.id, reason: self.reason.clone() });
 
         let voter = role == DesiredRole::Voter;
@@ -199,9 +198,8 @@ impl Rule for SucceedMember {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let (old, new) = (self.old, self.new);
         let roles = effective_roles(context.view)?;
-        let unknown = Rejection::Unknown { what: ObjectKind::Node };
-        let old_role = *roles.get(&old).ok_or(unknown.clone())?;
-        let new_role = *roles.get(&new).ok_or(unknown)?;
+        let old_role = *roles.get(&old).ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
+        let new_role = *roles.get(&new).ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
         let layout = rows::layout(context.view)?;
         if matches!(old_role, DesiredRole::Leaving | DesiredRole::Removed) || old == new {
             return Ok(Effects::unchanged(layout.version));
@@ -258,9 +256,8 @@ impl Rule for ReleaseMember {
         let layout = rows::layout(context.view)?;
         let leaving = rows::desired_role(context.view, self.node)?.filter(|row| row.role == DesiredRole::Leaving);
         let Some(row) = leaving else { return Ok(Effects::unchanged(layout.version)) };
-        if *self != Self::at_file_count_start(context.view, self.node)? {
-            return Err(Rejection::StaleVersion { current: layout.version }.into());
-        }
+        let current = Self::at_file_count_start(context.view, self.node)?;
+        reject_if(*self != current, Rejection::StaleVersion { current: layout.version })?;
         let mut changes = Changes::new();
         let row = DesiredRoleRow { role: DesiredRole::Removed, changed_at: context.now, ..row };
         put_desired_role(context, self.node, row, &mut changes)?;

@@ -55,9 +55,8 @@ impl Rule for RegisterStore {
             }
             before => {
                 // A known incarnation is a directory that was lost earlier, or a copy of another node's directory.
-                if rows::node_of_store_incarnation(context.view, incarnation)?.is_some() {
-                    return Err(Rejection::StoreRefused.into());
-                }
+                let is_known = rows::node_of_store_incarnation(context.view, incarnation)?.is_some();
+                reject_if(is_known, Rejection::StoreRefused)?;
                 put(&mut changes, rows::store_incarnation_row_key(incarnation), &node);
                 StoreRow {
                     incarnation,

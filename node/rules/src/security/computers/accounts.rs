@@ -192,9 +192,8 @@ impl Rule for RenewAccount {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let row = load_active_computer(context.view, &self.computer)?;
-        if self.account.version != row.account.version.saturating_add(1) {
-            return Err(Rejection::StaleVersion { current: row.account.version }.into());
-        }
+        let current = row.account.version;
+        reject_if(self.account.version != current.saturating_add(1), Rejection::StaleVersion { current })?;
         // The old password no longer works, so no existing installation of the script does either.
         let account = self.account.clone();
 

@@ -8,6 +8,7 @@ use crate::base::id::ActorId;
 use crate::base::view::View;
 use crate::clinic::people;
 use crate::model::audit_entry::Action;
+use crate::model::limits::reject_if;
 use crate::model::outcome::Rejection;
 use crate::model::row::{Edit, ViewResult};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
@@ -95,9 +96,8 @@ impl Rule for CollectSecrets {
         let row = load_active_computer(context.view, &self.computer)?;
         check_backup_account_usable(context.view, &row)??;
         let own = row.unexpired_handover(context.now).filter(|open| open.requested_by == context.actor.id);
-        if own.is_none_or(|open| open.confirmed_by.is_none() && !self.is_trial) {
-            return Err(Rejection::HandoverUnconfirmed.into());
-        }
+        let is_confirmed = own.is_some_and(|open| open.confirmed_by.is_some() || self.is_trial);
+        reject_if(!is_confirmed, Rejection::HandoverUnconfirmed)?;
         let row = ComputerRow { handover: None, ..row };
         Ok(Effects::changed(row.account.version, announced_save(context, &row, SensitiveKind::HandedOver)?))
     }

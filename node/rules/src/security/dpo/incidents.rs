@@ -213,9 +213,8 @@ impl IncidentRow {
             matches!(step, IncidentStep::Note(_) | IncidentStep::Decide(IncidentDutyStep::DeclarationSent));
         let entries_max = if matches!(step, IncidentStep::Decide(_)) { ENTRIES_MAX } else { NOTES_MAX };
         require(self.incident_entries < entries_max, Field::Content)?;
-        if self.decided_at(IncidentDutyStep::Closed).is_some() && !may_follow_closing {
-            return Err(Rejection::IncidentIncomplete);
-        }
+        let is_closed = self.decided_at(IncidentDutyStep::Closed).is_some();
+        reject_if(is_closed && !may_follow_closing, Rejection::IncidentIncomplete)?;
         match step {
             IncidentStep::Note(phase) => self.phase = *phase,
             IncidentStep::Scope(scope, affected) => {

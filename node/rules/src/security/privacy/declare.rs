@@ -5,9 +5,11 @@ use super::rows::KeyHolder;
 use crate::base::view::View;
 use crate::clinic::erasure_rows;
 use crate::model::audit_entry::{Action, Module, Object};
+use crate::model::limits::reject_if;
 use crate::model::outcome::{ObjectKind, Rejection};
 use crate::model::rule::{Effects, Rule, RuleContext, RuleError, RuleResult, requires_right};
 use crate::ops::backup::rows::{archive_copies, forgotten_copies};
+use crate::ops::members::cluster::load_node;
 use crate::ops::members::layout::is_removed;
 use minicbor::{Decode, Encode};
 
@@ -44,18 +46,16 @@ impl Rule for DeclareStolen {
 }
 
 fn check_key_holder_unused(view: &dyn View, holder: KeyHolder) -> Result<(), RuleError> {
-    let is_out_of_use = match holder {
+    match holder {
         KeyHolder::Node(node) => {
-            crate::ops::members::rows::node(view, node)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?;
-            is_removed(view, node)?
+            load_node(view, node)?;
+            reject_if(!is_removed(view, node)?, Rejection::StillAMember)?;
         }
         KeyHolder::Copy(copy) => {
-            let is_used = archive_copies(view)?.iter().any(|(id, _)| *id == copy);
-            if !is_used && forgotten_copies(view)?.iter().all(|(id, _)| *id != copy) {
-                return Err(Rejection::Unknown { what: ObjectKind::Copy }.into());
-            }
-            !is_used
+            reject_if(archive_copies(view)?.iter().any(|(id, _)| *id == copy), Rejection::StillAMember)?;
+            let is_forgotten = forgotten_copies(view)?.iter().any(|(id, _)| *id == copy);
+            reject_if(!is_forgotten, Rejection::Unknown { what: ObjectKind::Copy })?;
         }
-    };
-    if is_out_of_use { Ok(()) } else { Err(Rejection::StillAMember.into()) }
+    }
+    Ok(())
 }

@@ -49,9 +49,8 @@ impl Rule for RequestErasure {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         people::check_signed_in_person(context.view, &context.actor)?;
-        if erasure_rows::privacy_head(context.view)?.open.len() >= OPEN_ERASURES_MAX {
-            return Err(Rejection::TooManyErasures.into());
-        }
+        let open = erasure_rows::privacy_head(context.view)?.open;
+        reject_if(open.len() >= OPEN_ERASURES_MAX, Rejection::TooManyErasures)?;
         let targets = check_erasure_targets(context, self.basis, &self.patients)?;
         for &ErasureTarget { patient, .. } in &targets {
             let is_requested = erasure_rows::undecided_erasure_of(context.view, patient)?.is_some();
@@ -208,9 +207,8 @@ pub(super) fn check_erasure_targets(
             return Err(Rejection::Unknown { what: ObjectKind::Patient }.into());
         };
         for &patient in &period.registrations {
-            if erasure_rows::legal_hold(context.view, patient)?.is_some() {
-                return Err(Rejection::OnHold { patient: person }.into());
-            }
+            let is_on_hold = erasure_rows::legal_hold(context.view, patient)?.is_some();
+            reject_if(is_on_hold, Rejection::OnHold { patient: person })?;
             reject_if(pending.contains(&patient), Rejection::HasPendingItem { patient: person })?;
             targets.push(ErasureTarget { patient, has_chart: period.has_chart, last_entry: period.last_entry });
         }
@@ -255,10 +253,7 @@ pub(super) fn save_erasure(
 
 /// Builds the result. Each patient's audit trail gets an entry, whose version is the erasure's number.
 pub(super) fn erasure_effects(row: &ErasureRow, edit: Edit<'_>) -> Effects {
-    let affected = |&ErasureTarget { patient, .. }| AffectedObject {
-        patient: Some(patient),
-        ..AffectedObject::new(Object::Patient(patient))
-    };
-    let affected = row.patients.iter().map(affected).collect();
+    let affected = |id| AffectedObject { patient: Some(id), ..AffectedObject::new(Object::Patient(id)) };
+    let affected = row.patients.iter().map(|one| affected(one.patient)).collect();
     Effects { affected, ..Effects::changed(row.number, edit.into_changes()) }
 }
