@@ -216,7 +216,7 @@ impl ErasureRow {
     }
 
     /// Writes the row, and updates `PrivacyHead` and the index by patient to match the erasure's stage.
-    pub(crate) fn save(&self, edit: &mut Edit<'_>) -> ViewResult<()> {
+    pub(crate) fn save(&self, edit: &mut Edit<'_>) -> ViewResult {
         let mut head = privacy_head(edit)?;
         head.last_number = head.last_number.max(self.number);
         let is_open = self.is_undecided() || matches!(self.stage, ErasureProgress::Erased { purge: None, .. });

@@ -26,7 +26,7 @@ use minicbor::Decode;
 use std::collections::BTreeSet;
 
 /// Cancels an actor's pending actions of one kind.
-type CancelPending = fn(&RuleContext<'_>, &mut Edit<'_>, ActorId) -> ViewResult<()>;
+type CancelPending = fn(&RuleContext<'_>, &mut Edit<'_>, ActorId) -> ViewResult;
 
 /// Lists every kind of action that takes effect later, or gives its author a secret to use later.
 const PENDING_ACTIONS: [CancelPending; 11] = [
@@ -48,7 +48,7 @@ pub(crate) fn cancel_actions_on_lost_rights(
     context: &RuleContext<'_>,
     right: &Right,
     effects: &mut Effects,
-) -> ViewResult<()> {
+) -> ViewResult {
     let people = changed_rows::<PersonRow>(context.view, &effects.changes, prefix::PERSON)?;
     let certificates = changed_rows::<CertificateRow>(context.view, &effects.changes, prefix::CERTIFICATE)?;
     if people.is_empty() && certificates.is_empty() && right.module != Module::People {
@@ -99,7 +99,7 @@ fn cancel_below_level_8(
     is_changed: bool,
     people: &[(Option<PersonRow>, PersonRow)],
     edit: &mut Edit<'_>,
-) -> ViewResult<()> {
+) -> ViewResult {
     for (before, after) in people {
         if before.as_ref().is_some_and(|before| before.ended_at.is_none()) && after.ended_at.is_some() {
             people::drop_duty_proposals_by(context, edit, after.id)?;

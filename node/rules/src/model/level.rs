@@ -95,7 +95,7 @@ pub fn level(view: &dyn View) -> ViewResult<u32> {
 }
 
 /// Raises the level of restored rows before they receive later keys or erasures. The cluster that wrote those had reached `to`.
-pub(crate) fn raise_restored_level(edit: &mut Edit<'_>, to: u32, at: ClusterTime) -> ViewResult<()> {
+pub(crate) fn raise_restored_level(edit: &mut Edit<'_>, to: u32, at: ClusterTime) -> ViewResult {
     if level(edit)? < to {
         edit.put(level_key(), &LevelRow { level: to, raised_at: at, by: ActorId::default(), reason: String::new() });
     }

@@ -56,7 +56,7 @@ pub fn last_purge(view: &dyn View, node: NodeId) -> ViewResult<LastPurge> {
 }
 
 /// Makes each archive replace its set of keys.
-pub(crate) fn record_key_change(edit: &mut Edit<'_>, at: ClusterTime) -> ViewResult<()> {
+pub(crate) fn record_key_change(edit: &mut Edit<'_>, at: ClusterTime) -> ViewResult {
     let row = purge_counters(edit)?;
     edit.put(purge_row_key(), &PurgeRow { key_changes: row.key_changes.saturating_add(1), keys_changed_at: at, ..row });
     Ok(())

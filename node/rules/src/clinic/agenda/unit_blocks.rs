@@ -40,7 +40,7 @@ pub(crate) fn copy_unit_blocks(
     unit: UnitId,
     room: RoomId,
     changes: &mut Changes,
-) -> ViewResult<()> {
+) -> ViewResult {
     let shared = unit_wide_blocks(context.view, unit, Interval { start: context.now, end: ClusterTime::MAX })?;
     if !shared.is_empty() {
         let mut room_blocks: Vec<Block> = read(context.view, &room_blocks_row_key(room))?.unwrap_or_default();

@@ -36,7 +36,7 @@ pub fn visit_patient_audit(
     registrations: &[PatientId],
     first: AuditPosition,
     visit: &mut dyn FnMut(AuditEntry) -> ControlFlow<()>,
-) -> ViewResult<()> {
+) -> ViewResult {
     let slots = slot_history(view, registrations)?;
     let patient_ranges =
         registrations.iter().map(|id| [first, LAST_POSITION].map(|position| audit_by_patient_key(*id, position)));
@@ -66,11 +66,7 @@ pub fn visit_patient_audit(
 }
 
 /// Adds the positions of the range's first index rows to `next`, and queues the rest of the range at the last of them.
-fn scan_index_range(
-    view: &dyn View,
-    range: KeyRange,
-    next: &mut BTreeMap<AuditPosition, Vec<KeyRange>>,
-) -> ViewResult<()> {
+fn scan_index_range(view: &dyn View, range: KeyRange, next: &mut BTreeMap<AuditPosition, Vec<KeyRange>>) -> ViewResult {
     let marks = view.range(&range.from, &range.to, Order::Ascending, INDEX_ROWS_PER_SCAN)?;
     for (mark, _) in &marks {
         next.entry(position_of_key(mark)?).or_default();

@@ -112,7 +112,7 @@ impl<'a> StoreAccounting<'a> {
         committed_at: ClusterTime,
         part_id: PartId,
         part: &PartRow,
-    ) -> ViewResult<()> {
+    ) -> ViewResult {
         let received = rows::receipt(self.view, part_id, node)?.map(|receipt| receipt.incarnation);
         // The count fits, because a part has at most 512 chunks.
         let chunks = u32::try_from(part.chunks.len()).unwrap_or(u32::MAX);
@@ -127,7 +127,7 @@ impl<'a> StoreAccounting<'a> {
         node: NodeId,
         row: &ExpectedPartRow,
         change: fn(ChunkTotals, ChunkTotals) -> ChunkTotals,
-    ) -> ViewResult<()> {
+    ) -> ViewResult {
         let Some(store) = self.cached_store(node)? else { return Ok(()) };
         store.expected = change(store.expected, row.totals());
         if row.received == Some(store.incarnation) {
@@ -143,7 +143,7 @@ impl<'a> StoreAccounting<'a> {
         node: NodeId,
         committed_at: ClusterTime,
         part_id: PartId,
-    ) -> ViewResult<()> {
+    ) -> ViewResult {
         let Some(row) = rows::expected_part(self.view, node, committed_at, part_id)? else { return Ok(()) };
         delete(changes, rows::expected_part_row_key(node, committed_at, part_id));
         self.update_totals(node, &row, ChunkTotals::minus)
@@ -156,7 +156,7 @@ impl<'a> StoreAccounting<'a> {
         node: NodeId,
         committed_at: ClusterTime,
         part_id: PartId,
-    ) -> ViewResult<()> {
+    ) -> ViewResult {
         let Some(mut row) = rows::expected_part(self.view, node, committed_at, part_id)? else { return Ok(()) };
         let Some(store) = self.cached_store(node)? else { return Ok(()) };
         if row.received != Some(store.incarnation) {

@@ -405,7 +405,7 @@ pub(super) fn close_upload(
     row: UploadRow,
     head: &mut ImageCounters,
     changes: &mut Changes,
-) -> ViewResult<()> {
+) -> ViewResult {
     head.open_uploads = head.open_uploads.saturating_sub((row.state == UploadState::Open).into());
     delete(changes, rows::upload_lease_row_key(row.lease_until, id));
     if let Some(patient) = row.patient {

@@ -18,7 +18,7 @@ pub(crate) fn erase_import_items(
     edit: &mut Edit<'_>,
     subject: ImportSubject,
     sources: &mut BTreeSet<String>,
-) -> ViewResult<()> {
+) -> ViewResult {
     let Some(newest) = rows::import_mark(edit, subject)? else { return Ok(()) };
     if !newest.is_superseded && !matches!(subject, ImportSubject::Patient(_)) {
         edit.delete(rows::import_mark_row_key(subject));

@@ -134,7 +134,7 @@ pub(super) fn stored_label_links(view: &dyn View, label: PatientId) -> ViewResul
 row_keys! { pub(super) fn label_link_row_key(label: PatientId, patient: PatientId) = IMPORT_LABEL; }
 
 /// Copies the notes that lead to erased patients from `newest` into rows that were restored to an earlier time.
-pub(crate) fn copy_erased_label_links(edit: &mut Edit<'_>, newest: &dyn View) -> ViewResult<()> {
+pub(crate) fn copy_erased_label_links(edit: &mut Edit<'_>, newest: &dyn View) -> ViewResult {
     for_each_row(newest, KeyRange::of_kind(prefix::IMPORT_LABEL), &mut |key, value| {
         if patients::rows::is_erased(newest, PatientId::from_bytes(trailing_id(key)?))? {
             edit.put(key.to_vec(), &decode::<ImportId>(key, value)?);

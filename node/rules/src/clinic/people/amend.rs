@@ -133,7 +133,7 @@ impl Rule for SettleDuties {
 
 /// Drops the proposals that `author` made. The author of a promotion holds its link, and could regain access once somebody
 /// confirms it.
-pub(crate) fn drop_duty_proposals_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult<()> {
+pub(crate) fn drop_duty_proposals_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult {
     for row in rows::people(edit)? {
         if row.proposal.as_ref().is_some_and(|proposal| proposal.by.id == author) {
             edit.put(rows::person_row_key(row.id), &PersonRow { proposal: None, ..row });

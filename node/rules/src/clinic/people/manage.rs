@@ -195,7 +195,7 @@ fn save_person(
 }
 
 /// Cancels the unused invitations and resets that `author` made, because the author holds their links.
-pub(crate) fn cancel_invitations_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult<()> {
+pub(crate) fn cancel_invitations_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult {
     for row in rows::people(edit)? {
         let link_holder = row.access.invited_by.or(row.first_approver.map(|first| first.id));
         if row.access.invitation.is_some() && link_holder == Some(author) {

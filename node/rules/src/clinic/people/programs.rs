@@ -194,7 +194,7 @@ pub fn clear_program_secrets(restored: &dyn View) -> ViewResult<Changes> {
     Ok(changes)
 }
 
-pub(crate) fn drop_grant_proposals_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult<()> {
+pub(crate) fn drop_grant_proposals_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult {
     for row in programs(edit)?.into_iter().filter(|row| row.proposal.is_some_and(|requested| requested.by.id == author))
     {
         edit.put(program_row_key(row.id), &ProgramRow { proposal: None, ..row });
@@ -204,7 +204,7 @@ pub(crate) fn drop_grant_proposals_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, 
 
 /// Marks the secrets that a former manager may know. Revoking a secret would stop its program, so it is only marked. Any manager
 /// may have seen a secret from below level 8.
-pub(crate) fn mark_secrets_exposed(edit: &mut Edit<'_>, former_manager: ActorId) -> ViewResult<()> {
+pub(crate) fn mark_secrets_exposed(edit: &mut Edit<'_>, former_manager: ActorId) -> ViewResult {
     for row in programs(edit)? {
         if row.secret.is_some() && row.seen_by.is_none_or(|manager| manager == former_manager) {
             edit.put(program_row_key(row.id), &ProgramRow { is_exposed: Some(true), ..row });

@@ -79,7 +79,7 @@ pub(super) fn start_invitation_wait(
     Ok(waits)
 }
 
-pub(super) fn cancel_invitation_wait(edit: &mut Edit<'_>, person: ActorId) -> ViewResult<()> {
+pub(super) fn cancel_invitation_wait(edit: &mut Edit<'_>, person: ActorId) -> ViewResult {
     if edit.get(&invitation_wait_row_key(person))?.is_some() {
         edit.delete(invitation_wait_row_key(person));
     }
@@ -87,7 +87,7 @@ pub(super) fn cancel_invitation_wait(edit: &mut Edit<'_>, person: ActorId) -> Vi
 }
 
 /// Activates the links whose waiting period is over at this minute.
-pub(crate) fn activate_due_invitations(context: &RuleContext<'_>, edit: &mut Edit<'_>, minute: u64) -> ViewResult<()> {
+pub(crate) fn activate_due_invitations(context: &RuleContext<'_>, edit: &mut Edit<'_>, minute: u64) -> ViewResult {
     for (person, _) in manager_invitation_waits(context.view)?.into_iter().filter(|(_, due)| *due <= minute) {
         edit.delete(invitation_wait_row_key(person));
         let Some(row) = rows::person(context.view, person)?.filter(|row| row.role == Role::Manager) else { continue };

@@ -142,7 +142,7 @@ impl Delivery<'_> {
     }
 
     /// Counts this request in a review item. All additions by one author in one unit share one item.
-    fn add_to_review_item(&self, context: &RuleContext<'_>, changes: &mut Changes) -> ViewResult<()> {
+    fn add_to_review_item(&self, context: &RuleContext<'_>, changes: &mut Changes) -> ViewResult {
         let hash =
             digest::of_bytes(&[b"review", &context.actor.id.as_bytes()[..], self.origin.unit.as_bytes()].concat());
         let id = RequestId::from_bytes(hash.first_chunk().copied().unwrap_or_default());

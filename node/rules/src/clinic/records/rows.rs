@@ -128,7 +128,7 @@ pub fn for_each_patient_record(
     view: &dyn View,
     patients: &RangeInclusive<PatientId>,
     visit: &mut dyn FnMut(PatientId, RecordCursor),
-) -> ViewResult<()> {
+) -> ViewResult {
     for_each_patient_key(view, &[prefix::RECORD_BY_PATIENT.byte()], patients, |patient, mark| {
         let time = mark.split_last_chunk::<16>().and_then(|(start, _)| start.last_chunk());
         let authored_at = ClusterTime::from_key(*time.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?);

@@ -40,7 +40,7 @@ impl Prefix {
 pub const PAGE_ROWS_MAX: usize = 1_000;
 
 /// The result of reading rows.
-pub type ViewResult<T> = Result<T, ViewFault>;
+pub type ViewResult<T = ()> = Result<T, ViewFault>;
 
 /// Keys with `from <= key < to`.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -181,10 +181,10 @@ pub(crate) fn delete(changes: &mut Changes, key: Vec<u8>) {
 pub(crate) type Edit<'a> = Overlay<'a, dyn View + 'a>;
 
 /// A callback that receives the key and the value of a row.
-pub(crate) type RowVisitor<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> ViewResult<()>;
+pub(crate) type RowVisitor<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> ViewResult;
 
 /// Calls `visit` for each row of a range, page by page.
-pub(crate) fn for_each_row(view: &dyn View, mut range: KeyRange, visit: RowVisitor<'_>) -> ViewResult<()> {
+pub(crate) fn for_each_row(view: &dyn View, mut range: KeyRange, visit: RowVisitor<'_>) -> ViewResult {
     loop {
         let page = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
         page.iter().try_for_each(|(key, value)| visit(key, value))?;
@@ -200,8 +200,8 @@ pub(crate) fn for_each_patient_key(
     view: &dyn View,
     start: &[u8],
     patients: &RangeInclusive<PatientId>,
-    mut visit: impl FnMut(PatientId, &[u8]) -> ViewResult<()>,
-) -> ViewResult<()> {
+    mut visit: impl FnMut(PatientId, &[u8]) -> ViewResult,
+) -> ViewResult {
     let [from, last] = [patients.start(), patients.end()].map(|id| [start, id.as_bytes()].concat());
     for_each_row(view, KeyRange { from, to: after_prefix(&last) }, &mut |key, _| {
         visit(PatientId::from_bytes(trailing_id(key.get(..last.len()).unwrap_or_default())?), key)

@@ -16,12 +16,7 @@ pub(crate) fn check_key_epoch(view: &dyn View, key: &WrappedKey) -> Result<(), R
 
 /// Stores the key of a new patient or unit. If a node wrapped it under the former epoch, because it had not seen a rotation yet,
 /// the rewrap cursor moves back to include it.
-pub(crate) fn store_data_key(
-    view: &dyn View,
-    changes: &mut Changes,
-    owner: KeyOwner,
-    key: &WrappedKey,
-) -> ViewResult<()> {
+pub(crate) fn store_data_key(view: &dyn View, changes: &mut Changes, owner: KeyOwner, key: &WrappedKey) -> ViewResult {
     let row = rows::data_key_row_key(owner);
     if rows::rewrap_cursor(view)?.is_some_and(|cursor| row < cursor) && is_of_former_epoch(view, key)? {
         put(changes, rows::rewrap_cursor_key(), &ByteVec::from(row.clone()));

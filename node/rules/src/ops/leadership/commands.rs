@@ -220,7 +220,7 @@ impl Rule for SetLeadershipPolicy {
 
 /// Cancels the author's schedule, pause and maintenance windows. Drains and the preferred leader stay: they have no author and no
 /// end.
-pub(crate) fn cancel_policy_changes_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult<()> {
+pub(crate) fn cancel_policy_changes_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult {
     let before = rows::leadership_policy(edit)?;
     let mut policy = before.clone();
     policy.schedule.take_if(|schedule| schedule.by == author);

@@ -154,7 +154,7 @@ pub(super) fn create_join_token(context: &RuleContext<'_>, token: JoinTokenRow) 
     Ok(Effects::changed(0, changes))
 }
 
-pub(crate) fn revoke_join_tokens_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult<()> {
+pub(crate) fn revoke_join_tokens_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult {
     let authors_tokens = rows::join_tokens(edit, TOKENS_MAX)?.into_iter().filter(|row| row.made_by == Some(author));
     authors_tokens.for_each(|row| edit.delete(rows::join_token_row_key(&row.token)));
     Ok(())

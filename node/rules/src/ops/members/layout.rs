@@ -271,7 +271,7 @@ fn set_desired_role(
     change: MemberChange,
     reason: &str,
     changes: &mut Changes,
-) -> ViewResult<()> {
+) -> ViewResult {
     let before = rows::desired_role(context.view, change.node)?;
     let row = DesiredRoleRow {
         role: change.to,
@@ -284,12 +284,7 @@ fn set_desired_role(
 }
 
 /// Writes the role. If the node is removed, also retires its chunk directory.
-fn put_desired_role(
-    context: &RuleContext<'_>,
-    node: NodeId,
-    row: DesiredRoleRow,
-    changes: &mut Changes,
-) -> ViewResult<()> {
+fn put_desired_role(context: &RuleContext<'_>, node: NodeId, row: DesiredRoleRow, changes: &mut Changes) -> ViewResult {
     put(changes, rows::desired_role_row_key(node), &row);
     if row.role == DesiredRole::Removed
         && let Some(store) = rows::live_store(context.view, node)?

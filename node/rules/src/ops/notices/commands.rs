@@ -48,11 +48,9 @@ impl Rule for MailSettings {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require(self.to.len() <= RECIPIENTS_MAX && self.roots.len() <= TEXT_BYTES_MAX, Field::Content)?;
-        [self.server.as_str(), &self.user, self.password.as_str(), &self.from, &self.contact]
-            .into_iter()
-            .chain(self.to.iter().map(String::as_str))
-            .chain(self.monitor.iter().map(Password::as_str))
-            .try_for_each(check_reason)
+        let texts = [self.server.as_str(), &self.user, self.password.as_str(), &self.from, &self.contact];
+        let listed = self.to.iter().map(String::as_str).chain(self.monitor.iter().map(Password::as_str));
+        texts.into_iter().chain(listed).try_for_each(check_reason)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {

@@ -5,7 +5,7 @@ use crate::base::view::{Changes, View};
 use crate::model::row::{ViewResult, delete, put};
 
 /// Adds notices to the outbox. If the outbox is full, drops its oldest notices.
-pub(super) fn enqueue_notices(view: &dyn View, changes: &mut Changes, notices: &[Notice]) -> ViewResult<()> {
+pub(super) fn enqueue_notices(view: &dyn View, changes: &mut Changes, notices: &[Notice]) -> ViewResult {
     let waiting = rows::unsent_notices(view)?;
     for oldest in waiting.iter().take((waiting.len() + notices.len()).saturating_sub(OUTBOX_MAX)) {
         delete(changes, rows::notice_row_key(oldest.at, &oldest.id));

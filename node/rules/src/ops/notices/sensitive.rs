@@ -132,7 +132,7 @@ pub enum SensitiveKind {
 }
 
 /// Like [`announce_sensitive_change`], but reads from and writes to `rows`, so it sees their pending changes.
-pub(crate) fn announce_in_edit(context: &RuleContext<'_>, rows: &mut Edit<'_>, kind: SensitiveKind) -> ViewResult<()> {
+pub(crate) fn announce_in_edit(context: &RuleContext<'_>, rows: &mut Edit<'_>, kind: SensitiveKind) -> ViewResult {
     let mut changes = Changes::new();
     announce_sensitive_change(&RuleContext { view: rows, ..*context }, &mut changes, kind)?;
     rows.write(changes);
@@ -144,7 +144,7 @@ pub(crate) fn announce_sensitive_change(
     context: &RuleContext<'_>,
     changes: &mut Changes,
     kind: SensitiveKind,
-) -> ViewResult<()> {
+) -> ViewResult {
     if level(context.view)? < LEVEL_5 {
         return Ok(());
     }

@@ -81,7 +81,7 @@ impl Rule for AllowPruning {
     }
 }
 
-pub(crate) fn cancel_pruning_by(context: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult<()> {
+pub(crate) fn cancel_pruning_by(context: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult {
     for row in rows::computers(edit)? {
         if row.pruning_by == Some(author) && row.may_prune(context.now) {
             edit.put(rows::computer_row_key(&row.name), &ComputerRow { pruning_until: None, ..row });
@@ -91,7 +91,7 @@ pub(crate) fn cancel_pruning_by(context: &RuleContext<'_>, edit: &mut Edit<'_>, 
 }
 
 /// Clears the damage once restic has deleted every index file that may reference a lost pack.
-fn clear_damage_if_repaired(view: &dyn View, row: &mut ComputerRow) -> ViewResult<()> {
+fn clear_damage_if_repaired(view: &dyn View, row: &mut ComputerRow) -> ViewResult {
     if let Some(below) = row.damage.and_then(|damage| damage.replace_below)
         && rows::undeleted_file_times(view, row.id, FileKind::Index, 0..below, 1)?.is_empty()
     {
@@ -194,7 +194,7 @@ pub(super) fn may_have_pruned_needed_data(view: &dyn View, row: &ComputerRow) ->
 }
 
 /// Tracks whether restic's index may reference a deleted pack.
-fn track_pruned_file(view: &dyn View, computer: &mut ComputerRow, kind: FileKind, number: u64) -> ViewResult<()> {
+fn track_pruned_file(view: &dyn View, computer: &mut ComputerRow, kind: FileKind, number: u64) -> ViewResult {
     match kind {
         FileKind::Index => computer.deletions = Some(PruneDeletions::Index),
         // A pack that arrived after the last index file is not in any index.
@@ -216,11 +216,7 @@ fn remove_from_in_use_index(edit: &mut Edit<'_>, computer: &ComputerRow, kind: F
 }
 
 /// Deletes a file's rows permanently. The garbage collection in `images` then deletes its chunks.
-pub(super) fn delete_file_permanently(
-    edit: &mut Edit<'_>,
-    computer: &mut ComputerRow,
-    file: FileName,
-) -> ViewResult<()> {
+pub(super) fn delete_file_permanently(edit: &mut Edit<'_>, computer: &mut ComputerRow, file: FileName) -> ViewResult {
     let Some(row) = rows::backup_file(edit, computer.id, file)? else { return Ok(()) };
     if let FileContent::Chunks(upload) = row.content {
         edit.write(images::discard_upload(edit, upload)?);

@@ -68,7 +68,7 @@ impl Rule for DecideHandover {
     }
 }
 
-pub(crate) fn cancel_handovers_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult<()> {
+pub(crate) fn cancel_handovers_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult {
     for row in rows::computers(edit)? {
         if row.handover.is_some_and(|open| open.requested_by == author || open.confirmed_by == Some(author)) {
             edit.put(rows::computer_row_key(&row.name), &ComputerRow { handover: None, ..row });

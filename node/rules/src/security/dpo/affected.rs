@@ -150,7 +150,7 @@ fn patients_touched_by(view: &dyn View, ids: &[ActorId], period: Interval) -> Vi
         is_named && entry.refusal == 0 && (period.start..period.end).contains(&entry.made_at.unwrap_or(entry.at))
     };
     let mut patient_ids = BTreeSet::new();
-    let mut opened_agendas = OpenedAgendas::new();
+    let mut agendas = OpenedAgendas::new();
     let mut bookings = BTreeSet::new();
     let mut before = None;
     'trail: loop {
@@ -169,28 +169,24 @@ fn patients_touched_by(view: &dyn View, ids: &[ActorId], period: Interval) -> Vi
                     bookings.insert(id);
                 }
                 Object::Agenda { unit, days, as_of } if is_theirs(entry) => {
-                    opened_agendas.entry(unit).or_default().insert((days, as_of));
+                    agendas.entry(unit).or_default().insert((days, as_of));
                 }
                 _ => {}
             }
             patient_ids.extend(entry.patient.filter(|_| is_theirs(entry)));
         }
     }
-    if !opened_agendas.is_empty() {
-        add_opened_agenda_bookings(view, &opened_agendas, &mut bookings)?;
+    if !agendas.is_empty() {
+        add_shown_bookings(view, &agendas, &mut bookings)?;
         for id in bookings {
-            patient_ids.extend(patient_if_shown(view, id, &opened_agendas)?);
+            patient_ids.extend(patient_if_shown(view, id, &agendas)?);
         }
     }
     Ok(patient_ids)
 }
 
-fn add_opened_agenda_bookings(
-    view: &dyn View,
-    opened_agendas: &OpenedAgendas,
-    bookings: &mut BTreeSet<AppointmentId>,
-) -> ViewResult<()> {
-    let days = opened_agendas.iter().flat_map(|(unit, all)| all.iter().map(|(days, _)| (*unit, *days)));
+fn add_shown_bookings(view: &dyn View, agendas: &OpenedAgendas, bookings: &mut BTreeSet<AppointmentId>) -> ViewResult {
+    let days = agendas.iter().flat_map(|(unit, all)| all.iter().map(|(days, _)| (*unit, *days)));
     for (unit, days) in days.collect::<BTreeSet<_>>() {
         let mut after = None;
         loop {
@@ -205,17 +201,13 @@ fn add_opened_agenda_bookings(
 }
 
 /// Returns the patient of a booking, if an opened agenda showed any version of the booking.
-fn patient_if_shown(
-    view: &dyn View,
-    id: AppointmentId,
-    opened_agendas: &OpenedAgendas,
-) -> ViewResult<Option<PatientId>> {
+fn patient_if_shown(view: &dyn View, id: AppointmentId, agendas: &OpenedAgendas) -> ViewResult<Option<PatientId>> {
     let Some(row) = agenda::appointment(view, id)? else { return Ok(None) };
     let mut end = ClusterTime::MAX;
     for number in (1..=row.version).rev() {
         let Some(version) = agenda::appointment_version(view, id, number)? else { break };
         let current = version.made_at.unwrap_or(version.at)..end;
-        let mut opened = opened_agendas.get(&version.slot.unit).into_iter().flatten();
+        let mut opened = agendas.get(&version.slot.unit).into_iter().flatten();
         if opened.any(|(days, as_of)| days.overlaps(&version.slot.interval) && current.contains(as_of)) {
             return Ok(Some(row.patient));
         }

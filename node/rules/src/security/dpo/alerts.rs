@@ -251,7 +251,7 @@ impl Rule for NoteUse {
     }
 }
 
-fn record_busiest_hour(edit: &mut Edit<'_>, peak: ProgramBusiestHour) -> ViewResult<()> {
+fn record_busiest_hour(edit: &mut Edit<'_>, peak: ProgramBusiestHour) -> ViewResult {
     let ProgramBusiestHour { program, day, charts } = peak;
     let known: u32 = read(edit, &busiest_hour_row_key(program, day))?.unwrap_or(0);
     edit.put(busiest_hour_row_key(program, day), &known.max(charts));

@@ -87,7 +87,7 @@ pub fn record_last_copy_update(view: &dyn View, copy: CopyId, at: ClusterTime, b
 }
 
 /// Records the servers and the copies that were added after the restored time.
-pub(super) fn record_later_key_holders(edit: &mut Edit<'_>, newest: &dyn View, at: ClusterTime) -> ViewResult<()> {
+pub(super) fn record_later_key_holders(edit: &mut Edit<'_>, newest: &dyn View, at: ClusterTime) -> ViewResult {
     if level::level(edit)? < LEVEL_5 {
         return Ok(());
     }
@@ -129,7 +129,7 @@ fn record_former_server(
     node: NodeId,
     row: &NodeRow,
     at: ClusterTime,
-) -> ViewResult<()> {
+) -> ViewResult {
     let copy = unmeasured_copy(format!("{}{FORMER_SERVER_SUFFIX}", row.description.name), row.joined_at, at);
     let purged = purge::last_purge(known, node)?;
     let is_sweeping =

@@ -69,11 +69,7 @@ pub fn first_lift_approver(view: &dyn View, hold: &HoldRow) -> ViewResult<Option
     Ok((level(view)? < LEVEL_6 || people::still_has_role(view, first.id, SUPERVISORS)?).then_some(first))
 }
 
-pub(crate) fn drop_lift_approvals_by(
-    context: &RuleContext<'_>,
-    edit: &mut Edit<'_>,
-    author: ActorId,
-) -> ViewResult<()> {
+pub(crate) fn drop_lift_approvals_by(context: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult {
     for_each_row(context.view, KeyRange::of_kind(prefix::HOLD), &mut |key, value| {
         let row: HoldRow = decode(key, value)?;
         if row.lifted_by.is_some_and(|first| first.id == author) {

@@ -75,10 +75,7 @@ pub(super) fn unerased_targets(view: &dyn View, entries: &[ErasureListEntry]) ->
 }
 
 /// The patients of these list entries who are neither erased nor hidden by a doubted erasure.
-pub(super) fn unhidden_erasure_targets(
-    view: &dyn View,
-    entries: &[ErasureListEntry],
-) -> ViewResult<Vec<ErasureTarget>> {
+pub(super) fn unhidden_targets(view: &dyn View, entries: &[ErasureListEntry]) -> ViewResult<Vec<ErasureTarget>> {
     let mut targets = Vec::new();
     for one in unerased_targets(view, entries)? {
         targets.extend((!erasure_rows::is_patient_hidden(view, one.patient)?).then_some(one));
@@ -147,7 +144,7 @@ impl Rule for LoadErasureList {
             reject_if(is_changed_since_restore(context.view, list_entry)?, Rejection::WrongStage)?;
             add_to_erasure_list(&mut edit, list_entry.key, list_entry.at)?;
         }
-        let find_targets = if self.is_verified { unerased_targets } else { unhidden_erasure_targets };
+        let find_targets = if self.is_verified { unerased_targets } else { unhidden_targets };
         let patients = find_targets(context.view, &self.entries)?;
         if patients.is_empty() {
             Ok(Effects::changed(0, edit.into_changes()))

@@ -116,11 +116,7 @@ impl Rule for CancelErasure {
 
 /// Cancels undecided erasures whose patients another command has changed or put on hold. `apply` calls this after every
 /// successful command.
-pub(crate) fn cancel_outdated_erasures(
-    context: &RuleContext<'_>,
-    right: &Right,
-    effects: &mut Effects,
-) -> ViewResult<()> {
+pub(crate) fn cancel_outdated_erasures(context: &RuleContext<'_>, right: &Right, effects: &mut Effects) -> ViewResult {
     let cause = match (right.module, right.action) {
         _ if !effects.changed || context.actor.role == Role::Node => return Ok(()),
         (Module::Privacy, Action::Block) => CancellationCause::Hold,
@@ -146,7 +142,7 @@ pub(crate) fn cancel_outdated_erasures(
     Ok(())
 }
 
-pub(crate) fn cancel_erasures_by(context: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult<()> {
+pub(crate) fn cancel_erasures_by(context: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult {
     let mut authors_erasures = erasure_rows::open_erasures(edit)?;
     authors_erasures.retain(|row| {
         let mut people = row.requested_by.into_iter().chain(row.confirmed.map(|(manager, _)| manager));
@@ -156,7 +152,7 @@ pub(crate) fn cancel_erasures_by(context: &RuleContext<'_>, edit: &mut Edit<'_>,
 }
 
 /// Discards `author`'s agreement to cancel a doubted erasure, if it still awaits the second person.
-pub(crate) fn drop_cancel_approvals_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult<()> {
+pub(crate) fn drop_cancel_approvals_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult {
     for row in erasure_rows::open_erasures(edit)? {
         if row.is_undecided() && row.cancelled_by.is_some_and(|first| first.id == author) {
             ErasureRow { cancelled_by: None, ..row }.save(edit)?;
@@ -170,7 +166,7 @@ fn cancel_erasures(
     edit: &mut Edit<'_>,
     all: Vec<ErasureRow>,
     cause: CancellationCause,
-) -> ViewResult<()> {
+) -> ViewResult {
     if all.is_empty() {
         return Ok(());
     }
@@ -240,14 +236,10 @@ fn load_undecided_erasure(view: &dyn View, number: u32) -> Result<ErasureRow, Ru
 }
 
 /// Saves a new state of an erasure.
-pub(super) fn save_erasure(
-    context: &RuleContext<'_>,
-    row: &ErasureRow,
-    announcement: Option<SensitiveKind>,
-) -> RuleResult {
+pub(super) fn save_erasure(context: &RuleContext<'_>, row: &ErasureRow, kind: Option<SensitiveKind>) -> RuleResult {
     let mut edit = Edit::new(context.view);
     row.save(&mut edit)?;
-    announcement.map_or(Ok(()), |announcement| announce_in_edit(context, &mut edit, announcement))?;
+    kind.map_or(Ok(()), |kind| announce_in_edit(context, &mut edit, kind))?;
     Ok(erasure_effects(row, edit))
 }
 

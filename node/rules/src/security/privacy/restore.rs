@@ -1,7 +1,7 @@
 //! The changes that keep a restore from bringing back an erased patient. They are not commands, because no node runs yet.
 
 use super::former_holders::record_later_key_holders;
-use super::list::{resolve_list_entries, unhidden_erasure_targets};
+use super::list::{resolve_list_entries, unhidden_targets};
 use super::request::cancelled_or_reset_erasure;
 use super::rows::{CancellationCause, ErasureReason, ErasureRow, PrivacyHead};
 use super::sweep::{add_to_erasure_list, delete_patient_objects, destroy_patient_key};
@@ -49,7 +49,7 @@ pub fn hide_listed_patients(
     at: ClusterTime,
 ) -> ViewResult<(Changes, u64)> {
     let mut edit = Edit::new(view);
-    let hidden = unhidden_erasure_targets(view, &resolve_list_entries(view, list)?)?;
+    let hidden = unhidden_targets(view, &resolve_list_entries(view, list)?)?;
     for patients in hidden.chunks(super::PATIENTS_MAX) {
         level::raise_restored_level(&mut edit, LEVEL_5, at)?;
         ErasureRow::new(&edit, ErasureReason::Doubted, patients.to_vec(), at)?.save(&mut edit)?;

@@ -108,7 +108,7 @@ struct LatestActivity {
 }
 
 impl LatestActivity {
-    fn add_bookings(&mut self, view: &dyn View, patient: PatientId) -> ViewResult<()> {
+    fn add_bookings(&mut self, view: &dyn View, patient: PatientId) -> ViewResult {
         let owner = AgendaOwner::Patient(patient);
         let mut after = None;
         loop {
@@ -131,7 +131,7 @@ impl LatestActivity {
     }
 
     /// An amendment counts from the time at which it was stored.
-    fn add_records(&mut self, view: &dyn View, patient: PatientId) -> ViewResult<()> {
+    fn add_records(&mut self, view: &dyn View, patient: PatientId) -> ViewResult {
         let mut after = None;
         loop {
             let page = records::records_of_patient(view, patient, None, Order::Ascending, after, PAGE_ROWS_MAX)?;
@@ -148,10 +148,7 @@ impl LatestActivity {
         }
     }
 
-    fn add_files(
-        &mut self,
-        list: impl Fn(Option<ImageCursor>) -> ViewResult<Vec<(ImageId, ImageRow)>>,
-    ) -> ViewResult<()> {
+    fn add_files(&mut self, list: impl Fn(Option<ImageCursor>) -> ViewResult<Vec<(ImageId, ImageRow)>>) -> ViewResult {
         let mut after = None;
         loop {
             let page = list(after)?;

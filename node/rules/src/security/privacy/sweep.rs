@@ -18,7 +18,7 @@ use crate::ops::keys::rows::{KeyOwner, data_key, data_key_row_key};
 use std::collections::BTreeSet;
 
 /// Makes the patient unreadable and unfindable at once, and adds the key to the erasure list.
-pub(super) fn destroy_patient_key(edit: &mut Edit<'_>, id: PatientId, at: ClusterTime) -> ViewResult<()> {
+pub(super) fn destroy_patient_key(edit: &mut Edit<'_>, id: PatientId, at: ClusterTime) -> ViewResult {
     let Some(row) = patients::rows::patient(edit, id)?.filter(|row| row.erased_at.is_none()) else { return Ok(()) };
     edit.write(patients::withdraw_patient(edit, at, id, PatientRow { erased_at: Some(at), ..row })?);
     edit.delete(erasure_rows::legal_hold_row_key(id));
@@ -30,7 +30,7 @@ pub(super) fn destroy_patient_key(edit: &mut Edit<'_>, id: PatientId, at: Cluste
 }
 
 /// Adds a key to the erasure list, unless it is there.
-pub(super) fn add_to_erasure_list(edit: &mut Edit<'_>, key: KeyId, at: ClusterTime) -> ViewResult<()> {
+pub(super) fn add_to_erasure_list(edit: &mut Edit<'_>, key: KeyId, at: ClusterTime) -> ViewResult {
     if edit.get(&erasure_rows::erasure_list_row_key(key))?.is_none() {
         let mut head = erasure_rows::privacy_head(edit)?;
         head.list_length = head.list_length.saturating_add(1);
@@ -95,7 +95,7 @@ pub(super) fn delete_patient_objects(
 
 /// Unlinks an erased registration from the others. An erasure list names each registration separately, so after a restore an
 /// erased one may be merged with some that stay.
-fn unlink_erased_patient(edit: &mut Edit<'_>, erased: PatientId) -> ViewResult<()> {
+fn unlink_erased_patient(edit: &mut Edit<'_>, erased: PatientId) -> ViewResult {
     let mut staying = Vec::new();
     for id in patients::rows::merged_registrations(edit, erased)? {
         staying.extend((!patients::rows::is_erased(edit, id)?).then_some(id));

@@ -162,7 +162,7 @@ pub fn tokens_of_erased_patients(view: &dyn View) -> ViewResult<Vec<Tag>> {
 }
 
 /// Lets imports register the person of this label, although they have the tokens of an erased patient.
-pub(super) fn allow_erased_label_reimport(edit: &mut Edit<'_>, label: PatientId) -> ViewResult<()> {
+pub(super) fn allow_erased_label_reimport(edit: &mut Edit<'_>, label: PatientId) -> ViewResult {
     if level::level(edit)? >= LEVEL_8 {
         let mut changes = Changes::new();
         put_marker(&mut changes, erasure_token_row_key(RELEASED_TOKEN, current_patient_id(edit, label)?));
@@ -199,7 +199,7 @@ pub fn patients_with_erasure_token(view: &dyn View, token: Tag) -> ViewResult<Ve
 }
 
 /// Copies the `newest` tokens into rows that are restored to an earlier time.
-pub(super) fn carry_over_erasure_tokens(edit: &mut Edit<'_>, newest: &dyn View, at: ClusterTime) -> ViewResult<()> {
+pub(super) fn carry_over_erasure_tokens(edit: &mut Edit<'_>, newest: &dyn View, at: ClusterTime) -> ViewResult {
     let mut changes = Changes::new();
     for_each_row(newest, KeyRange::of_kind(prefix::ERASURE_TOKEN), &mut |key, _| {
         put_marker(&mut changes, key.to_vec());

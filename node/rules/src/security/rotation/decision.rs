@@ -143,18 +143,14 @@ impl Rule for CancelRotation {
     }
 }
 
-fn cancel_rotation(context: &RuleContext<'_>, edit: &mut Edit<'_>, row: &RotationRow) -> ViewResult<()> {
+fn cancel_rotation(context: &RuleContext<'_>, edit: &mut Edit<'_>, row: &RotationRow) -> ViewResult {
     edit.put(rows::rotation_row_key(), &RotationRow { stage: RotationStage::Cancelled(context.now), ..row.clone() });
     announce_in_edit(context, edit, SensitiveKind::RotationCancelled)
 }
 
 /// Reacts to the end of `author`'s access. A rotation that they proposed is cancelled, because they know its recovery key. One
 /// that they confirmed waits for another manager.
-pub(crate) fn revoke_rotation_steps_by(
-    context: &RuleContext<'_>,
-    edit: &mut Edit<'_>,
-    author: ActorId,
-) -> ViewResult<()> {
+pub(crate) fn revoke_rotation_steps_by(context: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> ViewResult {
     let Some(row) = rows::rotation(edit)?.filter(|row| row.stage == RotationStage::Proposed) else { return Ok(()) };
     if row.proposed_by.id == author {
         cancel_rotation(context, edit, &row)?;

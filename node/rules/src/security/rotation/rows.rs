@@ -149,6 +149,6 @@ pub fn recovery_key_made_at(view: &dyn View, number: u32) -> ViewResult<Option<C
 /// Whether the operator should type the recovery key again.
 pub fn is_recovery_key_check_due(view: &dyn View, now: ClusterTime) -> ViewResult<bool> {
     let now = time_of_day(view, now)?;
-    Ok(recovery_key_checked_at(view)?
-        .is_some_and(|at| now.millis().saturating_sub(at.millis()) > RECOVERY_KEY_CHECK_EVERY_MS))
+    let checked_at = recovery_key_checked_at(view)?;
+    Ok(checked_at.is_some_and(|at| now.millis().saturating_sub(at.millis()) > RECOVERY_KEY_CHECK_EVERY_MS))
 }

@@ -95,9 +95,8 @@ impl Rule for RewrapKeys {
         for (owner, new) in &self.0 {
             require(new.epoch == epoch, Field::Content)?;
             // The patient may have been erased since the node read the key.
-            if keys::data_key(context.view, *owner)?
-                .is_some_and(|old| old.key_id == new.key_id && needs_rewrap(&old, epoch))
-            {
+            let stored = keys::data_key(context.view, *owner)?;
+            if stored.is_some_and(|old| old.key_id == new.key_id && needs_rewrap(&old, epoch)) {
                 edit.put(keys::data_key_row_key(*owner), new);
             }
         }

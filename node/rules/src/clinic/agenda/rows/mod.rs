@@ -344,7 +344,7 @@ pub fn for_each_patient_booking(
     view: &dyn View,
     patients: &RangeInclusive<PatientId>,
     visit: &mut dyn FnMut(PatientId, AgendaEntry),
-) -> ViewResult<()> {
+) -> ViewResult {
     let (kind, _) = AgendaOwner::Patient(*patients.start()).key_parts();
     for_each_patient_key(view, &[prefix::AGENDA.byte(), kind], patients, |patient, key| {
         AgendaEntry::from_key(key).map(|entry| visit(patient, entry))
@@ -433,7 +433,7 @@ fn update_long_counters(
     changes: &mut Changes,
     before: Option<&AppointmentRow>,
     after: Option<&AppointmentRow>,
-) -> ViewResult<()> {
+) -> ViewResult {
     let (old, new) =
         (before.map(long_booking_counters).unwrap_or_default(), after.map(long_booking_counters).unwrap_or_default());
     for &(owner, class) in old.symmetric_difference(&new) {

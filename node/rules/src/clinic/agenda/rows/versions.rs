@@ -132,7 +132,7 @@ pub(super) fn put_version_row(
     id: AppointmentId,
     before: Option<&AppointmentRow>,
     after: &AppointmentRow,
-) -> ViewResult<()> {
+) -> ViewResult {
     let view = context.view;
     if level::level(view)? < level::LEVEL_3 {
         return Ok(());
