@@ -85,6 +85,7 @@ fn main() {
     let rpc = contract.wire_impls()
         + &unary_impls(&descriptors)
         + &streaming_methods(&descriptors)
+        + &contract.common_field_impls()
         + &contract.plain_writes(&descriptors)
         + &plane_modules(&descriptors);
     fs::write(out.join("rpc.rs"), rpc).expect("OUT_DIR can be written");
@@ -199,6 +200,29 @@ impl<'a> Contract<'a> {
         self.strict_by_message.keys().map(implement).collect()
     }
 
+    /// Implements `ReadRequest`, `WriteRequest` and `PeerRequest` for the requests that have the field in question.
+    fn common_field_impls(&self) -> String {
+        let mut text = String::new();
+        for name in self.strict_by_message.keys() {
+            let Some(method) = self.messages[name].name().strip_suffix("Request") else { continue };
+            for field in &self.messages[name].field {
+                let (implemented, items) = match (field.name(), field.type_name()) {
+                    ("read", ".plantao.public.v1.ReadOptions") => ("ReadRequest", String::new()),
+                    ("header", ".plantao.peer.v1.PeerHeader") => ("PeerRequest", String::new()),
+                    ("header", ".plantao.public.v1.RequestHeader") => {
+                        ("WriteRequest", format!("const METHOD: &'static str = {method:?};"))
+                    }
+                    _ => continue,
+                };
+                let (path, kind, field) = (rust_path(name), rust_path(field.type_name()), field.name());
+                let function = if field == "read" { "read_options" } else { field };
+                let getter = format!("fn {function}(&self) -> Option<&{kind}> {{ self.{field}.as_ref() }}");
+                let _ = writeln!(text, "impl {implemented} for {path} {{ {items} {getter} }}");
+            }
+        }
+        text
+    }
+
     /// Returns a macro that lists the public writes whose response is only an outcome. The client makes a method of each.
     fn plain_writes(&self, set: &FileDescriptorSet) -> String {
         let mut writes = String::new();
@@ -271,7 +295,7 @@ fn streaming_methods(set: &FileDescriptorSet) -> String {
 fn plane_modules(set: &FileDescriptorSet) -> String {
     const IMPORTS: &str =
         "use super::server::{Methods, stream_response, unary_response}; use std::{pin::Pin, sync::Arc};
-        use tonic::{Request, Response, Status, codegen::tokio_stream::Stream};";
+        use tonic::{Response, Status, codegen::tokio_stream::Stream};";
     let mut text = String::new();
     for plane in ["public", "admin", "peer"] {
         let package = format!("plantao.{plane}.v1");
@@ -279,6 +303,10 @@ fn plane_modules(set: &FileDescriptorSet) -> String {
         let services = set.file.iter().filter(|file| file.package() == package).flat_map(|file| &file.service);
         let names = Vec::from_iter(services.clone().map(|service| format!("{package}.{}", service.name())));
         let _ = writeln!(text, "/// Their full names.\npub const SERVICES: &[&str] = &{names:?};");
+        let error = if plane == "admin" { "super::AdminStatus" } else { "Status" };
+        let _ = writeln!(text, "/// The result of a method.\npub type Reply<T> = Result<T, {error}>;");
+        let aliases = String::from_iter(services.clone().flat_map(|service| &service.method).map(call_alias));
+        let _ = writeln!(text, "/// Each method's request with its metadata.\npub mod call {{ {aliases} }}");
         for service in services {
             let generated = format!("crate::{plane}::v1::{}_server::{}", snake_case(service.name()), service.name());
             text += &service_trait(service, &generated);
@@ -289,17 +317,21 @@ fn plane_modules(set: &FileDescriptorSet) -> String {
     text
 }
 
+fn call_alias(method: &MethodDescriptorProto) -> String {
+    let message = rust_path(method.input_type());
+    let input = if method.client_streaming() { format!("tonic::Streaming<{message}>") } else { message };
+    format!("pub type {} = tonic::Request<{input}>;\n", method.name())
+}
+
 /// Our trait of a service, and tonic's `generated` trait for each type that implements ours.
 fn service_trait(service: &ServiceDescriptorProto, generated: &str) -> String {
     let name = service.name();
     let mut declared = String::new();
     let mut forwarded = String::new();
     for method in &service.method {
-        let mut input = rust_path(method.input_type());
+        let input = format!("call::{}", method.name());
         let mut output = rust_path(method.output_type());
-        if method.client_streaming() {
-            input = format!("tonic::Streaming<{input}>");
-        }
+
         if method.server_streaming() {
             let stream = format!("{}Stream", method.name());
             declared += &format!("type {stream}: Stream<Item = Result<{output}, Status>> + Send + 'static;\n");
@@ -309,10 +341,10 @@ fn service_trait(service: &ServiceDescriptorProto, generated: &str) -> String {
         let function = snake_case(method.name());
         let answer = format!("Result<Response<{output}>, Status>");
         declared +=
-            &format!("fn {function}(&self, request: Request<{input}>) -> impl Future<Output = {answer}> + Send;\n");
+            &format!("fn {function}(&self, request: {input}) -> impl Future<Output = Reply<{output}>> + Send;\n");
         forwarded += &format!(
-            "fn {function}<'s, 'f>(&'s self, request: Request<{input}>) -> Pin<Box<dyn Future<Output = {answer}> + Send + 'f>>
-            where 's: 'f {{ Box::pin({name}::{function}(self, request)) }}\n"
+            "fn {function}<'s, 'f>(&'s self, request: {input}) -> Pin<Box<dyn Future<Output = {answer}> + Send + 'f>>
+            where 's: 'f {{ Box::pin(async move {{ Ok(Response::new({name}::{function}(self, request).await?)) }}) }}\n"
         );
     }
     format!(

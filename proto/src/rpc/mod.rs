@@ -49,6 +49,40 @@ pub trait Unary: Wire {
     type Response: Wire;
 }
 
+/// A request that chooses the consistency of its read.
+pub trait ReadRequest {
+    fn read_options(&self) -> Option<&crate::public::v1::ReadOptions>;
+}
+
+/// A request that a client may repeat under the same request id.
+pub trait WriteRequest: prost::Message {
+    /// The method's name, such as `Book`.
+    const METHOD: &'static str;
+    fn header(&self) -> Option<&crate::public::v1::RequestHeader>;
+}
+
+/// A request from one member to another.
+pub trait PeerRequest {
+    fn header(&self) -> Option<&crate::peer::v1::PeerHeader>;
+}
+
+/// The error of an admin method. It has its own type so that `?` can convert a node's error differently than on the public
+/// plane, where the conversion also logs faults of the node's data.
+#[derive(Debug)]
+pub struct AdminStatus(pub Status);
+
+impl From<Status> for AdminStatus {
+    fn from(status: Status) -> Self {
+        Self(status)
+    }
+}
+
+impl From<AdminStatus> for Status {
+    fn from(AdminStatus(status): AdminStatus) -> Self {
+        status
+    }
+}
+
 /// A decoded, type-erased message.
 #[derive(Debug)]
 pub struct Decoded(Box<dyn Any + Send + Sync>);

@@ -10,13 +10,14 @@ use plantao_node_base::work;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::watch_response::{Compacted, Event, Progress, Started};
 use plantao_proto::rpc;
+use plantao_proto::rpc::public::{Reply, call};
 use std::pin::Pin;
 use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
-use tonic::{Request, Response, Status};
+use tonic::Status;
 
 /// An idle watch sends its client a message at this interval.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
@@ -26,13 +27,13 @@ const READ_INDEX_TIMEOUT: Duration = Duration::from_secs(3);
 impl rpc::public::ChangeService for PublicServices {
     type WatchStream = Pin<Box<dyn Stream<Item = Result<v1::WatchResponse, Status>> + Send>>;
 
-    async fn watch(&self, request: Request<v1::WatchRequest>) -> Result<Response<Self::WatchStream>, Status> {
+    async fn watch(&self, request: call::Watch) -> Reply<Self::WatchStream> {
         let who = caller_of(&request)?;
-        let actor = Calls::new(&self.requests).identify_caller(&who).await.map_err(to_status)?;
+        let actor = Calls::new(&self.requests).identify_caller(&who).await?;
         let message = request.into_inner();
-        let unit = common::parse_optional(&message.unit_id, |t| common::unit_id("unit_id", t)).map_err(to_status)?;
-        let modules = convert::parse_module_filters(&message.modules).map_err(to_status)?;
-        Audit::new(&self.requests).authorize_watch(&actor, unit, &modules).await.map_err(to_status)?;
+        let unit = common::parse_optional(&message.unit_id, |t| common::unit_id("unit_id", t))?;
+        let modules = convert::parse_module_filters(&message.modules)?;
+        Audit::new(&self.requests).authorize_watch(&actor, unit, &modules).await?;
         let place = self.watches.acquire_permits(*actor.id.as_bytes())?;
         let applied = self.requests.consensus().applied_progress().index;
         let from_index = if message.from_index == 0 { applied + 1 } else { message.from_index };
@@ -48,9 +49,9 @@ impl rpc::public::ChangeService for PublicServices {
         work::spawn(watcher.run(from_index));
         // The stream holds the watch's slot, so the slot stays taken while events are queued, even after the watcher task has
         // ended.
-        Ok(Response::new(Box::pin(ReceiverStream::new(stream).inspect(move |_| {
+        Ok(Box::pin(ReceiverStream::new(stream).inspect(move |_| {
             let _held = &place;
-        }))))
+        })))
     }
 }
 

@@ -6,18 +6,16 @@ use crate::drafts::Drafts;
 use crate::grpc::{PublicServices, caller_allowing_token, convert, to_status};
 use plantao_proto::public::v1;
 use plantao_proto::rpc;
+use plantao_proto::rpc::public::{Reply, call};
 use prost::Message as _;
-use tonic::{Request, Response, Status};
+use tonic::Status;
 
 impl rpc::public::BatchService for PublicServices {
-    async fn write_batch(
-        &self,
-        request: Request<v1::WriteBatchRequest>,
-    ) -> Result<Response<v1::WriteBatchResponse>, Status> {
+    async fn write_batch(&self, request: call::WriteBatch) -> Reply<v1::WriteBatchResponse> {
         let caller = caller_allowing_token(&request)?;
         let message = request.get_ref();
-        let header = convert::parse_header(message.header.as_ref(), self.requests.clock().now()).map_err(to_status)?;
-        let grouping = super::convert::parse_grouping(message).map_err(to_status)?;
+        let header = convert::parse_header(message.header.as_ref(), self.requests.clock().now())?;
+        let grouping = super::convert::parse_grouping(message)?;
         let draft = |(number, write)| {
             super::convert::parse_batch_write(write).map_err(|error| with_write_position(number, &to_status(error)))
         };
@@ -26,7 +24,7 @@ impl rpc::public::BatchService for PublicServices {
             .write_batch(&caller, header, &message.encode_to_vec(), grouping, &drafts)
             .await;
         let mut outcomes = Vec::with_capacity(drafts.len());
-        for (written, draft) in answers.map_err(to_status)?.into_iter().zip(&drafts) {
+        for (written, draft) in answers?.into_iter().zip(&drafts) {
             let is_kept = match draft {
                 BatchDraft::Write(draft) if convert::is_unchanged(&written) => {
                     Drafts::new(&self.requests).has_same_content(written.index, draft).await
@@ -35,7 +33,7 @@ impl rpc::public::BatchService for PublicServices {
             };
             outcomes.extend(convert::compared_outcome_to_wire(written, is_kept));
         }
-        Ok(Response::new(v1::WriteBatchResponse { outcomes }))
+        Ok(v1::WriteBatchResponse { outcomes })
     }
 }
 

@@ -7,15 +7,18 @@ mod watches;
 
 use crate::calls::Calls;
 use crate::drafts::Drafts;
+use crate::grpc::convert::{ApiResult, Reading};
 use crate::grpc::credentials::parse_caller;
 use crate::grpc::watches::WatchQuotas;
 use crate::outbox::OutboxRequests;
 use crate::pipeline::caller::CallerCredential;
 use crate::pipeline::draft::Draft;
-use crate::pipeline::{Caller, Error, ReadContext, Requests};
+use crate::pipeline::{Caller, Error, ReadContext, RequestHeader, Requests, WriteResult};
 use plantao_node_raft::transport::peer_identity;
 use plantao_node_rules::clinic::agenda::Slot;
 use plantao_proto::public::v1;
+use plantao_proto::rpc::public::Reply;
+use plantao_proto::rpc::{AdminStatus, ReadRequest, WriteRequest};
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Status};
 
@@ -41,23 +44,33 @@ impl PublicServices {
         &self.requests
     }
 
-    /// Proposes one write, and converts its outcome. `parse` makes the draft; see [`Calls::write`] for the other parameters.
-    pub async fn write(
+    /// Proposes one write, and converts its outcome. `parse` makes the draft.
+    pub async fn write<T: WriteRequest>(
+        &self,
+        request: &Request<T>,
+        parse: fn(&T) -> ApiResult<Draft>,
+    ) -> Reply<Option<v1::WriteOutcome>> {
+        let caller = caller_allowing_token(request)?;
+        let message = request.get_ref();
+        let header = header_of(&self.requests, message)?;
+        self.write_draft(&caller, header, T::METHOD, &message.encode_to_vec(), &|| parse(message)).await
+    }
+
+    /// The part of [`Self::write`] that is compiled only once. See [`Calls::write`] for the parameters.
+    async fn write_draft(
         &self,
         caller: &Caller,
-        header: Option<&v1::RequestHeader>,
+        header: RequestHeader,
         method: &'static str,
         request_bytes: &[u8],
-        parse: &(dyn Fn() -> Result<Draft, Error> + Sync),
-    ) -> Result<Option<v1::WriteOutcome>, Status> {
-        let header = convert::parse_header(header, self.requests.clock().now()).map_err(to_status)?;
-        let draft = parse().map_err(to_status)?;
+        parse: &(dyn Fn() -> ApiResult<Draft> + Sync),
+    ) -> Reply<Option<v1::WriteOutcome>> {
+        let draft = parse()?;
         let slot = draft.slot();
-        let written =
-            Calls::new(&self.requests).write(caller, header, method, request_bytes, draft).await.map_err(to_status)?;
+        let written = Calls::new(&self.requests).write(caller, header, method, request_bytes, draft).await?;
         let has_same_content = if convert::is_unchanged(&written) {
             // An unchanged write is rare, so parse the message again instead of keeping a copy of every draft.
-            Drafts::new(&self.requests).has_same_content(written.index, &parse().map_err(to_status)?).await
+            Drafts::new(&self.requests).has_same_content(written.index, &parse()?).await
         } else {
             None
         };
@@ -69,30 +82,29 @@ impl PublicServices {
     }
 
     /// Begins a read: identifies the caller, waits for the requested consistency, and returns the log position reached.
-    pub async fn begin_read<T>(
-        &self,
-        request: &Request<T>,
-        read: Option<&v1::ReadOptions>,
-    ) -> Result<ReadContext, Status> {
-        self.begin_read_with_view(request, read).await.map(|(_, context)| context)
+    pub async fn begin_read(&self, request: &Request<impl ReadRequest>) -> Reply<Reading> {
+        self.begin_reading(&caller_of(request)?, request.get_ref().read_options()).await
     }
 
-    /// Like `begin_read`, but also returns the request layer to read from, which includes provisional work if the call opts in.
-    pub(crate) async fn begin_read_with_view<T>(
-        &self,
-        request: &Request<T>,
-        read: Option<&v1::ReadOptions>,
-    ) -> Result<(Requests, ReadContext), Status> {
-        self.begin_read_as(&caller_of(request)?, read).await
+    /// Like [`Self::begin_read`], for a request that has no read options.
+    pub async fn begin_default_read<T>(&self, request: &Request<T>) -> Reply<Reading> {
+        self.begin_reading(&caller_of(request)?, None).await
     }
 
     /// Like [`Self::begin_read`], but also accepts a program's token.
-    pub(crate) async fn begin_read_allowing_token<T>(
-        &self,
-        request: &Request<T>,
-        read: Option<&v1::ReadOptions>,
-    ) -> Result<ReadContext, Status> {
-        self.begin_read_as(&caller_allowing_token(request)?, read).await.map(|(_, context)| context)
+    pub(crate) async fn begin_read_allowing_token(&self, request: &Request<impl ReadRequest>) -> Reply<Reading> {
+        self.begin_reading(&caller_allowing_token(request)?, request.get_ref().read_options()).await
+    }
+
+    /// Like `begin_read`, but also returns the request layer to read from, which includes provisional work if the call opts in.
+    pub(crate) async fn begin_read_with_view(&self, request: &Request<impl ReadRequest>) -> Reply<(Requests, Reading)> {
+        let (requests, context) = self.begin_read_as(&caller_of(request)?, request.get_ref().read_options()).await?;
+        Ok((requests, convert::reading(&self.requests, context)))
+    }
+
+    async fn begin_reading(&self, caller: &Caller, read: Option<&v1::ReadOptions>) -> Reply<Reading> {
+        let (_, context) = self.begin_read_as(caller, read).await?;
+        Ok(convert::reading(&self.requests, context))
     }
 
     pub(crate) async fn begin_read_as(
@@ -101,8 +113,8 @@ impl PublicServices {
         read: Option<&v1::ReadOptions>,
     ) -> Result<(Requests, ReadContext), Status> {
         let requests = self.request_layer_for(caller, read);
-        let consistency = convert::parse_consistency(read).map_err(to_status)?;
-        let context = Calls::new(&requests).begin_read(caller, consistency).await.map_err(to_status)?;
+        let consistency = convert::parse_consistency(read)?;
+        let context = Calls::new(&requests).begin_read(caller, consistency).await?;
         Ok((requests, context))
     }
 
@@ -114,15 +126,13 @@ impl PublicServices {
 }
 
 /// Identifies the caller. Refuses a program's token, because most calls do not enforce the token's narrower rights.
-#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub fn caller_of<T>(request: &Request<T>) -> Result<Caller, Status> {
     let who = caller_allowing_token(request)?;
     if matches!(who.person, Some(CallerCredential::Program(_))) { Err(to_status(Error::Denied)) } else { Ok(who) }
 }
 
-#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub fn caller_allowing_token<T>(request: &Request<T>) -> Result<Caller, Status> {
-    parse_caller(peer_identity(request)?, request.metadata()).map_err(to_status)
+    Ok(parse_caller(peer_identity(request)?, request.metadata())?)
 }
 
 pub fn to_status(error: Error) -> Status {
@@ -132,29 +142,53 @@ pub fn to_status(error: Error) -> Status {
     convert::error_to_status(&error)
 }
 
-/// Implements a service's unary writes with [`PublicServices::write`]. Each line names the method, its messages, the label of the
-/// request and the function that parses the draft. Any other methods of the service follow the lines. A booking's line is:
+impl From<Error> for Status {
+    fn from(error: Error) -> Self {
+        to_status(error)
+    }
+}
+
+impl From<Error> for AdminStatus {
+    fn from(error: Error) -> Self {
+        Self(convert::error_to_status(&error))
+    }
+}
+
+/// Parses a write's header against this node's clock.
+pub fn header_of(requests: &Requests, message: &impl WriteRequest) -> ApiResult<RequestHeader> {
+    convert::parse_header(message.header(), requests.clock().now())
+}
+
+/// Proposes one write that a program's token cannot make. `parse` makes the draft.
+pub async fn submit_draft<T: WriteRequest>(
+    requests: &Requests,
+    request: &Request<T>,
+    parse: impl FnOnce(&T) -> ApiResult<Draft>,
+) -> Reply<WriteResult> {
+    let caller = caller_of(request)?;
+    let message = request.get_ref();
+    let header = header_of(requests, message)?;
+    let draft = parse(message)?;
+    Ok(Calls::new(requests).write(&caller, header, T::METHOD, &message.encode_to_vec(), draft).await?)
+}
+
+/// Implements the methods whose response is only an outcome, with a `write` like [`PublicServices::write`]. Each line names the
+/// method, its request and the function that parses the draft. A booking's line is:
 ///
 /// ```text
-/// book: BookRequest -> BookResponse, "Book", convert::book_draft;
+/// book: BookRequest => convert::book_draft;
 /// ```
 #[macro_export]
 macro_rules! writes {
-    ($service:ident for $type:ty; $($method:ident: $request:ident -> $response:ident, $label:literal, $draft:expr;)*; $($rest:item)*) => {
-        impl plantao_proto::rpc::public::$service for $type {
-            $(async fn $method(
-                &self,
-                request: tonic::Request<v1::$request>,
-            ) -> Result<tonic::Response<v1::$response>, tonic::Status> {
-                let caller = $crate::grpc::caller_allowing_token(&request)?;
-                let message = request.into_inner();
-                let bytes = prost::Message::encode_to_vec(&message);
-                let outcome = self.write(&caller, message.header.as_ref(), $label, &bytes, &|| $draft(&message)).await?;
-                Ok(tonic::Response::new(v1::$response { outcome }))
-            })*
-            $($rest)*
+    ($($method:ident: $request:ident => $draft:path;)*) => {$(
+        async fn $method(
+            &self,
+            request: tonic::Request<v1::$request>,
+        ) -> Result<<v1::$request as plantao_proto::rpc::Unary>::Response, tonic::Status> {
+            type Response = <v1::$request as plantao_proto::rpc::Unary>::Response;
+            Ok(Response { outcome: self.write(&request, $draft).await? })
         }
-    };
+    )*};
 }
 
 /// Marks a booking's outcome if its unit is silent. The booking stands either way, so a failure here only loses the warning.

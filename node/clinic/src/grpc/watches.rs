@@ -27,7 +27,6 @@ impl WatchQuotas {
         Self { all: Quotas::new(WATCHES_MAX), by_caller: Quotas::new(WATCHES_PER_CALLER_MAX), stopping }
     }
 
-    #[allow(clippy::result_large_err)]
     pub(crate) fn acquire_permits(&self, caller: CallerId) -> Result<(QuotaPermit<()>, QuotaPermit<CallerId>), Status> {
         Quotas::try_acquire(&self.all, ()).zip(Quotas::try_acquire(&self.by_caller, caller)).ok_or_else(|| {
             let text =

@@ -10,11 +10,12 @@ use plantao_node_base::work;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::put_image_request::Part;
 use plantao_proto::rpc;
+use plantao_proto::rpc::public::{Reply, call};
 use plantao_text::Phrase;
 use prost::Message as _;
 use std::pin::Pin;
 use tokio::time::timeout_at;
-use tonic::{Request, Response, Status, Streaming};
+use tonic::{Request, Status, Streaming};
 
 #[derive(Clone)]
 pub struct ImageServices {
@@ -31,10 +32,10 @@ impl ImageServices {
         self.images.requests().node()
     }
 
-    async fn actor_of<T>(&self, request: &Request<T>) -> Result<convert::Actor, Status> {
+    async fn actor_of<T>(&self, request: &Request<T>) -> Reply<convert::Actor> {
         let who = &caller_allowing_token(request)?;
-        Calls::new(self.images.requests()).writing_program_actor(who).await.map_err(request_error_status)?;
-        Calls::new(self.images.requests()).identify_caller(who).await.map_err(request_error_status)
+        Calls::new(self.images.requests()).writing_program_actor(who).await?;
+        Calls::new(self.images.requests()).identify_caller(who).await.map_err(Status::from)
     }
 }
 
@@ -45,12 +46,14 @@ pub(crate) fn to_status(error: Error) -> Status {
     }
 }
 
-fn request_error_status(error: pipeline::Error) -> Status {
-    crate::grpc::to_status(error)
+impl From<Error> for Status {
+    fn from(error: Error) -> Self {
+        to_status(error)
+    }
 }
 
 /// Returns the next message of an upload stream, or `None` when the stream ends or its time is up.
-async fn next_message<M>(stream: &mut Streaming<M>, receiver: &mut ChunkSendPermit) -> Result<Option<M>, Status> {
+async fn next_message<M>(stream: &mut Streaming<M>, receiver: &mut ChunkSendPermit) -> Reply<Option<M>> {
     let deadline = receiver.deadline();
     tokio::select! {
         biased;
@@ -60,96 +63,71 @@ async fn next_message<M>(stream: &mut Streaming<M>, receiver: &mut ChunkSendPerm
 }
 
 fn wrong_upload_error() -> Status {
-    request_error_status(pipeline::Error::Invalid { field: "upload_id", why: Phrase("service-not-of-first-message") })
+    Status::from(pipeline::Error::Invalid { field: "upload_id", why: Phrase("service-not-of-first-message") })
 }
 
 impl rpc::public::ImageService for ImageServices {
-    async fn begin_upload(
-        &self,
-        request: Request<v1::BeginUploadRequest>,
-    ) -> Result<Response<v1::BeginUploadResponse>, Status> {
+    async fn begin_upload(&self, request: call::BeginUpload) -> Reply<v1::BeginUploadResponse> {
         let caller = caller_allowing_token(&request)?;
         let message = request.into_inner();
         let now = self.images.requests().clock().now();
-        let header = common::parse_header(message.header.as_ref(), now).map_err(request_error_status)?;
-        let begin = convert::parse_new_upload(&message, caller.import).map_err(request_error_status)?;
-        Calls::new(self.images.requests())
-            .check_token_permits_upload(&caller, begin.image.patient)
-            .await
-            .map_err(request_error_status)?;
+        let header = common::parse_header(message.header.as_ref(), now)?;
+        let begin = convert::parse_new_upload(&message, caller.import)?;
+        Calls::new(self.images.requests()).check_token_permits_upload(&caller, begin.image.patient).await?;
         let request_bytes = message.encode_to_vec();
-        let (written, view) =
-            self.images.begin_upload(&caller, header, &request_bytes, begin).await.map_err(to_status)?;
+        let (written, view) = self.images.begin_upload(&caller, header, &request_bytes, begin).await?;
         let upload = view.map(convert::upload_to_wire);
-        Ok(Response::new(v1::BeginUploadResponse { outcome: common::outcome_to_wire(written), upload }))
+        Ok(v1::BeginUploadResponse { outcome: common::outcome_to_wire(written), upload })
     }
 
-    async fn upload(
-        &self,
-        request: Request<Streaming<v1::UploadRequest>>,
-    ) -> Result<Response<v1::UploadResponse>, Status> {
+    async fn upload(&self, request: call::Upload) -> Reply<v1::UploadResponse> {
         let actor = self.actor_of(&request).await?;
         let mut stream = request.into_inner();
         let Some(first) = stream.message().await? else {
-            return Err(request_error_status(pipeline::Error::Invalid {
-                field: "upload_id",
-                why: Phrase("request-missing"),
-            }));
+            return Err(Status::from(pipeline::Error::Invalid { field: "upload_id", why: Phrase("request-missing") }));
         };
-        let upload = convert::parse_upload_id(&first.upload_id).map_err(request_error_status)?;
-        let mut receiver = self.images.begin_receiving(&actor, upload).await.map_err(to_status)?;
+        let upload = convert::parse_upload_id(&first.upload_id)?;
+        let mut receiver = self.images.begin_receiving(&actor, upload).await?;
         let mut message = Some(first);
         while let Some(v1::UploadRequest { upload_id, sequence, data }) = message {
             if !upload_id.is_empty() && upload_id != upload.as_bytes().as_slice() {
                 return Err(wrong_upload_error());
             }
-            if !receiver.receive_chunk(sequence, data).await.map_err(to_status)? {
+            if !receiver.receive_chunk(sequence, data).await? {
                 break;
             }
             message = next_message(&mut stream, &mut receiver).await?;
         }
-        let view = receiver.wait_until_durable().await.map_err(to_status)?;
-        Ok(Response::new(v1::UploadResponse { upload: Some(convert::upload_to_wire(view)) }))
+        let view = receiver.wait_until_durable().await?;
+        Ok(v1::UploadResponse { upload: Some(convert::upload_to_wire(view)) })
     }
 
-    async fn upload_status(
-        &self,
-        request: Request<v1::UploadStatusRequest>,
-    ) -> Result<Response<v1::UploadStatusResponse>, Status> {
+    async fn upload_status(&self, request: call::UploadStatus) -> Reply<v1::UploadStatusResponse> {
         let actor = self.actor_of(&request).await?;
-        let upload = convert::parse_upload_id(&request.get_ref().upload_id).map_err(request_error_status)?;
-        let view = self.images.upload_status(&actor, upload).await.map_err(to_status)?;
-        Ok(Response::new(v1::UploadStatusResponse { upload: Some(convert::upload_to_wire(view)) }))
+        let upload = convert::parse_upload_id(&request.get_ref().upload_id)?;
+        let view = self.images.upload_status(&actor, upload).await?;
+        Ok(v1::UploadStatusResponse { upload: Some(convert::upload_to_wire(view)) })
     }
 
-    async fn finish_upload(
-        &self,
-        request: Request<v1::FinishUploadRequest>,
-    ) -> Result<Response<v1::FinishUploadResponse>, Status> {
+    async fn finish_upload(&self, request: call::FinishUpload) -> Reply<v1::FinishUploadResponse> {
         let actor = self.actor_of(&request).await?;
         let finished = self.commit_upload(actor, request.get_ref()).await?;
-        Ok(Response::new(finished))
+        Ok(finished)
     }
 
-    async fn abandon_upload(
-        &self,
-        request: Request<v1::AbandonUploadRequest>,
-    ) -> Result<Response<v1::AbandonUploadResponse>, Status> {
+    async fn abandon_upload(&self, request: call::AbandonUpload) -> Reply<v1::AbandonUploadResponse> {
         let caller = caller_allowing_token(&request)?;
         let message = request.into_inner();
         let now = self.images.requests().clock().now();
-        let header = common::parse_header(message.header.as_ref(), now).map_err(request_error_status)?;
-        let upload = convert::parse_upload_id(&message.upload_id).map_err(request_error_status)?;
+        let header = common::parse_header(message.header.as_ref(), now)?;
+        let upload = convert::parse_upload_id(&message.upload_id)?;
         let request_bytes = message.encode_to_vec();
-        Calls::new(self.images.requests()).writing_program_actor(&caller).await.map_err(request_error_status)?;
-        let written = self.images.abandon_upload(&caller, header, &request_bytes, upload).await.map_err(to_status)?;
-        Ok(Response::new(v1::AbandonUploadResponse { outcome: common::outcome_to_wire(written) }))
+        Calls::new(self.images.requests()).writing_program_actor(&caller).await?;
+        let written = self.images.abandon_upload(&caller, header, &request_bytes, upload).await?;
+        Ok(v1::AbandonUploadResponse { outcome: common::outcome_to_wire(written) })
     }
 
-    async fn put_image(
-        &self,
-        request: Request<Streaming<v1::PutImageRequest>>,
-    ) -> Result<Response<v1::PutImageResponse>, Status> {
+    async fn put_image(&self, request: call::PutImage) -> Reply<v1::PutImageResponse> {
         let caller = caller_allowing_token(&request)?;
         let actor = self.actor_of(&request).await?;
         let mut stream = request.into_inner();
@@ -157,12 +135,9 @@ impl rpc::public::ImageService for ImageServices {
             return Err(out_of_order_error());
         };
         let now = self.images.requests().clock().now();
-        let header = common::parse_header(message.header.as_ref(), now).map_err(request_error_status)?;
-        let begin = convert::parse_new_upload(&message, caller.import).map_err(request_error_status)?;
-        Calls::new(self.images.requests())
-            .check_token_permits_upload(&caller, begin.image.patient)
-            .await
-            .map_err(request_error_status)?;
+        let header = common::parse_header(message.header.as_ref(), now)?;
+        let begin = convert::parse_new_upload(&message, caller.import)?;
+        Calls::new(self.images.requests()).check_token_permits_upload(&caller, begin.image.patient).await?;
         let upload = begin.upload;
         let request_bytes = message.encode_to_vec();
         let (announced, receiver) =
@@ -171,14 +146,14 @@ impl rpc::public::ImageService for ImageServices {
             Some(receiver) => Some(store_chunks(&mut stream, upload, receiver).await?),
             None => None,
         };
-        let (written, view) = announced.wait_for_outcome().await.map_err(to_status)?;
+        let (written, view) = announced.wait_for_outcome().await?;
         let begun = common::outcome_to_wire(written);
-        let Some(view) = view else { return Ok(Response::new(v1::PutImageResponse { begun, finished: None })) };
+        let Some(view) = view else { return Ok(v1::PutImageResponse { begun, finished: None }) };
         let end = match ahead {
             Some(end) => end,
             None if view.next == view.chunks => discard_chunks(&mut stream, view).await?,
             None => {
-                let receiver = self.images.begin_receiving(&actor, upload).await.map_err(to_status)?;
+                let receiver = self.images.begin_receiving(&actor, upload).await?;
                 store_chunks(&mut stream, upload, receiver).await?
             }
         };
@@ -186,60 +161,44 @@ impl rpc::public::ImageService for ImageServices {
             ChunkStreamEnd::Finish(message) => self.commit_upload(actor, &message).await?,
             ChunkStreamEnd::Unfinished(view) => convert::unfinished_response(view),
         };
-        Ok(Response::new(v1::PutImageResponse { begun, finished: Some(finished) }))
+        Ok(v1::PutImageResponse { begun, finished: Some(finished) })
     }
 
-    async fn get_image(&self, request: Request<v1::GetImageRequest>) -> Result<Response<v1::GetImageResponse>, Status> {
-        let (requests, (actor, position)) =
-            self.common.begin_read_with_view(&request, request.get_ref().read.as_ref()).await?;
-        let id = convert::parse_image_id(&request.get_ref().image_id).map_err(request_error_status)?;
-        let (row, content) =
-            self.images.with_requests(requests.clone()).read_metadata(&actor, id).await.map_err(to_status)?;
+    async fn get_image(&self, request: call::GetImage) -> Reply<v1::GetImageResponse> {
+        let (requests, (actor, as_of)) = self.common.begin_read_with_view(&request).await?;
+        let id = convert::parse_image_id(&request.get_ref().image_id)?;
+        let (row, content) = self.images.with_requests(requests.clone()).read_metadata(&actor, id).await?;
         let state = requests.view();
-        let image = convert::image_to_wire(id, &row, Some(&content), state).map_err(request_error_status)?;
-        Ok(Response::new(v1::GetImageResponse {
-            as_of: common::position_to_wire(&position, self.node()),
-            image: Some(image),
-        }))
+        let image = convert::image_to_wire(id, &row, Some(&content), state)?;
+        Ok(v1::GetImageResponse { as_of, image: Some(image) })
     }
 
-    async fn list_images(
-        &self,
-        request: Request<v1::ListImagesRequest>,
-    ) -> Result<Response<v1::ListImagesResponse>, Status> {
-        let (requests, (actor, position)) =
-            self.common.begin_read_with_view(&request, request.get_ref().read.as_ref()).await?;
+    async fn list_images(&self, request: call::ListImages) -> Reply<v1::ListImagesResponse> {
+        let (requests, (actor, as_of)) = self.common.begin_read_with_view(&request).await?;
         let message = request.get_ref();
-        let (size, token) = common::parse_page(message.page.as_ref()).map_err(request_error_status)?;
-        let after = convert::parse_cursor(&token).map_err(request_error_status)?;
-        let patient = convert::parse_patient_id(&message.patient_id).map_err(request_error_status)?;
+        let (size, token) = common::parse_page(message.page.as_ref())?;
+        let after = convert::parse_cursor(&token)?;
+        let patient = convert::parse_patient_id(&message.patient_id)?;
         let order = common::list_order(message.newest_first);
-        let found = Files::new(&requests)
-            .list_images(&actor, patient, order, after, size)
-            .await
-            .map_err(request_error_status)?;
+        let found = Files::new(&requests).list_images(&actor, patient, order, after, size).await?;
         let next_page_token = common::next_page_token_of(&found, size, convert::image_page_token);
         let state = requests.view();
         let in_use = found.iter().filter(|(_, row)| row.withdrawal.is_none());
         let images = in_use.map(|(id, row)| convert::image_to_wire(*id, row, None, state));
-        let images = images.collect::<Result<_, _>>().map_err(request_error_status)?;
-        let as_of = common::position_to_wire(&position, self.node());
-        Ok(Response::new(v1::ListImagesResponse { as_of, images, next_page_token }))
+        let images = images.collect::<Result<_, _>>()?;
+        Ok(v1::ListImagesResponse { as_of, images, next_page_token })
     }
 
     type ReadImageStream = Pin<Box<dyn Stream<Item = Result<v1::ReadImageResponse, Status>> + Send>>;
 
-    async fn read_image(
-        &self,
-        request: Request<v1::ReadImageRequest>,
-    ) -> Result<Response<Self::ReadImageStream>, Status> {
+    async fn read_image(&self, request: call::ReadImage) -> Reply<Self::ReadImageStream> {
         use v1::read_image_response::Part;
         let caller = caller_allowing_token(&request)?;
         let message = request.get_ref();
         let (requests, (actor, position)) = self.common.begin_read_as(&caller, message.read.as_ref()).await?;
-        let id = convert::parse_image_id(&message.image_id).map_err(request_error_status)?;
-        Calls::new(&requests).check_token_permits_read(&caller, id).await.map_err(request_error_status)?;
-        let variant = convert::parse_variant(message.variant).map_err(request_error_status)?;
+        let id = convert::parse_image_id(&message.image_id)?;
+        Calls::new(&requests).check_token_permits_read(&caller, id).await?;
+        let variant = convert::parse_variant(message.variant)?;
         let reader = match message.copy_request {
             0 => {
                 self.images
@@ -249,31 +208,27 @@ impl rpc::public::ImageService for ImageServices {
             }
             number => self.images.read_for_patient_copy(&actor, id, number, (message.offset, message.length)).await,
         };
-        let reader = reader.map_err(to_status)?;
+        let reader = reader?;
         let state = requests.view();
-        let header = convert::image_header(id, &reader, &position, state, self.node()).map_err(request_error_status)?;
+        let header = convert::image_header(id, &reader, &position, state, self.node())?;
         let answer = |part| v1::ReadImageResponse { part: Some(part) };
         let first = futures_util::stream::iter([Ok(answer(Part::Header(header)))]);
         let rest = reader.into_stream().map(move |piece| piece.map(|data| answer(Part::Data(data))).map_err(to_status));
-        Ok(Response::new(Box::pin(first.chain(rest))))
+        Ok(Box::pin(first.chain(rest)))
     }
 
-    async fn verify_image(
-        &self,
-        request: Request<v1::VerifyImageRequest>,
-    ) -> Result<Response<v1::VerifyImageResponse>, Status> {
-        let (actor, position) = self.common.begin_read(&request, request.get_ref().read.as_ref()).await?;
-        let id = convert::parse_image_id(&request.get_ref().image_id).map_err(request_error_status)?;
-        let verified = self.images.verify_image(&actor, id).await.map_err(to_status)?;
+    async fn verify_image(&self, request: call::VerifyImage) -> Reply<v1::VerifyImageResponse> {
+        let (actor, as_of) = self.common.begin_read(&request).await?;
+        let id = convert::parse_image_id(&request.get_ref().image_id)?;
+        let verified = self.images.verify_image(&actor, id).await?;
         let state = &**self.images.requests().state();
-        let image =
-            convert::image_to_wire(id, &verified.row, Some(&verified.content), state).map_err(request_error_status)?;
-        Ok(Response::new(v1::VerifyImageResponse {
-            as_of: common::position_to_wire(&position, self.node()),
+        let image = convert::image_to_wire(id, &verified.row, Some(&verified.content), state)?;
+        Ok(v1::VerifyImageResponse {
+            as_of,
             image: Some(image),
             whole: verified.is_intact,
             copies: verified.copies.into_iter().map(convert::copy_to_wire).collect(),
-        }))
+        })
     }
 }
 
@@ -290,14 +245,14 @@ async fn store_chunks(
     stream: &mut Streaming<v1::PutImageRequest>,
     upload: convert::UploadId,
     mut receiver: ChunkSendPermit,
-) -> Result<ChunkStreamEnd, Status> {
+) -> Reply<ChunkStreamEnd> {
     while let Some(part) = next_message(stream, &mut receiver).await?.and_then(|message| message.part) {
         match part {
             Part::Chunk(v1::UploadRequest { upload_id, sequence, data }) => {
                 if !upload_id.is_empty() && upload_id != upload.as_bytes().as_slice() {
                     return Err(wrong_upload_error());
                 }
-                if !receiver.receive_chunk(sequence, data).await.map_err(to_status)? {
+                if !receiver.receive_chunk(sequence, data).await? {
                     break;
                 }
             }
@@ -305,14 +260,11 @@ async fn store_chunks(
             Part::Begin(_) => return Err(out_of_order_error()),
         }
     }
-    Ok(ChunkStreamEnd::Unfinished(receiver.wait_until_durable().await.map_err(to_status)?))
+    Ok(ChunkStreamEnd::Unfinished(receiver.wait_until_durable().await?))
 }
 
 /// Discards the incoming chunks up to the `Finish` message, because an earlier call has already delivered them all.
-async fn discard_chunks(
-    stream: &mut Streaming<v1::PutImageRequest>,
-    view: UploadProgress,
-) -> Result<ChunkStreamEnd, Status> {
+async fn discard_chunks(stream: &mut Streaming<v1::PutImageRequest>, view: UploadProgress) -> Reply<ChunkStreamEnd> {
     while let Some(part) = stream.message().await?.and_then(|message| message.part) {
         match part {
             Part::Chunk(_) => {}
@@ -324,7 +276,7 @@ async fn discard_chunks(
 }
 
 fn out_of_order_error() -> Status {
-    request_error_status(pipeline::Error::Invalid { field: "part", why: Phrase("service-out-of-order") })
+    Status::from(pipeline::Error::Invalid { field: "part", why: Phrase("service-out-of-order") })
 }
 
 impl ImageServices {
@@ -332,18 +284,16 @@ impl ImageServices {
         &self,
         actor: convert::Actor,
         message: &v1::FinishUploadRequest,
-    ) -> Result<v1::FinishUploadResponse, Status> {
-        common::parse_header(message.header.as_ref(), self.images.requests().clock().now())
-            .map_err(request_error_status)?;
-        let upload = convert::parse_upload_id(&message.upload_id).map_err(request_error_status)?;
-        let sha256 = convert::parse_sha256("sha256", &message.sha256).map_err(request_error_status)?;
+    ) -> Reply<v1::FinishUploadResponse> {
+        common::parse_header(message.header.as_ref(), self.images.requests().clock().now())?;
+        let upload = convert::parse_upload_id(&message.upload_id)?;
+        let sha256 = convert::parse_sha256("sha256", &message.sha256)?;
         // The commit runs in its own task, because a client that disconnects halfway would leave the outcome unknown.
         let images = self.images.clone();
         let bytes = message.bytes;
         let finishing = work::spawn(async move { images.finish_upload(actor, upload, sha256, bytes).await });
-        let finished =
-            finishing.await.map_err(|_| request_error_status(pipeline::Error::Unknown))?.map_err(to_status)?;
+        let finished = finishing.await.map_err(|_| Status::from(pipeline::Error::Unknown))??;
         let state = &**self.images.requests().state();
-        convert::finished_response(finished, state, self.node()).map_err(request_error_status)
+        convert::finished_response(finished, state, self.node()).map_err(Status::from)
     }
 }

@@ -10,10 +10,11 @@ use futures_util::{Stream, StreamExt, stream};
 use plantao_node_base::work;
 use plantao_proto::public::v1;
 use plantao_proto::rpc;
+use plantao_proto::rpc::public::{Reply, call};
 use std::pin::Pin;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::{Request, Response, Status};
+use tonic::Status;
 
 /// The number of results queued for a slow caller.
 const RESULTS_QUEUE_MAX: usize = 64;
@@ -23,85 +24,63 @@ type ResponseStream<T> = Pin<Box<dyn Stream<Item = Result<T, Status>> + Send>>;
 impl rpc::public::HistoryService for PublicServices {
     async fn list_appointment_versions(
         &self,
-        request: Request<v1::ListAppointmentVersionsRequest>,
-    ) -> Result<Response<v1::ListAppointmentVersionsResponse>, Status> {
-        let (requests, (actor, position)) =
-            self.begin_read_with_view(&request, request.get_ref().read.as_ref()).await?;
-        let id = common::appointment_id("appointment_id", &request.get_ref().appointment_id).map_err(to_status)?;
-        let history = Undo::new(&requests).appointment_history(&actor, id).await.map_err(to_status)?;
-        let authors =
-            Profiles::new(&requests).author_logins(history.versions.iter().map(|one| one.row.by)).map_err(to_status)?;
-        let names =
-            Profiles::new(&requests).author_names(history.versions.iter().map(|one| one.row.by)).map_err(to_status)?;
-        Ok(Response::new(convert::history_to_wire(
-            common::position_to_wire(&position, requests.node()),
-            history,
-            &authors,
-            &names,
-        )))
+        request: call::ListAppointmentVersions,
+    ) -> Reply<v1::ListAppointmentVersionsResponse> {
+        let (requests, (actor, as_of)) = self.begin_read_with_view(&request).await?;
+        let id = common::appointment_id("appointment_id", &request.get_ref().appointment_id)?;
+        let history = Undo::new(&requests).appointment_history(&actor, id).await?;
+        let authors = Profiles::new(&requests).author_logins(history.versions.iter().map(|one| one.row.by))?;
+        let names = Profiles::new(&requests).author_names(history.versions.iter().map(|one| one.row.by))?;
+        Ok(convert::history_to_wire(as_of, history, &authors, &names))
     }
 
-    async fn list_unit_changes(
-        &self,
-        request: Request<v1::ListUnitChangesRequest>,
-    ) -> Result<Response<v1::ListUnitChangesResponse>, Status> {
-        let (actor, position) = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
-        let unit = common::unit_id("unit_id", &request.get_ref().unit_id).map_err(to_status)?;
-        let since = common::parse_time_after_1970("since_ms", request.get_ref().since_ms).map_err(to_status)?;
-        let found = Audit::new(&self.requests).list_unit_changes(&actor, unit, since).await.map_err(to_status)?;
-        Ok(Response::new(convert::unit_changes_to_wire(
-            common::position_to_wire(&position, self.requests.node()),
-            found,
-        )))
+    async fn list_unit_changes(&self, request: call::ListUnitChanges) -> Reply<v1::ListUnitChangesResponse> {
+        let (actor, as_of) = self.begin_read(&request).await?;
+        let unit = common::unit_id("unit_id", &request.get_ref().unit_id)?;
+        let since = common::parse_time_after_1970("since_ms", request.get_ref().since_ms)?;
+        let found = Audit::new(&self.requests).list_unit_changes(&actor, unit, since).await?;
+        Ok(convert::unit_changes_to_wire(as_of, found))
     }
 
     async fn describe_restore_scope(
         &self,
-        request: Request<v1::DescribeRestoreScopeRequest>,
-    ) -> Result<Response<v1::DescribeRestoreScopeResponse>, Status> {
-        let (scope, changed_by) = convert::parse_describe_request(request.get_ref()).map_err(to_status)?;
+        request: call::DescribeRestoreScope,
+    ) -> Reply<v1::DescribeRestoreScopeResponse> {
+        let (scope, changed_by) = convert::parse_describe_request(request.get_ref())?;
         let cluster = caller_of(&request)?.leaf.identity.cluster().to_string();
-        let (actor, _) = self.begin_read(&request, None).await?;
-        let description =
-            Undo::new(&self.requests).describe_restore(&actor, scope, cluster, changed_by).await.map_err(to_status)?;
-        Ok(Response::new(convert::description_to_wire(&description)))
+        let (actor, _) = self.begin_default_read(&request).await?;
+        let description = Undo::new(&self.requests).describe_restore(&actor, scope, cluster, changed_by).await?;
+        Ok(convert::description_to_wire(&description))
     }
 
     type PlanRestoreStream = ResponseStream<v1::PlanRestoreResponse>;
 
-    async fn plan_restore(
-        &self,
-        request: Request<v1::PlanRestoreRequest>,
-    ) -> Result<Response<Self::PlanRestoreStream>, Status> {
-        let (scope, at) = convert::parse_scope_and_time(request.get_ref().scope.as_ref(), request.get_ref().at_ms)
-            .map_err(to_status)?;
-        let (actor, position) = self.begin_read(&request, None).await?;
+    async fn plan_restore(&self, request: call::PlanRestore) -> Reply<Self::PlanRestoreStream> {
+        let (scope, at) = convert::parse_scope_and_time(request.get_ref().scope.as_ref(), request.get_ref().at_ms)?;
+        let (actor, as_of) = self.begin_default_read(&request).await?;
         // Cheap checks fail the call itself. The search runs inside the stream, because it may outlast the caller's response
         // timeout.
-        Undo::new(&self.requests).check_restore(&actor, &scope, at).await.map_err(to_status)?;
+        Undo::new(&self.requests).check_restore(&actor, &scope, at).await?;
         let requests = self.requests.clone();
         let planned = async move {
             let plan = Undo::new(&requests).plan_restore(&actor, &scope, at, None).await?;
             let names = plan_names(&requests, Undo::new(&requests).read_patient_names(&actor, &plan).await?, &plan)?;
-            Ok((plan, names, common::position_to_wire(&position, requests.node())))
+            Ok((plan, names, as_of))
         };
         let answers = stream::once(planned).flat_map(|planned| match planned {
             Ok((plan, names, as_of)) => stream::iter(convert::plan_responses(&plan, &names, as_of)),
             Err(error) => stream::iter(vec![Err(to_status(error))]),
         });
-        Ok(Response::new(Box::pin(answers)))
+        Ok(Box::pin(answers))
     }
 
     type ApplyRestoreStream = ResponseStream<v1::ApplyRestoreResponse>;
 
-    async fn apply_restore(
-        &self,
-        request: Request<v1::ApplyRestoreRequest>,
-    ) -> Result<Response<Self::ApplyRestoreStream>, Status> {
+    async fn apply_restore(&self, request: call::ApplyRestore) -> Reply<Self::ApplyRestoreStream> {
         let who = caller_of(&request)?;
-        let restore = convert::parse_undo_request(request.get_ref()).map_err(to_status)?;
-        let (actor, _) = self.begin_read(&request, None).await?;
-        Undo::new(&self.requests).check_restore(&actor, &restore.scope, restore.at).await.map_err(to_status)?;
+        let restore = convert::parse_undo_request(request.get_ref())?;
+        let (actor, _) = self.begin_default_read(&request).await?;
+        Undo::new(&self.requests).check_restore(&actor, &restore.scope, restore.at).await?;
         let (sender, progress) = mpsc::channel(RESULTS_QUEUE_MAX);
         let requests = self.requests.clone();
         // The restore runs in its own task, so that a log entry in flight completes even if the caller disconnects.
@@ -118,7 +97,7 @@ impl rpc::public::HistoryService for PublicServices {
             Ok(Err(error)) => stream::iter(vec![Err(to_status(error))]),
             Err(_) => stream::iter(vec![Err(to_status(Error::Unknown))]),
         });
-        Ok(Response::new(Box::pin(progress.chain(end))))
+        Ok(Box::pin(progress.chain(end)))
     }
 }
 

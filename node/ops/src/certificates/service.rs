@@ -4,6 +4,7 @@
 
 use super::{convert, web_app_service};
 use crate::certificates::leases::LOAD_INTERVAL;
+use crate::operator::operator_of;
 use crate::operator::propose_for_operator;
 use plantao_net::identity::ClientRole;
 use plantao_net::pki::KeyWithCsr;
@@ -15,10 +16,11 @@ use plantao_proto::admin::v1;
 use plantao_proto::public::v1::{FollowRootRequest, FollowRootResponse};
 use plantao_proto::refusal::refusal_status;
 use plantao_proto::rpc;
+use plantao_proto::rpc::admin::{Reply, call};
 use plantao_text::error_chain_text;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
-use tonic::{Code, Request, Response, Status};
+use tonic::{Code, Request, Status};
 
 /// A certificate request stays valid for this long. After that, the node generates a new key.
 const REQUEST_TTL: Duration = Duration::from_secs(3600);
@@ -39,14 +41,6 @@ pub struct CertificateServices {
 impl CertificateServices {
     pub fn new(requests: Requests, tls: Arc<TlsReloader>) -> Self {
         Self { requests, tls, pending: Arc::default(), mailboxes: web_app_service::CertificateMailboxes::default() }
-    }
-
-    #[allow(clippy::result_large_err, reason = "as all of tonic's")]
-    fn authorize_operator<T>(&self, request: &Request<T>) -> Result<(), Status> {
-        self.requests
-            .authorize_operator(&peer_identity(request)?.identity)
-            .map(|_| ())
-            .map_err(|error| status_of(&error))
     }
 
     /// Runs `work` on a blocking thread, because it waits for the disk.
@@ -96,10 +90,7 @@ fn to_status(error: InstallError) -> Status {
 }
 
 impl rpc::admin::CertificateService for CertificateServices {
-    async fn get_certificate(
-        &self,
-        _: Request<v1::GetCertificateRequest>,
-    ) -> Result<Response<v1::GetCertificateResponse>, Status> {
+    async fn get_certificate(&self, _: call::GetCertificate) -> Reply<v1::GetCertificateResponse> {
         let credentials = self.tls.client().credentials();
         let leaf = credentials.leaf();
         let list = self.tls.revocations().current();
@@ -109,7 +100,7 @@ impl rpc::admin::CertificateService for CertificateServices {
         let failures = [&status.failure, &status.list_failure].into_iter().flatten();
         let ms = |seconds: i64| seconds.saturating_mul(1000);
         let trusted = credentials.root_certificates().iter();
-        Ok(Response::new(v1::GetCertificateResponse {
+        Ok(v1::GetCertificateResponse {
             node_id: leaf.identity.node_id().unwrap_or(0),
             identity: leaf.identity.to_string(),
             serial: id.map(|id| id.serial()).unwrap_or_default(),
@@ -125,23 +116,17 @@ impl rpc::admin::CertificateService for CertificateServices {
             revocation_next_update_ms: ms(list.next_update()),
             revoked: status.revoked,
             failures: failures.map(|error| error_chain_text(error.as_ref()).english()).collect(),
-        }))
+        })
     }
 
-    async fn request_certificate(
-        &self,
-        request: Request<v1::RequestCertificateRequest>,
-    ) -> Result<Response<v1::RequestCertificateResponse>, Status> {
-        self.authorize_operator(&request)?;
+    async fn request_certificate(&self, request: call::RequestCertificate) -> Reply<v1::RequestCertificateResponse> {
+        operator_of(&self.requests, &request)?;
         let key_request = self.pending_key_request().map_err(to_status)?;
-        Ok(Response::new(v1::RequestCertificateResponse { request_pem: key_request.request_pem().to_owned() }))
+        Ok(v1::RequestCertificateResponse { request_pem: key_request.request_pem().to_owned() })
     }
 
-    async fn install_certificate(
-        &self,
-        request: Request<v1::InstallCertificateRequest>,
-    ) -> Result<Response<v1::InstallCertificateResponse>, Status> {
-        self.authorize_operator(&request)?;
+    async fn install_certificate(&self, request: call::InstallCertificate) -> Reply<v1::InstallCertificateResponse> {
+        operator_of(&self.requests, &request)?;
         let pending = self.pending_signing_request().ok_or_else(|| to_status(InstallError::NotRequested))?;
         let pem = request.into_inner().certificate_pem;
         let key = Arc::clone(&pending);
@@ -152,87 +137,69 @@ impl rpc::admin::CertificateService for CertificateServices {
         let serial = id.map(|id| id.serial()).unwrap_or_default();
         tracing::info!(serial, not_after = leaf.not_after, "a new certificate was installed");
         let not_after_ms = leaf.not_after.saturating_mul(1000);
-        Ok(Response::new(v1::InstallCertificateResponse { serial, not_after_ms }))
+        Ok(v1::InstallCertificateResponse { serial, not_after_ms })
     }
 
-    async fn install_roots(
-        &self,
-        request: Request<v1::InstallRootsRequest>,
-    ) -> Result<Response<v1::InstallRootsResponse>, Status> {
-        self.authorize_operator(&request)?;
+    async fn install_roots(&self, request: call::InstallRoots) -> Reply<v1::InstallRootsResponse> {
+        operator_of(&self.requests, &request)?;
         let pem = request.into_inner().roots_pem;
         self.run_blocking_install(move |tls| tls.install_roots(pem.as_bytes())).await?;
         tracing::info!("new roots were installed");
-        Ok(Response::new(v1::InstallRootsResponse {}))
+        Ok(v1::InstallRootsResponse {})
     }
 
-    async fn install_revocations(
-        &self,
-        request: Request<v1::InstallRevocationsRequest>,
-    ) -> Result<Response<v1::InstallRevocationsResponse>, Status> {
-        self.authorize_operator(&request)?;
+    async fn install_revocations(&self, request: call::InstallRevocations) -> Reply<v1::InstallRevocationsResponse> {
+        operator_of(&self.requests, &request)?;
         let pem = request.into_inner().lists_pem;
         let list = self.run_blocking_install(move |tls| tls.install_revocations(pem.as_bytes())).await?;
         tracing::info!(number = list.crl_number(), revoked = list.len(), "a revocation list was installed");
         let revoked_count = u32::try_from(list.len()).unwrap_or(u32::MAX);
-        Ok(Response::new(v1::InstallRevocationsResponse { number: list.crl_number(), revoked_count }))
+        Ok(v1::InstallRevocationsResponse { number: list.crl_number(), revoked_count })
     }
 
-    async fn list_certificates(
-        &self,
-        _: Request<v1::ListCertificatesRequest>,
-    ) -> Result<Response<v1::ListCertificatesResponse>, Status> {
-        let certificates = convert::known_certificates(&**self.requests.state()).map_err(|error| status_of(&error))?;
-        Ok(Response::new(v1::ListCertificatesResponse { certificates }))
+    async fn list_certificates(&self, _: call::ListCertificates) -> Reply<v1::ListCertificatesResponse> {
+        let certificates = convert::known_certificates(&**self.requests.state())?;
+        Ok(v1::ListCertificatesResponse { certificates })
     }
 
-    async fn admit_certificate(
-        &self,
-        request: Request<v1::AdmitCertificateRequest>,
-    ) -> Result<Response<v1::AdmitCertificateResponse>, Status> {
+    async fn admit_certificate(&self, request: call::AdmitCertificate) -> Reply<v1::AdmitCertificateResponse> {
         propose_for_operator(&self.requests, &request, convert::admit_certificate_command).await?;
         // Wait until the TLS ports have the new lease, because the caller uses the certificate next.
         tokio::time::sleep(2 * LOAD_INTERVAL).await;
-        Ok(Response::new(v1::AdmitCertificateResponse {}))
+        Ok(v1::AdmitCertificateResponse {})
     }
 
-    async fn revoke_certificates(
-        &self,
-        request: Request<v1::RevokeCertificatesRequest>,
-    ) -> Result<Response<v1::RevokeCertificatesResponse>, Status> {
+    async fn revoke_certificates(&self, request: call::RevokeCertificates) -> Reply<v1::RevokeCertificatesResponse> {
         propose_for_operator(&self.requests, &request, convert::revoke_certificates_command).await?;
-        Ok(Response::new(v1::RevokeCertificatesResponse {}))
+        Ok(v1::RevokeCertificatesResponse {})
     }
 
-    async fn list_pages(
-        &self,
-        request: Request<v1::ListPagesRequest>,
-    ) -> Result<Response<v1::ListPagesResponse>, Status> {
-        self.authorize_operator(&request)?;
-        Ok(Response::new(v1::ListPagesResponse { pages: self.mailboxes.web_apps() }))
+    async fn list_pages(&self, request: call::ListPages) -> Reply<v1::ListPagesResponse> {
+        operator_of(&self.requests, &request)?;
+        Ok(v1::ListPagesResponse { pages: self.mailboxes.web_apps() })
     }
 
     async fn install_page_certificate(
         &self,
-        request: Request<v1::InstallPageCertificateRequest>,
-    ) -> Result<Response<v1::InstallPageCertificateResponse>, Status> {
-        self.authorize_operator(&request)?;
+        request: call::InstallPageCertificate,
+    ) -> Reply<v1::InstallPageCertificateResponse> {
+        operator_of(&self.requests, &request)?;
         self.mailboxes.deliver_certificate(request.into_inner())?;
-        Ok(Response::new(v1::InstallPageCertificateResponse {}))
+        Ok(v1::InstallPageCertificateResponse {})
     }
 }
 
 impl rpc::public::PageService for CertificateServices {
-    async fn follow_root(&self, request: Request<FollowRootRequest>) -> Result<Response<FollowRootResponse>, Status> {
+    async fn follow_root(&self, request: Request<FollowRootRequest>) -> rpc::public::Reply<FollowRootResponse> {
         let leaf = Arc::clone(&peer_identity(&request)?.leaf);
         if leaf.identity.role() != Some(ClientRole::Web) {
             return Err(status_of(&Error::Denied));
         }
         let credentials = self.tls.client().credentials();
-        Ok(Response::new(FollowRootResponse {
+        Ok(FollowRootResponse {
             certificate_pem: self.mailboxes.record_call(&leaf, request.into_inner())?,
             roots: credentials.root_certificates().iter().map(|root| root.to_vec().into()).collect(),
             root: credentials.issuing_root().map(|root| root.as_bytes().to_vec()).unwrap_or_default().into(),
-        }))
+        })
     }
 }

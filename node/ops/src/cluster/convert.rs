@@ -14,7 +14,6 @@ use std::time::Duration;
 use tonic::{Code, Status};
 
 /// Returns an error status if the rules rejected an operator's request.
-#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(crate) fn ensure_accepted(written: &WriteResult) -> Result<(), Status> {
     match &written.outcome {
         Outcome::Rejected(rejection) => Err(localized_status(Code::FailedPrecondition, rejection_text(rejection))),

@@ -2,13 +2,12 @@
 
 use crate::health::node_components::NodeComponents;
 use crate::members::{MembershipReconciler, convert};
+use crate::operator::operator_of;
 use plantao_node_base::entropy::SharedEntropy;
-use plantao_node_clinic::grpc::convert::error_to_status as status_of;
 use plantao_node_clinic::pipeline::Requests;
-use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
 use plantao_proto::rpc;
-use tonic::{Request, Response, Status};
+use plantao_proto::rpc::admin::{Reply, call};
 
 #[derive(Clone)]
 pub struct MembersServices {
@@ -30,18 +29,14 @@ impl MembersServices {
 }
 
 impl rpc::admin::MembersService for MembersServices {
-    async fn get_members(
-        &self,
-        request: Request<v1::GetMembersRequest>,
-    ) -> Result<Response<v1::GetMembersResponse>, Status> {
+    async fn get_members(&self, request: call::GetMembers) -> Reply<v1::GetMembersResponse> {
         let count = convert::count_reliant_files(&self.members, request.get_ref().count_files_of);
-        let reliance = count.await.map_err(|error| status_of(&error))?;
-        let (status, plan) = self.members.plan().map_err(|error| status_of(&error))?;
-        let nodes = convert::list_joined_nodes(&**self.requests.state(), &status, &self.members)
-            .map_err(|error| status_of(&error))?;
-        let layout_version = convert::layout_version(self.requests.view()).map_err(|error| status_of(&error))?;
+        let reliance = count.await?;
+        let (status, plan) = self.members.plan()?;
+        let nodes = convert::list_joined_nodes(&**self.requests.state(), &status, &self.members)?;
+        let layout_version = convert::layout_version(self.requests.view())?;
         let after = self.members.replace_silent_after();
-        Ok(Response::new(v1::GetMembersResponse {
+        Ok(v1::GetMembersResponse {
             cluster_id: self.components.node.cluster.as_bytes().to_vec().into(),
             cluster_name: self.components.node.cluster_name.clone(),
             node_id: status.node,
@@ -58,44 +53,31 @@ impl rpc::admin::MembersService for MembersServices {
             },
             now_ms: self.requests.clock().now().millis(),
             replace_silent_after_ms: after.map_or(0, plantao_net::time::millis),
-        }))
+        })
     }
 
-    async fn change_members(
-        &self,
-        request: Request<v1::ChangeMembersRequest>,
-    ) -> Result<Response<v1::ChangeMembersResponse>, Status> {
-        let actor =
-            self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
+    async fn change_members(&self, request: call::ChangeMembers) -> Reply<v1::ChangeMembersResponse> {
+        let actor = operator_of(&self.requests, &request)?;
         let is_dry_run = request.get_ref().dry_run;
-        let order = convert::parse_membership_order(request.into_inner()).map_err(|error| status_of(&error))?;
+        let order = convert::parse_membership_order(request.into_inner())?;
         let (command, forecast) =
             self.members.prepare_change(order).await.map_err(|refusal| convert::to_status(&refusal))?;
-        let spare = self
-            .components
-            .claims
-            .site_failures_tolerated_with(&forecast.verdict.voters)
-            .map_err(|error| status_of(&error))?;
+        let spare = self.components.claims.site_failures_tolerated_with(&forecast.verdict.voters)?;
         let (mut version, mut changed) = (forecast.version, false);
         if !is_dry_run {
-            let written = self.requests.propose_once(actor, command).await.map_err(|error| status_of(&error))?;
+            let written = self.requests.propose_once(actor, command).await?;
             (version, changed) = convert::layout_version_and_changed(&written)?;
         }
-        Ok(Response::new(convert::forecast_to_wire(&forecast, spare, version, changed)))
+        Ok(convert::forecast_to_wire(&forecast, spare, version, changed))
     }
 
-    async fn plan_replacement(
-        &self,
-        request: Request<v1::PlanReplacementRequest>,
-    ) -> Result<Response<v1::PlanReplacementResponse>, Status> {
-        let actor =
-            self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
+    async fn plan_replacement(&self, request: call::PlanReplacement) -> Reply<v1::PlanReplacementResponse> {
+        let actor = operator_of(&self.requests, &request)?;
         let now = self.requests.clock().now();
         let new = convert::new_replacement_token(request.get_ref(), now, &*self.entropy)?;
-        let keyed =
-            convert::has_root_key(&**self.requests.state(), request.get_ref().node_id).map_err(|e| status_of(&e))?;
-        let written = self.requests.propose_once(actor, new.command).await.map_err(|error| status_of(&error))?;
+        let keyed = convert::has_root_key(&**self.requests.state(), request.get_ref().node_id)?;
+        let written = self.requests.propose_once(actor, new.command).await?;
         convert::layout_version_and_changed(&written)?;
-        Ok(Response::new(v1::PlanReplacementResponse { token: new.token, not_after_ms: new.not_after_ms, keyed }))
+        Ok(v1::PlanReplacementResponse { token: new.token, not_after_ms: new.not_after_ms, keyed })
     }
 }

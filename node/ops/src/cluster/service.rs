@@ -9,21 +9,21 @@ use crate::health::node_components::NodeComponents;
 use crate::leadership::hand_over;
 use crate::leadership::service::{parse_handover, policy_to_wire, to_status};
 use crate::members::join::token::generate_join_token;
+use crate::operator::operator_of;
 use crate::signals::finding::Finding;
 use crate::signals::links;
 use plantao_messages::claims::Claim;
 use plantao_net::time::millis;
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_base::work;
-use plantao_node_clinic::grpc::convert::error_to_status as status_of;
 use plantao_node_clinic::pipeline::Requests;
 use plantao_node_clinic::pipeline::board::accepted_risk_ids;
 use plantao_node_raft::consensus::RaftRole;
-use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
 use plantao_proto::rpc;
+use plantao_proto::rpc::admin::{Reply, call};
 use std::time::{Duration, Instant};
-use tonic::{Request, Response, Status};
+use tonic::Status;
 
 /// Timeout of a leadership transfer.
 const TRANSFER_TIME_MAX: Duration = Duration::from_secs(10);
@@ -51,13 +51,12 @@ impl AdminServices {
 }
 
 impl rpc::admin::ClusterService for AdminServices {
-    async fn get_status(&self, _: Request<v1::GetStatusRequest>) -> Result<Response<v1::GetStatusResponse>, Status> {
+    async fn get_status(&self, _: call::GetStatus) -> Reply<v1::GetStatusResponse> {
         let status = self.requests.consensus().status();
-        let described = self.requests.all_nodes().map_err(|error| status_of(&error))?;
+        let described = self.requests.all_nodes()?;
         let me = status.node;
-        let mut unproved =
-            self.components.claims.members_without_evidence(&status).map_err(|error| status_of(&error))?;
-        let report = self.findings.report().map_err(|error| status_of(&error))?;
+        let mut unproved = self.components.claims.members_without_evidence(&status)?;
+        let report = self.findings.report()?;
         let claims = Vec::from_iter(report.claims.iter().map(JudgedClaim::to_wire));
         // Evidence may have arrived between the two reads above.
         unproved.retain(|node| {
@@ -84,14 +83,14 @@ impl rpc::admin::ClusterService for AdminServices {
         let voter = status.members.iter().any(|member| member.id == me && member.voter);
         let contact = self.requests.consensus().time_since_leader_contact();
         let now_ms = self.requests.clock().now().millis();
-        let lead = self.requests.leadership_policy().map_err(|error| status_of(&error))?;
+        let lead = self.requests.leadership_policy()?;
         let lead = policy_to_wire(
             &lead,
             self.requests.consensus().cluster_time(),
             self.requests.consensus().elections_enabled(),
         );
-        let images = self.findings.parts.chunk_maintenance.cluster_report().await.map_err(|error| status_of(&error))?;
-        Ok(Response::new(v1::GetStatusResponse {
+        let images = self.findings.parts.chunk_maintenance.cluster_report().await?;
+        Ok(v1::GetStatusResponse {
             cluster_id: self.components.node.cluster.as_bytes().to_vec().into(),
             cluster_name: self.components.node.cluster_name.clone(),
             incarnation: self.components.node.incarnation,
@@ -120,35 +119,28 @@ impl rpc::admin::ClusterService for AdminServices {
             links: links.iter().map(|link| links::link_to_wire(link, now_ms)).collect(),
             images: Some(convert::image_copies_to_wire(&images)),
             lead: Some(lead),
-            door: Some(
-                crate::gateway::admin_service::convert::gateway_to_wire(&self.components.gateway)
-                    .map_err(|error| status_of(&error))?,
-            ),
+            door: Some(crate::gateway::admin_service::convert::gateway_to_wire(&self.components.gateway)?),
             lost_hub_node_id: self.requests.consensus().reachability().lost_relay().unwrap_or(0),
-            format_level: self.requests.format_level().map_err(|error| status_of(&error))?,
+            format_level: self.requests.format_level()?,
             format_level_max: self.requests.consensus().levels().newest_level(),
-        }))
+        })
     }
 
-    async fn get_digest(&self, _: Request<v1::GetDigestRequest>) -> Result<Response<v1::GetDigestResponse>, Status> {
+    async fn get_digest(&self, _: call::GetDigest) -> Reply<v1::GetDigestResponse> {
         let meta = self.requests.state().meta();
-        Ok(Response::new(v1::GetDigestResponse {
+        Ok(v1::GetDigestResponse {
             node_id: self.components.node.node.get(),
             applied_index: meta.applied.map_or(0, |id| id.index),
             content: meta.content.to_vec().into(),
             chain: meta.chain.to_vec().into(),
             rows: meta.rows,
             engine: self.components.engine.to_string(),
-        }))
+        })
     }
 
-    async fn transfer_leadership(
-        &self,
-        request: Request<v1::TransferLeadershipRequest>,
-    ) -> Result<Response<v1::TransferLeadershipResponse>, Status> {
-        let actor =
-            self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
-        let wanted = parse_handover(request.get_ref()).map_err(|error| status_of(&error))?;
+    async fn transfer_leadership(&self, request: call::TransferLeadership) -> Reply<v1::TransferLeadershipResponse> {
+        let actor = operator_of(&self.requests, &request)?;
+        let wanted = parse_handover(request.get_ref())?;
         let started = Instant::now();
         let deadline = tokio::time::Instant::now() + TRANSFER_TIME_MAX;
         // The transfer runs in its own task, so that a disconnecting operator cannot cancel it halfway.
@@ -157,27 +149,23 @@ impl rpc::admin::ClusterService for AdminServices {
         let handed =
             handing.await.map_err(|_| Status::internal("the handover was interrupted; check with `plantao status`"))?;
         let handed = handed.map_err(|error| to_status(&error))?;
-        Ok(Response::new(v1::TransferLeadershipResponse {
+        Ok(v1::TransferLeadershipResponse {
             from_node_id: handed.from,
             to_node_id: handed.to,
             took_ms: millis(started.elapsed()),
             gap_ms: millis(handed.gap),
             term: handed.term,
-        }))
+        })
     }
 
-    async fn create_join_token(
-        &self,
-        request: Request<v1::CreateJoinTokenRequest>,
-    ) -> Result<Response<v1::CreateJoinTokenResponse>, Status> {
-        let actor =
-            self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
+    async fn create_join_token(&self, request: call::CreateJoinToken) -> Reply<v1::CreateJoinTokenResponse> {
+        let actor = operator_of(&self.requests, &request)?;
         let now = self.requests.consensus().cluster_time();
         let new = generate_join_token(request.get_ref(), now, &*self.entropy)?;
         // The operator compares the expiry with a wall clock, so subtract the amount by which cluster time is ahead.
         let ahead_ms = self.requests.time_of_day().map_or(0, |day| now.millis().saturating_sub(day.millis()).max(0));
-        let written = self.requests.propose_once(actor, new.command).await.map_err(|error| status_of(&error))?;
+        let written = self.requests.propose_once(actor, new.command).await?;
         convert::ensure_accepted(&written)?;
-        Ok(Response::new(v1::CreateJoinTokenResponse { token: new.token, not_after_ms: new.not_after_ms - ahead_ms }))
+        Ok(v1::CreateJoinTokenResponse { token: new.token, not_after_ms: new.not_after_ms - ahead_ms })
     }
 }

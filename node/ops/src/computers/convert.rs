@@ -5,9 +5,9 @@ use plantao_node_clinic::computers::ComputerAccounts;
 use plantao_node_clinic::computers::accounts::NewComputer;
 use plantao_node_clinic::directory::units;
 use plantao_node_clinic::grpc::convert;
-use plantao_node_clinic::grpc::convert::{ApiResult, id_to_wire};
+use plantao_node_clinic::grpc::convert::{ApiResult, Reading, id_to_wire};
 use plantao_node_clinic::images::maintenance::ChunkMaintenance;
-use plantao_node_clinic::pipeline::{Draft, Error, ReadContext, Requests, WriteResult};
+use plantao_node_clinic::pipeline::{Draft, Error, Requests, WriteResult};
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::security::computers::{
     AllowPruning, AskHandover, BackupStatus, ChangeComputer, CollectSecrets, ComputerBackupState, ComputerRow,
@@ -105,13 +105,12 @@ pub(super) async fn released_secrets(
 pub(super) async fn list_computers(
     requests: &Requests,
     chunk_maintenance: &ChunkMaintenance,
-    (actor, reading): ReadContext,
+    (actor, as_of): Reading,
 ) -> ApiResult<v1::ListComputersResponse> {
     let view = requests.view();
     let now = requests.consensus().cluster_time();
     let by_links_ms = chunk_maintenance.shortest_backlog_time()?.and_then(|time| u64::try_from(time.as_millis()).ok());
-    let mut list =
-        v1::ListComputersResponse { as_of: convert::position_to_wire(&reading, requests.node()), ..Default::default() };
+    let mut list = v1::ListComputersResponse { as_of, ..Default::default() };
     for (row, status_of_backup) in
         status::backup_statuses(requests, ComputerAccounts::new(requests).list_computers(&actor).await?)?
     {
@@ -140,19 +139,19 @@ pub(super) async fn list_computers(
 
 pub(super) async fn last_snapshots(
     requests: &Requests,
-    (actor, reading): ReadContext,
+    (actor, as_of): Reading,
     message: &v1::ListSnapshotsRequest,
 ) -> ApiResult<v1::ListSnapshotsResponse> {
     let found =
         ComputerAccounts::new(requests).list_computers(&actor).await?.into_iter().find(|row| row.name == message.name);
-    let as_of = (message.as_of_ms != 0).then(|| ClusterTime::saturating_from_millis(message.as_of_ms));
-    let all = snapshots(requests.view(), &found.ok_or(Error::NotFound(ObjectKind::Computer))?, as_of)?;
+    let until = (message.as_of_ms != 0).then(|| ClusterTime::saturating_from_millis(message.as_of_ms));
+    let all = snapshots(requests.view(), &found.ok_or(Error::NotFound(ObjectKind::Computer))?, until)?;
     let snapshot = |one: &ResticSnapshot| v1::ComputerSnapshot {
         id: one.id.to_vec().into(),
         arrived_at_ms: one.stored_at.millis(),
     };
     Ok(v1::ListSnapshotsResponse {
-        as_of: convert::position_to_wire(&reading, requests.node()),
+        as_of,
         last_complete: all.iter().find(|one| one.is_complete).map(snapshot),
         newer_incomplete: all.iter().take_while(|one| !one.is_complete).take(INCOMPLETE_MAX).map(snapshot).collect(),
     })

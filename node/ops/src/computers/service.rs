@@ -3,12 +3,16 @@
 use super::convert as wire;
 use crate::erasure::is_on_one_server;
 use plantao_node_clinic::calls::Calls;
-use plantao_node_clinic::grpc::{caller_of, convert, to_status};
+use plantao_node_clinic::grpc::convert::{ApiResult, Reading};
+use plantao_node_clinic::grpc::{caller_of, convert, submit_draft};
 use plantao_node_clinic::images::maintenance::ChunkMaintenance;
-use plantao_node_clinic::pipeline::{Draft, Error, Requests, WriteResult};
+use plantao_node_clinic::pipeline::{Draft, Requests};
+use plantao_node_clinic::writes;
 use plantao_proto::public::v1;
 use plantao_proto::rpc;
-use tonic::{Request, Response, Status};
+use plantao_proto::rpc::public::{Reply, call};
+use plantao_proto::rpc::{ReadRequest, WriteRequest};
+use tonic::{Request, Response};
 
 #[derive(Clone)]
 pub struct ComputerServices {
@@ -23,78 +27,66 @@ impl ComputerServices {
         !self.confirms_handovers && is_on_one_server(&self.requests)
     }
 
-    async fn submit_draft<T: prost::Message>(
+    async fn write<T: WriteRequest>(
         &self,
         request: &Request<T>,
-        method: &'static str,
-        header: Option<&v1::RequestHeader>,
-        draft: Result<Draft, Error>,
-    ) -> Result<WriteResult, Status> {
-        let request_caller = caller_of(request)?;
-        let canonical = request.get_ref().encode_to_vec();
-        let header = convert::parse_header(header, self.requests.clock().now()).map_err(to_status)?;
-        let written = match draft {
-            Ok(draft) => Calls::new(&self.requests).write(&request_caller, header, method, &canonical, draft).await,
-            Err(error) => Err(error),
-        };
-        written.map_err(to_status)
+        parse: impl FnOnce(&T) -> ApiResult<Draft>,
+    ) -> Reply<Option<v1::WriteOutcome>> {
+        Ok(convert::outcome_to_wire(submit_draft(&self.requests, request, parse).await?))
+    }
+
+    async fn begin_read(&self, request: &Request<impl ReadRequest>) -> Reply<Reading> {
+        let consistency = convert::parse_consistency(request.get_ref().read_options())?;
+        let context = Calls::new(&self.requests).begin_read(&caller_of(request)?, consistency).await?;
+        Ok(convert::reading(&self.requests, context))
     }
 }
 
-/// Implements the writes that respond with only an outcome. Each draft expression may use the two names in `|own, message|`.
-macro_rules! service {
-    (|$own:ident, $message:ident| $($method:ident: $request:ident -> $response:ident, $label:literal, $draft:expr;)*; $($rest:item)*) => {
-        impl rpc::public::ComputerService for ComputerServices {
-            $(async fn $method(&self, request: Request<v1::$request>) -> Result<Response<v1::$response>, Status> {
-                let $own = self;
-let $message = request.get_ref();
-                let written = $own.submit_draft(&request, $label, $message.header.as_ref(), $draft).await?;
-                Ok(Response::new(v1::$response { outcome: convert::outcome_to_wire(written) }))
-            })*
-            $($rest)*
-        }
-    };
-}
+impl rpc::public::ComputerService for ComputerServices {
+    writes! {
+        change_computer: ChangeComputerRequest => wire::change_computer_draft;
+        remove_computer: RemoveComputerRequest => wire::remove_computer_draft;
+        allow_pruning: AllowPruningRequest => wire::allow_pruning_draft;
+        restore_deleted: RestoreDeletedRequest => wire::restore_deleted_draft;
+        ask_handover: AskHandoverRequest => wire::ask_handover_draft;
+        confirm_handover: ConfirmHandoverRequest => wire::confirm_handover_draft;
+        decline_handover: DeclineHandoverRequest => wire::decline_handover_draft;
+    }
+    async fn add_computer(&self, request: call::AddComputer) -> Reply<v1::AddComputerResponse> {
+        let draft = wire::add_computer_draft(&self.requests, request.get_ref()).await;
+        Ok(v1::AddComputerResponse { outcome: self.write(&request, |_| draft).await? })
+    }
 
-service! {
-    |own, message|
-    add_computer: AddComputerRequest -> AddComputerResponse, "AddComputer", wire::add_computer_draft(&own.requests, message).await;
-    change_computer: ChangeComputerRequest -> ChangeComputerResponse, "ChangeComputer", wire::change_computer_draft(message);
-    remove_computer: RemoveComputerRequest -> RemoveComputerResponse, "RemoveComputer", wire::remove_computer_draft(message);
-    renew_account: RenewAccountRequest -> RenewAccountResponse, "RenewAccount", wire::renew_account_draft(&own.requests, message).await;
-    allow_pruning: AllowPruningRequest -> AllowPruningResponse, "AllowPruning", wire::allow_pruning_draft(message);
-    restore_deleted: RestoreDeletedRequest -> RestoreDeletedResponse, "RestoreDeleted", wire::restore_deleted_draft(message);
-    ask_handover: AskHandoverRequest -> AskHandoverResponse, "AskHandover", wire::ask_handover_draft(message);
-    confirm_handover: ConfirmHandoverRequest -> ConfirmHandoverResponse, "ConfirmHandover", wire::confirm_handover_draft(message);
-    decline_handover: DeclineHandoverRequest -> DeclineHandoverResponse, "DeclineHandover", wire::decline_handover_draft(message);
-    ;
+    async fn renew_account(&self, request: call::RenewAccount) -> Reply<v1::RenewAccountResponse> {
+        let draft = wire::renew_account_draft(&self.requests, request.get_ref()).await;
+        Ok(v1::RenewAccountResponse { outcome: self.write(&request, |_| draft).await? })
+    }
+
     async fn list_computers(
         &self,
         request: Request<v1::ListComputersRequest>,
-    ) -> Result<Response<v1::ListComputersResponse>, Status> {
-        let consistency = convert::parse_consistency(request.get_ref().read.as_ref()).map_err(to_status)?;
-        let asked = Calls::new(&self.requests).begin_read(&caller_of(&request)?, consistency).await.map_err(to_status)?;
-        let list = wire::list_computers(&self.requests, &self.chunk_maintenance, asked).await.map_err(to_status)?;
+    ) -> Reply<Response<v1::ListComputersResponse>> {
+        let asked = self.begin_read(&request).await?;
+        let list = wire::list_computers(&self.requests, &self.chunk_maintenance, asked).await?;
         Ok(Response::new(v1::ListComputersResponse { trial: self.skips_handover_approval(), ..list }))
     }
 
     async fn list_snapshots(
         &self,
         request: Request<v1::ListSnapshotsRequest>,
-    ) -> Result<Response<v1::ListSnapshotsResponse>, Status> {
-        let consistency = convert::parse_consistency(request.get_ref().read.as_ref()).map_err(to_status)?;
-        let asked = Calls::new(&self.requests).begin_read(&caller_of(&request)?, consistency).await.map_err(to_status)?;
-        Ok(Response::new(wire::last_snapshots(&self.requests, asked, request.get_ref()).await.map_err(to_status)?))
+    ) -> Reply<Response<v1::ListSnapshotsResponse>> {
+        let asked = self.begin_read(&request).await?;
+        Ok(Response::new(wire::last_snapshots(&self.requests, asked, request.get_ref()).await?))
     }
 
     async fn collect_secrets(
         &self,
         request: Request<v1::CollectSecretsRequest>,
-    ) -> Result<Response<v1::CollectSecretsResponse>, Status> {
+    ) -> Reply<Response<v1::CollectSecretsResponse>> {
         let message = request.get_ref();
         let draft = wire::collect_secrets_draft(message, self.skips_handover_approval());
-        let written = self.submit_draft(&request, "CollectSecrets", message.header.as_ref(), draft).await?;
-        let secrets = wire::released_secrets(&self.requests, &message.name, &written).await.map_err(to_status)?;
+        let written = submit_draft(&self.requests, &request, |_| draft).await?;
+        let secrets = wire::released_secrets(&self.requests, &message.name, &written).await?;
         Ok(Response::new(v1::CollectSecretsResponse { outcome: convert::outcome_to_wire(written), secrets }))
     }
 }

@@ -10,9 +10,10 @@ use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
 use plantao_proto::refusal::refusal_status;
 use plantao_proto::rpc;
+use plantao_proto::rpc::admin::{Reply, call};
 use std::sync::Arc;
 use tokio::sync::Semaphore;
-use tonic::{Code, Request, Response, Status};
+use tonic::{Code, Status};
 
 #[derive(Clone)]
 pub struct KeyServices {
@@ -34,10 +35,7 @@ impl KeyServices {
 }
 
 impl rpc::admin::KeyService for KeyServices {
-    async fn propose_rotation(
-        &self,
-        request: Request<v1::ProposeRotationRequest>,
-    ) -> Result<Response<v1::ProposeRotationResponse>, Status> {
+    async fn propose_rotation(&self, request: call::ProposeRotation) -> Reply<v1::ProposeRotationResponse> {
         let operator = self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(to_status)?;
         let message = request.get_ref();
         let cost = self.slots().map_err(to_status)?.passphrase_cost();
@@ -51,16 +49,13 @@ impl rpc::admin::KeyService for KeyServices {
             cost,
         );
         let (root, recovery_key) = proposing.await.map_err(to_status)?;
-        Ok(Response::new(v1::ProposeRotationResponse {
+        Ok(v1::ProposeRotationResponse {
             rotation_id: root.as_bytes().to_vec().into(),
             paper: recovery_key.to_string(),
-        }))
+        })
     }
 
-    async fn check_paper(
-        &self,
-        request: Request<v1::CheckPaperRequest>,
-    ) -> Result<Response<v1::CheckPaperResponse>, Status> {
+    async fn check_paper(&self, request: call::CheckPaper) -> Reply<v1::CheckPaperResponse> {
         let operator = self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(to_status)?;
         let message = request.get_ref();
         let slots = self.slots().map_err(to_status)?;
@@ -92,7 +87,7 @@ impl rpc::admin::KeyService for KeyServices {
                 .and_then(|done| done.confirmed_version())
                 .map_err(to_status)?;
         }
-        Ok(Response::new(v1::CheckPaperResponse {}))
+        Ok(v1::CheckPaperResponse {})
     }
 }
 

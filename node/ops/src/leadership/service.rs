@@ -5,17 +5,18 @@ use crate::health::claims::Claims;
 use crate::leadership;
 use crate::leadership::ForcedElectionAuthor;
 use crate::members::{MembershipReconciler, MembershipRefusal};
+use crate::operator::operator_of;
 use plantao_net::time::millis;
 use plantao_node_base::work;
 use plantao_node_clinic::grpc::convert::error_to_status as status_of;
 use plantao_node_clinic::pipeline::Requests;
 use plantao_node_raft::consensus::TransferError;
-use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
 use plantao_proto::refusal::{refusal_status, unknown_outcome_status};
 use plantao_proto::rpc;
+use plantao_proto::rpc::admin::{Reply, call};
 use tokio::time::Instant;
-use tonic::{Code, Request, Response, Status};
+use tonic::{Code, Status};
 
 pub(crate) use super::convert::{parse_handover, policy_to_wire};
 
@@ -66,60 +67,45 @@ pub(crate) fn to_status(error: &leadership::Error) -> Status {
 }
 
 impl rpc::admin::LeadService for LeadershipServices {
-    async fn get_history(
-        &self,
-        request: Request<v1::GetHistoryRequest>,
-    ) -> Result<Response<v1::GetHistoryResponse>, Status> {
+    async fn get_history(&self, request: call::GetHistory) -> Reply<v1::GetHistoryResponse> {
         let request = request.into_inner();
         let limit = if request.limit == 0 { HISTORY_DEFAULT } else { request.limit };
         let state = self.requests.state();
         // Read the applied index before the rows, so that the rows are at least as new as the index.
         let applied_index = state.meta().applied.map_or(0, |id| id.index);
-        let nodes = self.requests.all_nodes().map_err(|error| status_of(&error))?;
-        let changes = convert::leader_change_history(&**state, &nodes, limit, request.since_ms)
-            .map_err(|error| status_of(&error))?;
-        let recoveries =
-            convert::list_quorum_recoveries(&**state, &nodes, request.since_ms).map_err(|error| status_of(&error))?;
-        Ok(Response::new(v1::GetHistoryResponse {
+        let nodes = self.requests.all_nodes()?;
+        let changes = convert::leader_change_history(&**state, &nodes, limit, request.since_ms)?;
+        let recoveries = convert::list_quorum_recoveries(&**state, &nodes, request.since_ms)?;
+        Ok(v1::GetHistoryResponse {
             node_id: self.requests.node().get(),
             applied_index,
             leader_id: self.requests.consensus().status().leader.unwrap_or(0),
             changes,
             recoveries,
-            stoppages: convert::list_stoppages(&**state, &nodes, request.since_ms)
-                .map_err(|error| status_of(&error))?,
-        }))
+            stoppages: convert::list_stoppages(&**state, &nodes, request.since_ms)?,
+        })
     }
 
-    async fn set_lead_policy(
-        &self,
-        request: Request<v1::SetLeadPolicyRequest>,
-    ) -> Result<Response<v1::SetLeadPolicyResponse>, Status> {
-        let actor =
-            self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
+    async fn set_lead_policy(&self, request: call::SetLeadPolicy) -> Reply<v1::SetLeadPolicyResponse> {
+        let actor = operator_of(&self.requests, &request)?;
         let request = request.into_inner();
-        let change = convert::parse_policy_change(request.change, self.requests.clock().now())
-            .map_err(|error| status_of(&error))?;
+        let change = convert::parse_policy_change(request.change, self.requests.clock().now())?;
         if let Some(node) = convert::node_to_go_offline(&request) {
             self.check_node_may_go_offline(node).map_err(|refusal| crate::members::convert::to_status(&refusal))?;
         }
         tracing::info!(?change, "an operator changes the leadership policy");
         let changed = leadership::change_policy(&self.requests, actor, change, request.reason).await;
-        Ok(Response::new(v1::SetLeadPolicyResponse { changed: changed.map_err(|error| to_status(&error))? }))
+        Ok(v1::SetLeadPolicyResponse { changed: changed.map_err(|error| to_status(&error))? })
     }
 
-    async fn stand_for_election(
-        &self,
-        request: Request<v1::StandForElectionRequest>,
-    ) -> Result<Response<v1::StandForElectionResponse>, Status> {
-        let actor =
-            self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
+    async fn stand_for_election(&self, request: call::StandForElection) -> Reply<v1::StandForElectionResponse> {
+        let actor = operator_of(&self.requests, &request)?;
         let request = request.into_inner();
         let node = self.requests.node().get();
         if request.node_id != node {
-            return Err(to_status(&leadership::Error::OtherNode { node, wanted: request.node_id }));
+            return Err(to_status(&leadership::Error::OtherNode { node, wanted: request.node_id }).into());
         }
-        convert::check_reason(&request.reason).map_err(|error| status_of(&error))?;
+        convert::check_reason(&request.reason)?;
         let deadline = Instant::now() + self.requests.consensus().timers().election_max() * ELECTIONS_MAX;
         // The election runs in its own task, so that a disconnecting operator cannot leave it half recorded.
         let (requests, forced_election) = (self.requests.clone(), self.forced_election.clone());
@@ -129,11 +115,11 @@ impl rpc::admin::LeadService for LeadershipServices {
         let outcome =
             election.await.map_err(|_| Status::internal("it was interrupted; check with `plantao status`"))?;
         let outcome = outcome.map_err(|error| to_status(&error))?;
-        Ok(Response::new(v1::StandForElectionResponse {
+        Ok(v1::StandForElectionResponse {
             node_id: node,
             term: outcome.term,
             changed: outcome.changed,
             leader_silent_ms: outcome.leader_silent.map(millis),
-        }))
+        })
     }
 }

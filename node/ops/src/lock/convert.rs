@@ -7,14 +7,14 @@ use super::orders::Ledgers;
 use anyhow::Context as _;
 use plantao_messages::lock::LockReason;
 use plantao_net::transport::ClientTls;
-use plantao_node_raft::peer::CallerNode;
 use plantao_node_raft::transport::{Lane, peer_identity};
 use plantao_node_rules::NodeId;
 use plantao_proto::peer::v1;
 use plantao_proto::rpc;
+use plantao_proto::rpc::peer::{Reply, call};
 use std::collections::BTreeMap;
 use tonic::transport::Channel;
-use tonic::{Request, Response, Status};
+use tonic::{Request, Status};
 
 const FAREWELL_TIME_MAX: std::time::Duration = std::time::Duration::from_secs(4);
 
@@ -74,7 +74,7 @@ fn malformed_error<E>(_: E) -> Status {
 }
 
 impl rpc::peer::KeeperService for ServerLocks {
-    async fn farewell(&self, request: Request<v1::FarewellRequest>) -> Result<Response<v1::FarewellResponse>, Status> {
+    async fn farewell(&self, request: call::Farewell) -> Reply<v1::FarewellResponse> {
         let key = peer_identity(&request)?.leaf.key.as_bytes();
         let local_identity = &self.shared.parts.local_identity;
         if !self.removal_confirmation_keys().unwrap_or_default().iter().any(|(_, posted)| posted == key) {
@@ -86,10 +86,10 @@ impl rpc::peer::KeeperService for ServerLocks {
             .map_err(|error| internal_error(error.into()))?;
         let removed_node_id = removed.map_or(0, |node| node.get());
         let cluster_id = local_identity.cluster.as_bytes().to_vec().into();
-        Ok(Response::new(v1::FarewellResponse { removed_node_id, cluster_id, incarnation: local_identity.incarnation }))
+        Ok(v1::FarewellResponse { removed_node_id, cluster_id, incarnation: local_identity.incarnation })
     }
 
-    async fn unlock(&self, request: Request<v1::UnlockRequest>) -> Result<Response<v1::UnlockResponse>, Status> {
+    async fn unlock(&self, request: call::Unlock) -> Reply<v1::UnlockResponse> {
         let peer = peer_identity(&request)?;
         let kept = self.deposit_of(peer.leaf.key.as_bytes());
         let address = peer.remote_addr.ip().to_canonical().to_string();
@@ -109,33 +109,23 @@ impl rpc::peer::KeeperService for ServerLocks {
                 .map(Vec::from)
         };
         let refusal = answer.as_ref().err().map(|closure| closure.wire_name().to_owned()).unwrap_or_default();
-        Ok(Response::new(v1::UnlockResponse { secret: answer.unwrap_or_default().into(), refusal }))
+        Ok(v1::UnlockResponse { secret: answer.unwrap_or_default().into(), refusal })
     }
 
-    async fn deposit(&self, request: Request<v1::DepositRequest>) -> Result<Response<v1::DepositResponse>, Status> {
-        let unit = self
-            .shared
-            .parts
-            .authorizer
-            .authorize_call(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+    async fn deposit(&self, request: call::Deposit) -> Reply<v1::DepositResponse> {
+        let unit = self.shared.parts.authorizer.authorize(&request)?;
         let address = peer_identity(&request)?.remote_addr.ip().to_canonical().to_string();
         let deposit = minicbor::decode(&request.get_ref().report).map_err(malformed_error)?;
         self.store_deposit(NodeId(unit), deposit, &address).await.map_err(internal_error)?;
-        Ok(Response::new(v1::DepositResponse {}))
+        Ok(v1::DepositResponse {})
     }
 
-    async fn share_ledgers(
-        &self,
-        request: Request<v1::ShareLedgersRequest>,
-    ) -> Result<Response<v1::ShareLedgersResponse>, Status> {
-        self.shared
-            .parts
-            .authorizer
-            .authorize_call(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+    async fn share_ledgers(&self, request: call::ShareLedgers) -> Reply<v1::ShareLedgersResponse> {
+        self.shared.parts.authorizer.authorize(&request)?;
         let orders = minicbor::decode(&request.get_ref().orders).map_err(malformed_error)?;
         let ledgers = self.store_received_orders(&orders).await.map_err(internal_error)?;
-        Ok(Response::new(v1::ShareLedgersResponse {
+        Ok(v1::ShareLedgersResponse {
             ledgers: minicbor::to_vec(ledgers).map_err(|error| internal_error(error.into()))?.into(),
-        }))
+        })
     }
 }

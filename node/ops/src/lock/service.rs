@@ -13,30 +13,22 @@ use plantao_node_rules::{Actor, NodeId, Role, rows};
 use plantao_proto::public::v1;
 use plantao_proto::refusal::localized_status;
 use plantao_proto::rpc;
+use plantao_proto::rpc::public::{Reply, call};
 use plantao_text::Phrase;
-use tonic::{Request, Response, Status};
 
 impl rpc::public::LockService for ServerLocks {
-    async fn list_locks(
-        &self,
-        request: Request<v1::ListLocksRequest>,
-    ) -> Result<Response<v1::ListLocksResponse>, Status> {
-        authorize_role(self, &caller_of(&request)?, may_see_security_status).await.map_err(to_status)?;
+    async fn list_locks(&self, request: call::ListLocks) -> Reply<v1::ListLocksResponse> {
+        authorize_role(self, &caller_of(&request)?, may_see_security_status).await?;
         let stolen_ms = Some(request.get_ref().since_ms).filter(|since_ms| *since_ms > 0);
-        Ok(Response::new(v1::ListLocksResponse {
-            computers: list_server_locks(self, stolen_ms).await.map_err(to_status)?,
-        }))
+        Ok(v1::ListLocksResponse { computers: list_server_locks(self, stolen_ms).await? })
     }
 
-    async fn order_lock(
-        &self,
-        request: Request<v1::OrderLockRequest>,
-    ) -> Result<Response<v1::OrderLockResponse>, Status> {
+    async fn order_lock(&self, request: call::OrderLock) -> Reply<v1::OrderLockResponse> {
         let may_order = |role| matches!(role, Role::Manager | Role::Operator);
-        let actor = authorize_role(self, &caller_of(&request)?, may_order).await.map_err(to_status)?;
+        let actor = authorize_role(self, &caller_of(&request)?, may_order).await?;
         let unit = NodeId(request.get_ref().node_id);
         let blocks = request.get_ref().block;
-        if lock_state(self, unit).map_err(to_status)? == v1::LockState::NotLocked {
+        if lock_state(self, unit)? == v1::LockState::NotLocked {
             return Err(localized_status(tonic::Code::InvalidArgument, Phrase("service-server-not-locked")));
         }
         let was_blocked = self.unlock_orders_of(unit).is_ok_and(|orders| orders.order.blocks);
@@ -45,10 +37,7 @@ impl rpc::public::LockService for ServerLocks {
         if !blocks && !was_blocked && summary.as_ref().is_some_and(|summary| summary.is_code_only) {
             return Err(localized_status(tonic::Code::InvalidArgument, Phrase("service-no-other-node-can-unlock")));
         }
-        Ok(Response::new(v1::OrderLockResponse {
-            computer: Some(server_lock_to_wire(self, unit, summary).map_err(to_status)?),
-            is_logged,
-        }))
+        Ok(v1::OrderLockResponse { computer: Some(server_lock_to_wire(self, unit, summary)?), is_logged })
     }
 }
 

@@ -82,7 +82,6 @@ pub(crate) fn parse_membership_order(value: v1::ChangeMembersRequest) -> Result<
 }
 
 /// Generates a join token, and the command that reserves it for the replacement of one node.
-#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(crate) fn new_replacement_token(
     value: &v1::PlanReplacementRequest,
     now: ClusterTime,
@@ -103,7 +102,6 @@ pub(crate) fn new_replacement_token(
 }
 
 /// Returns the layout's version after a membership command, and whether the command changed anything.
-#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(crate) fn layout_version_and_changed(written: &WriteResult) -> Result<(u32, bool), Status> {
     match &written.outcome {
         Outcome::Confirmed { version, changed, .. } => Ok((*version, *changed)),

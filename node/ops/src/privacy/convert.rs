@@ -6,11 +6,10 @@ use crate::erasure::{
 };
 use bytes::Bytes;
 use plantao_node_clinic::grpc::convert::{
-    ApiResult, copy_id, id_to_wire, invalid, next_page_token_of, parse_optional, parse_page, patient_id,
-    position_to_wire,
+    ApiResult, Reading, copy_id, id_to_wire, invalid, next_page_token_of, parse_optional, parse_page, patient_id,
 };
 use plantao_node_clinic::grpc::validate::check_single_line_text;
-use plantao_node_clinic::pipeline::{Draft, Error, ReadContext, Requests};
+use plantao_node_clinic::pipeline::{Draft, Error, Requests};
 use plantao_node_clinic::privacy::{LegalHold, Privacy};
 use plantao_node_rules::clinic::audit::Action;
 use plantao_node_rules::model::outcome::ObjectKind;
@@ -82,15 +81,12 @@ pub(super) fn declare_destroyed_draft(request: &v1::DeclareDestroyedRequest) -> 
     }))
 }
 
-pub(super) async fn get_privacy(
-    requests: &Requests,
-    (actor, reading): ReadContext,
-) -> ApiResult<v1::GetPrivacyResponse> {
+pub(super) async fn get_privacy(requests: &Requests, (actor, as_of): Reading) -> ApiResult<v1::GetPrivacyResponse> {
     Privacy::new(requests).authorize_privacy(&actor, Action::Read).await?;
     let view = &**requests.state();
     let head = rows::privacy_head(view)?;
     Ok(v1::GetPrivacyResponse {
-        as_of: position_to_wire(&reading, requests.node()),
+        as_of,
         chart_years: head.chart_years().into(),
         erased_keys: head.list_length,
         list_unchecked: is_erasure_list_unconfirmed(view)?,
@@ -100,7 +96,7 @@ pub(super) async fn get_privacy(
 
 pub(super) async fn list_erasures(
     requests: &Requests,
-    (actor, reading): ReadContext,
+    (actor, as_of): Reading,
     request: &v1::ListErasuresRequest,
 ) -> ApiResult<v1::ListErasuresResponse> {
     Privacy::new(requests).authorize_privacy(&actor, Action::Read).await?;
@@ -111,7 +107,7 @@ pub(super) async fn list_erasures(
     let size = size.min(ERASURES_PER_PAGE_MAX);
     let found = rows::erasures(&**requests.state(), parse_optional(&token, number)?, size)?;
     Ok(v1::ListErasuresResponse {
-        as_of: position_to_wire(&reading, requests.node()),
+        as_of,
         next_page_token: next_page_token_of(&found, size, |row| row.number.to_be_bytes().to_vec().into()),
         erasures: found.iter().map(|row| erasure_to_wire(requests, row)).collect::<ApiResult<_>>()?,
     })
@@ -119,7 +115,7 @@ pub(super) async fn list_erasures(
 
 pub(super) async fn get_erasure_report(
     requests: &Requests,
-    (actor, reading): ReadContext,
+    (actor, as_of): Reading,
     number: u32,
 ) -> ApiResult<v1::GetErasureReportResponse> {
     Privacy::new(requests).authorize_privacy(&actor, Action::Read).await?;
@@ -130,7 +126,7 @@ pub(super) async fn get_erasure_report(
     };
     let (json, signature, key) = report.signed_json(requests)?;
     Ok(v1::GetErasureReportResponse {
-        as_of: position_to_wire(&reading, requests.node()),
+        as_of,
         erasure: Some(erasure_to_wire(requests, &report.erasure)?),
         places: report.locations.iter().map(key_location_to_wire).collect(),
         pending_items: report.pending_item_count,
@@ -144,7 +140,7 @@ pub(super) async fn get_erasure_report(
 
 pub(super) async fn get_erasure_list(
     requests: &Requests,
-    (actor, reading): ReadContext,
+    (actor, as_of): Reading,
 ) -> ApiResult<v1::GetErasureListResponse> {
     Privacy::new(requests).authorize_privacy(&actor, Action::Read).await?;
     let view = &**requests.state();
@@ -153,16 +149,15 @@ pub(super) async fn get_erasure_list(
     }
     let list = Privacy::new(requests)
         .sign_erasure_list(erasure_list_complete_until(view, requests.consensus().applied_progress().time)?)?;
-    Ok(v1::GetErasureListResponse { as_of: position_to_wire(&reading, requests.node()), list: list.text() })
+    Ok(v1::GetErasureListResponse { as_of, list: list.text() })
 }
 
 pub(super) async fn get_retention(
     requests: &Requests,
-    (actor, reading): ReadContext,
+    (actor, as_of): Reading,
     request: &v1::GetRetentionRequest,
 ) -> ApiResult<v1::GetRetentionResponse> {
-    let mut answer =
-        v1::GetRetentionResponse { as_of: position_to_wire(&reading, requests.node()), ..Default::default() };
+    let mut answer = v1::GetRetentionResponse { as_of, ..Default::default() };
     match Privacy::new(requests).read_retention(&actor, patient_id("patient_id", &request.patient_id)?).await? {
         Ok((found, holds)) => {
             answer.retention = Some(retention_to_wire(&**requests.state(), &found)?);
@@ -175,13 +170,13 @@ pub(super) async fn get_retention(
 
 pub(super) async fn list_expired_patients(
     requests: &Requests,
-    (actor, reading): ReadContext,
+    (actor, as_of): Reading,
     request: &v1::ListExpiredRequest,
 ) -> ApiResult<v1::ListExpiredResponse> {
     let (size, after) = parse_patient_page(request.page.as_ref())?;
     let (found, last) = Privacy::new(requests).list_expired(&actor, after, size).await?;
     Ok(v1::ListExpiredResponse {
-        as_of: position_to_wire(&reading, requests.node()),
+        as_of,
         expired: found.iter().map(|one| retention_to_wire(&**requests.state(), one)).collect::<ApiResult<_>>()?,
         next_page_token: last.map(|id| id_to_wire(id.as_bytes())).unwrap_or_default(),
     })
@@ -189,13 +184,13 @@ pub(super) async fn list_expired_patients(
 
 pub(super) async fn list_legal_holds(
     requests: &Requests,
-    (actor, reading): ReadContext,
+    (actor, as_of): Reading,
     request: &v1::ListHoldsRequest,
 ) -> ApiResult<v1::ListHoldsResponse> {
     let (size, after) = parse_patient_page(request.page.as_ref())?;
     let found = Privacy::new(requests).list_legal_holds(&actor, after, size).await?;
     Ok(v1::ListHoldsResponse {
-        as_of: position_to_wire(&reading, requests.node()),
+        as_of,
         next_page_token: next_page_token_of(&found, size, |one| id_to_wire(one.patient.as_bytes())),
         holds: found.into_iter().map(legal_hold_to_wire).collect(),
     })

@@ -1,6 +1,7 @@
 //! Admits calls to the peer plane. The caller must be a numbered node of this cluster and incarnation, must use its own
 //! number, and must not have been removed. The services check the request itself afterwards.
 
+use plantao_proto::rpc::PeerRequest;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -66,6 +67,11 @@ impl PeerAuthorizer {
             )));
         }
         Ok(from)
+    }
+
+    /// Like [`Self::authorize_call`], for a call with one request.
+    pub fn authorize(&self, request: &Request<impl PeerRequest>) -> Result<u64, Status> {
+        self.authorize_call(CallerNode::from_request(request)?, request.get_ref().header())
     }
 
     /// Builds the refusal. A caller of another incarnation is sent this node's incarnation, and a newer incarnation is recorded.

@@ -2,9 +2,9 @@
 
 use plantao_proto::peer::v1 as wire;
 use plantao_proto::rpc::peer::SuccessionService;
-use tonic::{Request, Response, Status};
+use plantao_proto::rpc::peer::{Reply, call};
 
-use super::authorizer::{CallerNode, PeerAuthorizer};
+use super::authorizer::PeerAuthorizer;
 use crate::consensus::FastFailover;
 
 pub struct PeerFailoverService {
@@ -19,13 +19,8 @@ impl PeerFailoverService {
 }
 
 impl SuccessionService for PeerFailoverService {
-    async fn confirm_leader_gone(
-        &self,
-        request: Request<wire::ConfirmLeaderGoneRequest>,
-    ) -> Result<Response<wire::ConfirmLeaderGoneResponse>, Status> {
-        let caller = CallerNode::from_request(&request)?;
-        let request = request.into_inner();
-        self.authorizer.authorize_call(caller, request.header.as_ref())?;
-        Ok(Response::new(self.failover.confirm_leader_gone(request.leader).await))
+    async fn confirm_leader_gone(&self, request: call::ConfirmLeaderGone) -> Reply<wire::ConfirmLeaderGoneResponse> {
+        self.authorizer.authorize(&request)?;
+        Ok(self.failover.confirm_leader_gone(request.into_inner().leader).await)
     }
 }

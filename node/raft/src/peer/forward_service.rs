@@ -1,5 +1,6 @@
 //! `plantao.peer.v1.ForwardService`: passes proposals and ReadIndex requests towards the leader, and answers Hello.
 
+use plantao_proto::rpc::peer::{Reply, call};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,7 +9,7 @@ use plantao_proto::peer::v1 as wire;
 use plantao_proto::rpc::peer::ForwardService;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
-use tonic::{Request, Response, Status, Streaming};
+use tonic::Status;
 
 use super::authorizer::{CallerNode, PeerAuthorizer};
 use super::hello::respond_to_hello;
@@ -40,7 +41,7 @@ impl PeerForwardService {
         &self,
         caller: CallerNode,
         request: wire::ProposeManyRequest,
-    ) -> Result<wire::ProposeManyResponse, Status> {
+    ) -> Reply<wire::ProposeManyResponse> {
         let wire::ProposeManyRequest { header, envelopes } = request;
         let from = self.authorizer.authorize_call(caller, header.as_ref())?;
         if envelopes.len() > BATCH_PROPOSALS_MAX {
@@ -65,7 +66,7 @@ impl PeerForwardService {
         &self,
         caller: CallerNode,
         request: wire::ReadIndexRequest,
-    ) -> Result<wire::ReadIndexResponse, Status> {
+    ) -> Reply<wire::ReadIndexResponse> {
         let wire::ReadIndexRequest { header, hops } = request;
         let from = self.authorizer.authorize_call(caller, header.as_ref())?;
         check_hops(hops)?;
@@ -78,14 +79,13 @@ impl PeerForwardService {
         caller: CallerNode,
         connection: &CallerConnection,
         request: wire::HelloRequest,
-    ) -> Result<wire::HelloResponse, Status> {
+    ) -> Reply<wire::HelloResponse> {
         let from = self.authorizer.authorize_call(caller, request.header.as_ref())?;
         Ok(respond_to_hello(self.forwarder.consensus(), from, connection, request).await)
     }
 }
 
-#[allow(clippy::result_large_err)]
-fn check_hops(hops: u32) -> Result<(), Status> {
+fn check_hops(hops: u32) -> Reply<()> {
     if hops <= HOPS_MAX {
         return Ok(());
     }
@@ -95,26 +95,22 @@ fn check_hops(hops: u32) -> Result<(), Status> {
 }
 
 impl ForwardService for PeerForwardService {
-    async fn propose(&self, request: Request<wire::ProposeRequest>) -> Result<Response<wire::ProposeResponse>, Status> {
-        let caller = CallerNode::from_request(&request)?;
-        let wire::ProposeRequest { header, envelope, hops } = request.into_inner();
-        let from = self.authorizer.authorize_call(caller, header.as_ref())?;
+    async fn propose(&self, request: call::Propose) -> Reply<wire::ProposeResponse> {
+        let from = self.authorizer.authorize(&request)?;
+        let wire::ProposeRequest { envelope, hops, .. } = request.into_inner();
         check_hops(hops)?;
         let deadline = Instant::now() + PROPOSE_TIMEOUT;
         match self.forwarder.serve_propose(from, envelope, hops, deadline).await {
             Err(ProposeError::Malformed(error)) => Err(Status::invalid_argument(format!(
                 "the proposal is not a whole envelope: {error}; use nodes of the same version"
             ))),
-            result => Ok(Response::new(wire_propose_result(result))),
+            result => Ok(wire_propose_result(result)),
         }
     }
 
     type ProposalsStream = ResponseStream<wire::ProposeManyResponse>;
 
-    async fn proposals(
-        &self,
-        request: Request<Streaming<wire::ProposeManyRequest>>,
-    ) -> Result<Response<Self::ProposalsStream>, Status> {
+    async fn proposals(&self, request: call::Proposals) -> Reply<Self::ProposalsStream> {
         let caller = CallerNode::from_request(&request)?;
         let service = Arc::new(self.clone());
         Ok(respond_in_order(request.into_inner(), &self.stopping, move |request| {
@@ -123,20 +119,14 @@ impl ForwardService for PeerForwardService {
         }))
     }
 
-    async fn read_index(
-        &self,
-        request: Request<wire::ReadIndexRequest>,
-    ) -> Result<Response<wire::ReadIndexResponse>, Status> {
+    async fn read_index(&self, request: call::ReadIndex) -> Reply<wire::ReadIndexResponse> {
         let caller = CallerNode::from_request(&request)?;
-        self.serve_read_index(caller, request.into_inner()).await.map(Response::new)
+        self.serve_read_index(caller, request.into_inner()).await
     }
 
     type ReadIndexesStream = ResponseStream<wire::ReadIndexResponse>;
 
-    async fn read_indexes(
-        &self,
-        request: Request<Streaming<wire::ReadIndexRequest>>,
-    ) -> Result<Response<Self::ReadIndexesStream>, Status> {
+    async fn read_indexes(&self, request: call::ReadIndexes) -> Reply<Self::ReadIndexesStream> {
         let caller = CallerNode::from_request(&request)?;
         let service = Arc::new(self.clone());
         Ok(respond_in_order(request.into_inner(), &self.stopping, move |request| {
@@ -145,18 +135,15 @@ impl ForwardService for PeerForwardService {
         }))
     }
 
-    async fn hello(&self, request: Request<wire::HelloRequest>) -> Result<Response<wire::HelloResponse>, Status> {
+    async fn hello(&self, request: call::Hello) -> Reply<wire::HelloResponse> {
         let caller = CallerNode::from_request(&request)?;
         let connection = CallerNode::connection(&request)?;
-        self.serve_hello(caller, &connection, request.into_inner()).await.map(Response::new)
+        self.serve_hello(caller, &connection, request.into_inner()).await
     }
 
     type HellosStream = ResponseStream<wire::HelloResponse>;
 
-    async fn hellos(
-        &self,
-        request: Request<Streaming<wire::HelloRequest>>,
-    ) -> Result<Response<Self::HellosStream>, Status> {
+    async fn hellos(&self, request: call::Hellos) -> Reply<Self::HellosStream> {
         let caller = CallerNode::from_request(&request)?;
         let open = Arc::new((self.clone(), CallerNode::connection(&request)?));
         Ok(respond_in_order_abridged(request.into_inner(), &self.stopping, move |request| {

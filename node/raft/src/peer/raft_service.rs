@@ -1,6 +1,7 @@
 //! `plantao.peer.v1.RaftService`: Raft's own calls. Heartbeats and votes do not wait for this node's disk, except for the first
 //! message after a peer restarts.
 
+use plantao_proto::rpc::peer::{Reply, call};
 use std::sync::{Arc, OnceLock};
 
 use plantao_proto::peer::v1 as wire;
@@ -8,7 +9,7 @@ use plantao_proto::peer::v1::snapshot_part::Part;
 use plantao_proto::rpc::peer::RaftService;
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
-use tonic::{Request, Response, Status, Streaming};
+use tonic::{Status, Streaming};
 
 use super::authorizer::{CallerNode, PeerAuthorizer};
 use super::streaming::{ResponseStream, respond_in_order_abridged};
@@ -44,16 +45,11 @@ impl PeerRaftService {
         Self { failover: Some(failover), ..self }
     }
 
-    async fn serve_append(
-        &self,
-        caller: CallerNode,
-        request: wire::AppendRequest,
-    ) -> Result<wire::AppendResponse, Status> {
+    async fn serve_append(&self, caller: CallerNode, request: wire::AppendRequest) -> Reply<wire::AppendResponse> {
         let from = self.authorizer.authorize_call(caller, request.header.as_ref())?;
         self.consensus.on_append(from, request).await.map_err(status_for_inbound_error)
     }
 
-    #[allow(clippy::result_large_err)]
     fn snapshot_receive_lock(&self) -> Result<tokio::sync::OwnedMutexGuard<()>, Status> {
         Arc::clone(&self.snapshot_receive_lock)
             .try_lock_owned()
@@ -85,15 +81,14 @@ fn status_for_snapshot_error(error: snapshot::Error) -> Status {
     }
 }
 
-#[allow(clippy::result_large_err)]
-fn parse_snapshot_id(description: &[u8]) -> Result<SnapshotId, Status> {
+fn parse_snapshot_id(description: &[u8]) -> Reply<SnapshotId> {
     description.try_into().map_err(|_| Status::invalid_argument("the description of the snapshot is not its id"))
 }
 
 /// Runs disk work on a blocking thread.
 async fn run_disk_work<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, snapshot::Error> + Send + 'static,
-) -> Result<T, Status> {
+) -> Reply<T> {
     plantao_node_base::work::blocking(work)
         .await
         .map_err(|_| Status::internal("the snapshot cannot be stored"))?
@@ -103,10 +98,7 @@ async fn run_disk_work<T: Send + 'static>(
 impl RaftService for PeerRaftService {
     type AppendsStream = ResponseStream<wire::AppendResponse>;
 
-    async fn appends(
-        &self,
-        request: Request<Streaming<wire::AppendRequest>>,
-    ) -> Result<Response<Self::AppendsStream>, Status> {
+    async fn appends(&self, request: call::Appends) -> Reply<Self::AppendsStream> {
         let caller = CallerNode::from_request(&request)?;
         let stream_state = Arc::new((self.clone(), OnceLock::new()));
         Ok(respond_in_order_abridged(request.into_inner(), &self.stopping, move |request| {
@@ -123,34 +115,22 @@ impl RaftService for PeerRaftService {
         }))
     }
 
-    async fn vote(&self, request: Request<wire::VoteRequest>) -> Result<Response<wire::VoteResponse>, Status> {
-        let caller = CallerNode::from_request(&request)?;
-        let request = request.into_inner();
-        let from = self.authorizer.authorize_call(caller, request.header.as_ref())?;
-        self.consensus.on_vote(from, request).await.map(Response::new).map_err(status_for_inbound_error)
+    async fn vote(&self, request: call::Vote) -> Reply<wire::VoteResponse> {
+        let from = self.authorizer.authorize(&request)?;
+        self.consensus.on_vote(from, request.into_inner()).await.map_err(status_for_inbound_error)
     }
 
-    async fn pre_vote(&self, request: Request<wire::VoteRequest>) -> Result<Response<wire::VoteResponse>, Status> {
-        let caller = CallerNode::from_request(&request)?;
-        let request = request.into_inner();
-        let from = self.authorizer.authorize_call(caller, request.header.as_ref())?;
-        self.consensus.on_pre_vote(from, request).await.map(Response::new).map_err(status_for_inbound_error)
+    async fn pre_vote(&self, request: call::PreVote) -> Reply<wire::VoteResponse> {
+        let from = self.authorizer.authorize(&request)?;
+        self.consensus.on_pre_vote(from, request.into_inner()).await.map_err(status_for_inbound_error)
     }
 
-    async fn transfer_leader(
-        &self,
-        request: Request<wire::TransferLeaderRequest>,
-    ) -> Result<Response<wire::TransferLeaderResponse>, Status> {
-        let caller = CallerNode::from_request(&request)?;
-        let request = request.into_inner();
-        let from = self.authorizer.authorize_call(caller, request.header.as_ref())?;
-        self.consensus.on_transfer(from, request).await.map(Response::new).map_err(status_for_inbound_error)
+    async fn transfer_leader(&self, request: call::TransferLeader) -> Reply<wire::TransferLeaderResponse> {
+        let from = self.authorizer.authorize(&request)?;
+        self.consensus.on_transfer(from, request.into_inner()).await.map_err(status_for_inbound_error)
     }
 
-    async fn install_snapshot(
-        &self,
-        request: Request<Streaming<wire::SnapshotPart>>,
-    ) -> Result<Response<wire::InstallSnapshotResponse>, Status> {
+    async fn install_snapshot(&self, request: call::InstallSnapshot) -> Reply<wire::InstallSnapshotResponse> {
         let caller = CallerNode::from_request(&request)?;
         let mut parts = request.into_inner();
         let Some(wire::SnapshotPart { part: Some(Part::Header(header)) }) = parts.message().await? else {
@@ -167,21 +147,17 @@ impl RaftService for PeerRaftService {
         let verified: Arc<VerifiedSnapshot> =
             run_disk_work(move || snapshots.finish_and_make_current(received)).await?;
         let result = self.consensus.on_snapshot(from, header.vote, verified).await;
-        result.map(Response::new).map_err(status_for_inbound_error)
+        result.map_err(status_for_inbound_error)
     }
 
-    async fn snapshot_progress(
-        &self,
-        request: Request<wire::SnapshotProgressRequest>,
-    ) -> Result<Response<wire::SnapshotProgressResponse>, Status> {
-        let caller = CallerNode::from_request(&request)?;
+    async fn snapshot_progress(&self, request: call::SnapshotProgress) -> Reply<wire::SnapshotProgressResponse> {
+        self.authorizer.authorize(&request)?;
         let request = request.into_inner();
-        self.authorizer.authorize_call(caller, request.header.as_ref())?;
         let id = parse_snapshot_id(&request.description)?;
         let _guard = self.snapshot_receive_lock()?;
         let snapshots = Arc::clone(&self.snapshots);
         let next_part = run_disk_work(move || Ok(snapshots.start_receiving(id)?.next_part())).await?;
-        Ok(Response::new(wire::SnapshotProgressResponse { next_part: u64::from(next_part) }))
+        Ok(wire::SnapshotProgressResponse { next_part: u64::from(next_part) })
     }
 }
 
@@ -189,7 +165,7 @@ impl RaftService for PeerRaftService {
 async fn receive_parts(
     mut receiver: SnapshotReceiver,
     parts: &mut Streaming<wire::SnapshotPart>,
-) -> Result<SnapshotReceiver, Status> {
+) -> Reply<SnapshotReceiver> {
     while let Some(wire::SnapshotPart { part }) = parts.message().await? {
         match part {
             Some(Part::Data(data)) => {

@@ -5,7 +5,7 @@ use futures_util::stream::BoxStream;
 use futures_util::{StreamExt, TryStreamExt};
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio_util::sync::CancellationToken;
-use tonic::{Response, Status, Streaming};
+use tonic::{Status, Streaming};
 
 /// The response stream of a call that carries many requests.
 pub(super) type ResponseStream<A> = BoxStream<'static, Result<A, Status>>;
@@ -15,13 +15,13 @@ pub(super) fn respond_in_order<Q, A, F>(
     requests: Streaming<Q>,
     stopping: &CancellationToken,
     answer: impl Fn(Q) -> F + Send + 'static,
-) -> Response<ResponseStream<A>>
+) -> ResponseStream<A>
 where
     Q: Send + 'static,
     A: Send + 'static,
     F: Future<Output = Result<A, Status>> + Send + 'static,
 {
-    Response::new(requests.take_until(stopping.clone().cancelled_owned()).and_then(answer).boxed())
+    requests.take_until(stopping.clone().cancelled_owned()).and_then(answer).boxed()
 }
 
 /// As [`respond_in_order`], but with repeated fields left out of messages. A response is abridged only if its request was.
@@ -29,7 +29,7 @@ pub(super) fn respond_in_order_abridged<Q: Abridgeable, A: Abridgeable, F>(
     requests: Streaming<Q>,
     stopping: &CancellationToken,
     answer: impl Fn(Q) -> F + Send + 'static,
-) -> Response<ResponseStream<A>>
+) -> ResponseStream<A>
 where
     F: Future<Output = Result<A, Status>> + Send + 'static,
 {

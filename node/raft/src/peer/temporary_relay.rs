@@ -6,6 +6,7 @@
 //! The temporary relay uses a short-lived certificate with the lost relay's id, so the units need no change. Its Hello reports no
 //! links, and nodes try such a member as a relay to every other. It serves no Raft calls, so it counts towards no majority.
 
+use plantao_proto::rpc::peer::{Reply, call};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::SocketAddr;
@@ -22,7 +23,7 @@ use plantao_proto::rpc::Router;
 use plantao_proto::rpc::peer::{self, ForwardService};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
-use tonic::{Request, Response, Status, Streaming};
+use tonic::Status;
 
 use crate::transport::{
     Acceptor, AcceptorOptions, BindError, Plane, PlaneLayer, ServerLimits, TlsReloader, TunnelMap, TunnelTargets,
@@ -170,10 +171,10 @@ impl ForwardService for RelayHelloService {
     type ReadIndexesStream = ResponseStream<wire::ReadIndexResponse>;
     type HellosStream = ResponseStream<wire::HelloResponse>;
 
-    async fn hello(&self, request: Request<wire::HelloRequest>) -> Result<Response<wire::HelloResponse>, Status> {
+    async fn hello(&self, request: call::Hello) -> Reply<wire::HelloResponse> {
         let hello = request.get_ref();
         self.record_hello(CallerNode::from_request(&request)?.node(), hello);
-        Ok(Response::new(wire::HelloResponse {
+        Ok(wire::HelloResponse {
             node_id: self.node,
             format_min: LEVEL_FIRST,
             format_max: hello.format_max,
@@ -182,36 +183,27 @@ impl ForwardService for RelayHelloService {
             round_trip_ms: u32::try_from(self.tunnels.round_trips().longest().as_millis()).unwrap_or(u32::MAX),
             only_relays: true,
             ..wire::HelloResponse::default()
-        }))
+        })
     }
 
     /// Callers send a relay single Hellos instead of a stream. A node of 0.4.0 falls back to them only after exactly this status.
-    async fn hellos(&self, _: Request<Streaming<wire::HelloRequest>>) -> Result<Response<Self::HellosStream>, Status> {
+    async fn hellos(&self, _: call::Hellos) -> Reply<Self::HellosStream> {
         Err(Status::unimplemented("this server only forwards traffic"))
     }
 
-    async fn propose(&self, _: Request<wire::ProposeRequest>) -> Result<Response<wire::ProposeResponse>, Status> {
+    async fn propose(&self, _: call::Propose) -> Reply<wire::ProposeResponse> {
         refuse_as_relay()
     }
 
-    async fn proposals(
-        &self,
-        _: Request<Streaming<wire::ProposeManyRequest>>,
-    ) -> Result<Response<Self::ProposalsStream>, Status> {
+    async fn proposals(&self, _: call::Proposals) -> Reply<Self::ProposalsStream> {
         refuse_as_relay()
     }
 
-    async fn read_index(
-        &self,
-        _: Request<wire::ReadIndexRequest>,
-    ) -> Result<Response<wire::ReadIndexResponse>, Status> {
+    async fn read_index(&self, _: call::ReadIndex) -> Reply<wire::ReadIndexResponse> {
         refuse_as_relay()
     }
 
-    async fn read_indexes(
-        &self,
-        _: Request<Streaming<wire::ReadIndexRequest>>,
-    ) -> Result<Response<Self::ReadIndexesStream>, Status> {
+    async fn read_indexes(&self, _: call::ReadIndexes) -> Reply<Self::ReadIndexesStream> {
         refuse_as_relay()
     }
 }

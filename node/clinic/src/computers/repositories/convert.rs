@@ -57,22 +57,26 @@ pub(super) fn parse_file_name(file: Option<v1::RepositoryFile>) -> ApiResult<Fil
     }
 }
 
-/// Converts an error to a status. The client library retries `Unavailable`, and no other code.
-pub(super) fn error_to_status(error: RepositoryError) -> Status {
-    let grpc = match error {
-        RepositoryError::Storage(error) => return crate::images::service::to_status(error),
-        RepositoryError::WrongPassword => Code::Unauthenticated,
-        RepositoryError::DigestMismatch | RepositoryError::Refused(Rejection::Invalid { .. }) => Code::InvalidArgument,
-        RepositoryError::NoSuchFile => Code::NotFound,
-        // The members or their stores changed during the file's upload.
-        RepositoryError::Refused(
-            Rejection::Unknown { .. } | Rejection::StoreRefused | Rejection::ReceiptRefused | Rejection::WrongStage,
-        ) => Code::Unavailable,
-        RepositoryError::OtherRepository
-        | RepositoryError::ReadOnly
-        | RepositoryError::SecondWriter
-        | RepositoryError::Refused(_)
-        | RepositoryError::NoRoom => Code::PermissionDenied,
-    };
-    refusal_status(grpc, &error, error.code())
+impl From<RepositoryError> for Status {
+    /// The client library retries `Unavailable`, and no other code.
+    fn from(error: RepositoryError) -> Self {
+        let grpc = match error {
+            RepositoryError::Storage(error) => return crate::images::service::to_status(error),
+            RepositoryError::WrongPassword => Code::Unauthenticated,
+            RepositoryError::DigestMismatch | RepositoryError::Refused(Rejection::Invalid { .. }) => {
+                Code::InvalidArgument
+            }
+            RepositoryError::NoSuchFile => Code::NotFound,
+            // The members or their stores changed during the file's upload.
+            RepositoryError::Refused(
+                Rejection::Unknown { .. } | Rejection::StoreRefused | Rejection::ReceiptRefused | Rejection::WrongStage,
+            ) => Code::Unavailable,
+            RepositoryError::OtherRepository
+            | RepositoryError::ReadOnly
+            | RepositoryError::SecondWriter
+            | RepositoryError::Refused(_)
+            | RepositoryError::NoRoom => Code::PermissionDenied,
+        };
+        refusal_status(grpc, &error, error.code())
+    }
 }

@@ -6,7 +6,7 @@ pub(crate) mod gaps;
 
 pub use gaps::*;
 
-use crate::pipeline::{Consistency, Error, ReadPosition, RequestHeader, WriteResult};
+use crate::pipeline::{Consistency, Error, ReadContext, ReadPosition, RequestHeader, Requests, WriteResult};
 use bytes::Bytes;
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::model::outcome::{Outcome, Rejection, Resource};
@@ -147,6 +147,13 @@ pub fn position_to_wire(position: &ReadPosition, node: NodeId) -> Option<v1::AsO
         staleness_ms: position.staleness_ms,
         provisional: position.is_provisional,
     })
+}
+
+/// The reader, and the log position for the response.
+pub type Reading = (Actor, Option<v1::AsOf>);
+
+pub fn reading(requests: &Requests, (actor, position): ReadContext) -> Reading {
+    (actor, position_to_wire(&position, requests.node()))
 }
 
 /// Returns the requested page size and page token.

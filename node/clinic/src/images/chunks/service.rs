@@ -5,13 +5,14 @@ use crate::images::chunks::convert;
 use crate::images::chunks::convert::{ChunkRefusal, HAVE_MAX, MalformedMessage};
 use crate::images::{BandwidthLimiter, LocalChunks};
 use plantao_node_base::clock::SharedClock;
-use plantao_node_raft::peer::{CallerNode, PeerAuthorizer};
+use plantao_node_raft::peer::PeerAuthorizer;
 use plantao_node_store::chunks::challenge::{self, CHALLENGE_CHUNKS_MAX};
 use plantao_proto::peer::v1 as wire;
 use plantao_proto::rpc::peer::ChunkService;
+use plantao_proto::rpc::peer::{Reply, call};
 use std::sync::Arc;
 use tokio::sync::Semaphore;
-use tonic::{Request, Response, Status};
+use tonic::Status;
 
 /// Chunks in flight at once, for all peers together: at most 64 MiB of memory. A peer sends eight at a time.
 const IN_FLIGHT_MAX: usize = 64;
@@ -37,8 +38,10 @@ impl PeerChunkService {
     }
 }
 
-fn malformed_status(error: MalformedMessage) -> Status {
-    Status::invalid_argument(format!("{error}; use nodes of the same version"))
+impl From<MalformedMessage> for Status {
+    fn from(error: MalformedMessage) -> Self {
+        Self::invalid_argument(format!("{error}; use nodes of the same version"))
+    }
 }
 
 fn no_store_status() -> Status {
@@ -50,106 +53,77 @@ fn busy_status() -> Status {
 }
 
 impl ChunkService for PeerChunkService {
-    async fn put_chunk(
-        &self,
-        request: Request<wire::PutChunkRequest>,
-    ) -> Result<Response<wire::PutChunkResponse>, Status> {
-        let caller = CallerNode::from_request(&request)?;
-        let wire::PutChunkRequest { header, chunk_id, sealed, upload_id, sequence } = request.into_inner();
-        let from = self.authorizer.authorize_call(caller, header.as_ref())?;
-        let id = convert::parse_chunk_id(&chunk_id).map_err(malformed_status)?;
-        let of = convert::parse_upload_position(&upload_id, sequence).map_err(malformed_status)?;
+    async fn put_chunk(&self, request: call::PutChunk) -> Reply<wire::PutChunkResponse> {
+        let from = self.authorizer.authorize(&request)?;
+        let wire::PutChunkRequest { chunk_id, sealed, upload_id, sequence, .. } = request.into_inner();
+        let id = convert::parse_chunk_id(&chunk_id)?;
+        let of = convert::parse_upload_position(&upload_id, sequence)?;
         let Ok(_permit) = self.in_flight.try_acquire() else {
-            return Ok(Response::new(convert::put_response(Err(ChunkRefusal::Busy))));
+            return Ok(convert::put_response(Err(ChunkRefusal::Busy)));
         };
         self.bandwidth.charge_received(from, sealed.len() as u64);
         let kept = self.chunks.put(id, sealed, of).await;
-        Ok(Response::new(convert::put_response(kept.map_err(|error| convert::refusal_for_store_error(&error)))))
+        Ok(convert::put_response(kept.map_err(|error| convert::refusal_for_store_error(&error))))
     }
 
-    async fn get_chunk(
-        &self,
-        request: Request<wire::GetChunkRequest>,
-    ) -> Result<Response<wire::GetChunkResponse>, Status> {
-        let caller = CallerNode::from_request(&request)?;
-        let wire::GetChunkRequest { header, chunk_id, can_wait } = request.into_inner();
-        let from = self.authorizer.authorize_call(caller, header.as_ref())?;
-        let id = convert::parse_chunk_id(&chunk_id).map_err(malformed_status)?;
+    async fn get_chunk(&self, request: call::GetChunk) -> Reply<wire::GetChunkResponse> {
+        let from = self.authorizer.authorize(&request)?;
+        let wire::GetChunkRequest { chunk_id, can_wait, .. } = request.into_inner();
+        let id = convert::parse_chunk_id(&chunk_id)?;
         let held = self.chunks.store().and_then(|store| store.directory().find_in_index(&id));
         let bytes = held.map_or(0, |held| u64::from(held.bytes));
         let _transfer = self.bandwidth.acquire_to_serve(from, bytes, can_wait).await.ok_or_else(busy_status)?;
         let _permit = self.in_flight.try_acquire().map_err(|_| busy_status())?;
-        Ok(Response::new(convert::get_response(self.chunks.get(id).await)))
+        Ok(convert::get_response(self.chunks.get(id).await))
     }
 
-    async fn have_chunks(
-        &self,
-        request: Request<wire::HaveChunksRequest>,
-    ) -> Result<Response<wire::HaveChunksResponse>, Status> {
-        let caller = CallerNode::from_request(&request)?;
-        let wire::HaveChunksRequest { header, chunk_ids } = request.into_inner();
-        self.authorizer.authorize_call(caller, header.as_ref())?;
-        let ids = convert::parse_chunk_ids(&chunk_ids, HAVE_MAX).map_err(malformed_status)?;
+    async fn have_chunks(&self, request: call::HaveChunks) -> Reply<wire::HaveChunksResponse> {
+        self.authorizer.authorize(&request)?;
+        let wire::HaveChunksRequest { chunk_ids, .. } = request.into_inner();
+        let ids = convert::parse_chunk_ids(&chunk_ids, HAVE_MAX)?;
         let directory = self.chunks.store().ok_or_else(no_store_status)?.directory();
         let stored = ids.iter().map(|id| directory.find_in_index(id).map_or(0, |held| held.bytes)).collect();
-        Ok(Response::new(convert::have_response(stored, directory.incarnation())))
+        Ok(convert::have_response(stored, directory.incarnation()))
     }
 
-    async fn verify_chunks(
-        &self,
-        request: Request<wire::VerifyChunksRequest>,
-    ) -> Result<Response<wire::VerifyChunksResponse>, Status> {
-        let caller = CallerNode::from_request(&request)?;
-        let wire::VerifyChunksRequest { header, chunk_ids } = request.into_inner();
-        self.authorizer.authorize_call(caller, header.as_ref())?;
-        let ids = convert::parse_chunk_ids(&chunk_ids, CHALLENGE_CHUNKS_MAX).map_err(malformed_status)?;
+    async fn verify_chunks(&self, request: call::VerifyChunks) -> Reply<wire::VerifyChunksResponse> {
+        self.authorizer.authorize(&request)?;
+        let wire::VerifyChunksRequest { chunk_ids, .. } = request.into_inner();
+        let ids = convert::parse_chunk_ids(&chunk_ids, CHALLENGE_CHUNKS_MAX)?;
         let _permit = self.in_flight.try_acquire().map_err(|_| busy_status())?;
-        Ok(Response::new(convert::verify_response(ids.len(), self.chunks.verify_chunks(&ids).await)))
+        Ok(convert::verify_response(ids.len(), self.chunks.verify_chunks(&ids).await))
     }
 
-    async fn challenge(
-        &self,
-        request: Request<wire::ChallengeRequest>,
-    ) -> Result<Response<wire::ChallengeResponse>, Status> {
-        let caller = CallerNode::from_request(&request)?;
-        let wire::ChallengeRequest { header, nonce, chunk_ids } = request.into_inner();
-        self.authorizer.authorize_call(caller, header.as_ref())?;
-        let nonce = convert::parse_nonce(&nonce).map_err(malformed_status)?;
-        let ids = convert::parse_chunk_ids(&chunk_ids, CHALLENGE_CHUNKS_MAX).map_err(malformed_status)?;
+    async fn challenge(&self, request: call::Challenge) -> Reply<wire::ChallengeResponse> {
+        self.authorizer.authorize(&request)?;
+        let wire::ChallengeRequest { nonce, chunk_ids, .. } = request.into_inner();
+        let nonce = convert::parse_nonce(&nonce)?;
+        let ids = convert::parse_chunk_ids(&chunk_ids, CHALLENGE_CHUNKS_MAX)?;
         let store = self.chunks.store().ok_or_else(no_store_status)?;
         let _permit = self.in_flight.try_acquire().map_err(|_| busy_status())?;
         let answers = challenge::answer_challenge(store, nonce, ids).await;
         let answers = answers.map_err(|error| Status::invalid_argument(format!("{error}; split the request")))?;
-        Ok(Response::new(convert::challenge_response(answers)))
+        Ok(convert::challenge_response(answers))
     }
 
-    async fn held(&self, request: Request<wire::HeldRequest>) -> Result<Response<wire::HeldResponse>, Status> {
-        let caller = CallerNode::from_request(&request)?;
-        self.authorizer.authorize_call(caller, request.get_ref().header.as_ref())?;
+    async fn held(&self, request: call::Held) -> Reply<wire::HeldResponse> {
+        self.authorizer.authorize(&request)?;
         let report = self.chunks.inventory(self.clock.now()).await.ok_or_else(no_store_status)?;
-        Ok(Response::new(convert::inventory_to_wire(&report)))
+        Ok(convert::inventory_to_wire(&report))
     }
 
-    async fn list_held(
-        &self,
-        request: Request<wire::ListHeldRequest>,
-    ) -> Result<Response<wire::ListHeldResponse>, Status> {
-        let caller = CallerNode::from_request(&request)?;
+    async fn list_held(&self, request: call::ListHeld) -> Reply<wire::ListHeldResponse> {
+        self.authorizer.authorize(&request)?;
         let request = request.into_inner();
-        self.authorizer.authorize_call(caller, request.header.as_ref())?;
-        let (partition, after, limit) = convert::parse_list_query(&request).map_err(malformed_status)?;
+        let (partition, after, limit) = convert::parse_list_query(&request)?;
         let listed = self.chunks.list_chunks(partition, after, limit, self.clock.now()).ok_or_else(no_store_status)?;
-        Ok(Response::new(convert::list_response(&listed)))
+        Ok(convert::list_response(&listed))
     }
 
-    async fn upload_notes(
-        &self,
-        request: Request<wire::UploadNotesRequest>,
-    ) -> Result<Response<wire::UploadNotesResponse>, Status> {
-        let caller = CallerNode::from_request(&request)?;
-        let wire::UploadNotesRequest { header, upload_id } = request.into_inner();
-        self.authorizer.authorize_call(caller, header.as_ref())?;
-        let upload = convert::parse_upload_id(&upload_id).map_err(malformed_status)?;
-        Ok(Response::new(convert::notes_response(&self.chunks.upload_notes().chunks_of(upload))))
+    async fn upload_notes(&self, request: call::UploadNotes) -> Reply<wire::UploadNotesResponse> {
+        self.authorizer.authorize(&request)?;
+        let wire::UploadNotesRequest { upload_id, .. } = request.into_inner();
+        let upload = convert::parse_upload_id(&upload_id)?;
+        Ok(convert::notes_response(&self.chunks.upload_notes().chunks_of(upload)))
     }
 }

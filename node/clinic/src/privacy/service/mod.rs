@@ -11,16 +11,18 @@ mod convert_theft;
 use super::Privacy;
 use crate::calls::Calls;
 use crate::grpc::convert::ApiResult;
-use crate::grpc::{PublicServices, caller_of, convert, to_status};
+use crate::grpc::{PublicServices, caller_of, convert, header_of};
 use crate::pipeline::{Error, Requests};
 use plantao_node_base::work::blocking;
 use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
 use plantao_proto::public::v1;
 use plantao_proto::rpc;
+use plantao_proto::rpc::public::Reply;
+use prost::Message as _;
 use serde_json::{Value, json};
 use std::sync::Arc;
 use tokio::sync::Semaphore;
-use tonic::{Request, Response, Status};
+use tonic::Request;
 
 #[derive(Clone)]
 pub struct PrivacyOfficerServices {
@@ -86,22 +88,20 @@ macro_rules! methods {
         reads { $($read:ident: $request:ident -> $response:ident, $answer:path;)* }
     ) => {
         impl rpc::public::OversightService for PrivacyOfficerServices {
-            $(async fn $write(&self, request: Request<v1::$draft_request>) -> Result<Response<v1::$outcome>, Status> {
+            $(async fn $write(&self, request: Request<v1::$draft_request>) -> Reply<v1::$outcome> {
                 let who = caller_of(&request)?;
-let requests = self.requests();
 let message = request.get_ref();
-                let writing = async {
-                    let header = convert::parse_header(message.header.as_ref(), requests.clock().now())?;
-                    let draft = $draft(self, &Calls::new(requests).identify_caller(&who).await?, message).await?;
-                    Calls::new(requests).write(&who, header, stringify!($write), &prost::Message::encode_to_vec(message), draft).await
-                };
-                Ok(Response::new(v1::$outcome { outcome: convert::outcome_to_wire(writing.await.map_err(to_status)?) }))
+                let header = header_of(self.requests(), message)?;
+                let calls = Calls::new(self.requests());
+                let draft = $draft(self, &calls.identify_caller(&who).await?, message).await?;
+                let written = calls.write(&who, header, stringify!($write), &message.encode_to_vec(), draft).await?;
+                Ok(v1::$outcome { outcome: convert::outcome_to_wire(written) })
             })*
 
-            $(async fn $read(&self, request: Request<v1::$request>) -> Result<Response<v1::$response>, Status> {
-                let (actor, reading) = self.common.begin_read(&request, request.get_ref().read.as_ref()).await?;
-                let answer = $answer(self, &actor, request.get_ref()).await.map_err(to_status)?;
-                Ok(Response::new(v1::$response { as_of: convert::position_to_wire(&reading, self.requests().node()), ..answer }))
+            $(async fn $read(&self, request: Request<v1::$request>) -> Reply<v1::$response> {
+                let (actor, as_of) = self.common.begin_read(&request).await?;
+                let answer = $answer(self, &actor, request.get_ref()).await?;
+                Ok(v1::$response { as_of, ..answer })
             })*
         }
     };

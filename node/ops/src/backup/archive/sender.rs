@@ -9,14 +9,15 @@ use plantao_net::archive;
 use plantao_net::archive::{ArchiveSource, FileName, PublicKey, parse_chunk_path, sha256};
 use plantao_node_clinic::images::Images;
 use plantao_node_clinic::images::chunks::bandwidth::ARCHIVE_LINK;
-use plantao_node_raft::peer::{CallerNode, PeerAuthorizer};
+use plantao_node_raft::peer::PeerAuthorizer;
 use plantao_node_rules::rows::ImageRow;
 use plantao_node_rules::{ChunkId, NodeId, UploadId, View, ViewFault, rows};
 use plantao_proto::peer::v1 as wire;
 use plantao_proto::refusal::localized_status;
 use plantao_proto::rpc::peer::ArchiveService;
+use plantao_proto::rpc::peer::{Reply, call};
 use plantao_text::Phrase;
-use tonic::{Request, Response, Status};
+use tonic::Status;
 
 /// A piece takes half a second on a link of 1 Mbit/s. A Raft message may have to wait that long behind it.
 const PIECE_BYTES: usize = 64 << 10;
@@ -137,12 +138,8 @@ impl PeerArchiveService {
 }
 
 impl ArchiveService for PeerArchiveService {
-    async fn get_grant(
-        &self,
-        request: Request<wire::GetGrantRequest>,
-    ) -> Result<Response<wire::GetGrantResponse>, Status> {
-        let node =
-            self.authorizer.authorize_call(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+    async fn get_grant(&self, request: call::GetGrant) -> Reply<wire::GetGrantResponse> {
+        let node = self.authorizer.authorize(&request)?;
         let key = request
             .get_ref()
             .node_key
@@ -153,29 +150,22 @@ impl ArchiveService for PeerArchiveService {
             .peers
             .sign_grant(node, PublicKey(key))
             .ok_or_else(|| Status::unavailable("this node has no root key"))?;
-        Ok(Response::new(wire::GetGrantResponse { grant: grant.text(), rotations }))
+        Ok(wire::GetGrantResponse { grant: grant.text(), rotations })
     }
 
-    async fn get_head(
-        &self,
-        request: Request<wire::GetHeadRequest>,
-    ) -> Result<Response<wire::GetHeadResponse>, Status> {
-        self.authorizer.authorize_call(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+    async fn get_head(&self, request: call::GetHead) -> Reply<wire::GetHeadResponse> {
+        self.authorizer.authorize(&request)?;
         self.sender.archiver().flush(FLUSH_TIME_MAX).await;
         let head =
             self.sender.archiver().status().head.ok_or_else(|| Status::unavailable("this node has no archive"))?;
-        Ok(Response::new(wire::GetHeadResponse { series: head.series_folder(), head: head.path() }))
+        Ok(wire::GetHeadResponse { series: head.series_folder(), head: head.path() })
     }
 
     type ReadFileStream = BoxStream<'static, Result<wire::ReadFileResponse, Status>>;
 
-    async fn read_file(
-        &self,
-        request: Request<wire::ReadFileRequest>,
-    ) -> Result<Response<Self::ReadFileStream>, Status> {
-        let node =
-            self.authorizer.authorize_call(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+    async fn read_file(&self, request: call::ReadFile) -> Reply<Self::ReadFileStream> {
+        let node = self.authorizer.authorize(&request)?;
         let pieces = self.sender.stream_file(request.into_inner().path, Some(node));
-        Ok(Response::new(pieces.map_ok(|piece| wire::ReadFileResponse { piece }).boxed()))
+        Ok(pieces.map_ok(|piece| wire::ReadFileResponse { piece }).boxed())
     }
 }

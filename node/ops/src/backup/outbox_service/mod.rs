@@ -2,16 +2,15 @@
 
 mod convert;
 
-use plantao_node_clinic::grpc::convert::error_to_status;
+use crate::operator::operator_of;
 use plantao_node_clinic::outbox::OutboxRequests;
 use plantao_node_clinic::pipeline::Requests;
-use plantao_node_raft::transport::peer_identity;
 use plantao_node_store::outbox::OutboxFileName;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_proto::admin::v1;
 use plantao_proto::rpc;
+use plantao_proto::rpc::admin::{Reply, call};
 use std::sync::Arc;
-use tonic::{Request, Response, Status};
 
 #[derive(Clone)]
 pub struct OutboxServices {
@@ -28,58 +27,37 @@ impl OutboxServices {
 }
 
 impl rpc::admin::OutboxService for OutboxServices {
-    async fn get_outbox(&self, _: Request<v1::GetOutboxRequest>) -> Result<Response<v1::GetOutboxResponse>, Status> {
-        convert::outbox_response(&self.requests, &self.node).map(Response::new).map_err(|error| error_to_status(&error))
+    async fn get_outbox(&self, _: call::GetOutbox) -> Reply<v1::GetOutboxResponse> {
+        Ok(convert::outbox_response(&self.requests, &self.node)?)
     }
 
-    async fn export_outbox(
-        &self,
-        request: Request<v1::ExportOutboxRequest>,
-    ) -> Result<Response<v1::ExportOutboxResponse>, Status> {
+    async fn export_outbox(&self, request: call::ExportOutbox) -> Reply<v1::ExportOutboxResponse> {
         if !self.is_local_socket {
-            self.requests
-                .authorize_operator(&peer_identity(&request)?.identity)
-                .map_err(|error| error_to_status(&error))?;
+            operator_of(&self.requests, &request)?;
         }
         let found = match OutboxFileName::parse(&request.get_ref().name) {
             Some(part @ OutboxFileName::Part { .. }) => Some((part, Vec::new())),
             after => OutboxRequests::new(&self.requests).next_outbox_file(after),
         };
-        let Some((name, parts)) = found else { return Ok(Response::new(v1::ExportOutboxResponse::default())) };
-        let content = OutboxRequests::new(&self.requests)
-            .read_outbox_file(name)
-            .await
-            .map_err(|error| error_to_status(&error))?
-            .unwrap_or_default()
-            .into();
+        let Some((name, parts)) = found else { return Ok(v1::ExportOutboxResponse::default()) };
+        let content = OutboxRequests::new(&self.requests).read_outbox_file(name).await?.unwrap_or_default().into();
         let part_names = parts.iter().map(OutboxFileName::to_string).collect();
-        Ok(Response::new(v1::ExportOutboxResponse { name: name.to_string(), content, part_names }))
+        Ok(v1::ExportOutboxResponse { name: name.to_string(), content, part_names })
     }
 
-    async fn find_delivered(
-        &self,
-        request: Request<v1::FindDeliveredRequest>,
-    ) -> Result<Response<v1::FindDeliveredResponse>, Status> {
+    async fn find_delivered(&self, request: call::FindDelivered) -> Reply<v1::FindDeliveredResponse> {
         let is_delivered = |name: &String| {
             OutboxFileName::parse(name)
                 .is_some_and(|name| OutboxRequests::new(&self.requests).is_delivered(name).unwrap_or(false))
         };
         let names = request.into_inner().names.into_iter().take(convert::LISTED_MAX).filter(is_delivered).collect();
-        Ok(Response::new(v1::FindDeliveredResponse { names }))
+        Ok(v1::FindDeliveredResponse { names })
     }
 
-    async fn import_outbox(
-        &self,
-        request: Request<v1::ImportOutboxRequest>,
-    ) -> Result<Response<v1::ImportOutboxResponse>, Status> {
-        self.requests
-            .authorize_operator(&peer_identity(&request)?.identity)
-            .map_err(|error| error_to_status(&error))?;
+    async fn import_outbox(&self, request: call::ImportOutbox) -> Reply<v1::ImportOutboxResponse> {
+        operator_of(&self.requests, &request)?;
         let v1::ImportOutboxRequest { request, part } = request.into_inner();
-        let imported = OutboxRequests::new(&self.requests)
-            .import_request(request, part)
-            .await
-            .map_err(|error| error_to_status(&error))?;
-        Ok(Response::new(convert::import_result_to_wire(imported)))
+        let imported = OutboxRequests::new(&self.requests).import_request(request, part).await?;
+        Ok(convert::import_result_to_wire(imported))
     }
 }

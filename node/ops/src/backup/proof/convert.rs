@@ -16,12 +16,10 @@ use tonic::Status;
 const PAGE_DEFAULT: usize = 50;
 const PAGE_MAX: usize = 200;
 
-#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 fn parse_id(field: &str, bytes: &[u8]) -> Result<[u8; 16], Status> {
     bytes.try_into().map_err(|_| Status::invalid_argument(format!("{field}: 16 bytes")))
 }
 
-#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(super) fn parse_query(request: &wire::ListCopiesRequest) -> Result<CopiesQuery, Status> {
     use wire::list_copies_request::Of;
     let limit = match usize::try_from(request.page_size).unwrap_or(usize::MAX) {
@@ -43,7 +41,6 @@ pub(super) fn parse_query(request: &wire::ListCopiesRequest) -> Result<CopiesQue
 }
 
 /// A page token is the time and the id of the last image.
-#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 fn parse_page_token(token: &[u8]) -> Result<Option<ImageCursor>, Status> {
     if token.is_empty() {
         return Ok(None);

@@ -14,12 +14,13 @@ use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_proto::admin::v1;
 use plantao_proto::refusal::localized_status;
 use plantao_proto::rpc;
+use plantao_proto::rpc::admin::{Reply, call};
 use plantao_text::{Phrase, text};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
-use tonic::{Request, Response, Status};
+use tonic::Status;
 
 /// The number of chunks that each holder must prove, unless the request gives another number.
 const CHALLENGE_CHUNKS: usize = plantao_node_store::chunks::challenge::SAMPLE_CHUNKS;
@@ -106,13 +107,15 @@ type ProofStream = Pin<Box<dyn stream::Stream<Item = Result<v1::ProveResponse, S
 impl rpc::admin::ProofService for ProofServices {
     type ProveStream = ProofStream;
 
-    async fn prove(&self, request: Request<v1::ProveRequest>) -> Result<Response<Self::ProveStream>, Status> {
+    async fn prove(&self, request: call::Prove) -> Reply<Self::ProveStream> {
         let request = request.into_inner();
         let challenge_chunks = match usize::try_from(request.challenge_chunks).unwrap_or(usize::MAX) {
             0 => CHALLENGE_CHUNKS,
             asked if asked <= CHALLENGE_CHUNKS_MAX => asked,
             _ => {
-                return Err(Status::invalid_argument(format!("challenge_chunks: at most {CHALLENGE_CHUNKS_MAX}")));
+                return Err(
+                    Status::invalid_argument(format!("challenge_chunks: at most {CHALLENGE_CHUNKS_MAX}")).into()
+                );
             }
         };
         let check_age_max = match request.check_age_ms_max {
@@ -129,13 +132,10 @@ impl rpc::admin::ProofService for ProofServices {
             let answer = receiver.recv().await?;
             Some((answer, receiver))
         });
-        Ok(Response::new(Box::pin(answers)))
+        Ok(Box::pin(answers))
     }
 
-    async fn list_copies(
-        &self,
-        request: Request<v1::ListCopiesRequest>,
-    ) -> Result<Response<v1::ListCopiesResponse>, Status> {
+    async fn list_copies(&self, request: call::ListCopies) -> Reply<v1::ListCopiesResponse> {
         let of = convert::parse_query(request.get_ref())?;
         let _permit = self.lists.try_acquire().map_err(|_| {
             localized_status(tonic::Code::ResourceExhausted, Phrase("service-too-many-lists-of-copies"))
@@ -144,8 +144,8 @@ impl rpc::admin::ProofService for ProofServices {
         if let super::CopiesQuery::Image(id) = of
             && page.objects.is_empty()
         {
-            return Err(localized_status(tonic::Code::NotFound, text!("service-there-no-image", id)));
+            return Err(localized_status(tonic::Code::NotFound, text!("service-there-no-image", id)).into());
         }
-        Ok(Response::new(convert::copies_page_to_wire(&page)))
+        Ok(convert::copies_page_to_wire(&page))
     }
 }

@@ -3,47 +3,36 @@
 pub(crate) mod convert;
 
 use crate::gateway::{Gateway, OpenGatewayError};
+use crate::operator::operator_of;
 use plantao_node_base::work;
 use plantao_node_clinic::grpc::convert::error_to_status;
-use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
 use plantao_proto::refusal::localized_status;
 use plantao_proto::refusal::refusal_with_help;
 use plantao_proto::rpc;
+use plantao_proto::rpc::admin::{Reply, call};
 use plantao_text::{Phrase, code};
-use tonic::{Code, Request, Response, Status};
+use tonic::{Code, Status};
 
 impl rpc::admin::DoorService for Gateway {
-    async fn open_door(&self, request: Request<v1::OpenDoorRequest>) -> Result<Response<v1::OpenDoorResponse>, Status> {
-        let operator = self
-            .requests()
-            .authorize_operator(&peer_identity(&request)?.identity)
-            .map_err(|error| error_to_status(&error))?;
+    async fn open_door(&self, request: call::OpenDoor) -> Reply<v1::OpenDoorResponse> {
+        let operator = operator_of(self.requests(), &request)?;
         let this = self.clone();
-        let open_request =
-            convert::parse_open_request(request.into_inner()).map_err(|error| error_to_status(&error))?;
+        let open_request = convert::parse_open_request(request.into_inner())?;
         // Opening runs in its own task, because cancelling it halfway would leave the gateway without a certificate.
         let opening = work::spawn(async move { Box::pin(this.open_gateway(operator, open_request)).await });
         let opened = opening
             .await
             .map_err(|_| localized_status(tonic::Code::Internal, Phrase("service-command-interrupted")))?;
         let not_revoked = opened.map_err(to_status)?.unwrap_or_default();
-        let gateway = Some(convert::gateway_to_wire(self).map_err(|error| error_to_status(&error))?);
-        Ok(Response::new(v1::OpenDoorResponse { door: gateway, not_revoked }))
+        let gateway = Some(convert::gateway_to_wire(self)?);
+        Ok(v1::OpenDoorResponse { door: gateway, not_revoked })
     }
 
-    async fn close_door(
-        &self,
-        request: Request<v1::CloseDoorRequest>,
-    ) -> Result<Response<v1::CloseDoorResponse>, Status> {
-        let operator = self
-            .requests()
-            .authorize_operator(&peer_identity(&request)?.identity)
-            .map_err(|error| error_to_status(&error))?;
-        self.close_gateway(operator).await.map_err(|error| error_to_status(&error))?;
-        Ok(Response::new(v1::CloseDoorResponse {
-            door: Some(convert::gateway_to_wire(self).map_err(|error| error_to_status(&error))?),
-        }))
+    async fn close_door(&self, request: call::CloseDoor) -> Reply<v1::CloseDoorResponse> {
+        let operator = operator_of(self.requests(), &request)?;
+        self.close_gateway(operator).await?;
+        Ok(v1::CloseDoorResponse { door: Some(convert::gateway_to_wire(self)?) })
     }
 }
 

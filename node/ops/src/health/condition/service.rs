@@ -16,8 +16,8 @@ use plantao_node_raft::consensus::DiskFault;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_proto::public::v1::{self, get_condition_response::OtherUnit};
 use plantao_proto::rpc;
+use plantao_proto::rpc::public::{Reply, call};
 use std::sync::Arc;
-use tonic::{Request, Response, Status};
 
 #[derive(Clone)]
 pub struct ConditionServices {
@@ -30,13 +30,10 @@ pub struct ConditionServices {
 }
 
 impl rpc::public::ConditionService for ConditionServices {
-    async fn get_condition(
-        &self,
-        request: Request<v1::GetConditionRequest>,
-    ) -> Result<Response<v1::GetConditionResponse>, Status> {
+    async fn get_condition(&self, request: call::GetCondition) -> Reply<v1::GetConditionResponse> {
         if let Some(web_apps) = self.web_apps.as_ref().filter(|_| !request.get_ref().page_address.is_empty()) {
             let web_app = caller_of(&request)?;
-            web_app.check_is_web_app().map_err(to_status)?;
+            web_app.check_is_web_app()?;
             web_apps.record_call(&request.get_ref().page_address, &web_app.leaf.identity.to_string());
         }
         let condition = self.outages.availability();
@@ -48,8 +45,7 @@ impl rpc::public::ConditionService for ConditionServices {
         let follows = (1..index).contains(&after) && caller_of(&request)?.check_is_web_app().is_ok();
         let mut outdated = follows
             .then(|| Agenda::new(&self.requests).web_pages_to_reload(after, index))
-            .transpose()
-            .map_err(to_status)?
+            .transpose()?
             .unwrap_or_default();
         outdated.hours.retain(|unit, _| outdated.units.insert(Some(*unit)));
         let changed_hours = outdated.hours.into_iter().map(|(unit, hours)| v1::ChangedHours {
@@ -59,16 +55,15 @@ impl rpc::public::ConditionService for ConditionServices {
         let is_forwarded = self.web_apps.is_none();
         let own_disk = consensus.disk_fault(self.node.node.get());
         let removed = !is_forwarded && self.todo.deadlines.locks.knows_of_own_removal();
-        let mut outbox = plantao_node_clinic::pending::convert::outbox_condition(&self.requests).map_err(to_status)?;
+        let mut outbox = plantao_node_clinic::pending::convert::outbox_condition(&self.requests)?;
         // A forwarded call comes from another unit, whose provisional work this node does not accept.
         outbox.iter_mut().for_each(|outbox| outbox.accepting &= !is_forwarded);
         for outbox in outbox.iter_mut().filter(|outbox| outbox.cut_off_since_ms != 0) {
             outbox.cause =
                 links::cause_of_outage(consensus, self.todo.collector.components().claims.mail_check().has_internet());
         }
-        let access =
-            plantao_node_clinic::people::convert::sign_in_health_fields(self.requests.view()).map_err(to_status)?;
-        Ok(Response::new(v1::GetConditionResponse {
+        let access = plantao_node_clinic::people::convert::sign_in_health_fields(self.requests.view())?;
+        Ok(v1::GetConditionResponse {
             router_is_outside: access.router_is_outside,
             manager_waits: access.manager_waits,
             staff_await_readmission: access.staff_await_readmission,
@@ -109,37 +104,26 @@ impl rpc::public::ConditionService for ConditionServices {
             disks_full: consensus.low_disk_voters_if_blocking().is_some(),
             backup_disk: self.todo.protection.disk().disk_state().into(),
             backup_progress: self.todo.protection.disk().progress(),
-            contact: self.requests.support_contact().map_err(to_status)?,
+            contact: self.requests.support_contact()?,
             other_units: others
                 .map(|one| OtherUnit { name: one.member.name, peer_address: one.member.peer_address })
                 .collect(),
-        }))
+        })
     }
 
-    async fn report_address(
-        &self,
-        request: Request<v1::ReportAddressRequest>,
-    ) -> Result<Response<v1::ReportAddressResponse>, Status> {
-        caller_of(&request)?.check_is_web_app().map_err(to_status)?;
-        let Some(web_apps) = &self.web_apps else { return Ok(Response::new(v1::ReportAddressResponse::default())) };
+    async fn report_address(&self, request: call::ReportAddress) -> Reply<v1::ReportAddressResponse> {
+        caller_of(&request)?.check_is_web_app()?;
+        let Some(web_apps) = &self.web_apps else { return Ok(v1::ReportAddressResponse::default()) };
         web_apps.record_address_report(request.into_inner());
-        Ok(Response::new(v1::ReportAddressResponse {
-            claims: self.todo.collector.components().claims.own_claims().map_err(to_status)?,
-        }))
+        Ok(v1::ReportAddressResponse { claims: self.todo.collector.components().claims.own_claims()? })
     }
 
-    async fn get_protection(
-        &self,
-        request: Request<v1::GetProtectionRequest>,
-    ) -> Result<Response<v1::GetProtectionResponse>, Status> {
-        let actor = Calls::new(&self.requests).identify_caller(&caller_of(&request)?).await.map_err(to_status)?;
-        if !may_see_security_status(
-            self.requests.actor_in_role(&actor, may_see_security_status).map_err(to_status)?.role,
-        ) {
+    async fn get_protection(&self, request: call::GetProtection) -> Reply<v1::GetProtectionResponse> {
+        let actor = Calls::new(&self.requests).identify_caller(&caller_of(&request)?).await?;
+        if !may_see_security_status(self.requests.actor_in_role(&actor, may_see_security_status)?.role) {
             return Err(to_status(Error::Denied));
         }
-        let report =
-            self.todo.report(TodoReader::Owner, self.todo.protection.last_30_days()).await.map_err(to_status)?;
-        Ok(Response::new(super::convert_protection::protection_response(&self.todo, &report).map_err(to_status)?))
+        let report = self.todo.report(TodoReader::Owner, self.todo.protection.last_30_days()).await?;
+        Ok(super::convert_protection::protection_response(&self.todo, &report)?)
     }
 }

@@ -8,16 +8,16 @@ use crate::telemetry::RequestCounts;
 use plantao_messages::claims::Claim;
 use plantao_net::time::millis;
 use plantao_node_base::work;
-use plantao_node_clinic::grpc::convert::error_to_status as status_of;
 use plantao_node_raft::consensus::RaftRole;
 use plantao_proto::admin::v1;
 use plantao_proto::rpc;
+use plantao_proto::rpc::admin::{Reply, call};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
-use tonic::{Request, Response, Status};
+use tonic::Status;
 
 /// The number of clients that may watch events at once.
 const WATCHERS_MAX: usize = 16;
@@ -106,16 +106,16 @@ impl HealthServices {
 impl rpc::admin::HealthService for HealthServices {
     type WatchEventsStream = ReceiverStream<Result<v1::WatchEventsResponse, Status>>;
 
-    async fn get_health(&self, _: Request<v1::GetHealthRequest>) -> Result<Response<v1::GetHealthResponse>, Status> {
+    async fn get_health(&self, _: call::GetHealth) -> Reply<v1::GetHealthResponse> {
         let findings = &self.parts.findings;
         let status = self.parts.findings.parts.requests.consensus().status();
         let voter = status.member(status.node).is_some_and(|member| member.voter);
-        let report = findings.report().map_err(|error| status_of(&error))?;
+        let report = findings.report()?;
         let mut faults = Vec::from_iter(findings.unaccepted_faults(&report).into_iter().map(Finding::to_wire));
         faults.retain(|one| one.claim == Claim::Saves.name() && (one.node_id == status.node || one.stops_work()));
         let faults = v1::Warning::without_symptoms(&faults);
         let (public, admin) = &self.parts.request_counts;
-        Ok(Response::new(v1::GetHealthResponse {
+        Ok(v1::GetHealthResponse {
             node_id: status.node,
             node_name: self.parts.findings.parts.components.node.name.clone(),
             healthy: faults.is_empty(),
@@ -128,30 +128,27 @@ impl rpc::admin::HealthService for HealthServices {
             public_requests_total: public.total(),
             public_failures_total: public.failures(),
             admin_requests_total: admin.total(),
-        }))
+        })
     }
 
-    async fn diagnose(&self, _: Request<v1::DiagnoseRequest>) -> Result<Response<v1::DiagnoseResponse>, Status> {
+    async fn diagnose(&self, _: call::Diagnose) -> Reply<v1::DiagnoseResponse> {
         let parts = &self.parts.findings.parts;
         let started_at = Instant::now();
         let accepts_old_trials = false;
         parts.survey.refresh(accepts_old_trials).await;
-        let report = self.parts.findings.report().map_err(|error| status_of(&error))?;
-        let staff = parts.components.gateway.check_failover().map_err(|error| status_of(&error))?;
-        Ok(Response::new(v1::DiagnoseResponse {
+        let report = self.parts.findings.report()?;
+        let staff = parts.components.gateway.check_failover()?;
+        Ok(v1::DiagnoseResponse {
             node_id: parts.components.node.node.get(),
             node_name: parts.components.node.name.clone(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
             now_ms: self.now_ms(),
             checks: report.doctor_checks(parts.components.node.node.get(), &staff),
             took_ms: millis(started_at.elapsed()),
-        }))
+        })
     }
 
-    async fn watch_events(
-        &self,
-        request: Request<v1::WatchEventsRequest>,
-    ) -> Result<Response<Self::WatchEventsStream>, Status> {
+    async fn watch_events(&self, request: call::WatchEvents) -> Reply<Self::WatchEventsStream> {
         let permit = Arc::clone(&self.watchers).try_acquire_owned().map_err(|_| {
             Status::resource_exhausted(
                 "too many clients are following this node's events; stop one, or ask another node",
@@ -159,6 +156,6 @@ impl rpc::admin::HealthService for HealthServices {
         })?;
         let (sender, answers) = mpsc::channel(QUEUED_EVENTS_MAX);
         work::spawn(self.clone().stream_events(request.into_inner(), sender, permit));
-        Ok(Response::new(ReceiverStream::new(answers)))
+        Ok(ReceiverStream::new(answers))
     }
 }

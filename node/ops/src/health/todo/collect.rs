@@ -10,15 +10,16 @@ use crate::signals::links;
 use futures_util::future::join_all;
 use plantao_node_clinic::pipeline::Error;
 use plantao_node_raft::consensus::{Consensus, DiskFault, Link, LocalIdentity, MemberStatus};
-use plantao_node_raft::peer::{CallerNode, PeerAuthorizer};
+use plantao_node_raft::peer::PeerAuthorizer;
 use plantao_node_raft::transport::{Lane, PeerChannels};
 use plantao_proto::admin::v1::Warning;
 use plantao_proto::peer::v1::{GetFindingsRequest, GetFindingsResponse, ReportFailureRequest, ReportFailureResponse};
 use plantao_proto::rpc;
+use plantao_proto::rpc::peer::{Reply, call};
 use plantao_text::Text;
 use std::time::Duration;
 use tokio::time::timeout;
-use tonic::{Request, Response, Status};
+use tonic::{Request, Status};
 
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(9);
 /// A web app that does not say which program it runs has a finding of its own.
@@ -215,21 +216,14 @@ impl FindingsCollector {
 }
 
 impl rpc::peer::FindingService for FindingsCollector {
-    async fn get_findings(
-        &self,
-        request: Request<GetFindingsRequest>,
-    ) -> Result<Response<GetFindingsResponse>, Status> {
-        self.authorizer.authorize_call(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+    async fn get_findings(&self, request: call::GetFindings) -> Reply<GetFindingsResponse> {
+        self.authorizer.authorize(&request)?;
         let own = self.own_findings(request.get_ref().accepts_old_trials).await;
-        own.map(Response::new).map_err(|error| Status::unavailable(error.to_string()))
+        own.map_err(|error| Status::unavailable(error.to_string()))
     }
 
-    async fn report_failure(
-        &self,
-        request: Request<ReportFailureRequest>,
-    ) -> Result<Response<ReportFailureResponse>, Status> {
-        let caller =
-            self.authorizer.authorize_call(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+    async fn report_failure(&self, request: call::ReportFailure) -> Reply<ReportFailureResponse> {
+        let caller = self.authorizer.authorize(&request)?;
         let mut report = request.into_inner();
         let is_first_hand = report.node_id == 0;
         if is_first_hand {
@@ -244,7 +238,7 @@ impl rpc::peer::FindingService for FindingsCollector {
                 self.forward_failure(&report).await;
             }
         }
-        Ok(Response::new(ReportFailureResponse {}))
+        Ok(ReportFailureResponse {})
     }
 }
 

@@ -9,28 +9,19 @@ use plantao_node_rules::Command;
 use plantao_node_rules::ops::todo::{OperatorResolution, SettleTodo, todo_resolution};
 use plantao_proto::admin::v1::{self, settle_todo_request as asked};
 use plantao_proto::rpc;
-use tonic::{Request, Response, Status};
+use plantao_proto::rpc::admin::{Reply, call};
 
 impl rpc::admin::TodoService for TodoList {
-    async fn list_todo(&self, request: Request<v1::ListTodoRequest>) -> Result<Response<v1::ListTodoResponse>, Status> {
+    async fn list_todo(&self, request: call::ListTodo) -> Reply<v1::ListTodoResponse> {
         let lang = if request.get_ref().portuguese { Lang::PtBr } else { Lang::En };
-        let inventory = changes::runbook_inventory(&self.requests).map_err(|error| error_to_status(&error))?;
-        Ok(Response::new(v1::ListTodoResponse {
+        let inventory = changes::runbook_inventory(&self.requests)?;
+        Ok(v1::ListTodoResponse {
             inventory,
-            items: self
-                .items(lang)
-                .await
-                .map_err(|error| error_to_status(&error))?
-                .into_iter()
-                .map(|item| item.wire)
-                .collect(),
-        }))
+            items: self.items(lang).await?.into_iter().map(|item| item.wire).collect(),
+        })
     }
 
-    async fn settle_todo(
-        &self,
-        request: Request<v1::SettleTodoRequest>,
-    ) -> Result<Response<v1::SettleTodoResponse>, Status> {
+    async fn settle_todo(&self, request: call::SettleTodo) -> Reply<v1::SettleTodoResponse> {
         let decision = request.get_ref().decision.clone().map(|decision| match decision {
             asked::Decision::AcceptBecause(reason) => OperatorResolution::Accepted(reason),
             asked::Decision::Done(_) => OperatorResolution::Done,
@@ -44,13 +35,11 @@ impl rpc::admin::TodoService for TodoList {
         // Wait until this node has applied the change, because the caller reads the list next.
         let _ = self.requests.catch_up().await;
         if request.get_ref().id == plantao_messages::todo::RUNBOOKS {
-            let printed =
-                changes::runbook_inventory_checksum(&self.requests).map_err(|error| error_to_status(&error))?;
+            let printed = changes::runbook_inventory_checksum(&self.requests)?;
             ReplicatedFactTopic::PrintedRunbooks
                 .post(printed, &self.requests, &self.deadlines.locks.identity())
-                .await
-                .map_err(|error| error_to_status(&error))?;
+                .await?;
         }
-        Ok(Response::new(v1::SettleTodoResponse { was_decided: former.is_some() }))
+        Ok(v1::SettleTodoResponse { was_decided: former.is_some() })
     }
 }

@@ -35,7 +35,6 @@ pub fn join_request(node: &NodeSettings, level_max: u32, token: &str) -> v1::Joi
 }
 
 /// Refuses a new node whose program cannot read the cluster's format level, before it uses up a node id.
-#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(crate) fn check_format_level(request: &v1::JoinRequest, level: u32) -> Result<(), Status> {
     if request.format_max >= level {
         return Ok(());
@@ -46,7 +45,6 @@ pub(crate) fn check_format_level(request: &v1::JoinRequest, level: u32) -> Resul
 }
 
 /// Refuses a new node if the cluster has no node id left, before it spends its token.
-#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(crate) fn check_node_id_available(nodes: &[(NodeId, NodeRow)]) -> Result<(), Status> {
     if nodes.len() < NODES_MAX {
         return Ok(());
@@ -68,7 +66,6 @@ fn parse_slug(field: &str, text: &str) -> Result<String, Status> {
 }
 
 /// Checks that `text` looks like an address at which other nodes can call a node.
-#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(super) fn check_address(text: &str) -> Result<(), Status> {
     address::check_peer_address(text)
         .map_err(|fault| localized_status(Code::InvalidArgument, format_args!("node.peer_address: {fault}")))
@@ -102,7 +99,6 @@ pub(super) fn name_in_use_error(name: &str, node: u64) -> Status {
 }
 
 /// Builds the command that spends a token. The token decides the node's role, whatever the node claims.
-#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(crate) fn redeem_token_command(request: &v1::JoinRequest) -> Result<Command, Status> {
     let country = request.country.as_str();
     if country.len() != 2 || !country.bytes().all(|byte| byte.is_ascii_uppercase()) {
@@ -126,7 +122,6 @@ pub(crate) fn redeem_token_command(request: &v1::JoinRequest) -> Result<Command,
 }
 
 /// Returns the node id that spending the token assigned.
-#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub fn assigned_node_id(written: &WriteResult) -> Result<NodeId, Status> {
     match &written.outcome {
         Outcome::Confirmed { node: Some(number), .. } => Ok(*number),
@@ -144,7 +139,6 @@ pub(crate) fn recovery_slot(view: &dyn View) -> Result<Option<Sealed>, ViewFault
 }
 
 /// Builds the cluster's response to a new node, from the rows of all nodes.
-#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(crate) fn join_response(
     local_identity: &NodeIdentity,
     node_id: u64,
@@ -187,7 +181,6 @@ pub fn joined_identity(answer: v1::JoinResponse, name: &str) -> Option<NodeIdent
 }
 
 /// Returns the root key of a rotation, if `node` may fetch it.
-#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(crate) fn rotated_root_key(requests: &Requests, node: u64, root_id: &[u8]) -> Result<bytes::Bytes, Status> {
     let root = key_id("root_id", root_id).map_err(|error| error_to_status(&error))?;
     if !crate::keys::may_fetch_root_key(&**requests.state(), NodeId(node), root)

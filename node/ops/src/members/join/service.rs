@@ -2,22 +2,24 @@
 
 use super::JoinInvitations;
 use super::{call_back, convert};
+use crate::operator::operator_of;
 use plantao_net::identity::{Identity, Slug};
 use plantao_node_clinic::grpc::convert::error_to_status;
 use plantao_node_clinic::pipeline::{Consistency, Requests, propose_as_node};
 use plantao_node_raft::consensus::Forwarder;
-use plantao_node_raft::peer::{CallerNode, PeerAuthorizer};
+use plantao_node_raft::peer::PeerAuthorizer;
 use plantao_node_raft::transport::peer_identity;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_proto::admin::v1 as admin;
 use plantao_proto::peer::v1;
 use plantao_proto::refusal::localized_status;
 use plantao_proto::rpc;
+use plantao_proto::rpc::peer::{Reply, call};
 use plantao_text::Phrase;
 use prost::Message as _;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
-use tonic::{Request, Response, Status};
+use tonic::{Request, Status};
 
 #[derive(Clone)]
 pub struct JoinServer {
@@ -35,7 +37,7 @@ pub struct JoinServer {
 impl JoinServer {
     /// Refuses a name that a responding member has, because operators select nodes by name, as in `switchover --to`. The name of
     /// a node that is gone or being replaced may be reused.
-    async fn check_name_available(&self, message: &v1::JoinRequest) -> Result<(), Status> {
+    async fn check_name_available(&self, message: &v1::JoinRequest) -> Reply<()> {
         let rows = &**self.requests.state();
         let replaced = convert::replaced_node(rows, message).map_err(|fault| error_to_status(&fault.into()))?;
         let seen = self.requests.consensus().status();
@@ -67,7 +69,7 @@ impl JoinServer {
     }
 
     /// Spends the token, and assigns the node its id.
-    async fn redeem_token(&self, message: v1::JoinRequest) -> Result<v1::JoinResponse, Status> {
+    async fn redeem_token(&self, message: v1::JoinRequest) -> Reply<v1::JoinResponse> {
         self.requests.wait_for_consistency(Consistency::Linearizable).await.map_err(|e| error_to_status(&e))?;
         let level = self.requests.format_level().map_err(|e| error_to_status(&e))?;
         convert::check_format_level(&message, level)?;
@@ -82,7 +84,7 @@ impl JoinServer {
     }
 
     /// Describes the cluster to the node that has got this id.
-    async fn join_response(&self, number: u64) -> Result<v1::JoinResponse, Status> {
+    async fn join_response(&self, number: u64) -> Reply<v1::JoinResponse> {
         self.requests.wait_for_consistency(Consistency::Linearizable).await.map_err(|e| error_to_status(&e))?;
         let nodes = self.requests.all_nodes().map_err(|e| error_to_status(&e))?;
         let slot = convert::recovery_slot(&**self.requests.state()).map_err(|fault| error_to_status(&fault.into()))?;
@@ -96,8 +98,7 @@ impl JoinServer {
 }
 
 /// Returns the caller's name, and refuses any caller that is not a new node.
-#[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
-fn new_node_name<T>(request: &Request<T>) -> Result<Slug, Status> {
+fn new_node_name<T>(request: &Request<T>) -> Reply<Slug> {
     match &peer_identity(request)?.identity {
         Identity::NewNode { name, .. } => Ok(name.clone()),
         _ => Err(Status::permission_denied(
@@ -108,7 +109,7 @@ fn new_node_name<T>(request: &Request<T>) -> Result<Slug, Status> {
 }
 
 impl rpc::peer::JoinService for JoinServer {
-    async fn call_back(&self, request: Request<v1::CallBackRequest>) -> Result<Response<v1::CallBackResponse>, Status> {
+    async fn call_back(&self, request: call::CallBack) -> Reply<v1::CallBackResponse> {
         new_node_name(&request)?;
         let caller = peer_identity(&request)?.remote_addr.ip();
         let is_invited = self.invitations.is_open(peer_identity(&request)?.leaf.key.as_bytes());
@@ -128,10 +129,10 @@ impl rpc::peer::JoinService for JoinServer {
             .call_back_permit
             .try_acquire()
             .map_err(|_| Status::unavailable("a connection test to another node is running"))?;
-        Ok(Response::new(call_back::call_new_node(&peer_address, &word, caller).await))
+        Ok(call_back::call_new_node(&peer_address, &word, caller).await)
     }
 
-    async fn join(&self, request: Request<v1::JoinRequest>) -> Result<Response<v1::JoinResponse>, Status> {
+    async fn join(&self, request: call::Join) -> Reply<v1::JoinResponse> {
         let name = new_node_name(&request)?;
         let message = request.into_inner();
         if name.as_str() != message.name {
@@ -141,10 +142,10 @@ impl rpc::peer::JoinService for JoinServer {
                 message.name, message.name
             )));
         }
-        self.redeem_token(message).await.map(Response::new)
+        self.redeem_token(message).await
     }
 
-    async fn apply(&self, request: Request<v1::ApplyRequest>) -> Result<Response<v1::ApplyResponse>, Status> {
+    async fn apply(&self, request: call::Apply) -> Reply<v1::ApplyResponse> {
         let key = peer_identity(&request)?.leaf.key;
         if let Some(node) = &request.get_ref().node {
             let level = self.requests.format_level().map_err(|e| error_to_status(&e))?;
@@ -155,22 +156,12 @@ impl rpc::peer::JoinService for JoinServer {
         let needs_recovery_key = answer.keyed && self.lacks_root_key();
         let now_ms = self.requests.clock().now().millis();
         let format_level = self.requests.format_level().unwrap_or_default();
-        Ok(Response::new(v1::ApplyResponse {
-            needs_paper: needs_recovery_key,
-            now_ms,
-            format_level,
-            has_tunnels: true,
-            ..answer
-        }))
+        Ok(v1::ApplyResponse { needs_paper: needs_recovery_key, now_ms, format_level, has_tunnels: true, ..answer })
     }
 
-    async fn fetch_root_key(
-        &self,
-        request: Request<v1::FetchRootKeyRequest>,
-    ) -> Result<Response<v1::FetchRootKeyResponse>, Status> {
+    async fn fetch_root_key(&self, request: call::FetchRootKey) -> Reply<v1::FetchRootKeyResponse> {
         let refused = |why: &'static str| Err(Status::permission_denied(why));
-        let caller =
-            self.authorizer.authorize_call(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+        let caller = self.authorizer.authorize(&request)?;
         if self.requests.keyring().is_sealed() {
             return Err(Status::unavailable("this node has no root key itself: ask another unit's node"));
         }
@@ -188,7 +179,7 @@ impl rpc::peer::JoinService for JoinServer {
         if !request.get_ref().root_id.is_empty() {
             let key = convert::rotated_root_key(&self.requests, caller, &request.get_ref().root_id)?;
             tracing::info!(node = caller, "the root key of a rotation was handed over");
-            return Ok(Response::new(v1::FetchRootKeyResponse { root_key: key }));
+            return Ok(v1::FetchRootKeyResponse { root_key: key });
         }
         if row.root_handed {
             return refused(
@@ -210,21 +201,21 @@ impl rpc::peer::JoinService for JoinServer {
             .export_root_key()
             .map_err(|_| localized_status(tonic::Code::Unavailable, Phrase("store-key-sealed")))?;
         tracing::info!(node = caller, "the root key was handed over");
-        Ok(Response::new(v1::FetchRootKeyResponse { root_key: key.to_vec().into() }))
+        Ok(v1::FetchRootKeyResponse { root_key: key.to_vec().into() })
     }
 }
 
 impl rpc::admin::InvitationService for JoinServer {
-    async fn invite(&self, request: Request<admin::InviteRequest>) -> Result<Response<admin::InviteResponse>, Status> {
-        self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(|e| error_to_status(&e))?;
-        self.invitations.open_or_poll_invitation(request.into_inner()).map(Response::new)
+    async fn invite(&self, request: Request<admin::InviteRequest>) -> rpc::admin::Reply<admin::InviteResponse> {
+        operator_of(&self.requests, &request)?;
+        Ok(self.invitations.open_or_poll_invitation(request.into_inner())?)
     }
 
     async fn accept_applicant(
         &self,
         request: Request<admin::AcceptApplicantRequest>,
-    ) -> Result<Response<admin::AcceptApplicantResponse>, Status> {
-        self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(|e| error_to_status(&e))?;
+    ) -> rpc::admin::Reply<admin::AcceptApplicantResponse> {
+        operator_of(&self.requests, &request)?;
         let admin::AcceptApplicantRequest { key, applicant, token, node, node_id } = request.into_inner();
         let joined = if node_id != 0 {
             self.join_response(node_id).await?
@@ -244,6 +235,6 @@ impl rpc::admin::InvitationService for JoinServer {
         let now_ms = self.requests.clock().now().millis();
         let answer =
             v1::ApplyResponse { joined: Some(joined), needs_paper: needs_recovery_key, now_ms, ..Default::default() };
-        Ok(Response::new(admin::AcceptApplicantResponse { node_id, answer: answer.encode_to_vec().into() }))
+        Ok(admin::AcceptApplicantResponse { node_id, answer: answer.encode_to_vec().into() })
     }
 }

@@ -3,13 +3,14 @@
 use crate::members::quorum::recovery::{
     QuorumRecoverer, RecoveryPreview, RecoveryRefusal, RecoveryRequest, VoterProgress,
 };
+use crate::operator::operator_of;
 use plantao_node_clinic::grpc::convert::error_to_status as status_of;
 use plantao_node_clinic::pipeline::Requests;
-use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
 use plantao_proto::refusal::refusal_status;
 use plantao_proto::rpc;
-use tonic::{Code, Request, Response, Status};
+use plantao_proto::rpc::admin::{Reply, call};
+use tonic::{Code, Status};
 
 #[derive(Clone)]
 pub struct QuorumServices {
@@ -41,22 +42,18 @@ fn voter_to_wire(voter: VoterProgress) -> v1::recover_quorum_response::Voice {
 }
 
 impl rpc::admin::QuorumService for QuorumServices {
-    async fn recover_quorum(
-        &self,
-        request: Request<v1::RecoverQuorumRequest>,
-    ) -> Result<Response<v1::RecoverQuorumResponse>, Status> {
-        let actor =
-            self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
+    async fn recover_quorum(&self, request: call::RecoverQuorum) -> Reply<v1::RecoverQuorumResponse> {
+        let actor = operator_of(&self.requests, &request)?;
         let v1::RecoverQuorumRequest { node_id, cluster_name, reason, dry_run } = request.into_inner();
         let wanted =
             RecoveryRequest { node: node_id, cluster: cluster_name, operator: actor.id, reason, is_dry_run: dry_run };
         let RecoveryPreview { incarnation, last_index, last_write_ms, voters } =
             self.recoverer.accept_recovery_request(wanted).await.map_err(|refusal| to_status(&refusal))?;
-        Ok(Response::new(v1::RecoverQuorumResponse {
+        Ok(v1::RecoverQuorumResponse {
             incarnation,
             last_log_index: last_index,
             last_write_ms,
             voters: voters.into_iter().map(voter_to_wire).collect(),
-        }))
+        })
     }
 }

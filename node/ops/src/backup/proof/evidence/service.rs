@@ -3,15 +3,16 @@
 use super::{LocalStateEvidence, StateEvidence};
 use bytes::Bytes;
 use plantao_net::time::millis;
-use plantao_node_raft::peer::{CallerNode, PeerAuthorizer};
+use plantao_node_raft::peer::PeerAuthorizer;
 use plantao_node_rules::DiskId;
 use plantao_proto::peer::v1 as wire;
 use plantao_proto::rpc;
 use plantao_proto::rpc::peer::EvidenceService;
+use plantao_proto::rpc::peer::{Reply, call};
 use std::time::Duration;
 use tokio::time::timeout;
 use tonic::transport::Channel;
-use tonic::{Request, Response, Status};
+use tonic::{Request, Status};
 
 /// Requests a node's evidence. A malformed response counts as no response.
 pub(super) async fn request_state_evidence(
@@ -50,17 +51,13 @@ impl PeerEvidenceService {
 }
 
 impl EvidenceService for PeerEvidenceService {
-    async fn state_evidence(
-        &self,
-        request: Request<wire::StateEvidenceRequest>,
-    ) -> Result<Response<wire::StateEvidenceResponse>, Status> {
-        let caller = CallerNode::from_request(&request)?;
-        self.authorizer.authorize_call(caller, request.get_ref().header.as_ref())?;
+    async fn state_evidence(&self, request: call::StateEvidence) -> Reply<wire::StateEvidenceResponse> {
+        self.authorizer.authorize(&request)?;
         let local = self.local.clone();
         let evidence = plantao_node_base::work::blocking(move || local.current()).await.ok().flatten();
         let evidence =
             evidence.ok_or_else(|| Status::unavailable("the data directory cannot be examined; see its log"))?;
-        Ok(Response::new(wire::StateEvidenceResponse {
+        Ok(wire::StateEvidenceResponse {
             applied_index: evidence.applied_index,
             content: Bytes::copy_from_slice(&evidence.content),
             chain: Bytes::copy_from_slice(&evidence.chain),
@@ -69,6 +66,6 @@ impl EvidenceService for PeerEvidenceService {
             medium: evidence.medium,
             simulated_media: evidence.simulated,
             check_age_ms: millis(evidence.check_age),
-        }))
+        })
     }
 }
